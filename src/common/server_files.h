@@ -77,6 +77,12 @@
 /* In a session of pg_leaderctl: the user and host that have run it, as its role is the same for all. */
 #define INVOKER_SETTING			"pg_leaderctl.invoker"
 
+/* In pg_leader.conf, while the --sslmode of "run" waits for the other nodes (bin/run/tls_change.c). */
+#define AWAITED_SSLMODE_SETTING	"pg_leaderctl.awaited_sslmode"
+
+/* It ends a line of postgresql.auto.conf by which pg_leaderctl overrides a shared setting. */
+#define SET_OPTION_MARK			"\t# from option --set of pg_leaderctl"
+
 /* Likewise, its version.  pg_leaderctl 0.4 sets only the former. */
 #define CLIENT_VERSION_SETTING	"pg_leaderctl.version"
 

@@ -526,8 +526,12 @@ ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
 {
 	const Line *shared = find_only_in(editor->shared, NULL, name);
 	bool		overrides = shared && strcmp(shared->value, value) != 0 && !sets(shared, "shared_preload_libraries");
+	Line	   *line;
 
 	ctl_editor_set_in(editor, overrides ? editor->automatic->path : editor->own_path, name, value, 0);
+	line = overrides ? find_only_in(editor->automatic, NULL, name) : NULL;
+	if (line && line->change && !strstr(line->text, SET_OPTION_MARK))
+		line->text = psprintf("%s%s", line->text, SET_OPTION_MARK);
 }
 
 void

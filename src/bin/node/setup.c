@@ -374,6 +374,13 @@ check_given_settings(const CtlSetup *setup, const CtlEditor *editor)
 	}
 }
 
+/* "present" is max_worker_processes without pg_leader. */
+static int
+count_other_workers(const CtlEditor *editor, int present)
+{
+	return Max(present, OTHER_WORKERS + ctl_editor_get_integer(editor, "max_parallel_workers", DEFAULT_WORKERS));
+}
+
 void
 ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 {
@@ -387,8 +394,7 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 		ctl_editor_set(editor, name_of(cell), strchr(cell->val, '=') + 1);
 	configure_network(setup, editor);
 	if (!has_workers && !ctl_setup_given(setup, "max_worker_processes"))
-		set_number(editor, "max_worker_processes",
-				   own_workers + Max(workers, OTHER_WORKERS + ctl_editor_get_integer(editor, "max_parallel_workers", DEFAULT_WORKERS)));
+		set_number(editor, "max_worker_processes", own_workers + count_other_workers(editor, workers));
 	ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
 	if (!setup->is_witness)
 		configure_replication(setup, editor);
@@ -517,6 +523,21 @@ ctl_setup_update(CtlSetup *setup)
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 		note_change(setup, editor, name_of(cell));
 	ctl_setup_plan_secrets(setup);
+	ctl_editor_save(editor);
+}
+
+void
+ctl_setup_fill_gaps(const CtlSetup *setup, bool lacks_workers)
+{
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+	int			workers = OWN_WORKERS + (ctl_editor_get(editor, HTTP_SETTING, "")[0] != '\0') + count_other_workers(editor, DEFAULT_WORKERS);
+
+	configure_network(setup, editor);
+	if (lacks_workers && !ctl_setup_given(setup, "max_worker_processes") &&
+		ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS) < workers)
+		ctl_editor_set_in(editor, ctl_path(setup->local->config_directory, OWN_CONFIG_FILE), "max_worker_processes", psprintf("%d", workers), 0);
+	if (!setup->is_witness)
+		configure_replication(setup, editor);
 	ctl_editor_save(editor);
 }
 

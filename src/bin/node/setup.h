@@ -89,6 +89,9 @@ extern void ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor);
 /* In its place for a node that is set up already: plans what the options change, and the secrets. */
 extern void ctl_setup_update(CtlSetup *setup);
 
+/* After that, if settings have been removed: plans the values that the node needs in their place. */
+extern void ctl_setup_fill_gaps(const CtlSetup *setup, bool lacks_workers);
+
 /* Fails if --allow would lock out a node that this server knows. */
 extern void ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection);
 

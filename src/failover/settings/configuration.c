@@ -294,6 +294,26 @@ configuration_own_value(const char *name)
 	return last != NULL ? last->value : NULL;
 }
 
+/* PostgreSQL's parser drops comments.  So does ALTER SYSTEM, when it next rewrites the file. */
+static bool
+is_from_option(const ConfigVariable *item)
+{
+	FILE	   *file = AllocateFile(item->filename, "r");
+	char	   *line = NULL;
+	size_t		size = 0;
+	int			number = 0;
+	bool		is_marked;
+
+	if (file == NULL)
+		return false;
+	while (number < item->sourceline && getline(&line, &size, file) >= 0)
+		number++;
+	is_marked = number == item->sourceline && line != NULL && strstr(line, SET_OPTION_MARK) != NULL;
+	free(line);
+	FreeFile(file);
+	return is_marked;
+}
+
 const char *
 configuration_find_override(const char *name, const char *value)
 {
@@ -314,8 +334,9 @@ configuration_find_override(const char *name, const char *value)
 		return "as no file includes " SHARED_CONFIG_FILE;
 	if (strcmp(last->value, value) == 0)
 		return NULL;
-	return pg_str_endswith(last->filename, "/" PG_AUTOCONF_FILENAME) ? "by ALTER SYSTEM" :
-		psprintf("by line %d of %s", last->sourceline, last->filename);
+	if (pg_str_endswith(last->filename, "/" PG_AUTOCONF_FILENAME))
+		return is_from_option(last) ? "by option --set of pg_leaderctl" : "by ALTER SYSTEM";
+	return psprintf("by line %d of %s", last->sourceline, last->filename);
 }
 
 /* PostgreSQL leaves its flag set if a line is added and then removed, and sets it although the command line wins. */
