@@ -246,6 +246,9 @@ check_banned()
 	# A server may lack libxml, and pg_leaderctl has to limit each wait for an answer.
 	grep -nHE '_to_xml|\bxpath\(|\bxmltable\(' "${product_files[@]}" || true
 	grep -rnE --include='*.c' '\bPQexec(Params)?\([a-z]' src/bin || true
+
+	# pg_leaderctl reaps only the children that ctl_child_fork() has started.
+	grep -rnE --include='*.c' --exclude=child.c '\b(v?fork|posix_spawnp?)\(' src/bin || true
 }
 
 # --- the repository ---------------------------------------------------------

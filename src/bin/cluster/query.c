@@ -17,7 +17,6 @@
 #include <limits.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -25,6 +24,7 @@
 #include "bin/cluster/extension.h"
 #include "bin/cluster/query.h"
 #include "bin/cluster/session.h"
+#include "bin/process/child.h"
 #include "common/server_files.h"
 #include "common/username.h"
 #include "pqexpbuffer.h"
@@ -101,15 +101,13 @@ is_under_way(const CtlNode *node)
 static void
 start_canceler(CtlNode *node)
 {
-	pid_t		parent = getpid();
 	PGcancel   *cancel;
 	char		error[256];
 
-	if (node->canceler > 0 || (node->canceler = fork()) != 0)
+	if (node->canceler > 0 || (node->canceler = ctl_child_fork(SIGKILL)) != 0)
 		return;
-	(void) prctl(PR_SET_PDEATHSIG, SIGKILL);
 	cancel = PQgetCancel(node->connection);
-	while (cancel && getppid() == parent)
+	while (cancel)
 	{
 		(void) PQcancel(cancel, error, sizeof(error));
 		pg_usleep(CANCEL_INTERVAL_US);

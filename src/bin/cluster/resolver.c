@@ -12,19 +12,12 @@
 
 #include <netdb.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "bin/cluster/resolver.h"
-
-/*
- * Processes that were given up, and have not ended yet.  Not waited for: they
- * may hang in the kernel.
- */
-static pid_t *given_up = NULL;
-static int	given_up_count = 0;
+#include "bin/process/child.h"
 
 bool
 ctl_resolver_is_host_name(const char *host)
@@ -82,11 +75,9 @@ ctl_resolver_start(CtlResolver *resolver, const char *host)
 
 	if (pipe(fds) != 0)
 		return false;
-	fflush(NULL);
-	resolver->process = fork();
+	resolver->process = ctl_child_fork(SIGKILL);
 	if (resolver->process == 0)
 	{
-		(void) prctl(PR_SET_PDEATHSIG, SIGKILL);
 		close(fds[0]);
 		look_up(host, fds[1]);
 	}
@@ -130,31 +121,13 @@ ctl_resolver_continue(CtlResolver *resolver, const char **text)
 	return CTL_RESOLVE_FAILED;
 }
 
-/* Takes note of the end of those that were given up. */
-static void
-collect(void)
-{
-	int			left = 0;
-	int			i;
-
-	for (i = 0; i < given_up_count; i++)
-	{
-		if (waitpid(given_up[i], NULL, WNOHANG) == 0)
-			given_up[left++] = given_up[i];
-	}
-	given_up_count = left;
-}
-
 void
 ctl_resolver_end(CtlResolver *resolver)
 {
 	if (resolver->process == 0)
 		return;
 
-	kill(resolver->process, SIGKILL);
+	ctl_child_give_up(resolver->process);
 	close(resolver->fd);
-	collect();
-	given_up = pg_realloc(given_up, (given_up_count + 1) * sizeof(pid_t));
-	given_up[given_up_count++] = resolver->process;
 	resolver->process = 0;
 }

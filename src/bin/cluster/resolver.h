@@ -4,7 +4,7 @@
  *		Looks up a host name without blocking.
  *
  * libpq waits for the resolver even when it connects asynchronously.  So a child process
- * asks it, and is left behind if it takes too long.
+ * asks it, and is killed if it takes too long.
  *
  *-------------------------------------------------------------------------
  */

@@ -24,6 +24,7 @@
 #include "bin/config/survey.h"
 #include "bin/node/files.h"
 #include "bin/node/join_file.h"
+#include "bin/process/child.h"
 #include "common/logging.h"
 #include "common/refusal.h"
 #include "common/shared_config.h"
@@ -180,6 +181,7 @@ static void
 note_interrupt(int signal_number)
 {
 	is_interrupted = true;
+	(void) signal(signal_number, ctl_child_die);
 }
 
 /* A second signal ends the program at once. */
@@ -187,7 +189,7 @@ static void
 catch_interrupts(void)
 {
 	static const int signals[] = {SIGHUP, SIGINT, SIGTERM};
-	const struct sigaction action = {.sa_handler = note_interrupt,.sa_flags = SA_RESTART | SA_RESETHAND};
+	const struct sigaction action = {.sa_handler = note_interrupt,.sa_flags = SA_RESTART};
 
 	for (size_t i = 0; i < lengthof(signals); i++)
 	{

@@ -24,6 +24,7 @@
 #include "bin/config/survey.h"
 #include "bin/node/steps.h"
 #include "bin/output/json_error.h"
+#include "bin/process/child.h"
 #include "common/finding.h"
 #include "common/readiness.h"
 #include "pqexpbuffer.h"
@@ -230,8 +231,7 @@ handle_interrupt(int number)
 
 	written += write(STDOUT_FILENO, parting_json, strlen(parting_json));
 	(void) written;
-	(void) signal(number, SIG_DFL);
-	(void) raise(number);
+	ctl_child_die(number);
 }
 
 /* ----------

@@ -15,10 +15,8 @@
 
 #include "bin/node/container.h"
 #include "bin/node/files.h"
-#include "bin/node/steps.h"
-
-/* The processes of a server that was killed just now need a moment to end. */
-#define HIDDEN_SERVER_PAUSES	60
+#include "common/logging.h"
+#include "common/server_files.h"
 
 /* ----------
  * Locks
@@ -26,14 +24,14 @@
  */
 
 int
-ctl_container_lock_volume(const CtlLocal *local)
+ctl_container_lock_volume(const char *node_directory, const char *data_directory)
 {
-	const char *path = ctl_local_node_file(local, RUN_LOCK_FILE);
+	const char *path = ctl_path(node_directory, RUN_LOCK_FILE);
 	int			fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
 
 	if (fd < 0)
 		pg_fatal("could not open file \"%s\": %m", path);
-	ctl_file_lock_open(fd, local->data_directory);
+	ctl_file_lock_open(fd, data_directory);
 	return fd;
 }
 
@@ -58,34 +56,18 @@ conflicts(const char *path, int kind)
 }
 
 static bool
-is_served_by_run(const CtlLocal *local)
+is_served_by_run(const char *node_directory)
 {
-	const char *path = ctl_local_node_file(local, RUN_LOCK_FILE);
+	const char *path = ctl_path(node_directory, RUN_LOCK_FILE);
 
 	return conflicts(path, LOCK_EX) && !conflicts(path, LOCK_SH);
 }
 
-/* The ticker holds the state directory.  A copy of a node may name the directory of its source, so that has to be its own. */
-static bool
-is_state_in_use(const CtlLocal *local)
+bool
+ctl_container_has_server(const char *node_directory, const char *state_directory)
 {
-	const char *directory = ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader");
-	const char *path = ctl_path(ctl_local_data_file(local, directory), STATE_LOCK_NAME);
-
-	return (ctl_path_below(local->node_directory, path) || ctl_path_below(local->data_directory, path)) && conflicts(path, LOCK_SH);
-}
-
-void
-ctl_container_refuse_hidden_server(const CtlLocal *local)
-{
-	for (int pauses = 0; is_served_by_run(local) || is_state_in_use(local); pauses++)
-	{
-		if (pauses == HIDDEN_SERVER_PAUSES)
-			ctl_fail("Its processes hold a lock, but its postmaster has ended or is in another container.",
-					 "Run the command in the server's container, or stop that server.",
-					 "data directory \"%s\" is in use by a server", local->data_directory);
-		ctl_steps_pause();
-	}
+	return is_served_by_run(node_directory) ||
+		(state_directory && conflicts(ctl_path(state_directory, STATE_LOCK_NAME), LOCK_SH));
 }
 
 /* ----------
@@ -134,11 +116,13 @@ is_command_of_container(pid_t postmaster)
 {
 	const char *parent = read_status(postmaster, "PPid:\t");
 
-	return postmaster == 1 || (parent && (strcmp(parent, "0") == 0 || (strcmp(parent, "1") == 0 && getsid(postmaster) == getsid(1))));
+	if (!parent)
+		return postmaster == 1;
+	return strcmp(parent, "0") == 0 || (strcmp(parent, "1") == 0 && getsid(postmaster) == getsid(1));
 }
 
 bool
-ctl_container_ends_with_server(const CtlLocal *local, pid_t postmaster)
+ctl_container_ends_with_server(const char *node_directory, pid_t postmaster)
 {
-	return is_served_by_run(local) || (postmaster != 0 && is_command_of_container(postmaster));
+	return is_served_by_run(node_directory) || (postmaster != 0 && is_command_of_container(postmaster));
 }

@@ -16,19 +16,17 @@
 #ifndef CTL_CONTAINER_H
 #define CTL_CONTAINER_H
 
-#include "bin/node/local.h"
-
 /* For "run".  Returns the lock's descriptor, or fails if another has the volume. */
-extern int	ctl_container_lock_volume(const CtlLocal *local);
+extern int	ctl_container_lock_volume(const char *node_directory, const char *data_directory);
 
 /* For "run", before it starts the server. */
 extern void ctl_container_begin_service(int lock);
 
 /* Would a stop of the server end a container?  "postmaster" is 0 if the caller sees none. */
-extern bool ctl_container_ends_with_server(const CtlLocal *local, pid_t postmaster);
+extern bool ctl_container_ends_with_server(const char *node_directory, pid_t postmaster);
 
-/* For a caller that sees no postmaster.  Fails if the locks show that a server runs nevertheless. */
-extern void ctl_container_refuse_hidden_server(const CtlLocal *local);
+/* Does the server of a "run" hold the volume, or any node that state directory?  The latter may be NULL. */
+extern bool ctl_container_has_server(const char *node_directory, const char *state_directory);
 
 /* False if that process is known not to be a PostgreSQL server, or does not run. */
 extern bool ctl_container_may_be_server(pid_t process);

@@ -741,7 +741,10 @@ ctl_commands_join(Ctl *ctl)
 	if (is_set_up(&join, self))
 		plan_update(&join, self);
 	else
+	{
+		ctl_local_check_stop(local);
 		plan(&join, self);
+	}
 	ctl_setup_check_networks(setup, join.primary->connection);
 	ctl_name_check(setup, join.primary->connection);
 	PQfinish(join.superuser);

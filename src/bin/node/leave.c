@@ -679,6 +679,7 @@ ctl_commands_leave(Ctl *ctl)
 		ctl_local_examine(local, &options);
 	}
 	ctl_local_check(local, ctl->dry_run);
+	ctl_local_check_stop(local);
 	local->start_options = local->former_options;
 	if (is_node)
 	{

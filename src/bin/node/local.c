@@ -31,6 +31,9 @@
 /* For recovery at a start, and for the checkpoint at a stop. */
 #define PATIENCE_S		3600
 
+/* The processes of a server that was killed just now need a moment to end. */
+#define HIDDEN_SERVER_PAUSES	60
+
 #define LOG_TAIL_BYTES	1500
 
 /* pg_ctl gives paths to a shell, in double quotes. */
@@ -613,6 +616,25 @@ find_log_file(CtlLocal *local)
 		free(path);
 }
 
+/* A copy of a node may name the state directory of its source, so only one within its own directories counts. */
+void
+ctl_local_refuse_hidden_server(const CtlLocal *local)
+{
+	const char *configured = ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader");
+	const char *state = ctl_local_data_file(local, configured);
+
+	if (!ctl_path_below(local->node_directory, state) && !ctl_path_below(local->data_directory, state))
+		state = NULL;
+	for (int pauses = 0; ctl_container_has_server(local->node_directory, state); pauses++)
+	{
+		if (pauses == HIDDEN_SERVER_PAUSES)
+			ctl_fail("Its processes hold a lock, but its postmaster has ended or is in another container.",
+					 "Run the command in the server's container, or stop that server.",
+					 "data directory \"%s\" is in use by a server", local->data_directory);
+		ctl_steps_pause();
+	}
+}
+
 void
 ctl_local_check(CtlLocal *local, bool dry_run)
 {
@@ -640,7 +662,7 @@ ctl_local_check(CtlLocal *local, bool dry_run)
 	check_path(local, local->log_file);
 	check_command_line(local);
 	if (!ctl_local_is_running(local))
-		ctl_container_refuse_hidden_server(local);
+		ctl_local_refuse_hidden_server(local);
 	ctl_local_lock(local);
 }
 
@@ -725,7 +747,7 @@ ctl_local_start_member(const CtlLocal *local, bool dry_run)
 void
 ctl_local_check_stop(const CtlLocal *local)
 {
-	if (ctl_container_ends_with_server(local, find_postmaster(local)))
+	if (ctl_container_ends_with_server(local->node_directory, find_postmaster(local)))
 		ctl_fail("The container would end, and this command with it.",
 				 "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.",
 				 "cannot stop the server of a container");

@@ -98,6 +98,9 @@ extern char *ctl_local_control(const CtlLocal *local, const char *label);
 
 extern bool ctl_local_is_running(const CtlLocal *local);
 
+/* For a caller that sees no postmaster.  Fails if locks show that a server runs nevertheless. */
+extern void ctl_local_refuse_hidden_server(const CtlLocal *local);
+
 /* Does it run, but not accept connections yet? */
 extern bool ctl_local_is_starting(const CtlLocal *local);
 

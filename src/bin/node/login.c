@@ -13,7 +13,6 @@
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "bin/cluster/members.h"
@@ -23,6 +22,7 @@
 #include "bin/node/setup.h"
 #include "bin/node/tls.h"
 #include "bin/node/user.h"
+#include "bin/process/child.h"
 #include "common/logging.h"
 #include "common/member_layout.h"
 #include "utils/pidfile.h"
@@ -129,7 +129,7 @@ examine(const Ctl *ctl, const CtlLocalOptions *options, bool is_named)
 	int			ends[2];
 	pid_t		child;
 
-	if (pipe(ends) != 0 || (child = fork()) < 0)
+	if (pipe(ends) != 0 || (child = ctl_child_fork(SIGKILL)) < 0)
 		pg_fatal("could not start a process: %m");
 	if (child == 0)
 	{
@@ -146,8 +146,7 @@ examine(const Ctl *ctl, const CtlLocalOptions *options, bool is_named)
 		length += Max(more, 0);
 	}
 	close(ends[0]);
-	(void) kill(child, SIGKILL);
-	(void) waitpid(child, NULL, more > 0 ? WNOHANG : 0);
+	ctl_child_give_up(child);
 	if (length == sizeof(*node))
 		return node;
 	pg_free(node);

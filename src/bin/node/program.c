@@ -9,7 +9,6 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -19,12 +18,16 @@
 #include "bin/node/program.h"
 #include "bin/node/steps.h"
 #include "bin/node/user.h"
+#include "bin/process/child.h"
 #include "common/command.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
 /* Beside the flags of program.h: see ctl_program_run_shell(). */
 #define PROGRAM_OF_USER		0x100
+
+/* Likewise: a postmaster, which ends its children if it is asked to quit. */
+#define PROGRAM_IS_SERVER	0x200
 
 #define LOOK_INTERVAL_US	2000
 #define WATCH_INTERVAL_US	20000
@@ -114,19 +117,24 @@ supervise(const char *const *arguments)
 	(void) sigprocmask(SIG_BLOCK, &signals, NULL);
 	if (setsid() < 0 || (ended = signalfd(-1, &signals, SFD_CLOEXEC)) < 0)
 		_exit(127);
-	(void) prctl(PR_SET_PDEATHSIG, SIGTERM);
 	_exit(command_supervise(&command, ended) ? 0 : 1);
+}
+
+static int
+end_signal_of(int flags)
+{
+	if ((flags & PROGRAM_OF_USER) != 0)
+		return 0;
+	if ((flags & PROGRAM_HAS_CHILDREN) != 0)
+		return SIGTERM;
+	return (flags & PROGRAM_IS_SERVER) != 0 ? SIGQUIT : SIGKILL;
 }
 
 /* Returns -1, with errno, if there is no process for it. */
 static pid_t
 try_begin(const char *const *arguments, int flags, const char *input, int output_fd)
 {
-	pid_t		parent = getpid();
-	pid_t		child;
-
-	fflush(NULL);
-	child = fork();
+	pid_t		child = ctl_child_fork(end_signal_of(flags));
 
 	/* Both set the group, as either may run first. */
 	if (child >= 0 && (flags & PROGRAM_OF_USER) != 0)
@@ -140,11 +148,8 @@ try_begin(const char *const *arguments, int flags, const char *input, int output
 	if ((flags & PROGRAM_OF_USER) != 0)
 		(void) signal(SIGPIPE, SIG_DFL);
 	else
-	{
-		(void) prctl(PR_SET_PDEATHSIG, SIGKILL);
 		reduce_environment();
-	}
-	if (getppid() != parent || !freopen(input, "r", stdin))
+	if (!freopen(input, "r", stdin))
 		_exit(127);
 	for (SimpleStringListCell *cell = next_variables.head; cell; cell = cell->next)
 		putenv(cell->val);
@@ -234,7 +239,7 @@ ctl_program_feed(const char *const *arguments, const char *input, char **output)
 pid_t
 ctl_program_begin(const char *const *arguments, int output_fd)
 {
-	return begin(arguments, 0, DEVNULL, output_fd);
+	return begin(arguments, PROGRAM_IS_SERVER, DEVNULL, output_fd);
 }
 
 char *
@@ -248,10 +253,10 @@ ctl_program_run_shell(const char *command, int64 deadline_us)
 		return psprintf("could not start the command: %m");
 	while (waitpid(child, &status, WNOHANG) == 0)
 	{
-		/* It is not waited for: under sudo it may survive. */
+		/* It is not waited for now: under sudo it may survive. */
 		if (ctl_query_now_us() >= deadline_us)
 		{
-			(void) kill(-child, SIGKILL);
+			ctl_child_kill_group(child);
 			return pg_strdup("the command did not end in time");
 		}
 		pg_usleep(LOOK_INTERVAL_US);

@@ -47,7 +47,7 @@ extern bool ctl_program_watch(const char *const *arguments, int64 interval_us, b
 /* ctl_program_run() with a file as its standard input. */
 extern bool ctl_program_feed(const char *const *arguments, const char *input, char **output);
 
-/* Does not wait for the program, whose output goes to that descriptor. */
+/* Starts a temporary postmaster, and does not wait for it.  Its output goes to that descriptor. */
 extern pid_t ctl_program_begin(const char *const *arguments, int output_fd);
 
 /*

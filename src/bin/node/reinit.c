@@ -205,6 +205,7 @@ ctl_commands_reinit(Ctl *ctl)
 	local->start_options = local->former_options;
 	if (!ctl_file_exists(request))
 	{
+		ctl_local_check_stop(local);
 		primary = check_primary(ctl, local);
 		ctl_plan_write(request, psprintf("%d %u %d\n", Max(primary->node_id, 0), primary->timeline, primary->port));
 	}

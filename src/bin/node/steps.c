@@ -12,6 +12,7 @@
 
 #include "bin/node/steps.h"
 #include "bin/output/message.h"
+#include "bin/process/child.h"
 
 #define PAUSE_US	50000
 
@@ -97,6 +98,7 @@ static void
 handle_interrupt(int number)
 {
 	print_unfinished();
+	ctl_child_end_all();
 	_exit(EXIT_FAILURE);
 }
 

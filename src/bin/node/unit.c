@@ -15,6 +15,7 @@
 #include "bin/node/program.h"
 #include "bin/node/steps.h"
 #include "bin/node/unit.h"
+#include "bin/process/child.h"
 
 #define UNIT_DIRECTORY	"/etc/systemd/system"
 
@@ -132,13 +133,13 @@ ctl_unit_begin(const char *unit)
 		pg_fatal("invalid name \"%s\" for a systemd unit", unit);
 	name = suffix && strcmp(suffix, ".service") == 0 ? unit : psprintf("%s.service", unit);
 	drop_in = psprintf(UNIT_DIRECTORY "/%s.d/pg_leader.conf", name);
-	fflush(NULL);
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0 || (child = fork()) < 0)
+	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0 || (child = ctl_child_fork(0)) < 0)
 		pg_fatal("could not start a process for systemctl: %m");
 	close(ends[child == 0 ? 0 : 1]);
 	if (child == 0)
 		serve(ends[1]);
 	child_fd = ends[0];
+	ctl_child_set_socket(child_fd);
 }
 
 bool

@@ -17,13 +17,13 @@
 
 #include "bin/process/child.h"
 
-/* For each child: after the first limit it is killed, and after the second it is left. */
+/* After the first limit the remaining children are killed, and after the second they are left. */
 #define POLITE_LIMIT_MS		1000
 #define END_LIMIT_MS		2000
 
 typedef struct Child
 {
-	pid_t		process;
+	pid_t		process;		/* negative: all children in that group */
 	int			end_signal;		/* 0: none */
 	int			socket;			/* -1: none */
 	bool		is_given_up;
@@ -49,7 +49,7 @@ is_unreaped(const Child *child)
 {
 	siginfo_t	found;
 
-	return waitid(P_PID, (id_t) child->process, &found, WEXITED | WNOHANG | WNOWAIT) == 0;
+	return waitid(child->process > 0 ? P_PID : P_PGID, (id_t) abs(child->process), &found, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
 static void
@@ -59,8 +59,8 @@ forget_reaped(void)
 
 	for (int i = 0; i < child_count; i++)
 	{
-		if (children[i].is_given_up)
-			(void) waitpid(children[i].process, NULL, WNOHANG);
+		while (children[i].is_given_up && waitpid(children[i].process, NULL, WNOHANG) > 0)
+			;
 		if (is_unreaped(&children[i]))
 			children[kept++] = children[i];
 	}
@@ -86,6 +86,22 @@ ctl_child_give_up(pid_t child)
 	{
 		if (children[i].process == child)
 			tell_to_end(&children[i]);
+	}
+	(void) sigprocmask(SIG_SETMASK, &former, NULL);
+}
+
+/* As a subreaper, the program adopts the members whose parents die with them. */
+void
+ctl_child_kill_group(pid_t leader)
+{
+	sigset_t	former = block_signals();
+
+	(void) prctl(PR_SET_CHILD_SUBREAPER, 1);
+	(void) kill(-leader, SIGKILL);
+	for (int i = 0; i < child_count; i++)
+	{
+		if (children[i].process == leader)
+			children[i].process = -leader;
 	}
 	(void) sigprocmask(SIG_SETMASK, &former, NULL);
 }
@@ -133,6 +149,7 @@ ctl_child_prepare(void)
 	struct sigaction action = {.sa_handler = ctl_child_die};
 
 	atexit(ctl_child_end_all);
+	(void) signal(SIGCHLD, SIG_DFL);
 	sigfillset(&action.sa_mask);
 	for (size_t i = 0; i < lengthof(numbers); i++)
 	{
@@ -157,13 +174,17 @@ ctl_child_fork(int end_signal)
 	children = pg_realloc(children, (child_count + 1) * sizeof(Child));
 	child = fork();
 	saved_errno = errno;
-	if (child > 0)
-		children[child_count++] = (Child) {.process = child,.end_signal = end_signal,.socket = -1};
-	else if (child == 0)
+	if (child == 0)
 	{
 		child_count = 0;
 		if (end_signal != 0 && (prctl(PR_SET_PDEATHSIG, end_signal) != 0 || getppid() != parent))
 			_exit(127);
+	}
+	else if (child > 0)
+	{
+		const Child entry = {.process = child,.end_signal = end_signal,.socket = -1};
+
+		children[child_count++] = entry;
 	}
 	(void) sigprocmask(SIG_SETMASK, &former, NULL);
 	errno = saved_errno;

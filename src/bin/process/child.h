@@ -30,6 +30,9 @@ extern void ctl_child_set_socket(int socket);
 /* Tells a child to end, and does not wait.  It is reaped later. */
 extern void ctl_child_give_up(pid_t child);
 
+/* Kills a child that leads a process group, and that group.  They too are reaped later. */
+extern void ctl_child_kill_group(pid_t leader);
+
 /* Ends and reaps all children.  A signal handler has to call it before _exit(). */
 extern void ctl_child_end_all(void);
 

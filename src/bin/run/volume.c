@@ -122,7 +122,7 @@ clear_data_directory(const CtlLocal *local)
 
 	if (names_server(path) && (!ctl_file_exists(path) || ctl_local_is_running(local)))
 		return;
-	ctl_container_refuse_hidden_server(local);
+	ctl_local_refuse_hidden_server(local);
 	remove_stale(path);
 }
 
@@ -140,7 +140,7 @@ ctl_run_volume_take(Run *run)
 	if (access(psprintf("%s/.", local->data_directory), R_OK | W_OK) != 0 && errno != ENOENT)
 		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
 	ctl_directory_make(local->node_directory);
-	run->lock = ctl_container_lock_volume(local);
+	run->lock = ctl_container_lock_volume(local->node_directory, local->data_directory);
 	correct_modes(local->node_directory);
 	correct_modes(local->data_directory);
 	clear_data_directory(local);

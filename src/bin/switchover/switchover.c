@@ -48,6 +48,7 @@
 #include "bin/output/json.h"
 #include "bin/output/json_error.h"
 #include "bin/output/message.h"
+#include "bin/process/child.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/switchover/zone_move.h"
 #include "common/logging.h"
@@ -169,7 +170,6 @@ catch_signals(void)
 	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
 		(void) sigaction(SIGHUP, &action, NULL);
 	(void) signal(SIGPIPE, SIG_IGN);
-	(void) signal(SIGCHLD, SIG_DFL);
 }
 
 /*
@@ -179,20 +179,15 @@ catch_signals(void)
 static ForkResult
 fork_worker(int *wait_status)
 {
-	pid_t		parent = getpid();
 	pid_t		child;
 
 	catch_signals();
-	fflush(NULL);
-	child = fork();
+	child = ctl_child_fork(SIGTERM);
 	if (child < 0)
 		return FORK_FAILED;
 	if (child == 0)
 	{
 		(void) setsid();
-		(void) prctl(PR_SET_PDEATHSIG, SIGTERM);
-		if (getppid() != parent)
-			interrupted = true;
 
 		/* Whoever kills the program by its name is not to hit both. */
 		(void) prctl(PR_SET_NAME, "switchover");

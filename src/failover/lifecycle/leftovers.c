@@ -54,21 +54,10 @@ remove_half_removed_slots(const char *slots)
 	FreeDir(directory);
 }
 
-/* That of a recovery in single-user mode.  The postmaster's own is never empty here. */
-static void
-remove_empty_lock_file(const char *path)
-{
-	struct stat found;
-
-	if (lstat(path, &found) == 0 && found.st_size == 0)
-		(void) unlink(path);
-}
-
 void
 leftovers_remove(const char *directory)
 {
 	remove_half_removed_slots(psprintf("%s/pg_replslot", directory));
-	remove_empty_lock_file(psprintf("%s/postmaster.pid", directory));
 }
 
 /* ----------

@@ -193,6 +193,13 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 	ereport(LOG,
 			(errmsg("replaying WAL in single-user mode to prepare for pg_rewind")));
 	leftovers_remove(directory);
+
+	/*
+	 * The lock file of an interrupted recovery may be empty, or name what is
+	 * now another process.  That recovery has ended with its postmaster, and
+	 * PostgreSQL would also find it by its shared memory.
+	 */
+	(void) unlink(psprintf("%s/postmaster.pid", directory));
 	program_begin(&postgres, "postgres");
 	program_add(&postgres, "--single");
 	program_add(&postgres, "-D");
