@@ -20,6 +20,7 @@
 #include "bin/node/program.h"
 #include "bin/node/steps.h"
 #include "bin/node/unit.h"
+#include "bin/node/user.h"
 #include "common/file_perm.h"
 #include "fe_utils/string_utils.h"
 #include "pqexpbuffer.h"
@@ -403,6 +404,7 @@ ctl_local_find_programs(CtlLocal *local, int version)
 	/* It is installed with the library. */
 	if (!ctl_file_exists(ctl_local_program(local, "pg_leaderctl")))
 		pg_fatal("pg_leader is not installed for the PostgreSQL in \"%s\"", local->bin_directory);
+	ctl_user_lend_name(ctl_local_program(local, "postgres"));
 }
 
 char *
