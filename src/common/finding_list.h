@@ -34,6 +34,8 @@ FINDING(FINDING_CONFIG_NOT_FETCHED, "config_not_fetched", "note", SEVERITY_WARNI
 		"Correct what the error names; the node tries again by itself.")
 FINDING(FINDING_CONFIG_UNCONFIRMED, "config_unconfirmed", "note", SEVERITY_WARNING,
 		"None if its command is still running.  Otherwise, wait until the change is undone, and make it again if you want it.")
+FINDING(FINDING_SSLMODE_PENDING, "sslmode_pending", "note", SEVERITY_WARNING,
+		"Give all nodes the same options for TLS.  If they have them, see this node's log.")
 
 /* This node's part in the cluster */
 FINDING(FINDING_NOT_A_MEMBER, "not_a_member", "note", SEVERITY_WARNING,

@@ -13,6 +13,7 @@
 
 #include "clock.h"
 #include "common/server_files.h"
+#include "common/server_files.h"
 #include "config.h"
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
@@ -27,6 +28,7 @@
 #include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
+#include "utils/guc.h"
 #include "utils/guc.h"
 
 /* A refused datagram of a peer is news for this long. */
@@ -175,6 +177,16 @@ add_missing_workers(Findings *findings)
 		findings_add(findings, FINDING_WORKER_DOWN, config_node_id, "the HTTP worker is not running");
 }
 
+static void
+add_awaited_sslmode(Findings *findings)
+{
+	const char *sslmode = GetConfigOption(AWAITED_SSLMODE_SETTING, true, false);
+
+	if (sslmode != NULL && sslmode[0] != '\0')
+		findings_add(findings, FINDING_SSLMODE_PENDING, config_node_id,
+					 psprintf("sslmode \"%s\" is not in effect until all running nodes accept it", sslmode));
+}
+
 /* Notices, as anybody can send a datagram in a peer's name. */
 static void
 add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
@@ -251,6 +263,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		findings_add(&findings, FINDING_CONSUMERS_WAITING, config_node_id,
 					 "replication clients wait for WAL that is not known to be on a majority of the nodes");
 	add_missing_workers(&findings);
+	add_awaited_sslmode(&findings);
 	if (config_failover)
 	{
 		AvailabilityFacts availability = availability_facts_gather(state, &membership, now_ns);

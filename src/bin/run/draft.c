@@ -21,24 +21,8 @@
 /* A directory in the data directory, from before the first file of a draft until the cluster exists. */
 #define DRAFT_MARK		"pg_leader.draft"
 
-#define SCRIPT_DIRECTORY	"/docker-entrypoint-initdb.d"
-
 /* The arguments are quoted as for a shell. */
 #define INITDB_COMMAND	"eval \"exec \\\"\\$@\\\" $POSTGRES_INITDB_ARGS\""
-
-/* Scripts for the official image may call that function. */
-#define SCRIPT_COMMAND \
-"set -e -o pipefail\n" \
-"export PGUSER=$POSTGRES_USER\n" \
-"docker_process_sql() { psql -X -w -v ON_ERROR_STOP=1 --dbname=\"$POSTGRES_DB\" \"$@\"; }\n" \
-"case $0 in\n" \
-"*.sh) if [ -x \"$0\" ]; then \"$0\"; else . \"$0\"; fi ;;\n" \
-"*.sql) docker_process_sql -f \"$0\" ;;\n" \
-"*.sql.gz) gzip -dc <\"$0\" | docker_process_sql ;;\n" \
-"*.sql.xz) xz -dc <\"$0\" | docker_process_sql ;;\n" \
-"*.sql.zst) zstd -dc <\"$0\" | docker_process_sql ;;\n" \
-"*) echo 'it is ignored, as its name is not that of a script' ;;\n" \
-"esac"
 
 static const char *mistake = NULL;
 
@@ -122,40 +106,12 @@ make_database(const CtlLocal *local)
 	ctl_file_write(hba_file, psprintf("%s\nhost all all all %s\n", ctl_file_read(hba_file, NULL), method));
 }
 
-static void
-run_scripts(const CtlLocal *local)
-{
-	const char *directory = variable("PG_LEADER_INITDB_DIRECTORY", SCRIPT_DIRECTORY);
-
-	if (access(psprintf("%s/.", directory), R_OK) != 0 && (errno != ENOENT || strcmp(directory, SCRIPT_DIRECTORY) != 0))
-		pg_fatal("could not read directory \"%s\": %m", directory);
-	for (char **name = ctl_directory_list(directory); *name; name++)
-	{
-		const char *path = ctl_path(directory, *name);
-		const char *const arguments[] = {"/bin/bash", "-c", SCRIPT_COMMAND, path, NULL};
-
-		/* Kubernetes has such names in each volume of a ConfigMap. */
-		if ((*name)[0] == '.')
-			continue;
-		ctl_say("running \"%s\"", path);
-		ctl_program_set_variable("PATH", psprintf("%s:%s", local->bin_directory, variable("PATH", "/usr/bin:/bin")));
-		ctl_program_set_variable("PGPASSWORD", variable("POSTGRES_PASSWORD", ""));
-		ctl_program_set_variable("PGDATA", local->data_directory);
-		ctl_program_set_variable("PGHOST", ctl_local_host(local));
-		ctl_program_set_variable("PGPORT", psprintf("%d", ctl_local_port(local)));
-		if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, NULL))
-			pg_fatal("initialization script \"%s\" failed", path);
-	}
-}
-
 /* Before "init", which then verifies and completes whatever the scripts make of the configuration. */
 static void
 fill_database(const Run *run)
 {
 	CtlLocal   *local = run->local;
-	const char *database = variable("POSTGRES_DB", "");
 	const char *const sync[] = {ctl_local_program(local, "initdb"), "--sync-only", "-D", local->data_directory, NULL};
-	PGconn	   *connection;
 	char	   *output;
 
 	simple_string_list_append(&local->start_options, psprintf("--port=%d", run->self->port));
@@ -164,11 +120,7 @@ fill_database(const Run *run)
 		simple_string_list_append(&local->start_options, psprintf("--%s", cell->val));
 
 	ctl_local_start(local);
-	connection = ctl_local_connect(local);
-	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_database WHERE datname = $1", database, NULL)) == 0)
-		ctl_sql(connection, psprintf("CREATE DATABASE %s", PQescapeIdentifier(connection, database, strlen(database))), NULL);
-	PQfinish(connection);
-	run_scripts(local);
+	ctl_scripts_run(local, ctl_local_data_file(local, DRAFT_MARK "/prologue"));
 	ctl_local_stop(local);
 	if (!ctl_program_run(sync, 0, &output))
 		ctl_fail(output, NULL, "could not sync the new database");

@@ -4,7 +4,12 @@
  *		Brings the configuration into line with the options of "run", at each start.
  *
  * Only the options that have changed are applied.  So no check stands between a crash and the
- * recovery from it, and what "config" has set since then stays.
+ * recovery from it, and what "config" has set since then stays.  What an option has done is taken
+ * back when it is no longer given, so that the former options always bring the node back.
+ *
+ * RUN_OPTIONS_FILE has a line for each option that is in effect, after an empty one.  Before any other file
+ * changes, the lines that are about to come or go get a prefix.  After an interruption, such an option is
+ * applied if it is given, and taken back if it is not.  Version 0.4 ignores these lines.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,72 +21,205 @@
 #include "bin/node/http_address.h"
 #include "bin/node/plan.h"
 #include "bin/node/steps.h"
+#include "bin/node/tls.h"
+#include "bin/node/trial.h"
 #include "bin/run/run.h"
 
-/* A line for each, after an empty one.  Of several values of a setting, the last counts. */
+/* How lines begin.  Any other line is NAME=VALUE. */
+#define HTTP_LINE		"--http-address "
+#define TLS_LINE		"--tls "
+#define UNSURE_LINE		"-? "
+
+#define CONNINFO_LINE	"primary_conninfo="
+
+/* ----------
+ * The record of the options
+ * ----------
+ */
+
+/* The rest of a line that begins so; otherwise NULL. */
+static const char *
+after(const char *line, const char *beginning)
+{
+	return pg_strncasecmp(line, beginning, strlen(beginning)) == 0 ? line + strlen(beginning) : NULL;
+}
+
+static char *
+name_of(const char *setting)
+{
+	return pnstrdup(setting, strcspn(setting, "="));
+}
+
+static bool
+has_line(const char *text, const char *line)
+{
+	return strstr(text, psprintf("\n%s\n", line)) != NULL;
+}
+
+/* Of several values of a setting, the last counts. */
 static char *
 describe_options(const CtlLocalOptions *options)
 {
 	const CtlSetup setup = {.options = options};
-	char	   *text = psprintf("\n--http-address %s\n--tls %s\n", options->http_address ? options->http_address : "", options->tls);
+	char	   *text = psprintf("\n" HTTP_LINE "%s\n" TLS_LINE "%s\n", options->http_address ? options->http_address : "", options->tls);
 
 	for (const SimpleStringListCell *cell = options->settings.head; cell; cell = cell->next)
 	{
-		if (ctl_setup_given(&setup, pnstrdup(cell->val, strcspn(cell->val, "="))) == strchr(cell->val, '=') + 1)
+		if (ctl_setup_given(&setup, name_of(cell->val)) == strchr(cell->val, '=') + 1)
 			text = psprintf("%s%s\n", text, cell->val);
 	}
 	return text;
 }
 
-/* The settings that only the first of two such texts has. */
-static SimpleStringList
-subtract(const char *options, const char *others)
+static const char *
+read_record(const Run *run)
 {
-	SimpleStringList settings = {0};
+	const char *text = ctl_file_read(ctl_local_node_file(run->local, RUN_OPTIONS_FILE), NULL);
 
-	for (char *rest = pg_strdup(options); rest;)
+	return text ? text : "\n";
+}
+
+static void
+write_record(const Run *run, const char *text)
+{
+	if (strcmp(read_record(run), text) != 0)
+		ctl_file_write_bytes(ctl_local_node_file(run->local, RUN_OPTIONS_FILE), text, strlen(text), S_IRUSR | S_IWUSR);
+}
+
+/* The options that the first record has or may have, unless the second certainly has them. */
+static SimpleStringList
+subtract(const char *record, const char *other)
+{
+	SimpleStringList lines = {0};
+
+	for (char *rest = pg_strdup(record); rest;)
 	{
 		const char *line = strsep(&rest, "\n");
 
-		if (line[0] != '-' && strchr(line, '=') && !strstr(others, psprintf("\n%s\n", line)))
-			simple_string_list_append(&settings, line);
+		if (after(line, UNSURE_LINE))
+			line = after(line, UNSURE_LINE);
+		if (line[0] != '\0' && !has_line(other, line) && !simple_string_list_member(&lines, line))
+			simple_string_list_append(&lines, line);
 	}
-	return settings;
+	return lines;
 }
 
-/* The node would not work with PostgreSQL's defaults for some. */
-static const char *
-drop_if_given(const char *name, const char *value, void *settings)
+void
+ctl_run_options_announce(const Run *run)
 {
-	static const char *const needed[] = {
-		"shared_preload_libraries", "max_worker_processes", "listen_addresses", "primary_conninfo", "wal_log_hints",
+	const char *former = read_record(run);
+	const char *wanted = describe_options(&run->options);
+	const char *text = "\n";
+
+	for (const SimpleStringListCell *cell = subtract(psprintf("%s%s", former, wanted), "").head; cell; cell = cell->next)
+		text = psprintf("%s%s%s\n", text, has_line(former, cell->val) && has_line(wanted, cell->val) ? "" : UNSURE_LINE, cell->val);
+	write_record(run, text);
+}
+
+/* ----------
+ * Taking options back
+ * ----------
+ */
+
+/* The options that are gone, and the file that is being rewritten. */
+typedef struct Removal
+{
+	const CtlSetup *given;		/* with all present options */
+	const SimpleStringList *lines;
+	bool		is_own_file;
+} Removal;
+
+/* The value that one of the lines gives to that setting, or to an option that begins so; otherwise NULL. */
+static const char *
+find_value(const SimpleStringList *lines, const char *beginning)
+{
+	for (const SimpleStringListCell *cell = lines->head; cell; cell = cell->next)
+	{
+		if (after(cell->val, beginning) && after(cell->val, beginning)[0] != '\0')
+			return after(cell->val, beginning);
+	}
+	return NULL;
+}
+
+/* The present connection string, without the parameters that those lines have given. */
+static const char *
+remove_parameters(const char *conninfo, const SimpleStringList *lines)
+{
+	static const char *const of_login[] = {"user", "pass*", NULL};
+
+	for (const SimpleStringListCell *cell = lines->head; cell; cell = cell->next)
+	{
+		const char *given = after(cell->val, TLS_LINE) ? after(cell->val, TLS_LINE) : after(cell->val, CONNINFO_LINE);
+		const PQconninfoOption *option = given ? PQconninfoParse(given, NULL) : NULL;
+
+		for (; option && option->keyword; option++)
+		{
+			const char *const keyword[] = {option->keyword, NULL};
+
+			if (option->val && !ctl_is_listed(option->keyword, of_login))
+				conninfo = ctl_conninfo_select(conninfo, keyword, false);
+		}
+	}
+	return conninfo;
+}
+
+/* A CtlRewriter.  A value that somebody else has set in the meantime stays. */
+static const char *
+remove_setting(const char *name, const char *value, void *context)
+{
+	static const char *const of_identity[] = {
 		"pg_leader.cluster_name", "pg_leader.failover", "pg_leader.witness", "pg_leader.node_id",
 		"pg_leader.secret_file", "pg_leader.state_directory", NULL
 	};
 
-	return simple_string_list_member(settings, psprintf("%s=%s", name, value)) && !ctl_is_listed(name, needed) ? NULL : value;
+	/* The command has added to these, so the file need not have the value that was given. */
+	static const char *const extended[] = {"shared_preload_libraries", "listen_addresses", NULL};
+	const Removal *removal = context;
+
+	if (pg_strcasecmp(name, "primary_conninfo") == 0)
+		return remove_parameters(value, removal->lines);
+	if (ctl_is_listed(name, of_identity) || (ctl_is_listed(name, extended) && ctl_setup_given(removal->given, name)))
+		return value;
+	for (const SimpleStringListCell *cell = removal->lines->head; cell; cell = cell->next)
+	{
+		const char *given = after(cell->val, psprintf("%s=", name));
+
+		if (given && (strcmp(given, value) == 0 || (removal->is_own_file && ctl_is_listed(name, extended))))
+			return NULL;
+	}
+	return value;
 }
 
-void
-ctl_run_options_apply(Run *run)
+static void
+remove_settings(const CtlSetup *given, const SimpleStringList *lines)
 {
 	static const char *const files[] = {"postgresql.conf", OWN_CONFIG_FILE, "postgresql.auto.conf"};
-	const char *path = ctl_local_node_file(run->local, RUN_OPTIONS_FILE);
-	const char *wanted = describe_options(&run->options);
-	char	   *former = ctl_file_read(path, NULL);
-	SimpleStringList dropped = subtract(former ? former : "", wanted);
-	CtlSetup   *setup;
+	CtlEditor  *editor;
 
-	if (former && strcmp(former, wanted) == 0)
-		return;
-	if (ctl_file_exists(ctl_local_data_file(run->local, REJOIN_PLAN_FILE)))
+	for (size_t i = 0; i < lengthof(files); i++)
 	{
-		pg_log_warning("the changed options take effect at the next start, as the server has to finish a rejoin");
-		return;
+		const char *file = ctl_local_data_file(given->local, files[i]);
+		Removal		removal = {.given = given,.lines = lines,.is_own_file = strcmp(files[i], OWN_CONFIG_FILE) == 0};
+
+		if (ctl_plan_exists(file))
+			ctl_plan_write(file, ctl_editor_rewrite(ctl_plan_read(file, NULL), remove_setting, &removal));
 	}
-	run->options.settings = subtract(wanted, former ? former : "");
-	setup = ctl_setup_begin(run->ctl);
-	ctl_local_find_programs(setup->local, setup->local->version);
+	editor = ctl_local_editor(given->local);
+	if (!ctl_editor_is_preloaded(editor))
+		ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
+	ctl_editor_save(editor);
+}
+
+/* ----------
+ * A start
+ * ----------
+ */
+
+CtlSetup *
+ctl_run_options_begin(const Run *run)
+{
+	CtlSetup   *setup = ctl_setup_begin(run->ctl);
+
 	setup->file = ctl_setup_read_secrets(setup->local);
 	if (!setup->file->secret || !setup->file->password)
 		pg_fatal("node directory \"%s\" lacks the secret or the password", setup->local->node_directory);
@@ -89,18 +227,74 @@ ctl_run_options_apply(Run *run)
 	setup->pg_port = run->self->port;
 	setup->udp_port = ctl_setup_configured_port(setup->local);
 	setup->is_witness = ctl_editor_get_boolean(ctl_local_editor(setup->local), "pg_leader.witness", false);
-	for (size_t i = 0; dropped.head && i < lengthof(files); i++)
-	{
-		const char *file = ctl_local_data_file(setup->local, files[i]);
+	setup->is_update = true;
+	return setup;
+}
 
-		if (ctl_plan_exists(file))
-			ctl_plan_write(file, ctl_editor_rewrite(ctl_plan_read(file, NULL), drop_if_given, &dropped));
+/* Another user ID or image may be unable to use the default. */
+static bool
+lacks_socket_directory(const Run *run)
+{
+	return strcmp(ctl_setup_socket_directory(), DEFAULT_PGSOCKET_DIR) != 0 &&
+		!ctl_editor_get(ctl_local_editor(run->local), "unix_socket_directories", NULL);
+}
+
+static bool
+concerns_tls(const SimpleStringList *lines)
+{
+	return find_value(lines, TLS_LINE) || find_value(lines, CONNINFO_LINE) || find_value(lines, "ssl=");
+}
+
+void
+ctl_run_options_apply(Run *run)
+{
+	const CtlLocalOptions all = run->options;
+	const char *wanted = describe_options(&all);
+	const char *former = read_record(run);
+	const SimpleStringList removed = subtract(former, wanted);
+	const SimpleStringList added = subtract(wanted, former);
+	const CtlEditor *before = ctl_local_editor(run->local);
+	CtlSetup   *setup;
+	CtlSetup	given;
+
+	if (!removed.head && !added.head && !lacks_socket_directory(run))
+		return;
+	if (!ctl_file_exists(ctl_local_data_file(run->local, CTL_CONTROL_FILE)) &&
+		ctl_file_exists(ctl_local_data_file(run->local, REJOIN_PLAN_FILE)))
+	{
+		pg_log_warning("the changed options take effect at the next start, as the server has to finish a rejoin");
+		return;
 	}
+	run->options.tls = "";
+	run->options.settings.head = run->options.settings.tail = NULL;
+	for (const SimpleStringListCell *cell = added.head; cell; cell = cell->next)
+	{
+		if (cell->val[0] != '-')
+			simple_string_list_append(&run->options.settings, cell->val);
+	}
+	setup = ctl_run_options_begin(run);
+	ctl_local_find_programs(setup->local, setup->local->version);
+	given = *setup;
+	given.options = &all;
+
+	if (removed.head)
+		remove_settings(&given, &removed);
+	if (!all.http_address && !ctl_setup_given(&given, HTTP_SETTING) &&
+		(find_value(&removed, HTTP_LINE) || find_value(&removed, HTTP_SETTING "=")))
+		run->options.http_address = "off";
 	ctl_setup_check_cluster_name(setup, setup->file->cluster_name);
 	ctl_http_choose_address(setup, NULL);
+
+	/* The copy in the join file would bring back what has been removed. */
+	setup->file->tls = remove_parameters(setup->file->tls ? setup->file->tls : "", &removed);
 	ctl_setup_update(setup);
-	ctl_setup_verify(setup, NULL);
+	if (removed.head || lacks_socket_directory(run))
+		ctl_setup_fill_gaps(&given, find_value(&removed, "max_worker_processes=") != NULL);
+	ctl_tls_change_plan(run, setup, &all, before, concerns_tls(&removed) || concerns_tls(&added));
+
+	run->options = all;
+	ctl_run_options_announce(run);
 	ctl_plan_apply(NULL);
-	ctl_file_write_bytes(path, wanted, strlen(wanted), S_IRUSR | S_IWUSR);
 	ctl_steps_keep();
+	write_record(run, wanted);
 }

@@ -70,6 +70,7 @@ end_descendants(int status, void *run)
 
 	if (getpid() != ((const Run *) run)->process)
 		return;
+	ctl_child_end_all();
 	while (has_children() && ctl_query_now_us() < began_us + KILL_LIMIT_US)
 	{
 		if (ctl_query_now_us() >= began_us + GRACE_US)
@@ -137,21 +138,32 @@ await_signal(Run *run, pid_t child, int *status)
 	}
 }
 
+static pid_t
+begin_work(Run *run, void (*work) (Run *run))
+{
+	pid_t		child = begin_child();
+	sigset_t	none;
+
+	if (child != 0)
+		return child;
+	sigemptyset(&none);
+	(void) sigprocmask(SIG_SETMASK, &none, NULL);
+	work(run);
+	exit(EXIT_SUCCESS);
+}
+
+void
+ctl_run_process_accompany(Run *run, void (*work) (Run *run))
+{
+	(void) begin_work(run, work);
+}
+
 int
 ctl_run_process_work(Run *run, void (*work) (Run *run))
 {
-	pid_t		child = begin_child();
+	pid_t		child = begin_work(run, work);
 	int			status = 0;
 
-	if (child == 0)
-	{
-		sigset_t	none;
-
-		sigemptyset(&none);
-		(void) sigprocmask(SIG_SETMASK, &none, NULL);
-		work(run);
-		exit(EXIT_SUCCESS);
-	}
 	for (int number; (number = await_signal(run, child, &status)) != 0;)
 	{
 		if (number != SIGINT && number != SIGQUIT && number != SIGTERM)

@@ -306,6 +306,7 @@ set_up(Run *run)
 {
 	int			failures = 0;
 
+	ctl_run_options_announce(run);
 	if (run->self == run->nodes)
 		run->creation = choose_creation(run);
 	for (;;)
@@ -365,6 +366,7 @@ ctl_commands_run(Ctl *ctl)
 	read_nodes(&run);
 	find_self(&run);
 	ctl_draft_read_variables();
+	ctl_volume_owner_prepare(&run);
 	run.local = ctl_local_find(&run.options);
 	run.options.directory = run.local->data_directory;
 	ctl_program_keep_environment();
@@ -385,6 +387,8 @@ ctl_commands_run(Ctl *ctl)
 		memset(password, 0, strlen(password));
 	ctl_run_volume_clear_sockets(&run);
 	ctl_container_begin_service(run.lock);
+	if (ctl_tls_change_is_awaited(&run))
+		ctl_run_process_accompany(&run, ctl_tls_change_await);
 	ctl_run_process_serve(&run);
 	return CTL_NO;
 }

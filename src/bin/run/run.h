@@ -83,7 +83,37 @@ typedef struct Run
 extern CtlExit ctl_commands_run(Ctl *ctl);
 
 /* run/options.c */
+
+/* Before any file is changed for the options: records that they may be in effect. */
+extern void ctl_run_options_announce(const Run *run);
+
+/* ctl_setup_begin() for a node that is set up. */
+extern CtlSetup *ctl_run_options_begin(const Run *run);
+
+/* It changes run->options, so a child does that. */
 extern void ctl_run_options_apply(Run *run);
+
+/* run/tls_change.c */
+
+/*
+ * Completes the plan for changed options, and verifies it.  "all" has the unchanged options too, and "before" is
+ * the former configuration.  "has_changed" is about the options for TLS.
+ */
+extern void ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const CtlEditor *before, bool has_changed);
+
+/* Does --sslmode wait for other nodes?  Then a child calls the second, which returns when it is in effect. */
+extern bool ctl_tls_change_is_awaited(const Run *run);
+extern void ctl_tls_change_await(Run *run);
+
+/* run/scripts.c */
+
+/* Also creates POSTGRES_DB.  It may write the file that is named. */
+extern void ctl_scripts_run(const CtlLocal *local, const char *scratch_file);
+
+/* run/volume_owner.c */
+
+/* Before ctl_local_find(), which refuses the directory of another user. */
+extern void ctl_volume_owner_prepare(const Run *run);
 
 /* run/process.c */
 
@@ -95,6 +125,9 @@ extern void ctl_run_process_begin(Run *run);
  * to stop waits for none, and ends the program.
  */
 extern int	ctl_run_process_work(Run *run, void (*work) (Run *run));
+
+/* The same, but it does not wait.  The child ends with the program. */
+extern void ctl_run_process_accompany(Run *run, void (*work) (Run *run));
 
 /* Runs the server, and ends the program as that has ended. */
 extern void ctl_run_process_serve(Run *run);

@@ -1,0 +1,236 @@
+/*-------------------------------------------------------------------------
+ *
+ * tls_change.c
+ *		Changes how the nodes use TLS, although they get their new options one at a time.
+ *
+ * The first node that demanded TLS could not follow a primary that has none yet, and the update would never go on.
+ * So a node presents its certificate at once, but keeps its former sslmode until the primary accepts a
+ * login with the new one, and no running node accepts only the former.  It thus never accepts less
+ * than it did before.  Meanwhile AWAITED_SSLMODE_SETTING is set, which the server reports as a finding, and
+ * a child of "run" asks the nodes again and again.  The same holds for "disable", which the others may still reject.
+ *
+ * A node that is created or joins with the options gets no such delay.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "bin/node/access.h"
+#include "bin/node/files.h"
+#include "bin/node/plan.h"
+#include "bin/node/steps.h"
+#include "bin/node/tls.h"
+#include "bin/process/child.h"
+#include "bin/run/run.h"
+
+#define ROUND_US			2000000L
+#define REMINDER_ROUNDS		30
+
+#define STATUS_QUERY \
+"SELECT is_leader AND NOT pg_is_in_recovery() AS is_primary, current_setting('pg_leader.witness') = 'on' AS is_witness" \
+" FROM pg_leader_status"
+
+static const char *
+sslmode_of(const char *tls)
+{
+	const char *sslmode = ctl_conninfo_get(tls, "sslmode");
+
+	return sslmode[0] != '\0' ? sslmode : "prefer";
+}
+
+static const char *
+configured_tls(const CtlEditor *editor)
+{
+	return ctl_tls_override("", ctl_editor_get(editor, "primary_conninfo", ""));
+}
+
+static const char *
+given_tls(const CtlLocalOptions *options)
+{
+	const CtlSetup setup = {.options = options};
+	const char *conninfo = ctl_setup_given(&setup, "primary_conninfo");
+
+	return ctl_tls_override(conninfo ? conninfo : "", options->tls);
+}
+
+bool
+ctl_tls_change_is_awaited(const Run *run)
+{
+	return ctl_editor_get(ctl_local_editor(run->local), AWAITED_SSLMODE_SETTING, NULL) != NULL;
+}
+
+/* ----------
+ * Asking the nodes
+ * ----------
+ */
+
+/* The answer to STATUS_QUERY, or NULL. */
+static const PGresult *
+ask(const Run *run, const RunNode *node, const char *tls, char **error)
+{
+	const char *directory = run->local->data_directory;
+	PGconn	   *connection = ctl_sql_connect(node->host, node->port, "postgres", NODE_ROLE, ctl_setup_read_secrets(run->local)->password,
+											 ctl_tls_resolve(tls, directory, directory), error);
+	const PGresult *status = connection ? ctl_sql_try(connection, STATUS_QUERY, NULL) : NULL;
+
+	if (connection && !status)
+		*error = ctl_answer_error(connection);
+	PQfinish(connection);
+	return status;
+}
+
+/* Why the node cannot go from "present" to "wanted" yet; NULL if it can.  A witness needs no certificate. */
+static const char *
+find_obstacle(const Run *run, const char *present, const char *wanted)
+{
+	bool		has_primary = false;
+
+	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
+	{
+		char	   *error;
+		char	   *ignored;
+		const PGresult *status = ask(run, node, wanted, &error);
+
+		if (status)
+			has_primary |= ctl_sql_is(status, "is_primary");
+		else if ((status = ask(run, node, present, &ignored)) != NULL && !ctl_sql_is(status, "is_witness"))
+			return error;
+	}
+	return has_primary ? NULL : "No primary has answered.";
+}
+
+static void
+report_obstacle(const char *present, const char *wanted, const char *obstacle)
+{
+	pg_log_warning("this node uses sslmode \"%s\" until all running nodes accept \"%s\"", sslmode_of(present), sslmode_of(wanted));
+	pg_log_warning_detail("%s", obstacle);
+}
+
+/* ----------
+ * The files
+ * ----------
+ */
+
+/* Plans primary_conninfo and the join file.  With an sslmode among the options, pg_hba.conf will follow. */
+static void
+plan_parameters(Run *run, CtlSetup *setup, const char *tls, const char *awaited)
+{
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+	const char *others = ctl_conninfo_select(ctl_editor_get(editor, "primary_conninfo", ""), ctl_tls_keywords, false);
+
+	if (strcmp(configured_tls(editor), tls) != 0)
+		ctl_editor_set(editor, "primary_conninfo", psprintf("%s%s%s", others, tls[0] != '\0' ? " " : "", tls));
+	if (awaited)
+		ctl_editor_set(editor, AWAITED_SSLMODE_SETTING, sslmode_of(awaited));
+	else
+		ctl_editor_unset(editor, AWAITED_SSLMODE_SETTING);
+	ctl_editor_save(editor);
+	setup->file->tls = tls;
+	ctl_setup_plan_secrets(setup);
+	run->options.tls = ctl_conninfo_add(run->options.tls, "sslmode", sslmode_of(tls));
+}
+
+/* The parameters for the time until all nodes have "wanted"; NULL if those can be used at once. */
+static const char *
+choose_interim(const char *former, const char *wanted)
+{
+	static const char *const authority[] = {"sslrootcert", NULL};
+
+	if (!ctl_tls_demands(wanted, "allow") && ctl_tls_demands(former, "allow"))
+		return "sslmode='prefer'";
+	if (!ctl_tls_demands(wanted, "require") || ctl_tls_demands(former, sslmode_of(wanted)))
+		return NULL;
+
+	/* With an authority, libpq verifies certificates in any mode. */
+	if (ctl_conninfo_get(former, "sslrootcert")[0] == '\0')
+		wanted = ctl_conninfo_select(wanted, authority, false);
+	return ctl_tls_override(wanted, ctl_conninfo_add("", "sslmode", sslmode_of(former)));
+}
+
+void
+ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const CtlEditor *before, bool has_changed)
+{
+	const CtlEditor *editor = ctl_local_editor(setup->local);
+	const char *given = given_tls(all);
+	const char *wanted = ctl_tls_override(configured_tls(editor), given);
+	bool		has_ssl = ctl_editor_get_boolean(editor, "ssl", false);
+	const char *interim;
+	const char *obstacle;
+
+	if (!has_changed && !ctl_tls_change_is_awaited(run))
+	{
+		ctl_setup_verify(setup, NULL);
+		return;
+	}
+
+	/* The demand may have come from the primary, or from an option that version 0.4 has not taken back. */
+	if (!has_ssl && !setup->is_witness && ctl_conninfo_get(given, "sslmode")[0] == '\0' && ctl_tls_demands(wanted, "require"))
+		wanted = given;
+	run->options.tls = given;
+	plan_parameters(run, setup, wanted, NULL);
+	ctl_setup_verify(setup, NULL);
+
+	interim = choose_interim(configured_tls(before), wanted);
+	if (interim && (obstacle = find_obstacle(run, interim, wanted)) != NULL)
+	{
+		report_obstacle(interim, wanted, obstacle);
+		plan_parameters(run, setup, interim, wanted);
+		(void) ctl_access_plan(setup->local, setup->file, setup->options);
+	}
+	else if (strcmp(sslmode_of(configured_tls(before)), sslmode_of(wanted)) != 0)
+		ctl_say("this node now uses sslmode \"%s\"", sslmode_of(wanted));
+}
+
+/* ----------
+ * While the server runs
+ * ----------
+ */
+
+/* The start has verified the result.  The mark goes last, so an interrupted attempt is repeated. */
+static bool
+try_to_finish(Run *run, bool reports)
+{
+	const char *present = configured_tls(ctl_local_editor(run->local));
+	const char *wanted = ctl_tls_override(present, given_tls(&run->options));
+	const char *obstacle = ctl_local_is_running(run->local) ? find_obstacle(run, present, wanted) : "The server does not run.";
+	CtlSetup   *setup;
+
+	if (obstacle && reports)
+		report_obstacle(present, wanted, obstacle);
+	if (obstacle)
+		return false;
+	setup = ctl_run_options_begin(run);
+	plan_parameters(run, setup, wanted, wanted);
+	(void) ctl_access_plan(setup->local, setup->file, setup->options);
+	ctl_plan_next_stage();
+	plan_parameters(run, setup, wanted, NULL);
+	ctl_plan_apply(NULL);
+	ctl_steps_keep();
+	ctl_local_reload(setup->local);
+	ctl_say("this node now uses sslmode \"%s\"", sslmode_of(wanted));
+	return true;
+}
+
+/* Each attempt has a process of its own, as it frees no memory, and ends at any error. */
+void
+ctl_tls_change_await(Run *run)
+{
+	int			status = -1;
+
+	/* A signal to the whole process group asks for a reload. */
+	(void) signal(SIGHUP, SIG_IGN);
+	for (int round = 1; status != 0; round++)
+	{
+		pid_t		child;
+
+		pg_usleep(ROUND_US);
+		if ((child = ctl_child_fork(SIGKILL)) == 0)
+			exit(try_to_finish(run, round % REMINDER_ROUNDS == 0) ? EXIT_SUCCESS : EXIT_FAILURE);
+		if (child > 0)
+			(void) waitpid(child, &status, 0);
+	}
+}

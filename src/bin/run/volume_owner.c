@@ -1,0 +1,207 @@
+/*-------------------------------------------------------------------------
+ *
+ * volume_owner.c
+ *		Makes the volume usable by the user ID under which "run" has been started.
+ *
+ * With fsGroup, Kubernetes opens all files to a group, but does not change their owner.  That suffices for
+ * most files.  But the server has to own its data directory, its state directory and its secrets, and only root
+ * can change an owner.  So each of these directories is replaced by a new one, into which its entries move,
+ * and the secrets are copied.  No other file is copied, as a node does not trust a copy of its state.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <ftw.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/node/files.h"
+#include "bin/node/steps.h"
+#include "bin/node/user.h"
+#include "bin/run/run.h"
+
+/* Of the directory that is to replace another.  While it exists, the entries of both belong together. */
+#define SUCCESSOR_SUFFIX	".new_owner"
+
+#define OPEN_DIRECTORIES	8
+
+/* As in the image. */
+#define USUAL_USER_ID		999
+
+#define OWNER_HINT \
+"Go back to the former user ID, give the files to the new one with \"chown -R\", or in Kubernetes change fsGroup too."
+
+/* ----------
+ * Root
+ * ----------
+ */
+
+static bool
+is_unused(const char *directory)
+{
+	char	  **names = ctl_directory_list(directory);
+	struct stat found;
+
+	if (lstat(directory, &found) != 0)
+		return errno == ENOENT;
+	return S_ISDIR(found.st_mode) && found.st_uid == 0 && (!names[0] || (strcmp(names[0], "lost+found") == 0 && !names[1]));
+}
+
+static void
+hand_over(char *directory)
+{
+	const struct passwd *usual = getpwnam("postgres");
+
+	if (pg_mkdir_p(directory, S_IRWXU | S_IRGRP | S_IXGRP | S_IROTH | S_IXOTH) != 0 || chmod(directory, S_IRWXU) != 0 ||
+		lchown(directory, usual ? usual->pw_uid : USUAL_USER_ID, usual ? usual->pw_gid : (gid_t) -1) != 0)
+		ctl_fail("PostgreSQL does not run as root.", "Start the container under any other user ID.",
+				 "could not give directory \"%s\" to an ordinary user: %m", directory);
+}
+
+/* Root goes on as the owner of the data directory, who may be unable to write to a new volume. */
+static void
+prepare_as_root(char *data_directory, char *node_directory)
+{
+	if (!is_unused(data_directory))
+		return;
+	if (is_unused(node_directory) && (!ctl_file_exists(data_directory) || !ctl_is_mount_point(data_directory)))
+		hand_over(node_directory);
+	hand_over(data_directory);
+}
+
+/* ----------
+ * The files of another user
+ * ----------
+ */
+
+static char *
+successor_of(const char *directory)
+{
+	return psprintf("%s" SUCCESSOR_SUFFIX, directory);
+}
+
+static bool
+is_foreign(const char *path)
+{
+	struct stat found;
+
+	return lstat(path, &found) == 0 && !S_ISLNK(found.st_mode) && found.st_uid != geteuid();
+}
+
+static bool
+needs_replacing(const char *directory)
+{
+	return is_foreign(directory) || ctl_file_exists(successor_of(directory));
+}
+
+static int
+check_access(const char *path, const struct stat *found, int kind, struct FTW *place)
+{
+	if (kind != FTW_SL && !strstr(path, "/lost+found") && access(path, R_OK | W_OK | (kind == FTW_F ? 0 : X_OK)) != 0)
+		ctl_fail(NULL, OWNER_HINT, "user ID %ld cannot use \"%s\", which belongs to user ID %ld",
+				 (long) geteuid(), path, (long) found->st_uid);
+	return 0;
+}
+
+static void
+check_replaceable(const char *directory)
+{
+	const char *parent = ctl_path_parent(directory);
+	struct stat of_parent;
+
+	if (!needs_replacing(directory))
+		return;
+	(void) nftw(directory, check_access, OPEN_DIRECTORIES, FTW_PHYS);
+	if (ctl_is_mount_point(directory) || access(parent, W_OK) != 0 || stat(parent, &of_parent) != 0 ||
+		((of_parent.st_mode & S_ISVTX) != 0 && is_foreign(parent)))
+		ctl_fail(NULL, "Give it to this user with \"chown -R\", or mount a writable volume one level above it.",
+				 "directory \"%s\" belongs to another user, and cannot be replaced", directory);
+}
+
+/* The group keeps its rights for now, so that any of the two users can finish the work. */
+static void
+replace_directory(const char *directory)
+{
+	const char *successor = successor_of(directory);
+
+	while (needs_replacing(directory))
+	{
+		if (mkdir(successor, S_IRWXU | S_IRWXG) != 0 && errno != EEXIST)
+			pg_fatal("could not create directory \"%s\": %m", successor);
+		for (char **name = ctl_directory_list(directory); *name; name++)
+			ctl_file_rename(ctl_path(directory, *name), ctl_path(successor, *name));
+		ctl_file_rename(successor, directory);
+	}
+}
+
+static void
+copy_secret(const char *path)
+{
+	size_t		length;
+	const char *bytes = is_foreign(path) ? ctl_file_read(path, &length) : NULL;
+
+	if (bytes)
+		ctl_file_write_bytes(path, bytes, length, S_IRUSR | S_IWUSR);
+}
+
+/* The lock keeps this away from a volume on which another container still runs.  The caller closes it. */
+static int
+lock_volume(const char *data_directory, const char *node_directory)
+{
+	int			fd = open(ctl_path(node_directory, RUN_LOCK_FILE), O_RDWR | O_CLOEXEC);
+
+	if (fd >= 0)
+		ctl_file_lock_open(fd, data_directory);
+	return fd;
+}
+
+/* Each step can be repeated.  The secrets come before the last directory, which shows that work is left. */
+static void
+take_over(const char *data_directory, const char *node_directory)
+{
+	static const char *const secrets[] = {NODE_SECRET_FILE, NODE_PASSWORD_FILE, NODE_JOIN_FILE};
+	const char *state_directory = ctl_path(node_directory, NODE_STATE);
+	mode_t		mask;
+	int			lock;
+
+	check_replaceable(data_directory);
+	check_replaceable(node_directory);
+	check_replaceable(state_directory);
+	lock = lock_volume(data_directory, node_directory);
+	ctl_say("taking over the volume from another user ID");
+	mask = umask(S_IRWXO);
+	replace_directory(node_directory);
+	replace_directory(state_directory);
+	for (size_t i = 0; i < lengthof(secrets); i++)
+		copy_secret(ctl_path(node_directory, secrets[i]));
+	copy_secret(ctl_path(data_directory, "server.key"));
+	replace_directory(data_directory);
+	umask(mask);
+	if (lock >= 0)
+		close(lock);
+}
+
+void
+ctl_volume_owner_prepare(const Run *run)
+{
+	const char *given = run->options.directory ? run->options.directory : getenv("PGDATA");
+	char	   *data_directory = given && given[0] != '\0' ? make_absolute_path(given) : NULL;
+	char	   *beside;
+
+	if (!data_directory)
+		return;
+	beside = psprintf("%s.pg_leader", data_directory);
+	if (geteuid() == 0)
+	{
+		prepare_as_root(data_directory, beside);
+		return;
+	}
+
+	/* An image may have put an empty one into a new volume. */
+	if (is_foreign(data_directory) && !ctl_file_exists(successor_of(data_directory)))
+		(void) rmdir(data_directory);
+	if (needs_replacing(data_directory) || needs_replacing(beside) || needs_replacing(ctl_path(beside, NODE_STATE)))
+		take_over(data_directory, ctl_file_exists(beside) ? beside : ctl_path(data_directory, INNER_NODE_DIRECTORY));
+}
