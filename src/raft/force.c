@@ -127,6 +127,7 @@ data_obstacle(const RaftNode *node, int32_t peer_id)
 RaftForceObstacle
 raft_force_obstacle(const RaftNode *node, int32_t *node_id)
 {
+	int32_t		newest = restore_newest_node(node);
 	uint64_t	term;
 
 	*node_id = RAFT_NO_NODE;
@@ -150,7 +151,7 @@ raft_force_obstacle(const RaftNode *node, int32_t *node_id)
 
 		if (obstacle == RAFT_FORCE_FREE)
 			continue;
-		*node_id = i;
+		*node_id = obstacle == RAFT_FORCE_NEWER_DATA && newest != RAFT_NO_NODE ? newest : i;
 		return obstacle;
 	}
 	return RAFT_FORCE_FREE;
@@ -178,17 +179,21 @@ force_objection(const RaftNode *node)
  * ----------
  */
 
-/* Does a running node still lack the last membership? */
-static bool
-awaits_survivor(const RaftNode *node)
+/* When the last of the running nodes that lack the last membership counts as silent; 0: there is none. */
+static uint64_t
+survivors_awaited_until_ns(const RaftNode *node)
 {
+	uint64_t	until_ns = 0;
+
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
-		if (force_hears(node, i) &&
-			!(membership_is_given_up(&node->wanted.membership) && exchange_has_own_stamp(node, &node->peers[i].stamp)))
-			return true;
+		const RaftPeer *peer = &node->peers[i];
+
+		if (force_hears(node, i) && until_ns < peer->last_heard_ns + RAFT_LISTENING_NS &&
+			!(membership_is_given_up(&node->wanted.membership) && exchange_has_own_stamp(node, &peer->stamp)))
+			until_ns = peer->last_heard_ns + RAFT_LISTENING_NS;
 	}
-	return false;
+	return until_ns;
 }
 
 /*
@@ -237,17 +242,27 @@ force_begin(RaftNode *node, uint64_t address)
 
 	if (is_under_way(node))
 		return;
-	if (membership_is_given_up(&node->wanted.membership) || !awaits_survivor(node))
+	if (membership_is_given_up(&node->wanted.membership) || survivors_awaited_until_ns(node) == 0)
 		exchange_found(node, address, term, true);
 	else
 		give_up_cluster(node, address, term);
 }
 
+uint64_t
+force_deadline(const RaftNode *node)
+{
+	uint64_t	listened_ns = node->start_ns + RAFT_LISTENING_NS;
+	uint64_t	awaited_ns;
+
+	if (!is_under_way(node) || node->storage_failed || node->is_data_leaving)
+		return UINT64_MAX;
+	awaited_ns = survivors_awaited_until_ns(node);
+	return awaited_ns > listened_ns ? awaited_ns : listened_ns;
+}
+
 void
 force_tick(RaftNode *node)
 {
-	if (!is_under_way(node) || node->storage_failed || node->is_data_leaving ||
-		node->now_ns < node->start_ns + RAFT_LISTENING_NS || awaits_survivor(node))
-		return;
-	exchange_found(node, node->wanted.membership.members[node->config.node_id].address, node->wanted.term, true);
+	if (node->now_ns >= force_deadline(node))
+		exchange_found(node, node->wanted.membership.members[node->config.node_id].address, node->wanted.term, true);
 }

@@ -233,6 +233,7 @@ raft_next_deadline(const RaftNode *node)
 		lease_deadline(node),
 		handover_deadline(node),
 		standing_deadline(node),
+		force_deadline(node),
 		node->config.node_count > 1 ? node->probe_ns : UINT64_MAX,
 		persistence_deadline(node),
 		primary_deadline(node),

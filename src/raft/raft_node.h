@@ -538,6 +538,7 @@ extern void force_begin(RaftNode *node, uint64_t address);
 
 /* Found the new cluster once the survivors have given up the former one. */
 extern void force_tick(RaftNode *node);
+extern uint64_t force_deadline(const RaftNode *node);
 
 /* restore.c */
 
