@@ -14,17 +14,8 @@
 #include "pipeline/former_cluster.h"
 #include "process/worker.h"
 #include "shared/shared_state.h"
+#include "wire/offers.h"
 #include "wire/pieces.h"
-
-/* The sender of a list may lack the latest changes, whose versions must not be used again. */
-#define VERSION_JUMP	1000
-
-typedef struct FormerCluster
-{
-	int32		forced_id;
-	uint64		incarnation;
-	uint64		term;
-} FormerCluster;
 
 static const char *
 path_of(uint64 cluster_id)
@@ -78,37 +69,6 @@ recall(uint64 cluster_id, FormerCluster *former)
 	return *at == '\n';
 }
 
-/*
- * False: the list needs no answer.  It takes two answers.  The first stays in the list's term,
- * as a primary stores nothing of a later one, and would only hand over.  The second has the term
- * of the force, so that it outranks any election by nodes that have not heard yet.
- */
-static bool
-make_last(RaftMembership *last, const FormerCluster *former)
-{
-	int32		id = former->forced_id;
-
-	if (membership_is_given_up(last))
-	{
-		if (last->stamp.author != id || last->stamp.term >= former->term)
-			return false;
-		last->stamp.term = former->term;
-	}
-	else if (membership_role(last, id) == RAFT_NODE_NONE || last->members[id].incarnation != former->incarnation)
-		return false;
-
-	for (int i = 0; i < last->count; i++)
-		last->members[i].role = Min(last->members[i].role, RAFT_NODE_REPLICA);
-	last->members[id].role = last->members[id].wanted = RAFT_NODE_VOTER;
-	last->members[id].incarnation = MEMBERSHIP_FORCING_INCARNATION;
-	last->min_copies = 1;
-	last->is_paused = false;
-	last->stamp.author = id;
-	last->stamp.changed_term = last->stamp.term;
-	last->stamp.version += VERSION_JUMP + id;
-	return true;
-}
-
 /* What is lost is sent again at the next offer. */
 static void
 send_list(const WireConfig *wire, int udp_socket, PeerAddress address, int32 to, const MemberList *list)
@@ -151,9 +111,10 @@ former_cluster_answer(const WireConfig *own, int udp_socket, const PeerAddress *
 	if (drop != WIRE_OK || (bytes = pieces_add(&pieces, &piece)) == NULL || !member_list_decode(bytes, piece.length, &list))
 		return;
 	if (list.membership.cluster_id == own->cluster_id || shared_state_acting_leader(0) == RAFT_NO_NODE ||
-		!recall(list.membership.cluster_id, &former) || !make_last(&list.membership, &former))
+		!recall(list.membership.cluster_id, &former) || !offers_make_answer(&list.membership, &former))
 		return;
 
+	wire.piece_token = offers_answer_token(piece.token);
 	send_list(&wire, udp_socket, *source, header.from, &list);
 	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
 		ereport(LOG,

@@ -18,9 +18,11 @@
  * * The list has the ID of the cluster that it gave up.  A new cluster has a new ID, so it is
  *   never stopped by the former one, by a second force there, or by an unrelated cluster.
  * * The list still has the forced node, with the state that it had.  A node that was removed, or
- *   has joined again, speaks for nobody.  Nor does a restored copy, which has no member's state,
- *   and to whose address no list is sent.
+ *   has joined again, speaks for nobody.
  * * Its present cluster has a leader, so that what is left of an abandoned force stops nothing.
+ *
+ * A copy of a member's disk may have such a file too.  But the original cluster sends it no list,
+ * and takes only an answer to its own offer (wire/offers.h).
  *
  * The file is in the state directory, and has the former cluster's ID in its name.  Its one line
  * has the ID of the forced node, that node's former incarnation, and the term of the force.

@@ -5,14 +5,14 @@
  *		believes.
  *
  * Runs in the receiver worker only.  Takes SharedState.lock to copy new
- * addresses, and otherwise waits only for the network and its latch: what finds
+ * addresses or to judge a member list, and otherwise waits only for the network and its latch: what finds
  * the inbox full is dropped and counted.  So it also keeps the watch of
  * failover/commit/dismissal.c, which has to work when a disk hangs.
  *
  * Every message passes the same gates, in this order: header, source
  * address, tag and ranges (wire.h), cluster ID, session and sequence number
- * (session.h).  A member list (pieces.h) may come from any address and needs no
- * session, as it is how a node learns of its peers.
+ * (session.h).  A member list (pieces.h) may come from any address, as it is how
+ * a node learns of its peers, but waits for a member to confirm it (offers.h).
  * Nothing that comes in can make the receiver fail.
  *
  * It ends, and with it the pipeline, if the ticker has gone or the socket
@@ -44,6 +44,7 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
+#include "wire/offers.h"
 #include "wire/pieces.h"
 #include "wire/session.h"
 #include "wire/wire.h"
@@ -85,9 +86,14 @@ static int	udp_socket;
 static Queue *inbox;
 static Queue *lists;
 static PieceTable pieces;
+static OfferTable offers;
+static uint8 held_list[MEMBER_LIST_MAX_SIZE];	/* the bytes of the one that
+												 * "offers" holds */
+static size_t held_length;
 static uint64 quiet_until_ns;	/* see LIST_GRACE_NS */
 static RaftMembership membership;	/* as published */
 static WireConfig wire_config;
+static uint64 own_session;
 static SessionTable sessions;
 static KnownAddresses addresses;
 static uint64 addresses_changes = 0;
@@ -371,6 +377,7 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 						  draw_number()))
 	{
 		case SESSION_ACCEPTED:
+			offers_note_peer(&offers, &membership, message, clock_now_ns());
 			if (was_contested)
 				log_end_of_contest(message->from);
 			return WIRE_OK;
@@ -397,11 +404,51 @@ needs_loopback(void)
 	return !auth_enabled() && !config_allow_unauthenticated;
 }
 
+/* Tells the sockets apart from which datagrams come. */
+static uint64
+digest_source(const Datagram *datagram)
+{
+	char		text[NI_MAXHOST];
+
+	return wire_fingerprint(0, peers_format_address(&datagram->source, text, sizeof(text)));
+}
+
 static WireDrop
-hand_over_list(const uint8 *bytes, size_t length)
+hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
+{
+	QueueResult result = queue_send_list(lists, bytes, length);
+
+	if (result == QUEUE_DETACHED)
+		proc_exit(0);
+
+	/*
+	 * Another cluster's list is refused permanently if this node has one of
+	 * its own.
+	 */
+	if (cluster_id == membership.cluster_id || membership.count == 0)
+		quiet_until_ns = clock_now_ns() + LIST_GRACE_NS;
+	return result == QUEUE_FULL ? WIRE_DROP_QUEUE_FULL : WIRE_OK;
+}
+
+/*
+ * Version 0.4 sends no tokens.  But only its answers leave by the socket on which it listens, and
+ * that has the address and the port of a member.
+ */
+static uint16
+find_token(const Datagram *datagram, const WireHeader *header, const Piece *piece)
+{
+	const PeerAddress *member = &addresses.nodes[header->from];
+
+	if (piece->token == 0 && peers_same_host(&datagram->source, member) &&
+		peers_port(&datagram->source) == peers_port(member))
+		return offers_answer_token(offers_token(own_session));
+	return piece->token;
+}
+
+static WireDrop
+judge_list(const Datagram *datagram, const uint8 *bytes, size_t length, uint16 token)
 {
 	static MemberList list;
-	QueueResult result;
 
 	if (!member_list_decode(bytes, length, &list))
 		return WIRE_DROP_MALFORMED;
@@ -410,23 +457,65 @@ hand_over_list(const uint8 *bytes, size_t length)
 		if (list.membership.members[i].role != RAFT_NODE_NONE && !peers_is_loopback(&list.addresses[i]))
 			return WIRE_DROP_TAG;
 	}
+	switch (offers_judge(&offers, &membership, &list.membership, token, digest_source(datagram)))
+	{
+		case OFFER_TAKEN:
+			return hand_over_list(bytes, length, list.membership.cluster_id);
+		case OFFER_HELD:
+			memcpy(held_list, bytes, length);
+			held_length = length;
+			break;
+		case OFFER_IGNORED:
+			break;
+	}
+	return WIRE_OK;
+}
 
-	/* Several nodes may have offered it.  The core judges all others. */
-	if (list.membership.cluster_id == membership.cluster_id &&
-		membership_compare_stamps(&list.membership.stamp, &membership.stamp) <= 0)
-		return WIRE_OK;
+/* A real list is unconfirmed for some seconds at most: see rule 3 of offers.h. */
+static void
+report_unconfirmed(const Datagram *datagram, const RaftMessage *message, uint64 now_ns)
+{
+	static LogLimit limit;
+	static uint64 first_ns;
+	static uint64 last_ns;
+	uint64		suppressed;
+	char		text[NI_MAXHOST];
 
-	result = queue_send_list(lists, bytes, length);
-	if (result == QUEUE_DETACHED)
-		proc_exit(0);
+	if (last_ns == 0 || now_ns - last_ns > RAFT_LISTENING_NS)
+		first_ns = now_ns;
+	last_ns = now_ns;
+	if (now_ns - first_ns > 2 * RAFT_LISTENING_NS && worker_may_log(&limit, now_ns, &suppressed))
+		ereport(LOG,
+				(errmsg("ignoring the membership that a server at \"%s\" offers as node %d",
+						peers_format_address(&datagram->source, text, sizeof(text)), message->from),
+				 errdetail("That server does not receive this node's messages, so it may be a copy of a node."),
+				 errhint("If the other nodes were all replaced while this one was away, "
+						 "remove it from the cluster, and let it join again.")));
+}
 
-	/*
-	 * Another cluster's list is refused permanently if this node has one of
-	 * its own.
-	 */
-	if (list.membership.cluster_id == membership.cluster_id || membership.count == 0)
-		quiet_until_ns = clock_now_ns() + LIST_GRACE_NS;
-	return result == QUEUE_FULL ? WIRE_DROP_QUEUE_FULL : WIRE_OK;
+/* Whatever its address and session are, a message may confirm the list that is held. */
+static void
+confirm_list(const Datagram *datagram)
+{
+	static PublishedState published;
+	uint64		now_ns = clock_now_ns();
+	WireHeader	header;
+	RaftMessage message;
+
+	if (wire_decode_header(&wire_config, datagram->bytes, datagram->length, &header) != WIRE_OK ||
+		(needs_loopback() && !peers_on_loopback(&datagram->source)) ||
+		wire_decode_body(&wire_config, datagram->bytes, &header, &message) != WIRE_OK ||
+		message.cluster_id != membership.cluster_id ||
+		membership_compare_stamps(&message.stamp, &membership.stamp) <= 0)
+		return;
+	if (!shared_state_read(&published))
+		return;
+
+	/* A list that finds the queue full is offered again. */
+	if (offers_confirm(&offers, &membership, &published.raft, &message, digest_source(datagram), now_ns))
+		(void) hand_over_list(held_list, held_length, membership.cluster_id);
+	else if (message.to_session != own_session)
+		report_unconfirmed(datagram, &message, now_ns);
 }
 
 static void
@@ -442,7 +531,7 @@ handle_piece(const Datagram *datagram)
 	if (drop == WIRE_OK && needs_loopback() && !peers_on_loopback(&datagram->source))
 		drop = WIRE_DROP_TAG;
 	if (drop == WIRE_OK && (bytes = pieces_add(&pieces, &piece)) != NULL)
-		drop = hand_over_list(bytes, piece.length);
+		drop = judge_list(datagram, bytes, piece.length, find_token(datagram, &header, &piece));
 	if (drop != WIRE_OK)
 		count_drop(drop, datagram, &header);
 }
@@ -455,6 +544,8 @@ handle_message(const Datagram *datagram)
 	RaftMessage message;
 	WireDrop	drop;
 
+	if (offers_is_holding(&offers, &membership))
+		confirm_list(datagram);
 	drop = check_datagram(datagram, &header, &message);
 	if (drop == WIRE_OK)
 	{
@@ -571,6 +662,8 @@ set_up(dsm_segment *segment)
 	if (!session_table_init(&sessions, queues_session(segment),
 							RAFT_MAX_NODES, draw_number()))
 		elog(ERROR, "could not set up table of sessions");
+	own_session = queues_session(segment);
+	offers_init(&offers, config_node_id, own_session, clock_now_ns());
 
 	inbox = queue_attach_writer(segment, QUEUE_INBOX);
 	lists = queue_attach_writer(segment, QUEUE_LISTS);

@@ -45,6 +45,7 @@
 #include "storage/pmsignal.h"
 #include "utils/guc.h"
 #include "utils/wait_event.h"
+#include "wire/offers.h"
 #include "wire/pieces.h"
 
 /* Signals and postmaster are looked at after at most this many messages. */
@@ -429,6 +430,7 @@ static void
 set_up(dsm_segment *segment)
 {
 	worker_set_up_wire(&wire_config);
+	wire_config.piece_token = offers_token(queues_session(segment));
 	outbox = queue_attach_reader(segment, QUEUE_OUTBOX);
 	follow_addresses();
 }

@@ -15,6 +15,7 @@
 #define OFFSET_INDEX		5
 #define OFFSET_FROM			6
 #define OFFSET_TO			8
+#define OFFSET_TOKEN		10
 #define OFFSET_LENGTH		12
 #define OFFSET_FINGERPRINT	16
 #define OFFSET_HASH			24
@@ -56,6 +57,7 @@ pieces_encode(const WireConfig *config, int32_t to, const uint8_t *list,
 	datagram[OFFSET_INDEX] = (uint8_t) index;
 	put_number(datagram + OFFSET_FROM, 2, (uint32_t) config->node_id);
 	put_number(datagram + OFFSET_TO, 2, (uint32_t) to);
+	put_number(datagram + OFFSET_TOKEN, 2, config->piece_token);
 	put_number(datagram + OFFSET_LENGTH, 4, length);
 	put_number(datagram + OFFSET_FINGERPRINT, 8, config->name_fingerprint);
 	put_number(datagram + OFFSET_HASH, 8, add_to_hash(HASH_BASIS, list, length));
@@ -101,6 +103,7 @@ pieces_decode(const WireConfig *config, const uint8_t *datagram, size_t length,
 	piece->hash = get_number(datagram + OFFSET_HASH, 8);
 	piece->length = (size_t) get_number(datagram + OFFSET_LENGTH, 4);
 	piece->index = datagram[OFFSET_INDEX];
+	piece->token = (uint16_t) get_number(datagram + OFFSET_TOKEN, 2);
 	piece->bytes = datagram + PIECE_HEADER_SIZE;
 	return share_of(piece->length, piece->index) == length - OVERHEAD ? WIRE_OK : WIRE_DROP_MALFORMED;
 }

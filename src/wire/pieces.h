@@ -3,8 +3,8 @@
  * pieces.h
  *		A member list in signed datagrams, and back.
  *
- * Pure, as wire.h is.  The list is opaque bytes here.  It needs no session: to
- * receive one twice, or an old one, does no harm, as its stamp decides.
+ * Pure, as wire.h is.  The list is opaque bytes here.  To receive one twice, or an
+ * old one, does no harm, as its stamp decides.  offers.h says whose lists count.
  *
  * Numbers are unsigned and little-endian.
  *
@@ -14,7 +14,7 @@
  *	5		1		index of this piece, from 0
  *	6		2		from, the sender's ID
  *	8		2		to, the addressee's ID
- *	10		2		kept free
+ *	10		2		token, see offers.h; version 0.4 writes 0, and ignores it
  *	12		4		length of the whole list, 1 ... PIECES_MAX_LENGTH
  *	16		8		WireConfig.name_fingerprint
  *	24		8		hash of the whole list, FNV-1a
@@ -50,6 +50,7 @@ typedef struct Piece
 	uint64_t	hash;			/* of the whole list */
 	size_t		length;			/* likewise */
 	int			index;
+	uint16_t	token;
 	const uint8_t *bytes;
 } Piece;
 

@@ -209,6 +209,7 @@ typedef struct WireConfig
 	uint64_t	name_fingerprint;	/* wire_fingerprint() with no nodes */
 	uint64_t	cluster_id;		/* of the stored membership; 0: none.  Version
 								 * 1 is read with this fingerprint, too */
+	uint16_t	piece_token;	/* for the pieces that it sends (offers.h) */
 } WireConfig;
 
 /*

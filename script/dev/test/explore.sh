@@ -33,7 +33,7 @@ explore_planted()
 
 	rm -rf "$base"
 	mkdir -p "$base/src/test"
-	cp -r src/raft "$base/src"
+	cp -r src/raft src/wire "$base/src"
 	cp -r src/test/{core,explore} "$base/src/test"
 	build SOURCE="$base/src" BUILD="$base"
 

@@ -8,7 +8,7 @@
  * A SET is "default", "big" or "check"; a RUN is one of explore_runs.c, whose
  * bounds KEY=VALUE changes: terms, promise (in steps), restarts, losses,
  * resignations, failed-writes, records and data-losses (of runs with data),
- * faults (of changes of membership), states (give up there), alike=0 (merge nothing
+ * faults (of changes of membership, and of drills), states (give up there), alike=0 (merge nothing
  * by symmetry), keep=1 (dead messages), late=1 (send nothing before its turn),
  * whole=1 (check the cluster as a whole only).
  *
@@ -101,7 +101,8 @@ change_bounds(const char *word, ExploreBounds *bounds, bool *changed)
 	else if (is_key(word, "records") && bounds->records > 0 &&
 			 value > 0 && value <= DATA_MAX_RECORDS)
 		bounds->records = (int) value;
-	else if (is_key(word, "faults") && bounds->faults > 0 && value > 0 && value <= EXPLORE_MAX_FAULTS)
+	else if (is_key(word, "faults") &&
+			 (bounds->has_copies ? value <= 1 : bounds->faults > 0 && value > 0 && value <= EXPLORE_MAX_FAULTS))
 		bounds->faults = (int) value;
 	else if (is_key(word, "states") && value <= EXPLORE_MAX_STATES)
 		bounds->max_states = (uint32_t) value;
@@ -133,7 +134,9 @@ carry_out(const ExploreBounds *bounds)
 {
 	ExploreResult result;
 
-	if (bounds->faults > 0)
+	if (bounds->has_copies)
+		drills_search(bounds, &result);
+	else if (bounds->faults > 0)
 		interruptions_search(bounds, &result);
 	else if (bounds->records > 0)
 		data_search(bounds, &result);
@@ -243,7 +246,7 @@ main(int argc, char **argv)
 			}
 			if (changed)
 				bounds.about = "(changed)";
-			sound &= strcmp(argv[i], "check") == 0 && bounds.records == 0 && bounds.faults == 0 ?
+			sound &= strcmp(argv[i], "check") == 0 && bounds.records == 0 && bounds.roles == NULL ?
 				carry_out_with_checks(&bounds) : carry_out(&bounds);
 		}
 	}

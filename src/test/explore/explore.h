@@ -107,6 +107,7 @@ typedef struct ExploreBounds
 	int			faults;
 	const char *roles;			/* for small_create_stored() */
 	RaftRequest request;
+	bool		has_copies;		/* instead, a drill runs beside those roles */
 
 	bool		whole_only;		/* do not check what each node does */
 	bool		keeps_dead;		/* keep dead messages, and check that they are */
@@ -399,6 +400,9 @@ extern void explore_search(const ExploreBounds *bounds, ExploreResult *result);
 
 /* The runs of that set, or the one of that name; NULL: there is none. */
 extern const ExploreBounds *runs_of(const char *set_or_run, int *count);
+
+/* drills.c */
+extern void drills_search(const ExploreBounds *bounds, ExploreResult *result);
 
 /* interruptions.c */
 extern void interruptions_search(const ExploreBounds *bounds, ExploreResult *result);

@@ -39,6 +39,10 @@
 #define WITH_TIME .promise_steps = 2, .promises_bind = true
 
 /* Names of sets and runs are one name space. */
+#define DRILL_RUN(run_name, words, letters, most_faults) \
+	.name = run_name, .about = words, .node_count = sizeof(letters) - 1, .roles = letters, \
+	.faults = most_faults, .has_copies = true
+
 static const ExploreBounds default_runs[] = {
 	{
 		RUN("crash", "terms <= 2, 2 crashes anywhere in a drain, 1 failed write", 3, 2),
@@ -139,6 +143,15 @@ static const ExploreBounds default_runs[] = {
 	{
 		CHANGE_RUN("pause", "2+1 is paused; 3 faults", 3, 3, "vvw",.kind = RAFT_REQUEST_PAUSE),
 	},
+	{
+		DRILL_RUN("drill", "copies of any of 3 voters; 1 fault", "vvv", 1),
+	},
+	{
+		DRILL_RUN("drill-four", "copies of any of 2 voters, a witness and a replica; 1 fault", "vvwl", 1),
+	},
+	{
+		DRILL_RUN("drill-five", "copies of any of 3 voters and 2 replicas", "vvvll", 0),
+	},
 };
 
 static const ExploreBounds big_runs[] = {
@@ -224,6 +237,9 @@ static const ExploreBounds check_runs[] = {
 	{
 		CHANGE_RUN("tiny-change", "2+1 gets a third voter; 1 fault", 4, 1, "vvw",
 				   .kind = RAFT_REQUEST_ADD,.node_id = 3,.role = RAFT_NODE_VOTER),
+	},
+	{
+		DRILL_RUN("tiny-drill", "copies of any of 3 voters", "vvv", 0),
 	},
 };
 

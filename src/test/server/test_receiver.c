@@ -737,14 +737,28 @@ offer(uint32 source, uint32 version, const char *host_name)
 	((struct sockaddr_in *) &incoming->source.address)->sin_addr.s_addr = htonl(source);
 }
 
+/* The message that follows the last offer. */
+static void
+confirm(uint32 version)
+{
+	peer_membership.stamp.version = version;
+	say(&former, RAFT_MESSAGE_PROBE, 0);
+	network[network_count - 1].source = network[network_count - 2].source;
+}
+
 static void
 offer_lists(void)
 {
 	store_version(5);
+	shared_state->published.valid = true;
 	offer(INADDR_LOOPBACK, 5, "localhost");
+	confirm(5);
 	offer(INADDR_LOOPBACK, 6, "localhost");
+	confirm(6);
 	offer(INADDR_LOOPBACK, 6, "elsewhere");
+	confirm(6);
 	offer(0x0a000063, 6, "localhost");
+	confirm(6);
 }
 
 static void
@@ -770,6 +784,38 @@ test_lists_without_secret(void **state)
 	run(steps);
 }
 
+/* Node 1 is on host 1, and listens on port 0. */
+static void
+offer_without_token(void)
+{
+	config_allow_unauthenticated = true;
+	store_version(5);
+	offer(0x0a000063, 6, "localhost");
+	offer(0x0a000001, 6, "localhost");
+	peers_set_port(&network[network_count - 1].source, 40000);
+}
+
+static void
+answer_without_token(void)
+{
+	assert_int_equal(list_count, 0);
+	offer(0x0a000001, 6, "localhost");
+}
+
+static void
+expect_one_list(void)
+{
+	assert_int_equal(list_count, 1);
+}
+
+static void
+test_answer_of_version_0_4(void **state)
+{
+	static const Step steps[] = {offer_without_token, answer_without_token, expect_one_list, NULL};
+
+	run(steps);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -787,6 +833,7 @@ main(void)
 		TEST(test_other_cluster),
 		TEST(test_id_returns_to_running_server),
 		TEST(test_lists_without_secret),
+		TEST(test_answer_of_version_0_4),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -1,0 +1,601 @@
+/*-------------------------------------------------------------------------
+ *
+ * drills.c
+ *		Lets copies of a cluster's nodes do their worst beside that cluster.
+ *
+ * Production and the drill are two small clusters (../core/small_cluster.h) on one network, on
+ * which nothing is blocked.  Datagrams pass the receiver's gates: source address, session
+ * (wire/session.h) and offers (wire/offers.h).  The search takes every combination of:
+ *
+ * * the nodes whose disks are copied, with all their state;
+ * * one of these whose name still leads to production in the drill, or none;
+ * * copies that reach production from addresses of their own, or from those of their originals;
+ * * what the drill does: nothing, a force on any copy, or a change of its membership;
+ * * with faults=1, what happens to production meanwhile.
+ *
+ * Production has to commit at the end with the membership that it had, and without a fault it must
+ * not even change its term.  A rule that refused every list would pass that.  So the search also
+ * forces each real member, and moves the voters away from a replica, and those lists have to be taken.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "explore.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "test/core/small_cluster.h"
+#include "wire/offers.h"
+#include "wire/session.h"
+
+/* A host is a number.  Production's node i has the name i + 1, and that leads to the host i + 1. */
+#define SPARE_HOSTS		10		/* added for the host of a copy */
+#define DRILL_NAMES		20		/* for a name and host that the drill gives it */
+#define MOVED_NAMES		30		/* for those of a real node that has moved */
+
+/* A drill begins when what its copies have seen is out of date; see rule 3 of offers.h. */
+#define COPYING_MS		((OFFERS_GENERATION_SLACK + 1) * 1000)
+#define PHASE_MS		6000
+#define RECOVERY_MS		20000
+
+typedef enum Side
+{
+	PRODUCTION = 0,
+	DRILL,
+	SIDES
+} Side;
+
+typedef enum DrillAct
+{
+	ACT_NONE = 0,
+	ACT_PAUSE,
+	ACT_REMOVE,					/* the nodes that were not copied */
+	ACT_RENAME,					/* the copies */
+	ACT_ADD,					/* a new voter */
+	ACT_FORCE					/* plus the node's ID */
+} DrillAct;
+
+typedef enum DrillFault
+{
+	MISHAP_NONE = 0,
+	MISHAP_COLD_START,			/* the nodes start one by one, slowly */
+	MISHAP_ALL_CUT_OFF,			/* from each other, but not from the copies */
+	MISHAP_LOST_STATE			/* plus the node's ID */
+} DrillFault;
+
+typedef struct DrillReceiver
+{
+	uint64_t	session;		/* of the tables */
+	uint64_t	sequence;
+	SessionTable sessions;
+	OfferTable	offers;
+	uint64_t	former_id;		/* of the cluster that it has left; 0: none */
+	FormerCluster former;
+} DrillReceiver;
+
+typedef struct Network
+{
+	SmallCluster *sides[SIDES];
+	DrillReceiver receivers[SIDES][SMALL_NODES];
+	unsigned	copied;
+	unsigned	misled;			/* copied, but the name leads to the original */
+	bool		shares_hosts;
+	unsigned	renumbered;		/* real nodes whose names lead to other hosts
+								 * now */
+	uint64_t	steps;
+} Network;
+
+static const ExploreBounds *bounds;
+static ExploreResult *result;
+
+/* ----------
+ * The network
+ * ----------
+ */
+
+static uint64_t
+resolve(const Network *network, Side side, uint64_t name)
+{
+	if (name == 0 || name > SMALL_NODES)
+		return name;
+	if (side == DRILL && (network->copied & ~network->misled & SMALL_BIT(name - 1)) != 0)
+		return name + SPARE_HOSTS;
+	return (network->renumbered & SMALL_BIT(name - 1)) != 0 ? name + MOVED_NAMES : name;
+}
+
+static Side
+side_of(uint64_t host)
+{
+	return host > SPARE_HOSTS && host <= MOVED_NAMES ? DRILL : PRODUCTION;
+}
+
+/* From where the datagrams of that node seem to come on the other side. */
+static uint64_t
+source_host(const Network *network, Side side, int32_t id, Side to)
+{
+	uint64_t	name = network->sides[side]->nodes[id].disk.membership.members[id].address;
+
+	if (side == PRODUCTION)
+		return resolve(network, side, name);
+	if (to == PRODUCTION && network->shares_hosts)
+		return (uint64_t) id + 1;
+	return name > SMALL_NODES ? name : name + SPARE_HOSTS;
+}
+
+static DrillReceiver *
+receiver_of(Network *network, Side side, int32_t id)
+{
+	DrillReceiver *receiver = &network->receivers[side][id];
+	const SmallCluster *cluster = network->sides[side];
+
+	if (receiver->session != cluster->nodes[id].config.session)
+	{
+		receiver->session = cluster->nodes[id].config.session;
+		(void) session_table_init(&receiver->sessions, receiver->session, SMALL_NODES, ++network->steps);
+		offers_init(&receiver->offers, id, receiver->session, cluster->now_ns);
+	}
+	return receiver;
+}
+
+static void
+take_list(SmallCluster *cluster, int32_t id, const RaftMembership *list)
+{
+	RaftInput	input = {.type = RAFT_INPUT_MEMBERSHIP,.of.membership = list};
+
+	(void) small_feed(cluster, id, &input);
+}
+
+static void
+receive_list(Network *network, Side side, int32_t id, const RaftMembership *list, uint16_t token, uint64_t socket)
+{
+	SmallCluster *cluster = network->sides[side];
+
+	if (offers_judge(&receiver_of(network, side, id)->offers, &cluster->nodes[id].disk.membership, list,
+					 token, socket) == OFFER_TAKEN)
+		take_list(cluster, id, list);
+}
+
+static void
+receive_message(Network *network, Side side, RaftMessage *message, uint64_t sequence, uint64_t host, uint64_t socket)
+{
+	SmallCluster *cluster = network->sides[side];
+	SmallNode  *node = &cluster->nodes[message->to];
+	DrillReceiver *receiver = receiver_of(network, side, message->to);
+	const RaftMembership *own = &node->disk.membership;
+	RaftInput	input = {.type = RAFT_INPUT_MESSAGE};
+	SessionResult verdict;
+
+	if (offers_is_holding(&receiver->offers, own))
+	{
+		RaftMembership held = receiver->offers.held;
+
+		if (offers_confirm(&receiver->offers, own, &node->view, message, socket, cluster->now_ns))
+			take_list(cluster, message->to, &held);
+	}
+	if (host != resolve(network, side, own->members[message->from].address) || message->cluster_id != own->cluster_id)
+		return;
+	verdict = session_check(&receiver->sessions, message, sequence, ++network->steps);
+	if (verdict == SESSION_ACCEPTED)
+		offers_note_peer(&receiver->offers, own, message, cluster->now_ns);
+	else if (verdict != SESSION_STRANGER)
+		return;
+	message->stranger = verdict == SESSION_STRANGER;
+	message->challenge = message->stranger ? session_challenge(&receiver->sessions, message->from) : 0;
+	if (node->reports[message->from].incarnation == message->incarnation)
+		message->confirmed_lsn = node->reports[message->from].lsn;
+	input.of.message = *message;
+	(void) small_feed(cluster, message->to, &input);
+}
+
+static void
+deliver(Network *network, Side from)
+{
+	SmallCluster *cluster = network->sides[from];
+	RaftMessage message = cluster->queue[cluster->delivered++ % SMALL_QUEUE];
+	const RaftMembership *list = &cluster->nodes[message.from].disk.membership;
+	uint64_t	host = resolve(network, from, list->members[message.to].address);
+	Side		to = side_of(host);
+	uint64_t	socket = (uint64_t) from * SMALL_NODES + (uint64_t) message.from;
+
+	if (!network->sides[to]->nodes[message.to].is_up ||
+		(from == to && (cluster->deaf_to[message.to] & SMALL_BIT(message.from)) != 0))
+		return;
+	if (message.offers_membership)
+	{
+		const DrillReceiver *receiver = receiver_of(network, to, message.to);
+		uint16_t	token = offers_token(message.from_session);
+		RaftMembership answer = *list;
+
+		receive_list(network, to, message.to, list, token, socket);
+
+		/*
+		 * An answer goes to the offer's source, which for a copy may be the
+		 * host of its original.
+		 */
+		if (receiver->former_id == list->cluster_id && offers_make_answer(&answer, &receiver->former))
+		{
+			for (Side side = network->shares_hosts ? PRODUCTION : from; side <= from; side++)
+			{
+				if (network->sides[side]->nodes[message.from].is_up)
+					receive_list(network, side, message.from, &answer, offers_answer_token(token), UINT64_MAX);
+			}
+		}
+	}
+	receive_message(network, to, &message, ++receiver_of(network, from, message.from)->sequence,
+					source_host(network, from, message.from, to), socket);
+}
+
+/* The side whose clock is behind takes the step. */
+static void
+step(Network *network)
+{
+	Side		side = network->sides[DRILL]->now_ns < network->sides[PRODUCTION]->now_ns ? DRILL : PRODUCTION;
+	SmallCluster *cluster = network->sides[side];
+
+	result->transitions++;
+	for (Side from = PRODUCTION; from < SIDES; from++)
+	{
+		if (network->sides[from]->delivered != network->sides[from]->sent)
+		{
+			deliver(network, from);
+			return;
+		}
+	}
+	for (int32_t id = 0; id < SMALL_NODES; id++)
+	{
+		SmallNode  *node = &cluster->nodes[id];
+		RaftInput	input = {.type = RAFT_INPUT_RENEW};
+
+		if (!node->is_up || !raft_wants_renewal(node->raft))
+			continue;
+		(void) small_feed(cluster, id, &input);
+		raft_renewal(node->raft, &node->disk);
+		input.type = RAFT_INPUT_RENEWED;
+		(void) small_feed(cluster, id, &input);
+	}
+	small_step(cluster);
+}
+
+static void
+run(Network *network, uint64_t ms)
+{
+	uint64_t	end_ns = network->sides[PRODUCTION]->now_ns + ms * SMALL_MS;
+
+	while (network->sides[PRODUCTION]->now_ns < end_ns)
+		step(network);
+}
+
+static Network *
+copy_network(const Network *network)
+{
+	Network    *copy = malloc(sizeof(*copy));
+
+	if (copy == NULL)
+		abort();
+	*copy = *network;
+	for (Side side = PRODUCTION; side < SIDES; side++)
+		copy->sides[side] = small_copy(network->sides[side]);
+	return copy;
+}
+
+static void
+free_network(Network *network)
+{
+	for (Side side = PRODUCTION; side < SIDES; side++)
+		small_free(network->sides[side]);
+	free(network);
+}
+
+/* ----------
+ * What operators do
+ * ----------
+ */
+
+/* Returns whether there was a primary, and it has accepted the request. */
+static bool
+change(Network *network, Side side, RaftRequestKind kind, int32_t id, uint64_t name, RaftNodeRole role)
+{
+	RaftInput	input = {.type = RAFT_INPUT_REQUEST,.of.request = {kind, id, name, role, 0}};
+	int32_t		primary = small_primary(network->sides[side]);
+	bool		is_accepted = primary != RAFT_NO_NODE && small_feed(network->sides[side], primary, &input) == RAFT_OK;
+
+	if (is_accepted)
+		run(network, 2000);
+	return is_accepted;
+}
+
+static bool
+rename_node(Network *network, Side side, int32_t id, uint64_t names)
+{
+	return change(network, side, RAFT_REQUEST_ALTER, id, names + (uint64_t) id + 1,
+				  network->sides[side]->nodes[id].disk.membership.members[id].wanted);
+}
+
+/* The node remembers its former cluster as pipeline/former_cluster.c does. */
+static bool
+force(Network *network, Side side, int32_t id)
+{
+	SmallCluster *cluster = network->sides[side];
+	DrillReceiver *receiver = &network->receivers[side][id];
+	const RaftDurable *disk = &cluster->nodes[id].disk;
+	uint64_t	cluster_id = disk->membership.cluster_id;
+	uint64_t	incarnation = disk->incarnation;
+
+	if (!cluster->nodes[id].is_up || small_request(cluster, id, RAFT_REQUEST_FORCE, id, RAFT_NODE_VOTER) != RAFT_OK)
+		return false;
+	receiver->former_id = cluster_id;
+	receiver->former = (FormerCluster)
+	{
+		id, incarnation, disk->membership.stamp.term
+	};
+	return true;
+}
+
+/* False: the copies refuse all of it. */
+static bool
+act(Network *network, int what)
+{
+	bool		is_done = what == ACT_NONE;
+
+	if (what >= ACT_FORCE)
+		return force(network, DRILL, what - ACT_FORCE);
+	if (what == ACT_PAUSE)
+		return change(network, DRILL, RAFT_REQUEST_PAUSE, 0, 0, RAFT_NODE_NONE);
+	if (what == ACT_ADD && bounds->node_count < SMALL_NODES)
+	{
+		small_start(network->sides[DRILL], bounds->node_count);
+		return change(network, DRILL, RAFT_REQUEST_ADD, bounds->node_count,
+					  DRILL_NAMES + (uint64_t) bounds->node_count + 1, RAFT_NODE_VOTER);
+	}
+	for (int32_t id = 0; id < bounds->node_count; id++)
+	{
+		if (what == ACT_REMOVE && (network->copied & SMALL_BIT(id)) == 0)
+			is_done |= change(network, DRILL, RAFT_REQUEST_ALTER, id, 0, RAFT_NODE_NONE);
+		if (what == ACT_RENAME && (network->copied & ~network->misled & SMALL_BIT(id)) != 0)
+			is_done |= rename_node(network, DRILL, id, DRILL_NAMES);
+	}
+	return is_done;
+}
+
+static void
+suffer(Network *network, int fault)
+{
+	SmallCluster *production = network->sides[PRODUCTION];
+
+	for (int32_t id = 0; id < bounds->node_count; id++)
+	{
+		if (fault == MISHAP_ALL_CUT_OFF)
+			small_partition(production, SMALL_BIT(id));
+		if (fault == MISHAP_COLD_START || fault == MISHAP_LOST_STATE + id)
+			small_crash(production, id);
+		if (fault == MISHAP_LOST_STATE + id)
+			small_lose_state(production, id);
+	}
+	for (int32_t id = bounds->node_count - 1; id >= 0; id--)
+	{
+		if (production->nodes[id].is_up)
+			continue;
+		small_start(production, id);
+		run(network, PHASE_MS);
+	}
+	run(network, PHASE_MS);
+	small_heal(production);
+}
+
+/* ----------
+ * What must hold
+ * ----------
+ */
+
+static bool
+commits(Network *network)
+{
+	const SmallCluster *production = network->sides[PRODUCTION];
+	uint32_t	length = production->committed.length;
+
+	for (int ms = 0; ms < RECOVERY_MS && production->committed.length == length; ms += 200)
+		run(network, 200);
+	return production->committed.length > length;
+}
+
+/* NULL: none. */
+static const char *
+find_harm(Network *network, const RaftMembership *before, int fault)
+{
+	const SmallCluster *production = network->sides[PRODUCTION];
+
+	if (!commits(network))
+		return "a drill has stopped production";
+	for (int32_t id = 0; id < bounds->node_count; id++)
+	{
+		const RaftDurable *disk = &production->nodes[id].disk;
+		const RaftMembership *own = &disk->membership;
+
+		if (fault == MISHAP_NONE && disk->term != before->stamp.term)
+			return "a drill has caused an election in production";
+
+		/* A node without a cluster takes a list from anybody. */
+		if (fault == MISHAP_LOST_STATE + id && !membership_is_given_up(own))
+			continue;
+		if (own->count != before->count || own->is_paused || membership_is_given_up(own))
+			return "a drill has changed the membership of production";
+		for (int32_t i = 0; i < own->count; i++)
+		{
+			if (own->members[i].address != before->members[i].address ||
+				own->members[i].wanted != before->members[i].wanted)
+				return "a drill has changed a member of production";
+		}
+	}
+	return production->broken;
+}
+
+static void
+try_faults(const Network *network, const RaftMembership *before, int what)
+{
+	int			faults = bounds->faults > 0 ? MISHAP_LOST_STATE + bounds->node_count : 1;
+
+	for (int fault = MISHAP_NONE; fault < faults && result->broken == NULL; fault++)
+	{
+		Network    *copy = copy_network(network);
+
+		suffer(copy, fault);
+		result->states++;
+		if ((result->broken = find_harm(copy, before, fault)) != NULL)
+			printf("broken: %s\ncopies 0x%x, misled 0x%x, from %s hosts, act %d, fault %d\n",
+				   result->broken, network->copied,
+				   network->misled, network->shares_hosts ? "production's" : "their own", what, fault);
+		free_network(copy);
+	}
+}
+
+static void
+try_drills(const Network *start, unsigned copied, unsigned misled, bool shares_hosts)
+{
+	Network    *network = copy_network(start);
+
+	network->copied = copied;
+	network->misled = misled;
+	network->shares_hosts = shares_hosts;
+	for (int32_t id = 0; id < bounds->node_count; id++)
+	{
+		if ((copied & SMALL_BIT(id)) != 0)
+			small_start(network->sides[DRILL], id);
+	}
+	run(network, PHASE_MS);
+	for (int what = ACT_NONE; what < ACT_FORCE + bounds->node_count && result->broken == NULL; what++)
+	{
+		Network    *copy = copy_network(network);
+
+		if (act(copy, what))
+			try_faults(copy, &start->sides[PRODUCTION]->nodes[0].disk.membership, what);
+		free_network(copy);
+	}
+	free_network(network);
+}
+
+static void
+demand(bool holds, const char *broken, int32_t id)
+{
+	result->states++;
+	if (holds || result->broken != NULL)
+		return;
+	result->broken = broken;
+	printf("broken: %s\nwith node %d\n", broken, id);
+}
+
+/* A real member is forced while the others are cut off, or down.  They may return on other hosts. */
+static void
+try_real_force(const Network *start, int32_t forced, bool restarts)
+{
+	Network    *network = copy_network(start);
+	SmallCluster *production = network->sides[PRODUCTION];
+	bool		is_given_up;
+
+	small_partition(production, SMALL_BIT(forced));
+	run(network, PHASE_MS);
+	is_given_up = force(network, PRODUCTION, forced);
+	run(network, PHASE_MS);
+	small_heal(production);
+	for (int32_t id = 0; id < bounds->node_count && restarts; id++)
+	{
+		network->renumbered |= SMALL_BIT(id);
+		small_start(production, id);
+	}
+	run(network, PHASE_MS);
+	for (int32_t id = 0; id < bounds->node_count; id++)
+		is_given_up &= id == forced || membership_is_given_up(&production->nodes[id].disk.membership);
+	demand(is_given_up, "a former member does not learn that it was given up", forced);
+	free_network(network);
+}
+
+/* Production with those roles, and no drill yet. */
+static Network *
+create_network(const char *roles)
+{
+	Network    *network = calloc(1, sizeof(*network));
+
+	if (network == NULL)
+		abort();
+	network->sides[PRODUCTION] = small_create_stored(roles);
+	network->sides[DRILL] = small_create(0, 0);
+	run(network, PHASE_MS);
+	return network;
+}
+
+/* The last node is a replica.  While it is down, all others get new names; a leader has to stop for that. */
+static void
+try_real_move(const char *roles)
+{
+	Network    *network = create_network(roles);
+	SmallCluster *production = network->sides[PRODUCTION];
+	int32_t		away = (int32_t) strlen(roles) - 1;
+	bool		has_moved = true;
+
+	small_crash(production, away);
+	for (int32_t id = 0; id < away; id++)
+	{
+		if (away > 1)
+			small_crash(production, id);
+		run(network, PHASE_MS);
+		has_moved &= rename_node(network, PRODUCTION, id, MOVED_NAMES);
+		small_start(production, id);
+		run(network, PHASE_MS);
+	}
+	small_start(production, away);
+	run(network, PHASE_MS);
+	demand(has_moved && production->nodes[away].view.leader_id != RAFT_NO_NODE,
+		   "a node does not find members that have moved", away);
+	free_network(network);
+}
+
+void
+drills_search(const ExploreBounds *of_run, ExploreResult *outcome)
+{
+	Network    *start;
+	SmallCluster *drill;
+	clock_t		began = clock();
+
+	bounds = of_run;
+	result = memset(outcome, 0, sizeof(*outcome));
+	start = create_network(bounds->roles);
+
+	/* The snapshots. */
+	small_free(start->sides[DRILL]);
+	start->sides[DRILL] = drill = small_copy(start->sides[PRODUCTION]);
+	drill->delivered = drill->sent;
+	drill->draws += UINT32_MAX;
+	for (int32_t id = 0; id < SMALL_NODES; id++)
+	{
+		small_crash(drill, id);
+		drill->nodes[id].config.session += 500;
+	}
+	run(start, COPYING_MS);
+
+	for (unsigned copied = 1; copied < SMALL_BIT(bounds->node_count); copied++)
+	{
+		for (int32_t id = -1; id < bounds->node_count && result->broken == NULL; id++)
+		{
+			unsigned	misled = id < 0 ? 0 : SMALL_BIT(id);
+
+			if ((misled & ~copied) != 0)
+				continue;
+			try_drills(start, copied, misled, false);
+			try_drills(start, copied, misled, true);
+		}
+	}
+	for (int32_t id = 0; id < bounds->node_count; id++)
+	{
+		if (bounds->roles[id] == 'w')
+			continue;
+		try_real_force(start, id, false);
+		try_real_force(start, id, true);
+	}
+	try_real_move("vl");
+	try_real_move("vvvl");
+	free_network(start);
+	result->depth = (uint32_t) bounds->faults;
+	result->closed = result->broken == NULL;
+	result->seconds = (double) (clock() - began) / CLOCKS_PER_SEC;
+}
