@@ -63,6 +63,23 @@ sub missing
 	  . ($said || $@);
 }
 
+=item PgLeader::Container::watcher()
+
+The words to put before a command, so that it runs under a process 1 of its own.  That
+prints a line such as "signal 0, nothing left", and exits with the command's status.
+
+=cut
+
+sub watcher
+{
+	return (@unshare, qw(perl -MPOSIX -e), <<'END');
+waitpid(fork || exec('env', '--default-signal', @ARGV), 0);
+my $status = $?;
+print "\nsignal ", $status & 127, waitpid(-1, WNOHANG) < 0 ? ', nothing' : ', a process', " left\n";
+exit $status >> 8;
+END
+}
+
 =item PgLeader::Container->new($cluster, $id)
 
 =cut
