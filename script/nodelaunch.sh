@@ -192,7 +192,7 @@ fill_replicated_database()
 		echo "CREATE ROLE $watch_role LOGIN PASSWORD '$(watch_password)';"
 		echo "CREATE ROLE $standby_role LOGIN REPLICATION PASSWORD '$(password_of "$standby_role")';"
 		watcher_rights
-	} | "${as_server_user[@]}" postgres --single -D "$new" -c exit_on_error=true postgres 2>&1) || {
+	} | "${as_server_user[@]}" postgres --single -D "$new" -c exit_on_error=true -c lc_messages=C postgres 2>&1) || {
 		rm -rf "$new"
 		die "could not create data directory \"$data\": $(grep -E -m 1 '(ERROR|FATAL|PANIC): ' <<<"$output" || tail -n 1 <<<"$output")"
 	}
@@ -203,9 +203,9 @@ make_database()
 {
 	local new=$1 output other
 	output=$("${as_server_user[@]}" initdb -D "$new" -U postgres \
-		--auth-local=trust --auth-host=scram-sha-256 --no-instructions 2>&1) || {
+		--auth-local=trust --auth-host=scram-sha-256 --no-instructions 2>&1 >/dev/null) || {
 		rm -rf "$new"
-		die "could not create data directory \"$data\": $(printf '%s\n' "$output" | grep -m 1 -i error || printf '%s\n' "$output" | tail -n 1)"
+		die "could not create data directory \"$data\": ${output%%$'\n'*}"
 	}
 	[ "$FAILOVER" = off ] || fill_replicated_database "$new"
 
@@ -269,7 +269,8 @@ copy_database()
 explain_missing_copy()
 {
 	local answer
-	answer=$(sed -n 's/.*\(FATAL\|ERROR\): *//p' <<<"$output" | tail -n 1)
+	# In any language, two blanks follow the severity of a server's message.
+	answer=$(sed -n '/^\(DETAIL\|HINT\|CONTEXT\|NOTICE\|WARNING\):/d; s/.*:  //p' <<<"$output" | tail -n 1)
 	[ -n "$answer" ] || [[ $output = *'connection to server'* ]] || answer=$(reason "$output")
 	[ -n "$answer" ] || [ "$id" -ne 0 ] || [ -e "$state/state" ] || return 0
 
@@ -294,10 +295,16 @@ make_data_directory()
 	mv -T "$new" "$data"
 }
 
-# From the log's offset on: what kept the server from starting.
+# From the log's offset on: what kept the server from starting.  The severities may be
+# translated, and then it is the last three messages.
 reason_of_failure()
 {
-	tail -c "+$(($1 + 1))" "$log" | grep -E '(FATAL|PANIC|ERROR): ' | head -n 1 | sed 's/.*\(FATAL\|PANIC\|ERROR\): *//'
+	local lines line text=''
+	lines=$(tail -c "+$(($1 + 1))" "$log" | grep -a ':  ') || return 0
+	while read -r line; do
+		text+=${text:+; }${line#*:  }
+	done < <(grep -a -m 1 -E '(FATAL|PANIC|ERROR):  ' <<<"$lines" || tail -n 3 <<<"$lines")
+	echo "$text"
 }
 
 start_server()

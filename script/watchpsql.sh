@@ -24,8 +24,11 @@ SELECT coalesce(min(extnamespace::regnamespace::text), 'pg_catalog') AS schema
 SELECT concat_ws(' ', 'answer', :schema.pg_leader_node_id(), coalesce(:schema.pg_leader_term()::text, '-'),
 	coalesce(:schema.pg_leader_leader_id()::text, '-'));"
 
+# What psql says itself is in English.  A server's message is in its own language, but in
+# each of them two blanks follow the severity.
 psql_to_node()
 {
+	local -x LC_ALL=C
 	if [ "$on_stand" = yes ]; then
 		socket_psql "$1" 2>&1
 	else
@@ -41,8 +44,7 @@ short_reason()
 	case $text in
 		*' failed: '*) text=${text#* failed: } ;;
 	esac
-	text=${text#FATAL:  }
-	text=${text##*ERROR:  }
+	text=${text#*:  }
 	case $text in
 		'No such file or directory' | 'Connection refused') text="it does not run ($text)" ;;
 		'fe_sendauth: no password supplied') text="no password: neither $PGLD_SECRET_FILE can be read nor PGPASSWORD is set" ;;
@@ -66,7 +68,7 @@ ask()
 					break
 				elif [[ $line =~ ^answer\ [0-9]+\ ([0-9]+|-)\ ([0-9]+|-)$ ]]; then
 					echo "$id ${line#answer * }"
-				elif [[ $line =~ (error|ERROR|FATAL):\ |^answer ]]; then
+				elif [[ $line =~ error:\ |:\ \ |^answer && ! $line =~ (DETAIL|HINT|QUERY|CONTEXT|WARNING):\ \  ]]; then
 					echo "$id - $(short_reason "$line")"
 				fi
 			done || true

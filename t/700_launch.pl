@@ -428,6 +428,27 @@ stop_watching($all);
 	rename "$secret.away", $secret or die $!;
 }
 
+# A folder for PATH with a program that fails as it would with a German server.
+sub german
+{
+	my ($program, $error) = @_;
+	my $tools = PostgreSQL::Test::Utils::tempdir_short();
+
+	append_to_file("$tools/$program", "#!/bin/sh\necho '$error' >&2\nexit 1\n");
+	chmod 0755, $tools, "$tools/$program";
+	return $tools;
+}
+
+{
+	local $ENV{PATH} =
+	  german('psql', 'FEHLER:  Funktion existiert nicht') . ":$ENV{PATH}";
+	my $watcher = start_watching(1);
+	ok( wait_for_output(
+			$watcher, qr/waiting for node 1: Funktion existiert nicht/),
+		"a server's error is shown in any language");
+	stop_watching($watcher);
+}
+
 #
 # Later starts
 #
@@ -556,6 +577,15 @@ is_refused(
 	'no data to copy yet',
 	'node 1 has no data yet.*start node 0 first.*127.0.0.1',
 	'nodelaunch.sh', 1);
+{
+	local $ENV{PATH} = german('pg_basebackup',
+		'pg_basebackup: error: connection to server failed: SCHWERWIEGEND:  falsches Passwort'
+	) . ":$ENV{PATH}";
+	is_refused(
+		'a refusal in another language, which is no reason for a new database',
+		'could not copy the database of another node: falsches Passwort',
+		'nodelaunch.sh', 0);
+}
 is((run_script('nodelaunch.sh', $_))[0],
 	0, "node $_ starts with the database")
   foreach 0 .. 2;

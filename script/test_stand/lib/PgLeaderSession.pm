@@ -201,7 +201,7 @@ sub _read_results
 			  grep { defined $field{ $_->[1] } }
 			  ([ $field{S}, 'M' ], [ 'DETAIL', 'D' ], [ 'HINT', 'H' ]);
 			$self->{sqlstate} = $field{C};
-			if ($field{S} ne 'ERROR')
+			if (($field{V} // $field{S}) ne 'ERROR')
 			{
 				$self->close;
 				return undef;
