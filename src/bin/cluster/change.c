@@ -34,7 +34,7 @@
 
 #define RESUME					"SELECT pg_leader_alter_cluster(false, NULL::integer)"
 
-/* Without --timeout, for another run that changes the leader. */
+/* Without --timeout, for the other runs. */
 #define TURN_LIMIT_US			INT64CONST(60000000)
 
 /* Has that node been added, and has not started yet? */
@@ -325,10 +325,16 @@ hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
 	return -1;
 }
 
-static const CtlTurn *
-take_turn(const Ctl *ctl)
+static int64
+turn_limit(const Ctl *ctl)
 {
-	return ctl_turn_take(ctl, "switchover", ctl->timeout_us >= 0 ? ctl->timeout_us : TURN_LIMIT_US, NULL);
+	return ctl->timeout_us >= 0 ? ctl->timeout_us : TURN_LIMIT_US;
+}
+
+static CtlTurn *
+take_turn(const Ctl *ctl, const char *queue)
+{
+	return ctl_turn_take(ctl, queue, turn_limit(ctl), NULL);
 }
 
 CtlExit
@@ -340,7 +346,7 @@ ctl_commands_transfer(Ctl *ctl)
 	char	   *statement;
 	int			next_id;
 
-	(void) take_turn(ctl);
+	(void) take_turn(ctl, "switchover");
 	if ((leader = find_leader(ctl, &summary, &outcome)) == NULL)
 		return tell(ctl, NULL, &outcome);
 	if (summary.leadership == CTL_LEADERSHIP_HELD &&
@@ -366,27 +372,52 @@ ctl_commands_transfer(Ctl *ctl)
 	return tell(ctl, leader, &outcome);
 }
 
+/*
+ * Returns true if the outcome is settled, as the leader has stepped down for another run.  Only the
+ * run on the leader's host may have the leader among its servers, and it need not be the first.
+ * So the runs of a script on the other hosts give it the time of one answer to begin.
+ */
+static bool
+has_stepped_down(Ctl *ctl, CtlTurn *turn, Outcome *outcome)
+{
+	bool		is_elsewhere = ctl->count > ctl->servers->count && turn->leader_id != ctl->nodes->server->node_id;
+	int64		end_us = ctl_query_now_us() + (is_elsewhere && !ctl_run_note_is_attended() ? ctl->limit_us : 0);
+	CtlSummary	summary;
+
+	while (turn->leader_id >= 0)
+	{
+		if (turn->is_shared && !ask_who_leads(ctl, &summary, outcome))
+			return true;
+		if (turn->is_shared && summary.answered_count > 0 &&
+			(summary.leader_id != turn->leader_id || summary.leadership == CTL_LEADERSHIP_WITHOUT_LEASE))
+		{
+			ctl_turn_explain(turn);
+			outcome->sentence = psprintf("node %d has stepped down meanwhile", turn->leader_id);
+			return true;
+		}
+		if (ctl_query_now_us() >= end_us)
+			break;
+		ctl_turn_yield(turn, turn_limit(ctl));
+	}
+	return false;
+}
+
 CtlExit
 ctl_commands_step_down(Ctl *ctl)
 {
 	Outcome		outcome = {.status = CTL_YES,.key = "successor"};
 	CtlSummary	summary;
-	const CtlTurn *turn = take_turn(ctl);
 	CtlNode    *leader;
 	int64		limit_us = ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us;
 	int			next_id;
 
-	if (turn->is_shared && turn->leader_id >= 0)
-	{
-		if (!ask_who_leads(ctl, &summary, &outcome))
-			return tell(ctl, NULL, &outcome);
-		if (summary.answered_count > 0 &&
-			(summary.leader_id != turn->leader_id || summary.leadership != CTL_LEADERSHIP_HELD))
-		{
-			outcome.sentence = psprintf("node %d has stepped down meanwhile", turn->leader_id);
-			return tell(ctl, NULL, &outcome);
-		}
-	}
+	/* The runs of the other hosts are found at the other members, but only a given server is to step down. */
+	if (ctl->local_node)
+		(void) ctl_members_find(ctl);
+	if (has_stepped_down(ctl, take_turn(ctl, "switchover"), &outcome))
+		return tell(ctl, NULL, &outcome);
+	while (ctl->count > ctl->servers->count)
+		ctl_query_end(&ctl->nodes[--ctl->count], 1);
 	if ((leader = find_leader(ctl, &summary, &outcome)) == NULL)
 		return tell(ctl, NULL, &outcome);
 
@@ -643,24 +674,34 @@ ctl_commands_alter(Ctl *ctl)
 								"; \"nodes\" shows when it has its role" : ""));
 }
 
+static bool
+was_member(const Ctl *ctl)
+{
+	return ctl_members_lookup(ctl, ctl_members_name(ctl, ctl->node_id)) == ctl->node_id;
+}
+
 /* A MadeBefore.  The node was a member when this run began, or has left its name behind. */
 static const CtlNode *
 was_removed(const Ctl *ctl, const CtlNode *leader)
 {
-	bool		was_member = ctl_members_lookup(ctl, ctl_members_name(ctl, ctl->node_id)) == ctl->node_id;
-
 	if (!is_refused_for(leader, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes"))
 		return NULL;
-	return was_member || ctl_members_find_removed(ctl, ctl->node_id, NULL) >= 0 ? leader : NULL;
+	return was_member(ctl) || ctl_members_find_removed(ctl, ctl->node_id, NULL) >= 0 ? leader : NULL;
 }
 
 CtlExit
 ctl_commands_remove(Ctl *ctl)
 {
 	Outcome		outcome = {CTL_YES, "node_id", psprintf("%d", ctl->node_id)};
+	CtlTurn    *turn = take_turn(ctl, "remove");
 
-	if (ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), was_removed, &outcome))
+	/* A node without a stored name leaves no other trace for a run that begins after its removal. */
+	if ((turn->is_shared && turn->memo[0] != '\0' && !was_member(ctl)) ||
+		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), was_removed, &outcome))
+	{
 		outcome.sentence = psprintf("node %d was removed; its server can be stopped", ctl->node_id);
+		strlcpy(turn->memo, "removed", sizeof(turn->memo));
+	}
 	return tell(ctl, NULL, &outcome);
 }
 

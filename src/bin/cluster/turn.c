@@ -22,6 +22,8 @@
 /* A hung server may be the reason for the command, so it is soon left out. */
 #define ANSWER_LIMIT_US	INT64CONST(1000000)
 
+#define NOW_MS			"(1000 * extract(epoch FROM clock_timestamp()))::bigint"
+
 /*
  * Any role can choose its application_name, so only those count that could run the command anyway.
  * A session that has been silent for long may be that of a host that is lost.
@@ -31,13 +33,19 @@
 " (SELECT string_agg(substr(application_name, length(prefix) + 1), ',') FROM pg_stat_activity, pg_roles AS r" \
 "  WHERE starts_with(application_name, prefix) AND application_name <> own AND r.oid = usesysid AND" \
 "   (rolsuper OR rolreplication OR rolname = session_user) AND" \
-"   (state_change < now() - interval '10 min') IS NOT TRUE)" \
+"   (state_change < now() - interval '10 min') IS NOT TRUE)," \
+" " CTL_RUN_NOTE("NULL::text") ", to_hex(" NOW_MS ")" \
 " FROM (SELECT (1000 * extract(epoch FROM now()))::bigint, 'pg_leaderctl %s ') AS given(now_ms, prefix)," \
 " set_config('application_name', prefix || '%x %08x %04x %d ' || to_hex(now_ms - " INT64_FORMAT "), false) AS own"
 
+/* The note comes first here and last above, so a run that finds the announcement gone finds the note. */
+#define FAREWELL \
+"SELECT " CTL_RUN_NOTE("%s") ", set_config('application_name', 'pg_leaderctl', false)" \
+" FROM (SELECT " NOW_MS ") AS given(now_ms)"
+
 enum
 {
-	OWN_LEADER_ID, OWN_TERM, OWN_NOW, OTHERS
+	OWN_LEADER_ID, OWN_TERM, OWN_NOW, OTHERS, NOTE, NOTE_READ_AT
 };
 
 /* What the other runs in the queue have announced. */
@@ -93,10 +101,10 @@ read_others(CtlTurn *turn, const CtlNode *node, Others *others)
 			age_ms < 0 || age_ms > now_ms / 2)
 			continue;
 		turn->is_shared = true;
-		turn->began_us = Min(turn->began_us, ctl_query_now_us() - 1000 * age_ms);
+		turn->told_began_us = Min(turn->told_began_us, ctl_query_now_us() - 1000 * age_ms);
 		if (leader_id >= 0 && ticket < turn->adopted_ticket)
 		{
-			turn->leader_id = leader_id;
+			turn->told_leader_id = leader_id;
 			turn->adopted_ticket = ticket;
 		}
 	}
@@ -107,8 +115,8 @@ read_others(CtlTurn *turn, const CtlNode *node, Others *others)
 static int
 announce(CtlTurn *turn, int64 limit_us, Others *others)
 {
-	char	   *query = psprintf(ANNOUNCE, turn->queue, turn->ticket, turn->id, turn->purpose, turn->leader_id,
-								 (ctl_query_now_us() - turn->began_us) / 1000);
+	char	   *query = psprintf(ANNOUNCE, turn->queue, turn->ticket, turn->id, turn->purpose,
+								 turn->told_leader_id, (ctl_query_now_us() - turn->told_began_us) / 1000);
 	int			answered = 0;
 
 	memset(others, 0, sizeof(*others));
@@ -127,11 +135,12 @@ announce(CtlTurn *turn, int64 limit_us, Others *others)
 	return answered;
 }
 
-/* Runs with the same arguments have the same purpose. */
+/* Runs with the same command and arguments have the same purpose. */
 static uint32
 digest_purpose(const Ctl *ctl)
 {
-	const char *text = psprintf("%d %d %d", ctl->node_id, ctl->only_pending, ctl->replaced_primary_id);
+	const char *text = psprintf("%s %d %d %d", ctl->command, ctl->node_id, ctl->only_pending,
+								ctl->replaced_primary_id);
 	uint32		digest = 0;
 
 	for (const SimpleStringListCell *cell = ctl->zones.head; cell; cell = cell->next)
@@ -145,7 +154,7 @@ static void
 end_all(void)
 {
 	for (CtlTurn *turn = turns; turn; turn = turn->next)
-		ctl_turn_end(turn);
+		(void) ctl_turn_end(turn);
 }
 
 static CtlTurn *
@@ -153,8 +162,10 @@ make_turn(const Ctl *ctl, const char *queue)
 {
 	CtlTurn    *turn = pg_malloc0(sizeof(CtlTurn));
 
-	turn->began_us = ctl->began_us;
-	turn->leader_id = -1;
+	turn->began_us = turn->told_began_us = turn->own_began_us = ctl->began_us;
+	turn->leader_id = turn->told_leader_id = -1;
+	turn->is_silent = ctl->quiet || ctl->json;
+	turn->answer_us = ctl->limit_us;
 	turn->adopted_ticket = PG_UINT32_MAX;
 	turn->queue = queue;
 	turn->purpose = digest_purpose(ctl);
@@ -183,13 +194,44 @@ make_turn(const Ctl *ctl, const char *queue)
 	return turns = turn;
 }
 
+/* Takes over what the runs ahead have announced, and what the newest note in the last answers says. */
+static void
+adopt(CtlTurn *turn)
+{
+	CtlRunNote	newest = {.ended_us = PG_INT64_MIN};
+	bool		is_same;
+
+	for (const CtlNode *node = turn->nodes; node < turn->nodes + turn->count; node++)
+	{
+		const char *text = ctl_view_field(node, NOTE);
+		CtlRunNote	note;
+
+		if (text && ctl_run_note_read(text, strtoll(ctl_view_field(node, NOTE_READ_AT), NULL, 16), &note) &&
+			note.ended_us > newest.ended_us)
+			newest = note;
+	}
+	is_same = newest.ended_us > PG_INT64_MIN && newest.purpose == turn->purpose;
+	strlcpy(turn->memo, is_same ? newest.memo : "", sizeof(turn->memo));
+	turn->began_us = turn->told_began_us;
+	turn->leader_id = turn->told_leader_id;
+	turn->note.hosts[0] = '\0';
+	if (!is_same || !ctl_run_note_is_late(&newest, turn->own_began_us))
+		return;
+	turn->is_late |= !turn->is_shared;
+	turn->is_shared = true;
+	turn->began_us = Min(turn->began_us, newest.began_us);
+	if (newest.leader_id >= 0)
+		turn->leader_id = newest.leader_id;
+	turn->note = newest;
+}
+
 CtlTurn *
 ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_interrupted) (void))
 {
 	CtlTurn    *turn = make_turn(ctl, queue);
 	int64		end_us = ctl_query_now_us() + limit_us;
 	int64		answer_us = Min(ANSWER_LIMIT_US, ctl->limit_us);
-	bool		has_told = ctl->quiet || ctl->json;
+	bool		has_told = turn->is_silent;
 	Others		others;
 
 	if (turn->count == 0)
@@ -203,8 +245,8 @@ ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_inter
 		answer_us = ctl->limit_us;
 		(void) announce(turn, answer_us, &others);
 	}
-	if (turn->leader_id < 0)
-		turn->leader_id = find_leader(turn);
+	if (turn->told_leader_id < 0)
+		turn->told_leader_id = find_leader(turn);
 	turn->ticket = others.last_ticket + 1;
 	while (announce(turn, answer_us, &others) > 0 && others.is_one_ahead && ctl_query_now_us() < end_us &&
 		   !(is_interrupted && is_interrupted()))
@@ -215,7 +257,30 @@ ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_inter
 		pg_usleep(PAUSE_US);
 		answer_us = ctl->limit_us;
 	}
+	adopt(turn);
 	return turn;
+}
+
+void
+ctl_turn_yield(CtlTurn *turn, int64 limit_us)
+{
+	int64		end_us = ctl_query_now_us() + limit_us;
+	Others		others;
+
+	turn->ticket = 0;
+	(void) announce(turn, turn->answer_us, &others);
+	turn->ticket = others.last_ticket + 1;
+	do
+		pg_usleep(PAUSE_US);
+	while (announce(turn, turn->answer_us, &others) > 0 && others.is_one_ahead && ctl_query_now_us() < end_us);
+	adopt(turn);
+}
+
+void
+ctl_turn_explain(const CtlTurn *turn)
+{
+	if (turn->is_late && !turn->is_silent)
+		pg_log_info("another host has just run this command; to repeat it, run it here again");
 }
 
 void
@@ -230,16 +295,24 @@ ctl_turn_renew(CtlTurn *turn)
 }
 
 /* A session outlasts its connection by a moment, in which the next command might join this run. */
-void
+int
 ctl_turn_end(CtlTurn *turn)
 {
+	int			noted = 0;
+
 	if (turn->count == 0 || turn->owner != getpid())
-		return;
+		return 0;
+	turn->note.began_us = turn->began_us;
+	turn->note.purpose = turn->purpose;
+	turn->note.leader_id = turn->leader_id;
+	strlcpy(turn->note.memo, turn->memo, sizeof(turn->note.memo));
 	for (int i = 0; i < turn->count; i++)
 		turn->is_asked[i] = turn->nodes[i].state == CTL_ANSWERED;
 	ctl_query_ask_some(&turn->servers, turn->nodes, turn->count, turn->is_asked,
-					   "SELECT set_config('application_name', 'pg_leaderctl', false)",
-					   ctl_query_now_us() + ANSWER_LIMIT_US);
+					   psprintf(FAREWELL, ctl_run_note_compose(&turn->note)), ctl_query_now_us() + ANSWER_LIMIT_US);
+	for (int i = 0; i < turn->count; i++)
+		noted += ctl_view_field(&turn->nodes[i], 0) != NULL;
 	ctl_query_end(turn->nodes, turn->count);
 	turn->count = 0;
+	return noted;
 }

@@ -1,0 +1,98 @@
+/*-------------------------------------------------------------------------
+ *
+ * run_note.c
+ *		What a run of a command leaves at the servers for the same command on other hosts.
+ *
+ * A note is "ENDED BEGAN PURPOSE LEADER :MEMO HOSTS".  The times are in milliseconds by the clock of
+ * the server that has the note, so the clocks of the hosts need not agree.  HOSTS has a digest of
+ * each host followed by a comma, or is ALL_HOSTS.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#include "bin/cluster/query.h"
+#include "bin/cluster/run_note.h"
+#include "common/hashfn.h"
+
+/* Enough for a slow login, and too short for the maintenance of a host between two commands. */
+#define LATE_LIMIT_MS	15000
+
+/* No run can be late for such a note. */
+#define ALL_HOSTS		"*"
+
+#define DIGITS			"0123456789"
+#define MEMO_CHARACTERS	DIGITS "abcdefghijklmnopqrstuvwxyz"
+
+/* Ansible gives a terminal to its own program on the host, but not to the output of the command. */
+bool
+ctl_run_note_is_attended(void)
+{
+	return isatty(STDOUT_FILENO) || isatty(STDERR_FILENO);
+}
+
+/* Containers share a kernel, and clones of a virtual machine may share a name. */
+static char *
+own_host(void)
+{
+	char		identity[HOST_NAME_MAX + 64] = "";
+	FILE	   *file = fopen("/proc/sys/kernel/random/boot_id", "r");
+
+	(void) gethostname(identity, HOST_NAME_MAX + 1);
+	if (file)
+	{
+		size_t		length = strlen(identity);
+
+		identity[length + fread(identity + length, 1, sizeof(identity) - length - 1, file)] = '\0';
+		fclose(file);
+	}
+	return psprintf("%08x,", hash_bytes((const unsigned char *) identity, (int) strlen(identity)));
+}
+
+/* Copies a word of these characters, which are safe in an SQL string.  Returns its end, or NULL if it is too long. */
+static const char *
+take_word(const char *text, const char *characters, char *word, size_t size)
+{
+	size_t		length = strspn(text, characters);
+
+	if (length >= size)
+		return NULL;
+	strlcpy(word, text, length + 1);
+	return text + length;
+}
+
+bool
+ctl_run_note_read(const char *text, int64 now_ms, CtlRunNote *note)
+{
+	char	   *place;
+	int64		ended_ms = strtoll(text, &place, 16);
+	int64		began_ms = strtoll(place, &place, 16);
+	const char *rest;
+
+	note->purpose = (uint32) strtoul(place, &place, 16);
+	note->leader_id = (int) strtol(place, &place, 10);
+	if (strncmp(place, " :", strlen(" :")) != 0 || ended_ms > now_ms || began_ms > ended_ms || began_ms < now_ms / 2)
+		return false;
+	note->ended_us = ctl_query_now_us() - 1000 * (now_ms - ended_ms);
+	note->began_us = note->ended_us - 1000 * (ended_ms - began_ms);
+	rest = take_word(place + strlen(" :"), MEMO_CHARACTERS, note->memo, sizeof(note->memo));
+	return rest && *rest == ' ' && take_word(rest + 1, DIGITS "abcdef," ALL_HOSTS, note->hosts, sizeof(note->hosts));
+}
+
+bool
+ctl_run_note_is_late(const CtlRunNote *note, int64 began_us)
+{
+	return began_us - note->ended_us <= LATE_LIMIT_MS * INT64CONST(1000) && !ctl_run_note_is_attended() &&
+		!strstr(note->hosts, ALL_HOSTS) && !strstr(note->hosts, own_host());
+}
+
+char *
+ctl_run_note_compose(const CtlRunNote *note)
+{
+	return psprintf("to_hex(now_ms) || ' ' || to_hex(now_ms - " INT64_FORMAT ") || ' %x %d :%s %s%s'",
+					(ctl_query_now_us() - note->began_us) / 1000, note->purpose, note->leader_id, note->memo,
+					note->hosts, ctl_run_note_is_attended() ? ALL_HOSTS : own_host());
+}
