@@ -15,7 +15,9 @@
 #include "bin/node/join_file.h"
 #include "bin/node/steps.h"
 #include "common/hashfn.h"
+#include "common/hmac.h"
 #include "common/secret_format.h"
+#include "common/sha2.h"
 #include "libpq-fe.h"
 #include "pqexpbuffer.h"
 
@@ -41,6 +43,19 @@ ctl_hex_random(void)
 	if (getentropy(bytes, sizeof(bytes)) != 0)
 		pg_fatal("could not generate a random secret: %m");
 	return ctl_hex_encode(bytes, sizeof(bytes));
+}
+
+char *
+ctl_hex_sign(const char *key, size_t key_length, const char *text)
+{
+	pg_hmac_ctx *context = pg_hmac_create(PG_SHA256);
+	uint8		tag[PG_SHA256_DIGEST_LENGTH] = {0};
+
+	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
+		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 || pg_hmac_final(context, tag, sizeof(tag)) != 0)
+		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
+	pg_hmac_free(context);
+	return ctl_hex_encode((char *) tag, sizeof(tag));
 }
 
 char *

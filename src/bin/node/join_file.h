@@ -45,6 +45,9 @@ extern void ctl_join_file_fail_login(const char *server, LoginFailure failure, c
 extern char *ctl_hex_encode(const char *bytes, size_t length);
 extern char *ctl_hex_random(void);
 
+/* HMAC-SHA256, in hexadecimal. */
+extern char *ctl_hex_sign(const char *key, size_t key_length, const char *text);
+
 /* With a zero byte after it; NULL if the text is not hexadecimal. */
 extern char *ctl_hex_decode(const char *text, size_t *length);
 

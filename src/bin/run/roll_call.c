@@ -18,8 +18,6 @@
 #include "bin/node/new_data.h"
 #include "bin/node/steps.h"
 #include "bin/run/run.h"
-#include "common/hmac.h"
-#include "common/sha2.h"
 #include "pqexpbuffer.h"
 
 #define MAGIC			"pg_leaderctl-run-1"
@@ -54,26 +52,13 @@ static const struct
 	[ANSWER_PLEDGED] = {"pledged", NULL},
 };
 
-char *
-ctl_roll_call_sign(const char *key, size_t key_length, const char *text)
-{
-	pg_hmac_ctx *context = pg_hmac_create(PG_SHA256);
-	uint8		tag[PG_SHA256_DIGEST_LENGTH] = {0};
-
-	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
-		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 || pg_hmac_final(context, tag, sizeof(tag)) != 0)
-		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
-	pg_hmac_free(context);
-	return ctl_hex_encode((char *) tag, sizeof(tag));
-}
-
 static void
 compose(const Run *run, char *text, const char *word, const char *round, const char *token, const char *about)
 {
 	char	   *signature;
 
 	snprintf(text, DATAGRAM_BYTES, MAGIC " %s %s %s %s %s ", run->self->name, word, round, token, about);
-	signature = ctl_roll_call_sign(run->key, strlen(run->key), text);
+	signature = ctl_hex_sign(run->key, strlen(run->key), text);
 	strlcat(text, signature, DATAGRAM_BYTES);
 	pg_free(signature);
 }
@@ -83,7 +68,7 @@ static bool
 is_signed(const Run *run, const char *text, const char *signature)
 {
 	char	   *fields = pnstrdup(text, strlen(text) - strlen(signature));
-	char	   *expected = ctl_roll_call_sign(run->key, strlen(run->key), fields);
+	char	   *expected = ctl_hex_sign(run->key, strlen(run->key), fields);
 	int			difference = strlen(signature) != strlen(expected);
 
 	for (size_t i = 0; signature[i] != '\0' && expected[i] != '\0'; i++)

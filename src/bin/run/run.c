@@ -70,7 +70,7 @@ read_nodes(Run *run)
 			node->host[strspn(node->host, HOST_CHARACTERS)] != '\0' || simple_string_list_member(&run->file->servers, node->name))
 			refuse(hint, "entry \"%s\" of PG_LEADER_NODES is invalid or repeated", entry);
 		simple_string_list_append(&run->file->servers, node->name);
-		run->key = ctl_roll_call_sign(run->key, strlen(run->key), node->name);
+		run->key = ctl_hex_sign(run->key, strlen(run->key), node->name);
 		run->count++;
 	}
 
@@ -144,12 +144,12 @@ read_secret(Run *run)
 		file->cluster_name = name ? name : "pg_leader";
 		file->secret = psprintf("%s\n", text);
 		file->secret_length = strlen(file->secret);
-		file->password = ctl_roll_call_sign(text, strlen(text), "password");
+		file->password = ctl_hex_sign(text, strlen(text), "password");
 	}
 	else if (!ctl_join_file_parse(text, file))
 		refuse(hint, "file \"%s\" is neither one line of %d to %d characters, nor a join file", path, AUTH_SECRET_MIN_BYTES, AUTH_SECRET_MAX_BYTES);
 	file->servers.head = file->servers.tail = NULL;
-	run->key = ctl_roll_call_sign(file->secret, file->secret_length, "roll call");
+	run->key = ctl_hex_sign(file->secret, file->secret_length, "roll call");
 }
 
 /* ----------

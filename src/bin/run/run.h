@@ -142,9 +142,6 @@ extern void ctl_run_volume_clear_sockets(const Run *run);
 
 /* run/roll_call.c */
 
-/* HMAC-SHA256, in hexadecimal. */
-extern char *ctl_roll_call_sign(const char *key, size_t key_length, const char *text);
-
 /* Looks at the volume, and opens the socket. */
 extern void ctl_roll_call_open(Run *run);
 
