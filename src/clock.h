@@ -51,4 +51,14 @@ clock_elapsed_ns(uint64_t from_ns, uint64_t to_ns)
 	return to_ns > from_ns ? to_ns - from_ns : 0;
 }
 
+/*
+ * The first multiple of the interval after now_ns.  Periodic tasks of one process that are due at such times
+ * fall together, so the process wakes once for all of them.
+ */
+static inline uint64_t
+clock_next_multiple_ns(uint64_t now_ns, uint64_t interval_ns)
+{
+	return now_ns - now_ns % interval_ns + interval_ns;
+}
+
 #endif							/* PG_LEADER_CLOCK_H */

@@ -796,5 +796,8 @@ archive_watch(void)
 		return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
 	wait_ms = !XLogArchivingActive() ? watch_held() : is_open ? watch_primary() : watch_standby();
 	due_ns = now_ns + wait_ms * CLOCK_NS_PER_MS;
-	return wait_ms;
+	if (wait_ms != LOOK_INTERVAL_MS)
+		return wait_ms;
+	due_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_MS * CLOCK_NS_PER_MS);
+	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
 }

@@ -197,6 +197,6 @@ tablespace_replay_watch(void)
 
 	if (clock_now_ns() < due_ns)
 		return;
-	due_ns = clock_now_ns() + LOOK_INTERVAL_NS;
+	due_ns = clock_next_multiple_ns(clock_now_ns(), LOOK_INTERVAL_NS);
 	failover_note_set(NOTE_TABLESPACES, describe_stand_ins());
 }

@@ -814,7 +814,7 @@ slot_wal_watch(const Turn *turn)
 	}
 	if (turn->now_ns >= due_ns)
 	{
-		due_ns = turn->now_ns + LOOK_INTERVAL_NS;
+		due_ns = clock_next_multiple_ns(turn->now_ns, LOOK_INTERVAL_NS);
 		look(turn);
 		has_changed = true;
 	}

@@ -183,7 +183,7 @@ slots_watch(void)
 	if (now_ns >= due_ns)
 	{
 		slots_settle();
-		due_ns = now_ns + LOOK_INTERVAL_MS * CLOCK_NS_PER_MS;
+		due_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_MS * CLOCK_NS_PER_MS);
 	}
 	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
 }

@@ -71,7 +71,7 @@ typedef struct Attempt
 static Peer peers[RAFT_MAX_NODES];
 static Attempt attempt;
 static PublishedState published;
-static uint64 looked_ns = 0;
+static uint64 look_at_ns = 0;
 
 /* The check for which a probe has been started, or none is needed. */
 static LoginCheck served_check = 0;
@@ -163,7 +163,7 @@ take_result(uint64 now_ns)
 	record_result(attempt.probe.node_id, &result, now_ns);
 	if (attempt.check != 0)
 		peer_status_answer(STATUS_TABLE, config_node_id, attempt.check, result.works ? ANSWER_WORKS : ANSWER_FAILS);
-	looked_ns = 0;
+	look_at_ns = 0;
 }
 
 /* ----------
@@ -350,7 +350,7 @@ look_around(uint64 now_ns)
 	Lifecycle	life = lifecycle_read();
 	int32		next = RAFT_NO_NODE;
 
-	looked_ns = now_ns;
+	look_at_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_NS);
 	reload_time = PgReloadTime;
 	known_refused_term = refused_term;
 	for (int32 id = 0; id < members_count(); id++)
@@ -403,11 +403,11 @@ peer_login_watch(void)
 
 	if (attempt.job.is_running)
 		take_result(now_ns);
-	if ((check != served_check || now_ns - looked_ns >= LOOK_INTERVAL_NS) && shared_state_read(&published))
+	if ((check != served_check || now_ns >= look_at_ns) && shared_state_read(&published))
 	{
 		if (check != served_check)
 			serve_check(check, now_ns);
-		if (now_ns - looked_ns >= LOOK_INTERVAL_NS)
+		if (now_ns >= look_at_ns)
 			look_around(now_ns);
 	}
 	if (check != served_check || (attempt.job.is_running && attempt.check != 0))

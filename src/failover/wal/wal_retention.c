@@ -453,7 +453,7 @@ wal_retention_watch(void)
 	if (now_ns >= due_ns)
 	{
 		keep_wal(is_primary);
-		due_ns = now_ns + LOOK_INTERVAL_MS * CLOCK_NS_PER_MS;
+		due_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_MS * CLOCK_NS_PER_MS);
 	}
 	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
 }
