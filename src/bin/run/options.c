@@ -61,7 +61,8 @@ static char *
 describe_options(const CtlLocalOptions *options)
 {
 	const CtlSetup setup = {.options = options};
-	char	   *text = psprintf("\n" HTTP_LINE "%s\n" TLS_LINE "%s\n", options->http_address ? options->http_address : "", options->tls);
+	char	   *text = psprintf("\n" HTTP_LINE "%s\n" TLS_LINE "%s\n",
+								options->http_address ? options->http_address : "", options->tls);
 
 	for (const SimpleStringListCell *cell = options->settings.head; cell; cell = cell->next)
 	{
@@ -109,10 +110,12 @@ ctl_run_options_announce(const Run *run)
 {
 	const char *former = read_record(run);
 	const char *wanted = describe_options(&run->options);
+	const SimpleStringList lines = subtract(psprintf("%s%s", former, wanted), "");
 	const char *text = "\n";
 
-	for (const SimpleStringListCell *cell = subtract(psprintf("%s%s", former, wanted), "").head; cell; cell = cell->next)
-		text = psprintf("%s%s%s\n", text, has_line(former, cell->val) && has_line(wanted, cell->val) ? "" : UNSURE_LINE, cell->val);
+	for (const SimpleStringListCell *cell = lines.head; cell; cell = cell->next)
+		text = psprintf("%s%s%s\n", text,
+						has_line(former, cell->val) && has_line(wanted, cell->val) ? "" : UNSURE_LINE, cell->val);
 	write_record(run, text);
 }
 
@@ -172,7 +175,10 @@ remove_setting(const char *name, const char *value, void *context)
 		"pg_leader.secret_file", "pg_leader.state_directory", NULL
 	};
 
-	/* The command has added to these, so the file need not have the value that was given. */
+	/*
+	 * The command has added to these, so the file need not have the value
+	 * that was given.
+	 */
 	static const char *const extended[] = {"shared_preload_libraries", "listen_addresses", NULL};
 	const Removal *removal = context;
 

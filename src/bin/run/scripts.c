@@ -36,7 +36,8 @@
 "set -e -o pipefail\n" \
 "export PGUSER=$POSTGRES_USER\n" \
 "docker_process_sql() { psql -X -w -v ON_ERROR_STOP=1 --dbname=\"$POSTGRES_DB\" \"$@\"; }\n" \
-"unpack() { case $0 in *.sql.gz) gzip -dc ;; *.sql.xz) xz -dc ;; *.sql.zst) zstd -dc ;; *.sql | *.sh) cat ;; esac <\"$0\"; }\n"
+"unpack() { case $0 in *.sql.gz) gzip -dc ;; *.sql.xz) xz -dc ;; *.sql.zst) zstd -dc ;;\n" \
+"*.sql | *.sh) cat ;; esac <\"$0\"; }\n"
 
 #define SCRIPT_COMMAND PREAMBLE \
 "case $0 in\n" \
@@ -63,8 +64,8 @@ typedef struct Dump
 	const char *created;		/* by --create: what follows CREATE DATABASE */
 	size_t		length;			/* of the prologue */
 	PQExpBuffer kept;			/* the prologue for psql, with as many lines */
-	SimpleStringList optional;	/* the other statements, and the settings
-								 * that they need */
+	SimpleStringList optional;	/* the other statements, and the settings that
+								 * they need */
 } Dump;
 
 /* ----------
@@ -80,7 +81,8 @@ begins_with(const char *text, const char *beginning)
 
 /*
  * Reads a comment, a command of psql, an empty line or a whole statement; NULL at the end.  A name or
- * a string may have lines that look like any of these.  A prologue has no dollar quotes, and doubles a quote to escape it.
+ * a string may have lines that look like any of these.  A prologue has no dollar quotes, and doubles a
+ * quote to escape it.
  */
 static char *
 read_item(FILE *stream)
@@ -118,7 +120,7 @@ is_optional(const Dump *dump, const char *item)
 		return begins_with(item, "DROP ") || begins_with(item, "CREATE ROLE ");
 	return begins_with(item, "DROP ") || (begins_with(item, "ALTER ") && strstr(item, " DROP ")) ||
 		begins_with(item, "CREATE OR REPLACE VIEW ") || begins_with(item, "SELECT pg_catalog.lo_unlink(") ||
-		(begins_with(item, "ALTER DATABASE ") && strstr(item, " IS_TEMPLATE "));
+		begins_with(item, "UPDATE pg_catalog.pg_database ");
 }
 
 /* It ends at the first statement of pg_dump that makes an object, or at the first database of pg_dumpall. */
@@ -132,7 +134,7 @@ read_prologue(FILE *stream, Dump *dump)
 		bool		is_taken = !has_objects && is_optional(dump, item);
 		bool		is_statement = !strchr("-\\\r\n", item[0]);
 
-		has_objects |= begins_with(item, "-- Name: ") && !dump->is_of_cluster;
+		has_objects |= begins_with(item, "-- Name: ") || begins_with(item, "-- Data for Name: ");
 		if (is_statement && !is_taken && !is_setting(item) && !dump->is_of_cluster)
 		{
 			if (begins_with(item, "CREATE DATABASE "))
@@ -203,7 +205,8 @@ create_database(const CtlLocal *local)
 	PGconn	   *connection = ctl_local_connect(local);
 
 	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_database WHERE datname = $1", database, NULL)) == 0)
-		ctl_sql(connection, psprintf("CREATE DATABASE %s", PQescapeIdentifier(connection, database, strlen(database))), NULL);
+		ctl_sql(connection, psprintf("CREATE DATABASE %s",
+									 PQescapeIdentifier(connection, database, strlen(database))), NULL);
 	PQfinish(connection);
 }
 
@@ -228,7 +231,8 @@ static void
 make_room_for_postgres(const CtlLocal *local)
 {
 	PGconn	   *connection = ctl_local_connect(local);
-	bool		is_empty = PQntuples(ctl_sql(connection, "SELECT FROM pg_depend WHERE objid >= 16384 LIMIT 1", NULL)) == 0;
+	bool		is_empty = PQntuples(ctl_sql(connection, "SELECT FROM pg_depend WHERE objid >= 16384 LIMIT 1",
+											 NULL)) == 0;
 
 	PQfinish(connection);
 	if (!is_empty)
@@ -263,7 +267,8 @@ restore_password(const CtlLocal *local)
 static void
 run_bash(const CtlLocal *local, const char *const *arguments, const char *path)
 {
-	ctl_program_set_variable("PATH", psprintf("%s:%s", local->bin_directory, getenv("PATH") ? getenv("PATH") : "/usr/bin:/bin"));
+	ctl_program_set_variable("PATH", psprintf("%s:%s", local->bin_directory,
+											  getenv("PATH") ? getenv("PATH") : "/usr/bin:/bin"));
 	ctl_program_set_variable("PGPASSWORD", getenv("POSTGRES_PASSWORD"));
 	ctl_program_set_variable("PGDATA", local->data_directory);
 	ctl_program_set_variable("PGHOST", ctl_local_host(local));
@@ -276,7 +281,8 @@ static void
 run_dump(const CtlLocal *local, const char *path, const Dump *dump, const char *prologue_file)
 {
 	bool		creates_postgres = dump->created && begins_with(dump->created, "postgres ");
-	const char *database = creates_postgres ? "template1" : dump->created || dump->is_of_cluster ? "postgres" : getenv("POSTGRES_DB");
+	const char *database = creates_postgres ? "template1" :
+	dump->created || dump->is_of_cluster ? "postgres" : getenv("POSTGRES_DB");
 	const char *const arguments[] = {
 		"/bin/bash", "-c", DUMP_COMMAND, path, prologue_file, psprintf("%zu", dump->length + 1), database, NULL
 	};

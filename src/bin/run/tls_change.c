@@ -31,8 +31,8 @@
 #define REMINDER_ROUNDS		30
 
 #define STATUS_QUERY \
-"SELECT is_leader AND NOT pg_is_in_recovery() AS is_primary, current_setting('pg_leader.witness') = 'on' AS is_witness" \
-" FROM pg_leader_status"
+"SELECT is_leader AND NOT pg_is_in_recovery() AS is_primary," \
+" current_setting('pg_leader.witness') = 'on' AS is_witness FROM pg_leader_status"
 
 static const char *
 sslmode_of(const char *tls)
@@ -73,7 +73,8 @@ static const PGresult *
 ask(const Run *run, const RunNode *node, const char *tls, char **error)
 {
 	const char *directory = run->local->data_directory;
-	PGconn	   *connection = ctl_sql_connect(node->host, node->port, "postgres", NODE_ROLE, ctl_setup_read_secrets(run->local)->password,
+	PGconn	   *connection = ctl_sql_connect(node->host, node->port, "postgres", NODE_ROLE,
+											 ctl_setup_read_secrets(run->local)->password,
 											 ctl_tls_resolve(tls, directory, directory), error);
 	const PGresult *status = connection ? ctl_sql_try(connection, STATUS_QUERY, NULL) : NULL;
 
@@ -106,7 +107,8 @@ find_obstacle(const Run *run, const char *present, const char *wanted)
 static void
 report_obstacle(const char *present, const char *wanted, const char *obstacle)
 {
-	pg_log_warning("this node uses sslmode \"%s\" until all running nodes accept \"%s\"", sslmode_of(present), sslmode_of(wanted));
+	pg_log_warning("this node uses sslmode \"%s\" until all running nodes accept \"%s\"",
+				   sslmode_of(present), sslmode_of(wanted));
 	pg_log_warning_detail("%s", obstacle);
 }
 
@@ -167,8 +169,12 @@ ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const
 		return;
 	}
 
-	/* The demand may have come from the primary, or from an option that version 0.4 has not taken back. */
-	if (!has_ssl && !setup->is_witness && ctl_conninfo_get(given, "sslmode")[0] == '\0' && ctl_tls_demands(wanted, "require"))
+	/*
+	 * The demand may have come from the primary, or from an option that
+	 * version 0.4 has not taken back.
+	 */
+	if (!has_ssl && !setup->is_witness && ctl_conninfo_get(given, "sslmode")[0] == '\0' &&
+		ctl_tls_demands(wanted, "require"))
 		wanted = given;
 	run->options.tls = given;
 	plan_parameters(run, setup, wanted, NULL);
@@ -196,7 +202,8 @@ try_to_finish(Run *run, bool reports)
 {
 	const char *present = configured_tls(ctl_local_editor(run->local));
 	const char *wanted = ctl_tls_override(present, given_tls(&run->options));
-	const char *obstacle = ctl_local_is_running(run->local) ? find_obstacle(run, present, wanted) : "The server does not run.";
+	const char *obstacle = ctl_local_is_running(run->local) ? find_obstacle(run, present, wanted) :
+	"The server does not run.";
 	CtlSetup   *setup;
 
 	if (obstacle && reports)

@@ -46,7 +46,8 @@ is_unused(const char *directory)
 
 	if (lstat(directory, &found) != 0)
 		return errno == ENOENT;
-	return S_ISDIR(found.st_mode) && found.st_uid == 0 && (!names[0] || (strcmp(names[0], "lost+found") == 0 && !names[1]));
+	return S_ISDIR(found.st_mode) && found.st_uid == 0 &&
+		(!names[0] || (strcmp(names[0], "lost+found") == 0 && !names[1]));
 }
 
 static void
