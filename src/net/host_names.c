@@ -18,9 +18,13 @@
 #include "process/child_process.h"
 #include "process/worker.h"
 #include "shared/members.h"
+#include "shared/shared_state.h"
 
 /* Ask again for a name that could not be resolved. */
 #define UNRESOLVED_INTERVAL_NS	(5 * CLOCK_NS_PER_S)
+
+/* Ask again for the name of a peer whose datagrams come from another address. */
+#define MOVED_INTERVAL_NS		CLOCK_NS_PER_S
 
 static HostName hosts[ADDRESS_KEYS];
 static uint64 names_changes;	/* members_changes() that they are of */
@@ -33,6 +37,7 @@ static PeerAddress preferred;	/* length 0: the resolver was not asked */
 static bool is_preferred_due;	/* it has not answered yet */
 
 static uint64 resolve_at_ns;
+static uint64 asked_ns;			/* when the resolver was last due */
 static bool is_asked_again;		/* all names are to be resolved once more */
 static LogLimit resolver_limit; /* messages that no resolver starts */
 
@@ -313,6 +318,20 @@ host_names_take_answers(uint64 now_ns)
 	return is_any;
 }
 
+/*
+ * Has a datagram in that peer's name come from another address since the last question, and nothing
+ * from the known one?  Anybody can send such a datagram, so it is only a reason to ask.
+ */
+static bool
+seems_moved(int key)
+{
+	ReceiverCounters *counters = &shared_state->receiver;
+
+	return key != LISTEN_KEY && hosts[key].is_name && !hosts[key].is_removed &&
+		pg_atomic_read_u32(&counters->peer_drop[key]) == WIRE_DROP_ADDRESS &&
+		pg_atomic_read_u64(&counters->peer_drop_ns[key]) > asked_ns;
+}
+
 /* Is there a reason to ask for this name? */
 static bool
 is_question(int key, bool cannot_bind, const PublishedState *published, uint64 now_ns)
@@ -333,7 +352,7 @@ is_question(int key, bool cannot_bind, const PublishedState *published, uint64 n
 
 	if (key == config_node_id || key == LISTEN_KEY)
 		return cannot_bind;
-	return published != NULL && host_names_is_silent(key, published, now_ns);
+	return seems_moved(key) || (published != NULL && host_names_is_silent(key, published, now_ns));
 }
 
 /*
@@ -378,6 +397,7 @@ start_resolver(bool cannot_bind, uint64 now_ns)
 	}
 
 	is_asked_again = false;
+	asked_ns = now_ns;
 	resolve_at_ns = now_ns + (is_any_unknown ? UNRESOLVED_INTERVAL_NS :
 							  SILENT_INTERVAL_NS);
 	if (count > 0 && !resolver_start(questions, count, wanted_family) &&
@@ -389,6 +409,11 @@ start_resolver(bool cannot_bind, uint64 now_ns)
 void
 host_names_ask(bool cannot_bind, uint64 now_ns)
 {
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if (seems_moved(id))
+			resolve_at_ns = Min(resolve_at_ns, asked_ns + MOVED_INTERVAL_NS);
+	}
 	if (now_ns >= host_names_next_deadline())
 		start_resolver(cannot_bind, now_ns);
 }
