@@ -155,7 +155,8 @@ run_with_servers(const CtlArguments *arguments)
 		pg_log_error("%s", error);
 		ctl_arguments_refuse();
 	}
-	if (arguments->command->run == ctl_commands_forget_state && servers->count != 1)
+	if ((arguments->command->run == ctl_commands_forget_state ||
+		 arguments->command->run == ctl_commands_prepare_stop) && servers->count != 1)
 	{
 		pg_log_error("\"%s\" acts on one server, not on %d",
 					 arguments->command->name, servers->count);

@@ -10,6 +10,7 @@
 #include <math.h>
 
 #include "config.h"
+#include "failover/restart/contact.h"
 #include "http/documents.h"
 #include "http/metrics.h"
 #include "http/routes.h"
@@ -207,11 +208,22 @@ is_alive(const NodeStatus *status, const HttpRequest *request)
 		(uint32) status->published->ticker_pid != shared_state_worker_pid(WORKER_TICKER);
 }
 
+/* "follows": by its own state, the node is well now.  The loss of the primary does not count against it. */
+static bool
+can_be_counted_on(const NodeStatus *status, bool follows)
+{
+	return status->is_running && status->is_live && contact_is_known() &&
+		(follows || contact_awaits_failover(status->published));
+}
+
 static bool
 is_ready(const NodeStatus *status, const HttpRequest *request)
 {
 	uint64		lag = replay_lag(status);
+	bool		ignores_verdict = is_given_as(request->verdict, "ignore");
 
+	if (config_witness && !ignores_verdict)
+		return can_be_counted_on(status, status->leader_id != RAFT_NO_NODE);
 	if (!config_failover)
 		return status->is_running && status->leader_id != RAFT_NO_NODE;
 
@@ -220,8 +232,11 @@ is_ready(const NodeStatus *status, const HttpRequest *request)
 		return true;
 	if (is_given_as(request->mode, "write"))
 		lag -= status->replay_backlog;
-	return status->is_replica && (double) lag <= read_lag(request->lag, READY_LAG_BYTES) &&
-		(is_given_as(request->verdict, "ignore") || sql_readiness_is_sound(status->published));
+	if ((double) lag > read_lag(request->lag, READY_LAG_BYTES))
+		return false;
+	if (ignores_verdict)
+		return status->is_replica;
+	return can_be_counted_on(status, status->is_replica) && sql_readiness_is_sound(status->published);
 }
 
 static bool

@@ -442,6 +442,9 @@ static const EventField later_message_fields[] = {
 	NAMED("restart_holder", RaftMessage, restart.holder, FIELD_UINT8, NULL),
 	NAMED("restart_request", RaftMessage, restart.request, FIELD_UINT8, NULL),
 	NAMED("restart_answer", RaftMessage, restart.answer, FIELD_UINT8, NULL),
+	NAMED("is_for_stop", RaftMessage, restart.is_for_stop, FIELD_BOOL, NULL),
+	NAMED("others_heard", RaftMessage, restart.others_heard, FIELD_UINT8, NULL),
+	NAMED("misses_peer", RaftMessage, restart.misses_peer, FIELD_BOOL, NULL),
 	NAMED("settings_digest", RaftMessage, of_leader.settings_digest, FIELD_SESSION, NULL),
 	NAMED("restored", RaftMessage, is_restored, FIELD_BOOL, NULL)
 };

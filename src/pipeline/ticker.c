@@ -27,6 +27,7 @@
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/shutdown.h"
 #include "failover/replay/replay_lag.h"
+#include "failover/restart/contact.h"
 #include "failover/restart/restart_grant.h"
 #include "failover/room/room_watch.h"
 #include "failover/stream/stream.h"
@@ -413,13 +414,17 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 
 		peer_status_write(&shared_state->failover.status_table, input->of.message.from, status);
 	}
+	if (config_failover || config_witness)
+	{
+		contact_learn(&input->of.message);
+		restart_grant_learn(&input->of.message);
+	}
 	if (!config_failover)
 		return;
 	database_read_message(&input->of.message, &ticker.publication.next.committed);
 	primary_changes_learn(&input->of.message);
 	replay_lag_learn(&input->of.message);
 	health_watch_learn(&input->of.message);
-	restart_grant_learn(&input->of.message);
 	if (peer_status_learn(&shared_state->failover.status_table, &input->of.message))
 		ConditionVariableBroadcast(&shared_state->changed);
 }
@@ -468,6 +473,10 @@ send_message(const RaftMessage *message)
 		state_writes_tell(&completed);
 		replay_lag_tell(&completed);
 		health_watch_tell(&completed);
+	}
+	if (config_failover || config_witness)
+	{
+		contact_tell(&completed);
 		restart_grant_tell(&completed);
 	}
 	switch (queue_send(ticker.outbox, &completed))
@@ -959,8 +968,11 @@ pg_leader_ticker_main(Datum main_arg)
 			bootstrap_report(&ticker.drive.view, ticker.publication.next.conflict_note);
 		}
 		requests_serve(&ticker.drive, carry_out, &ticker.lines, &ticker.history);
-		if (config_failover)
+		if (config_failover || config_witness)
+		{
+			contact_watch(&ticker.publication.next);
 			restart_grant_watch(&ticker.publication.next);
+		}
 
 		now_ns = clock_now_ns();
 		state_writes_renew(&ticker.drive, now_ns);

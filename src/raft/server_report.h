@@ -158,6 +158,12 @@ typedef struct RaftRestartReport
 	uint8_t		request;		/* ACK: the number of the sender's request, or
 								 * 0; HEARTBEAT: of the one that is answered */
 	uint8_t		answer;			/* HEARTBEAT: a RaftRestartAnswer */
+	bool		is_for_stop;	/* ACK: the request is for a stop */
+
+	/* See failover/restart/contact.c. */
+	uint8_t		others_heard;	/* HEARTBEAT: nodes with a vote that the
+								 * leader hears, without the addressee */
+	bool		misses_peer;	/* ACK: the sender is in touch with fewer */
 } RaftRestartReport;
 
 #endif							/* RAFT_SERVER_REPORT_H */

@@ -87,6 +87,7 @@ typedef struct RestartRequest
 	uint64		until_ns;		/* when it lapses, unless a backend renews it */
 	uint8		number;			/* from 1; wraps around */
 	bool		is_of_standby;	/* so it lapses if this node is elected */
+	bool		is_for_stop;	/* the server will not return by itself */
 	uint8		answer;			/* the ticker's: a RaftRestartAnswer */
 } RestartRequest;
 
@@ -100,6 +101,13 @@ typedef struct RestartGrant
 	bool		is_for_switchover;	/* the holder is the former primary */
 	uint64		since_ns;
 } RestartGrant;
+
+/* What the others can expect of this node; see failover/restart/contact.c.  The ticker's. */
+typedef struct ContactState
+{
+	bool		is_known;		/* to all nodes that are up */
+	uint64		awaited_failover_ns;	/* when it last did; 0: never */
+} ContactState;
 
 /* The complete WAL segments that a primary has yet to archive. */
 typedef struct ArchiveQueue
@@ -161,6 +169,7 @@ typedef struct Lifecycle
 
 	RestartRequest restart;
 	RestartGrant grant;
+	ContactState contact;
 	Switchover	switchover;
 	ReceiverReport receiver;
 } Lifecycle;

@@ -212,9 +212,8 @@ pg_leader_fencing_token(PG_FUNCTION_ARGS)
 	PG_RETURN_INT64((int64) term);
 }
 
-/* When the wait ends, by clock.h; UINT64_MAX: never. */
-static uint64
-read_wait_deadline(FunctionCallInfo fcinfo)
+uint64
+sql_functions_read_deadline(FunctionCallInfo fcinfo)
 {
 	const Interval *timeout;
 	double		wait_ns;
@@ -275,7 +274,7 @@ pg_leader_wait(PG_FUNCTION_ARGS)
 	int			leader_id;
 
 	sql_functions_check_running();
-	deadline_ns = read_wait_deadline(fcinfo);
+	deadline_ns = sql_functions_read_deadline(fcinfo);
 
 	leader_id = sql_functions_await_leader(0, deadline_ns);
 	if (leader_id == RAFT_NO_NODE)

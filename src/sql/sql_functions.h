@@ -11,6 +11,7 @@
 #define PG_LEADER_SQL_FUNCTIONS_H
 
 #include "datatype/timestamp.h"
+#include "fmgr.h"
 #include "shared/control_slot.h"
 #include "shared/published_state.h"
 
@@ -38,6 +39,9 @@ extern PublishedState *sql_functions_read_state(bool *live);
 
 /* palloc'd; exact to the microsecond, rounded down. */
 extern Interval *sql_functions_make_interval(uint64 duration_ns);
+
+/* When a wait for the interval in the first argument ends, by clock.h; UINT64_MAX: never. */
+extern uint64 sql_functions_read_deadline(FunctionCallInfo fcinfo);
 
 /* Milliseconds that a wait may last, at most an hour at a time; 0: over. */
 extern long sql_functions_remaining_ms(uint64 deadline_ns);

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * sql_restart.c
- *		The functions that restart a server in place, or prepare for a restart by other means.
+ *		The functions that restart a server in place, or prepare for a restart or stop by other means.
  *
- * Both wait for the primary's grant; failover/restart/restart_grant.c explains that.
+ * They wait for the primary's grant; failover/restart/restart_grant.c explains that.
  *
  *-------------------------------------------------------------------------
  */
@@ -24,6 +24,7 @@
 
 PG_FUNCTION_INFO_V1(pg_leader_awaits_restart);
 PG_FUNCTION_INFO_V1(pg_leader_prepare_restart);
+PG_FUNCTION_INFO_V1(pg_leader_prepare_stop);
 PG_FUNCTION_INFO_V1(pg_leader_restart);
 
 Datum
@@ -62,6 +63,25 @@ pg_leader_prepare_restart(PG_FUNCTION_ARGS)
 {
 	sql_config_check_failover();
 	await_turn(RecoveryInProgress());
+	PG_RETURN_VOID();
+}
+
+Datum
+pg_leader_prepare_stop(PG_FUNCTION_ARGS)
+{
+	uint64		deadline_ns = sql_functions_read_deadline(fcinfo);
+
+	sql_functions_check_running();
+	if (!config_failover && !config_witness)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("this server is not a node of a cluster with failover")));
+
+	/* Nobody misses a node that was removed. */
+	if (members_role(config_node_id) == RAFT_NODE_NONE)
+		PG_RETURN_VOID();
+	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
+	restart_grant_await_stop(deadline_ns);
 	PG_RETURN_VOID();
 }
 

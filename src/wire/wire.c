@@ -74,6 +74,9 @@
 #define OFFSET_RESTART_HOLDER		(OFFSET_IS_WITNESS + 1)
 #define OFFSET_RESTART_REQUEST		(OFFSET_RESTART_HOLDER + 1)
 #define OFFSET_RESTART_ANSWER		(OFFSET_RESTART_REQUEST + 1)
+#define OFFSET_IS_FOR_STOP			(OFFSET_RESTART_ANSWER + 1)
+#define OFFSET_OTHERS_HEARD			(OFFSET_IS_FOR_STOP + 1)
+#define OFFSET_MISSES_PEER			(OFFSET_OTHERS_HEARD + 1)
 #define OFFSET_SETTINGS_DIGEST		(WIRE_MAX_SIZE - WIRE_TAG_SIZE - 8)
 #define OFFSET_IS_RESTORED			(OFFSET_SETTINGS_DIGEST - 1)
 
@@ -85,7 +88,7 @@
 
 _Static_assert(OFFSET_END == WIRE_DATAGRAM_SIZE,
 			   "fields must fill the datagram");
-_Static_assert(OFFSET_RESTART_ANSWER < OFFSET_IS_RESTORED,
+_Static_assert(OFFSET_MISSES_PEER < OFFSET_IS_RESTORED,
 			   "fields of version 2 must lie before its tag");
 _Static_assert(OFFSET_TAG == WIRE_SIGNED_SIZE,
 			   "tag must cover all that is before it");
@@ -442,6 +445,9 @@ put_membership(uint8_t *d, const RaftMessage *message)
 	d[OFFSET_RESTART_HOLDER] = message->restart.holder;
 	d[OFFSET_RESTART_REQUEST] = message->restart.request;
 	d[OFFSET_RESTART_ANSWER] = message->restart.answer;
+	d[OFFSET_IS_FOR_STOP] = message->restart.is_for_stop;
+	d[OFFSET_OTHERS_HEARD] = message->restart.others_heard;
+	d[OFFSET_MISSES_PEER] = message->restart.misses_peer;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		put_number(d + OFFSET_SETTINGS_DIGEST, 8, message->of_leader.settings_digest);
 }
@@ -461,6 +467,9 @@ get_membership(const uint8_t *d, RaftMessage *message)
 	message->restart.holder = d[OFFSET_RESTART_HOLDER];
 	message->restart.request = d[OFFSET_RESTART_REQUEST];
 	message->restart.answer = d[OFFSET_RESTART_ANSWER];
+	message->restart.is_for_stop = d[OFFSET_IS_FOR_STOP] != 0;
+	message->restart.others_heard = d[OFFSET_OTHERS_HEARD];
+	message->restart.misses_peer = d[OFFSET_MISSES_PEER] != 0;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		message->of_leader.settings_digest = get_number(d + OFFSET_SETTINGS_DIGEST, 8);
 }

@@ -79,7 +79,10 @@
  *	239		1		restart: holder
  *	240		1		restart: request
  *	241		1		restart: answer
- *	242		5		kept free
+ *	242		1		restart: is_for_stop: not zero
+ *	243		1		restart: others_heard
+ *	244		1		restart: misses_peer: not zero
+ *	245		2		kept free
  *	247		1		is_restored: not zero
  *	248		8		HEARTBEAT: settings_digest
  *	256		32		tag over the bytes 0 ... 255; all zero: not signed

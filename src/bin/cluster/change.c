@@ -37,6 +37,15 @@
 /* Without --timeout, for the other runs. */
 #define TURN_LIMIT_US			INT64CONST(60000000)
 
+/* Without --timeout, for the grant of a stop; and for a server that is slow or restarts in place. */
+#define STOP_LIMIT_US			INT64CONST(300000000)
+#define RETURN_LIMIT_US			INT64CONST(10000000)
+
+/* The server withdraws the request if this program has gone. */
+#define PREPARE_STOP \
+"SET LOCAL client_connection_check_interval = 100;" \
+"SELECT pg_leader_prepare_stop('%.3f s'::interval)"
+
 /* Has that node been added, and has not started yet? */
 #define AWAITED_QUERY \
 "SELECT node_id FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
@@ -411,7 +420,10 @@ ctl_commands_step_down(Ctl *ctl)
 	int64		limit_us = ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us;
 	int			next_id;
 
-	/* The runs of the other hosts are found at the other members, but only a given server is to step down. */
+	/*
+	 * The runs of the other hosts are found at the other members, but only a
+	 * given server is to step down.
+	 */
 	if (ctl->local_node)
 		(void) ctl_members_find(ctl);
 	if (has_stepped_down(ctl, take_turn(ctl, "switchover"), &outcome))
@@ -461,6 +473,52 @@ ctl_commands_forget_state(Ctl *ctl)
 		outcome.value = pg_strdup(seconds ? seconds : "null");
 		outcome.sentence = psprintf("%s: the node will be readmitted in at most %s s",
 									node->server->name, seconds ? seconds : "?");
+	}
+	return tell(ctl, node, &outcome);
+}
+
+/* ----------
+ * Preparing a stop
+ * ----------
+ */
+
+/* A primary that is deposed while it waits ends its sessions, so the call may have to be made again. */
+CtlExit
+ctl_commands_prepare_stop(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "server"};
+	CtlNode    *node = &ctl->nodes[0];
+	int64		end_us = ctl_query_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : STOP_LIMIT_US);
+	int64		retry_end_us = 0;
+	PQExpBuffer name = createPQExpBuffer();
+
+	for (;;)
+	{
+		/* A server that hangs must not use up the whole time. */
+		(void) act(ctl, node, "SELECT true", Max(ctl->limit_us, RETURN_LIMIT_US));
+		if (node->state == CTL_ANSWERED)
+		{
+			int64		left_us = Max(0, end_us - ctl_query_now_us());
+
+			(void) act(ctl, node, psprintf(PREPARE_STOP, left_us / 1e6), left_us + ctl->limit_us);
+			retry_end_us = Min(end_us, ctl_query_now_us() + RETURN_LIMIT_US);
+		}
+		if (node->state != CTL_UNREACHABLE || ctl_query_now_us() >= retry_end_us)
+			break;
+		pg_usleep(LOOK_INTERVAL_US);
+	}
+	ctl_json_text(name, node->server->name);
+	outcome.value = name->data;
+	if (node->state == CTL_ANSWERED)
+		outcome.sentence = psprintf("%s may stop now", ctl_print_server(node));
+	else
+	{
+		outcome.status = node->state == CTL_REFUSED ? CTL_NO : CTL_CANNOT_TELL;
+		outcome.message = node->message;
+		if (strcmp(node->sqlstate, UNDEFINED_FUNCTION) == 0)
+			node->hint = pg_strdup("This needs version 0.5 of the extension.  Run ALTER EXTENSION pg_leader UPDATE.");
+		if (!ctl->quiet)
+			ctl_print_failure(node);
 	}
 	return tell(ctl, node, &outcome);
 }
@@ -695,7 +753,10 @@ ctl_commands_remove(Ctl *ctl)
 	Outcome		outcome = {CTL_YES, "node_id", psprintf("%d", ctl->node_id)};
 	CtlTurn    *turn = take_turn(ctl, "remove");
 
-	/* A node without a stored name leaves no other trace for a run that begins after its removal. */
+	/*
+	 * A node without a stored name leaves no other trace for a run that
+	 * begins after its removal.
+	 */
 	if ((turn->is_shared && turn->memo[0] != '\0' && !was_member(ctl)) ||
 		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), was_removed, &outcome))
 	{

@@ -26,11 +26,11 @@
  * 	status.c	status, peers, nodes
  * 	history.c	history
  * 	leader.c	leader, is-leader, wait
- * 	change.c	transfer, step-down, forget-state, and the changes of the membership
+ * 	change.c	transfer, step-down, forget-state, prepare-stop, and the changes of the membership
  *
  * Only change.c changes anything, by calling a function of the extension on the leader.  (For
- * forget-state it is the given server, and for resume without a leader, all voters.)  The
- * server makes all checks.  ctl_query_act() never sends such a call a second time, as the first
+ * forget-state and prepare-stop it is the given server, and for resume without a leader, all voters.)
+ * The server makes all checks.  ctl_query_act() never sends such a call a second time, as the first
  * may have been carried out.
  *
  *-------------------------------------------------------------------------
@@ -52,6 +52,7 @@ extern CtlExit ctl_commands_switchover(Ctl *ctl);
 extern CtlExit ctl_commands_transfer(Ctl *ctl);
 extern CtlExit ctl_commands_step_down(Ctl *ctl);
 extern CtlExit ctl_commands_forget_state(Ctl *ctl);
+extern CtlExit ctl_commands_prepare_stop(Ctl *ctl);
 extern CtlExit ctl_commands_nodes(Ctl *ctl);
 extern CtlExit ctl_commands_store_membership(Ctl *ctl);
 extern CtlExit ctl_commands_add(Ctl *ctl);

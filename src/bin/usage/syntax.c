@@ -90,6 +90,11 @@ const CtlCommand ctl_syntax_commands[] = {
 		"It stops at the first node that does not return."
 	},
 	{
+		"prepare-stop", ctl_commands_prepare_stop, CTL_SCOPE_SERVERS, CTL_OPERAND_NONE, "", OF_CHANGES,
+		"wait until the cluster can do without one server",
+		"It stops nothing.  If the exit status is 0, you have a minute to stop that server."
+	},
+	{
 		"pause", ctl_commands_pause, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", OF_CHANGES,
 		"stop automatic failover, so that the primary can restart"
 	},

@@ -25,13 +25,27 @@ has_ended(const RestartGrant *grant, const GrantFacts *facts)
 		(holder->confirms || !grant->awaits_stream);
 }
 
+/* If every node with a vote is to stop, none may return, and so there is nothing to wait for. */
+static bool
+all_stop(const GrantFacts *facts)
+{
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		const GrantNode *node = &facts->nodes[id];
+
+		if ((node->serves || id == facts->leader_id) && (node->request == 0 || !node->is_for_stop))
+			return false;
+	}
+	return true;
+}
+
 static RaftRestartAnswer
 answer(RestartGrant *grant, const GrantFacts *facts, int32 id)
 {
 	const GrantNode *node = &facts->nodes[id];
 	bool		holds = grant->is_held && grant->holder == id;
 
-	if (holds && grant->request == node->request)
+	if ((holds && grant->request == node->request) || (node->is_for_stop && all_stop(facts)))
 		return RAFT_RESTART_GRANTED;
 	if (grant->is_held && !holds)
 		return RAFT_RESTART_AFTER_OTHER;

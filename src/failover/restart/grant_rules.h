@@ -24,6 +24,9 @@ typedef struct GrantNode
 	uint64		heard_ns;		/* of its last acknowledgement in this term;
 								 * 0: none */
 	uint8		request;		/* in that acknowledgement */
+	bool		is_for_stop;	/* that request */
+	bool		serves;			/* it has a vote, is heard, and is not
+								 * shutting down */
 	bool		votes;
 	bool		confirms;		/* recent WAL */
 	RaftRestartAnswer objection;	/* to its absence; only for a node that
@@ -33,6 +36,7 @@ typedef struct GrantNode
 typedef struct GrantFacts
 {
 	uint64		now_ns;
+	int32		leader_id;
 	bool		is_changing;	/* a switchover or a promotion is under way */
 	GrantNode	nodes[RAFT_MAX_NODES];
 } GrantFacts;

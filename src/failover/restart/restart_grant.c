@@ -18,6 +18,10 @@
  * Each heartbeat also names the holder, so the next leader knows it.  A primary that hands over
  * names itself, as it restarts too.
  *
+ * A node that something else is about to stop, such as Kubernetes, asks in the same way.  It cannot be
+ * refused, so it waits for as long as it may.  A primary that asks for a stop gets the grant when the
+ * others could replace it.  If all nodes ask for a stop, all get it at once.
+ *
  * A leader of version 0.4 gives no answers, and the datagrams of a fixed list have no room for
  * them.  A node then restarts without a grant, as it does if there is no leader.  No commit's
  * safety depends on anything here.
@@ -31,10 +35,12 @@
 #include "config.h"
 #include "failover/commit/walsenders.h"
 #include "failover/lifecycle/availability_facts.h"
+#include "failover/restart/contact.h"
 #include "failover/restart/grant_rules.h"
 #include "failover/restart/restart_grant.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "storage/latch.h"
 
@@ -65,6 +71,7 @@ typedef struct Mark
 /* A leader's: the last acknowledgement of each node in this term, and the answer to it. */
 static uint64 heard_ns[RAFT_MAX_NODES];
 static uint8 requests[RAFT_MAX_NODES];
+static bool is_for_stop[RAFT_MAX_NODES];
 static uint8 answers[RAFT_MAX_NODES];
 
 /* The newest mark.  Each new request sets it back, so that only what has happened since then counts. */
@@ -72,6 +79,7 @@ static Mark newer;
 
 /* What the next message tells. */
 static uint8 own_request = 0;
+static bool is_own_for_stop = false;
 static uint8 told_holder = RAFT_HOLDER_NONE;
 
 /* Why the request waits, as a sentence. */
@@ -109,7 +117,7 @@ describe(const Lifecycle *life)
  * earlier one keeps its time to go.
  */
 static Lifecycle
-renew_request(bool is_of_standby, bool is_new_caller)
+renew_request(bool is_of_standby, bool is_stop, bool is_new_caller)
 {
 	Lifecycle  *life = lifecycle_lock();
 	RestartRequest *request = &life->restart;
@@ -123,6 +131,7 @@ renew_request(bool is_of_standby, bool is_new_caller)
 		request->answer = RAFT_RESTART_UNANSWERED;
 	}
 	request->is_of_standby = is_of_standby;
+	request->is_for_stop = is_stop;
 	until_ns = now_ns + (request->answer == RAFT_RESTART_GRANTED ? DEPARTURE_NS : RENEWAL_NS);
 	request->until_ns = Max(request->until_ns, until_ns);
 	copy = *life;
@@ -141,8 +150,16 @@ has_leader_to_ask(PublishedState *published)
 static void
 refuse(const Lifecycle *life)
 {
+	/*
+	 * Unless an earlier caller has a grant, this node no longer counts among
+	 * those that stop.
+	 */
+	if (life->restart.is_for_stop && life->restart.until_ns <= clock_now_ns() + RENEWAL_NS)
+		LIFECYCLE_SET(restart.until_ns, 0);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 life->restart.is_for_stop ?
+			 errmsg("the primary has not granted a stop of node %d", config_node_id) :
 			 errmsg("the primary has not granted a restart of node %d", config_node_id),
 			 errdetail_internal("%s", describe(life)),
 			 life->restart.answer == RAFT_RESTART_LACKS_COPIES ?
@@ -150,17 +167,16 @@ refuse(const Lifecycle *life)
 			 errhint("\"pg_leaderctl list\" shows which nodes are not ready.  Repair them, and try again.")));
 }
 
-void
-restart_grant_await(bool is_standby)
+static void
+await_grant(bool is_standby, bool is_stop, uint64 deadline_ns)
 {
 	PublishedState *published = palloc(sizeof(PublishedState));
-	uint64		began_ns = clock_now_ns();
-	uint64		queued_ns = began_ns;
-	uint64		led_ns = began_ns;
+	uint64		queued_ns = clock_now_ns();
+	uint64		led_ns = queued_ns;
 
 	for (bool is_first = true;; is_first = false)
 	{
-		Lifecycle	life = renew_request(is_standby, is_first);
+		Lifecycle	life = renew_request(is_standby, is_stop, is_first);
 		uint64		now_ns = clock_now_ns();
 		RaftRestartAnswer answer = (RaftRestartAnswer) life.restart.answer;
 		bool		has_leader = has_leader_to_ask(published);
@@ -176,9 +192,9 @@ restart_grant_await(bool is_standby)
 			led_ns = now_ns;
 		else if (now_ns - led_ns >= Max(CHANGE_LIMIT_NS, 2 * published->raft.timings.election_timeout_max_ns))
 			break;
-		if (!has_leader || answer == RAFT_RESTART_AFTER_OTHER || answer == RAFT_RESTART_AFTER_CHANGE)
+		if (is_stop || !has_leader || answer == RAFT_RESTART_AFTER_OTHER || answer == RAFT_RESTART_AFTER_CHANGE)
 			queued_ns = now_ns;
-		if (answer == RAFT_RESTART_LACKS_COPIES || now_ns - began_ns >= WAIT_LIMIT_NS ||
+		if (answer == RAFT_RESTART_LACKS_COPIES || now_ns >= deadline_ns ||
 			now_ns - queued_ns >= OBJECTION_LIMIT_NS + 2 * published->raft.timings.heartbeat_interval_ns)
 			refuse(&life);
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, POLL_MS, PG_WAIT_EXTENSION);
@@ -186,6 +202,18 @@ restart_grant_await(bool is_standby)
 		CHECK_FOR_INTERRUPTS();
 	}
 	pfree(published);
+}
+
+void
+restart_grant_await(bool is_standby)
+{
+	await_grant(is_standby, false, clock_now_ns() + WAIT_LIMIT_NS);
+}
+
+void
+restart_grant_await_stop(uint64 deadline_ns)
+{
+	await_grant(false, true, deadline_ns);
 }
 
 /* ----------
@@ -238,6 +266,7 @@ restart_grant_learn(const RaftMessage *message)
 		if (requests[message->from] != report->request && report->request != 0)
 			newer.at_ns = 0;
 		requests[message->from] = report->request;
+		is_for_stop[message->from] = report->is_for_stop;
 	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT || report->holder != RAFT_HOLDER_UNTOLD)
 		learn_holder(message);
@@ -253,7 +282,10 @@ void
 restart_grant_tell(RaftMessage *message)
 {
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+	{
 		message->restart.request = own_request;
+		message->restart.is_for_stop = is_own_for_stop;
+	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT || message->type == RAFT_MESSAGE_RESIGN ||
 		message->type == RAFT_MESSAGE_TIMEOUT_NOW)
 		message->restart.holder = told_holder;
@@ -313,6 +345,7 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 	RaftPeerView *peers = palloc(sizeof(published->peers));
 	Mark		mark = advance_marks(&published->raft, facts->now_ns);
 	FollowerStatus streams[RAFT_MAX_NODES];
+	GrantNode  *own = &facts->nodes[config_node_id];
 
 	memcpy(streams, availability.followers, sizeof(streams));
 	availability.peers = memcpy(peers, published->peers, sizeof(published->peers));
@@ -325,12 +358,16 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 		node->is_member = true;
 		node->heard_ns = heard_ns[id];
 		node->request = requests[id];
+		node->is_for_stop = is_for_stop[id];
+		node->serves = membership_role(&membership, id) >= RAFT_NODE_WITNESS &&
+			diagnosis_reachable(&published->raft, &peers[id], facts->now_ns) &&
+			(availability.statuses[id].conditions & CONDITION_STOPPING) == 0;
 		node->votes = heard_ns[id] >= mark.at_ns && !peers[id].abstains;
 		if (heard_ns[id] < mark.at_ns)
 			peers[id].last_heard_ns = 0;
 		if (walsenders_flushed_by(id) < mark.flushed)
 			availability.followers[id] = FOLLOWER_ABSENT;
-		node->confirms = availability.followers[id] == FOLLOWER_STREAMING;
+		node->confirms = availability.followers[id] == FOLLOWER_STREAMING || peers[id].is_witness;
 	}
 	for (int32 id = 0; id < membership.count; id++)
 	{
@@ -338,11 +375,25 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 			facts->nodes[id].objection = find_objection(availability, id, streams[id]);
 	}
 
-	/* pg_leader_restart() has made sure that no other node may take over. */
-	facts->nodes[config_node_id] = (GrantNode)
+	/*
+	 * For a restart, pg_leader_restart() has made sure that no other node may
+	 * take over.
+	 */
+	own->is_member = own->votes = own->confirms = true;
+	own->heard_ns = facts->now_ns;
+	own->request = own_request;
+	own->is_for_stop = is_own_for_stop;
+	own->objection = RAFT_RESTART_GRANTED;
+	if (!is_own_for_stop)
+		return;
+
+	/* Followers that miss each other could not elect a successor. */
+	for (int32 id = 0; id < membership.count; id++)
 	{
-		true, facts->now_ns, own_request, true, true, RAFT_RESTART_GRANTED
-	};
+		if (contact_is_lacking(id))
+			peers[id].last_heard_ns = 0;
+	}
+	own->objection = find_objection(availability, config_node_id, FOLLOWER_ABSENT);
 }
 
 static bool
@@ -381,6 +432,7 @@ lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 		GrantFacts *facts = palloc0(sizeof(GrantFacts));
 
 		facts->now_ns = now_ns;
+		facts->leader_id = config_node_id;
 		facts->is_changing = is_changing;
 		gather_nodes(published, facts);
 		grant_rules_decide(&life->grant, facts, answers);
@@ -416,7 +468,8 @@ post_note(const Lifecycle *life, bool leads)
 	{
 		const char *reason = describe(life);
 
-		text = psprintf("A restart of this node waits: %c%s", pg_tolower((unsigned char) reason[0]), reason + 1);
+		text = psprintf("A %s of this node waits: %c%s", is_own_for_stop ? "stop" : "restart",
+						pg_tolower((unsigned char) reason[0]), reason + 1);
 	}
 	else if (leads && life->grant.is_held && !life->grant.is_for_switchover)
 		text = psprintf("A restart is granted to node %d, and no other until it is back.", life->grant.holder);
@@ -432,8 +485,12 @@ restart_grant_watch(const PublishedState *published)
 	Lifecycle	life = lifecycle_read();
 	uint64		now_ns = clock_now_ns();
 	bool		leads = published->raft.role == RAFT_LEADER;
+	uint8		former_request = own_request;
 
 	own_request = now_ns < life.restart.until_ns && !(leads && life.restart.is_of_standby) ? life.restart.number : 0;
+	is_own_for_stop = own_request != 0 && life.restart.is_for_stop;
+	if (is_own_for_stop && own_request != former_request)
+		newer.at_ns = 0;
 	if (leads && led_term != published->raft.term)
 	{
 		led_term = published->raft.term;

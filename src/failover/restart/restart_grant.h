@@ -17,6 +17,9 @@
  */
 extern void restart_grant_await(bool is_standby);
 
+/* Likewise for a stop by other means, also of a primary or a witness.  It waits until that time. */
+extern void restart_grant_await_stop(uint64 deadline_ns);
+
 /* Ticker: in each turn, for each message that is sent, and for each that the core has accepted. */
 extern void restart_grant_watch(const PublishedState *published);
 extern void restart_grant_tell(RaftMessage *message);

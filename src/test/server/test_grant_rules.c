@@ -139,6 +139,43 @@ test_grant_ends_with_the_membership(void **state)
 	assert_int_equal(answers[2], RAFT_RESTART_GRANTED);
 }
 
+static void
+test_stops_take_turns_unless_all_nodes_stop(void **state)
+{
+	GrantNode  *leader = &facts.nodes[facts.leader_id];
+
+	first->serves = second->serves = first->is_for_stop = second->is_for_stop = true;
+	decide(1, true);
+	assert_answers(RAFT_RESTART_GRANTED, RAFT_RESTART_AFTER_OTHER);
+
+	/* The leader's restart in place is no stop. */
+	leader->request = 1;
+	decide(1, true);
+	assert_int_equal(answers[2], RAFT_RESTART_AFTER_OTHER);
+
+	leader->is_for_stop = true;
+	decide(1, true);
+	assert_int_equal(answers[0], RAFT_RESTART_GRANTED);
+	assert_answers(RAFT_RESTART_GRANTED, RAFT_RESTART_GRANTED);
+}
+
+static void
+test_node_that_stays_keeps_the_others_waiting(void **state)
+{
+	facts.nodes[facts.leader_id] = *first;
+	facts.nodes[facts.leader_id].is_for_stop = first->is_for_stop = true;
+	facts.nodes[facts.leader_id].objection = first->objection = second->objection = RAFT_RESTART_LACKS_MAJORITY;
+	first->serves = second->serves = true;
+	decide(1, true);
+	assert_int_equal(answers[1], RAFT_RESTART_LACKS_MAJORITY);
+	second->request = 0;
+	decide(1, true);
+	assert_int_equal(answers[1], RAFT_RESTART_LACKS_MAJORITY);
+	second->serves = false;
+	decide(1, true);
+	assert_int_equal(answers[1], RAFT_RESTART_GRANTED);
+}
+
 int
 main(void)
 {
@@ -149,6 +186,8 @@ main(void)
 		cmocka_unit_test_setup(test_each_request_of_the_holder_is_judged, let_both_ask),
 		cmocka_unit_test_setup(test_grant_ends_by_itself, let_both_ask),
 		cmocka_unit_test_setup(test_grant_ends_with_the_membership, let_both_ask),
+		cmocka_unit_test_setup(test_stops_take_turns_unless_all_nodes_stop, let_both_ask),
+		cmocka_unit_test_setup(test_node_that_stays_keeps_the_others_waiting, let_both_ask),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

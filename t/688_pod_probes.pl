@@ -1,0 +1,182 @@
+# A node is ready only when the others know its address, and one that is to stop waits for its turn.
+#
+# If this broke, Kubernetes could take a majority down by an update or a drain.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Cluster;
+use PgLeader::Configuration;
+use PgLeader::Hosts;
+use PgLeader::Http;
+use PgLeader::Playbook;
+use Test::More;
+use Time::HiRes qw(time);
+
+my $cluster = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
+
+sub prepare_stop
+{
+	return PgLeader::Playbook->start($cluster, [@_], 'prepare-stop');
+}
+
+sub is_refused
+{
+	my ($id, $pattern, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	typed_ok($cluster, $id, [qw(prepare-stop --timeout=1)],
+		1, qr/not granted a stop of node $id.*$pattern/s, $name);
+
+	# Until the primary knows that the request is withdrawn.
+	$cluster->wait_for_heartbeats($id, 5);
+	return;
+}
+
+#
+# A witness
+#
+
+$cluster->start_database;
+is(prepare_stop(2)->finish->statuses, '0', 'a witness gets a grant');
+is_refused(1, 'restart of node 2\b.* is not over', 'a standby waits for it');
+
+# The command logs in as that role if the superuser has another name than the server's owner.
+my $may_call =
+  q{SELECT has_function_privilege('pgleader', 'pg_leader_prepare_stop(interval)', 'EXECUTE')};
+is($cluster->value($_, $may_call), 't', "the nodes' role may ask on node $_")
+  foreach 0, 2;
+$cluster->ask(0, "ALTER EXTENSION pg_leader UPDATE TO '0.4'");
+typed_ok(
+	$cluster, 0, ['prepare-stop'], 1,
+	qr/Run ALTER EXTENSION/,
+	'an older extension lacks the function');
+$cluster->ask(0, 'ALTER EXTENSION pg_leader UPDATE');
+is($cluster->value(0, $may_call), 't', '... and its update grants that');
+$cluster->stop_all;
+
+#
+# A standby returns with a new address
+#
+
+$cluster = PgLeader::Cluster->new(
+	conf     => "listen_addresses = '*'",
+	settings => { http_address => '*:8008' });
+my $hosts     = PgLeader::Hosts->new($cluster);
+my @addresses = map { "10.9.0.1$_" } $cluster->ids;
+
+sub code
+{
+	my ($id, $path) = @_;
+	return PgLeader::Http::request("$addresses[$id]:8008", $path)->{status};
+}
+
+sub await_code
+{
+	my ($id, $path, $code) = @_;
+	return $cluster->wait_for(
+		sub { code($id, $path) == $code },
+		"node $id to answer $path with $code");
+}
+
+sub tell_addresses
+{
+	$hosts->name(
+		$_,
+		'127.0.0.1 localhost',
+		map { "$addresses[$_] db$_" } $cluster->ids) foreach @_;
+	return;
+}
+
+$hosts->enter;
+$hosts->introduce($cluster);
+$cluster->start_database;
+await_code($_, '/readiness', 200) foreach $cluster->ids;
+
+$cluster->stop('fast', 1);
+$hosts->ip(1, 'address flush dev eth0');
+$addresses[1] = '10.9.0.21';
+$hosts->ip(1, "address add $addresses[1]/24 dev eth0");
+tell_addresses(0, 1);
+$cluster->start(1);
+await_code(1, '/readiness?verdict=ignore', 200);
+$cluster->wait_for_sql(0,
+	'SELECT rank IS NOT NULL FROM pg_leader_readiness WHERE node_id = 1');
+is_refused(0, 'no majority',
+	'the primary stays while its standbys cannot reach each other');
+is(code(1, '/readiness'),
+	503, 'a standby is not ready while another has its former address');
+ok(await_code(2, '/readiness', 200), '... but that other one is');
+
+# The lookup for a silent node comes every ten seconds.
+foreach my $address ('10.9.0.22', '10.9.0.23')
+{
+	my $began = time;
+
+	$hosts->name(2, "$addresses[0] db0", "$address db1", "$addresses[2] db2");
+	$cluster->wait_for_log(2, qr/"db1" has address "\Q$address\E/);
+	cmp_ok(time - $began,
+		'<', 9,
+		'datagrams from another address bring the next lookup forward');
+}
+tell_addresses(2);
+ok(await_code(1, '/readiness', 200), 'it is ready when all know it');
+
+#
+# A node is down
+#
+
+$cluster->stop('immediate', 1);
+$cluster->restart(2);
+ok(await_code(2, '/readiness', 200),
+	'a standby turns ready while another is down');
+is_refused(2, 'no majority', '... and must not stop');
+is_refused(0, 'no majority', '... nor must the primary');
+
+my $play = prepare_stop(2);
+$cluster->note_ok(
+	2,
+	qr/stop of this node waits: without this node/,
+	'the wait shows');
+$cluster->start(1);
+is($play->finish->statuses, '0', 'it ends when the other node is back');
+is_refused(0, 'restart of node 2\b.* is not over', 'the next node waits');
+$cluster->restart(2);
+$cluster->wait_until_healthy;
+
+#
+# The primary stops
+#
+
+$cluster->change('SELECT pg_leader_alter_cluster(paused => true)');
+await_code($_, '/readiness', 200) foreach 1, 2;
+$cluster->kill9(0);
+await_code($_, '/replica', 503) foreach 1, 2;
+ok(await_code($_, '/readiness', 200),
+	"node $_ stays ready while the primary is down")
+  foreach 1, 2;
+$hosts->unplug(2);
+ok(await_code(1, '/readiness', 503), '... but not without a majority');
+$hosts->ip(2, 'link set eth0 up');
+$cluster->start(0);
+$cluster->wait_for_primary;
+$cluster->change('SELECT pg_leader_alter_cluster(paused => false)');
+my $primary = $cluster->wait_until_healthy;
+my ($standby) = $cluster->others($primary);
+
+is(prepare_stop($primary)->finish->statuses,
+	'0', 'a primary that can be replaced gets the grant');
+is_refused(
+	$standby,
+	"restart of node $primary\\b.* is not over",
+	'a standby waits for it');
+is(prepare_stop($cluster->others($primary))->finish->statuses,
+	'0 0', 'if all nodes are to stop, none waits');
+
+$cluster->stop_all;
+typed_ok($cluster, 0, ['prepare-stop'], 2, qr/error/,
+	'there is no wait for a server that is down');
+
+done_testing();
