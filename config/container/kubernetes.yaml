@@ -16,23 +16,26 @@ spec:
 ---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: db}
+metadata:
+  name: db
+  labels: {app.kubernetes.io/name: pg-leader}
 spec:
   serviceName: db
   replicas: 3
   # No node becomes ready alone.
   podManagementPolicy: Parallel
-  # Until the caches of DNS have a node's new address.
+  # Time for the proxies to learn a node's new address.  The majority does not depend on it.
   minReadySeconds: 30
   selector:
     matchLabels: {app: db}
   template:
     metadata:
-      labels: {app: db}
+      labels: {app: db, app.kubernetes.io/name: pg-leader}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 120
+      # Five minutes for preStop, and two for the shutdown.
+      terminationGracePeriodSeconds: 420
       securityContext:
         runAsNonRoot: true
         runAsUser: 999
@@ -40,11 +43,18 @@ spec:
         fsGroup: 999
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      # A pod waits for a host of its own, as nothing would move it later.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: db}
+      # DoNotSchedule is stricter, but needs this label on the hosts.
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
+        - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
-          whenUnsatisfiable: DoNotSchedule
-          nodeTaintsPolicy: Honor
+          whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {app: db}
       containers:
@@ -77,6 +87,10 @@ spec:
             httpGet: {path: "/readiness?lag=16MB", port: 8008}
             periodSeconds: 5
             timeoutSeconds: 3
+          # Waits until the cluster can do without this node.
+          lifecycle:
+            preStop:
+              exec: {command: [pg_leaderctl, prepare-stop, --timeout=300]}
           resources:
             requests: {cpu: 250m, memory: 512Mi}
           securityContext:
@@ -110,6 +124,44 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {app: db}
+---
+# A rolling update ignores the budget.  So this keeps controllers from deleting a ready pod while
+# another is missing.  It and its binding serve all namespaces, and take an administrator's rights.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: pg-leader}
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: apps/v1, kind: StatefulSet}
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [DELETE]}
+    objectSelector:
+      matchLabels: {app.kubernetes.io/name: pg-leader}
+  matchConditions:
+    # "kubectl delete" and the garbage collector state this option.
+    - name: by-a-controller
+      expression: "!has(request.options.propagationPolicy)"
+    - name: of-a-ready-pod
+      expression: >-
+        !has(oldObject.metadata.deletionTimestamp) && has(oldObject.status.conditions) &&
+        oldObject.status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
+  validations:
+    - message: another node of pg_leader is not available
+      expression: >-
+        !oldObject.metadata.ownerReferences.exists(owner, owner.uid == params.metadata.uid) ||
+        params.status.availableReplicas >= params.spec.replicas
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: pg-leader}
+spec:
+  policyName: pg-leader
+  validationActions: [Deny]
+  paramRef:
+    parameterNotFoundAction: Allow
+    selector:
+      matchLabels: {app.kubernetes.io/name: pg-leader}
 ---
 # A Service cannot select the primary unless a pod may change labels.  HAProxy asks the nodes.
 apiVersion: apps/v1
