@@ -560,6 +560,8 @@ ctl_commands_restart(Ctl *ctl)
 	}
 	if (count > 0 && !ctl->dry_run)
 		await_news(ctl, notes);
+	if (others_count > 0)
+		ctl_turn_explain(turn);
 	count += others_count;
 	if (count == 0)
 		ctl_say(status == CTL_YES ? "no node waits for a restart" : "none of the nodes that answer waits for a restart");

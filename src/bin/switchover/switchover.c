@@ -770,7 +770,10 @@ change_primary(Switchover *run)
 	if (!find_primary(run))
 		return;
 	if (is_replaced(run))
+	{
+		ctl_turn_explain(run->turn);
 		ctl->node_id = run->former.node_id;
+	}
 	if (!check_poolers(run))
 		return;
 	if (ctl->node_id == run->former.node_id)
@@ -855,7 +858,7 @@ switch_over(Switchover *run)
 		change_zone(run);
 	else
 		change_primary(run);
-	ctl_turn_end(run->turn);
+	(void) ctl_turn_end(run->turn);
 }
 
 /* Finishes for a worker that has died, whose connections have gone with it. */
