@@ -361,12 +361,6 @@ rewind_data(RejoinPlan *plan)
 				break;
 			plan->is_overwritten = false;
 			go_on_with(plan, STEP_REWINDING);
-
-			/*
-			 * The same login has just worked.  If it no longer does, the next
-			 * check tells.
-			 */
-			source.is_busy = strstr(plan->failure, "connection") != NULL;
 		}
 		if (!source.is_busy || ++busy_attempts > BUSY_ATTEMPTS)
 			failures += is_still_there(&source);

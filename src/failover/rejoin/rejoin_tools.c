@@ -33,6 +33,9 @@
 /* What pg_rewind --progress says before it changes the first file. */
 #define REWIND_BEGINS			"pg_rewind: need to copy"
 
+/* These are the words of libpq, which runs in the C locale.  What follows may be in the server's language. */
+#define REWIND_LOGIN_FAILS		"pg_rewind: error: connection to server"
+
 /*
  * What recovery needs and notes in the control file, besides standby_limit_names.  In
  * another directory it does not find what ALTER SYSTEM or the command line have set.
@@ -236,7 +239,7 @@ await_last_record_only(const char *directory)
 }
 
 char *
-rejoin_tools_rewind(const char *directory, const RejoinSource *source, bool *is_untouched)
+rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouched)
 {
 	Program		rewind;
 	Output		output;
@@ -250,6 +253,12 @@ rejoin_tools_rewind(const char *directory, const RejoinSource *source, bool *is_
 	program_add(&rewind, "--no-ensure-shutdown");
 	error = run(&rewind, source, &output);
 	*is_untouched = error != NULL && !output.has_rewind_begun;
+
+	/*
+	 * The same login has just worked.  If it no longer does, the next check
+	 * tells.
+	 */
+	source->is_busy = error != NULL && strncmp(error, REWIND_LOGIN_FAILS, strlen(REWIND_LOGIN_FAILS)) == 0;
 
 	/*
 	 * It leaves no label if it finds nothing to do, as with a later leader

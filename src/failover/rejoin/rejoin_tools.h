@@ -19,8 +19,8 @@
  */
 extern char *rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork);
 
-/* After an error the directory is of no use any more, unless it "is_untouched". */
-extern char *rejoin_tools_rewind(const char *directory, const RejoinSource *source,
+/* After an error the directory is of no use any more, unless it "is_untouched".  Sets source->is_busy. */
+extern char *rejoin_tools_rewind(const char *directory, RejoinSource *source,
 								 bool *is_untouched);
 
 /*
