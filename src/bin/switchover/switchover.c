@@ -21,24 +21,14 @@
  * Runs of the command take turns (cluster/turn.h).  If the primary has changed since the first of
  * them began, the others only point their own poolers at it.
  *
- * With --zone, changes of roles come before and after all that (zone_move.h).
- *
- * Poolers must not stay paused if a process is killed.  So with poolers, the original process
- * only supervises.  The job is done by a child in a session of its own, which neither the
- * terminal nor a signal to the process group reaches.  To this worker, a signal and the
- * death of its parent are the same: a request to end when that is safe.  It keeps its
- * connections, so it still learns what came of the commands that it has sent.  If the
- * worker is killed instead, the supervisor is there to clean up.
+ * With --zone, changes of roles come before and after all that (zone_move.h).  With poolers, all of
+ * it runs in a worker, which the original process supervises (supervisor.h).
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
-#include <signal.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "bin/cluster/commands.h"
 #include "bin/cluster/extension.h"
@@ -48,17 +38,10 @@
 #include "bin/output/json.h"
 #include "bin/output/json_error.h"
 #include "bin/output/message.h"
-#include "bin/process/child.h"
 #include "bin/switchover/pgbouncer.h"
+#include "bin/switchover/supervisor.h"
 #include "bin/switchover/zone_move.h"
 #include "common/logging.h"
-
-typedef enum ForkResult
-{
-	FORK_FAILED,				/* there is no worker; errno says why */
-	FORK_IN_WORKER,				/* this process is to do the job */
-	FORK_WORKER_ENDED			/* in the supervisor, after the worker */
-} ForkResult;
 
 /* Without --timeout.  The preparation includes a checkpoint. */
 #define PREPARE_LIMIT_US		INT64CONST(600000000)
@@ -126,90 +109,6 @@ typedef struct Switchover
 	int			failure_count;
 } Switchover;
 
-/* --- supervisor and worker ------------------------------------------------ */
-
-static volatile sig_atomic_t interrupted = false;
-static volatile sig_atomic_t worker = 0;
-
-/* Zeroed memory that both processes see; NULL with errno set. */
-static void *
-share_memory(size_t size)
-{
-	void	   *memory;
-
-	/* cppcheck-suppress invalidFunctionArg; anonymous memory has no file */
-	memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (memory != MAP_FAILED)
-		return memory;
-	return NULL;
-}
-
-static void
-handle_signal(int signal_number)
-{
-	int			saved_errno = errno;
-
-	interrupted = true;
-	if (worker > 0)
-		(void) kill(worker, SIGTERM);
-	errno = saved_errno;
-}
-
-/* For a job without a worker: a signal to end only sets is_interrupted(). */
-static void
-catch_signals(void)
-{
-	struct sigaction action = {.sa_handler = handle_signal,.sa_flags = SA_RESTART};
-	struct sigaction hangup;
-
-	(void) sigaction(SIGINT, &action, NULL);
-	(void) sigaction(SIGQUIT, &action, NULL);
-	(void) sigaction(SIGTERM, &action, NULL);
-
-	/* Under nohup it stays ignored. */
-	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
-		(void) sigaction(SIGHUP, &action, NULL);
-	(void) signal(SIGPIPE, SIG_IGN);
-}
-
-/*
- * Forks a worker, and returns twice: in the worker at once, and in the caller
- * when the worker has ended, with its status as from waitpid().
- */
-static ForkResult
-fork_worker(int *wait_status)
-{
-	pid_t		child;
-
-	catch_signals();
-	child = ctl_child_fork(SIGTERM);
-	if (child < 0)
-		return FORK_FAILED;
-	if (child == 0)
-	{
-		(void) setsid();
-
-		/* Whoever kills the program by its name is not to hit both. */
-		(void) prctl(PR_SET_NAME, "switchover");
-		return FORK_IN_WORKER;
-	}
-
-	worker = child;
-	if (interrupted)
-		(void) kill(child, SIGTERM);
-	while (waitpid(child, wait_status, 0) < 0 && errno == EINTR)
-		;
-	worker = 0;
-	return FORK_WORKER_ENDED;
-}
-
-/* Has either process got a signal to end, or has the original one died? */
-static bool
-is_interrupted(void)
-{
-	return interrupted;
-}
-
 /* --- failures ------------------------------------------------------------- */
 
 static char *
@@ -252,7 +151,7 @@ fail_at_pooler(Switchover *run, const CtlPooler *pooler, const char *action)
 static bool
 may_go_on(Switchover *run)
 {
-	return !is_interrupted() ||
+	return !ctl_supervisor_is_interrupted() ||
 		fail(run, CTL_NO, pg_strdup("interrupted before the switchover began"), NULL, NULL);
 }
 
@@ -366,7 +265,7 @@ is_changing(const Switchover *run)
 static bool
 look_again(Switchover *run, int64 end_us)
 {
-	if (is_interrupted() || ctl_query_now_us() >= end_us)
+	if (ctl_supervisor_is_interrupted() || ctl_query_now_us() >= end_us)
 		return false;
 	pg_usleep(LOOK_INTERVAL_US);
 	look(run, run->ctl->nodes, run->ctl->count);
@@ -456,7 +355,7 @@ make_repetition(const Switchover *run, const char *statement, int64 end_us)
 			.limit_us = end_us - ctl_query_now_us() + run->ctl->limit_us,
 			.interval_us = LOOK_INTERVAL_US,
 			.end_us = end_us,
-			.is_interrupted = statement ? is_interrupted : NULL,
+			.is_interrupted = statement ? ctl_supervisor_is_interrupted : NULL,
 			.grace_us = run->ctl->limit_us,
 	};
 }
@@ -540,7 +439,8 @@ pause_poolers(Switchover *run)
 {
 	Ctl		   *ctl = run->ctl;
 	CtlPooler  *failed = ctl_pgbouncer_pause(ctl->poolers, ctl->pooler_count,
-											 ctl->pause_timeout_us, is_interrupted, &run->stopped_us);
+											 ctl->pause_timeout_us, ctl_supervisor_is_interrupted,
+											 &run->stopped_us);
 
 	return failed ? fail_at_pooler(run, failed, "pause") : may_go_on(run);
 }
@@ -625,7 +525,7 @@ request(Switchover *run, int64 end_us)
 	run->progress->requested_term = run->former.term;
 	found = await_primary(run, statement, end_us);
 	pg_free(statement);
-	if (is_interrupted())
+	if (ctl_supervisor_is_interrupted())
 		run->canceled = "interrupted";
 	else if (ctl_query_now_us() >= end_us)
 		run->canceled = "timed out";
@@ -819,7 +719,7 @@ change_zone(Switchover *run)
 	bool		is_settled;
 
 	move.ctl = ctl;
-	move.is_interrupted = is_interrupted;
+	move.is_interrupted = ctl_supervisor_is_interrupted;
 	if (!ctl_zone_move_plan(&move))
 	{
 		(void) fail_at_move(run, &move);
@@ -853,7 +753,7 @@ static void
 switch_over(Switchover *run)
 {
 	run->turn = ctl_turn_take(run->ctl, "switchover", deadline(run->ctl, PREPARE_LIMIT_US) - ctl_query_now_us(),
-							  is_interrupted);
+							  ctl_supervisor_is_interrupted);
 	if (run->ctl->zones.head)
 		change_zone(run);
 	else
@@ -932,7 +832,7 @@ switch_over_supervised(Switchover *run)
 {
 	int			wait_status = 0;
 
-	switch (fork_worker(&wait_status))
+	switch (ctl_supervisor_fork(&wait_status))
 	{
 		case FORK_FAILED:
 			(void) fail(run, CTL_NO, psprintf("could not fork: %m"), NULL, NULL);
@@ -961,7 +861,7 @@ ctl_commands_switchover(Ctl *ctl)
 	Switchover	run = {
 		.ctl = ctl,
 		.look_query = make_look_query(ctl),
-		.progress = share_memory(sizeof(Progress) + ctl->pooler_count * sizeof(bool)),
+		.progress = ctl_supervisor_share(sizeof(Progress) + ctl->pooler_count * sizeof(bool)),
 		.former.node_id = -1,
 		.primary.node_id = -1,
 		.successor_id = -1,
@@ -980,7 +880,7 @@ ctl_commands_switchover(Ctl *ctl)
 		has_result = switch_over_supervised(&run);
 	else
 	{
-		catch_signals();
+		ctl_supervisor_catch_signals();
 		switch_over(&run);
 	}
 	if (has_result)
