@@ -3,12 +3,10 @@
  * query.c
  *		Asks several servers the same at once, with a time limit for all.
  *
- * Nothing here waits for a server but the one poll() for all of them: names
- * are resolved by child processes, connections are made and asked by libpq's
- * asynchronous functions, and are not blocking even to be closed.  A server
+ * Nothing here waits for a server but the one poll() for all of them: logins
+ * (connection.c) and questions use libpq's asynchronous functions.  A server
  * that has not answered in time loses its connection, so that a late answer
  * is not taken for one to the next question.
- *
  *
  *-------------------------------------------------------------------------
  */
@@ -16,15 +14,13 @@
 
 #include <limits.h>
 #include <poll.h>
-#include <signal.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "bin/cluster/connection.h"
 #include "bin/cluster/extension.h"
 #include "bin/cluster/query.h"
 #include "bin/cluster/session.h"
-#include "bin/process/child.h"
 #include "common/server_files.h"
 #include "common/username.h"
 #include "pqexpbuffer.h"
@@ -76,7 +72,8 @@ static const char *const own_name =
  */
 #define PARTING_US	INT64CONST(100000)
 
-#define CANCEL_INTERVAL_US	100000
+/* Between two calls of CtlRepetition.is_interrupted. */
+#define CHECK_INTERVAL_US	100000
 
 int64
 ctl_query_now_us(void)
@@ -92,53 +89,6 @@ is_under_way(const CtlNode *node)
 {
 	return node->state == CTL_RESOLVING || node->state == CTL_CONNECTING ||
 		node->state == CTL_ASKING;
-}
-
-/*
- * PQcancel() can block without a limit, so a child calls it.  It does so again and
- * again, as a server ignores a cancel request that overtakes the query.
- */
-static void
-start_canceler(CtlNode *node)
-{
-	PGcancel   *cancel;
-	char		error[256];
-
-	if (node->canceler > 0 || (node->canceler = ctl_child_fork(SIGKILL)) != 0)
-		return;
-	cancel = PQgetCancel(node->connection);
-	while (cancel)
-	{
-		(void) PQcancel(cancel, error, sizeof(error));
-		pg_usleep(CANCEL_INTERVAL_US);
-	}
-	_exit(0);
-}
-
-static void
-stop_canceler(CtlNode *node)
-{
-	if (node->canceler > 0 && kill(node->canceler, SIGKILL) == 0)
-		(void) waitpid(node->canceler, NULL, 0);
-	node->canceler = 0;
-}
-
-static void
-forget_extension(CtlNode *node)
-{
-	PQclear(node->extension);
-	node->extension = NULL;
-}
-
-static void
-disconnect(CtlNode *node)
-{
-	stop_canceler(node);
-	ctl_resolver_end(&node->resolver);
-	PQfinish(node->connection);
-	node->connection = NULL;
-	forget_extension(node);
-	node->reused = false;
 }
 
 static void
@@ -164,110 +114,6 @@ forget_answer(CtlNode *node)
 	}
 }
 
-/* The node of this host is shown with its TCP address, but reached by its socket. */
-static bool
-is_of_unshown_socket(const CtlNode *node, const char *message)
-{
-	return node->first_cause == LOGIN_FAILURE_NOT_LISTENING &&
-		node->server->host && node->server->host[0] != '/' && node->server->host[0] != '@' &&
-		strncmp(message, "connection to server on socket ", strlen("connection to server on socket ")) == 0;
-}
-
-static void
-give_up(CtlNode *node, const char *message)
-{
-	const char *told = message;
-	const char *reason;
-
-	/* Where it tried to connect to is known already. */
-	if (!is_of_unshown_socket(node, message) &&
-		strncmp(message, "connection to server ", strlen("connection to server ")) == 0 &&
-		(reason = strstr(message, "failed: ")) != NULL &&
-		reason - message < (ptrdiff_t) strcspn(message, "\n"))
-		told = reason + strlen("failed: ");
-
-	node->state = CTL_UNREACHABLE;
-	node->message = pnstrdup(told, strcspn(told, "\n"));
-	disconnect(node);
-}
-
-static void take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route);
-
-static void
-handle_failed_login(const CtlServers *servers, CtlNode *node)
-{
-	LoginFailure failure = login_failure_of(node->connection);
-
-	if (!node->is_pooler && failure == LOGIN_FAILURE_OPTIONS)
-	{
-		node->is_pooler = true;
-		if (node->changes_session)
-			give_up(node, "it is a connection pooler");
-		else
-			take_route(servers, node, node->route);
-	}
-	else if (!node->limits_transactions && failure == LOGIN_FAILURE_TRANSACTION_TIMEOUT)
-	{
-		node->limits_transactions = true;
-		take_route(servers, node, node->route);
-	}
-	else
-	{
-		if (!node->first_failure)
-		{
-			node->first_failure = login_failure_text(PQerrorMessage(node->connection));
-			node->first_cause = failure;
-		}
-		if (node->route->route)
-			take_route(servers, node, node->route->route);
-		else
-		{
-			give_up(node, node->first_failure);
-			node->failure = node->first_cause;
-		}
-	}
-}
-
-static void
-connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
-{
-	node->connection = ctl_servers_connect(servers, node->route, hostaddr, node->is_pooler ? NULL :
-										   node->limits_transactions ? CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS);
-	if (!node->connection)
-		give_up(node, "out of memory");
-	else if (PQstatus(node->connection) == CONNECTION_BAD)
-		handle_failed_login(servers, node);
-	else
-	{
-		(void) login_begin(node->connection);
-
-		/* As if PQconnectPoll() had just asked for that. */
-		node->state = CTL_CONNECTING;
-		node->awaited = POLLOUT;
-	}
-}
-
-static void
-take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route)
-{
-	disconnect(node);
-	node->route = route;
-	if (route->hostaddr || !ctl_resolver_is_host_name(route->host))
-		connect_to(servers, node, NULL);
-	else if (ctl_resolver_start(&node->resolver, route->host))
-		node->state = CTL_RESOLVING;
-	else
-		give_up(node, "could not start a process to look up the host's address");
-}
-
-static void
-find_and_connect(const CtlServers *servers, CtlNode *node)
-{
-	pg_free(node->first_failure);
-	node->first_failure = NULL;
-	take_route(servers, node, node->server->route ? node->server->route : node->server);
-}
-
 /* Could transaction_timeout end this new session before the preamble has turned it off? */
 static bool
 may_time_out(const CtlNode *node)
@@ -285,14 +131,14 @@ handle_disconnect(const CtlServers *servers, CtlNode *node, const char *message)
 	{
 		node->limits_transactions |= may_time_out(node);
 		forget_answer(node);
-		find_and_connect(servers, node);
+		ctl_connection_begin(servers, node);
 	}
 	else
 	{
 		char	   *copy = pg_strdup(message);
 
 		forget_answer(node);
-		give_up(node, copy);
+		ctl_connection_give_up(node, copy);
 		pg_free(copy);
 	}
 }
@@ -340,7 +186,7 @@ send_query(const CtlServers *servers, CtlNode *node)
 	{
 		char	   *lookup = ctl_extension_query();
 
-		forget_extension(node);
+		ctl_connection_forget_extension(node);
 		appendPQExpBufferStr(text, lookup);
 		pg_free(lookup);
 	}
@@ -395,30 +241,6 @@ receive_notice(void *arg, const PGresult *notice)
 }
 
 static void
-continue_to_connect(const CtlServers *servers, CtlNode *node)
-{
-	switch (ctl_servers_poll(node->route, node->connection))
-	{
-		case PGRES_POLLING_READING:
-			node->awaited = POLLIN;
-			break;
-		case PGRES_POLLING_WRITING:
-			node->awaited = POLLOUT;
-			break;
-		case PGRES_POLLING_OK:
-			login_end(node->connection);
-			node->version = PQserverVersion(node->connection);
-			if (PQsetnonblocking(node->connection, 1) != 0)
-				give_up(node, PQerrorMessage(node->connection));
-			else
-				send_query(servers, node);
-			break;
-		default:
-			handle_failed_login(servers, node);
-	}
-}
-
-static void
 take_error(CtlNode *node, const PGresult *result)
 {
 	const char *severity = PQresultErrorField(result, PG_DIAG_SEVERITY_NONLOCALIZED);
@@ -454,7 +276,7 @@ take_result(CtlNode *node, PGresult *result)
 	{
 		if (!node->looks_up && node->results < EXTENSION_RESULT &&
 			sqlstate && strcmp(sqlstate, CTL_EXTENSION_CHANGED) == 0)
-			forget_extension(node);
+			ctl_connection_forget_extension(node);
 		else if (!node->message && !rows && PQresultStatus(result) != PGRES_COMMAND_OK)
 			take_error(node, result);
 		PQclear(result);
@@ -500,7 +322,7 @@ explain_error(CtlNode *node)
 static void
 conclude(const CtlServers *servers, CtlNode *node)
 {
-	stop_canceler(node);
+	ctl_connection_stop_canceling(node);
 	if (!node->message && (node->looks_up || !node->extension))
 		send_query(servers, node);
 	else if (!node->message)
@@ -509,7 +331,7 @@ conclude(const CtlServers *servers, CtlNode *node)
 	{
 		forget_answer(node);
 		node->sent = false;
-		give_up(node, "the server at this address is not the expected node of this cluster");
+		ctl_connection_give_up(node, "the server at this address is not the expected node of this cluster");
 	}
 	else
 	{
@@ -520,7 +342,7 @@ conclude(const CtlServers *servers, CtlNode *node)
 
 		/* The question may have been chosen by a privilege that is gone. */
 		if (strcmp(node->sqlstate, INSUFFICIENT_PRIVILEGE) == 0)
-			forget_extension(node);
+			ctl_connection_forget_extension(node);
 	}
 }
 
@@ -556,7 +378,7 @@ start(const CtlServers *servers, CtlNode *node, const char *query,
 	node->query = query;
 	node->sent = false;
 	if (node->known_failure)
-		give_up(node, node->known_failure);
+		ctl_connection_give_up(node, node->known_failure);
 	else if (node->connection && PQstatus(node->connection) == CONNECTION_OK)
 	{
 		/* The node may have been moved in its array. */
@@ -565,7 +387,7 @@ start(const CtlServers *servers, CtlNode *node, const char *query,
 		send_query(servers, node);
 	}
 	else
-		find_and_connect(servers, node);
+		ctl_connection_begin(servers, node);
 }
 
 static struct pollfd
@@ -598,33 +420,12 @@ awaited_of(const CtlNode *node)
 static void
 go_on(const CtlServers *servers, CtlNode *node)
 {
-	const char *text;
-
-	switch (node->state)
-	{
-		case CTL_RESOLVING:
-			switch (ctl_resolver_continue(&node->resolver, &text))
-			{
-				case CTL_RESOLVE_DONE:
-					connect_to(servers, node, text);
-					break;
-				case CTL_RESOLVE_FAILED:
-					give_up(node, text);
-					break;
-				default:
-					break;
-			}
-			break;
-		case CTL_CONNECTING:
-			(void) PQsetNoticeReceiver(node->connection, receive_notice, node);
-			continue_to_connect(servers, node);
-			break;
-		case CTL_ASKING:
-			continue_to_ask(servers, node);
-			break;
-		default:
-			break;
-	}
+	if (node->state == CTL_CONNECTING)
+		(void) PQsetNoticeReceiver(node->connection, receive_notice, node);
+	if (node->state == CTL_ASKING)
+		continue_to_ask(servers, node);
+	else if (ctl_connection_continue(servers, node))
+		send_query(servers, node);
 }
 
 /* Waits until one of those under way can go on, or for the moment given. */
@@ -692,7 +493,7 @@ end_question(CtlNode *node, int64 limit_us)
 	message = psprintf("%s within %g s", missing[node->state],
 					   (limit_us + 500) / 1000 / 1000.0);
 	forget_answer(node);
-	give_up(node, message);
+	ctl_connection_give_up(node, message);
 	node->has_timed_out = true;
 	node->failure = LOGIN_FAILURE_TIMEOUT;
 	pg_free(message);
@@ -730,7 +531,7 @@ ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
 			continue;
 		if (enough)
 		{
-			disconnect(&nodes[i]);
+			ctl_connection_end(&nodes[i]);
 			forget_answer(&nodes[i]);
 		}
 		else
@@ -819,7 +620,7 @@ withdraw(CtlNode *asked, const CtlRepetition *repetition)
 	if (asked->query != repetition->first_query)
 		return;
 	if (asked->state == CTL_ASKING && !asked->looks_up)
-		start_canceler(asked);
+		ctl_connection_cancel(asked);
 	else
 		asked->query = repetition->query;
 }
@@ -854,7 +655,7 @@ ctl_query_repeat(const CtlServers *servers, CtlNode *nodes, int count,
 			break;
 
 		/* A signal that comes just before poll() does not end it. */
-		until_us = repetition->is_interrupted ? Min(end_us, now_us + CANCEL_INTERVAL_US) : end_us;
+		until_us = repetition->is_interrupted ? Min(end_us, now_us + CHECK_INTERVAL_US) : end_us;
 		for (i = 0; i < count; i++)
 		{
 			news = take_turn(servers, &nodes[i], &asked[i], repetition) || news;
@@ -890,7 +691,7 @@ ctl_query_exclude(CtlNode *node, const char *reason)
 {
 	forget_answer(node);
 	node->known_failure = pg_strdup(reason);
-	give_up(node, reason);
+	ctl_connection_give_up(node, reason);
 }
 
 void
@@ -900,7 +701,7 @@ ctl_query_end(CtlNode *nodes, int count)
 
 	for (i = 0; i < count; i++)
 	{
-		disconnect(&nodes[i]);
+		ctl_connection_end(&nodes[i]);
 		forget_answer(&nodes[i]);
 		pg_free(nodes[i].first_failure);
 		nodes[i].first_failure = NULL;

@@ -43,7 +43,7 @@ typedef struct CtlNode
 	bool		changes_session;	/* set by a caller whose question must not
 									 * reach a pooler */
 
-	/* For cluster/query.c alone. */
+	/* For cluster/query.c and connection.c alone. */
 	const CtlServer *route;		/* by which it is connected */
 	char	   *first_failure;	/* of an earlier route */
 	LoginFailure first_cause;	/* of that failure */
