@@ -30,6 +30,7 @@
 #include "bin/node/steps.h"
 #include "bin/node/tls.h"
 #include "bin/node/trial.h"
+#include "bin/node/verdict.h"
 #include "common/file_perm.h"
 
 /* ----------
@@ -168,13 +169,7 @@ find_self(const Join *join)
 static void
 check_majority_without(const Join *join, int node_id)
 {
-	const PGresult *others = ctl_sql(join->primary->connection,
-									 "SELECT count(*) < (SELECT quorum FROM pg_leader_status) AS are_too_few"
-									 " FROM (" NODES_QUERY ") AS nodes"
-									 " WHERE role <> 'replica' AND (reachable OR is_self) AND node_id <> $1::integer",
-									 psprintf("%d", node_id), NULL);
-
-	if (ctl_sql_is(others, "are_too_few"))
+	if (ctl_verdict_ask(join->primary->connection, node_id).lack == READINESS_LACKS_MAJORITY)
 		ctl_fail("Too few other nodes run, so the cluster would have no leader meanwhile.",
 				 "First start, replace or remove the nodes that are down.", "the primary needs this node");
 }

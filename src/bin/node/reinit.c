@@ -19,19 +19,13 @@
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
 #include "bin/node/trial.h"
-#include "common/readiness.h"
+#include "bin/node/verdict.h"
 
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
+#define QUEUE_INTERVAL_US	500000
 
-/* What this node knows of each member. */
-#define MEMBERS_QUERY \
-"SELECT node_id, n.role, wanted_role, n.is_self, n.is_self OR reachable, min_copies" \
-" FROM (SELECT min_copies FROM pg_leader_status) AS s, pg_leader_nodes AS n JOIN pg_leader_peers USING (node_id)"
-
-enum
-{
-	MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED_ROLE, MEMBER_IS_SELF, MEMBER_RUNS
-};
+/* A node whose clone is complete has yet to sync it and to catch up. */
+#define QUEUE_PATIENCE_US	INT64CONST(300000000)
 
 #define GRANT_QUERY "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", "")
 
@@ -39,6 +33,21 @@ enum
 "SELECT concat(phase, ': ', pg_size_pretty(backup_streamed), ' of ' || pg_size_pretty(backup_total)) AS progress" \
 " FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
 " WHERE application_name = 'pg_leader rejoin' AND client_addr = inet_client_addr()"
+
+/* At the primary: changes as long as another node restarts by a grant, or its clone advances.  Else it is empty. */
+#define OTHERS_QUERY \
+"SELECT concat((SELECT sum(backup_streamed) FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
+"  WHERE application_name = 'pg_leader rejoin')" \
+CTL_IF_MAY_CALL("pg_leader_get_findings()", \
+				", (SELECT max(now()) FROM pg_leader_findings WHERE code = 'restart_in_progress')", "") ") AS progress"
+
+/* The wait for a node that the same command has taken away on another host. */
+typedef struct CloneQueue
+{
+	char	   *progress;		/* of OTHERS_QUERY; NULL: none was seen */
+	int64		end_us;			/* unless that changes */
+	int64		last_end_us;	/* in any case */
+} CloneQueue;
 
 /* Each start of a member is that of a standby. */
 static void
@@ -68,64 +77,77 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 	}
 }
 
-/* A suspended voter counts as a witness. */
-static RaftNodeRole
-read_role(const char *name)
-{
-	return strcmp(name, "voter") == 0 ? RAFT_NODE_VOTER :
-		strcmp(name, "replica") == 0 ? RAFT_NODE_REPLICA : RAFT_NODE_WITNESS;
-}
-
-/*
- * The verdict by this node's own view, as not every primary grants restarts.  A grant is also given to
- * a node that is needed anyway, but a clone takes much longer than a restart.
- */
+/* Pauses and returns true if it is worth asking again, as another node is on its way back. */
 static bool
-is_dispensable(const PGresult *rows)
+await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
 {
-	RaftMembership membership = {.count = RAFT_MAX_NODES,.min_copies = ctl_sql_integer(rows, "min_copies")};
-	ReadinessFacts facts[RAFT_MAX_NODES] = {{0}};
-	int			own_id = RAFT_NO_NODE;
+	PGconn	   *connection = ctl->dry_run ? NULL : ctl_primary_connect(local, primary);
+	PGresult   *rows = connection ? ctl_sql_try(connection, OTHERS_QUERY, NULL) : NULL;
+	const char *progress = rows ? ctl_sql_text(rows, "progress") : "";
 
-	for (int row = 0; row < PQntuples(rows); row++)
+	if (progress[0] != '\0' && (!queue->progress || strcmp(progress, queue->progress) != 0))
 	{
-		int			id = (int) (strtoul(PQgetvalue(rows, row, MEMBER_ID), NULL, 10) % RAFT_MAX_NODES);
-
-		membership.members[id].role = read_role(PQgetvalue(rows, row, MEMBER_ROLE));
-		membership.members[id].wanted = read_role(PQgetvalue(rows, row, MEMBER_WANTED_ROLE));
-		facts[id].votes = facts[id].confirms = PQgetvalue(rows, row, MEMBER_RUNS)[0] == 't';
-		if (PQgetvalue(rows, row, MEMBER_IS_SELF)[0] == 't')
-			own_id = id;
+		if (!queue->progress)
+			ctl_say("waiting for another node to return");
+		pg_free(queue->progress);
+		queue->progress = pg_strdup(progress);
+		queue->end_us = ctl_query_now_us() + QUEUE_PATIENCE_US;
 	}
-	return own_id == RAFT_NO_NODE || readiness_verdict(&membership, RAFT_NO_NODE, facts, true, own_id).is_dispensable;
+	PQclear(rows);
+	PQfinish(connection);
+	if (ctl_query_now_us() >= Min(queue->end_us, queue->last_end_us))
+		return false;
+	pg_usleep(QUEUE_INTERVAL_US);
+	return true;
 }
 
-static CtlPrimary *
-check_primary(const Ctl *ctl, const CtlLocal *local)
+static PGconn *
+connect_to_own(const CtlLocal *local)
 {
 	char	   *error;
-	PGconn	   *own = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
-	CtlPrimary *primary = find_primary(ctl, local, own);
-	const PGresult *rows = own ? ctl_sql_try(own, MEMBERS_QUERY, NULL) : NULL;
 
-	if (rows && !is_dispensable(rows) && !ctl->is_confirmed)
-		ctl_fail("Too few other nodes run, so writes would stop until the clone is complete.",
-				 "Start the other nodes, or add --yes.", "the primary needs this node");
-	PQfinish(own);
-	PQfinish(primary->connection);
-	return primary;
+	return ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
+}
+
+/* A grant is also given to a node that is needed anyway, but a clone takes much longer than a restart. */
+static CtlPrimary *
+check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
+{
+	for (;;)
+	{
+		PGconn	   *own = connect_to_own(local);
+		CtlPrimary *primary = find_primary(ctl, local, own);
+		bool		may_go = !own || ctl->is_confirmed || ctl_verdict_ask(own, RAFT_NO_NODE).is_dispensable;
+
+		PQfinish(own);
+		PQfinish(primary->connection);
+		if (may_go)
+			return primary;
+		if (!await_others(ctl, local, primary, queue))
+			ctl_fail("Too few other nodes run, so writes would stop until the clone is complete.",
+					 "Start the other nodes, or add --yes.", "the primary needs this node");
+	}
 }
 
 /* The same command may run on the other hosts, each of which has found that the primary can do without it. */
 static void
-await_grant(const CtlLocal *local)
+await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
 {
-	char	   *error;
-	PGconn	   *own = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
+	PGconn	   *own;
 
-	if (own && !ctl_sql_try(own, GRANT_QUERY, NULL) && PQstatus(own) == CONNECTION_OK)
-		ctl_fail(ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.",
-				 "the primary needs this node");
+	while ((own = connect_to_own(local)) != NULL && !ctl_sql_try(own, GRANT_QUERY, NULL))
+	{
+		bool		is_refused = PQstatus(own) == CONNECTION_OK;
+
+		if (!await_others(ctl, local, primary, queue))
+		{
+			if (is_refused)
+				ctl_fail(ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.",
+						 "the primary needs this node");
+			break;
+		}
+		PQfinish(own);
+	}
 	PQfinish(own);
 }
 
@@ -196,6 +218,7 @@ ctl_commands_reinit(Ctl *ctl)
 	CtlLocal   *local = ctl_local_find(ctl->local);
 	const char *request = ctl_local_data_file(local, REINIT_REQUEST_FILE);
 	const CtlPrimary *primary = NULL;
+	CloneQueue	queue = {.last_end_us = ctl->timeout_us >= 0 ? ctl_query_now_us() + ctl->timeout_us : PG_INT64_MAX};
 
 	if (ctl_setup_configured_id(local) < 0 || !ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
 		ctl_fail(NULL, "To make a new node, use \"pg_leaderctl join\".",
@@ -206,7 +229,7 @@ ctl_commands_reinit(Ctl *ctl)
 	if (!ctl_file_exists(request))
 	{
 		ctl_local_check_stop(local);
-		primary = check_primary(ctl, local);
+		primary = check_primary(ctl, local, &queue);
 		ctl_plan_write(request, psprintf("%d %u %d\n", Max(primary->node_id, 0), primary->timeline, primary->port));
 	}
 	ctl_trial_run(local, NULL, &ctl->local->settings);
@@ -219,7 +242,7 @@ ctl_commands_reinit(Ctl *ctl)
 	}
 
 	if (primary && !ctl->is_confirmed)
-		await_grant(local);
+		await_grant(ctl, local, primary, &queue);
 	ctl_local_begin_changes(local, "reinit");
 	ctl_local_restore_on_failure(local);
 	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
