@@ -37,6 +37,7 @@
 #include "bin/node/trial.h"
 #include "bin/node/user.h"
 #include "bin/process/child.h"
+#include "bin/output/json_error.h"
 #include "bin/usage/arguments.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
@@ -47,10 +48,14 @@
 static CtlExit
 end_output(CtlExit status)
 {
-	if (fflush(stdout) == 0 && !ferror(stdout))
-		return status;
-	pg_log_error("could not write to standard output: %m");
-	return CTL_CANNOT_TELL;
+	if (fflush(stdout) != 0 || ferror(stdout))
+	{
+		pg_log_error("could not write to standard output: %m");
+		return CTL_CANNOT_TELL;
+	}
+	if (status == CTL_YES)
+		ctl_json_error_disable();
+	return status;
 }
 
 /* "others" are asked if the server of this host cannot tell. */

@@ -41,11 +41,11 @@ ctl_json_error_append(PQExpBuffer json)
 }
 
 static void
-print_error(int status, void *argument)
+print_error(void)
 {
 	PQExpBuffer json;
 
-	if (status == 0 || printer != getpid())
+	if (printer != getpid())
 		return;
 	json = createPQExpBuffer();
 	ctl_json_open(json, '{');
@@ -58,7 +58,7 @@ void
 ctl_json_error_enable(void)
 {
 	printer = getpid();
-	(void) on_exit(print_error, NULL);
+	atexit(print_error);
 }
 
 void

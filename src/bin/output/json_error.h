@@ -4,7 +4,8 @@
  *		Gives a script that has asked for JSON an object also if the command fails.
  *
  * A command may end anywhere, by pg_fatal() too.  So the errors are noted as they go to the
- * standard error, and are printed at the program's exit unless the command has printed a result.
+ * standard error, and are printed at the program's exit unless the command has succeeded, or has
+ * printed a result.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,7 +24,7 @@ extern void ctl_json_error_note(enum pg_log_level level, enum pg_log_part part, 
 /* Adds the keys of the error to an open object. */
 extern void ctl_json_error_append(PQExpBuffer json);
 
-/* The command has printed an object of its own. */
+/* The command has succeeded, or has printed an object of its own. */
 extern void ctl_json_error_disable(void);
 
 #endif							/* CTL_JSON_ERROR_H */

@@ -341,6 +341,7 @@ take_option(int code, const char *value, const char *next_word, CtlArguments *ar
 			break;
 		case 'V':
 			printf("pg_leaderctl (pg_leader) %s\n", PG_LEADER_VERSION);
+			ctl_json_error_disable();
 			exit(CTL_YES);
 		default:
 			return take_local_option(code, value, &arguments->local);
@@ -522,6 +523,7 @@ ctl_arguments_read(int argc, char **argv)
 	if (simple_string_list_member(&given, "help"))
 	{
 		ctl_help_print(parsed.command);
+		ctl_json_error_disable();
 		exit(CTL_YES);
 	}
 	if (!parsed.command)
