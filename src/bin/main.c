@@ -30,7 +30,6 @@
 #include "bin/cluster/commands.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
-#include "bin/node/address.h"
 #include "bin/node/answer.h"
 #include "bin/node/login.h"
 #include "bin/node/steps.h"
@@ -56,22 +55,6 @@ end_output(CtlExit status)
 	if (status == CTL_YES)
 		ctl_json_error_disable();
 	return status;
-}
-
-/* "others" are asked if the server of this host cannot tell. */
-static void
-find_members(Ctl *ctl, const SimpleStringList *others)
-{
-	if (ctl_members_find(ctl) || !others->head || ctl->nodes->state == CTL_ANSWERED)
-		return;
-	for (const SimpleStringListCell *cell = others->head; cell; cell = cell->next)
-	{
-		int			port;
-		const char *host = ctl_address_split(cell->val, &port);
-
-		(void) ctl_members_add_server(ctl, host, port);
-	}
-	(void) ctl_members_find(ctl);
 }
 
 static CtlExit
@@ -138,7 +121,7 @@ prepare(Ctl *ctl, const CtlCommand *command)
 	CtlExit		status = CTL_YES;
 
 	if (scope == CTL_SCOPE_CLUSTER || ctl->node_name)
-		find_members(ctl, &others);
+		ctl_login_find_members(ctl, others);
 	if (ctl->node_name)
 		status = resolve_name(ctl, command);
 	while (scope == CTL_SCOPE_SERVERS && ctl->count > ctl->servers->count)

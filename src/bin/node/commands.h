@@ -56,7 +56,7 @@
  * They are built on setup.c (what init and join write), setup_start.c (how they start the
  * node), name.c, access.c (the role and pg_hba.conf), tls.c, http_address.c, local.c (the
  * server's directories and process), unit.c (systemd), program.c, config_editor.c, patroni.c,
- * join_file.c, address.c, files.c and sql.c.  Beside them, secret.c is the command "secret", and
+ * join_file.c, address.c, files.c and sql.c.  Beside them, new_secret.c is the command "secret", and
  * login.c finds this host's node for the commands of cluster/.
  *
  *-------------------------------------------------------------------------
@@ -71,6 +71,7 @@ extern CtlExit ctl_commands_init(Ctl *ctl);
 extern CtlExit ctl_commands_join(Ctl *ctl);
 extern CtlExit ctl_commands_reinit(Ctl *ctl);
 extern CtlExit ctl_commands_leave(Ctl *ctl);
+extern CtlExit ctl_commands_secret(Ctl *ctl);
 
 /*
  * For "run".  The first takes secret and password from that file, and leaves a private server
@@ -79,17 +80,5 @@ extern CtlExit ctl_commands_leave(Ctl *ctl);
  */
 extern void ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets);
 extern void ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument);
-
-/*
- * The command "secret".  The steps of a change that no node notices, each to be
- * taken on all nodes before the next one:
- *
- *	add		append a new secret; without a file, make one
- *	use		put the last one first, by which nodes then sign
- *	drop	leave only the first
- *
- * The file keeps owner and permissions, and is replaced at once.
- */
-extern CtlExit ctl_secret_change(const char *step, const char *path);
 
 #endif							/* CTL_NODE_COMMANDS_H */

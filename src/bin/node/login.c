@@ -12,6 +12,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -38,6 +39,7 @@ typedef struct HostNode
 	int			port;
 	bool		is_running;
 	char		data_directory[MAXPGPATH];
+	char		secret_file[MAXPGPATH];
 	char		host[MAXPGPATH];	/* usually a socket directory */
 	char		address[MAXPGPATH]; /* the host, for other nodes */
 	char		login[8 * MAXPGPATH];
@@ -101,6 +103,8 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	node->owner = geteuid();
 	node->is_running = ctl_local_is_running(local);
 	strlcpy(node->data_directory, local->data_directory, sizeof(node->data_directory));
+	strlcpy(node->secret_file, ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.secret_file", "")),
+			sizeof(node->secret_file));
 	strlcpy(node->host, ctl_local_host(local), sizeof(node->host));
 	strlcpy(node->address, ctl_address_split(file->servers.head->val, &port), sizeof(node->address));
 	if (strlcpy(node->login, ctl_conninfo_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
@@ -190,12 +194,11 @@ read_socket_lock(const char *path)
 	return line;
 }
 
-static HostNode *
-find_only_node(const Ctl *ctl)
+/* The data directories of Debian's clusters, and of the servers with a socket in that directory. */
+static SimpleStringList
+list_directories(const char *sockets)
 {
-	const char *sockets = ctl->servers->list->host;
 	SimpleStringList directories = ctl_local_list_debian();
-	HostNode   *found = NULL;
 
 	for (char **name = ctl_directory_list(sockets); *name; name++)
 	{
@@ -204,6 +207,15 @@ find_only_node(const Ctl *ctl)
 		if (directory)
 			simple_string_list_append(&directories, directory);
 	}
+	return directories;
+}
+
+static HostNode *
+find_only_node(const Ctl *ctl)
+{
+	SimpleStringList directories = list_directories(ctl->servers->list->host);
+	HostNode   *found = NULL;
+
 	for (const SimpleStringListCell *cell = directories.head; cell; cell = cell->next)
 	{
 		HostNode   *node = try_directory(ctl, cell->val);
@@ -335,4 +347,54 @@ ctl_login_find(Ctl *ctl)
 			simple_string_list_append(&others, server);
 	}
 	return others;
+}
+
+void
+ctl_login_find_members(Ctl *ctl, SimpleStringList others)
+{
+	if (ctl_members_find(ctl) || !others.head || ctl->nodes->state == CTL_ANSWERED)
+		return;
+	for (const SimpleStringListCell *cell = others.head; cell; cell = cell->next)
+	{
+		int			port;
+		const char *host = ctl_address_split(cell->val, &port);
+
+		(void) ctl_members_add_server(ctl, host, port);
+	}
+	(void) ctl_members_find(ctl);
+}
+
+static bool
+is_same_file(const char *one, const char *other)
+{
+	struct stat of_one;
+	struct stat of_other;
+
+	return stat(one, &of_one) == 0 && stat(other, &of_other) == 0 &&
+		of_one.st_dev == of_other.st_dev && of_one.st_ino == of_other.st_ino;
+}
+
+const char *
+ctl_login_find_user_of(const Ctl *ctl, const char *secret_file)
+{
+	const char *sockets = ctl->servers->list->host;
+	SimpleStringList directories = list_directories(sockets && sockets[0] == '/' ? sockets : DEFAULT_PGSOCKET_DIR);
+	char	   *beside = make_absolute_path(secret_file);
+
+	/* By default, a node directory has the name of its data directory and a suffix. */
+	if (beside)
+		get_parent_directory(beside);
+	if (beside && strrchr(beside, '.'))
+		simple_string_list_append(&directories, pnstrdup(beside, strrchr(beside, '.') - beside));
+	if (getenv("PGDATA"))
+		simple_string_list_append(&directories, getenv("PGDATA"));
+	for (const SimpleStringListCell *cell = directories.head; cell; cell = cell->next)
+	{
+		CtlLocalOptions options = {.directory = cell->val};
+		const HostNode *node = cell->val[0] != '\0' ? examine(ctl, &options, false) : NULL;
+
+		if (node && is_same_file(node->secret_file, secret_file))
+			return node->data_directory;
+	}
+	return NULL;
 }

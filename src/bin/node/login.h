@@ -27,4 +27,10 @@
  */
 extern SimpleStringList ctl_login_find(Ctl *ctl);
 
+/* As ctl_members_find().  "others" are asked if the server of this host cannot tell. */
+extern void ctl_login_find_members(Ctl *ctl, SimpleStringList others);
+
+/* The data directory of the node of this host whose pg_leader.secret_file is that file; or NULL. */
+extern const char *ctl_login_find_user_of(const Ctl *ctl, const char *secret_file);
+
 #endif							/* CTL_LOGIN_H */

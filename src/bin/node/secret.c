@@ -3,23 +3,19 @@
  * secret.c
  *		Changes the file of pg_leader.secret_file, for "pg_leaderctl secret".
  *
- * Asks no server.  The rules are those of src/auth.h.
+ * The rules are those of src/auth.h.  Where a new secret comes from is in new_secret.c.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres_fe.h"
 
 #include <limits.h>
-#include <unistd.h>
 
-#include "bin/node/commands.h"
+#include "bin/node/secret.h"
 #include "common/atomic_file.h"
 #include "common/logging.h"
 #include "common/secret_format.h"
 #include "common/string.h"
-
-/* A new secret, in hexadecimal digits. */
-#define NEW_SECRET_BYTES		32
 
 typedef struct SecretFile
 {
@@ -129,11 +125,8 @@ write_secrets(const SecretFile *file)
 }
 
 static bool
-add_secret(SecretFile *file)
+add_secret(SecretFile *file, CtlNewSecret make_secret)
 {
-	static char secret[2 * NEW_SECRET_BYTES + 1];
-	uint8		bytes[NEW_SECRET_BYTES];
-
 	if (file->count == AUTH_SECRETS_MAX)
 	{
 		pg_log_error("secret file \"%s\" already contains the maximum of %d secrets",
@@ -141,14 +134,8 @@ add_secret(SecretFile *file)
 		pg_log_error_hint("Use \"secret drop\" first.");
 		return false;
 	}
-	if (getentropy(bytes, sizeof(bytes)) != 0)
-	{
-		pg_log_error("could not generate a random secret: %m");
-		return false;
-	}
-	for (int i = 0; i < NEW_SECRET_BYTES; i++)
-		snprintf(secret + 2 * i, 3, "%02x", bytes[i]);
-	file->lines[file->count++] = secret;
+	file->lines[file->count] = make_secret(file->path, file->lines, file->count);
+	file->count++;
 	return true;
 }
 
@@ -177,7 +164,7 @@ use_newest(SecretFile *file)
 }
 
 CtlExit
-ctl_secret_change(const char *step, const char *path)
+ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret)
 {
 	SecretFile	content = {0};
 	SecretFile *file = &content;
@@ -197,7 +184,7 @@ ctl_secret_change(const char *step, const char *path)
 		return CTL_NO;
 	}
 	if (step[0] == 'a')
-		is_done = add_secret(file);
+		is_done = add_secret(file, make_secret);
 	else if (step[0] == 'u')
 		is_done = use_newest(file);
 	else

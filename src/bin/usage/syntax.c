@@ -35,12 +35,6 @@ static const char *const of_scope[] = {
 	[CTL_SCOPE_FILE] = "",
 };
 
-static CtlExit
-change_secret(Ctl *ctl)
-{
-	return ctl_secret_change(ctl->words[0], ctl->words[1]);
-}
-
 /* As in the reference.  Each group reaches up to the first command of the next. */
 static const struct
 {
@@ -103,7 +97,7 @@ const CtlCommand ctl_syntax_commands[] = {
 		"end the pause"
 	},
 	{
-		"secret", change_secret, CTL_SCOPE_FILE, CTL_OPERAND_WORDS, "add FILE\nuse FILE\ndrop FILE", "",
+		"secret", ctl_commands_secret, CTL_SCOPE_FILE, CTL_OPERAND_WORDS, "add FILE\nuse FILE\ndrop FILE", "",
 		"change a file of secrets",
 		"The steps add a new secret, use the newest, and drop all but the first.  Take each step on all nodes before the next."
 	},

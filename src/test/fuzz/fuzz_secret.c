@@ -22,7 +22,7 @@
 #include "test/server/error_fixture.h"
 #include "test/server/signer_fixture.h"
 #include "auth.h"
-#include "bin/node/commands.h"
+#include "bin/node/secret.h"
 #include "common/logging.h"
 #include "fuzz.h"
 
@@ -64,6 +64,18 @@ accepts(Tag tag)
 	return wire.verify(NULL, message, sizeof(message), tag.bytes);
 }
 
+/* A CtlNewSecret. */
+static char *
+make_secret(const char *file, char *const *secrets, int count)
+{
+	static char secret[65];
+
+	FUZZ_CHECK(getentropy(secret, sizeof(secret) - 1) == 0);
+	for (size_t i = 0; i < sizeof(secret) - 1; i++)
+		secret[i] = "0123456789abcdef"[secret[i] & 15];
+	return secret;
+}
+
 /* False: refused. */
 static bool
 take_step(const char *step)
@@ -73,7 +85,7 @@ take_step(const char *step)
 	bool		is_taken;
 
 	FUZZ_CHECK(link(path, former_path) == 0);
-	is_taken = ctl_secret_change(step, path) == CTL_YES;
+	is_taken = ctl_secret_change(step, path, make_secret) == CTL_YES;
 	auth_reload(path, LOG);
 	FUZZ_CHECK(accepts(before));
 	after = sign();
@@ -128,7 +140,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	{
 		write_file(input);
 		if (!start_server())
-			(void) ctl_secret_change(steps[i], path);
+			(void) ctl_secret_change(steps[i], path, make_secret);
 		else if (i == 0)
 			rotate();
 		else
