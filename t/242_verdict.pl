@@ -66,14 +66,54 @@ verdict_ok(
 is($database->value($good, 'SELECT count(*) FROM pg_leader_readiness'),
 	0, 'only the leader has verdicts');
 
-# A relative path is another file on each node.
+#
+# Sessions that start slowly, or not at all.  No client has noticed that yet.
+#
+$database->reload_with($bad,
+	"pg_leader.priority = 1000\npost_auth_delay = 2");
+verdict_ok($first, $bad, 'rank = 0', 'the first in rank');
+is( $database->value(
+		$first, 'SELECT pg_leader_prepare_switchover(NULL, true)'),
+	$good,
+	'... is passed over by a switchover if its sessions are slow');
+verdict_ok(
+	$first, $bad,
+	"take_over_reason ~ 'starts sessions slowly' AND rank = 1",
+	'... and ranks last from then on');
+$database->reload_with($bad, 'post_auth_delay = 0');
+verdict_ok(
+	$first, $bad,
+	"can_take_over = 'yes'",
+	'... until they start in time again');
+
+my $folder = PostgreSQL::Test::Utils::tempdir();
+append_to_file("$folder/broken.so", 'no code');
+$database->node($bad)
+  ->append_conf('postgresql.conf',
+	"session_preload_libraries = '$folder/broken'");
+$database->node($bad)->reload;
+$database->wait_for_log($bad, qr/"session_preload_libraries" changed/, 0);
+like(
+	join(
+		' ',
+		$database->error(
+			$first, "SELECT pg_leader_prepare_switchover($bad, true)")),
+	qr/Sessions do not start on node $bad/,
+	'a switchover to a node without sessions is refused');
+$database->node($bad)
+  ->append_conf('postgresql.conf', "session_preload_libraries = ''");
+$database->node($bad)->reload;
+verdict_ok($first, $bad, "can_take_over = 'yes'", 'the node is repaired');
+
+# A library that all hosts lack does not hide the other one.  A relative path is another file on each node.
 install($first, $good);
 $database->ask($first, <<'END');
 CREATE FUNCTION handler() RETURNS language_handler LANGUAGE c AS 'plpgsql', 'plpgsql_call_handler';
 UPDATE pg_proc SET probin = './extra' WHERE proname = 'handler';
+CREATE FUNCTION leftover() RETURNS language_handler LANGUAGE c AS 'plpgsql', 'plpgsql_call_handler';
+UPDATE pg_proc SET probin = './nowhere' WHERE proname = 'leftover';
 END
 $database->wait_for_standbys($first);
-$database->reload_with($bad, 'pg_leader.priority = 1000');
 ctl('check', @servers);
 verdict_ok(
 	$first,

@@ -15,10 +15,28 @@ const char *const takeover_names[] = {
 	[TAKEOVER_NO] = "no"
 };
 
-const char *
-readiness_misfit_phrase(RaftMisfit misfit)
+RaftMisfit
+readiness_misfit_beyond(RaftMisfit misfit, RaftMisfit other)
 {
-	switch (misfit)
+	static const RaftMisfit kinds[] = {
+		RAFT_MISFIT_LATER, RAFT_MISFIT_COLLATION, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_SESSIONS, RAFT_MISFIT_CERTIFICATE,
+		RAFT_MISFIT_SETTINGS, RAFT_MISFIT_FILE
+	};
+
+	for (size_t i = 0; i < lengthof(kinds); i++)
+	{
+		if (misfit / kinds[i] > other / kinds[i])
+			return kinds[i];
+		misfit %= kinds[i];
+		other %= kinds[i];
+	}
+	return RAFT_MISFIT_NONE;
+}
+
+const char *
+readiness_misfit_phrase(RaftMisfit kind)
+{
+	switch (kind)
 	{
 		case RAFT_MISFIT_UNTOLD:
 		case RAFT_MISFIT_UNASSESSED:
@@ -30,10 +48,14 @@ readiness_misfit_phrase(RaftMisfit misfit)
 			return "has other settings than the primary";
 		case RAFT_MISFIT_CERTIFICATE:
 			return "serves an expired certificate";
+		case RAFT_MISFIT_SESSIONS:
+			return "starts sessions slowly, or not at all";
 		case RAFT_MISFIT_LIBRARY:
 			return "lacks a library, locale or tablespace that a database needs";
 		case RAFT_MISFIT_COLLATION:
 			return "has another collation version than the indexes were built with";
+		case RAFT_MISFIT_LATER:
+			break;
 	}
 	return "has a fault that only a later version of pg_leader can name";
 }
@@ -87,23 +109,24 @@ find_bar(const RaftMember *member, const ReadinessFacts *node)
 	return node->votes ? NULL : "has no vote";
 }
 
-/* A misfit that the leader has too does not count against a node, unless another could do better. */
-static bool
-fits_worse(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, int node_id)
+/*
+ * The worst kind of fault that counts against that node, or RAFT_MISFIT_NONE.  One that the leader has too
+ * does not count, unless another node could do better.
+ */
+static RaftMisfit
+find_fault(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, int node_id)
 {
 	RaftMisfit	misfit = facts[node_id].misfit;
+	bool		has_leader = membership_role(membership, leader_id) != RAFT_NODE_NONE;
+	RaftMisfit	fault = readiness_misfit_beyond(misfit, has_leader ? facts[leader_id].misfit : RAFT_MISFIT_NONE);
 
-	if (misfit <= RAFT_MISFIT_NONE)
-		return false;
-	if (membership_role(membership, leader_id) == RAFT_NODE_NONE || facts[leader_id].misfit != misfit)
-		return true;
 	for (int id = 0; id < membership->count; id++)
 	{
 		if (facts[id].misfit < misfit && facts[id].has_priority &&
 			find_bar(&membership->members[id], &facts[id]) == NULL)
-			return true;
+			fault = Max(fault, readiness_misfit_beyond(misfit, facts[id].misfit));
 	}
-	return false;
+	return fault;
 }
 
 /* With a database, a node of priority 0 takes over if no other can. */
@@ -121,9 +144,9 @@ judge_takeover(const RaftMembership *membership, int leader_id, const ReadinessF
 		*reason = "has priority 0";
 		return has_database ? TAKEOVER_LAST_RESORT : TAKEOVER_NO;
 	}
-	*reason = node->handicap;
-	if (fits_worse(membership, leader_id, facts, node_id))
-		*reason = readiness_misfit_phrase(node->misfit);
+	*reason = readiness_misfit_phrase(find_fault(membership, leader_id, facts, node_id));
+	if (*reason == NULL)
+		*reason = node->handicap;
 	return *reason != NULL ? TAKEOVER_LAST_RESORT : TAKEOVER_YES;
 }
 

@@ -94,8 +94,11 @@ extern Verdict readiness_verdict(const RaftMembership *membership, int leader_id
 extern Readiness readiness_judge(const RaftMembership *membership, int leader_id,
 								 const ReadinessFacts *facts, bool has_database);
 
-/* A constant phrase; NULL if that does not count against a node. */
-extern const char *readiness_misfit_phrase(RaftMisfit misfit);
+/* The worst kind of fault of which the first misfit has more than the other; RAFT_MISFIT_NONE if there is none. */
+extern RaftMisfit readiness_misfit_beyond(RaftMisfit misfit, RaftMisfit other);
+
+/* A constant phrase for one kind; NULL if that is no fault. */
+extern const char *readiness_misfit_phrase(RaftMisfit kind);
 
 /* On how many nodes a commit would be if each node had its wanted role. */
 extern int	readiness_wanted_copies(const RaftMembership *membership);

@@ -14,6 +14,7 @@
 #include "miscadmin.h"
 #include "pipeline/health_watch.h"
 #include "pipeline/health_words.h"
+#include "pipeline/standby_sessions.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 
@@ -391,6 +392,7 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 		learned_ns = now_ns;
 		link_probe_learn(drive->node);
 	}
+	standby_sessions_watch(view, watch != WATCH_NONE, now_ns);
 
 	if (watch == WATCH_NONE || now_ns - probes.health.last.now_ns < SAMPLE_INTERVAL_NS)
 		return;

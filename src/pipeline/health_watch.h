@@ -8,7 +8,7 @@
  * 1. health_probes.h measures what the clients get, by probes that run in other processes.
  * 2. health.h finds the trouble in these measurements, and times it.
  * 3. When a trouble has lasted for a while, the leader's heartbeats ask the others to measure themselves in the same
- *    way.  They answer in their acknowledgements.  Otherwise they run no probe.
+ *    way.  They answer in their acknowledgements.  Otherwise they run no probe but that of standby_sessions.h.
  * 4. give_way.h decides, and health_words.h explains the decision in the note.
  *
  * The ticker does this, as the failover worker and the postmaster may hang on the very disk or log that is at fault.

@@ -19,6 +19,7 @@
 #include "failover/stream/conninfo.h"
 #include "failover/commit/walsenders.h"
 #include "failover/data/position.h"
+#include "failover/lifecycle/availability_facts.h"
 #include "pipeline/promotion_watch.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
@@ -203,10 +204,13 @@ give_way(Drive *drive, DatabaseCarryOut carry_out)
 	carry_out();
 }
 
-static RaftMisfit
-own_misfit(void)
+/* In what way this node fits worse than that one. */
+static const char *
+describe_fault(RaftMisfit own_misfit, int32 successor)
 {
-	return peer_status_misfit(&shared_state->failover.status_table, config_node_id);
+	RaftMisfit	other = peer_status_misfit(&shared_state->failover.status_table, successor);
+
+	return readiness_misfit_phrase(readiness_misfit_beyond(own_misfit, other < own_misfit ? other : RAFT_MISFIT_NONE));
 }
 
 /* The limit leaves half of the core's timeout to the promotion. */
@@ -229,7 +233,7 @@ bool
 promotion_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
 {
 	static FitterWait wait;
-	RaftMisfit	misfit = own_misfit();
+	RaftMisfit	misfit = availability_facts_own_misfit(&drive->view);
 	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
 	bool		was_waiting = wait.is_under_way;
 	bool		is_ready;
@@ -245,7 +249,7 @@ promotion_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
 		if (drive_feed(drive, &input) == RAFT_OK)
 			ereport(LOG,
 					(errmsg("node %d hands over to node %d, which fits better", config_node_id, successor),
-					 errdetail("This node %s.", readiness_misfit_phrase(misfit))));
+					 errdetail("This node %s.", describe_fault(misfit, successor))));
 		carry_out();
 	}
 	else if (successor != RAFT_NO_NODE && !wait.is_given_up)
@@ -256,7 +260,7 @@ promotion_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
 			ereport(LOG,
 					(errmsg("node %d no longer waits for node %d to take over", config_node_id, successor),
 					 errdetail("That node has not caught up.  This node is promoted although it %s.",
-							   readiness_misfit_phrase(misfit))));
+							   describe_fault(misfit, successor))));
 	}
 	if (wait.is_under_way != was_waiting)
 		failover_note_set(NOTE_SWITCHOVER, was_waiting ? "" :
@@ -276,7 +280,8 @@ hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
 	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
 
 	/* The others cannot report a greater backlog than that. */
-	input.of.successor = raft_quicker_successor(drive->node, own_misfit(), Min(backlog, PG_UINT32_MAX), is_stuck);
+	input.of.successor = raft_quicker_successor(drive->node, availability_facts_own_misfit(&drive->view),
+												Min(backlog, PG_UINT32_MAX), is_stuck);
 	if (input.of.successor == RAFT_NO_NODE)
 		return;
 	if (drive_feed(drive, &input) == RAFT_OK)

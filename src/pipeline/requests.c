@@ -50,18 +50,26 @@ is_primary(const RaftView *view)
 	return view->role == RAFT_LEADER && view->data.state == RAFT_DATA_PRIMARY;
 }
 
+static bool
+means_any(const ControlCall *call)
+{
+	return call->request == CONTROL_STEP_DOWN || call->argument == CONTROL_ANY_NODE;
+}
+
+/* "call" is NULL if nobody has asked. */
 static void
-ask(SwitchoverGoal goal, int32 successor, uint64 call_number, pid_t requester)
+ask(SwitchoverGoal goal, int32 successor, const ControlCall *call)
 {
 	Switchover *switchover = &lifecycle_lock()->switchover;
 
 	*switchover = (Switchover)
 	{
 		.number = switchover->number + 1,
-			.call_number = call_number,
+			.call_number = call != NULL ? call->number : 0,
 			.goal = goal,
 			.successor = successor,
-			.requester = requester
+			.may_change = call != NULL && means_any(call),
+			.requester = call != NULL ? call->requester_pid : 0
 	};
 	shared_state_unlock();
 	ConditionVariableBroadcast(&shared_state->changed);
@@ -128,12 +136,6 @@ switchover_request_applies(const Drive *drive, const ControlCall *call)
 }
 
 static bool
-means_any(const ControlCall *call)
-{
-	return call->request == CONTROL_STEP_DOWN || call->argument == CONTROL_ANY_NODE;
-}
-
-static bool
 means(const ControlCall *call, int32 id)
 {
 	return means_any(call) || call->argument == id;
@@ -186,7 +188,13 @@ choose_successor(const Drive *drive, const ControlCall *call, char detail[SHARED
 	return RAFT_NO_NODE;
 }
 
-/* The caller has left the choice to this node, whose first choice has just gone. */
+static bool
+has_slow_sessions(int32 id)
+{
+	return (peer_status_misfit(&shared_state->failover.status_table, id) & RAFT_MISFIT_SESSIONS) != 0;
+}
+
+/* The caller has left the choice to this node, whose first choice has just gone, or has failed its trial session. */
 static bool
 has_better_successor(const Drive *drive, const ControlCall *call, const Lifecycle *life)
 {
@@ -195,7 +203,9 @@ has_better_successor(const Drive *drive, const ControlCall *call, const Lifecycl
 	return life->state == SERVER_PRIMARY && life->switchover.verdict == SWITCHOVER_PENDING &&
 		drive->view.successor != RAFT_NO_NODE && drive->view.successor != life->switchover.successor &&
 		means(call, drive->view.successor) &&
-		raft_peer_view(drive->node, life->switchover.successor, &peer) && !peer.is_eligible;
+		raft_peer_view(drive->node, life->switchover.successor, &peer) &&
+		(!peer.is_eligible ||
+		 (has_slow_sessions(life->switchover.successor) && !has_slow_sessions(drive->view.successor)));
 }
 
 /*
@@ -217,7 +227,7 @@ switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry
 		*successor = choose_successor(drive, call, detail);
 		if (*successor == RAFT_NO_NODE)
 			return !may_become_eligible(drive, call);
-		ask(goal_of(call), *successor, call->number, call->requester_pid);
+		ask(goal_of(call), *successor, call);
 		return false;
 	}
 	*successor = switchover->successor;
@@ -257,11 +267,11 @@ switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out)
 			carry_out();
 	}
 	else if (is_asked && (switchover->call_number != 0 || view->timings.priority != 0))
-		ask(SWITCHOVER_NONE, RAFT_NO_NODE, 0, 0);
+		ask(SWITCHOVER_NONE, RAFT_NO_NODE, NULL);
 	else if (!is_asked || (switchover->verdict == SWITCHOVER_REFUSED && clock_now_ns() > retry_ns))
 	{
 		if (view->hand_over_to != RAFT_NO_NODE)
-			ask(SWITCHOVER_RESIGN, view->hand_over_to, 0, 0);
+			ask(SWITCHOVER_RESIGN, view->hand_over_to, NULL);
 	}
 	else if (switchover->verdict == SWITCHOVER_PENDING)
 		retry_ns = clock_now_ns() + RETRY_NS;

@@ -290,3 +290,25 @@ session_probe_poll(bool begin, bool stands_still, uint64 recent_ns)
 	probe.target_tried_ns = suspect.tried_ns;
 	return probe;
 }
+
+StartProbeResult
+session_probe_poll_start(bool begin, bool is_doubted)
+{
+	const TrialPlan plan = {.starts = true};
+	uint32		failed = pg_atomic_read_u32(&SIGNS->failed);
+	StartProbeResult result = {0};
+
+	if (trial_session_reap(&general.trial) && general.trial.plan.starts)
+	{
+		result.has_ended = true;
+		result.outcome = trial_session_outcome(&general.trial);
+	}
+	else if (begin && general.trial.handle == NULL && (is_doubted || failed != general.seen_failed))
+	{
+		general.seen_failed = failed;
+		(void) trial_session_begin(&general.trial, plan);
+	}
+	if (general.trial.handle != NULL && general.trial.plan.starts)
+		result.starting_since_ns = general.trial.began_ns;
+	return result;
+}

@@ -48,4 +48,18 @@ extern bool session_probe_has_logged(uint64 now_ns);
  */
 extern SessionProbe session_probe_poll(bool begin, bool stands_still, uint64 recent_ns);
 
+/* What a standby learns of its trials. */
+typedef struct StartProbeResult
+{
+	uint64		starting_since_ns;	/* of the one under way; 0: there is none */
+	bool		has_ended;		/* one has, since the last call, */
+	HealthTrial outcome;		/* in this way */
+} StartProbeResult;
+
+/*
+ * Ticker of a standby, in place of session_probe_poll(): only whether sessions start.  With "begin", a trial
+ * begins if a client's session has failed since the last one, or with "is_doubted".
+ */
+extern StartProbeResult session_probe_poll_start(bool begin, bool is_doubted);
+
 #endif							/* PG_LEADER_SESSION_PROBE_H */

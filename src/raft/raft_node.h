@@ -93,7 +93,7 @@ typedef struct RaftPeer
 	uint16_t	advertised_port;
 	uint8_t		proves_streams;
 	uint32_t	replay_backlog; /* in its last ACK; likewise the next two */
-	uint8_t		misfit;			/* a RaftMisfit */
+	uint16_t	misfit;			/* a RaftMisfit */
 	bool		streams;		/* its confirmed_lsn was not 0 */
 	uint64_t	generation;		/* greatest ever seen of it, across its
 								 * sessions and ours */

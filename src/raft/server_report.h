@@ -58,24 +58,50 @@ typedef enum RaftRoom
 } RaftRoom;
 
 /*
- * The worst way in which a node would serve differently from the primary if it took over, from
- * the best to the worst.  Only a value above RAFT_MISFIT_NONE is a fault; those below it say nothing
- * about the host.
+ * The ways in which a node would serve differently from the primary if it took over.  A misfit is the
+ * sum of the node's faults, each of which outweighs all milder ones together.  So a greater number is
+ * worse, and what two nodes have in common does not hide how they differ.  Only a value above
+ * RAFT_MISFIT_NONE is a fault; those below it say nothing about the host.
  */
 typedef enum RaftMisfit
 {
 	RAFT_MISFIT_UNTOLD = 0,
 	RAFT_MISFIT_UNASSESSED,		/* only in an ACK: it does not know yet */
 	RAFT_MISFIT_NONE,
-	RAFT_MISFIT_FILE,			/* it lacks a program or file that a setting
-								 * names, such as that of the archive */
-	RAFT_MISFIT_SETTINGS,		/* its sessions get other settings */
-	RAFT_MISFIT_CERTIFICATE,	/* it serves one that has expired */
-	RAFT_MISFIT_LIBRARY,		/* it lacks a library, locale or tablespace
-								 * that a database needs */
-	RAFT_MISFIT_COLLATION		/* it has another version of one, so indexes
-								 * may give wrong results */
+
+	/* For each program or file that a setting names, and that it lacks. */
+	RAFT_MISFIT_FILE = 1 << 2,
+
+	/* Its sessions get other settings. */
+	RAFT_MISFIT_SETTINGS = 1 << 5,
+
+	/* It serves a certificate that has expired. */
+	RAFT_MISFIT_CERTIFICATE = 1 << 6,
+
+	/* Its sessions start slowly, or not at all. */
+	RAFT_MISFIT_SESSIONS = 1 << 7,
+
+	/* For each library, locale or tablespace that a database lacks. */
+	RAFT_MISFIT_LIBRARY = 1 << 8,
+
+	/* For each collation version that indexes need, and that it lacks. */
+	RAFT_MISFIT_COLLATION = 1 << 11,
+
+	/* The rest of 16 bits is for later versions. */
+	RAFT_MISFIT_LATER = 1 << 14
 } RaftMisfit;
+
+/* No more faults of one kind are counted. */
+#define RAFT_MISFIT_MOST		7
+
+/* The two must have no kind of fault in common. */
+static inline RaftMisfit
+raft_misfit_sum(RaftMisfit one, RaftMisfit other)
+{
+	if (one > RAFT_MISFIT_NONE && other > RAFT_MISFIT_NONE)
+		return (RaftMisfit) (one + other);
+	return one > other ? one : other;
+}
 
 /* A datagram has no room for the two highest bits of a role's OID. */
 #define RAFT_ROLE_OID_BITS		30
@@ -100,7 +126,7 @@ typedef struct RaftLeaderReport
 	uint8_t		trouble;		/* for which it resigns: a HealthTrouble */
 	uint8_t		end_cause;		/* why it resigns, or would if it exited now;
 								 * see primary_changes.c */
-	uint8_t		misfit;			/* HEARTBEAT: its own RaftMisfit, up to 7 */
+	uint16_t	misfit;			/* HEARTBEAT: its own RaftMisfit */
 	bool		tells_refusal;
 	uint64_t	refused_ms;		/* if so: for how long it has refused writes */
 } RaftLeaderReport;
@@ -116,7 +142,7 @@ typedef struct RaftFollowerReport
 	bool		lacks_slot_copy;	/* of one of the primary's slots */
 	bool		lacks_slot_wal; /* or WAL or mapping files that a copy needs */
 	uint8_t		room;			/* a RaftRoom */
-	uint8_t		misfit;			/* a RaftMisfit, up to 7 */
+	uint16_t	misfit;			/* a RaftMisfit */
 
 	uint8_t		replay_state;	/* a ReplayState, up to 7 */
 	uint64_t	replay_rate;	/* bytes per second, rounded down to whole

@@ -70,7 +70,7 @@ succession_is_in_step(const RaftNode *node, int32_t peer_id)
 
 /* A node that has not told a misfit, as an older version does not, is not taken to have one. */
 static bool
-fits_worse(uint8_t one, uint8_t other)
+fits_worse(uint16_t one, uint16_t other)
 {
 	return one > other && one > RAFT_MISFIT_NONE;
 }
@@ -196,7 +196,7 @@ raft_quicker_successor(const RaftNode *node, RaftMisfit own_misfit, uint64_t own
 	if (primary_promote_to(node) == 0 || node->was_in_transfer || first == RAFT_NO_NODE)
 		return RAFT_NO_NODE;
 	if (node->peers[first].ranks_last || node->peers[first].priority < node->config.timings.priority ||
-		fits_worse(node->peers[first].misfit, (uint8_t) own_misfit) ||
+		fits_worse(node->peers[first].misfit, (uint16_t) own_misfit) ||
 		!succession_has_all(node, first) || !has_less_to_replay(node, first, limit))
 		return RAFT_NO_NODE;
 	for (int32_t i = 0; i < node->config.node_count; i++)
@@ -216,7 +216,7 @@ may_become_eligible(const RaftNode *node, int32_t peer_id, RaftMisfit own_misfit
 	bool		is_awaited;
 
 	if (peer->acknowledged_ns != 0)
-		is_awaited = fits_worse((uint8_t) own_misfit, peer->misfit) && !exchange_has_own_stamp(node, &peer->stamp);
+		is_awaited = fits_worse((uint16_t) own_misfit, peer->misfit) && !exchange_has_own_stamp(node, &peer->stamp);
 	else
 		is_awaited = own_misfit >= RAFT_MISFIT_LIBRARY ||
 			node->now_ns - node->since_ns < node->config.timings.heartbeat_interval_ns;
@@ -243,7 +243,7 @@ raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_read
 		return RAFT_NO_NODE;
 	first = succession_first(node);
 	if (first != RAFT_NO_NODE && !node->peers[first].ranks_last &&
-		fits_worse((uint8_t) own_misfit, node->peers[first].misfit))
+		fits_worse((uint16_t) own_misfit, node->peers[first].misfit))
 	{
 		*is_ready = succession_has_all(node, first);
 		return first;

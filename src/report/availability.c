@@ -465,7 +465,7 @@ availability_is_sound(const AvailabilityFacts *facts)
 	{
 		if (misfit == RAFT_MISFIT_UNTOLD)
 			return false;
-		if (misfit >= RAFT_MISFIT_LIBRARY && misfit > facts->leader_misfit)
+		if (misfit / RAFT_MISFIT_LIBRARY > facts->leader_misfit / RAFT_MISFIT_LIBRARY)
 			nodes[own].misfit = misfit;
 	}
 	membership_from_setting(&pair, lengthof(nodes));

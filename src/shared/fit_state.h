@@ -23,6 +23,8 @@ typedef struct FitItem
 	FindingCode code;
 	uint32		cause;			/* a hash of what is lacking */
 	int			more;			/* similar items that are not listed */
+	int			causes;			/* in a summary: the different ones of its
+								 * code */
 	char		text[FIT_TEXT_SIZE];
 } FitItem;
 

@@ -74,6 +74,8 @@ typedef struct Switchover
 	uint64		call_number;	/* of the ControlCall; 0: nobody has asked */
 	SwitchoverGoal goal;
 	int32		successor;
+	bool		may_change;		/* the caller has left the choice to the
+								 * ticker */
 	pid_t		requester;		/* the session that awaits the answer; or 0 */
 
 	SwitchoverVerdict verdict;

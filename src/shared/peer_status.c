@@ -34,6 +34,7 @@ peer_status_init(PeerStatusTable *status_table)
 		pg_atomic_init_u64(&status_table->archived[i], 0);
 		pg_atomic_init_u32(&status_table->rooms[i], RAFT_ROOM_UNTOLD);
 		pg_atomic_init_u32(&status_table->misfits[i], RAFT_MISFIT_UNTOLD);
+		pg_atomic_init_u32(&status_table->slow_sessions[i], false);
 	}
 	pg_atomic_init_u64(&status_table->own_settings, 0);
 	pg_atomic_init_u64(&status_table->leader_settings, 0);
@@ -113,7 +114,16 @@ peer_status_set_room(PeerStatusTable *status_table, int32 node_id, RaftRoom room
 RaftMisfit
 peer_status_misfit(PeerStatusTable *status_table, int32 node_id)
 {
-	return (RaftMisfit) pg_atomic_read_u32(&status_table->misfits[node_id]);
+	RaftMisfit	misfit = (RaftMisfit) pg_atomic_read_u32(&status_table->misfits[node_id]);
+
+	return pg_atomic_read_u32(&status_table->slow_sessions[node_id]) ?
+		raft_misfit_sum(misfit, RAFT_MISFIT_SESSIONS) : misfit;
+}
+
+bool
+peer_status_set_slow_sessions(PeerStatusTable *status_table, int32 node_id, bool are_slow)
+{
+	return pg_atomic_exchange_u32(&status_table->slow_sessions[node_id], are_slow) != are_slow;
 }
 
 void
@@ -150,7 +160,7 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 		message->conditions |= CONDITION_NO_STREAM;
 	if (asks)
 	{
-		message->of_leader.misfit = (uint8) peer_status_misfit(status_table, message->from);
+		message->of_leader.misfit = (uint16) peer_status_misfit(status_table, message->from);
 		message->of_leader.settings_digest = pg_atomic_read_u64(&status_table->own_settings);
 		if (message->data_state == RAFT_DATA_PRIMARY)
 			pg_atomic_write_u64(&status_table->leader_settings, 0);
@@ -166,7 +176,7 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 		report->archived_first = peer_status_archived(status_table, message->from, &archived_count);
 		report->archived_count = (uint32) archived_count;
 		report->room = (uint8) peer_status_room(status_table, message->from);
-		report->misfit = (uint8) Max(peer_status_misfit(status_table, message->from), RAFT_MISFIT_UNASSESSED);
+		report->misfit = (uint16) Max(peer_status_misfit(status_table, message->from), RAFT_MISFIT_UNASSESSED);
 	}
 
 	if ((!asks && message->type != RAFT_MESSAGE_HEARTBEAT_ACK) || CHECK_TERM(check) != message->subject_term)
@@ -253,7 +263,9 @@ peer_status_answer_of(PeerStatusTable *status_table, int32 node_id)
 
 	if (check == 0)
 		return ANSWER_NONE;
-	if (node_id == CHECK_TARGET(check))
+
+	/* A version that tells no misfit tries no session at its own server. */
+	if (node_id == CHECK_TARGET(check) && peer_status_misfit(status_table, node_id) == RAFT_MISFIT_UNTOLD)
 		return ANSWER_WORKS;
 	if ((pg_atomic_read_u32(&status_table->statuses[node_id]) & (STATUS_HEARD | CONDITION_REPORTED)) == STATUS_HEARD)
 		return ANSWER_NEVER;

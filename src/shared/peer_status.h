@@ -56,6 +56,8 @@ typedef struct PeerStatusTable
 	pg_atomic_uint64 archived[RAFT_MAX_NODES];
 	pg_atomic_uint32 rooms[RAFT_MAX_NODES];
 	pg_atomic_uint32 misfits[RAFT_MAX_NODES];
+	pg_atomic_uint32 slow_sessions[RAFT_MAX_NODES]; /* the ticker's, of the
+													 * own node */
 
 	/*
 	 * Digests of the settings that applications get; 0: not known.  The
@@ -105,6 +107,9 @@ extern void peer_status_set_room(PeerStatusTable *status_table, int32 node_id, R
 /* The same for how well it would fit as the primary.  Any process may set this node's. */
 extern RaftMisfit peer_status_misfit(PeerStatusTable *status_table, int32 node_id);
 extern void peer_status_set_misfit(PeerStatusTable *status_table, int32 node_id, RaftMisfit misfit);
+
+/* Ticker: adds RAFT_MISFIT_SESSIONS to this node's misfit, or takes it away.  Returns whether that is a change. */
+extern bool peer_status_set_slow_sessions(PeerStatusTable *status_table, int32 node_id, bool are_slow);
 
 /* What the last leader has told this follower of itself.  It outlasts an election. */
 extern RaftMisfit peer_status_leader_misfit(PeerStatusTable *status_table);

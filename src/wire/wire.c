@@ -79,6 +79,7 @@
 #define OFFSET_MISSES_PEER			(OFFSET_OTHERS_HEARD + 1)
 #define OFFSET_SETTINGS_DIGEST		(WIRE_MAX_SIZE - WIRE_TAG_SIZE - 8)
 #define OFFSET_IS_RESTORED			(OFFSET_SETTINGS_DIGEST - 1)
+#define OFFSET_MISFIT				(OFFSET_IS_RESTORED - 2)
 
 /* Bytes that have another meaning in a TERM_REPORT. */
 #define OFFSET_CONDITIONS			OFFSET_CONFLICT
@@ -88,7 +89,7 @@
 
 _Static_assert(OFFSET_END == WIRE_DATAGRAM_SIZE,
 			   "fields must fill the datagram");
-_Static_assert(OFFSET_MISSES_PEER < OFFSET_IS_RESTORED,
+_Static_assert(OFFSET_MISSES_PEER < OFFSET_MISFIT,
 			   "fields of version 2 must lie before its tag");
 _Static_assert(OFFSET_TAG == WIRE_SIGNED_SIZE,
 			   "tag must cover all that is before it");
@@ -205,6 +206,22 @@ get_bits(Bits bits, uint64_t number)
 	return number >> bits.first & largest_of(bits);
 }
 
+/* Version 1 has room only for the worst kind of fault, as an index here.  It has no digest of settings. */
+static const RaftMisfit misfit_kinds[] = {
+	RAFT_MISFIT_UNTOLD, RAFT_MISFIT_UNASSESSED, RAFT_MISFIT_NONE, RAFT_MISFIT_FILE, RAFT_MISFIT_CERTIFICATE,
+	RAFT_MISFIT_SESSIONS, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_COLLATION
+};
+
+static uint64_t
+put_misfit(Bits bits, uint16_t misfit)
+{
+	uint64_t	index = largest_of(bits);
+
+	while (misfit_kinds[index] > misfit)
+		index--;
+	return put_bits(bits, index);
+}
+
 static bool
 has_leader_report(RaftMessageType type)
 {
@@ -223,7 +240,7 @@ put_leader_report(uint8_t *d, RaftMessageType type, const RaftLeaderReport *repo
 	else
 		number |= put_bits(cancels_queries_bits, report->cancels_queries) |
 			put_bits(asks_times_bits, report->question == RAFT_QUESTION_TIMES) |
-			(type == RAFT_MESSAGE_HEARTBEAT ? put_bits(leader_misfit_bits, report->misfit) :
+			(type == RAFT_MESSAGE_HEARTBEAT ? put_misfit(leader_misfit_bits, report->misfit) :
 			 put_bits(trouble_bits, report->trouble)) |
 			put_bits(end_cause_bits, report->end_cause) |
 			put_bits(refusal_bits, report->tells_refusal ? 1 + report->refused_ms : 0);
@@ -246,7 +263,7 @@ get_leader_report(const uint8_t *d, RaftMessageType type, RaftLeaderReport *repo
 	report->cancels_queries = get_bits(cancels_queries_bits, number) != 0;
 	report->question = get_bits(asks_times_bits, number) != 0 ? RAFT_QUESTION_TIMES : RAFT_QUESTION_NONE;
 	if (type == RAFT_MESSAGE_HEARTBEAT)
-		report->misfit = (uint8_t) get_bits(leader_misfit_bits, number);
+		report->misfit = (uint16_t) misfit_kinds[get_bits(leader_misfit_bits, number)];
 	else
 		report->trouble = (uint8_t) get_bits(trouble_bits, number);
 	report->end_cause = (uint8_t) get_bits(end_cause_bits, number);
@@ -263,7 +280,7 @@ put_follower_report(uint8_t *d, const RaftFollowerReport *report)
 		answer = report->severity < ANSWER_IS_PENDING - 1 ? 1 + report->severity : ANSWER_IS_PENDING - 1;
 	put_number(d + OFFSET_NONCE, 8,
 			   put_bits(can_store_bits, report->can_store) | put_bits(says_new_bits, report->says_new) |
-			   put_bits(room_bits, report->room) | put_bits(misfit_bits, report->misfit) |
+			   put_bits(room_bits, report->room) | put_misfit(misfit_bits, report->misfit) |
 			   put_bits(sync_bits, report->sync_ms) | put_bits(link_bits, report->link_ms) |
 			   put_bits(answer_bits, answer));
 	put_number(d + OFFSET_RANK_DELAY, 8,
@@ -289,7 +306,7 @@ get_follower_report(const uint8_t *d, RaftFollowerReport *report)
 	report->can_store = get_bits(can_store_bits, number) != 0;
 	report->says_new = get_bits(says_new_bits, number) != 0;
 	report->room = (uint8_t) get_bits(room_bits, number);
-	report->misfit = (uint8_t) get_bits(misfit_bits, number);
+	report->misfit = (uint16_t) misfit_kinds[get_bits(misfit_bits, number)];
 	report->sync_ms = (uint16_t) get_bits(sync_bits, number);
 	report->link_ms = (uint16_t) get_bits(link_bits, number);
 	if (answer == ANSWER_IS_PENDING)
@@ -449,7 +466,12 @@ put_membership(uint8_t *d, const RaftMessage *message)
 	d[OFFSET_OTHERS_HEARD] = message->restart.others_heard;
 	d[OFFSET_MISSES_PEER] = message->restart.misses_peer;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+	{
+		put_number(d + OFFSET_MISFIT, 2, message->of_leader.misfit);
 		put_number(d + OFFSET_SETTINGS_DIGEST, 8, message->of_leader.settings_digest);
+	}
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		put_number(d + OFFSET_MISFIT, 2, message->of_follower.misfit);
 }
 
 static void
@@ -471,7 +493,12 @@ get_membership(const uint8_t *d, RaftMessage *message)
 	message->restart.others_heard = d[OFFSET_OTHERS_HEARD];
 	message->restart.misses_peer = d[OFFSET_MISSES_PEER] != 0;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
+	{
+		message->of_leader.misfit = (uint16_t) get_number(d + OFFSET_MISFIT, 2);
 		message->of_leader.settings_digest = get_number(d + OFFSET_SETTINGS_DIGEST, 8);
+	}
+	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
+		message->of_follower.misfit = (uint16_t) get_number(d + OFFSET_MISFIT, 2);
 }
 
 static bool

@@ -82,7 +82,7 @@
  *	242		1		restart: is_for_stop: not zero
  *	243		1		restart: others_heard
  *	244		1		restart: misses_peer: not zero
- *	245		2		kept free
+ *	245		2		HEARTBEAT, ACK: the whole misfit
  *	247		1		is_restored: not zero
  *	248		8		HEARTBEAT: settings_digest
  *	256		32		tag over the bytes 0 ... 255; all zero: not signed
@@ -101,7 +101,7 @@
  *			If not, they are:
  *	2		cancels_queries
  *	3		the question is RAFT_QUESTION_TIMES
- *	4-7		trouble; HEARTBEAT: misfit in bits 4-6
+ *	4-7		trouble; HEARTBEAT: the misfit's worst kind in bits 4-6
  *	8-15	end_cause
  *	16-63	1 + refused_ms; 0: not told
  *
@@ -110,7 +110,7 @@
  *	0		can_store
  *	1		says_new
  *	2-4		room
- *	5-7		misfit
+ *	5-7		the misfit's worst kind
  *	8-19	sync_ms
  *	20-31	link_ms
  *	32-63	0: RAFT_ANSWER_NEVER; all set: RAFT_ANSWER_PENDING; else 1 + severity

@@ -350,13 +350,11 @@ RaftMisfit
 compare_misfit(void)
 {
 	PeerStatusTable *table = &shared_state->failover.status_table;
+	bool		differs = setting_list_digests_differ(pg_atomic_read_u64(&table->own_settings),
+													  pg_atomic_read_u64(&table->leader_settings));
 
-	if (ends_within(EXPIRY_OF_SERVED, 0))
-		return RAFT_MISFIT_CERTIFICATE;
-	if (setting_list_digests_differ(pg_atomic_read_u64(&table->own_settings),
-									pg_atomic_read_u64(&table->leader_settings)))
-		return RAFT_MISFIT_SETTINGS;
-	return RAFT_MISFIT_NONE;
+	return raft_misfit_sum(ends_within(EXPIRY_OF_SERVED, 0) ? RAFT_MISFIT_CERTIFICATE : RAFT_MISFIT_NONE,
+						   differs ? RAFT_MISFIT_SETTINGS : RAFT_MISFIT_NONE);
 }
 
 static const char *

@@ -32,8 +32,8 @@ extern long compare_watch(void);
 
 /*
  * Any process with shared memory: RAFT_MISFIT_CERTIFICATE if the served certificate has expired,
- * RAFT_MISFIT_SETTINGS if applications would get other settings than from the last known leader,
- * and otherwise RAFT_MISFIT_NONE.
+ * plus RAFT_MISFIT_SETTINGS if applications would get other settings than from the last known leader.
+ * With neither, RAFT_MISFIT_NONE.
  */
 extern RaftMisfit compare_misfit(void);
 

@@ -245,7 +245,7 @@ publish(void)
 static void
 tell_misfit(void)
 {
-	RaftMisfit	misfit = Max(fit_list_misfit(&shared_state->fit.summary), compare_misfit());
+	RaftMisfit	misfit = raft_misfit_sum(fit_list_misfit(&shared_state->fit.summary), compare_misfit());
 
 	if (is_assessed || misfit > RAFT_MISFIT_NONE)
 		peer_status_set_misfit(&shared_state->failover.status_table, config_node_id, misfit);

@@ -82,21 +82,45 @@ fit_list_merge(FitList *list, const FitList *other)
 		add_item(list, &other->items[i], false);
 }
 
+static bool
+is_first_of_cause(const FitList *list, const FitItem *item)
+{
+	const FitItem *first = list->items;
+
+	while (first->code != item->code || first->cause != item->cause)
+		first++;
+	return first == item;
+}
+
 void
 fit_list_summarize(FitList *summary, const FitList *other)
 {
-	for (int i = 0; i < other->count; i++)
-		add_item(summary, &other->items[i], true);
+	for (const FitItem *item = other->items; item < other->items + other->count; item++)
+	{
+		FitItem    *of_code = summary->items;
+
+		add_item(summary, item, true);
+		while (of_code->code != item->code)
+			of_code++;
+		of_code->causes += is_first_of_cause(other, item);
+	}
 }
 
 RaftMisfit
 fit_list_misfit(const FitList *list)
 {
-	RaftMisfit	worst = RAFT_MISFIT_NONE;
+	static const RaftMisfit counted[] = {RAFT_MISFIT_FILE, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_COLLATION};
+	int			misfit = 0;
 
-	for (int i = 0; i < list->count; i++)
-		worst = Max(worst, find_kind(list->items[i].code)->misfit);
-	return worst;
+	for (size_t kind = 0; kind < lengthof(counted); kind++)
+	{
+		int			causes = 0;
+
+		for (int i = 0; i < list->count; i++)
+			causes += find_kind(list->items[i].code)->misfit == counted[kind] ? list->items[i].causes : 0;
+		misfit += Min(causes, RAFT_MISFIT_MOST) * counted[kind];
+	}
+	return Max(misfit, RAFT_MISFIT_NONE);
 }
 
 static const char *

@@ -24,7 +24,7 @@ extern void fit_list_merge(FitList *list, const FitList *other);
 /* The same for a list that has only one item for each code. */
 extern void fit_list_summarize(FitList *summary, const FitList *other);
 
-/* That of its worst item. */
+/* Of a summary.  It counts what is lacking, and not the objects that need it. */
 extern RaftMisfit fit_list_misfit(const FitList *list);
 
 /* Appends its items as findings of a check. */

@@ -16,6 +16,15 @@
 #include "shared/members.h"
 #include "shared/shared_state.h"
 
+RaftMisfit
+availability_facts_own_misfit(const RaftView *view)
+{
+	RaftMisfit	misfit = peer_status_misfit(&shared_state->failover.status_table, config_node_id);
+
+	/* With a fixed list, the others can tell only their worst kind of fault. */
+	return view->stamp.version == 0 ? Min(misfit, readiness_misfit_beyond(misfit, RAFT_MISFIT_NONE)) : misfit;
+}
+
 AvailabilityFacts
 availability_facts_gather(const PublishedState *state, const RaftMembership *membership, uint64 now_ns)
 {
@@ -37,7 +46,8 @@ availability_facts_gather(const PublishedState *state, const RaftMembership *mem
 	{
 		facts.statuses[id] = peer_status_read(&shared_state->failover.status_table, id);
 		facts.rooms[id] = peer_status_room(&shared_state->failover.status_table, id);
-		facts.misfits[id] = peer_status_misfit(&shared_state->failover.status_table, id);
+		facts.misfits[id] = id == config_node_id ? availability_facts_own_misfit(&state->raft) :
+			peer_status_misfit(&shared_state->failover.status_table, id);
 		facts.lacks[id] = peer_status_lacks(&shared_state->failover.status_table, id);
 		if (walsenders_flushed_by(id) != InvalidXLogRecPtr)
 			facts.followers[id] = walsenders_is_catching_up(id) ? FOLLOWER_CATCHING_UP : FOLLOWER_STREAMING;

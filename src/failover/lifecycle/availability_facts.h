@@ -22,4 +22,7 @@ extern AvailabilityFacts availability_facts_gather(const PublishedState *state, 
  */
 extern bool availability_facts_verdicts(const PublishedState *state, Verdict *verdicts);
 
+/* This node's misfit, in the form in which it can be compared with those of the others. */
+extern RaftMisfit availability_facts_own_misfit(const RaftView *view);
+
 #endif							/* PG_LEADER_AVAILABILITY_FACTS_H */

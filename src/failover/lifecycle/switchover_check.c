@@ -37,6 +37,7 @@
 typedef enum SwitchoverStage
 {
 	STAGE_RESTART,
+	STAGE_SESSIONS,
 	STAGE_LOGIN,
 	STAGE_RECEIVE,
 	STAGE_CHECKPOINT,
@@ -280,6 +281,37 @@ check_logins(const Turn *turn)
 	return obstacle;
 }
 
+static bool
+has_slow_sessions(int32 id)
+{
+	return (peer_status_misfit(&shared_state->failover.status_table, id) & RAFT_MISFIT_SESSIONS) != 0;
+}
+
+/*
+ * The successor tries a session at its own server.  If that is slow or fails, the ticker chooses another
+ * node, if it may.  Otherwise a slow successor is a last resort, as all hosts may be slow.
+ */
+static StageObstacle
+check_sessions(const Turn *turn)
+{
+	const Switchover *switchover = &turn->life.switchover;
+	int32		successor = switchover->successor;
+	LoginResult result = peer_login_result(successor);
+	StageObstacle obstacle = {.is_tolerable = result != LOGIN_FAILS};
+	bool		has_choice = false;
+
+	for (int32 id = 0; id < members_count() && switchover->may_change && has_slow_sessions(successor); id++)
+		has_choice |= id != config_node_id && turn->published.peers[id].is_eligible && !has_slow_sessions(id);
+	obstacle.is_final = result == LOGIN_FAILS && !has_choice;
+	if (result == LOGIN_PENDING)
+		obstacle.text = psprintf("Node %d has yet to start a trial session.", successor);
+	else if (result == LOGIN_FAILS)
+		obstacle.text = psprintf("Sessions do not start on node %d: see its log.", successor);
+	else if (has_choice)
+		obstacle.text = psprintf("Sessions start slowly on node %d.", successor);
+	return obstacle;
+}
+
 /*
  * The WAL writer flushes whole pages, and so may stop within a record.  No standby can
  * replay that far before the rest follows, which takes long if the clients are paused.
@@ -388,6 +420,8 @@ check_stage(const Turn *turn)
 	if (stage == STAGE_RESTART)
 		return check_restart(&turn->life.grant);
 	obstacle = check_successor(turn);
+	if (stage == STAGE_SESSIONS)
+		return obstacle.text != NULL ? obstacle : check_sessions(turn);
 	if (obstacle.text == NULL && (stage == STAGE_LOGIN || !has_standbys(turn, false)))
 		obstacle = check_logins(turn);
 	if (obstacle.text != NULL)
@@ -441,7 +475,7 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 
 		strlcpy(restart_risk, risk != NULL ? risk : "", sizeof(restart_risk));
 	}
-	if (stage == STAGE_LOGIN && !is_prepared)
+	if (stage == STAGE_SESSIONS && !is_prepared)
 	{
 		prepared_until_ns = 0;
 		login_target = switchover->successor;
@@ -505,7 +539,7 @@ switchover_check_advance(const Turn *turn)
 	while (stage != STAGE_DONE)
 	{
 		StageObstacle obstacle = check_stage(turn);
-		bool		is_short = stage == STAGE_LOGIN || stage == STAGE_RECEIVE;
+		bool		is_short = stage >= STAGE_SESSIONS && stage <= STAGE_RECEIVE;
 		bool		is_over = turn->now_ns - stage_ns >= (is_short ? short_ns : LONG_LIMIT_NS);
 
 		if (obstacle.text != NULL && !(is_over && obstacle.is_tolerable))

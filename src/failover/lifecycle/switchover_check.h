@@ -3,10 +3,10 @@
  * switchover_check.h
  *		What has to hold before a primary ends any session for a switchover.
  *
- * The stages, in order: enough nodes can log in at the successor; it and they receive WAL
- * without delay, and it can serve the replication slots; a checkpoint, so that this server
- * is soon a standby; they replay without delay; the running transactions have had their
- * time.  Clients go on throughout, and the stages that change anything come last.  The
+ * The stages, in order: sessions start on the successor; enough nodes can log in there; it and
+ * they receive WAL without delay, and it can serve the replication slots; a checkpoint, so that
+ * this server is soon a standby; they replay without delay; the running transactions have had
+ * their time.  Clients go on throughout, and the stages that change anything come last.  The
  * failover worker waits for nothing here but a rare flush of WAL.
  *
  *-------------------------------------------------------------------------

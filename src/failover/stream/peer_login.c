@@ -161,7 +161,7 @@ take_result(uint64 now_ns)
 		strlcpy(result.error, "the process that tried it has failed", sizeof(result.error));
 	}
 	record_result(attempt.probe.node_id, &result, now_ns);
-	if (attempt.check != 0)
+	if (attempt.check != 0 && attempt.check == peer_status_check(STATUS_TABLE))
 		peer_status_answer(STATUS_TABLE, config_node_id, attempt.check, result.works ? ANSWER_WORKS : ANSWER_FAILS);
 	look_at_ns = 0;
 }
@@ -381,8 +381,9 @@ serve_check(LoginCheck check, uint64 now_ns)
 	int32		target = peer_status_target(check);
 	bool		needs_probe = check != 0 && target != config_node_id && members_role(target) != RAFT_NODE_NONE;
 
-	/* Round numbers are used again. */
-	peer_status_answer(STATUS_TABLE, config_node_id, check, ANSWER_NONE);
+	/* Round numbers are used again.  The target's own answer is the ticker's. */
+	if (check == 0 || target != config_node_id)
+		peer_status_answer(STATUS_TABLE, config_node_id, check, ANSWER_NONE);
 	if (needs_probe || attempt.check != 0)
 		job_stop(&attempt.job);
 	if (needs_probe && !job_is_idle(&attempt.job))

@@ -27,7 +27,7 @@ typedef enum LoginResult
 extern void peer_login_ask(int32 target);
 
 /*
- * That node's result in the present round; for the target itself, LOGIN_WORKS.  It
+ * That node's result in the present round; for the target itself, whether sessions start there.  It
  * takes about two heartbeats, or 5 s if the target does not answer.  A node that is down
  * stays LOGIN_PENDING.  SharedState.changed is broadcast when another node's arrives.
  */

@@ -26,7 +26,7 @@ make_ack(Core *core, int32_t from, RaftMisfit misfit)
 	RaftMessage ack = core_ack_message(core, from, 1, PROMISE_NS);
 
 	ack.position = core_position(3, END_LSN);
-	ack.of_follower.misfit = (uint8_t) misfit;
+	ack.of_follower.misfit = (uint16_t) misfit;
 	return ack;
 }
 
@@ -60,6 +60,8 @@ test_order(void **state)
 		{RAFT_MISFIT_FILE, 1000, RAFT_MISFIT_NONE, 2},
 		{RAFT_MISFIT_COLLATION, 1000, RAFT_MISFIT_LIBRARY, 2},
 		{RAFT_MISFIT_COLLATION, 1000, RAFT_MISFIT_COLLATION, 1},
+		{RAFT_MISFIT_COLLATION + RAFT_MISFIT_FILE, 1000, RAFT_MISFIT_COLLATION, 2},
+		{2 * RAFT_MISFIT_LIBRARY, 1000, RAFT_MISFIT_LIBRARY + RAFT_MISFIT_SETTINGS, 2},
 		{RAFT_MISFIT_FILE, 1000, RAFT_MISFIT_UNTOLD, 2},
 		{RAFT_MISFIT_UNTOLD, 1000, RAFT_MISFIT_NONE, 1},
 		{RAFT_MISFIT_UNTOLD, 100, RAFT_MISFIT_NONE, 2},

@@ -25,7 +25,8 @@
  *	r	a replica					u	a suspended voter, which is down
  *	0	a voter of priority 0		h	a witness that does not hear the leader
  *	c	another collation version	f	a missing file
- *	l	a voter that ranks last
+ *	l	a voter that ranks last		b	both c and f
+ *	F	two missing files
  */
 typedef struct Case
 {
@@ -63,6 +64,10 @@ static const Case cases[] = {
 	{"ccv", 1, "lly", "ddd"},
 	{"ccw", 1, "yyn", "ddd"},
 	{"cfc", 1, "lll", "ddd"},
+	{"cbc", 1, "yly", "ddd"},
+	{"bbb", 1, "yyy", "ddd"},
+	{"fFf", 1, "yly", "ddd"},
+	{"Fff", 1, "lyy", "ddd"},
 };
 
 static RaftMembership membership;
@@ -88,6 +93,8 @@ make_cluster(const char *nodes, int min_copies)
 		facts[id].handicap = kind == 'l' ? "ranks last" : NULL;
 		facts[id].has_priority = kind != '0';
 		facts[id].misfit = kind == 'c' ? RAFT_MISFIT_COLLATION : kind == 'f' ? RAFT_MISFIT_FILE : RAFT_MISFIT_NONE;
+		if (kind == 'b' || kind == 'F')
+			facts[id].misfit = RAFT_MISFIT_FILE + (kind == 'b' ? RAFT_MISFIT_COLLATION : RAFT_MISFIT_FILE);
 	}
 }
 
@@ -140,9 +147,17 @@ static void
 test_misfit_of_a_later_version(void **state)
 {
 	make_cluster("vvv", 1);
-	facts[1].misfit = RAFT_MISFIT_COLLATION + 1;
+	facts[1].misfit = RAFT_MISFIT_LATER;
 	facts[2].misfit = RAFT_MISFIT_UNTOLD;
 	assert_verdicts("later", true, "yly", "ddd");
+}
+
+static void
+test_reason_is_what_the_others_do_not_share(void **state)
+{
+	make_cluster("cbc", 1);
+	assert_string_equal(readiness_verdict(&membership, 0, facts, true, 1).takeover_reason,
+						readiness_misfit_phrase(RAFT_MISFIT_FILE));
 }
 
 int
@@ -153,6 +168,7 @@ main(void)
 		cmocka_unit_test(test_pause_needs_the_leader),
 		cmocka_unit_test(test_without_a_database),
 		cmocka_unit_test(test_misfit_of_a_later_version),
+		cmocka_unit_test(test_reason_is_what_the_others_do_not_share),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

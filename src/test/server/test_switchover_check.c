@@ -351,6 +351,18 @@ test_enough_nodes_have_to_log_in(void **state)
 }
 
 static void
+test_sessions_have_to_start(void **state)
+{
+	peer_status_set_misfit(&shared_state->failover.status_table, SUCCESSOR, RAFT_MISFIT_SESSIONS);
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_true(elapsed_ms < 1000);
+
+	nodes[SUCCESSOR].login = LOGIN_FAILS;
+	assert_refused("Sessions do not start on node 1");
+	assert_true(elapsed_ms < 1000);
+}
+
+static void
 test_other_standbys_may_lag_if_enough_do_not(void **state)
 {
 	nodes[2].receive_lag = 30;
@@ -451,6 +463,7 @@ main(void)
 		TEST(test_successor_needs_a_verdict),
 		TEST(test_half_a_record_is_not_waited_for),
 		TEST(test_enough_nodes_have_to_log_in),
+		TEST(test_sessions_have_to_start),
 		TEST(test_other_standbys_may_lag_if_enough_do_not),
 		TEST(test_checkpoint_is_required_if_this_node_is),
 		TEST(test_replicas_count_for_nothing),

@@ -105,6 +105,17 @@ draw_node_or_none(int32_t node_count)
 	return (int32_t) draw_edgy((uint64_t) node_count + 1) - 1;
 }
 
+static uint16_t
+draw_misfit(void)
+{
+	static const uint16_t kinds[] = {
+		RAFT_MISFIT_UNTOLD, RAFT_MISFIT_UNASSESSED, RAFT_MISFIT_NONE, RAFT_MISFIT_FILE, RAFT_MISFIT_CERTIFICATE,
+		RAFT_MISFIT_SESSIONS, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_COLLATION
+	};
+
+	return kinds[draw_edgy(8)];
+}
+
 static void
 draw_leader_report(RaftMessageType type, RaftLeaderReport *report)
 {
@@ -118,7 +129,7 @@ draw_leader_report(RaftMessageType type, RaftLeaderReport *report)
 	}
 	report->cancels_queries = draw_below(2);
 	if (type == RAFT_MESSAGE_HEARTBEAT)
-		report->misfit = (uint8_t) draw_edgy(8);
+		report->misfit = draw_misfit();
 	else
 		report->trouble = (uint8_t) draw_edgy(16);
 	report->end_cause = (uint8_t) draw_edgy(256);
@@ -135,7 +146,7 @@ draw_follower_report(RaftFollowerReport *report)
 	report->lacks_slot_copy = draw_below(2);
 	report->lacks_slot_wal = draw_below(2);
 	report->room = (uint8_t) draw_edgy(8);
-	report->misfit = (uint8_t) draw_edgy(8);
+	report->misfit = draw_misfit();
 	report->replay_state = (uint8_t) draw_edgy(8);
 	report->replay_rate = 1024 * draw_edgy(1 << 29);
 	report->archived_first = draw_edgy(UINT64_C(1) << 44);
@@ -500,6 +511,8 @@ test_bits_of_a_follower(void **state)
 
 	report->misfit = RAFT_MISFIT_COLLATION;
 	assert_bytes(&m, AT_NONCE, "\xf3\xff\x0f\x12\x01\x01\0\0", 8);
+	report->misfit = 2 * RAFT_MISFIT_LIBRARY + RAFT_MISFIT_FILE;
+	assert_bytes(&m, AT_NONCE, "\xd3\xff\x0f\x12\x01\x01\0\0", 8);
 }
 
 /* The tag is the last 32 bytes and covers all before them, once. */
