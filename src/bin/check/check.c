@@ -94,7 +94,7 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 	else if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE)
 		ctl_check_add(check, FINDING_LEADER_MISSING, (int) (summary->leader - ctl->nodes), CTL_NONE,
 					  "it is reported as the leader, but does not hold the lease", NULL);
-	else if (summary->leader && check->has_failover && !ctl_view_accepts_writes(summary->leader))
+	else if (summary->leader && check->has_failover && !ctl_view_is_open_primary(summary->leader))
 		ctl_check_add(check, FINDING_LEADER_MISSING, (int) (summary->leader - ctl->nodes), CTL_NONE,
 					  "it leads, but accepts no writes", NULL);
 }

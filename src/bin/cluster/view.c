@@ -438,7 +438,7 @@ ctl_view_has_failover(const CtlNode *node)
  * count, as in CTL_IS_PRIMARY.
  */
 bool
-ctl_view_accepts_writes(const CtlNode *node)
+ctl_view_is_open_primary(const CtlNode *node)
 {
 	const char *role = ctl_view_field(node, CTL_STATUS_DATABASE_ROLE);
 	const char *in_recovery = ctl_view_field(node, CTL_STATUS_IN_RECOVERY);
@@ -469,7 +469,7 @@ ctl_view_compare_primaries(const CtlNode *one, const CtlNode *other)
 	const char *compared = either_field(other, CTL_STATUS_SYSTEM_IDENTIFIER, PLAIN_SYSTEM_IDENTIFIER);
 
 	/* To the microsecond: then it is one server with two names. */
-	if (!ctl_view_accepts_writes(one) || !ctl_view_accepts_writes(other) ||
+	if (!ctl_view_is_open_primary(one) || !ctl_view_is_open_primary(other) ||
 		strcmp(either_field(one, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT),
 			   either_field(other, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT)) == 0)
 		return CTL_PRIMARIES_SINGLE;

@@ -203,8 +203,8 @@ extern char *ctl_view_find_second_cluster(const Ctl *ctl, const CtlNode *reporte
 
 #define CTL_ONE_CLUSTER_HINT	"Name the servers of one cluster only."
 
-/* Does its server accept writes, by the answer to the long question? */
-extern bool ctl_view_accepts_writes(const CtlNode *node);
+/* Is its server an open primary, even one that lacks space or IDs?  Needs the answer to the long question. */
+extern bool ctl_view_is_open_primary(const CtlNode *node);
 
 /* Answers have to be those to one of the questions for a node's view. */
 extern CtlSummary ctl_view_judge(CtlNode *nodes, int count);
