@@ -49,7 +49,8 @@ FINDING(FINDING_STATE_PROBLEM, "state_problem", "note", SEVERITY_WARNING,
 FINDING(FINDING_STATE_NOT_WRITABLE, "state_not_writable", "note", SEVERITY_WARNING,
 		"Repair the disk of the state directory, or free space on it.")
 FINDING(FINDING_STATE_DISK_FULL, "state_disk_full", "note", SEVERITY_CRITICAL,
-		"Free space there, as a failover may have to store a new membership.")
+		"Free space there, as a failover may have to store a new membership.  "
+		"\"du -xh --max-depth=2 DIRECTORY\" shows what takes it.")
 FINDING(FINDING_STATE_DISK_SLOW, "state_disk_slow", "note", SEVERITY_WARNING,
 		"Find out what slows that disk down.  A failover needs about 35 syncs in a row.")
 FINDING(FINDING_BOOTSTRAP_WAITING, "bootstrap_waiting", "note", SEVERITY_WARNING,
@@ -81,7 +82,7 @@ FINDING(FINDING_NODES_RESTORED, "nodes_restored", "note", SEVERITY_WARNING,
 FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
 		"Run \"pg_leaderctl resume\".")
 FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", "note", SEVERITY_WARNING,
-		"Run pg_leaderctl join with the new cluster's join file.  If this node has commits that are missing there, save them first, and add --replace-data.")
+		"Run \"pg_leaderctl join FILE\" with the new cluster's join file.  If this node has commits that are missing there, save them first, and add --replace-data.")
 FINDING(FINDING_FORCE_WAITING, "force_waiting", "note", SEVERITY_WARNING,
 		"Stop the named node if it cannot write its state file.")
 
@@ -95,15 +96,15 @@ FINDING(FINDING_ROLE_NOT_WANTED, "role_not_wanted", "role", SEVERITY_WARNING,
 FINDING(FINDING_THIRD_NODE_NEEDED, "third_node_needed", "role", SEVERITY_WARNING,
 		"Add a third node, which may be a witness.")
 FINDING(FINDING_TOO_FEW_NODES, "too_few_nodes", "quorum", SEVERITY_CRITICAL,
-		"Add nodes until there are three, of which one may be a witness.")
+		"Add nodes with \"pg_leaderctl join FILE\" until there are three, of which one may be a witness.")
 FINDING(FINDING_ONLY_VOTER, "only_voter", "note", SEVERITY_CRITICAL,
-		"Bring back the other voters, or add one.")
+		"Bring back the other voters with \"pg_ctl start\", or add one with \"pg_leaderctl join FILE\".")
 FINDING(FINDING_TOO_FEW_STANDBYS, "too_few_standbys", "quorum", SEVERITY_CRITICAL,
-		"Bring back the nodes that are down or not ready.")
+		"Bring back the nodes that are down with \"pg_ctl start\".  \"pg_leaderctl check\" shows why others are not ready.")
 FINDING(FINDING_STANDBYS_PRIORITY_0, "standbys_priority_0", "note", SEVERITY_WARNING,
 		"Raise pg_leader.priority on one of them, as a failover would promote one nevertheless.")
 FINDING(FINDING_ONE_COPY, "one_copy", "copies", SEVERITY_CRITICAL,
-		"Bring back the missing voters, or add one.")
+		"Bring back the missing voters with \"pg_ctl start\", or add one with \"pg_leaderctl join FILE\".")
 FINDING(FINDING_FEWER_COPIES, "fewer_copies", "copies", SEVERITY_WARNING,
 		"Bring back the nodes that do not have their wanted roles.")
 FINDING(FINDING_COMMIT_QUORUM_OFF, "commit_quorum_off", "note", SEVERITY_WARNING,
@@ -115,9 +116,9 @@ FINDING(FINDING_NO_LEASE, "no_lease", "note", SEVERITY_WARNING,
 FINDING(FINDING_NO_PRIMARY_YET, "no_primary_yet", "note", SEVERITY_WARNING,
 		"If this lasts, see that node's findings.")
 FINDING(FINDING_TOO_FEW_VOTERS, "too_few_voters", "copies", SEVERITY_CRITICAL,
-		"Start the other voters, or run pg_leaderctl min-copies with a lower number.")
+		"Start the other voters, or run \"pg_leaderctl min-copies N\" with a lower number.")
 FINDING(FINDING_COMMITS_WAITING, "commits_waiting", "note", SEVERITY_CRITICAL,
-		"See the findings of the standbys.")
+		"\"pg_leaderctl check\" shows why the standbys do not confirm, and what to run.")
 FINDING(FINDING_CANCELED_COMMITS, "canceled_commits", "note", SEVERITY_WARNING,
 		"Bring back enough standbys to confirm the commit.")
 FINDING(FINDING_READ_ONLY, "read_only", "note", SEVERITY_WARNING,
@@ -129,9 +130,12 @@ FINDING(FINDING_CONSUMERS_WAITING, "consumers_waiting", "note", SEVERITY_WARNING
 FINDING(FINDING_DISK_SPACE_LOW, "disk_space_low", "note", SEVERITY_WARNING,
 		"Free space on that disk, or enlarge it.")
 FINDING(FINDING_DISK_FULL, "disk_full", "note", SEVERITY_CRITICAL,
-		"Free space on that disk, or enlarge it.  Never delete files in pg_wal.")
+		"Free space on that disk, or enlarge it.  Never delete files in pg_wal.  "
+		"\"du -xh --max-depth=2 DIRECTORY\" shows what takes the space.")
 FINDING(FINDING_DISK_FILLED_BY_SESSIONS, "disk_filled_by_sessions", "note", SEVERITY_CRITICAL,
-		"End the sessions or drop the tables that take the space, and set temp_file_limit.")
+		"End the sessions or drop the tables that take the space, and set temp_file_limit.  To end all sessions, run "
+		"\"SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
+		"WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()\".")
 FINDING(FINDING_DISK_SPACE_UNKNOWN, "disk_space_unknown", "note", SEVERITY_WARNING,
 		"Look for a volume that does not respond, and check that the host can start processes.")
 FINDING(FINDING_WRAPAROUND_NEAR, "wraparound_near", "note", SEVERITY_WARNING,
@@ -185,7 +189,8 @@ FINDING(FINDING_WAL_HELD, "wal_held", "note", SEVERITY_WARNING,
 FINDING(FINDING_ARCHIVE_PROBLEM, "archive_problem", "note", SEVERITY_WARNING,
 		"See the server log, and the archive notes in the manual.")
 FINDING(FINDING_SLOT_NOT_COPIED, "slot_not_copied", "note", SEVERITY_CRITICAL,
-		"Remove the cause that the finding names, on this standby.")
+		"Remove the cause that the finding names, on this standby.  If it is a setting, "
+		"run \"ALTER SYSTEM SET NAME = VALUE\" there, and then \"pg_leaderctl restart --pending\".")
 FINDING(FINDING_SLOTS_NOT_LOGGED, "slots_not_logged", "note", SEVERITY_WARNING,
 		"Remove the cause that the finding names, on this primary.")
 FINDING(FINDING_SLOT_LACKS_WAL, "slot_lacks_wal", "note", SEVERITY_WARNING,
@@ -197,13 +202,15 @@ FINDING(FINDING_NO_SLOT_FOR_CLONE, "no_slot_for_clone", "clone", SEVERITY_WARNIN
 
 /* What this host lacks */
 FINDING(FINDING_LOCALE_MISSING, "locale_missing", "locale", SEVERITY_CRITICAL,
-		"Install that locale on this host, and restart the server.")
+		"Install that locale on this host, as with \"localedef -i de_DE -f UTF-8 de_DE.UTF-8\", and restart the server.")
 FINDING(FINDING_COLLATION_VERSION, "collation_version", "locale", SEVERITY_CRITICAL,
-		"Give all hosts the same version of the C library and of ICU.  If they have it, rebuild the affected indexes and refresh the collation version.")
+		"Give all hosts the same version of the C library and of ICU.  If they have it, rebuild the affected indexes "
+		"with \"reindexdb --all\", and refresh the collation version with \"ALTER COLLATION NAME REFRESH VERSION\" "
+		"or \"ALTER DATABASE NAME REFRESH COLLATION VERSION\".")
 FINDING(FINDING_LIBRARY_MISSING, "library_missing", "library", SEVERITY_CRITICAL,
-		"Install the package that has it on this host.")
+		"Install the package that has it on this host, as with \"apt install PACKAGE\".")
 FINDING(FINDING_TABLESPACE_UNUSABLE, "tablespace_unusable", "tablespace", SEVERITY_CRITICAL,
-		"Mount its volume, or correct the owner and mode of the directory.")
+		"Mount its volume, as with \"mount --all\", or correct the owner and mode of the directory.")
 FINDING(FINDING_DATABASE_UNUSABLE, "database_unusable", "library", SEVERITY_WARNING,
 		"Repair what the error names on this host.  If the data is damaged, run pg_leaderctl reinit there.")
 FINDING(FINDING_PROGRAM_MISSING, "program_missing", "files", SEVERITY_WARNING,
@@ -243,7 +250,7 @@ FINDING(FINDING_SERVER_REMOVED, "server_removed", "node", SEVERITY_WARNING,
 FINDING(FINDING_OTHER_CLUSTER, "other_cluster", "node", SEVERITY_WARNING,
 		"Name the servers of one cluster.  If it is a member, correct pg_leader.cluster and pg_leader.cluster_name.")
 FINDING(FINDING_LEADER_MISSING, "leader_missing", "leader", SEVERITY_CRITICAL,
-		"If this lasts more than a few seconds, start the nodes that are down, and see the notes.")
+		"If this lasts more than a few seconds, start the nodes that are down with \"pg_ctl start\", and see the notes.")
 FINDING(FINDING_SEVERAL_PRIMARIES, "several_primaries", "leader", SEVERITY_CRITICAL,
 		"\"pg_leaderctl status\" names them.  Stop all but one with \"pg_ctl stop\", and rebuild the others from it.")
 FINDING(FINDING_NO_SUCCESSOR, "no_successor", "quorum", SEVERITY_CRITICAL,
@@ -257,11 +264,13 @@ FINDING(FINDING_ZONE_UNKNOWN, "zone_unknown", "zone", SEVERITY_WARNING,
 
 /* Connections between the nodes */
 FINDING(FINDING_UDP_BLOCKED, "udp_blocked", "udp", SEVERITY_CRITICAL,
-		"Open the UDP ports of both nodes in the firewall.")
+		"Open the UDP ports of both nodes in the firewall, as with "
+		"\"iptables -I INPUT -p udp -s OTHER_HOST --dport PORT -j ACCEPT\".")
 FINDING(FINDING_UDP_REJECTED, "udp_rejected", "udp", SEVERITY_CRITICAL,
 		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name, and run \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_NOT_LISTENING, "not_listening", "login", SEVERITY_CRITICAL,
-		"That server is not running, or not listening on that address and TCP port.  Start it, or check its listen_addresses.")
+		"That server is not running, or not listening on that address and TCP port.  Start it with \"pg_ctl start\".  "
+		"If it runs, run \"ALTER SYSTEM SET listen_addresses = '*'\" there, and then \"pg_leaderctl restart --pending\".")
 FINDING(FINDING_CANNOT_STREAM, "cannot_stream", "login", SEVERITY_CRITICAL,
 		"Correct what the error names.  This node logs in with its primary_conninfo.")
 FINDING(FINDING_REWIND_LOGIN, "rewind_login", "rewind", SEVERITY_WARNING,

@@ -13,17 +13,21 @@ char *
 login_advice(LoginFailure failure, int port)
 {
 	const char *tcp_port = port != 0 ? psprintf("TCP port %d", port) : "PostgreSQL's TCP port";
+	const char *opening = psprintf("Open %s of that node in the firewall, as with "
+								   "\"iptables -I INPUT -p tcp -s THIS_HOST --dport %s -j ACCEPT\".",
+								   tcp_port, port != 0 ? psprintf("%d", port) : "PORT");
 
 	switch (failure)
 	{
 		case LOGIN_FAILURE_TIMEOUT:
-			return psprintf("Open %s of that node in the firewall.  If it is open, see whether that server hangs.", tcp_port);
+			return psprintf("%s  If it is open, see whether that server hangs.", opening);
 		case LOGIN_FAILURE_SLOW:
 			return pstrdup("That server is slow or hangs: see its server log, and the load of its host.");
 		case LOGIN_FAILURE_NETWORK:
-			return psprintf("Open %s of that node in the firewall.  If it is open, see what this node's primary_conninfo demands of TLS.", tcp_port);
+			return psprintf("%s  If it is open, see what this node's primary_conninfo demands of TLS.", opening);
 		case LOGIN_FAILURE_NOT_LISTENING:
-			return psprintf("Start that node's server, or have it listen on %s with listen_addresses.", tcp_port);
+			return psprintf("Start that node's server with \"pg_ctl start\", or have it listen on %s with "
+							"listen_addresses.", tcp_port);
 		case LOGIN_FAILURE_NOT_READY:
 			return pstrdup("That server is starting or stopping.  Wait, or see its server log.");
 		case LOGIN_FAILURE_EXHAUSTED:
@@ -31,14 +35,16 @@ login_advice(LoginFailure failure, int port)
 		case LOGIN_FAILURE_FULL:
 			return pstrdup("End some sessions on that node, or raise max_connections on all nodes.");
 		case LOGIN_FAILURE_NO_WAL_SENDER:
-			return pstrdup("Raise max_wal_senders on all nodes, and restart them.");
+			return pstrdup("Raise max_wal_senders on all nodes, and restart them: run "
+						   "\"pg_leaderctl config set max_wal_senders=N\" and \"pg_leaderctl restart --pending\".");
 		case LOGIN_FAILURE_NO_RULE:
 		case LOGIN_FAILURE_IDENTITY:
 			return pstrdup("Admit this node for replication in pg_hba.conf of that node, and run \"SELECT pg_reload_conf()\" there.");
 		case LOGIN_FAILURE_ROLE:
-			return pstrdup("On the primary, let the role of primary_conninfo log in: see ALTER ROLE.");
+			return pstrdup("On the primary, let the role of primary_conninfo log in: run \"ALTER ROLE NAME LOGIN\".");
 		case LOGIN_FAILURE_PASSWORD:
-			return pstrdup("Correct this node's password file, or if the role's password has expired, renew it on the primary.");
+			return pstrdup("Correct this node's password file: run \"pg_leaderctl join FILE\" here, with the primary's "
+						   "join file.  If the role's password has expired, renew it on the primary.");
 		case LOGIN_FAILURE_CERTIFICATE:
 		case LOGIN_FAILURE_TLS:
 			return pstrdup("Check the certificates of both nodes, and the TLS parameters in primary_conninfo on this node.");

@@ -19,7 +19,7 @@ sub read_file
 my $path = $ARGV[0] // die "usage: findings_page.pl PAGE\n";
 my $page = read_file($path);
 my (undef, %groups) = split m{^/\* (.*) \*/$}m,
-  read_file('src/common/finding_list.h');
+  read_file('src/common/finding_list.h') =~ s/"\n\t\t"//gr;
 
 sub words_of
 {

@@ -195,10 +195,14 @@ check_udp(CtlCheck *check, int server, int peer)
 	else if (!check->nodes[peer].is_down)
 		ctl_check_add(check, FINDING_UDP_BLOCKED, server, peer,
 					  ctl_check_text(check, "it receives no UDP datagrams from node %d", peer),
-					  ctl_check_text(check, "Open UDP port %s on %s for %s in the firewall, and port %s in the other direction.",
+					  ctl_check_text(check, "Open UDP port %s on %s for %s in the firewall, as with"
+									 " \"iptables -I INPUT -p udp -s %s --dport %s -j ACCEPT\","
+									 " and port %s in the other direction.",
 									 peer_field(check, server, id, PEER_PORT),
 									 peer_field(check, server, id, PEER_HOST),
 									 peer_field(check, server, peer, PEER_HOST),
+									 peer_field(check, server, peer, PEER_HOST),
+									 peer_field(check, server, id, PEER_PORT),
 									 peer_field(check, server, peer, PEER_PORT)));
 }
 

@@ -33,6 +33,9 @@
 #define KILL_LIMIT_US	5000000
 #define LOOK_US			5000
 
+/* The process of "run" itself, rather than a child of it. */
+static pid_t reaper = 0;
+
 /* ----------
  * What is left in the end
  * ----------
@@ -64,11 +67,11 @@ kill_children(void)
 
 /* The kernel would do this for process 1 alone.  What survived would keep the volume locked. */
 static void
-end_descendants(int status, void *run)
+end_descendants(void)
 {
 	int64		began_us = ctl_query_now_us();
 
-	if (getpid() != ((const Run *) run)->process)
+	if (getpid() != reaper)
 		return;
 	ctl_child_end_all();
 	while (has_children() && ctl_query_now_us() < began_us + KILL_LIMIT_US)
@@ -99,8 +102,8 @@ ctl_run_process_begin(Run *run)
 	if ((run->signals = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK)) < 0)
 		pg_fatal("could not wait for signals: %m");
 	(void) prctl(PR_SET_CHILD_SUBREAPER, 1);
-	run->process = getpid();
-	(void) on_exit(end_descendants, run);
+	reaper = getpid();
+	atexit(end_descendants);
 }
 
 static pid_t

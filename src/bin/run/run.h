@@ -67,7 +67,6 @@ typedef struct Run
 	RunNode    *nodes;
 	int			count;
 	RunNode    *self;
-	pid_t		process;		/* of "run" itself, also in its children */
 	int			lock;			/* of the volume */
 	int			signals;		/* a signalfd */
 	int			socket;			/* -1 outside a roll call */
