@@ -209,7 +209,7 @@ ctl_run_process_serve(Run *run)
 		exit(WEXITSTATUS(status));
 
 	pg_log_error("the server was terminated by signal %d: %s", WTERMSIG(status), pg_strsignal(WTERMSIG(status)));
-	end_descendants(status, run);
+	end_descendants();
 	(void) setrlimit(RLIMIT_CORE, &no_core);
 	ctl_child_die(WTERMSIG(status));
 }
