@@ -129,11 +129,13 @@ read_prologue(FILE *stream, Dump *dump)
 {
 	bool		has_objects = false;
 
-	for (const char *item; (item = read_item(stream)) != NULL && !begins_with(item, "\\connect ");)
+	for (const char *item; (item = read_item(stream)) != NULL;)
 	{
 		bool		is_taken = !has_objects && is_optional(dump, item);
 		bool		is_statement = !strchr("-\\\r\n", item[0]);
 
+		if (begins_with(item, "\\connect ") || strcmp(item, DUMP_HEADING) == 0)
+			return;
 		has_objects |= begins_with(item, "-- Name: ") || begins_with(item, "-- Data for Name: ");
 		if (is_statement && !is_taken && !is_setting(item) && !dump->is_of_cluster)
 		{
