@@ -91,7 +91,8 @@ static bool
 waits_for_any_primary(const Ctl *ctl, const CtlCommand *command)
 {
 	return command->run == ctl_commands_wait && ctl->goal == CTL_GOAL_WRITABLE && ctl->timeout_us != 0 &&
-		ctl_user_is_in_container() && !ctl->servers->has_host && !ctl->servers->list->hostaddr && !ctl->local->directory;
+		ctl_user_is_in_container() && !ctl->servers->has_host && !ctl->servers->list->hostaddr &&
+		!ctl->local->directory;
 }
 
 /* A node that has yet to join has no login for the others.  The time counts towards --timeout. */

@@ -329,7 +329,8 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 		servers->session_options = pg_strdup(VALUE("options") ? VALUE("options") : "");
 		servers->has_host = VALUE("host") != NULL;
 		servers->has_port = value_of(options, "port") || getenv("PGPORT") || getenv("PGSERVICE");
-		servers->has_user = value_of(options, "user") || (getenv("PGUSER") && !ctl_user_chosen_role()) || getenv("PGSERVICE");
+		servers->has_user = value_of(options, "user") || (getenv("PGUSER") && !ctl_user_chosen_role()) ||
+			getenv("PGSERVICE");
 		servers->has_database = VALUE("dbname") != NULL;
 		(void) make_list(servers, VALUE("host"), VALUE("hostaddr"),
 						 VALUE("port"), error);

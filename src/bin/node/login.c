@@ -329,7 +329,8 @@ ctl_login_find(Ctl *ctl)
 	 * the owner's name.
 	 */
 	if (!servers->has_user && ctl_user_chosen_role())
-		routes = make_route(node->host, node, ctl_conninfo_add(database ? database : "", "user", ctl_user_find(node->owner)->pw_name),
+		routes = make_route(node->host, node,
+							ctl_conninfo_add(database ? database : "", "user", ctl_user_find(node->owner)->pw_name),
 							ctl->node_user, routes);
 	if (ctl->node_user != 0)
 		routes = make_route(node->host, node, database, servers->has_user ? ctl->node_user : 0, routes);
@@ -381,7 +382,10 @@ ctl_login_find_user_of(const Ctl *ctl, const char *secret_file)
 	SimpleStringList directories = list_directories(sockets && sockets[0] == '/' ? sockets : DEFAULT_PGSOCKET_DIR);
 	char	   *beside = make_absolute_path(secret_file);
 
-	/* By default, a node directory has the name of its data directory and a suffix. */
+	/*
+	 * By default, a node directory has the name of its data directory and a
+	 * suffix.
+	 */
 	if (beside)
 		get_parent_directory(beside);
 	if (beside && strrchr(beside, '.'))

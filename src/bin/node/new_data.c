@@ -477,7 +477,8 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 	 * outlast a change of the user ID.
 	 */
 	const char *const arguments[] = {
-		ctl_local_program(local, "initdb"), CTL_INITDB_OPTIONS, "-D", directory, role ? "--auth-local=trust" : NULL, "-U", role, NULL
+		ctl_local_program(local, "initdb"), CTL_INITDB_OPTIONS, "-D", directory,
+		role ? "--auth-local=trust" : NULL, "-U", role, NULL
 	};
 	char	   *output;
 

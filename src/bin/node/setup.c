@@ -530,12 +530,14 @@ void
 ctl_setup_fill_gaps(const CtlSetup *setup, bool lacks_workers)
 {
 	CtlEditor  *editor = ctl_local_editor(setup->local);
-	int			workers = OWN_WORKERS + (ctl_editor_get(editor, HTTP_SETTING, "")[0] != '\0') + count_other_workers(editor, DEFAULT_WORKERS);
+	int			workers = OWN_WORKERS + (ctl_editor_get(editor, HTTP_SETTING, "")[0] != '\0') +
+	count_other_workers(editor, DEFAULT_WORKERS);
 
 	configure_network(setup, editor);
 	if (lacks_workers && !ctl_setup_given(setup, "max_worker_processes") &&
 		ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS) < workers)
-		ctl_editor_set_in(editor, ctl_path(setup->local->config_directory, OWN_CONFIG_FILE), "max_worker_processes", psprintf("%d", workers), 0);
+		ctl_editor_set_in(editor, ctl_path(setup->local->config_directory, OWN_CONFIG_FILE),
+						  "max_worker_processes", psprintf("%d", workers), 0);
 	if (!setup->is_witness)
 		configure_replication(setup, editor);
 	ctl_editor_save(editor);
