@@ -41,7 +41,8 @@ restore_applies_to(const RaftNode *node, int32_t node_id)
 	const RaftMembership *membership = &node->wanted.membership;
 	bool		is_self = node_id == node->config.node_id;
 
-	if (!node->config.failover || !membership_is_stored(membership) || membership_role(membership, node_id) == RAFT_NODE_NONE ||
+	if (!node->config.failover || !membership_is_stored(membership) ||
+		membership_role(membership, node_id) == RAFT_NODE_NONE ||
 		(!is_self && !force_hears(node, node_id)))
 		return false;
 	return exchange_role(node, node_id) == RAFT_NODE_NONE ||
@@ -136,7 +137,8 @@ restore_add_followers(const RaftMembership *last, RaftMembership *first)
 		const RaftMember *follower = &last->members[i];
 
 		if (follower->incarnation != MEMBERSHIP_FOLLOWING_INCARNATION || follower->role == RAFT_NODE_NONE ||
-			first->members[i].role != RAFT_NODE_NONE || membership_find_address(first, follower->address) != RAFT_NO_NODE)
+			first->members[i].role != RAFT_NODE_NONE ||
+			membership_find_address(first, follower->address) != RAFT_NO_NODE)
 			continue;
 		first->members[i] = (RaftMember)
 		{

@@ -71,7 +71,8 @@ raft_view(const RaftNode *node, RaftView *view)
 	view->data = node->data;
 	view->data_mark = node->durable.data_mark;
 	view->is_restored = restore_applies_to(node, node->config.node_id);
-	view->newest_node = node->config.failover && view->acting_leader == RAFT_NO_NODE ? restore_newest_node(node) : RAFT_NO_NODE;
+	view->newest_node = node->config.failover && view->acting_leader == RAFT_NO_NODE ?
+		restore_newest_node(node) : RAFT_NO_NODE;
 	view->confirms = primary_ack_target(node);
 	view->promote_to = primary_promote_to(node);
 	view->must_stop = primary_must_stop(node);

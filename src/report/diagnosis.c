@@ -586,6 +586,44 @@ describe_copies(Findings *findings, const RaftMembership *membership)
 							  copies, readiness_wanted_copies(membership)));
 }
 
+static bool
+is_restored(const MemberFacts *facts, int id)
+{
+	return id == facts->node_id ? facts->view->is_restored : facts->peers[id].is_restored;
+}
+
+/* If the running nodes that are not restored can elect nobody.  The finding's node has the newest data. */
+static void
+describe_restored(Findings *findings, const MemberFacts *facts)
+{
+	int			newest = facts->view->newest_node;
+	int			ids[RAFT_MAX_NODES];
+	int			count = 0;
+	int			votes = 0;
+	bool		has_voter = false;
+	StringInfoData text;
+
+	for (int id = 0; id < facts->membership->count; id++)
+	{
+		RaftNodeRole role = is_heard(facts, id) ? counted_role(facts, id) : RAFT_NODE_NONE;
+
+		if (is_restored(facts, id))
+			ids[count++] = id;
+		else if (role == RAFT_NODE_VOTER)
+			has_voter = true;
+		votes += role == RAFT_NODE_WITNESS || (role == RAFT_NODE_VOTER && !is_restored(facts, id));
+	}
+	if (count == 0 || (has_voter && votes >= membership_majority(facts->membership).needed))
+		return;
+	initStringInfo(&text);
+	diagnosis_nodes(&text, ids, count);
+	appendStringInfo(&text, " %s restored or moved, and cannot vote before a leader has admitted %s",
+					 count == 1 ? "was" : "were", count == 1 ? "it" : "them");
+	if (newest != RAFT_NO_NODE && count_heard(facts, RAFT_NODE_NONE) > 1)
+		appendStringInfo(&text, "; of the running nodes, none has newer data than node %d", newest);
+	findings_add(findings, FINDING_NODES_RESTORED, newest != RAFT_NO_NODE ? newest : FINDING_NO_NODE, text.data);
+}
+
 /* Only a leader can take a node back, so what is lost here needs an operator. */
 static void
 describe_leaderless(Findings *findings, const MemberFacts *facts)
@@ -602,6 +640,7 @@ describe_leaderless(Findings *findings, const MemberFacts *facts)
 		if (membership->members[id].role == RAFT_NODE_VOTER)
 			voters[count++] = id;
 	}
+	describe_restored(findings, facts);
 
 	/*
 	 * The others send nothing to a node's former address, so it is never
@@ -643,6 +682,13 @@ describe_pause(Findings *findings, const MemberFacts *facts, bool has_leader)
 static void
 describe_given_up(Findings *findings, const MemberFacts *facts)
 {
+	if (facts->membership->members[facts->node_id].incarnation == MEMBERSHIP_FOLLOWING_INCARNATION)
+	{
+		findings_add(findings, FINDING_FORCE_WAITING, FINDING_NO_NODE,
+					 psprintf("node %d is creating a new cluster, which this node will follow",
+							  facts->membership->stamp.author));
+		return;
+	}
 	if (!membership_is_forced_by(facts->membership, facts->node_id, facts->view->incarnation))
 	{
 		findings_add(findings, FINDING_CLUSTER_GIVEN_UP, FINDING_NO_NODE,

@@ -763,7 +763,8 @@ member_changes(const MemberList *before, const MemberList *after, int32 self)
 	if (was->cluster_id != is->cluster_id && is->stamp.version == 1 && is->stamp.author == self)
 	{
 		add(&changes, psprintf("node %d at %s created a new cluster", self, peers_format_name(&after->addresses[self])),
-			was->count == 0 ? NULL : "It has left its former cluster, whose other nodes must join again.");
+			was->count == 0 ? NULL : !membership_is_only(is, self) ? describe_members(after) :
+			"It has left its former cluster, whose other nodes must join again.");
 		return changes;
 	}
 	if (was->cluster_id != is->cluster_id || !membership_is_stored(was))
@@ -778,6 +779,7 @@ member_changes(const MemberList *before, const MemberList *after, int32 self)
 		if (!membership_is_given_up(was))
 			add(&changes, psprintf("this cluster was given up when node %d at %s forced a new one",
 								   is->stamp.author, peers_format_name(&after->addresses[is->stamp.author])),
+				is->members[self].incarnation == MEMBERSHIP_FOLLOWING_INCARNATION ? "This node will follow it." :
 				"It accepts no more writes, and elects no leader.  Its nodes keep their data until they join the new cluster.");
 		return changes;
 	}

@@ -87,7 +87,8 @@ members_is_alone(const RaftView *view)
 {
 	const RaftMembership *membership = &members_current()->membership;
 
-	return is_of_view(membership, view) && membership_is_only(membership, config_node_id);
+	return is_of_view(membership, view) && membership_is_only(membership, config_node_id) &&
+		view->node_role != RAFT_NODE_NONE;
 }
 
 /* Only a node itself tells whether it has data.  Until then its wanted role decides. */

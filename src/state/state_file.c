@@ -653,6 +653,17 @@ load_list(StateFile *file, StateRecord *record, char *note, size_t note_size)
 	return STATE_VALID;
 }
 
+/* A copy's list only tells whom to speak to.  The node begins anew, as if a peer had sent it. */
+static void
+keep_copied_list(StateFile *file, StateRecord *record, RaftDurable *durable)
+{
+	char		ignored[1];
+
+	if (file->node_count == 0 && membership_is_stored(&record->durable.membership) &&
+		load_list(file, record, ignored, sizeof(ignored)) == STATE_VALID)
+		durable->membership = record->durable.membership;
+}
+
 StateFileStatus
 state_file_load(StateFile *file, int node_id, int node_count,
 				uint64 fingerprint, bool declared_new, RaftDurable *durable,
@@ -764,6 +775,8 @@ state_file_load(StateFile *file, int node_id, int node_count,
 
 		default:
 			make_amnesiac(file, slots, durable);
+			if (status == STATE_COPIED)
+				keep_copied_list(file, newest, durable);
 			break;
 	}
 	return status;

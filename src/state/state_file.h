@@ -60,7 +60,8 @@ extern StateFile *state_file_open(const char *directory);
  * Read the state.  Fills in *durable with what the core is to start from; the
  * status tells whether that is on disk already (STATE_VALID) or must be
  * written first (all others).  MISSING, DAMAGED, FOREIGN and COPIED give an
- * amnesiac's record.  note (of note_size bytes) gets one English sentence
+ * amnesiac's record; COPIED keeps a stored membership if node_count is 0.
+ * note (of note_size bytes) gets one English sentence
  * about what was found unless STATE_VALID.  node_count, which may be 0, and
  * fingerprint are the setting's; they do not matter if a membership is stored.
  * Otherwise durable->membership is all zero.

@@ -99,6 +99,12 @@ log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *d
 
 	if (durable->membership.count == 0)
 		log_unattached(on_disk, note);
+	else if (on_disk == STATE_COPIED && membership_is_stored(&durable->membership))
+		ereport(LOG,
+				(errmsg("node %d was restored or moved, and waits for a leader to admit it", config_node_id),
+				 errdetail("%s", note),
+				 errhint("If most nodes are copies, no leader is elected "
+						 "until you run \"pg_leaderctl init --force\" on any of them.")));
 	else if (standing == RAFT_AMNESIAC)
 		ereport(WARNING,
 				(errcode(ERRCODE_DATA_CORRUPTED),
@@ -133,6 +139,10 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 	memset(list, 0, sizeof(*list));
 	on_disk = state_process_load(config_node_id, config_peers.count, config_fingerprint,
 								 config_initial_state_new, durable, list->addresses, note, note_size);
+
+	/* Without a database, there is nothing to compare with the other copies. */
+	if (on_disk == STATE_COPIED && !config_failover && !config_witness)
+		memset(&durable->membership, 0, sizeof(durable->membership));
 	if (membership_is_stored(&durable->membership))
 		list->membership = durable->membership;
 	else

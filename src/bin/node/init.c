@@ -17,6 +17,7 @@
 #include "bin/node/address.h"
 #include "bin/node/commands.h"
 #include "bin/node/files.h"
+#include "bin/node/force.h"
 #include "bin/node/http_address.h"
 #include "bin/node/name.h"
 #include "bin/node/new_data.h"
@@ -24,11 +25,7 @@
 #include "bin/node/plan.h"
 #include "bin/node/setup.h"
 #include "bin/node/steps.h"
-#include "common/refusal.h"
 #include "common/shared_config.h"
-
-/* In seconds. */
-#define PING_TIMEOUT	"5"
 
 /* In the node directory: the slots to drop once nothing can be undone any more. */
 #define UNUSED_SLOTS_FILE	"unused_slots"
@@ -38,165 +35,6 @@
 
 #define FORCE_HINT \
 "If that cluster still runs, use \"pg_leaderctl join\".  If it is permanently lost, use \"pg_leaderctl init --force\"."
-
-/* ----------
- * What --force would do; the server decides
- * ----------
- */
-
-/* "reached" has the columns node_id and host, and may be NULL. */
-static bool
-is_among(const PGresult *reached, int column, const char *value)
-{
-	for (int row = 0; row < PQntuples(reached); row++)
-	{
-		if (strcmp(PQgetvalue(reached, row, column), value) == 0)
-			return true;
-	}
-	return false;
-}
-
-/* A server that replays its WAL may take no connections yet, and run no workers. */
-static bool
-runs_unreached(const CtlSetup *setup, const char *server, const PGresult *reached)
-{
-	int			port;
-	const char *host = ctl_address_split(server, &port);
-	const char *const keywords[] = {"host", "port", "user", "dbname", "connect_timeout", NULL};
-	const char *const values[] = {host, psprintf("%d", port), NODE_ROLE, "postgres", PING_TIMEOUT, NULL};
-	PGPing		ping = PQpingParams(keywords, values, false);
-	char	   *error;
-	PGconn	   *connection;
-	PGresult   *status;
-
-	if (ping != PQPING_OK)
-		return ping == PQPING_REJECT && !is_among(reached, 1, host);
-	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password, ctl_setup_tls(setup), &error);
-
-	/*
-	 * It may be a primary without a free connection, or with a newer
-	 * password.
-	 */
-	if (connection == NULL)
-		return !is_among(reached, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
-	status = ctl_sql_try(connection, "SELECT node_id FROM pg_leader_status WHERE node_id >= 0", NULL);
-	PQfinish(connection);
-	return PQntuples(status) > 0 && !is_among(reached, 0, ctl_sql_text(status, "node_id"));
-}
-
-/* The server judges only by the nodes that it reaches, and a closed UDP port hides them. */
-static void
-check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PGresult *reached)
-{
-	const char *own = ctl_address_join(setup->host, setup->pg_port);
-
-	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
-	{
-		if (!simple_string_list_member(servers, cell->val))
-			simple_string_list_append(servers, cell->val);
-	}
-	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next)
-	{
-		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, reached))
-			ctl_fail("It may belong to a cluster that has a leader, or have newer data.",
-					 "Wait until it has started, or fix the network.  To go on without it, stop it.",
-					 "server %s runs, but this node cannot reach it", cell->val);
-	}
-}
-
-static void
-ask_server(PGconn *connection)
-{
-	ctl_sql(connection, "SET client_min_messages = warning", NULL);
-	if (ctl_sql_try(connection, "SELECT pg_leader_init(NULL::text, true)", NULL))
-		ctl_sql(connection, "RESET client_min_messages", NULL);
-	else if (strcmp(ctl_sql_error_field(PG_DIAG_CONSTRAINT_NAME), REFUSAL_HAS_LEADER) == 0)
-		ctl_fail(NULL, "A cluster with a leader needs no force.  If this node is cut off, fix the network.", "the cluster has a leader");
-	else if (strstr(ctl_answer_error(connection), "address must not be null"))
-		ctl_fail(NULL, "Restart it.", "the server still runs an older version of pg_leader");
-	else
-		pg_fatal("the server refuses: %s", ctl_answer_error(connection));
-}
-
-/* Fails if the server would refuse, or another one runs that it cannot reach. */
-static void
-check_force(const CtlSetup *setup, PGconn *connection)
-{
-	SimpleStringList servers = {0};
-	PGresult   *own;
-	PGresult   *peers;
-
-	ask_server(connection);
-	own = ctl_sql(connection, "SELECT timeline, lsn FROM pg_leader_status", NULL);
-	if (ctl_sql_text(own, "lsn")[0] != '\0')
-		ctl_say("the WAL of this node ends at %s on timeline %s", ctl_sql_text(own, "lsn"), ctl_sql_text(own, "timeline"));
-	peers = ctl_sql(connection, "SELECT node_id, host, reachable FROM pg_leader_peers WHERE NOT is_self", NULL);
-	for (int row = 0; row < PQntuples(peers); row++)
-	{
-		bool		is_reached = PQgetvalue(peers, row, 2)[0] == 't';
-
-		ctl_say("node %s at %s %s", PQgetvalue(peers, row, 0), PQgetvalue(peers, row, 1),
-				is_reached ? "runs, has no newer data, and will have to join again" :
-				"is silent, and may have commits that this node lacks");
-		if (!is_reached)
-			simple_string_list_append(&servers, ctl_address_join(PQgetvalue(peers, row, 1), setup->pg_port));
-	}
-
-	/* This server may be named by another of its addresses. */
-	check_all_are_reached(setup, &servers,
-						  ctl_sql(connection, "SELECT node_id, host FROM pg_leader_peers WHERE reachable AND NOT is_self"
-								  " UNION ALL SELECT node_id, '' FROM pg_leader_status", NULL));
-}
-
-/* For a server that runs no node, and so reaches none: fails if one of the join file runs. */
-static void
-check_force_alone(const CtlSetup *setup)
-{
-	SimpleStringList servers = {0};
-
-	check_all_are_reached(setup, &servers, NULL);
-}
-
-/* The file is as old as the backup that it has come from, so a server that runs knows better.  NULL: none. */
-static const char *
-read_shared_settings(const CtlLocal *local)
-{
-	char	   *error;
-	PGconn	   *connection = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
-	const PGresult *stored = !connection ? NULL :
-	ctl_sql_try(connection, "SELECT option_value AS settings FROM pg_user_mappings, pg_options_to_table(umoptions)"
-				" WHERE srvname = 'pg_leader' AND umuser = 0 AND option_name = 'settings'", NULL);
-
-	PQfinish(connection);
-	return PQntuples(stored) > 0 ? ctl_sql_text(stored, "settings") : ctl_file_read(ctl_local_data_file(local, SHARED_CONFIG_FILE), NULL);
-}
-
-/* A restored backup brings them back, perhaps with the archive of a cluster that still runs. */
-static void
-show_shared_settings(const CtlLocal *local)
-{
-	const char *settings = read_shared_settings(local);
-
-	if (!settings || !strchr(settings, '='))
-		return;
-	pg_log_warning("the new cluster keeps the shared configuration that is in this data");
-	pg_log_warning_detail("Its settings are:\n%s", pnstrdup(settings, strlen(settings) - 1));
-	pg_log_warning_hint("Override any that must not apply here, such as archive_command, with --set or ALTER SYSTEM.");
-}
-
-/* Says what may be lost, and ends the program unless --yes or --dry-run was given. */
-static void
-confirm_force(const CtlSetup *setup)
-{
-	show_shared_settings(setup->local);
-	pg_log_warning("a new cluster lacks the commits that only other nodes have, even acknowledged ones");
-	pg_log_warning_detail("If a majority of the former nodes ever runs again, there will be two primaries.");
-	if (setup->ctl->is_confirmed || setup->ctl->dry_run)
-		return;
-	pg_log_error("no new cluster was made, as that was not confirmed");
-	pg_log_error_hint("Make sure that the lost nodes cannot start again, then add --yes.");
-	exit(CTL_USAGE);
-}
 
 /* ----------
  * A server that does not run pg_leader yet
@@ -224,7 +62,7 @@ check_host(const CtlSetup *setup, bool has_data)
 		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, CREATING_FILE))))
 		return;
 	if (has_data && setup->options->force)
-		check_force_alone(setup);
+		ctl_force_check_alone(setup);
 	else
 		ctl_fail(psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory, local->data_directory,
 						  has_data ? "is not set up as one" : "holds no database"),
@@ -370,7 +208,7 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	if (!is_configured)
 		check_host(setup, is_plain);
 	if (setup->options->force)
-		confirm_force(setup);
+		ctl_force_confirm(setup);
 	connection = is_plain ? check_server(setup) : NULL;
 
 	control = new_data ? ctl_new_data_plan_initdb(new_data) : NULL;
@@ -378,7 +216,7 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	if (connection)
 		ctl_setup_keep_command_line(local, editor, connection);
 	ctl_patroni_configure(local, editor);
-	if (setup->options->force && (shared = read_shared_settings(local)) != NULL)
+	if (setup->options->force && (shared = ctl_force_shared_settings(local)) != NULL)
 	{
 		ctl_plan_write(ctl_local_data_file(local, SHARED_CONFIG_FILE), shared);
 		ctl_editor_share(editor, shared);
@@ -548,7 +386,8 @@ check_extension(const CtlLocal *local)
 
 #define SELF_QUERY \
 "SELECT n.address, " CTL_IS_PRIMARY ", s.leader_host, s.leader_port," \
-" n.address IS NOT NULL AND s.node_count = 1 AND s.membership_version > 0 AS is_alone" \
+" n.address IS NOT NULL AND s.node_role IS NULL AND s.leader_id IS NULL AS is_lost," \
+" n.address IS NOT NULL AND s.node_role IS NOT NULL AND s.node_count = 1 AND s.membership_version > 0 AS is_alone" \
 " FROM pg_leader_status s LEFT JOIN pg_leader_nodes n ON n.is_self"
 
 /* A standby would stop streaming at the reload. */
@@ -578,6 +417,7 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	const CtlEditor *editor = ctl_local_editor(setup->local);
 	const PGresult *self;
 	const char *address;
+	int			port;
 	bool		creates;
 
 	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) || !setup->file->secret)
@@ -588,16 +428,21 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	*connection = ctl_setup_await_node(setup);
 	self = ctl_sql(*connection, SELF_QUERY, NULL);
 	address = ctl_sql_text(self, "address");
-	if (address[0] == '\0' && !setup->options->force)
+	if ((address[0] == '\0' || ctl_sql_is(self, "is_lost")) && !setup->options->force)
 		ctl_fail(NULL, FORCE_HINT, "this node has lost its state file, or was removed from its cluster");
+
+	/* A copy on another host has the address of its original. */
+	if (ctl_sql_is(self, "is_lost") && !ctl_address_is_local(ctl_address_split(address, &port)) &&
+		!ctl_editor_get(editor, "pg_leader.listen_addresses", NULL))
+		address = "";
 	ctl_setup_choose_address(setup, address[0] != '\0' ? address : ctl_address_of_host());
 
 	/* It is alone in its cluster if an earlier run has come that far. */
 	creates = setup->options->force && !ctl_sql_is(self, "is_alone");
 	if (creates)
 	{
-		check_force(setup, *connection);
-		confirm_force(setup);
+		ctl_force_fail_if(ctl_force_check(setup, *connection));
+		ctl_force_confirm(setup);
 	}
 	else if (pg_strcasecmp(address, ctl_address_join(setup->host, setup->udp_port)) != 0)
 		ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change it.", "this node is set up with address %s", address);
@@ -649,6 +494,8 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	/* A restored backup has a node's configuration, but not its secrets. */
 	is_set_up = is_configured && !is_resumed && (setup->file->secret || !setup->options->force);
 	ctl_setup_check_cluster_name(setup, is_set_up ? setup->file->cluster_name : NULL);
+	if (is_set_up && setup->options->force && ctl_force_restored(setup))
+		return CTL_YES;
 	if (is_set_up)
 		creates = plan_node(setup, &connection);
 	else

@@ -251,6 +251,26 @@ test_copied_or_deleted_record(void **state)
 }
 
 static void
+test_copy_keeps_only_the_list(void **state)
+{
+	StateFile  *file;
+
+	(void) make_stored();
+	crash();
+	replace_by_copy();
+	file = open_file();
+	assert_int_equal(load_as(file, NODE_ID, 0, 0, false), STATE_COPIED);
+	assert_true(membership_is_stored(&found.membership));
+	assert_int_equal(found.standing, RAFT_AMNESIAC);
+	assert_int_equal(found.incarnation, 0);
+
+	assert_true(state_file_write(file, &found, NULL));
+	assert_int_equal(load_as(file, NODE_ID, 0, 0, false), STATE_VALID);
+	assert_true(membership_is_stored(&found.membership));
+	assert_int_equal(found.standing, RAFT_AMNESIAC);
+}
+
+static void
 test_unattached_node_writes_nothing(void **state)
 {
 	StateFile  *file;
@@ -282,6 +302,7 @@ main(void)
 		TEST(test_setting_does_not_matter),
 		TEST(test_missing_or_wrong_list),
 		TEST(test_copied_or_deleted_record),
+		TEST(test_copy_keeps_only_the_list),
 		TEST(test_unattached_node_writes_nothing),
 	};
 
