@@ -422,6 +422,9 @@ static uint64 pending_ticket = 0;
 /* The request of that ticket is a force. */
 static bool is_force_pending = false;
 
+/* Several sessions may wait for one force; the first of their tickets. */
+static uint64 first_pending_ticket = 0;
+
 /* Before the last request. */
 static uint64 former_cluster_id;
 
@@ -690,6 +693,8 @@ member_request_issue_ticket(const Drive *drive, const ControlCall *call)
 	control_slot_set_outcome(control, ++control->ticket, outcome);
 	if (outcome == RAFT_OUTCOME_PENDING)
 	{
+		if (pending_ticket == 0 || !is_force_pending)
+			first_pending_ticket = control->ticket;
 		pending_ticket = control->ticket;
 		is_force_pending = kind == RAFT_REQUEST_FORCE;
 	}
@@ -717,9 +722,12 @@ member_request_watch(const Drive *drive)
 	if (pending_ticket == 0)
 		return;
 	outcome = is_force_pending ? birth_outcome(drive) : drive->view.outcome;
-	if (outcome != RAFT_OUTCOME_PENDING)
+	if (outcome == RAFT_OUTCOME_PENDING)
+		return;
+	for (uint64 ticket = first_pending_ticket; ticket <= pending_ticket; ticket++)
 	{
-		control_slot_set_outcome(control, pending_ticket, outcome);
-		pending_ticket = 0;
+		if (control_slot_outcome(control, ticket) == RAFT_OUTCOME_PENDING)
+			control_slot_set_outcome(control, ticket, outcome);
 	}
+	pending_ticket = 0;
 }
