@@ -92,6 +92,7 @@ LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pg_leader_run_note(text) IS
 'replace or read what the last run of pg_leaderctl has left for the next';
 REVOKE ALL ON FUNCTION pg_leader_run_note(text) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pg_leader_run_note(text) TO pg_monitor;
 
 ---
 --- The comparison of nodes

@@ -13,6 +13,7 @@
 #include "clock.h"
 #include "common/string.h"
 #include "fmgr.h"
+#include "miscadmin.h"
 #include "shared/shared_state.h"
 #include "sql/sql_functions.h"
 #include "utils/builtins.h"
@@ -47,6 +48,13 @@ pg_leader_run_note(PG_FUNCTION_ARGS)
 	RunNote		note;
 
 	sql_functions_check_running();
+
+	/*
+	 * A note can keep a command from acting.  The nodes' role may write one
+	 * without a grant of its own, which an upgraded cluster would lack.
+	 */
+	if (!superuser() && !has_rolreplication(GetUserId()))
+		PG_RETURN_NULL();
 	if (!PG_ARGISNULL(0))
 		replace_note(text_to_cstring(PG_GETARG_TEXT_PP(0)));
 	shared_state_lock_shared();

@@ -133,7 +133,8 @@ static void
 connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 {
 	node->connection = ctl_servers_connect(servers, node->route, hostaddr, node->is_pooler ? NULL :
-										   node->limits_transactions ? CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS);
+										   node->limits_transactions ?
+										   CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS);
 	if (!node->connection)
 		ctl_connection_give_up(node, "out of memory");
 	else if (PQstatus(node->connection) == CONNECTION_BAD)

@@ -309,7 +309,8 @@ ctl_turn_end(CtlTurn *turn)
 	for (int i = 0; i < turn->count; i++)
 		turn->is_asked[i] = turn->nodes[i].state == CTL_ANSWERED;
 	ctl_query_ask_some(&turn->servers, turn->nodes, turn->count, turn->is_asked,
-					   psprintf(FAREWELL, ctl_run_note_compose(&turn->note)), ctl_query_now_us() + ANSWER_LIMIT_US);
+					   psprintf(FAREWELL, ctl_run_note_compose(&turn->note)),
+					   ctl_query_now_us() + (turn->memo[0] != '\0' ? turn->answer_us : ANSWER_LIMIT_US));
 	for (int i = 0; i < turn->count; i++)
 		noted += ctl_view_field(&turn->nodes[i], 0) != NULL;
 	ctl_query_end(turn->nodes, turn->count);
