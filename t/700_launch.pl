@@ -434,7 +434,8 @@ sub german
 	my ($program, $error) = @_;
 	my $tools = PostgreSQL::Test::Utils::tempdir_short();
 
-	append_to_file("$tools/$program", "#!/bin/sh\necho '$error' >&2\nexit 1\n");
+	append_to_file("$tools/$program",
+		"#!/bin/sh\necho '$error' >&2\nexit 1\n");
 	chmod 0755, $tools, "$tools/$program";
 	return $tools;
 }
@@ -584,7 +585,8 @@ is_refused(
 	is_refused(
 		'a refusal in another language, which is no reason for a new database',
 		'could not copy the database of another node: falsches Passwort',
-		'nodelaunch.sh', 0);
+		'nodelaunch.sh',
+		0);
 }
 is((run_script('nodelaunch.sh', $_))[0],
 	0, "node $_ starts with the database")

@@ -29,7 +29,10 @@ typedef struct CtlTurn
 	int			leader_id;		/* at that time; -1: not known */
 	bool		is_shared;		/* there was another such run */
 
-	/* What the last run has left if it had the same arguments, and what this one leaves. */
+	/*
+	 * What the last run has left if it had the same arguments, and what this
+	 * one leaves.
+	 */
 	char		memo[CTL_MEMO_SIZE];
 
 	/* For turn.c alone. */
@@ -49,7 +52,10 @@ typedef struct CtlTurn
 	bool		is_silent;
 	bool		is_late;
 
-	/* As announced.  What a late run has from a note is not true of the others. */
+	/*
+	 * As announced.  What a late run has from a note is not true of the
+	 * others.
+	 */
 	int64		told_began_us;
 	int			told_leader_id;
 
