@@ -205,7 +205,15 @@ need_set()
 			need_set build
 			need_set check-deb
 			need buildah "builds the image" has_command buildah
-			need dnsmasq-base "resolves the names of the containers" has_command dnsmasq
+			need podman "runs its containers" has_command podman
+			need runc "is their runtime" has_command runc
+			need catatonit "is their init process" has_command catatonit
+			need netavark "makes their network" test -x /usr/lib/podman/netavark
+			need aardvark-dns "resolves their names" test -x /usr/lib/podman/aardvark-dns
+			need iptables "publishes their ports" has_command iptables
+			need dnsmasq-base "is the host's DNS server" has_command dnsmasq
+			need xz-utils "packs an initialization script" has_command xz
+			need zstd "packs an initialization script" has_command zstd
 			need openssl "makes secrets and keys" has_command openssl
 			need procps "looks at processes" has_command pgrep
 			;;

@@ -1,40 +1,52 @@
 # check_containers.pl WORK PART: one part of check_containers.sh.
 #
-# The containers are those that Compose and Kubernetes make of the shipped recipes, and the
-# commands are those of docs/guide/containers.md.
+# Podman and runc run the containers that Compose and Kubernetes make of the shipped recipes, while
+# a client writes through the proxy.  The commands are those of docs/guide/containers.md.
+#
+#	compose		the life of a cluster of compose.yaml: updates, kills, and the loss of volumes
+#	pods		the same for the pods that check_kubernetes.sh has got from kubernetes.yaml
+#	creation	kills and lost volumes while the cluster is created
+#	variants	a witness, and starts from existing data
+#	processes	orphans and commands beside another process 1, under a user ID without a name
+#	changes		TLS turned on and off, restored volumes, and the cluster's own dump
 
 use strict;
 use warnings;
 
-use File::Path qw(remove_tree);
 use HTTP::Tiny;
 use IPC::Run;
 use JSON::PP;
 use List::Util qw(max uniq);
 use PgLeaderImage;
+use PgLeaderPods;
 use Test::More;
 use Time::HiRes qw(sleep);
 
 my ($work, $part) = @ARGV;
 my $logs     = "$work/log/$part";
 my $firewall = 'ipproto tcp dport 5432 prohibit';
+my $options  = 'dbname=postgres connect_timeout=3 tcp_user_timeout=5000';
 my (@nodes, $proxy, $writer, $database);
 
 sub shell    { return PgLeaderImage::shell(@_) }
+sub start    { return PgLeaderImage::start(@_) }
 sub stop     { return PgLeaderImage::stop(@_) }
 sub wait_for { return PgLeaderDebian::wait_for(@_) }
 
 my $manual = shell('cat docs/guide/containers.md');
-sub block { return ($manual =~ /^```sh\n(\Q$_[0]\E.*?)^```/ms)[0] // die }
+
+sub block
+{
+	return ($manual =~ /^ *```sh\n *(\Q$_[0]\E.*?)^ *```/ms)[0] // die;
+}
 
 PgLeaderImage::prepare($work, $logs);
-shell('cp config/container/*.yaml /mnt');
-chdir '/mnt' or die;
 shell(block('mkdir') . <<'END');
 mkdir scripts
 echo 'CREATE TABLE written (id bigint, pause text DEFAULT pg_sleep(0.01))' | gzip >scripts/1.sql.gz
-echo "CREATE USER app PASSWORD 'app'" | xz >scripts/2.sql.xz
+echo 'CREATE USER app' | xz >scripts/2.sql.xz
 echo "(true &); psql -c 'GRANT ALL ON written TO app'" >scripts/3.sh
+echo "ALTER USER app PASSWORD 'app'" | zstd >scripts/4.sql.zst
 END
 chomp($ENV{PGPASSWORD} = shell('cat secrets/password'));
 
@@ -42,35 +54,40 @@ chomp($ENV{PGPASSWORD} = shell('cat secrets/password'));
 
 sub read_compose
 {
-	my $file = decode_json(
-		shell('docker-compose -f compose.yaml config --format json'));
-
-	foreach my $name (qw(db0 db1 db2 proxy))
-	{
-		my $service = $file->{services}{$name};
-		my (undef, @check) = @{ $service->{healthcheck}{test} // [] };
-
-		push @nodes, PgLeaderImage->new(
-			name        => $service->{hostname} // $name,
-			dns_name    => $name,
-			command     => $service->{entrypoint},
-			environment => [
-				map { "$_=$service->{environment}{$_}" }
-				  keys %{ $service->{environment} }
-			],
-			is_ready => sub { $_[0]->execute("@check") !~ /^failed/ },
-			mounts   => {
-				'/docker-entrypoint-initdb.d' => '/mnt/scripts',
-				(map { ($_->{target} => 'volume') } @{ $service->{volumes} }),
-				(map { (s/:.*//r     => 'tmpfs') } @{ $service->{tmpfs} }),
-				(   map {
-						("/run/secrets/$_->{source}" =>
-							  $file->{secrets}{ $_->{source} }{file})
-					} @{ $service->{secrets} })
-			});
-	}
+	@nodes = PgLeaderImage::load('compose.yaml', qw(db0 db1 db2 proxy));
+	$proxy = pop @nodes;
+	mount($_, '/mnt/scripts', '/docker-entrypoint-initdb.d') foreach @nodes;
 	return;
 }
+
+sub read_pods
+{
+	my $pods = decode_json(shell("cat '$work/pods.json'"))->{items};
+
+	@nodes = PgLeaderPods::load(@$pods[ 0 .. 3 ]);
+	$proxy = pop @nodes;
+	return;
+}
+
+sub mount
+{
+	my ($node, $source, $target) = @_;
+	my $mounts = $node->{service}{volumes};
+
+	@$mounts = (
+		(grep { $_->{target} ne $target } @$mounts),
+		{ type => 'bind', source => $source, target => $target });
+	return;
+}
+
+# From their next start on, only the test starts the nodes.
+sub turn_off_restarts
+{
+	delete $_->{service}{restart} foreach @nodes;
+	return;
+}
+
+# --- The cluster and its client
 
 sub answers
 {
@@ -79,122 +96,54 @@ sub answers
 	  ->get("http://$node->{address}:" . ($port // 8008) . $path)->{success};
 }
 
-sub container_of_pod
+# Compose publishes the proxy's ports.  For pods, a Service would do so.
+sub through_proxy
 {
-	my ($pod) = @_;
-	my ($spec, $name) = ($pod->{spec}, $pod->{metadata}{name});
-	my $container = $spec->{containers}[0];
-	my @probes    = map { $container->{"${_}Probe"}{httpGet} }
-	  qw(startup liveness readiness);
-	my %sources = map {
-		(     $_->{name} => $_->{secret} ? '/mnt/secrets'
-			: $_->{configMap} ? '/mnt/scripts'
-			: $_->{emptyDir}  ? 'tmpfs'
-			:                   'volume')
-	} @{ $spec->{volumes} };
-	my %values;
-
-	$values{ $_->{name} } =
-	  ($_->{value} // $pod->{metadata}{namespace}) =~
-	  s/\$\((\w+)\)/$values{$1}/gr
-	  foreach @{ $container->{env} };
-	return PgLeaderImage->new(
-		name     => $name,
-		dns_name => $spec->{subdomain}
-		? "$name.$spec->{subdomain}.default.svc.cluster.local"
-		: $name,
-		command     => $container->{command},
-		fs_group    => $spec->{securityContext}{fsGroup},
-		environment => [ map { "$_=$values{$_}" } keys %values ],
-		is_ready    => sub {
-			!grep { !answers($_[0], @$_{qw(path port)}) } @probes;
-		},
-		mounts => {
-			map { ($_->{mountPath} => $sources{ $_->{name} }) }
-			  @{ $container->{volumeMounts} }
-		});
+	my $host = $part eq 'pods' ? $proxy->{address} : '127.0.0.1';
+	return "host=$host port=$_[0] $options";
 }
 
-sub read_kubernetes
+sub start_client
 {
-	my @servers;
-	my $serve = sub {
-		push @servers,
-		  IPC::Run::start([@_], '<', '/dev/null', '>&', "$logs/$_[0].log");
-	};
-
-	local $ENV{KUBECONFIG} = '/mnt/kubeconfig';
-	shell(<<'END');
-openssl genrsa -out accounts.key 2048
-echo test,test,0,system:masters >tokens
-kubectl config set-cluster test --server=https://10.9.0.1:6443 --certificate-authority=/mnt/certs/apiserver.crt
-kubectl config set-credentials test --token=test
-kubectl config set-context test --cluster=test --user=test
-kubectl config use-context test
-END
-	$serve->(qw(etcd --data-dir=/mnt/etcd));
-	$serve->(
-		qw(kube-apiserver --etcd-servers=http://127.0.0.1:2379 --advertise-address=10.9.0.1 --cert-dir=certs
-		  --token-auth-file=tokens --authorization-mode=RBAC --service-cluster-ip-range=10.10.0.0/24
-		  --service-account-issuer=test --service-account-key-file=accounts.key --service-account-signing-key-file=accounts.key)
-	);
-	wait_for(
-		'the API server',
-		sub {
-			`exec 2>&1; kubectl get --raw /healthz && kubectl get namespace default`
-			  =~ /Active/;
-		});
-	$serve->(
-		qw(kube-controller-manager --kubeconfig=kubeconfig --leader-elect=false --secure-port=0),
-		'--controllers=statefulset,deployment,replicaset,serviceaccount,disruption'
-	);
-	shell(
-		'kubectl label namespace default pod-security.kubernetes.io/{enforce,warn}=restricted'
-	);
-	wait_for(
-		'the policy to refuse an ordinary pod',
-		sub {
-			`kubectl run plain --image=none --dry-run=server 2>&1` =~
-			  /forbidden: violates PodSecurity/;
-		});
-	unlike(shell("exec 2>&1\n" . block('kubectl')),
-		qr/warning/i, 'the API server accepts the manifests');
-
-	my $pods = wait_for(
-		'five pods',
-		sub {
-			my $items =
-			  decode_json(shell('kubectl get pods -o json'))->{items};
-			return @$items == 5 && $items;
-		});
-	@nodes = map { container_of_pod($_) } @$pods[ 0 .. 3 ];
-	$_->kill_kill(grace => 1) foreach reverse @servers;
+	$writer = IPC::Run::start(
+		[
+			"$work/appender", '--rows',
+			through_proxy(5000) . ' user=app password=app',
+			1, 100
+		],
+		'<',
+		'/dev/null',
+		'>>', 'rows', '2>',
+		"$logs/client.log");
 	return;
 }
 
-# --- The cluster and its client
-
-sub through_proxy
-{
-	return
-	  "host=$proxy->{address} port=$_[0] dbname=postgres connect_timeout=3 tcp_user_timeout=5000";
-}
-
+# The query goes to a node, or to a port of the proxy.
 sub sql
 {
-	my ($query, $port) = @_;
+	my ($query, $where) = @_;
 
 	IPC::Run::run(
 		[
 			qw(timeout 20 psql -XAtq -U postgres -d),
-			through_proxy($port // 5000),
-			'-c', $query
+			ref $where
+			? "host=$where->{address} $options"
+			: through_proxy($where // 5000),
+			'-c',
+			$query
 		],
 		\undef,
 		\my $rows,
 		\my $errors);
 	chomp $rows;
 	return $rows;
+}
+
+sub database_in
+{
+	my ($node) = @_;
+	return ($node->execute('pg_controldata') =~ /identifier: *(\d+)/)[0]
+	  // die;
 }
 
 sub acknowledged
@@ -213,16 +162,21 @@ sub lose
 {
 	my @lost = @_;
 
-	stop('KILL', @lost);
-	remove_tree($_->{volume}) foreach @lost;
+	stop('kill', @lost);
+	PgLeaderImage::remove(@lost);
 	return;
 }
 
 sub await_ready
 {
 	my ($node) = @_;
-	return wait_for("$node->{name} to be ready",
-		sub { $node->{is_ready}->($node) });
+	return wait_for("$node->{name} to be ready", sub { $node->is_healthy });
+}
+
+sub await_rows
+{
+	my $wanted = 20 + acknowledged();
+	return wait_for('more rows', sub { acknowledged() >= $wanted });
 }
 
 my $checked = 0;
@@ -231,7 +185,6 @@ sub is_whole
 {
 	my ($about) = @_;
 
-	await_ready($_) foreach @nodes;
 	wait_for(
 		'three voters',
 		sub {
@@ -241,15 +194,16 @@ sub is_whole
 				"SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'quorum'"
 			  ) eq '2';
 		});
-	my $wanted = 20 + acknowledged();
-	wait_for('more rows', sub { acknowledged() >= $wanted });
+	await_ready($_) foreach @nodes;
+	await_rows();
 
 	my @rows  = acknowledged();
 	my %there = map { $_ => 1 } split ' ',
 	  wait_for('all rows',
 		sub { sql('SELECT id FROM written WHERE NOT pg_is_in_recovery()') });
-	my @databases =
-	  uniq map { $_->execute('pg_controldata | grep identifier') } @nodes;
+	my @databases = uniq
+	  map { sql('SELECT system_identifier FROM pg_control_system()', $_) }
+	  @nodes;
 	my $gap =
 	  max map { $rows[$_][2] - $rows[ $_ - 1 ][2] } $checked + 1 .. $#rows;
 
@@ -271,10 +225,10 @@ sub start_in_order
 
 	foreach my $node (@order)
 	{
-		$node->start;
-		says($node, qr/\Q$last->{dns_name}\E:5432 does not answer/);
+		start($node);
+		says($node, qr/\b$last->{name}\b\S*:5432 does not answer/);
 	}
-	$last->start;
+	start($last);
 	return;
 }
 
@@ -302,14 +256,16 @@ sub make_primary
 
 sub check_life
 {
-	start_in_order($part eq 'compose' ? (0, 1, 2) : (2, 1, 0));
-	is_whole('first start');
 	ok( wait_for(
 			'a good check',
 			sub { $nodes[1]->execute('pg_leaderctl check') !~ /^failed/ }),
 		'check finds nothing');
 	is($nodes[0]->execute('cat /proc/1/comm'),
-		'postgres', 'the server is process 1');
+		'pg_leaderctl', 'the server is not process 1');
+	like(
+		$nodes[0]->execute('cat /proc/1/status /proc/1/mounts'),
+		qr/^Uid:\s999\s.* ^CapBnd:\s0+$ \s.* ^NoNewPrivs:\s1$ \s ^Seccomp:\s2$ .* ^\S+\ \/\ \S+\ ro,/msx,
+		'it has no privileges, a seccomp filter, and a read-only root');
 	like(
 		$nodes[1]->execute('pg_leaderctl list'),
 		qr/ $nodes[2]{name} /,
@@ -321,28 +277,28 @@ sub check_life
 
 	foreach my $node (reverse @nodes)
 	{
-		ok(stop(undef, $node), "$node->{name} stops cleanly");
-		$node->start;
+		ok(stop('stop', $node), "$node->{name} stops cleanly");
+		start($node);
 		is_whole('rolling update');
 	}
 
-	stop('KILL', @nodes);
-	$_->start foreach @nodes;
+	stop('kill', @nodes);
+	start(@nodes);
 	is_whole('all killed at once');
 
 	make_primary($nodes[0]);
 	like(
 		$nodes[2]->execute('pg_leaderctl reinit --yes'),
-		qr/is process 1/,
+		qr/cannot stop the server of a container/,
 		'reinit does not end a container');
 	lose($nodes[0]);
-	$nodes[0]->start;
+	start($nodes[0]);
 	is_whole("the primary's volume lost");
 
-	stop('KILL', @nodes[ 1, 2 ]);
+	stop('kill', @nodes[ 1, 2 ]);
 	lose($nodes[0]);
 	start_in_order(0, 1);
-	$nodes[2]->start;
+	start($nodes[2]);
 	is_whole('the first volume lost while the others are down');
 
 	# Only the primary is sure to have every commit.
@@ -351,15 +307,154 @@ sub check_life
 
 	# Until then, the empty nodes could still clone it.
 	wait_for('the lease to end', sub { !answers($nodes[2], '/primary') });
-	$_->start                    foreach @nodes[ 0, 1 ];
+	start(@nodes[ 0, 1 ]);
 	says($_, qr/could not join/) foreach @nodes[ 0, 1 ];
 	unlike($nodes[2]->execute(block('pg_leaderctl init --force')),
 		qr/^failed/, 'two empty nodes wait for a force');
 	is_whole('two volumes lost');
 
+	ok(stop('stop', @nodes), 'all nodes stop cleanly at once');
 	is(shell("cat '$logs'/db*.log | grep -c 'so this node creates'"),
 		"1\n", 'one cluster was created in all');
-	stop(undef, $proxy);
+	stop('stop', $proxy);
+	isnt($proxy->{status}, 137, 'the proxy stops without being killed');
+	return;
+}
+
+sub primary
+{
+	return wait_for(
+		'a primary',
+		sub {
+			(grep { $_->{pid} && answers($_, '/primary') } @nodes)[0];
+		});
+}
+
+# A crash of a backend ends all sessions, and the server's other processes.
+sub is_undisturbed
+{
+	my ($node, $about, $function) = @_;
+	my $query =
+	  "SELECT backend_start FROM pg_stat_activity WHERE backend_type = 'checkpointer' AND NOT pg_is_in_recovery()";
+	my $start = sql($query, $node) or die "$node->{name} is no primary\n";
+
+	$function->();
+	await_rows();
+	is(sql($query, $node), $start, "$about leaves the primary running");
+	unlike(
+		$node->execute('cat /proc/[0-9]*/stat 2>&1 || true'),
+		qr/\((?:psql|pg_leaderctl|sh)\) Z /,
+		'... and no zombie');
+	return;
+}
+
+# The runtime kills the shell of a terminal that is gone, and psql dies of the hangup.
+sub kill_terminal
+{
+	my ($node) = @_;
+	my $has_psql = sub {
+		sql("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'terminal'",
+			$node);
+	};
+	my $terminal = IPC::Run::start(
+		[
+			qw(podman exec -it),
+			$node->{id},
+			qw(bash --norc -ic),
+			'echo $$ >/tmp/shell; PGAPPNAME=terminal psql; exit'
+		],
+		'<pipe',
+		\*KEYBOARD,
+		'>&',
+		"$logs/terminal.log");
+
+	wait_for('psql', $has_psql);
+	$node->execute('kill -KILL $(cat /tmp/shell)');
+	wait_for('the end of psql', sub { $has_psql->() eq '0' });
+	close KEYBOARD;
+	$terminal->finish;
+	return;
+}
+
+sub check_orphans
+{
+	my ($node, $where) = @_;
+
+	is_undisturbed(
+		$node,
+		"$where, a killed terminal",
+		sub { kill_terminal($node) });
+	is_undisturbed(
+		$node,
+		"$where, a background job that is killed",
+		sub {
+			is($node->execute(<<'END'), '', "$where, an orphan is reaped");
+job=$(sh -c 'sleep 1000 >/dev/null 2>&1 & echo $!')
+kill -KILL $job
+while [ -e /proc/$job ]; do sleep 0.1; done
+END
+		});
+	return;
+}
+
+# Docker forwards the name of a stopped container to the host's DNS servers, which may be out of
+# reach.  Podman denies such a name at once, so its own DNS server has to be silent.
+sub check_slow_dns
+{
+	my $primary = primary();
+	my ($down) = grep { $_ != $primary } @nodes;
+
+	stop('stop', $down);
+	is_undisturbed(
+		$primary,
+		'list with a silent DNS server',
+		sub {
+			PgLeaderImage::without_dns(
+				sub {
+					like(
+						$primary->execute(
+							"timeout 3 getent hosts $down->{name} || echo \$?; pg_leaderctl list"
+						),
+						qr/\b124$ .* \s$primary->{name}\s .* \sprimary\s/msx,
+						'list shows the primary while a lookup hangs');
+				});
+		});
+	start($down);
+	is_whole('the stopped node is back');
+	return;
+}
+
+sub check_compose
+{
+	like(
+		PgLeaderImage::start_by(block('docker compose up'), @nodes, $proxy),
+		qr/ db2:5432 /,
+		'Compose starts the nodes, waits for their health, and runs list');
+	start_client();
+	is_whole('first start');
+	check_orphans(primary(), 'as process 1');
+
+	my $primary = primary();
+
+	kill 'KILL', $primary->{pid};
+	wait_for(
+		'a restart',
+		sub {
+			PgLeaderImage::inspect($primary);
+			return $primary->{restarts} && $primary->{pid};
+		});
+	is_whole('the primary killed, and restarted by Podman');
+	turn_off_restarts();
+	check_slow_dns();
+	check_life();
+	return;
+}
+
+sub check_pods
+{
+	start_in_order(2, 1, 0);
+	is_whole('first start');
+	check_life();
 	return;
 }
 
@@ -372,11 +467,10 @@ sub kill_until
 	{
 		says($node, qr/$beginning|$end/);
 		sleep $delay;
-		stop('KILL', $node);
+		stop('kill', $node);
 		my $said = $node->said;
-		note 'killed after: ',
-		  substr(($said =~ /(.*)\n(?:unshare.*\n)?\z/)[0] // '', 0, 70);
-		$node->start;
+		note 'killed after: ', substr(($said =~ /(.*)\n\z/)[0] // '', 0, 70);
+		start($node);
 		return if $said =~ $end;
 	}
 }
@@ -385,21 +479,22 @@ sub check_creation
 {
 	note 'seed ', srand $ENV{SEED};
 
-	# As for the official image, the volume is the data directory, and there is no other mount.
-	foreach my $mounts (map { $_->{mounts} } @nodes)
+	# As for the official image, the volume is the data directory, and there is no other place to write.
+	foreach my $service (map { $_->{service} } @nodes)
 	{
-		delete @$mounts{qw(/tmp /run/postgresql /var/lib/postgresql)};
-		$mounts->{'/var/lib/postgresql/data'} = 'volume';
+		$service->{volumes}[0]{target} = '/var/lib/postgresql/data';
+		$service->{tmpfs} =
+		  [ map { "$_:ro" } qw(/tmp /run/postgresql /var/lib/postgresql) ];
 	}
 	start_in_order(2, 0, 1);
 	says($nodes[0], qr/running "/);
-	ok(stop(undef, $nodes[0]), 'process 1 stops during a creation');
-	$nodes[0]->start;
+	ok(stop('stop', $nodes[0]), 'process 1 stops during a creation');
+	start($nodes[0]);
 	kill_until($nodes[0], qr/creates the cluster/, qr/starting PostgreSQL/);
 	is_whole('the creator killed again and again');
 
 	lose($nodes[1]);
-	$nodes[1]->start;
+	start($nodes[1]);
 	kill_until($nodes[1], qr/this server is node/, qr/starting PostgreSQL/);
 	is_whole('a joining node killed again and again');
 
@@ -407,30 +502,32 @@ sub check_creation
 	start_over();
 	foreach my $node (@nodes[ 1, 2 ])
 	{
-		$node->start;
+		start($node);
 		shell("nsenter -n -t $node->{pid} ip rule add $firewall");
 	}
-	$nodes[0]->start;
+	start($nodes[0]);
 	says($nodes[0], qr/ready to accept connections/);
 	like(
 		$nodes[0]
 		  ->execute('timeout 5 psql -c "INSERT INTO written VALUES (0)"'),
 		qr/^failed/, 'the creator alone acknowledges nothing');
-	$database = $nodes[0]->execute('pg_controldata | grep identifier');
-	stop('KILL', @nodes);
-	rename $nodes[0]{volume}, 'unmounted' or die;
-	$_->start foreach @nodes;
+	$database = database_in($nodes[0]);
+	stop('kill', @nodes);
+	shell(
+		"mv $nodes[0]{volume} unmounted; install -d -o 999 -g 999 $nodes[0]{volume}"
+	);
+	start(@nodes);
 	ok( says(
 			$nodes[0],
 			qr/db1:5432 has no data, but knows.*db2:5432 has no data/),
 		'without its volume, it creates no second cluster');
-	lose($nodes[0]);
-	rename 'unmounted', $nodes[0]{volume} or die;
+	stop('kill', $nodes[0]);
+	shell("rm -r $nodes[0]{volume}; mv unmounted $nodes[0]{volume}");
 	shell("nsenter -n -t $nodes[2]{pid} ip rule add $firewall");
-	$nodes[0]->start;
+	start($nodes[0]);
 	wait_for('a commit on two nodes', sub { acknowledged() > 0 });
 	lose($nodes[0]);
-	$nodes[0]->start;
+	start($nodes[0]);
 	says($nodes[0], qr/could not join/);
 	$nodes[1]->execute(block('pg_leaderctl init --force'));
 	shell("nsenter -n -t $nodes[2]{pid} ip rule delete $firewall");
@@ -444,13 +541,13 @@ sub start_from_data
 	my ($procedure, $about) = @_;
 	my $first = $nodes[0];
 
-	$first->{command} = [ 'bash', '-ec', block($procedure) ];
-	$first->start;
-	stop(0, $first) or die $first->said;
+	$first->{service}{entrypoint} = [ 'bash', '-ec', block($procedure) ];
+	start($first);
+	stop('wait', $first) or die $first->said;
 	shell(
 		"cat $first->{volume}/data.pg_leader/cluster.join >secrets/cluster");
-	delete $first->{command};
-	$_->start foreach @nodes;
+	delete $first->{service}{entrypoint};
+	start(@nodes);
 	is_whole($about);
 	return;
 }
@@ -459,8 +556,8 @@ sub check_variants
 {
 	my ($first, $second, $third) = @nodes;
 
-	$third->{command} =
-	  [qw(pg_leaderctl run --role=witness --set=pg_leader.tags=zone=c)];
+	$third->{service}{command} =
+	  [qw(--role=witness --set=pg_leader.tags=zone=c)];
 	start_in_order(1, 2, 0);
 	wait_for(
 		'a witness',
@@ -477,52 +574,196 @@ sub check_variants
 		$second->execute('pg_leaderctl run'),
 		qr/another pg_leaderctl is working/,
 		'a volume stays locked, also after a restart in place');
-	delete $third->{command};
+	delete $third->{service}{command};
 
 	start_over();
-	$first->{command} = [qw(sleep infinity)];
-	$first->start;
-	wait_for('a shell',
-		sub { $first->execute('cat /proc/1/comm') eq 'sleep' });
+	$first->{service}{entrypoint} = [qw(sleep infinity)];
+	start($first);
 	$first->execute(<<'END');
 initdb --pwfile=/run/secrets/password
 echo host all all all scram-sha-256 >>$PGDATA/pg_hba.conf
 { zcat /docker*/1*; echo "CREATE USER app SUPERUSER PASSWORD 'app'"; } | postgres --single
 END
-	$database = $first->execute('pg_controldata | grep identifier');
-	stop('KILL', $first);
-	push @{ $first->{environment} }, 'PGDATA=/var/lib/postgresql/15/main';
-	delete $first->{command};
-	$first->start;
+	$database = database_in($first);
+	stop('kill', $first);
+	$first->{service}{environment}{PGDATA} = '/var/lib/postgresql/15/main';
+	delete $first->{service}{entrypoint};
+	start($first);
 	ok( says($first, qr/this node has files/),
 		'a database elsewhere in the volume counts');
-	stop(undef, $first);
-	pop @{ $first->{environment} };
+	stop('stop', $first);
+	delete $first->{service}{environment}{PGDATA};
 	start_from_data('pg_leaderctl init --address', 'an existing database');
 
 	make_primary($second);
-	stop('KILL', @nodes);
-	shell(
-		"cp -a $second->{volume} snapshot; rm -r volumes/*; mv snapshot $first->{volume}"
-	);
+	stop('kill', @nodes);
+	shell("rm -r $first->{volume}; cp -a $second->{volume} $first->{volume}");
+	PgLeaderImage::remove($second, $third);
 	start_from_data('rm -r', "a snapshot of another node's volume");
 	return;
 }
 
-$part eq 'kubernetes' ? read_kubernetes() : read_compose();
-$proxy = pop @nodes;
-$proxy->start;
-$writer = IPC::Run::start(
-	[
-		"$work/appender", '--rows',
-		through_proxy(5000) . ' user=app password=app',
-		1, 100
-	],
-	'<',
-	'/dev/null',
-	'>>', 'rows', '2>',
-	"$logs/client.log");
-    $part eq 'creation' ? check_creation()
-  : $part eq 'variants' ? check_variants()
-  :                       check_life();
+# Docker fills a new volume from the image, and adds no user.  Podman would give the volume to the
+# container's user, and invent a name for it.
+sub use_nameless_user
+{
+	my $image = shell('podman mount $(podman create pg_leader)') =~ s/\n//r;
+
+	foreach my $node (@nodes)
+	{
+		$node->{service}{user} = '54321:0';
+		$node->{volume} = "/mnt/$node->{name}";
+		shell("cp -a $image/var/lib/postgresql $node->{volume}");
+		mount($node, $node->{volume},     '/var/lib/postgresql');
+		mount($node, "$image/etc/passwd", '/etc/passwd');
+	}
+	return;
+}
+
+sub check_processes
+{
+	my ($with_init, $sharing, $plain) = @nodes;
+
+	# As in a pod with shareProcessNamespace, process 1 outlives the node's container.
+	shell(
+		'podman run --detach --name=pause --network=none --init --entrypoint=sleep pg_leader infinity'
+	);
+	$with_init->{service}{init} = JSON::PP::true;
+	$sharing->{service}{pid}    = 'container:pause';
+	use_nameless_user();
+	start_in_order(0, 1, 2);
+	is_whole('a user ID without a name');
+	is( $plain->execute(
+			'getent passwd $UID || psql -XAtc "SELECT $UID, current_user"'),
+		'54321|postgres',
+		'... for which psql needs no arguments');
+
+	foreach my $node ($with_init, $sharing)
+	{
+		my $where =
+		  $node == $sharing ? 'in a shared namespace' : 'under an init';
+
+		make_primary($node);
+		is($node->execute('cat /proc/1/comm'),
+			'podman-init', "$where, process 1 is another program");
+		check_orphans($node, $where);
+		is_undisturbed(
+			$node,
+			'the refusal',
+			sub {
+				like(
+					$node->execute('pg_leaderctl leave --yes'),
+					qr/^failed.*cannot stop the server of a container/s,
+					"$where, leave is refused");
+			});
+		stop('kill', $node);
+		start($node);
+		is_whole("$where, the primary killed");
+		ok(stop('stop', $node), "$where, the node stops cleanly");
+		start($node);
+		await_ready($node);
+	}
+	return;
+}
+
+sub update_in_turn
+{
+	my ($about, $options) = @_;
+
+	foreach my $node (reverse @nodes)
+	{
+		$node->{service}{command} = $options;
+		PgLeaderImage::start_by(
+			block('docker compose exec db1') =~ s/db1/$node->{name}/gr,
+			$node);
+	}
+	is_whole($about);
+	return;
+}
+
+sub check_tls
+{
+	my $streams =
+	  'SELECT ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)';
+
+	update_in_turn(
+		'TLS turned on',
+		[
+			qw(--set=ssl=on --set=ssl_cert_file=/tls/tls.crt --set=ssl_key_file=/tls/tls.key
+			  --sslmode=verify-full --sslrootcert=/tls/tls.crt)
+		]);
+	ok( wait_for(
+			'TLS',
+			sub {
+				sql($streams) eq "t\nt"
+				  && !
+				  grep { sql('SHOW primary_conninfo', $_) !~ /verify-full/ }
+				  @nodes;
+			}),
+		'all nodes demand TLS, and stream with it');
+	update_in_turn('TLS turned off', undef);
+	is(sql($streams), "f\nf", 'the nodes stream without TLS');
+	return;
+}
+
+# The node in which the command runs has the oldest data.
+sub check_restored_volumes
+{
+	my $primary = primary();
+	my ($behind, $other) = grep { $_ != $primary } @nodes;
+
+	stop('stop', $behind);
+	await_rows();
+	stop('stop', $other, $primary);
+	shell("mv $_ former; cp -a former $_; rm -r former")
+	  foreach map { $_->{volume} } @nodes;
+	start(@nodes);
+	await_ready($_) foreach @nodes;
+	unlike($behind->execute(block('pg_leaderctl init --force')),
+		qr/^failed/, 'one command brings restored volumes back');
+	is_whole('all volumes restored');
+	return;
+}
+
+sub check_own_dump
+{
+	make_primary($nodes[0]);
+	kill 'STOP', $writer->{KIDS}[0]{PID};
+	shell(block('docker compose exec -T')
+		  . 'rm scripts/*; mv dump.sql scripts');
+	lose(@nodes);
+	kill 'CONT', $writer->{KIDS}[0]{PID};
+	undef $database;
+	start(@nodes);
+	is_whole("a new cluster from the former one's dump");
+	return;
+}
+
+sub check_changes
+{
+	shell(<<'END');
+mkdir tls
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=db \
+	-addext subjectAltName=DNS:db0,DNS:db1,DNS:db2 -keyout tls/tls.key -out tls/tls.crt 2>&1
+chgrp 999 tls/tls.key; chmod 640 tls/tls.key
+END
+	mount($_, '/mnt/tls', '/tls') foreach @nodes;
+	start(@nodes);
+	is_whole('first start');
+	check_tls();
+	check_restored_volumes();
+	check_own_dump();
+	return;
+}
+
+my $check = main->can("check_$part") or die "there is no part \"$part\"\n";
+
+$part eq 'pods' ? read_pods() : read_compose();
+if ($part ne 'compose')
+{
+	turn_off_restarts();
+	start($proxy);
+	start_client();
+}
+$check->();
 done_testing();
