@@ -13,7 +13,8 @@
  * time limit.  Afterwards each CtlNode holds rows, or the server's error, or why there was no
  * answer.  A command may end the question as soon as it knows enough, so that a server that
  * hangs delays nothing.  extension.c adds the schema to the extension's names, so that no
- * object of another role can stand in for one.  Host names are looked up by children (resolver.c).
+ * object of another role can stand in for one.  connection.c logs in, and host names are looked up
+ * by children (resolver.c).
  *
  * Judge.  view.c has the statements, and makes a CtlSummary of the answers: who leads, how
  * sure that is, and who agrees.  Silence is never taken for "no".  So there are three results,
