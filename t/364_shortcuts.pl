@@ -141,6 +141,11 @@ $database->wait_for_standbys($former);
 $database->let_diverge($former);
 copy_files($aside, $in_place);
 
+# As after an interrupted replay, whose process ID another process has got.
+mkdir $node->data_dir . '/pg_leader.former', 0700
+  or die "could not create a directory: $!";
+append_to_file($node->data_dir . '/pg_leader.former/postmaster.pid', "-$$\n");
+
 like(rewind($former, 2, 'a node behind its last checkpoint'),
 	$single_user, '... after a second replay');
 

@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use JSON::PP;
 use PgLeader::Cluster;
+use PgLeader::Container;
 use PgLeader::Ctl;
 use PgLeader::Names;
 use PgLeader::Pooler;
@@ -215,6 +216,21 @@ is_refused(
 	'a command that fails',
 	qr/failed with status 7/,
 	@admin, '--pgbouncer-command=exit 7');
+
+SKIP:
+{
+	my $missing = PgLeader::Container::missing();
+	skip $missing, 1 if defined $missing;
+
+	local @PgLeader::Ctl::launcher = PgLeader::Container::watcher();
+	like(
+		join(
+			' ',
+			ctl('switchover', @admin, '--pgbouncer-command=sleep infinity; :')
+		),
+		qr/nothing left.*did not end in time/s,
+		'a command that hangs is killed and reaped, with its children');
+}
 
 chmod 0555, $other->directory or die "could not protect the directory: $!";
 is_refused(

@@ -318,7 +318,7 @@ ok( $first->stop == 1 && $first->said =~ /is in use by a server/,
 	local $shared->{variables} = $first->{variables};
 	like(
 		join(' ', $shared->execute(qw(pg_leaderctl run))),
-		qr/\A1 .*"postmaster.pid" already exists/s,
+		qr/\A1 .*a server already runs/s,
 		'... nor beside one that it sees');
 }
 like(slurp_file(pid_file($first)), qr/\A$owner/, '... whose lock file stays');

@@ -376,6 +376,8 @@ ctl_commands_run(Ctl *ctl)
 	if (!is_set_up(run.local))
 		set_up(&run);
 	ctl_local_examine(run.local, &run.options);
+	if (ctl_local_is_running(run.local))
+		ctl_fail(NULL, "Stop it first.", "a server already runs in data directory \"%s\"", run.local->data_directory);
 	note_membership(&run);
 	check_identity(&run);
 	ctl_local_find_programs(run.local, run.local->version);

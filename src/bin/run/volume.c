@@ -111,7 +111,7 @@ ctl_run_volume_clear_sockets(const Run *run)
 
 /*
  * A server that this container can see keeps its file: the server of a draft is stopped next,
- * and beside any other, postgres refuses to start.  A node in another container shows by the
+ * and beside any other, "run" refuses to start.  A node in another container shows by the
  * lock on its state directory.  PostgreSQL finds surviving backends by their shared memory,
  * for which it does not need the file.
  */
