@@ -305,6 +305,26 @@ is_outside(PGconn *own, PGconn *leader)
 	return listed && PQntuples(listed) == 0;
 }
 
+/*
+ * A copy of a node's disk has that node's ID, address and password, and finds the original primary.
+ * But the primary's datagrams do not reach it.  Fails unless they do, or nothing is left to change.
+ */
+static void
+check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
+{
+	int64		end_us = ctl_primary_deadline(leave->ctl);
+
+	while (!has_text(ctl_sql_try(own, STATUS_QUERY, NULL), "leader_id", psprintf("%d", leave->primary->node_id)) &&
+		   !has_only_one_voter(leader) && PQstatus(leader) == CONNECTION_OK)
+	{
+		if (ctl_query_now_us() >= end_us)
+			ctl_fail("It may run on a copy of a node's disk, and would end failover for the original cluster.",
+					 "Repair the network, or run \"pg_leaderctl leave\" on the primary first.",
+					 "this server does not hear the primary, %s", leave->primary->name);
+		ctl_steps_pause();
+	}
+}
+
 /* While it counts, the primary needs it, and a failover would leave it behind. */
 static void
 prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
@@ -326,6 +346,8 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
 	if (!status)
 		ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
 	connection = ctl_primary_connect(leave->local, primary);
+	if (connection && !is_outside(own, connection))
+		check_is_heard(leave, own, connection);
 	if (connection && is_outside(own, connection))
 		ctl_say("this server is no longer a member, so the cluster goes on");
 	else if (connection && may_end_failover(connection))
