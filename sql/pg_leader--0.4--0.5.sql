@@ -94,6 +94,14 @@ COMMENT ON FUNCTION pg_leader_run_note(text) IS
 REVOKE ALL ON FUNCTION pg_leader_run_note(text) FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION pg_leader_run_note(text) TO pg_monitor;
 
+-- It checks by itself that the caller may execute pg_leader_alter_node().
+CREATE FUNCTION pg_leader_note_zone_move(plan text)
+RETURNS void
+AS 'MODULE_PATHNAME', 'pg_leader_note_zone_move'
+LANGUAGE C STRICT VOLATILE PARALLEL UNSAFE SECURITY DEFINER;
+COMMENT ON FUNCTION pg_leader_note_zone_move(text) IS
+'keep the plan of pg_leaderctl switchover --zone until it is carried out';
+
 ---
 --- The comparison of nodes
 ---

@@ -115,6 +115,7 @@ zones_found('',
 	'two zones and a witness survive it, wherever the replicas are');
 $cluster->change('SELECT pg_leader_alter_cluster(min_copies => 2)');
 zones_found('zone_needed a, zone_needed b', '... but not with min_copies');
+set_zones('aacab');
 says(
 	'switchover --zone=b --yes',
 	qr/^1 .*fewer voters than min_copies/s,
@@ -223,6 +224,58 @@ says(
 	qr/^0 \{"done": ?true.*"primary": ?1/,
 	'a move to several zones, and to a given node');
 is(roles(), 'vvwrr', '... gives the witness its vote again');
+
+# --- No layout becomes weaker unasked
+
+sub set_role
+{
+	my ($role, @ids) = @_;
+
+	$cluster->change("SELECT pg_leader_alter_node($_, role => '$role')")
+	  foreach @ids;
+	$cluster->wait_for_roles;
+	return;
+}
+
+says(
+	'switchover --zone=b --dry-run',
+	qr/^1 .*no longer survive the loss of zone "b"/s,
+	'voters that survive any zone do not move into one');
+says('switchover --zone=b --dry-run --yes', qr/^0 /, '... but for --yes');
+
+# These are also the roles halfway through a move.
+set_role('voter', 3, 4);
+set_zones('aacbb');
+$cluster->ask_primary(
+	"SELECT pg_leader_note_zone_move(extract(epoch FROM now() - interval '25 h')::bigint || ' 33211 11233')"
+);
+foreach my $case ([ 'b', 4 ], [ 'a --yes', '[01]' ])
+{
+	my ($zone, $primary) = @$case;
+
+	says(
+		"switchover --zone=$zone",
+		qr/^0 .*node $primary is (already )?the primary/s,
+		"--zone=$zone moves the primary to a zone that has voters");
+	is(roles(), 'vvwvv', '... and changes no role');
+}
+set_role('replica', 3, 4);
+ctl_interrupted('kill', 'SQL transfer', qw(switchover --zone=b));
+is(roles(), 'vvwvv', 'a move is interrupted with just these roles');
+says('switchover --zone=b', qr/^0 /, '... and repeated');
+is(roles(), 'rrwvv', '... which finishes it');
+is( $cluster->ask_primary(
+		"SELECT srvoptions::text ~ 'zone_move' FROM pg_foreign_server")
+	  ->[0][0],
+	'f',
+	'... and leaves no note');
+$cluster->ask_primary('CREATE ROLE visitor');
+like(
+	(   $cluster->error(
+			$cluster->wait_for_primary,
+			"SET ROLE visitor; SELECT pg_leader_note_zone_move('')"))[0],
+	qr/permission denied/,
+	'a role that may not move the voters cannot note a move');
 $writer->check('all these moves');
 
 done_testing();

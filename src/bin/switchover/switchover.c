@@ -716,6 +716,7 @@ change_zone(Switchover *run)
 {
 	static CtlZoneMove move;
 	Ctl		   *ctl = run->ctl;
+	bool		has_arrived;
 	bool		is_settled;
 
 	move.ctl = ctl;
@@ -725,11 +726,11 @@ change_zone(Switchover *run)
 		(void) fail_at_move(run, &move);
 		return;
 	}
-	run->zone_roles = ctl->node_id < 0 ? move.after : NULL;
+	run->zone_roles = ctl->node_id < 0 ? move.of_zone : NULL;
 	run->successor_id = ctl->node_id = move.successor_id;
 	if (!find_primary(run) || !check_poolers(run))
 		return;
-	if (ctl->dry_run)
+	if (ctl->dry_run || !move.moves_votes)
 	{
 		ctl_zone_move_show(&move);
 		if (!move.has_new_voters)
@@ -739,14 +740,18 @@ change_zone(Switchover *run)
 
 	if (ctl_zone_move_raise(&move, deadline(ctl, SWITCH_LIMIT_US)) || fail_at_move(run, &move))
 		change_primary(run);
-	if (run->primary.node_id >= 0 && move.after[run->primary.node_id % RAFT_MAX_NODES] == RAFT_NODE_VOTER)
+	has_arrived = run->primary.node_id >= 0 && move.after[run->primary.node_id % RAFT_MAX_NODES] == RAFT_NODE_VOTER;
+	if (has_arrived)
 		is_settled = ctl_zone_move_lower(&move, deadline(ctl, SWITCH_LIMIT_US)) || fail_at_move(run, &move);
 	else
 		is_settled = ctl_zone_move_undo(&move, ctl_query_now_us() + SWITCH_LIMIT_US);
+	if (is_settled && (has_arrived || !move.is_resumed))
+		ctl_zone_move_forget(&move);
 	if (!is_settled)
 		(void) fail(run, CTL_NO, pg_strdup("the move of the voters is not finished"),
 					"While nodes of both zones vote, commits may wait for both, and the loss of either may stop the cluster.",
-					"Run the command again, with the same zone or the former one.");
+					move.can_note ? "Run the command again, with the same zone or the former one." :
+					"Run the command again with --yes, and with the same zone or the former one.");
 }
 
 static void

@@ -20,6 +20,9 @@
 /* Without --timeout: for what an interrupted run has begun, such as the former primary's restart. */
 #define SETTLE_LIMIT_US		INT64CONST(15000000)
 
+/* A move that nobody has finished within a day is taken for the layout that is wanted. */
+#define NOTE_LIFE_S			(24 * 60 * 60)
+
 #define MAY_CALL(function)	"has_function_privilege(to_regproc(" CTL_NAMES(function) "), 'EXECUTE')"
 
 /* A row for each member, of which the primary's count. */
@@ -34,13 +37,17 @@ static const char *const look_query =
 " s.min_copies, (s.membership_version > 0 AND current_setting('pg_leader.failover')::boolean)::integer,"
 " (" MAY_CALL("pg_leader_alter_node") " AND " MAY_CALL("pg_leader_transfer") " AND " MAY_CALL("pg_leader_prepare_switchover") ")::integer,"
 " (SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query ~ ('pg_leader_' || '(transfer|alter_node|prepare_switchover)[(]')),"
+CTL_SINCE("0.5", " 1,", " 0,") " extract(epoch FROM now())::bigint,"
+" (SELECT option_value FROM pg_foreign_server, pg_options_to_table(srvoptions)"
+"  WHERE srvname = 'pg_leader' AND option_name = 'zone_move'),"
 " n.node_id, n.role, n.wanted_role, n.note FROM pg_leader_status AS s, pg_leader_nodes AS n";
 
 enum
 {
 	OWN_ID = CTL_STATUS_NODE_ID,
 	OWN_CLUSTER_ID = CTL_STATUS_LEADER_ID + 1, OWN_STARTED_AT, OWN_TAGS, OWN_PRIORITY, OWN_IS_WITNESS, OWN_IS_PRIMARY,
-	OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES, OWN_MAY_CALL, OWN_REQUESTS, MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED, MEMBER_NOTE
+	OWN_OBSTACLE, OWN_MIN_COPIES, OWN_HAS_ROLES, OWN_MAY_CALL, OWN_REQUESTS, OWN_CAN_NOTE, OWN_TIME, OWN_NOTE,
+	MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED, MEMBER_NOTE
 };
 
 typedef struct ZoneNode
@@ -187,6 +194,99 @@ look(CtlZoneMove *move, CtlSettled settled)
 }
 
 /* ----------
+ * The note of a move: its time, and the roles at its two ends, with a digit for each node ID
+ * ----------
+ */
+
+/* Reads one end; false if the text is no such thing. */
+static bool
+read_end(const char **text, RaftNodeRole *roles)
+{
+	if (*(*text)++ != ' ')
+		return false;
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+		roles[id] = **text >= '0' && **text <= '0' + RAFT_NODE_VOTER ? *(*text)++ - '0' : RAFT_NODE_NONE;
+	return true;
+}
+
+/* Would the plan take only such votes as the way to that end takes? */
+static bool
+leads_to(const CtlZoneMove *move, const RaftNodeRole *end)
+{
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if (move->after[id] < move->before[id] && move->after[id] != end[id])
+			return false;
+	}
+	return true;
+}
+
+/* Does the plan finish a move that was noted, or take it back?  Then this sets its origin. */
+static bool
+continues_move(CtlZoneMove *move)
+{
+	const char *text = ctl_view_field(primary, OWN_NOTE);
+	RaftNodeRole ends[2][RAFT_MAX_NODES];
+
+	if (!text || ctl_view_number(primary, OWN_TIME, 0) - NOTE_LIFE_S > strtoll(text, NULL, 10))
+		return false;
+	text += strspn(text, "0123456789");
+	if (!read_end(&text, ends[0]) || !read_end(&text, ends[1]))
+		return false;
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if (Max(move->before[id], Max(ends[0][id], ends[1][id])) >= RAFT_NODE_WITNESS &&
+			move->before[id] != ends[0][id] && move->before[id] != ends[1][id])
+			return false;
+	}
+	for (int i = 0; i < 2; i++)
+	{
+		/* At an end, no move is under way. */
+		if (memcmp(move->before, ends[i], sizeof(move->before)) == 0)
+			return false;
+	}
+	for (int i = 0; i < 2; i++)
+	{
+		if (!leads_to(move, ends[i]))
+			continue;
+		memcpy(move->origin, ends[1 - i], sizeof(move->origin));
+		return true;
+	}
+	return false;
+}
+
+static char *
+format_end(const RaftNodeRole *roles)
+{
+	char	   *text = pg_malloc0(RAFT_MAX_NODES + 1);
+
+	for (int id = RAFT_MAX_NODES - 1; id >= 0; id--)
+	{
+		if (roles[id] != RAFT_NODE_NONE || text[id + 1] != '\0')
+			text[id] = (char) ('0' + roles[id]);
+	}
+	return text;
+}
+
+/* "plan" is an SQL expression, and an empty text removes the note. */
+static bool
+write_note(CtlZoneMove *move, const char *plan, int64 end_us)
+{
+	char	   *statement = psprintf(CTL_SINCE("0.5", "SELECT pg_leader_note_zone_move((%s)::text)", "SELECT 1"), plan);
+
+	do
+	{
+		if (!look(move, has_primary))
+			continue;
+		ctl_query_act(move->ctl->servers, primary, statement, end_us + move->ctl->limit_us);
+		if (primary->state == CTL_ANSWERED)
+			return true;
+		(void) refuse(move, primary->detail, NULL, "%s: %s", ctl_print_server(primary), primary->message);
+	} while (may_try_again(move, end_us));
+	return false;
+}
+
+/* ----------
  * The plan
  * ----------
  */
@@ -215,15 +315,40 @@ choose_role(Ctl *ctl, int id)
 	return wanted == RAFT_NODE_WITNESS && !zone_has(nodes[id].zone, RAFT_NODE_VOTER) ? RAFT_NODE_WITNESS : RAFT_NODE_REPLICA;
 }
 
-/* A node without an answer may be in any zone. */
 static bool
+is_in_zone(Ctl *ctl, int id)
+{
+	return nodes[id].answer && simple_string_list_member(&ctl->zones, nodes[id].zone);
+}
+
+/* An older extension keeps no note, so there --yes has to say that a move is to be finished. */
+static void
 plan_roles(CtlZoneMove *move)
 {
-	move->has_new_voters = false;
+	bool		has_voter = false;
+
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		move->before[id] = membership.members[id].wanted;
+		move->before[id] = move->origin[id] = membership.members[id].wanted;
 		move->after[id] = choose_role(move->ctl, id);
+		has_voter |= move->before[id] == RAFT_NODE_VOTER && is_in_zone(move->ctl, id);
+	}
+	move->can_note = ctl_view_number(primary, OWN_CAN_NOTE, 0);
+	move->is_resumed = has_voter && (move->can_note ? continues_move(move) : move->ctl->is_confirmed);
+	move->moves_votes = !has_voter || move->is_resumed;
+	if (!move->moves_votes)
+		memcpy(move->after, move->before, sizeof(move->after));
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+		move->of_zone[id] = is_in_zone(move->ctl, id) ? move->after[id] : RAFT_NODE_NONE;
+}
+
+/* A node without an answer may be in any zone. */
+static bool
+check_nodes(CtlZoneMove *move)
+{
+	move->has_new_voters = false;
+	for (int id = 0; move->moves_votes && id < RAFT_MAX_NODES; id++)
+	{
 		if (move->after[id] < RAFT_NODE_WITNESS)
 			continue;
 		if (!nodes[id].answer)
@@ -239,7 +364,17 @@ plan_roles(CtlZoneMove *move)
 static int64
 priority_of(const CtlZoneMove *move, int id)
 {
-	return id < RAFT_MAX_NODES && move->after[id] == RAFT_NODE_VOTER ? ctl_view_number(nodes[id].answer, OWN_PRIORITY, 0) : 0;
+	return id < RAFT_MAX_NODES && move->of_zone[id] == RAFT_NODE_VOTER ?
+		ctl_view_number(nodes[id].answer, OWN_PRIORITY, 0) : 0;
+}
+
+/* A voter that does not stream is chosen last, and then the primary says what it lacks. */
+static int64
+merit_of(const CtlZoneMove *move, int id)
+{
+	int64		priority = priority_of(move, id);
+
+	return priority > 0 && !ctl_view_field(nodes[id].answer, OWN_OBSTACLE) ? priority + PG_INT32_MAX : priority;
 }
 
 static bool
@@ -249,7 +384,7 @@ plan_successor(CtlZoneMove *move)
 
 	for (int id = 0; priority_of(move, primary_id) == 0 && id < RAFT_MAX_NODES; id++)
 	{
-		if (priority_of(move, id) > priority_of(move, best))
+		if (merit_of(move, id) > merit_of(move, best))
 			best = id;
 	}
 	move->successor_id = move->ctl->node_id >= 0 ? move->ctl->node_id : best;
@@ -285,10 +420,76 @@ check_numbers(CtlZoneMove *move)
 			   "only %d of the nodes would vote, so there would be no failover", voting);
 }
 
+/* The roles as a membership, for its quorums. */
+static const RaftMembership *
+membership_with(const RaftNodeRole *roles)
+{
+	static RaftMembership layout;
+
+	layout = membership;
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+		layout.members[id].role = layout.members[id].wanted = roles[id];
+	return &layout;
+}
+
+/* How many nodes may fail with those roles. */
+static int
+count_spare_nodes(const RaftNodeRole *roles)
+{
+	Quorum		majority = membership_majority(membership_with(roles));
+
+	return quorum_set_count(&majority.members) - majority.needed;
+}
+
+/* A zone whose loss would stop writes or could lose commits, as "check" judges it; or NULL. */
+static const char *
+find_needed_zone(const RaftNodeRole *roles)
+{
+	const RaftMembership *layout = membership_with(roles);
+
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		int			voters = 0;
+		int			voting = 0;
+
+		for (int other = 0; nodes[id].zone[0] != '\0' && other < RAFT_MAX_NODES; other++)
+		{
+			if (strcmp(nodes[other].zone, nodes[id].zone) != 0)
+				continue;
+			voters += roles[other] == RAFT_NODE_VOTER;
+			voting += roles[other] >= RAFT_NODE_WITNESS;
+		}
+		if (voting > 0 && (voting > count_spare_nodes(roles) || voters >= membership_copies(layout).needed ||
+						   membership_count_role(layout, RAFT_NODE_VOTER) - voters < membership_least_voters(layout)))
+			return nodes[id].zone;
+	}
+	return NULL;
+}
+
+/* The run that has begun a move has judged it, by the roles that there were then. */
+static bool
+check_strength(CtlZoneMove *move)
+{
+	const char *needed = find_needed_zone(move->after);
+
+	if (move->is_resumed || move->ctl->is_confirmed)
+		return true;
+	if (needed && !find_needed_zone(move->before))
+		return refuse(move, "It survives the loss of any zone now.", "Name further zones, or accept that with --yes.",
+					  "the cluster would no longer survive the loss of zone \"%s\"", needed);
+	return count_spare_nodes(move->after) >= count_spare_nodes(move->before) ||
+		refuse(move, NULL, "Start or add further nodes of the zone, or accept that with --yes.",
+			   "only %d of the nodes could fail afterwards, instead of %d",
+			   count_spare_nodes(move->after), count_spare_nodes(move->before));
+}
+
 static bool
 try_plan(CtlZoneMove *move)
 {
-	if (!look(move, NULL) || !plan_roles(move))
+	if (!look(move, NULL))
+		return false;
+	plan_roles(move);
+	if (!check_nodes(move))
 		return false;
 	if (ctl_view_number(primary, OWN_REQUESTS, 0) > 0)
 		return refuse(move, NULL, NULL, "another switchover or change of roles is in progress");
@@ -307,7 +508,7 @@ try_plan(CtlZoneMove *move)
 		if (!zone_has(cell->val, RAFT_NODE_REPLICA))
 			return refuse(move, NULL, "\"pg_leaderctl list\" shows the tags.", "no node that answers is in zone \"%s\"", cell->val);
 	}
-	return plan_successor(move) && check_numbers(move);
+	return plan_successor(move) && (!move->moves_votes || (check_numbers(move) && check_strength(move)));
 }
 
 bool
@@ -319,7 +520,7 @@ ctl_zone_move_plan(CtlZoneMove *move)
 	do
 		is_planned = try_plan(move);
 	while (!is_planned && may_try_again(move, end_us));
-	for (int id = 0; id < RAFT_MAX_NODES && !move->ctl->quiet; id++)
+	for (int id = 0; id < RAFT_MAX_NODES && move->moves_votes && !move->ctl->quiet; id++)
 	{
 		if (membership.members[id].wanted == RAFT_NODE_REPLICA && !nodes[id].answer)
 			pg_log_warning("node %d does not answer, and stays a replica whatever its zone is", id);
@@ -412,7 +613,9 @@ await_votes(CtlZoneMove *move, int64 end_us)
 bool
 ctl_zone_move_raise(CtlZoneMove *move, int64 end_us)
 {
-	return set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_VOTER, end_us) &&
+	return write_note(move, psprintf("extract(epoch FROM now())::bigint || ' %s %s'",
+									 format_end(move->origin), format_end(move->after)), end_us) &&
+		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_VOTER, end_us) &&
 		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_WITNESS, end_us) &&
 		await_votes(move, end_us);
 }
@@ -434,4 +637,11 @@ ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA, end_us) &&
 		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_REPLICA, end_us) &&
 		(move->before[move->successor_id] != RAFT_NODE_VOTER || memcmp(move->before, move->after, sizeof(move->after)) == 0);
+}
+
+/* A note that stays does no harm while the roles are at one of its ends. */
+void
+ctl_zone_move_forget(CtlZoneMove *move)
+{
+	(void) write_note(move, "''", ctl_query_now_us());
 }

@@ -7,8 +7,10 @@
  * over (switchover.c), and takes the votes of the others.  Each step is an ordinary change of the
  * membership or of the primary, which loses no commit wherever it is cut short.
  *
- * Nothing is stored about the move.  The plan follows from the tags and the present roles, and is
- * the same after any of its steps, so the command can be repeated, or be given the former zone.
+ * If the zone has a voter already, only the primary moves.  Halfway through a move, the roles look
+ * just the same.  So a move first notes the roles at both of its ends in the database, and a
+ * later run goes on toward either end if it finds the roles between them.  The plan itself follows
+ * from the tags and the present roles, and is the same after any of its steps.
  *
  * A witness votes with its zone, and one in a zone without voters stays as it is.  So witnesses
  * gain their votes after the voters, and lose them first: otherwise a second run could take them
@@ -31,6 +33,12 @@ typedef struct CtlZoneMove
 	/* The plan. */
 	RaftNodeRole before[RAFT_MAX_NODES];	/* wanted roles, by node ID */
 	RaftNodeRole after[RAFT_MAX_NODES];
+	RaftNodeRole of_zone[RAFT_MAX_NODES];	/* as "after", but none outside
+											 * the zone */
+	RaftNodeRole origin[RAFT_MAX_NODES];	/* the move's other end */
+	bool		moves_votes;	/* false: only the primary */
+	bool		is_resumed;
+	bool		can_note;		/* the extension is of version 0.5 or later */
 	int			successor_id;
 	bool		has_new_voters; /* which the primary cannot check yet */
 
@@ -46,6 +54,9 @@ extern bool ctl_zone_move_plan(CtlZoneMove *move);
 extern bool ctl_zone_move_raise(CtlZoneMove *move, int64 end_us);
 extern bool ctl_zone_move_lower(CtlZoneMove *move, int64 end_us);
 extern bool ctl_zone_move_undo(CtlZoneMove *move, int64 end_us);
+
+/* When the move is finished, or taken back altogether. */
+extern void ctl_zone_move_forget(CtlZoneMove *move);
 
 /* For a dry run. */
 extern void ctl_zone_move_show(const CtlZoneMove *move);

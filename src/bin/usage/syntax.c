@@ -69,7 +69,9 @@ const CtlCommand ctl_syntax_commands[] = {
 	{
 		"switchover", ctl_commands_switchover, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS " zone yes",
 		"make a standby the primary, and wait until it accepts writes",
-		"With --zone, the nodes of that zone become the voters, and the other voters become replicas.  That needs --yes if fewer than three nodes would vote."
+		"With --zone, a voter of that zone becomes the primary.  "
+		"If it has none, its nodes become the voters, and the other voters become replicas.  "
+		"That needs --yes if the cluster would survive fewer failures."
 	},
 	{
 		"config", ctl_commands_config, CTL_SCOPE_CLUSTER, CTL_OPERAND_WORDS,
@@ -201,7 +203,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"node", OPTION_NODE, "=NODE", "consider only this node"},
 	{"limit", OPTION_LIMIT, "=ROWS", "show only the newest rows"},
 	{"pending", OPTION_PENDING, "", "restart only the nodes whose settings need it"},
-	{"zone", OPTION_ZONE, "=NAME", "move the voters and the primary to this zone; can be repeated"},
+	{"zone", OPTION_ZONE, "=NAME", "move the primary to this zone, with the voters if it has none; can be repeated"},
 	{"pgbouncer", OPTION_PGBOUNCER, "=CONNSTR",
 	"pause, repoint and resume the PgBouncer with this admin console; can be repeated, each followed by one of the next two"},
 	{"pgbouncer-file", OPTION_PGBOUNCER_FILE, "=FILE", "file of database entries that it includes"},
