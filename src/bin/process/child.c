@@ -47,9 +47,10 @@ block_signals(void)
 static bool
 is_unreaped(const Child *child)
 {
+	idtype_t	kind = child->process > 0 ? P_PID : P_PGID;
 	siginfo_t	found;
 
-	return waitid(child->process > 0 ? P_PID : P_PGID, (id_t) abs(child->process), &found, WEXITED | WNOHANG | WNOWAIT) == 0;
+	return waitid(kind, (id_t) abs(child->process), &found, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
 static void

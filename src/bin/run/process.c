@@ -87,7 +87,10 @@ end_descendants(void)
  * ----------
  */
 
-/* The signals are those that a postmaster handles or ignores.  Process 1 gets none that it neither blocks nor handles. */
+/*
+ * The signals are those that a postmaster handles or ignores.  Process 1 gets
+ * none that it neither blocks nor handles.
+ */
 void
 ctl_run_process_begin(Run *run)
 {

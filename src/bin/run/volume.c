@@ -71,7 +71,8 @@ is_listened_on(const char *path)
 	bool		is_vacant;
 
 	strlcpy(address.sun_path, path, sizeof(address.sun_path));
-	is_vacant = connect(fd, (struct sockaddr *) &address, sizeof(address)) != 0 && (errno == ECONNREFUSED || errno == ENOENT);
+	is_vacant = connect(fd, (struct sockaddr *) &address, sizeof(address)) != 0 &&
+		(errno == ECONNREFUSED || errno == ENOENT);
 	close(fd);
 	return !is_vacant;
 }
