@@ -49,7 +49,7 @@ foreach my $case (
 	[ 'max_connections=2',                  qr/less than "?max_connections/ ],
 	[ 'wal_level=minimal',                  qr/wal_level/ ],
 	[ 'fsync=off',                          qr/fsync is off/ ],
-	[ 'max_wal_senders=0',                  qr/at least 4/ ],
+	[ 'max_wal_senders=2',                  qr/max_wal_senders is 2/ ],
 	[ 'pg_leader.election_timeout_min=50s', qr/conflicting/ ],
 	[ 'ssl=on',                             qr/certificate|not supported/ ],
 	[ 'shared_buffers=7TB',                 qr/MB of shared memory/ ],

@@ -161,13 +161,12 @@ check_floor(const char *name, const char *value, int number)
 
 /*
  * Why that is too little for what the cluster has now; or NULL.  A standby starts well with such a value.
- * Only after its promotion would it make logical slots useless, or have no WAL senders for a quorum.  And
- * its replay would fail only at the next commit of a replication origin.
+ * Only after its promotion would it make logical slots useless, and its replay would fail only at the
+ * next commit of a replication origin.
  */
 static const char *
 find_shortage(const char *name, const char *value)
 {
-	const RaftMembership *membership = &members_current()->membership;
 	int			needed = 0;
 	int			number;
 
@@ -175,8 +174,6 @@ find_shortage(const char *name, const char *value)
 		count_rows("SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical'") > 0)
 		return "The server has logical replication slots.";
 
-	if (strcmp(name, "max_wal_senders") == 0)
-		needed = membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_REPLICA) + 1;
 	if (strcmp(name, PG_VERSION_NUM >= 180000 ? "max_active_replication_origins" : "max_replication_slots") == 0)
 		needed = count_rows("SELECT FROM pg_replication_origin");
 	return needed > 0 && parse_int(value, &number, 0, NULL) && number < needed ? psprintf("This cluster needs at least %d.", needed) : NULL;
