@@ -272,7 +272,8 @@ FINDING(FINDING_NOT_LISTENING, "not_listening", "login", SEVERITY_CRITICAL,
 		"That server is not running, or not listening on that address and TCP port.  Start it with \"pg_ctl start\".  "
 		"If it runs, run \"ALTER SYSTEM SET listen_addresses = '*'\" there, and then \"pg_leaderctl restart --pending\".")
 FINDING(FINDING_CANNOT_STREAM, "cannot_stream", "login", SEVERITY_CRITICAL,
-		"Correct what the error names.  This node logs in with its primary_conninfo.")
+		"Correct what the error names.  This node logs in with its primary_conninfo.  "
+		"\"pg_leaderctl join FILE\" renews its password and its options for TLS.")
 FINDING(FINDING_REWIND_LOGIN, "rewind_login", "rewind", SEVERITY_WARNING,
 		"Admit the role of primary_conninfo to database \"postgres\".")
 FINDING(FINDING_REWIND_RIGHTS, "rewind_rights", "rewind", SEVERITY_WARNING,
