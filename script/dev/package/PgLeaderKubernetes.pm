@@ -333,7 +333,8 @@ sub _terminate
 	  {
 		name        => $name,
 		hook_status => ${ has_ended($node->{hook}) },
-		left        => scalar grep { _is_ready($_) } @others
+		ready       => scalar(grep { _is_ready($_) } @others),
+		serving => scalar(grep { _answers($_, '/read-only', 8008) } @others)
 	  };
 	$node->{is_stopping} = kill $stop_signal, $node->{pid};
 	return;
@@ -422,8 +423,8 @@ sub sql
 
 =item PgLeaderKubernetes::take_stops()
 
-The nodes that were stopped since the last call.  Each has C<name>, C<hook_status>, and in C<left> the
-number of others that passed their probes at that moment.
+The nodes that were stopped since the last call.  Each has C<name> and C<hook_status>, and the
+numbers of others that were C<ready> by their probes, and C<serving> as primary or standby, at that moment.
 
 =back
 

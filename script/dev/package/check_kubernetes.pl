@@ -117,15 +117,15 @@ sub rows_ok
 
 sub stops_ok
 {
-	my ($count, $about) = @_;
+	my ($count, $state, $about) = @_;
 
 	is_deeply(
 		[
-			map { "status $_->{hook_status}, $_->{left} left" }
+			map { "status $_->{hook_status}, $_->{$state} left" }
 			  PgLeaderKubernetes::take_stops()
 		],
 		[ ('status 0, 2 left') x $count ],
-		"$about: each stop had a grant, and left two ready nodes");
+		"$about: each stop had a grant, and left two $state nodes");
 	return rows_ok($about);
 }
 
@@ -213,7 +213,7 @@ foreach my $host (@hosts)
 	await_all();
 }
 is(scalar(uniq hosts()), 3, 'each node has a host of its own again');
-stops_ok(3, 'drains');
+stops_ok(3, 'ready', 'drains');
 
 # --- An update beside a pod that is down
 
@@ -230,9 +230,22 @@ await(
 rows_ok('db-0 is down');
 is(scalar deleted(), 0, 'the update waits for it');
 is(ready(),          2, '... and the other pods are ready');
+
+# The manual's remedy for a pod that only the update can repair.
+shell('kubectl delete pod db-0 --wait=false');
+ok( await(
+		'db-0 to have the new template',
+		sub {
+			grep {
+					 $_->{metadata}{name} eq 'db-0'
+				  && $_->{metadata}{annotations}
+				  {'kubectl.kubernetes.io/restartedAt'}
+			} pods('db');
+		}),
+	'a pod that is deleted meanwhile gets the update');
 PgLeaderKubernetes::repair('db-0');
 await_all();
-stops_ok(3, 'update');
+stops_ok(2, 'ready', 'update');
 
 # --- The hook alone, as for a user who may not create the policy
 
@@ -250,7 +263,9 @@ like(
 rows_ok('db-2 waits');
 PgLeaderKubernetes::repair('db-0');
 await_all();
-stops_ok(1, 'deletion');
+
+# A standby that leaves need not have learned the address of the one that has returned.
+stops_ok(1, 'serving', 'deletion');
 
 # --- All pods go, and return
 

@@ -27,7 +27,7 @@ gcc -O -D_GNU_SOURCE -o "$work/stage/appender" t/programs/appender.c -I"$("$PG_C
 declare -A pids
 for version in $versions; do
 	unshare --net --mount --pid --fork --kill-child --mount-proc \
-		env -i PATH="/mnt/stage$("$PG_CONFIG" --bindir):/usr/sbin:/usr/bin:/sbin:/bin:$work/kubernetes-$version/bin" \
+		env -i PATH="/mnt/stage$("$PG_CONFIG" --bindir):$work/kubernetes-$version/bin:/usr/sbin:/usr/bin:/sbin:/bin" \
 		HOME=/mnt perl -I script/dev/package script/dev/package/check_kubernetes.pl "$work" "$version" \
 		>"$scratch/$version" 2>&1 &
 	pids[$version]=$!
