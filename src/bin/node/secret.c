@@ -125,7 +125,7 @@ write_secrets(const SecretFile *file)
 }
 
 static bool
-add_secret(SecretFile *file, CtlNewSecret make_secret)
+add_secret(SecretFile *file, const char *given_path, CtlNewSecret make_secret)
 {
 	if (file->count == AUTH_SECRETS_MAX)
 	{
@@ -134,7 +134,7 @@ add_secret(SecretFile *file, CtlNewSecret make_secret)
 		pg_log_error_hint("Use \"secret drop\" first.");
 		return false;
 	}
-	file->lines[file->count] = make_secret(file->path, file->lines, file->count);
+	file->lines[file->count] = make_secret(given_path, file->lines, file->count);
 	file->count++;
 	return true;
 }
@@ -184,7 +184,7 @@ ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret)
 		return CTL_NO;
 	}
 	if (step[0] == 'a')
-		is_done = add_secret(file, make_secret);
+		is_done = add_secret(file, path, make_secret);
 	else if (step[0] == 'u')
 		is_done = use_newest(file);
 	else
