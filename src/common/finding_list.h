@@ -190,7 +190,7 @@ FINDING(FINDING_ARCHIVE_PROBLEM, "archive_problem", "note", SEVERITY_WARNING,
 		"See the server log, and the archive notes in the manual.")
 FINDING(FINDING_SLOT_NOT_COPIED, "slot_not_copied", "note", SEVERITY_CRITICAL,
 		"Remove the cause that the finding names, on this standby.  If it is a setting, "
-		"run \"ALTER SYSTEM SET NAME = VALUE\" there, and then \"pg_leaderctl restart --pending\".")
+		"run \"ALTER SYSTEM SET NAME = VALUE\" there, and then \"pg_leaderctl restart NODE\".")
 FINDING(FINDING_SLOTS_NOT_LOGGED, "slots_not_logged", "note", SEVERITY_WARNING,
 		"Remove the cause that the finding names, on this primary.")
 FINDING(FINDING_SLOT_LACKS_WAL, "slot_lacks_wal", "note", SEVERITY_WARNING,
@@ -270,7 +270,7 @@ FINDING(FINDING_UDP_REJECTED, "udp_rejected", "udp", SEVERITY_CRITICAL,
 		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name, and run \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_NOT_LISTENING, "not_listening", "login", SEVERITY_CRITICAL,
 		"That server is not running, or not listening on that address and TCP port.  Start it with \"pg_ctl start\".  "
-		"If it runs, run \"ALTER SYSTEM SET listen_addresses = '*'\" there, and then \"pg_leaderctl restart --pending\".")
+		"If it runs, run \"ALTER SYSTEM SET listen_addresses = '*'\" there, and then \"pg_leaderctl restart NODE\".")
 FINDING(FINDING_CANNOT_STREAM, "cannot_stream", "login", SEVERITY_CRITICAL,
 		"Correct what the error names.  This node logs in with its primary_conninfo.  "
 		"\"pg_leaderctl join FILE\" renews its password and its options for TLS.")
