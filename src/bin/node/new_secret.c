@@ -31,7 +31,7 @@ take_turn(Ctl *ctl, const char *path, const char *purpose)
 {
 	static CtlLocalOptions options;
 	CtlConnectionArguments arguments = {.is_local = true};
-	char	   *error;
+	char	   *error = NULL;
 
 	if (!(ctl->servers = ctl_servers_read(&arguments, &error)))
 		return NULL;
