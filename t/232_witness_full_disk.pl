@@ -52,7 +52,10 @@ remedy_ok(
 	'state_disk_full',
 	[ '-d', $witness->connstr('postgres') ],
 	qr/Free space/,
-	sub { unlink "$disk/filler" or die "could not remove the filler: $!" });
+	sub {
+		system_or_bail(map { s/DIRECTORY/$disk/r } split ' ', $_[0]);
+		unlink "$disk/filler" or die "could not remove the filler: $!";
+	});
 ok($witness->poll_query_until('postgres', $is_noted, 'f'),
 	'... until there is room again');
 ok(-s $spare, '... which it reserves');

@@ -45,6 +45,14 @@ sub run_on
 	return;
 }
 
+sub run_in_network
+{
+	my ($id, $command) = @_;
+
+	return system_or_bail(qw(ip netns exec),
+		"host$id", split ' ', $command =~ s/\bdb(\d)/10.9.0.1$1/gr);
+}
+
 sub run_ctl
 {
 	my (undef, @words) = split ' ', $_[0];
@@ -57,14 +65,29 @@ sub run_ctl
 # A firewall
 #
 settle();
-$hosts->cut($_, $one, 'tcp') foreach $primary, $other;
+run_in_network($one, "iptables -A INPUT -p tcp -s db$_ --syn -j DROP")
+  foreach $primary, $other;
 like(
 	causes_ok(
 		[ 'check', @all ], 'cannot_stream',
 		$at_risk,          'a blocked TCP port is one finding'),
 	qr/Remedy: Open TCP port \d+ (?!.*pg_hba)/,
 	'... whose remedy fits the error');
-remedy_ok('cannot_stream', \@all, qr/Open TCP port/, sub { $hosts->mend });
+remedy_ok(
+	'cannot_stream',
+	\@all,
+	qr/Open TCP port/,
+	sub {
+		my ($command) = @_;
+		run_in_network($one, $command =~ s/THIS_HOST/db$_/r)
+		  foreach $primary, $other;
+	});
+
+run_in_network($one, "iptables -A INPUT -p udp -s db$other -j DROP");
+remedy_ok(
+	'udp_blocked', \@all,
+	qr/Open UDP port \d+ on db$one /,
+	sub { run_in_network($one, $_[0]) });
 
 # A slow server is not behind a firewall.
 settle();
@@ -100,10 +123,7 @@ like(
 	'... which names it, and no force') foreach qw(list check);
 like((ctl('list', '--verbose', @all))[1],
 	qr/\[isolated\]/, '--verbose has the consequences');
-remedy_ok(
-	'udp_blocked', \@all,
-	qr/Open UDP port/,
-	sub { $hosts->drop($primary) });
+$hosts->drop($primary);
 
 #
 # A pause keeps the others from taking over.

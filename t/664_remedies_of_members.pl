@@ -42,7 +42,26 @@ run_ctl('pg_leaderctl min-copies 2',
 	"pg_leaderctl alter $other --role=replica");
 remedy_ok('too_few_nodes', $all, qr/third node.*--role=voter/, \&run_ctl);
 
-$cluster->stop('immediate', $cluster->ids);
+#
+# A host is lost, and a new one takes its place.
+#
+$cluster->wait_until_healthy;
+$cluster->stop('immediate', $one);
+$cluster->make_server(3, role => 'voter');
+$cluster->empty_data(3);
+remedy_ok(
+	'node_down',
+	$all,
+	qr/permanently lost/,
+	sub {
+		my (undef, @words) = split ' ',
+		  $_[1] =~ s/FILE/$cluster->join_file($primary)/er;
+		is(($cluster->try_set_up(3, @words))[0], 0, "$_[1] works");
+	});
+is($cluster->value(3, 'SELECT pg_leader_node_id()'),
+	$one, '... and the new host has the ID of the lost one');
+
+$cluster->stop('immediate', $primary, $other, 3);
 
 #
 # Two voters and a witness.  The leader suspends a voter that is down.
@@ -104,11 +123,10 @@ remedy_ok(
 	[ '-t', 20, '-d', $cluster->connstr(2) ],
 	qr/pg_leaderctl join/,
 	sub {
-		is( (   $cluster->try_set_up(
-					2, 'join', $cluster->join_file($one),
-					'--role=witness'))[0],
-			0,
-			'join works');
+		my (undef, @words) = split ' ',
+		  $_[0] =~ s/FILE/$cluster->join_file($one)/er;
+		is(($cluster->try_set_up(2, @words, '--role=witness'))[0],
+			0, "$_[0] works");
 	});
 $cluster->stop('immediate', $one, 2);
 

@@ -20,6 +20,14 @@ my @critical = (
 	'node_down', 'cluster_given_up');
 cmp_ok(scalar @critical, '>', 20, 'the critical findings are found');
 ok($cases{$_}, "$_ has a call of remedy_ok()") foreach @critical;
+is_deeply(
+	[
+		map    { /\A\w+, "(\w+)"/ }
+		  grep { /SEVERITY_CRITICAL/ && !/\\"/ } split /^FINDING\(/m,
+		$list
+	],
+	[],
+	'each critical remedy names a command');
 
 is_deeply(
 	[ grep { $page !~ /<a id="$_">/ } $list =~ /^FINDING\(\w+, "(\w+)"/mg ],

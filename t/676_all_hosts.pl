@@ -66,7 +66,8 @@ foreach my $arguments (
 	sub { 'switchover' },
 	sub { 'switchover', standby() },
 	sub { 'transfer',   standby() },
-	sub { 'step-down',  '-d', $cluster->connstr($cluster->ids) })
+	sub { 'step-down' },
+	sub { 'step-down', '-d', $cluster->connstr($cluster->ids) })
 {
 	$cluster->wait_until_healthy;
 	my $output = play_ok(\@all, 1, $arguments->())->output;
@@ -76,6 +77,7 @@ foreach my $arguments (
 }
 
 $cluster->wait_until_healthy;
+play_ok(\@all, 0, $_) foreach qw(list check history nodes peers wait);
 play_ok(\@all, 0, @$_)
   foreach ['pause'], ['resume'], [qw(min-copies 2)], [qw(min-copies 1)],
   [qw(alter 2 --name=third)], ['init'], ['store-membership'];
@@ -98,6 +100,24 @@ play_ok([0],   0, qw(remove fourth));
 my $primary = $cluster->wait_for_primary;
 my $play    = play_ok([ $cluster->standbys($primary) ], 0, 'reinit');
 is($play->outages, '', '... and clones one standby at a time');
+
+# The first clone waits for its checkpoint, so the second run begins while that node is away.
+$primary = $cluster->wait_until_healthy;
+my ($early, $late) = $cluster->standbys($primary);
+my $checkpointer = $cluster->value($primary,
+	q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'});
+kill 'STOP', $checkpointer;
+my $first = PgLeader::Playbook->start($cluster, [$early], 'reinit');
+$cluster->wait_for_sql($late,
+	"SELECT NOT reachable FROM pg_leader_peers WHERE node_id = $early");
+$play = PgLeader::Playbook->start($cluster, [$late], 'reinit');
+$cluster->wait_for(
+	sub { $play->has_ended || $play->output =~ /waiting for another node/ },
+	'the late run to wait');
+kill 'CONT', $checkpointer;
+is($play->finish->statuses . $first->finish->statuses . $play->outages,
+	'00', 'a late "reinit" waits for the clone of another node')
+  or diag $play->output;
 
 $cluster->wait_until_healthy;
 play_ok(\@all, 1, 'switchover', '--zone=z' . standby(), '--yes');

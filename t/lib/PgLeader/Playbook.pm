@@ -31,6 +31,20 @@ SELECT 1 + (SELECT count(DISTINCT n.node_id) FROM pg_stat_replication, pg_leader
 FROM pg_leader_status WHERE takes_writes
 END
 
+our @host_names;
+
+sub _launcher
+{
+	my ($database, $id) = @_;
+
+	return $database->launcher($id) unless @host_names;
+	return (
+		$database->launcher($id),
+		qw(unshare --user --map-current-user --keep-caps --uts sh -c),
+		'hostname "$0" && exec "$@"',
+		$host_names[$id]);
+}
+
 =head1 METHODS
 
 =over
@@ -39,6 +53,9 @@ END
 
 Starts the command on the hosts of these nodes.  An argument that is a function is called with the ID,
 and returns arguments.  Without IDs, the object only watches.
+
+The hosts have one name, unless C<@PgLeader::Playbook::host_names> gives one for each ID.  A command
+that begins after another has ended repeats it only on the same host.
 
 =cut
 
@@ -64,11 +81,11 @@ sub start
 		my @own = map { ref $_ ? $_->($id) : $_ } @arguments;
 
 		unshift @own, '--pgdata=' . $database->node($id)->data_dir
-		  unless grep { $_ eq '-d' } @own;
+		  unless grep { $_ eq '-d' || $_ eq 'secret' } @own;
 
 		# The commands for a local server have no such option.
 		push @own, '--node-timeout=30'
-		  unless $arguments[0] =~ /^(?:init|join|reinit|leave)$/;
+		  unless $arguments[0] =~ /^(?:init|join|reinit|leave|secret)$/;
 
 		# Each waits for a line, so that all begin together even on a busy machine.
 		pipe my $gate, $run->{opener} or die "could not create a pipe: $!";
@@ -76,7 +93,7 @@ sub start
 			[
 				'sh',                      '-c',
 				'read -r go && exec "$@"', 'sh',
-				$database->launcher($id),  'pg_leaderctl',
+				_launcher($database, $id), 'pg_leaderctl',
 				@own
 			],
 			'<', $gate, '>&',

@@ -29,8 +29,8 @@ our @EXPORT = qw(remedy_ok causes_ok);
 
 Waits until C<pg_leaderctl check> with these arguments has findings with all the codes, which
 are separated by blanks.  The remedy is that of the first code's cause, or with C<own> its own,
-and has to match the pattern.  The action gets the commands that the remedy has in quotes.  Then
-the findings have to go away.  C<also> returns further codes, such as a server's own.
+and has to match the pattern.  The action gets the commands that the remedy has in quotes, of which
+there has to be one.  Then the findings have to go away.  C<also> returns further codes, such as a server's own.
 
 =cut
 
@@ -64,7 +64,9 @@ sub remedy_ok
 	  or die "waited in vain for $codes, with a remedy like $pattern: ",
 	  explain \@findings;
 
-	$action->($remedy =~ /"(.*?)"/g);
+	my @commands = $remedy =~ /"(.*?)"/g
+	  or die "the remedy of $codes names no command: $remedy";
+	$action->(@commands);
 	ok(PgLeader::Process::poll(sub { $count_present->() == 0 }),
 		"$codes: gone after its remedy")
 	  or die explain \@findings;
