@@ -33,7 +33,6 @@
 #define WATCH_INTERVAL_US	20000
 
 static bool was_root = false;
-static const char *preloaded = NULL;
 static SimpleStringList next_variables;
 
 void
@@ -77,16 +76,7 @@ reduce_environment(void)
 			*kept++ = *variable;
 	}
 	*kept = NULL;
-	if (preloaded && !getenv("LD_PRELOAD"))
-		setenv("LD_PRELOAD", preloaded, 1);
-	else if (preloaded && !strstr(getenv("LD_PRELOAD"), preloaded))
-		setenv("LD_PRELOAD", psprintf("%s:%s", getenv("LD_PRELOAD"), preloaded), 1);
-}
-
-void
-ctl_program_preload(const char *library)
-{
-	preloaded = library;
+	ctl_user_preload_name();
 }
 
 void

@@ -25,9 +25,6 @@ extern void ctl_program_become_user(uid_t user);
 /* After that: they get all after all.  The environment of a container is meant for its server. */
 extern void ctl_program_keep_environment(void);
 
-/* All programs get that library in LD_PRELOAD from now on. */
-extern void ctl_program_preload(const char *library);
-
 /* Becomes that program, which is named by its path. */
 extern void ctl_program_execute(const char *const *arguments);
 

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "bin/node/files.h"
-#include "bin/node/program.h"
 #include "bin/node/user.h"
 #include "common/string.h"
 
@@ -22,6 +21,7 @@
 #define NAME_LIBRARY	"pg_leader_user_name.so"
 
 static const char *chosen_role = NULL;
+static const char *name_library = NULL;
 static struct passwd nameless = {.pw_name = USUAL_NAME,.pw_gid = NO_GROUP,.pw_dir = "/"};
 
 static bool
@@ -103,5 +103,14 @@ ctl_user_lend_name(const char *postgres)
 	if (has_name())
 		return;
 	get_pkglib_path(resolved ? resolved : postgres, directory);
-	ctl_program_preload(ctl_path(directory, NAME_LIBRARY));
+	name_library = ctl_path(directory, NAME_LIBRARY);
+}
+
+void
+ctl_user_preload_name(void)
+{
+	const char *others = variable("LD_PRELOAD");
+
+	if (name_library && !(others && strstr(others, name_library)))
+		setenv("LD_PRELOAD", others ? psprintf("%s:%s", others, name_library) : name_library, 1);
 }

@@ -32,4 +32,7 @@ extern bool ctl_user_take_groups(const struct passwd *entry);
 /* If our own ID has no name, it gets one in all programs that are started from now on.  "postgres" is a path. */
 extern void ctl_user_lend_name(const char *postgres);
 
+/* Before such a program is executed: completes its environment. */
+extern void ctl_user_preload_name(void);
+
 #endif							/* CTL_USER_H */
