@@ -93,7 +93,8 @@ check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PG
 	{
 		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, reached))
 			return refuse("It may belong to a cluster that has a leader, or have newer data.",
-						  "Wait until it has started, or fix the network.  To go on without it, stop it.",
+						  "Wait until it has started, or fix the network.  To go on without it, stop it.  "
+						  "For a drill on copies, leave it running, and block its port on this host.",
 						  psprintf("server %s runs, but this node cannot reach it", cell->val));
 	}
 	return NULL;

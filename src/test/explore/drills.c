@@ -7,7 +7,7 @@
  * which nothing is blocked.  Datagrams pass the receiver's gates: source address, session
  * (wire/session.h) and offers (wire/offers.h).  The search takes every combination of:
  *
- * * the nodes whose disks are copied, with all their state;
+ * * the nodes that are copied, as snapshots with all their state, or as files;
  * * one of these whose name still leads to production in the drill, or none;
  * * copies that reach production from addresses of their own, or from those of their originals;
  * * what the drill does: nothing, a force on any copy, or a change of its membership;
@@ -82,6 +82,7 @@ typedef struct Network
 	unsigned	copied;
 	unsigned	misled;			/* copied, but the name leads to the original */
 	bool		shares_hosts;
+	bool		has_files;		/* the copies know that they are such */
 	unsigned	renumbered;		/* real nodes whose names lead to other hosts
 								 * now */
 	uint64_t	steps;
@@ -443,25 +444,29 @@ try_faults(const Network *network, const RaftMembership *before, int what)
 		suffer(copy, fault);
 		result->states++;
 		if ((result->broken = find_harm(copy, before, fault)) != NULL)
-			printf("broken: %s\ncopies 0x%x, misled 0x%x, from %s hosts, act %d, fault %d\n",
-				   result->broken, network->copied,
-				   network->misled, network->shares_hosts ? "production's" : "their own", what, fault);
+			printf("broken: %s\n%s 0x%x, misled 0x%x, from %s hosts, act %d, fault %d\n", result->broken,
+				   network->has_files ? "files" : "snapshots", network->copied, network->misled,
+				   network->shares_hosts ? "production's" : "their own", what, fault);
 		free_network(copy);
 	}
 }
 
 static void
-try_drills(const Network *start, unsigned copied, unsigned misled, bool shares_hosts)
+try_drills(const Network *start, unsigned copied, unsigned misled, bool shares_hosts, bool has_files)
 {
 	Network    *network = copy_network(start);
 
 	network->copied = copied;
 	network->misled = misled;
 	network->shares_hosts = shares_hosts;
+	network->has_files = has_files;
 	for (int32_t id = 0; id < bounds->node_count; id++)
 	{
-		if ((copied & SMALL_BIT(id)) != 0)
-			small_start(network->sides[DRILL], id);
+		if ((copied & SMALL_BIT(id)) == 0)
+			continue;
+		if (has_files)
+			small_copy_state(network->sides[DRILL], id);
+		small_start(network->sides[DRILL], id);
 	}
 	run(network, PHASE_MS);
 	for (int what = ACT_NONE; what < ACT_FORCE + bounds->node_count && result->broken == NULL; what++)
@@ -581,8 +586,8 @@ drills_search(const ExploreBounds *of_run, ExploreResult *outcome)
 
 			if ((misled & ~copied) != 0)
 				continue;
-			try_drills(start, copied, misled, false);
-			try_drills(start, copied, misled, true);
+			for (int kind = 0; kind < 4; kind++)
+				try_drills(start, copied, misled, (kind & 1) != 0, (kind & 2) != 0);
 		}
 	}
 	for (int32_t id = 0; id < bounds->node_count; id++)
