@@ -65,18 +65,17 @@ my $standby = a_standby();
 
 # --- Commands in a standby's container
 
-is( (
-		$nodes->command(
+is( (   $nodes->command(
 			$standby, qw(pg_leaderctl wait --for=writable --timeout=60)))[0],
 	0,
 	'"wait" finds the primary');
-is( (
-		$nodes->command(
+is( (   $nodes->command(
 			$standby, qw(pg_leaderctl wait --for=writable --timeout=0)))[0],
 	1,
 	'... but a health check is about this server');
-is(($nodes->command($standby, qw(pg_leaderctl config set work_mem=5MB)))[0],
-	0, 'a setting is shared');
+is( ($nodes->command($standby, qw(pg_leaderctl config set work_mem=5MB)))[0],
+	0,
+	'a setting is shared');
 
 # --- Options that come and go
 
@@ -112,7 +111,7 @@ like(
 
 replace($standby);
 is($nodes->sql($standby, $settings),
-	$before, 	'the former options take it all back');
+	$before, 'the former options take it all back');
 is(is_pending($standby), 0, '... and nothing waits any more');
 
 # As if a start with that option had been killed before it could record it.
@@ -131,11 +130,12 @@ is( $nodes->sql(
 # --- TLS, in one rolling update
 
 my $primary = $nodes->await_primary;
-my @order = ((grep { $_ != $primary } 0 .. 2), $primary);
+my @order   = ((grep { $_ != $primary } 0 .. 2), $primary);
 
 replace($_, @tls) foreach @order[ 0, 1 ];
-is(join(' ', map { sslmode($_) . is_pending($_) } @order[ 0, 1 ]),
-	'prefer1 prefer1', 'no node demands TLS while one lacks it');
+is( join(' ', map { sslmode($_) . is_pending($_) } @order[ 0, 1 ]),
+	'prefer1 prefer1',
+	'no node demands TLS while one lacks it');
 replace($order[2], @tls);
 foreach my $id (0 .. 2)
 {
@@ -155,7 +155,7 @@ $nodes->await(
 $standby = a_standby();
 $nodes->stop($standby, 'INT');
 $nodes->start($standby, '--sslmode=verify-full');
-ok( $nodes->stop($standby) == 1 && $nodes->said($standby) =~ /ssl is off/,
+ok($nodes->stop($standby) == 1 && $nodes->said($standby) =~ /ssl is off/,
 	'a demand without a certificate is refused');
 
 # Version 0.4 has kept the demand when its option was removed, and has not recorded that.

@@ -25,6 +25,7 @@ use strict;
 use warnings;
 
 use File::Path qw(make_path);
+use File::Spec;
 use IPC::Run;
 use PgLeader::Cluster::Servers ();
 use PgLeader::Process;
@@ -49,7 +50,7 @@ program of the nodes.
 sub new
 {
 	my ($class) = @_;
-	my $folder = PostgreSQL::Test::Utils::tempdir();
+	my $folder = File::Spec->rel2abs(PostgreSQL::Test::Utils::tempdir());
 	my ($port, $udp_port) = (0, 0);
 
 	($port, $udp_port) =
@@ -126,9 +127,7 @@ sub start
 		],
 		'<',
 		'/dev/null',
-		'>>',
-		$log,
-		'2>&1');
+		'>>', $log, '2>&1');
 	return;
 }
 
