@@ -40,6 +40,7 @@ services:
     <<: *common
     entrypoint: [haproxy, -W, -db, -f, /etc/haproxy/haproxy.cfg]
     environment: {DB0: db0, DB1: db1, DB2: db2}
+    stop_grace_period: 10s
     ports: ["127.0.0.1:5000:5000", "127.0.0.1:5001:5001"]
 
 volumes:
