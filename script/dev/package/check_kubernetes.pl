@@ -74,6 +74,13 @@ sub await_all
 			my $present = api(GET => $set);
 			my $status  = $present->{status};
 
+			# As the manual advises, since the controller backs off after each refusal.
+			api(PATCH => $set,
+				{
+					metadata =>
+					  { annotations => { retry => '' . int(time / 5) } }
+				}) if ($status->{readyReplicas} // 0) == 3;
+
 			return $status->{observedGeneration} ==
 			  $present->{metadata}{generation}
 			  && ($status->{updatedReplicas} // 0) == 3
