@@ -139,6 +139,13 @@ sub sql
 	return $rows;
 }
 
+# As sql(), for a query that has rows.  A busy machine may miss the time limit of a connection.
+sub answer_to
+{
+	my ($query, $where) = @_;
+	return wait_for("an answer to $query", sub { sql($query, $where) });
+}
+
 sub database_in
 {
 	my ($node) = @_;
@@ -202,8 +209,9 @@ sub is_whole
 	  wait_for('all rows',
 		sub { sql('SELECT id FROM written WHERE NOT pg_is_in_recovery()') });
 	my @databases = uniq
-	  map { sql('SELECT system_identifier FROM pg_control_system()', $_) }
-	  @nodes;
+	  map {
+		answer_to('SELECT system_identifier FROM pg_control_system()', $_)
+	  } @nodes;
 	my $gap =
 	  max map { $rows[$_][2] - $rows[ $_ - 1 ][2] } $checked + 1 .. $#rows;
 
@@ -336,11 +344,11 @@ sub is_undisturbed
 	my ($node, $about, $function) = @_;
 	my $query =
 	  "SELECT backend_start FROM pg_stat_activity WHERE backend_type = 'checkpointer' AND NOT pg_is_in_recovery()";
-	my $start = sql($query, $node) or die "$node->{name} is no primary\n";
+	my $start = answer_to($query, $node);
 
 	$function->();
 	await_rows();
-	is(sql($query, $node), $start, "$about leaves the primary running");
+	is(answer_to($query, $node), $start, "$about leaves the primary running");
 	unlike(
 		$node->execute('cat /proc/[0-9]*/stat 2>&1 || true'),
 		qr/\((?:psql|pg_leaderctl|sh)\) Z /,
@@ -702,7 +710,7 @@ sub check_tls
 			}),
 		'all nodes demand TLS, and stream with it');
 	update_in_turn('TLS turned off', undef);
-	is(sql($streams), "f\nf", 'the nodes stream without TLS');
+	is(answer_to($streams), "f\nf", 'the nodes stream without TLS');
 	return;
 }
 
