@@ -6,6 +6,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Ctl;
 use PgLeader::Files;
 use PgLeader::Remedies;
 use PostgreSQL::Test::Utils;
@@ -31,6 +32,35 @@ sub run_sql
 
 	cmp_ok(scalar @statements, '>', 0, 'the remedy has a statement');
 	$database->ask($id, $_) foreach @statements;
+	return;
+}
+
+# Runs the commands of a remedy as on that node's host, after these replacements.
+sub run_on
+{
+	my ($id, $replacements, @commands) = @_;
+
+	foreach my $command (@commands)
+	{
+		$command =~ s/\Q$_\E/$replacements->{$_}/ foreach keys %$replacements;
+		my ($program, @words) = split ' ', $command;
+
+		if ($program eq 'pg_leaderctl')
+		{
+			is((ctl(@words, '-D', $database->node($id)->data_dir))[0],
+				0, "$command works");
+		}
+		elsif ($program =~ /\A[A-Z]/)
+		{
+			$database->ask($id, $command);
+		}
+		else
+		{
+			local @ENV{qw(PGHOST PGPORT)} =
+			  map { $database->node($id)->$_ } qw(host port);
+			system_or_bail($program, @words);
+		}
+	}
 	return;
 }
 
@@ -88,6 +118,14 @@ remedy_ok('commits_waiting cannot_stream',
 	$all, qr/pg_hba\.conf/,
 	sub { replace($path, $text); run_sql($primary, @_) });
 
+$database->wait_until_healthy;
+$path = $database->node_directory($one) . '/pgpass';
+replace($path, "*:*:*:pgleader:wrong\n");
+remedy_ok(
+	'cannot_stream', $all,
+	qr/password file/,
+	sub { run_on($one, { FILE => $database->join_file($primary) }, @_) });
+
 #
 # What only a restart changes
 #
@@ -101,8 +139,8 @@ remedy_ok(
 	$all,
 	qr/listen_addresses/,
 	sub {
-		$database->ask($one, 'ALTER SYSTEM RESET listen_addresses');
-		$database->restart($one);
+		my (undef, @if_it_runs) = @_;
+		run_on($one, { '*' => '127.0.0.1', NODE => $one }, @if_it_runs);
 	});
 $database->ask($primary,
 	q{SELECT pg_create_logical_replication_slot('feed', 'pgoutput')});
@@ -111,8 +149,8 @@ remedy_ok(
 	$all,
 	qr/Remove the cause/,
 	sub {
-		$database->ask($one, 'ALTER SYSTEM RESET wal_level');
-		$database->restart($one);
+		run_on($one,
+			{ NAME => 'wal_level', VALUE => 'logical', NODE => $one }, @_);
 	});
 $database->ask($primary, q{SELECT pg_drop_replication_slot('feed')});
 
@@ -134,21 +172,24 @@ CREATE COLLATION own (locale = 'C');
 UPDATE pg_collation SET collctype = 'own_locale' WHERE collname = 'own';
 CREATE COLLATION outdated (provider = icu, locale = 'de', version = '1')
 END
+
+# A test cannot install a package.
 remedy_ok(
 	'library_missing', $all,
 	qr/Install the package/,
 	sub { append_to_file(file_of($one, 'extra'), 'code') });
 remedy_ok(
-	'locale_missing', $all,
-	qr/Install that locale/,
-	sub { install_locale($one) });
-remedy_ok(
-	'collation_version',
+	'locale_missing',
 	$all,
-	qr/refresh the collation version/,
+	qr/Install that locale/,
 	sub {
-		$database->ask($primary, 'ALTER COLLATION outdated REFRESH VERSION');
+		return install_locale($one) unless -d '/usr/share/i18n/locales';
+		run_on($one, { 'de_DE.UTF-8' => file_of($one, 'own_locale') }, @_);
 	});
+remedy_ok(
+	'collation_version', $all,
+	qr/refresh the collation version/,
+	sub { run_on($primary, { NAME => 'outdated' }, @_[ 0, 1 ]) });
 
 #
 # Disks
@@ -172,13 +213,24 @@ remedy_ok(
 	$all,
 	qr/Mount its volume/,
 	sub {
-		rename file_of($one, 'aside'), file_of($one, 'volume')
-		  or die "could not rename: $!";
+		my $volume = file_of($one, 'volume');
+
+		mkdir $volume, 0700;
+		append_to_file("$disks[$one].fstab",
+			"$disks[$one] $volume none bind\n");
+		run_on($one, { '--all' => "--all --fstab $disks[$one].fstab" }, @_);
+		unlink "$disks[$one].fstab";
 	});
 
 system "cat /dev/zero >'$disks[$one]/filler' 2>/dev/null";
-remedy_ok('disk_full', $all, qr/Free space/,
-	sub { unlink "$disks[$one]/filler" });
+remedy_ok(
+	'disk_full',
+	$all,
+	qr/Free space/,
+	sub {
+		run_on($one, { DIRECTORY => $disks[$one] }, @_);
+		unlink "$disks[$one]/filler";
+	});
 
 my $session = $database->open_session($primary,
 		'SET temp_tablespaces = small; SET temp_buffers = 100;'
@@ -188,8 +240,9 @@ system "cat /dev/zero >'$disks[$primary]/filler' 2>/dev/null";
 remedy_ok(
 	'disk_filled_by_sessions', $all,
 	qr/End the sessions/,
-	sub { $session->close });
+	sub { run_on($primary, {}, @_) });
 
 $database->stop('immediate', $database->ids);
-system_or_bail('umount', '--lazy', $_) foreach @disks;
+system_or_bail('umount', '--lazy', $_)
+  foreach file_of($one, 'volume'), @disks;
 done_testing();

@@ -1,0 +1,198 @@
+# A playbook's run that begins after those of the other hosts have ended.
+#
+# If this broke, a playbook with more hosts than forks would restart nodes or move the primary several
+# times, or give each node another secret.  Or a command that is repeated on purpose would do nothing.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use IPC::Run;
+use List::Util qw(uniq);
+use PgLeader::Cluster;
+use PgLeader::Playbook;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $problem = `unshare --user --map-current-user --uts true 2>&1`;
+plan skip_all => "an ordinary user cannot name a host here: $problem"
+  if $? != 0;
+@PgLeader::Playbook::host_names = qw(db0 db1 db2);
+
+my $cluster = PgLeader::Cluster->new;
+my $primary = $cluster->start_database;
+
+sub changes
+{
+	return $cluster->ask_primary(
+		'SELECT count(*) FROM pg_leader_primary_changes')->[0][0];
+}
+
+sub play
+{
+	my ($hosts, @arguments) = @_;
+	my $play = PgLeader::Playbook->start($cluster, $hosts, @arguments);
+
+	return $play->finish;
+}
+
+# Runs the command on one host after the other.  Returns the exit statuses, and the changes of primary.
+sub in_sequence
+{
+	my ($hosts, @arguments) = @_;
+	my $changes  = changes();
+	my @statuses = map { play([$_], @arguments)->statuses } @$hosts;
+
+	return "@statuses: " . (changes() - $changes);
+}
+
+# Rewrites the note of each server.
+sub edit_notes
+{
+	my ($pattern, $replacement) = @_;
+
+	$cluster->ask($_,
+		"SELECT pg_leader_run_note(regexp_replace(pg_leader_run_note(NULL), '$pattern', $replacement))"
+	) foreach $cluster->ids;
+	return;
+}
+
+# A busy machine may need more time between two runs than a playbook has.
+sub date_notes
+{
+	my ($age_s) = @_;
+	my $then =
+	  "to_hex((1000 * (extract(epoch FROM now()) - $age_s))::bigint)";
+
+	return edit_notes('^\w+ \w+', "$then || ' ' || $then");
+}
+
+#
+# Changes of primary
+#
+is(in_sequence([ 0, 1 ], 'switchover'),
+	'0 0: 1', 'a late switchover does nothing');
+$cluster->wait_until_healthy;
+date_notes(5);
+like(
+	play([2], 'switchover')->output,
+	qr/another host has just run this command.*already the primary/s,
+	'... and says why');
+is(in_sequence([2], 'switchover'),
+	'0: 1', 'a host that has had its run repeats the command');
+
+$cluster->wait_until_healthy;
+date_notes(16);
+is(in_sequence([0], 'switchover'),
+	'0: 1', 'so does another host after a while');
+
+$primary = $cluster->wait_until_healthy;
+date_notes(0);
+my $changes = changes();
+IPC::Run::run(
+	[ qw(pg_leaderctl switchover -t 30 -D), $cluster->node(1)->data_dir ],
+	'<', \undef, '>pty>', \my $output);
+is(changes() - $changes, 1, '... and a user at a terminal') or diag $output;
+
+$primary = $cluster->wait_until_healthy;
+is(in_sequence([ $primary, $cluster->others($primary) ], 'step-down'),
+	'0 0 0: 1', 'the next primary does not step down for a late run');
+
+#
+# Restarts
+#
+$cluster->wait_until_healthy;
+my $watch = PgLeader::Playbook->start($cluster, []);
+is(in_sequence([ 0 .. 2 ], 'restart'), '0 0 0: 1', 'late restarts succeed');
+is($watch->restarts,                   '1 1 1',    '... and restart nothing');
+
+#
+# Who may leave a note
+#
+$cluster->ask_primary('CREATE ROLE watcher IN ROLE pg_monitor');
+$primary = $cluster->wait_for_primary;
+my $session = $cluster->open_session($primary, 'SET ROLE watcher');
+is($session->query(q{SELECT pg_leader_run_note('mine') IS NULL})->[0][0],
+	't', 'a role that only watches gets no note');
+$session->close;
+like($cluster->value($primary, 'SELECT pg_leader_run_note(NULL)'),
+	qr/^\w+ \w+ /, '... and replaces none');
+
+#
+# The removal of a node that has no name
+#
+my $port = PgLeader::Cluster::Servers::free_udp_port();
+is(in_sequence([ 0, 1 ], 'add', "127.0.0.1:$port", '--role=replica'),
+	'0 0: 0', 'a late "add" succeeds');
+is(in_sequence([ 0, 1, 1 ], qw(remove 3)),
+	'0 0 1: 0', '... and so does a late "remove", but no repeated one');
+is(in_sequence([ 0, 1 ], qw(remove 7)),
+	'1 1: 0', '... and none that has failed on another host');
+
+#
+# The secret
+#
+sub file_of { return $cluster->node_directory($_[0]) . '/secret' }
+
+sub secrets
+{
+	return uniq map { slurp_file(file_of($_)) } $cluster->ids;
+}
+
+sub add_secret
+{
+	is( play([ 0, 1 ], qw(secret add), \&file_of)->output
+		  . play([2], qw(secret add), \&file_of)->output,
+		'',
+		'"secret add" prints nothing');
+	is(scalar secrets(), 1, '... and gives all hosts the same file');
+	return (split /\n/, (secrets())[0])[1];
+}
+
+my ($old) = secrets();
+my $first = add_secret();
+like($first, qr/\A[0-9a-f]{64}\z/, '... with one more secret');
+unlike($cluster->value(0, 'SELECT pg_leader_run_note(NULL)'),
+	qr/$first/, '... which no server was told');
+play([ 0 .. 2 ], qw(secret drop), \&file_of);
+is_deeply([ secrets() ], [$old], '"secret drop" takes it back');
+
+my $second = add_secret();
+isnt($second, $first, '... which does not follow from the old one');
+play([ 0 .. 2 ], 'secret', $_, \&file_of) foreach qw(use drop);
+is_deeply([ secrets() ],
+	["$second\n"], 'the rotation ends with the new secret');
+
+#
+# The removal of a host that has a run too
+#
+$primary = $cluster->wait_until_healthy;
+my ($kept, $removed) = $cluster->standbys($primary);
+is(in_sequence([ $primary, $removed, $kept ], 'remove', $removed),
+	'0 0 0: 0', 'a late "remove" succeeds on the removed host');
+
+#
+# pg_leaderctl 0.4, which a playbook may find on some hosts, adds the names of nodes itself.
+#
+$cluster->stop('immediate', $kept);
+my $findings =
+  q{SELECT string_agg(f::text, ' ') FROM pg_leader_findings AS f};
+$cluster->wait_for_sql($primary, "SELECT ($findings) ~ 'node $kept [(]'");
+is( $cluster->node($primary)->safe_psql(
+		'postgres',
+		"SET pg_leaderctl.invoker = 'somebody'; SELECT ($findings) ~ 'node $kept [a-z]', ($findings) ~ 'node $kept [(]'"
+	),
+	't|f',
+	'version 0.4 gets findings without names');
+
+$cluster->stop('immediate', $primary, $removed);
+my $alone =
+  PgLeader::Playbook->start($cluster, [0], qw(secret add), \&file_of);
+$cluster->wait_for(sub { $alone->has_ended }, 'the end of "secret add"');
+like(
+	$alone->output,
+	qr/warning: too few servers.*Copy this file/s,
+	'without servers, it says what is left to do');
+
+done_testing();
