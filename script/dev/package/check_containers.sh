@@ -78,6 +78,8 @@ build_image()
 	builder inspect --type image localhost/base >/dev/null 2>&1 || make_base
 	quietly builder "${build[@]}" --target tools -t localhost/tools .
 	quietly builder "${build[@]}" -t localhost/pg_leader .
+	# An interrupted build leaves its container, which would keep its layers.
+	quietly builder rm --all
 	quietly builder rmi --prune
 }
 
