@@ -693,12 +693,14 @@ sub check_tls
 {
 	my $streams =
 	  'SELECT ssl FROM pg_stat_replication JOIN pg_stat_ssl USING (pid)';
+	my @certificate =
+	  qw(--set=ssl=on --set=ssl_cert_file=/tls/tls.crt --set=ssl_key_file=/tls/tls.key);
 
 	update_in_turn(
 		'TLS turned on',
 		[
-			qw(--set=ssl=on --set=ssl_cert_file=/tls/tls.crt --set=ssl_key_file=/tls/tls.key
-			  --sslmode=verify-full --sslrootcert=/tls/tls.crt)
+			@certificate,
+			qw(--sslmode=verify-full --sslrootcert=/tls/tls.crt)
 		]);
 	ok( wait_for(
 			'TLS',
@@ -709,7 +711,8 @@ sub check_tls
 				  @nodes;
 			}),
 		'all nodes demand TLS, and stream with it');
-	update_in_turn('TLS turned off', undef);
+	update_in_turn('TLS no longer demanded', \@certificate);
+	update_in_turn('TLS turned off',         undef);
 	is(answer_to($streams), "f\nf", 'the nodes stream without TLS');
 	return;
 }
