@@ -60,8 +60,8 @@ foreach my $case (
 	[ 'recovery_min_apply_delay=1h',                   qr/cannot be shared/ ],
 	[ 'default_transaction_isolation=serializable',    qr/in a hot standby/ ],
 	[ 'default_transaction_read_only=on',              qr/accept no writes/ ],
-	[ 'statement_timeout=60',   qr/statement timeout; is a unit missing/ ],
-	[ 'idle_session_timeout=1', qr/session could not work/ ],
+	[ 'statement_timeout=60',     qr/statement timeout; is a unit missing/ ],
+	[ 'idle_session_timeout=600', qr/unit missing/ ],
 	[ 'idle_in_transaction_session_timeout=30', qr/session could not work/ ],
 	has_setting('transaction_timeout')
 	? [ 'transaction_timeout=30', qr/session could not work/ ]
@@ -155,13 +155,26 @@ setting_ok(
 	work_mem => '4MB',
 	'in SQL, the whole transaction is undone when a node refuses');
 
+# In SQL, only the primary tries a value.  Its own defaults must not hide the outcome.
 $cluster->ask_primary(
-	q{SELECT pg_leader_set_config('default_transaction_isolation', 'serializable')}
-);
-$cluster->wait_for_sql($_,
-	q{SELECT node_version = 4 AND refusal ~ 'in a hot standby' FROM pg_leader_fetch_config()}
-) foreach $cluster->ids;
-pass('so is a value with which only the sessions of standbys fail');
+	'ALTER ROLE pgleader SET default_transaction_read_only = on');
+foreach my $case (
+	[ 'default_transaction_isolation', 'serializable', qr/in a hot standby/ ],
+	[ 'statement_timeout',             '60',           qr/statement timeout/ ]
+  )
+{
+	my ($name, $value, $pattern) = @$case;
+
+	like(
+		join(
+			' ',
+			$cluster->error(
+				$primary, "SELECT pg_leader_set_config('$name', '$value')")),
+		$pattern,
+		"the primary alone refuses $name = $value");
+}
+$cluster->ask_primary(
+	'ALTER ROLE pgleader RESET default_transaction_read_only');
 typed_ok(
 	$cluster, 1, [qw(config set db_user_namespace=on)],
 	1,

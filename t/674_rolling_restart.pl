@@ -57,6 +57,13 @@ push @sessions,
 	1,
 	q{SELECT count(*) FROM pg_stat_activity WHERE backend_type = 'client backend'}
   ) < 12;
+like(
+	(   $cluster->error(
+			1,
+			q{SELECT pg_leader_set_config('default_transaction_read_only', 'on')}
+		))[0],
+	qr/could not serve clients/,
+	'a primary that is full still tries a value in a session');
 $cluster->ask(1, q{SELECT pg_leader_reset_config('max_connections')});
 $cluster->wait_for_sql($_,
 	q{SELECT state = 'pending restart' FROM pg_leader_config})

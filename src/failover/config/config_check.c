@@ -58,7 +58,7 @@ static const char *const per_node[] = {
 static const char *const irrevocable[] = {"allow_alter_system", "client_encoding", "recovery_end_command", NULL};
 
 /*
- * Below these values, elections, streams or queries fail only now and then.  So a change would pass each
+ * Below these values, elections, streams or sessions fail only now and then.  So a change would pass each
  * trial, and later break the commit that is to undo it.  In the setting's own unit; 0 turns a limit off.
  */
 static const struct
@@ -67,6 +67,7 @@ static const struct
 	int			least;
 	const char *shown;
 }			floors[] = {
+	{"idle_session_timeout", 1000, "1s"},
 	{"pg_leader.election_timeout_min", 200, "200ms"},
 	{"shared_buffers", 1024 * 1024 / BLCKSZ, "1MB"},
 	{"tcp_user_timeout", 1000, "1s"},

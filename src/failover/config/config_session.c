@@ -83,7 +83,16 @@ take_time(Client *client)
 	(void) client_ask(client, psprintf("SELECT pg_catalog.pg_sleep(%g)", PAUSE_MS / 1000.0));
 }
 
-/* It reads a view that the administrator needs.  A standby, too, must be set to accept writes once it is promoted. */
+static bool
+shows(Client *client, const char *name, const char *value)
+{
+	return client_ask(client, psprintf("SHOW %s", name)) && strcmp(client_value(client, 0), value) == 0;
+}
+
+/*
+ * It reads a view that the administrator needs.  Each node may get the other role, and no node that has
+ * that role need be there to try the values.
+ */
 static void
 work(Client *client, const SessionPlan *plan)
 {
@@ -91,20 +100,27 @@ work(Client *client, const SessionPlan *plan)
 		take_time(client);
 	if (client_ask(client, SCHEMA_QUERY))
 		(void) client_ask(client, psprintf("SELECT FROM %s.pg_leader_status LIMIT 0", client_value(client, 0)));
-	if (client_ask(client, "SHOW default_transaction_read_only") && strcmp(client_value(client, 0), "on") == 0)
+	if (shows(client, "default_transaction_read_only", "on"))
 		client->error = pstrdup("it would accept no writes");
+	if (shows(client, "default_transaction_isolation", "serializable"))
+		client->error = pstrdup("it could run no query in a hot standby");
 }
 
-/* Returns the error of a session that has started.  Logins are judged by the probation (config_sync.c). */
+/*
+ * Returns the error of a session that has started.  Logins are judged by the probation (config_sync.c).
+ * If the node's own default were read-only, every session would fail, and nothing could be found out.
+ */
 static const char *
-try_session(const SessionPlan *plan, bool *has_started)
+try_session_as(const SessionPlan *plan, bool is_walsender, bool *has_started)
 {
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(config_node_id)->host, PostPortNumber,
 											   false, NULL);
 	const char *options = conninfo_value(conninfo, "options");
 	const ConninfoItem items[] = {
 		{"application_name", "pg_leader config"},
-		{"options", psprintf("%s%s", options != NULL ? options : "", plan->options)},
+		{"options", psprintf("%s --default_transaction_read_only=off%s", options != NULL ? options : "",
+							 plan->options)},
+		{"replication", is_walsender ? "database" : NULL},
 		{NULL}
 	};
 	Client	   *client = palloc0(sizeof(Client));
@@ -123,6 +139,15 @@ try_session(const SessionPlan *plan, bool *has_started)
 	}
 	PG_END_TRY();
 	return client->error;
+}
+
+/* A full server still admits a walsender, which can run SQL.  The nodes fetch changes in that way too. */
+static const char *
+try_session(const SessionPlan *plan, bool *has_started)
+{
+	const char *error = try_session_as(plan, false, has_started);
+
+	return *has_started ? error : try_session_as(plan, true, has_started);
 }
 
 const char *
