@@ -345,4 +345,14 @@ like(slurp_file(pid_file($first)), qr/\A$owner/, '... whose lock file stays');
 	$server->finish;
 }
 
+# A server without pg_leader holds no lock, so one may run in another container.
+append_to_file(
+	data($first) . '/postgresql.auto.conf',
+	"shared_preload_libraries = ''\n");
+write_file(pid_file($first), $owner);
+start($first);
+says($first, qr/waiting for/, '"run" waits beside a database of others');
+ok(-e pid_file($first), '... and leaves its lock file');
+$first->stop('TERM');
+
 done_testing();

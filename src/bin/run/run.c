@@ -374,7 +374,10 @@ ctl_commands_run(Ctl *ctl)
 
 	require(&run, ctl_draft_discard);
 	if (!is_set_up(run.local))
+	{
 		set_up(&run);
+		ctl_run_volume_clear_data(&run);
+	}
 	ctl_local_examine(run.local, &run.options);
 	if (ctl_local_is_running(run.local))
 		ctl_fail(NULL, "Stop it first.", "a server already runs in data directory \"%s\"", run.local->data_directory);

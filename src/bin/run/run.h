@@ -136,6 +136,9 @@ extern void ctl_run_process_serve(Run *run);
 /* Locks the volume, corrects its modes, and removes stale lock files. */
 extern void ctl_run_volume_take(Run *run);
 
+/* The last of these for the data directory again, as a join may have made a node of its database. */
+extern void ctl_run_volume_clear_data(const Run *run);
+
 /* The last of these for the sockets again, as a join or an option may have named other directories. */
 extern void ctl_run_volume_clear_sockets(const Run *run);
 

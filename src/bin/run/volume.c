@@ -115,16 +115,21 @@ ctl_run_volume_clear_sockets(const Run *run)
  * and beside any other, "run" refuses to start.  A node in another container shows by the
  * lock on its state directory.  PostgreSQL finds surviving backends by their shared memory,
  * for which it does not need the file.
+ *
+ * A database without pg_leader keeps its file too.  Its server would hold neither lock, and
+ * shuts down when it loses the file.
  */
-static void
-clear_data_directory(const CtlLocal *local)
+void
+ctl_run_volume_clear_data(const Run *run)
 {
+	const CtlLocal *local = run->local;
 	const char *path = ctl_local_data_file(local, "postmaster.pid");
 
 	if (names_server(path) && (!ctl_file_exists(path) || ctl_local_is_running(local)))
 		return;
 	ctl_local_refuse_hidden_server(local);
-	remove_stale(path);
+	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) || ctl_setup_configured_id(local) >= 0)
+		remove_stale(path);
 }
 
 void
@@ -144,6 +149,6 @@ ctl_run_volume_take(Run *run)
 	run->lock = ctl_container_lock_volume(local->node_directory, local->data_directory);
 	correct_modes(local->node_directory);
 	correct_modes(local->data_directory);
-	clear_data_directory(local);
+	ctl_run_volume_clear_data(run);
 	ctl_run_volume_clear_sockets(run);
 }
