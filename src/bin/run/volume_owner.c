@@ -121,6 +121,26 @@ check_replaceable(const char *directory)
 				 "directory \"%s\" belongs to another user, and cannot be replaced", directory);
 }
 
+/* NFS with all_squash, for one, gives each new file to the same user.  No replacement could change that. */
+static void
+make_successor(const char *directory)
+{
+	const char *successor = successor_of(directory);
+
+	if (mkdir(successor, S_IRWXU | S_IRWXG) != 0)
+	{
+		if (errno != EEXIST)
+			pg_fatal("could not create directory \"%s\": %m", successor);
+	}
+	else if (is_foreign(successor))
+	{
+		(void) rmdir(successor);
+		ctl_fail("Its file system does not give new files to the user who creates them.",
+				 "Start the container under the user ID that owns the directory.",
+				 "directory \"%s\" belongs to another user, and cannot be replaced", directory);
+	}
+}
+
 /* The group keeps its rights for now, so that any of the two users can finish the work. */
 static void
 replace_directory(const char *directory)
@@ -129,8 +149,7 @@ replace_directory(const char *directory)
 
 	while (needs_replacing(directory))
 	{
-		if (mkdir(successor, S_IRWXU | S_IRWXG) != 0 && errno != EEXIST)
-			pg_fatal("could not create directory \"%s\": %m", successor);
+		make_successor(directory);
 		for (char **name = ctl_directory_list(directory); *name; name++)
 			ctl_file_rename(ctl_path(directory, *name), ctl_path(successor, *name));
 		ctl_file_rename(successor, directory);
