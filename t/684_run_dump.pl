@@ -86,6 +86,7 @@ my %dumps = (
 	'plain.sql'        => 'pg_dump postgres',
 	'clean.sql.gz'     => 'pg_dump --clean postgres | gzip',
 	'create.sql'       => 'pg_dump --create postgres',
+	'quoted.sql'       => 'pg_dump --create --quote-all-identifiers postgres',
 	'shop.sql'         => 'pg_dump --clean --create shop',
 	'all.sql'          => 'pg_dumpall',
 	'all_clean.sql.gz' => 'pg_dumpall --clean | gzip');
@@ -131,6 +132,7 @@ sub restores
 
 my $kept = qr/^kept DROP TABLE own.kept;\n/m;
 restores(['clean.sql.gz'],     $kept);
+restores(['quoted.sql'],       $kept);
 restores(['all_clean.sql.gz'], qr/${kept}shop LATIN1/);
 restores(
 	[ 'create.sql', 'shop.sql' ],

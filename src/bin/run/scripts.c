@@ -282,7 +282,8 @@ run_bash(const CtlLocal *local, const char *const *arguments, const char *path)
 static void
 run_dump(const CtlLocal *local, const char *path, const Dump *dump, const char *prologue_file)
 {
-	bool		creates_postgres = dump->created && begins_with(dump->created, "postgres ");
+	bool		creates_postgres = dump->created &&
+	(begins_with(dump->created, "postgres ") || begins_with(dump->created, "\"postgres\" "));
 	const char *database = creates_postgres ? "template1" :
 	dump->created || dump->is_of_cluster ? "postgres" : getenv("POSTGRES_DB");
 	const char *const arguments[] = {
