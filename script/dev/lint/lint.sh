@@ -110,7 +110,7 @@ check_extension_includes()
 		for header in $(includes_of "src/$file"); do
 			other=$(room_of "$header")
 			case $header in
-				raft/raft.h | wire/wire.h | wire/session.h | wire/pieces.h) ;;
+				raft/raft.h | wire/wire.h | wire/session.h | wire/pieces.h | wire/offers.h) ;;
 				raft/* | wire/*) echo "src/$file includes $header, which is private to core or wire" ;;
 			esac
 			if [ ! -f "src/$header" ] || [ "$other" = "$room" ]; then
