@@ -140,6 +140,16 @@ $cluster->note_ok(
 	2,
 	qr/stop of this node waits: without this node/,
 	'the wait shows');
+$play->signal('KILL', 2);
+$play->finish;
+$cluster->wait_for_sql(2,
+	q{SELECT count(*) = 1 FROM pg_stat_activity WHERE query ~ 'prepare_stop'}
+);
+$cluster->wait_for_heartbeats(2, 2);
+is_refused(0, 'no majority', 'a request that was given up does not count');
+
+$play = prepare_stop(2);
+$cluster->note_ok(2, qr/stop of this node waits/, 'the next one waits again');
 $cluster->start(1);
 is($play->finish->statuses, '0', 'it ends when the other node is back');
 is_refused(0, 'restart of node 2\b.* is not over', 'the next node waits');

@@ -42,6 +42,7 @@
 #include "pgstat.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
+#include "storage/ipc.h"
 #include "storage/latch.h"
 
 /* For how long a request stands after its last renewal, and after it was granted. */
@@ -150,12 +151,6 @@ has_leader_to_ask(PublishedState *published)
 static void
 refuse(const Lifecycle *life)
 {
-	/*
-	 * Unless an earlier caller has a grant, this node no longer counts among
-	 * those that stop.
-	 */
-	if (life->restart.is_for_stop && life->restart.until_ns <= clock_now_ns() + RENEWAL_NS)
-		LIFECYCLE_SET(restart.until_ns, 0);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 life->restart.is_for_stop ?
@@ -210,10 +205,25 @@ restart_grant_await(bool is_standby)
 	await_grant(is_standby, false, clock_now_ns() + WAIT_LIMIT_NS);
 }
 
+/* Unless an earlier caller has a grant, this node no longer counts among those that stop. */
+static void
+withdraw_stop(int code, Datum argument)
+{
+	RestartRequest *request = &lifecycle_lock()->restart;
+
+	if (request->is_for_stop && request->until_ns <= clock_now_ns() + RENEWAL_NS)
+		request->until_ns = 0;
+	shared_state_unlock();
+}
+
 void
 restart_grant_await_stop(uint64 deadline_ns)
 {
-	await_grant(false, true, deadline_ns);
+	PG_ENSURE_ERROR_CLEANUP(withdraw_stop, (Datum) 0);
+	{
+		await_grant(false, true, deadline_ns);
+	}
+	PG_END_ENSURE_ERROR_CLEANUP(withdraw_stop, (Datum) 0);
 }
 
 /* ----------
@@ -358,7 +368,7 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 		node->is_member = true;
 		node->heard_ns = heard_ns[id];
 		node->request = requests[id];
-		node->is_for_stop = is_for_stop[id];
+		node->is_for_stop = is_for_stop[id] && heard_ns[id] >= mark.at_ns;
 		node->serves = membership_role(&membership, id) >= RAFT_NODE_WITNESS &&
 			diagnosis_reachable(&published->raft, &peers[id], facts->now_ns) &&
 			(availability.statuses[id].conditions & CONDITION_STOPPING) == 0;
