@@ -188,7 +188,7 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 }
 
 char *
-rejoin_tools_rewind(const char *directory, const RejoinSource *source, bool *is_untouched)
+rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouched)
 {
 	char	   *problem = error_of(START_REWIND);
 
