@@ -358,7 +358,7 @@ exchange_found(RaftNode *node, uint64_t address, uint64_t term, bool is_forced)
 	membership->members[self].incarnation = node->wanted.incarnation = draw_nonzero(node);
 	membership->members[self].address = address;
 	membership->members[self].role = membership->members[self].wanted = RAFT_NODE_VOTER;
-	restore_add_followers(&node->wanted.membership, membership);
+	restore_add_followers(node, membership);
 	exchange_set_membership(node, membership);
 	node->wanted.data_mark = whole;
 	standing_become_member(node, term);

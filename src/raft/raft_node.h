@@ -556,7 +556,7 @@ extern int32_t restore_newest_node(const RaftNode *node);
 
 /* Complete the last membership of the present cluster, and the first of the new one. */
 extern void restore_mark_followers(const RaftNode *node, RaftMembership *last);
-extern void restore_add_followers(const RaftMembership *last, RaftMembership *first);
+extern void restore_add_followers(const RaftNode *node, RaftMembership *first);
 
 /* membership_change.c */
 

@@ -129,14 +129,18 @@ restore_mark_followers(const RaftNode *node, RaftMembership *last)
 	keep_min_copies(last, &node->wanted.membership);
 }
 
+/* If another node has marked them, it has compared them with its own data, and not with this node's. */
 void
-restore_add_followers(const RaftMembership *last, RaftMembership *first)
+restore_add_followers(const RaftNode *node, RaftMembership *first)
 {
+	const RaftMembership *last = &node->wanted.membership;
+
 	for (int32_t i = 0; i < last->count; i++)
 	{
 		const RaftMember *follower = &last->members[i];
 
 		if (follower->incarnation != MEMBERSHIP_FOLLOWING_INCARNATION || follower->role == RAFT_NODE_NONE ||
+			(last->stamp.author != node->config.node_id && !force_hears(node, i)) ||
 			first->members[i].role != RAFT_NODE_NONE ||
 			membership_find_address(first, follower->address) != RAFT_NO_NODE)
 			continue;

@@ -900,6 +900,26 @@ test_followers_outlast_a_restart(void **state)
 	RUN_WHILE(strcmp(small_roles(cluster, C), "vvv") != 0);
 }
 
+/* B may have commits that C lacks, and would lose them by following it. */
+static void
+test_second_force_leaves_a_silent_follower_out(void **state)
+{
+	cluster = small_create_stored("vvvl");
+	small_run(cluster, 200);
+	restore(SMALL_ALL & ~SMALL_BIT(E), SMALL_ALL, small_copy_state);
+	cluster->loses_memberships = SMALL_BIT(D);
+	ask(A, RAFT_REQUEST_FORCE, A, RAFT_NODE_VOTER, RAFT_OK);
+	assert_no_commits(2000);
+	small_crash(cluster, A);
+	small_crash(cluster, B);
+	cluster->loses_memberships = 0;
+	assert_no_commits(5000);
+	ask(C, RAFT_REQUEST_FORCE, C, RAFT_NODE_VOTER, RAFT_OK);
+	RUN_WHILE(small_primary(cluster) != C);
+	assert_int_equal(membership_role(&cluster->nodes[C].disk.membership, B), RAFT_NODE_NONE);
+	assert_int_equal(membership_role(&cluster->nodes[C].disk.membership, D), RAFT_NODE_REPLICA);
+}
+
 static void
 test_copies_give_up_no_silent_node(void **state)
 {
@@ -1014,6 +1034,7 @@ main(void)
 		cmocka_unit_test_teardown(test_restored_node_follows_an_original, check_and_free),
 		cmocka_unit_test_teardown(test_restored_node_without_position_stops_a_force, check_and_free),
 		cmocka_unit_test_teardown(test_followers_outlast_a_restart, check_and_free),
+		cmocka_unit_test_teardown(test_second_force_leaves_a_silent_follower_out, check_and_free),
 		cmocka_unit_test_teardown(test_copies_give_up_no_silent_node, check_and_free),
 		cmocka_unit_test_teardown(test_only_the_last_leader_returns_during_a_pause, check_and_free),
 		cmocka_unit_test_teardown(test_resume_without_a_leader, check_and_free),
