@@ -259,6 +259,11 @@ foreach my $case ([ 'b', 4 ], [ 'a --yes', '[01]' ])
 		"--zone=$zone moves the primary to a zone that has voters");
 	is(roles(), 'vvwvv', '... and changes no role');
 }
+$cluster->ask_primary(q{ALTER EXTENSION pg_leader UPDATE TO '0.4'});
+says('switchover --zone=b --yes', qr/^0 /, 'so does --yes with SQL of 0.4');
+is(roles(), 'vvwvv', '... which keeps no note');
+says('switchover --zone=a', qr/^0 /, 'the primary moves back');
+$cluster->ask_primary('ALTER EXTENSION pg_leader UPDATE');
 set_role('replica', 3, 4);
 ctl_interrupted('kill', 'SQL transfer', qw(switchover --zone=b));
 is(roles(), 'vvwvv', 'a move is interrupted with just these roles');

@@ -321,7 +321,12 @@ is_in_zone(Ctl *ctl, int id)
 	return nodes[id].answer && simple_string_list_member(&ctl->zones, nodes[id].zone);
 }
 
-/* An older extension keeps no note, so there --yes has to say that a move is to be finished. */
+static const char *find_needed_zone(const RaftNodeRole *roles);
+
+/*
+ * An older extension keeps no note, so there --yes has to say that a move is to be finished.  Roles
+ * that survive the loss of any zone are taken for the layout that is wanted.
+ */
 static void
 plan_roles(CtlZoneMove *move)
 {
@@ -334,7 +339,8 @@ plan_roles(CtlZoneMove *move)
 		has_voter |= move->before[id] == RAFT_NODE_VOTER && is_in_zone(move->ctl, id);
 	}
 	move->can_note = ctl_view_number(primary, OWN_CAN_NOTE, 0);
-	move->is_resumed = has_voter && (move->can_note ? continues_move(move) : move->ctl->is_confirmed);
+	move->is_resumed = has_voter &&
+		(move->can_note ? continues_move(move) : move->ctl->is_confirmed && find_needed_zone(move->before));
 	move->moves_votes = !has_voter || move->is_resumed;
 	if (!move->moves_votes)
 		memcpy(move->after, move->before, sizeof(move->after));
