@@ -42,9 +42,17 @@ sub restore
 	return;
 }
 
+# A primary that was frozen may be deposed in the middle of the statement.
 sub commit
 {
-	$cluster->ask_primary('INSERT INTO written VALUES (' . ++$rows . ')');
+	$rows++;
+	$cluster->wait_for(
+		sub {
+			$cluster->session($cluster->wait_for_primary)
+			  ->query("DELETE FROM written w WHERE w = ROW($rows)::written;"
+				  . " INSERT INTO written VALUES ($rows)");
+		},
+		"row $rows to be committed");
 	return;
 }
 
@@ -170,5 +178,21 @@ foreach my $step (1 .. 3, 'unlink restoring')
 like(force($moved[0], @force), qr/^0 .*is the primary/s, 'and finishes');
 is_whole('killed');
 like(force($moved[0], @force), qr/^1 .*has a leader/s, 'but only once');
+
+# --- The data has the extension of 0.4, whose role may not force another node
+
+$cluster->ask_primary(q{ALTER EXTENSION pg_leader UPDATE TO '0.4'});
+commit();
+$cluster->wait_for_sql($_, "SELECT count(*) = $rows FROM written")
+  foreach @voters;
+$cluster->stop_all('fast');
+back_up(volume_of($cluster->ids));
+restore(volume_of($cluster->ids));
+$cluster->start($cluster->ids);
+my ($named) = force($witness, @force) =~
+  /^1 .*may not call.*Run the command on node (\d)/s;
+ok(defined $named, 'with SQL of 0.4, the command names the node to force');
+like(force($named, @force), qr/^0 .*is the primary/s, '... and works there');
+is_whole('SQL of 0.4');
 
 done_testing();

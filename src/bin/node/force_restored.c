@@ -25,14 +25,15 @@
 
 #define US_PER_S			INT64CONST(1000000)
 #define DEFAULT_LIMIT_US	(120 * US_PER_S)
+#define HEARING_LIMIT_US	(10 * US_PER_S)
 
 /* Nodes are started together, so one that is silent for so long after this server's start is missing. */
 #define START_INTERVAL		"30s"
 
 #define STATE_QUERY \
 "SELECT f.code IS NOT NULL AS needs_force, f.node_id AS newest, s.leader_id IS NOT NULL AS has_leader," \
-" EXISTS (SELECT FROM pg_leader_findings WHERE code = 'force_waiting') OR" \
-"  (s.node_role IS NULL AND s.leader_id IS NOT NULL) AS is_under_way," \
+" EXISTS (SELECT FROM pg_leader_findings WHERE code = 'force_waiting') AS is_forcing," \
+" s.node_role IS NULL AS is_unadmitted, (SELECT min(cluster_id) FROM pg_leader_get_servers()) AS cluster_id," \
 " pg_postmaster_start_time() > now() - interval '" START_INTERVAL "' AS is_young," \
 " (SELECT string_agg('node ' || node_id, ', ') FROM pg_leader_peers WHERE NOT is_self AND NOT reachable) AS silent," \
 " EXISTS (SELECT FROM pg_leader_peers WHERE NOT is_self AND reachable) AS hears_others" \
@@ -102,6 +103,37 @@ connect_as_node(const CtlSetup *setup, const char *host, int port, char **error)
  * ----------
  */
 
+/*
+ * A server that has just started does not know yet whether the others were restored.  The check of
+ * a force waits until it has heard them; its verdict does not matter here.
+ */
+static void
+await_listening(Restore *restore)
+{
+	(void) ctl_sql_try(restore->connection, "SET client_min_messages = warning", NULL);
+	(void) ctl_sql_try(restore->connection, "SELECT pg_leader_init(NULL::text, true)", NULL);
+}
+
+/* Has another node begun a force that takes this one along? */
+static bool
+is_follower(const PGresult *state)
+{
+	return ctl_sql_is(state, "is_forcing") && ctl_sql_is(state, "is_unadmitted");
+}
+
+/* False: that node has made no cluster in time, and may be lost. */
+static bool
+await_other_force(Restore *restore)
+{
+	begin_wait(restore);
+	while (is_follower(ask_local(restore, STATE_QUERY)))
+	{
+		if (!wait_for(restore, "another node to finish its force"))
+			return false;
+	}
+	return true;
+}
+
 /* Returns the row of STATE_QUERY, once all nodes have been compared that can be. */
 static PGresult *
 await_comparison(Restore *restore)
@@ -157,6 +189,22 @@ connect_to_newest(Restore *restore, int id)
 	return NULL;
 }
 
+/* It hears a node that has just started a moment later than that node hears it. */
+static PGconn *
+await_newest(Restore *restore, int id)
+{
+	int64		end_us = ctl_query_now_us() + HEARING_LIMIT_US;
+	PGconn	   *connection;
+
+	while (!(connection = connect_to_newest(restore, id)) && ctl_query_now_us() < end_us)
+	{
+		ctl_steps_pause();
+		if (!ctl_sql_is(ask_local(restore, STATE_QUERY), "needs_force"))
+			break;
+	}
+	return connection;
+}
+
 /* Has another command been quicker?  The news of that takes a moment. */
 static bool
 is_overtaken(Restore *restore)
@@ -179,7 +227,7 @@ force_newest(Restore *restore, int id)
 	const char *address = ctl_sql_text(ctl_sql(restore->connection,
 											   "SELECT address FROM pg_leader_nodes WHERE node_id = $1::integer",
 											   psprintf("%d", id), NULL), "address");
-	PGconn	   *connection = id == setup->node_id ? restore->connection : connect_to_newest(restore, id);
+	PGconn	   *connection = id == setup->node_id ? restore->connection : await_newest(restore, id);
 	const CtlForceRefusal stranger = {
 		psprintf("cannot force node %d, which has the newest data", id),
 		"The server at its address does not hear this node, or needs no force.",
@@ -289,9 +337,9 @@ ctl_force_restored(CtlSetup *setup)
 	const CtlEditor *editor = ctl_local_editor(setup->local);
 	const char *marker = ctl_local_node_file(setup->local, RESTORING_FILE);
 	Restore		restore = {setup};
+	const PGresult *first;
 	const PGresult *state;
 	const PGresult *self;
-	bool		needed_force;
 	bool		applies;
 
 	if (!setup->file->password ||
@@ -305,7 +353,14 @@ ctl_force_restored(CtlSetup *setup)
 	if (!state)
 		return false;
 	restore.connection = ctl_setup_await_node(setup);
-	needed_force = ctl_sql_is(ask_local(&restore, STATE_QUERY), "needs_force");
+	first = ask_local(&restore, STATE_QUERY);
+	if (is_follower(first) && !await_other_force(&restore))
+	{
+		PQfinish(restore.connection);
+		return false;
+	}
+	if (!ctl_sql_is(first, "needs_force") && !ctl_sql_is(first, "has_leader"))
+		await_listening(&restore);
 	state = await_comparison(&restore);
 	self = ask_local(&restore, "SELECT host, port FROM pg_leader_peers WHERE is_self");
 	setup->host = ctl_sql_text(self, "host");
@@ -319,8 +374,11 @@ ctl_force_restored(CtlSetup *setup)
 		applies = ctl_sql_is(state, "hears_others");
 	else
 		applies = !setup->ctl->dry_run &&
-			(needed_force || ctl_sql_is(state, "is_under_way") ||
-			 (ctl_file_exists(marker) && ctl_sql_is(state, "has_leader")));
+			(ctl_sql_is(first, "needs_force") || is_follower(state) ||
+			 (ctl_sql_is(state, "has_leader") && ctl_sql_is(state, "is_unadmitted")) ||
+			 (ctl_sql_text(first, "cluster_id")[0] != '\0' &&
+			  strcmp(ctl_sql_text(first, "cluster_id"), ctl_sql_text(state, "cluster_id")) != 0) ||
+			 (ctl_file_exists(marker) && (ctl_sql_is(state, "has_leader") || ctl_sql_is(state, "is_forcing"))));
 	if (!applies || changes_this_node(setup, self))
 	{
 		PQfinish(restore.connection);
