@@ -295,7 +295,7 @@ run_dump(const CtlLocal *local, const char *path, const Dump *dump, const char *
 		make_room_for_postgres(local);
 	connection = connect_to(local, database);
 	for (const SimpleStringListCell *cell = dump->optional.head; cell; cell = cell->next)
-		PQclear(PQexec(connection, cell->val));
+		PQclear(ctl_sql_command(connection, cell->val));
 	PQfinish(connection);
 	ctl_file_write(prologue_file, dump->kept->data);
 	run_bash(local, arguments, path);
