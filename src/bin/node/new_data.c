@@ -115,6 +115,14 @@ is_complete(const CtlLocal *local)
 }
 
 bool
+ctl_new_data_is_clone(const CtlLocal *local, const char *directory)
+{
+	const char *work = ctl_local_data_file(local, WORK);
+
+	return strcmp(directory, work) == 0 || ctl_path_below(work, directory) != NULL;
+}
+
+bool
 ctl_new_data_is_interrupted(const CtlLocal *local)
 {
 	return is_complete(local) || ctl_former_data_read(local);

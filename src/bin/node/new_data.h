@@ -59,6 +59,9 @@ extern void ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, cons
 extern bool ctl_new_data_is_fresh(const CtlLocal *local);
 extern void ctl_new_data_end(const CtlLocal *local);
 
+/* Is that the directory into which this node clones? */
+extern bool ctl_new_data_is_clone(const CtlLocal *local, const char *directory);
+
 /* After an interruption: moves complete data into place, or else puts the former data back. */
 extern bool ctl_new_data_is_interrupted(const CtlLocal *local);
 extern void ctl_new_data_resume(const CtlLocal *local);

@@ -79,16 +79,17 @@ is_signed(const Run *run, const char *text, const char *signature)
 }
 
 static bool
-holds_database(const char *directory, int depth)
+holds_database(const CtlLocal *local, const char *directory, int depth)
 {
 	if (ctl_file_exists(ctl_path(directory, "PG_VERSION")))
 	{
-		pg_log_warning("there is a database in \"%s\", which is not PGDATA", directory);
+		if (!ctl_new_data_is_clone(local, directory))
+			pg_log_warning("there is a database in \"%s\", which is not PGDATA", directory);
 		return true;
 	}
 	for (char **name = ctl_directory_list(directory); depth > 0 && *name; name++)
 	{
-		if (holds_database(ctl_path(directory, *name), depth - 1))
+		if (holds_database(local, ctl_path(directory, *name), depth - 1))
 			return true;
 	}
 	return false;
@@ -100,7 +101,7 @@ has_data_elsewhere(const Run *run)
 {
 	for (const char *place = run->local->data_directory; strcmp(place, "/") != 0; place = ctl_path_parent(place))
 	{
-		if (holds_database(place, ctl_is_mount_point(place) ? VOLUME_DEPTH : 0))
+		if (holds_database(run->local, place, ctl_is_mount_point(place) ? VOLUME_DEPTH : 0))
 			return true;
 	}
 	return false;
