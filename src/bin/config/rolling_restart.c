@@ -220,7 +220,8 @@ prepare_parting(const char *name)
 
 	parting_json = make_json(false);
 	parting_message = psprintf("pg_leaderctl: error: interrupted; no further node is restarted\n%s"
-							   "pg_leaderctl: hint: Run the command again; --pending leaves out what is done.\n", detail);
+							   "pg_leaderctl: hint: Run the command again.  "
+							   "After a change of settings, --pending leaves out what is done.\n", detail);
 }
 
 /* The program then ends by that signal. */
