@@ -138,6 +138,10 @@ ctl_force_check(const CtlSetup *setup, PGconn *connection)
 		ctl_say("the WAL of %s ends at %s on timeline %s", forced,
 				ctl_sql_text(own, "lsn"), ctl_sql_text(own, "timeline"));
 	peers = ctl_sql(connection, "SELECT node_id, host, reachable FROM pg_leader_peers WHERE NOT is_self", NULL);
+
+	/* Another command may have forced it meanwhile, and then all are silent. */
+	if (ctl_sql_is(ctl_sql(connection, "SELECT is_leader FROM pg_leader_status", NULL), "is_leader"))
+		return refuse(NULL, NULL, "the cluster has a leader");
 	for (int row = 0; row < PQntuples(peers); row++)
 	{
 		bool		is_reached = PQgetvalue(peers, row, 2)[0] == 't';
