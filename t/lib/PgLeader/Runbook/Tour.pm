@@ -142,6 +142,24 @@ sub _replace
 	return;
 }
 
+# Each node directory is replaced by a copy of its files.
+sub _move
+{
+	my ($site) = @_;
+
+	$site->run([ 0 .. 2 ], 'server stop');
+	$site->run([ 0 .. 2 ], <<'END');
+mv "$PGDATA.pg_leader" "$PGDATA.former"
+cp -a "$PGDATA.former" "$PGDATA.pg_leader"
+rm -r "$PGDATA.former"
+server start
+END
+	$site->follow('disaster.md', 'All nodes were restored or moved');
+	$site->check_rows('all nodes were moved');
+	_await_roles($site, 'voter voter voter');
+	return;
+}
+
 sub _recover
 {
 	my ($site) = @_;
@@ -235,6 +253,7 @@ sub run
 	_maintain($site);
 	_resize($site);
 	_replace($site);
+	_move($site);
 	_recover($site);
 	$site->primary;
 	$site->follow('backup.md', 'Take a base backup');
