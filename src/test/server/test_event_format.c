@@ -207,6 +207,7 @@ set_booleans(RaftMessage *message)
 	message->of_leader.hurries_replay = message->of_leader.cancels_queries = message->of_leader.tells_refusal = true;
 	message->of_follower.can_store = message->of_follower.says_new = true;
 	message->of_follower.lacks_slot_copy = message->of_follower.lacks_slot_wal = true;
+	message->restart.is_for_stop = message->restart.misses_peer = message->is_restored = true;
 }
 
 /* Nothing is ever cut: every byte of every event at its longest. */
