@@ -159,7 +159,7 @@ refuse(const Lifecycle *life)
 			 errdetail_internal("%s", describe(life)),
 			 life->restart.answer == RAFT_RESTART_LACKS_COPIES ?
 			 errhint("Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.") :
-			 errhint("\"pg_leaderctl list\" shows which nodes are not ready.  Repair them, and try again.")));
+			 errhint("\"pg_leaderctl list\" shows which nodes are not ready.  Try again when they are.")));
 }
 
 static void
