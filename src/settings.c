@@ -256,7 +256,7 @@ check_host_settings(char **newval, void **extra, GucSource source)
 
 	foreach(cell, names)
 		is_valid &= strchr(lfirst(cell), '*') == NULL &&
-			pg_strncasecmp(lfirst(cell), "pg_leader.", strlen("pg_leader.")) != 0;
+		pg_strncasecmp(lfirst(cell), "pg_leader.", strlen("pg_leader.")) != 0;
 	if (!is_valid)
 		GUC_check_errdetail("The list consists of exact names, of which none is a setting of pg_leader.");
 	list_free(names);
