@@ -553,6 +553,8 @@ static const EventField data_view_fields[] = {
 	NAMED("provisional", RaftView, data.is_provisional, FIELD_BOOL, NULL),
 	NAMED("data_marked", RaftView, data_mark.is_set, FIELD_BOOL, NULL),
 	NAMED("data_bound", RaftView, data_mark.bound, FIELD_POSITION, NULL),
+	FIELD(RaftView, is_restored, FIELD_UNTOLD, NULL),
+	FIELD(RaftView, newest_node, FIELD_UNTOLD, NULL),
 	NAMED("confirms_term", RaftView, confirms.term, FIELD_UINT64, NULL),
 	NAMED("confirms_leader", RaftView, confirms.leader, FIELD_INT32, NULL),
 	FIELD(RaftView, promote_to, FIELD_UINT64, NULL),
@@ -707,7 +709,8 @@ any_differs(const EventField *fields, size_t count, const RaftView *old, const R
 {
 	for (size_t i = 0; i < count; i++)
 	{
-		if (memcmp((const char *) old + fields[i].offset,
+		if (fields[i].kind != FIELD_UNTOLD &&
+			memcmp((const char *) old + fields[i].offset,
 				   (const char *) new_view + fields[i].offset, fields[i].size) != 0)
 			return true;
 	}
