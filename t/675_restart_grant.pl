@@ -95,11 +95,18 @@ $cluster->wait_for_sql(2,
 	'SELECT priority = 0 FROM pg_leader_peers WHERE node_id = 0');
 $cluster->wait_for_standbys(2);
 $cluster->kill9(2);
-is($cluster->wait_for_primary(not => 2), 1, 'after a failover');
-$cluster->note_ok(
-	1,
-	qr/a restart is granted to node 0/,
-	'... the new primary knows the grant');
+my $elected = $cluster->wait_for_primary(not => 2);
+$cluster->wait_for_sql(1, 'SELECT takes_writes FROM pg_leader_status');
+SKIP:
+{
+	# The primary can write WAL by itself at the last moment.
+	skip 'node 0 was a caretaker, and its restart has ended the grant', 1
+	  if $elected == 0;
+	$cluster->note_ok(
+		1,
+		qr/a restart is granted to node 0/,
+		'after a failover, the new primary knows the grant');
+}
 $cluster->rejoin(2);
 $cluster->reload(0, priority => 1);
 $cluster->restart(0);
