@@ -15,27 +15,27 @@
 #include "postgres.h"
 
 #include "common/server_files.h"
-#include "compat.h"
-#include "config.h"
 #include "failover/commit/write_gate.h"
-#include "failover/config/config_check.h"
-#include "failover/config/config_start.h"
-#include "failover/config/login_log.h"
-#include "failover/data/tablespace_place.h"
 #include "failover/data/origin.h"
+#include "failover/files/tablespace_place.h"
+#include "failover/guard/standby_signal.h"
+#include "failover/guard/start_guard.h"
+#include "failover/health/connection_probe.h"
+#include "failover/health/session_probe.h"
 #include "failover/lifecycle/startup.h"
-#include "failover/settings/configuration.h"
-#include "failover/settings/standby_signal.h"
+#include "failover/shared_config/config_check.h"
+#include "failover/shared_config/config_start.h"
+#include "failover/shared_config/login_log.h"
 #include "fmgr.h"
-#include "http/rejoin_responder.h"
+#include "guc_definitions.h"
+#include "guc_values.h"
 #include "http/node_status.h"
+#include "http/rejoin_responder.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
-#include "pipeline/connection_probe.h"
-#include "pipeline/session_probe.h"
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
 #include "report/node_names.h"
-#include "settings.h"
 #include "shared/server_layout.h"
 #include "shared/shared_state.h"
 #include "sql/sql_config_store.h"
@@ -86,7 +86,7 @@ _PG_init(void)
 	if (!process_shared_preload_libraries_in_progress)
 		return;
 
-	settings_define();
+	guc_definitions_install();
 
 	/*
 	 * A single-user server, which cannot start workers, and one that
@@ -100,7 +100,7 @@ _PG_init(void)
 		standby_signal_lift();
 
 		/* Before a rewind, such a server replays WAL. */
-		if (config_failover)
+		if (guc_failover)
 			tablespace_replay_install();
 		return;
 	}
@@ -108,19 +108,19 @@ _PG_init(void)
 	node_status_set_version(PG_LEADER_VERSION);
 	rejoin_responder_install();
 	startup_begin();
-	if (config_failover || config_witness)
+	if (guc_failover || guc_witness)
 		node_names_install();
-	settings_check_at_start();
-	configuration_check_trial();
+	guc_definitions_check_at_start();
+	start_guard_check_trial();
 	config_check_trial();
-	if (!config_enabled())
+	if (!guc_enabled())
 		return;
 
 	warn_of_missing_slots();
 	shared_state_install_hooks();
 	state_preload_install_hook();
-	settings_check_later();
-	if (config_failover)
+	guc_definitions_check_later();
+	if (guc_failover)
 	{
 		sql_config_store_install();
 		startup_install(state_preload_read);
@@ -129,13 +129,13 @@ _PG_init(void)
 		login_log_install();
 		session_probe_install();
 	}
-	if (config_witness)
+	if (guc_witness)
 	{
 		standby_signal_lift();
 		witness_install();
 	}
-	if (config_failover || config_witness)
-		configuration_guard_install();
+	if (guc_failover || guc_witness)
+		start_guard_install();
 	server_layout_install();
 	if (!worker_register_static())
 		config_start_without_workers();
@@ -149,7 +149,7 @@ _PG_init(void)
 Datum
 pg_leader_version(PG_FUNCTION_ARGS)
 {
-	if (config_cluster == NULL)
+	if (guc_cluster == NULL)
 		PG_RETURN_NULL();
 	PG_RETURN_TEXT_P(cstring_to_text(PG_LEADER_VERSION));
 }

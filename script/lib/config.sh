@@ -4,7 +4,7 @@
 # arrays node_address, election_port and server_port what they mean for each
 # node.  Each finding is one line on standard error and the end of the script.
 #
-# The file is data: it is never run, as root reads it too.  src/bin/cluster/config.c
+# The file is data: it is never run, as root reads it too.  src/bin/client/scripts_file.c
 # follows the same rules, and says the same.
 # shellcheck shell=bash
 

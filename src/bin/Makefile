@@ -45,12 +45,12 @@ raft_%.o: ../raft/%.c
 SCRIPTS := $(wildcard ../../sql/pg_leader--*.sql)
 MEMBERS := $(shell grep -HoE '^CREATE (FUNCTION|VIEW) [a-z0-9_]+' $(SCRIPTS) | \
 	sed -E 's/.*--([0-9]+)\.([0-9]+)\.sql:.* (.*)/{"\3", \1, \2},/')
-cluster/extension.o: $(SCRIPTS)
-cluster/extension.o: override CPPFLAGS += -DPG_LEADER_MEMBERS='$(MEMBERS)'
+client/extension.o: $(SCRIPTS)
+client/extension.o: override CPPFLAGS += -DPG_LEADER_MEMBERS='$(MEMBERS)'
 
-node/http_address.o: ../../build/with_http
+setup/http_address.o: ../../build/with_http
 ifeq ($(with_http),no)
-node/http_address.o: override CPPFLAGS += -DWITHOUT_HTTP
+setup/http_address.o: override CPPFLAGS += -DWITHOUT_HTTP
 endif
 
 # Where bash-completion 2.12 looks for that of a program in bindir.

@@ -8,7 +8,7 @@
 #ifndef CTL_H
 #define CTL_H
 
-#include "bin/cluster/query.h"
+#include "bin/client/query.h"
 #include "fe_utils/simple_list.h"
 
 /* Exit statuses; scripts know them. */

@@ -8,10 +8,10 @@
  * design in one place:
  *
  * 	cluster/commands.h		commands that ask the servers of a cluster, from any host
- * 	node/commands.h			init, join, reinit, leave and secret, on a server of this host
+ * 	setup/commands.h			init, join, reinit, leave and secret, on a server of this host
  * 	run/run.h				the entry point of a container
  * 	switchover/switchover.c	a planned change of primary, with PgBouncer
- * 	config/commands.h		the shared configuration, and a rolling restart
+ * 	shared_config/commands.h		the shared configuration, and a rolling restart
  * 	check/check.h			whether the cluster would survive a failover
  *
  * output/ has two independent writers, of JSON and of tables.  process/ starts and reaps all children.
@@ -27,16 +27,17 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "bin/client/answer.h"
 #include "bin/cluster/commands.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
-#include "bin/node/answer.h"
-#include "bin/node/login.h"
-#include "bin/node/steps.h"
-#include "bin/node/trial.h"
-#include "bin/node/user.h"
-#include "bin/process/child.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/user.h"
 #include "bin/output/json_error.h"
+#include "bin/process/child.h"
+#include "bin/server/trial.h"
+#include "bin/setup/local_node.h"
 #include "bin/usage/arguments.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
@@ -99,16 +100,16 @@ waits_for_any_primary(const Ctl *ctl, const CtlCommand *command)
 static SimpleStringList
 await_login(Ctl *ctl)
 {
-	SimpleStringList others = ctl_login_find(ctl);
+	SimpleStringList others = ctl_local_node_find(ctl);
 
 	while (!ctl->local_node && ctl->servers->count == 1 && getenv("PGDATA") &&
-		   (ctl->timeout_us < 0 || ctl_query_now_us() < ctl->began_us + ctl->timeout_us))
+		   (ctl->timeout_us < 0 || ctl_clock_now_us() < ctl->began_us + ctl->timeout_us))
 	{
 		pg_usleep(LOGIN_INTERVAL_US);
-		others = ctl_login_find(ctl);
+		others = ctl_local_node_find(ctl);
 	}
 	if (ctl->timeout_us > 0)
-		ctl->timeout_us = Max(ctl->began_us + ctl->timeout_us - ctl_query_now_us(), 0);
+		ctl->timeout_us = Max(ctl->began_us + ctl->timeout_us - ctl_clock_now_us(), 0);
 	return others;
 }
 
@@ -118,11 +119,11 @@ prepare(Ctl *ctl, const CtlCommand *command)
 {
 	bool		is_for_cluster = waits_for_any_primary(ctl, command);
 	CtlScope	scope = is_for_cluster ? CTL_SCOPE_CLUSTER : command->scope;
-	SimpleStringList others = is_for_cluster ? await_login(ctl) : ctl_login_find(ctl);
+	SimpleStringList others = is_for_cluster ? await_login(ctl) : ctl_local_node_find(ctl);
 	CtlExit		status = CTL_YES;
 
 	if (scope == CTL_SCOPE_CLUSTER || ctl->node_name)
-		ctl_login_find_members(ctl, others);
+		ctl_local_node_find_members(ctl, others);
 	if (ctl->node_name)
 		status = resolve_name(ctl, command);
 	while (scope == CTL_SCOPE_SERVERS && ctl->count > ctl->servers->count)
@@ -153,7 +154,7 @@ run_with_servers(const CtlArguments *arguments)
 	}
 
 	ctl.command = arguments->command->name;
-	ctl.began_us = ctl_query_now_us();
+	ctl.began_us = ctl_clock_now_us();
 	ctl.replaced_primary_id = -1;
 	ctl.servers = servers;
 	ctl.count = servers->count;

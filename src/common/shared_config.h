@@ -3,7 +3,7 @@
  * shared_config.h
  *		What the server and pg_leaderctl both know of the shared configuration.
  *
- * failover/config/config_sync.c explains the design.  Names and marks are stored, so none may change.
+ * failover/shared_config/config_sync.c explains the design.  Names and marks are stored, so none may change.
  *
  *-------------------------------------------------------------------------
  */

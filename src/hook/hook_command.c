@@ -18,12 +18,12 @@
 #include <pwd.h>
 #include <unistd.h>
 
-#include "config.h"
+#include "guc_values.h"
 #include "hook/hook_command.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
-#include "shared/members.h"
 #include "postmaster/postmaster.h"
+#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
 
@@ -73,7 +73,7 @@ append_placeholder(StringInfo out, char placeholder, const LeaderChange *change)
 	switch (placeholder)
 	{
 		case 'n':
-			appendStringInfo(out, "%d", config_node_id);
+			appendStringInfo(out, "%d", guc_node_id);
 			break;
 		case 'l':
 			appendStringInfo(out, "%d", change->leader_id);
@@ -158,7 +158,7 @@ hook_command_environment(const LeaderChange *change, int attempt)
 
 	/* cppcheck-suppress getpwuidCalled; there is one thread */
 	struct passwd *user = getpwuid(geteuid());
-	bool		is_leader = (change->leader_id == config_node_id);
+	bool		is_leader = (change->leader_id == guc_node_id);
 	int			count = 0;
 
 	variables[count++] =
@@ -176,9 +176,9 @@ hook_command_environment(const LeaderChange *change, int attempt)
 	variables[count++] = psprintf("PGHOST=%s", own_host());
 	variables[count++] = psprintf("PGPORT=%d", PostPortNumber);
 
-	variables[count++] = psprintf("PG_LEADER_NODE_ID=%d", config_node_id);
+	variables[count++] = psprintf("PG_LEADER_NODE_ID=%d", guc_node_id);
 	variables[count++] = psprintf("PG_LEADER_CLUSTER_NAME=%s",
-								  config_cluster_name);
+								  guc_cluster_name);
 	variables[count++] = psprintf("PG_LEADER_LEADER_ID=%d", change->leader_id);
 	variables[count++] = psprintf("PG_LEADER_OLD_LEADER_ID=%d",
 								  change->old_leader);

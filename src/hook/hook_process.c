@@ -25,14 +25,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "clock.h"
 #include "common/hashfn.h"
-#include "compat.h"
-#include "config.h"
+#include "guc_values.h"
 #include "hook/hook_process.h"
+#include "internals/compat.h"
 #include "libpq/pqsignal.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "process/child_process.h"
 #include "storage/latch.h"
 #include "utils/memutils.h"

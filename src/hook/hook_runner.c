@@ -23,12 +23,12 @@
 
 #include <unistd.h>
 
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
 #include "hook/hook_command.h"
 #include "hook/hook_process.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
 #include "report/diagnosis.h"
@@ -216,7 +216,7 @@ remember_command(void)
 	if (run.command != NULL)
 		pfree(run.command);
 	run.command = MemoryContextStrdup(TopMemoryContext,
-									  config_on_leader_change);
+									  guc_on_leader_change);
 }
 
 /* Start the configured command for run.change. */
@@ -230,7 +230,7 @@ start_run(uint64 now_ns)
 	int			start_errno;
 
 	run.attempt++;
-	expanded = hook_command_expand(config_on_leader_change, &run.change);
+	expanded = hook_command_expand(guc_on_leader_change, &run.change);
 	environment = hook_command_environment(&run.change, run.attempt);
 	is_started = hook_process_start(expanded, environment, &run.output_fd);
 	start_errno = errno;
@@ -261,7 +261,7 @@ static bool
 is_command_known(void)
 {
 	return run.command != NULL &&
-		strcmp(run.command, config_on_leader_change) == 0;
+		strcmp(run.command, guc_on_leader_change) == 0;
 }
 
 /* The change has no need of a run any more, nor has a next hook runner. */
@@ -273,7 +273,7 @@ finish_change(uint64 now_ns, bool has_failed)
 
 	/* Unless it is to be repeated: then, a next one begins it again. */
 	leader_change_finish(&watch,
-						 !has_failed || config_hook_retry_interval_ms == 0);
+						 !has_failed || guc_hook_retry_interval_ms == 0);
 }
 
 /*
@@ -283,13 +283,13 @@ finish_change(uint64 now_ns, bool has_failed)
 static uint64
 again_at_ns(void)
 {
-	int			interval_ms = config_hook_repeat_interval_ms;
+	int			interval_ms = guc_hook_repeat_interval_ms;
 
-	if (run.ended_ns == 0 || config_on_leader_change[0] == '\0')
+	if (run.ended_ns == 0 || guc_on_leader_change[0] == '\0')
 		return NEVER;
 	if (run.has_failed && is_command_known() &&
-		config_hook_retry_interval_ms > 0)
-		interval_ms = config_hook_retry_interval_ms;
+		guc_hook_retry_interval_ms > 0)
+		interval_ms = guc_hook_retry_interval_ms;
 	return interval_ms == 0 ? NEVER :
 		run.ended_ns + interval_ms * CLOCK_NS_PER_MS;
 }
@@ -333,7 +333,7 @@ begin_untold_change(uint64 now_ns)
 
 	run.attempt = 0;
 	run.cause = RUN_FOR_CHANGE;
-	if (config_on_leader_change[0] == '\0')
+	if (guc_on_leader_change[0] == '\0')
 	{
 		/* Nobody wants to know. */
 		remember_command();
@@ -461,8 +461,8 @@ finish_run(uint64 now_ns, int status)
 static uint64
 timeout_at_ns(void)
 {
-	return config_hook_timeout_ms == 0 ? NEVER :
-		run.started_ns + config_hook_timeout_ms * CLOCK_NS_PER_MS;
+	return guc_hook_timeout_ms == 0 ? NEVER :
+		run.started_ns + guc_hook_timeout_ms * CLOCK_NS_PER_MS;
 }
 
 /* The command takes longer than it may: its supervisor ends it. */

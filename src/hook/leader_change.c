@@ -11,9 +11,9 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
 #include "hook/leader_change.h"
+#include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "shared/shared_state.h"
 
@@ -59,7 +59,7 @@ leader_change_listen(LeaderWatch *watch, LeaderListener *listener)
 static const char *
 role_word(const RaftView *view)
 {
-	if (view->acting_leader == config_node_id)
+	if (view->acting_leader == guc_node_id)
 		return history_role_word(HISTORY_LEADER);
 
 	/* A leader without a lease is still a candidate. */
@@ -85,7 +85,7 @@ look(Known *known)
 	known->role = role_word(view);
 	known->reason = raft_reason_name(view->role_reason);
 	known->is_shutdown = (view->role_reason == RAFT_REASON_SHUTDOWN);
-	is_led_here = (known->leader_id == config_node_id);
+	is_led_here = (known->leader_id == guc_node_id);
 	if (known->leader_id != RAFT_NO_NODE)
 	{
 		known->term = view->leader_term;
@@ -211,7 +211,7 @@ leader_change_next_look_ns(const LeaderWatch *watch, uint64 now_ns)
 		return now_ns + LEASE_GRACE_NS / 2;
 	if (change->leader_id == RAFT_NO_NODE && !watch->is_ticker_silent)
 		return NEVER;
-	if (change->leader_id == config_node_id &&
+	if (change->leader_id == guc_node_id &&
 		lease_cell_valid_term(&shared_state->lease, &remaining_ns) != 0)
 		return now_ns + Min(remaining_ns, CHECK_INTERVAL_NS);
 	return now_ns + CHECK_INTERVAL_NS;

@@ -8,8 +8,8 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "config.h"
-#include "failover/commit/walsenders.h"
+#include "failover/server/walsenders.h"
+#include "guc_values.h"
 #include "http/documents.h"
 #include "mb/pg_wchar.h"
 #include "postmaster/postmaster.h"
@@ -111,9 +111,9 @@ own_state(const NodeStatus *status)
 static const char *
 own_role(const NodeStatus *status)
 {
-	if (config_witness)
+	if (guc_witness)
 		return "witness";
-	if (!config_failover)
+	if (!guc_failover)
 		return status->is_leader ? "leader" : "follower";
 	if (status->published == NULL || status->in_recovery)
 		return "replica";
@@ -197,7 +197,7 @@ add_server(StringInfo out, const NodeStatus *status)
 	if (status->timeline != 0)
 		json_add_number(out, "timeline", status->timeline);
 	add_xlog(out, status);
-	if (config_failover && !status->in_recovery)
+	if (guc_failover && !status->in_recovery)
 		add_replication(out);
 	if (status->is_streaming)
 		json_add_text(out, "replication_state", "streaming");
@@ -223,8 +223,8 @@ add_own_keys(StringInfo out, const NodeStatus *status)
 {
 	json_open(out, "pg_leader", '{');
 	json_add_text(out, "version", status->version);
-	json_add_number(out, "node_id", config_node_id);
-	if (config_failover)
+	json_add_number(out, "node_id", guc_node_id);
+	if (guc_failover)
 		json_add_text(out, "server_state", lifecycle_states[status->state].name);
 	if (status->leader_id != RAFT_NO_NODE)
 		json_add_number(out, "leader_id", status->leader_id);
@@ -235,7 +235,7 @@ add_own_keys(StringInfo out, const NodeStatus *status)
 		json_add_number(out, "term", status->published->raft.term);
 		json_add_text(out, "note", findings_public_note(&findings));
 	}
-	if (config_failover && status->is_live)
+	if (guc_failover && status->is_live)
 		add_takeover(out, sql_readiness_own(status->published));
 	appendStringInfoChar(out, '}');
 }
@@ -323,7 +323,7 @@ describe_peer(const NodeStatus *status, int id)
 		return member;
 	member.received = peer->position;
 	member.has_lag = peer->data_state == RAFT_DATA_STANDBY &&
-		availability_lag(&published->raft, published->peers, config_node_id, status->now_ns,
+		availability_lag(&published->raft, published->peers, guc_node_id, status->now_ns,
 						 peer->position, false, &member.receive_lag);
 
 	/* Acknowledgements go to the leader alone. */
@@ -339,7 +339,7 @@ member_role(const NodeStatus *status, int id)
 		return "leader";
 	if (members_current()->membership.members[id].wanted == RAFT_NODE_WITNESS)
 		return "witness";
-	if (!config_failover && !config_witness)
+	if (!guc_failover && !guc_witness)
 		return "follower";
 	return node_status_is_sync(id) ? "sync_standby" : node_status_is_quorum(id) ? "quorum_standby" : "replica";
 }
@@ -351,17 +351,17 @@ member_role(const NodeStatus *status, int id)
 static void
 add_api_url(StringInfo out, int id, const MemberStatus *member)
 {
-	const char *listening = config_http_name.host;
-	PeerName	own = *members_address(config_node_id);
+	const char *listening = guc_http_name.host;
+	PeerName	own = *members_address(guc_node_id);
 	PeerName	name = *members_address(id);
 	bool		is_at_own_host = strcmp(listening, PEER_HOST_ANY) == 0 || strcmp(listening, "0.0.0.0") == 0 ||
 	strcmp(listening, "::") == 0 || pg_strcasecmp(listening, own.host) == 0;
 
-	if (id != config_node_id && (!is_at_own_host || member->port != PostPortNumber || name.port != own.port))
+	if (id != guc_node_id && (!is_at_own_host || member->port != PostPortNumber || name.port != own.port))
 		return;
 	if (!is_at_own_host)
-		name = config_http_name;
-	name.port = config_http_name.port;
+		name = guc_http_name;
+	name.port = guc_http_name.port;
 	json_add_text(out, "api_url", psprintf("http://%s/patroni", peers_format_name(&name)));
 }
 
@@ -390,8 +390,8 @@ add_verdict(StringInfo out, Verdict verdict)
 static void
 add_member(StringInfo out, const NodeStatus *status, const Verdict *verdicts, int id)
 {
-	MemberStatus member = id == config_node_id ? describe_self(status) : describe_peer(status, id);
-	bool		has_data = (config_failover || config_witness) &&
+	MemberStatus member = id == guc_node_id ? describe_self(status) : describe_peer(status, id);
+	bool		has_data = (guc_failover || guc_witness) &&
 	members_current()->membership.members[id].wanted != RAFT_NODE_WITNESS;
 
 	json_open(out, NULL, '{');
@@ -404,8 +404,8 @@ add_member(StringInfo out, const NodeStatus *status, const Verdict *verdicts, in
 		json_add_number(out, "port", member.port);
 	if (has_data && member.received.timeline != 0)
 		json_add_number(out, "timeline", member.received.timeline);
-	add_flag(out, "pending_restart", id == config_node_id && status->pending_restart);
-	if (id == config_node_id)
+	add_flag(out, "pending_restart", id == guc_node_id && status->pending_restart);
+	if (id == guc_node_id)
 		add_tags(out, &status->tags);
 	if (has_data && id != status->leader_id)
 	{

@@ -11,12 +11,12 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
 #include "http/node_status.h"
 #include "http/server.h"
 #include "miscadmin.h"
 #include "net/host_names.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
@@ -33,7 +33,7 @@ report_failure(const char *problem)
 	static LogLimit limit;
 	uint64		suppressed;
 
-	failover_note_set(NOTE_HTTP, psprintf("It does not listen for HTTP on %s: %s.", config_http_address, problem));
+	failover_note_set(NOTE_HTTP, psprintf("It does not listen for HTTP on %s: %s.", guc_http_address, problem));
 	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
 		server_log_failure(problem);
 }
@@ -50,7 +50,7 @@ listen_at(const PeerAddress *address)
 	}
 	failover_note_set(NOTE_HTTP, "");
 	ereport(LOG,
-			(errmsg("node %d listens for HTTP on \"%s\"", config_node_id,
+			(errmsg("node %d listens for HTTP on \"%s\"", guc_node_id,
 					peers_format_address(address, text, sizeof(text)))));
 }
 
@@ -58,7 +58,7 @@ listen_at(const PeerAddress *address)
 static void
 begin_attempt(void)
 {
-	ResolverQuestion question = {.name = config_http_name};
+	ResolverQuestion question = {.name = guc_http_name};
 	PeerAddress address = {0};
 	const char *problem;
 

@@ -13,15 +13,15 @@
 #include <time.h>
 
 #include "access/xlog.h"
-#include "clock.h"
 #include "common/string.h"
-#include "config.h"
-#include "failover/archive/archive_restore.h"
+#include "failover/fetch/archive_restore.h"
 #include "failover/rejoin/rejoin_counts.h"
+#include "failover/retention/wal_retention.h"
 #include "failover/slots/slot_table.h"
-#include "failover/wal/wal_retention.h"
+#include "guc_values.h"
 #include "http/documents.h"
 #include "http/metrics.h"
+#include "port/clock.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
 #include "report/shortage.h"
@@ -172,7 +172,7 @@ write_server(SeriesWriter *out, const NodeStatus *status)
 static void
 write_patroni_role(SeriesWriter *out, const NodeStatus *status)
 {
-	bool		may_lead = status->is_live && members_role(config_node_id) == RAFT_NODE_VOTER;
+	bool		may_lead = status->is_live && members_role(guc_node_id) == RAFT_NODE_VOTER;
 
 	series_write(out, "patroni_primary", "Whether this server is the primary.", status->is_primary);
 	series_write(out, "patroni_master", "The name of patroni_primary before Patroni 4.", status->is_primary);
@@ -199,9 +199,9 @@ write_patroni_role(SeriesWriter *out, const NodeStatus *status)
 static void
 write_wal(SeriesWriter *out, const NodeStatus *status)
 {
-	series_write(out, "patroni_postgres_timeline", "This server's timeline.", config_witness ? 0 : status->timeline);
+	series_write(out, "patroni_postgres_timeline", "This server's timeline.", guc_witness ? 0 : status->timeline);
 	series_write(out, "patroni_xlog_location", "End of a primary's WAL.",
-				 config_witness || status->in_recovery ? 0 : status->lsn);
+				 guc_witness || status->in_recovery ? 0 : status->lsn);
 	series_write(out, "patroni_xlog_received_location", "End of a standby's WAL.",
 				 status->in_recovery ? status->lsn : 0);
 	series_write(out, "patroni_xlog_replayed_location", "End of the WAL that a standby has replayed.",
@@ -234,7 +234,7 @@ write_role(SeriesWriter *out, const NodeStatus *status)
 	series_begin(out, "pg_leader_build_info", "Always 1; the label has the version of pg_leader.");
 	series_add_labeled(out, "version", status->version, 1);
 	series_write(out, "pg_leader_is_leader", "Whether this node holds the leader lease.", status->is_leader);
-	if (!config_failover)
+	if (!guc_failover)
 		return;
 	series_write(out, "pg_leader_takes_writes", "Whether this server accepts writes.",
 				 status->is_primary && !status->is_refusing);
@@ -290,7 +290,7 @@ write_cluster(SeriesWriter *out, const NodeStatus *status)
 	series_begin(out, "pg_leader_peer_reachable", "Whether this node hears that one.");
 	for (int id = 0; status->is_live && id < members_count(); id++)
 	{
-		if (id != config_node_id && members_role(id) != RAFT_NODE_NONE)
+		if (id != guc_node_id && members_role(id) != RAFT_NODE_NONE)
 			series_add_labeled(out, "peer", node_status_name(id),
 							   diagnosis_reachable(&published->raft, &published->peers[id], status->now_ns));
 	}
@@ -361,9 +361,9 @@ write_redundancy(SeriesWriter *out, const NodeStatus *status)
 	if (membership.count == 0)
 		return;
 	series_write(out, "pg_leader_copies", "Nodes that have each new commit when it is acknowledged, at least.",
-				 config_commit_quorum ? membership_copies(&membership).needed : 1);
+				 guc_commit_quorum ? membership_copies(&membership).needed : 1);
 	series_write(out, "pg_leader_wanted_copies", "Copies if each node had its wanted role.",
-				 config_commit_quorum ? readiness_wanted_copies(&membership) : 1);
+				 guc_commit_quorum ? readiness_wanted_copies(&membership) : 1);
 
 	/* No other node sees which standbys stream. */
 	if (!status->is_leader || !status->is_live)
@@ -423,7 +423,7 @@ write_next_failover(SeriesWriter *out, const NodeStatus *status)
 	FailoverEstimate estimate;
 
 	series_write(out, "pg_leader_max_replay_lag_seconds", "The value of pg_leader.max_replay_lag.",
-				 config_max_replay_lag_ms / 1000.0);
+				 guc_max_replay_lag_ms / 1000.0);
 	series_write(out, "pg_leader_paced_commits_total", "Commits that have waited for pg_leader.max_replay_lag.",
 				 pg_atomic_read_u64(&pace->paced_commits));
 	series_write(out, "pg_leader_paced_seconds_total", "Time for which they have waited.",
@@ -495,7 +495,7 @@ metrics_write(StringInfo text, const NodeStatus *status)
 
 	series_init(&out, text, status->scope, status->name);
 	write_role(&out, status);
-	if (config_failover)
+	if (guc_failover)
 		write_rejoins(&out, status);
 	if (status->published != NULL)
 	{
@@ -504,7 +504,7 @@ metrics_write(StringInfo text, const NodeStatus *status)
 	}
 	if (status->is_live)
 		write_room(&out, &status->published->room);
-	if (status->published != NULL && config_failover)
+	if (status->published != NULL && guc_failover)
 	{
 		write_redundancy(&out, status);
 		write_lag(&out, &status->standby);
@@ -514,6 +514,6 @@ metrics_write(StringInfo text, const NodeStatus *status)
 		if (max_replication_slots > 0)
 			write_slots(&out, status->lsn);
 	}
-	if (config_failover || config_witness)
+	if (guc_failover || guc_witness)
 		write_patroni(&out, status);
 }

@@ -9,13 +9,13 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/commit/member_name.h"
-#include "failover/data/position.h"
+#include "failover/guard/start_guard.h"
+#include "failover/peer/member_name.h"
 #include "failover/room/room_watch.h"
-#include "failover/settings/configuration.h"
+#include "failover/wal/position.h"
+#include "guc_values.h"
 #include "http/node_status.h"
+#include "port/clock.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
@@ -33,7 +33,7 @@ node_status_set_version(const char *version)
 void
 node_status_note_settings(void)
 {
-	pending_restart = configuration_list_pending() != NIL;
+	pending_restart = start_guard_list_pending() != NIL;
 }
 
 void
@@ -51,7 +51,7 @@ node_status_name(int32 node_id)
 bool
 node_status_is_quorum(int32 node_id)
 {
-	return config_commit_quorum && members_role(node_id) == RAFT_NODE_VOTER;
+	return guc_commit_quorum && members_role(node_id) == RAFT_NODE_VOTER;
 }
 
 bool
@@ -89,7 +89,7 @@ has_kept_up(const NodeStatus *status, const Lifecycle *life)
 
 	return status->is_running && status->is_live && then_ns != 0 &&
 		life->receiver.rejoin_need == REJOIN_NOT_NEEDED &&
-		members_role(config_node_id) != RAFT_NODE_NONE &&
+		members_role(guc_node_id) != RAFT_NODE_NONE &&
 		clock_elapsed_ns(then_ns, status->now_ns) <= diagnosis_patience_ns(&status->published->raft);
 }
 
@@ -111,8 +111,8 @@ read_role(NodeStatus *status)
 	status->standby = sql_database_standby(status->published);
 	status->is_streaming = status->is_replica && life.state == SERVER_STREAMING &&
 		status->standby.source != RAFT_NO_NODE;
-	status->is_quorum = status->is_replica && node_status_is_quorum(config_node_id);
-	status->is_sync = status->is_replica && node_status_is_sync(config_node_id);
+	status->is_quorum = status->is_replica && node_status_is_quorum(guc_node_id);
+	status->is_sync = status->is_replica && node_status_is_sync(guc_node_id);
 }
 
 void
@@ -122,9 +122,9 @@ node_status_read(NodeStatus *status)
 
 	memset(status, 0, sizeof(*status));
 	status->version = own_version;
-	status->scope = config_cluster_name;
-	status->name = node_status_name(config_node_id);
-	(void) tags_parse(config_tags, &status->tags);
+	status->scope = guc_cluster_name;
+	status->name = node_status_name(guc_node_id);
+	(void) tags_parse(guc_tags, &status->tags);
 	status->state = postmaster_state;
 	status->leader_id = status->standby.source = RAFT_NO_NODE;
 	status->now_ns = clock_now_ns();
@@ -137,21 +137,21 @@ node_status_read(NodeStatus *status)
 	status->is_paused = members_current()->membership.is_paused;
 	status->pending_restart = pending_restart;
 	status->in_recovery = RecoveryInProgress();
-	status->is_stopping = (peer_status_read(&shared_state->failover.status_table, config_node_id).conditions &
+	status->is_stopping = (peer_status_read(&shared_state->failover.status_table, guc_node_id).conditions &
 						   CONDITION_STOPPING) != 0;
 
 	/* Recovery may end between the two questions. */
 	status->is_running = !status->is_stopping && (HotStandbyActive() || !RecoveryInProgress());
 	read_wal(status);
-	if (config_failover)
+	if (guc_failover)
 		read_role(status);
 
 	/* Last, as a lease may run out while this process waits for a lock. */
 	status->is_leader = lease_cell_valid_term(&shared_state->lease, NULL) != 0;
-	status->is_primary = config_failover && lifecycle_write_status() == WRITES_TAKEN;
+	status->is_primary = guc_failover && lifecycle_write_status() == WRITES_TAKEN;
 	if (status->is_leader)
-		status->leader_id = config_node_id;
-	else if (status->is_live && published->raft.acting_leader != config_node_id)
+		status->leader_id = guc_node_id;
+	else if (status->is_live && published->raft.acting_leader != guc_node_id)
 		status->leader_id = published->raft.acting_leader;
 	status->leader_seen_at = status->leader_id != RAFT_NO_NODE ? GetCurrentTimestamp() : published->since;
 }

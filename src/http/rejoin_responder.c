@@ -10,13 +10,13 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "config.h"
-#include "failover/lifecycle/restart.h"
+#include "failover/server/restart.h"
+#include "guc_values.h"
 #include "http/node_status.h"
-#include "http/server.h"
 #include "http/rejoin_responder.h"
+#include "http/server.h"
 #include "net/host_names.h"
+#include "port/clock.h"
 #include "process/child_process.h"
 
 #define RETRY_MS		1000
@@ -100,8 +100,8 @@ tell_state(ServerState state)
 	if (!job_is_idle(&job))
 		return;
 
-	/* The start may have failed before config_http_name was filled in. */
-	if (!peers_parse_listener(config_http_address, &name, &detail))
+	/* The start may have failed before guc_http_name was filled in. */
+	if (!peers_parse_listener(guc_http_address, &name, &detail))
 		return;
 	if (!job_start(&job, &plan))
 		server_log_failure(psprintf("%m"));
@@ -112,6 +112,6 @@ rejoin_responder_install(void)
 {
 	static const RestartObserver observer = {.waits = tell_state,.restarts = end_child};
 
-	if (config_http_address[0] != '\0')
+	if (guc_http_address[0] != '\0')
 		restart_set_observer(&observer);
 }

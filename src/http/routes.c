@@ -9,8 +9,8 @@
 
 #include <math.h>
 
-#include "config.h"
 #include "failover/restart/contact.h"
+#include "guc_values.h"
 #include "http/documents.h"
 #include "http/metrics.h"
 #include "http/routes.h"
@@ -44,7 +44,7 @@ test_tag(HttpRequest *request, const char *name, const char *value)
 	Tags		tags;
 	int			i = 0;
 
-	(void) tags_parse(config_tags, &tags);
+	(void) tags_parse(guc_tags, &tags);
 	while (i < tags.count && strcmp(tags.names[i], name) != 0)
 		i++;
 	if ((request->tested_tags & (1U << i)) == 0 && (i == tags.count || strcmp(tags.values[i], value) != 0))
@@ -222,9 +222,9 @@ is_ready(const NodeStatus *status, const HttpRequest *request)
 	uint64		lag = replay_lag(status);
 	bool		ignores_verdict = is_given_as(request->verdict, "ignore");
 
-	if (config_witness && !ignores_verdict)
+	if (guc_witness && !ignores_verdict)
 		return can_be_counted_on(status, status->leader_id != RAFT_NO_NODE);
-	if (!config_failover)
+	if (!guc_failover)
 		return status->is_running && status->leader_id != RAFT_NO_NODE;
 
 	/* A new primary may need to be reached by its standbys to accept writes. */

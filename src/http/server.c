@@ -10,7 +10,7 @@
  */
 #include "postgres.h"
 
-#include "config.h"
+#include "guc_values.h"
 #include "http/server.h"
 
 #ifndef WITHOUT_HTTP
@@ -373,6 +373,6 @@ void
 server_log_failure(const char *problem)
 {
 	ereport(WARNING,
-			(errmsg("could not listen for HTTP on \"%s\": %s", config_http_address, problem),
+			(errmsg("could not listen for HTTP on \"%s\": %s", guc_http_address, problem),
 			 errhint("Check pg_leader.http_address, and whether another program uses that port.  The server keeps trying.")));
 }

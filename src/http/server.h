@@ -11,7 +11,7 @@
 #ifndef PG_LEADER_SERVER_H
 #define PG_LEADER_SERVER_H
 
-#include "peers.h"
+#include "members/peers.h"
 
 /* False if pg_leader was built without the library; no server starts then. */
 extern bool server_is_built(void);

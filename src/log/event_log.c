@@ -11,9 +11,9 @@
 
 #include <time.h>
 
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
 #include "log/event_log.h"
+#include "port/clock.h"
 
 StaticAssertDecl(LOG_EVENT_OF_INPUT(RAFT_INPUT_KEEP_ALIVE) == LOG_EVENT_IN_KEEP_ALIVE,
 				 "inputs and their events have one order");
@@ -40,7 +40,7 @@ begin_event(LogEventType type)
 	event.type = type;
 	event.wall_us = (int64) now.tv_sec * 1000000 + now.tv_nsec / 1000;
 	event.clock_ns = clock_now_ns();
-	event.node = config_node_id;
+	event.node = guc_node_id;
 	event.term = seen.term;
 	event.role = seen.role;
 	event.leader = seen.leader_id;
@@ -75,7 +75,7 @@ put_start(const RaftConfig *config, const RaftDurable *durable)
 	start->standing = durable->standing;
 	start->vote = durable->vote;
 	start->generation = durable->generation;
-	strlcpy(start->cluster_name, config_cluster_name,
+	strlcpy(start->cluster_name, guc_cluster_name,
 			sizeof(start->cluster_name));
 	logger_put(&event);
 }
@@ -85,7 +85,7 @@ put_settings(const RaftTimings *timings)
 {
 	begin_event(LOG_EVENT_SETTINGS);
 	event.of.settings.timings = *timings;
-	event.of.settings.level = config_enable_log;
+	event.of.settings.level = guc_enable_log;
 	logger_put(&event);
 }
 
@@ -94,17 +94,17 @@ event_log_settings(const RaftNode *node, const RaftTimings *timings)
 {
 	if (event_log_level == LOG_LEVEL_OFF)
 	{
-		if (config_enable_log == LOG_LEVEL_OFF)
+		if (guc_enable_log == LOG_LEVEL_OFF)
 			return;
 		raft_view(node, &seen);
 		seen_is_view = true;
 	}
-	if (config_enable_log != LOG_LEVEL_OFF)
+	if (guc_enable_log != LOG_LEVEL_OFF)
 		logger_reopen();
 
 	/* Also of its end: who reads it has to know that what follows is new. */
 	put_settings(timings);
-	event_log_level = config_enable_log;
+	event_log_level = guc_enable_log;
 }
 
 void
@@ -170,7 +170,7 @@ event_log_init(RaftNode *node, const RaftConfig *config,
 	RaftResult	result;
 
 	logger_begin();
-	event_log_level = config_enable_log;
+	event_log_level = guc_enable_log;
 	memset(&seen, 0, sizeof(seen));
 	seen.term = durable->term;
 	seen.leader_id = RAFT_NO_NODE;

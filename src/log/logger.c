@@ -22,10 +22,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
 #include "log/event_format.h"
 #include "log/logger.h"
+#include "port/clock.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/syslogger.h"
 #include "process/child_process.h"
@@ -116,7 +116,7 @@ open_file(void)
 	char		last;
 
 	(void) umask((~(mode_t) mode) & (S_IRWXU | S_IRWXG | S_IRWXO));
-	log_file = open(config_log_file, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC,
+	log_file = open(guc_log_file, O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC,
 					(mode_t) mode);
 	if (log_file < 0)
 		return false;
@@ -208,7 +208,7 @@ write_events(LogWriterAnswer *answer)
 	if (length == 0)
 		return false;
 	memset(answer, 0, sizeof(*answer));
-	written = config_log_file[0] != '\0' ? write_to_file(text, length) :
+	written = guc_log_file[0] != '\0' ? write_to_file(text, length) :
 		write_to_server_log(text, length);
 	if (written < length)
 	{
@@ -403,16 +403,16 @@ start_logger(uint64 now_ns)
 {
 	const ChildPlan plan = {
 		.title = "logger",.end = CHILD_ENDS_AT_ONCE,
-		.output_fd = config_log_file[0] != '\0' ? 0 : STDERR_FILENO,
+		.output_fd = guc_log_file[0] != '\0' ? 0 : STDERR_FILENO,
 		.run = log_writer_run
 	};
 	pid_t		child;
 	uint64		suppressed;
 
 	start_at_ns = now_ns + RESTART_NS;
-	if (strcmp(path, config_log_file) != 0)
+	if (strcmp(path, guc_log_file) != 0)
 		failing_since_ns = 0;	/* of another file */
-	strlcpy(path, config_log_file, sizeof(path));
+	strlcpy(path, guc_log_file, sizeof(path));
 	child = child_process_start(&plan, &logger_socket);
 	if (child < 0)
 	{

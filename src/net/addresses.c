@@ -25,12 +25,12 @@
 
 #include <netdb.h>
 
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
+#include "members/peers.h"
 #include "net/addresses.h"
 #include "net/host_names.h"
 #include "net/udp.h"
-#include "peers.h"
+#include "port/clock.h"
 #include "process/worker.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
@@ -108,7 +108,7 @@ note_trouble(Trouble *trouble, const char *phrase, uint64 now_ns)
 static void
 address_notes_loopback(int outside, uint64 now_ns)
 {
-	const char *host = host_name(config_node_id)->name.host;
+	const char *host = host_name(guc_node_id)->name.host;
 	char		text[NI_MAXHOST];
 
 	if (!note_trouble(&address_trouble,
@@ -130,10 +130,10 @@ address_notes_loopback(int outside, uint64 now_ns)
 static void
 address_notes_no_way(uint64 now_ns)
 {
-	const char *host = host_name(config_node_id)->name.host;
+	const char *host = host_name(guc_node_id)->name.host;
 	char		text[NI_MAXHOST];
 
-	peers_format_address(&host_name(config_node_id)->found, text, sizeof(text));
+	peers_format_address(&host_name(guc_node_id)->found, text, sizeof(text));
 	if (!note_trouble(&address_trouble,
 					  psprintf("this node's host name \"%s\" resolves to loopback, and there is no route to its peers",
 							   host), now_ns))
@@ -141,7 +141,7 @@ address_notes_no_way(uint64 now_ns)
 	ereport(WARNING,
 			(errcode(ERRCODE_CONNECTION_EXCEPTION),
 			 errmsg("could not find the address by which other hosts know node %d",
-					config_node_id),
+					guc_node_id),
 			 errdetail("On this host, its name \"%s\" resolves to \"%s\", which other hosts cannot reach, and there is no route to its peers.",
 					   host, text),
 			 errhint("Check this host's network.  In /etc/hosts, give \"%s\" the address by which other hosts reach it.",
@@ -157,15 +157,15 @@ address_notes_learnt(const PeerAddress *own)
 
 	ereport(LOG,
 			(errmsg("node %d uses address \"%s\", from which this host reaches its peers",
-					config_node_id,
+					guc_node_id,
 					peers_format_address(own, own_text,
 										 sizeof(own_text))),
 			 errdetail("On this host, its name \"%s\" resolves to \"%s\", which other hosts cannot reach.",
-					   host_name(config_node_id)->name.host,
-					   peers_format_address(&host_name(config_node_id)->found, found_text,
+					   host_name(guc_node_id)->name.host,
+					   peers_format_address(&host_name(guc_node_id)->found, found_text,
 											sizeof(found_text))),
 			 errhint("If other nodes use another address for it, give \"%s\" that address in this host's /etc/hosts.",
-					 host_name(config_node_id)->name.host)));
+					 host_name(guc_node_id)->name.host)));
 }
 
 static void
@@ -199,7 +199,7 @@ address_notes_socket(const PeerAddress *address, uint64 now_ns)
 			(errcode_for_socket_access(),
 			 errmsg("could not bind UDP address \"%s\": %m", text),
 			 errdetail("Node %d takes no part in elections until the address can be used.",
-					   config_node_id),
+					   guc_node_id),
 			 bind_errno == EADDRINUSE ?
 			 errhint("Is another server with the same pg_leader.node_id running on this host?") :
 			 bind_errno == EADDRNOTAVAIL ?
@@ -219,7 +219,7 @@ address_notes_end_socket_trouble(const PeerAddress *listen, uint64 now_ns)
 			(errmsg("address \"%s\" of node %d can be used, after %s",
 					peers_format_address(listen, text,
 										 sizeof(text)),
-					config_node_id,
+					guc_node_id,
 					diagnosis_duration(socket_trouble.since_ns, now_ns))));
 	memset(&socket_trouble, 0, sizeof(socket_trouble));
 }
@@ -242,10 +242,10 @@ address_notes_look_for_misled(uint64 now_ns)
 		char		text[NI_MAXHOST];
 		bool		was_misled = is_misled[id];
 
-		is_misled[id] = id != config_node_id && host_name(id)->is_name && !host_name(id)->is_removed &&
+		is_misled[id] = id != guc_node_id && host_name(id)->is_name && !host_name(id)->is_removed &&
 			host_name(id)->found.length > 0 && peers_on_loopback(&host_name(id)->found) &&
 			!peers_is_loopback(&host_name(id)->name) &&
-			pg_strcasecmp(host_name(id)->name.host, host_name(config_node_id)->name.host) != 0 &&
+			pg_strcasecmp(host_name(id)->name.host, host_name(guc_node_id)->name.host) != 0 &&
 			now_ns - begin_ns >= SILENT_INTERVAL_NS &&
 			(!is_published || published.peers[id].last_heard_ns == 0);
 		if (is_misled[id] && !was_misled)
@@ -274,7 +274,7 @@ static char *
 address_notes_describe(const PeerAddress *own)
 {
 	StringInfoData text;
-	int			self = config_node_id;
+	int			self = guc_node_id;
 
 	initStringInfo(&text);
 	if (host_names_own_is_unknown() || (host_name(LISTEN_KEY)->is_name && host_name(LISTEN_KEY)->found.length == 0))
@@ -288,11 +288,11 @@ address_notes_describe(const PeerAddress *own)
 	}
 	else if (host_name(self)->is_wanted && own->length == 0 && address_trouble.since_ns == 0)
 		appendStringInfoString(&text, "the host names of this node's peers are being resolved");
-	if (config_port != 0 && host_name(self)->is_wanted && host_name(self)->name.port != config_port)
+	if (guc_port != 0 && host_name(self)->is_wanted && host_name(self)->name.port != guc_port)
 	{
 		diagnosis_separate(&text, 0);
 		appendStringInfo(&text, "this node's address in the cluster has port %d, but pg_leader.port is %d",
-						 host_name(self)->name.port, config_port);
+						 host_name(self)->name.port, guc_port);
 	}
 	if (address_trouble.since_ns != 0)
 	{
@@ -335,7 +335,7 @@ look_around(Surroundings *around)
 		PeerAddress source;
 		int			i = 0;
 
-		if (id == config_node_id || host_name(id)->found.length == 0 || host_name(id)->is_removed ||
+		if (id == guc_node_id || host_name(id)->found.length == 0 || host_name(id)->is_removed ||
 			peers_on_loopback(&host_name(id)->found))
 			continue;
 
@@ -367,7 +367,7 @@ look_around(Surroundings *around)
 static int
 choose_family(const Surroundings *around)
 {
-	const PeerAddress *own = &host_name(config_node_id)->found;
+	const PeerAddress *own = &host_name(guc_node_id)->found;
 
 	if (own->length > 0 && !peers_on_loopback(own))
 		return own->address.ss_family;
@@ -390,7 +390,7 @@ is_still_good(const PeerAddress *address, uint64 now_ns)
 		return false;
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		if (id != config_node_id && host_name(id)->is_wanted && !host_name(id)->is_removed &&
+		if (id != guc_node_id && host_name(id)->is_wanted && !host_name(id)->is_removed &&
 			!host_names_is_silent(id, &published, now_ns))
 			return true;
 	}
@@ -401,14 +401,14 @@ is_still_good(const PeerAddress *address, uint64 now_ns)
 static PeerAddress
 choose_own(const Surroundings *around, uint64 now_ns)
 {
-	PeerAddress own = host_name(config_node_id)->found;
-	const PeerAddress *former = &addresses[config_node_id];
+	PeerAddress own = host_name(guc_node_id)->found;
+	const PeerAddress *former = &addresses[guc_node_id];
 
 	if (own.length == 0)
 		return own;
 	if (!peers_on_loopback(&own))
 	{
-		if (host_name(config_node_id)->is_name && around->source.length > 0 &&
+		if (host_name(guc_node_id)->is_name && around->source.length > 0 &&
 			!peers_same_host(&around->source, &own) &&
 			!host_names_is_preferred(&around->source) &&
 			!is_still_good(former, now_ns))
@@ -419,11 +419,11 @@ choose_own(const Surroundings *around, uint64 now_ns)
 	if (around->outside == RAFT_NO_NODE)
 	{
 		/* All nodes are on this host, unless a name tells otherwise. */
-		if (host_name(config_node_id)->is_name && host_names_any_unasked())
+		if (host_name(guc_node_id)->is_name && host_names_any_unasked())
 			own.length = 0;
 		return own;
 	}
-	if (!host_name(config_node_id)->is_name)
+	if (!host_name(guc_node_id)->is_name)
 	{
 		address_notes_loopback(around->outside, now_ns);
 		return own;
@@ -437,7 +437,7 @@ choose_own(const Surroundings *around, uint64 now_ns)
 		return *former;
 	}
 	own = around->source;
-	peers_set_port(&own, host_name(config_node_id)->name.port);
+	peers_set_port(&own, host_name(guc_node_id)->name.port);
 	return own;
 }
 
@@ -477,12 +477,12 @@ use_address(int key, const PeerAddress *address)
 	publish_due = true;
 
 	/* The sender follows by itself. */
-	if (key == config_node_id && config_port != 0)
+	if (key == guc_node_id && guc_port != 0)
 	{
 		was_local = address->length > 0 && udp_can_open(address, 0);
 		return false;
 	}
-	return former.length > 0 && (key == config_node_id || key == LISTEN_KEY);
+	return former.length > 0 && (key == guc_node_id || key == LISTEN_KEY);
 }
 
 /* Returns whether this node's own address, or where it listens, has changed. */
@@ -491,27 +491,27 @@ settle(uint64 now_ns)
 {
 	Surroundings around;
 	PeerAddress own;
-	PeerAddress former = addresses[config_node_id];
+	PeerAddress former = addresses[guc_node_id];
 	bool		has_moved;
 
 	look_around(&around);
 	host_names_set_family(choose_family(&around), now_ns);
 
 	own = choose_own(&around, now_ns);
-	has_moved = use_address(config_node_id, &own);
+	has_moved = use_address(guc_node_id, &own);
 	if (own.length > 0 && !peers_on_loopback(&own) &&
-		peers_on_loopback(&host_name(config_node_id)->found) &&
+		peers_on_loopback(&host_name(guc_node_id)->found) &&
 		!peers_same_host(&own, &former))
 		address_notes_learnt(&own);
 
-	if (own.length > 0 || config_port != 0)
-		host_names_resolve_wildcard(config_port != 0 ? AF_UNSPEC : own.address.ss_family);
+	if (own.length > 0 || guc_port != 0)
+		host_names_resolve_wildcard(guc_port != 0 ? AF_UNSPEC : own.address.ss_family);
 
 	for (int key = 0; key < ADDRESS_KEYS; key++)
 	{
 		PeerAddress address;
 
-		if (key == config_node_id)
+		if (key == guc_node_id)
 			continue;
 		address = choose_other(key, &around, &own);
 		has_moved |= use_address(key, &address);
@@ -525,7 +525,7 @@ settle(uint64 now_ns)
 static void
 update_note(void)
 {
-	const char *text = address_notes_describe(&addresses[config_node_id]);
+	const char *text = address_notes_describe(&addresses[guc_node_id]);
 
 	if (strncmp(note, text, sizeof(note) - 1) != 0)
 	{
@@ -596,7 +596,7 @@ addresses_look_again(void)
 bool
 addresses_ready(void)
 {
-	return (addresses[config_node_id].length > 0 || config_port != 0) &&
+	return (addresses[guc_node_id].length > 0 || guc_port != 0) &&
 		addresses[LISTEN_KEY].length > 0;
 }
 
@@ -614,7 +614,7 @@ addresses_can_listen(uint64 now_ns)
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(turn_context);
 
-	was_local = addresses[config_node_id].length > 0 && udp_can_open(&addresses[config_node_id], 0);
+	was_local = addresses[guc_node_id].length > 0 && udp_can_open(&addresses[guc_node_id], 0);
 	return can_listen;
 }
 
@@ -625,7 +625,7 @@ addresses_can_listen(uint64 now_ns)
 static bool
 watch_sockets(uint64 now_ns)
 {
-	const PeerAddress *own = &addresses[config_node_id];
+	const PeerAddress *own = &addresses[guc_node_id];
 	const PeerAddress *listen = &addresses[LISTEN_KEY];
 	bool		is_local = own->length > 0 && udp_can_open(own, 0);
 
@@ -653,7 +653,7 @@ addresses_advance(uint64 now_ns, bool is_running)
 		if (is_running && !has_moved)
 			has_moved = watch_sockets(now_ns);
 		address_notes_look_for_misled(now_ns);
-		look_at_ns = now_ns + (addresses[config_node_id].length > 0 || !host_name(config_node_id)->is_wanted ?
+		look_at_ns = now_ns + (addresses[guc_node_id].length > 0 || !host_name(guc_node_id)->is_wanted ?
 							   LOOK_INTERVAL_NS : LOST_INTERVAL_NS);
 	}
 

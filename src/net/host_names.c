@@ -11,10 +11,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "compat.h"
-#include "config.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "net/host_names.h"
+#include "port/clock.h"
 #include "process/child_process.h"
 #include "process/worker.h"
 #include "shared/members.h"
@@ -62,7 +62,7 @@ host_names_list(void)
 bool
 host_names_own_is_unknown(void)
 {
-	return hosts[config_node_id].is_wanted && hosts[config_node_id].found.length == 0;
+	return hosts[guc_node_id].is_wanted && hosts[guc_node_id].found.length == 0;
 }
 
 bool
@@ -101,7 +101,7 @@ set_name(int key, const PeerName *name)
 	hosts[key].is_wanted = name->host[0] != '\0';
 	hosts[key].is_answered = hosts[key].is_reported = false;
 	memset(&hosts[key].found, 0, sizeof(hosts[key].found));
-	if (key == config_node_id)
+	if (key == guc_node_id)
 	{
 		preferred.length = 0;
 		is_preferred_due = false;
@@ -119,15 +119,15 @@ set_name(int key, const PeerName *name)
 static PeerName
 choose_listen_name(void)
 {
-	PeerName	name = {.port = config_port != 0 ? config_port : hosts[config_node_id].name.port};
+	PeerName	name = {.port = guc_port != 0 ? guc_port : hosts[guc_node_id].name.port};
 	char	   *detail = NULL;
 
-	if (config_listen_addresses[0] != '\0')
+	if (guc_listen_addresses[0] != '\0')
 	{
-		if (!peers_parse_host(config_listen_addresses, name.host, &detail))
+		if (!peers_parse_host(guc_listen_addresses, name.host, &detail))
 			elog(ERROR, "could not parse pg_leader.listen_addresses: %s", detail);
 	}
-	else if (config_port != 0)
+	else if (guc_port != 0)
 		strlcpy(name.host, PEER_HOST_ANY, sizeof(name.host));
 	return name;
 }
@@ -149,9 +149,9 @@ host_names_follow_members(uint64 now_ns)
 		bool		was_removed = hosts[id].is_removed;
 		bool		is_new = set_name(id, &list->addresses[id]);
 
-		hosts[id].is_removed = id != config_node_id && membership_role(&list->membership, id) == RAFT_NODE_NONE;
+		hosts[id].is_removed = id != guc_node_id && membership_role(&list->membership, id) == RAFT_NODE_NONE;
 		is_changed |= is_new || hosts[id].is_removed != was_removed;
-		is_own_changed |= is_new && id == config_node_id;
+		is_own_changed |= is_new && id == guc_node_id;
 	}
 	listen = choose_listen_name();
 	if (!set_name(LISTEN_KEY, &listen) && !is_changed)
@@ -163,7 +163,7 @@ host_names_follow_members(uint64 now_ns)
 	{
 		name_count += hosts[key].is_name;
 
-		/* All have one kind (settings.c), but IPv6's wildcard takes IPv4 too. */
+		/* All have one kind (guc_definitions.c), but IPv6's wildcard takes IPv4 too. */
 		if (literal_family == AF_UNSPEC && !hosts[key].is_removed && strcmp(hosts[key].name.host, "::") != 0)
 			literal_family = peers_literal_family(&hosts[key].name);
 	}
@@ -191,7 +191,7 @@ host_names_set_family(int family, uint64 now_ns)
 	wanted_family = literal_family != AF_UNSPEC ? literal_family : family;
 	for (int key = 0; key < ADDRESS_KEYS; key++)
 	{
-		if (wanted_family != AF_UNSPEC && key != config_node_id &&
+		if (wanted_family != AF_UNSPEC && key != guc_node_id &&
 			hosts[key].is_name && hosts[key].found.length > 0 &&
 			hosts[key].found.address.ss_family != wanted_family)
 		{
@@ -248,7 +248,7 @@ report_unresolved(const ResolverAnswer *answer)
 		return;
 	hosts[key].is_reported = true;
 
-	if (key == config_node_id || key == LISTEN_KEY)
+	if (key == guc_node_id || key == LISTEN_KEY)
 		ereport(WARNING,
 				(errcode(ERRCODE_CONNECTION_EXCEPTION),
 				 errmsg("could not resolve this node's host name \"%s\": %s",
@@ -272,7 +272,7 @@ take_answer(const ResolverAnswer *answer, uint64 now_ns)
 	char		new_text[NI_MAXHOST];
 
 	hosts[key].is_answered = true;
-	if (key == config_node_id)
+	if (key == guc_node_id)
 		is_preferred_due = false;
 
 	/* A name that cannot be resolved now keeps the address that it had. */
@@ -300,7 +300,7 @@ take_answer(const ResolverAnswer *answer, uint64 now_ns)
 	hosts[key].is_reported = false;
 
 	/* Once this is known, the others' turn comes at once. */
-	if (key == config_node_id && old.length == 0)
+	if (key == guc_node_id && old.length == 0)
 		resolve_at_ns = now_ns;
 }
 
@@ -340,17 +340,17 @@ is_question(int key, bool cannot_bind, const PublishedState *published, uint64 n
 		return false;
 
 	/* The own address comes first: its kind may decide on the others'. */
-	if (host_names_own_is_unknown() && key != config_node_id && !(key == LISTEN_KEY && config_port != 0))
+	if (host_names_own_is_unknown() && key != guc_node_id && !(key == LISTEN_KEY && guc_port != 0))
 		return false;
 	if (hosts[key].is_removed)
 		return !hosts[key].is_answered || is_asked_again;
-	if (hosts[key].found.length == 0 || (key == config_node_id && is_preferred_due))
+	if (hosts[key].found.length == 0 || (key == guc_node_id && is_preferred_due))
 		return true;
 
 	if (is_asked_again)
 		return true;
 
-	if (key == config_node_id || key == LISTEN_KEY)
+	if (key == guc_node_id || key == LISTEN_KEY)
 		return cannot_bind;
 	return seems_moved(key) || (published != NULL && host_names_is_silent(key, published, now_ns));
 }
@@ -363,9 +363,9 @@ static PeerAddress
 choose_preferred(int key, const PublishedState *published, uint64 now_ns)
 {
 	static const PeerAddress any = {.length = 0};
-	bool		is_own = key == config_node_id || key == LISTEN_KEY;
+	bool		is_own = key == guc_node_id || key == LISTEN_KEY;
 
-	if (key == config_node_id && is_preferred_due)
+	if (key == guc_node_id && is_preferred_due)
 		return preferred;
 	if (hosts[key].found.length == 0 || peers_on_loopback(&hosts[key].found) ||
 		(!is_own && published != NULL && host_names_is_silent(key, published, now_ns)))

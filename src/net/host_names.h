@@ -11,7 +11,7 @@
 #ifndef PG_LEADER_HOST_NAMES_H
 #define PG_LEADER_HOST_NAMES_H
 
-#include "peers.h"
+#include "members/peers.h"
 #include "port.h"
 #include "shared/published_state.h"
 

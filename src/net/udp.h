@@ -11,7 +11,7 @@
 #ifndef PG_LEADER_UDP_H
 #define PG_LEADER_UDP_H
 
-#include "peers.h"
+#include "members/peers.h"
 
 /*
  * A non-blocking, close-on-exec UDP socket bound to the address; port 0

@@ -8,10 +8,10 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
 #include "lib/stringinfo.h"
 #include "pipeline/bootstrap.h"
+#include "port/clock.h"
 #include "process/worker.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -74,7 +74,7 @@ knows_all_positions(void)
 {
 	for (int id = 0; id < members_count(); id++)
 	{
-		if (id != config_node_id && !raft_is_known(&reports[id].position))
+		if (id != guc_node_id && !raft_is_known(&reports[id].position))
 			return false;
 	}
 	return true;
@@ -134,7 +134,7 @@ compare(const RaftView *view, int32 peer_id, WalConflict *conflict)
 	if (order > 0)
 		return true;			/* the peer compares */
 
-	own = probe_wal(config_node_id, &view->data.position);
+	own = probe_wal(guc_node_id, &view->data.position);
 	there = order == 0 ? own : probe_wal(peer_id, &report->position);
 	if (own == NULL || there == NULL)
 		return false;
@@ -195,7 +195,7 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
 	/* Its position is not known, or is the bound of marked data. */
 	if (report->data_state != RAFT_DATA_STANDBY)
 		return true;
-	own = probe_wal(config_node_id, &report->position);
+	own = probe_wal(guc_node_id, &report->position);
 	if (own == NULL)
 		return false;
 	report->wal_digest = own->digest;
@@ -223,7 +223,7 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
 static WalConflict
 found_by(const RaftView *view, int32 finder, int32 other)
 {
-	if (finder == config_node_id)
+	if (finder == guc_node_id)
 		return conflict_with(view, other);
 	return reports[finder].conflict_node == other ?
 		(WalConflict) reports[finder].conflict : WAL_CONFLICT_NONE;
@@ -275,7 +275,7 @@ bootstrap_report(const RaftView *view, char note[CONFLICT_NOTE_SIZE])
 
 	/* Have the digest ready when the first peer asks. */
 	if (view->data.state == RAFT_DATA_STANDBY)
-		(void) probe_wal(config_node_id, &view->data.position);
+		(void) probe_wal(guc_node_id, &view->data.position);
 
 	initStringInfo(&conflicts);
 	describe_conflicts(view, &conflicts);

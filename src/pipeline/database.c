@@ -9,13 +9,13 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "config.h"
 #include "failover/commit/commits.h"
-#include "failover/data/position.h"
-#include "failover/commit/walsenders.h"
+#include "failover/server/walsenders.h"
+#include "failover/wal/position.h"
+#include "guc_values.h"
 #include "pipeline/bootstrap.h"
 #include "pipeline/database.h"
+#include "port/clock.h"
 #include "shared/shared_state.h"
 
 void
@@ -110,7 +110,7 @@ database_resume_mark(Drive *drive, DatabaseCarryOut carry_out)
 uint64
 database_stall_timeout_ns(const RaftView *view)
 {
-	return Max(config_stall_timeout_ms * CLOCK_NS_PER_MS, view->timings.election_timeout_min_ns);
+	return Max(guc_stall_timeout_ms * CLOCK_NS_PER_MS, view->timings.election_timeout_min_ns);
 }
 
 RaftPosition
@@ -133,7 +133,7 @@ database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 
 	if (drive->view.data.state != RAFT_DATA_PRIMARY)
 		return;
-	if (!config_commit_quorum)
+	if (!guc_commit_quorum)
 	{
 		RaftData	data;
 
@@ -141,12 +141,12 @@ database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 		pg_atomic_write_u64(&failover->without_quorum, data.position.lsn);
 		return;
 	}
-	if (config_stall_timeout_ms == 0 || !raft_is_stalled(drive->node, timeout_ns, &needed))
+	if (guc_stall_timeout_ms == 0 || !raft_is_stalled(drive->node, timeout_ns, &needed))
 		return;
 	input.of.reason = RAFT_REASON_STALLED;
 	if (drive_feed(drive, &input) == RAFT_OK)
 		ereport(LOG,
-				(errmsg("node %d resigns because its standbys receive no WAL", config_node_id),
+				(errmsg("node %d resigns because its standbys receive no WAL", guc_node_id),
 				 errdetail("A majority of the nodes answers, but has received nothing for longer than pg_leader.stall_timeout."),
 				 errhint("The logs of the standbys say why.  Check that they can connect to this server.")));
 	carry_out();
@@ -156,7 +156,7 @@ bool
 database_is_replaced(const RaftDurable *durable)
 {
 	/* A node that is alone would have nobody to catch up with. */
-	if (membership_is_stored(&durable->membership) ? membership_is_only(&durable->membership, config_node_id) : config_peers.count == 1)
+	if (membership_is_stored(&durable->membership) ? membership_is_only(&durable->membership, guc_node_id) : guc_peers.count == 1)
 		return false;
 	return durable->standing == RAFT_MEMBER && !durable->data_mark.is_set &&
 		lifecycle_read().is_copy;
@@ -211,7 +211,7 @@ database_complete_message(const RaftView *view, RaftMessage *message)
 
 	/* As the primary, it could not serve every consumer. */
 	if (message->data_state == RAFT_DATA_STANDBY &&
-		peer_status_lacks(&shared_state->failover.status_table, config_node_id) != 0)
+		peer_status_lacks(&shared_state->failover.status_table, guc_node_id) != 0)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 	return message->type != RAFT_MESSAGE_TERM_REPORT || bootstrap_complete(view, message);
 }

@@ -10,8 +10,8 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "pipeline/drive.h"
+#include "port/clock.h"
 
 /* During a write the inbox is polled, so often and for so many messages at most. */
 #define KEEP_ALIVES_PER_HEARTBEAT	4

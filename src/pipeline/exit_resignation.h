@@ -36,7 +36,7 @@
 
 #include <signal.h>
 
-#include "peers.h"
+#include "members/peers.h"
 #include "shared/lease_cell.h"
 #include "wire/wire.h"
 

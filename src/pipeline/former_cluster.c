@@ -7,11 +7,11 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "common/atomic_file.h"
 #include "common/server_files.h"
-#include "config.h"
+#include "guc_values.h"
 #include "pipeline/former_cluster.h"
+#include "port/clock.h"
 #include "process/worker.h"
 #include "shared/shared_state.h"
 #include "wire/offers.h"
@@ -22,7 +22,7 @@ path_of(uint64 cluster_id)
 {
 	static char path[MAXPGPATH];
 
-	snprintf(path, sizeof(path), "%s/" STATE_GIVEN_UP_PREFIX UINT64_FORMAT, config_state_directory, cluster_id);
+	snprintf(path, sizeof(path), "%s/" STATE_GIVEN_UP_PREFIX UINT64_FORMAT, guc_state_directory, cluster_id);
 	return path;
 }
 
@@ -39,7 +39,7 @@ former_cluster_remember(const RaftMembership *next)
 	if (!membership_is_stored(present) || membership_is_given_up(present) ||
 		shared_state->published.raft.node_role == RAFT_NODE_NONE ||
 		(next->cluster_id == present->cluster_id ? !membership_is_given_up(next) :
-		 author != config_node_id || next->stamp.version != 1))
+		 author != guc_node_id || next->stamp.version != 1))
 		return;
 	line = psprintf("%d " UINT64_FORMAT " " UINT64_FORMAT "\n", author, present->members[author].incarnation, next->stamp.term);
 	failed = atomic_file_write(path_of(present->cluster_id), line, strlen(line), ATOMIC_FILE_ALWAYS_SYNC);

@@ -32,7 +32,7 @@
 #ifndef PG_LEADER_FORMER_CLUSTER_H
 #define PG_LEADER_FORMER_CLUSTER_H
 
-#include "peers.h"
+#include "members/peers.h"
 #include "wire/wire.h"
 
 /* Ticker, before it stores a record with that membership.  Touches the disk only if a cluster is being given up. */

@@ -9,12 +9,12 @@
 
 #include <signal.h>
 
-#include "clock.h"
-#include "config.h"
+#include "failover/health/health_words.h"
+#include "failover/health/standby_sessions.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "pipeline/health_watch.h"
-#include "pipeline/health_words.h"
-#include "pipeline/standby_sessions.h"
+#include "port/clock.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 
@@ -100,7 +100,7 @@ health_watch_tell(RaftMessage *message)
 	}
 
 	/* A standby without room could not finish its promotion. */
-	if (message->data_state == RAFT_DATA_STANDBY && peer_status_room(STATUS_TABLE, config_node_id) >= RAFT_ROOM_TAKEN)
+	if (message->data_state == RAFT_DATA_STANDBY && peer_status_room(STATUS_TABLE, guc_node_id) >= RAFT_ROOM_TAKEN)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 }
 
@@ -136,7 +136,7 @@ health_watch_rank(RaftMessage *message)
 	if (own_question() == RAFT_QUESTION_NONE || message->from < 0 || message->from >= RAFT_MAX_NODES)
 		return;
 	for (int32 id = 0; id < facts.node_count; id++)
-		one_is_no_better |= facts.nodes[id].confirms && id != config_node_id && memory.better_since_ns[id] == 0;
+		one_is_no_better |= facts.nodes[id].confirms && id != guc_node_id && memory.better_since_ns[id] == 0;
 	if (memory.better_since_ns[message->from] == 0)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 	else if (one_is_no_better)
@@ -192,11 +192,11 @@ static void
 collect_own_facts(uint64 now_ns, uint64 limit_ns)
 {
 	const Health *health = &probes.health;
-	NodeHealth *own = &facts.nodes[config_node_id];
+	NodeHealth *own = &facts.nodes[guc_node_id];
 
 	facts.now_ns = now_ns;
-	facts.limit_ns = config_stall_timeout_ms == 0 ? 0 : limit_ns;
-	facts.own_id = config_node_id;
+	facts.limit_ns = guc_stall_timeout_ms == 0 ? 0 : limit_ns;
+	facts.own_id = guc_node_id;
 	facts.is_opening = facts.is_opening && lifecycle_write_status() != WRITES_TAKEN;
 	facts.serves_well = health_commits_are_quick(health);
 	facts.trouble = health_trouble(health, limit_ns);
@@ -233,7 +233,7 @@ collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 		bool		follows = peer.data_state == RAFT_DATA_STANDBY && peer.acknowledged_ns != 0 &&
 		clock_elapsed_ns(peer.acknowledged_ns, now_ns) < limit_ns / NOTE_DIVISOR;
 
-		facts.nodes[id].confirms = members_role(id) == RAFT_NODE_VOTER && (follows || id == config_node_id);
+		facts.nodes[id].confirms = members_role(id) == RAFT_NODE_VOTER && (follows || id == guc_node_id);
 		facts.nodes[id].room = peer_status_room(STATUS_TABLE, id);
 		facts.node_count++;
 	}
@@ -248,7 +248,7 @@ standbys_are_slow(void)
 
 	for (int32 id = 0; id < facts.node_count; id++)
 	{
-		if (id == config_node_id || !facts.nodes[id].confirms)
+		if (id == guc_node_id || !facts.nodes[id].confirms)
 			continue;
 		quick += !has_slow_syncs[id];
 		slow += has_slow_syncs[id];
@@ -265,7 +265,7 @@ hasten_shutdown(void)
 	has_hastened_shutdown = true;
 	(void) kill(PostmasterPid, SIGINT);
 	ereport(LOG,
-			(errmsg("node %d changes its smart shutdown to a fast shutdown", config_node_id),
+			(errmsg("node %d changes its smart shutdown to a fast shutdown", guc_node_id),
 			 errdetail("It accepts no connections, and another node can take over.")));
 }
 
@@ -282,7 +282,7 @@ resign(Drive *drive, DatabaseCarryOut carry_out)
 	carry_out();
 	if (result == RAFT_OK)
 		ereport(LOG,
-				(errmsg("node %d resigns because it cannot serve clients", config_node_id),
+				(errmsg("node %d resigns because it cannot serve clients", guc_node_id),
 				 errdetail("%s", health_words_trouble(&probes, facts.trouble))));
 }
 
@@ -299,7 +299,7 @@ log_staying(GiveWayVerdict verdict)
 		return;
 	if (facts.nascent == TROUBLE_NONE && logged_trouble != TROUBLE_NONE && !sample->is_stopping)
 		ereport(LOG,
-				(errmsg("node %d can serve clients again", config_node_id)));
+				(errmsg("node %d can serve clients again", guc_node_id)));
 	if (facts.nascent == TROUBLE_NONE || (verdict != STAY_WELL && facts.trouble != logged_trouble))
 	{
 		logged_trouble = facts.trouble;
@@ -309,8 +309,8 @@ log_staying(GiveWayVerdict verdict)
 		return;
 	logged_verdicts |= 1 << verdict;
 	ereport(LOG,
-			(health_is_slowness(facts.trouble) ? errmsg("node %d serves clients slowly", config_node_id) :
-			 errmsg("node %d cannot serve clients", config_node_id),
+			(health_is_slowness(facts.trouble) ? errmsg("node %d serves clients slowly", guc_node_id) :
+			 errmsg("node %d cannot serve clients", guc_node_id),
 			 errdetail("%s  %s", health_words_trouble(&probes, facts.trouble),
 					   health_words_verdict(facts.trouble, verdict))));
 }
@@ -370,7 +370,7 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 	static uint64 learned_ns = 0;
 	const RaftView *view = &drive->view;
 	uint64		now_ns = clock_now_ns();
-	uint64		limit_ns = config_stall_timeout_ms == 0 ? REPORT_LIMIT_NS : database_stall_timeout_ns(view);
+	uint64		limit_ns = guc_stall_timeout_ms == 0 ? REPORT_LIMIT_NS : database_stall_timeout_ns(view);
 	Watch		wanted = WATCH_NONE;
 	SessionTarget target = {0};
 

@@ -7,7 +7,7 @@
  * Runs in the launcher, a static worker, which also keeps the nodes'
  * addresses (addresses.c) and names (name_watch.c).  Waits for nothing but its latch and
  * SharedState.lock; on a member of a replicated database, it also looks at the
- * configuration files and at standby.signal, and keeps the watch of failover/commit/dismissal.c.
+ * configuration files and at standby.signal, and keeps the watch of failover/server/dismissal.c.
  *
  * The three workers are one Raft node.  When one of them ends, the others are
  * ended, the death of every one is awaited, and all start again, with a new
@@ -40,16 +40,16 @@
 
 #include <signal.h>
 
-#include "clock.h"
-#include "config.h"
-#include "failover/commit/dismissal.h"
-#include "failover/settings/configuration.h"
-#include "failover/settings/standby_signal.h"
+#include "failover/guard/standby_signal.h"
+#include "failover/guard/start_guard.h"
+#include "failover/server/dismissal.h"
+#include "guc_values.h"
 #include "miscadmin.h"
-#include "pgstat.h"
 #include "net/addresses.h"
+#include "pgstat.h"
 #include "pipeline/name_watch.h"
 #include "pipeline/queues.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
@@ -501,9 +501,9 @@ wait_for_something(uint64 now_ns)
 	pgsocket	socket = addresses_socket();
 	long		timeout_ms = worker_timeout_ms(now_ns, next_deadline(now_ns));
 
-	if (config_failover || config_witness)
+	if (guc_failover || guc_witness)
 	{
-		long		files_ms = configuration_guard_watch();
+		long		files_ms = start_guard_watch();
 		long		signal_ms = standby_signal_watch();
 		long		names_ms = name_watch(now_ns);
 
@@ -530,7 +530,7 @@ pg_leader_launcher_main(Datum main_arg)
 
 	/* A former launcher may have had no time for this. */
 	revoke_lease();
-	if (config_failover)
+	if (guc_failover)
 		dismissal_watch();
 	addresses_begin();
 

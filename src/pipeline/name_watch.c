@@ -11,10 +11,10 @@
 #include "postgres.h"
 
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/stream/conninfo.h"
+#include "failover/server/conninfo.h"
+#include "guc_values.h"
 #include "pipeline/name_watch.h"
+#include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
 #include "process/client.h"
@@ -96,10 +96,10 @@ find_source(void)
 	int32		leader;
 
 	if (!shared_state_read(&state) || (leader = state.raft.leader_id) == RAFT_NO_NODE || PrimaryConnInfo[0] == '\0' ||
-		(leader == config_node_id ? state.raft.data.state : state.peers[leader].data_state) != RAFT_DATA_PRIMARY)
+		(leader == guc_node_id ? state.raft.data.state : state.peers[leader].data_state) != RAFT_DATA_PRIMARY)
 		return source;
 	source.host = members_address(leader)->host;
-	source.port = leader == config_node_id ? PostPortNumber : state.peers[leader].advertised_port;
+	source.port = leader == guc_node_id ? PostPortNumber : state.peers[leader].advertised_port;
 	source.term = state.raft.leader_term;
 	source.reloads = peer_status_read(&shared_state->failover.status_table, leader).conditions & CONDITION_RELOADS;
 	return source;

@@ -12,15 +12,15 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
 #include "common/readiness.h"
-#include "compat.h"
-#include "config.h"
-#include "failover/stream/conninfo.h"
-#include "failover/commit/walsenders.h"
-#include "failover/data/position.h"
-#include "failover/lifecycle/availability_facts.h"
+#include "failover/server/availability_facts.h"
+#include "failover/server/conninfo.h"
+#include "failover/server/walsenders.h"
+#include "failover/wal/position.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "pipeline/promotion_watch.h"
+#include "port/clock.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -101,7 +101,7 @@ standbys_advance(const Drive *drive)
 		RaftPeerView peer;
 
 		/* No commit will ever rest on the others. */
-		if (id == config_node_id || members_current()->membership.members[id].wanted != RAFT_NODE_VOTER ||
+		if (id == guc_node_id || members_current()->membership.members[id].wanted != RAFT_NODE_VOTER ||
 			!raft_peer_view(drive->node, id, &peer))
 			continue;
 		if (advances(&promotion.sent[id], Min(walsenders_sent_to(id), promotion.goal)))
@@ -160,7 +160,7 @@ alone_refuses_standbys(const Drive *drive, uint64 now_ns)
 		PeerStatus	status = peer_status_read(&shared_state->failover.status_table, id);
 		RaftPeerView peer;
 
-		if (id == config_node_id || !raft_peer_view(drive->node, id, &peer) ||
+		if (id == guc_node_id || !raft_peer_view(drive->node, id, &peer) ||
 			!diagnosis_reachable(&drive->view, &peer, now_ns) || peer.known_leader_term != drive->view.term)
 			continue;
 		witnesses += peer.node_role == RAFT_NODE_WITNESS;
@@ -180,7 +180,7 @@ must_give_way(const Drive *drive, uint64 now_ns)
 {
 	const RaftPosition nothing = {0, 0};
 
-	if (config_stall_timeout_ms == 0 || RecoveryInProgress() || !alone_refuses_standbys(drive, now_ns))
+	if (guc_stall_timeout_ms == 0 || RecoveryInProgress() || !alone_refuses_standbys(drive, now_ns))
 	{
 		promotion.refusing_ns = 0;
 		return false;
@@ -198,7 +198,7 @@ give_way(Drive *drive, DatabaseCarryOut carry_out)
 
 	if (drive_feed(drive, &input) == RAFT_OK)
 		ereport(LOG,
-				(errmsg("node %d resigns because its standbys cannot log in", config_node_id),
+				(errmsg("node %d resigns because its standbys cannot log in", guc_node_id),
 				 errdetail("A majority of the nodes has failed to connect to it for longer than pg_leader.stall_timeout."),
 				 errhint("Check pg_hba.conf on this server.  The logs of the standbys have the error.")));
 	carry_out();
@@ -248,7 +248,7 @@ promotion_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
 		input.of.successor = successor;
 		if (drive_feed(drive, &input) == RAFT_OK)
 			ereport(LOG,
-					(errmsg("node %d hands over to node %d, which fits better", config_node_id, successor),
+					(errmsg("node %d hands over to node %d, which fits better", guc_node_id, successor),
 					 errdetail("This node %s.", describe_fault(misfit, successor))));
 		carry_out();
 	}
@@ -258,7 +258,7 @@ promotion_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
 		wait.is_given_up = !wait.is_under_way;
 		if (wait.is_given_up)
 			ereport(LOG,
-					(errmsg("node %d no longer waits for node %d to take over", config_node_id, successor),
+					(errmsg("node %d no longer waits for node %d to take over", guc_node_id, successor),
 					 errdetail("That node has not caught up.  This node is promoted although it %s.",
 							   describe_fault(misfit, successor))));
 	}
@@ -286,7 +286,7 @@ hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
 		return;
 	if (drive_feed(drive, &input) == RAFT_OK)
 		ereport(LOG,
-				(errmsg("node %d hands over to node %d, which can be promoted sooner", config_node_id, input.of.successor),
+				(errmsg("node %d hands over to node %d, which can be promoted sooner", guc_node_id, input.of.successor),
 				 errdetail("This node still has %llu bytes of WAL to replay.", (unsigned long long) backlog)));
 	carry_out();
 }

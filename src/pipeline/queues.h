@@ -15,7 +15,7 @@
 #ifndef PG_LEADER_QUEUES_H
 #define PG_LEADER_QUEUES_H
 
-#include "member_list.h"
+#include "members/member_list.h"
 #include "storage/dsm.h"
 
 /* So many member lists can wait. */

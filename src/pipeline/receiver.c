@@ -7,7 +7,7 @@
  * Runs in the receiver worker only.  Takes SharedState.lock to copy new
  * addresses or to judge a member list, and otherwise waits only for the network and its latch: what finds
  * the inbox full is dropped and counted.  So it also keeps the watch of
- * failover/commit/dismissal.c, which has to work when a disk hangs.
+ * failover/server/dismissal.c, which has to work when a disk hangs.
  *
  * Every message passes the same gates, in this order: header, source
  * address, tag and ranges (wire.h), cluster ID, session and sequence number
@@ -25,17 +25,17 @@
 #include <netdb.h>
 #include <sys/socket.h>
 
-#include "auth.h"
-#include "clock.h"
-#include "compat.h"
-#include "config.h"
-#include "failover/commit/dismissal.h"
-#include "failover/lifecycle/shutdown.h"
+#include "auth/auth.h"
+#include "failover/server/dismissal.h"
+#include "failover/server/shutdown.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
+#include "net/udp.h"
 #include "pgstat.h"
 #include "pipeline/former_cluster.h"
 #include "pipeline/queues.h"
-#include "net/udp.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
 #include "shared/members.h"
@@ -137,7 +137,7 @@ find_suspect(const Datagram *datagram, const WireHeader *header)
 
 	for (int i = 0; i < membership.count; i++)
 	{
-		if (i == config_node_id ||
+		if (i == guc_node_id ||
 			!peers_same_host(&datagram->source, &addresses.nodes[i]))
 			continue;
 		if (suspect != RAFT_NO_NODE)
@@ -191,7 +191,7 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 			*hint = is_stored ? "Check that pg_leader.node_id is the ID that pg_leader_nodes shows for this address." :
 				"Check that pg_leader.cluster is the same on all nodes, and that pg_leader.node_id is each node's position in it.";
 			return psprintf("It is addressed to node %d, but this is node %d.",
-							header->to, config_node_id);
+							header->to, guc_node_id);
 		case WIRE_DROP_SENDER:
 			*hint = "Check that pg_leader.node_id is different on all nodes.";
 			return pstrdup("It claims to come from this node, or from one that is not in the cluster.");
@@ -401,7 +401,7 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 static bool
 needs_loopback(void)
 {
-	return !auth_enabled() && !config_allow_unauthenticated;
+	return !auth_enabled() && !guc_allow_unauthenticated;
 }
 
 /* Tells the sockets apart from which datagrams come. */
@@ -663,7 +663,7 @@ set_up(dsm_segment *segment)
 							RAFT_MAX_NODES, draw_number()))
 		elog(ERROR, "could not set up table of sessions");
 	own_session = queues_session(segment);
-	offers_init(&offers, config_node_id, own_session, clock_now_ns());
+	offers_init(&offers, guc_node_id, own_session, clock_now_ns());
 
 	inbox = queue_attach_writer(segment, QUEUE_INBOX);
 	lists = queue_attach_writer(segment, QUEUE_LISTS);
@@ -680,7 +680,7 @@ pg_leader_receiver_main(Datum main_arg)
 	WaitEventSet *set;
 
 	worker_begin(WORKER_RECEIVER);
-	if (config_failover)
+	if (guc_failover)
 		dismissal_watch();
 	set_up(queues_attach(DatumGetUInt32(main_arg)));
 	set = create_wait_set();
@@ -696,7 +696,7 @@ pg_leader_receiver_main(Datum main_arg)
 		{
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
-			auth_reload(config_secret_file, LOG);
+			auth_reload(guc_secret_file, LOG);
 		}
 		if (queue_flush(inbox) == QUEUE_DETACHED || queue_flush(lists) == QUEUE_DETACHED)
 			proc_exit(0);

@@ -8,14 +8,14 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "clock.h"
-#include "compat.h"
-#include "config.h"
-#include "failover/data/position.h"
+#include "failover/wal/position.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "log/event_log.h"
 #include "pipeline/database.h"
 #include "pipeline/requests.h"
 #include "pipeline/state_writes.h"
+#include "port/clock.h"
 #include "replication/walreceiver.h"
 #include "report/diagnosis.h"
 #include "shared/control_slot.h"
@@ -159,7 +159,7 @@ may_become_eligible(const Drive *drive, const ControlCall *call)
 	{
 		RaftPeerView peer;
 
-		if (id != config_node_id && means(call, id) && raft_peer_view(drive->node, id, &peer) &&
+		if (id != guc_node_id && means(call, id) && raft_peer_view(drive->node, id, &peer) &&
 			members_current()->membership.members[id].wanted == RAFT_NODE_VOTER &&
 			peer.priority > 0 && clock_elapsed_ns(peer.last_heard_ns, now_ns) < limit_ns)
 			return true;
@@ -365,7 +365,7 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
 
 		raft_view(drive->node, &before);
 		successor = before.successor;
-		if (!config_failover || !switchover_request_applies(drive, &call))
+		if (!guc_failover || !switchover_request_applies(drive, &call))
 			ask_core(drive, &call, lines, history);
 		else if (!switchover_request_serve(drive, &call, carry_out, &successor, control->detail))
 		{
@@ -394,7 +394,7 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
 		control->term = before.term;
 		control_slot_answer(control, &call);
 	}
-	if (config_failover)
+	if (guc_failover)
 		switchover_request_watch(drive, carry_out);
 }
 
@@ -459,7 +459,7 @@ says_new(void)
 			settings++;
 		setting = *settings;
 	}
-	return config_initial_state_new != ((setting->status & GUC_PENDING_RESTART) != 0);
+	return guc_initial_state_new != ((setting->status & GUC_PENDING_RESTART) != 0);
 }
 
 void
@@ -498,10 +498,10 @@ check_readiness(const Drive *drive)
 	RaftPeerView peer;
 
 	if (says_new())
-		return refuse_new(config_node_id);
+		return refuse_new(guc_node_id);
 	for (int id = 0; raft_peer_view(drive->node, id, &peer); id++)
 	{
-		if (id == config_node_id || !diagnosis_reachable(&drive->view, &peer, now_ns))
+		if (id == guc_node_id || !diagnosis_reachable(&drive->view, &peer, now_ns))
 			continue;
 		if (peer.standing == RAFT_AMNESIAC)
 			return answer(RAFT_REFUSED,
@@ -530,7 +530,7 @@ are_enough(const RaftMembership *membership, const QuorumSet *nodes)
 	Quorum		majority = membership_majority(membership);
 	Quorum		copies = membership_safe_copies(membership);
 
-	return quorum_is_met(&majority, nodes) && (!config_failover || quorum_is_met(&copies, nodes));
+	return quorum_is_met(&majority, nodes) && (!guc_failover || quorum_is_met(&copies, nodes));
 }
 
 /*
@@ -552,9 +552,9 @@ check_remaining(const Drive *drive, const RaftRequest *request)
 	next.members[request->node_id].role = request->role;
 	for (int id = 0; raft_peer_view(drive->node, id, &peer); id++)
 	{
-		if (id == config_node_id || diagnosis_reachable(&drive->view, &peer, now_ns))
+		if (id == guc_node_id || diagnosis_reachable(&drive->view, &peer, now_ns))
 			quorum_set_add(&running, id);
-		if (id == config_node_id || (peer.acknowledged_ns != 0 && now_ns - peer.acknowledged_ns <= fresh_ns))
+		if (id == guc_node_id || (peer.acknowledged_ns != 0 && now_ns - peer.acknowledged_ns <= fresh_ns))
 			quorum_set_add(&fresh, id);
 	}
 	if (are_enough(&next, &fresh))
@@ -576,7 +576,7 @@ check_force(const Drive *drive, const RaftRequest *request)
 	if (clock_elapsed_ns(listening_since_ns, clock_now_ns()) <
 		Max(diagnosis_patience_ns(view), view->timings.election_timeout_max_ns))
 		return answer(RAFT_BUSY, "This node has not been running for long enough to hear a leader.", "");
-	if (view->data.state == RAFT_DATA_UNKNOWN && view->node_count > 1 && !config_witness &&
+	if (view->data.state == RAFT_DATA_UNKNOWN && view->node_count > 1 && !guc_witness &&
 		RecoveryInProgress() && XLogRecPtrIsInvalid(GetWalRcvFlushRecPtr(NULL, NULL)))
 		return answer(RAFT_BUSY, "This node is still replaying its WAL.", "");
 	if (objection == NULL)
@@ -617,7 +617,7 @@ birth_outcome(const Drive *drive)
 
 	if (view->cluster_id != former_cluster_id)
 		return RAFT_OUTCOME_DONE;
-	if (!membership_is_forced_by(raft_membership(drive->node), config_node_id, view->incarnation))
+	if (!membership_is_forced_by(raft_membership(drive->node), guc_node_id, view->incarnation))
 		return RAFT_OUTCOME_UNKNOWN;
 
 	/* A primary goes on after its restart, which no session outlasts. */

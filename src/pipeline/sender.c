@@ -28,15 +28,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "auth.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/lifecycle/shutdown.h"
+#include "auth/auth.h"
+#include "failover/server/shutdown.h"
+#include "guc_values.h"
 #include "miscadmin.h"
+#include "net/udp.h"
 #include "pgstat.h"
 #include "pipeline/exit_resignation.h"
 #include "pipeline/queues.h"
-#include "net/udp.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
 #include "shared/members.h"
@@ -362,12 +362,12 @@ send_message(const RaftMessage *message)
 static void
 open_socket(void)
 {
-	PeerAddress wanted = addresses.nodes[config_node_id];
+	PeerAddress wanted = addresses.nodes[guc_node_id];
 	int			former = udp_socket;
 
 	if (wanted.length == 0)
 		return;
-	if ((config_listen_addresses[0] != '\0' || config_port != 0) && !udp_can_open(&wanted, 0))
+	if ((guc_listen_addresses[0] != '\0' || guc_port != 0) && !udp_can_open(&wanted, 0))
 		wanted = addresses.listen;
 	udp_socket = udp_open(&wanted, 0);
 	source = wanted;
@@ -381,11 +381,11 @@ open_socket(void)
 static void
 follow_addresses(void)
 {
-	PeerAddress own = addresses.nodes[config_node_id];
+	PeerAddress own = addresses.nodes[guc_node_id];
 
 	if (!shared_state_read_addresses(&addresses_changes, &addresses))
 		return;
-	if (!peers_same_host(&own, &addresses.nodes[config_node_id]))
+	if (!peers_same_host(&own, &addresses.nodes[guc_node_id]))
 		open_socket();
 
 	for (int32 to = 0; to < RAFT_MAX_NODES; to++)
@@ -470,7 +470,7 @@ pg_leader_sender_main(Datum main_arg)
 		{
 			ConfigReloadPending = false;
 			ProcessConfigFile(PGC_SIGHUP);
-			auth_reload(config_secret_file, DEBUG1);
+			auth_reload(guc_secret_file, DEBUG1);
 		}
 	}
 	proc_exit(0);

@@ -7,10 +7,10 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
 #include "pipeline/former_cluster.h"
 #include "pipeline/state_writes.h"
+#include "port/clock.h"
 #include "process/worker.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
@@ -96,7 +96,7 @@ state_writes_persist(Drive *drive, void (*keep_alive) (void))
 				 errmsg("could not write state file \"%s\": %m",
 						state_process_path()),
 				 errdetail("Node %d neither leads nor votes until a write succeeds.",
-						   config_node_id)));
+						   guc_node_id)));
 	}
 	drive_write_failed(drive);
 }
@@ -117,7 +117,7 @@ report_renewal(StateRenewal renewal, uint64 now_ns)
 			 errmsg("renewal of state file \"%s\" has not finished after %s",
 					state_process_path(), diagnosis_duration(writes.renewal_ns, now_ns)),
 			 errdetail("If node %d is restored from a recent snapshot, its peers might not notice.",
-					   config_node_id)));
+					   guc_node_id)));
 }
 
 void

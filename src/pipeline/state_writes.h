@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_STATE_WRITES_H
 #define PG_LEADER_STATE_WRITES_H
 
-#include "member_list.h"
+#include "members/member_list.h"
 #include "pipeline/drive.h"
 
 /* The state has just been loaded. */

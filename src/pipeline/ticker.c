@@ -18,19 +18,18 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "auth.h"
-#include "clock.h"
+#include "auth/auth.h"
 #include "common/pg_prng.h"
-#include "config.h"
-#include "failover/commit/member_name.h"
-#include "failover/data/position.h"
 #include "failover/lifecycle/primary_changes.h"
-#include "failover/lifecycle/shutdown.h"
+#include "failover/peer/member_name.h"
 #include "failover/replay/replay_lag.h"
 #include "failover/restart/contact.h"
 #include "failover/restart/restart_grant.h"
 #include "failover/room/room_watch.h"
+#include "failover/server/shutdown.h"
 #include "failover/stream/stream.h"
+#include "failover/wal/position.h"
+#include "guc_values.h"
 #include "log/event_log.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -42,6 +41,7 @@
 #include "pipeline/queues.h"
 #include "pipeline/requests.h"
 #include "pipeline/state_writes.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "postmaster/postmaster.h"
 #include "process/worker.h"
@@ -371,12 +371,12 @@ take_message(void *context, RaftMessage *message)
 		case QUEUE_OK:
 			contact_heard(&ticker.contact, message->from);
 			server_log_message(&ticker.lines, message);
-			if (config_failover)
+			if (guc_failover)
 			{
 				database_add_confirmation(message);
 				health_watch_rank(message);
 			}
-			if (!config_failover || bootstrap_admit(&ticker.drive.view, message))
+			if (!guc_failover || bootstrap_admit(&ticker.drive.view, message))
 				return true;
 
 			/* This ends the turn, and more messages may be waiting. */
@@ -408,18 +408,18 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 	member_request_learn(&input->of.message);
 
 	/* A witness needs only the leader's count of reloads, for name_watch(). */
-	if (config_witness && input->of.message.type == RAFT_MESSAGE_HEARTBEAT && !input->of.message.stranger)
+	if (guc_witness && input->of.message.type == RAFT_MESSAGE_HEARTBEAT && !input->of.message.stranger)
 	{
 		PeerStatus	status = {.conditions = input->of.message.conditions};
 
 		peer_status_write(&shared_state->failover.status_table, input->of.message.from, status);
 	}
-	if (config_failover || config_witness)
+	if (guc_failover || guc_witness)
 	{
 		contact_learn(&input->of.message);
 		restart_grant_learn(&input->of.message);
 	}
-	if (!config_failover)
+	if (!guc_failover)
 		return;
 	database_read_message(&input->of.message, &ticker.publication.next.committed);
 	primary_changes_learn(&input->of.message);
@@ -464,9 +464,9 @@ send_message(const RaftMessage *message)
 	/* As the core has made it, which is what a replay yields. */
 	event_log_message(message);
 	member_request_tell(&completed);
-	if (config_failover && !database_complete_message(&ticker.drive.view, &completed))
+	if (guc_failover && !database_complete_message(&ticker.drive.view, &completed))
 		return;
-	if (config_failover)
+	if (guc_failover)
 	{
 		peer_status_tell(&shared_state->failover.status_table, &completed);
 		primary_changes_tell(&ticker.drive.view, &completed);
@@ -474,7 +474,7 @@ send_message(const RaftMessage *message)
 		replay_lag_tell(&completed);
 		health_watch_tell(&completed);
 	}
-	if (config_failover || config_witness)
+	if (guc_failover || guc_witness)
 	{
 		contact_tell(&completed);
 		restart_grant_tell(&completed);
@@ -510,7 +510,7 @@ publish_members(void)
 	/* What was wrong with the state at the start is over. */
 	if (!membership_is_stored(&former->membership))
 		ticker.publication.next.state_note[0] = '\0';
-	ticker.member_changes = member_changes(former, members_current(), config_node_id);
+	ticker.member_changes = member_changes(former, members_current(), guc_node_id);
 	foreach(cell, ticker.member_changes)
 		history_membership(&ticker.history, ticker.drive.view.term, ((MemberChange *) lfirst(cell))->message);
 }
@@ -560,7 +560,7 @@ give_up(const char *broken)
 	ereport(ERROR,
 			(errcode(ERRCODE_INTERNAL_ERROR),
 			 errmsg("election state of node %d is inconsistent: %s",
-					config_node_id, broken),
+					guc_node_id, broken),
 			 errdetail("The node resigned if it was the leader, and restarts from its state file.")));
 }
 
@@ -659,7 +659,7 @@ reload(void)
 
 	ProcessConfigFile(PGC_SIGHUP);
 
-	if (config_read_timings(&input.of.timings, &detail, &hint))
+	if (guc_read_timings(&input.of.timings, &detail, &hint))
 	{
 		RaftResult	result = drive_feed(&ticker.drive, &input);
 
@@ -688,7 +688,7 @@ choose_first_timings(RaftTimings *timings)
 	char	   *detail;
 	char	   *hint;
 
-	if (config_read_timings(timings, &detail, &hint))
+	if (guc_read_timings(timings, &detail, &hint))
 	{
 		ticker.publication.next.settings_in_force = true;
 		return;
@@ -701,7 +701,7 @@ choose_first_timings(RaftTimings *timings)
 	if (shared_state->published.valid)
 		*timings = shared_state->published.raft.timings;
 	else
-		*timings = config_start_timings;
+		*timings = guc_start_timings;
 
 	report_conflict(detail, hint);
 }
@@ -713,15 +713,15 @@ open_state(void)
 	LogLimit	limit = {0};
 	uint64		suppressed;
 
-	while (!state_process_open(config_state_directory))
+	while (!state_process_open(guc_state_directory))
 	{
 		if (worker_may_log(&limit, clock_now_ns(), &suppressed))
 			ereport(LOG,
 					(errcode(ERRCODE_OBJECT_IN_USE),
 					 errmsg("state directory \"%s\" is in use by another process",
-							config_state_directory),
+							guc_state_directory),
 					 errdetail("Node %d takes no part in elections until it is free.",
-							   config_node_id),
+							   guc_node_id),
 					 errhint("Each server needs a pg_leader.state_directory of its own.")));
 		wait_or_exit(LOCK_RETRY_MS);
 		if (ShutdownRequestPending)
@@ -759,7 +759,7 @@ start_node(uint64 session)
 
 	/* A node that knows no cluster has nothing to write. */
 	is_confirmed = status == STATE_VALID || list.membership.count == 0;
-	if (config_failover && database_is_replaced(&durable))
+	if (guc_failover && database_is_replaced(&durable))
 	{
 		Lifecycle	life = lifecycle_read();
 
@@ -767,23 +767,23 @@ start_node(uint64 session)
 		durable.generation++;
 		is_confirmed = false;
 		ereport(LOG,
-				(errmsg("data directory of node %d was replaced", config_node_id),
+				(errmsg("data directory of node %d was replaced", guc_node_id),
 				 errdetail("The node cannot be promoted before it has caught up with its leader.")));
 	}
 
 	publication_begin(&ticker.publication, ticker.node);
-	config.node_id = config_node_id;
-	config.node_count = config_peers.count;
+	config.node_id = guc_node_id;
+	config.node_count = guc_peers.count;
 	config.session = session;
 	config.advertised_port = (uint16_t) PostPortNumber;
-	config.failover = config_failover || config_witness;
-	config.is_witness = config_witness;
+	config.failover = guc_failover || guc_witness;
+	config.is_witness = guc_witness;
 	config.tolerates_delays = true;
 
 	/* Also without data or failover, or anybody could stream under its name. */
 	config.proves_streams = auth_enabled() ? PROOFS_FOR_ONE_USE : PROOFS_NONE;
 	config.promotion_timeout_ns = promotion_timeout_ns();
-	if (config_failover)
+	if (guc_failover)
 	{
 		config.database = GetSystemIdentifier();
 		config.waits_for_standbys = true;
@@ -800,8 +800,8 @@ start_node(uint64 session)
 						state_process_path())));
 	raft_view(ticker.node, &view);
 	history_begin(&ticker.history, &shared_state->history, &view);
-	contact_begin(&ticker.contact, config_node_id, now_ns);
-	server_log_begin(&ticker.lines, ticker.node, config_node_id, now_ns);
+	contact_begin(&ticker.contact, guc_node_id, now_ns);
+	server_log_begin(&ticker.lines, ticker.node, guc_node_id, now_ns);
 	carry_out();
 }
 
@@ -820,7 +820,7 @@ abandon_lost_file(void)
 	ereport(ERROR,
 			(errcode(ERRCODE_DATA_CORRUPTED),
 			 errmsg("state file \"%s\" was deleted or replaced while node %d was running",
-					state_process_path(), config_node_id)));
+					state_process_path(), guc_node_id)));
 }
 
 /* Which peers are lost, or back? */
@@ -898,7 +898,7 @@ report_oversleeping(uint64 now_ns)
 		return;
 	ereport(LOG,
 			(errmsg("pg_leader on node %d was not scheduled for %s",
-					config_node_id, diagnosis_duration(0, late_ns)),
+					guc_node_id, diagnosis_duration(0, late_ns)),
 			 errdetail("The server or its host was stopped, or is too busy."),
 			 errhint("Peers reported as silent during that time may have been healthy.")));
 }
@@ -914,7 +914,7 @@ pg_leader_ticker_main(Datum main_arg)
 
 	/* Before all else, as this ends the lease of the ticker before. */
 	ticker.node = MemoryContextAllocZero(TopMemoryContext, raft_node_size());
-	drive_begin(&ticker.drive, ticker.node, &shared_state->lease, &drive_calls[config_failover ? 1 : 0], NULL);
+	drive_begin(&ticker.drive, ticker.node, &shared_state->lease, &drive_calls[guc_failover ? 1 : 0], NULL);
 	before_shmem_exit(end_at_exit, (Datum) 0);
 
 	state_process_start(shutdown_may_exit);
@@ -933,7 +933,7 @@ pg_leader_ticker_main(Datum main_arg)
 
 	MemoryContextSwitchTo(ticker.turn_context);
 	start_node(queues_session(segment));
-	if (config_failover)
+	if (guc_failover)
 		database_resume_mark(&ticker.drive, carry_out);
 	for (;;)
 	{
@@ -952,9 +952,9 @@ pg_leader_ticker_main(Datum main_arg)
 		drive_turn(&ticker.drive, MESSAGES_PER_TURN(ticker.drive.view.node_count), true);
 		carry_out();
 		more = drive_has_more(&ticker.drive);
-		if (config_failover || config_witness)
+		if (guc_failover || guc_witness)
 			room_watch(&ticker.publication.next);
-		if (config_failover)
+		if (guc_failover)
 		{
 			primary_changes_observe(&ticker.drive.view);
 			database_tell_state(&ticker.drive, carry_out);
@@ -968,7 +968,7 @@ pg_leader_ticker_main(Datum main_arg)
 			bootstrap_report(&ticker.drive.view, ticker.publication.next.conflict_note);
 		}
 		requests_serve(&ticker.drive, carry_out, &ticker.lines, &ticker.history);
-		if (config_failover || config_witness)
+		if (guc_failover || guc_witness)
 		{
 			contact_watch(&ticker.publication.next);
 			restart_grant_watch(&ticker.publication.next);

@@ -5,7 +5,7 @@
  *
  * A container may run under any ID, but initdb and "postgres --single" refuse to work without a
  * name, and peer authentication needs one too.  For such an ID, pg_leaderctl names this library in
- * the LD_PRELOAD of the programs that it starts (bin/node/user.h).  Unlike nss_wrapper, it is in
+ * the LD_PRELOAD of the programs that it starts (bin/lib/user.h).  Unlike nss_wrapper, it is in
  * every image that has pg_leader, and needs no writable file.
  *
  *-------------------------------------------------------------------------

@@ -19,11 +19,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "compat.h"
-#include "config.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "port/clock.h"
 #include "process/child_process.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
@@ -128,7 +128,7 @@ leave_server(const char *title)
 #endif
 	PGSharedMemoryDetach();
 	shared_state_forget();
-	init_ps_display(psprintf("pg_leader %s, node %d", title, config_node_id));
+	init_ps_display(psprintf("pg_leader %s, node %d", title, guc_node_id));
 }
 
 /* Standard input from nowhere, standard output and error to there. */

@@ -9,8 +9,8 @@
 
 #include <poll.h>
 
-#include "clock.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "process/client.h"
 #include "storage/proc.h"
 

@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "common/atomic_file.h"
-#include "compat.h"
-#include "file_identity.h"
+#include "internals/compat.h"
+#include "port/file_identity.h"
 #include "process/marker_file.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"

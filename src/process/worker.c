@@ -17,10 +17,10 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "auth.h"
-#include "clock.h"
-#include "config.h"
+#include "auth/auth.h"
+#include "guc_values.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
@@ -152,13 +152,13 @@ void
 worker_set_up_wire(WireConfig *wire)
 {
 	memset(wire, 0, sizeof(WireConfig));
-	wire->fingerprint = config_fingerprint;
-	wire->name_fingerprint = wire_fingerprint(0, config_cluster_name);
-	wire->node_id = config_node_id;
-	wire->node_count = config_peers.count;
+	wire->fingerprint = guc_fingerprint;
+	wire->name_fingerprint = wire_fingerprint(0, guc_cluster_name);
+	wire->node_id = guc_node_id;
+	wire->node_count = guc_peers.count;
 
 	/* The postmaster has those of the server's start. */
-	auth_reload(config_secret_file, DEBUG1);
+	auth_reload(guc_secret_file, DEBUG1);
 	auth_set_up_wire(wire);
 }
 
@@ -187,7 +187,7 @@ worker_timeout_ms(uint64 now_ns, uint64 deadline_ns)
 int
 worker_count(void)
 {
-	return WORKER_KINDS - !config_failover - (config_http_name.port == 0);
+	return WORKER_KINDS - !guc_failover - (guc_http_name.port == 0);
 }
 
 const char *
@@ -201,7 +201,7 @@ worker_describe(WorkerKind kind, BackgroundWorker *worker)
 {
 	memset(worker, 0, sizeof(*worker));
 	snprintf(worker->bgw_name, sizeof(worker->bgw_name),
-			 "pg_leader %s, node %d", worker_names[kind], config_node_id);
+			 "pg_leader %s, node %d", worker_names[kind], guc_node_id);
 	snprintf(worker->bgw_type, sizeof(worker->bgw_type),
 			 "pg_leader %s", worker_names[kind]);
 	worker->bgw_flags = BGWORKER_SHMEM_ACCESS;
@@ -262,9 +262,9 @@ worker_register_static(void)
 {
 	bool		have_slots = register_static(WORKER_LAUNCHER);
 
-	if (config_failover)
+	if (guc_failover)
 		have_slots &= register_static(WORKER_FAILOVER);
-	if (config_http_name.port != 0)
+	if (guc_http_name.port != 0)
 		(void) register_static(WORKER_HTTP);
 	return have_slots;
 }

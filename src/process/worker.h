@@ -13,7 +13,7 @@
 #ifndef PG_LEADER_WORKER_H
 #define PG_LEADER_WORKER_H
 
-#include "compat.h"
+#include "internals/compat.h"
 #include "postmaster/bgworker.h"
 #include "shared/shared_state.h"
 

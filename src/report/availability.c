@@ -11,7 +11,7 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
+#include "port/clock.h"
 #include "report/availability.h"
 #include "report/diagnosis.h"
 

@@ -8,8 +8,8 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "common/readiness.h"
+#include "port/clock.h"
 #include "report/diagnosis.h"
 
 /* ----------

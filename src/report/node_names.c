@@ -12,7 +12,7 @@
 
 #include "common/atomic_file.h"
 #include "common/server_files.h"
-#include "config.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
@@ -45,7 +45,7 @@ node_names_parse(const char *lines, NodeNames *names)
 static char *
 file_path(void)
 {
-	return psprintf("%s/" STATE_NAMES_NAME, config_state_directory);
+	return psprintf("%s/" STATE_NAMES_NAME, guc_state_directory);
 }
 
 void

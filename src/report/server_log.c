@@ -7,8 +7,8 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "lib/stringinfo.h"
+#include "port/clock.h"
 #include "report/diagnosis.h"
 #include "report/server_log.h"
 

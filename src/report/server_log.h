@@ -8,7 +8,7 @@
 #ifndef PG_LEADER_SERVER_LOG_H
 #define PG_LEADER_SERVER_LOG_H
 
-#include "member_list.h"
+#include "members/member_list.h"
 #include "nodes/pg_list.h"
 #include "raft/raft.h"
 #include "shared/control_slot.h"

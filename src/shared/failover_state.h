@@ -150,7 +150,7 @@ typedef struct FailoverState
 	/*
 	 * Both under the lock.  The serial number of this node's last proof; by
 	 * node id, the last one that was taken.  See
-	 * failover/commit/member_name.h.
+	 * failover/peer/member_name.h.
 	 */
 	uint32		proofs_made;
 	TakenProof	proofs_taken[RAFT_MAX_NODES];

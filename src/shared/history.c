@@ -10,8 +10,8 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "shared/history.h"
 #include "utils/timestamp.h"
 

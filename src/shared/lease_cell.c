@@ -17,7 +17,7 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
+#include "port/clock.h"
 #include "shared/lease_cell.h"
 
 /*

@@ -5,7 +5,7 @@
  *		about it.
  *
  * Guarded by SharedState.lock, and reached through the functions of shared_state.h.
- * Only failover/lifecycle/transition.h changes the state.  All of
+ * Only failover/server/transition.h changes the state.  All of
  * it belongs to one life of the server, as shared memory is new after each start.
  *
  *-------------------------------------------------------------------------
@@ -159,7 +159,7 @@ typedef struct Lifecycle
 	int64		config_version; /* the last shared one that it has applied or
 								 * refused */
 
-	/* Set by the failover worker; see failover/config/config_start.h. */
+	/* Set by the failover worker; see failover/shared_config/config_start.h. */
 	bool		is_start_judged;
 	bool		has_start_failed;	/* so the server has to restart */
 

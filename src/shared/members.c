@@ -7,7 +7,7 @@
  */
 #include "postgres.h"
 
-#include "config.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "shared/members.h"
 
@@ -41,8 +41,8 @@ members_current(void)
 		copy = fresh;
 		copy_changes = changes;
 	}
-	if (copy_changes == 0 && copy.membership.count != config_peers.count)
-		member_list_from_setting(&copy, &config_peers, config_fingerprint);
+	if (copy_changes == 0 && copy.membership.count != guc_peers.count)
+		member_list_from_setting(&copy, &guc_peers, guc_fingerprint);
 	return &copy;
 }
 
@@ -87,7 +87,7 @@ members_is_alone(const RaftView *view)
 {
 	const RaftMembership *membership = &members_current()->membership;
 
-	return is_of_view(membership, view) && membership_is_only(membership, config_node_id) &&
+	return is_of_view(membership, view) && membership_is_only(membership, guc_node_id) &&
 		view->node_role != RAFT_NODE_NONE;
 }
 
@@ -98,8 +98,8 @@ members_other_has_data(const PublishedState *published, int32 node_id)
 	const RaftMembership *membership = &members_current()->membership;
 	const RaftPeerView *peer = &published->peers[node_id];
 
-	if (node_id == config_node_id || membership_role(membership, node_id) == RAFT_NODE_NONE ||
-		membership_role(membership, config_node_id) == RAFT_NODE_NONE)
+	if (node_id == guc_node_id || membership_role(membership, node_id) == RAFT_NODE_NONE ||
+		membership_role(membership, guc_node_id) == RAFT_NODE_NONE)
 		return false;
 	return peer->last_heard_ns != 0 ? !peer->is_witness : membership->members[node_id].wanted != RAFT_NODE_WITNESS;
 }

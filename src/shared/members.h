@@ -14,7 +14,7 @@
 #ifndef PG_LEADER_MEMBERS_H
 #define PG_LEADER_MEMBERS_H
 
-#include "member_list.h"
+#include "members/member_list.h"
 #include "shared/change_count.h"
 #include "shared/published_state.h"
 

@@ -12,7 +12,7 @@
 #define PG_LEADER_PUBLISHED_STATE_H
 
 #include "datatype/timestamp.h"
-#include "peers.h"
+#include "members/peers.h"
 #include "raft/raft.h"
 #include "shared/room_report.h"
 

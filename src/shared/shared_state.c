@@ -11,9 +11,9 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
@@ -289,7 +289,7 @@ shared_state_acting_leader(uint64 above_term)
 	if (shared_state_is_live(&published) &&
 		published.raft.leader_term > above_term)
 		leader_id = published.raft.acting_leader;
-	if (leader_id == config_node_id &&
+	if (leader_id == guc_node_id &&
 		lease_cell_valid_term(&shared_state->lease, NULL) <= above_term)
 		return RAFT_NO_NODE;
 	return leader_id;

@@ -74,7 +74,7 @@ typedef struct WorkerSlot
 	pg_atomic_uint64 starts;	/* since the server's start */
 } WorkerSlot;
 
-/* Written by sessions, read by the ticker; see pipeline/session_probe.h.  Counts wrap around. */
+/* Written by sessions, read by the ticker; see failover/health/session_probe.h.  Counts wrap around. */
 typedef struct SessionSigns
 {
 	/* Of clients' sessions. */

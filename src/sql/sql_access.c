@@ -25,11 +25,11 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#include "config.h"
 #include "executor/spi.h"
 #include "failover/compare/certificates.h"
 #include "failover/compare/compare.h"
 #include "failover/compare/setting_list.h"
+#include "guc_values.h"
 #include "shared/members.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
@@ -148,7 +148,7 @@ put_certificate(SqlRow *row)
 		put_row(row, "certificate", path, "default");
 		return;
 	}
-	served = certificates_ask_server(certificates_own_address(), members_address(config_node_id)->host,
+	served = certificates_ask_server(certificates_own_address(), members_address(guc_node_id)->host,
 									 HANDSHAKE_TIMEOUT_MS);
 	put_row(row, "certificate", path, judge_certificate(&served, path));
 	if (served.state == SERVED_CERTIFICATE && !served.is_as_in_file)

@@ -7,8 +7,8 @@
  */
 #include "postgres.h"
 
-#include "auth.h"
-#include "config.h"
+#include "auth/auth.h"
+#include "guc_values.h"
 #include "sql/sql_address.h"
 
 #define FORM_HINT	"Write the address as 'host:port', with the node's UDP port, and an IPv6 address in brackets."
@@ -92,10 +92,10 @@ check_own(const PeerName *address)
 	PeerName	listen = {0};
 	char	   *detail;
 
-	if (config_port != 0 && address->port != config_port)
-		refuse(address, psprintf("This node listens on port %d, as set by pg_leader.port.", config_port),
+	if (guc_port != 0 && address->port != guc_port)
+		refuse(address, psprintf("This node listens on port %d, as set by pg_leader.port.", guc_port),
 			   "Use that port, or change the setting and restart the server.");
-	if (config_listen_addresses[0] == '\0' || !peers_parse_host(config_listen_addresses, listen.host, &detail))
+	if (guc_listen_addresses[0] == '\0' || !peers_parse_host(guc_listen_addresses, listen.host, &detail))
 		return;
 
 	/* IPv6's wildcard takes IPv4 too. */
@@ -119,7 +119,7 @@ check_beside(const PeerName *address, int32 other_id, const PeerName *other)
 	if ((peers_is_loopback(address) && is_outside(other)) || (peers_is_loopback(other) && is_outside(address)))
 		refuse(address, psprintf("%s, and other hosts cannot reach a loopback address.", is_at),
 			   "Use the addresses by which the hosts reach each other.  pg_leader_alter_node() changes a node's address.");
-	if (!auth_enabled() && !config_allow_unauthenticated && !(peers_is_loopback(address) && peers_is_loopback(other)))
+	if (!auth_enabled() && !guc_allow_unauthenticated && !(peers_is_loopback(address) && peers_is_loopback(other)))
 		refuse(address, "pg_leader needs a secret to communicate with other hosts, and pg_leader.secret_file is not set.",
 			   "Set pg_leader.secret_file on all nodes, and restart them.");
 }
@@ -127,7 +127,7 @@ check_beside(const PeerName *address, int32 other_id, const PeerName *other)
 void
 sql_address_check(const PeerName *address, int32 node_id, const MemberList *list)
 {
-	if (node_id == config_node_id)
+	if (node_id == guc_node_id)
 		check_own(address);
 	for (int id = 0; list != NULL && id < list->membership.count; id++)
 	{

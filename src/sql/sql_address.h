@@ -11,7 +11,7 @@
 #ifndef PG_LEADER_SQL_ADDRESS_H
 #define PG_LEADER_SQL_ADDRESS_H
 
-#include "member_list.h"
+#include "members/member_list.h"
 
 /* ereport(ERROR)s unless the text is one "host:port". */
 extern void sql_address_parse(const char *text, PeerName *address);

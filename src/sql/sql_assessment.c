@@ -14,10 +14,10 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "commands/dbcommands.h"
 #include "failover/fit/fit_list.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "process/worker.h"
 #include "sql/sql_assessment.h"
 #include "storage/latch.h"

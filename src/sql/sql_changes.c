@@ -8,7 +8,7 @@
 #include "postgres.h"
 
 #include "executor/executor.h"
-#include "failover/config/config_files.h"
+#include "failover/shared_config/config_files.h"
 #include "sql/sql_changes.h"
 #include "utils/builtins.h"
 #include "utils/fmgroids.h"

@@ -11,16 +11,16 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "common/finding.h"
-#include "compat.h"
-#include "config.h"
 #include "executor/spi.h"
-#include "failover/rejoin/rejoin_checks.h"
-#include "failover/settings/configuration.h"
+#include "failover/files/rejoin_checks.h"
+#include "failover/guard/start_guard.h"
+#include "failover/peer/peer_probe.h"
 #include "failover/slots/slot_table.h"
-#include "failover/stream/peer_probe.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "postmaster/bgworker.h"
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
@@ -135,7 +135,7 @@ find_file_error(void)
 static void
 check_configuration(Findings *findings, const PublishedState *state)
 {
-	const char *lost = config_failover || config_witness ? configuration_find_loss() : NULL;
+	const char *lost = guc_failover || guc_witness ? start_guard_find_loss() : NULL;
 	char	   *place;
 
 	if (lost != NULL)
@@ -219,7 +219,7 @@ check_room_for_clone(Findings *findings, const PublishedState *state)
 	int			needed = (int) strtol(select_text(CONSUMERS_QUERY), NULL, 10);
 
 	for (int id = 0; id < members_count(); id++)
-		needed += id == config_node_id || members_other_has_data(state, id);
+		needed += id == guc_node_id || members_other_has_data(state, id);
 	if (max_wal_senders < needed)
 		findings_add(findings, FINDING_NO_WALSENDER_FOR_CLONE, FINDING_NO_NODE,
 					 psprintf("no node could be cloned from this one, as that would take %d walsenders in all, and max_wal_senders is %d",
@@ -299,7 +299,7 @@ check_login(Findings *findings, const PublishedState *state, int peer, int timeo
 		add_with_remedy(findings, FINDING_CANNOT_STREAM, peer,
 						psprintf("it could not stream from node %d: %s", peer, result.error),
 						advise_on_login(result.failure, probe.port));
-	else if (config_rejoin)
+	else if (guc_rejoin)
 		check_rewind_login(findings, &probe);
 }
 
@@ -307,8 +307,8 @@ check_login(Findings *findings, const PublishedState *state, int peer, int timeo
 static bool
 may_become_primary(int peer)
 {
-	return peer != config_node_id && members_current()->membership.members[peer].wanted == RAFT_NODE_VOTER &&
-		members_role(config_node_id) != RAFT_NODE_NONE;
+	return peer != guc_node_id && members_current()->membership.members[peer].wanted == RAFT_NODE_VOTER &&
+		members_role(guc_node_id) != RAFT_NODE_NONE;
 }
 
 /*
@@ -358,7 +358,7 @@ put_finding(SqlRow *row, const Finding *finding, bool with_code)
 
 	sql_row_add_text(row, finding->check);
 	sql_row_add_text(row, severity_names[finding->severity]);
-	sql_row_add_id(row, finding->node_id == config_node_id ? FINDING_NO_NODE : finding->node_id);
+	sql_row_add_id(row, finding->node_id == guc_node_id ? FINDING_NO_NODE : finding->node_id);
 	rejoin_checks_copy_text(text, finding->text, sizeof(text));
 	sql_row_add_text(row, text);
 	rejoin_checks_copy_text(text, finding->remedy, sizeof(text));
@@ -383,18 +383,18 @@ check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)
 	(void) shared_state_read(state);
 
 	SPI_connect();
-	if (config_failover)
+	if (guc_failover)
 	{
 		check_plugins(&findings, plugins);
 		sql_assessment_ask();
 		check_logins(&findings, state, timeout_ms);
 		check_room_for_clone(&findings, state);
 	}
-	if (config_failover && config_rejoin && !membership_is_only(&members_current()->membership, config_node_id))
+	if (guc_failover && guc_rejoin && !membership_is_only(&members_current()->membership, guc_node_id))
 		check_files(&findings);
 	check_configuration(&findings, state);
 	check_worker_slots(&findings);
-	if (config_failover)
+	if (guc_failover)
 		sql_assessment_await(&findings, deadline_ns);
 	for (int i = 0; i < findings.count; i++)
 		put_finding(&row, &findings.items[i], with_code);

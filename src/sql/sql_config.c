@@ -3,7 +3,7 @@
  * sql_config.c
  *		The functions that store and show the shared configuration.
  *
- * failover/config/config_sync.c explains the design, and sql_config_store.c how it is stored.
+ * failover/shared_config/config_sync.c explains the design, and sql_config_store.c how it is stored.
  *
  * Only a superuser can make or confirm a change, but may have
  * another role deliver that to the primary, with a signature by the cluster's secret.  So
@@ -15,23 +15,23 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "auth.h"
+#include "auth/auth.h"
 #include "catalog/pg_authid.h"
-#include "clock.h"
 #include "commands/dbcommands.h"
 #include "common/refusal.h"
-#include "config.h"
 #include "executor/spi.h"
-#include "failover/commit/walsenders.h"
-#include "failover/config/config_check.h"
-#include "failover/config/config_rules.h"
-#include "failover/config/config_session.h"
-#include "failover/config/config_sync.h"
-#include "failover/settings/configuration.h"
+#include "failover/guard/start_guard.h"
+#include "failover/server/walsenders.h"
+#include "failover/shared_config/config_check.h"
+#include "failover/shared_config/config_rules.h"
+#include "failover/shared_config/config_session.h"
+#include "failover/shared_config/config_sync.h"
 #include "failover/wal/wal_message.h"
 #include "funcapi.h"
+#include "guc_values.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "shared/shared_state.h"
 #include "sql/sql_changes.h"
 #include "sql/sql_config.h"
@@ -153,7 +153,7 @@ void
 sql_config_check_failover(void)
 {
 	sql_functions_check_running();
-	if (!config_failover || members_role(config_node_id) == RAFT_NODE_NONE)
+	if (!guc_failover || members_role(guc_node_id) == RAFT_NODE_NONE)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("this server is not a node with data in a cluster with failover")));
@@ -192,7 +192,7 @@ deny(void)
 static const char *
 signed_statement(const char *changes, int64 version)
 {
-	auth_reload(config_secret_file, DEBUG1);
+	auth_reload(guc_secret_file, DEBUG1);
 	if (!auth_enabled())
 		deny();
 	return psprintf("change version " INT64_FORMAT " of the configuration by %s", version, to_utf8(changes));
@@ -390,7 +390,7 @@ check_start(const ConfigFiles *files)
 	if (reason != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
-				 errmsg("node %d could not start with this configuration", config_node_id),
+				 errmsg("node %d could not start with this configuration", guc_node_id),
 				 errdetail_internal("%s", reason),
 				 hint_at_lines(files->hba, reason)));
 }
@@ -416,7 +416,7 @@ check_overridden(const ConfigFiles *files, List *names, int level)
 	if (reason != NULL)
 		ereport(level,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
-				 errmsg("node %d overrides this change, and could not start with it otherwise", config_node_id),
+				 errmsg("node %d overrides this change, and could not start with it otherwise", guc_node_id),
 				 errdetail_internal("%s", reason),
 				 err_generic_string(PG_DIAG_CONSTRAINT_NAME, REFUSAL_OVERRIDDEN)));
 }
@@ -429,7 +429,7 @@ check_session(const ConfigFiles *files)
 	if (reason != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("node %d could not serve clients with this configuration", config_node_id),
+				 errmsg("node %d could not serve clients with this configuration", guc_node_id),
 				 errdetail_internal("%s", reason),
 				 errhint("To give only some sessions such a value, set it for a role or a database.")));
 }
@@ -443,7 +443,7 @@ verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 	if (obstacle != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("the role of primary_conninfo cannot fetch the shared configuration from node %d", config_node_id),
+				 errmsg("the role of primary_conninfo cannot fetch the shared configuration from node %d", guc_node_id),
 				 errdetail_internal("%s", obstacle),
 				 errhint("If rights are missing, run \"pg_leaderctl init\" on the primary.  Otherwise repair the login in that node's own files.")));
 	check_start(&files);
@@ -585,7 +585,7 @@ await_quorum(int64 version)
 	XLogRecPtr	end = wal_message_insert(PROBE_PREFIX, "", 0);
 
 	XLogFlush(end);
-	while (config_commit_quorum && !walsenders_have_committed(end))
+	while (guc_commit_quorum && !walsenders_have_committed(end))
 	{
 		if (sql_config_store_load().config.version != version)
 			return false;
@@ -705,11 +705,11 @@ add_settings(SqlRow *row, const char *wanted, const char *present)
 
 		if (own == NULL || strcmp(own, setting->value) != 0)
 			add_missing(row, setting->name, setting->value);
-		else if ((source = configuration_find_override(setting->name, setting->value)) != NULL)
+		else if ((source = start_guard_find_override(setting->name, setting->value)) != NULL)
 			add_row(row, setting->name, setting->value, CONFIG_OVERRIDDEN, source);
 		else
 			add_row(row, setting->name, setting->value,
-					configuration_awaits_restart(setting->name) ? CONFIG_PENDING_RESTART : CONFIG_APPLIED, "");
+					start_guard_awaits_restart(setting->name) ? CONFIG_PENDING_RESTART : CONFIG_APPLIED, "");
 	}
 }
 
@@ -726,7 +726,7 @@ add_other_settings(SqlRow *row, const char *wanted, const char *present)
 		if (config_files_get(wanted, setting->name) == NULL)
 			add_missing(row, setting->name, NULL);
 	}
-	foreach(cell, configuration_list_pending())
+	foreach(cell, start_guard_list_pending())
 	{
 		const char *name = lfirst(cell);
 

@@ -11,7 +11,7 @@
 #define PG_LEADER_SQL_CONFIG_STORE_H
 
 #include "datatype/timestamp.h"
-#include "failover/config/config_files.h"
+#include "failover/shared_config/config_files.h"
 
 typedef struct StoredConfig
 {

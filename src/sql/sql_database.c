@@ -16,14 +16,14 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "catalog/objectaccess.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/data/position.h"
-#include "failover/data/timelines.h"
 #include "failover/lifecycle/primary_changes.h"
-#include "fmgr.h"
 #include "failover/room/room_watch.h"
+#include "failover/wal/position.h"
+#include "failover/wal/timelines.h"
+#include "fmgr.h"
 #include "funcapi.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "replication/walreceiver.h"
 #include "report/availability.h"
 #include "report/diagnosis.h"
@@ -91,14 +91,14 @@ sql_database_standby(const PublishedState *state)
 	facts.source = is_streaming ? receiver.source : RAFT_NO_NODE;
 
 	/* An elected standby lags behind what it has received itself. */
-	is_following = leader_id == config_node_id || (is_streaming && receiver.source == leader_id);
+	is_following = leader_id == guc_node_id || (is_streaming && receiver.source == leader_id);
 	replayed.lsn = position_lag_begin(GetXLogReplayRecPtr(&timeline), received);
 	replayed.timeline = timeline;
 
 	/* Unchecked data may be foreign, whatever the number of its timeline. */
 	if ((!is_following && state->raft.data.state != RAFT_DATA_STANDBY) ||
 		receiver.rejoin_need == REJOIN_DIVERGED ||
-		!availability_lag(&state->raft, state->peers, config_node_id, clock_now_ns(),
+		!availability_lag(&state->raft, state->peers, guc_node_id, clock_now_ns(),
 						  replayed, is_following, &lag))
 		return facts;
 
@@ -140,7 +140,7 @@ pg_leader_get_database(PG_FUNCTION_ARGS)
 
 	sql_functions_check_running();
 	sql_row_begin(fcinfo, &row);
-	if (!config_failover || (node_id != config_node_id && members_role(node_id) == RAFT_NODE_NONE) ||
+	if (!guc_failover || (node_id != guc_node_id && members_role(node_id) == RAFT_NODE_NONE) ||
 		!shared_state_read(state) || !shared_state_is_live(state))
 	{
 		sql_row_add_nulls(&row);
@@ -149,7 +149,7 @@ pg_leader_get_database(PG_FUNCTION_ARGS)
 
 	peer = &state->peers[node_id];
 	leads = state->raft.leader_id == node_id;
-	if (node_id == config_node_id)
+	if (node_id == guc_node_id)
 	{
 		sql_row_add_text(&row, role_of(state->raft.data.state, leads));
 		if (RecoveryInProgress())
@@ -165,7 +165,7 @@ pg_leader_get_database(PG_FUNCTION_ARGS)
 		sql_row_add_text(&row, peer->is_witness ? NULL : role_of(peer->data_state, leads));
 		sql_row_add_null(&row);
 		if (peer->data_state == RAFT_DATA_STANDBY && diagnosis_reachable(&state->raft, peer, now_ns) &&
-			availability_lag(&state->raft, state->peers, config_node_id, now_ns, peer->position, false, &lag))
+			availability_lag(&state->raft, state->peers, guc_node_id, now_ns, peer->position, false, &lag))
 			sql_row_add_count(&row, lag);
 		else
 			sql_row_add_null(&row);
@@ -182,7 +182,7 @@ pg_leader_get_server_state(PG_FUNCTION_ARGS)
 
 	sql_functions_check_running();
 	sql_row_begin(fcinfo, &row);
-	if (config_failover)
+	if (guc_failover)
 	{
 		Lifecycle	life = lifecycle_read();
 
@@ -281,7 +281,7 @@ pg_leader_commit_outcome(PG_FUNCTION_ARGS)
 	Datum		status;
 
 	sql_functions_check_running();
-	if (!config_failover)
+	if (!guc_failover)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("this server has no database that pg_leader replicates"),

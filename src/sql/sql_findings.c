@@ -11,14 +11,14 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "common/server_files.h"
 #include "common/server_files.h"
-#include "config.h"
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/fit/assessment.h"
 #include "funcapi.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
 #include "report/login_advice.h"
@@ -61,9 +61,9 @@ sql_findings_member_facts(const PublishedState *state, const RaftMembership *mem
 {
 	MemberFacts facts = {
 		.now_ns = now_ns,
-		.node_id = config_node_id,
-		.has_database = config_failover || config_witness,
-		.commit_quorum = config_commit_quorum,
+		.node_id = guc_node_id,
+		.has_database = guc_failover || guc_witness,
+		.commit_quorum = guc_commit_quorum,
 		.membership = membership,
 		.view = &state->raft,
 		.peers = state->peers
@@ -144,7 +144,7 @@ add_posted(Findings *findings, NoteTopic topic)
 	if (note.sentence[0] == '\0')
 		return;
 	phrase = as_phrase(note.sentence);
-	finding = finding_make(note.code, config_node_id, pnstrdup(phrase, note.text_length));
+	finding = finding_make(note.code, guc_node_id, pnstrdup(phrase, note.text_length));
 	if (strlen(phrase) >= note.text_length + strlen(NOTE_SEPARATOR))
 		finding.detail = phrase + note.text_length + strlen(NOTE_SEPARATOR);
 	if (note.login_failure != LOGIN_FAILURE_NONE)
@@ -167,14 +167,14 @@ describe_ticker(const PublishedState *state, uint64 now_ns)
 static void
 add_missing_workers(Findings *findings)
 {
-	if (config_failover && shared_state_worker_pid(WORKER_FAILOVER) == 0)
-		findings_add(findings, FINDING_WORKER_DOWN, config_node_id,
+	if (guc_failover && shared_state_worker_pid(WORKER_FAILOVER) == 0)
+		findings_add(findings, FINDING_WORKER_DOWN, guc_node_id,
 					 "the failover worker is not running, so this server is neither promoted nor demoted");
-	if (config_on_leader_change[0] != '\0' && shared_state_worker_pid(WORKER_HOOK_RUNNER) == 0)
-		findings_add(findings, FINDING_WORKER_DOWN, config_node_id,
+	if (guc_on_leader_change[0] != '\0' && shared_state_worker_pid(WORKER_HOOK_RUNNER) == 0)
+		findings_add(findings, FINDING_WORKER_DOWN, guc_node_id,
 					 "the hook runner is not running, so pg_leader.on_leader_change is not run; check max_worker_processes");
-	if (config_http_name.port != 0 && shared_state_worker_pid(WORKER_HTTP) == 0)
-		findings_add(findings, FINDING_WORKER_DOWN, config_node_id, "the HTTP worker is not running");
+	if (guc_http_name.port != 0 && shared_state_worker_pid(WORKER_HTTP) == 0)
+		findings_add(findings, FINDING_WORKER_DOWN, guc_node_id, "the HTTP worker is not running");
 }
 
 static void
@@ -183,7 +183,7 @@ add_awaited_sslmode(Findings *findings)
 	const char *sslmode = GetConfigOption(AWAITED_SSLMODE_SETTING, true, false);
 
 	if (sslmode != NULL && sslmode[0] != '\0')
-		findings_add(findings, FINDING_SSLMODE_PENDING, config_node_id,
+		findings_add(findings, FINDING_SSLMODE_PENDING, guc_node_id,
 					 psprintf("sslmode \"%s\" is not in effect until all running nodes accept it", sslmode));
 }
 
@@ -196,7 +196,7 @@ add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
 		const char *reason = sql_findings_drop_reason(id, now_ns);
 		Finding		finding;
 
-		if (reason == NULL || id == config_node_id || membership_role(membership, id) == RAFT_NODE_NONE)
+		if (reason == NULL || id == guc_node_id || membership_role(membership, id) == RAFT_NODE_NONE)
 			continue;
 		finding = finding_make(FINDING_DATAGRAMS_DROPPED, id, psprintf("datagrams from node %d are dropped", id));
 		finding.detail = reason;
@@ -218,7 +218,7 @@ sql_findings_add_clone_slot(Findings *findings)
 		if (!slot->in_use || (slot->data.persistency == RS_TEMPORARY && slot->active_pid != 0))
 			return;
 	}
-	findings_add(findings, FINDING_NO_SLOT_FOR_CLONE, config_node_id,
+	findings_add(findings, FINDING_NO_SLOT_FOR_CLONE, guc_node_id,
 				 psprintf("no node could be cloned from this one, as none of its %d replication slots is free",
 						  max_replication_slots));
 }
@@ -233,24 +233,24 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 	uint64		changes = 0;
 
 	if (shared_state_read_addresses(&changes, &addresses) && addresses.note[0] != '\0')
-		findings_add(&findings, FINDING_ADDRESS_UNUSABLE, config_node_id, pstrdup(addresses.note));
+		findings_add(&findings, FINDING_ADDRESS_UNUSABLE, guc_node_id, pstrdup(addresses.note));
 	if (!live)
 	{
-		findings_add(&findings, FINDING_TICKER_DOWN, config_node_id, describe_ticker(state, now_ns));
+		findings_add(&findings, FINDING_TICKER_DOWN, guc_node_id, describe_ticker(state, now_ns));
 		return findings;
 	}
 
-	diagnosis_self(&findings, &state->raft, state->peers, config_node_id, &membership, now_ns);
+	diagnosis_self(&findings, &state->raft, state->peers, guc_node_id, &membership, now_ns);
 	member_notes_cluster(&findings, &facts);
 	if (state->room_errno != 0)
-		findings_add(&findings, FINDING_STATE_DISK_FULL, config_node_id,
+		findings_add(&findings, FINDING_STATE_DISK_FULL, guc_node_id,
 					 psprintf("the cluster might not survive the loss of a node because this one could not reserve room in its state directory: %s",
 							  strerror(state->room_errno)));
-	shortage_describe(&findings, &state->room, config_node_id, now_ns);
+	shortage_describe(&findings, &state->room, guc_node_id, now_ns);
 	if (state->slow_sync_ns != 0)
-		findings_add(&findings, FINDING_STATE_DISK_SLOW, config_node_id,
+		findings_add(&findings, FINDING_STATE_DISK_SLOW, guc_node_id,
 					 psprintf("a failover would be slow because a sync in state directory \"%s\" takes %s",
-							  config_state_directory, diagnosis_duration(0, state->slow_sync_ns)));
+							  guc_state_directory, diagnosis_duration(0, state->slow_sync_ns)));
 	add_sentence(&findings, FINDING_BOOTSTRAP_CONFLICT, FINDING_NO_NODE, state->conflict_note);
 
 	for (NoteTopic topic = 0; topic < NOTE_TOPICS; topic++)
@@ -259,12 +259,12 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		if (topic != NOTE_STANDBY || state->raft.data.state != RAFT_DATA_PRIMARY)
 			add_posted(&findings, topic);
 	}
-	if (config_failover && consumer_gate_is_holding())
-		findings_add(&findings, FINDING_CONSUMERS_WAITING, config_node_id,
+	if (guc_failover && consumer_gate_is_holding())
+		findings_add(&findings, FINDING_CONSUMERS_WAITING, guc_node_id,
 					 "replication clients wait for WAL that is not known to be on a majority of the nodes");
 	add_missing_workers(&findings);
 	add_awaited_sslmode(&findings);
-	if (config_failover)
+	if (guc_failover)
 	{
 		AvailabilityFacts availability = availability_facts_gather(state, &membership, now_ns);
 
@@ -278,11 +278,11 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 			sql_findings_add_clone_slot(&findings);
 	}
 	if (state->raft.standing != RAFT_MEMBER || membership_is_stored(&membership))
-		add_sentence(&findings, FINDING_STATE_PROBLEM, config_node_id, state->state_note);
+		add_sentence(&findings, FINDING_STATE_PROBLEM, guc_node_id, state->state_note);
 	if (state->raft.standing == RAFT_MEMBER && state->raft.leader_id == RAFT_NO_NODE)
-		diagnosis_votes(&findings, &state->raft, state->peers, config_node_id, &membership, now_ns);
+		diagnosis_votes(&findings, &state->raft, state->peers, guc_node_id, &membership, now_ns);
 	if (!state->settings_in_force)
-		findings_add(&findings, FINDING_SETTINGS_CONFLICT, config_node_id,
+		findings_add(&findings, FINDING_SETTINGS_CONFLICT, guc_node_id,
 					 psprintf("conflicting settings; older values are in effect%s%s",
 							  state->settings_detail[0] != '\0' ? "; " : "", as_phrase(state->settings_detail)));
 	add_drops(&findings, &membership, now_ns);

@@ -8,8 +8,8 @@
 #ifndef PG_LEADER_SQL_FINDINGS_H
 #define PG_LEADER_SQL_FINDINGS_H
 
-#include "failover/lifecycle/availability_facts.h"
 #include "failover/replay/replay_lag.h"
+#include "failover/server/availability_facts.h"
 #include "report/availability.h"
 #include "report/diagnosis.h"
 #include "shared/published_state.h"

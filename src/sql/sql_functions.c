@@ -19,15 +19,15 @@
 
 #include <ctype.h>
 
-#include "clock.h"
 #include "commands/dbcommands.h"
 #include "common/server_files.h"
-#include "config.h"
-#include "failover/lifecycle/availability_facts.h"
+#include "failover/server/availability_facts.h"
 #include "fmgr.h"
+#include "guc_values.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "port/clock.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 #include "sql/sql_functions.h"
@@ -86,7 +86,7 @@ PG_FUNCTION_INFO_V1(pg_leader_forget_state);
 static bool
 is_preloaded(void)
 {
-	return config_cluster != NULL;
+	return guc_cluster != NULL;
 }
 
 static void
@@ -106,7 +106,7 @@ sql_functions_check_running(void)
 		return;
 
 	check_preloaded();
-	if (!config_enabled())
+	if (!guc_enabled())
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("pg_leader is disabled"),
@@ -165,9 +165,9 @@ Datum
 pg_leader_node_id(PG_FUNCTION_ARGS)
 {
 	check_preloaded();
-	if (!config_enabled())
+	if (!guc_enabled())
 		PG_RETURN_NULL();
-	PG_RETURN_INT32(config_node_id);
+	PG_RETURN_INT32(guc_node_id);
 }
 
 Datum
@@ -447,7 +447,7 @@ send_request(ControlRequest request, int32 argument, const ControlChange *change
 {
 	ControlSlot *control = &shared_state->control;
 	uint64		deadline_ns = clock_now_ns() +
-	(config_failover && change == NULL ? HANDOVER_TIMEOUT_NS : REQUEST_TIMEOUT_NS);
+	(guc_failover && change == NULL ? HANDOVER_TIMEOUT_NS : REQUEST_TIMEOUT_NS);
 	char	   *requester = describe_requester();
 	uint64		word;
 
@@ -516,7 +516,7 @@ sql_functions_hint_at_leader(void)
 	int			port;
 	int			leader_id = read_leader(&port);
 
-	if (leader_id == RAFT_NO_NODE || leader_id == config_node_id)
+	if (leader_id == RAFT_NO_NODE || leader_id == guc_node_id)
 		return errhint("No leader is known.");
 	if (port == 0)
 		return errhint("Connect to node %d (%s), the current leader.", leader_id,
@@ -534,7 +534,7 @@ report_refusal(int32 successor, const char *detail)
 			 errmsg("node %d cannot take over leadership", successor),
 			 errdetail_internal("%s", detail),
 			 errhint("Node %d still leads.  pg_leader_peers.rank shows which nodes can take over%s.",
-					 config_node_id, config_failover ? ", and \"pg_leaderctl check\" what is wrong" : "")));
+					 guc_node_id, guc_failover ? ", and \"pg_leaderctl check\" what is wrong" : "")));
 }
 
 static void
@@ -542,7 +542,7 @@ report_not_leader(void)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("node %d is not the leader", config_node_id),
+			 errmsg("node %d is not the leader", guc_node_id),
 			 sql_functions_hint_at_leader()));
 }
 
@@ -585,7 +585,7 @@ read_successor(FunctionCallInfo fcinfo)
 				 membership_is_stored(&members_current()->membership) || members_count() == 0 ?
 				 errhint("The view pg_leader_nodes lists the nodes.") :
 				 errdetail("Node IDs range from 0 to %d.", members_count() - 1)));
-	if (successor == config_node_id)
+	if (successor == guc_node_id)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("node %d cannot hand leadership over to itself",
@@ -657,14 +657,14 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	 * No leader is elected before this server restarts, and this session
 	 * ends.
 	 */
-	needs_own_vote = config_failover && lifecycle_read().switchover.needs_own_vote;
+	needs_own_vote = guc_failover && lifecycle_read().switchover.needs_own_vote;
 	leader_id = needs_own_vote ? RAFT_NO_NODE : wait_for_next_leader(answer.term);
 	if (leader_id == RAFT_NO_NODE)
 	{
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %d has handed leadership over to node %d, but no new leader is known yet",
-						config_node_id, successor),
+						guc_node_id, successor),
 				 needs_own_vote ? errdetail("The election needs the vote of this node, which restarts first.") : 0,
 				 errhint("Check pg_leader_status for the reason.")));
 		PG_RETURN_NULL();
@@ -673,7 +673,7 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %d has handed leadership over to node %d, but node %d was elected",
-						config_node_id, successor, leader_id)));
+						guc_node_id, successor, leader_id)));
 	PG_RETURN_INT32(leader_id);
 }
 
@@ -716,7 +716,7 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %d cannot forget its state file while the other nodes form a new cluster",
-						config_node_id),
+						guc_node_id),
 				 errdetail("They would lose their own state files."),
 				 errhint("Stop all nodes, remove their state directories, and start them with pg_leader.initial_state = 'new'.")));
 
@@ -724,7 +724,7 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 	if (answer.result == RAFT_NOT_AMNESIAC)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("node %d has not lost its state file", config_node_id)));
+				 errmsg("node %d has not lost its state file", guc_node_id)));
 	if (answer.result != RAFT_OK)
 		elog(ERROR, "forget-state was refused with result %d", answer.result);
 

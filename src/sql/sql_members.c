@@ -14,13 +14,13 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "clock.h"
 #include "common/refusal.h"
-#include "config.h"
-#include "failover/data/timelines.h"
+#include "failover/wal/timelines.h"
 #include "fmgr.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "port/clock.h"
 #include "replication/walsender.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
@@ -143,16 +143,16 @@ prepare_birth(const Change *change)
 {
 	bool		is_forced = change->control.request.kind == RAFT_REQUEST_FORCE;
 
-	if (!is_forced && !config_witness && change->members.membership.count != 0)
+	if (!is_forced && !guc_witness && change->members.membership.count != 0)
 		refuse(change, REFUSAL_OTHER, "This node belongs to a cluster already.",
 			   membership_is_stored(&change->members.membership) ?
 			   "Use force only if a majority of its nodes is permanently lost, or if this node was removed." :
 			   "To change the nodes of a cluster that is defined by pg_leader.cluster, call pg_leader_store_membership().");
-	if (!is_forced && config_failover && timelines_joined() != 0)
+	if (!is_forced && guc_failover && timelines_joined() != 0)
 		refuse(change, REFUSAL_OTHER, "The data of this node has been part of a cluster.",
 			   "If that cluster still runs, its leader takes this node back, or can add it.  If it is permanently lost, use force.");
 	if (!change->control.only_checks)
-		sql_address_check(&change->control.address, config_node_id, NULL);
+		sql_address_check(&change->control.address, guc_node_id, NULL);
 }
 
 /* The same rule as at a server's start, which would otherwise fail. */
@@ -190,7 +190,7 @@ prepare_node(Change *change)
 		request->role = membership->members[request->node_id].wanted;
 	if (request->address != 0)
 		sql_address_check(&change->control.address, request->node_id, &change->members);
-	if (config_failover && request->kind == RAFT_REQUEST_ADD && request->role != RAFT_NODE_WITNESS)
+	if (guc_failover && request->kind == RAFT_REQUEST_ADD && request->role != RAFT_NODE_WITNESS)
 		check_wal_senders(change);
 }
 
@@ -204,7 +204,7 @@ report_not_leader(const Change *change)
 			   "Call the function on the leader, or create a cluster with pg_leader_init().");
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("cannot %s because node %d is not the leader", change->control.purpose, config_node_id),
+			 errmsg("cannot %s because node %d is not the leader", change->control.purpose, guc_node_id),
 			 errreason(view->leader_id == RAFT_NO_NODE && view->is_paused ? REFUSAL_PAUSED : REFUSAL_NOT_LEADER),
 			 view->leader_id == RAFT_NO_NODE && view->is_paused ?
 			 errhint("The cluster is paused and has no leader.  Call pg_leader_alter_cluster(paused => false) on a voter.") :
@@ -247,7 +247,7 @@ report_objection(const Change *change)
 		refuse(change, REFUSAL_OTHER, answer->detail, "Add voters first.");
 	if (answer->hint[0] == '\0' && request->kind == RAFT_REQUEST_ALTER)
 	{
-		if (request->node_id == config_node_id)
+		if (request->node_id == guc_node_id)
 			refuse(change, REFUSAL_NODE_LEADS, answer->detail, "Switch over to another node first, with pg_leader_transfer().");
 		if (request->role != RAFT_NODE_VOTER && membership->members[request->node_id].wanted == RAFT_NODE_VOTER &&
 			membership_count_wanted(membership, RAFT_NODE_VOTER) <= membership->min_copies)
@@ -456,7 +456,7 @@ Datum
 pg_leader_init(PG_FUNCTION_ARGS)
 {
 	Change	   *change = begin_change(!PG_ARGISNULL(1) && PG_GETARG_BOOL(1) ? RAFT_REQUEST_FORCE : RAFT_REQUEST_FOUND);
-	bool		restarts = config_failover && !RecoveryInProgress();
+	bool		restarts = guc_failover && !RecoveryInProgress();
 	PublishedState *now = palloc(sizeof(PublishedState));
 
 	/*
@@ -480,13 +480,13 @@ pg_leader_init(PG_FUNCTION_ARGS)
 				(errmsg("the server restarts to become the primary of the new cluster")));
 	else if (now->raft.abstains && now->raft.abstains_until_ns > change->deadline_ns)
 		ereport(NOTICE,
-				(errmsg("node %d will lead the new cluster in %s", config_node_id,
+				(errmsg("node %d will lead the new cluster in %s", guc_node_id,
 						diagnosis_duration(clock_now_ns(), now->raft.abstains_until_ns)),
 				 errdetail("It waits until any lease that it may have granted has expired.")));
 	else if (sql_functions_await_leader(change->state.raft.term, change->deadline_ns) == RAFT_NO_NODE)
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("the cluster was created, but node %d does not lead it yet", config_node_id),
+				 errmsg("the cluster was created, but node %d does not lead it yet", guc_node_id),
 				 errhint("Check the column \"note\" of pg_leader_status.")));
 	PG_RETURN_VOID();
 }

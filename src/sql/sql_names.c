@@ -16,8 +16,8 @@
 #include "catalog/pg_foreign_server.h"
 #include "commands/defrem.h"
 #include "common/node_name.h"
-#include "config.h"
 #include "foreign/foreign.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "postmaster/postmaster.h"
@@ -82,7 +82,7 @@ pg_leader_get_servers(PG_FUNCTION_ARGS)
 		sql_row_add_int(&row, id);
 		sql_row_add_text(&row, name_of(server, id));
 		sql_row_add_text(&row, list->addresses[id].host);
-		sql_row_add_number(&row, id == config_node_id ? PostPortNumber : state->peers[id].advertised_port);
+		sql_row_add_number(&row, id == guc_node_id ? PostPortNumber : state->peers[id].advertised_port);
 		sql_row_add_number(&row, list->addresses[id].port);
 		sql_row_add_text(&row, psprintf(UINT64_FORMAT, (uint64) list->membership.cluster_id));
 		sql_row_put(&row);
@@ -155,7 +155,7 @@ pg_leader_rename_node(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("invalid node name \"%s\"", name),
 				 errdetail("It must be %s.", NODE_NAME_RULE)));
-	if (!config_failover)
+	if (!guc_failover)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot rename a node on a server without pg_leader.failover"),

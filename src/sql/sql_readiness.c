@@ -9,9 +9,9 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
-#include "config.h"
 #include "funcapi.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "shared/shared_state.h"
 #include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
@@ -29,10 +29,10 @@ sql_readiness_own(const PublishedState *state)
 	Verdict		verdicts[RAFT_MAX_NODES];
 	Verdict		of_outsider = {.takeover = TAKEOVER_NO,.takeover_reason = "is not a member"};
 
-	if (membership_role(&membership, config_node_id) == RAFT_NODE_NONE)
+	if (membership_role(&membership, guc_node_id) == RAFT_NODE_NONE)
 		return of_outsider;
 	availability_verdicts(&facts, verdicts);
-	return verdicts[config_node_id];
+	return verdicts[guc_node_id];
 }
 
 bool
@@ -65,7 +65,7 @@ pg_leader_get_readiness(PG_FUNCTION_ARGS)
 		sql_row_add_foreign_text(&row, sql_names_get(id));
 		sql_row_add_text(&row, takeover_names[verdict->takeover]);
 		sql_row_add_foreign_text(&row, verdict->takeover_reason);
-		sql_row_add_id(&row, id == config_node_id ? RAFT_NO_RANK : state->peers[id].rank);
+		sql_row_add_id(&row, id == guc_node_id ? RAFT_NO_RANK : state->peers[id].rank);
 		sql_row_add_datum(&row, BoolGetDatum(verdict->is_dispensable));
 		sql_row_add_datum(&row, BoolGetDatum(verdict->is_needed_anyway));
 		sql_row_add_text(&row, verdict->needed_reason);

@@ -8,7 +8,7 @@
 #ifndef PG_LEADER_SQL_READINESS_H
 #define PG_LEADER_SQL_READINESS_H
 
-#include "failover/lifecycle/availability_facts.h"
+#include "failover/server/availability_facts.h"
 #include "shared/published_state.h"
 
 /* With pg_leader.failover and a state that is live: this node's takeover and its reason, as far as it knows. */

@@ -10,11 +10,11 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "config.h"
+#include "failover/guard/start_guard.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/restart/restart_grant.h"
-#include "failover/settings/configuration.h"
 #include "fmgr.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "postmaster/bgwriter.h"
 #include "shared/shared_state.h"
@@ -31,7 +31,7 @@ Datum
 pg_leader_awaits_restart(PG_FUNCTION_ARGS)
 {
 	sql_functions_check_running();
-	PG_RETURN_BOOL(configuration_awaits_restart(text_to_cstring(PG_GETARG_TEXT_PP(0))));
+	PG_RETURN_BOOL(start_guard_awaits_restart(text_to_cstring(PG_GETARG_TEXT_PP(0))));
 }
 
 static void
@@ -72,13 +72,13 @@ pg_leader_prepare_stop(PG_FUNCTION_ARGS)
 	uint64		deadline_ns = sql_functions_read_deadline(fcinfo);
 
 	sql_functions_check_running();
-	if (!config_failover && !config_witness)
+	if (!guc_failover && !guc_witness)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("this server is not a node of a cluster with failover")));
 
 	/* Nobody misses a node that was removed. */
-	if (members_role(config_node_id) == RAFT_NODE_NONE)
+	if (members_role(guc_node_id) == RAFT_NODE_NONE)
 		PG_RETURN_VOID();
 	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
 	restart_grant_await_stop(deadline_ns);

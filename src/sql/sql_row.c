@@ -10,10 +10,10 @@
 #include "postgres.h"
 
 #include "access/htup_details.h"
-#include "clock.h"
-#include "compat.h"
 #include "funcapi.h"
+#include "internals/compat.h"
 #include "mb/pg_wchar.h"
+#include "port/clock.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
 #include "utils/builtins.h"

@@ -10,10 +10,10 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "common/string.h"
 #include "fmgr.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "shared/shared_state.h"
 #include "sql/sql_functions.h"
 #include "utils/builtins.h"

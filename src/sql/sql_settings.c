@@ -14,10 +14,10 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
-#include "compat.h"
 #include "failover/compare/setting_list.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "postmaster/bgworker.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"

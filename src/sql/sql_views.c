@@ -10,11 +10,11 @@
 
 #include "access/xlog.h"
 #include "catalog/pg_type.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/data/position.h"
+#include "failover/wal/position.h"
 #include "funcapi.h"
+#include "guc_values.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
@@ -143,7 +143,7 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
 	has_lease = lease_cell_valid_term(&shared_state->lease, &lease_ns) != 0;
 	now_ns = clock_now_ns();
 
-	sql_row_add_int(&row, config_node_id);
+	sql_row_add_int(&row, guc_node_id);
 	sql_row_add_text(&row, live ? role_word(view->role) : "down");
 	if (known)
 		sql_row_add_datum(&row, Int64GetDatum((int64) view->term));
@@ -159,7 +159,7 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
 	else
 	{
 		sql_row_add_text(&row, members_address(leader_id)->host);
-		sql_row_add_number(&row, leader_id == config_node_id ? (uint32) PostPortNumber :
+		sql_row_add_number(&row, leader_id == guc_node_id ? (uint32) PostPortNumber :
 						   state->peers[leader_id].advertised_port);
 	}
 
@@ -171,7 +171,7 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
 	sql_row_add_id(&row, known ? view->vote : RAFT_NO_NODE);
 
 	add_sizes(&row);
-	sql_row_add_text(&row, config_cluster_name);
+	sql_row_add_text(&row, guc_cluster_name);
 	if (live)
 	{
 		sql_row_add_datum(&row, TimestampTzGetDatum(state->since));
@@ -242,7 +242,7 @@ add_self(SqlRow *row, const PublishedState *state, uint64 now_ns)
 	sql_row_add_id(row, view->leader_id);
 	sql_row_add_int(row, view->timings.priority);
 	if (view->role == RAFT_LEADER)
-		sql_row_add_datum(row, BoolGetDatum(state->peers[config_node_id].expiry_ns > now_ns));
+		sql_row_add_datum(row, BoolGetDatum(state->peers[guc_node_id].expiry_ns > now_ns));
 	else
 		sql_row_add_null(row);
 	sql_row_add_id(row, view->rank);
@@ -337,12 +337,12 @@ pg_leader_get_peers(PG_FUNCTION_ARGS)
 		sql_row_add_int(&row, members_address(id)->port);
 		sql_row_add_text(&row, addresses->nodes[id].length == 0 ? NULL :
 						 peers_format_address(&addresses->nodes[id], address, sizeof(address)));
-		sql_row_add_datum(&row, BoolGetDatum(id == config_node_id));
+		sql_row_add_datum(&row, BoolGetDatum(id == guc_node_id));
 		if (!live)
 		{
 			sql_row_add_nulls(&row);
 		}
-		else if (id == config_node_id)
+		else if (id == guc_node_id)
 			add_self(&row, state, now_ns);
 		else
 			add_peer(&row, state, &statistics->totals, id, now_ns);
@@ -414,9 +414,9 @@ pg_leader_get_nodes(PG_FUNCTION_ARGS)
 		sql_row_add_text(&row, peers_format_name(&list->addresses[id]));
 		sql_row_add_text(&row, membership_role_name(member->role));
 		sql_row_add_text(&row, membership_role_name(member->wanted));
-		sql_row_add_datum(&row, BoolGetDatum(id == config_node_id));
+		sql_row_add_datum(&row, BoolGetDatum(id == guc_node_id));
 		sql_row_add_datum(&row, BoolGetDatum(live && id == state->raft.leader_id));
-		if (id == config_node_id)
+		if (id == guc_node_id)
 			sql_row_add_count(&row, list->membership.stamp.version);
 		else if (live && state->peers[id].last_heard_ns != 0)
 			sql_row_add_count(&row, state->peers[id].stamp.version);
@@ -436,7 +436,7 @@ pg_leader_get_nodes(PG_FUNCTION_ARGS)
 static const char *
 own_role(const PublishedState *state, const RaftMembership *membership)
 {
-	if (membership_role(membership, config_node_id) == RAFT_NODE_NONE)
+	if (membership_role(membership, guc_node_id) == RAFT_NODE_NONE)
 		return membership_role_name(RAFT_NODE_NONE);
 	if (!state->valid || state->raft.node_role == RAFT_NODE_NONE)
 		return NULL;
@@ -463,8 +463,8 @@ pg_leader_get_membership(PG_FUNCTION_ARGS)
 	else
 	{
 		sql_row_add_text(&row, own_role(state, membership));
-		if (config_failover || config_witness)
-			sql_row_add_int(&row, config_commit_quorum ? membership_copies(membership).needed : 1);
+		if (guc_failover || guc_witness)
+			sql_row_add_int(&row, guc_commit_quorum ? membership_copies(membership).needed : 1);
 		else
 			sql_row_add_null(&row);
 		sql_row_add_int(&row, membership->min_copies);

@@ -12,7 +12,7 @@
 #ifndef PG_LEADER_SLOW_SYNCS_H
 #define PG_LEADER_SLOW_SYNCS_H
 
-#include "clock.h"
+#include "port/clock.h"
 
 #define SLOW_SYNCS_IN_A_ROW		3
 #define SLOW_SYNCS_BEGIN_NS		(500 * CLOCK_NS_PER_MS)

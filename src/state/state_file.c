@@ -53,7 +53,7 @@
 #include "common/atomic_file.h"
 #include "common/file_perm.h"
 #include "common/server_files.h"
-#include "file_identity.h"
+#include "port/file_identity.h"
 #include "state/state_file.h"
 #include "state/state_io.h"
 #include "storage/fd.h"

@@ -23,7 +23,7 @@
 #define PG_LEADER_STATE_FILE_H
 
 #include "common/server_files.h"
-#include "member_list.h"
+#include "members/member_list.h"
 #include "raft/raft.h"
 #include "state/state_record.h"
 

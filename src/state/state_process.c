@@ -24,9 +24,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "clock.h"
-#include "config.h"
+#include "guc_values.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/child_process.h"
 #include "shared/shared_state.h"
@@ -350,10 +350,10 @@ await_answer(void)
 		waiting = false;
 		ereport(LOG,
 				(errmsg("the disk of state directory \"%s\" has not responded for %.0f s",
-						config_state_directory,
+						guc_state_directory,
 						(clock_now_ns() - began_ns) / (double) CLOCK_NS_PER_S),
 				 errdetail("Node %d takes no part in elections until it does.",
-						   config_node_id)));
+						   guc_node_id)));
 		begin_to_wait();
 		note_at_ns = clock_now_ns() + NEXT_NOTE_NS;
 	}
@@ -395,7 +395,7 @@ take_answer(DiskAnswer *answer, PeerName *addresses)
 		ereport(ERROR,
 				(errcode(ERRCODE_IO_ERROR),
 				 errmsg("the process that writes the state file of node %d has ended",
-						config_node_id)));
+						guc_node_id)));
 	if (answer->failed)
 		ereport(ERROR,
 				(errcode(error.code),

@@ -11,7 +11,7 @@
  */
 #include "c.h"
 
-#include "checksum.h"
+#include "port/checksum.h"
 #include "state/state_record.h"
 
 /* Where each field begins; the same numbers as in the header's table. */

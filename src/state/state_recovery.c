@@ -7,7 +7,7 @@
  */
 #include "postgres.h"
 
-#include "config.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "report/server_log.h"
 #include "shared/members.h"
@@ -38,7 +38,7 @@ remember_past(StateFileStatus *status, RaftDurable *durable,
 
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		if (id != config_node_id)
+		if (id != guc_node_id)
 			peer_generation[id] = published->peers[id].generation;
 	}
 	past.peer_generation = peer_generation;
@@ -60,7 +60,7 @@ remember_past(StateFileStatus *status, RaftDurable *durable,
 static const char *
 way_to_original(StateFileStatus on_disk)
 {
-	const char *directory = config_state_directory;
+	const char *directory = guc_state_directory;
 
 	if (on_disk != STATE_MISSING && on_disk != STATE_COPIED)
 		return "";
@@ -80,10 +80,10 @@ log_unattached(StateFileStatus on_disk, const char *note)
 {
 	ereport(on_disk == STATE_DAMAGED ? WARNING : LOG,
 			(errmsg("node %d belongs to no cluster, and waits for a leader to contact it",
-					config_node_id),
+					guc_node_id),
 			 errdetail("%s", note),
 			 errhint("%sA former member is readmitted automatically.  To add a new node, call pg_leader_add_node() on the leader.  To create a cluster, call pg_leader_init() on its first node only.",
-					 on_disk == STATE_COPIED || !(config_failover || config_witness) ?
+					 on_disk == STATE_COPIED || !(guc_failover || guc_witness) ?
 					 way_to_original(on_disk) : "")));
 }
 
@@ -101,32 +101,32 @@ log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *d
 		log_unattached(on_disk, note);
 	else if (on_disk == STATE_COPIED && membership_is_stored(&durable->membership))
 		ereport(LOG,
-				(errmsg("node %d was restored or moved, and waits for a leader to admit it", config_node_id),
+				(errmsg("node %d was restored or moved, and waits for a leader to admit it", guc_node_id),
 				 errdetail("%s", note),
 				 errhint("If most nodes are copies, no leader is elected "
 						 "until you run \"pg_leaderctl init --force\" on any of them.")));
 	else if (standing == RAFT_AMNESIAC)
 		ereport(WARNING,
 				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("state file of node %d is lost", config_node_id),
+				 errmsg("state file of node %d is lost", guc_node_id),
 				 errdetail("%s The node neither votes nor leads, because it does not know its former votes and promises.",
 						   status == STATE_VALID ?
 						   "This was detected at an earlier start." : note),
 				 server_log_recovery_hint(way_to_original(on_disk),
-										  config_node_id, &durable->membership)));
+										  guc_node_id, &durable->membership)));
 	else if (status == STATE_REBORN)
 		ereport(LOG,
 				(errmsg("node %d joins a cluster of another name or size, and keeps its term",
-						config_node_id),
+						guc_node_id),
 				 errdetail("%s", note)));
 	else if (status == STATE_BORN)
 		ereport(LOG,
 				(errmsg("node %d of a new cluster creates its state file \"%s\"",
-						config_node_id, state_process_path())));
-	else if (config_initial_state_new && standing == RAFT_MEMBER)
+						guc_node_id, state_process_path())));
+	else if (guc_initial_state_new && standing == RAFT_MEMBER)
 		ereport(WARNING,
 				(errmsg("ignoring pg_leader.initial_state because node %d has a state file",
-						config_node_id),
+						guc_node_id),
 				 errhint("Remove the setting.  If the state file were lost, the node would wrongly count as new.")));
 }
 
@@ -137,22 +137,22 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 	StateFileStatus status;
 
 	memset(list, 0, sizeof(*list));
-	on_disk = state_process_load(config_node_id, config_peers.count, config_fingerprint,
-								 config_initial_state_new, durable, list->addresses, note, note_size);
+	on_disk = state_process_load(guc_node_id, guc_peers.count, guc_fingerprint,
+								 guc_initial_state_new, durable, list->addresses, note, note_size);
 
 	/* Without a database, there is nothing to compare with the other copies. */
-	if (on_disk == STATE_COPIED && !config_failover && !config_witness)
+	if (on_disk == STATE_COPIED && !guc_failover && !guc_witness)
 		memset(&durable->membership, 0, sizeof(durable->membership));
 	if (membership_is_stored(&durable->membership))
 		list->membership = durable->membership;
 	else
 	{
-		member_list_from_setting(list, &config_peers, config_fingerprint);
+		member_list_from_setting(list, &guc_peers, guc_fingerprint);
 		durable->membership = list->membership;
 	}
 
 	/* A commit is on floor(N / 2) + 1 nodes, and these may all be gone. */
-	if (on_disk == STATE_SHRUNK && config_failover)
+	if (on_disk == STATE_SHRUNK && guc_failover)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot remove more than half of the nodes at once"),
@@ -169,9 +169,9 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 void
 state_recovery_compare_setting(const MemberList *stored, char *note, size_t note_size)
 {
-	for (int id = 0; config_peers.count > 0 && id < RAFT_MAX_NODES; id++)
+	for (int id = 0; guc_peers.count > 0 && id < RAFT_MAX_NODES; id++)
 	{
-		uint64		listed = id < config_peers.count ? member_list_digest(&config_peers.peers[id]) : 0;
+		uint64		listed = id < guc_peers.count ? member_list_digest(&guc_peers.peers[id]) : 0;
 		bool		is_member = membership_role(&stored->membership, id) != RAFT_NODE_NONE;
 
 		if (listed == (is_member ? stored->membership.members[id].address : 0))
@@ -200,8 +200,8 @@ state_preload_read(void)
 {
 	static MemberList list;
 
-	if (!state_file_peek(config_state_directory, config_node_id, &list))
-		member_list_from_setting(&list, &config_peers, config_fingerprint);
+	if (!state_file_peek(guc_state_directory, guc_node_id, &list))
+		member_list_from_setting(&list, &guc_peers, guc_fingerprint);
 	return &list;
 }
 

@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_STATE_RECOVERY_H
 #define PG_LEADER_STATE_RECOVERY_H
 
-#include "member_list.h"
+#include "members/member_list.h"
 #include "state/state_file.h"
 
 /*

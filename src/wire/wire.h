@@ -53,7 +53,7 @@
  *	160		8		position: LSN
  *	168		1		data state, RaftDataState; versions without failover write
  *					zero, and ignore it
- *	169		1		proves streams: PROOFS_... of failover/commit/member_name.h; versions
+ *	169		1		proves streams: PROOFS_... of failover/peer/member_name.h; versions
  *					that know only one kind take any but zero for it
  *	170		1		TERM_REPORT: wal_origin; HEARTBEAT: login_target; ACK:
  *					login_answer in bits 0-5, lacks_slot_copy in 6,

@@ -1,6 +1,7 @@
 #!/bin/bash
-# lint.sh: what a reviewer should not have to look for.  A line for each check,
-# findings below it; the last line is "lint ok" if there are none.
+# lint.sh [PATTERN]: what a reviewer should not have to look for.  A line for each
+# check, findings below it; the last line is "lint ok" if there are none.  With a
+# pattern, only the checks whose titles match it run.
 #
 # A check is a function that prints what it finds: no output, no finding.
 set -euo pipefail
@@ -9,11 +10,13 @@ set -euo pipefail
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 failures=0
+wanted=${1-.}
 
 run()
 {
 	local title=$1 findings
 	shift
+	[[ $title =~ $wanted ]] || return 0
 	findings=$("$@" 2>&1) || findings=${findings:-"exit status $?"}
 	if [ -z "$findings" ]; then
 		echo "ok      $title"
@@ -72,53 +75,51 @@ check_text()
 
 # --- layers -----------------------------------------------------------------
 
-# The order of src/ is what src/README.md says: a layer a line, of folders and of
-# files beside them.  A file includes headers of its own folder and of the
-# layers above.
-mapfile -t layers < <(awk '/^```/ { inside = /layers/; next } inside' src/README.md)
 core_headers='stdbool\.h|stddef\.h|stdint\.h|string\.h|limits\.h|inttypes\.h'
 
-# The folder of a file below src/, or its own name if it lies beside them.
-room_of()
+# check_layers [FOLDER]: the order of src/, or of that folder in it, is what
+# src/README.md says.  Each line of a block "layers" there is a layer, of folders
+# and of modules beside them.  A file may include headers of its own folder and
+# of the layers above.
+check_layers()
 {
-	case $1 in
-		*/*) echo "${1%%/*}" ;;
-		*) echo "${1%.*}" ;;
-	esac
+	printf '%s\n' "${product_files[@]}" | perl -we '
+		my $top = shift;
+		my $prefix = $top ? "$top/" : "";
+		my $title = $top ? "layers $top" : "layers";
+		my (%layer, $count);
+
+		sub slurp { open my $file, "<", shift or die $!; local $/; <$file> }
+		sub room_of { shift =~ m!^\Q$prefix\E([^/.]+)! ? $1 : undef }
+
+		my ($block) = slurp("src/README.md") =~ /^```\Q$title\E\n(.*?)^```/ms
+		  or die "src/README.md has no block \"$title\"\n";
+		for my $line (split /\n/, $block) { $count++; $layer{$_} = $count for split " ", $line }
+		print "src/README.md lists src/$prefix$_, which does not exist\n"
+		  for grep { !-d "src/$prefix$_" && !-f "src/$prefix$_.h" && !-f "src/$prefix$_.c" } sort keys %layer;
+
+		while (my $file = <STDIN>)
+		{
+			chomp $file;
+			my $room = room_of($file =~ s!^src/!!r) // next;
+			next if !$top && $room eq "bin";
+			print "$file belongs to no layer; src/README.md lists them\n" and next unless $layer{$room};
+			for my $header (slurp($file) =~ /^\s*#\s*include\s+"([^"]+)"/mg)
+			{
+				my $other = room_of($header);
+				next if !-f "src/$header" || !defined $other || $other eq $room;
+				print "$file includes $header, which is no layer above\n" if ($layer{$other} // 99) >= $layer{$room};
+			}
+		}' "${1-}"
 }
 
-layer_of()
+# The rest of the extension sees the core and the wire through five headers.
+check_private_includes()
 {
-	local i
-	for i in "${!layers[@]}"; do
-		case " ${layers[i]} " in
-			*" $1 "*) echo "$i"; return ;;
-		esac
-	done
-}
-
-check_extension_includes()
-{
-	local file room layer header other
-	for file in $(cd src && ls -- *.[ch] */*.[ch] failover/*/*.[ch]); do
-		room=$(room_of "$file")
-		case $room in
-			raft | wire | bin | test) continue ;;
-		esac
-		layer=$(layer_of "$room")
-		[ -n "$layer" ] || echo "src/$file: belongs to no layer; src/README.md lists them"
-		for header in $(includes_of "src/$file"); do
-			other=$(room_of "$header")
-			case $header in
-				raft/raft.h | wire/wire.h | wire/session.h | wire/pieces.h | wire/offers.h) ;;
-				raft/* | wire/*) echo "src/$file includes $header, which is private to core or wire" ;;
-			esac
-			if [ ! -f "src/$header" ] || [ "$other" = "$room" ]; then
-				continue
-			fi
-			[ "$(layer_of "$other")" -lt "${layer:-99}" ] || echo "src/$file includes $header, which is no layer above"
-		done
-	done
+	printf '%s\n' "${product_files[@]}" | grep -vE '^src/(raft|wire|bin)/' |
+		xargs grep -HoE '^#include "(raft|wire)/[^"]+"' |
+		{ grep -vE '"(raft/raft|wire/(wire|session|pieces|offers))\.h"' || true; } |
+		sed -E 's/:#include "(.*)"/ includes \1, which is private to core or wire/'
 }
 
 # A file and its header are one module.  The files of the core call each other,
@@ -339,7 +340,10 @@ run "typedefs.list" check_typedefs
 run "table of states" check_lifecycle_page
 run "tables of findings" check_findings_page
 run "ends of lines and files" check_text
-run "layers: includes of the extension" check_extension_includes
+run "layers: includes of the extension" check_layers
+run "layers: includes within failover/" check_layers failover
+run "layers: includes within bin/" check_layers bin
+run "layers: private headers of core and wire" check_private_includes
 run "layers: includes of core and wire" check_core_includes
 run "layers: includes of pg_leaderctl" check_program_includes
 run "layers: no circle of includes" check_circles

@@ -11,7 +11,7 @@
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 
 /* Until the extension is updated, the command warns of no more than its version 0.4 did. */
 static const char *const access_query =

@@ -12,8 +12,9 @@
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 #include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
 
 /* ----------
  * The words of an older server
@@ -159,7 +160,7 @@ ctl_check_read_findings(CtlCheck *check)
 	const Ctl  *ctl = check->ctl;
 	CtlNode    *answers = pg_malloc0(ctl->count * sizeof(CtlNode));
 	bool	   *chosen = pg_malloc(ctl->count * sizeof(bool));
-	int64		deadline_us = ctl_query_now_us() + ctl->limit_us;
+	int64		deadline_us = ctl_clock_now_us() + ctl->limit_us;
 
 	for (int server = 0; server < ctl->count; server++)
 	{
@@ -170,7 +171,7 @@ ctl_check_read_findings(CtlCheck *check)
 	for (int server = 0; server < ctl->count; server++)
 		chosen[server] = has_rows(&answers[server]);
 	ctl_query_ask_some(ctl->servers, answers, ctl->count, chosen, findings_query,
-					   ctl_query_now_us() + ctl->limit_us);
+					   ctl_clock_now_us() + ctl->limit_us);
 
 	for (int server = 0; server < ctl->count; server++)
 	{
@@ -304,7 +305,7 @@ ctl_check_read_estimate(CtlCheck *check)
 	chosen[leader] = true;
 	ctl_query_ask_some(ctl->servers, ctl->nodes, ctl->count, chosen,
 					   "SELECT (1000 * date_part('epoch', after_crash))::int8, (1000 * date_part('epoch', after_host_loss))::int8"
-					   " FROM pg_leader_next_failover", ctl_query_now_us() + ctl->limit_us);
+					   " FROM pg_leader_next_failover", ctl_clock_now_us() + ctl->limit_us);
 	check->after_crash_ms = ctl_view_number(&ctl->nodes[leader], 0, 0);
 	check->after_host_loss_ms = ctl_view_number(&ctl->nodes[leader], 1, 0);
 	pg_free(chosen);

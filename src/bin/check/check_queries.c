@@ -12,8 +12,9 @@
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 #include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
 
 typedef enum FindingColumn
 {
@@ -150,7 +151,7 @@ ask_chosen(CtlCheck *check, const bool *chosen, const char *name, const char *qu
 	Ctl		   *ctl = check->ctl;
 
 	ctl_query_ask_some(ctl->servers, ctl->nodes, ctl->count, chosen, query,
-					   ctl_query_now_us() + limit_us + INT64CONST(1000000));
+					   ctl_clock_now_us() + limit_us + INT64CONST(1000000));
 	for (int server = 0; server < ctl->count; server++)
 	{
 		if (chosen[server] && ctl->nodes[server].state != CTL_ANSWERED)
@@ -332,7 +333,7 @@ call_probes(CtlCheck *check, const char *query, int64 limit_us)
 	int			count = check->ctl->count;
 	bool	   *chosen = choose_members(check, WITH_PROBES);
 	PGresult  **answers = pg_malloc0(count * sizeof(PGresult *));
-	int64		end_us = ctl_query_now_us() + PROBES_LIMIT_US;
+	int64		end_us = ctl_clock_now_us() + PROBES_LIMIT_US;
 	bool		goes_on;
 
 	do
@@ -350,7 +351,7 @@ call_probes(CtlCheck *check, const char *query, int64 limit_us)
 			chosen[server] = is_still_checking(answers[server]);
 			goes_on |= chosen[server];
 		}
-	} while (goes_on && ctl_query_now_us() < end_us);
+	} while (goes_on && ctl_clock_now_us() < end_us);
 
 	for (int turn = 0; turn < count; turn++)
 	{

@@ -12,7 +12,7 @@
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 #include "pqexpbuffer.h"
 
 /* ----------

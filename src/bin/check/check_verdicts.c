@@ -12,8 +12,9 @@
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 #include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
 #include "bin/output/json.h"
 
 /* ----------
@@ -160,7 +161,7 @@ read_verdicts(CtlCheck *check)
 	chosen = pg_malloc0(ctl->count * sizeof(bool));
 	chosen[leader] = true;
 	ctl_query_ask_some(ctl->servers, ctl->nodes, ctl->count, chosen, verdicts_query,
-					   ctl_query_now_us() + ctl->limit_us);
+					   ctl_clock_now_us() + ctl->limit_us);
 	for (int row = 0; ctl->nodes[leader].state == CTL_ANSWERED && row < PQntuples(ctl->nodes[leader].result); row++)
 		take_verdict(check, ctl->nodes[leader].result, row);
 	pg_free(chosen);

@@ -4,9 +4,9 @@
  *		The commands that ask the servers of a cluster, from any host.
  *
  * The user names the servers as for libpq (servers.c), or by the scripts' configuration file
- * (config.c).  They are not alternatives: each is asked, as each has only its own view, and
+ * (scripts_file.c).  They are not alternatives: each is asked, as each has only its own view, and
  * any may be down, hang, or run another version.  For a command about the whole cluster, members.c
- * adds the other members first.  On a node's host, node/login.c supplies the server and the
+ * adds the other members first.  On a node's host, setup/local_node.c supplies the server and the
  * login.  A command has three steps.
  *
  * Ask.  query.c sends one statement to all servers at once, from one process and under one

@@ -7,9 +7,10 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
 #include "bin/output/message.h"
 #include "common/node_name.h"
 
@@ -101,7 +102,7 @@ find_stored_name(const Ctl *ctl, const char *kind, bool of_member, int node_id, 
 				  psprintf("SELECT split_part(option_name, '_', 2), option_value"
 						   " FROM pg_foreign_server, pg_options_to_table(srvoptions)"
 						   " WHERE srvname = 'pg_leader' AND split_part(option_name, '_', 1) = '%s'", kind),
-				  ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+				  ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
 	for (const CtlNode *node = nodes; node < nodes + ctl->count; node++)
 	{
 		for (int row = 0; row < PQntuples(node->result); row++)
@@ -432,7 +433,7 @@ ctl_members_find(Ctl *ctl)
 		const CtlNode *teller;
 		bool		is_final;
 
-		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query, ctl_query_now_us() + ctl->limit_us, is_settled, ctl);
+		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query, ctl_clock_now_us() + ctl->limit_us, is_settled, ctl);
 		teller = find_teller(ctl->nodes, ctl->count);
 		if (worth_of(teller) == OF_NOBODY)
 			return round > 0;

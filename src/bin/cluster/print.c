@@ -12,10 +12,11 @@
 
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
+#include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/output/json_error.h"
-#include "bin/output/table.h"
 #include "bin/output/message.h"
+#include "bin/output/table.h"
 #include "common/logging.h"
 
 /* ----------
@@ -158,7 +159,7 @@ ctl_watch(Ctl *ctl, CtlLook look, const char *title, bool follows_members)
 		return look(ctl, stdout, ctl_table_terminal_width());
 	for (;;)
 	{
-		int64		next_us = ctl_query_now_us() + ctl->watch_us;
+		int64		next_us = ctl_clock_now_us() + ctl->watch_us;
 		int64		left_us;
 		char	   *text = NULL;
 		size_t		length = 0;
@@ -190,7 +191,7 @@ ctl_watch(Ctl *ctl, CtlLook look, const char *title, bool follows_members)
 		if (fflush(stdout) != 0 || ferror(stdout))
 			return CTL_CANNOT_TELL;
 
-		left_us = next_us - ctl_query_now_us();
+		left_us = next_us - ctl_clock_now_us();
 		if (left_us > 0)
 			pg_usleep((long) left_us);
 		if (follows_members)

@@ -14,8 +14,9 @@
 #include <limits.h>
 #include <unistd.h>
 
-#include "bin/cluster/query.h"
+#include "bin/client/query.h"
 #include "bin/cluster/run_note.h"
+#include "bin/lib/clock.h"
 #include "common/hashfn.h"
 
 /* Enough for a slow login, and too short for the maintenance of a host between two commands. */
@@ -76,7 +77,7 @@ ctl_run_note_read(const char *text, int64 now_ms, CtlRunNote *note)
 	note->leader_id = (int) strtol(place, &place, 10);
 	if (strncmp(place, " :", strlen(" :")) != 0 || ended_ms > now_ms || began_ms > ended_ms || began_ms < now_ms / 2)
 		return false;
-	note->ended_us = ctl_query_now_us() - 1000 * (now_ms - ended_ms);
+	note->ended_us = ctl_clock_now_us() - 1000 * (now_ms - ended_ms);
 	note->began_us = note->ended_us - 1000 * (ended_ms - began_ms);
 	rest = take_word(place + strlen(" :"), MEMO_CHARACTERS, note->memo, sizeof(note->memo));
 	return rest && *rest == ' ' && take_word(rest + 1, DIGITS "abcdef," ALL_HOSTS, note->hosts, sizeof(note->hosts));
@@ -93,6 +94,6 @@ char *
 ctl_run_note_compose(const CtlRunNote *note)
 {
 	return psprintf("to_hex(now_ms) || ' ' || to_hex(now_ms - " INT64_FORMAT ") || ' %x %d :%s %s%s'",
-					(ctl_query_now_us() - note->began_us) / 1000, note->purpose, note->leader_id, note->memo,
+					(ctl_clock_now_us() - note->began_us) / 1000, note->purpose, note->leader_id, note->memo,
 					note->hosts, ctl_run_note_is_attended() ? ALL_HOSTS : own_host());
 }

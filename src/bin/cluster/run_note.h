@@ -23,7 +23,7 @@
 #ifndef CTL_RUN_NOTE_H
 #define CTL_RUN_NOTE_H
 
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 
 #define CTL_MEMO_SIZE	65
 
@@ -31,7 +31,7 @@
 #define CTL_RUN_NOTE(argument) \
 CTL_IF_MAY_CALL("pg_leader_run_note(text)", "pg_leader_run_note(" argument ")", "NULL")
 
-/* Times are by ctl_query_now_us(). */
+/* Times are by ctl_clock_now_us(). */
 typedef struct CtlRunNote
 {
 	int64		ended_us;		/* of the last run */

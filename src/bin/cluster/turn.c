@@ -15,6 +15,7 @@
 
 #include "bin/cluster/turn.h"
 #include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
 #include "common/logging.h"
 
 #define PAUSE_US		50000
@@ -101,7 +102,7 @@ read_others(CtlTurn *turn, const CtlNode *node, Others *others)
 			age_ms < 0 || age_ms > now_ms / 2)
 			continue;
 		turn->is_shared = true;
-		turn->told_began_us = Min(turn->told_began_us, ctl_query_now_us() - 1000 * age_ms);
+		turn->told_began_us = Min(turn->told_began_us, ctl_clock_now_us() - 1000 * age_ms);
 		if (leader_id >= 0 && ticket < turn->adopted_ticket)
 		{
 			turn->told_leader_id = leader_id;
@@ -116,11 +117,11 @@ static int
 announce(CtlTurn *turn, int64 limit_us, Others *others)
 {
 	char	   *query = psprintf(ANNOUNCE, turn->queue, turn->ticket, turn->id, turn->purpose,
-								 turn->told_leader_id, (ctl_query_now_us() - turn->told_began_us) / 1000);
+								 turn->told_leader_id, (ctl_clock_now_us() - turn->told_began_us) / 1000);
 	int			answered = 0;
 
 	memset(others, 0, sizeof(*others));
-	ctl_query_ask_some(&turn->servers, turn->nodes, turn->count, turn->is_asked, query, ctl_query_now_us() + limit_us);
+	ctl_query_ask_some(&turn->servers, turn->nodes, turn->count, turn->is_asked, query, ctl_clock_now_us() + limit_us);
 	pg_free(query);
 	for (int i = 0; i < turn->count; i++)
 	{
@@ -229,7 +230,7 @@ CtlTurn *
 ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_interrupted) (void))
 {
 	CtlTurn    *turn = make_turn(ctl, queue);
-	int64		end_us = ctl_query_now_us() + limit_us;
+	int64		end_us = ctl_clock_now_us() + limit_us;
 	int64		answer_us = Min(ANSWER_LIMIT_US, ctl->limit_us);
 	bool		has_told = turn->is_silent;
 	Others		others;
@@ -248,7 +249,7 @@ ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_inter
 	if (turn->told_leader_id < 0)
 		turn->told_leader_id = find_leader(turn);
 	turn->ticket = others.last_ticket + 1;
-	while (announce(turn, answer_us, &others) > 0 && others.is_one_ahead && ctl_query_now_us() < end_us &&
+	while (announce(turn, answer_us, &others) > 0 && others.is_one_ahead && ctl_clock_now_us() < end_us &&
 		   !(is_interrupted && is_interrupted()))
 	{
 		if (!has_told)
@@ -264,7 +265,7 @@ ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_inter
 void
 ctl_turn_yield(CtlTurn *turn, int64 limit_us)
 {
-	int64		end_us = ctl_query_now_us() + limit_us;
+	int64		end_us = ctl_clock_now_us() + limit_us;
 	Others		others;
 
 	turn->ticket = 0;
@@ -272,7 +273,7 @@ ctl_turn_yield(CtlTurn *turn, int64 limit_us)
 	turn->ticket = others.last_ticket + 1;
 	do
 		pg_usleep(PAUSE_US);
-	while (announce(turn, turn->answer_us, &others) > 0 && others.is_one_ahead && ctl_query_now_us() < end_us);
+	while (announce(turn, turn->answer_us, &others) > 0 && others.is_one_ahead && ctl_clock_now_us() < end_us);
 	adopt(turn);
 }
 
@@ -310,7 +311,7 @@ ctl_turn_end(CtlTurn *turn)
 		turn->is_asked[i] = turn->nodes[i].state == CTL_ANSWERED;
 	ctl_query_ask_some(&turn->servers, turn->nodes, turn->count, turn->is_asked,
 					   psprintf(FAREWELL, ctl_run_note_compose(&turn->note)),
-					   ctl_query_now_us() + (turn->memo[0] != '\0' ? turn->answer_us : ANSWER_LIMIT_US));
+					   ctl_clock_now_us() + (turn->memo[0] != '\0' ? turn->answer_us : ANSWER_LIMIT_US));
 	for (int i = 0; i < turn->count; i++)
 		noted += ctl_view_field(&turn->nodes[i], 0) != NULL;
 	ctl_query_end(turn->nodes, turn->count);

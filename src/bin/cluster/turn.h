@@ -25,7 +25,7 @@
 typedef struct CtlTurn
 {
 	/* Of the earliest run with the same arguments, which may be this one. */
-	int64		began_us;		/* by ctl_query_now_us() */
+	int64		began_us;		/* by ctl_clock_now_us() */
 	int			leader_id;		/* at that time; -1: not known */
 	bool		is_shared;		/* there was another such run */
 

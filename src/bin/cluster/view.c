@@ -11,8 +11,9 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 #include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
 #include "common/finding.h"
 
 #define SECONDS(column) "'" column "', extract(epoch FROM " column ")"
@@ -142,13 +143,13 @@ ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 
 	CtlNode    *again = pg_malloc0(count * sizeof(CtlNode));
 	bool	   *has_refused = pg_malloc(count * sizeof(bool));
 
-	ctl_query_ask(servers, nodes, count, ctl_view_status_query, ctl_query_now_us() + limit_us, NULL, NULL);
+	ctl_query_ask(servers, nodes, count, ctl_view_status_query, ctl_clock_now_us() + limit_us, NULL, NULL);
 	for (int i = 0; i < count; i++)
 	{
 		again[i].server = nodes[i].server;
 		has_refused[i] = nodes[i].state == CTL_REFUSED;
 	}
-	ctl_query_ask_some(servers, again, count, has_refused, plain_query, ctl_query_now_us() + limit_us);
+	ctl_query_ask_some(servers, again, count, has_refused, plain_query, ctl_clock_now_us() + limit_us);
 	for (int i = 0; i < count; i++)
 	{
 		if (again[i].state != CTL_ANSWERED || PQntuples(again[i].result) == 0)
@@ -169,7 +170,7 @@ ctl_view_ask_nodes(const Ctl *ctl, const CtlNode *told_by, CtlNode *answer)
 	ctl_query_ask(ctl->servers, answer, 1,
 				  ctl_view_field(told_by, CTL_STATUS_MEMBERSHIP_VERSION) ?
 				  NODES_QUERY("pg_leader_nodes") : NODES_QUERY(FROM_PEERS),
-				  ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+				  ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
 }
 
 const char *
@@ -296,7 +297,7 @@ is_replaced_by(const Ctl *ctl, const CtlNode *node, const CtlNode *reporter)
 								 finding_kinds[FINDING_CLUSTER_GIVEN_UP].name, (int) ctl_view_number(reporter, CTL_STATUS_NODE_ID, -1));
 	bool		is_replaced;
 
-	ctl_query_ask(ctl->servers, answers, lengthof(answers), query, ctl_query_now_us() + ctl->limit_us, NULL, NULL);
+	ctl_query_ask(ctl->servers, answers, lengthof(answers), query, ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
 	is_replaced = ctl_view_text(&answers[0], "is_given_up")[0] == 't' &&
 		strcmp(ctl_view_text(&answers[0], "address"), ctl_view_text(&answers[1], "address")) == 0;
 	ctl_query_end(answers, lengthof(answers));

@@ -8,7 +8,7 @@
 #ifndef CTL_VIEW_H
 #define CTL_VIEW_H
 
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 #include "bin/ctl.h"
 
 /*

@@ -10,12 +10,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "bin/node/address.h"
-#include "bin/node/commands.h"
-#include "bin/node/files.h"
-#include "bin/node/program.h"
-#include "bin/node/steps.h"
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
 #include "bin/run/run.h"
+#include "bin/setup/commands.h"
 #include "common/string.h"
 
 /* A directory in the data directory, from before the first file of a draft until the cluster exists. */

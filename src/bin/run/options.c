@@ -17,13 +17,13 @@
 
 #include <sys/stat.h>
 
-#include "bin/node/files.h"
-#include "bin/node/http_address.h"
-#include "bin/node/plan.h"
-#include "bin/node/steps.h"
-#include "bin/node/tls.h"
-#include "bin/node/trial.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
 #include "bin/run/run.h"
+#include "bin/server/plan.h"
+#include "bin/server/tls.h"
+#include "bin/server/trial.h"
+#include "bin/setup/http_address.h"
 
 /* How lines begin.  Any other line is NAME=VALUE. */
 #define HTTP_LINE		"--http-address "

@@ -22,9 +22,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "bin/node/files.h"
-#include "bin/node/program.h"
-#include "bin/node/steps.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
 #include "bin/process/child.h"
 #include "bin/run/run.h"
 
@@ -69,14 +70,14 @@ kill_children(void)
 static void
 end_descendants(void)
 {
-	int64		began_us = ctl_query_now_us();
+	int64		began_us = ctl_clock_now_us();
 
 	if (getpid() != reaper)
 		return;
 	ctl_child_end_all();
-	while (has_children() && ctl_query_now_us() < began_us + KILL_LIMIT_US)
+	while (has_children() && ctl_clock_now_us() < began_us + KILL_LIMIT_US)
 	{
-		if (ctl_query_now_us() >= began_us + GRACE_US)
+		if (ctl_clock_now_us() >= began_us + GRACE_US)
 			kill_children();
 		pg_usleep(LOOK_US);
 	}

@@ -13,11 +13,11 @@
 
 #include <sys/socket.h>
 
-#include "bin/node/address.h"
-#include "bin/node/files.h"
-#include "bin/node/new_data.h"
-#include "bin/node/steps.h"
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
 #include "bin/run/run.h"
+#include "bin/setup/new_data.h"
 #include "pqexpbuffer.h"
 
 #define MAGIC			"pg_leaderctl-run-1"

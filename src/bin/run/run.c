@@ -12,14 +12,15 @@
 #include <netdb.h>
 #include <unistd.h>
 
-#include "bin/node/address.h"
-#include "bin/node/commands.h"
-#include "bin/node/container.h"
-#include "bin/node/files.h"
-#include "bin/node/new_data.h"
-#include "bin/node/program.h"
-#include "bin/node/steps.h"
+#include "bin/lib/address.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
 #include "bin/run/run.h"
+#include "bin/server/container.h"
+#include "bin/setup/commands.h"
+#include "bin/setup/new_data.h"
 #include "common/secret_format.h"
 #include "common/string.h"
 
@@ -241,7 +242,7 @@ say_obstacles(const Run *run, const char *obstacles)
 	static char *said = NULL;
 	static int64 said_us = 0;
 
-	if (said && strcmp(said, obstacles) == 0 && ctl_query_now_us() < said_us + REMINDER_US)
+	if (said && strcmp(said, obstacles) == 0 && ctl_clock_now_us() < said_us + REMINDER_US)
 		return;
 	if (obstacles[0] == '\0')
 		ctl_say("waiting for %s to create the cluster", run->nodes->name);
@@ -249,7 +250,7 @@ say_obstacles(const Run *run, const char *obstacles)
 		ctl_say("waiting for a server to join, or for all nodes to be empty: %s", obstacles);
 	pg_free(said);
 	said = pg_strdup(obstacles);
-	said_us = ctl_query_now_us();
+	said_us = ctl_clock_now_us();
 }
 
 /* Until there is something to do.  Returns FOUND_SERVER or MAY_FOUND. */

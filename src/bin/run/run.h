@@ -30,7 +30,7 @@
 #ifndef CTL_RUN_H
 #define CTL_RUN_H
 
-#include "bin/node/setup.h"
+#include "bin/setup/setup.h"
 #include "common/server_files.h"
 
 /* In the node directory.  A pledge is "CREATOR/RANDOM", or else PLEDGE_MEMBER. */

@@ -20,9 +20,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "bin/node/files.h"
-#include "bin/node/program.h"
-#include "bin/node/steps.h"
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
 #include "bin/run/run.h"
 #include "pqexpbuffer.h"
 

@@ -19,13 +19,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "bin/node/access.h"
-#include "bin/node/files.h"
-#include "bin/node/plan.h"
-#include "bin/node/steps.h"
-#include "bin/node/tls.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
 #include "bin/process/child.h"
 #include "bin/run/run.h"
+#include "bin/server/access.h"
+#include "bin/server/plan.h"
+#include "bin/server/tls.h"
 
 #define ROUND_US			2000000L
 #define REMINDER_ROUNDS		30

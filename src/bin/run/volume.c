@@ -5,7 +5,7 @@
  *
  * PostgreSQL's lock files go by process IDs, which mean nothing in another container.  After
  * a crash any process can have the ID, and the server would then never start.  So "run" has a
- * lock that the kernel keeps (node/container.h), and removes the files that are stale.  A
+ * lock that the kernel keeps (server/container.h), and removes the files that are stale.  A
  * server that was started by other means does not have that lock, and is looked for first.
  *
  *-------------------------------------------------------------------------
@@ -18,10 +18,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "bin/node/container.h"
-#include "bin/node/files.h"
-#include "bin/node/steps.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
 #include "bin/run/run.h"
+#include "bin/server/container.h"
 #include "common/file_perm.h"
 
 #define OPEN_DIRECTORIES	8

@@ -17,9 +17,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "bin/node/files.h"
-#include "bin/node/steps.h"
-#include "bin/node/user.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/user.h"
 #include "bin/run/run.h"
 
 /* Of the directory that is to replace another.  While it exists, the entries of both belong together. */

@@ -18,9 +18,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "bin/cluster/query.h"
-#include "bin/node/files.h"
-#include "bin/node/program.h"
+#include "bin/client/query.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
 #include "bin/switchover/pgbouncer.h"
 #include "common/atomic_file.h"
 #include "common/string.h"
@@ -120,7 +121,7 @@ lock_directory(CtlPoolerFile *file, int64 deadline_us)
 		return psprintf("could not open the directory of file \"%s\": %m", file->path);
 	while (flock(file->lock, LOCK_EX | LOCK_NB) != 0)
 	{
-		if (errno != EWOULDBLOCK || ctl_query_now_us() >= deadline_us)
+		if (errno != EWOULDBLOCK || ctl_clock_now_us() >= deadline_us)
 			return psprintf("could not lock the directory of file \"%s\": %m", file->path);
 		pg_usleep(LOOK_INTERVAL_US);
 	}
@@ -432,7 +433,7 @@ await_console(CtlPooler *pooler, int64 deadline_us)
 {
 	while (!has_answered(pooler->console, POLL_MS))
 	{
-		if (ctl_query_now_us() >= deadline_us)
+		if (ctl_clock_now_us() >= deadline_us)
 			return false;
 	}
 	return true;
@@ -451,7 +452,7 @@ ask(CtlPooler *pooler, const char *command)
 
 	if (!reused && !connect_console(pooler))
 		return NULL;
-	deadline_us = ctl_query_now_us() + pooler->limit_us;
+	deadline_us = ctl_clock_now_us() + pooler->limit_us;
 	(void) PQsendQuery(pooler->console, command);
 	if (!await_console(pooler, deadline_us))
 	{
@@ -571,14 +572,14 @@ run_command(CtlPooler *pooler, const CtlPoolerTarget *target)
 {
 	return set_error(pooler,
 					 run_shell_command(pooler->command, target,
-									   ctl_query_now_us() + Max(COMMAND_LIMIT_US, pooler->limit_us)));
+									   ctl_clock_now_us() + Max(COMMAND_LIMIT_US, pooler->limit_us)));
 }
 
 static bool
 open_file(CtlPooler *pooler, CtlPoolerFile *file)
 {
 	return set_error(pooler, file_open(file, pooler->file,
-									   ctl_query_now_us() + pooler->limit_us));
+									   ctl_clock_now_us() + pooler->limit_us));
 }
 
 bool
@@ -733,7 +734,7 @@ ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary, char *con
 static void
 await_logins(CtlPooler *pooler)
 {
-	int64		deadline_us = ctl_query_now_us() + LOGINS_LIMIT_US;
+	int64		deadline_us = ctl_clock_now_us() + LOGINS_LIMIT_US;
 
 	for (;;)
 	{
@@ -743,7 +744,7 @@ await_logins(CtlPooler *pooler)
 		for (int row = 0; row < PQntuples(pools); row++)
 			logs_in = logs_in || strtol(field(pools, row, "sv_login"), NULL, 10) > 0;
 		PQclear(pools);
-		if (!logs_in || ctl_query_now_us() >= deadline_us)
+		if (!logs_in || ctl_clock_now_us() >= deadline_us)
 			return;
 		pg_usleep(LOGINS_INTERVAL_US);
 	}
@@ -786,7 +787,7 @@ ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, bool (*is_int
 	for (int i = 0; i < count; i++)
 		await_logins(&poolers[i]);
 
-	*began_us = ctl_query_now_us();
+	*began_us = ctl_clock_now_us();
 	for (int i = 0; i < count; i++)
 	{
 		*poolers[i].paused = true;
@@ -804,7 +805,7 @@ ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us, bool (*is_int
 				(void) set_error(pooler, pg_strdup("PAUSE was interrupted"));
 				return pooler;
 			}
-			if (pooler->pauser && ctl_query_now_us() >= *began_us + limit_us)
+			if (pooler->pauser && ctl_clock_now_us() >= *began_us + limit_us)
 			{
 				(void) set_error(pooler, psprintf("PAUSE did not complete within %g s", limit_us / 1e6));
 				pooler->hint = "It waits for all transactions to end, and with pool_mode = session for all sessions.";

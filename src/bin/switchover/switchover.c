@@ -30,11 +30,12 @@
 
 #include <sys/wait.h>
 
+#include "bin/client/extension.h"
 #include "bin/cluster/commands.h"
-#include "bin/cluster/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/cluster/turn.h"
+#include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/output/json_error.h"
 #include "bin/output/message.h"
@@ -158,7 +159,7 @@ may_go_on(Switchover *run)
 static int64
 deadline(const Ctl *ctl, int64 default_us)
 {
-	return ctl_query_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : default_us);
+	return ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : default_us);
 }
 
 /* --- looking at the cluster ----------------------------------------------- */
@@ -207,7 +208,7 @@ static void
 look(Switchover *run, CtlNode *nodes, int count)
 {
 	ctl_query_ask(run->ctl->servers, nodes, count, run->look_query,
-				  ctl_query_now_us() + run->ctl->limit_us, NULL, NULL);
+				  ctl_clock_now_us() + run->ctl->limit_us, NULL, NULL);
 	ctl_view_exclude_foreign(nodes, count, cluster_id_of(run));
 }
 
@@ -265,7 +266,7 @@ is_changing(const Switchover *run)
 static bool
 look_again(Switchover *run, int64 end_us)
 {
-	if (ctl_supervisor_is_interrupted() || ctl_query_now_us() >= end_us)
+	if (ctl_supervisor_is_interrupted() || ctl_clock_now_us() >= end_us)
 		return false;
 	pg_usleep(LOOK_INTERVAL_US);
 	look(run, run->ctl->nodes, run->ctl->count);
@@ -352,7 +353,7 @@ make_repetition(const Switchover *run, const char *statement, int64 end_us)
 	{
 		.first_query = statement ? statement : run->look_query,
 			.query = run->look_query,
-			.limit_us = end_us - ctl_query_now_us() + run->ctl->limit_us,
+			.limit_us = end_us - ctl_clock_now_us() + run->ctl->limit_us,
 			.interval_us = LOOK_INTERVAL_US,
 			.end_us = end_us,
 			.is_interrupted = statement ? ctl_supervisor_is_interrupted : NULL,
@@ -403,7 +404,7 @@ prepare(Switchover *run)
 	pg_free(query);
 	if (!may_go_on(run))
 		return false;
-	if (former->state != CTL_UNREACHABLE && ctl_query_now_us() >= end_us)
+	if (former->state != CTL_UNREACHABLE && ctl_clock_now_us() >= end_us)
 		return fail(run, CTL_NO, pg_strdup("timed out before the switchover began"), NULL,
 					"Allow more time with --timeout.");
 	if (former->state != CTL_ANSWERED)
@@ -450,7 +451,7 @@ pause_poolers(Switchover *run)
 static void
 take_answer(Switchover *run, const CtlNode *former)
 {
-	run->answered_us = ctl_query_now_us();
+	run->answered_us = ctl_clock_now_us();
 	run->lost = former->state == CTL_UNREACHABLE;
 	run->refusal.server = former->server;
 	run->refusal.message = copy_or_null(former->message);
@@ -464,7 +465,7 @@ is_request_pending(const Switchover *run, const CtlNode *former)
 {
 	return run->answered_us == 0 ||
 		(run->lost && (ctl_view_text(former, "has_request")[0] == 't' ||
-					   ctl_query_now_us() < run->answered_us + IN_FLIGHT_US));
+					   ctl_clock_now_us() < run->answered_us + IN_FLIGHT_US));
 }
 
 /* A CtlSettled about a Switchover: is there a primary that is to stay? */
@@ -485,7 +486,7 @@ has_settled(const CtlNode *nodes, int count, const void *about)
 			continue;
 		run->primary = target;
 		run->primary_index = i;
-		run->resumed_us = ctl_query_now_us();
+		run->resumed_us = ctl_clock_now_us();
 	}
 	return run->primary.node_id >= 0;
 }
@@ -527,14 +528,14 @@ request(Switchover *run, int64 end_us)
 	pg_free(statement);
 	if (ctl_supervisor_is_interrupted())
 		run->canceled = "interrupted";
-	else if (ctl_query_now_us() >= end_us)
+	else if (ctl_clock_now_us() >= end_us)
 		run->canceled = "timed out";
 
 	/* Poolers need a primary, so a signal does not shorten the wait for one. */
 	if (!found && run->ctl->pooler_count > 0)
 	{
 		run->lost = run->lost || run->answered_us == 0;
-		run->answered_us = ctl_query_now_us();
+		run->answered_us = ctl_clock_now_us();
 		found = await_primary(run, NULL, end_us);
 	}
 	return found;
@@ -584,10 +585,10 @@ resume_poolers(Switchover *run)
 			all = ctl_pgbouncer_resume(&ctl->poolers[i]) && all;
 		if (!all)
 			pg_usleep(RESUME_INTERVAL_US);
-	} while (!all && ctl_query_now_us() < end_us);
+	} while (!all && ctl_clock_now_us() < end_us);
 
 	if (ctl->pooler_count > 0 && (run->resumed_us > 0 || run->progress->requested_term == 0))
-		run->resumed_us = all ? ctl_query_now_us() : 0;
+		run->resumed_us = all ? ctl_clock_now_us() : 0;
 	for (int i = 0; i < ctl->pooler_count; i++)
 	{
 		if (!*ctl->poolers[i].paused)
@@ -638,7 +639,7 @@ static void
 correct_pause(Switchover *run)
 {
 	CtlNode    *node = &run->ctl->nodes[run->primary_index];
-	int64		asked_us = ctl_query_now_us();
+	int64		asked_us = ctl_clock_now_us();
 	char	   *query;
 
 	if (run->ctl->pooler_count > 0 || run->primary.node_id < 0 || run->primary.term == run->former.term ||
@@ -681,7 +682,7 @@ change_primary(Switchover *run)
 		run->successor_id = ctl->node_id;
 		run->primary = run->former;
 		run->primary_index = run->former_index;
-		run->answered_us = ctl_query_now_us();
+		run->answered_us = ctl_clock_now_us();
 		if (ctl->pooler_count > 0 && !ctl->dry_run)
 			repoint_poolers(run, deadline(ctl, SWITCH_LIMIT_US));
 		judge(run);
@@ -744,7 +745,7 @@ change_zone(Switchover *run)
 	if (has_arrived)
 		is_settled = ctl_zone_move_lower(&move, deadline(ctl, SWITCH_LIMIT_US)) || fail_at_move(run, &move);
 	else
-		is_settled = ctl_zone_move_undo(&move, ctl_query_now_us() + SWITCH_LIMIT_US);
+		is_settled = ctl_zone_move_undo(&move, ctl_clock_now_us() + SWITCH_LIMIT_US);
 	if (is_settled && (has_arrived || !move.is_resumed))
 		ctl_zone_move_forget(&move);
 	if (!is_settled)
@@ -757,7 +758,7 @@ change_zone(Switchover *run)
 static void
 switch_over(Switchover *run)
 {
-	run->turn = ctl_turn_take(run->ctl, "switchover", deadline(run->ctl, PREPARE_LIMIT_US) - ctl_query_now_us(),
+	run->turn = ctl_turn_take(run->ctl, "switchover", deadline(run->ctl, PREPARE_LIMIT_US) - ctl_clock_now_us(),
 							  ctl_supervisor_is_interrupted);
 	if (run->ctl->zones.head)
 		change_zone(run);
@@ -772,7 +773,7 @@ clean_up(Switchover *run)
 {
 	int64		end_us = deadline(run->ctl, SWITCH_LIMIT_US);
 
-	run->answered_us = ctl_query_now_us();
+	run->answered_us = ctl_clock_now_us();
 	run->lost = true;
 	if (run->progress->requested_term > 0 && await_primary(run, NULL, end_us) &&
 		run->primary.term != run->progress->requested_term)

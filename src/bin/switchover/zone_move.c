@@ -7,10 +7,11 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/cluster/extension.h"
+#include "bin/client/extension.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
 #include "bin/switchover/zone_move.h"
 #include "common/logging.h"
 #include "common/tags.h"
@@ -92,7 +93,7 @@ may_try_again(CtlZoneMove *move, int64 end_us)
 	if (move->is_interrupted())
 		return refuse(move, NULL, NULL, "interrupted");
 	pg_usleep(LOOK_INTERVAL_US);
-	return !is_final && ctl_query_now_us() < end_us;
+	return !is_final && ctl_clock_now_us() < end_us;
 }
 
 /* ----------
@@ -154,7 +155,7 @@ look(CtlZoneMove *move, CtlSettled settled)
 	const char *failure = NULL;
 	const CtlNode *rival;
 
-	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, look_query, ctl_query_now_us() + ctl->limit_us, settled, NULL);
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, look_query, ctl_clock_now_us() + ctl->limit_us, settled, NULL);
 	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id);
 	memset(nodes, 0, sizeof(nodes));
 	memset(&membership, 0, sizeof(membership));
@@ -520,7 +521,7 @@ try_plan(CtlZoneMove *move)
 bool
 ctl_zone_move_plan(CtlZoneMove *move)
 {
-	int64		end_us = ctl_query_now_us() + (move->ctl->timeout_us >= 0 ? move->ctl->timeout_us : SETTLE_LIMIT_US);
+	int64		end_us = ctl_clock_now_us() + (move->ctl->timeout_us >= 0 ? move->ctl->timeout_us : SETTLE_LIMIT_US);
 	bool		is_planned;
 
 	do
@@ -649,5 +650,5 @@ ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 void
 ctl_zone_move_forget(CtlZoneMove *move)
 {
-	(void) write_note(move, "''", ctl_query_now_us());
+	(void) write_note(move, "''", ctl_clock_now_us());
 }

@@ -10,12 +10,12 @@
 #include <limits.h>
 #include <math.h>
 
+#include "bin/client/sql.h"
 #include "bin/cluster/commands.h"
-#include "bin/node/address.h"
-#include "bin/node/http_address.h"
-#include "bin/node/sql.h"
-#include "bin/node/tls.h"
+#include "bin/lib/address.h"
 #include "bin/output/json_error.h"
+#include "bin/server/tls.h"
+#include "bin/setup/http_address.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/usage/arguments.h"
 #include "bin/usage/syntax.h"

@@ -10,10 +10,10 @@
 #include <limits.h>
 
 #include "bin/cluster/commands.h"
-#include "bin/config/commands.h"
-#include "bin/node/commands.h"
 #include "bin/output/table.h"
 #include "bin/run/run.h"
+#include "bin/setup/commands.h"
+#include "bin/shared_config/commands.h"
 #include "bin/usage/syntax.h"
 
 /* ----------

@@ -20,21 +20,21 @@
 #include "access/xlogarchive.h"
 #include "access/xlogrecovery.h"
 #include "catalog/pg_control.h"
-#include "clock.h"
 #include "common/controldata_utils.h"
 #include "common/server_files.h"
-#include "config.h"
 #include "datatype/timestamp.h"
 #include "failover/archive/archive.h"
 #include "failover/archive/archive_held.h"
 #include "failover/archive/archive_progress.h"
-#include "failover/archive/archive_restore.h"
 #include "failover/archive/archive_retry.h"
-#include "failover/data/timelines.h"
-#include "failover/wal/wal_fetch.h"
+#include "failover/fetch/archive_restore.h"
+#include "failover/fetch/wal_fetch.h"
+#include "failover/retention/wal_retention.h"
+#include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
-#include "failover/wal/wal_retention.h"
+#include "guc_values.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "process/child_process.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
@@ -65,7 +65,7 @@ static void (*server_xlog_redo) (XLogReaderState *record);
 static bool
 is_successor(const ArchiveProgress *report)
 {
-	return report->author != RAFT_NO_NODE && report->author != config_node_id &&
+	return report->author != RAFT_NO_NODE && report->author != guc_node_id &&
 		report->timeline >= timelines_joined();
 }
 
@@ -373,7 +373,7 @@ fetch_missing(List *history, SegmentRange missing)
 	if (attempt.is_running)
 		watch_attempt(history, missing);
 	else if (!may_have_directory && clock_now_ns() >= attempt.retry_at_ns && leader != RAFT_NO_NODE &&
-			 leader != config_node_id && published->peers[leader].advertised_port != 0)
+			 leader != guc_node_id && published->peers[leader].advertised_port != 0)
 		begin_attempt(history, missing, published);
 
 	/* A former leader may be gone, or wait for this stream in its shutdown. */
@@ -641,7 +641,7 @@ take_over(TimeLineID timeline, List *history)
 		progress.first = progress.segment = first != 0 ? first : own;
 	check_gap(history, own);
 	progress.timeline = timeline;
-	progress.author = config_node_id;
+	progress.author = guc_node_id;
 
 	/* Their status protects the files from here on. */
 	(void) wal_retention_keep_unarchived(0);

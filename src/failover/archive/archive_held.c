@@ -19,19 +19,19 @@
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
 #include "common/controldata_utils.h"
 #include "common/server_files.h"
-#include "compat.h"
-#include "config.h"
 #include "failover/archive/archive_held.h"
-#include "failover/archive/archive_restore.h"
-#include "failover/data/progress.h"
-#include "failover/data/timelines.h"
+#include "failover/fetch/archive_restore.h"
 #include "failover/slots/slot_table.h"
+#include "failover/wal/progress.h"
+#include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
 #include "fmgr.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "postmaster/pgarch.h"
 #include "process/child_process.h"
 #include "shared/shared_state.h"
@@ -758,7 +758,7 @@ tell_primary(SegmentRange gap)
 				end = range->end;
 		}
 	} while (end != former_end);
-	peer_status_set_archived(&shared_state->failover.status_table, config_node_id, gap.begin, end - gap.begin);
+	peer_status_set_archived(&shared_state->failover.status_table, guc_node_id, gap.begin, end - gap.begin);
 }
 
 /* A file that is only a second name in pg_wal is no news, unless the primary lacks it. */

@@ -14,11 +14,11 @@
 
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
-#include "clock.h"
-#include "failover/archive/archive_restore.h"
 #include "failover/archive/archive_retry.h"
+#include "failover/fetch/archive_restore.h"
 #include "failover/wal/wal_files.h"
 #include "pgstat.h"
+#include "port/clock.h"
 #include "postmaster/pgarch.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"

@@ -61,14 +61,14 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "compat.h"
-#include "config.h"
 #include "failover/commit/commits.h"
-#include "failover/commit/dismissal.h"
-#include "failover/commit/walsenders.h"
-#include "failover/lifecycle/shutdown.h"
 #include "failover/replay/commit_pace.h"
-#include "failover/settings/setting_table.h"
+#include "failover/server/dismissal.h"
+#include "failover/server/shutdown.h"
+#include "failover/server/walsenders.h"
+#include "guc_values.h"
+#include "internals/compat.h"
+#include "internals/setting_table.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
@@ -143,7 +143,7 @@ is_certain(void)
 	/* What the server has inherited is certain once it has opened. */
 	if (!lifecycle_has(GATE_OPEN))
 		return false;
-	if (doubt == 0 || !config_commit_quorum)
+	if (doubt == 0 || !guc_commit_quorum)
 		return true;
 	if (!is_settled(doubt))
 		return false;
@@ -251,7 +251,7 @@ set_synchronous_commit(int value)
 static void
 begin_guard(void)
 {
-	if (!config_commit_quorum)
+	if (!guc_commit_quorum)
 		return;
 	own_settings.synchronous_commit = synchronous_commit;
 	own_settings.client_min_messages = client_min_messages;

@@ -19,15 +19,15 @@
 
 #include <signal.h>
 
-#include "config.h"
 #include "failover/commit/commits.h"
-#include "failover/commit/member_name.h"
+#include "failover/commit/server_settings.h"
 #include "failover/commit/standby_auth.h"
-#include "failover/commit/walsenders.h"
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
-#include "failover/settings/server_settings.h"
-#include "failover/settings/setting_table.h"
+#include "failover/peer/member_name.h"
+#include "failover/server/walsenders.h"
+#include "guc_values.h"
+#include "internals/setting_table.h"
 #include "libpq/libpq-be.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
@@ -80,7 +80,7 @@ follow_membership(void)
 						served_node)));
 
 	/* For sync_state in pg_stat_replication. */
-	server_settings_set_quorum(config_commit_quorum);
+	server_settings_set_quorum(guc_commit_quorum);
 	SyncRepInitConfig();
 }
 
@@ -125,7 +125,7 @@ walsender_turn_install(int32 node_id, uint64 incarnation)
 	served_incarnation = incarnation;
 
 	/* The postmaster's value may be from before the membership was stored. */
-	server_settings_set_quorum(config_commit_quorum);
+	server_settings_set_quorum(guc_commit_quorum);
 
 	previous_methods = PqCommMethods;
 	methods = *previous_methods;
@@ -259,7 +259,7 @@ await_proof(PublishedState *published, const char *name)
 		if (member_name_is_genuine(published, name))
 			return true;
 		pg_usleep(SESSION_INTERVAL_US);
-		if (!shared_state_read(published) || published->raft.leader_id != config_node_id)
+		if (!shared_state_read(published) || published->raft.leader_id != guc_node_id)
 			break;
 	}
 	return false;
@@ -276,11 +276,11 @@ admit_member(const char *name)
 	uint64		incarnation = member_name_incarnation(name);
 	PublishedState *published = palloc(sizeof(*published));
 
-	if (!shared_state_read(published) || published->raft.leader_id != config_node_id)
+	if (!shared_state_read(published) || published->raft.leader_id != guc_node_id)
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
 				 errmsg("node %d is not the leader, so node %d cannot follow it",
-						config_node_id, node_id)));
+						guc_node_id, node_id)));
 	if (!await_proof(published, name))
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION),

@@ -29,13 +29,13 @@
 #include "catalog/pg_extension.h"
 #include "catalog/pg_namespace.h"
 #include "catalog/pg_tablespace.h"
-#include "config.h"
 #include "executor/executor.h"
 #include "failover/commit/commits.h"
-#include "failover/commit/dismissal.h"
 #include "failover/commit/standby_auth.h"
 #include "failover/commit/write_gate.h"
-#include "failover/settings/setting_table.h"
+#include "failover/server/dismissal.h"
+#include "guc_values.h"
+#include "internals/setting_table.h"
 #include "libpq/auth.h"
 #include "miscadmin.h"
 #include "optimizer/planner.h"
@@ -120,7 +120,7 @@ session_hooks_install(SessionHooks hooks)
 static void
 refuse_stale_read(void)
 {
-	if (!config_stale_reads && lease_cell_valid_term(&shared_state->lease, NULL) == 0)
+	if (!guc_stale_reads && lease_cell_valid_term(&shared_state->lease, NULL) == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot read data because this server does not hold the lease"),

@@ -14,12 +14,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "clock.h"
 #include "common/ip.h"
 #include "common/sha2.h"
 #include "common/string.h"
-#include "config.h"
 #include "failover/compare/certificates.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "process/client.h"
 #include "shared/shared_state.h"
@@ -152,7 +152,7 @@ const char *
 certificates_own_address(void)
 {
 	KnownAddresses *addresses = palloc0(sizeof(KnownAddresses));
-	const PeerAddress *own = &addresses->nodes[config_node_id];
+	const PeerAddress *own = &addresses->nodes[guc_node_id];
 	char	   *text = palloc0(NI_MAXHOST);
 	uint64		changes = 0;
 

@@ -19,15 +19,15 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "catalog/pg_authid.h"
-#include "clock.h"
 #include "common/hashfn.h"
-#include "config.h"
 #include "failover/compare/certificates.h"
 #include "failover/compare/compare.h"
 #include "failover/compare/setting_list.h"
-#include "failover/lifecycle/turn.h"
-#include "failover/stream/conninfo.h"
+#include "failover/server/conninfo.h"
+#include "failover/server/turn.h"
+#include "guc_values.h"
 #include "libpq/hba.h"
+#include "port/clock.h"
 #include "process/child_process.h"
 #include "storage/fd.h"
 #include "storage/lmgr.h"
@@ -275,7 +275,7 @@ compare_watch(void)
 	if (job_is_idle(&job) && clock_now_ns() >= job.retry_at_ns)
 	{
 		request.address = certificates_own_address();
-		request.host = members_address(config_node_id)->host;
+		request.host = members_address(guc_node_id)->host;
 		started_ns = clock_now_ns();
 		if (!job_start(&job, &plan))
 			job_back_off(&job, FIRST_RETRY_NS, FILES_INTERVAL_NS);
@@ -399,7 +399,7 @@ compare_describe(Findings *findings)
 		if (!ends_within(kind, kinds[kind].warning_seconds))
 			continue;
 		finding = findings_add(findings, is_invalid ? FINDING_CERTIFICATE_INVALID : FINDING_CERTIFICATE_EXPIRY,
-							   config_node_id, describe_end(kinds[kind].subject, kind));
+							   guc_node_id, describe_end(kinds[kind].subject, kind));
 		if (kinds[kind].remedy != NULL)
 			finding->remedy = kinds[kind].remedy;
 	}

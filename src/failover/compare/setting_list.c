@@ -14,9 +14,9 @@
 #include "catalog/pg_control.h"
 #include "common/hmac.h"
 #include "common/string.h"
-#include "compat.h"
-#include "config.h"
 #include "failover/compare/setting_list.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "pgtime.h"
@@ -116,7 +116,7 @@ is_exempted(const char *name)
 	List	   *names;
 	ListCell   *cell;
 
-	(void) SplitIdentifierString(pstrdup(config_host_settings), ',', &names);
+	(void) SplitIdentifierString(pstrdup(guc_host_settings), ',', &names);
 	foreach(cell, names)
 	{
 		if (pg_strcasecmp(lfirst(cell), name) == 0)

@@ -19,7 +19,7 @@
  * back.
  *
  * Without a quorum a consumer waits, and "note" says so.  A primary that may have been replaced
- * dismisses it once (commit/dismissal.c).  Otherwise only a shutdown ends that wait: the cluster
+ * dismisses it once (server/dismissal.c).  Otherwise only a shutdown ends that wait: the cluster
  * has no primary meanwhile, so no consumer may delay it for long.
  *
  * The file begins with the limit, the wait and the shutdown, which all consumers share.  The
@@ -43,21 +43,21 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "compat.h"
-#include "config.h"
-#include "failover/commit/dismissal.h"
-#include "failover/commit/walsenders.h"
 #include "failover/consumers/consumer_gate.h"
-#include "failover/data/progress.h"
-#include "failover/lifecycle/shutdown.h"
-#include "failover/settings/standby_signal.h"
+#include "failover/guard/standby_signal.h"
+#include "failover/server/conninfo.h"
+#include "failover/server/dismissal.h"
+#include "failover/server/shutdown.h"
+#include "failover/server/walsenders.h"
 #include "failover/slots/slots.h"
-#include "failover/stream/conninfo.h"
+#include "failover/wal/progress.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "libpq/libpq-be.h"
 #include "libpq/libpq.h"
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "replication/decode.h"
 #include "replication/slot.h"
@@ -111,7 +111,7 @@ static volatile sig_atomic_t is_overdue = false;
 static int
 consumer_shutdown_limit_ms(void)
 {
-	return Max(config_election_timeout_min_ms, LEAST_LIMIT_MS);
+	return Max(guc_election_timeout_min_ms, LEAST_LIMIT_MS);
 }
 
 /* The postmaster's signal that the checkpoint is written. */
@@ -225,7 +225,7 @@ consumer_shutdown_install(void)
 static bool
 consumer_gate_is_on(void)
 {
-	return config_commit_quorum || config_failover_slots;
+	return guc_commit_quorum || guc_failover_slots;
 }
 
 TimeLineID

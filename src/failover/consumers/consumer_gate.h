@@ -11,7 +11,7 @@
 #define PG_LEADER_CONSUMER_GATE_H
 
 #include "access/xlogdefs.h"
-#include "compat.h"
+#include "internals/compat.h"
 
 /* One wait for the commit position.  It begins all zero, and needs no cleanup. */
 typedef struct ConsumerWait

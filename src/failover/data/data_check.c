@@ -39,17 +39,17 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
 #include "common/server_files.h"
-#include "config.h"
-#include "failover/commit/walsenders.h"
 #include "failover/data/data_check.h"
 #include "failover/data/origin.h"
-#include "failover/data/position.h"
-#include "failover/data/progress.h"
-#include "failover/data/timelines.h"
 #include "failover/rejoin/rejoin_plan.h"
+#include "failover/server/walsenders.h"
+#include "failover/wal/position.h"
+#include "failover/wal/progress.h"
+#include "failover/wal/timelines.h"
 #include "failover/wal/wal_tail.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "process/marker_file.h"
 #include "raft/raft.h"
 #include "replication/walreceiver.h"
@@ -86,7 +86,7 @@ typedef enum DataOwner
 static char *
 state_note_path(void)
 {
-	return psprintf("%s/" STATE_DATABASE_NAME, config_state_directory);
+	return psprintf("%s/" STATE_DATABASE_NAME, guc_state_directory);
 }
 
 static char *
@@ -222,7 +222,7 @@ is_cluster_new(const PublishedState *published)
 	{
 		const RaftPeerView *peer = &published->peers[i];
 
-		if (i == config_node_id || peer->last_heard_ns == 0)
+		if (i == guc_node_id || peer->last_heard_ns == 0)
 			continue;
 		if (peer->standing >= RAFT_MEMBER)
 			return false;
@@ -242,7 +242,7 @@ count_same_database(const PublishedState *published, RaftNodeRole role)
 	{
 		const RaftPeerView *peer = &published->peers[i];
 
-		count += i != config_node_id && membership->members[i].wanted == role &&
+		count += i != guc_node_id && membership->members[i].wanted == role &&
 			peer->last_heard_ns != 0 && !peer->differs && !peer->is_witness && !peer->is_other_database;
 	}
 	return count;
@@ -257,7 +257,7 @@ static bool
 is_database_of_cluster(const PublishedState *published)
 {
 	const RaftMembership *membership = &members_current()->membership;
-	int			own = membership->members[config_node_id].wanted == RAFT_NODE_VOTER ? 1 : 0;
+	int			own = membership->members[guc_node_id].wanted == RAFT_NODE_VOTER ? 1 : 0;
 
 	return published->raft.leader_id != RAFT_NO_NODE ||
 		own + count_same_database(published, RAFT_NODE_VOTER) >= quorum_size(membership_count_wanted(membership, RAFT_NODE_VOTER));
@@ -288,7 +288,7 @@ check_owner(const PublishedState *published)
 	static bool has_waited = false;
 	const RaftMembership *membership = &members_current()->membership;
 	DataOwner	owner = data_owner_judge(&published->raft);
-	bool		is_only_voter = membership->members[config_node_id].wanted == RAFT_NODE_VOTER &&
+	bool		is_only_voter = membership->members[guc_node_id].wanted == RAFT_NODE_VOTER &&
 	membership_count_wanted(membership, RAFT_NODE_VOTER) == 1;
 
 	if (owner == OWNER_UNDISPUTED)
@@ -360,7 +360,7 @@ has_all_confirmed(bool is_alone)
 		return true;
 	ereport(WARNING,
 			(errcode(ERRCODE_DATA_CORRUPTED),
-			 errmsg("node %d has less WAL than it has confirmed", config_node_id),
+			 errmsg("node %d has less WAL than it has confirmed", guc_node_id),
 			 errdetail("Its WAL ends at %X/%X on timeline %u, but had reached %X/%X on timeline %u.",
 					   LSN_FORMAT_ARGS(first_position.lsn), (TimeLineID) first_position.timeline,
 					   LSN_FORMAT_ARGS(confirmed.lsn), (TimeLineID) confirmed.timeline),
@@ -376,7 +376,7 @@ has_all_confirmed(bool is_alone)
 static bool
 was_elected_since(const RaftView *view, uint64 timeline)
 {
-	return view->stamp.version != 0 && view->stamp.author == config_node_id && view->stamp.term >= timeline &&
+	return view->stamp.version != 0 && view->stamp.author == guc_node_id && view->stamp.term >= timeline &&
 		view->standing == RAFT_MEMBER && !view->data_mark.is_set;
 }
 
@@ -471,7 +471,7 @@ check_replay(void)
 		return DATA_SOUND;
 	ereport(WARNING,
 			(errcode(ERRCODE_DATA_CORRUPTED),
-			 errmsg("WAL of node %d is damaged", config_node_id),
+			 errmsg("WAL of node %d is damaged", guc_node_id),
 			 errdetail("%s", damage),
 			 errhint("Check the storage of this node.")));
 	return origin_note_damage(replayed) ? DATA_INCOMPLETE : DATA_FOREIGN;
@@ -483,7 +483,7 @@ check_while_following(const PublishedState *published)
 	int32		leader_id = published->raft.leader_id;
 	DataVerdict verdict;
 
-	if (leader_id == RAFT_NO_NODE || leader_id == config_node_id ||
+	if (leader_id == RAFT_NO_NODE || leader_id == guc_node_id ||
 		published->peers[leader_id].position.timeline != published->raft.leader_term)
 		return DATA_SOUND;
 	verdict = is_ahead_of_leader(&published->peers[leader_id]) ? DATA_FOREIGN : check_replay();
@@ -507,7 +507,7 @@ report_foreign(const PublishedState *published)
 
 	if (published->raft.standing == RAFT_AMNESIAC && members_count() == 0)
 		remedy = "It is replaced by a base backup if this node joins a cluster.";
-	else if (!config_rejoin || published->raft.standing < RAFT_MEMBER)
+	else if (!guc_rejoin || published->raft.standing < RAFT_MEMBER)
 		remedy = "Replace it by a base backup of the primary.";
 	if (note.text == NULL)
 		note.text = psprintf("%s %s", cause, remedy);
@@ -515,7 +515,7 @@ report_foreign(const PublishedState *published)
 	if (!is_logged)
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("data of node %d cannot be used by the cluster", config_node_id),
+				 errmsg("data of node %d cannot be used by the cluster", guc_node_id),
 				 errdetail("%s", cause),
 				 errhint("%s  To keep this data instead, stop all nodes and make a new cluster from this server.",
 						 remedy)));

@@ -32,13 +32,13 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "config.h"
 #include "failover/compare/compare.h"
 #include "failover/fit/assessment.h"
 #include "failover/fit/catalog_round.h"
 #include "failover/fit/fit_list.h"
 #include "failover/fit/host_files.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "process/child_process.h"
 #include "utils/timestamp.h"
 
@@ -203,7 +203,7 @@ log_change(const FitList *summary)
 	if (fit_list_misfit(summary) == logged)
 		return;
 	logged = fit_list_misfit(summary);
-	fit_list_report_own(summary, &findings, config_node_id);
+	fit_list_report_own(summary, &findings, guc_node_id);
 	if (logged == RAFT_MISFIT_NONE)
 		ereport(LOG,
 				(errmsg("this server has all that a primary needs again")));
@@ -248,7 +248,7 @@ tell_misfit(void)
 	RaftMisfit	misfit = raft_misfit_sum(fit_list_misfit(&shared_state->fit.summary), compare_misfit());
 
 	if (is_assessed || misfit > RAFT_MISFIT_NONE)
-		peer_status_set_misfit(&shared_state->failover.status_table, config_node_id, misfit);
+		peer_status_set_misfit(&shared_state->failover.status_table, guc_node_id, misfit);
 }
 
 /* What has cured the primary, such as REINDEX, may have cured its standbys.  Until they know, they are not ready. */
@@ -298,6 +298,6 @@ assessment_describe(Findings *findings)
 	summary->count = shared->count;
 	memcpy(summary->items, shared->items, shared->count * sizeof(FitItem));
 	shared_state_unlock();
-	fit_list_report_own(summary, findings, config_node_id);
+	fit_list_report_own(summary, findings, guc_node_id);
 	pfree(summary);
 }

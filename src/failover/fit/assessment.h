@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_ASSESSMENT_H
 #define PG_LEADER_ASSESSMENT_H
 
-#include "failover/lifecycle/turn.h"
+#include "failover/server/turn.h"
 
 /* Failover worker, at each turn.  It never waits, and returns the milliseconds until the next call is due. */
 extern long assessment_watch(const Turn *turn);

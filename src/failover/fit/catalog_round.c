@@ -13,10 +13,10 @@
 #include "access/transam.h"
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
 #include "failover/fit/catalog_round.h"
 #include "failover/fit/catalog_visit.h"
 #include "failover/fit/fit_list.h"
+#include "port/clock.h"
 #include "shared/shared_state.h"
 
 /* A visit takes milliseconds, unless a session has locked a catalog. */

@@ -8,7 +8,7 @@
 #ifndef PG_LEADER_CATALOG_VISIT_H
 #define PG_LEADER_CATALOG_VISIT_H
 
-#include "compat.h"
+#include "internals/compat.h"
 #include "postmaster/bgworker.h"
 #include "shared/fit_state.h"
 

@@ -53,34 +53,34 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "config.h"
 #include "failover/archive/archive.h"
-#include "failover/commit/dismissal.h"
 #include "failover/compare/compare.h"
-#include "failover/config/config_sync.h"
 #include "failover/data/data_check.h"
-#include "failover/data/position.h"
-#include "failover/data/tablespace_place.h"
 #include "failover/data/wal_digest.h"
+#include "failover/files/tablespace_place.h"
 #include "failover/fit/assessment.h"
+#include "failover/guard/standby_limits.h"
 #include "failover/lifecycle/follow.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
-#include "failover/lifecycle/shutdown.h"
 #include "failover/lifecycle/switchover.h"
-#include "failover/lifecycle/transition.h"
-#include "failover/lifecycle/turn.h"
+#include "failover/peer/peer_login.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/rejoin/rejoin_watch.h"
 #include "failover/replay/conflicts.h"
-#include "failover/settings/standby_limits.h"
+#include "failover/retention/wal_retention.h"
+#include "failover/server/dismissal.h"
+#include "failover/server/shutdown.h"
+#include "failover/server/transition.h"
+#include "failover/server/turn.h"
+#include "failover/shared_config/config_sync.h"
 #include "failover/slots/slot_wal.h"
 #include "failover/slots/slots.h"
-#include "failover/stream/peer_login.h"
-#include "failover/wal/wal_retention.h"
+#include "failover/wal/position.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
 #include "replication/walreceiver.h"
@@ -302,7 +302,7 @@ is_telling_of_force(const Turn *turn)
 	static uint64 until_ns = 0;
 	const RaftMembership *membership = &members_current()->membership;
 
-	if (until_ns == 0 && membership_is_given_up(membership) && membership->stamp.author != config_node_id)
+	if (until_ns == 0 && membership_is_given_up(membership) && membership->stamp.author != guc_node_id)
 		until_ns = turn->now_ns + CLOCK_NS_PER_S;
 	return turn->now_ns < until_ns;
 }
@@ -411,7 +411,7 @@ begin_turn(Turn *turn)
 	if (!shared_state_read(&turn->published))
 		return false;
 	turn->leader_id = turn->published.raft.leader_id;
-	if (turn->leader_id == config_node_id)
+	if (turn->leader_id == guc_node_id)
 		turn->leader_id = RAFT_NO_NODE;
 	return true;
 }

@@ -13,15 +13,15 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "compat.h"
-#include "failover/data/position.h"
-#include "failover/data/timelines.h"
 #include "failover/lifecycle/follow.h"
 #include "failover/replay/conflicts.h"
 #include "failover/stream/stream.h"
+#include "failover/wal/position.h"
+#include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "replication/walreceiver.h"
 
 /*

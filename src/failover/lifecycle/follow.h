@@ -8,7 +8,7 @@
 #ifndef PG_LEADER_FOLLOW_H
 #define PG_LEADER_FOLLOW_H
 
-#include "failover/lifecycle/turn.h"
+#include "failover/server/turn.h"
 
 /* Tell the walreceiver to exit, which takes a moment. */
 extern void follow_end_receiver(void);

@@ -35,15 +35,15 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "checksum.h"
-#include "clock.h"
 #include "common/atomic_file.h"
 #include "common/server_files.h"
-#include "config.h"
 #include "failover/lifecycle/primary_changes.h"
-#include "failover/lifecycle/turn.h"
 #include "failover/room/room_watch.h"
+#include "failover/server/turn.h"
 #include "failover/wal/wal_message.h"
+#include "guc_values.h"
+#include "port/checksum.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/child_process.h"
 #include "shared/shared_state.h"
@@ -395,8 +395,8 @@ primary_changes_add(const RaftView *view, uint32 term)
 		.stopped_ms = -1,
 		.term = term,
 		.from.id = RAFT_NO_NODE,
-		.to.id = config_node_id,
-		.to.address = members_current()->membership.members[config_node_id].address
+		.to.id = guc_node_id,
+		.to.address = members_current()->membership.members[guc_node_id].address
 	};
 	TimeLineID	parent;
 	StringInfo	bytes;

@@ -14,28 +14,28 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
 #include "common/relpath.h"
 #include "common/string.h"
-#include "compat.h"
-#include "config.h"
-#include "failover/commit/walsenders.h"
 #include "failover/data/origin.h"
-#include "failover/data/position.h"
-#include "failover/data/timelines.h"
+#include "failover/guard/standby_limits.h"
+#include "failover/guard/standby_signal.h"
 #include "failover/lifecycle/follow.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
-#include "failover/lifecycle/transition.h"
 #include "failover/replay/conflicts.h"
-#include "failover/settings/standby_limits.h"
-#include "failover/settings/standby_signal.h"
+#include "failover/server/transition.h"
+#include "failover/server/walsenders.h"
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slots.h"
+#include "failover/wal/position.h"
+#include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_tail.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "port/clock.h"
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
 #include "replication/walreceiver.h"
@@ -90,7 +90,7 @@ decline_promotion(const char *damage)
 {
 	ereport(WARNING,
 			(errcode(ERRCODE_DATA_CORRUPTED),
-			 errmsg("node %d is not promoted because its WAL is damaged", config_node_id),
+			 errmsg("node %d is not promoted because its WAL is damaged", guc_node_id),
 			 errdetail("%s", damage),
 			 errhint("The node fetches this WAL again from the next primary.  Check its storage.")));
 	(void) transition_make(SET_OF(ON_DATA_INCOMPLETE));
@@ -195,7 +195,7 @@ await_summarizer(void)
 		{
 			ereport(WARNING,
 					(errmsg("node %d is promoted although its WAL summarizer is stuck at %X/%X",
-							config_node_id, LSN_FORMAT_ARGS(reached)),
+							guc_node_id, LSN_FORMAT_ARGS(reached)),
 					 errdetail("While the summarizer is stuck, incremental backups fail, and WAL is not removed."),
 					 errhint("Turn summarize_wal off until a checkpoint has removed that WAL, and then take a full backup.")));
 			compat_ignore_summarizer();
@@ -251,7 +251,7 @@ promote_open(const Turn *turn)
 		timelines_complete();
 		wal_files_complete_forks(timeline);
 	}
-	if (config_commit_quorum && walsenders_committed() < own_lsn)
+	if (guc_commit_quorum && walsenders_committed() < own_lsn)
 	{
 		/* The standby that could confirm it may have to be rewound first. */
 		if (!has_checkpoint && turn->now_ns - turn->life.since_ns > ALONE_NS)
@@ -267,7 +267,7 @@ promote_open(const Turn *turn)
 	(void) transition_make(SET_OF(ON_QUORUM));
 	ereport(LOG,
 			(errmsg("node %d is the primary of term %u and takes writes",
-					config_node_id, timeline)));
+					guc_node_id, timeline)));
 	request_checkpoint();
 	return 0;
 }

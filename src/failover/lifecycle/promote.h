@@ -8,7 +8,7 @@
 #ifndef PG_LEADER_PROMOTE_H
 #define PG_LEADER_PROMOTE_H
 
-#include "failover/lifecycle/turn.h"
+#include "failover/server/turn.h"
 
 /* Postmaster, in _PG_init(). */
 extern void promote_install(void);

@@ -14,9 +14,9 @@
 
 #include <signal.h>
 
-#include "compat.h"
-#include "failover/commit/walsenders.h"
 #include "failover/lifecycle/sessions.h"
+#include "failover/server/walsenders.h"
+#include "internals/compat.h"
 #include "shared/shared_state.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"

@@ -18,30 +18,30 @@
 #include "access/xlog.h"
 #include "common/file_utils.h"
 #include "common/server_files.h"
-#include "config.h"
 #include "failover/archive/archive.h"
-#include "failover/archive/archive_fetch.h"
-#include "failover/commit/dismissal.h"
+#include "failover/commit/server_settings.h"
 #include "failover/commit/write_gate.h"
-#include "failover/config/config_files.h"
-#include "failover/config/config_start.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/data/origin.h"
-#include "failover/data/timelines.h"
-#include "failover/lifecycle/leftovers.h"
+#include "failover/fetch/archive_fetch.h"
+#include "failover/files/leftovers.h"
+#include "failover/files/rejoin_checks.h"
+#include "failover/guard/standby_limits.h"
+#include "failover/guard/standby_signal.h"
+#include "failover/guard/start_guard.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
-#include "failover/lifecycle/restart.h"
-#include "failover/lifecycle/shutdown.h"
 #include "failover/lifecycle/startup.h"
 #include "failover/rejoin/rejoin.h"
-#include "failover/rejoin/rejoin_checks.h"
-#include "failover/settings/configuration.h"
-#include "failover/settings/server_settings.h"
-#include "failover/settings/standby_limits.h"
-#include "failover/settings/standby_signal.h"
+#include "failover/server/dismissal.h"
+#include "failover/server/restart.h"
+#include "failover/server/shutdown.h"
+#include "failover/shared_config/config_files.h"
+#include "failover/shared_config/config_start.h"
 #include "failover/slots/slots.h"
 #include "failover/stream/stream.h"
+#include "failover/wal/timelines.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
@@ -83,7 +83,7 @@ request_memory(void)
 static bool
 make_valid(bool may_fall_back)
 {
-	while (!configuration_is_valid())
+	while (!start_guard_is_valid())
 	{
 		if (!may_fall_back || !config_files_fall_back())
 			return false;
@@ -97,7 +97,7 @@ await_valid_configuration(void)
 {
 	/* First, or clients that look for the new primary would wait here. */
 	restart_suspend_service();
-	for (int seconds = 0; !make_valid(seconds % SECS_PER_MINUTE == 0) || configuration_find_loss() != NULL; seconds++)
+	for (int seconds = 0; !make_valid(seconds % SECS_PER_MINUTE == 0) || start_guard_find_loss() != NULL; seconds++)
 	{
 		restart_tell_state(SERVER_STARTING);
 		if (seconds % SECS_PER_MINUTE == 0)
@@ -153,7 +153,7 @@ retry_with_earlier_settings(int code, Datum is_restart)
 void
 startup_begin(void)
 {
-	if (!config_failover && !server_settings_is_restart())
+	if (!guc_failover && !server_settings_is_restart())
 		return;
 	restart_prepare();
 	if (server_settings_is_restart())

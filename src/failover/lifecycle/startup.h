@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_STARTUP_H
 #define PG_LEADER_STARTUP_H
 
-#include "member_list.h"
+#include "members/member_list.h"
 
 /* Reads the membership from disk, as a rejoin comes before shared memory is set up. */
 typedef const MemberList *(*MemberReader) (void);

@@ -13,22 +13,22 @@
 #include <unistd.h>
 
 #include "access/xlog.h"
-#include "clock.h"
-#include "config.h"
+#include "failover/archive/archive.h"
 #include "failover/data/origin.h"
 #include "failover/lifecycle/checkpoint.h"
 #include "failover/lifecycle/primary_changes.h"
-#include "failover/lifecycle/shutdown.h"
-#include "failover/slots/slots.h"
-#include "failover/lifecycle/transition.h"
-#include "failover/wal/wal_end.h"
-#include "failover/commit/walsenders.h"
-#include "failover/archive/archive.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover.h"
 #include "failover/lifecycle/switchover_check.h"
+#include "failover/server/shutdown.h"
+#include "failover/server/transition.h"
+#include "failover/server/walsenders.h"
+#include "failover/slots/slots.h"
+#include "failover/wal/wal_end.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "port/clock.h"
 #include "postmaster/bgwriter.h"
 #include "storage/latch.h"
 #include "storage/lwlock.h"
@@ -228,7 +228,7 @@ switchover_close(const Turn *turn)
 		return 0;
 	}
 	if (sessions_count_watched() > 0 &&
-		turn->now_ns - turn->life.since_ns < config_drain_timeout_ms * CLOCK_NS_PER_MS)
+		turn->now_ns - turn->life.since_ns < guc_drain_timeout_ms * CLOCK_NS_PER_MS)
 		return TURN_URGENT_MS;
 
 	published = palloc(sizeof(*published));

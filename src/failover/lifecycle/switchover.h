@@ -16,7 +16,7 @@
 #ifndef PG_LEADER_SWITCHOVER_H
 #define PG_LEADER_SWITCHOVER_H
 
-#include "failover/lifecycle/turn.h"
+#include "failover/server/turn.h"
 
 /* "primary" and "read-only": check a switchover, if one is asked for. */
 extern long switchover_prepare(const Turn *turn);

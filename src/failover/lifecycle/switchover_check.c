@@ -10,16 +10,16 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/settings/configuration.h"
-#include "failover/wal/wal_end.h"
-#include "failover/commit/walsenders.h"
-#include "failover/lifecycle/availability_facts.h"
+#include "failover/guard/start_guard.h"
 #include "failover/lifecycle/checkpoint.h"
-#include "failover/stream/peer_login.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover_check.h"
+#include "failover/peer/peer_login.h"
+#include "failover/server/availability_facts.h"
+#include "failover/server/walsenders.h"
+#include "failover/wal/wal_end.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
 
@@ -109,7 +109,7 @@ answers(const PublishedState *published, int32 id)
 	uint64		fresh_ns = RAFT_FRESH_HEARTBEATS * published->raft.timings.heartbeat_interval_ns;
 	uint64		acknowledged_ns = published->peers[id].acknowledged_ns;
 
-	return id != config_node_id && acknowledged_ns != 0 &&
+	return id != guc_node_id && acknowledged_ns != 0 &&
 		acknowledged_ns + fresh_ns >= published->published_ns;
 }
 
@@ -199,7 +199,7 @@ count_missing_standbys(const Turn *turn, bool must_keep_up)
 static bool
 has_standbys(const Turn *turn, bool must_keep_up)
 {
-	return count_missing_standbys(turn, must_keep_up) <= (logs_in(config_node_id) ? 1 : 0);
+	return count_missing_standbys(turn, must_keep_up) <= (logs_in(guc_node_id) ? 1 : 0);
 }
 
 /* ----------
@@ -256,7 +256,7 @@ check_logins(const Turn *turn)
 	{
 		LoginResult result = peer_login_result(id);
 
-		if (id == successor || (id != config_node_id && !streams(&turn->published, id)))
+		if (id == successor || (id != guc_node_id && !streams(&turn->published, id)))
 			continue;
 		if (result == LOGIN_PENDING)
 			obstacle.is_final = false;
@@ -301,7 +301,7 @@ check_sessions(const Turn *turn)
 	bool		has_choice = false;
 
 	for (int32 id = 0; id < members_count() && switchover->may_change && has_slow_sessions(successor); id++)
-		has_choice |= id != config_node_id && turn->published.peers[id].is_eligible && !has_slow_sessions(id);
+		has_choice |= id != guc_node_id && turn->published.peers[id].is_eligible && !has_slow_sessions(id);
 	obstacle.is_final = result == LOGIN_FAILS && !has_choice;
 	if (result == LOGIN_PENDING)
 		obstacle.text = psprintf("Node %d has yet to start a trial session.", successor);
@@ -393,7 +393,7 @@ check_slots(const Switchover *switchover)
 	PeerStatusTable *status_table = &shared_state->failover.status_table;
 	uint8		lacks = peer_status_lacks(status_table, switchover->successor);
 
-	if (peer_status_lacks(status_table, config_node_id) & LACKS_SLOT_WAL)
+	if (peer_status_lacks(status_table, guc_node_id) & LACKS_SLOT_WAL)
 		lacks &= ~LACKS_SLOT_WAL;
 	if (lacks == 0 || switchover->call_number == 0)
 		return NULL;
@@ -453,7 +453,7 @@ check_stage(const Turn *turn)
 			obstacle.text = "The primary has not finished its checkpoint.";
 	}
 	if (stage == STAGE_TRANSACTIONS && sessions_count_watched() > 0 &&
-		turn->now_ns - stage_ns < config_drain_timeout_ms * CLOCK_NS_PER_MS)
+		turn->now_ns - stage_ns < guc_drain_timeout_ms * CLOCK_NS_PER_MS)
 	{
 		obstacle.text = "Transactions are still running.";
 		obstacle.is_tolerable = true;
@@ -471,7 +471,7 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 	stage_ns = turn->now_ns;
 	if (stage == STAGE_LOGIN)
 	{
-		const char *risk = configuration_find_risk();
+		const char *risk = start_guard_find_risk();
 
 		strlcpy(restart_risk, risk != NULL ? risk : "", sizeof(restart_risk));
 	}

@@ -14,7 +14,7 @@
 #ifndef PG_LEADER_SWITCHOVER_CHECK_H
 #define PG_LEADER_SWITCHOVER_CHECK_H
 
-#include "failover/lifecycle/turn.h"
+#include "failover/server/turn.h"
 
 /* Record the verdict, unless the ticker has asked for something else meanwhile. */
 extern void switchover_check_conclude(const Switchover *switchover, SwitchoverVerdict verdict);

@@ -11,22 +11,22 @@
 
 #include <time.h>
 
-#include "clock.h"
-#include "config.h"
 #include "datatype/timestamp.h"
 #include "failover/archive/archive_held.h"
-#include "failover/archive/archive_restore.h"
-#include "failover/data/progress.h"
-#include "failover/data/timelines.h"
-#include "failover/lifecycle/restart.h"
-#include "failover/lifecycle/transition.h"
+#include "failover/fetch/archive_restore.h"
+#include "failover/files/rejoin_checks.h"
 #include "failover/rejoin/rejoin.h"
-#include "failover/rejoin/rejoin_checks.h"
 #include "failover/rejoin/rejoin_counts.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
 #include "failover/rejoin/rejoin_tools.h"
-#include "failover/rejoin/rejoin_wal.h"
+#include "failover/server/restart.h"
+#include "failover/server/transition.h"
+#include "failover/wal/progress.h"
+#include "failover/wal/rejoin_wal.h"
+#include "failover/wal/timelines.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "process/program.h"
 
@@ -141,7 +141,7 @@ find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 		source.port = plan->ports[plan->ports[source.node_id] != 0 ? source.node_id : first];
 		if (source.port == 0)
 			source.port = PostPortNumber;
-		if (source.node_id == config_node_id || source.port == REJOIN_NO_SOURCE ||
+		if (source.node_id == guc_node_id || source.port == REJOIN_NO_SOURCE ||
 			membership_role(&nodes->membership, source.node_id) == RAFT_NODE_NONE)
 			continue;
 		source.name = nodes->addresses[source.node_id];
@@ -178,9 +178,9 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 	if (plan->is_lost && nodes->membership.count == 0)
 		ereport(FATAL,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("node %d has no usable data, and knows no node to take it from", config_node_id),
+				 errmsg("node %d has no usable data, and knows no node to take it from", guc_node_id),
 				 errdetail("Its state directory was lost or copied during a rejoin."),
-				 errhint("Run \"pg_leaderctl join --replace=%d --replace-data\".", config_node_id)));
+				 errhint("Run \"pg_leaderctl join --replace=%d --replace-data\".", guc_node_id)));
 	for (;;)
 	{
 		uint64		now_ns = clock_now_ns();
@@ -205,7 +205,7 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 		{
 			logged_ns = now_ns;
 			ereport(LOG,
-					(errmsg("node %d waits for a primary to take its data from", config_node_id),
+					(errmsg("node %d waits for a primary to take its data from", guc_node_id),
 					 !plan->is_lost ? 0 :
 					 errdetail("It has no usable data.  A standby can be cloned if it has all WAL that this node has confirmed.")));
 		}
@@ -243,7 +243,7 @@ may_replace(RejoinPlan *plan, const WalHistory *history, bool is_final)
 		plan->obstacle = OBSTACLE_ACKNOWLEDGED;
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("node %d refuses to discard %s", config_node_id, rejoin_plan_describe_commits(plan)),
+				 errmsg("node %d refuses to discard %s", guc_node_id, rejoin_plan_describe_commits(plan)),
 				 errdetail("The leader's timeline %u forks from this server's timeline %u at %X/%X, but a majority of the nodes had WAL beyond that position.",
 						   wal_history_timeline(history), plan->timeline, LSN_FORMAT_ARGS(loss.fork)),
 				 errhint("Make a new cluster from this node's data, or set pg_leader.allow_discard = '%s' on this node to accept the loss.",
@@ -260,7 +260,7 @@ may_replace(RejoinPlan *plan, const WalHistory *history, bool is_final)
 	if (loss.is_acknowledged)
 		ereport(WARNING,
 				(errmsg("node %d discards %s, as pg_leader.allow_discard allows",
-						config_node_id, rejoin_plan_describe_commits(plan))));
+						guc_node_id, rejoin_plan_describe_commits(plan))));
 	return true;
 }
 
@@ -274,7 +274,7 @@ is_rewind_ruled_out(RejoinPlan *plan, const char *error)
 {
 	if (error != NULL)
 		ereport(LOG,
-				(errmsg("node %d cannot be rewound", config_node_id),
+				(errmsg("node %d cannot be rewound", guc_node_id),
 				 errdetail_internal("%s", error)));
 	return has_failed(plan, error);
 }
@@ -379,7 +379,7 @@ is_clone_ruled_out(RejoinPlan *plan, const char *error)
 {
 	if (error != NULL)
 		ereport(LOG,
-				(errmsg("node %d cannot take a base backup", config_node_id),
+				(errmsg("node %d cannot take a base backup", guc_node_id),
 				 errdetail_internal("%s", error)));
 	return has_failed(plan, error);
 }
@@ -396,7 +396,7 @@ take_copy(RejoinPlan *plan, const RejoinSource *source)
 		!may_replace(plan, &source->history, false))
 		return false;
 	ereport(LOG,
-			(errmsg("node %d takes a base backup of node %d", config_node_id, source->node_id),
+			(errmsg("node %d takes a base backup of node %d", guc_node_id, source->node_id),
 			 is_primary(plan, source) ? 0 :
 			 errdetail("No primary answers, and this standby has all WAL that this node has confirmed.")));
 	places = rejoin_source_places(source);
@@ -439,7 +439,7 @@ clone_data(RejoinPlan *plan)
 		{
 			rejoin_counts_add(OUTCOME_FAILED);
 			ereport(WARNING,
-					(errmsg("node %d has no data with which it could start", config_node_id),
+					(errmsg("node %d has no data with which it could start", guc_node_id),
 					 errdetail("The next attempt at a base backup begins in %d s.", pause_s),
 					 errhint("Correct what is reported above, and reload the configuration if that has changed.")));
 		}
@@ -511,7 +511,7 @@ rejoin_carry_out(const MemberList *members)
 	paused_s = 0;
 	ereport(LOG,
 			(errmsg("node %d makes its data that of its leader, node %d, before it starts",
-					config_node_id, plan.leader_id)));
+					guc_node_id, plan.leader_id)));
 	if (plan.timeline == 0)
 		plan.timeline = timelines_of_data();
 	while (plan.step != STEP_DONE && plan.step != STEP_FAILED)
@@ -523,7 +523,7 @@ rejoin_carry_out(const MemberList *members)
 	(void) transition_make(SET_OF(ON_REJOIN_END));
 	if (plan.step == STEP_FAILED)
 		ereport(LOG,
-				(errmsg("node %d starts with the data that it had", config_node_id),
+				(errmsg("node %d starts with the data that it had", guc_node_id),
 				 plan.obstacle != OBSTACLE_NONE ? 0 :
 				 no_primary_since_ns != 0 ?
 				 errdetail("No primary answers, and the other nodes may need its vote to elect one.") :

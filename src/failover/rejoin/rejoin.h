@@ -62,7 +62,7 @@
 #ifndef PG_LEADER_REJOIN_H
 #define PG_LEADER_REJOIN_H
 
-#include "member_list.h"
+#include "members/member_list.h"
 
 #include "failover/rejoin/rejoin_plan.h"
 

@@ -12,8 +12,8 @@
 
 #include "common/atomic_file.h"
 #include "common/server_files.h"
-#include "config.h"
 #include "failover/rejoin/rejoin_counts.h"
+#include "guc_values.h"
 
 #define COUNTS_MAX_LENGTH	128
 
@@ -27,7 +27,7 @@ rejoin_counts_load(void)
 	char	   *rest = text;
 	int			fd;
 
-	snprintf(path, sizeof(path), "%s/" STATE_REJOINS_NAME, config_state_directory);
+	snprintf(path, sizeof(path), "%s/" STATE_REJOINS_NAME, guc_state_directory);
 	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) >= 0)
 	{
 		ssize_t		length = read(fd, text, sizeof(text) - 1);
@@ -55,7 +55,7 @@ rejoin_counts_add(RejoinOutcome outcome)
 	counts[outcome]++;
 	length = snprintf(text, sizeof(text), UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT "\n",
 					  counts[OUTCOME_REWOUND], counts[OUTCOME_CLONED], counts[OUTCOME_FAILED]);
-	snprintf(path, sizeof(path), "%s/" STATE_REJOINS_NAME, config_state_directory);
+	snprintf(path, sizeof(path), "%s/" STATE_REJOINS_NAME, guc_state_directory);
 	if (atomic_file_write(path, text, length, ATOMIC_FILE_NO_SYNC) != NULL)
 		ereport(LOG,
 				(errcode_for_file_access(),

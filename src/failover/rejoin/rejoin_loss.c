@@ -21,10 +21,10 @@
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "common/file_utils.h"
-#include "config.h"
-#include "failover/data/progress.h"
 #include "failover/rejoin/rejoin_loss.h"
-#include "failover/rejoin/rejoin_wal.h"
+#include "failover/wal/progress.h"
+#include "failover/wal/rejoin_wal.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "storage/fd.h"
 
@@ -302,7 +302,7 @@ static bool
 save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 {
 	const WalHistory *history = &loss->history;
-	int64		limit = (int64) config_max_saved_wal_mb * 1024 * 1024 / wal_segment_size;
+	int64		limit = (int64) guc_max_saved_wal_mb * 1024 * 1024 / wal_segment_size;
 	XLogSegNo  *segments;
 	int			total = loss->has_own_wal ? rejoin_wal_segments(history, from, &segments) : 0;
 	int			count = (int) Min(total, limit);
@@ -312,7 +312,7 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 	if (total == 0)
 	{
 		ereport(LOG,
-				(errmsg("node %d has no WAL beyond the fork to save", config_node_id)));
+				(errmsg("node %d has no WAL beyond the fork to save", guc_node_id)));
 		return true;
 	}
 	commits = all_commits = count_commits(history, from, segments, total);
@@ -325,7 +325,7 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 	if (!store(history, segments, count, limit, path))
 	{
 		ereport(WARNING,
-				(errmsg("node %d could not save the WAL that a rejoin discards", config_node_id),
+				(errmsg("node %d could not save the WAL that a rejoin discards", guc_node_id),
 				 errdetail("Commits in that WAL: " UINT64_FORMAT ".", all_commits),
 				 commits == 0 ? 0 :
 				 errhint("Make room in the data directory, or lower pg_leader.max_saved_wal_size.")));
@@ -336,7 +336,7 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 		from = Max(from, segments[0] * wal_segment_size);
 		ereport(LOG,
 				(errmsg("node %d saved the WAL that it discards in \"%s/%s\"",
-						config_node_id, DataDir, path),
+						guc_node_id, DataDir, path),
 				 errdetail("Commits in the saved WAL: " UINT64_FORMAT ".  It starts at %X/%X in segment %s.%s",
 						   commits, LSN_FORMAT_ARGS(from), rejoin_wal_file_name(history, segments[0]),
 						   loss->is_fork_unknown ? "  The fork is not known, so the leader may have some of these commits." : "")));
@@ -344,7 +344,7 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 	if (count < total)
 		ereport(WARNING,
 				(errmsg("node %d saved only %d of %d WAL segments because of pg_leader.max_saved_wal_size",
-						config_node_id, count, total),
+						guc_node_id, count, total),
 				 errdetail("Commits that were not saved: " UINT64_FORMAT ".", all_commits - commits)));
 	return true;
 }

@@ -15,10 +15,10 @@
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "common/server_files.h"
-#include "config.h"
-#include "failover/data/timelines.h"
 #include "failover/rejoin/rejoin_plan.h"
+#include "failover/wal/timelines.h"
 #include "failover/wal/wal_history.h"
+#include "guc_values.h"
 #include "process/marker_file.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -119,7 +119,7 @@ rejoin_plan_name_fork(const RejoinPlan *plan)
 bool
 rejoin_plan_may_discard(const RejoinPlan *plan)
 {
-	return config_allow_discard != NULL && pg_strcasecmp(config_allow_discard, rejoin_plan_name_fork(plan)) == 0;
+	return guc_allow_discard != NULL && pg_strcasecmp(guc_allow_discard, rejoin_plan_name_fork(plan)) == 0;
 }
 
 char *
@@ -166,7 +166,7 @@ rejoin_obstacle(uint64 leader_term)
 
 	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
 	{
-		if (config_rejoin && is_paused())
+		if (guc_rejoin && is_paused())
 			note.text = "It cannot follow the leader, and is not rewound or cloned until the paused cluster is resumed.";
 	}
 	else if (plan.obstacle == OBSTACLE_NOT_SAVED)
@@ -211,7 +211,7 @@ rejoin_may_begin(uint64 leader_term)
 {
 	RejoinPlan	plan;
 
-	if (!config_rejoin || is_paused())
+	if (!guc_rejoin || is_paused())
 		return false;
 	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
 		return true;
@@ -253,7 +253,7 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 	if (plan.is_lost)
 		ereport(LOG,
 				(errmsg("node %d still cannot follow its leader after a rewind, and takes a base backup",
-						config_node_id)));
+						guc_node_id)));
 	plan.step = need == REJOIN_DIVERGED && !plan.is_lost ? STEP_REWIND : STEP_COPY;
 	if (has_former && former.leader_term == leader_term)
 		plan.round = Min(former.round, PG_INT32_MAX - 1) + 1;
@@ -266,7 +266,7 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 		plan.bound = published->raft.data_mark.bound;
 		for (int i = 0; i < members_count(); i++)
 		{
-			if (i != config_node_id && !members_other_has_data(published, i))
+			if (i != guc_node_id && !members_other_has_data(published, i))
 				plan.ports[i] = REJOIN_NO_SOURCE;
 			else if (published->peers[i].advertised_port != 0 || plan.ports[i] == REJOIN_NO_SOURCE)
 				plan.ports[i] = published->peers[i].advertised_port;
@@ -291,7 +291,7 @@ rejoin_report(void)
 	/* If it came back, data that is being recovered would be taken for lost. */
 	(void) durable_unlink(REJOIN_PLAN_FILE, ERROR);
 	ereport(LOG,
-			(errmsg("node %d can follow its leader again", config_node_id),
+			(errmsg("node %d can follow its leader again", guc_node_id),
 			 errdetail("%s took " INT64_FORMAT " s.",
 					   plan.is_lost ? "Rewinding its data" : "Replacing its data by a base backup",
 					   (int64) time(NULL) - plan.since_s)));
@@ -344,7 +344,7 @@ rejoin_plan_take_request(void)
 		plan.bound = former.bound;
 	}
 	ereport(LOG,
-			(errmsg("node %d was asked to clone the primary", config_node_id)));
+			(errmsg("node %d was asked to clone the primary", guc_node_id)));
 	rejoin_plan_write(&plan);
 }
 

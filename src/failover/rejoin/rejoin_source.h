@@ -12,8 +12,8 @@
 #define PG_LEADER_REJOIN_SOURCE_H
 
 #include "failover/wal/wal_history.h"
+#include "members/peers.h"
 #include "nodes/pg_list.h"
-#include "peers.h"
 #include "raft/raft.h"
 
 typedef struct RejoinSource

@@ -11,12 +11,12 @@
 #include "postgres.h"
 
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/rejoin/rejoin_checks.h"
+#include "failover/files/rejoin_checks.h"
+#include "failover/guard/start_guard.h"
 #include "failover/rejoin/rejoin_watch.h"
-#include "failover/settings/configuration.h"
-#include "failover/stream/conninfo.h"
+#include "failover/server/conninfo.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
 #include "process/client.h"
@@ -62,7 +62,7 @@ static TimestampTz reload_time;
 static char *
 check_role(void)
 {
-	char	   *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(config_node_id)->host,
+	char	   *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(guc_node_id)->host,
 											   PostPortNumber, false, NULL);
 	Client		client = {.deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS,.timeout_error = "no answer"};
 	char	   *problem = NULL;
@@ -89,7 +89,7 @@ find_obstacle(const Checks *checks, Outcome *outcome)
 {
 	char	   *problem;
 
-	if (!configuration_is_valid())
+	if (!start_guard_is_valid())
 		return "It could not restart as a standby, as its configuration contains errors: see pg_file_settings.";
 	if (!checks->of_source)
 		return "";
@@ -133,10 +133,10 @@ report(const char *sentence)
 	failover_note_set(NOTE_REJOIN, sentence);
 	if (sentence[0] == '\0')
 		ereport(LOG,
-				(errmsg("node %d no longer has an obstacle to a rejoin", config_node_id)));
+				(errmsg("node %d no longer has an obstacle to a rejoin", guc_node_id)));
 	else
 		ereport(WARNING,
-				(errmsg("node %d has found an obstacle to a rejoin", config_node_id),
+				(errmsg("node %d has found an obstacle to a rejoin", guc_node_id),
 				 errdetail_internal("%s", sentence)));
 }
 
@@ -161,8 +161,8 @@ static void
 start_checks(uint64 now_ns)
 {
 	Checks		checks = {
-		.of_source = lifecycle_has(GATE_OPEN) && config_rejoin &&
-		!membership_is_only(&members_current()->membership, config_node_id),
+		.of_source = lifecycle_has(GATE_OPEN) && guc_rejoin &&
+		!membership_is_only(&members_current()->membership, guc_node_id),
 		.of_role = now_ns >= privileges_due_ns
 	};
 	ChildPlan	plan = {

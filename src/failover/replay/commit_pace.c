@@ -16,12 +16,12 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "clock.h"
-#include "compat.h"
-#include "config.h"
 #include "executor/instrument.h"
 #include "failover/replay/commit_pace.h"
+#include "guc_values.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "shared/shared_state.h"
 #include "utils/wait_event.h"
 
@@ -128,7 +128,7 @@ commit_pace_wait(void)
 	static uint32 wait_event = 0;
 	CommitPace *pace = &shared_state->failover.pace;
 	uint64		bytes = pgWalUsage.wal_bytes - paid_bytes;
-	uint64		limit_ns = config_max_replay_lag_ms * CLOCK_NS_PER_MS;
+	uint64		limit_ns = guc_max_replay_lag_ms * CLOCK_NS_PER_MS;
 	double		rate = read_pace(pace);
 	XLogRecPtr	replayed = pg_atomic_read_u64(&pace->replayed);
 	uint64		owed_ns;

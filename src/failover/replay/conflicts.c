@@ -15,8 +15,8 @@
 
 #include "access/transam.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
 #include "failover/replay/conflicts.h"
+#include "port/clock.h"
 #include "storage/lock.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"

@@ -35,14 +35,14 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/commit/walsenders.h"
-#include "failover/data/position.h"
 #include "failover/replay/commit_pace.h"
 #include "failover/replay/conflicts.h"
 #include "failover/replay/replay_lag.h"
 #include "failover/replay/replay_plan.h"
+#include "failover/server/walsenders.h"
+#include "failover/wal/position.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 
@@ -141,7 +141,7 @@ replay_lag_watch(PublishedState *next)
 	ReplayFacts facts = {
 		.now_ns = clock_now_ns(),
 		.heartbeat_ns = next->raft.timings.heartbeat_interval_ns,
-		.limit = config_max_replay_lag_ms / 1000.0,
+		.limit = guc_max_replay_lag_ms / 1000.0,
 		.needed = 1,
 		.views = next->peers,
 		.timeline = next->raft.data.position.timeline,
@@ -152,7 +152,7 @@ replay_lag_watch(PublishedState *next)
 	if (next->raft.role == RAFT_LEADER && lifecycle_has(GATE_WRITE) && !next->raft.is_paused)
 	{
 		facts.node_count = next->raft.node_count;
-		if (config_commit_quorum)
+		if (guc_commit_quorum)
 			facts.needed = membership_copies(&members_current()->membership).needed;
 	}
 	replay_plan_decide(&plan, &facts);
@@ -231,7 +231,7 @@ describe_excess(Findings *findings, const ReplayForecast *forecast)
 				 psprintf("a failover %s for %s%s",
 						  forecast->excess == EXCESS_PRESENT ? "would wait" : "a few seconds ago would have waited",
 						  describe_wait(wait, (ReplayHalt) forecast->halts[wait->node_id]),
-						  config_max_replay_lag_ms > 0 ? ", so pg_leader.max_replay_lag is not kept" : ""));
+						  guc_max_replay_lag_ms > 0 ? ", so pg_leader.max_replay_lag is not kept" : ""));
 }
 
 void
@@ -242,7 +242,7 @@ replay_lag_describe(Findings *findings, const PublishedState *state, uint64 now_
 
 	if (!forecast->has_successor)
 		return;
-	if (config_max_replay_lag_ms > 0)
+	if (guc_max_replay_lag_ms > 0)
 		describe_halts(findings, state);
 	describe_excess(findings, forecast);
 	if (forecast->pacer != RAFT_NO_NODE && paced_at_ns != 0 && clock_elapsed_ns(paced_at_ns, now_ns) < PACED_RECENT_NS)

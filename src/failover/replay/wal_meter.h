@@ -11,7 +11,7 @@
 #ifndef PG_LEADER_WAL_METER_H
 #define PG_LEADER_WAL_METER_H
 
-#include "clock.h"
+#include "port/clock.h"
 
 #define MEGABYTE			(1024.0 * 1024.0)
 

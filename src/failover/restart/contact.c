@@ -21,10 +21,10 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
-#include "config.h"
 #include "failover/restart/contact.h"
 #include "failover/restart/contact_rules.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 
@@ -78,7 +78,7 @@ count_peers(const PublishedState *published, ContactFacts *facts)
 	{
 		const RaftPeerView *peer = &published->peers[id];
 
-		if (id == config_node_id || membership_role(membership, id) < RAFT_NODE_WITNESS ||
+		if (id == guc_node_id || membership_role(membership, id) < RAFT_NODE_WITNESS ||
 			!diagnosis_reachable(view, peer, facts->now_ns))
 			continue;
 		is_heard[id] = true;
@@ -101,7 +101,7 @@ contact_watch(const PublishedState *published)
 		.now_ns = clock_now_ns(),
 		.patience_ns = diagnosis_patience_ns(view),
 		.election_ns = view->timings.election_timeout_max_ns,
-		.followed_ns = config_witness ? heartbeat_ns :
+		.followed_ns = guc_witness ? heartbeat_ns :
 		life.state == SERVER_STREAMING ? life.progress_ns : life.streamed_ns,
 		.leads = view->role == RAFT_LEADER,
 		.heard_by_leader = heard_by_leader

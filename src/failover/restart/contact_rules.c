@@ -7,8 +7,8 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
 #include "failover/restart/contact_rules.h"
+#include "port/clock.h"
 
 bool
 contact_rules_misses_peer(const ContactFacts *facts)

@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_GRANT_RULES_H
 #define PG_LEADER_GRANT_RULES_H
 
-#include "clock.h"
+#include "port/clock.h"
 #include "shared/lifecycle.h"
 
 /* A grant ends by itself if its holder has been silent for so long, or has had it for so long. */

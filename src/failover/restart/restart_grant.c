@@ -32,12 +32,12 @@
  */
 #include "postgres.h"
 
-#include "config.h"
-#include "failover/commit/walsenders.h"
-#include "failover/lifecycle/availability_facts.h"
 #include "failover/restart/contact.h"
 #include "failover/restart/grant_rules.h"
 #include "failover/restart/restart_grant.h"
+#include "failover/server/availability_facts.h"
+#include "failover/server/walsenders.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "report/diagnosis.h"
@@ -154,8 +154,8 @@ refuse(const Lifecycle *life)
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 life->restart.is_for_stop ?
-			 errmsg("the primary has not granted a stop of node %d", config_node_id) :
-			 errmsg("the primary has not granted a restart of node %d", config_node_id),
+			 errmsg("the primary has not granted a stop of node %d", guc_node_id) :
+			 errmsg("the primary has not granted a restart of node %d", guc_node_id),
 			 errdetail_internal("%s", describe(life)),
 			 life->restart.answer == RAFT_RESTART_LACKS_COPIES ?
 			 errhint("Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.") :
@@ -176,10 +176,10 @@ await_grant(bool is_standby, bool is_stop, uint64 deadline_ns)
 		RaftRestartAnswer answer = (RaftRestartAnswer) life.restart.answer;
 		bool		has_leader = has_leader_to_ask(published);
 
-		if (is_standby && has_leader && published->raft.leader_id == config_node_id)
+		if (is_standby && has_leader && published->raft.leader_id == guc_node_id)
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					 errmsg("cannot restart node %d as a standby, as it has been elected", config_node_id),
+					 errmsg("cannot restart node %d as a standby, as it has been elected", guc_node_id),
 					 errhint("A switchover restarts it.")));
 		if (answer == RAFT_RESTART_GRANTED)
 			break;
@@ -355,7 +355,7 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 	RaftPeerView *peers = palloc(sizeof(published->peers));
 	Mark		mark = advance_marks(&published->raft, facts->now_ns);
 	FollowerStatus streams[RAFT_MAX_NODES];
-	GrantNode  *own = &facts->nodes[config_node_id];
+	GrantNode  *own = &facts->nodes[guc_node_id];
 
 	memcpy(streams, availability.followers, sizeof(streams));
 	availability.peers = memcpy(peers, published->peers, sizeof(published->peers));
@@ -363,7 +363,7 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 	{
 		GrantNode  *node = &facts->nodes[id];
 
-		if (membership_role(&membership, id) == RAFT_NODE_NONE || id == config_node_id)
+		if (membership_role(&membership, id) == RAFT_NODE_NONE || id == guc_node_id)
 			continue;
 		node->is_member = true;
 		node->heard_ns = heard_ns[id];
@@ -403,7 +403,7 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 		if (contact_is_lacking(id))
 			peers[id].last_heard_ns = 0;
 	}
-	own->objection = find_objection(availability, config_node_id, FOLLOWER_ABSENT);
+	own->objection = find_objection(availability, guc_node_id, FOLLOWER_ABSENT);
 }
 
 static bool
@@ -442,7 +442,7 @@ lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 		GrantFacts *facts = palloc0(sizeof(GrantFacts));
 
 		facts->now_ns = now_ns;
-		facts->leader_id = config_node_id;
+		facts->leader_id = guc_node_id;
 		facts->is_changing = is_changing;
 		gather_nodes(published, facts);
 		grant_rules_decide(&life->grant, facts, answers);
@@ -453,7 +453,7 @@ lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 		ereport(LOG,
 				(errmsg("granting a restart to node %d", life->grant.holder)));
 	if (own_request != 0)
-		take_answer(own_request, answers[config_node_id]);
+		take_answer(own_request, answers[guc_node_id]);
 }
 
 static uint8
@@ -463,7 +463,7 @@ name_holder(const Lifecycle *life)
 	life->switchover.verdict != SWITCHOVER_REFUSED;
 
 	if (hands_over && (!life->grant.is_held || life->grant.is_for_switchover))
-		return RAFT_HOLDER_FIRST + config_node_id;
+		return RAFT_HOLDER_FIRST + guc_node_id;
 	return life->grant.is_held ? RAFT_HOLDER_FIRST + life->grant.holder : RAFT_HOLDER_NONE;
 }
 

@@ -28,12 +28,12 @@
  */
 #include "postgres.h"
 
-#include "clock.h"
-#include "config.h"
 #include "failover/room/ids_left.h"
 #include "failover/room/room_rules.h"
 #include "failover/room/room_watch.h"
 #include "failover/room/volumes.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "process/child_process.h"
 #include "process/worker.h"
 #include "report/shortage.h"
@@ -163,15 +163,15 @@ log_level(const RoomReport *room, RaftRoom level, uint64 now_ns)
 		return;
 	if (level == RAFT_ROOM_ENOUGH)
 		ereport(LOG,
-				(errmsg("node %d has enough disk space again", config_node_id)));
+				(errmsg("node %d has enough disk space again", guc_node_id)));
 	else if (worker_may_log(&limits[level], now_ns, &suppressed))
 	{
 		Findings	findings = {0};
 
-		shortage_describe_volumes(&findings, &room->volumes, config_node_id);
+		shortage_describe_volumes(&findings, &room->volumes, guc_node_id);
 		ereport(LOG,
 				(errcode(ERRCODE_DISK_FULL),
-				 errmsg("node %d is short of disk space", config_node_id),
+				 errmsg("node %d is short of disk space", guc_node_id),
 				 errdetail("Its note says: %s.", findings_note(&findings))));
 	}
 	else
@@ -198,12 +198,12 @@ room_watch(PublishedState *next)
 		room->volumes.count = 0;
 		room->unanswered_ns = asked_ns;
 	}
-	if (config_failover)
+	if (guc_failover)
 		read_ids(&room->ids, now_ns);
 	judge_writes(room);
 
 	level = room_rules_node_level(&room->volumes, next->room_errno == 0);
-	peer_status_set_room(&shared_state->failover.status_table, config_node_id, level);
+	peer_status_set_room(&shared_state->failover.status_table, guc_node_id, level);
 	log_level(room, level, now_ns);
 }
 

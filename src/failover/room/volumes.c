@@ -13,10 +13,10 @@
 
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
-#include "config.h"
 #include "failover/room/room_rules.h"
 #include "failover/room/session_files.h"
 #include "failover/room/volumes.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "nodes/pg_list.h"
 #include "utils/memutils.h"
@@ -168,7 +168,7 @@ volumes_measure(VolumeList *list)
 	add_directory(DataDir, VOLUME_DATA, InvalidOid);
 	add_directory(XLOGDIR, VOLUME_WAL, InvalidOid);
 	add_tablespaces();
-	add_directory(config_state_directory, VOLUME_STATE, InvalidOid);
+	add_directory(guc_state_directory, VOLUME_STATE, InvalidOid);
 
 	memset(list, 0, sizeof(*list));
 	foreach(cell, known_volumes)

@@ -7,9 +7,9 @@
  */
 #include "postgres.h"
 
-#include "checksum.h"
 #include "common/server_files.h"
 #include "failover/slots/slot_list.h"
+#include "port/checksum.h"
 #include "process/marker_file.h"
 #include "storage/shmem.h"
 #include "utils/memutils.h"

@@ -8,11 +8,11 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "config.h"
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_table.h"
 #include "failover/wal/wal_message.h"
+#include "guc_values.h"
 #include "shared/members.h"
 
 #define MESSAGE_PREFIX		"pg_leader slots"
@@ -265,14 +265,14 @@ log_what_is_due(void *argument)
 const char *
 slot_log_changes(void)
 {
-	const ErrorData *error = slot_table_attempt(config_failover_slots ? log_what_is_due : withdraw, NULL);
+	const ErrorData *error = slot_table_attempt(guc_failover_slots ? log_what_is_due : withdraw, NULL);
 	SlotEntry	hold;
 
 	if (error == NULL)
 		return "";
 
 	/* If nothing keeps their catalog rows, the copies are no longer valid. */
-	if (config_failover_slots && !slot_table_find(SLOT_HOLD_NAME, &hold))
+	if (guc_failover_slots && !slot_table_find(SLOT_HOLD_NAME, &hold))
 	{
 		(void) slot_table_attempt(withdraw, NULL);
 		return psprintf("Its replication slots do not fail over, because it cannot create slot \"%s\": %s.",

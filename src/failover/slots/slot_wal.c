@@ -19,15 +19,15 @@
 #include "access/xlog_internal.h"
 #include "access/xlogreader.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/archive/archive_restore.h"
-#include "failover/rejoin/rejoin_checks.h"
+#include "failover/fetch/archive_restore.h"
+#include "failover/fetch/wal_fetch.h"
+#include "failover/files/rejoin_checks.h"
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slot_wal.h"
-#include "failover/wal/wal_fetch.h"
 #include "failover/wal/wal_files.h"
+#include "guc_values.h"
+#include "port/clock.h"
 #include "process/child_process.h"
 #include "replication/slot.h"
 #include "report/diagnosis.h"
@@ -741,7 +741,7 @@ publish(uint64 now_ns)
 		note.text = psprintf("It is %s the WAL for replication slot \"%s\".",
 							 report.is_fetching ? "fetching" : "checking", NameStr(worst->name));
 	failover_note_post(NOTE_SLOT_WAL, note);
-	peer_status_set_lack(STATUS_TABLE, config_node_id, LACKS_SLOT_WAL, worst != NULL);
+	peer_status_set_lack(STATUS_TABLE, guc_node_id, LACKS_SLOT_WAL, worst != NULL);
 }
 
 /* ----------

@@ -16,7 +16,7 @@
 #ifndef PG_LEADER_SLOT_WAL_H
 #define PG_LEADER_SLOT_WAL_H
 
-#include "failover/lifecycle/turn.h"
+#include "failover/server/turn.h"
 
 /* In each turn.  Returns when to call it again, in ms. */
 extern long slot_wal_watch(const Turn *turn);

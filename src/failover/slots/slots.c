@@ -18,18 +18,18 @@
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
 #include "catalog/objectaccess.h"
-#include "clock.h"
-#include "config.h"
-#include "failover/commit/walsenders.h"
+#include "failover/server/walsenders.h"
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slots.h"
 #include "failover/wal/wal_files.h"
+#include "guc_values.h"
 #include "libpq/auth.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
+#include "port/clock.h"
 #include "replication/slot.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
@@ -78,7 +78,7 @@ slots_prepare(void)
 static bool
 is_forgotten(const SlotEntry *entry)
 {
-	return config_failover_slots && !RecoveryInProgress() && max_slot_wal_keep_size_mb < 0 &&
+	return guc_failover_slots && !RecoveryInProgress() && max_slot_wal_keep_size_mb < 0 &&
 		entry->invalidated == 0 && !XLogRecPtrIsInvalid(entry->restart_lsn) &&
 		entry->restart_lsn + (uint64) max_wal_size_mb * 1024 * 1024 < GetFlushRecPtr(NULL);
 }
@@ -102,7 +102,7 @@ find_unused_slots(void *argument)
 								 name);
 			return;
 		}
-		if (!config_failover_slots && RecoveryInProgress() && slot_table_get_mark(name) == SLOT_COPY)
+		if (!guc_failover_slots && RecoveryInProgress() && slot_table_get_mark(name) == SLOT_COPY)
 			*sentence = "After a failover to this node, replication slots would no longer be copied: turn on pg_leader.failover_slots here, too.";
 		if (is_forgotten(&list.slots[i].entry))
 			*sentence = psprintf("Inactive replication slot \"%s\" holds more WAL than max_wal_size on every node: drop it, or set max_slot_wal_keep_size.",
@@ -160,7 +160,7 @@ slots_settle(void)
 		(void) slot_table_attempt(drop_synced_slots, NULL);
 	problem = is_standby ? slot_copies_check() : slot_log_changes();
 	report(NOTE_SLOT_COPIES, is_standby ? FINDING_SLOT_NOT_COPIED : FINDING_SLOTS_NOT_LOGGED, problem);
-	peer_status_set_lack(&shared_state->failover.status_table, config_node_id, LACKS_SLOT_COPY,
+	peer_status_set_lack(&shared_state->failover.status_table, guc_node_id, LACKS_SLOT_COPY,
 						 is_standby && problem[0] != '\0');
 	(void) slot_table_attempt(find_unused_slots, &unused);
 	report(NOTE_UNUSED_SLOTS, FINDING_SLOT_UNUSED, unused);
@@ -320,7 +320,7 @@ slot_sessions_check_use(void)
 static bool
 await_majority(XLogRecPtr end)
 {
-	while (config_commit_quorum && !walsenders_have_committed(end))
+	while (guc_commit_quorum && !walsenders_have_committed(end))
 	{
 		if (lifecycle_write_status() == WRITES_REFUSED)
 			return false;
@@ -333,7 +333,7 @@ await_majority(XLogRecPtr end)
 static void
 confirm(SlotChange change)
 {
-	if (change == CHANGE_NONE || !config_failover_slots || RecoveryInProgress())
+	if (change == CHANGE_NONE || !guc_failover_slots || RecoveryInProgress())
 		return;
 	if (lifecycle_write_status() != WRITES_REFUSED && await_majority(slot_log_now()))
 		return;

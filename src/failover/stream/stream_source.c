@@ -12,18 +12,18 @@
 
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "clock.h"
 #include "common/ip.h"
-#include "config.h"
-#include "failover/archive/archive_fetch.h"
-#include "failover/commit/member_name.h"
-#include "failover/data/position.h"
-#include "failover/data/timelines.h"
+#include "failover/fetch/archive_fetch.h"
+#include "failover/peer/member_name.h"
 #include "failover/rejoin/rejoin_plan.h"
-#include "failover/stream/conninfo.h"
+#include "failover/server/conninfo.h"
 #include "failover/stream/stream_source.h"
+#include "failover/wal/position.h"
+#include "failover/wal/timelines.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "pgstat.h"
+#include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -60,8 +60,8 @@ find_source(StreamSource *source)
 	if (!shared_state_read(&published))
 		return false;
 	source->node_id = published.raft.leader_id;
-	if (source->node_id == RAFT_NO_NODE || source->node_id == config_node_id ||
-		members_role(config_node_id) == RAFT_NODE_NONE)
+	if (source->node_id == RAFT_NO_NODE || source->node_id == guc_node_id ||
+		members_role(guc_node_id) == RAFT_NODE_NONE)
 		return false;
 	source->term = published.raft.leader_term;
 	source->incarnation = published.raft.incarnation;
@@ -249,7 +249,7 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 								   sender));
 	ereport(LOG,
 			(errmsg("node %d cannot follow node %d, because its data has diverged",
-					config_node_id, sender),
+					guc_node_id, sender),
 			 errdetail("Its WAL ends at %X/%X on timeline %u, which timeline %u does not contain.",
 					   LSN_FORMAT_ARGS(replayed), replayed_timeline, sender_timeline),
 			 will_rejoin ? 0 : is_held_up && obstacle.detail != NULL ?
@@ -274,7 +274,7 @@ report_abandoned_timeline(int32 sender, TimeLineID sender_timeline, TimeLineID w
 					  "It restarts within seconds because its recovery waits for an abandoned timeline.");
 	ereport(LOG,
 			(errmsg("node %d cannot follow node %d before this server has restarted",
-					config_node_id, sender),
+					guc_node_id, sender),
 			 errdetail("Recovery waits for timeline %u, which timeline %u does not contain.",
 					   wanted, sender_timeline)));
 	LIFECYCLE_SET(receiver.awaits_abandoned, true);

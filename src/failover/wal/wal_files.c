@@ -16,9 +16,9 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
-#include "clock.h"
 #include "common/file_utils.h"
 #include "failover/wal/wal_files.h"
+#include "port/clock.h"
 #include "storage/fd.h"
 #include "storage/lwlock.h"
 

@@ -16,7 +16,7 @@
 #include "access/xlog_internal.h"
 #include "access/xlogreader.h"
 #include "access/xlogrecovery.h"
-#include "failover/data/position.h"
+#include "failover/wal/position.h"
 #include "failover/wal/wal_tail.h"
 #include "storage/fd.h"
 

@@ -14,7 +14,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "bin/cluster/config.h"
+#include "bin/client/scripts_file.h"
 #include "fuzz.h"
 
 /* The items of a list with commas. */
@@ -33,12 +33,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	int			file = memfd_create("config", 0);
 	char		path[64];
-	CtlConfigServers servers = {NULL};
+	CtlScriptsServers servers = {NULL};
 	char	   *error = NULL;
 
 	FUZZ_CHECK(file >= 0 && write(file, data, size) == (ssize_t) size);
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", file);
-	if (ctl_config_read(path, &servers, &error))
+	if (ctl_scripts_file_read(path, &servers, &error))
 		FUZZ_CHECK(count_items(servers.hosts) == count_items(servers.ports));
 	else
 		FUZZ_CHECK(error != NULL && error[0] != '\0');

@@ -10,7 +10,7 @@
  */
 #include "postgres.h"
 
-#include "failover/stream/conninfo.h"
+#include "failover/server/conninfo.h"
 #include "fuzz.h"
 #include "libpq-fe.h"
 

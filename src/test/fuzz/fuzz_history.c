@@ -19,7 +19,7 @@
 #include <cmocka.h>
 
 #include "test/server/error_fixture.h"
-#include "failover/data/timelines.h"
+#include "failover/wal/timelines.h"
 #include "fuzz_files.h"
 
 #define LAST_TIMELINE	12

@@ -10,7 +10,7 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/node/join_file.h"
+#include "bin/server/join_file.h"
 #include "fuzz.h"
 #include "common/secret_format.h"
 

@@ -20,7 +20,7 @@
 #include "test/server/error_fixture.h"
 #include "test/server/shared_fixture.h"
 #include "test/server/signer_fixture.h"
-#include "failover/commit/member_name.h"
+#include "failover/peer/member_name.h"
 #include "fuzz.h"
 
 #define LEADER		0
@@ -38,14 +38,14 @@ set_up(void)
 
 	FUZZ_CHECK(write(file, secret, strlen(secret)) > 0);
 	snprintf(path, sizeof(path), "/proc/self/fd/%d", file);
-	config_secret_file = path;
+	guc_secret_file = path;
 	auth_load(path);
 
 	published.raft.leader_id = LEADER;
 	published.raft.leader_term = 7;
-	for (int i = 0; i < config_peers.count; i++)
+	for (int i = 0; i < guc_peers.count; i++)
 		published.peers[i].proves_streams = PROOFS_FOR_ONE_USE;
-	config_node_id = FOLLOWER;
+	guc_node_id = FOLLOWER;
 	strlcpy(genuine, member_name_make(&published), sizeof(genuine));
 }
 
@@ -53,7 +53,7 @@ set_up(void)
 static int32
 counted_as(const char *name)
 {
-	for (int i = 0; i < config_peers.count; i++)
+	for (int i = 0; i < guc_peers.count; i++)
 	{
 		if (pg_strcasecmp(name, psprintf(MEMBER_NAME_PREFIX "%d", i)) == 0)
 			return i;
@@ -70,7 +70,7 @@ check_name(char *name, const char *proof)
 	{
 		const char *blank = strchr(name, ' ');
 
-		FUZZ_CHECK(node_id >= 0 && node_id < config_peers.count);
+		FUZZ_CHECK(node_id >= 0 && node_id < guc_peers.count);
 		FUZZ_CHECK(member_name_is_genuine(&published, name) ==
 				   (node_id == FOLLOWER && blank != NULL && strcmp(blank + 1, proof) == 0));
 		member_name_cut(name);
@@ -89,7 +89,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	shared_fixture_begin();
 	if (genuine[0] == '\0')
 		set_up();
-	config_node_id = LEADER;
+	guc_node_id = LEADER;
 	memset(shared_state->failover.proofs_taken, 0, sizeof(shared_state->failover.proofs_taken));
 	proof = strchr(genuine, ' ') + 1;
 	if (length > 0 && name[length - 1] == '@')

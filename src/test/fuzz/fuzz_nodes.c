@@ -11,7 +11,7 @@
 #include "postgres.h"
 
 #include "fuzz.h"
-#include "member_list.h"
+#include "members/member_list.h"
 #include "port/pg_crc32c.h"
 
 static void

@@ -10,11 +10,11 @@
  */
 #include "postgres.h"
 
-#include "config.h"
+#include "guc_values.h"
 #include "fuzz.h"
 #include "hook/hook_command.h"
 #include "miscadmin.h"
-#include "peers.h"
+#include "members/peers.h"
 #include "postmaster/postmaster.h"
 #include "shared/shared_state.h"
 
@@ -52,7 +52,7 @@ members_current(void)
 {
 	static MemberList list;
 
-	member_list_from_setting(&list, &config_peers, 0);
+	member_list_from_setting(&list, &guc_peers, 0);
 	return &list;
 }
 
@@ -87,16 +87,16 @@ parse_list(const char *text)
 {
 	char	   *detail = NULL;
 
-	if (!peers_parse(text, &config_peers, &detail))
+	if (!peers_parse(text, &guc_peers, &detail))
 	{
 		FUZZ_CHECK(detail != NULL && detail[0] != '\0');
 		pfree(detail);
-		config_peers.count = 0;
+		guc_peers.count = 0;
 		return;
 	}
-	FUZZ_CHECK(config_peers.count >= 0 && config_peers.count <= RAFT_MAX_NODES);
-	for (int i = 0; i < config_peers.count; i++)
-		check_peer(&config_peers.peers[i]);
+	FUZZ_CHECK(guc_peers.count >= 0 && guc_peers.count <= RAFT_MAX_NODES);
+	for (int i = 0; i < guc_peers.count; i++)
+		check_peer(&guc_peers.peers[i]);
 }
 
 static void
@@ -118,7 +118,7 @@ parse_address(const char *text)
 static void
 expand(const char *command)
 {
-	LeaderChange change = {.leader_id = config_peers.count - 1,.role = "follower"};
+	LeaderChange change = {.leader_id = guc_peers.count - 1,.role = "follower"};
 	char	   *expanded;
 	const char *rest;
 

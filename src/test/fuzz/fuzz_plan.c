@@ -19,8 +19,8 @@
 
 #include "test/server/error_fixture.h"
 #include "test/server/shared_fixture.h"
-#include "failover/data/timelines.h"
-#include "file_identity.h"
+#include "failover/wal/timelines.h"
+#include "port/file_identity.h"
 #include "fuzz_files.h"
 
 /* After the others. */
@@ -159,7 +159,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	fuzz_files_begin();
 	shared_fixture_begin();
 	shared_fixture_publish(1, 8, 0);
-	config_rejoin = true;
+	guc_rejoin = true;
 	files_write_control(1, 0);
 	write_own_file(PLAN_FILE, plan);
 	write_own_file(TIMELINE_FILE, timeline);

@@ -21,8 +21,8 @@
 
 #include "test/server/error_fixture.h"
 #include "test/server/signer_fixture.h"
-#include "auth.h"
-#include "bin/node/secret.h"
+#include "auth/auth.h"
+#include "bin/secret/secret.h"
 #include "common/logging.h"
 #include "fuzz.h"
 

@@ -10,7 +10,7 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/cluster/servers.h"
+#include "bin/client/servers.h"
 #include "fuzz.h"
 
 static const char *

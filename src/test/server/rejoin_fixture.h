@@ -14,17 +14,17 @@
 
 #include "access/xlogrecovery.h"
 #include "failover/archive/archive_held.h"
-#include "failover/archive/archive_restore.h"
+#include "failover/fetch/archive_restore.h"
 #include "failover/rejoin/rejoin.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
 #include "failover/rejoin/rejoin_tools.h"
-#include "failover/rejoin/rejoin_wal.h"
-#include "failover/lifecycle/restart.h"
+#include "failover/wal/rejoin_wal.h"
+#include "failover/server/restart.h"
 #include "process/program.h"
-#include "failover/data/progress.h"
+#include "failover/wal/progress.h"
 #include "failover/rejoin/rejoin_counts.h"
-#include "failover/lifecycle/transition.h"
+#include "failover/server/transition.h"
 
 /* A letter for each thing that a rejoin does; capitals change or remove data. */
 typedef enum Deed

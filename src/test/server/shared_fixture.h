@@ -12,8 +12,8 @@
 #ifndef SHARED_FIXTURE_H
 #define SHARED_FIXTURE_H
 
-#include "clock.h"
-#include "config.h"
+#include "port/clock.h"
+#include "guc_values.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
 #include "shared/shared_state.h"
@@ -157,8 +157,8 @@ shared_fixture_begin(void)
 	locks_held = 0;
 	MainLWLockArray = main_locks;
 	now_ns = 1000 * CLOCK_NS_PER_S;
-	config_node_id = SELF;
-	config_peers.count = NODE_COUNT;
+	guc_node_id = SELF;
+	guc_peers.count = NODE_COUNT;
 	shared_state_install_hooks();
 	shmem_startup_hook();
 	pg_atomic_write_u32(&shared_state->workers[WORKER_TICKER].pid, TICKER_PID);

@@ -12,8 +12,8 @@
 #ifndef SIGNER_FIXTURE_H
 #define SIGNER_FIXTURE_H
 
-#include "auth.h"
-#include "signer.h"
+#include "auth/auth.h"
+#include "auth/signer.h"
 
 struct pg_hmac_ctx
 {

@@ -22,15 +22,15 @@
 
 #include <cmocka.h>
 
-#include "compat.h"
+#include "internals/compat.h"
 #include "error_fixture.h"
-#include "failover/data/position.h"
+#include "failover/wal/position.h"
 #include "failover/slots/slot_copies.h"
-#include "failover/archive/archive_fetch.h"
-#include "failover/data/progress.h"
+#include "failover/fetch/archive_fetch.h"
+#include "failover/wal/progress.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/stream/stream.h"
-#include "failover/data/timelines.h"
+#include "failover/wal/timelines.h"
 #include "files_fixture.h"
 #include "libpq-fe.h"
 #include "port/pg_bswap.h"
@@ -427,8 +427,8 @@ static int
 begin(void **state)
 {
 	shared_fixture_begin();
-	strcpy(config_peers.peers[LEADER].host, "db1.example.net");
-	strcpy(config_peers.peers[OTHER].host, "db2.example.net");
+	strcpy(guc_peers.peers[LEADER].host, "db1.example.net");
+	strcpy(guc_peers.peers[OTHER].host, "db2.example.net");
 	stream_install();
 	return 0;
 }

@@ -133,13 +133,13 @@ static int
 start_launcher(void **state)
 {
 	shared_fixture_begin();
-	config_listen_addresses = listen_anywhere;
+	guc_listen_addresses = listen_anywhere;
 	for (int id = 0; id < NODE_COUNT; id++)
 	{
-		snprintf(config_peers.peers[id].host, PEER_HOST_MAX, "node%d", id);
-		config_peers.peers[id].port = UDP_PORT;
+		snprintf(guc_peers.peers[id].host, PEER_HOST_MAX, "node%d", id);
+		guc_peers.peers[id].port = UDP_PORT;
 	}
-	member_list_from_setting(&list, &config_peers, 1);
+	member_list_from_setting(&list, &guc_peers, 1);
 	members_publish(&list);
 	addresses_begin();
 	return 0;

@@ -22,9 +22,9 @@
 #include <cmocka.h>
 
 #include "access/xlogrecovery.h"
-#include "compat.h"
+#include "internals/compat.h"
 #include "error_fixture.h"
-#include "failover/archive/archive_restore.h"
+#include "failover/fetch/archive_restore.h"
 #include "failover/archive/archive_retry.h"
 #include "files_fixture.h"
 #include "pgstat.h"

@@ -20,7 +20,7 @@
 
 #include <cmocka.h>
 
-#include "auth.h"
+#include "auth/auth.h"
 #include "error_fixture.h"
 #include "signer_fixture.h"
 

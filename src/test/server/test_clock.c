@@ -19,7 +19,7 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
+#include "port/clock.h"
 #include "common/pg_prng.h"
 
 #define READINGS		1000000

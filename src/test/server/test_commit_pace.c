@@ -77,7 +77,7 @@ set_up(void **state)
 	shared_fixture_publish(SELF, 7, 3600 * CLOCK_NS_PER_S);
 	shared_fixture_enter(SERVER_PRIMARY);
 	pace = &shared_state->failover.pace;
-	config_max_replay_lag_ms = 1000;
+	guc_max_replay_lag_ms = 1000;
 	meanwhile = NULL;
 	QueryCancelPending = false;
 	commit_pace_set(PACE, InvalidXLogRecPtr);

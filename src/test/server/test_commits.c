@@ -28,14 +28,14 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "compat.h"
+#include "internals/compat.h"
 #include "error_fixture.h"
 #include "failover/commit/commits.h"
-#include "failover/commit/dismissal.h"
-#include "failover/lifecycle/shutdown.h"
-#include "failover/commit/walsenders.h"
+#include "failover/server/dismissal.h"
+#include "failover/server/shutdown.h"
+#include "failover/server/walsenders.h"
 #include "failover/replay/commit_pace.h"
-#include "failover/settings/setting_table.h"
+#include "internals/setting_table.h"
 #include "libpq/libpq.h"
 #include "postmaster/interrupt.h"
 #include "replication/logicalworker.h"
@@ -247,7 +247,7 @@ set_up(void **state)
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
 	shared_fixture_enter(SERVER_PRIMARY);
 	pg_atomic_write_u32(&shared_state->workers[WORKER_LAUNCHER].pid, 1);
-	config_commit_quorum = true;
+	guc_commit_quorum = true;
 	MyBackendType = B_BACKEND;
 	top_xid = InvalidTransactionId;
 	XactLastRecEnd = XactLastCommitEnd = confirmed = InvalidXLogRecPtr;
@@ -531,7 +531,7 @@ test_wait_ends_with_commit_quorum(void **state)
 static void
 test_single_node_flushes(void **state)
 {
-	config_peers.count = 1;
+	guc_peers.count = 1;
 	synchronous_commit = SYNCHRONOUS_COMMIT_OFF;
 	write_something();
 	commit(expect_wait);
@@ -542,7 +542,7 @@ test_single_node_flushes(void **state)
 static void
 test_commit_in_a_switchover_is_flushed(void **state)
 {
-	config_commit_quorum = false;
+	guc_commit_quorum = false;
 	shared_fixture_enter(SERVER_SWITCHOVER);
 	write_something();
 	flushes = 0;
@@ -594,7 +594,7 @@ test_what_does_not_wait(void **state)
 	MyBackendType = B_BACKEND;
 
 	write_something();
-	config_commit_quorum = false;
+	guc_commit_quorum = false;
 	commit(expect_no_wait);
 	assert_answered();
 }

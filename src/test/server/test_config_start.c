@@ -18,8 +18,8 @@
 
 #include "access/xlogrecovery.h"
 #include "error_fixture.h"
-#include "failover/config/config_start.h"
-#include "failover/data/position.h"
+#include "failover/shared_config/config_start.h"
+#include "failover/wal/position.h"
 #include "shared_fixture.h"
 
 #define LONG_S		600

@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "failover/stream/conninfo.h"
+#include "failover/server/conninfo.h"
 #include "libpq-fe.h"
 
 static const char *const invalid[] = {

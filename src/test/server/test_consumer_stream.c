@@ -22,9 +22,9 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
-#include "failover/commit/dismissal.h"
+#include "failover/server/dismissal.h"
 #include "failover/consumers/consumer_gate.h"
-#include "failover/settings/standby_signal.h"
+#include "failover/guard/standby_signal.h"
 #include "libpq/libpq.h"
 #include "replication/slot.h"
 #include "replication/walsender_private.h"

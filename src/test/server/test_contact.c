@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
+#include "port/clock.h"
 #include "test/core/raft_inputs.h"
 #include "report/server_log.h"
 #include "report/diagnosis.h"

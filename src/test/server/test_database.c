@@ -20,8 +20,8 @@
 #include "access/xlogrecovery.h"
 #include "error_fixture.h"
 #include "failover/commit/commits.h"
-#include "failover/data/position.h"
-#include "failover/commit/walsenders.h"
+#include "failover/wal/position.h"
+#include "failover/server/walsenders.h"
 #include "pipeline/bootstrap.h"
 #include "pipeline/database.h"
 #include "test/core/core_fixture.h"
@@ -113,8 +113,8 @@ static int
 set_up(void **state)
 {
 	shared_fixture_begin();
-	config_failover = config_commit_quorum = true;
-	config_stall_timeout_ms = 10000;
+	guc_failover = guc_commit_quorum = true;
+	guc_stall_timeout_ms = 10000;
 	core_start_standby(&core, NODE_COUNT, 5, 5, END);
 	core_elect(&core);
 	core_ack(&core, 1, 1, PROMISE_NS);
@@ -158,14 +158,14 @@ test_stalled_primary_resigns(void **state)
 static void
 test_stall_timeout_is_off(void **state)
 {
-	config_stall_timeout_ms = 0;
+	guc_stall_timeout_ms = 0;
 	assert_true(outlasts(SECONDS(60), END - 8));
 }
 
 static void
 test_stall_timeout_is_an_election_timeout_at_least(void **state)
 {
-	config_stall_timeout_ms = 1;
+	guc_stall_timeout_ms = 1;
 	assert_true(outlasts(MS(800), END - 8));
 	assert_false(outlasts(MS(800), END - 8));
 }
@@ -174,9 +174,9 @@ test_stall_timeout_is_an_election_timeout_at_least(void **state)
 static void
 test_commits_without_quorum_keep_the_primary(void **state)
 {
-	config_commit_quorum = false;
+	guc_commit_quorum = false;
 	assert_true(outlasts(SECONDS(60), END - 8));
-	config_commit_quorum = true;
+	guc_commit_quorum = true;
 	assert_true(outlasts(SECONDS(60), END - 8));
 
 	core.data.position.lsn = END + 8;
@@ -236,7 +236,7 @@ test_standby_that_lacks_slots_ranks_last(void **state)
 
 	assert_true(database_complete_message(&drive.view, &ack));
 	assert_false(ack.flags & RAFT_FLAG_RANKS_LAST);
-	peer_status_set_lack(&shared_state->failover.status_table, config_node_id, LACKS_SLOT_WAL, true);
+	peer_status_set_lack(&shared_state->failover.status_table, guc_node_id, LACKS_SLOT_WAL, true);
 	assert_true(database_complete_message(&drive.view, &ack));
 	assert_true(ack.flags & RAFT_FLAG_RANKS_LAST);
 }

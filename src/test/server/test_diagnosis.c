@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
+#include "port/clock.h"
 #include "report/diagnosis.h"
 
 #define NOW_NS		(1000 * CLOCK_NS_PER_S)

@@ -13,8 +13,8 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
-#include "pipeline/give_way.h"
+#include "port/clock.h"
+#include "failover/health/give_way.h"
 
 #define LIMIT_S		10
 

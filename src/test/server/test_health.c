@@ -13,8 +13,8 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
-#include "pipeline/health.h"
+#include "port/clock.h"
+#include "failover/health/health.h"
 
 #define LIMIT_S		10
 #define LIMIT_NS	(LIMIT_S * CLOCK_NS_PER_S)

@@ -17,7 +17,7 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
+#include "port/clock.h"
 #include "miscadmin.h"
 #include "shared/history.h"
 

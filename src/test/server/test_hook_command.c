@@ -48,7 +48,7 @@ static int
 set_up(void **state)
 {
 	shared_fixture_begin();
-	config_cluster_name = cluster_name;
+	guc_cluster_name = cluster_name;
 	set_leader_host("db1.example.net");
 	return 0;
 }

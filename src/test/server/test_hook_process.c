@@ -26,8 +26,8 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
-#include "config.h"
+#include "port/clock.h"
+#include "guc_values.h"
 #include "error_fixture.h"
 #include "hook/hook_process.h"
 #include "libpq/pqsignal.h"

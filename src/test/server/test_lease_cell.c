@@ -19,7 +19,7 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
+#include "port/clock.h"
 #include "shared/lease_cell.h"
 
 #define HOUR_NS		(UINT64_C(3600) * CLOCK_NS_PER_S)

@@ -13,8 +13,8 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
-#include "pipeline/load.h"
+#include "port/clock.h"
+#include "failover/health/load.h"
 
 #define KB		UINT64CONST(1024)
 #define MB		(1024 * KB)

@@ -207,7 +207,7 @@ set_up(void **state)
 
 	shared_fixture_begin();
 	now_ns += ++tests * 3600 * CLOCK_NS_PER_S;	/* never goes back */
-	config_log_file = "test_logger.log";
+	guc_log_file = "test_logger.log";
 	is_at_work = false;
 	logger_begin();
 	return 0;
@@ -218,7 +218,7 @@ tear_down(void **state)
 {
 	end_logger(0, (Datum) 0);
 	assert_int_equal(pg_atomic_read_u32(&shared_state->logger.pid), 0);
-	(void) unlink(config_log_file);
+	(void) unlink(guc_log_file);
 	shared_fixture_end();
 	return 0;
 }
@@ -434,7 +434,7 @@ test_another_file(void **state)
 	take();
 	refuse();
 	logger_turn(true);
-	config_log_file = "test_logger_other.log";
+	guc_log_file = "test_logger_other.log";
 	logger_reopen();
 	die();
 	logger_turn(true);
@@ -486,7 +486,7 @@ static void
 assert_file(const char *pattern)
 {
 	char		text[4096];
-	int			fd = open(config_log_file, O_RDONLY);
+	int			fd = open(guc_log_file, O_RDONLY);
 	ssize_t		length = read(fd, text, sizeof(text) - 1);
 	char		lines[100] = "";
 

@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "member_list.h"
+#include "members/member_list.h"
 #include "port/pg_crc32c.h"
 
 static MemberList list;

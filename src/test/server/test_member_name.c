@@ -16,9 +16,9 @@
 
 #include <cmocka.h>
 
-#include "auth.h"
+#include "auth/auth.h"
 #include "error_fixture.h"
-#include "failover/commit/member_name.h"
+#include "failover/peer/member_name.h"
 #include "shared_fixture.h"
 
 #define FOLLOWER	0			/* also this node, unless a test says
@@ -73,11 +73,11 @@ static int
 set_up(void **state)
 {
 	secret = "a secret";
-	config_node_id = FOLLOWER;
+	guc_node_id = FOLLOWER;
 	memset(&published, 0, sizeof(published));
 	published.raft.leader_id = LEADER;
 	published.raft.leader_term = TERM;
-	for (int i = 0; i < config_peers.count; i++)
+	for (int i = 0; i < guc_peers.count; i++)
 		published.peers[i].proves_streams = PROOFS_FOR_ONE_USE;
 	begin_session(1);
 	return 0;
@@ -89,9 +89,9 @@ is_genuine(const char *name)
 {
 	bool		result;
 
-	config_node_id = LEADER;
+	guc_node_id = LEADER;
 	result = member_name_is_genuine(&published, name);
-	config_node_id = FOLLOWER;
+	guc_node_id = FOLLOWER;
 	return result;
 }
 
@@ -121,7 +121,7 @@ test_proof_of_something_else(void **state)
 	assert_int_equal(member_name_node(name), 2);
 	assert_false(is_genuine(name));
 	name[strlen(MEMBER_NAME_PREFIX)] = '0';
-	config_node_id = 2;
+	guc_node_id = 2;
 	assert_false(member_name_is_genuine(&published, name));
 	secret = "another";
 	assert_false(is_genuine(name));

@@ -20,7 +20,7 @@
 
 #include <cmocka.h>
 
-#include "peers.h"
+#include "members/peers.h"
 
 static PeerList list;
 

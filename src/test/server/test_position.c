@@ -18,7 +18,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "error_fixture.h"
-#include "failover/data/position.h"
+#include "failover/wal/position.h"
 #include "replication/walreceiver.h"
 #include "shared_fixture.h"
 

@@ -16,16 +16,16 @@
 
 #include <cmocka.h>
 
-#include "config.h"
+#include "guc_values.h"
 #include "error_fixture.h"
-#include "failover/data/progress.h"
+#include "failover/wal/progress.h"
 #include "files_fixture.h"
 
 #define DATABASE	UINT64CONST(0x68F1E2D3C4B5A697)
 
 static char here[] = ".";
-char	   *config_state_directory = here;
-int			config_node_id = 2;
+char	   *guc_state_directory = here;
+int			guc_node_id = 2;
 static uint64 database = DATABASE;
 
 uint64
@@ -66,10 +66,10 @@ test_life_of_the_file(void **state)
 						"1 68F1E2D3C4B5A697 02 00000006 0000000200000000 094B088F\n");
 
 	/* A copy of another node's, and what pg_upgrade leaves. */
-	config_node_id++;
+	guc_node_id++;
 	assert_confirmed(false, 0, 0);
 	assert_int_equal(progress_read_committed().lsn, earlier.lsn);
-	config_node_id--;
+	guc_node_id--;
 	database++;
 	assert_confirmed(false, 0, 0);
 	database--;

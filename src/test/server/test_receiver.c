@@ -22,7 +22,7 @@
 
 #include <cmocka.h>
 
-#include "auth.h"
+#include "auth/auth.h"
 #include "error_fixture.h"
 #include "failover/lifecycle/switchover.h"
 #include "pipeline/queues.h"
@@ -338,13 +338,13 @@ set_up(void **state)
 	wire.node_id = SELF;
 	wire.node_count = NODE_COUNT;
 
-	config_allow_unauthenticated = false;
+	guc_allow_unauthenticated = false;
 	for (int id = 0; id < NODE_COUNT; id++)
 	{
-		strlcpy(config_peers.peers[id].host, "localhost", PEER_HOST_MAX);
-		config_peers.peers[id].port = 1 + id;
+		strlcpy(guc_peers.peers[id].host, "localhost", PEER_HOST_MAX);
+		guc_peers.peers[id].port = 1 + id;
 	}
-	member_list_from_setting(&own_list, &config_peers, wire.fingerprint);
+	member_list_from_setting(&own_list, &guc_peers, wire.fingerprint);
 	pg_atomic_write_u64(&shared_state->members.changes.value, generation);
 	members_publish(&own_list);
 	peer_membership = own_list.membership;
@@ -766,7 +766,7 @@ expect_local_list(void)
 {
 	assert_int_equal(list_count, 1);
 	assert_int_equal(dropped(WIRE_DROP_TAG), 2);
-	config_allow_unauthenticated = true;
+	guc_allow_unauthenticated = true;
 	offer_lists();
 }
 
@@ -788,7 +788,7 @@ test_lists_without_secret(void **state)
 static void
 offer_without_token(void)
 {
-	config_allow_unauthenticated = true;
+	guc_allow_unauthenticated = true;
 	store_version(5);
 	offer(0x0a000063, 6, "localhost");
 	offer(0x0a000001, 6, "localhost");

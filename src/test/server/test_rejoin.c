@@ -18,7 +18,7 @@
 
 #include "error_fixture.h"
 #include "process/marker_file.h"
-#include "failover/data/timelines.h"
+#include "failover/wal/timelines.h"
 #include "files_fixture.h"
 #include "shared/members.h"
 #include "shared_fixture.h"
@@ -100,7 +100,7 @@ set_up(void **state)
 	files_write_control(7, 0);
 	shared_fixture_begin();
 	shared_fixture_publish(LEADER, TERM, 0);
-	for (int i = 0; i < config_peers.count; i++)
+	for (int i = 0; i < guc_peers.count; i++)
 		shared_state->published.peers[i].advertised_port = 5432;
 	shared_state->published.raft.data_mark.bound = (RaftPosition)
 	{
@@ -114,9 +114,9 @@ set_up(void **state)
 	{
 		TERM, 0xB00
 	};
-	config_rejoin = true;
+	guc_rejoin = true;
 	is_source_busy = false;
-	config_allow_discard = holding_error = NULL;
+	guc_allow_discard = holding_error = NULL;
 	memset(successes, 0, sizeof(successes));
 	memset(failures, 0, sizeof(failures));
 	memset(outcomes, 0, sizeof(outcomes));
@@ -305,7 +305,7 @@ test_old_data_stays_until_there_is_a_copy(void **state)
 	plan.failed_s -= 60;
 	rejoin_plan_write(&plan);
 	assert_true(rejoin_may_begin(TERM));
-	config_rejoin = false;
+	guc_rejoin = false;
 	assert_false(rejoin_may_begin(TERM));
 }
 
@@ -353,12 +353,12 @@ static void
 test_operator_allows_one_fork(void **state)
 {
 	failures[CHECK_COMMITS] = 1000;
-	config_allow_discard = "6:0/A28";
+	guc_allow_discard = "6:0/A28";
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
 	assert_false(rejoin_may_begin(TERM));
-	config_allow_discard = "7:0/A2";
+	guc_allow_discard = "7:0/A2";
 	assert_false(rejoin_may_begin(TERM));
-	config_allow_discard = "7:0/a28";
+	guc_allow_discard = "7:0/a28";
 	assert_true(rejoin_may_begin(TERM));
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 }

@@ -21,8 +21,8 @@
 #include "common/relpath.h"
 #include "error_fixture.h"
 #include "failover/rejoin/rejoin_files.h"
-#include "failover/data/tablespace_place.h"
-#include "failover/data/timelines.h"
+#include "failover/files/tablespace_place.h"
+#include "failover/wal/timelines.h"
 #include "files_fixture.h"
 #include "storage/copydir.h"
 

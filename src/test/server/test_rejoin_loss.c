@@ -17,10 +17,10 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
-#include "failover/data/progress.h"
+#include "failover/wal/progress.h"
 #include "failover/rejoin/rejoin_loss.h"
-#include "failover/rejoin/rejoin_wal.h"
-#include "failover/data/timelines.h"
+#include "failover/wal/rejoin_wal.h"
+#include "failover/wal/timelines.h"
 #include "files_fixture.h"
 
 /* This server's timeline 3 began at 0x100.  Each record has 0x100 bytes. */

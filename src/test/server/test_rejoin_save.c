@@ -20,10 +20,10 @@
 #include <signal.h>
 #include <sys/resource.h>
 
-#include "config.h"
+#include "guc_values.h"
 #include "error_fixture.h"
 #include "failover/rejoin/rejoin_loss.h"
-#include "failover/rejoin/rejoin_wal.h"
+#include "failover/wal/rejoin_wal.h"
 #include "files_fixture.h"
 
 #define MB				(1024 * 1024)
@@ -95,7 +95,7 @@ set_up(void **state)
 	loss.fork = 3 * MB + 0x28;
 	loss.has_own_wal = true;
 	loss.is_fork_unknown = false;
-	config_max_saved_wal_mb = 1024;
+	guc_max_saved_wal_mb = 1024;
 	commits_per_segment = 1;
 	now_s++;
 	return 0;
@@ -155,7 +155,7 @@ test_nothing_beyond_the_fork(void **state)
 static void
 test_oldest_make_room(void **state)
 {
-	config_max_saved_wal_mb = 5;
+	guc_max_saved_wal_mb = 5;
 	for (int first = 2; first <= 4; first++, now_s++)
 	{
 		loss.fork = first * MB;
@@ -163,7 +163,7 @@ test_oldest_make_room(void **state)
 	}
 	assert_string_equal(saved_segments(), "34" "4");
 
-	config_max_saved_wal_mb = 0;
+	guc_max_saved_wal_mb = 0;
 	save();
 	assert_string_equal(saved("*"), "");
 }
@@ -171,7 +171,7 @@ test_oldest_make_room(void **state)
 static void
 test_more_than_the_limit(void **state)
 {
-	config_max_saved_wal_mb = 3;
+	guc_max_saved_wal_mb = 3;
 	loss.fork = MB;
 	save();
 	assert_string_equal(saved_segments(), "123");
@@ -212,7 +212,7 @@ test_full_disk_matters_only_for_commits(void **state)
 static void
 test_each_start_goes_on(void **state)
 {
-	config_max_saved_wal_mb = 2;
+	guc_max_saved_wal_mb = 2;
 	for (int steps = 0; crashes_after(steps, save); steps++, now_s++)
 	{
 		save();

@@ -18,7 +18,7 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
+#include "port/clock.h"
 #include "failover/replay/replay_plan.h"
 
 #define MB			1000003.0	/* not a multiple of a page */

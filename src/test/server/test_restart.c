@@ -22,7 +22,7 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
-#include "failover/lifecycle/restart.h"
+#include "failover/server/restart.h"
 #include "files_fixture.h"
 #include "utils/guc.h"
 

@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "clock.h"
+#include "port/clock.h"
 #include "failover/room/room_rules.h"
 #include "report/shortage.h"
 

@@ -18,7 +18,7 @@
 
 #include <cmocka.h>
 
-#include "signer.h"
+#include "auth/signer.h"
 #include "utils/memutils.h"
 
 #define MESSAGES	5

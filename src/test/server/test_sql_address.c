@@ -15,8 +15,8 @@
 
 #include <cmocka.h>
 
-#include "auth.h"
-#include "config.h"
+#include "auth/auth.h"
+#include "guc_values.h"
 #include "error_fixture.h"
 #include "sql/sql_address.h"
 
@@ -44,10 +44,10 @@ static int
 set_up(void **state)
 {
 	has_secret = true;
-	config_node_id = SELF;
-	config_port = 0;
-	config_listen_addresses = "";
-	config_allow_unauthenticated = false;
+	guc_node_id = SELF;
+	guc_port = 0;
+	guc_listen_addresses = "";
+	guc_allow_unauthenticated = false;
 	return 0;
 }
 
@@ -114,21 +114,21 @@ test_no_secret(void **state)
 	give(NEW, "127.0.0.2:5", "localhost:5", RAFT_NODE_VOTER);
 	ASSERT_REFUSED(give(NEW, "db1:5", "localhost:5", RAFT_NODE_VOTER), "secret");
 	ASSERT_REFUSED(give(NEW, "localhost:5", "db2:5", RAFT_NODE_VOTER), "secret");
-	config_allow_unauthenticated = true;
+	guc_allow_unauthenticated = true;
 	give(NEW, "db1:5", "db2:5", RAFT_NODE_VOTER);
 }
 
 static void
 test_own_address(void **state)
 {
-	config_port = 5;
+	guc_port = 5;
 	ASSERT_REFUSED(give(SELF, "db0:6", "db2:5", RAFT_NODE_VOTER), "pg_leader.port");
 	give(NEW, "db1:6", "db2:5", RAFT_NODE_VOTER);
 
-	config_listen_addresses = "127.0.0.1";
+	guc_listen_addresses = "127.0.0.1";
 	ASSERT_REFUSED(give(SELF, "[::1]:5", "db2:5", RAFT_NODE_VOTER), "listen_addresses");
 	ASSERT_REFUSED(give(SELF, "192.0.2.1:5", "db2:5", RAFT_NODE_VOTER), "listen_addresses");
-	config_listen_addresses = "[::]";
+	guc_listen_addresses = "[::]";
 	give(SELF, "192.0.2.1:5", "db2:5", RAFT_NODE_VOTER);
 }
 

@@ -235,7 +235,7 @@ static int
 set_up(void **state)
 {
 	shared_fixture_begin();
-	config_state_directory = directory;
+	guc_state_directory = directory;
 	seen = mmap(NULL, sizeof(Seen), PROT_READ | PROT_WRITE,
 				MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	assert_ptr_not_equal(seen, MAP_FAILED);

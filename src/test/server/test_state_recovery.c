@@ -77,7 +77,7 @@ static int
 set_up(void **state)
 {
 	shared_fixture_begin();
-	config_state_directory = state_directory;
+	guc_state_directory = state_directory;
 	on_disk = STATE_VALID;
 	memset(&disk, 0, sizeof(disk));
 	disk.generation = 20;

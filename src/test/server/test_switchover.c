@@ -26,7 +26,7 @@
 #include "error_fixture.h"
 #include "failover/data/origin.h"
 #include "failover/lifecycle/primary_changes.h"
-#include "failover/lifecycle/shutdown.h"
+#include "failover/server/shutdown.h"
 #include "failover/slots/slots.h"
 #include "failover/archive/archive.h"
 #include "failover/lifecycle/checkpoint.h"
@@ -314,7 +314,7 @@ set_up(void **state)
 {
 	shared_fixture_begin();
 	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
-	config_failover = true;
+	guc_failover = true;
 	shared_fixture_enter(SERVER_PRIMARY);
 	shared_state->published.raft.successor = SUCCESSOR;
 	shared_state->lifecycle.switchover.number = 1;

@@ -18,10 +18,10 @@
 
 #include "access/xlog.h"
 #include "error_fixture.h"
-#include "failover/settings/configuration.h"
-#include "failover/commit/walsenders.h"
+#include "failover/guard/start_guard.h"
+#include "failover/server/walsenders.h"
 #include "failover/lifecycle/checkpoint.h"
-#include "failover/stream/peer_login.h"
+#include "failover/peer/peer_login.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover_check.h"
 #include "report/diagnosis.h"
@@ -101,7 +101,7 @@ peer_login_result(int32 node_id)
 }
 
 const char *
-configuration_find_risk(void)
+start_guard_find_risk(void)
 {
 	return NULL;
 }
@@ -170,7 +170,7 @@ static int
 set_up(void **state)
 {
 	shared_fixture_begin();
-	config_peers.count = NODES;
+	guc_peers.count = NODES;
 	set_roles("vvvvv");
 	for (int id = 0; id < NODES; id++)
 		nodes[id] = (Standby)
@@ -397,7 +397,7 @@ test_transactions_have_the_timeout(void **state)
 {
 	transactions = 1;
 	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
-	assert_in_range(elapsed_ms, config_drain_timeout_ms, config_drain_timeout_ms + 2 * STEP_MS);
+	assert_in_range(elapsed_ms, guc_drain_timeout_ms, guc_drain_timeout_ms + 2 * STEP_MS);
 }
 
 /* A pooler is paused in between. */

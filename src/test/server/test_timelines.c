@@ -20,7 +20,7 @@
 
 #include "error_fixture.h"
 #include "process/marker_file.h"
-#include "failover/data/timelines.h"
+#include "failover/wal/timelines.h"
 #include "files_fixture.h"
 
 /* The server frees with a memory context what was allocated in it. */

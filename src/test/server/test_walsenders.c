@@ -17,7 +17,7 @@
 
 #include "access/xlog.h"
 #include "error_fixture.h"
-#include "failover/commit/walsenders.h"
+#include "failover/server/walsenders.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "shared_fixture.h"

@@ -13,7 +13,7 @@
 #ifndef WORKER_FIXTURE_H
 #define WORKER_FIXTURE_H
 
-#include "compat.h"
+#include "internals/compat.h"
 #include "postmaster/interrupt.h"
 #include "storage/latch.h"
 #include "utils/guc.h"

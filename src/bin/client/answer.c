@@ -1,0 +1,125 @@
+/*-------------------------------------------------------------------------
+ *
+ * answer.c
+ *		Waits for the answer of one server, but not for ever.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <poll.h>
+#include <sys/socket.h>
+
+#include "bin/client/answer.h"
+#include "bin/client/query.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/steps.h"
+#include "common/login_failure.h"
+
+#define US_PER_S		INT64CONST(1000000)
+
+/* More than statement_timeout in these sessions, so that a server that works can give its own reason. */
+#define LONGEST_US		(130 * US_PER_S)
+
+/* A short --timeout is meant for what is awaited, not for a busy host's single answer. */
+#define SHORTEST_US		(10 * US_PER_S)
+
+#define NOTICE_AFTER_US	(15 * US_PER_S)
+#define POLL_MS			250
+
+static int64 given_us = -1;
+
+/* The last connection that was given up. */
+static const PGconn *overdue = NULL;
+static int64 overdue_limit_us;
+
+void
+ctl_answer_set_timeout(int64 timeout_us)
+{
+	given_us = timeout_us;
+}
+
+/* As a superuser, the commands make the server of this host do work that may take long. */
+int64
+ctl_answer_limit_us(const PGconn *connection)
+{
+	const char *is_superuser = PQparameterStatus(connection, "is_superuser");
+
+	if (given_us < 0)
+		return LONGEST_US;
+	return Max(given_us, is_superuser && strcmp(is_superuser, "on") == 0 ? LONGEST_US : SHORTEST_US);
+}
+
+void
+ctl_answer_begin(const PGconn *connection)
+{
+	if (overdue == connection)
+		overdue = NULL;
+}
+
+bool
+ctl_answer_await(PGconn *connection)
+{
+	struct pollfd awaited = {.fd = PQsocket(connection),.events = POLLIN};
+	int64		start_us = ctl_clock_now_us();
+	int64		limit_us = ctl_answer_limit_us(connection);
+	bool		has_told = false;
+
+	while (awaited.fd >= 0 && poll(&awaited, 1, POLL_MS) <= 0)
+	{
+		int64		waited_us = ctl_clock_now_us() - start_us;
+
+		if (waited_us >= limit_us)
+		{
+			overdue = connection;
+			overdue_limit_us = limit_us;
+
+			/* libpq now reads the end of the connection. */
+			(void) shutdown(awaited.fd, SHUT_RDWR);
+			break;
+		}
+		if (waited_us >= NOTICE_AFTER_US && !has_told)
+		{
+			ctl_say("waiting for an answer from the server at %s, port %s", PQhost(connection), PQport(connection));
+			has_told = true;
+		}
+	}
+	return PQconsumeInput(connection) == 1;
+}
+
+PGresult *
+ctl_answer_take(PGconn *connection)
+{
+	PGresult   *last = NULL;
+
+	while (PQresultStatus(last) != PGRES_COPY_BOTH)
+	{
+		PGresult   *next;
+
+		while (PQisBusy(connection) && ctl_answer_await(connection))
+			;
+
+		/* The server's farewell says more than the loss that follows it. */
+		if ((last && PQstatus(connection) == CONNECTION_BAD && PQresultStatus(last) == PGRES_FATAL_ERROR) ||
+			(next = PQgetResult(connection)) == NULL)
+			break;
+		PQclear(last);
+		last = next;
+	}
+	return last;
+}
+
+bool
+ctl_answer_is_overdue(const PGconn *connection)
+{
+	return connection && connection == overdue && PQstatus(connection) == CONNECTION_BAD;
+}
+
+char *
+ctl_answer_error(const PGconn *connection)
+{
+	if (!ctl_answer_is_overdue(connection))
+		return login_failure_text(PQerrorMessage(connection));
+	return psprintf("the server at %s, port %s, has not answered for %g s", PQhost(connection), PQport(connection),
+					overdue_limit_us / 1e6);
+}

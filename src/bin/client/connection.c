@@ -1,0 +1,216 @@
+/*-------------------------------------------------------------------------
+ *
+ * connection.c
+ *		Logs in at one server without blocking, by each of its routes in turn.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "bin/client/connection.h"
+#include "bin/client/session.h"
+#include "bin/process/child.h"
+
+#define CANCEL_INTERVAL_US	100000
+
+/*
+ * PQcancel() can block without a limit, so a child calls it.  It does so again and
+ * again, as a server ignores a cancel request that overtakes the query.
+ */
+void
+ctl_connection_cancel(CtlNode *node)
+{
+	PGcancel   *cancel;
+	char		error[256];
+
+	if (node->canceler > 0 || (node->canceler = ctl_child_fork(SIGKILL)) != 0)
+		return;
+	cancel = PQgetCancel(node->connection);
+	while (cancel)
+	{
+		(void) PQcancel(cancel, error, sizeof(error));
+		pg_usleep(CANCEL_INTERVAL_US);
+	}
+	_exit(0);
+}
+
+void
+ctl_connection_stop_canceling(CtlNode *node)
+{
+	if (node->canceler > 0 && kill(node->canceler, SIGKILL) == 0)
+		(void) waitpid(node->canceler, NULL, 0);
+	node->canceler = 0;
+}
+
+void
+ctl_connection_forget_extension(CtlNode *node)
+{
+	PQclear(node->extension);
+	node->extension = NULL;
+}
+
+void
+ctl_connection_end(CtlNode *node)
+{
+	ctl_connection_stop_canceling(node);
+	ctl_resolver_end(&node->resolver);
+	PQfinish(node->connection);
+	node->connection = NULL;
+	ctl_connection_forget_extension(node);
+	node->reused = false;
+}
+
+/* The node of this host is shown with its TCP address, but reached by its socket. */
+static bool
+is_of_unshown_socket(const CtlNode *node, const char *message)
+{
+	return node->first_cause == LOGIN_FAILURE_NOT_LISTENING &&
+		node->server->host && node->server->host[0] != '/' && node->server->host[0] != '@' &&
+		strncmp(message, "connection to server on socket ", strlen("connection to server on socket ")) == 0;
+}
+
+void
+ctl_connection_give_up(CtlNode *node, const char *message)
+{
+	const char *told = message;
+	const char *reason;
+
+	/* Where it tried to connect to is known already. */
+	if (!is_of_unshown_socket(node, message) &&
+		strncmp(message, "connection to server ", strlen("connection to server ")) == 0 &&
+		(reason = strstr(message, "failed: ")) != NULL &&
+		reason - message < (ptrdiff_t) strcspn(message, "\n"))
+		told = reason + strlen("failed: ");
+
+	node->state = CTL_UNREACHABLE;
+	node->message = pnstrdup(told, strcspn(told, "\n"));
+	ctl_connection_end(node);
+}
+
+static void take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route);
+
+static void
+handle_failed_login(const CtlServers *servers, CtlNode *node)
+{
+	LoginFailure failure = login_failure_of(node->connection);
+
+	if (!node->is_pooler && failure == LOGIN_FAILURE_OPTIONS)
+	{
+		node->is_pooler = true;
+		if (node->changes_session)
+			ctl_connection_give_up(node, "it is a connection pooler");
+		else
+			take_route(servers, node, node->route);
+	}
+	else if (!node->limits_transactions && failure == LOGIN_FAILURE_TRANSACTION_TIMEOUT)
+	{
+		node->limits_transactions = true;
+		take_route(servers, node, node->route);
+	}
+	else
+	{
+		if (!node->first_failure)
+		{
+			node->first_failure = login_failure_text(PQerrorMessage(node->connection));
+			node->first_cause = failure;
+		}
+		if (node->route->route)
+			take_route(servers, node, node->route->route);
+		else
+		{
+			ctl_connection_give_up(node, node->first_failure);
+			node->failure = node->first_cause;
+		}
+	}
+}
+
+static void
+connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
+{
+	node->connection = ctl_servers_connect(servers, node->route, hostaddr, node->is_pooler ? NULL :
+										   node->limits_transactions ?
+										   CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT : CTL_SESSION_OPTIONS);
+	if (!node->connection)
+		ctl_connection_give_up(node, "out of memory");
+	else if (PQstatus(node->connection) == CONNECTION_BAD)
+		handle_failed_login(servers, node);
+	else
+	{
+		(void) login_begin(node->connection);
+
+		/* As if PQconnectPoll() had just asked for that. */
+		node->state = CTL_CONNECTING;
+		node->awaited = POLLOUT;
+	}
+}
+
+static void
+take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route)
+{
+	ctl_connection_end(node);
+	node->route = route;
+	if (route->hostaddr || !ctl_resolver_is_host_name(route->host))
+		connect_to(servers, node, NULL);
+	else if (ctl_resolver_start(&node->resolver, route->host))
+		node->state = CTL_RESOLVING;
+	else
+		ctl_connection_give_up(node, "could not start a process to look up the host's address");
+}
+
+void
+ctl_connection_begin(const CtlServers *servers, CtlNode *node)
+{
+	pg_free(node->first_failure);
+	node->first_failure = NULL;
+	take_route(servers, node, node->server->route ? node->server->route : node->server);
+}
+
+static bool
+continue_to_connect(const CtlServers *servers, CtlNode *node)
+{
+	switch (ctl_servers_poll(node->route, node->connection))
+	{
+		case PGRES_POLLING_READING:
+			node->awaited = POLLIN;
+			break;
+		case PGRES_POLLING_WRITING:
+			node->awaited = POLLOUT;
+			break;
+		case PGRES_POLLING_OK:
+			login_end(node->connection);
+			node->version = PQserverVersion(node->connection);
+			if (PQsetnonblocking(node->connection, 1) == 0)
+				return true;
+			ctl_connection_give_up(node, PQerrorMessage(node->connection));
+			break;
+		default:
+			handle_failed_login(servers, node);
+	}
+	return false;
+}
+
+bool
+ctl_connection_continue(const CtlServers *servers, CtlNode *node)
+{
+	const char *text;
+
+	if (node->state != CTL_RESOLVING)
+		return node->state == CTL_CONNECTING && continue_to_connect(servers, node);
+	switch (ctl_resolver_continue(&node->resolver, &text))
+	{
+		case CTL_RESOLVE_DONE:
+			connect_to(servers, node, text);
+			break;
+		case CTL_RESOLVE_FAILED:
+			ctl_connection_give_up(node, text);
+			break;
+		default:
+			break;
+	}
+	return false;
+}

@@ -1,0 +1,234 @@
+/*-------------------------------------------------------------------------
+ *
+ * extension.c
+ *		Fits a statement to the extension as it is installed: its schema, version and privileges.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/extension.h"
+#include "common/logging.h"
+#include "pqexpbuffer.h"
+
+#define WORD_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."
+
+/* The functions and views, as the Makefile finds them in the scripts. */
+static const struct
+{
+	const char *name;
+	int			major;			/* of the version that has brought it */
+	int			minor;
+}			members[] = {PG_LEADER_MEMBERS};
+
+/* Short, so that pg_stat_activity still shows the statement that follows an assertion. */
+#define IDENTITY \
+"concat((SELECT (oid, extversion, extnamespace::regnamespace, has_schema_privilege(extnamespace, 'USAGE'))" \
+" FROM pg_extension WHERE extname = 'pg_leader'))"
+
+#define VERSION_NUMBER(major, minor)	((major) * 1000L + (minor))
+
+#define CATALOG_PREFIX	"pg_catalog."
+
+/* The signatures by which this program's statements have chosen so far. */
+static char **functions;
+static int	function_count;
+
+static bool
+begins_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* A primary without a quorum lets these two catalogs be read, but not pg_depend or pg_proc. */
+char *
+ctl_extension_query(void)
+{
+	PQExpBufferData out;
+
+	initPQExpBuffer(&out);
+	appendPQExpBufferStr(&out, "SELECT quote_ident(nspname), quote_ident(current_user),"
+						 " has_schema_privilege(n.oid, 'USAGE'), extversion, " IDENTITY);
+	for (int i = 0; i < function_count; i++)
+	{
+		if (begins_with(functions[i], CATALOG_PREFIX))
+			appendPQExpBuffer(&out, ", has_function_privilege('%s', 'EXECUTE')", functions[i]);
+		else
+			appendPQExpBuffer(&out, ", CASE WHEN has_schema_privilege(n.oid, 'USAGE') THEN has_function_privilege("
+							  "to_regprocedure(quote_ident(nspname) || '.%s')::oid, 'EXECUTE') END", functions[i]);
+	}
+	appendPQExpBufferStr(&out, " FROM (SELECT) AS one LEFT JOIN pg_extension ON extname = 'pg_leader'"
+						 " LEFT JOIN pg_namespace AS n ON n.oid = extnamespace");
+	return out.data;
+}
+
+bool
+ctl_extension_may_be_named(const char *statement)
+{
+	return strstr(statement, "pg_leader_") || strstr(statement, "pg_stat_leader") || strstr(statement, CTL_IF_MARK);
+}
+
+/* "0.10" comes after "0.9", and an extension that is not installed before all. */
+static long
+version_number(const char *version)
+{
+	char	   *end;
+	long		major = strtol(version, &end, 10);
+
+	return VERSION_NUMBER(major, *end == '.' ? strtol(end + 1, NULL, 10) : 0);
+}
+
+static long
+installed_version(const PGresult *extension)
+{
+	return version_number(PQgetvalue(extension, 0, CTL_EXTENSION_VERSION));
+}
+
+static bool
+is_member(const PGresult *extension, const char *word, size_t length)
+{
+	for (int i = 0; i < lengthof(members); i++)
+	{
+		if (strlen(members[i].name) == length && strncmp(members[i].name, word, length) == 0 &&
+			installed_version(extension) >= VERSION_NUMBER(members[i].major, members[i].minor))
+			return true;
+	}
+	return false;
+}
+
+/* libpq knows the session's encoding, and needs no standard_conforming_strings. */
+static void
+append_literal(PQExpBuffer out, PGconn *connection, const char *text)
+{
+	char	   *literal = PQescapeLiteral(connection, text, strlen(text));
+
+	if (!literal)
+		pg_fatal("could not quote the name of the extension's schema: %s", PQerrorMessage(connection));
+	appendPQExpBufferStr(out, literal);
+	PQfreemem(literal);
+}
+
+/* Of the word, comment, quoted text or single character at "text".  A doubled quote begins the next. */
+static size_t
+token_length(const char *text)
+{
+	const char *quote = text[0] == '\'' ? "'" : text[0] == '"' ? "\"" :
+	begins_with(text, "$$") ? "$$" : begins_with(text, "/*") ? "*/" : NULL;
+	const char *end;
+
+	if (!quote)
+		return Max(strspn(text, WORD_CHARACTERS), 1);
+	end = strstr(text + strlen(quote), quote);
+	return end ? end + strlen(quote) - text : strlen(text);
+}
+
+/* The place in "functions" of the one that the mark of a choice names; -1 if it names a version. */
+static int
+note_function(const char *mark)
+{
+	const char *condition = mark + strlen(CTL_IF_MARK);
+	size_t		length = strcspn(condition, "*");
+
+	if (condition[0] >= '0' && condition[0] <= '9')
+		return -1;
+	for (int i = 0; i < function_count; i++)
+	{
+		if (strlen(functions[i]) == length && begins_with(condition, functions[i]))
+			return i;
+	}
+	functions = pg_realloc(functions, (function_count + 1) * sizeof(char *));
+	functions[function_count] = pnstrdup(condition, length);
+	return function_count++;
+}
+
+bool
+ctl_extension_prepare(const PGresult *extension, const char *statement)
+{
+	bool		tells_all = extension != NULL;
+
+	for (const char *place = statement; *place != '\0'; place += token_length(place))
+	{
+		if (begins_with(place, CTL_IF_MARK) && CTL_EXTENSION_FUNCTIONS + note_function(place) >= PQnfields(extension))
+			tells_all = false;
+	}
+	return tells_all;
+}
+
+static bool
+condition_holds(const PGresult *extension, const char *mark)
+{
+	const char *condition = mark + strlen(CTL_IF_MARK);
+	int			function = note_function(mark);
+
+	if (function < 0)
+		return installed_version(extension) >= version_number(condition);
+
+	/* A function that the installed version lacks is somebody else's. */
+	return (begins_with(condition, CATALOG_PREFIX) || is_member(extension, condition, strcspn(condition, "("))) &&
+		PQgetvalue(extension, 0, CTL_EXTENSION_FUNCTIONS + function)[0] == 't';
+}
+
+/* From the mark that begins a piece of a choice to the end of the mark that ends it. */
+static size_t
+piece_length(const char *mark)
+{
+	const char *place = mark + token_length(mark);
+
+	for (int depth = 0; *place != '\0'; place += token_length(place))
+	{
+		if (depth == 0 && (begins_with(place, CTL_ELSE_MARK) || begins_with(place, CTL_END_MARK)))
+			return place + token_length(place) - mark;
+		depth += begins_with(place, CTL_IF_MARK) - begins_with(place, CTL_END_MARK);
+	}
+	return place - mark;
+}
+
+char *
+ctl_extension_qualify(PGconn *connection, const PGresult *extension, const char *statement)
+{
+	PQExpBufferData out;
+	size_t		length;
+
+	initPQExpBuffer(&out);
+	for (const char *place = statement; *place != '\0'; place += length)
+	{
+		length = token_length(place);
+		if (begins_with(place, CTL_ELSE_MARK) ||
+			(begins_with(place, CTL_IF_MARK) && !condition_holds(extension, place)))
+			length = piece_length(place);
+		else if (begins_with(place, CTL_NAMES_MARK "'"))
+		{
+			char	   *text;
+			char	   *qualified;
+
+			place += strlen(CTL_NAMES_MARK);
+			length = token_length(place);
+			text = pnstrdup(place + 1, length - 2);
+			qualified = ctl_extension_qualify(connection, extension, text);
+			append_literal(&out, connection, qualified);
+			pg_free(text);
+			pg_free(qualified);
+		}
+		else if (!begins_with(place, CTL_IF_MARK) && !begins_with(place, CTL_END_MARK))
+		{
+			if (is_member(extension, place, length))
+				appendPQExpBuffer(&out, "%s.", PQgetvalue(extension, 0, CTL_EXTENSION_SCHEMA));
+			appendBinaryPQExpBuffer(&out, place, length);
+		}
+	}
+	if (PQExpBufferDataBroken(out))
+		pg_fatal("out of memory");
+	return out.data;
+}
+
+char *
+ctl_extension_assertion(PGconn *connection, const PGresult *extension)
+{
+	PQExpBufferData out;
+
+	initPQExpBuffer(&out);
+	appendPQExpBufferStr(&out, "SELECT 1 / (" IDENTITY " = ");
+	append_literal(&out, connection, PQgetvalue(extension, 0, CTL_EXTENSION_IDENTITY));
+	appendPQExpBufferStr(&out, ")::integer");
+	return out.data;
+}

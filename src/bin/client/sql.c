@@ -1,0 +1,266 @@
+/*-------------------------------------------------------------------------
+ *
+ * sql.c
+ *		Runs statements on one server, and waits for each within the limits of answer.h.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/extension.h"
+#include "bin/client/session.h"
+#include "bin/client/sql.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "fe_utils/string_utils.h"
+
+#define PARAMETERS_MAX	8
+
+#define SESSION_OPTIONS CTL_SESSION_OPTIONS " -c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min"
+
+static PGresult *last_error;
+static LoginFailure last_login_failure;
+
+/* A server that restarts says goodbye with a warning. */
+static void
+ignore_notice(void *argument, const char *message)
+{
+}
+
+PGresult *
+ctl_sql_command(PGconn *connection, const char *command)
+{
+	return PQsendQuery(connection, command) ? ctl_answer_take(connection) : NULL;
+}
+
+static bool
+limits_transactions(PGconn *connection)
+{
+	PGresult   *row;
+	bool		limits;
+
+	if (PQserverVersion(connection) < CTL_TRANSACTION_TIMEOUT_VERSION)
+		return login_failure_of(connection) == LOGIN_FAILURE_TRANSACTION_TIMEOUT;
+	row = ctl_sql_command(connection, "SHOW transaction_timeout");
+	limits = strcmp(ctl_sql_text(row, "transaction_timeout"), "0") != 0;
+	PQclear(row);
+	return limits;
+}
+
+/*
+ * A primary without a quorum knows this program by its application_name, and does not make it
+ * wait.  Paths and the contents of files are bytes, so nothing is converted.
+ */
+static PGconn *
+open_with(const char *conninfo, const char *options)
+{
+	const char *const keywords[] = {"dbname", "options", "application_name", "client_encoding", NULL};
+	const char *const values[] = {conninfo, options, "pg_leaderctl", "SQL_ASCII", NULL};
+	PGconn	   *connection = login_connect(PQconnectStartParams(keywords, values, true));
+
+	ctl_answer_begin(connection);
+	PQsetNoticeProcessor(connection, ignore_notice, NULL);
+	return connection;
+}
+
+PGconn *
+ctl_sql_open(const char *conninfo)
+{
+	PGconn	   *connection = open_with(conninfo, SESSION_OPTIONS);
+
+	if (limits_transactions(connection) && !ctl_answer_is_overdue(connection))
+	{
+		PQfinish(connection);
+		connection = open_with(conninfo, SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
+	}
+	last_login_failure = ctl_answer_is_overdue(connection) ? LOGIN_FAILURE_TIMEOUT : login_failure_of(connection);
+	return connection;
+}
+
+LoginFailure
+ctl_sql_login_failure(void)
+{
+	return last_login_failure;
+}
+
+/* libpq takes 0 for no limit. */
+static bool
+has_given_connect_timeout(void)
+{
+	const char *seconds = getenv("PGCONNECT_TIMEOUT");
+
+	return seconds && strtol(seconds, NULL, 10) > 0;
+}
+
+PGconn *
+ctl_sql_connect(const char *host, int port, const char *database, const char *user,
+				const char *password, const char *tls, char **error)
+{
+	const char *const keywords[] = {"host", "dbname", "user", "password", "connect_timeout", "replication"};
+	const char *const values[] = {host, database, user, password, has_given_connect_timeout() ? NULL : "5", database ? NULL : "true"};
+	const char *conninfo = psprintf("%s port=%d " CTL_SQL_KEEPALIVES, tls, port);
+	PGconn	   *connection;
+
+	for (size_t i = 0; i < lengthof(keywords); i++)
+	{
+		if (values[i] && values[i][0] != '\0')
+			conninfo = ctl_conninfo_add(conninfo, keywords[i], values[i]);
+	}
+	connection = ctl_sql_open(conninfo);
+	if (PQstatus(connection) != CONNECTION_OK)
+	{
+		*error = ctl_answer_error(connection);
+		PQfinish(connection);
+		return NULL;
+	}
+	return connection;
+}
+
+/* The message of libpq might quote a password. */
+static PQconninfoOption *
+parse_conninfo(const char *conninfo)
+{
+	PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
+
+	if (!options)
+		pg_fatal("primary_conninfo is not a valid connection string");
+	return options;
+}
+
+char *
+ctl_conninfo_select(const char *conninfo, const char *const *keywords, bool are_listed)
+{
+	char	   *selected = "";
+
+	for (const PQconninfoOption *option = parse_conninfo(conninfo); option->keyword; option++)
+	{
+		if (option->val && ctl_is_listed(option->keyword, keywords) == are_listed)
+			selected = ctl_conninfo_add(selected, option->keyword, option->val);
+	}
+	return selected;
+}
+
+char *
+ctl_conninfo_get(const char *conninfo, const char *keyword)
+{
+	for (const PQconninfoOption *option = parse_conninfo(conninfo); option->keyword; option++)
+	{
+		if (option->val && strcmp(option->keyword, keyword) == 0)
+			return option->val;
+	}
+	return "";
+}
+
+char *
+ctl_conninfo_add(const char *conninfo, const char *keyword, const char *value)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	appendPQExpBuffer(text, "%s%s%s=", conninfo, conninfo[0] != '\0' ? " " : "", keyword);
+	appendConnStrVal(text, value);
+	return text->data;
+}
+
+static PGresult *
+execute(PGconn *connection, const char *statement, va_list arguments)
+{
+	const char *parameters[PARAMETERS_MAX];
+	int			count = 0;
+	char	   *qualified = NULL;
+	PGresult   *result;
+
+	while (count < PARAMETERS_MAX && (parameters[count] = va_arg(arguments, const char *)) != NULL)
+		count++;
+
+	/*
+	 * The extension may have been created, updated or moved since the last
+	 * statement.
+	 */
+	if (ctl_extension_may_be_named(statement))
+	{
+		char	   *query;
+		char	   *lookup;
+
+		(void) ctl_extension_prepare(NULL, statement);
+		query = ctl_extension_query();
+		lookup = psprintf("SELECT " CTL_ALLOW_VIEWS("false") "; %s", query);
+		pg_free(query);
+		result = ctl_sql_command(connection, lookup);
+		pg_free(lookup);
+		if (PQresultStatus(result) != PGRES_TUPLES_OK)
+			return result;
+		statement = qualified = ctl_extension_qualify(connection, result, statement);
+		PQclear(result);
+	}
+	result = PQsendQueryParams(connection, statement, count, NULL, parameters, NULL, NULL, 0) ?
+		ctl_answer_take(connection) : NULL;
+	pg_free(qualified);
+	return result;
+}
+
+static bool
+has_succeeded(const PGresult *result)
+{
+	return PQresultStatus(result) == PGRES_TUPLES_OK || PQresultStatus(result) == PGRES_COMMAND_OK;
+}
+
+PGresult *
+ctl_sql(PGconn *connection, const char *statement,...)
+{
+	va_list		arguments;
+	PGresult   *result;
+	const char *message;
+
+	va_start(arguments, statement);
+	result = execute(connection, statement, arguments);
+	va_end(arguments);
+	if (has_succeeded(result))
+		return result;
+	if (ctl_answer_is_overdue(connection))
+		ctl_fail(NULL, CTL_SILENCE_HINT, "%s", ctl_answer_error(connection));
+	message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+	ctl_fail(PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL), PQresultErrorField(result, PG_DIAG_MESSAGE_HINT),
+			 "%s", message ? message : ctl_answer_error(connection));
+}
+
+PGresult *
+ctl_sql_try(PGconn *connection, const char *statement,...)
+{
+	va_list		arguments;
+	PGresult   *result;
+
+	va_start(arguments, statement);
+	result = execute(connection, statement, arguments);
+	va_end(arguments);
+	if (has_succeeded(result))
+		return result;
+	PQclear(last_error);
+	last_error = result;
+	return NULL;
+}
+
+const char *
+ctl_sql_error_field(int field)
+{
+	const char *text = PQresultErrorField(last_error, field);
+
+	return text ? text : "";
+}
+
+const char *
+ctl_sql_text(const PGresult *rows, const char *column)
+{
+	return PQntuples(rows) > 0 ? PQgetvalue(rows, 0, PQfnumber(rows, column)) : "";
+}
+
+int
+ctl_sql_integer(const PGresult *rows, const char *column)
+{
+	return (int) strtol(ctl_sql_text(rows, column), NULL, 10);
+}
+
+bool
+ctl_sql_is(const PGresult *rows, const char *column)
+{
+	return ctl_sql_text(rows, column)[0] == 't';
+}

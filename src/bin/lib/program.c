@@ -1,0 +1,272 @@
+/*-------------------------------------------------------------------------
+ *
+ * program.c
+ *		Runs all other programs that pg_leaderctl needs.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/user.h"
+#include "bin/process/child.h"
+#include "common/command.h"
+#include "common/string.h"
+#include "pqexpbuffer.h"
+
+/* Beside the flags of program.h: see ctl_program_run_shell(). */
+#define PROGRAM_OF_USER		0x100
+
+/* Likewise: a postmaster, which ends its children if it is asked to quit. */
+#define PROGRAM_IS_SERVER	0x200
+
+#define LOOK_INTERVAL_US	2000
+#define WATCH_INTERVAL_US	20000
+
+static bool was_root = false;
+static SimpleStringList next_variables;
+
+void
+ctl_program_become_user(uid_t user)
+{
+	const struct passwd *entry;
+
+	if (geteuid() != 0)
+		return;
+	entry = ctl_user_find(user);
+	if (entry->pw_gid == 0)
+		ctl_fail(NULL, "Run the command as that user.", "the group of user \"%s\" is root", entry->pw_name);
+	setenv("HOME", entry->pw_dir, 1);
+	setenv("USER", entry->pw_name, 1);
+	setenv("LOGNAME", entry->pw_name, 1);
+	if (!ctl_user_take_groups(entry) || setgid(entry->pw_gid) != 0 || setuid(user) != 0)
+		pg_fatal("could not become user \"%s\": %m", getenv("USER"));
+	was_root = true;
+}
+
+void
+ctl_program_set_variable(const char *name, const char *value)
+{
+	simple_string_list_append(&next_variables, psprintf("%s=%s", name, value));
+}
+
+static void
+reduce_environment(void)
+{
+	/* A server would use these for its replication connections. */
+	static const char *const unwanted[] = {"PGPASSWORD=*", "PGUSER=*", "PGDATABASE=*", "PGAPPNAME=*", NULL};
+	static const char *const harmless[] = {
+		"HOME=*", "USER=*", "LOGNAME=*", "PATH=*", "LD_LIBRARY_PATH=*", "LANG=*", "LC_*", "TZ=*", "PGPORT=*",
+		"PG_CLUSTER_CONF_ROOT=*", NULL
+	};
+	char	  **kept = environ;
+
+	for (char **variable = environ; *variable; variable++)
+	{
+		if (was_root ? ctl_is_listed(*variable, harmless) : !ctl_is_listed(*variable, unwanted))
+			*kept++ = *variable;
+	}
+	*kept = NULL;
+	ctl_user_preload_name();
+}
+
+void
+ctl_program_keep_environment(void)
+{
+	was_root = false;
+}
+
+void
+ctl_program_execute(const char *const *arguments)
+{
+	reduce_environment();
+	fflush(NULL);
+	execv(arguments[0], (char *const *) arguments);
+	pg_fatal("could not execute \"%s\": %m", arguments[0]);
+}
+
+/* In the child, which stays as the supervisor, and learns of our end by a signal. */
+static void
+supervise(const char *const *arguments)
+{
+	const Command command = {.arguments = arguments};
+	sigset_t	signals;
+	int			ended;
+
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGTERM);
+	(void) sigprocmask(SIG_BLOCK, &signals, NULL);
+	if (setsid() < 0 || (ended = signalfd(-1, &signals, SFD_CLOEXEC)) < 0)
+		_exit(127);
+	_exit(command_supervise(&command, ended) ? 0 : 1);
+}
+
+static int
+end_signal_of(int flags)
+{
+	if ((flags & PROGRAM_OF_USER) != 0)
+		return 0;
+	if ((flags & PROGRAM_HAS_CHILDREN) != 0)
+		return SIGTERM;
+	return (flags & PROGRAM_IS_SERVER) != 0 ? SIGQUIT : SIGKILL;
+}
+
+/* Returns -1, with errno, if there is no process for it. */
+static pid_t
+try_begin(const char *const *arguments, int flags, const char *input, int output_fd)
+{
+	pid_t		child = ctl_child_fork(end_signal_of(flags));
+
+	/* Both set the group, as either may run first. */
+	if (child >= 0 && (flags & PROGRAM_OF_USER) != 0)
+		(void) setpgid(child, child);
+	if (child != 0)
+	{
+		next_variables.head = next_variables.tail = NULL;
+		return child;
+	}
+
+	if ((flags & PROGRAM_OF_USER) != 0)
+		(void) signal(SIGPIPE, SIG_DFL);
+	else
+		reduce_environment();
+	if (!freopen(input, "r", stdin))
+		_exit(127);
+	for (SimpleStringListCell *cell = next_variables.head; cell; cell = cell->next)
+		putenv(cell->val);
+	if ((flags & PROGRAM_C_LOCALE) != 0)
+		setenv("LC_ALL", "C", 1);
+	if (output_fd >= 0)
+	{
+		dup2(output_fd, STDOUT_FILENO);
+		dup2(output_fd, STDERR_FILENO);
+	}
+	if ((flags & PROGRAM_HAS_CHILDREN) != 0)
+		supervise(arguments);
+	execvp(arguments[0], (char *const *) arguments);
+	fprintf(stderr, "could not execute \"%s\": %m\n", arguments[0]);
+	_exit(127);
+}
+
+static pid_t
+begin(const char *const *arguments, int flags, const char *input, int output_fd)
+{
+	pid_t		child = try_begin(arguments, flags, input, output_fd);
+
+	if (child < 0)
+		pg_fatal("could not fork: %m");
+	return child;
+}
+
+static bool
+run(const char *const *arguments, int flags, const char *input, char **output)
+{
+	int			ends[2] = {-1, -1};
+	int			status;
+	pid_t		child;
+
+	if (output && pipe2(ends, O_CLOEXEC) != 0)
+		pg_fatal("could not create pipe: %m");
+	child = begin(arguments, flags, input, ends[1]);
+	if (output)
+	{
+		PQExpBufferData text;
+		char		block[1024];
+		ssize_t		count;
+
+		close(ends[1]);
+		initPQExpBuffer(&text);
+		while ((count = read(ends[0], block, sizeof(block))) > 0)
+			appendBinaryPQExpBuffer(&text, block, count);
+		close(ends[0]);
+		pg_strip_crlf(text.data);
+		*output = text.data;
+	}
+	return waitpid(child, &status, 0) == child && status == 0;
+}
+
+bool
+ctl_program_run(const char *const *arguments, int flags, char **output)
+{
+	return run(arguments, flags, DEVNULL, output);
+}
+
+bool
+ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_on) (void *), void *argument)
+{
+	pid_t		child = begin(arguments, PROGRAM_HAS_CHILDREN, DEVNULL, -1);
+	int64		due_us = ctl_clock_now_us() + interval_us;
+	int			status = -1;
+
+	while (waitpid(child, &status, WNOHANG) == 0)
+	{
+		if (ctl_clock_now_us() >= due_us)
+		{
+			if (!goes_on(argument))
+				(void) kill(child, SIGTERM);
+			due_us = ctl_clock_now_us() + interval_us;
+		}
+		pg_usleep(WATCH_INTERVAL_US);
+	}
+	return status == 0;
+}
+
+bool
+ctl_program_feed(const char *const *arguments, const char *input, char **output)
+{
+	return run(arguments, 0, input, output);
+}
+
+pid_t
+ctl_program_begin(const char *const *arguments, int output_fd)
+{
+	return begin(arguments, PROGRAM_IS_SERVER, DEVNULL, output_fd);
+}
+
+char *
+ctl_program_run_shell(const char *command, int64 deadline_us)
+{
+	const char *const arguments[] = {"/bin/sh", "-c", command, NULL};
+	pid_t		child = try_begin(arguments, PROGRAM_OF_USER, DEVNULL, STDERR_FILENO);
+	int			status = 0;
+
+	if (child < 0)
+		return psprintf("could not start the command: %m");
+	while (waitpid(child, &status, WNOHANG) == 0)
+	{
+		/* It is not waited for now: under sudo it may survive. */
+		if (ctl_clock_now_us() >= deadline_us)
+		{
+			ctl_child_kill_group(child);
+			return pg_strdup("the command did not end in time");
+		}
+		pg_usleep(LOOK_INTERVAL_US);
+	}
+	if (WIFSIGNALED(status))
+		return psprintf("the command was terminated by signal %d", WTERMSIG(status));
+	return status == 0 ? NULL : psprintf("the command failed with status %d", WEXITSTATUS(status));
+}
+
+const char **
+ctl_program_arguments(const SimpleStringList *list)
+{
+	const char **arguments = pg_malloc(sizeof(char *));
+	int			count = 0;
+
+	for (const SimpleStringListCell *cell = list->head; cell; cell = cell->next)
+	{
+		arguments = pg_realloc(arguments, (count + 2) * sizeof(char *));
+		arguments[count++] = cell->val;
+	}
+	arguments[count] = NULL;
+	return arguments;
+}

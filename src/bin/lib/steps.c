@@ -1,0 +1,173 @@
+/*-------------------------------------------------------------------------
+ *
+ * steps.c
+ *		How the commands that work on a local server tell of their steps, and fail.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+#include "bin/lib/steps.h"
+#include "bin/output/message.h"
+#include "bin/process/child.h"
+
+#define PAUSE_US	50000
+
+typedef struct Step
+{
+	struct Step *previous;
+	CtlUndo		undo;
+	void	   *argument;
+} Step;
+
+static bool is_quiet = false;
+static bool is_verbose = false;
+static const char *volatile unfinished = NULL;
+static Step *last_step = NULL;
+static bool has_kept_steps = false;
+
+void
+ctl_steps_set_output(bool quiet, bool verbose)
+{
+	is_quiet = quiet;
+	is_verbose = verbose;
+}
+
+bool
+ctl_steps_are_quiet(void)
+{
+	return is_quiet;
+}
+
+static void say(const char *format, va_list arguments) pg_attribute_printf(1, 0);
+
+static void
+say(const char *format, va_list arguments)
+{
+	if (is_quiet)
+		return;
+	ctl_message_vprint(format, arguments);
+	printf("\n");
+	fflush(stdout);
+}
+
+void
+ctl_say(const char *format,...)
+{
+	va_list		arguments;
+
+	va_start(arguments, format);
+	say(format, arguments);
+	va_end(arguments);
+}
+
+void
+ctl_say_detail(const char *format,...)
+{
+	va_list		arguments;
+
+	va_start(arguments, format);
+	if (is_verbose)
+		say(format, arguments);
+	va_end(arguments);
+}
+
+void
+ctl_steps_fail(const char *detail, const char *hint)
+{
+	if (detail && detail[0] != '\0')
+		pg_log_error_detail("%s", detail);
+	if (hint && hint[0] != '\0')
+		pg_log_error_hint("%s", hint);
+	exit(EXIT_FAILURE);
+}
+
+static void
+print_unfinished(void)
+{
+	const char *lines = unfinished;
+
+	if (lines && write(STDERR_FILENO, lines, strlen(lines)) < 0)
+		return;
+}
+
+static void
+handle_interrupt(int number)
+{
+	print_unfinished();
+	ctl_child_end_all();
+	_exit(EXIT_FAILURE);
+}
+
+/*
+ * This runs at exit, as PostgreSQL's own functions exit on errors too.  If it fails in turn,
+ * glibc goes on with the remaining handlers.
+ */
+static void
+undo_steps(void)
+{
+	if (!last_step || has_kept_steps)
+		return;
+	ctl_say("undoing the changes");
+	for (const Step *step = last_step; step; step = step->previous)
+		step->undo(step->argument);
+	unfinished = "The changes of this run were undone.\n";
+}
+
+/* A lost terminal, or a reader of the output that has had enough, must not leave a server down. */
+static void
+handle_lost_output(int number)
+{
+}
+
+static void
+install_handlers(void)
+{
+	static bool is_installed = false;
+
+	if (is_installed)
+		return;
+	is_installed = true;
+	atexit(print_unfinished);
+	atexit(undo_steps);
+	pqsignal(SIGINT, handle_interrupt);
+	pqsignal(SIGTERM, handle_interrupt);
+	pqsignal(SIGHUP, handle_lost_output);
+	pqsignal(SIGPIPE, handle_lost_output);
+}
+
+void
+ctl_steps_on_failure(CtlUndo undo, void *argument)
+{
+	Step	   *step = pg_malloc(sizeof(Step));
+
+	install_handlers();
+	step->previous = last_step;
+	step->undo = undo;
+	step->argument = argument;
+	last_step = step;
+}
+
+void
+ctl_steps_keep(void)
+{
+	has_kept_steps = true;
+}
+
+void
+ctl_steps_set_unfinished(const char *lines)
+{
+	install_handlers();
+	unfinished = lines;
+	if (!lines)
+		ctl_steps_keep();
+}
+
+void
+ctl_steps_pause(void)
+{
+	pg_usleep(PAUSE_US);
+}

@@ -1,0 +1,574 @@
+/*-------------------------------------------------------------------------
+ *
+ * rolling_restart.c
+ *		The command "restart": restarts the nodes with data, one at a time.
+ *
+ * Each server restarts in place, so the command needs no access to its host.  All nodes try their
+ * configuration before the first one restarts.  The standbys come first, and each has to be back
+ * in its role before the next goes.  The primary restarts by a switchover, unless no other node may
+ * take over.
+ *
+ * Each node waits for the primary's grant (failover/restart/restart_grant.c).  Runs of the command
+ * take turns (cluster/turn.h), and a node that has started since the first of them began is done.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+#include "bin/cluster/commands.h"
+#include "bin/cluster/turn.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/steps.h"
+#include "bin/output/json_error.h"
+#include "bin/process/child.h"
+#include "bin/shared_config/commands.h"
+#include "bin/shared_config/survey.h"
+#include "common/finding.h"
+#include "common/readiness.h"
+#include "pqexpbuffer.h"
+
+/* Without --timeout.  A restart includes a checkpoint. */
+#define RESTART_LIMIT_S		300
+
+/* For a node that has just started, or has yet to fetch the last change. */
+#define SETTLE_LIMIT_S		15
+
+/* For what may never come, whatever --timeout says. */
+#define NEWS_LIMIT_US		INT64CONST(8000000)
+
+/* A node may be down for so long before the command learns that its call has ended. */
+#define ANSWER_DELAY_US		INT64CONST(100000)
+
+/* The server withdraws the request for a grant if this program has gone.  No second call restarts it again. */
+#define RESTART_STATEMENT \
+"SET LOCAL client_connection_check_interval = 100;" \
+"SELECT CASE WHEN " CTL_STARTED_AT " = %s THEN pg_leader_restart(false) END"
+
+/* For how long the primary could not commit. */
+typedef struct Pause
+{
+	int64		committed_us;	/* when it last could */
+	bool		is_open;
+	int64		total_us;
+} Pause;
+
+static CtlTurn *turn;
+
+/* What a signal prints. */
+static const char *volatile parting_message = "";
+static const char *volatile parting_json = "";
+
+/* For --json, which is printed however the command ends.  NULL: it is not wanted. */
+static PQExpBuffer restarted = NULL;
+static bool is_done = false;
+
+/* ----------
+ * What the nodes say
+ * ----------
+ */
+
+/* Has it started since the first run began, and with all settings that it is to have? */
+static bool
+has_restarted(const CtlNode *node)
+{
+	return node->state == CTL_ANSWERED && !ctl_survey_is(node, "is_pending") &&
+		ctl_survey_number(node, "uptime") < ctl_survey_asked_us() - turn->began_us;
+}
+
+static bool
+has_finding(const CtlNode *node, FindingCode code)
+{
+	return strstr(ctl_view_text(node, "findings"), finding_kinds[code].name) != NULL;
+}
+
+/* Does the primary wait for the return of some node? */
+static bool
+is_one_restarting(const Ctl *ctl)
+{
+	return has_finding(ctl_survey_primary(ctl), FINDING_RESTART_IN_PROGRESS);
+}
+
+static bool
+ask_again(Ctl *ctl, int64 end_us)
+{
+	ctl_turn_renew(turn);
+	return ctl_survey_again(ctl, end_us);
+}
+
+static bool
+is_wanted(const Ctl *ctl, const CtlNode *node)
+{
+	return ctl_survey_has_data(ctl, node) && (ctl->node_id < 0 || ctl->node_id == ctl_survey_node_id(node)) &&
+		(!ctl->only_pending || ctl_survey_is(node, "is_pending"));
+}
+
+static int
+count_listed(const Ctl *ctl, const char *column)
+{
+	int			count = 0;
+
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+		count += ctl_survey_lists(ctl, column, id);
+	return count;
+}
+
+static bool
+has_successor(const Ctl *ctl)
+{
+	return count_listed(ctl, "voters") > 1 && !ctl_survey_is(ctl_survey_primary(ctl), "paused");
+}
+
+static bool
+streams(const Ctl *ctl, int node_id)
+{
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (node->state == CTL_ANSWERED && ctl_survey_node_id(node) == node_id)
+			return strcmp(ctl_view_text(node, "server_state"), "streaming") == 0;
+	}
+	return ctl_survey_lists(ctl, "successors", node_id);
+}
+
+/* The verdict by the nodes' own answers, as not every primary grants restarts.  NULL: it may restart. */
+static const char *
+find_objection(const Ctl *ctl, const CtlNode *node)
+{
+	const CtlNode *primary = ctl_survey_primary(ctl);
+	RaftMembership membership = {.count = RAFT_MAX_NODES};
+	ReadinessFacts facts[RAFT_MAX_NODES] = {{0}};
+	Verdict		verdict;
+
+	if (!primary)
+		return "there is no primary";
+
+	/* While a primary restarts as such, writes stop in any case. */
+	membership.min_copies = node == primary && !has_successor(ctl) ? 1 : (int) ctl_survey_number(primary, "min_copies");
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		bool		leads = id == ctl_survey_node_id(primary);
+
+		if (ctl_survey_lists(ctl, "electors", id))
+			membership.members[id].role = ctl_survey_lists(ctl, "voters", id) ? RAFT_NODE_VOTER : RAFT_NODE_WITNESS;
+		membership.members[id].wanted = membership.members[id].role;
+		facts[id].votes = leads || ctl_survey_lists(ctl, "supporters", id);
+		facts[id].confirms = leads || streams(ctl, id);
+		facts[id].obstacle = facts[id].confirms ? NULL : "does not stream";
+	}
+	verdict = readiness_verdict(&membership, ctl_survey_node_id(primary), facts, true,
+								ctl_survey_node_id(node) % RAFT_MAX_NODES);
+	if (verdict.is_dispensable || verdict.is_needed_anyway ||
+		(node == primary && count_listed(ctl, "voters") == 1))
+		return NULL;
+	if (count_listed(ctl, "voters") <= membership.min_copies &&
+		ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node)))
+		return "commits would wait for it because of min_copies";
+	return verdict.lack == READINESS_LACKS_MAJORITY ? "the cluster would have no majority" :
+		"too few standbys would confirm commits";
+}
+
+static bool
+is_back(const Ctl *ctl, const CtlNode *node, const char *former_start, bool was_voter)
+{
+	const CtlNode *primary = ctl_survey_primary(ctl);
+	int			id = ctl_survey_node_id(node);
+
+	if (!primary || node->state != CTL_ANSWERED || strcmp(ctl_view_text(node, "started_at"), former_start) == 0 ||
+		ctl_survey_number(node, "node_version") != ctl_survey_number(primary, "version"))
+		return false;
+	if (node == primary)
+		return true;
+	if (strcmp(ctl_view_text(node, "server_state"), "streaming") != 0)
+		return false;
+	return !was_voter || (ctl_survey_lists(ctl, "voters", id) && ctl_survey_lists(ctl, "supporters", id) &&
+						  (ctl_survey_lists(ctl, "successors", id) || ctl_survey_number(node, "priority") == 0 || ctl_survey_is(primary, "paused")));
+}
+
+/* ----------
+ * The end of the program
+ * ----------
+ */
+
+static char *
+make_json(bool has_failed)
+{
+	PQExpBufferData json;
+
+	if (!restarted)
+		return "";
+	initPQExpBuffer(&json);
+	appendPQExpBuffer(&json, "{\"done\": %s, \"restarted\": [%s]", is_done ? "true" : "false", restarted->data);
+	if (has_failed)
+		ctl_json_error_append(&json);
+	appendPQExpBufferStr(&json, "}\n");
+	return json.data;
+}
+
+static void
+print_json(void)
+{
+	printf("%s", make_json(!is_done));
+	ctl_json_error_disable();
+}
+
+/* "name" is of the node whose restart begins, or NULL between two nodes. */
+static void
+prepare_parting(const char *name)
+{
+	const char *detail = name ? psprintf("pg_leaderctl: detail: If %s has begun to restart, it goes on.\n", name) : "";
+
+	parting_json = make_json(false);
+	parting_message = psprintf("pg_leaderctl: error: interrupted; no further node is restarted\n%s"
+							   "pg_leaderctl: hint: Run the command again.  "
+							   "After a change of settings, --pending leaves out what is done.\n", detail);
+}
+
+/* The program then ends by that signal. */
+static void
+handle_interrupt(int number)
+{
+	ssize_t		written = write(STDERR_FILENO, parting_message, strlen(parting_message));
+
+	written += write(STDOUT_FILENO, parting_json, strlen(parting_json));
+	(void) written;
+	ctl_child_die(number);
+}
+
+/* ----------
+ * One node
+ * ----------
+ */
+
+static void
+await_dispensable(Ctl *ctl, const CtlNode *node)
+{
+	int64		end_us = ctl_survey_deadline(ctl, SETTLE_LIMIT_S);
+	int64		last_end_us = ctl_survey_deadline(ctl, RESTART_LIMIT_S);
+	const char *objection;
+
+	while (!has_restarted(node) && (objection = find_objection(ctl, node)) != NULL)
+	{
+		if (is_one_restarting(ctl))
+			end_us = Min(last_end_us, ctl_survey_deadline(ctl, SETTLE_LIMIT_S));
+		if (strstr(objection, "min_copies") && !is_one_restarting(ctl))
+			ctl_fail(NULL, "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.",
+					 "cannot restart %s, as %s", ctl_survey_name(ctl, node), objection);
+		if (!ask_again(ctl, end_us))
+			ctl_fail(NULL, "Start or repair the nodes that are not ready first; \"pg_leaderctl list\" shows them.",
+					 "cannot restart %s, as %s", ctl_survey_name(ctl, node), objection);
+	}
+}
+
+static void
+try_start(const Ctl *ctl, const CtlNode *node)
+{
+	const CtlNode *answer = ctl_survey_call(ctl, node, "SELECT pg_leader_restart(true)",
+											ctl_survey_deadline(ctl, RESTART_LIMIT_S));
+
+	/* Somebody else may be restarting it, and has made the same trial. */
+	if (answer->state != CTL_ANSWERED && (answer->state == CTL_REFUSED || !is_one_restarting(ctl)))
+		exit(ctl_survey_fail(ctl, answer));
+	if (answer->warning && !ctl->quiet)
+		pg_log_warning("%s: %s", ctl_survey_name(ctl, node), answer->warning);
+}
+
+static bool
+has_become_leader(const CtlNode *node, bool was_primary)
+{
+	return !was_primary && ctl_survey_number(node, "leader_id") == ctl_survey_node_id(node) &&
+		ctl_view_text(node, "leader_id")[0] != '\0';
+}
+
+/* The restart may end the session before its answer. */
+static void
+call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_primary)
+{
+	const CtlNode *answer = ctl_survey_call(ctl, node, psprintf(RESTART_STATEMENT, former_start),
+											ctl_survey_deadline(ctl, RESTART_LIMIT_S));
+
+	if (answer->state == CTL_ANSWERED ||
+		(answer->state == CTL_UNREACHABLE && answer->sent && !answer->has_timed_out))
+		return;
+	ctl_survey_ask(ctl);
+	if (has_become_leader(node, is_primary) || has_restarted(node) ||
+		(node->state == CTL_UNREACHABLE && is_one_restarting(ctl)))
+		return;
+	if (answer->has_timed_out && answer->sent)
+		ctl_fail(ctl_view_text(node, "note"), "Allow more time with --timeout.",
+				 "the restart of %s has not begun in time", ctl_survey_name(ctl, node));
+	exit(ctl_survey_fail(ctl, answer));
+}
+
+/* With poolers, the switchover returns in a child process too.  It catches signals. */
+static void
+switch_over(Ctl *ctl, const CtlNode *primary)
+{
+	static const int signals[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+	struct sigaction actions[lengthof(signals)];
+	pid_t		self = getpid();
+	Ctl			any_successor = *ctl;
+	CtlExit		status;
+
+	for (size_t i = 0; i < lengthof(signals); i++)
+		(void) sigaction(signals[i], NULL, &actions[i]);
+	any_successor.node_id = -1;
+	any_successor.replaced_primary_id = ctl_survey_node_id(primary);
+	any_successor.quiet |= ctl->json;
+	any_successor.json = false;
+	ctl_query_end(ctl->nodes, ctl->count);
+	status = ctl_commands_switchover(&any_successor);
+	if (getpid() != self)
+		restarted = NULL;
+	else if (status != CTL_YES)
+		pg_log_error("the switchover has failed, so the primary may not have restarted");
+	if (status != CTL_YES || getpid() != self)
+		exit(status);
+	for (size_t i = 0; i < lengthof(signals); i++)
+		(void) sigaction(signals[i], &actions[i], NULL);
+}
+
+/* After each survey.  The result is an upper bound, as that of a switchover is. */
+static void
+measure_pause(const Ctl *ctl, Pause *pause)
+{
+	const CtlNode *primary = ctl_survey_primary(ctl);
+
+	if (!primary || has_finding(primary, FINDING_COMMITS_WAITING) || has_finding(primary, FINDING_NO_LEASE))
+	{
+		pause->is_open = true;
+		return;
+	}
+	if (pause->is_open)
+		pause->total_us += ctl_clock_now_us() - pause->committed_us;
+	pause->is_open = false;
+	pause->committed_us = ctl_survey_asked_us();
+}
+
+/* Returns false if the node was elected instead, and so has not restarted. */
+static bool
+await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_voter, bool was_primary)
+{
+	const char *name = ctl_survey_name(ctl, node);
+	int64		end_us = ctl_survey_deadline(ctl, RESTART_LIMIT_S);
+	Pause		pause = {ctl_clock_now_us() - ANSWER_DELAY_US};
+
+	ctl_survey_ask(ctl);
+	measure_pause(ctl, &pause);
+	while (pause.is_open || !is_back(ctl, node, former_start, was_voter))
+	{
+		if (has_become_leader(node, was_primary) && strcmp(ctl_view_text(node, "started_at"), former_start) == 0)
+			return false;
+		if (!ask_again(ctl, end_us))
+			ctl_fail(node->state != CTL_ANSWERED ? node->message :
+					 psprintf("Its state is \"%s\".  %s",
+							  ctl_view_text(node, "server_state"), ctl_view_text(node, "note")),
+					 "See its server log.  No further node is restarted.", "%s has not returned", name);
+		measure_pause(ctl, &pause);
+	}
+	if (pause.total_us > 0)
+		ctl_say("%s is back; writes stopped for at most %.3f s", name, pause.total_us / 1e6);
+	return true;
+}
+
+/* Returns false if the node has yet to restart, as the primary. */
+static bool
+restart(Ctl *ctl, const CtlNode *node)
+{
+	const char *former_start;
+	const char *name = ctl_survey_name(ctl, node);
+	bool		was_refusing = ctl_view_text(node, "refuses")[0] != '\0';
+	bool		was_voter;
+	bool		is_primary;
+
+	if (node->state != CTL_ANSWERED)
+		exit(ctl_survey_fail(ctl, node));
+	former_start = pg_strdup(ctl_view_text(node, "started_at"));
+	was_voter = ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node));
+	is_primary = node == ctl_survey_primary(ctl);
+	ctl_say("%s %s%s", ctl->dry_run ? "would restart" : "restarting", name,
+			!is_primary ? "" : has_successor(ctl) ? ", the primary, by a switchover" : ", which stays the primary; writes stop meanwhile");
+	if (!ctl->dry_run)
+		prepare_parting(name);
+	if (is_primary && has_successor(ctl))
+		switch_over(ctl, node);
+	else if (!ctl->dry_run)
+		call_restart(ctl, node, former_start, is_primary);
+	if (ctl->dry_run)
+		return true;
+	if (!await_return(ctl, node, former_start, was_voter, is_primary))
+		return false;
+	if (!was_refusing && ctl_view_text(node, "refuses")[0] != '\0')
+		ctl_fail(NULL, "Correct the value with \"pg_leaderctl config\".  No further node is restarted.",
+				 "%s refuses the shared configuration: %s", name, ctl_view_text(node, "refuses"));
+	return true;
+}
+
+/* ----------
+ * The command
+ * ----------
+ */
+
+/* For each node, whether it is to restart. */
+static bool *
+choose_nodes(const Ctl *ctl)
+{
+	bool	   *is_due = pg_malloc0(ctl->count * sizeof(bool));
+	bool		is_found = ctl->node_id < 0;
+
+	for (int i = 0; i < ctl->count; i++)
+	{
+		const CtlNode *node = &ctl->nodes[i];
+
+		/* The others might fail in the same way. */
+		if (ctl->node_id < 0 && ctl_view_text(node, "refuses")[0] != '\0')
+			ctl_fail(NULL, "Correct the value with \"pg_leaderctl config\", or name the node that is to restart.",
+					 "%s refuses the shared configuration: %s", ctl_survey_name(ctl, node), ctl_view_text(node, "refuses"));
+		is_found |= ctl_survey_has_data(ctl, node) && ctl_survey_node_id(node) == ctl->node_id;
+		if (!is_wanted(ctl, node))
+			continue;
+		if (!has_restarted(node))
+			try_start(ctl, node);
+		is_due[i] = true;
+	}
+	if (!is_found)
+		ctl_fail(NULL, "A witness, or a node that is down, has to be restarted on its host.",
+				 "node %d does not answer as a node with data", ctl->node_id);
+	return is_due;
+}
+
+/* The primary comes last, whichever node that is by now. */
+static int
+choose_next(const Ctl *ctl, const bool *is_due)
+{
+	int			next = -1;
+
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (is_due[i] && (next < 0 || &ctl->nodes[next] == ctl_survey_primary(ctl)))
+			next = i;
+	}
+	return next;
+}
+
+/* An interrupted run may have left one restarting. */
+static void
+await_missing(Ctl *ctl)
+{
+	int64		end_us = ctl_clock_now_us() + NEWS_LIMIT_US;
+	int64		last_end_us = Max(end_us, ctl_survey_deadline(ctl, RESTART_LIMIT_S));
+
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		while (ctl_survey_is_missing(ctl, node) && ask_again(ctl, is_one_restarting(ctl) ? last_end_us : end_us))
+			;
+	}
+}
+
+static int
+count_notes(const Ctl *ctl)
+{
+	int			count = 0;
+
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+		count += ctl_view_text(node, "note")[0] != '\0';
+	return count;
+}
+
+/* Standbys learn of each other later than the primary does, and "check" would repeat their old news. */
+static void
+await_news(Ctl *ctl, int former_notes)
+{
+	int64		end_us = ctl_clock_now_us() + NEWS_LIMIT_US;
+
+	while (count_notes(ctl) > former_notes && ctl_survey_again(ctl, end_us))
+		;
+}
+
+/* The run before this one has ended or was killed, and this one goes on only where that would have. */
+static void
+take_over(Ctl *ctl, const bool *is_due)
+{
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && choose_next(ctl, is_due) >= 0; node++)
+	{
+		if (ctl_survey_is_missing(ctl, node) && ctl->node_id < 0)
+			ctl_fail(node->message, "See its server log, and run the command again.",
+					 "%s does not answer, and another run of the command may have restarted it",
+					 ctl_survey_name(ctl, node));
+		if (ctl_survey_has_data(ctl, node) && has_restarted(node))
+			(void) await_return(ctl, node, "", false, true);
+	}
+}
+
+CtlExit
+ctl_commands_restart(Ctl *ctl)
+{
+	CtlExit		status = CTL_YES;
+	bool	   *is_due;
+	int			count = 0;
+	int			notes;
+	int			others_count = 0;
+
+	ctl_steps_set_output(ctl->quiet || ctl->json, false);
+	restarted = ctl->json ? createPQExpBuffer() : NULL;
+	atexit(print_json);
+	prepare_parting(NULL);
+	if (signal(SIGINT, handle_interrupt) == SIG_IGN)
+		(void) signal(SIGINT, SIG_IGN);
+	(void) signal(SIGTERM, handle_interrupt);
+	turn = ctl_turn_take(ctl, "restart",
+						 (ctl->count + 1) * (ctl_survey_deadline(ctl, RESTART_LIMIT_S) - ctl_clock_now_us()), NULL);
+	(void) ctl_survey_begin(ctl);
+	await_missing(ctl);
+	if (!ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, SETTLE_LIMIT_S)) && ctl->node_id < 0)
+		ctl_fail(NULL, "See \"pg_leaderctl config show\".", "not all nodes have fetched the shared configuration");
+	is_due = choose_nodes(ctl);
+	if (turn->is_shared)
+		take_over(ctl, is_due);
+	notes = count_notes(ctl);
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && ctl->node_id < 0; node++)
+	{
+		if (ctl_survey_is_missing(ctl, node))
+		{
+			pg_log_warning("%s is left out: %s", ctl_survey_name(ctl, node), node->message);
+			status = CTL_NO;
+		}
+		else if (!ctl_survey_is(node, "has_data") && (!ctl->only_pending || ctl_survey_is(node, "is_pending")))
+			ctl_say("%s is a witness, which can only be restarted on its host", ctl_survey_name(ctl, node));
+	}
+	for (int next; (next = choose_next(ctl, is_due)) >= 0;)
+	{
+		/* A failover can come between. */
+		ctl_survey_ask(ctl);
+		await_dispensable(ctl, &ctl->nodes[next]);
+		if (choose_next(ctl, is_due) != next)
+			continue;
+		if (has_restarted(&ctl->nodes[next]))
+		{
+			(void) await_return(ctl, &ctl->nodes[next], "", false, true);
+			ctl_say("%s has restarted meanwhile", ctl_survey_name(ctl, &ctl->nodes[next]));
+			is_due[next] = false;
+			others_count++;
+			continue;
+		}
+		if (!restart(ctl, &ctl->nodes[next]))
+			continue;
+		is_due[next] = false;
+		if (restarted && !ctl->dry_run)
+			appendPQExpBuffer(restarted, "%s%d", count > 0 ? ", " : "", ctl_survey_node_id(&ctl->nodes[next]));
+		count++;
+		prepare_parting(NULL);
+	}
+	if (count > 0 && !ctl->dry_run)
+		await_news(ctl, notes);
+	if (others_count > 0)
+		ctl_turn_explain(turn);
+	count += others_count;
+	if (count == 0)
+		ctl_say(status == CTL_YES ? "no node waits for a restart" : "none of the nodes that answer waits for a restart");
+	else if (!ctl->dry_run)
+		ctl_say(count == 1 ? "%d node has restarted" : "%d nodes have restarted", count);
+	is_done = status == CTL_YES;
+	return status;
+}

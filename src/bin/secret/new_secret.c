@@ -1,0 +1,92 @@
+/*-------------------------------------------------------------------------
+ *
+ * new_secret.c
+ *		The command "secret", and how its runs on all hosts come to the same new secret.
+ *
+ * The old secrets may have leaked, so the new one cannot follow from them alone.  The first run draws
+ * a random number, and leaves it in its note at the servers (cluster/run_note.h).  Each run whose
+ * file has the same secrets signs that number with them.  So nobody learns the new secret who has
+ * only the old ones, or only a login.  The next step of the rotation replaces the note.
+ *
+ * A run at a terminal, or on a file that no node of this host uses, draws the secret itself.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/turn.h"
+#include "bin/lib/clock.h"
+#include "bin/secret/secret.h"
+#include "bin/setup/commands.h"
+#include "bin/setup/local_node.h"
+#include "common/logging.h"
+#include "pqexpbuffer.h"
+
+/* For each server to answer, and for the runs of the other hosts. */
+#define ANSWER_LIMIT_US	INT64CONST(5000000)
+#define TURN_LIMIT_US	INT64CONST(60000000)
+
+/* Takes a turn among the members of the node that uses the file.  NULL if this host has no such node. */
+static CtlTurn *
+take_turn(Ctl *ctl, const char *path, const char *purpose)
+{
+	static CtlLocalOptions options;
+	CtlConnectionArguments arguments = {.is_local = true};
+	char	   *error = NULL;
+
+	if (!(ctl->servers = ctl_servers_read(&arguments, &error)))
+		return NULL;
+	ctl->command = purpose;
+	ctl->began_us = ctl_clock_now_us();
+	ctl->limit_us = ANSWER_LIMIT_US;
+	ctl->quiet = true;
+	ctl->local = &options;
+	ctl->count = 1;
+	ctl->nodes = pg_malloc0(sizeof(CtlNode));
+	if (!(options.directory = ctl_local_node_find_user_of(ctl, path)))
+		return NULL;
+	ctl_local_node_find_members(ctl, ctl_local_node_find(ctl));
+	return ctl_turn_take(ctl, "secret", TURN_LIMIT_US, NULL);
+}
+
+/* A CtlNewSecret. */
+static char *
+make_secret(const char *path, char *const *secrets, int count)
+{
+	Ctl			ctl = {0};
+	PQExpBuffer key = createPQExpBuffer();
+	CtlTurn    *turn = NULL;
+	char	   *secret;
+
+	for (int i = 0; i < count; i++)
+		appendPQExpBuffer(key, "%s\n", secrets[i]);
+	if (count > 0 && !ctl_run_note_is_attended())
+		turn = take_turn(&ctl, path, ctl_hex_sign(key->data, key->len, "purpose of secret add"));
+	if (!turn)
+		return ctl_hex_random();
+	if (turn->memo[0] == '\0')
+		strlcpy(turn->memo, ctl_hex_random(), sizeof(turn->memo));
+	secret = ctl_hex_sign(key->data, key->len, psprintf("new secret %s", turn->memo));
+
+	/* Any two majorities have a server in common. */
+	if (2 * ctl_turn_end(turn) <= ctl.member_count)
+	{
+		pg_log_warning("too few servers could be told of the new secret, so other hosts may add another one");
+		pg_log_warning_hint("Copy this file to all other nodes.");
+	}
+	return secret;
+}
+
+CtlExit
+ctl_commands_secret(Ctl *ctl)
+{
+	CtlExit		status = ctl_secret_change(ctl->words[0], ctl->words[1], make_secret);
+	Ctl			cluster = {0};
+	CtlTurn    *turn = NULL;
+
+	if (status == CTL_YES && strcmp(ctl->words[0], "add") != 0)
+		turn = take_turn(&cluster, ctl->words[1], "secret");
+	if (turn)
+		(void) ctl_turn_end(turn);
+	return status;
+}

@@ -1,0 +1,196 @@
+/*-------------------------------------------------------------------------
+ *
+ * secret.c
+ *		Changes the file of pg_leader.secret_file, for "pg_leaderctl secret".
+ *
+ * The rules are those of src/auth/auth.h.  Where a new secret comes from is in new_secret.c.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <limits.h>
+
+#include "bin/secret/secret.h"
+#include "common/atomic_file.h"
+#include "common/logging.h"
+#include "common/secret_format.h"
+#include "common/string.h"
+
+typedef struct SecretFile
+{
+	char		path[PATH_MAX]; /* not that of a link */
+	bool		is_new;
+	char		text[SECRET_FILE_MAX_BYTES + 2];
+	char	   *lines[AUTH_SECRETS_MAX];
+	int			count;
+} SecretFile;
+
+/* Secrets that are no lines have to be replaced as a whole. */
+static void
+hint_at_replacing(void)
+{
+	pg_log_error_hint("Create the new secret in another file, replace this file on every node, and restart the nodes.");
+}
+
+static bool
+take_line(SecretFile *file, char *line)
+{
+	size_t		length = strlen(line);
+
+	if (length > 0 && line[length - 1] == '\r')
+		line[--length] = '\0';
+	if (length == 0)
+		return true;
+	if (!secret_is_line(line, length) || file->count == AUTH_SECRETS_MAX)
+	{
+		pg_log_error("secret file \"%s\" must consist of at most %d lines of %d to %d printable characters",
+					 file->path, AUTH_SECRETS_MAX, AUTH_SECRET_MIN_BYTES, AUTH_SECRET_MAX_BYTES);
+		hint_at_replacing();
+		return false;
+	}
+	file->lines[file->count++] = line;
+	return true;
+}
+
+static bool
+read_secrets(SecretFile *file, const char *path)
+{
+	FILE	   *stream;
+	size_t		length;
+	char	   *line;
+
+	if (realpath(path, file->path) == NULL)
+	{
+		strlcpy(file->path, path, sizeof(file->path));
+		file->is_new = errno == ENOENT;
+		if (!file->is_new)
+			pg_log_error("could not find secret file \"%s\": %m", path);
+		return file->is_new;
+	}
+	stream = fopen(file->path, PG_BINARY_R);
+	if (stream == NULL)
+	{
+		pg_log_error("could not open secret file \"%s\": %m", file->path);
+		return false;
+	}
+	length = fread(file->text, 1, SECRET_FILE_MAX_BYTES + 1, stream);
+	if (ferror(stream))
+	{
+		pg_log_error("could not read secret file \"%s\": %m", file->path);
+		fclose(stream);
+		return false;
+	}
+	fclose(stream);
+
+	/* What is cut off, or has a zero in it, is no line of text. */
+	if (length > SECRET_FILE_MAX_BYTES || memchr(file->text, '\0', length) != NULL)
+		file->text[0] = '\1';
+	pg_strip_crlf(file->text);
+	for (line = file->text; line != NULL;)
+	{
+		char	   *next = strchr(line, '\n');
+
+		if (next != NULL)
+			*next++ = '\0';
+		if (!take_line(file, line))
+			return false;
+		line = next;
+	}
+
+	/* Empty lines before a lone secret are part of it. */
+	if (secret_is_wrapped(file->lines, file->count) || (file->count == 1 && file->lines[0] != file->text))
+	{
+		pg_log_error("secret file \"%s\" contains a single secret that spans several lines", file->path);
+		hint_at_replacing();
+		return false;
+	}
+	return true;
+}
+
+/* The file is never there in part, nor for others to read. */
+static bool
+write_secrets(const SecretFile *file)
+{
+	char		text[SECRET_FILE_MAX_BYTES + 1];
+	size_t		length = 0;
+	const char *failed;
+
+	for (int i = 0; i < file->count; i++)
+		length += snprintf(text + length, sizeof(text) - length, "%s\n", file->lines[i]);
+	failed = atomic_file_write(file->path, text, length, ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_OWNER);
+	if (failed)
+		pg_log_error("could not %s file \"%s\": %m", failed, file->path);
+	return !failed;
+}
+
+static bool
+add_secret(SecretFile *file, const char *given_path, CtlNewSecret make_secret)
+{
+	if (file->count == AUTH_SECRETS_MAX)
+	{
+		pg_log_error("secret file \"%s\" already contains the maximum of %d secrets",
+					 file->path, AUTH_SECRETS_MAX);
+		pg_log_error_hint("Use \"secret drop\" first.");
+		return false;
+	}
+	file->lines[file->count] = make_secret(given_path, file->lines, file->count);
+	file->count++;
+	return true;
+}
+
+static bool
+use_newest(SecretFile *file)
+{
+	char	   *newest;
+
+	if (file->count < 2)
+	{
+		pg_log_error("secret file \"%s\" has no second secret to use", file->path);
+		pg_log_error_hint("Use \"secret add\" first, and reload all nodes with that file.");
+		return false;
+	}
+	newest = file->lines[file->count - 1];
+	memmove(file->lines + 1, file->lines, (file->count - 1) * sizeof(char *));
+	file->lines[0] = newest;
+	if (secret_is_wrapped(file->lines, file->count))
+	{
+		pg_log_error("cannot reorder secret file \"%s\" because servers would read it as a single secret",
+					 file->path);
+		pg_log_error_hint("Use \"secret add\" first, and reload all nodes with that file.");
+		return false;
+	}
+	return true;
+}
+
+CtlExit
+ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret)
+{
+	SecretFile	content = {0};
+	SecretFile *file = &content;
+	bool		is_done;
+
+	if (strcmp(step, "add") != 0 && strcmp(step, "use") != 0 && strcmp(step, "drop") != 0)
+	{
+		pg_log_error("unrecognized step \"%s\"", step);
+		pg_log_error_hint("The steps are add, use and drop.");
+		return CTL_USAGE;
+	}
+	if (!read_secrets(file, path))
+		return CTL_NO;
+	if (file->is_new && step[0] != 'a')
+	{
+		pg_log_error("secret file \"%s\" does not exist", path);
+		return CTL_NO;
+	}
+	if (step[0] == 'a')
+		is_done = add_secret(file, path, make_secret);
+	else if (step[0] == 'u')
+		is_done = use_newest(file);
+	else
+	{
+		file->count = Min(file->count, 1);
+		is_done = true;
+	}
+	return is_done && write_secrets(file) ? CTL_YES : CTL_NO;
+}

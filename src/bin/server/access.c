@@ -1,0 +1,195 @@
+/*-------------------------------------------------------------------------
+ *
+ * access.c
+ *		The role as which the nodes log in at each other, and its lines in pg_hba.conf.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/address.h"
+#include "bin/lib/steps.h"
+#include "bin/server/access.h"
+#include "bin/server/plan.h"
+#include "bin/server/tls.h"
+#include "bin/server/trial.h"
+#include "common/server_files.h"
+#include "common/shared_config.h"
+#include "pqexpbuffer.h"
+
+#define ADMISSION		"%s  replication,postgres  " NODE_ROLE "  %s  scram-sha-256\n"
+
+/* Or a later line for all users might admit the role without TLS. */
+#define REJECTION		"hostnossl  replication,all  " NODE_ROLE "  all  reject\n"
+
+#define CREATE_ROLE \
+"DO $$BEGIN IF to_regrole('" NODE_ROLE "') IS NULL THEN CREATE ROLE " NODE_ROLE "; END IF; END$$"
+
+#define GRANT_REWIND \
+"GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean)," \
+" pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) TO " NODE_ROLE
+
+/* What pg_leaderctl calls and reads.  A view's functions run with the reader's rights. */
+#define GRANT_JOIN \
+"DO $$DECLARE what text; BEGIN FOR what IN" \
+" WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
+" v AS (SELECT c.oid FROM pg_class c, e WHERE relnamespace = extnamespace AND relname IN" \
+"  ('pg_leader_status', 'pg_leader_nodes', 'pg_leader_peers', 'pg_leader_findings', 'pg_leader_config', 'pg_stat_leader_drops'))" \
+" SELECT 'USAGE ON SCHEMA ' || extnamespace::regnamespace::text FROM e" \
+" UNION SELECT 'SELECT ON ' || oid::regclass::text FROM v" \
+" UNION SELECT 'EXECUTE ON FUNCTION ' || p.oid::regprocedure::text FROM pg_proc p, e" \
+"  WHERE pronamespace = extnamespace AND (proname IN" \
+"   ('pg_leader_init', 'pg_leader_add_node', 'pg_leader_alter_node', 'pg_leader_remove_node'," \
+"    'pg_leader_rename_node', 'pg_leader_alter_cluster', 'pg_leader_store_membership'," \
+"    'pg_leader_prepare_switchover', 'pg_leader_transfer', 'pg_leader_step_down', 'pg_leader_prepare_stop'," \
+"    'pg_leader_alter_config', 'pg_leader_fetch_config', 'pg_leader_undo_config', 'pg_leader_restart'," \
+"    'pg_leader_get_configuration', 'pg_leader_get_layout') OR p.oid IN" \
+"   (SELECT refobjid FROM pg_depend, pg_rewrite r, v WHERE classid = 'pg_rewrite'::regclass AND" \
+"    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))" \
+" LOOP EXECUTE 'GRANT ' || what || ' TO " NODE_ROLE "'; END LOOP; END$$"
+
+/* What pg_hba.conf says, with the files that it includes. */
+typedef struct HbaSummary
+{
+	int			role_lines;
+	bool		admits_role_without_tls;
+	bool		demands_tls;	/* of any other client */
+} HbaSummary;
+
+const char **
+ctl_access_role_statements(PGconn *connection, const char *password)
+{
+	const char *verifier = password ? PQencryptPasswordConn(connection, password, NODE_ROLE, "scram-sha-256") : NULL;
+	const char *const statements[] = {
+		/* The server sees only the verifier, and need not log that either. */
+		"SET log_statement = none", "SET log_min_duration_statement = -1",
+		"SET log_min_duration_sample = -1", "SET log_min_error_statement = panic",
+		CREATE_ROLE,
+		psprintf("ALTER ROLE " NODE_ROLE " REPLICATION LOGIN%s", verifier ? psprintf(" PASSWORD '%s'", verifier) : ""),
+		"GRANT CONNECT ON DATABASE postgres TO " NODE_ROLE, "GRANT pg_monitor TO " NODE_ROLE, GRANT_REWIND, GRANT_JOIN, NULL
+	};
+
+	if (password && !verifier)
+		pg_fatal("could not encrypt the password: %s", PQerrorMessage(connection));
+	return memcpy(pg_malloc(sizeof(statements)), statements, sizeof(statements));
+}
+
+static void
+summarize(char *text, HbaSummary *summary)
+{
+	while (text)
+	{
+		const char *line = strsep(&text, "\n");
+		bool		rejects = hba_files_has_word(line, "reject");
+
+		summary->demands_tls |= !hba_files_has_word(line, NODE_ROLE) && hba_files_has_word(line, rejects ? "hostnossl" : "hostssl");
+		summary->role_lines += hba_files_has_word(line, NODE_ROLE);
+		summary->admits_role_without_tls |= hba_files_has_word(line, NODE_ROLE) && !rejects && !hba_files_has_word(line, "hostssl");
+	}
+}
+
+static bool
+skip(const char **text, const char *expected)
+{
+	bool		is_there = strncmp(*text, expected, strlen(expected)) == 0;
+
+	if (is_there)
+		*text += strlen(expected);
+	return is_there;
+}
+
+/* Skips the lines that an earlier run has written, as far as nobody has edited them.  Returns their number. */
+static int
+skip_own_lines(const char **text, SimpleStringList *networks)
+{
+	for (int count = 0;; count++)
+	{
+		const char *rest = strstr(*text, NODE_ROLE);
+		const char *network = rest && skip(&rest, NODE_ROLE) ? hba_files_next_word(&rest) : NULL;
+
+		if (network && (skip(text, psprintf(ADMISSION, "host", network)) || skip(text, psprintf(ADMISSION, "hostssl", network))))
+			simple_string_list_append(networks, network);
+		else if (!skip(text, REJECTION))
+			return count;
+	}
+}
+
+static char *
+make_lines(const SimpleStringList *networks, bool demands_tls, PQExpBuffer sentence)
+{
+	PQExpBuffer lines = createPQExpBuffer();
+
+	appendPQExpBufferStr(sentence, "role \"" NODE_ROLE "\" can read all data, and can log in with its password from");
+	for (const SimpleStringListCell *cell = networks->head; cell; cell = cell->next)
+	{
+		appendPQExpBuffer(lines, ADMISSION, demands_tls ? "hostssl" : "host", cell->val);
+		appendPQExpBuffer(sentence, " %s,", strcmp(cell->val, "all") == 0 ? "any address (see --allow)" : cell->val);
+	}
+	appendPQExpBufferStr(lines, demands_tls ? REJECTION : "");
+	appendPQExpBufferStr(sentence, demands_tls ? " with TLS only" : " also without TLS");
+	return lines->data;
+}
+
+/* The first line that matches counts, so ours come first. */
+char *
+ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOptions *options)
+{
+	bool		replaces_networks = options->networks.head != NULL;
+	bool		replaces_tls = ctl_conninfo_get(options->tls, "sslmode")[0] != '\0';
+	const char *path = ctl_local_config_file(local, "hba_file", "pg_hba.conf");
+	const char *former = ctl_plan_exists(path) ? ctl_plan_read(path, NULL) : "";
+	const char *heading = strstr(former, NODE_RULES_HEADING);
+	const char *rest = heading ? heading + strlen(NODE_RULES_HEADING) : psprintf("\n%s", former);
+	bool		has_tls = ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false);
+	SimpleStringList networks = {0};
+	int			own_lines = skip_own_lines(&rest, &networks);
+	PQExpBuffer sentence = createPQExpBuffer();
+	HbaSummary	summary = {0};
+	bool		keeps_tls;
+	char	   *lines;
+	const char *text;
+
+	for (const SimpleStringListCell *cell = ctl_trial_hba_paths(path).head; cell; cell = cell->next)
+	{
+		if (cell->val[strlen(cell->val) - 1] != '/')
+			summarize(ctl_plan_read(cell->val, NULL), &summary);
+	}
+	keeps_tls = summary.role_lines > 0 && !summary.admits_role_without_tls && (!replaces_tls || summary.role_lines > own_lines);
+	summary.demands_tls |= keeps_tls;
+	if (keeps_tls && !has_tls)
+		ctl_fail(NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.",
+				 "\"%s\" admits other nodes only with TLS, which this server would not have", path);
+	if (summary.role_lines > own_lines && replaces_networks)
+		ctl_fail(NULL, "Change those lines, or remove them.",
+				 "option --allow cannot take effect, as \"%s\" has other lines for role \"%s\"", path, NODE_ROLE);
+	if (summary.role_lines > own_lines)
+		return NULL;
+	if (has_tls && summary.demands_tls && !ctl_tls_demands(file->tls, "allow"))
+		ctl_fail(NULL, "Use --sslmode=require, or write the line for role \"" NODE_ROLE "\" yourself.",
+				 "sslmode is \"disable\", but \"%s\" demands TLS", path);
+
+	if (!networks.head || replaces_networks)
+		networks = file->networks;
+	if (!networks.head)
+		simple_string_list_append(&networks, "all");
+	lines = make_lines(&networks, has_tls && (summary.demands_tls || ctl_tls_demands(file->tls, "require")), sentence);
+	text = psprintf("%.*s" NODE_RULES_HEADING "%s%s", heading ? (int) (heading - former) : 0, former, lines, rest);
+	if (strcmp(text, former) == 0)
+		return sentence->data;
+	ctl_plan_write(path, text);
+	ctl_say_detail("changes in \"%s\":", path);
+	while (*lines != '\0')
+		ctl_say_detail("    %s %s", heading ? "set" : "add", strsep(&lines, "\n"));
+	return sentence->data;
+}
+
+bool
+ctl_access_may_admit(const SimpleStringList *networks, const char *host)
+{
+	for (const SimpleStringListCell *cell = networks->head; cell; cell = cell->next)
+	{
+		if (ctl_address_may_be_in(cell->val, host))
+			return true;
+	}
+	return networks->head == NULL;
+}

@@ -1,0 +1,745 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_editor.c
+ *		Reads and edits a server's configuration files.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/config_editor.h"
+#include "bin/server/plan.h"
+#include "common/server_files.h"
+#include "common/shared_config.h"
+#include "common/string.h"
+#include "pqexpbuffer.h"
+
+/* As in the server. */
+#define INCLUDE_DEPTH_MAX	10
+
+#define BLANKS				" \t\r"
+
+#define DISABLED			"# disabled by pg_leaderctl: "
+#define REPEATED			"\t# postgresql.auto.conf repeats this; use ALTER SYSTEM"
+
+#define OWN_FILE_HEADING \
+"# Written by pg_leaderctl.  You may edit it.  It overrides postgresql.conf."
+
+typedef struct Line
+{
+	struct Line *next;
+	char	   *text;			/* NULL: removed */
+	char	   *name;			/* NULL: it sets nothing */
+	char	   *value;
+	struct File *included;		/* the first file that it includes */
+	const char *change;			/* for --verbose; NULL: none */
+} Line;
+
+typedef struct File
+{
+	struct File *next;			/* in the order of reading */
+	struct File *sibling;		/* included by the same line */
+	char	   *path;
+	Line	   *lines;
+	bool		is_changed;
+} File;
+
+struct CtlEditor
+{
+	File	   *files;
+	File	   *main;
+	File	   *automatic;
+	File	   *own;			/* NULL: not included */
+	char	   *own_path;
+	File	   *shared;			/* likewise; only the server edits it */
+	char	   *shared_path;
+	bool		is_outside_data;	/* so backups lack the files, as on Debian */
+};
+
+/* These must not be lower in recovery than on the primary. */
+static const char *const limits[] = {
+	"max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions",
+	"max_locks_per_transaction", NULL
+};
+
+static const char *const directives[] = {"include", "include_if_exists", "include_dir", NULL};
+
+/* ----------
+ * Reading
+ * ----------
+ */
+
+char *
+ctl_editor_parse_value(const char *text)
+{
+	static const char letters[] = "bfnrt";
+	char	   *value = pg_malloc0(strlen(text) + 1);
+	char	   *end = value;
+
+	if (*text != '\'')
+		return memcpy(value, text, strcspn(text, BLANKS "#"));
+	for (text++; *text != '\0' && (*text != '\'' || text[1] == '\''); text++)
+	{
+		const char *letter = NULL;
+
+		if (*text == '\\' && text[1] >= '0' && text[1] <= '7')
+		{
+			for (int digits = 0; digits < 3 && text[1] >= '0' && text[1] <= '7'; digits++)
+				*end = (char) (*end * 8 + (*++text - '0'));
+			end++;
+			continue;
+		}
+		if ((*text == '\'' || *text == '\\') && text[1] != '\0')
+			letter = strchr(letters, *++text);
+		*end++ = letter ? "\b\f\n\r\t"[letter - letters] : *text;
+	}
+	return value;
+}
+
+static void
+parse_line(Line *line)
+{
+	const char *text = line->text + strspn(line->text, BLANKS);
+	size_t		length = strcspn(text, BLANKS "=#'");
+
+	if (length == 0)
+		return;
+	line->name = pnstrdup(text, length);
+	text += length;
+	line->value = ctl_editor_parse_value(text + strspn(text, BLANKS "="));
+}
+
+static File *read_file(CtlEditor *editor, const char *path, int depth);
+
+static void
+read_included(CtlEditor *editor, const File *file, Line *line, int depth)
+{
+	File	  **place = &line->included;
+	char	   *path;
+
+	if (!line->name || !ctl_is_listed(line->name, directives))
+		return;
+	if (depth == INCLUDE_DEPTH_MAX)
+		pg_fatal("configuration file \"%s\" is nested too deeply", file->path);
+	path = ctl_path(ctl_path_parent(file->path), line->value);
+
+	/* The data directory may be named by a link, or have been moved. */
+	if (pg_str_endswith(path, "/" SHARED_CONFIG_FILE))
+		path = editor->shared_path;
+	if (pg_strcasecmp(line->name, "include_dir") != 0)
+	{
+		*place = read_file(editor, path, depth + 1);
+		return;
+	}
+	for (char **name = ctl_plan_list(path); *name; name++)
+	{
+		const char *suffix = strrchr(*name, '.');
+
+		if (**name == '.' || !suffix || strcmp(suffix, ".conf") != 0)
+			continue;
+		*place = read_file(editor, ctl_path(path, *name), depth + 1);
+		place = &(*place)->sibling;
+	}
+}
+
+static File *
+add_file(CtlEditor *editor, const char *path)
+{
+	File	   *file = pg_malloc0(sizeof(File));
+	File	  **place = &editor->files;
+
+	while (*place)
+		place = &(*place)->next;
+	*place = file;
+	file->path = pg_strdup(path);
+	if (strcmp(path, editor->own_path) == 0)
+		editor->own = file;
+	if (strcmp(path, editor->shared_path) == 0)
+		editor->shared = file;
+	return file;
+}
+
+static File *
+parse_file(CtlEditor *editor, const char *path, char *text, int depth)
+{
+	File	   *file = add_file(editor, path);
+	Line	  **place = &file->lines;
+
+	while (text && *text != '\0')
+	{
+		Line	   *line = pg_malloc0(sizeof(Line));
+
+		line->text = strsep(&text, "\n");
+		parse_line(line);
+		read_included(editor, file, line, depth);
+		*place = line;
+		place = &line->next;
+	}
+	return file;
+}
+
+static File *
+read_file(CtlEditor *editor, const char *path, int depth)
+{
+	return parse_file(editor, path, ctl_plan_read(path, NULL), depth);
+}
+
+CtlEditor *
+ctl_editor_open(const char *config_directory, const char *data_directory)
+{
+	CtlEditor  *editor = pg_malloc0(sizeof(CtlEditor));
+
+	editor->own_path = ctl_path(config_directory, OWN_CONFIG_FILE);
+	editor->shared_path = ctl_path(data_directory, SHARED_CONFIG_FILE);
+	editor->main = read_file(editor, ctl_path(config_directory, "postgresql.conf"), 0);
+	editor->automatic = read_file(editor, ctl_path(data_directory, "postgresql.auto.conf"), 0);
+	editor->is_outside_data = strcmp(config_directory, data_directory) != 0;
+	return editor;
+}
+
+SimpleStringList
+ctl_editor_paths(const CtlEditor *editor)
+{
+	SimpleStringList paths = {0};
+
+	for (const File *file = editor->files; file; file = file->next)
+	{
+		if (ctl_plan_exists(file->path))
+			simple_string_list_append(&paths, file->path);
+		for (const Line *line = file->lines; line; line = line->next)
+		{
+			const char *path = line->name && pg_strcasecmp(line->name, "include_dir") == 0 ?
+			ctl_path(ctl_path_parent(file->path), line->value) : NULL;
+
+			if (path && ctl_plan_exists(path))
+				simple_string_list_append(&paths, psprintf("%s/", path));
+		}
+	}
+	return paths;
+}
+
+bool
+ctl_editor_is_directive(const char *name)
+{
+	return ctl_is_listed(name, directives);
+}
+
+static bool
+sets(const Line *line, const char *name)
+{
+	const char *const names[] = {name, NULL};
+
+	return line->name && ctl_is_listed(line->name, names);
+}
+
+/* The last line that sets it, and its file; both stay as they are if there is none. */
+static void
+find_in(File *file, const File *skipped, const char *name, File **found_file, Line **found)
+{
+	for (; file && file != skipped; file = file->sibling)
+	{
+		for (Line *line = file->lines; line; line = line->next)
+		{
+			if (sets(line, name))
+			{
+				*found_file = file;
+				*found = line;
+			}
+			find_in(line->included, skipped, name, found_file, found);
+		}
+	}
+}
+
+static Line *
+find_without(const CtlEditor *editor, const File *skipped, const char *name, File **file)
+{
+	Line	   *line = NULL;
+
+	find_in(editor->main, skipped, name, file, &line);
+	find_in(editor->automatic, skipped, name, file, &line);
+	return line;
+}
+
+/* Among the node's own lines. */
+static Line *
+find(const CtlEditor *editor, const char *name, File **file)
+{
+	return find_without(editor, editor->shared, name, file);
+}
+
+static Line *
+find_only_in(File *file, const File *skipped, const char *name)
+{
+	Line	   *line = NULL;
+
+	find_in(file, skipped, name, &file, &line);
+	return line;
+}
+
+const char *
+ctl_editor_get(const CtlEditor *editor, const char *name, const char *otherwise)
+{
+	File	   *file;
+	const Line *line = find_without(editor, NULL, name, &file);
+
+	return line ? line->value : otherwise;
+}
+
+int
+ctl_editor_get_integer(const CtlEditor *editor, const char *name, int otherwise)
+{
+	const char *value = ctl_editor_get(editor, name, NULL);
+
+	return value ? (int) strtol(value, NULL, 0) : otherwise;
+}
+
+bool
+ctl_editor_get_boolean(const CtlEditor *editor, const char *name, bool otherwise)
+{
+	static const char *const true_values[] = {"on", "t*", "y*", "1", NULL};
+	const char *value = ctl_editor_get(editor, name, NULL);
+
+	return value ? ctl_is_listed(value, true_values) : otherwise;
+}
+
+bool
+ctl_editor_has_own_file(const CtlEditor *editor)
+{
+	return editor->own && editor->own->lines;
+}
+
+/* The other libraries as they are written.  Returns whether pg_leader is in the list. */
+static bool
+list_other_libraries(const CtlEditor *editor, PQExpBuffer others)
+{
+	static const char *const spellings[] = {"pg_leader", "pg_leader.so", NULL};
+	File	   *file;
+	const Line *line = find(editor, "shared_preload_libraries", &file);
+	char	   *rest = pg_strdup(line ? line->value : "");
+	bool		is_found = false;
+
+	while (rest)
+	{
+		char	   *library = strsep(&rest, ",");
+		const char *slash = strrchr(library, '/');
+		char	   *name = pg_strdup(slash ? slash + 1 : library + strspn(library, BLANKS "\""));
+
+		name[strcspn(name, BLANKS "\"")] = '\0';
+		if (ctl_is_listed(name, spellings))
+			is_found = true;
+		else if (name[0] != '\0')
+			appendPQExpBuffer(others, "%s%s", others->len > 0 ? "," : "", library);
+		free(name);
+	}
+	return is_found;
+}
+
+bool
+ctl_editor_is_preloaded(const CtlEditor *editor)
+{
+	return list_other_libraries(editor, createPQExpBuffer());
+}
+
+char *
+ctl_editor_libraries(const CtlEditor *editor, bool with_pg_leader)
+{
+	PQExpBuffer list = createPQExpBuffer();
+
+	(void) list_other_libraries(editor, list);
+	if (with_pg_leader)
+		appendPQExpBufferStr(list, list->len > 0 ? ",pg_leader" : "pg_leader");
+	return list->data;
+}
+
+/* ----------
+ * Editing
+ * ----------
+ */
+
+/* At the end of the file, but before a line that includes pg_leader.conf or the shared settings. */
+static Line *
+add_line(const CtlEditor *editor, File *file)
+{
+	Line	   *line = pg_malloc0(sizeof(Line));
+	Line	  **place = &file->lines;
+
+	while (*place && !((*place)->included && ((*place)->included == editor->own || (*place)->included == editor->shared)))
+		place = &(*place)->next;
+	line->next = *place;
+	*place = line;
+	file->is_changed = true;
+	return line;
+}
+
+/* Nothing is known of the settings of other extensions. */
+static bool
+may_be_secret(const char *name, const char *value)
+{
+	static const char *const own[] = {"pg_leader.*", "pg_leaderctl.*", NULL};
+
+	if (strcasestr(name, "conninfo"))
+	{
+		for (const char *place = strstr(value, "password"); place; place = strstr(place + 1, "password"))
+		{
+			if (strncmp(place, "password=''", strlen("password=''")) != 0)
+				return true;
+		}
+		return strstr(value, "://") != NULL;
+	}
+	return strcasestr(name, "_command") || pg_strcasecmp(name, "pg_leader.on_leader_change") == 0 ||
+		(strchr(name, '.') && !ctl_is_listed(name, own));
+}
+
+static void
+fill_line(File *file, Line *line, const char *name, const char *value)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	appendPQExpBuffer(text, "%s = '", name);
+	for (const char *place = value; *place != '\0'; place++)
+	{
+		if (*place == '\'' || *place == '\\')
+			appendPQExpBufferChar(text, *place);
+		if (*place == '\n')
+			appendPQExpBufferStr(text, "\\n");
+		else
+			appendPQExpBufferChar(text, *place);
+	}
+	appendPQExpBufferChar(text, '\'');
+	line->text = text->data;
+	line->name = pg_strdup(name);
+	line->value = pg_strdup(value);
+	line->change = psprintf("set %s", may_be_secret(name, value) ? name : line->text);
+	file->is_changed = true;
+}
+
+static void
+disable_line(const CtlEditor *editor, File *file, Line *line)
+{
+	line->change = psprintf(file == editor->own ? "remove %s" : "comment out %s", line->name);
+	line->text = file == editor->own ? NULL : psprintf(DISABLED "%s", line->text);
+	line->name = NULL;
+	file->is_changed = true;
+}
+
+/*
+ * A file that is not included is left over from an interrupted run, and is replaced.  Of the
+ * files outside the data directory, Barman saves postgresql.conf, but not those that it includes.
+ */
+static void
+include_own_file(CtlEditor *editor)
+{
+	if (!editor->own)
+	{
+		Line	   *line = add_line(editor, editor->main);
+
+		fill_line(editor->main, line, editor->is_outside_data ? "include_if_exists" : "include", OWN_CONFIG_FILE);
+		line->change = "include " OWN_CONFIG_FILE;
+		line->included = add_file(editor, editor->own_path);
+	}
+	if (editor->own && !editor->own->lines)
+		add_line(editor, editor->own)->text = OWN_FILE_HEADING;
+}
+
+/* Debian's tools read the configuration as any user, so a new pg_leader.conf is like postgresql.conf. */
+static mode_t
+mode_of(const CtlEditor *editor, const File *file)
+{
+	return ctl_plan_mode(file == editor->own && !ctl_plan_exists(file->path) ? editor->main->path : file->path) & DEFFILEMODE;
+}
+
+static mode_t
+readers_of(const CtlEditor *editor, const File *file)
+{
+	return file_modes_effective(file->path, mode_of(editor, file)) & (S_IRGRP | S_IROTH);
+}
+
+/* "source" is the mode of the file that the value comes from. */
+static bool
+would_disclose(const CtlEditor *editor, const File *file, const char *name, const char *value, mode_t source)
+{
+	return may_be_secret(name, value) && (readers_of(editor, file) & ~source & ~readers_of(editor, editor->automatic)) != 0;
+}
+
+static Line *
+put_line(const CtlEditor *editor, File *file, const char *name, const char *value)
+{
+	Line	   *found = NULL;
+
+	for (Line *line = file->lines; line; line = line->next)
+	{
+		if (sets(line, name))
+			found = line;
+	}
+	if (!found)
+		found = add_line(editor, file);
+	if (!found->value || strcmp(found->value, value) != 0)
+		fill_line(file, found, name, value);
+	return found;
+}
+
+/*
+ * A backup cannot be recovered with lower limits than the server had.  Of all configuration
+ * files, only postgresql.auto.conf is certain to be in it.
+ */
+static Line *
+repeat_for_backups(const CtlEditor *editor, Line *line)
+{
+	if (!strstr(line->text, REPEATED))
+	{
+		line->text = psprintf("%s%s", line->text, REPEATED);
+		editor->own->is_changed = true;
+	}
+	return put_line(editor, editor->automatic, line->name, line->value);
+}
+
+void
+ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const char *value, mode_t source)
+{
+	File	   *file = editor->main;
+	Line	   *line;
+	Line	   *last;
+
+	if (strcmp(path, editor->own_path) == 0)
+		include_own_file(editor);
+	for (File *each = editor->files; each; each = each->next)
+	{
+		if (strcmp(each->path, path) == 0)
+			file = each;
+	}
+	if (would_disclose(editor, file, name, value, source))
+		file = editor->automatic;
+	line = put_line(editor, file, name, value);
+	if (file == editor->own && editor->is_outside_data && ctl_is_listed(name, limits) && !find_only_in(editor->shared, NULL, name))
+		line = repeat_for_backups(editor, line);
+	while ((last = find(editor, name, &file)) != line)
+		disable_line(editor, file, last);
+}
+
+/* The node needs its own list of libraries for when the shared one is reset. */
+void
+ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
+{
+	const Line *shared = find_only_in(editor->shared, NULL, name);
+	bool		overrides = shared && strcmp(shared->value, value) != 0 && !sets(shared, "shared_preload_libraries");
+	Line	   *line;
+
+	ctl_editor_set_in(editor, overrides ? editor->automatic->path : editor->own_path, name, value, 0);
+	line = overrides ? find_only_in(editor->automatic, NULL, name) : NULL;
+	if (line && line->change && !strstr(line->text, SET_OPTION_MARK))
+		line->text = psprintf("%s%s", line->text, SET_OPTION_MARK);
+}
+
+void
+ctl_editor_prepare_backups(CtlEditor *editor)
+{
+	File	   *file;
+
+	if (!editor->is_outside_data || !editor->own)
+		return;
+	for (Line *line = editor->main->lines; line; line = line->next)
+	{
+		if (line->included == editor->own && sets(line, "include"))
+			fill_line(editor->main, line, "include_if_exists", line->value);
+	}
+	for (const char *const *name = limits; *name; name++)
+	{
+		Line	   *line = find(editor, *name, &file);
+
+		if (line && file == editor->own && !find_only_in(editor->shared, NULL, *name))
+			(void) repeat_for_backups(editor, line);
+	}
+}
+
+void
+ctl_editor_include(CtlEditor *editor, const char *directive, const char *path)
+{
+	Line	   *line = add_line(editor, editor->main);
+
+	fill_line(editor->main, line, directive, path);
+	read_included(editor, editor->main, line, 0);
+}
+
+char *
+ctl_editor_rewrite(const char *text, CtlRewriter rewrite, void *context)
+{
+	PQExpBuffer result = createPQExpBuffer();
+	File		file = {0};
+
+	for (char *rest = pg_strdup(text); rest && *rest != '\0';)
+	{
+		Line		line = {.text = strsep(&rest, "\n")};
+		const char *value;
+
+		parse_line(&line);
+		value = line.name ? rewrite(line.name, line.value, context) : NULL;
+		if (value && value != line.value)
+			fill_line(&file, &line, line.name, value);
+		appendPQExpBuffer(result, "%s%s\n", line.name && !value ? DISABLED : "", line.text);
+	}
+	return result->data;
+}
+
+void
+ctl_editor_unset(CtlEditor *editor, const char *name)
+{
+	File	   *file;
+	Line	   *line;
+
+	while ((line = find(editor, name, &file)) != NULL)
+		disable_line(editor, file, line);
+}
+
+/* ----------
+ * The shared settings
+ * ----------
+ */
+
+static void
+exclude_shared(CtlEditor *editor)
+{
+	for (File **place = &editor->files; *place && editor->shared;)
+	{
+		for (Line *line = (*place)->lines; line; line = line->next)
+		{
+			if (line->included != editor->shared)
+				continue;
+			disable_line(editor, *place, line);
+			line->included = NULL;
+		}
+		if (*place == editor->shared)
+			*place = (*place)->next;
+		else
+			place = &(*place)->next;
+	}
+	editor->shared = NULL;
+}
+
+/* A line that is only repeated for backups would override the shared value. */
+static void
+end_repetition(CtlEditor *editor, const char *name)
+{
+	Line	   *own = find_only_in(editor->own, editor->shared, name);
+	Line	   *copy = find_only_in(editor->automatic, NULL, name);
+
+	if (!own || !strstr(own->text, REPEATED))
+		return;
+	if (copy && strcmp(copy->value, own->value) == 0)
+		disable_line(editor, editor->automatic, copy);
+	else
+		fill_line(editor->own, own, own->name, own->value);
+}
+
+/* A relative path holds in a copy of the data directory too. */
+void
+ctl_editor_share(CtlEditor *editor, const char *text)
+{
+	Line	   *line;
+
+	exclude_shared(editor);
+	include_own_file(editor);
+	line = add_line(editor, editor->own);
+	fill_line(editor->own, line, "include_if_exists", editor->is_outside_data ? editor->shared_path : SHARED_CONFIG_FILE);
+	line->change = "include " SHARED_CONFIG_FILE;
+	line->included = parse_file(editor, editor->shared_path, pg_strdup(text), 0);
+	for (const char *const *name = limits; *name; name++)
+	{
+		if (find_only_in(editor->shared, NULL, *name))
+			end_repetition(editor, *name);
+	}
+}
+
+void
+ctl_editor_unshare(CtlEditor *editor)
+{
+	for (const Line *line = editor->shared ? editor->shared->lines : NULL; line; line = line->next)
+	{
+		File	   *file;
+
+		if (line->name && find_without(editor, NULL, line->name, &file) == line)
+			ctl_editor_set(editor, line->name, line->value);
+	}
+	ctl_editor_save(editor);
+	ctl_plan_next_stage();
+	exclude_shared(editor);
+}
+
+/* ----------
+ * Writing
+ * ----------
+ */
+
+static void
+save_file(const CtlEditor *editor, File *file)
+{
+	PQExpBuffer text;
+
+	if (!file || !file->is_changed)
+		return;
+	ctl_say_detail("changes in \"%s\":", file->path);
+	text = createPQExpBuffer();
+	for (Line *line = file->lines; line; line = line->next)
+	{
+		if (line->text)
+			appendPQExpBuffer(text, "%s\n", line->text);
+		if (line->change)
+			ctl_say_detail("    %s", line->change);
+		line->change = NULL;
+	}
+	ctl_plan_write_bytes(file->path, text->data, text->len, mode_of(editor, file));
+	destroyPQExpBuffer(text);
+	file->is_changed = false;
+}
+
+/* A value is in pg_leader.conf, and that is included, before its former line is disabled. */
+void
+ctl_editor_save(CtlEditor *editor)
+{
+	save_file(editor, editor->own);
+	for (File *file = editor->files; file; file = file->next)
+		save_file(editor, file);
+}
+
+/* What would be disclosed in that file goes to postgresql.auto.conf instead. */
+static char *
+lines_to_keep(CtlEditor *editor, const File *target, const char *dropped)
+{
+	PQExpBuffer text = createPQExpBuffer();
+	mode_t		readers = readers_of(editor, editor->own);
+	bool		keeps_comments = (readers_of(editor, target) & ~readers) == 0;
+	File	   *file;
+
+	appendPQExpBufferStr(text, "# Kept by \"pg_leaderctl leave\".");
+	for (const Line *line = editor->own->lines; line; line = line->next)
+	{
+		if (!line->text || sets(line, dropped) || strcmp(line->text, OWN_FILE_HEADING) == 0)
+			continue;
+		if (line->name ? !would_disclose(editor, target, line->name, line->value, readers) : keeps_comments)
+			appendPQExpBuffer(text, "\n%s", line->text);
+		else if (line->name && find(editor, line->name, &file) == line)
+			(void) put_line(editor, editor->automatic, line->name, line->value);
+	}
+	return text->data;
+}
+
+void
+ctl_editor_dissolve(CtlEditor *editor, const char *dropped)
+{
+	for (File *file = editor->own ? editor->files : NULL; file; file = file->next)
+	{
+		for (Line *line = file->lines; line; line = line->next)
+		{
+			if (line->included != editor->own)
+				continue;
+			line->text = lines_to_keep(editor, file, dropped);
+			line->change = "take over the other lines of " OWN_CONFIG_FILE;
+			file->is_changed = true;
+		}
+	}
+	save_file(editor, editor->automatic);
+	ctl_editor_save(editor);
+}

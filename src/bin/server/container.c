@@ -1,0 +1,128 @@
+/*-------------------------------------------------------------------------
+ *
+ * container.c
+ *		What the commands have to know of a server in a container.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/files.h"
+#include "bin/server/container.h"
+#include "common/logging.h"
+#include "common/server_files.h"
+
+/* ----------
+ * Locks
+ * ----------
+ */
+
+int
+ctl_container_lock_volume(const char *node_directory, const char *data_directory)
+{
+	const char *path = ctl_path(node_directory, RUN_LOCK_FILE);
+	int			fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+
+	if (fd < 0)
+		pg_fatal("could not open file \"%s\": %m", path);
+	ctl_file_lock_open(fd, data_directory);
+	return fd;
+}
+
+/* Linux converts the lock in one step, so nobody gets it in between. */
+void
+ctl_container_begin_service(int lock)
+{
+	if (flock(lock, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+		pg_fatal("lost the lock on the volume");
+}
+
+/* Would that kind of lock have to wait? */
+static bool
+conflicts(const char *path, int kind)
+{
+	int			fd = open(path, O_RDWR | O_CLOEXEC);
+	bool		is_refused = fd >= 0 && flock(fd, kind | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+
+	if (fd >= 0)
+		close(fd);
+	return is_refused;
+}
+
+static bool
+is_served_by_run(const char *node_directory)
+{
+	const char *path = ctl_path(node_directory, RUN_LOCK_FILE);
+
+	return conflicts(path, LOCK_EX) && !conflicts(path, LOCK_SH);
+}
+
+bool
+ctl_container_has_server(const char *node_directory, const char *state_directory)
+{
+	return is_served_by_run(node_directory) ||
+		(state_directory && conflicts(ctl_path(state_directory, STATE_LOCK_NAME), LOCK_SH));
+}
+
+/* ----------
+ * Processes
+ * ----------
+ */
+
+/* The value in a line of the process's status; NULL if that cannot be read.  The process may end at any moment. */
+static char *
+read_status(pid_t process, const char *label)
+{
+	FILE	   *file = fopen(psprintf("/proc/%d/status", (int) process), "re");
+	char		line[256];
+	char	   *value = NULL;
+
+	while (file && !value && fgets(line, sizeof(line), file))
+	{
+		if (strncmp(line, label, strlen(label)) == 0)
+			value = pnstrdup(line + strlen(label), strcspn(line + strlen(label), "\n"));
+	}
+	if (file)
+		(void) fclose(file);
+	return value;
+}
+
+bool
+ctl_container_may_be_server(pid_t process)
+{
+	const char *name;
+	const char *state;
+
+	if (process <= 0 || (kill(process, 0) != 0 && errno == ESRCH))
+		return false;
+	name = read_status(process, "Name:\t");
+	state = read_status(process, "State:\t");
+	return !name || !state || (state[0] != 'Z' && (strcmp(name, "postgres") == 0 || strcmp(name, "postmaster") == 0));
+}
+
+/*
+ * An image without "run" has postgres itself as its command.  Its parent is then the runtime,
+ * which is outside the container, or an init process of the same session.  pg_ctl and systemd
+ * give a server a session of its own.
+ */
+static bool
+is_command_of_container(pid_t postmaster)
+{
+	const char *parent = read_status(postmaster, "PPid:\t");
+
+	if (!parent)
+		return postmaster == 1;
+	return strcmp(parent, "0") == 0 || (strcmp(parent, "1") == 0 && getsid(postmaster) == getsid(1));
+}
+
+bool
+ctl_container_ends_with_server(const char *node_directory, pid_t postmaster)
+{
+	return is_served_by_run(node_directory) || (postmaster != 0 && is_command_of_container(postmaster));
+}

@@ -1,0 +1,219 @@
+/*-------------------------------------------------------------------------
+ *
+ * join_file.c
+ *		The file that is carried from one node to a host that is to join.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/client/answer.h"
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/join_file.h"
+#include "common/hashfn.h"
+#include "common/hmac.h"
+#include "common/secret_format.h"
+#include "common/sha2.h"
+#include "libpq-fe.h"
+#include "pqexpbuffer.h"
+
+#define HEX_DIGITS	"0123456789abcdef"
+#define RANDOM_BYTES	32
+#define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
+
+char *
+ctl_hex_encode(const char *bytes, size_t length)
+{
+	char	   *text = pg_malloc0(2 * length + 1);
+
+	for (size_t i = 0; i < length; i++)
+		snprintf(text + 2 * i, 3, "%02x", (unsigned char) bytes[i]);
+	return text;
+}
+
+char *
+ctl_hex_random(void)
+{
+	char		bytes[RANDOM_BYTES];
+
+	if (getentropy(bytes, sizeof(bytes)) != 0)
+		pg_fatal("could not generate a random secret: %m");
+	return ctl_hex_encode(bytes, sizeof(bytes));
+}
+
+char *
+ctl_hex_sign(const char *key, size_t key_length, const char *text)
+{
+	pg_hmac_ctx *context = pg_hmac_create(PG_SHA256);
+	uint8		tag[PG_SHA256_DIGEST_LENGTH] = {0};
+
+	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
+		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 || pg_hmac_final(context, tag, sizeof(tag)) != 0)
+		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
+	pg_hmac_free(context);
+	return ctl_hex_encode((char *) tag, sizeof(tag));
+}
+
+char *
+ctl_hex_decode(const char *text, size_t *length)
+{
+	char	   *bytes;
+
+	*length = strlen(text) / 2;
+	if (text[2 * *length] != '\0' || text[strspn(text, HEX_DIGITS)] != '\0')
+		return NULL;
+	bytes = pg_malloc0(*length + 1);
+	for (size_t i = 0; i < *length; i++)
+	{
+		const char	pair[] = {text[2 * i], text[2 * i + 1], '\0'};
+
+		bytes[i] = (char) strtol(pair, NULL, 16);
+	}
+	return bytes;
+}
+
+char *
+ctl_join_file_checksum(const CtlJoinFile *file)
+{
+	size_t		length = file->secret_length;
+	const char *text;
+
+	while (length > 0 && (file->secret[length - 1] == '\n' || file->secret[length - 1] == '\r'))
+		length--;
+	text = ctl_hex_encode(file->secret, length);
+	return psprintf("%d", (int32) hash_bytes((const unsigned char *) text, (int) strlen(text)));
+}
+
+/* Returns whether the value is valid. */
+static bool
+take_value(CtlJoinFile *file, const char *key, const char *value)
+{
+	int			port;
+
+	if (strcmp(key, "cluster_name") == 0)
+		file->cluster_name = value;
+	else if (strcmp(key, "password") == 0)
+		file->password = value;
+	else if (strcmp(key, "tls") == 0)
+	{
+		PQconninfoOption *options = PQconninfoParse(value, NULL);
+		bool		is_valid = options != NULL;
+
+		PQconninfoFree(options);
+		file->tls = value;
+		return is_valid;
+	}
+	else if (strcmp(key, "secret") == 0)
+	{
+		pg_free(unconstify(char *, file->secret));
+		file->secret = ctl_hex_decode(value, &file->secret_length);
+	}
+	else if (strcmp(key, "allow") == 0)
+	{
+		simple_string_list_append(&file->networks, value);
+		return ctl_address_is_network(value);
+	}
+	else if (strcmp(key, "server") == 0)
+	{
+		char	   *host = ctl_address_split(value, &port);
+		bool		has_host = host[0] != '\0';
+
+		pfree(host);
+		simple_string_list_append(&file->servers, value);
+		return has_host && port != 0;
+	}
+	return true;
+}
+
+/* Editors, mail and terminals add blanks. */
+static char *
+trim(char *text)
+{
+	size_t		length = strlen(text);
+
+	while (length > 0 && strchr(" \t\r", text[length - 1]))
+		text[--length] = '\0';
+	return text + strspn(text, " \t");
+}
+
+bool
+ctl_join_file_parse(char *text, CtlJoinFile *file)
+{
+	char	   *rest = strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0 ? text + strlen(BYTE_ORDER_MARK) : text;
+	bool		has_format = false;
+	bool		is_valid = true;
+
+	while (rest)
+	{
+		char	   *value = strsep(&rest, "\n");
+		const char *key = trim(strsep(&value, "="));
+
+		if (value)
+			value = trim(value);
+		has_format |= value && strcmp(key, "format") == 0 && strcmp(value, "1") == 0;
+		is_valid &= !value || take_value(file, key, value);
+	}
+	return has_format && is_valid && file->cluster_name && file->password && file->servers.head &&
+		file->secret && file->secret_length >= AUTH_SECRET_MIN_BYTES;
+}
+
+CtlJoinFile *
+ctl_join_file_read(const char *path)
+{
+	CtlJoinFile *file = pg_malloc0(sizeof(CtlJoinFile));
+	char	   *text = ctl_file_read_input(path);
+
+	if (!text)
+		pg_fatal("join file \"%s\" does not exist", path);
+	if (!ctl_join_file_parse(text, file))
+		ctl_fail(NULL, "Copy the file that \"pg_leaderctl init\" names.",
+				 "\"%s\" is not a join file, or is damaged", path);
+	return file;
+}
+
+char *
+ctl_join_file_format(const CtlJoinFile *file)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	appendPQExpBuffer(text,
+					  "# For \"pg_leaderctl join\".  Anyone who has this file can read the whole database.\n"
+					  "format=1\ncluster_name=%s\nsecret=%s\npassword=%s\n",
+					  file->cluster_name, ctl_hex_encode(file->secret, file->secret_length), file->password);
+	for (const SimpleStringListCell *cell = file->networks.head; cell; cell = cell->next)
+		appendPQExpBuffer(text, "allow=%s\n", cell->val);
+	for (const SimpleStringListCell *cell = file->servers.head; cell; cell = cell->next)
+		appendPQExpBuffer(text, "server=%s\n", cell->val);
+	if (file->tls && file->tls[0] != '\0')
+		appendPQExpBuffer(text, "tls=%s\n", file->tls);
+	return text->data;
+}
+
+#define TLS_HINT	"Options --sslrootcert, --sslcert and --sslkey name the files of this host."
+
+void
+ctl_join_file_fail_login(const char *server, LoginFailure failure, const char *error)
+{
+	if (failure == LOGIN_FAILURE_TLS || failure == LOGIN_FAILURE_CERTIFICATE)
+		ctl_fail(error, TLS_HINT, "could not establish TLS with server %s", server);
+	if (failure == LOGIN_FAILURE_IDENTITY)
+		ctl_fail(error, "Its log says why.  " TLS_HINT, "server %s could not authenticate this host", server);
+	if (failure == LOGIN_FAILURE_NO_RULE)
+		ctl_fail(error, "Add a line \"host replication,postgres " NODE_ROLE " ADDRESS scram-sha-256\" on every node, and reload.",
+				 "pg_hba.conf of server %s does not admit this host", server);
+	if (failure == LOGIN_FAILURE_PASSWORD)
+		ctl_fail(error, "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.",
+				 "server %s does not accept the password in the join file", server);
+	if (failure == LOGIN_FAILURE_ROLE)
+		ctl_fail(error, "Run \"pg_leaderctl init\" on the primary to renew the role.",
+				 "server %s does not let role \"" NODE_ROLE "\" log in", server);
+	if (failure == LOGIN_FAILURE_TIMEOUT)
+		ctl_fail(error, CTL_SILENCE_HINT, "server %s does not answer", server);
+	ctl_fail(error, failure > LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_NONE ? "Option -h names another node." :
+			 "Check that the server runs, and that its TCP port is open.  Option -h names another node.",
+			 "could not connect to server %s", server);
+}

@@ -1,0 +1,377 @@
+/*-------------------------------------------------------------------------
+ *
+ * plan.c
+ *		The changes of small files that a command intends: settings, rules and secrets.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <limits.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/plan.h"
+#include "common/file_perm.h"
+
+typedef struct FileContents
+{
+	char	   *bytes;			/* NULL: there is no such file */
+	size_t		length;
+	mode_t		mode;
+} FileContents;
+
+typedef struct FileChange
+{
+	struct FileChange *next;
+	const char *path;
+	int			stage;
+	bool		is_directory;
+	const char *link;			/* it becomes a link to this, or NULL */
+	const char *former_link;	/* it is one, and is not to stay that; or NULL */
+	FileContents wanted;
+	FileContents former;
+} FileChange;
+
+/* Those that are not made yet. */
+static FileChange *changes = NULL;
+static int	stage = 0;
+static const char *emptied = NULL;
+
+/* ----------
+ * Reading
+ * ----------
+ */
+
+static FileChange *
+find_change(const char *path)
+{
+	FileChange *last = NULL;
+
+	for (FileChange *change = changes; change; change = change->next)
+	{
+		if (strcmp(change->path, path) == 0)
+			last = change;
+	}
+	return last;
+}
+
+static bool
+is_emptied(const char *path)
+{
+	return emptied && ctl_path_below(emptied, path);
+}
+
+static FileContents
+read_present(const char *path)
+{
+	FileContents contents = {.mode = pg_file_create_mode};
+	struct stat found;
+
+	if (!is_emptied(path) && (contents.bytes = ctl_file_read(path, &contents.length)) != NULL && stat(path, &found) == 0)
+		contents.mode = found.st_mode & ACCESSPERMS;
+	return contents;
+}
+
+static FileContents
+read_planned(const char *path)
+{
+	const FileChange *change = find_change(path);
+
+	return !change ? read_present(path) : change->link ? read_planned(change->link) : change->wanted;
+}
+
+static char *
+copy_bytes(const char *bytes, size_t length)
+{
+	return bytes ? memcpy(pg_malloc0(length + 1), bytes, length) : NULL;
+}
+
+char *
+ctl_plan_read(const char *path, size_t *length)
+{
+	FileContents contents = read_planned(path);
+
+	if (length)
+		*length = contents.length;
+	return copy_bytes(contents.bytes, contents.length);
+}
+
+bool
+ctl_plan_exists(const char *path)
+{
+	for (const FileChange *change = changes; change; change = change->next)
+	{
+		if (path_is_prefix_of_path(path, change->path))
+			return true;
+	}
+	return !is_emptied(path) && ctl_file_exists(path);
+}
+
+/* In the order in which the server reads a directory of files. */
+char	  **
+ctl_plan_list(const char *directory)
+{
+	char	  **names = ctl_directory_list(directory);
+	int			count = 0;
+
+	for (char **name = names; *name; name++)
+	{
+		const char *path = ctl_path(directory, *name);
+
+		if (!is_emptied(path) && !find_change(path) && !ctl_is_directory(path))
+			names[count++] = *name;
+	}
+	for (const FileChange *change = changes; change; change = change->next)
+	{
+		const char *name = ctl_path_below(directory, change->path);
+
+		if (!name || strchr(name, '/') || change->is_directory || find_change(change->path) != change)
+			continue;
+		names = pg_realloc(names, (count + 2) * sizeof(char *));
+		names[count++] = pg_strdup(name);
+	}
+	names[count] = NULL;
+	qsort(names, count, sizeof(char *), pg_qsort_strcmp);
+	return names;
+}
+
+mode_t
+ctl_plan_mode(const char *path)
+{
+	return read_planned(path).mode;
+}
+
+bool
+ctl_plan_changes(const char *path)
+{
+	return find_change(path) != NULL;
+}
+
+/* ----------
+ * Planning
+ * ----------
+ */
+
+static bool
+has_same_bytes(FileContents one, FileContents other)
+{
+	if (!one.bytes || !other.bytes)
+		return one.bytes == other.bytes;
+	return one.length == other.length && memcmp(one.bytes, other.bytes, one.length) == 0;
+}
+
+static FileChange *
+add_change(const char *path)
+{
+	FileChange *change = find_change(path);
+	FileChange **place = &changes;
+
+	if (change && change->stage == stage && !change->link)
+		return change;
+	change = pg_malloc0(sizeof(FileChange));
+	change->path = path;
+	change->stage = stage;
+	change->former = read_planned(path);
+	while (*place)
+		place = &(*place)->next;
+	return *place = change;
+}
+
+void
+ctl_plan_write_bytes(const char *path, const char *bytes, size_t length, mode_t mode)
+{
+	FileContents present = read_planned(path);
+	FileContents wanted = {copy_bytes(bytes, length), length, mode != 0 ? mode : present.mode};
+
+	if (!has_same_bytes(present, wanted) || present.mode != wanted.mode)
+		add_change(path)->wanted = wanted;
+}
+
+void
+ctl_plan_write(const char *path, const char *text)
+{
+	ctl_plan_write_bytes(path, text, strlen(text), 0);
+}
+
+void
+ctl_plan_link(const char *path, const char *target)
+{
+	const char *present = is_emptied(path) ? NULL : ctl_link_read(path);
+
+	if (!present || strcmp(present, target) != 0)
+		add_change(path)->link = target;
+}
+
+void
+ctl_plan_unlink(const char *path)
+{
+	FileChange *change = add_change(path);
+
+	change->former_link = ctl_link_read(path);
+	change->wanted = change->former;
+	change->wanted.mode = S_IRUSR | S_IWUSR;
+}
+
+void
+ctl_plan_directory(const char *path)
+{
+	if (!ctl_plan_exists(path))
+		add_change(path)->is_directory = true;
+}
+
+void
+ctl_plan_next_stage(void)
+{
+	stage++;
+}
+
+void
+ctl_plan_discard(void)
+{
+	changes = NULL;
+}
+
+void
+ctl_plan_empty(const char *directory)
+{
+	emptied = directory;
+}
+
+/* A file is replaced, which its mode would not prevent.  But somebody has meant it to. */
+void
+ctl_plan_check_writable(const char *path)
+{
+	char		resolved[PATH_MAX];
+	bool		exists = realpath(path, resolved) != NULL;
+
+	if (!ctl_directory_is_writable(ctl_path_parent(exists ? resolved : path)) || (exists && access(resolved, W_OK) != 0))
+		ctl_fail(NULL, "The server's user must be able to write the file and its directory.",
+				 "cannot change file \"%s\": %m", exists ? resolved : path);
+}
+
+/* A new data directory keeps the links to files and directories that are managed elsewhere. */
+static bool
+leads_out(const char *directory, const char *path)
+{
+	char		resolved[PATH_MAX];
+
+	return realpath(path, resolved) != NULL && !ctl_path_below(directory, resolved);
+}
+
+static bool
+is_there(const FileChange *change, const char *path)
+{
+	FileContents present = {0};
+
+	return change->is_directory || change->link ||
+		((present.bytes = ctl_file_read(path, &present.length)) != NULL && has_same_bytes(present, change->wanted));
+}
+
+void
+ctl_plan_verify(void)
+{
+	for (const FileChange *change = changes; change; change = change->next)
+	{
+		if (change->link || change->former_link)
+			continue;
+		if (!is_emptied(change->path) || (leads_out(emptied, change->path) && !is_there(change, change->path)))
+			ctl_plan_check_writable(change->path);
+	}
+}
+
+/* ----------
+ * Applying
+ * ----------
+ */
+
+static void
+make_change(const FileChange *change, const char *path)
+{
+	const char *directory = change->is_directory ? path : ctl_path_parent(path);
+	struct stat of_parent;
+
+	/* Whoever can read the files beside it has to get in. */
+	if (!ctl_file_exists(directory))
+	{
+		ctl_directory_make(directory);
+		if (stat(ctl_path_parent(directory), &of_parent) == 0)
+			(void) chmod(directory, of_parent.st_mode & ALLPERMS & ~(S_IWGRP | S_IWOTH));
+	}
+	if (change->former_link)
+		ctl_file_remove(path);
+	if (change->link)
+		ctl_link_write(path, change->link);
+	else if (!change->is_directory)
+		ctl_file_write_bytes(path, change->wanted.bytes, change->wanted.length, change->wanted.mode);
+}
+
+/* The change may have failed for lack of space, and then this must need none. */
+static void
+undo_change(void *argument)
+{
+	const FileChange *change = argument;
+	FileContents present;
+
+	if (change->is_directory)
+	{
+		(void) rmdir(change->path);
+		return;
+	}
+	if (change->former_link)
+	{
+		ctl_link_write(change->path, change->former_link);
+		return;
+	}
+	if (change->link || !change->former.bytes)
+		ctl_file_remove(change->path);
+	present = read_present(change->path);
+	if (change->former.bytes && (!has_same_bytes(present, change->former) || present.mode != change->former.mode))
+		ctl_file_write_bytes(change->path, change->former.bytes, change->former.length, change->former.mode);
+}
+
+static FileChange *
+take_change(const char *directory)
+{
+	for (FileChange **place = &changes; *place; place = &(*place)->next)
+	{
+		FileChange *change = *place;
+
+		if (directory && !ctl_path_below(directory, change->path))
+			continue;
+		*place = change->next;
+		return change;
+	}
+	return NULL;
+}
+
+void
+ctl_plan_apply(const char *directory)
+{
+	FileChange *change;
+
+	while ((change = take_change(directory)) != NULL)
+	{
+		if (!change->is_directory && !has_same_bytes(read_present(change->path), change->former))
+			ctl_fail(NULL, "Run the command again.", "somebody else has changed file \"%s\" meanwhile", change->path);
+		ctl_steps_on_failure(undo_change, change);
+		make_change(change, change->path);
+	}
+}
+
+void
+ctl_plan_apply_to_copy(const char *directory, const char *copy)
+{
+	const FileChange *change;
+
+	while ((change = take_change(directory)) != NULL)
+	{
+		const char *path = ctl_path(copy, ctl_path_below(directory, change->path));
+
+		if (!leads_out(copy, path) || !is_there(change, path))
+			make_change(change, path);
+	}
+	emptied = NULL;
+}

@@ -1,0 +1,454 @@
+/*-------------------------------------------------------------------------
+ *
+ * primary.c
+ *		Finds the primary for a server of this host.
+ *
+ * The search lists candidates, first those of -h and -p, and asks each.  How it asks depends
+ * on the login that this host has:
+ *
+ * A server that is to join has the role of the join file.  Any node tells it who leads, and
+ * the leader has to be promoted, and hold the lease, so there can be no second one.  It need not
+ * accept writes: it may be waiting for the very copy that is to be made.
+ *
+ * A standby has only its primary_conninfo, which may allow nothing but replication.  It may
+ * be down or damaged, and the primary may have left the cluster.  So any server is a
+ * candidate that some file or view names, and all are asked what they are.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/address.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/primary.h"
+#include "bin/server/tls.h"
+#include "pqexpbuffer.h"
+
+/* For an election. */
+#define JOIN_PATIENCE_US	INT64CONST(15000000)
+#define STANDBY_PATIENCE_US	INT64CONST(20000000)
+
+/* Unless primary_conninfo has its own. */
+#define TIME_LIMITS		"connect_timeout=5 " CTL_SQL_KEEPALIVES
+
+#define CONFIGURATION_QUERY	"SELECT kind, name, value FROM pg_leader_get_configuration()"
+
+typedef struct Search
+{
+	SimpleStringList servers;	/* HOST:PORT */
+
+	/*
+	 * Of a server that is to join.  Of all failures, it keeps the one that
+	 * says most.
+	 */
+	const CtlJoinFile *file;
+	const char *tls;
+	const char *failed_server;
+	const char *error;
+	LoginFailure failure;
+	const char *note;			/* of a node that answers, but is no help */
+
+	/* Of a standby. */
+	const CtlLocal *local;
+	const char *system_identifier;
+	PQExpBuffer problems;		/* a line for each server */
+} Search;
+
+/* ----------
+ * Where to look
+ * ----------
+ */
+
+static void
+add_server(Search *search, const char *host, int port)
+{
+	const char *server = ctl_address_join(host, port);
+
+	if (host[0] != '\0' && port > 0 && !simple_string_list_member(&search->servers, server))
+		simple_string_list_append(&search->servers, server);
+}
+
+/* Lists as in -h and -p.  A host may have its own port; the last port counts for the rest. */
+static void
+add_given(Search *search, const char *host_list, const char *port_list, int port)
+{
+	char	   *hosts = pg_strdup(host_list);
+	char	   *ports = port_list ? pg_strdup(port_list) : NULL;
+
+	while (hosts)
+	{
+		int			own_port;
+		const char *host = ctl_address_split(strsep(&hosts, ","), &own_port);
+
+		if (ports)
+			(void) ctl_address_split(psprintf(":%s", strsep(&ports, ",")), &port);
+		if (port == 0 || (host[0] == '\0' && search->file))
+			pg_fatal("invalid host or port in options -h and -p");
+		add_server(search, host, own_port ? own_port : port);
+	}
+}
+
+static void
+add_from_file(Search *search, const CtlJoinFile *file)
+{
+	for (const SimpleStringListCell *cell = file->servers.head; cell; cell = cell->next)
+		simple_string_list_append(&search->servers, cell->val);
+}
+
+/* A node's TCP port is known only while it leads.  Most have this server's, or the default of "init". */
+static void
+add_node(Search *search, const char *address, int own_port)
+{
+	int			udp_port;
+	const char *host = ctl_address_split(address + strspn(address, " \t"), &udp_port);
+
+	add_server(search, host, own_port);
+	add_server(search, host, udp_port - 1);
+}
+
+static void
+add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
+{
+	const char *join_file = ctl_local_node_file(search->local, NODE_JOIN_FILE);
+	char	   *setting = pg_strdup(ctl_editor_get(ctl_local_editor(search->local), "pg_leader.cluster", ""));
+	int			port = ctl_local_port(search->local);
+	PGresult   *rows;
+
+	if (options->ports && !options->hosts)
+		pg_fatal("option -p needs option -h");
+	rows = own ? ctl_sql_try(own, "SELECT leader_host, leader_port FROM pg_leader_status", NULL) : NULL;
+	if (rows)
+		add_server(search, ctl_sql_text(rows, "leader_host"), ctl_sql_integer(rows, "leader_port"));
+
+	/* A given server that is not the known leader shows as a second primary. */
+	if (options->hosts)
+		add_given(search, options->hosts, options->ports, port);
+	if (search->servers.head)
+		return;
+
+	if (ctl_file_exists(join_file))
+		add_from_file(search, ctl_join_file_read(join_file));
+	rows = own ? ctl_sql_try(own, "SELECT address FROM pg_leader_nodes WHERE NOT is_self", NULL) : NULL;
+	for (int row = 0; row < PQntuples(rows); row++)
+		add_node(search, PQgetvalue(rows, row, 0), port);
+	while (!rows && setting)
+		add_node(search, strsep(&setting, ","), port);
+}
+
+static void
+set_server(CtlPrimary *candidate, const char *server)
+{
+	candidate->name = server;
+	candidate->host = ctl_address_split(server, &candidate->port);
+}
+
+/* On a replication connection.  If that fails, the connection has the message. */
+static bool
+identify_system(PGconn *connection, CtlPrimary *candidate)
+{
+	PGresult   *system = PQstatus(connection) == CONNECTION_OK ? ctl_sql_command(connection, "IDENTIFY_SYSTEM") : NULL;
+
+	candidate->system_identifier = ctl_sql_text(system, "systemid");
+	candidate->timeline = (uint32) strtoul(ctl_sql_text(system, "timeline"), NULL, 10);
+	return PQntuples(system) == 1;
+}
+
+/* ----------
+ * Asking with the login of the join file
+ * ----------
+ */
+
+/* Returns its status, or NULL. */
+static PGresult *
+ask_status(Search *search, CtlPrimary *candidate)
+{
+	PGresult   *status = NULL;
+	char	   *error = NULL;
+	LoginFailure failure;
+
+	PQfinish(candidate->connection);
+	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE, search->file->password, search->tls, &error);
+	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, "SELECT *, is_leader AND NOT pg_is_in_recovery() AS is_source FROM pg_leader_status", NULL)))
+		error = ctl_answer_error(candidate->connection);
+	failure = ctl_answer_is_overdue(candidate->connection) ? LOGIN_FAILURE_TIMEOUT : ctl_sql_login_failure();
+	if (!status && (!search->error || failure > search->failure))
+	{
+		search->failed_server = candidate->name;
+		search->error = error;
+		search->failure = failure;
+	}
+	return status;
+}
+
+/* The candidate becomes the leader that it names.  Returns whether that is the primary. */
+static bool
+ask_for_join(Search *search, CtlPrimary *candidate)
+{
+	PGresult   *status = ask_status(search, candidate);
+
+	if (!status)
+		return false;
+	search->note = psprintf("Server %s reports: %s", candidate->name, ctl_sql_text(status, "note"));
+	if (ctl_sql_integer(status, "leader_port") == 0)
+		return false;
+
+	/* Also if it is that server: the node will use this address. */
+	set_server(candidate, ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port")));
+	status = ask_status(search, candidate);
+	if (!status || !ctl_sql_is(status, "is_source"))
+		return false;
+	if (strcmp(ctl_sql_text(status, "cluster_name"), search->file->cluster_name) != 0)
+		pg_fatal("server %s belongs to cluster \"%s\", not \"%s\"", candidate->name,
+				 ctl_sql_text(status, "cluster_name"), search->file->cluster_name);
+	return true;
+}
+
+static void
+read_history(const Search *search, CtlPrimary *primary)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_sql_connect(primary->host, primary->port, NULL, NODE_ROLE, search->file->password, search->tls, &error);
+
+	if (!connection)
+		ctl_join_file_fail_login(primary->name, ctl_sql_login_failure(), error);
+	if (!identify_system(connection, primary))
+		pg_fatal("could not send replication command \"%s\": %s", "IDENTIFY_SYSTEM", ctl_answer_error(connection));
+	primary->history = "";
+	if (primary->timeline != 1)
+	{
+		const char *command = psprintf("TIMELINE_HISTORY %u", primary->timeline);
+		const PGresult *rows = ctl_sql_command(connection, command);
+
+		if (PQresultStatus(rows) != PGRES_TUPLES_OK)
+			pg_fatal("could not send replication command \"%s\": %s", command, ctl_answer_error(connection));
+		primary->history = ctl_sql_text(rows, "content");
+	}
+	PQfinish(connection);
+}
+
+/* Only checksums are exchanged, as the connection may not be encrypted. */
+static void
+check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
+{
+	const char *checksum = ctl_join_file_checksum(file);
+
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		if (strcmp(PQgetvalue(primary->configuration, row, 0), "checksum") == 0 &&
+			strcmp(PQgetvalue(primary->configuration, row, 2), checksum) == 0)
+			return;
+	}
+	ctl_fail("It may have been rotated since the file was written.",
+			 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.",
+			 "the secret in the join file is not that of server %s", primary->name);
+}
+
+const char *
+ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name)
+{
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		if (strcmp(PQgetvalue(primary->configuration, row, 0), kind) == 0 &&
+			(is_absolute_path(name) ? strcmp : pg_strcasecmp) (PQgetvalue(primary->configuration, row, 1), name) == 0)
+			return PQgetvalue(primary->configuration, row, 2);
+	}
+	return NULL;
+}
+
+/* The server may be writing it. */
+char *
+ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
+{
+	const char *encoded = "";
+	const char *former;
+	size_t		ignored;
+
+	do
+	{
+		former = encoded;
+		encoded = ctl_sql_text(ctl_sql(primary->connection, "SELECT encode(pg_read_binary_file($1, 0, 1048576, true), 'hex') AS bytes",
+									   name, NULL), "bytes");
+	} while (strcmp(encoded, former) != 0);
+	return encoded[0] != '\0' ? ctl_hex_decode(encoded, length ? length : &ignored) : NULL;
+}
+
+/* ----------
+ * Asking with the standby's own login
+ * ----------
+ */
+
+/* The name of a member is for pg_leader to give. */
+char *
+ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const char *own = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
+	bool		is_member_name = strncmp(ctl_conninfo_get(own, "application_name"), "pg_leader_", strlen("pg_leader_")) == 0;
+	const char *const replaced[] = {
+		"host*", "port", "dbname", "replication", "target_session_attrs", is_member_name ? "application_name" : NULL, NULL
+	};
+
+	return psprintf("%s port=%d %s", ctl_conninfo_add("", "host", primary->host), primary->port, ctl_conninfo_select(own, replaced, false));
+}
+
+static PGconn *
+connect_with(const CtlLocal *local, const CtlPrimary *primary, const char *parameters)
+{
+	return ctl_sql_open(psprintf(TIME_LIMITS " %s %s",
+								 ctl_tls_resolve(ctl_primary_conninfo(local, primary), local->data_directory, local->data_directory),
+								 parameters));
+}
+
+PGconn *
+ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
+{
+	PGconn	   *connection = connect_with(local, primary, "dbname=postgres");
+
+	if (PQstatus(connection) == CONNECTION_OK)
+		return connection;
+	PQfinish(connection);
+	return NULL;
+}
+
+const char *
+ctl_primary_show(const CtlPrimary *primary, const char *name)
+{
+	PGresult   *rows = ctl_sql_command(primary->connection, psprintf("SHOW %s", name));
+
+	return PQntuples(rows) == 1 ? PQgetvalue(rows, 0, 0) : "";
+}
+
+/* Returns NULL, or why that server is not the primary. */
+static const char *
+find_problem(const Search *search, CtlPrimary *candidate)
+{
+	PGconn	   *connection = candidate->connection = connect_with(search->local, candidate, "replication=true");
+	const char *node_id;
+
+	if (!identify_system(connection, candidate))
+		return ctl_answer_error(connection);
+	if (strcmp(candidate->system_identifier, search->system_identifier) != 0)
+		return "it has another database";
+	if (strcmp(ctl_primary_show(candidate, "in_hot_standby"), "off") != 0)
+		return "it is a standby";
+	node_id = ctl_primary_show(candidate, "pg_leader.node_id");
+	candidate->node_id = strcmp(ctl_primary_show(candidate, "pg_leader.failover"), "on") == 0 ? (int) strtol(node_id, NULL, 10) : -1;
+
+	/* Unless it is the host that has replaced this one. */
+	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1) &&
+		(!ctl_local_is_standby(search->local) || !ctl_local_is_running(search->local)))
+		return "it has the ID of this node";
+	return NULL;
+}
+
+static bool
+ask_for_standby(Search *search, CtlPrimary *candidate)
+{
+	const char *problem = find_problem(search, candidate);
+
+	if (problem)
+		appendPQExpBuffer(search->problems, "%s%s: %.*s", search->problems->len > 0 ? "\n" : "",
+						  candidate->name, (int) strcspn(problem, "\n"), problem);
+	return !problem;
+}
+
+/* Under pg_leader, a former primary is about to become a standby. */
+static CtlPrimary *
+choose(CtlPrimary *one, CtlPrimary *other)
+{
+	CtlPrimary *later = other->timeline > one->timeline ? other : one;
+
+	if ((one->node_id < 0 || other->node_id < 0) &&
+		(one->port != other->port || strcmp(PQhostaddr(one->connection), PQhostaddr(other->connection)) != 0))
+		ctl_fail(NULL, "Stop all but one.  If both names mean one server, give one of them with -h and -p.",
+				 "servers %s and %s are both primaries of this database", one->name, other->name);
+	PQfinish(later == one ? other->connection : one->connection);
+	return later;
+}
+
+/* ----------
+ * The search
+ * ----------
+ */
+
+static CtlPrimary *
+search_once(Search *search)
+{
+	CtlPrimary *found = NULL;
+
+	for (const SimpleStringListCell *cell = search->servers.head; cell; cell = cell->next)
+	{
+		CtlPrimary *candidate = pg_malloc0(sizeof(CtlPrimary));
+
+		set_server(candidate, cell->val);
+		if (!(search->file ? ask_for_join(search, candidate) : ask_for_standby(search, candidate)))
+			PQfinish(candidate->connection);
+		else if (search->file)
+			return candidate;
+		else
+			found = found ? choose(found, candidate) : candidate;
+	}
+	return found;
+}
+
+CtlPrimary *
+ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *tls)
+{
+	const CtlLocalOptions *options = ctl->local;
+	Search		search = {.file = file,.tls = tls};
+	int64		end_us = ctl_clock_now_us() + JOIN_PATIENCE_US;
+	int			port;
+	const char *first_host = ctl_address_split(file->servers.head->val, &port);
+	CtlPrimary *primary;
+
+	if (options->hosts || options->ports)
+		add_given(&search, options->hosts ? options->hosts : first_host, options->ports, port);
+	add_from_file(&search, file);
+	while ((primary = search_once(&search)) == NULL)
+	{
+		if (search.error && (!search.note || LOGIN_FAILURE_IS_LASTING(search.failure)))
+			ctl_join_file_fail_login(search.failed_server, search.failure, search.error);
+		if (ctl_clock_now_us() >= end_us)
+			ctl_fail(search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
+					 "Option -h names another node.", "could not find a primary");
+		search.error = search.note = NULL;
+		ctl_steps_pause();
+	}
+	read_history(&search, primary);
+
+	/*
+	 * The extension may be older, and an older "init" has not granted the
+	 * second function.
+	 */
+	primary->configuration = ctl_sql_try(primary->connection, CONFIGURATION_QUERY " UNION ALL SELECT * FROM pg_leader_get_layout()", NULL);
+	if (!primary->configuration)
+		primary->configuration = ctl_sql(primary->connection, CONFIGURATION_QUERY, NULL);
+	primary->owner = ctl_primary_read(primary, OWNER_FILE, NULL);
+	if (!primary->owner)
+		ctl_fail(NULL, "Its log says why.  It tries again at its next start.", "server %s has not recorded the ID of its cluster", primary->name);
+	check_secret(file, primary);
+	return primary;
+}
+
+CtlPrimary *
+ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, char **problems)
+{
+	Search		search = {
+		.local = local,
+		.system_identifier = ctl_local_control(local, "Database system identifier"),
+		.problems = createPQExpBuffer(),
+	};
+	CtlPrimary *primary;
+
+	add_for_standby(&search, ctl->local, own);
+	primary = search_once(&search);
+	*problems = search.problems->data;
+	return primary;
+}
+
+int64
+ctl_primary_deadline(const Ctl *ctl)
+{
+	return ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : STANDBY_PATIENCE_US);
+}

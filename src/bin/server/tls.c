@@ -1,0 +1,84 @@
+/*-------------------------------------------------------------------------
+ *
+ * tls.c
+ *		How the nodes use TLS between each other.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/sql.h"
+#include "bin/lib/files.h"
+#include "bin/server/tls.h"
+
+const char *const ctl_tls_settings[] = {
+	"ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_crl_file", "ssl_crl_dir", "ssl_dh_params_file", NULL
+};
+
+const char *const ctl_tls_parameters[] = {"sslrootcert", "sslcert", "sslkey", "sslcrl", "sslcrldir", NULL};
+
+const char *const ctl_tls_keywords[] = {"ssl*", "channel_binding", NULL};
+
+int
+ctl_tls_strictness(const char *sslmode)
+{
+	static const char *const modes[] = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"};
+
+	for (int i = 0; i < lengthof(modes); i++)
+	{
+		if (strcmp(sslmode[0] != '\0' ? sslmode : "prefer", modes[i]) == 0)
+			return i;
+	}
+	return -1;
+}
+
+bool
+ctl_tls_demands(const char *tls, const char *sslmode)
+{
+	return ctl_tls_strictness(ctl_conninfo_get(tls, "sslmode")) >= ctl_tls_strictness(sslmode);
+}
+
+/* Either may be a URI. */
+char *
+ctl_tls_override(const char *first, const char *second)
+{
+	return ctl_conninfo_select(psprintf("%s %s", ctl_conninfo_select(first, ctl_tls_keywords, true), ctl_conninfo_select(second, ctl_tls_keywords, true)),
+							   ctl_tls_keywords, true);
+}
+
+char *
+ctl_tls_merge(const char *first, const char *second)
+{
+	const char *sslmode = ctl_conninfo_get(first, "sslmode");
+	char	   *merged = ctl_tls_override(first, second);
+
+	if (sslmode[0] == '\0' || ctl_tls_demands(merged, sslmode))
+		return merged;
+	return ctl_tls_override(merged, ctl_conninfo_add("", "sslmode", sslmode));
+}
+
+char *
+ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved)
+{
+	char	   *resolved = pg_strdup(tls);
+
+	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
+	{
+		const char *value = ctl_conninfo_get(tls, *keyword);
+		const char *path = ctl_path(data_directory, value);
+		const char *below = ctl_path_below(data_directory, path);
+
+		/* These name the system's authorities, and a key of an engine. */
+		if (value[0] != '\0' && strcmp(value, "system") != 0 && !strchr(value, ':'))
+			resolved = ctl_conninfo_add(resolved, *keyword, below ? ctl_path(moved, below) : path);
+	}
+	return resolved;
+}
+
+char *
+ctl_tls_path(const char *setting, const char *value, const char *data_directory)
+{
+	if (!value)
+		value = strcmp(setting, "ssl_cert_file") == 0 ? "server.crt" : strcmp(setting, "ssl_key_file") == 0 ? "server.key" : "";
+	return value[0] != '\0' ? ctl_path(data_directory, value) : NULL;
+}

@@ -1,0 +1,442 @@
+/*-------------------------------------------------------------------------
+ *
+ * trial.c
+ *		Verifies that the server would start with the planned files.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <signal.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "bin/lib/address.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
+#include "bin/server/plan.h"
+#include "bin/server/tls.h"
+#include "bin/server/trial.h"
+#include "common/file_perm.h"
+#include "common/server_files.h"
+#include "common/shared_config.h"
+#include "common/string.h"
+#include "fe_utils/string_utils.h"
+
+#define START_LIMIT_US	INT64CONST(60000000)
+
+static char *scratch = NULL;
+
+/* ----------
+ * The temporary directory
+ * ----------
+ */
+
+void
+ctl_trial_end(void)
+{
+	if (scratch)
+		(void) rmtree(scratch, true);
+	scratch = NULL;
+}
+
+/* TMPDIR may be root's, and a container may have no directory for temporary files but the last. */
+static char *
+scratch_file(const char *name)
+{
+	const char *const places[] = {getenv("TMPDIR"), "/tmp", "/dev/shm"};
+
+	for (size_t i = 0; i < lengthof(places) && !scratch; i++)
+	{
+		if (places[i] && is_absolute_path(places[i]) && (scratch = mkdtemp(ctl_path(places[i], "pg_leaderctl.XXXXXX"))) != NULL)
+			atexit(ctl_trial_end);
+	}
+	if (!scratch)
+		ctl_fail(NULL, "Set TMPDIR to a writable directory.", "could not create a temporary directory: %m");
+	return psprintf("%s/%s", scratch, name);
+}
+
+static char *
+mirror_of(const char *path)
+{
+	return psprintf("%s%s", scratch_file("files"), path);
+}
+
+/* Returns the path of the copy.  Without bytes, it only makes the directory above that. */
+static char *
+mirror(const char *path, const char *bytes, size_t length)
+{
+	char	   *copy = mirror_of(path);
+	int			fd;
+
+	if (pg_mkdir_p(pnstrdup(copy, strrchr(copy, '/') - copy), S_IRWXU) != 0)
+		pg_fatal("could not create a directory for \"%s\": %m", copy);
+	if (!bytes)
+		return copy;
+	fd = open(copy, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	if (fd < 0 || write(fd, bytes, length) != (ssize_t) length || close(fd) != 0)
+		pg_fatal("could not write file \"%s\": %m", copy);
+	return copy;
+}
+
+static char *
+mirror_planned(const char *path)
+{
+	size_t		length = 0;
+	const char *bytes = path[strlen(path) - 1] == '/' ? NULL : ctl_plan_read(path, &length);
+
+	return mirror(path, bytes, length);
+}
+
+/* A file that does not change is used where it is, so that its permissions are checked too. */
+static const char *
+usable_path(const char *path)
+{
+	return ctl_plan_changes(path) || !ctl_plan_exists(path) ? mirror_planned(path) : path;
+}
+
+static char *
+with_real_paths(char *text)
+{
+	const char *prefix = mirror_of("");
+
+	for (char *place = strstr(text, prefix); place; place = strstr(place, prefix))
+		memmove(place, place + strlen(prefix), strlen(place + strlen(prefix)) + 1);
+	return text;
+}
+
+const char *
+ctl_trial_database(const CtlLocal *local)
+{
+	const char *directory = scratch_file("database");
+	const char *const arguments[] = {ctl_local_program(local, "initdb"), CTL_INITDB_OPTIONS, "--no-sync", "-D", directory, NULL};
+	char	   *output;
+
+	if (!ctl_file_exists(directory) && !ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
+		ctl_fail(output, NULL, "initdb failed in a temporary directory");
+	return directory;
+}
+
+/* ----------
+ * The configuration
+ * ----------
+ */
+
+static const char *
+collect_path(const char *path, bool is_directory, void *context)
+{
+	PQExpBuffer names = createPQExpBuffer();
+
+	if (!ctl_plan_exists(path))
+		return NULL;
+	simple_string_list_append(context, psprintf(is_directory ? "%s/" : "%s", path));
+	if (!is_directory)
+		return ctl_plan_read(path, NULL);
+	for (char **name = ctl_plan_list(path); *name; name++)
+		appendPQExpBuffer(names, "%s\n", *name);
+	return names->data;
+}
+
+SimpleStringList
+ctl_trial_hba_paths(const char *path)
+{
+	SimpleStringList paths = {0};
+
+	hba_files_walk(path, collect_path, &paths);
+	return paths;
+}
+
+/* The server runs it in its data directory. */
+static const char *
+redirect_command(const CtlLocal *local, const char *command)
+{
+	PQExpBuffer quoted = createPQExpBuffer();
+	PQExpBuffer text = createPQExpBuffer();
+
+	(void) appendShellStringNoError(quoted, local->data_directory);
+	for (const char *place = quoted->data; *place != '\0'; place++)
+		appendPQExpBuffer(text, *place == '%' ? "%%%c" : "%c", *place);
+	return command[0] != '\0' ? psprintf("cd %s 2>/dev/null; %s", text->data, command) : command;
+}
+
+static const char *
+redirect(const char *name, const char *value, void *local)
+{
+	if (pg_strcasecmp(name, "ssl_passphrase_command") == 0)
+		return redirect_command(local, value);
+	if (ctl_editor_is_directive(name) && pg_str_endswith(value, "/" SHARED_CONFIG_FILE))
+		value = ctl_local_data_file(local, SHARED_CONFIG_FILE);
+	return ctl_editor_is_directive(name) && is_absolute_path(value) ? mirror_of(value) : value;
+}
+
+/* A server that runs may be writing it. */
+static char *
+read_control(const CtlLocal *local)
+{
+	const char *path = ctl_local_data_file(local, CTL_CONTROL_FILE);
+	const char *former = NULL;
+
+	for (;;)
+	{
+		size_t		length = 0;
+		char	   *bytes = ctl_file_read(path, &length);
+
+		if (length < CTL_CONTROL_SIZE)
+			pg_fatal("file \"%s\" is missing or too short", path);
+		if (former && memcmp(former, bytes, CTL_CONTROL_SIZE) == 0)
+			return bytes;
+		former = bytes;
+	}
+}
+
+static void
+mirror_files(const CtlLocal *local, const CtlEditor *editor, const char *hba_file, const char *control)
+{
+	const char *version = psprintf("%d\n", local->version);
+
+	(void) mirror(ctl_local_data_file(local, "PG_VERSION"), version, strlen(version));
+	(void) mirror(ctl_local_data_file(local, CTL_CONTROL_FILE), control, CTL_CONTROL_SIZE);
+	for (const SimpleStringListCell *cell = ctl_trial_hba_paths(hba_file).head; cell; cell = cell->next)
+		(void) mirror_planned(cell->val);
+	for (const SimpleStringListCell *cell = ctl_editor_paths(editor).head; cell; cell = cell->next)
+	{
+		const char *text = cell->val[strlen(cell->val) - 1] == '/' ? NULL :
+		ctl_editor_rewrite(ctl_plan_read(cell->val, NULL), redirect, unconstify(CtlLocal *, local));
+
+		(void) mirror(cell->val, text, text ? strlen(text) : 0);
+	}
+}
+
+static void
+add_setting(SimpleStringList *arguments, const char *name, const char *value)
+{
+	simple_string_list_append(arguments, psprintf("--%s=%s", name, value));
+}
+
+static void
+add_tls_files(SimpleStringList *arguments, const CtlLocal *local, const CtlEditor *editor)
+{
+	for (const char *const *name = ctl_tls_settings; *name; name++)
+	{
+		const char *path = ctl_tls_path(*name, ctl_editor_get(editor, *name, NULL), local->data_directory);
+
+		if (path)
+			add_setting(arguments, *name, usable_path(path));
+	}
+}
+
+/* What a start needs after the point at which "postgres -C" ends. */
+static void
+check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_data)
+{
+	const char *logs = ctl_local_data_file(local, ctl_editor_get(editor, "log_directory", "log"));
+	struct stat found;
+
+	if (keeps_data && stat(local->data_directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
+		ctl_fail("They must be 0700 or 0750.", NULL, "data directory \"%s\" has invalid permissions", local->data_directory);
+	if (ctl_editor_get_boolean(editor, "logging_collector", false) && !ctl_directory_is_writable(logs))
+		pg_fatal("cannot use log_directory \"%s\": %m", logs);
+
+	/* A unit may create these. */
+	for (char *rest = pg_strdup(ctl_editor_get(editor, "unix_socket_directories", "")); rest && !local->unit;)
+	{
+		char	   *path = strsep(&rest, ",");
+
+		path += strspn(path, " \t");
+		if (is_absolute_path(path) && !path_is_prefix_of_path(local->data_directory, path) &&
+			access(path, W_OK) != 0 && access(pnstrdup(path, strcspn(path, " \t")), W_OK) != 0)
+			pg_fatal("cannot use \"%s\" of unix_socket_directories: %m", path);
+	}
+}
+
+/* To PostgreSQL, a mistyped name with a dot is a setting of some other extension. */
+static char *
+list_own_names(const SimpleStringList *settings)
+{
+	static const char *const own[] = {"pg_leader.*", NULL};
+	PQExpBuffer names = createPQExpBuffer();
+
+	for (const SimpleStringListCell *cell = settings->head; cell; cell = cell->next)
+	{
+		if (ctl_is_listed(cell->val, own))
+			appendPQExpBuffer(names, "%.*s ", (int) strcspn(cell->val, "="), cell->val);
+	}
+	return names->data;
+}
+
+void
+ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+	const char *hba_file = ctl_local_config_file(local, "hba_file", "pg_hba.conf");
+	const char *secret_file = ctl_editor_get(editor, "pg_leader.secret_file", "");
+	SimpleStringList arguments = {0};
+	char	   *output;
+
+	ctl_plan_verify();
+	check_directories(local, editor, control == NULL);
+	mirror_files(local, editor, hba_file, control ? control : read_control(local));
+
+	simple_string_list_append(&arguments, ctl_local_program(local, "postgres"));
+	simple_string_list_append(&arguments, "-Cshared_memory_size");
+	simple_string_list_append(&arguments, psprintf("-D%s", mirror_of(local->config_directory)));
+	add_tls_files(&arguments, local, editor);
+	if (secret_file[0] != '\0')
+		add_setting(&arguments, "pg_leader.secret_file", usable_path(ctl_local_data_file(local, secret_file)));
+	for (const SimpleStringListCell *cell = local->start_options.head; cell; cell = cell->next)
+		simple_string_list_append(&arguments, cell->val);
+	add_setting(&arguments, "data_directory", mirror_of(local->data_directory));
+	add_setting(&arguments, "hba_file", mirror_of(hba_file));
+	add_setting(&arguments, "log_line_prefix", "");
+	add_setting(&arguments, "log_destination", "stderr");
+
+	/* Only for pg_hba.conf. */
+	if (!ctl_editor_is_preloaded(editor))
+	{
+		add_setting(&arguments, "shared_preload_libraries", ctl_editor_libraries(editor, true));
+		add_setting(&arguments, "pg_leader.node_id", "-1");
+	}
+	ctl_program_set_variable(TRIAL_VARIABLE, list_own_names(settings));
+	if (!ctl_program_run(ctl_program_arguments(&arguments), 0, &output))
+		ctl_fail(with_real_paths(output), "Correct that, and run the command again.  Line numbers count the lines that the command would add.",
+				 "the server would not start, as its configuration contains errors");
+}
+
+static void
+plan_inclusion(const CtlLocal *local, const char *settings)
+{
+	CtlEditor  *editor = ctl_local_editor(local);
+
+	ctl_editor_share(editor, settings);
+	ctl_editor_save(editor);
+}
+
+/* Repeats the shared lines of those settings at the end of the file that is read last. */
+static void
+plan_winners(const CtlLocal *local, const char *settings, const char *winners)
+{
+	const char *path = ctl_local_data_file(local, "postgresql.auto.conf");
+	const char *text = ctl_plan_exists(path) ? ctl_plan_read(path, NULL) : "";
+
+	for (char *rest = pg_strdup(settings); rest;)
+	{
+		const char *line = strsep(&rest, "\n");
+
+		if (strstr(psprintf(" %s", winners), psprintf(" %.*s ", (int) strcspn(line, " "), line)))
+			text = psprintf("%s\n%s\n", text, line);
+	}
+	ctl_plan_write(path, text);
+}
+
+/* The server writes the two files itself, as it may have to take them back. */
+CtlExit
+ctl_trial_for_server(const char *program, char **arguments)
+{
+	CtlLocal	local = {
+		.data_directory = arguments[1],
+		.config_directory = ctl_path_parent(arguments[2]),
+		.bin_directory = ctl_path_parent(program),
+		.version = PG_MAJORVERSION_NUM
+	};
+	const char *settings = ctl_file_read(arguments[4], NULL);
+	const char *hba = ctl_file_read(arguments[5], NULL);
+	const char *hba_file = ctl_local_config_file(&local, "hba_file", "pg_hba.conf");
+	const char *present_hba = ctl_file_read(hba_file, NULL);
+	const char *used_hba = ctl_file_read(arguments[3], NULL);
+	const char *winners = getenv(SHARED_WINNERS_VARIABLE);
+	SimpleStringList none = {0};
+
+	if (!settings || !hba || !used_hba || !GetDataDirectoryCreatePerm(local.data_directory))
+		pg_fatal("could not read the files of the server");
+	if (!pg_str_endswith(arguments[2], "/postgresql.conf") || !present_hba || strcmp(present_hba, used_hba) != 0)
+		pg_fatal("the server's command line names its configuration files, which is not supported");
+	if (settings[0] != '\0')
+	{
+		plan_inclusion(&local, settings);
+		ctl_plan_write(ctl_local_data_file(&local, SHARED_CONFIG_FILE), settings);
+	}
+	if (winners)
+		plan_winners(&local, settings, winners);
+	ctl_plan_write(hba_file, hba);
+	ctl_trial_run(&local, NULL, &none);
+	if (strcmp(arguments[0], TRY_CONFIG_AND_INCLUDE) == 0)
+	{
+		ctl_plan_discard();
+		plan_inclusion(&local, settings);
+		ctl_plan_apply(NULL);
+		ctl_steps_keep();
+	}
+	return CTL_YES;
+}
+
+/* ----------
+ * The certificate
+ * ----------
+ */
+
+static int
+free_port(void)
+{
+	int			fd = ctl_address_bind("127.0.0.1", 0, false);
+	struct sockaddr_in address = {0};
+	socklen_t	length = sizeof(address);
+
+	(void) getsockname(fd, (struct sockaddr *) &address, &length);
+	close(fd);
+	return ntohs(address.sin_port);
+}
+
+/* It has no socket and no role with a password, so nobody can log in. */
+static pid_t
+start_empty_server(const CtlLocal *local, int port, const char *log_file)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+	const char *command = escape_single_quotes_ascii(redirect_command(local, ctl_editor_get(editor, "ssl_passphrase_command", "")));
+	SimpleStringList arguments = {0};
+
+	/* All users could read it on the command line. */
+	ctl_file_write(ctl_path(ctl_trial_database(local), "postgresql.auto.conf"), psprintf("ssl_passphrase_command = '%s'\n", command));
+	simple_string_list_append(&arguments, ctl_local_program(local, "postgres"));
+	simple_string_list_append(&arguments, psprintf("-D%s", ctl_trial_database(local)));
+	add_tls_files(&arguments, local, editor);
+	add_setting(&arguments, "ssl", "on");
+	add_setting(&arguments, "listen_addresses", "127.0.0.1");
+	add_setting(&arguments, "port", psprintf("%d", port));
+	add_setting(&arguments, "unix_socket_directories", "");
+	add_setting(&arguments, "shared_buffers", "1MB");
+	return ctl_program_begin(ctl_program_arguments(&arguments), open(log_file, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
+}
+
+/* An empty server shows the certificate to libpq, which judges as it will on the other nodes. */
+void
+ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
+{
+	const char *log_file = scratch_file("log");
+	int			port = free_port();
+	const char *target = psprintf("hostaddr=127.0.0.1 port=%d connect_timeout=30 gssencmode=disable", port);
+	const char *conninfo = ctl_conninfo_add(psprintf("%s %s", tls, target), "host", host);
+	pid_t		server = start_empty_server(local, port, log_file);
+	int64		end_us = ctl_clock_now_us() + START_LIMIT_US;
+	const char *error = NULL;
+
+	while (PQping(psprintf("%s sslmode=disable", target)) != PQPING_OK)
+	{
+		if (waitpid(server, NULL, WNOHANG) != 0 || ctl_clock_now_us() >= end_us)
+			ctl_fail(ctl_file_read(log_file, NULL), NULL, "could not start a temporary server to check the certificate");
+		ctl_steps_pause();
+	}
+	if (PQping(conninfo) != PQPING_OK)
+		error = PQerrorMessage(PQconnectdb(conninfo));
+	(void) kill(server, SIGQUIT);
+	(void) waitpid(server, NULL, 0);
+	if (error)
+		ctl_fail(strstr(error, "failed: ") ? strstr(error, "failed: ") + strlen("failed: ") : error,
+				 "Give a name that is in the certificate with --address, and its authority with --sslrootcert.",
+				 "other nodes would not accept the certificate of this server at \"%s\"", host);
+}

@@ -1,0 +1,55 @@
+/*-------------------------------------------------------------------------
+ *
+ * verdict.c
+ *		Whether the cluster can do without a node, by what one server knows.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/sql.h"
+#include "bin/server/verdict.h"
+
+/* What the server knows of each member. */
+#define MEMBERS_QUERY \
+"SELECT node_id, n.role, wanted_role, n.is_self, n.is_self OR reachable, min_copies" \
+" FROM (SELECT min_copies FROM pg_leader_status) AS s, pg_leader_nodes AS n JOIN pg_leader_peers USING (node_id)"
+
+enum
+{
+	MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED_ROLE, MEMBER_IS_SELF, MEMBER_RUNS
+};
+
+/* A suspended voter counts as a witness. */
+static RaftNodeRole
+read_role(const char *name)
+{
+	return strcmp(name, "voter") == 0 ? RAFT_NODE_VOTER :
+		strcmp(name, "replica") == 0 ? RAFT_NODE_REPLICA : RAFT_NODE_WITNESS;
+}
+
+Verdict
+ctl_verdict_ask(PGconn *connection, int node_id)
+{
+	const PGresult *rows = ctl_sql_try(connection, MEMBERS_QUERY, NULL);
+	RaftMembership membership = {.count = RAFT_MAX_NODES};
+	ReadinessFacts facts[RAFT_MAX_NODES] = {{0}};
+	Verdict		untold = {.is_dispensable = true};
+
+	if (!rows)
+		return untold;
+	membership.min_copies = ctl_sql_integer(rows, "min_copies");
+	for (int row = 0; row < PQntuples(rows); row++)
+	{
+		int			id = (int) (strtoul(PQgetvalue(rows, row, MEMBER_ID), NULL, 10) % RAFT_MAX_NODES);
+
+		membership.members[id].role = read_role(PQgetvalue(rows, row, MEMBER_ROLE));
+		membership.members[id].wanted = read_role(PQgetvalue(rows, row, MEMBER_WANTED_ROLE));
+		facts[id].votes = facts[id].confirms = PQgetvalue(rows, row, MEMBER_RUNS)[0] == 't';
+		if (node_id == RAFT_NO_NODE && PQgetvalue(rows, row, MEMBER_IS_SELF)[0] == 't')
+			node_id = id;
+	}
+	if (node_id == RAFT_NO_NODE)
+		return untold;
+	return readiness_verdict(&membership, RAFT_NO_NODE, facts, true, node_id % RAFT_MAX_NODES);
+}

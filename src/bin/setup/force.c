@@ -1,0 +1,210 @@
+/*-------------------------------------------------------------------------
+ *
+ * force.c
+ *		What "init --force" would do, and what it must not; the server decides.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/access.h"
+#include "bin/setup/force.h"
+#include "common/refusal.h"
+#include "common/server_files.h"
+#include "common/shared_config.h"
+
+/* In seconds. */
+#define PING_TIMEOUT	"5"
+
+static const CtlForceRefusal *
+refuse(const char *detail, const char *hint, const char *message)
+{
+	CtlForceRefusal *refusal = pg_malloc(sizeof(CtlForceRefusal));
+
+	refusal->message = message;
+	refusal->detail = detail;
+	refusal->hint = hint;
+	return refusal;
+}
+
+void
+ctl_force_fail_if(const CtlForceRefusal *refusal)
+{
+	if (refusal)
+		ctl_fail(refusal->detail, refusal->hint, "%s", refusal->message);
+}
+
+/* "reached" has the columns node_id and host, and may be NULL. */
+static bool
+is_among(const PGresult *reached, int column, const char *value)
+{
+	for (int row = 0; row < PQntuples(reached); row++)
+	{
+		if (strcmp(PQgetvalue(reached, row, column), value) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A server that replays its WAL may take no connections yet, and run no workers. */
+static bool
+runs_unreached(const CtlSetup *setup, const char *server, const PGresult *reached)
+{
+	int			port;
+	const char *host = ctl_address_split(server, &port);
+	const char *const keywords[] = {"host", "port", "user", "dbname", "connect_timeout", NULL};
+	const char *const values[] = {host, psprintf("%d", port), NODE_ROLE, "postgres", PING_TIMEOUT, NULL};
+	PGPing		ping = PQpingParams(keywords, values, false);
+	char	   *error;
+	PGconn	   *connection;
+	PGresult   *status;
+
+	if (ping != PQPING_OK)
+		return ping == PQPING_REJECT && !is_among(reached, 1, host);
+	connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password,
+								 ctl_setup_tls(setup), &error);
+
+	/*
+	 * It may be a primary without a free connection, or with a newer
+	 * password.
+	 */
+	if (connection == NULL)
+		return !is_among(reached, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
+	status = ctl_sql_try(connection, "SELECT node_id FROM pg_leader_status WHERE node_id >= 0", NULL);
+	PQfinish(connection);
+	return PQntuples(status) > 0 && !is_among(reached, 0, ctl_sql_text(status, "node_id"));
+}
+
+/* The server judges only by the nodes that it reaches, and a closed UDP port hides them. */
+static const CtlForceRefusal *
+check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PGresult *reached)
+{
+	const char *own = ctl_address_join(setup->host, setup->pg_port);
+
+	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
+	{
+		if (!simple_string_list_member(servers, cell->val))
+			simple_string_list_append(servers, cell->val);
+	}
+	for (const SimpleStringListCell *cell = servers->head; cell; cell = cell->next)
+	{
+		if (strcmp(cell->val, own) != 0 && runs_unreached(setup, cell->val, reached))
+			return refuse("It may belong to a cluster that has a leader, or have newer data.",
+						  "Wait until it has started, or fix the network.  To go on without it, stop it.  "
+						  "For a drill on copies, leave it running, and block its port on this host.",
+						  psprintf("server %s runs, but this node cannot reach it", cell->val));
+	}
+	return NULL;
+}
+
+static const CtlForceRefusal *
+ask_server(PGconn *connection)
+{
+	ctl_sql(connection, "SET client_min_messages = warning", NULL);
+	if (ctl_sql_try(connection, "SELECT pg_leader_init(NULL::text, true)", NULL))
+	{
+		ctl_sql(connection, "RESET client_min_messages", NULL);
+		return NULL;
+	}
+	if (strcmp(ctl_sql_error_field(PG_DIAG_CONSTRAINT_NAME), REFUSAL_HAS_LEADER) == 0)
+		return refuse(NULL, "A cluster with a leader needs no force.  If this node is cut off, fix the network.",
+					  "the cluster has a leader");
+	if (strstr(ctl_answer_error(connection), "address must not be null"))
+		return refuse(NULL, "Restart it.", "the server still runs an older version of pg_leader");
+	return refuse(NULL, NULL, psprintf("the server refuses: %s", ctl_answer_error(connection)));
+}
+
+const CtlForceRefusal *
+ctl_force_check(const CtlSetup *setup, PGconn *connection)
+{
+	const CtlForceRefusal *refusal = ask_server(connection);
+	SimpleStringList servers = {0};
+	PGresult   *own;
+	PGresult   *peers;
+	bool		takes_along;
+	const char *forced;
+
+	if (refusal)
+		return refusal;
+	takes_along = PQntuples(ctl_sql_try(connection,
+										"SELECT FROM pg_leader_findings WHERE code = 'nodes_restored'", NULL)) > 0;
+	own = ctl_sql(connection, "SELECT node_id, timeline, lsn FROM pg_leader_status", NULL);
+	forced = ctl_sql_integer(own, "node_id") == setup->node_id ? "this node" :
+		psprintf("node %s", ctl_sql_text(own, "node_id"));
+	if (ctl_sql_text(own, "lsn")[0] != '\0')
+		ctl_say("the WAL of %s ends at %s on timeline %s", forced,
+				ctl_sql_text(own, "lsn"), ctl_sql_text(own, "timeline"));
+	peers = ctl_sql(connection, "SELECT node_id, host, reachable FROM pg_leader_peers WHERE NOT is_self", NULL);
+
+	/* Another command may have forced it meanwhile, and then all are silent. */
+	if (ctl_sql_is(ctl_sql(connection, "SELECT is_leader FROM pg_leader_status", NULL), "is_leader"))
+		return refuse(NULL, NULL, "the cluster has a leader");
+	for (int row = 0; row < PQntuples(peers); row++)
+	{
+		bool		is_reached = PQgetvalue(peers, row, 2)[0] == 't';
+
+		ctl_say("node %s at %s %s", PQgetvalue(peers, row, 0), PQgetvalue(peers, row, 1),
+				!is_reached ? psprintf("is silent, and may have commits that %s lacks", forced) :
+				takes_along ? "runs, has no newer data, and will follow" :
+				"runs, has no newer data, and will have to join again");
+		if (!is_reached)
+			simple_string_list_append(&servers, ctl_address_join(PQgetvalue(peers, row, 1), setup->pg_port));
+	}
+
+	/* This server may be named by another of its addresses. */
+	return check_all_are_reached(setup, &servers,
+								 ctl_sql(connection, "SELECT node_id, host FROM pg_leader_peers"
+										 " WHERE reachable AND NOT is_self"
+										 " UNION ALL SELECT node_id, '' FROM pg_leader_status", NULL));
+}
+
+void
+ctl_force_check_alone(const CtlSetup *setup)
+{
+	SimpleStringList servers = {0};
+
+	ctl_force_fail_if(check_all_are_reached(setup, &servers, NULL));
+}
+
+const char *
+ctl_force_shared_settings(const CtlLocal *local)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
+	const PGresult *stored = !connection ? NULL :
+	ctl_sql_try(connection, "SELECT option_value AS settings FROM pg_user_mappings, pg_options_to_table(umoptions)"
+				" WHERE srvname = 'pg_leader' AND umuser = 0 AND option_name = 'settings'", NULL);
+
+	PQfinish(connection);
+	return PQntuples(stored) > 0 ? ctl_sql_text(stored, "settings") :
+		ctl_file_read(ctl_local_data_file(local, SHARED_CONFIG_FILE), NULL);
+}
+
+/* A restored backup brings them back, perhaps with the archive of a cluster that still runs. */
+static void
+show_shared_settings(const CtlLocal *local)
+{
+	const char *settings = ctl_force_shared_settings(local);
+
+	if (!settings || !strchr(settings, '='))
+		return;
+	pg_log_warning("the new cluster keeps the shared configuration that is in this data");
+	pg_log_warning_detail("Its settings are:\n%s", pnstrdup(settings, strlen(settings) - 1));
+	pg_log_warning_hint("Override any that must not apply here, such as archive_command, with --set or ALTER SYSTEM.");
+}
+
+void
+ctl_force_confirm(const CtlSetup *setup)
+{
+	show_shared_settings(setup->local);
+	pg_log_warning("a new cluster lacks the commits that only other nodes have, even acknowledged ones");
+	pg_log_warning_detail("If a majority of the former nodes ever runs again, there will be two primaries.");
+	if (setup->ctl->is_confirmed || setup->ctl->dry_run)
+		return;
+	pg_log_error("no new cluster was made, as that was not confirmed");
+	pg_log_error_hint("Make sure that the lost nodes cannot start again, then add --yes.");
+	exit(CTL_USAGE);
+}

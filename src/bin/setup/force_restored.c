@@ -1,0 +1,396 @@
+/*-------------------------------------------------------------------------
+ *
+ * force_restored.c
+ *		"init --force" among nodes that were restored or moved.
+ *
+ * The servers compare their data, and the finding "nodes_restored" names the node that has the
+ * newest (raft/restore.c).  The command calls pg_leader_init() on that node, wherever it runs
+ * itself.  That call is its only change: the others then follow by themselves, also if the command
+ * is killed.  Commands on several hosts choose the same node, and the servers accept one force.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/extension.h"
+#include "bin/client/query.h"
+#include "bin/lib/address.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/access.h"
+#include "bin/setup/force.h"
+
+/* In the node directory, until the command has ended.  By it, a repeated one takes a leader for its success. */
+#define RESTORING_FILE		"restoring"
+
+#define US_PER_S			INT64CONST(1000000)
+#define DEFAULT_LIMIT_US	(120 * US_PER_S)
+#define HEARING_LIMIT_US	(10 * US_PER_S)
+
+/* Nodes are started together, so one that is silent for so long after this server's start is missing. */
+#define START_INTERVAL		"30s"
+
+#define STATE_QUERY \
+"SELECT f.code IS NOT NULL AS needs_force, f.node_id AS newest, s.leader_id IS NOT NULL AS has_leader," \
+" EXISTS (SELECT FROM pg_leader_findings WHERE code = 'force_waiting') AS is_forcing," \
+" s.node_role IS NULL AS is_unadmitted, (SELECT min(cluster_id) FROM pg_leader_get_servers()) AS cluster_id," \
+" pg_postmaster_start_time() > now() - interval '" START_INTERVAL "' AS is_young," \
+" (SELECT string_agg('node ' || node_id, ', ') FROM pg_leader_peers WHERE NOT is_self AND NOT reachable) AS silent," \
+" EXISTS (SELECT FROM pg_leader_peers WHERE NOT is_self AND reachable) AS hears_others" \
+" FROM pg_leader_status s LEFT JOIN pg_leader_findings f ON f.code = 'nodes_restored'"
+
+#define PROGRESS_QUERY \
+"SELECT s.leader_id, s.leader_host, s.leader_port, s.note," \
+" (SELECT string_agg(finding, '; ') FROM pg_leader_findings" \
+"  WHERE code IN ('not_admitted', 'role_not_wanted')) AS pending" \
+" FROM pg_leader_status s"
+
+typedef struct Restore
+{
+	CtlSetup   *setup;
+	PGconn	   *connection;		/* to the local server */
+	int64		end_us;			/* of the present wait */
+	char	   *said;
+} Restore;
+
+/* The server restarts if it was a primary, or has to be rewound. */
+static PGresult *
+ask_local(Restore *restore, const char *query)
+{
+	PGresult   *rows = ctl_sql_try(restore->connection, query, NULL);
+
+	while (!rows && PQstatus(restore->connection) != CONNECTION_OK)
+	{
+		PQfinish(restore->connection);
+		restore->connection = ctl_setup_await_node(restore->setup);
+		rows = ctl_sql_try(restore->connection, query, NULL);
+	}
+	if (!rows)
+		pg_fatal("could not ask the local server: %s", ctl_answer_error(restore->connection));
+	return rows;
+}
+
+static void
+begin_wait(Restore *restore)
+{
+	int64		given_us = restore->setup->ctl->timeout_us;
+
+	restore->end_us = ctl_clock_now_us() + (given_us >= 0 ? given_us : DEFAULT_LIMIT_US);
+}
+
+/* False: the time is over. */
+static bool
+wait_for(Restore *restore, const char *what)
+{
+	if (ctl_clock_now_us() >= restore->end_us)
+		return false;
+	if (!restore->said || strcmp(restore->said, what) != 0)
+		ctl_say("waiting for %s", what);
+	pg_free(restore->said);
+	restore->said = pg_strdup(what);
+	ctl_steps_pause();
+	return true;
+}
+
+static PGconn *
+connect_as_node(const CtlSetup *setup, const char *host, int port, char **error)
+{
+	return ctl_sql_connect(host, port, "postgres", NODE_ROLE, setup->file->password, ctl_setup_tls(setup), error);
+}
+
+/* ----------
+ * The force
+ * ----------
+ */
+
+/*
+ * A server that has just started does not know yet whether the others were restored.  The check of
+ * a force waits until it has heard them; its verdict does not matter here.
+ */
+static void
+await_listening(Restore *restore)
+{
+	(void) ctl_sql_try(restore->connection, "SET client_min_messages = warning", NULL);
+	(void) ctl_sql_try(restore->connection, "SELECT pg_leader_init(NULL::text, true)", NULL);
+}
+
+/* Has another node begun a force that takes this one along? */
+static bool
+is_follower(const PGresult *state)
+{
+	return ctl_sql_is(state, "is_forcing") && ctl_sql_is(state, "is_unadmitted");
+}
+
+/* False: that node has made no cluster in time, and may be lost. */
+static bool
+await_other_force(Restore *restore)
+{
+	begin_wait(restore);
+	while (is_follower(ask_local(restore, STATE_QUERY)))
+	{
+		if (!wait_for(restore, "another node to finish its force"))
+			return false;
+	}
+	return true;
+}
+
+/* Returns the row of STATE_QUERY, once all nodes have been compared that can be. */
+static PGresult *
+await_comparison(Restore *restore)
+{
+	begin_wait(restore);
+	for (;;)
+	{
+		PGresult   *state = ask_local(restore, STATE_QUERY);
+		const char *silent = ctl_sql_text(state, "silent");
+		const char *awaited = NULL;
+
+		if (silent[0] != '\0' && ctl_sql_is(state, "is_young"))
+			awaited = psprintf("%s to start", silent);
+		else if (ctl_sql_text(state, "newest")[0] == '\0' && ctl_sql_is(state, "hears_others"))
+			awaited = "all nodes to replay their WAL";
+		if (!ctl_sql_is(state, "needs_force") || !awaited || !wait_for(restore, awaited))
+			return state;
+		PQclear(state);
+	}
+}
+
+/*
+ * On a host of copies, a name may lead to an original.  So the server has to be the node that is
+ * heard here, which also waits for a force, and hears this one.  Returns NULL if it does not.
+ */
+static PGconn *
+connect_to_newest(Restore *restore, int id)
+{
+	const CtlSetup *setup = restore->setup;
+	const PGresult *server = ctl_sql(restore->connection,
+									 "SELECT * FROM pg_leader_get_servers() WHERE node_id = $1::integer",
+									 psprintf("%d", id), NULL);
+	const char *hint = psprintf("Run the command on node %d.", id);
+	char	   *error;
+	PGconn	   *connection = connect_as_node(setup, ctl_sql_text(server, "host"),
+											 ctl_sql_integer(server, "port"), &error);
+	const PGresult *found;
+
+	if (!connection)
+		ctl_fail(error, hint, "could not connect to node %d, which has the newest data", id);
+	found = ctl_sql_try(connection, "SELECT " CTL_MAY_CALL("pg_leader_init(text, boolean)") " AS may_force"
+						" FROM pg_leader_status s JOIN pg_leader_get_servers() USING (node_id),"
+						" pg_leader_peers p, pg_leader_findings"
+						" WHERE s.node_id = $1::integer AND cluster_id = $2 AND p.node_id = $3::integer"
+						" AND p.reachable AND code = 'nodes_restored'",
+						psprintf("%d", id), ctl_sql_text(server, "cluster_id"), psprintf("%d", setup->node_id), NULL);
+	if (PQntuples(found) > 0 && !ctl_sql_is(found, "may_force"))
+		ctl_fail("Role \"" NODE_ROLE "\" may not call pg_leader_init(), as in an extension before version 0.5.", hint,
+				 "cannot force node %d, which has the newest data, from here", id);
+	if (PQntuples(found) > 0)
+		return connection;
+	PQfinish(connection);
+	return NULL;
+}
+
+/* It hears a node that has just started a moment later than that node hears it. */
+static PGconn *
+await_newest(Restore *restore, int id)
+{
+	int64		end_us = ctl_clock_now_us() + HEARING_LIMIT_US;
+	PGconn	   *connection;
+
+	while (!(connection = connect_to_newest(restore, id)) && ctl_clock_now_us() < end_us)
+	{
+		ctl_steps_pause();
+		if (!ctl_sql_is(ask_local(restore, STATE_QUERY), "needs_force"))
+			break;
+	}
+	return connection;
+}
+
+/* Has another command been quicker?  The news of that takes a moment. */
+static bool
+is_overtaken(Restore *restore)
+{
+	int64		end_us = ctl_clock_now_us() + 3 * US_PER_S;
+
+	while (ctl_sql_is(ask_local(restore, STATE_QUERY), "needs_force"))
+	{
+		if (ctl_clock_now_us() >= end_us)
+			return false;
+		ctl_steps_pause();
+	}
+	return true;
+}
+
+static void
+force_newest(Restore *restore, int id)
+{
+	CtlSetup   *setup = restore->setup;
+	const char *address = ctl_sql_text(ctl_sql(restore->connection,
+											   "SELECT address FROM pg_leader_nodes WHERE node_id = $1::integer",
+											   psprintf("%d", id), NULL), "address");
+	PGconn	   *connection = id == setup->node_id ? restore->connection : await_newest(restore, id);
+	const CtlForceRefusal stranger = {
+		psprintf("cannot force node %d, which has the newest data", id),
+		"The server at its address does not hear this node, or needs no force.",
+		"Check the network, and where the names of the nodes lead."
+	};
+	const CtlForceRefusal *refusal = connection ? ctl_force_check(setup, connection) : &stranger;
+	const char *error;
+
+	if (refusal && is_overtaken(restore))
+		return;
+	ctl_force_fail_if(refusal);
+	ctl_force_confirm(setup);
+	if (setup->ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would make a new cluster from node %d", id);
+		exit(CTL_YES);
+	}
+
+	ctl_file_write(ctl_local_node_file(setup->local, RESTORING_FILE), "");
+	ctl_say("creating the cluster, with node %d at %s", id, address);
+	if (ctl_sql_try(connection, "SELECT pg_leader_init($1::text, true)", address, NULL))
+		return;
+	error = ctl_answer_error(connection);
+	if (!is_overtaken(restore))
+		pg_fatal("could not create the cluster: %s", error);
+}
+
+/* ----------
+ * The new cluster
+ * ----------
+ */
+
+/* Only the primary's own answer tells that. */
+static bool
+takes_writes(const CtlSetup *setup, const PGresult *progress)
+{
+	char	   *error;
+	int			port = ctl_sql_integer(progress, "leader_port");
+	PGconn	   *primary = port != 0 ?
+	connect_as_node(setup, ctl_sql_text(progress, "leader_host"), port, &error) : NULL;
+	bool		does = primary &&
+	ctl_sql_is(ctl_sql_try(primary, "SELECT takes_writes FROM pg_leader_status", NULL), "takes_writes");
+
+	PQfinish(primary);
+	return does;
+}
+
+static void
+await_cluster(Restore *restore)
+{
+	const PGresult *progress;
+	bool		has_primary = false;
+
+	begin_wait(restore);
+	do
+	{
+		progress = ask_local(restore, PROGRESS_QUERY);
+		has_primary = has_primary || takes_writes(restore->setup, progress);
+	} while ((!has_primary || ctl_sql_text(progress, "leader_id")[0] == '\0' ||
+			  ctl_sql_text(progress, "pending")[0] != '\0') &&
+			 wait_for(restore, has_primary ? "the other nodes to follow" : "the new cluster to accept writes"));
+
+	if (!has_primary || ctl_sql_text(progress, "leader_id")[0] == '\0')
+		ctl_fail(ctl_sql_text(progress, "note"),
+				 "The nodes go on by themselves.  \"pg_leaderctl list\" shows what they wait for.",
+				 "the new cluster accepts no writes yet");
+	if (ctl_sql_text(progress, "pending")[0] != '\0')
+	{
+		pg_log_warning("not all nodes have their roles yet: %s", ctl_sql_text(progress, "pending"));
+		pg_log_warning_hint("They go on by themselves.  \"pg_leaderctl list\" shows what they wait for.");
+	}
+	ctl_say("node %s is the primary", ctl_sql_text(progress, "leader_id"));
+}
+
+/* ----------
+ * The command
+ * ----------
+ */
+
+/* Do the options change this node?  Another that is forced would lack that, such as a copy's own archive_command. */
+static bool
+changes_this_node(const CtlSetup *setup, const PGresult *self)
+{
+	const CtlLocalOptions *options = setup->options;
+	const CtlEditor *editor = ctl_local_editor(setup->local);
+	int			udp_port = 0;
+	const char *host = options->address ? ctl_address_split(options->address, &udp_port) : setup->host;
+
+	for (const SimpleStringListCell *cell = options->settings.head; cell; cell = cell->next)
+	{
+		const char *name = pnstrdup(cell->val, strcspn(cell->val, "="));
+		const char *value = ctl_editor_get(editor, name, NULL);
+
+		if (!value || strcmp(value, ctl_setup_given(setup, name)) != 0)
+			return true;
+	}
+	udp_port = options->udp_port ? options->udp_port : udp_port;
+	return pg_strcasecmp(host, setup->host) != 0 || (udp_port != 0 && udp_port != ctl_sql_integer(self, "port")) ||
+		(options->pg_port != 0 && options->pg_port != setup->pg_port) ||
+		options->networks.head || options->name || options->http_address || options->auto_restart ||
+		options->tls[0] != '\0';
+}
+
+bool
+ctl_force_restored(CtlSetup *setup)
+{
+	const CtlEditor *editor = ctl_local_editor(setup->local);
+	const char *marker = ctl_local_node_file(setup->local, RESTORING_FILE);
+	Restore		restore = {setup};
+	const PGresult *first;
+	const PGresult *state;
+	const PGresult *self;
+	bool		applies;
+
+	if (!setup->file->password ||
+		!(ctl_editor_get_boolean(editor, "pg_leader.failover", false) ||
+		  ctl_editor_get_boolean(editor, "pg_leader.witness", false)))
+		return false;
+	ctl_local_start_member(setup->local, setup->ctl->dry_run);
+	restore.connection = ctl_local_connect(setup->local);
+	state = ctl_sql_try(restore.connection, "SELECT FROM pg_leader_findings", NULL);
+	PQfinish(restore.connection);
+	if (!state)
+		return false;
+	restore.connection = ctl_setup_await_node(setup);
+	first = ask_local(&restore, STATE_QUERY);
+	if (is_follower(first) && !await_other_force(&restore))
+	{
+		PQfinish(restore.connection);
+		return false;
+	}
+	if (!ctl_sql_is(first, "needs_force") && !ctl_sql_is(first, "has_leader"))
+		await_listening(&restore);
+	state = await_comparison(&restore);
+	self = ask_local(&restore, "SELECT host, port FROM pg_leader_peers WHERE is_self");
+	setup->host = ctl_sql_text(self, "host");
+	setup->pg_port = ctl_local_port(setup->local);
+
+	/*
+	 * A run that finds the force made, by an earlier one or on another host,
+	 * only waits.
+	 */
+	if (ctl_sql_is(state, "needs_force"))
+		applies = ctl_sql_is(state, "hears_others");
+	else
+		applies = !setup->ctl->dry_run &&
+			(ctl_sql_is(first, "needs_force") || is_follower(state) ||
+			 (ctl_sql_is(state, "has_leader") && ctl_sql_is(state, "is_unadmitted")) ||
+			 (ctl_sql_text(first, "cluster_id")[0] != '\0' &&
+			  strcmp(ctl_sql_text(first, "cluster_id"), ctl_sql_text(state, "cluster_id")) != 0) ||
+			 (ctl_file_exists(marker) && (ctl_sql_is(state, "has_leader") || ctl_sql_is(state, "is_forcing"))));
+	if (!applies || changes_this_node(setup, self))
+	{
+		PQfinish(restore.connection);
+		return false;
+	}
+
+	/* Without a choice, this server refuses, and says why. */
+	if (ctl_sql_is(state, "needs_force"))
+		force_newest(&restore, ctl_sql_text(state, "newest")[0] != '\0' ?
+					 ctl_sql_integer(state, "newest") : setup->node_id);
+	await_cluster(&restore);
+	ctl_file_remove(marker);
+	return true;
+}

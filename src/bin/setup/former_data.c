@@ -1,0 +1,387 @@
+/*-------------------------------------------------------------------------
+ *
+ * former_data.c
+ *		The data that a command gives up, and the WAL in it that must not be lost.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "access/xlog_internal.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/setup/former_data.h"
+#include "common/file_utils.h"
+#include "pqexpbuffer.h"
+
+static void warn_of_archive_queue(const CtlLocal *local);
+
+/* It has a line for the suffix, one for the name that is kept, and three for each volume. */
+#define RECORD_SUFFIX	".replacing"
+
+/* All else in a data directory belongs to the host, as in a rejoin. */
+static const char *const of_server[] = {
+	DATABASE_FILES, EMPTIED_DIRECTORIES, "global", "pg_wal", "PG_VERSION", "backup_*", "tablespace_map*", "postmaster.pid",
+	"postmaster.opts", "current_logfiles", "standby.signal", "recovery.*", "pg_leader", "pg_leader.*", "pgsql_tmp*",
+	"patroni.dynamic.json", "lost+found", NULL
+};
+
+static const char *const of_wal[] = {
+	"000*", "archive_status", "summaries", "xlogtemp.*", "RECOVERY*", "pgsql_tmp*", "pg_leader.*", NULL
+};
+
+/* ----------
+ * Planning
+ * ----------
+ */
+
+static bool
+is_mount_point(const char *path)
+{
+	struct stat own;
+	struct stat of_parent;
+
+	return lstat(path, &own) == 0 && S_ISDIR(own.st_mode) && stat(ctl_path_parent(path), &of_parent) == 0 && own.st_dev != of_parent.st_dev;
+}
+
+static bool
+has_room_beside(const char *path)
+{
+	return !is_mount_point(path) && !ctl_link_read(path) && access(ctl_path_parent(path), W_OK) == 0;
+}
+
+char *
+ctl_former_data_path(const CtlFormerData *former)
+{
+	return psprintf("%s%s", former->local->data_directory, former->suffix);
+}
+
+CtlFormerData *
+ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
+{
+	CtlFormerData *former = pg_malloc0(sizeof(CtlFormerData));
+	const char *kept = state_directory ? ctl_path_below(local->data_directory, state_directory) : NULL;
+	time_t		now = time(NULL);
+	struct tm	parts;
+	char		suffix[32];
+
+	ctl_held_wal_check(local);
+	if (!has_room_beside(local->data_directory) || is_mount_point(ctl_local_data_file(local, "pg_wal")) ||
+		path_is_prefix_of_path(local->data_directory, local->node_directory))
+		ctl_fail("It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
+				 "For a member, use \"pg_leaderctl reinit\".  Otherwise stop the server, move the directory's contents away, and run the command again.",
+				 "cannot rename data directory \"%s\"", local->data_directory);
+	warn_of_archive_queue(local);
+	strftime(suffix, sizeof(suffix), ".old.%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
+	former->local = local;
+	former->suffix = pg_strdup(suffix);
+	while (ctl_file_exists(ctl_former_data_path(former)))
+		former->suffix = psprintf("%s_", former->suffix);
+	former->kept = kept ? pnstrdup(kept, strcspn(kept, "/")) : "";
+	return former;
+}
+
+static bool
+is_tablespace(const char *name)
+{
+	return strncmp(name, "PG_", strlen("PG_")) == 0;
+}
+
+static bool
+belongs_to(const char *link, const char *name)
+{
+	return strcmp(link, "pg_wal") == 0 ? ctl_is_listed(name, of_wal) : is_tablespace(name);
+}
+
+static bool
+is_same_file(const char *one, const char *other)
+{
+	struct stat of_one;
+	struct stat of_other;
+
+	return stat(one, &of_one) == 0 && stat(other, &of_other) == 0 && of_one.st_dev == of_other.st_dev && of_one.st_ino == of_other.st_ino;
+}
+
+/* A copy of a data directory has the links of its source, whose server may run on this host. */
+static bool
+is_shared(const CtlLocal *local, const char *link)
+{
+	for (char **process = ctl_directory_list("/proc"); *process; process++)
+	{
+		const char *directory = psprintf("/proc/%s/cwd", *process);
+
+		if (is_same_file(ctl_path(directory, link), ctl_local_data_file(local, link)) && !is_same_file(directory, local->data_directory) &&
+			ctl_file_exists(ctl_path(directory, "postmaster.pid")))
+			return true;
+	}
+	return false;
+}
+
+/* pg_basebackup needs an empty directory.  Where that cannot be had, the clone gets a subdirectory. */
+const char *
+ctl_former_data_vacate(CtlFormerData *former, const char *link)
+{
+	const CtlLocal *local = former->local;
+	const char *target = ctl_link_read(ctl_local_data_file(local, link));
+	const char *place;
+	bool		has_other_files = false;
+	int			tablespaces = 0;
+
+	if (!target || ctl_path_below(local->data_directory, target) || is_shared(local, link))
+		return NULL;
+	if (access(target, W_OK) != 0)
+		ctl_fail(NULL, "Mount its volume, or remove the link.", "cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link));
+	for (char **name = ctl_directory_list(target); *name; name++)
+	{
+		has_other_files |= !belongs_to(link, *name);
+		tablespaces += is_tablespace(*name);
+	}
+	if (tablespaces > 1)
+		ctl_fail(NULL, "Choose another directory with --tablespace-mapping.", "\"%s\" holds tablespaces of several versions of PostgreSQL", target);
+	place = has_room_beside(target) && !has_other_files ? target : ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
+	if (place != target && ctl_directory_list(place)[0])
+		pg_fatal("directory \"%s\" is not empty", place);
+	simple_string_list_append(&former->volumes, link);
+	simple_string_list_append(&former->volumes, target);
+	simple_string_list_append(&former->volumes, place);
+	return place;
+}
+
+/* ----------
+ * Moving
+ * ----------
+ */
+
+void
+ctl_former_data_clear(const char *directory)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (is_tablespace(*name) || ctl_is_listed(*name, of_wal))
+			ctl_file_remove(ctl_path(directory, *name));
+	}
+}
+
+static char *
+record_path(const CtlLocal *local)
+{
+	return psprintf("%s" RECORD_SUFFIX, local->data_directory);
+}
+
+CtlFormerData *
+ctl_former_data_read(const CtlLocal *local)
+{
+	char	   *rest = ctl_file_read(record_path(local), NULL);
+	CtlFormerData *former;
+	int			count = 0;
+
+	if (!rest)
+		return NULL;
+	former = pg_malloc0(sizeof(CtlFormerData));
+	former->local = local;
+	former->suffix = strsep(&rest, "\n");
+	former->kept = strsep(&rest, "\n");
+	for (; rest && *rest != '\0'; count++)
+		simple_string_list_append(&former->volumes, strsep(&rest, "\n"));
+	if (!rest || former->suffix[0] != '.' || count % 3 != 0)
+		pg_fatal("file \"%s\" is damaged", record_path(local));
+	return former;
+}
+
+/* "link" is the first of a volume's three entries.  The directory exists as long as the data is set aside. */
+static char *
+aside_of(const CtlFormerData *former, const SimpleStringListCell *link)
+{
+	return psprintf("%s%s", link->next->next->val, former->suffix);
+}
+
+/* A volume that is not mounted looks empty, as if there were nothing to move back. */
+void
+ctl_former_data_check_volumes(const CtlFormerData *former)
+{
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	{
+		if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_file_exists(aside_of(former, link)))
+			ctl_fail(psprintf("An interrupted run has moved %s there.", link->val),
+					 psprintf("Mount its volume.  If that is lost, delete \"%s\".", ctl_former_data_path(former)),
+					 "directory \"%s\" is missing", aside_of(former, link));
+	}
+}
+
+/* These are empty if the former data is in its place. */
+static void
+remove_directories(const CtlFormerData *former)
+{
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	{
+		(void) rmdir(aside_of(former, link));
+		if (strcmp(link->next->next->val, link->next->val) != 0)
+			(void) rmdir(link->next->next->val);
+	}
+}
+
+static void
+move_volumes(const CtlFormerData *former, bool is_back)
+{
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+	{
+		const char *target = link->next->val;
+		const char *aside = aside_of(former, link);
+		const char *from = is_back ? aside : target;
+		const char *to = is_back ? target : aside;
+
+		for (char **name = ctl_directory_list(from); *name; name++)
+		{
+			if (belongs_to(link->val, *name))
+				ctl_file_rename(ctl_path(from, *name), ctl_path(to, *name));
+		}
+		ctl_link_write(ctl_path(ctl_former_data_path(former), link->val), to);
+	}
+}
+
+void
+ctl_former_data_set_aside(const CtlFormerData *former)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	/* The server may have come to hold some while it ran. */
+	ctl_held_wal_check(former->local);
+	appendPQExpBuffer(text, "%s\n%s\n", former->suffix, former->kept);
+	for (const SimpleStringListCell *cell = former->volumes.head; cell; cell = cell->next)
+		appendPQExpBuffer(text, "%s\n", cell->val);
+	ctl_file_write(record_path(former->local), text->data);
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+		ctl_directory_make(aside_of(former, link));
+	ctl_file_rename(former->local->data_directory, ctl_former_data_path(former));
+	move_volumes(former, false);
+}
+
+/* Somebody may have deleted it meanwhile, or have put other data in its place. */
+void
+ctl_former_data_put_back(const CtlFormerData *former)
+{
+	const char *directory = former->local->data_directory;
+
+	if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_directory_list(directory)[0])
+	{
+		ctl_say("putting the former data back into \"%s\"", directory);
+		move_volumes(former, true);
+		ctl_file_rename(ctl_former_data_path(former), directory);
+	}
+	if (!ctl_file_exists(ctl_former_data_path(former)))
+		remove_directories(former);
+	ctl_file_remove(record_path(former->local));
+}
+
+/* Hard links cost no space, and leave the former data whole. */
+static void
+link_tree(const char *from, const char *to)
+{
+	struct stat found;
+
+	if (lstat(from, &found) != 0 || (S_ISDIR(found.st_mode) ? mkdir(to, S_IRWXU) : link(from, to)) != 0)
+		pg_log_warning("could not take over \"%s\": %m", from);
+	else if (S_ISDIR(found.st_mode))
+	{
+		for (char **name = ctl_directory_list(from); *name; name++)
+			link_tree(ctl_path(from, *name), ctl_path(to, *name));
+		(void) chmod(to, (found.st_mode & ALLPERMS) | S_IRWXU);
+		(void) fsync_fname(to, true);
+	}
+}
+
+void
+ctl_former_data_keep_files(const CtlFormerData *former, const char *copy, bool are_all)
+{
+	const char *directory = ctl_former_data_path(former);
+
+	for (char **name = ctl_directory_list(copy); *name; name++)
+	{
+		if (!ctl_is_listed(*name, of_server) && (are_all || ctl_file_exists(ctl_path(directory, *name))))
+			ctl_file_remove(ctl_path(copy, *name));
+	}
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (!ctl_is_listed(*name, of_server) && strcmp(*name, former->kept) != 0)
+			link_tree(ctl_path(directory, *name), ctl_path(copy, *name));
+	}
+	(void) fsync_fname(copy, true);
+}
+
+void
+ctl_former_data_give_up(const CtlFormerData *former)
+{
+	const char *kept = ctl_path(ctl_former_data_path(former), former->kept);
+
+	if (former->kept[0] != '\0' && ctl_file_exists(kept))
+	{
+		ctl_file_remove(ctl_local_data_file(former->local, former->kept));
+		ctl_file_rename(kept, ctl_local_data_file(former->local, former->kept));
+	}
+	ctl_say("renamed the former data directory to \"%s\"; delete it when you no longer need it", ctl_former_data_path(former));
+	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
+		ctl_say("its %s is in \"%s\"", link->val, aside_of(former, link));
+	ctl_file_remove(record_path(former->local));
+}
+
+/* ----------
+ * WAL that the archive may lack
+ * ----------
+ */
+
+/* The first of the directory's files that is named like a segment and that suffix, or NULL. */
+static char *
+first_segment(const char *directory, const char *suffix)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (strspn(*name, "0123456789ABCDEF") == XLOG_FNAME_LEN && strcmp(*name + XLOG_FNAME_LEN, suffix) == 0)
+			return pnstrdup(*name, XLOG_FNAME_LEN);
+	}
+	return NULL;
+}
+
+static const char *
+find_directory(const CtlLocal *local)
+{
+	const char *in_wal = ctl_local_data_file(local, XLOGDIR "/" HELD_DIRECTORY_NAME);
+	const char *in_data = ctl_local_data_file(local, HELD_IN_DATA);
+
+	return first_segment(in_wal, "") ? in_wal : first_segment(in_data, "") ? in_data : NULL;
+}
+
+bool
+ctl_held_wal_exists(const CtlLocal *local)
+{
+	return find_directory(local) != NULL;
+}
+
+void
+ctl_held_wal_check(const CtlLocal *local)
+{
+	const char *directory = find_directory(local);
+
+	if (directory)
+		ctl_fail("There may be no other copy, and nothing would archive them afterwards.",
+				 "Repair the archive, and let this node run until it has archived them.  Or move them out of that directory, and then archive them by hand or take a new base backup.",
+				 "\"%s\" holds WAL segments that the archive may lack", directory);
+}
+
+/*
+ * Warns of the segments that wait for this server's archiver.  A primary that has not started
+ * since its crash holds none yet, but its successor usually has them.
+ */
+static void
+warn_of_archive_queue(const CtlLocal *local)
+{
+	const char *first = first_segment(ctl_local_data_file(local, XLOGDIR "/archive_status"), ".ready");
+
+	if (!first)
+		return;
+	pg_log_warning("this server has not archived its WAL from segment %s on", first);
+	pg_log_warning_hint("Keep the former data directory until the archive has that WAL, or take a new base backup.");
+}

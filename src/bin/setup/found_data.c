@@ -1,0 +1,273 @@
+/*-------------------------------------------------------------------------
+ *
+ * found_data.c
+ *		Judges the data and the state that "join" finds on its host.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "access/transam.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/trial.h"
+#include "bin/setup/found_data.h"
+#include "bin/setup/new_data.h"
+#include "common/timeline_history.h"
+
+/* ----------
+ * Whether it was used, and whether it can follow the primary
+ * ----------
+ */
+
+#define REPLACE_HINT	"With --replace-data, the directory is renamed, and the node begins with new data."
+
+#define IS_NEW_OID		" >= " CppAsString2(FirstNormalObjectId)
+
+#define USER_OBJECTS_QUERY \
+"SELECT FROM pg_database WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_authid WHERE oid" IS_NEW_OID \
+" UNION SELECT FROM pg_tablespace WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_namespace WHERE oid" IS_NEW_OID \
+" UNION SELECT FROM pg_depend WHERE objid" IS_NEW_OID " UNION SELECT FROM pg_largeobject_metadata"
+
+static bool
+has_no_objects(const CtlLocal *local, const char *database)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_local_try_connect(local, database, &error);
+	const PGresult *rows = connection ? ctl_sql_try(connection, USER_OBJECTS_QUERY, NULL) : NULL;
+
+	PQfinish(connection);
+	return rows && PQntuples(rows) == 0;
+}
+
+/* As initdb has left it.  Anything that a user creates takes an OID, but a standby may have yet to replay that. */
+static bool
+is_unused(const CtlLocal *local)
+{
+	if (ctl_file_exists(ctl_local_data_file(local, "standby.signal")) || ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
+		return false;
+	if (ctl_local_is_running(local))
+		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
+	return strcmp(ctl_local_control(local, "Database cluster state"), "shut down") == 0 &&
+		strtoul(ctl_local_control(local, "Latest checkpoint's NextOID"), NULL, 10) <= FirstNormalObjectId;
+}
+
+static uint64
+parse_lsn(const char *text)
+{
+	uint64		lsn;
+
+	return history_take_lsn(&text, &lsn) ? lsn : 0;
+}
+
+/* Where a timeline ends by a history file; 0 if it is no ancestor there. */
+static uint64
+switch_point(const char *history, uint32 timeline)
+{
+	HistoryLine line;
+
+	while (history_next_line(&history, &line))
+	{
+		if (line.is_valid && line.timeline == timeline)
+			return line.end;
+	}
+	return 0;
+}
+
+/* Empty if there is no such file. */
+static const char *
+read_history(const CtlLocal *local, uint32 timeline)
+{
+	const char *text = ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
+
+	return text ? text : "";
+}
+
+/* The same ID may have been given to another timeline, which then began elsewhere. */
+static bool
+has_same_ancestors(const CtlLocal *local, const CtlPrimary *primary, uint32 timeline)
+{
+	const char *history = read_history(local, timeline);
+	HistoryLine line;
+
+	while (history_next_line(&history, &line))
+	{
+		if (!line.is_valid || line.end != switch_point(primary->history, line.timeline))
+			return false;
+	}
+	return true;
+}
+
+/* The control file lags behind replay.  If only the rest has diverged, the server is rewound. */
+static bool
+is_ancestor(const CtlLocal *local, const CtlPrimary *primary)
+{
+	uint32		checkpoint_timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Min recovery ending loc's timeline"), NULL, 10);
+	uint64		checkpoint = parse_lsn(ctl_local_control(local, "Latest checkpoint location"));
+	uint64		end = parse_lsn(ctl_local_control(local, "Minimum recovery ending location"));
+
+	timeline = Max(timeline, checkpoint_timeline);
+	return has_same_ancestors(local, primary, timeline) &&
+		(timeline == primary->timeline || Max(end, checkpoint + 1) <= switch_point(primary->history, timeline));
+}
+
+static void
+check_standby(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	if (!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
+		(!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		 !strstr(ctl_local_control(local, "Database cluster state"), "recovery")))
+		ctl_fail("It may have commits that the cluster lacks.", REPLACE_HINT,
+				 "\"%s\" holds a copy of this database that is not a standby", local->data_directory);
+	if (!is_ancestor(local, primary))
+		ctl_fail("It has replayed WAL that is not in the primary's history.", REPLACE_HINT,
+				 "the standby in \"%s\" has diverged from the cluster", local->data_directory);
+	if (ctl_editor_get_integer(editor, "recovery_min_apply_delay", 0) != 0)
+		ctl_fail("A node replays all WAL at once.", "Remove recovery_min_apply_delay first.", "this standby is delayed");
+}
+
+/* ----------
+ * Whose it is
+ * ----------
+ */
+
+/* The identifier is the first bytes of pg_control in every version, also if the rest is damaged. */
+bool
+ctl_found_same_database(const CtlLocal *local, const CtlPrimary *primary)
+{
+	uint64		wanted = strtou64(primary->system_identifier, NULL, 10);
+	size_t		length = 0;
+	const char *control = ctl_file_read(ctl_local_data_file(local, CTL_CONTROL_FILE), &length);
+
+	return length >= sizeof(wanted) && memcmp(control, &wanted, sizeof(wanted)) == 0;
+}
+
+static uint64
+little_endian(const char *bytes, int size)
+{
+	uint64		number = 0;
+
+	while (size-- > 0)
+		number = number << BITS_PER_BYTE | (unsigned char) bytes[size];
+	return number;
+}
+
+FoundState
+ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id)
+{
+	size_t		length = 0;
+	const char *record = ctl_file_read(ctl_path(directory, STATE_FILE_NAME), &length);
+
+	if (length < STATE_SLOT_SPACING + STATE_AT_GENERATION + sizeof(uint64))
+		return FOUND_NO_STATE;
+	if (little_endian(record + STATE_SLOT_SPACING + STATE_AT_GENERATION, 8) > little_endian(record + STATE_AT_GENERATION, 8))
+		record += STATE_SLOT_SPACING;
+	return little_endian(record + STATE_AT_CLUSTER_ID, 8) == strtou64(primary->owner, NULL, 10) &&
+		little_endian(record + STATE_AT_NODE_ID, 4) == (uint64) node_id ? FOUND_OWN_STATE : FOUND_OTHER_STATE;
+}
+
+/*
+ * OWNER_FILE has the ID of the cluster, two numbers that identify the file, and the IDs of the
+ * clusters that a force has replaced.  A node of a fixed list has no such file.
+ */
+static bool
+is_of_cluster(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const char *own = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
+	char	   *rest = pg_strdup(primary->owner);
+
+	for (int place = 0; own && rest; place++)
+	{
+		if (strtou64(strsep(&rest, " "), NULL, 10) == strtou64(own, NULL, 10) && place != 1 && place != 2)
+			return true;
+	}
+	return !own;
+}
+
+/*
+ * Two survivors that were each forced can get the same timeline, from the same position
+ * on.  Neither the server nor pg_rewind could tell their WAL apart.  And a cluster that
+ * was given up may have gone on.
+ */
+static void
+check_former_node(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const char *record = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
+	uint32		timeline = (uint32) strtoul(record ? record : "", NULL, 10);
+	bool		is_in_history = timeline == primary->timeline || switch_point(primary->history, timeline) != 0;
+
+	if (!is_of_cluster(local, primary))
+		ctl_fail("Its cluster is neither the primary's, nor one that the primary has recorded as replaced.", REPLACE_HINT,
+				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
+	if (timeline > primary->timeline || (is_in_history && !has_same_ancestors(local, primary, timeline)))
+		ctl_fail(psprintf("It has reached timeline %u, whose WAL is not the primary's.", timeline), REPLACE_HINT,
+				 "the data in \"%s\" has gone on in a former cluster", local->data_directory);
+}
+
+/*
+ * A cluster that was made from a backup also records its source as replaced, but has another
+ * secret.  Without its secret, only a place in the membership shows that a former primary
+ * belongs here.
+ */
+static void
+check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
+{
+	const CtlLocal *local = setup->local;
+	const CtlJoinFile *file = setup->file;
+	const char *path = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
+	size_t		length = 0;
+	const char *secret = path[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, path), &length) : NULL;
+
+	if (!secret && setup->node_id < 0)
+		check_standby(local, primary);
+	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
+		ctl_fail("Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT,
+				 "the data in \"%s\" may be from another cluster", local->data_directory);
+}
+
+FoundData
+ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
+{
+	const CtlLocal *local = setup->local;
+	const CtlEditor *editor = ctl_local_editor(local);
+	bool		is_same;
+
+	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
+		return DATA_NONE;
+	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+		ctl_fail(psprintf("It has no PG_VERSION, but holds \"%s\".", ctl_directory_list(local->data_directory)[0]),
+				 "If its contents are not needed, stop any server that uses it, and empty it.  Otherwise name another directory with -D.",
+				 "directory \"%s\" is neither empty nor a data directory", local->data_directory);
+	is_same = ctl_found_same_database(local, primary);
+	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
+		return DATA_FRESH;
+	if (setup->options->replace_data)
+		return DATA_REPLACED;
+
+	/* Hosts from one image even have the same system identifier. */
+	if (is_unused(local))
+		return DATA_UNUSED;
+	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
+		return DATA_NODE;
+	if (setup->is_witness || !is_same)
+		ctl_fail(NULL, REPLACE_HINT, is_same ? "\"%s\" holds the cluster's data, which a witness does not have" :
+				 "\"%s\" holds another database", local->data_directory);
+
+	/*
+	 * An ordinary clone of a node has its configuration too, but has never
+	 * run as one.
+	 */
+	if (ctl_setup_configured_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
+	{
+		check_former_node(local, primary);
+		if (!is_member)
+			check_same_cluster(setup, primary);
+		return DATA_NODE;
+	}
+	check_standby(local, primary);
+	return DATA_STANDBY;
+}

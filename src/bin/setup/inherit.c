@@ -1,0 +1,490 @@
+/*-------------------------------------------------------------------------
+ *
+ * inherit.c
+ *		Gives a joining node the configuration with which it can serve as the primary.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/plan.h"
+#include "bin/server/tls.h"
+#include "bin/setup/inherit.h"
+#include "bin/setup/new_data.h"
+#include "common/hba_sharing.h"
+#include "common/shared_config.h"
+
+static const char *const per_node[] = {PER_NODE_SETTINGS, NULL};
+
+/*
+ * These are changed for the time of a repair, on one node.  A copy would outlast that, out
+ * of the reach of ALTER SYSTEM RESET.
+ */
+static const struct
+{
+	const char *name;
+	const char *usual;
+}			passing[] = {
+	{"pg_leader.commit_quorum", "on"}, {"pg_leader.allow_discard", ""}, {"default_transaction_read_only", "off"},
+	{"allow_system_table_mods", "off"}, {"ignore_checksum_failure", "off"}, {"ignore_invalid_pages", "off"},
+	{"ignore_system_indexes", "off"}, {"zero_damaged_pages", "off"}
+};
+
+/* These belong in pg_leader.conf, as they are changed for pg_leader's sake. */
+static const char *const of_own_file[] = {"shared_preload_libraries", "max_worker_processes", "primary_conninfo", "wal_log_hints", NULL};
+
+/* A server does not start if what they name is missing. */
+static const char *const directories[] = {"ssl_crl_dir", "log_directory", "unix_socket_directories", NULL};
+
+static const char *const of_cluster[] = {"pg_leader.*", NULL};
+
+typedef struct Heir
+{
+	const CtlSetup *setup;
+	const CtlLocal *local;
+	const CtlPrimary *primary;
+	SimpleStringList declined;	/* settings that do not suit this host */
+	const char *path;			/* of the file that is being copied, here */
+} Heir;
+
+static bool
+is_passing(const char *name)
+{
+	for (int i = 0; i < lengthof(passing); i++)
+	{
+		if (pg_strcasecmp(name, passing[i].name) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* ----------
+ * The primary's files
+ * ----------
+ */
+
+/* A primary of version 0.3 does not tell its paths. */
+static const char *
+data_directory_of(const CtlLocal *local, const CtlPrimary *primary)
+{
+	const char *directory = ctl_primary_get(primary, "path", "data_directory");
+
+	return directory ? directory : local->data_directory;
+}
+
+/* The path here for a part of the primary's file of that setting; NULL if it is not beside that file. */
+static char *
+counterpart(const CtlPrimary *primary, const char *setting, const char *own, const char *path)
+{
+	const char *whole = ctl_primary_get(primary, "path", setting);
+	const char *below = whole ? ctl_path_below(ctl_path_parent(whole), ctl_path("/", path)) : NULL;
+
+	return !below ? NULL : strcmp(path, whole) == 0 ? pg_strdup(own) : ctl_path(ctl_path_parent(own), below);
+}
+
+static char *
+settings_counterpart(const CtlLocal *local, const CtlPrimary *primary, const char *path)
+{
+	if (strcmp(path, ctl_path(data_directory_of(local, primary), "postgresql.auto.conf")) == 0)
+		return ctl_local_data_file(local, "postgresql.auto.conf");
+	return counterpart(primary, "config_file", ctl_path(local->config_directory, "postgresql.conf"), path);
+}
+
+/* What is not known counts as private. */
+static mode_t
+mode_on_primary(const CtlPrimary *primary, const char *path)
+{
+	const char *mode = path ? ctl_primary_get(primary, "mode", path) : NULL;
+
+	return (mode ? strtol(mode, NULL, 8) & (S_IRGRP | S_IROTH) : 0) | S_IRUSR | S_IWUSR;
+}
+
+/* A file gains no readers, unless this host opens its whole data directory to a group, and the primary does not. */
+static mode_t
+mode_of_copy(const Heir *heir, const char *source, const char *path)
+{
+	bool		is_in_data = ctl_path_below(heir->local->data_directory, path) != NULL;
+
+	if (is_in_data && (!ctl_primary_get(heir->primary, "mode", source) || strcmp(ctl_primary_show(heir->primary, "data_directory_mode"), "0700") == 0))
+		return 0;
+	return mode_on_primary(heir->primary, source) & (is_in_data || ctl_plan_exists(path) ? ctl_plan_mode(path) : DEFFILEMODE);
+}
+
+static bool
+is_of_kind(const CtlPrimary *primary, int row, const char *kind)
+{
+	return strcmp(PQgetvalue(primary->configuration, row, 0), kind) == 0;
+}
+
+static char *
+decode(const char *encoded)
+{
+	size_t		length;
+	char	   *text = ctl_hex_decode(encoded, &length);
+
+	if (!text)
+		pg_fatal("the primary has sent an invalid file");
+	return text;
+}
+
+static void
+add_if_below(SimpleStringList *names, const char *directory, const char *path)
+{
+	const char *below = path ? ctl_path_below(directory, ctl_path(directory, path)) : NULL;
+
+	if (below)
+		simple_string_list_append(names, below);
+}
+
+SimpleStringList
+ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
+{
+	static const char *const of_host[] = {"ssl_cert_file", "ssl_key_file"};
+	const char *directory = data_directory_of(local, primary);
+	const char *conninfo = ctl_primary_get(primary, "setting", "primary_conninfo");
+	SimpleStringList names = {0};
+
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		if (is_of_kind(primary, row, "mode"))
+			add_if_below(&names, directory, PQgetvalue(primary->configuration, row, 1));
+	}
+	for (size_t i = 0; i < lengthof(of_host); i++)
+		add_if_below(&names, directory, ctl_tls_path(of_host[i], ctl_primary_get(primary, "setting", of_host[i]), directory));
+	add_if_below(&names, directory, conninfo ? ctl_conninfo_get(conninfo, "sslkey") : NULL);
+	add_if_below(&names, directory, conninfo ? ctl_conninfo_get(conninfo, "sslcert") : NULL);
+	return names;
+}
+
+/* ----------
+ * Settings
+ * ----------
+ */
+
+/* A copy of a shared value would outlast its reset.  But a witness gets no other. */
+static const char *
+inherited_value(const CtlSetup *setup, const CtlPrimary *primary, const char *name)
+{
+	return ctl_primary_get(primary, !setup->is_witness && ctl_primary_get(primary, "path", "config_file") ? "own" : "setting", name);
+}
+
+static void
+set_like_primary(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor, const char *name)
+{
+	const char *source = ctl_primary_get(primary, "source", name);
+	const char *path = source ? settings_counterpart(setup->local, primary, source) : NULL;
+
+	if (ctl_is_listed(name, of_own_file) || (!path && ctl_is_listed(name, of_cluster)))
+		path = ctl_path(setup->local->config_directory, OWN_CONFIG_FILE);
+	ctl_editor_set_in(editor, path ? path : "", name, inherited_value(setup, primary, name), mode_on_primary(primary, source));
+}
+
+/* NULL if the row is not to be taken. */
+static const char *
+differing_name(const CtlSetup *setup, const CtlPrimary *primary, int row, const CtlEditor *editor)
+{
+	const char *name = PQgetvalue(primary->configuration, row, 1);
+	const char *present = ctl_editor_get(editor, name, NULL);
+	const char *value = is_of_kind(primary, row, "setting") ? inherited_value(setup, primary, name) : NULL;
+
+	if (!value || ctl_is_listed(name, per_node) || is_passing(name))
+		return NULL;
+	return present && strcmp(present, value) == 0 ? NULL : name;
+}
+
+/* The server would fetch them by itself, but then need a restart, and the trial would not cover them. */
+static void
+take_shared_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
+{
+	const char *path = ctl_local_data_file(setup->local, SHARED_CONFIG_FILE);
+	const char *text = setup->is_witness ? NULL : ctl_primary_read(primary, SHARED_CONFIG_FILE, NULL);
+
+	if (!text && !ctl_plan_exists(path))
+		return;
+	ctl_plan_write(path, text ? text : "");
+	ctl_editor_share(editor, text ? text : "");
+}
+
+void
+ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
+{
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		const char *name = differing_name(setup, primary, row, editor);
+
+		if (name && ctl_is_listed(name, of_cluster))
+			set_like_primary(setup, primary, editor, name);
+	}
+	take_shared_settings(setup, primary, editor);
+	for (int i = 0; i < lengthof(passing); i++)
+	{
+		const char *value = inherited_value(setup, primary, passing[i].name);
+
+		if (!value || pg_strcasecmp(value, passing[i].usual) == 0 || ctl_setup_given(setup, passing[i].name))
+			continue;
+		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary", passing[i].name, value);
+		pg_log_warning_hint("If it is meant to last, give it with --set, or set it on this node later.");
+	}
+}
+
+static void
+decline_with_warning(Heir *heir, const char *name)
+{
+	simple_string_list_append(&heir->declined, name);
+	if (!ctl_setup_given(heir->setup, name))
+		pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks",
+					   name, ctl_primary_get(heir->primary, "setting", name));
+}
+
+/* What is relative to the data directory comes with the base backup, or is created. */
+static void
+check_directories(Heir *heir)
+{
+	for (const char *const *name = directories; *name; name++)
+	{
+		const char *value = ctl_primary_get(heir->primary, "setting", *name);
+
+		if (value && is_absolute_path(value) && access(pnstrdup(value, strcspn(value, ",")), R_OK) != 0)
+			decline_with_warning(heir, *name);
+	}
+}
+
+/*
+ * Returns whether this host will have a file for that setting.  Its own comes first, then one at
+ * the primary's path, then a copy of the primary's.  Debian's self-signed default comes last.
+ */
+static bool
+choose_tls_file(Heir *heir, const char *name, bool uses_tls)
+{
+	const CtlLocal *local = heir->local;
+	const char *given = ctl_setup_given(heir->setup, name);
+	const char *own = ctl_tls_path(name, given ? given : ctl_editor_get(ctl_local_editor(local), name, NULL), local->data_directory);
+	const char *path = ctl_tls_path(name, ctl_primary_get(heir->primary, "setting", name), local->data_directory);
+	const char *below = path ? ctl_path_below(local->data_directory, path) : NULL;
+	const char *bytes;
+	size_t		length;
+
+	ctl_new_data_keep_tls_file(local, own);
+	ctl_new_data_keep_tls_file(local, path);
+	if (path && !given && (!own || !ctl_plan_exists(own) || (strstr(own, "snakeoil") && ctl_primary_get(heir->primary, "setting", name))))
+	{
+		if (below ? ctl_plan_exists(path) : access(path, R_OK) == 0)
+			return true;
+		if (below && uses_tls && (bytes = ctl_primary_read(heir->primary, below, &length)) != NULL)
+		{
+			bool		is_key = strcmp(name, "ssl_key_file") == 0;
+
+			ctl_plan_write_bytes(path, bytes, length, is_key ? S_IRUSR | S_IWUSR : 0);
+			if (is_key)
+			{
+				pg_log_warning("this host has no certificate, so it gets the primary's, with its private key");
+				pg_log_warning_hint("Name its own with --set=ssl_cert_file and --set=ssl_key_file.");
+			}
+			return true;
+		}
+		if (uses_tls && ctl_primary_get(heir->primary, "setting", name))
+			decline_with_warning(heir, name);
+	}
+	simple_string_list_append(&heir->declined, name);
+	return given || (own && ctl_plan_exists(own));
+}
+
+static void
+choose_tls_files(Heir *heir)
+{
+	bool		uses_tls = strcmp(ctl_primary_show(heir->primary, "ssl"), "on") == 0;
+
+	for (const char *const *name = ctl_tls_settings; *name; name++)
+	{
+		if (!ctl_is_listed(*name, directories) && !choose_tls_file(heir, *name, uses_tls) &&
+			strcmp(*name, "ssl_key_file") == 0 && uses_tls)
+			decline_with_warning(heir, "ssl");
+	}
+}
+
+/*
+ * An included file that has no settings is not among the primary's.  What is included from
+ * elsewhere belongs to the host, if it has that.
+ */
+static const char *
+copy_directive(const Heir *heir, const char *name, const char *value)
+{
+	const char *moved = is_absolute_path(value) ? settings_counterpart(heir->local, heir->primary, value) : NULL;
+	const char *path = moved ? moved : ctl_path(ctl_path_parent(heir->path), value);
+
+	if (!ctl_path_below(heir->local->config_directory, path))
+		return access(path, R_OK) == 0 ? value : NULL;
+	if (pg_strcasecmp(name, "include_dir") == 0)
+		ctl_plan_directory(path);
+	else if (pg_strcasecmp(name, "include") == 0 && !ctl_plan_exists(path))
+		ctl_plan_write(path, "");
+	return moved ? moved : value;
+}
+
+static const char *
+copy_line(const char *name, const char *value, void *context)
+{
+	Heir	   *heir = context;
+
+	if (ctl_editor_is_directive(name))
+		return copy_directive(heir, name, value);
+	return ctl_is_listed(name, per_node) || is_passing(name) || simple_string_list_member(&heir->declined, name) ? NULL : value;
+}
+
+/* Patroni's base file is the primary's former postgresql.conf, which a host with its own does not need. */
+static bool
+is_wanted(const CtlLocal *local, const char *path)
+{
+	const char *name = path ? strrchr(path, '/') + 1 : NULL;
+
+	return name && !ctl_plan_exists(path) && strcmp(name, OWN_CONFIG_FILE) != 0 &&
+		(strcmp(name, "postgresql.base.conf") != 0 || !ctl_plan_exists(ctl_path(local->config_directory, "postgresql.conf")));
+}
+
+/*
+ * Debian's tools have to read all of the configuration as any user.  So a private file is not
+ * copied into such a directory, and its settings are placed one by one.
+ */
+static CtlEditor *
+copy_settings_files(Heir *heir)
+{
+	const CtlLocal *local = heir->local;
+	const CtlPrimary *primary = heir->primary;
+	mode_t		usual = ctl_plan_mode(ctl_path(local->config_directory, "postgresql.conf"));
+	SimpleStringList sources = {0};
+	SimpleStringList new_directories = {0};
+	CtlEditor  *editor;
+
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		const char *source = PQgetvalue(primary->configuration, row, 1);
+		const char *path = is_of_kind(primary, row, "settings") ? settings_counterpart(local, primary, source) : NULL;
+
+		if (!is_wanted(local, path))
+			continue;
+		simple_string_list_append(&sources, source);
+		if (!ctl_plan_exists(ctl_path_parent(path)))
+			simple_string_list_append(&new_directories, ctl_path_parent(path));
+	}
+	for (const SimpleStringListCell *cell = sources.head; cell; cell = cell->next)
+	{
+		const char *path = heir->path = settings_counterpart(local, primary, cell->val);
+		bool		is_in_data = ctl_path_below(local->data_directory, path) != NULL;
+		bool		is_private = !is_in_data && local->cluster && (usual & ~mode_on_primary(primary, cell->val) & S_IROTH) != 0;
+		const char *text = is_private ? "" : ctl_editor_rewrite(decode(ctl_primary_get(primary, "settings", cell->val)), copy_line, heir);
+
+		ctl_say_detail("copy the primary's \"%s\" to \"%s\"", cell->val, path);
+		ctl_plan_write_bytes(path, text, strlen(text), is_private ? usual : mode_of_copy(heir, cell->val, path));
+	}
+
+	editor = ctl_local_editor(local);
+	for (const SimpleStringListCell *cell = sources.head; cell; cell = cell->next)
+	{
+		const char *path = settings_counterpart(local, primary, cell->val);
+		SimpleStringList included = ctl_editor_paths(editor);
+		const char *directory = ctl_path_below(local->config_directory, ctl_path_parent(path));
+
+		if (simple_string_list_member(&included, path))
+			continue;
+		if (directory && simple_string_list_member(&new_directories, ctl_path_parent(path)))
+			ctl_editor_include(editor, "include_dir", directory);
+		else
+			ctl_editor_include(editor, "include", ctl_path_below(local->config_directory, path));
+	}
+	return editor;
+}
+
+/* ----------
+ * Authentication
+ * ----------
+ */
+
+/* For a host that had rules of its own, joining is its first sharing. */
+static void
+warn_of_lost_rules(const char *path, const char *former, const char *text)
+{
+	HbaNode		node = {.present = former,.last = "",.role = NODE_ROLE};
+	bool		has_warned = false;
+
+	for (const HbaChange *change = hba_sharing_compare(&node, text, ""); change; change = change->next)
+	{
+		if (change->kind == HBA_GAINED)
+			continue;
+		pg_log_warning("with the shared rules, \"%s\" %s", path, hba_sharing_describe(change));
+		has_warned = true;
+	}
+	if (has_warned)
+		pg_log_warning_hint("The former file is kept as \"%s.orig\".", path);
+}
+
+static void
+copy_rules(const Heir *heir, const char *source, const char *path, const char *text)
+{
+	const char *original = psprintf("%s.orig", path);
+	const char *former = ctl_plan_read(path, NULL);
+
+	if (former && strcmp(former, text) == 0)
+		return;
+	ctl_say_detail("copy the primary's \"%s\" to \"%s\"", source, path);
+	if (former && !ctl_plan_exists(original) && hba_sharing_is_marked(text))
+		warn_of_lost_rules(path, former, text);
+	if (former && !ctl_plan_exists(original))
+		ctl_plan_write(original, former);
+	ctl_plan_write_bytes(path, text, strlen(text), mode_of_copy(heir, source, path));
+}
+
+static void
+copy_authentication(const Heir *heir, const char *setting, const char *name)
+{
+	const CtlPrimary *primary = heir->primary;
+	const char *own = ctl_local_config_file(heir->local, setting, name);
+
+	if (!ctl_primary_get(primary, "path", setting) && ctl_primary_get(primary, "file", name))
+		copy_rules(heir, name, own, decode(ctl_primary_get(primary, "file", name)));
+
+	/*
+	 * The parts come first, so that no interruption leaves the file without
+	 * them.
+	 */
+	for (int row = PQntuples(primary->configuration) - 1; row >= 0; row--)
+	{
+		const char *source = PQgetvalue(primary->configuration, row, 1);
+		const char *path = is_of_kind(primary, row, setting) ? counterpart(primary, setting, own, source) : NULL;
+
+		if (path && PQgetisnull(primary->configuration, row, 2))
+			ctl_plan_directory(path);
+		else if (path)
+			copy_rules(heir, source, path, decode(PQgetvalue(primary->configuration, row, 2)));
+	}
+}
+
+CtlEditor *
+ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
+{
+	Heir		heir = {.setup = setup,.local = setup->local,.primary = primary};
+	CtlEditor  *editor;
+
+	if (!ctl_primary_get(primary, "path", "config_file"))
+	{
+		pg_log_warning("the primary does not tell where it has its files, so only its settings and rules are copied");
+		pg_log_warning_hint("Run ALTER EXTENSION pg_leader UPDATE there, and then \"pg_leaderctl init\".");
+	}
+	check_directories(&heir);
+	choose_tls_files(&heir);
+	editor = copy_settings_files(&heir);
+	copy_authentication(&heir, "hba_file", "pg_hba.conf");
+	copy_authentication(&heir, "ident_file", "pg_ident.conf");
+	for (int row = 0; row < PQntuples(primary->configuration); row++)
+	{
+		const char *name = differing_name(setup, primary, row, editor);
+
+		if (name && !ctl_is_listed(name, of_cluster) && !simple_string_list_member(&heir.declined, name))
+			set_like_primary(setup, primary, editor, name);
+	}
+	return editor;
+}

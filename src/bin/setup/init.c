@@ -1,0 +1,555 @@
+/*-------------------------------------------------------------------------
+ *
+ * init.c
+ *		"pg_leaderctl init": makes a server the first node of a cluster.
+ *
+ * commands.h describes the course.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/client/extension.h"
+#include "bin/cluster/view.h"
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/access.h"
+#include "bin/server/plan.h"
+#include "bin/setup/commands.h"
+#include "bin/setup/force.h"
+#include "bin/setup/http_address.h"
+#include "bin/setup/name.h"
+#include "bin/setup/new_data.h"
+#include "bin/setup/patroni.h"
+#include "bin/setup/setup.h"
+#include "common/shared_config.h"
+
+/* In the node directory: the slots to drop once nothing can be undone any more. */
+#define UNUSED_SLOTS_FILE	"unused_slots"
+
+#define UNLOGGED_DETAIL	"Unlogged tables and sequences are emptied now, and whenever the primary restarts or changes."
+#define UNLOGGED_HINT	"Use ALTER TABLE ... SET LOGGED for what must be kept, or add --discard-unlogged."
+
+#define FORCE_HINT \
+"If that cluster still runs, use \"pg_leaderctl join\".  If it is permanently lost, use \"pg_leaderctl init --force\"."
+
+/* ----------
+ * A server that does not run pg_leader yet
+ * ----------
+ */
+
+static bool
+has_member_list(const char *directory)
+{
+	return ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "0")) || ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "1"));
+}
+
+/*
+ * Missing data does not make a host new: its volume may not be mounted.  The state directory
+ * may be on that volume too, but the join file outlasts it.
+ */
+static void
+check_host(const CtlSetup *setup, bool has_data)
+{
+	const CtlLocal *local = setup->local;
+	const char *configured = ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "");
+
+	if (!has_member_list(ctl_local_node_file(local, NODE_STATE)) &&
+		!(is_absolute_path(configured) && has_member_list(configured)) &&
+		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, CREATING_FILE))))
+		return;
+	if (has_data && setup->options->force)
+		ctl_force_check_alone(setup);
+	else
+		ctl_fail(psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory, local->data_directory,
+						  has_data ? "is not set up as one" : "holds no database"),
+				 has_data ? FORCE_HINT :
+				 "Mount the volume with its data, or use \"pg_leaderctl join\".  If that cluster is permanently lost, remove the node directory and the state directory.",
+				 "this host has been part of a cluster");
+}
+
+static void
+check_unlogged(const CtlSetup *setup, PGconn *connection)
+{
+	PGresult   *databases = ctl_sql(connection, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2", NULL);
+
+	for (int row = 0; row < PQntuples(databases) && !setup->options->discard_unlogged; row++)
+	{
+		const char *name = PQgetvalue(databases, row, 0);
+		char	   *error;
+		PGconn	   *database = ctl_local_try_connect(setup->local, name, &error);
+		const char *first;
+
+		if (!database)
+			ctl_fail(error, "With --discard-unlogged, the check is left out.",
+					 "could not check database \"%s\" for unlogged tables", name);
+		first = ctl_sql_text(ctl_sql(database, "SELECT oid::regclass AS name FROM pg_class"
+									 " WHERE relpersistence = 'u' AND relkind IN ('r', 'S') ORDER BY relkind DESC LIMIT 1", NULL), "name");
+		if (first[0] != '\0')
+			ctl_fail(UNLOGGED_DETAIL, UNLOGGED_HINT, "database \"%s\" has unlogged relations, such as %s", name, first);
+		PQfinish(database);
+	}
+}
+
+/* For a server that does not run.  "depth" is how far below the directory the databases are. */
+static void
+check_unlogged_files(const char *directory, int depth)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (depth > 0)
+			check_unlogged_files(ctl_path(directory, *name), depth - 1);
+		else if (strcmp(*name + strspn(*name, "0123456789"), "_init") == 0)
+			ctl_fail(UNLOGGED_DETAIL, UNLOGGED_HINT, "the server has unlogged relations, such as that of file \"%s/%s\"", directory, *name);
+	}
+}
+
+/* Slots that PostgreSQL has kept on the standbys go on failing over. */
+static void
+plan_slots(const CtlSetup *setup, PGconn *connection)
+{
+	const char *unused = ctl_patroni_find_slots(setup->local, connection);
+	const PGresult *slots = ctl_sql(connection, "SELECT string_agg(slot_name, ', ') AS names, bool_or(to_jsonb(s) ->> 'failover' = 'true') AS fail_over"
+									" FROM pg_replication_slots AS s WHERE NOT temporary AND slot_name::text <> ALL (string_to_array($1, ','))",
+									unused ? unused : "", NULL);
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+
+	if (unused)
+		ctl_plan_write(ctl_local_node_file(setup->local, UNUSED_SLOTS_FILE), unused);
+	if (ctl_sql_is(slots, "fail_over") && !ctl_editor_get(editor, "pg_leader.failover_slots", NULL))
+	{
+		ctl_say("pg_leader.failover_slots takes the place of sync_replication_slots, for all slots");
+		ctl_editor_set(editor, "pg_leader.failover_slots", "on");
+		ctl_editor_save(editor);
+	}
+	if (ctl_sql_text(slots, "names")[0] != '\0' && !ctl_editor_get_boolean(editor, "pg_leader.failover_slots", false))
+	{
+		pg_log_warning("these replication slots retain WAL, and do not fail over: %s", ctl_sql_text(slots, "names"));
+		pg_log_warning_hint("A standby that joins drops its own.  Drop any other that is not needed, and turn on pg_leader.failover_slots for the rest.");
+	}
+}
+
+/* What only a server that runs can tell. */
+static void
+examine_server(const CtlSetup *setup, PGconn *connection)
+{
+	ctl_local_check_config_file(setup->local, ctl_sql_text(ctl_sql(connection, "SHOW config_file", NULL), "config_file"));
+	ctl_patroni_check_gone(setup->local, connection);
+	check_unlogged(setup, connection);
+	plan_slots(setup, connection);
+	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_stat_replication", NULL)) > 0)
+	{
+		pg_log_warning("commits do not wait for the standbys of this server until they have joined");
+		pg_log_warning_detail("Until then, a standby with a lower max_worker_processes also pauses its replay.");
+	}
+}
+
+/* Returns a connection, or NULL if the server does not run. */
+static PGconn *
+check_server(const CtlSetup *setup)
+{
+	const CtlLocal *local = setup->local;
+
+	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
+		ctl_fail(NULL, FORCE_HINT, "this data has been part of a cluster");
+	if (!setup->options->force && ctl_local_is_standby(local))
+		ctl_fail(NULL, "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.", "this server is a standby");
+	if (ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
+		ctl_fail(NULL, "Let the recovery finish first.", "this server is in archive recovery");
+	ctl_patroni_check_gone(local, NULL);
+	if (ctl_local_is_running(local))
+		return ctl_local_connect(local);
+	if (!setup->options->discard_unlogged)
+	{
+		check_unlogged_files(ctl_local_data_file(local, "base"), 1);
+		check_unlogged_files(ctl_local_data_file(local, "pg_tblspc"), 3);
+	}
+	if (setup->ctl->dry_run)
+		ctl_say("the server does not run, so the login of its superuser is not checked");
+	return NULL;
+}
+
+static void
+choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool keeps_secret)
+{
+	CtlJoinFile *file = setup->file;
+
+	/* Standbys of a former cluster may still use the password. */
+	if (!file->password)
+		file->password = ctl_hex_random();
+	if (!keeps_secret || !file->secret)
+	{
+		file->servers.head = file->servers.tail = NULL;
+		file->secret = psprintf("%s\n", ctl_hex_random());
+		file->secret_length = strlen(file->secret);
+	}
+	file->cluster_name = ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader");
+}
+
+/* "is_plain": it has data of a user's, and does not run pg_leader.  Returns a connection to it, or NULL. */
+static PGconn *
+plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, bool is_plain)
+{
+	const CtlLocal *local = setup->local;
+	const char *marker = ctl_local_node_file(local, CREATING_FILE);
+	const char *former_address = is_configured ? ctl_file_read(marker, NULL) : NULL;
+	const char *control;
+	const char *shared;
+	PGconn	   *connection;
+	CtlEditor  *editor;
+
+	ctl_setup_choose_address(setup, former_address ? former_address : ctl_address_of_host());
+	if (!is_configured || !ctl_local_is_running(local))
+		close(ctl_address_bind(setup->host, setup->udp_port, true));
+	ctl_http_choose_address(setup, NULL);
+	if (!is_configured)
+		check_host(setup, is_plain);
+	if (setup->options->force)
+		ctl_force_confirm(setup);
+	connection = is_plain ? check_server(setup) : NULL;
+
+	control = new_data ? ctl_new_data_plan_initdb(new_data) : NULL;
+	editor = ctl_local_editor(local);
+	if (connection)
+		ctl_setup_keep_command_line(local, editor, connection);
+	ctl_patroni_configure(local, editor);
+	if (setup->options->force && (shared = ctl_force_shared_settings(local)) != NULL)
+	{
+		ctl_plan_write(ctl_local_data_file(local, SHARED_CONFIG_FILE), shared);
+		ctl_editor_share(editor, shared);
+	}
+	ctl_setup_configure(setup, editor);
+	choose_secrets(setup, editor, former_address != NULL || local->is_private);
+	ctl_plan_write(marker, ctl_address_join(setup->host, setup->udp_port));
+	ctl_setup_plan_secrets(setup);
+	ctl_editor_save(editor);
+	if (connection)
+		examine_server(setup, connection);
+	ctl_patroni_start_at_boot(local);
+	ctl_setup_verify(setup, control);
+	return connection;
+}
+
+/* The port and the socket directory of its files may not be available. */
+static PGconn *
+start_plain_server(const CtlSetup *setup)
+{
+	CtlLocal   *local = setup->local;
+	const char *sockets = ctl_editor_get(ctl_local_editor(local), "unix_socket_directories", DEFAULT_PGSOCKET_DIR);
+	PGconn	   *connection;
+
+	if (!local->cluster)
+	{
+		simple_string_list_append(&local->start_options, psprintf("--port=%d", setup->pg_port));
+		simple_string_list_append(&local->start_options, psprintf("--unix_socket_directories=%s", sockets));
+	}
+	local->former_options = local->start_options;
+	ctl_local_restore_on_failure(local);
+	ctl_local_start(local);
+	connection = ctl_local_connect(local);
+	examine_server(setup, connection);
+	return connection;
+}
+
+static void
+drop_extension(void *local)
+{
+	PGconn	   *connection = ctl_local_connect(local);
+
+	ctl_sql(connection, "SET synchronous_commit = local", NULL);
+	ctl_sql(connection, "DROP EXTENSION pg_leader", NULL);
+	PQfinish(connection);
+}
+
+/* A node without a cluster accepts no writes, so this comes first.  A synchronous standby may be down. */
+static void
+create_extension(const CtlSetup *setup, PGconn *connection)
+{
+	if (ctl_sql_is(ctl_sql(connection, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
+		return;
+	ctl_sql(connection, "SET synchronous_commit = local", NULL);
+	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_extension WHERE extname = 'pg_leader'", NULL)) > 0)
+	{
+		ctl_sql(connection, "ALTER EXTENSION pg_leader UPDATE", NULL);
+
+		/*
+		 * "leave" has moved it into the files, which may have been edited
+		 * since.
+		 */
+		ctl_sql(connection, "SET client_min_messages = warning", NULL);
+		if (!setup->options->force)
+			ctl_sql(connection, SHARED_CONFIG_DROP, NULL);
+	}
+	else
+	{
+		ctl_sql(connection, "CREATE SCHEMA IF NOT EXISTS public", NULL);
+		ctl_sql(connection, "CREATE EXTENSION pg_leader SCHEMA public", NULL);
+		ctl_steps_on_failure(drop_extension, setup->local);
+	}
+}
+
+/* Leaves the server running as a node without a cluster, unless it has created one already. */
+static void
+make_node(const CtlSetup *setup, CtlNewData *new_data, bool is_configured)
+{
+	static const char *const statements[] = {"CREATE EXTENSION pg_leader", NULL};
+	CtlLocal   *local = setup->local;
+
+	ctl_local_restore_on_failure(local);
+	if (!is_configured)
+		ctl_setup_forget_cluster(setup);
+	ctl_plan_apply(local->node_directory);
+	if (new_data)
+		ctl_new_data_initdb(new_data, statements);
+	ctl_steps_set_unfinished("The server may be down, or refuse writes, until \"pg_leaderctl init\" has been run again.\n");
+	ctl_setup_restart(setup);
+}
+
+/* ----------
+ * Creating the cluster
+ * ----------
+ */
+
+/* A primary restarts for it, which may end the session first. */
+static void
+create_cluster(const CtlSetup *setup, PGconn *connection)
+{
+	const char *address = ctl_address_join(setup->host, setup->udp_port);
+
+	ctl_say("creating the cluster, with node %d at %s", setup->node_id, address);
+	if (!ctl_sql_try(connection, "SELECT pg_leader_init($1::text, $2::boolean)", address, setup->options->force ? "t" : "f", NULL) &&
+		PQstatus(connection) == CONNECTION_OK)
+		pg_fatal("could not create the cluster: %s", ctl_answer_error(connection));
+	PQfinish(connection);
+}
+
+/* On the primary.  A password that other nodes may use is not replaced. */
+static void
+prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_password)
+{
+	const PGresult *status = ctl_sql(connection, "SELECT node_count, membership_version,"
+									 " NOT EXISTS (SELECT FROM pg_authid WHERE rolname = '" NODE_ROLE "' AND rolcanlogin) AS lacks_role FROM pg_leader_status", NULL);
+	bool		sets_password = has_new_password || ctl_sql_is(status, "lacks_role") || ctl_sql_integer(status, "node_count") == 1;
+
+	if (ctl_sql_integer(status, "membership_version") == 0)
+	{
+		ctl_say("storing the membership, which replaces pg_leader.cluster");
+		ctl_sql(connection, "SELECT pg_leader_store_membership()", NULL);
+	}
+	for (const char **statement = ctl_access_role_statements(connection, sets_password ? setup->file->password : NULL);
+		 *statement; statement++)
+		ctl_sql(connection, *statement, NULL);
+}
+
+static void
+finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
+{
+	const CtlLocal *local = setup->local;
+	const char *unused = ctl_local_node_file(local, UNUSED_SLOTS_FILE);
+	const PGresult *status = ctl_sql(connection, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL);
+
+	if (ctl_sql_is(status, "is_primary"))
+		prepare_for_joins(setup, connection, has_new_password);
+	ctl_patroni_drop_slots(connection, ctl_file_read(unused, NULL));
+	ctl_file_remove(unused);
+	ctl_setup_end(setup, connection);
+	if (local->is_private)
+		return;
+	ctl_name_store(setup, connection, !setup->is_update);
+
+	if (!setup->is_update)
+		ctl_say("UDP port %d is open for messages that are signed with the cluster's secret", setup->udp_port);
+	if (!setup->is_update && setup->http_address[0] != '\0')
+		ctl_say("%s answers health checks and metrics by HTTP, without a login", setup->http_address);
+	ctl_say("node %d at %s %s", setup->node_id, ctl_address_join(setup->host, setup->udp_port),
+			ctl_sql_is(status, "is_primary") ? "is the primary" : "belongs to a cluster");
+	if (path_is_prefix_of_path(local->data_directory, local->node_directory))
+		pg_log_warning("base backups will contain the secrets in \"%s\"", local->node_directory);
+	ctl_say("\nTo add a node, copy this secret file to its host, and run \"pg_leaderctl join FILE\" there:\n    %s",
+			ctl_local_node_file(local, NODE_JOIN_FILE));
+}
+
+/* A cluster of pg_leader.cluster may not have it, or not in this version. */
+static void
+check_extension(const CtlLocal *local)
+{
+	PGconn	   *connection = ctl_local_connect(local);
+
+	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there", NULL), "is_there"))
+		ctl_fail(NULL, "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.",
+				 "database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION);
+	PQfinish(connection);
+}
+
+#define SELF_QUERY \
+"SELECT n.address, " CTL_IS_PRIMARY ", s.leader_host, s.leader_port," \
+" n.address IS NOT NULL AND s.node_role IS NULL AND s.leader_id IS NULL AS is_lost," \
+" n.address IS NOT NULL AND s.node_role IS NOT NULL AND s.node_count = 1 AND s.membership_version > 0 AS is_alone" \
+" FROM pg_leader_status s LEFT JOIN pg_leader_nodes n ON n.is_self"
+
+/* A standby would stop streaming at the reload. */
+static void
+check_login(const CtlSetup *setup, const PGresult *self)
+{
+	const char *host = ctl_sql_text(self, "leader_host");
+	int			port = ctl_sql_integer(self, "leader_port");
+	PGconn	   *connection;
+	char	   *error;
+
+	if (ctl_sql_is(self, "is_primary") || port == 0 ||
+		(setup->options->tls[0] == '\0' && !ctl_setup_given(setup, "primary_conninfo")))
+		return;
+	if ((connection = ctl_sql_connect(host, port, NULL, NODE_ROLE, setup->file->password, ctl_setup_tls(setup), &error)) == NULL)
+		ctl_join_file_fail_login(ctl_address_join(host, port), ctl_sql_login_failure(), error);
+	PQfinish(connection);
+}
+
+/*
+ * For a node that was set up before, which has to run to tell what it is.  Returns whether it is to
+ * create a cluster.
+ */
+static bool
+plan_node(CtlSetup *setup, PGconn **connection)
+{
+	const CtlEditor *editor = ctl_local_editor(setup->local);
+	const PGresult *self;
+	const char *address;
+	int			port;
+	bool		creates;
+
+	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) || !setup->file->secret)
+		ctl_fail("The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL,
+				 "this server is a witness, or runs pg_leader in another way");
+	ctl_local_start_member(setup->local, setup->ctl->dry_run);
+	check_extension(setup->local);
+	*connection = ctl_setup_await_node(setup);
+	self = ctl_sql(*connection, SELF_QUERY, NULL);
+	address = ctl_sql_text(self, "address");
+	if ((address[0] == '\0' || ctl_sql_is(self, "is_lost")) && !setup->options->force)
+		ctl_fail(NULL, FORCE_HINT, "this node has lost its state file, or was removed from its cluster");
+
+	/* A copy on another host has the address of its original. */
+	if (ctl_sql_is(self, "is_lost") && !ctl_address_is_local(ctl_address_split(address, &port)) &&
+		!ctl_editor_get(editor, "pg_leader.listen_addresses", NULL))
+		address = "";
+	ctl_setup_choose_address(setup, address[0] != '\0' ? address : ctl_address_of_host());
+
+	/* It is alone in its cluster if an earlier run has come that far. */
+	creates = setup->options->force && !ctl_sql_is(self, "is_alone");
+	if (creates)
+	{
+		ctl_force_fail_if(ctl_force_check(setup, *connection));
+		ctl_force_confirm(setup);
+	}
+	else if (pg_strcasecmp(address, ctl_address_join(setup->host, setup->udp_port)) != 0)
+		ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change it.", "this node is set up with address %s", address);
+	else if (!setup->file->password && !ctl_sql_is(self, "is_primary") && !ctl_sql_is(self, "is_alone"))
+		ctl_fail(NULL, "Run the command on the primary, and then \"pg_leaderctl join\" on each other node.",
+				 "this node has no join file, and is not the primary");
+	else
+		ctl_setup_check_networks(setup, *connection);
+
+	if (!setup->file->password)
+		setup->file->password = ctl_hex_random();
+	ctl_http_choose_address(setup, NULL);
+	ctl_setup_update(setup);
+	ctl_setup_verify(setup, NULL);
+	check_login(setup, self);
+	return creates;
+}
+
+static CtlExit
+init(const Ctl *ctl, const CtlJoinFile *secrets)
+{
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlLocal   *local = setup->local;
+	CtlNewData	empty = {.local = local};
+	CtlNewData *new_data = ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) ? NULL : &empty;
+	bool		is_resumed = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE));
+	bool		is_configured = !new_data && ctl_setup_configured_id(local) >= 0;
+	bool		is_plain = !new_data && !is_configured && !ctl_new_data_is_fresh(local);
+	PGconn	   *connection;
+	bool		has_new_password;
+	bool		is_set_up;
+	bool		creates = true;
+
+	if (new_data && !ctl_new_data_has_room(local))
+		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
+	if (ctl_new_data_is_fresh(local) && !is_resumed && (is_configured || ctl_local_is_standby(local)))
+		ctl_fail(NULL, "Run \"pg_leaderctl join\" again.", "this server is an unfinished clone");
+	ctl_local_find_programs(local, local->version);
+	setup->node_id = is_configured ? ctl_setup_configured_id(local) : 0;
+	setup->file = ctl_setup_read_secrets(local);
+	local->is_private = secrets != NULL;
+	if (secrets)
+		*setup->file = *secrets;
+	has_new_password = !setup->file->password;
+	if (setup->options->networks.head)
+		setup->file->networks = setup->options->networks;
+	ctl_setup_choose_tls(setup, NULL);
+
+	/* A restored backup has a node's configuration, but not its secrets. */
+	is_set_up = is_configured && !is_resumed && (setup->file->secret || !setup->options->force);
+	ctl_setup_check_cluster_name(setup, is_set_up ? setup->file->cluster_name : NULL);
+	if (is_set_up && setup->options->force && ctl_force_restored(setup))
+		return CTL_YES;
+	if (is_set_up)
+		creates = plan_node(setup, &connection);
+	else
+		connection = plan_server(setup, new_data, is_configured, is_plain);
+	if (is_set_up)
+		ctl_name_check(setup, connection);
+	if (ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would %s",
+				new_data ? psprintf("create a database in \"%s\", as the first node of a cluster", local->data_directory) :
+				!is_set_up ? "restart the server as the first node of a cluster" :
+				creates ? "make a new cluster from this node" : "only renew the join file, and reload");
+		return CTL_YES;
+	}
+
+	ctl_local_begin_changes(local, "init");
+	if (is_set_up)
+	{
+		ctl_setup_apply_update(setup);
+
+		/*
+		 * A setting with which no session starts could not be corrected by
+		 * another run.
+		 */
+		PQfinish(ctl_local_connect(local));
+	}
+	else
+	{
+		if (is_plain)
+			create_extension(setup, connection = connection ? connection : start_plain_server(setup));
+		PQfinish(connection);
+		make_node(setup, new_data, is_configured);
+		connection = ctl_setup_await_node(setup);
+		creates = PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 0 ||
+			(setup->options->force && !(is_resumed && ctl_sql_is(ctl_sql(connection, SELF_QUERY, NULL), "is_alone")));
+	}
+	if (creates)
+		create_cluster(setup, connection);
+	ctl_steps_keep();
+	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
+	if (creates || PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 1)
+		connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
+	finish(setup, connection, has_new_password);
+	return CTL_YES;
+}
+
+CtlExit
+ctl_commands_init(Ctl *ctl)
+{
+	return init(ctl, NULL);
+}
+
+void
+ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets)
+{
+	(void) init(ctl, secrets);
+}

@@ -1,0 +1,805 @@
+/*-------------------------------------------------------------------------
+ *
+ * join.c
+ *		"pg_leaderctl join": makes a server a node of an existing cluster.
+ *
+ * commands.h describes the course.  plan() changes nothing, and the first change is in apply().
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include "bin/lib/address.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
+#include "bin/server/access.h"
+#include "bin/server/plan.h"
+#include "bin/server/primary.h"
+#include "bin/server/tls.h"
+#include "bin/server/trial.h"
+#include "bin/server/verdict.h"
+#include "bin/setup/commands.h"
+#include "bin/setup/found_data.h"
+#include "bin/setup/http_address.h"
+#include "bin/setup/inherit.h"
+#include "bin/setup/lost_node.h"
+#include "bin/setup/name.h"
+#include "bin/setup/new_data.h"
+#include "bin/setup/patroni.h"
+#include "bin/setup/setup.h"
+#include "common/file_perm.h"
+
+/* ----------
+ * What all steps share
+ * ----------
+ */
+
+/* In the node directory, while an adopted standby may have slots left: its primary_slot_name. */
+#define FORMER_SLOT_FILE	"former_slot"
+
+#define NODES_QUERY \
+"SELECT n.*, p.reachable FROM pg_leader_nodes n JOIN pg_leader_peers p USING (node_id)"
+
+#define DROPS_QUERY \
+"SELECT sum(dropped) AS dropped FROM pg_stat_leader_drops WHERE reason IN ('length', 'magic')"
+
+/* A node drops this datagram, and counts it. */
+#define PROBE				"pg_leaderctl join"
+
+#define LISTEN_INTERVAL_US	100000
+#define DATAGRAM_LIMIT_US	INT64CONST(15000000)
+
+typedef struct Join
+{
+	CtlSetup   *setup;
+	CtlPrimary *primary;
+	const char *role;			/* the wanted one */
+	bool		keeps_role;		/* of a member, whatever the options say */
+	int			replaced_id;	/* -1: none */
+	FoundData	data;
+	CtlNewData	new_data;
+	const PGresult *node;		/* its row of NODES_QUERY; none if it is new */
+	bool		keeps_state;	/* and so its vote */
+	int			udp_socket;		/* -1 while the server has the port */
+	PGconn	   *superuser;		/* at the local server; may be NULL */
+	bool		awaits_third;
+} Join;
+
+static bool
+needs_new_data(const Join *join)
+{
+	return join->data == DATA_NONE || join->data == DATA_UNUSED || join->data == DATA_REPLACED;
+}
+
+static bool
+is_clone(const Join *join)
+{
+	return !join->setup->is_witness && (needs_new_data(join) || join->data == DATA_FRESH);
+}
+
+static PGresult *
+find_node(const Join *join, int node_id)
+{
+	return ctl_sql(join->primary->connection, NODES_QUERY " WHERE node_id = $1::integer", psprintf("%d", node_id), NULL);
+}
+
+/* ----------
+ * Checks
+ * ----------
+ */
+
+/*
+ * A node counts as reachable for some seconds after its last message, so only a further
+ * one shows that it runs.  Without one, those seconds end the wait.
+ */
+static bool
+is_running(const Join *join, const PGresult *node)
+{
+	const PGresult *peer = node;
+	const char *first = NULL;
+
+	while (ctl_sql_is(peer, "reachable"))
+	{
+		if (first != NULL)
+			pg_usleep(LISTEN_INTERVAL_US);
+		peer = ctl_sql(join->primary->connection,
+					   "SELECT reachable, is_self, messages_received FROM pg_leader_peers WHERE node_id = $1::integer",
+					   ctl_sql_text(node, "node_id"), NULL);
+		if (first == NULL)
+			first = ctl_sql_text(peer, "messages_received");
+		if (ctl_sql_is(peer, "is_self") || strcmp(first, ctl_sql_text(peer, "messages_received")) != 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+node_runs(int node_id, const void *join)
+{
+	const PGresult *node = find_node(join, node_id);
+
+	return ctl_sql_is(node, "is_leader") || is_running(join, node);
+}
+
+static const char *
+configured_state_directory(const CtlLocal *local)
+{
+	return ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader");
+}
+
+static bool
+is_configured_as_witness(const CtlLocal *local)
+{
+	return ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false);
+}
+
+/* The row of the node that the local server is configured as, if the cluster has it. */
+static PGresult *
+find_self(const Join *join)
+{
+	const CtlLocal *local = join->setup->local;
+	PGresult   *node = find_node(join, ctl_setup_configured_id(local));
+	int			port;
+	const char *host = ctl_address_split(ctl_sql_text(node, "address"), &port);
+	const char *secret_file = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
+
+	if (PQntuples(node) == 0 || port != ctl_setup_configured_port(local) ||
+		!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) ||
+		!ctl_file_exists(ctl_local_data_file(local, secret_file)))
+		return NULL;
+
+	/* Another cluster may list the same ID and address. */
+	if (ctl_found_state(ctl_local_data_file(local, configured_state_directory(local)), join->primary,
+						ctl_setup_configured_id(local)) == FOUND_OTHER_STATE ||
+		(!is_configured_as_witness(local) && !join->setup->options->replace_data && !ctl_found_same_database(local, join->primary)))
+		return NULL;
+
+	/* On one host, an ordinary clone of a node has all that. */
+	if (!ctl_local_is_running(local) && ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+		!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && is_running(join, node))
+		return NULL;
+	return ctl_address_is_local(host) || ctl_editor_get(ctl_local_editor(local), "pg_leader.listen_addresses", NULL) ? node : NULL;
+}
+
+/* The node is down meanwhile.  If it loses its state, only a leader can give it a vote again. */
+static void
+check_majority_without(const Join *join, int node_id)
+{
+	if (ctl_verdict_ask(join->primary->connection, node_id).lack == READINESS_LACKS_MAJORITY)
+		ctl_fail("Too few other nodes run, so the cluster would have no leader meanwhile.",
+				 "First start, replace or remove the nodes that are down.", "the primary needs this node");
+}
+
+/* A silent node at this very address can only be this one, with its data or state lost. */
+static void
+choose_node(Join *join, const PGresult *self)
+{
+	CtlSetup   *setup = join->setup;
+	int			replaced_id = join->replaced_id;
+	const char *address = ctl_address_join(setup->host, setup->udp_port);
+	const PGresult *node = replaced_id >= 0 ? find_node(join, replaced_id) : self ? self :
+	ctl_sql(join->primary->connection, NODES_QUERY " WHERE lower(n.address) = lower($1)", address, NULL);
+	bool		is_self = self && ctl_sql_integer(self, "node_id") == ctl_sql_integer(node, "node_id");
+
+	if (replaced_id >= 0 && PQntuples(node) == 0)
+		pg_fatal("the cluster has no node %d", replaced_id);
+	if (self && !is_self)
+		pg_fatal("this server is node %d of the cluster already", ctl_sql_integer(self, "node_id"));
+	join->node = node;
+	setup->node_id = PQntuples(node) > 0 ? ctl_sql_integer(node, "node_id") : -1;
+	if (ctl_sql_is(node, "is_leader"))
+		pg_fatal("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address"));
+	if (!is_self && is_running(join, node))
+		ctl_fail(NULL, "Stop its server permanently, and run the command again.", "node %d at %s is still running",
+				 setup->node_id, ctl_sql_text(node, "address"));
+	if (is_self)
+		check_majority_without(join, setup->node_id);
+	else
+		ctl_lost_node_check(setup, join->primary->connection, node_runs, join);
+	join->role = setup->options->role ? setup->options->role : PQntuples(node) > 0 ? ctl_sql_text(node, "wanted_role") :
+		is_configured_as_witness(setup->local) ? "witness" : "voter";
+	if (join->keeps_role && PQntuples(node) > 0)
+		join->role = ctl_sql_text(node, "wanted_role");
+	setup->is_witness = strcmp(join->role, "witness") == 0;
+}
+
+static void
+check_local_server(Join *join, bool is_member)
+{
+	const CtlLocal *local = join->setup->local;
+	const PGresult *status;
+	char	   *error;
+
+	if (ctl_local_is_running(local))
+		join->superuser = ctl_local_try_connect(local, "postgres", &error);
+	ctl_patroni_check_gone(local, join->superuser);
+	status = join->superuser && !is_member ? ctl_sql_try(join->superuser, "SELECT leader_id FROM pg_leader_status", NULL) : NULL;
+	if (status && ctl_sql_text(status, "leader_id")[0] != '\0')
+		ctl_fail(psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")), "Stop that cluster, or remove this node from it.",
+				 "this server is a node of another cluster");
+}
+
+/* Has the leader this node already, at this address and in this role? */
+static bool
+is_entered(const Join *join)
+{
+	return pg_strcasecmp(ctl_sql_text(join->node, "address"), ctl_address_join(join->setup->host, join->setup->udp_port)) == 0 &&
+		strcmp(ctl_sql_text(join->node, "wanted_role"), join->role) == 0;
+}
+
+/*
+ * A member keeps its state, whatever becomes of its data.  As after any clone, its server then
+ * marks the data with a bound, and votes by that (raft_mark_of_replaced()).
+ */
+static void
+check_state(Join *join)
+{
+	CtlSetup   *setup = join->setup;
+	const CtlLocal *local = setup->local;
+	const char *directory = ctl_setup_configured_id(local) >= 0 ? configured_state_directory(local) : setup->state_directory;
+
+	join->keeps_state = is_entered(join) &&
+		ctl_found_state(ctl_local_data_file(local, directory), join->primary, setup->node_id) == FOUND_OWN_STATE;
+	if (join->keeps_state || join->data == DATA_NODE)
+		setup->state_directory = directory;
+}
+
+/* The primary's logical slots would wait for that slot for ever. */
+static void
+check_former_slot(const Join *join, const char *name)
+{
+	if (PQntuples(ctl_sql(join->primary->connection,
+						  "SELECT FROM regexp_split_to_table(current_setting('synchronized_standby_slots', true), '[ ,\"]+') AS name"
+						  " WHERE lower(name) = $1 AND name <> ''", name, NULL)) > 0)
+		ctl_fail("A node uses no slot.  Logical decoding waits for a majority of the nodes instead.",
+				 "Take the slot out of that setting, and reload.",
+				 "synchronized_standby_slots of the primary names replication slot \"%s\" of this standby", name);
+}
+
+static void
+check_data(Join *join, bool is_member)
+{
+	CtlLocal   *local = join->setup->local;
+	int			version = PQserverVersion(join->primary->connection) / 10000;
+
+	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+		ctl_local_find_programs(local, local->version);
+	join->data = ctl_found_data(join->setup, join->primary, is_member);
+	if (local->cluster && local->version != version)
+		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster, version);
+	if (join->data != DATA_NODE)
+		ctl_local_find_programs(local, version);
+}
+
+static int64
+datagram_deadline(const CtlSetup *setup)
+{
+	return ctl_clock_now_us() + (setup->ctl->timeout_us >= 0 ? Min(setup->ctl->timeout_us, DATAGRAM_LIMIT_US) : DATAGRAM_LIMIT_US);
+}
+
+/* Fails unless datagrams of that socket reach the primary. */
+static void
+check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
+{
+	const char *address = ctl_sql_text(ctl_sql(primary->connection, "SELECT address FROM pg_leader_nodes WHERE is_self", NULL), "address");
+	const char *before = ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped");
+	int64		end_us = datagram_deadline(setup);
+
+	do
+	{
+		if (ctl_clock_now_us() >= end_us)
+			ctl_fail("Datagrams from this host do not arrive there.", "Open the UDP ports of all nodes in the firewalls between them.",
+					 "UDP port %s of the primary is closed", address);
+		ctl_address_send(fd, address, PROBE);
+		ctl_steps_pause();
+	} while (strcmp(before, ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped")) == 0);
+}
+
+/* The other way round.  The leader calls each of its nodes. */
+static void
+check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd)
+{
+	struct pollfd awaited = {.fd = fd,.events = POLLIN};
+
+	if (poll(&awaited, 1, (int) ((datagram_deadline(setup) - ctl_clock_now_us()) / 1000) + 1) == 0)
+		ctl_fail(psprintf("No datagram of server %s arrives here.", primary->name),
+				 "Open the UDP ports of all nodes in the firewalls between them, or name another address with --address.",
+				 "UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port));
+}
+
+/* ----------
+ * The plan
+ * ----------
+ */
+
+/* Returns the future pg_control. */
+static const char *
+plan_new_data(Join *join)
+{
+	const CtlSetup *setup = join->setup;
+	const CtlLocal *local = setup->local;
+	CtlNewData *data = &join->new_data;
+
+	/* A host that was in use has chosen its modes. */
+	if (is_clone(join) && join->data != DATA_REPLACED &&
+		strtol(ctl_primary_show(join->primary, "data_directory_mode"), NULL, 8) == PG_DIR_MODE_GROUP)
+		SetDataDirectoryCreatePerm(PG_DIR_MODE_GROUP);
+	data->local = local;
+	if (join->data != DATA_NONE)
+	{
+		data->former = ctl_former_data_plan(local, join->keeps_state ? ctl_local_data_file(local, setup->state_directory) : NULL);
+		ctl_say_detail("rename \"%s\" to \"%s\"", local->data_directory, ctl_former_data_path(data->former));
+		if (!data->keeps_files && ctl_path_below(local->data_directory, local->log_file))
+			setup->local->log_file = ctl_local_node_file(local, "server.log");
+		ctl_new_data_plan_host_files(data, ctl_setup_tls(setup));
+	}
+	if (setup->is_witness)
+		return ctl_new_data_plan_initdb(data);
+	data->of_source = ctl_inherit_files_of_source(local, join->primary);
+	return ctl_new_data_plan_clone(data, setup->options, join->primary);
+}
+
+/* Has the user put another node's backup here?  It comes with that node's settings. */
+static bool
+is_copy_of_other(const Join *join)
+{
+	const CtlLocal *local = join->setup->local;
+
+	return ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
+		(join->data == DATA_STANDBY || (join->data == DATA_NODE && !local->configured_node_directory)) &&
+		(PQntuples(join->node) == 0 || ctl_setup_configured_id(local) != join->setup->node_id);
+}
+
+static void
+plan_settings(const Join *join, bool inherits_all)
+{
+	const CtlSetup *setup = join->setup;
+	CtlEditor  *editor = inherits_all ? ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
+	const char *workers = ctl_primary_get(join->primary, "setting", "max_worker_processes");
+	const char *unshared = ctl_primary_get(join->primary, "own", "max_worker_processes");
+	long		of_primary = workers ? strtol(workers, NULL, 10) : -1;
+	int			before;
+
+	if (join->data != DATA_UNUSED && !inherits_all)
+		ctl_setup_keep_command_line(setup->local, editor, join->superuser);
+	if (is_copy_of_other(join))
+	{
+		ctl_editor_unset(editor, "pg_leader.tags");
+		ctl_editor_unset(editor, "pg_leader.priority");
+	}
+	ctl_inherit_cluster_settings(setup, join->primary, editor);
+	ctl_patroni_configure(setup->local, editor);
+	before = ctl_editor_get_integer(editor, "max_worker_processes", 0);
+	ctl_setup_configure(setup, editor);
+
+	/* The primary's number includes the workers of pg_leader already. */
+	if (workers && !setup->is_witness && !ctl_setup_given(setup, "max_worker_processes") &&
+		(before == of_primary || ctl_editor_get_integer(editor, "max_worker_processes", 0) < of_primary))
+		ctl_editor_set_in(editor, ctl_path(setup->local->config_directory, OWN_CONFIG_FILE), "max_worker_processes",
+						  unshared ? unshared : workers, 0);
+	ctl_editor_save(editor);
+}
+
+static void
+plan_adoption(const Join *join)
+{
+	const CtlLocal *local = join->setup->local;
+	const char *slot = ctl_editor_get(ctl_local_editor(local), "primary_slot_name", "");
+
+	check_former_slot(join, slot);
+	if (!ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE)))
+		ctl_plan_write(ctl_local_node_file(local, FORMER_SLOT_FILE), slot);
+}
+
+/* The configuration of data from elsewhere describes another server. */
+static bool
+has_own_configuration(const Join *join)
+{
+	const CtlLocal *local = join->setup->local;
+
+	if (is_configured_as_witness(local) != join->setup->is_witness)
+		return false;
+	return join->data == DATA_UNUSED || join->keeps_state ||
+		(local->configured_node_directory && ctl_found_same_database(local, join->primary));
+}
+
+static void
+plan(Join *join, const PGresult *self)
+{
+	CtlSetup   *setup = join->setup;
+	const CtlLocal *local = setup->local;
+	bool		holds_port = ctl_local_is_running(local) && ctl_setup_configured_port(local) == setup->udp_port;
+	const char *control = NULL;
+
+	choose_node(join, self);
+	ctl_http_choose_address(setup, join->primary);
+	check_data(join, self != NULL);
+	check_state(join);
+	join->udp_socket = holds_port ? -1 : ctl_address_bind(setup->host, setup->udp_port, true);
+	if (!holds_port)
+		check_sending(join->primary, setup, join->udp_socket);
+
+	/* The leader has the last word on a new ID. */
+	if (setup->node_id < 0)
+		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, "SELECT least(max(node_id) + 1, 127) AS id FROM pg_leader_nodes", NULL), "id");
+
+	/* A member's files stay as they are, as in any other clone. */
+	join->new_data.keeps_files = has_own_configuration(join);
+	join->new_data.takes_files = !(self && join->new_data.keeps_files && join->keeps_state);
+	ctl_plan_write(ctl_local_node_file(local, JOINING_FILE), "");
+	ctl_setup_plan_secrets(setup);
+	if (!needs_new_data(join) || setup->is_witness)
+		ctl_new_data_check_places(local, setup->options);
+	if (needs_new_data(join))
+		control = plan_new_data(join);
+	if (join->data == DATA_STANDBY)
+		plan_adoption(join);
+	if (join->data == DATA_STANDBY || (join->data == DATA_FRESH && is_clone(join)))
+		ctl_plan_write(ctl_local_data_file(local, JOIN_VERIFIED_FILE), "");
+	plan_settings(join, is_clone(join) && join->new_data.takes_files);
+	ctl_patroni_start_at_boot(local);
+	ctl_setup_verify(setup, control);
+}
+
+/* ----------
+ * The changes
+ * ----------
+ */
+
+static char *
+describe_membership(int node_id)
+{
+	return psprintf("Node %d stays in the membership, and the primary keeps WAL for it.\n"
+					"Run the command again, or remove the node with \"pg_leaderctl remove %d\" on the primary.\n",
+					node_id, node_id);
+}
+
+static PGresult *
+alter_node(const Join *join, const char *address, const char *role, bool may_fail)
+{
+	return (may_fail ? ctl_sql_try : ctl_sql) (join->primary->connection, "SELECT pg_leader_alter_node($1::integer, $2::text, $3::text)",
+											   psprintf("%d", join->setup->node_id), address, role, NULL);
+}
+
+/* The primary may be gone, which must not keep this server from running as before. */
+static void
+leave_membership(void *argument)
+{
+	const Join *join = argument;
+
+	if (PQntuples(join->node) > 0 ?
+		!alter_node(join, ctl_sql_text(join->node, "address"), ctl_sql_text(join->node, "wanted_role"), true) :
+		!ctl_sql_try(join->primary->connection, "SELECT pg_leader_remove_node($1::integer)", psprintf("%d", join->setup->node_id), NULL))
+		fputs(describe_membership(join->setup->node_id), stderr);
+	ctl_steps_set_unfinished("Run \"pg_leaderctl join\" again to finish.\n");
+}
+
+static void
+enter_membership(Join *join)
+{
+	CtlSetup   *setup = join->setup;
+	const char *address = ctl_address_join(setup->host, setup->udp_port);
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+
+	if (PQntuples(join->node) == 0)
+	{
+		ctl_steps_set_unfinished("If \"pg_leaderctl nodes\" shows this node, the primary keeps WAL for it until it joins or is removed.\n");
+		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, "SELECT pg_leader_add_node($1::text, $2::text) AS node_id",
+												 address, join->role, NULL), "node_id");
+		ctl_editor_set(editor, "pg_leader.node_id", psprintf("%d", setup->node_id));
+		ctl_editor_save(editor);
+	}
+	else if (!is_entered(join))
+		(void) alter_node(join, address, join->role, false);
+	if (!is_entered(join))
+		ctl_steps_on_failure(leave_membership, join);
+	ctl_steps_set_unfinished(describe_membership(setup->node_id));
+	ctl_say("this server is node %d, at %s", setup->node_id, address);
+}
+
+static void
+make_data(Join *join)
+{
+	const CtlSetup *setup = join->setup;
+	SimpleStringList statements = {0};
+
+	if (!setup->is_witness)
+	{
+		ctl_new_data_clone(&join->new_data, join->primary, ctl_setup_tls(setup));
+		return;
+	}
+
+	/* Once it runs, a witness refuses writes. */
+	simple_string_list_append(&statements, "CREATE EXTENSION pg_leader");
+	for (const char **statement = ctl_access_role_statements(join->primary->connection, setup->file->password); *statement; statement++)
+		simple_string_list_append(&statements, *statement);
+	ctl_new_data_initdb(&join->new_data, ctl_program_arguments(&statements));
+}
+
+static void
+release_port(void *argument)
+{
+	Join	   *join = argument;
+
+	if (join->udp_socket >= 0)
+		close(join->udp_socket);
+	join->udp_socket = -1;
+}
+
+/* "init" has raised max_worker_processes.  With less, a standby only pauses while it runs, but does not start. */
+static void
+keep_standby_startable(void *argument)
+{
+	CtlLocal   *local = argument;
+	CtlEditor  *editor;
+
+	ctl_plan_discard();
+	editor = ctl_local_editor(local);
+	if (ctl_local_is_running(local) || !ctl_setup_raise_limits(local, NULL, editor, ctl_local_data_file(local, "postgresql.auto.conf")))
+		return;
+	pg_log_warning("postgresql.auto.conf keeps the primary's limits, without which this standby would not start");
+	ctl_editor_save(editor);
+	ctl_plan_apply(NULL);
+}
+
+/* A standby that is adopted goes on until the last moment. */
+static void
+apply(Join *join)
+{
+	CtlSetup   *setup = join->setup;
+	CtlLocal   *local = setup->local;
+
+	ctl_local_begin_changes(local, "join");
+	ctl_local_restore_on_failure(local);
+	if (join->data == DATA_STANDBY && ctl_local_is_running(local))
+		ctl_steps_on_failure(keep_standby_startable, local);
+	ctl_steps_on_failure(release_port, join);
+	if (join->udp_socket < 0 || join->data != DATA_STANDBY)
+		ctl_local_stop(local);
+	if (join->udp_socket < 0)
+	{
+		join->udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
+		if (!join->keeps_state)
+			check_sending(join->primary, setup, join->udp_socket);
+	}
+	ctl_plan_apply(local->node_directory);
+	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
+	if (!join->keeps_state)
+		ctl_setup_forget_cluster(setup);
+	enter_membership(join);
+	if (!join->keeps_state)
+		check_receiving(join->primary, setup, join->udp_socket);
+	release_port(join);
+	if (needs_new_data(join))
+		make_data(join);
+	ctl_plan_apply(NULL);
+
+	/*
+	 * A node that has run with a new state must never return to its former
+	 * one.
+	 */
+	if (join->data == DATA_NODE)
+		ctl_steps_keep();
+}
+
+/* ----------
+ * Waiting for the role
+ * ----------
+ */
+
+/* The other nodes that are reachable, and are about to count for majorities. */
+#define RISING_QUERY \
+"SELECT count(*) FILTER (WHERE role <> 'replica') AS counting," \
+" count(*) FILTER (WHERE role = 'replica' AND wanted_role <> 'replica' AND reachable AND node_id <> $1::integer) AS rising" \
+" FROM (" NODES_QUERY ") AS nodes"
+
+/* The third node also waits for the second, so that the cluster can fail over afterwards. */
+static bool
+has_role(const PGresult *status, void *about)
+{
+	Join	   *join = about;
+	const char *role = ctl_sql_text(status, "node_role");
+	const char *state = ctl_sql_text(status, "server_state");
+	const PGresult *others;
+
+	if (ctl_sql_text(status, "leader_id")[0] == '\0' ||
+		(!join->setup->is_witness && strcmp(state, "streaming") != 0 && strcmp(state, "primary") != 0))
+		return false;
+	others = ctl_sql_try(join->primary->connection, RISING_QUERY, psprintf("%d", join->setup->node_id), NULL);
+	if (strcmp(role, join->role) == 0)
+		return !others || ctl_sql_integer(others, "counting") != 2 || ctl_sql_integer(others, "rising") == 0;
+	join->awaits_third = strcmp(role, "replica") == 0 && ctl_sql_integer(status, "min_copies") == 1 && others &&
+		ctl_sql_integer(others, "counting") == 1 && ctl_sql_integer(others, "rising") == 0;
+	return join->awaits_third;
+}
+
+static void
+drop_former_slots(const Join *join, PGconn *connection)
+{
+	const CtlLocal *local = join->setup->local;
+	const char *path = ctl_local_node_file(local, FORMER_SLOT_FILE);
+	const char *name = ctl_file_read(path, NULL);
+	const PGresult *dropped;
+
+	if (!name)
+		return;
+	ctl_patroni_drop_slots(connection, ctl_patroni_find_slots(local, connection));
+	dropped = ctl_sql_try(join->primary->connection, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+						  " WHERE slot_name = $1 AND slot_type = 'physical' AND NOT temporary", name, NULL);
+	if (dropped && PQntuples(dropped) > 0)
+		ctl_say("dropped replication slot \"%s\" on the primary", name);
+	else if (name[0] != '\0')
+		pg_log_warning("replication slot \"%s\" was not dropped, and retains WAL on the server that has it", name);
+	ctl_file_remove(path);
+}
+
+/* ----------
+ * The command
+ * ----------
+ */
+
+/* TLS may have been turned on since the join file was written.  Then nothing counts that was learned without it. */
+static void
+find_primary(Join *join)
+{
+	CtlSetup   *setup = join->setup;
+	const char *of_primary;
+	const char *tried;
+
+	ctl_setup_choose_tls(setup, setup->file->tls);
+	tried = setup->file->tls;
+	join->primary = ctl_primary_find_for_join(setup->ctl, setup->file, ctl_setup_tls(setup));
+	of_primary = ctl_primary_get(join->primary, "setting", "primary_conninfo");
+	ctl_setup_choose_tls(setup, ctl_tls_merge(of_primary ? of_primary : "", tried));
+	if (strcmp(tried, setup->file->tls) != 0)
+	{
+		CtlJoinFile direct = *setup->file;
+
+		direct.servers.head = direct.servers.tail = NULL;
+		simple_string_list_append(&direct.servers, join->primary->name);
+		PQfinish(join->primary->connection);
+		join->primary = ctl_primary_find_for_join(setup->ctl, &direct, ctl_setup_tls(setup));
+	}
+	ctl_say("the primary is %s", join->primary->name);
+	simple_string_list_append(&setup->file->servers, join->primary->name);
+}
+
+static bool
+is_unfinished(const CtlLocal *local)
+{
+	return ctl_new_data_is_fresh(local) || ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)) ||
+		ctl_file_exists(ctl_local_data_file(local, JOIN_VERIFIED_FILE));
+}
+
+/* After an interruption, the server may have been started, and have become a node that others count on. */
+static bool
+is_set_up(const Join *join, const PGresult *self)
+{
+	const CtlSetup *setup = join->setup;
+
+	return self && (!setup->options->replace_data || ctl_new_data_is_fresh(setup->local)) &&
+		strcmp(ctl_sql_text(self, "address"), ctl_address_join(setup->host, setup->udp_port)) == 0 &&
+		(join->replaced_id < 0 || join->replaced_id == ctl_sql_integer(self, "node_id")) &&
+		(!is_unfinished(setup->local) || (ctl_local_is_running(setup->local) && is_running(join, self)));
+}
+
+static void
+plan_update(Join *join, const PGresult *self)
+{
+	CtlSetup   *setup = join->setup;
+	CtlLocal   *local = setup->local;
+
+	setup->node_id = ctl_sql_integer(self, "node_id");
+	setup->is_witness = is_configured_as_witness(local);
+	setup->state_directory = configured_state_directory(local);
+	join->role = ctl_sql_text(self, "wanted_role");
+	if (setup->options->role && strcmp(setup->options->role, join->role) != 0)
+		ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change its role.", "this server is node %d already, as a %s", setup->node_id, join->role);
+	ctl_say("this server is node %d already", setup->node_id);
+	ctl_local_find_programs(local, local->version);
+	ctl_new_data_check_places(local, setup->options);
+	ctl_http_choose_address(setup, NULL);
+	ctl_setup_update(setup);
+	if (is_unfinished(local))
+	{
+		plan_settings(join, false);
+		ctl_patroni_start_at_boot(local);
+	}
+	ctl_setup_verify(setup, NULL);
+}
+
+CtlExit
+ctl_commands_join(Ctl *ctl)
+{
+	/* Before the change of user and directory. */
+	CtlJoinFile *file = ctl_join_file_read(ctl->local->join_file);
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+	CtlLocal   *local = setup->local;
+	Join		join = {.setup = setup,.replaced_id = ctl->local->replaced_id};
+	const PGresult *self;
+	PGconn	   *connection;
+
+	setup->file = file;
+	if (setup->options->networks.head)
+		file->networks = setup->options->networks;
+	ctl_setup_check_cluster_name(setup, file->cluster_name);
+	find_primary(&join);
+	if (ctl->local->replaced_name && (join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name)) < 0)
+		pg_fatal("the cluster has no node \"%s\"", ctl->local->replaced_name);
+	self = find_self(&join);
+	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") : ctl_address_of_socket(PQsocket(join.primary->connection)));
+	check_local_server(&join, self != NULL);
+	if (is_set_up(&join, self))
+		plan_update(&join, self);
+	else
+	{
+		ctl_local_check_stop(local);
+		plan(&join, self);
+	}
+	ctl_setup_check_networks(setup, join.primary->connection);
+	ctl_name_check(setup, join.primary->connection);
+	PQfinish(join.superuser);
+	if (ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, the server would %s",
+				setup->is_update ? "reload its configuration" :
+				psprintf("join at %s as a %s, with %s", ctl_address_join(setup->host, setup->udp_port), join.role,
+						 !needs_new_data(&join) ? "its own data" : setup->is_witness ? "an empty database" : "a clone of the primary"));
+		return CTL_YES;
+	}
+
+	if (setup->is_update)
+	{
+		ctl_local_begin_changes(local, "join");
+		ctl_setup_apply_update(setup);
+		ctl_local_start(local);
+	}
+	else
+	{
+		apply(&join);
+		ctl_setup_restart(setup);
+	}
+
+	/* The node may vote and confirm commits at any moment. */
+	ctl_steps_keep();
+	ctl_new_data_end(local);
+	ctl_file_remove(ctl_local_node_file(local, JOINING_FILE));
+
+	connection = ctl_setup_await(setup, true, psprintf("become a %s", join.role), has_role, &join);
+	drop_former_slots(&join, connection);
+	if (!join.awaits_third)
+		ctl_setup_await_peers(connection);
+	ctl_setup_end(setup, connection);
+	ctl_name_store(setup, connection, !setup->is_update && !self && !is_entered(&join));
+	if (join.awaits_third)
+		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",
+				setup->node_id, join.role);
+	else
+		ctl_say("node %d has joined as a %s", setup->node_id, join.role);
+	return CTL_YES;
+}
+
+/* The node cannot have voted before JOINING_FILE is gone, so the cluster never needs one that needs a primary. */
+void
+ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument)
+{
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+	Join		join = {.setup = setup,.replaced_id = -1,.keeps_role = true};
+
+	setup->file = file;
+	ctl_setup_check_cluster_name(setup, file->cluster_name);
+	find_primary(&join);
+	found(argument);
+	ctl_setup_choose_address(setup, ctl->local->address);
+	plan(&join, find_self(&join));
+	apply(&join);
+	setup->admission = NULL;
+	ctl_setup_end(setup, NULL);
+	ctl_new_data_end(setup->local);
+	ctl_file_remove(ctl_local_node_file(setup->local, JOINING_FILE));
+}

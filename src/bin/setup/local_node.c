@@ -1,0 +1,404 @@
+/*-------------------------------------------------------------------------
+ *
+ * local_node.c
+ *		Lets a command that is given no server use the node of this host.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "bin/cluster/members.h"
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/user.h"
+#include "bin/process/child.h"
+#include "bin/server/tls.h"
+#include "bin/setup/local_node.h"
+#include "bin/setup/setup.h"
+#include "common/logging.h"
+#include "common/member_layout.h"
+#include "utils/pidfile.h"
+
+/* For the child, at least. */
+#define PATIENCE_MS		3000
+
+/* What the child reports. */
+typedef struct HostNode
+{
+	uid_t		owner;
+	int			node_id;		/* -1: the server runs without pg_leader */
+	int			port;
+	bool		is_running;
+	char		data_directory[MAXPGPATH];
+	char		secret_file[MAXPGPATH];
+	char		host[MAXPGPATH];	/* usually a socket directory */
+	char		address[MAXPGPATH]; /* the host, for other nodes */
+	char		login[8 * MAXPGPATH];
+	char		servers[8 * MAXPGPATH]; /* each followed by a blank */
+} HostNode;
+
+/* ----------
+ * The child
+ * ----------
+ */
+
+static void
+note_server(HostNode *node, const char *server)
+{
+	if (strlen(node->servers) + strlen(server) + 1 < sizeof(node->servers))
+		strlcat(node->servers, psprintf("%s ", server), sizeof(node->servers));
+}
+
+/* The list may be outdated or damaged, but it only says whom to ask. */
+static void
+note_members(HostNode *node, const CtlLocal *local, int file)
+{
+	const char *directory = ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader"));
+	size_t		length = 0;
+	const uint8 *bytes = (uint8 *) ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, file), &length);
+	size_t		at = MEMBER_LIST_HEADER_SIZE;
+	int			own_udp_port = ctl_setup_configured_port(local);
+
+	for (int id = 0; bytes && at + MEMBER_FIXED_SIZE <= length && id < bytes[MEMBER_LIST_AT_COUNT]; id++)
+	{
+		const uint8 *member = bytes + at;
+		int			port = ctl_members_infer_port(member[MEMBER_AT_PORT] | member[MEMBER_AT_PORT + 1] << 8, own_udp_port, node->port);
+
+		if (member[MEMBER_AT_ROLE] != 0 && id != node->node_id && port > 0)
+			note_server(node, ctl_address_join(pnstrdup((const char *) member + MEMBER_FIXED_SIZE, member[MEMBER_AT_HOST_LENGTH]), port));
+		at += MEMBER_FIXED_SIZE + member[MEMBER_AT_HOST_LENGTH];
+	}
+}
+
+static void
+describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
+{
+	bool		is_root = geteuid() == 0;
+	const CtlLocal *local = ctl_local_find_to_read(options);
+	const CtlEditor *editor = ctl_local_editor(local);
+	const CtlJoinFile *file = ctl_setup_read_secrets(local);
+	const char *tls = ctl_editor_get_boolean(editor, "pg_leader.witness", false) ? file->tls : ctl_editor_get(editor, "primary_conninfo", NULL);
+	int			port;
+
+	node->node_id = ctl_setup_configured_id(local);
+	node->port = ctl_local_port(local);
+	if (!is_named && !ctl_editor_is_preloaded(editor) && ctl_file_exists(ctl_path(local->config_directory, "postgresql.conf")))
+		return;
+	if (node->node_id < 0 || !file->password || !file->servers.head)
+		pg_fatal("the server in \"%s\" has not been set up by \"init\" or \"join\"", local->data_directory);
+	tls = ctl_tls_resolve(ctl_tls_override("", tls ? tls : ""), local->data_directory, local->data_directory);
+
+	/* That names a library, which root must not load for another user. */
+	if (is_root && strchr(ctl_conninfo_get(tls, "sslkey"), ':'))
+		pg_fatal("only the server's owner can use the OpenSSL engine of its sslkey");
+	node->owner = geteuid();
+	node->is_running = ctl_local_is_running(local);
+	strlcpy(node->data_directory, local->data_directory, sizeof(node->data_directory));
+	strlcpy(node->secret_file, ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.secret_file", "")),
+			sizeof(node->secret_file));
+	strlcpy(node->host, ctl_local_host(local), sizeof(node->host));
+	strlcpy(node->address, ctl_address_split(file->servers.head->val, &port), sizeof(node->address));
+	if (strlcpy(node->login, ctl_conninfo_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
+				sizeof(node->login)) >= sizeof(node->login))
+		pg_fatal("primary_conninfo is too long");
+	if (!node->is_running)
+	{
+		char	   *directories = pg_strdup(ctl_editor_get(editor, "unix_socket_directories", DEFAULT_PGSOCKET_DIR));
+
+		strlcpy(node->host, directories[0] == '/' ? strsep(&directories, ",") : node->address, sizeof(node->host));
+	}
+	for (const SimpleStringListCell *cell = file->servers.head->next; cell; cell = cell->next)
+		note_server(node, cell->val);
+	note_members(node, local, 0);
+	note_members(node, local, 1);
+}
+
+/* NULL if the caller cannot use it.  A disk that hangs does not hold the command up. */
+static HostNode *
+examine(const Ctl *ctl, const CtlLocalOptions *options, bool is_named)
+{
+	HostNode   *node = pg_malloc0(sizeof(HostNode));
+	struct pollfd answer = {.events = POLLIN};
+	size_t		length = 0;
+	ssize_t		more = 1;
+	int			ends[2];
+	pid_t		child;
+
+	if (pipe(ends) != 0 || (child = ctl_child_fork(SIGKILL)) < 0)
+		pg_fatal("could not start a process: %m");
+	if (child == 0)
+	{
+		if (!is_named)
+			(void) dup2(open("/dev/null", O_WRONLY), STDERR_FILENO);
+		describe(options, is_named, node);
+		_exit(write(ends[1], node, sizeof(*node)) == sizeof(*node) ? 0 : 1);
+	}
+	close(ends[1]);
+	answer.fd = ends[0];
+	while (more > 0 && poll(&answer, 1, (int) Max(ctl->limit_us / 1000, PATIENCE_MS)) > 0)
+	{
+		more = read(ends[0], (char *) node + length, sizeof(*node) - length);
+		length += Max(more, 0);
+	}
+	close(ends[0]);
+	ctl_child_give_up(child);
+	if (length == sizeof(*node))
+		return node;
+	pg_free(node);
+	return NULL;
+}
+
+/* ----------
+ * Which node
+ * ----------
+ */
+
+/* Its port and socket must be those that the user has chosen, if any. */
+static HostNode *
+try_directory(const Ctl *ctl, const char *directory)
+{
+	const CtlServers *servers = ctl->servers;
+	CtlLocalOptions options = {.directory = directory};
+	HostNode   *node = directory && directory[0] != '\0' ? examine(ctl, &options, false) : NULL;
+
+	if (!node || node->node_id < 0 || ((servers->has_host || servers->has_port) && node->port != strtol(servers->list->port, NULL, 10)))
+		return NULL;
+	return !servers->has_host || strcmp(node->host, servers->list->host) == 0 ? node : NULL;
+}
+
+/* The data directory that the lock file of a socket names; or NULL. */
+static char *
+read_socket_lock(const char *path)
+{
+	char	   *rest = pg_malloc0(2 * MAXPGPATH + 1);
+	char	   *line = NULL;
+	int			fd = open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW);
+
+	if (fd < 0)
+		return NULL;
+	if (read(fd, rest, 2 * MAXPGPATH) > 0)
+	{
+		for (int number = 0; number < LOCK_FILE_LINE_DATA_DIR; number++)
+			line = strsep(&rest, "\n");
+	}
+	close(fd);
+	return line;
+}
+
+/* The data directories of Debian's clusters, and of the servers with a socket in that directory. */
+static SimpleStringList
+list_directories(const char *sockets)
+{
+	SimpleStringList directories = ctl_local_list_debian();
+
+	for (char **name = ctl_directory_list(sockets); *name; name++)
+	{
+		const char *directory = fnmatch(".s.PGSQL.*.lock", *name, 0) == 0 ? read_socket_lock(ctl_path(sockets, *name)) : NULL;
+
+		if (directory)
+			simple_string_list_append(&directories, directory);
+	}
+	return directories;
+}
+
+static HostNode *
+find_only_node(const Ctl *ctl)
+{
+	SimpleStringList directories = list_directories(ctl->servers->list->host);
+	HostNode   *found = NULL;
+
+	for (const SimpleStringListCell *cell = directories.head; cell; cell = cell->next)
+	{
+		HostNode   *node = try_directory(ctl, cell->val);
+
+		if (node && found && strcmp(node->data_directory, found->data_directory) != 0)
+		{
+			pg_log_warning("this host has several nodes");
+			pg_log_warning_hint("Choose one with -D, --cluster or -p.");
+			return NULL;
+		}
+		found = node ? node : found;
+	}
+	return found;
+}
+
+/* By a server that was killed.  One that only hangs is still the one that the user means. */
+static bool
+is_left_over(const CtlServer *server)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	int			fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0);
+	bool		is_refused;
+
+	if (fd < 0)
+		return false;
+	snprintf(address.sun_path, sizeof(address.sun_path), "%s/.s.PGSQL.%s", server->host, server->port);
+	is_refused = connect(fd, (struct sockaddr *) &address, sizeof(address)) != 0 && (errno == ECONNREFUSED || errno == ENOENT);
+	close(fd);
+	return is_refused;
+}
+
+static HostNode *
+find_node(const Ctl *ctl)
+{
+	const CtlServer *server = ctl->servers->list;
+	const char *lock;
+	HostNode   *node;
+
+	if (ctl->local->directory || ctl->local->cluster)
+	{
+		if (!(node = examine(ctl, ctl->local, true)))
+			exit(CTL_USAGE);
+		return node;
+	}
+	if (ctl->count > 1 || server->hostaddr || server->host[0] != '/')
+		return NULL;
+	lock = psprintf("%s/.s.PGSQL.%s.lock", server->host, server->port);
+
+	/*
+	 * Debian creates a server at the default port, which may have been left
+	 * beside the node.
+	 */
+	if (access(lock, F_OK) == 0)
+	{
+		CtlLocalOptions options = {.directory = read_socket_lock(lock)};
+
+		node = options.directory ? examine(ctl, &options, false) : NULL;
+		if (!node || node->port != strtol(server->port, NULL, 10))
+		{
+			if (!is_left_over(server))
+				return NULL;
+		}
+		else if (node->node_id >= 0)
+		{
+			strlcpy(node->host, server->host, sizeof(node->host));
+			return node;
+		}
+	}
+	node = try_directory(ctl, getenv("PGDATA"));
+	return node ? node : find_only_node(ctl);
+}
+
+static CtlServer *
+make_route(const char *host, const HostNode *node, const char *login, uid_t user, const CtlServer *next)
+{
+	CtlServer  *route = ctl_servers_make(host, psprintf("%d", node->port));
+
+	route->node_id = node->node_id;
+	route->login = login;
+	route->user = user;
+	route->route = next;
+	return route;
+}
+
+SimpleStringList
+ctl_local_node_find(Ctl *ctl)
+{
+	CtlServers *servers = ctl->servers;
+	HostNode   *node = find_node(ctl);
+	const char *database = servers->has_database ? NULL : "dbname=postgres";
+	CtlServer  *routes = NULL;
+	SimpleStringList others = {0};
+
+	if (!node)
+		return others;
+	ctl->node_login = node->login;
+	ctl->node_user = geteuid() == 0 ? node->owner : 0;
+
+	/*
+	 * The last to be tried comes first.  A superuser may need a password that
+	 * nobody has stored.
+	 */
+	if (!servers->has_user && !servers->has_database)
+	{
+		routes = make_route(node->address, node, node->login, ctl->node_user, NULL);
+		routes->identity = psprintf("pg_leader_node_id() = %d", node->node_id);
+	}
+
+	/*
+	 * Data from elsewhere, or a witness of version 0.4, has a superuser with
+	 * the owner's name.
+	 */
+	if (!servers->has_user && ctl_user_chosen_role())
+		routes = make_route(node->host, node,
+							ctl_conninfo_add(database ? database : "", "user", ctl_user_find(node->owner)->pw_name),
+							ctl->node_user, routes);
+	if (ctl->node_user != 0)
+		routes = make_route(node->host, node, database, servers->has_user ? ctl->node_user : 0, routes);
+	routes = make_route(node->host, node, database, servers->has_user ? 0 : ctl->node_user, routes);
+	servers->list = make_route(node->host, node, NULL, 0, routes);
+	servers->count = ctl->count = 1;
+	ctl->nodes->server = servers->list;
+	ctl->local_node = ctl->nodes;
+
+	for (char *rest = node->servers; rest && *rest != '\0';)
+	{
+		const char *server = strsep(&rest, " ");
+
+		if (!simple_string_list_member(&others, server))
+			simple_string_list_append(&others, server);
+	}
+	return others;
+}
+
+void
+ctl_local_node_find_members(Ctl *ctl, SimpleStringList others)
+{
+	if (ctl_members_find(ctl) || !others.head || ctl->nodes->state == CTL_ANSWERED)
+		return;
+	for (const SimpleStringListCell *cell = others.head; cell; cell = cell->next)
+	{
+		int			port;
+		const char *host = ctl_address_split(cell->val, &port);
+
+		(void) ctl_members_add_server(ctl, host, port);
+	}
+	(void) ctl_members_find(ctl);
+}
+
+static bool
+is_same_file(const char *one, const char *other)
+{
+	struct stat of_one;
+	struct stat of_other;
+
+	return stat(one, &of_one) == 0 && stat(other, &of_other) == 0 &&
+		of_one.st_dev == of_other.st_dev && of_one.st_ino == of_other.st_ino;
+}
+
+const char *
+ctl_local_node_find_user_of(const Ctl *ctl, const char *secret_file)
+{
+	const char *sockets = ctl->servers->list->host;
+	SimpleStringList directories = list_directories(sockets && sockets[0] == '/' ? sockets : DEFAULT_PGSOCKET_DIR);
+	char	   *beside = make_absolute_path(secret_file);
+
+	/*
+	 * By default, a node directory has the name of its data directory and a
+	 * suffix.
+	 */
+	if (beside)
+		get_parent_directory(beside);
+	if (beside && strrchr(beside, '.'))
+		simple_string_list_append(&directories, pnstrdup(beside, strrchr(beside, '.') - beside));
+	if (getenv("PGDATA"))
+		simple_string_list_append(&directories, getenv("PGDATA"));
+	for (const SimpleStringListCell *cell = directories.head; cell; cell = cell->next)
+	{
+		CtlLocalOptions options = {.directory = cell->val};
+		const HostNode *node = cell->val[0] != '\0' ? examine(ctl, &options, false) : NULL;
+
+		if (node && is_same_file(node->secret_file, secret_file))
+			return node->data_directory;
+	}
+	return NULL;
+}

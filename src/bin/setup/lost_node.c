@@ -1,0 +1,122 @@
+/*-------------------------------------------------------------------------
+ *
+ * lost_node.c
+ *		Recognizes a member that the joining host was before it was rebuilt.
+ *
+ * A member at this host's address and UDP port can be no other server.  One that only has this
+ * host's name, or another port, may be a second server of this host, or be in another domain.
+ * So that stops a new node only as long as nothing says otherwise: neither --name, nor a running
+ * member that shows that nodes share this host, or its name.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#include "bin/cluster/members.h"
+#include "bin/lib/address.h"
+#include "bin/lib/steps.h"
+#include "bin/setup/lost_node.h"
+
+#define REPLACE_HINT \
+"If this host takes its place, add --replace=%s.  Otherwise remove it with \"pg_leaderctl remove %s\"%s."
+
+static char *
+own_host_name(void)
+{
+	char		host[HOST_NAME_MAX + 1] = "";
+
+	(void) gethostname(host, HOST_NAME_MAX);
+	return ctl_members_name_of_host(host);
+}
+
+static bool
+is_same_name(const char *one, const char *other)
+{
+	return one && other && pg_strcasecmp(one, other) == 0;
+}
+
+static bool
+is_own_name(const CtlSetup *setup, const char *name)
+{
+	return is_same_name(name, own_host_name()) || is_same_name(name, ctl_members_name_of_host(setup->host));
+}
+
+/* A host's own name often resolves to a loopback address there. */
+static bool
+has_own_address(const CtlSetup *setup, const CtlMember *member)
+{
+	return ctl_address_is_same(member->host, setup->host) || ctl_address_is_of_interface(member->host) ||
+		(is_same_name(ctl_members_name_of_host(member->host), own_host_name()) &&
+		 ctl_address_is_local(member->host) && !ctl_address_is_reached(member->host));
+}
+
+static bool
+resembles(const CtlSetup *setup, const CtlMember *member)
+{
+	return is_own_name(setup, member->name) || is_own_name(setup, ctl_members_name_of_host(member->host)) ||
+		has_own_address(setup, member);
+}
+
+/* The second node of a host "db" is named "db-1". */
+static bool
+has_numbered_name(const CtlSetup *setup, const CtlMember *member)
+{
+	const char *number = psprintf("-%d", member->node_id);
+	int			length = (int) strlen(member->name) - (int) strlen(number);
+
+	return length > 0 && strcmp(member->name + length, number) == 0 && is_own_name(setup, pnstrdup(member->name, length));
+}
+
+static bool
+is_host_shared(const CtlSetup *setup, const Ctl *cluster, CtlNodeRuns runs, const void *about)
+{
+	for (const CtlMember *member = cluster->members; member < cluster->members + cluster->member_count; member++)
+	{
+		if ((resembles(setup, member) || has_numbered_name(setup, member)) && runs(member->node_id, about))
+			return true;
+	}
+	return false;
+}
+
+static int
+udp_port_of(PGconn *primary, const CtlMember *member)
+{
+	int			port;
+
+	(void) ctl_address_split(ctl_sql_text(ctl_sql(primary, "SELECT address FROM pg_leader_nodes WHERE node_id = $1::integer",
+												  psprintf("%d", member->node_id), NULL), "address"), &port);
+	return port;
+}
+
+void
+ctl_lost_node_check(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, const void *about)
+{
+	Ctl			cluster = {0};
+	const char *given_name = setup->options->name;
+
+	ctl_members_take(&cluster, ctl_sql(primary, ctl_members_query, NULL));
+	for (const CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
+	{
+		int			port = udp_port_of(primary, member);
+
+		if (member->node_id != setup->node_id && port == setup->udp_port && has_own_address(setup, member) &&
+			!runs(member->node_id, about))
+			ctl_fail(psprintf("Its address is %s.", ctl_address_join(member->host, port)),
+					 psprintf(REPLACE_HINT, member->name, member->name, ""),
+					 "node %d is down, and has the address of this host", member->node_id);
+	}
+	if (setup->node_id >= 0)
+		return;
+	for (const CtlMember *member = cluster.members; member < cluster.members + cluster.member_count; member++)
+	{
+		if (given_name ? is_same_name(given_name, member->name) && !runs(member->node_id, about) :
+			resembles(setup, member) && !is_host_shared(setup, &cluster, runs, about))
+			ctl_fail(psprintf("Its address is %s.", ctl_address_join(member->host, udp_port_of(primary, member))),
+					 psprintf(REPLACE_HINT, member->name, member->name, ", or give this node another name with --name"),
+					 "node %d is down, and has the %s of this host", member->node_id,
+					 !given_name && has_own_address(setup, member) ? "address" : "name");
+	}
+}

@@ -1,0 +1,116 @@
+/*-------------------------------------------------------------------------
+ *
+ * name.c
+ *		Names the node that "init" or "join" sets up.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#include "bin/client/extension.h"
+#include "bin/cluster/members.h"
+#include "bin/cluster/view.h"
+#include "bin/lib/steps.h"
+#include "bin/output/message.h"
+#include "bin/setup/name.h"
+
+/* Has a row if so.  An older "init" has not granted it. */
+#define MAY_RENAME \
+"SELECT WHERE " CTL_MAY_CALL("pg_leader_rename_node(integer, text)")
+
+/* Nodes of one host that join at the same time choose the same name at first. */
+#define ATTEMPTS	3
+
+static Ctl *
+read_members(PGconn *connection)
+{
+	Ctl		   *cluster = pg_malloc0(sizeof(Ctl));
+
+	ctl_members_take(cluster, ctl_sql_try(connection, ctl_members_query, NULL));
+	return cluster;
+}
+
+int
+ctl_name_lookup(PGconn *connection, const char *name)
+{
+	return ctl_members_lookup(read_members(connection), name);
+}
+
+void
+ctl_name_check(const CtlSetup *setup, PGconn *connection)
+{
+	const char *name = setup->options->name;
+	int			holder;
+
+	if (!name)
+		return;
+	if (PQntuples(ctl_sql(connection, MAY_RENAME, NULL)) == 0)
+		ctl_fail(NULL, "On the primary, run ALTER EXTENSION pg_leader UPDATE, and then \"pg_leaderctl init\".",
+				 "option --name needs version 0.4 of the extension");
+	holder = ctl_name_lookup(connection, name);
+	if (holder >= 0 && holder != setup->node_id && !setup->options->force)
+		pg_fatal("node %d is named \"%s\" already", holder, name);
+}
+
+/* NULL if it keeps the one that it has. */
+static const char *
+choose(const CtlSetup *setup, PGconn *primary, bool has_moved)
+{
+	char		host[HOST_NAME_MAX + 1] = "";
+	const char *name;
+
+	if (setup->options->name)
+		return setup->options->name;
+	if (PQntuples(ctl_sql_try(primary, MAY_RENAME, NULL)) == 0 ||
+		(!has_moved && PQntuples(ctl_sql_try(primary, "SELECT FROM pg_leader_get_servers() WHERE node_id = $1::integer AND name IS NULL",
+											 psprintf("%d", setup->node_id), NULL)) == 0))
+		return NULL;
+	(void) gethostname(host, HOST_NAME_MAX);
+	name = ctl_members_name_of_host(host);
+	return name ? ctl_members_free_name(read_members(primary), name, setup->node_id) : NULL;
+}
+
+/* Returns why that has failed, or NULL. */
+static char *
+store(const CtlSetup *setup, PGconn *primary, bool has_moved)
+{
+	for (int attempt = 0; attempt < ATTEMPTS; attempt++)
+	{
+		const char *name = choose(setup, primary, has_moved);
+
+		if (!name)
+			return NULL;
+		if (!ctl_sql_is(ctl_sql_try(primary, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL), "is_primary"))
+			return "The primary accepts no writes.";
+		if (ctl_sql_try(primary, "SELECT pg_leader_rename_node($1::integer, $2::text)", psprintf("%d", setup->node_id), name, NULL))
+		{
+			ctl_message_set_name(setup->node_id, name);
+			ctl_say("node %d is named \"%s\"", setup->node_id, name);
+			return NULL;
+		}
+	}
+	return ctl_answer_error(primary);
+}
+
+void
+ctl_name_store(const CtlSetup *setup, PGconn *connection, bool has_moved)
+{
+	const PGresult *status = ctl_sql_try(connection, "SELECT is_leader, leader_host, leader_port FROM pg_leader_status", NULL);
+	PGconn	   *primary = ctl_sql_is(status, "is_leader") ? connection : NULL;
+	char	   *error = "There is no primary.";
+
+	if (!primary && ctl_sql_integer(status, "leader_port") != 0)
+		primary = ctl_sql_connect(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port"), "postgres", NODE_ROLE,
+								  setup->file->password, ctl_setup_tls(setup), &error);
+	if (primary)
+		error = store(setup, primary, has_moved);
+	if (primary != connection)
+		PQfinish(primary);
+	if (error && setup->options->name)
+		ctl_fail(error, "Run the command again when the primary accepts writes.", "node %d runs, but could not be named", setup->node_id);
+	if (error && !setup->is_update)
+		ctl_say("node %d has not been named; use \"pg_leaderctl alter %d --name\" when the primary accepts writes", setup->node_id, setup->node_id);
+}

@@ -1,0 +1,574 @@
+/*-------------------------------------------------------------------------
+ *
+ * new_data.c
+ *		Fills an empty data directory, by initdb or by a base backup.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/client/session.h"
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/user.h"
+#include "bin/server/plan.h"
+#include "bin/server/tls.h"
+#include "bin/server/trial.h"
+#include "bin/setup/base_backup.h"
+#include "bin/setup/new_data.h"
+#include "common/file_perm.h"
+#include "common/server_files.h"
+#include "pqexpbuffer.h"
+
+#define WORK			"pg_leader.copy"
+#define UNFINISHED		WORK "/unfinished"
+#define COMPLETE		WORK "/complete"
+#define PLACES			WORK "/tablespaces"
+#define STATEMENTS		WORK "/statements"
+#define SERVICE			WORK "/service"
+
+static const char *const configuration[] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf", NULL};
+
+/* What a running server writes anew after its data directory was emptied.  It means nothing without the data. */
+static const char *const leftovers[] = {
+	"standby.signal", TIMELINE_FILE "*", OWNER_FILE "*", ARCHIVED_FILE "*", PROBE_FILE_NAME, "current_logfiles", NULL
+};
+
+bool
+ctl_new_data_has_room(const CtlLocal *local)
+{
+	static const char *const harmless[] = {WORK, INNER_NODE_DIRECTORY, "lost+found", NULL};
+	bool		has_cloned = ctl_file_exists(ctl_local_data_file(local, PLACES));
+
+	for (char **name = ctl_directory_list(local->data_directory); *name; name++)
+	{
+		if (!ctl_is_listed(*name, harmless) && !ctl_is_listed(*name, leftovers) &&
+			!(has_cloned && strcmp(*name, TABLESPACE_STAND_INS) == 0))
+			return false;
+	}
+	return true;
+}
+
+/* ----------
+ * Interrupted runs
+ * ----------
+ */
+
+/* The directories that were empty when an unfinished base backup began to fill them. */
+static SimpleStringList
+read_own_places(const CtlLocal *local)
+{
+	SimpleStringList list = {0};
+	char	   *rest = ctl_new_data_is_fresh(local) ? NULL : ctl_file_read(ctl_local_data_file(local, PLACES), NULL);
+
+	while (rest && *rest != '\0')
+		simple_string_list_append(&list, strsep(&rest, "\n"));
+	return list;
+}
+
+static void
+remove_work(const CtlLocal *local)
+{
+	/* First, as without COMPLETE it would stand for an unfinished backup. */
+	ctl_file_remove(ctl_local_data_file(local, PLACES));
+	ctl_file_remove(ctl_local_data_file(local, WORK));
+}
+
+/* Removes what an unfinished run has left. */
+static void
+clean(const CtlLocal *local)
+{
+	SimpleStringList own = read_own_places(local);
+
+	if (ctl_new_data_is_fresh(local) || !ctl_new_data_has_room(local))
+		return;
+	for (const SimpleStringListCell *cell = own.head; cell; cell = cell->next)
+		ctl_former_data_clear(cell->val);
+	if (own.head)
+		ctl_file_remove(ctl_local_data_file(local, TABLESPACE_STAND_INS));
+	ctl_directory_remove_listed(local->data_directory, leftovers);
+	remove_work(local);
+}
+
+bool
+ctl_new_data_is_fresh(const CtlLocal *local)
+{
+	return ctl_file_exists(ctl_local_data_file(local, COMPLETE));
+}
+
+/* A server that clones itself uses a directory of the same name. */
+void
+ctl_new_data_end(const CtlLocal *local)
+{
+	if (ctl_new_data_is_fresh(local))
+		remove_work(local);
+}
+
+static bool
+is_complete(const CtlLocal *local)
+{
+	return ctl_file_exists(ctl_local_data_file(local, COMPLETE "/PG_VERSION"));
+}
+
+bool
+ctl_new_data_is_clone(const CtlLocal *local, const char *directory)
+{
+	const char *work = ctl_local_data_file(local, WORK);
+
+	return strcmp(directory, work) == 0 || ctl_path_below(work, directory) != NULL;
+}
+
+bool
+ctl_new_data_is_interrupted(const CtlLocal *local)
+{
+	return is_complete(local) || ctl_former_data_read(local);
+}
+
+/* PG_VERSION comes last, as a server needs it. */
+void
+ctl_new_data_resume(const CtlLocal *local)
+{
+	const char *complete = ctl_local_data_file(local, COMPLETE);
+	const CtlFormerData *former = ctl_former_data_read(local);
+
+	if (former)
+		ctl_former_data_check_volumes(former);
+	if (!is_complete(local))
+	{
+		clean(local);
+		if (former)
+			ctl_former_data_put_back(former);
+		return;
+	}
+	for (char **name = ctl_directory_list(complete); *name; name++)
+	{
+		if (strcmp(*name, "PG_VERSION") != 0)
+			ctl_file_rename(ctl_path(complete, *name), ctl_local_data_file(local, *name));
+	}
+	if (former)
+		ctl_former_data_give_up(former);
+	ctl_file_rename(ctl_path(complete, "PG_VERSION"), ctl_local_data_file(local, "PG_VERSION"));
+}
+
+/* ----------
+ * The files of the host
+ * ----------
+ */
+
+static bool
+gains_group_access(const CtlLocal *local)
+{
+	struct stat found;
+
+	return pg_dir_create_mode == PG_DIR_MODE_GROUP && stat(local->data_directory, &found) == 0 && (found.st_mode & S_IXGRP) == 0;
+}
+
+/* A certificate is often a link to one that gets renewed.  A key must not gain group access. */
+static void
+carry_over(const CtlLocal *local, const char *path, bool is_of_tls)
+{
+	const char *target = path && is_of_tls ? ctl_link_read(path) : NULL;
+	struct stat found;
+	const char *bytes;
+	size_t		length;
+
+	if (!path || !ctl_path_below(local->data_directory, path) || stat(path, &found) != 0)
+		return;
+	if (target && !S_ISDIR(found.st_mode) && !ctl_path_below(local->data_directory, target))
+		ctl_plan_link(path, target);
+	else if (S_ISDIR(found.st_mode))
+	{
+		if (!is_of_tls)
+			ctl_plan_directory(ctl_path("/", path));
+		for (char **name = ctl_directory_list(path); *name && is_of_tls; name++)
+			carry_over(local, ctl_path(path, *name), true);
+	}
+	else if ((bytes = ctl_file_read(path, &length)) != NULL)
+		ctl_plan_write_bytes(path, bytes, length, found.st_uid != geteuid() ? S_IRUSR | S_IWUSR :
+							 (found.st_mode & DEFFILEMODE) | (!is_of_tls && gains_group_access(local) ? S_IRGRP : 0));
+}
+
+void
+ctl_new_data_plan_host_files(const CtlNewData *data, const char *tls)
+{
+	const CtlLocal *local = data->local;
+	const CtlEditor *editor = ctl_local_editor(local);
+	const SimpleStringList lists[] = {
+		ctl_editor_paths(editor),
+		ctl_trial_hba_paths(ctl_local_config_file(local, "hba_file", "pg_hba.conf")),
+		ctl_trial_hba_paths(ctl_local_config_file(local, "ident_file", "pg_ident.conf"))
+	};
+
+	ctl_plan_empty(local->data_directory);
+	for (size_t i = 0; i < lengthof(lists) && data->keeps_files; i++)
+	{
+		for (const SimpleStringListCell *cell = lists[i].head; cell; cell = cell->next)
+			carry_over(local, cell->val, false);
+	}
+	for (const char *const *name = ctl_tls_settings; *name; name++)
+		carry_over(local, ctl_tls_path(*name, ctl_editor_get(editor, *name, NULL), local->data_directory), true);
+	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
+		carry_over(local, ctl_conninfo_get(tls, *keyword), true);
+}
+
+void
+ctl_new_data_keep_tls_file(const CtlLocal *local, const char *path)
+{
+	if (path && !ctl_plan_exists(path))
+		carry_over(local, path, true);
+}
+
+const char *
+ctl_new_data_plan_initdb(const CtlNewData *data)
+{
+	const char *model = ctl_trial_database(data->local);
+
+	for (const char *const *name = configuration; *name; name++)
+	{
+		const char *path = ctl_local_data_file(data->local, *name);
+
+		if (strcmp(data->local->config_directory, data->local->data_directory) == 0 && !ctl_plan_exists(path))
+			ctl_plan_write(path, ctl_file_read(ctl_path(model, *name), NULL));
+	}
+	return ctl_file_read(ctl_path(model, CTL_CONTROL_FILE), NULL);
+}
+
+/* ----------
+ * The places of WAL and tablespaces
+ * ----------
+ */
+
+/* For pg_basebackup, the first bare equals sign parts a mapping. */
+static char *
+escape_place(const char *place)
+{
+	char	   *escaped = pg_malloc0(2 * strlen(place) + 1);
+
+	for (char *end = escaped; *place != '\0'; place++)
+	{
+		if (*place == '=')
+			*end++ = '\\';
+		*end++ = *place;
+	}
+	return escaped;
+}
+
+/* The old directory of a mapping, or with "is_new" the new one. */
+static char *
+mapping_part(const char *mapping, bool is_new)
+{
+	char	   *part = pg_malloc0(strlen(mapping) + 1);
+	bool		is_in_new = false;
+
+	for (char *end = part; *mapping != '\0'; mapping++)
+	{
+		bool		is_escaped = mapping[0] == '\\' && mapping[1] == '=';
+
+		mapping += is_escaped;
+		if (*mapping == '=' && !is_escaped && !is_in_new)
+			is_in_new = true;
+		else if (is_in_new == is_new)
+			*end++ = *mapping;
+	}
+	canonicalize_path(part);
+	return part;
+}
+
+/* NULL if a base backup can fill that directory; otherwise why not. */
+static const char *
+find_obstacle(CtlNewData *data, const char *place)
+{
+	SimpleStringList own = read_own_places(data->local);
+
+	if (path_is_prefix_of_path(data->local->data_directory, place))
+		return "is within the data directory";
+	if (simple_string_list_member(&data->places, place))
+		return "would be used twice";
+	if (!ctl_directory_is_writable(place))
+		return "cannot be created or written";
+	return ctl_directory_list(place)[0] && !simple_string_list_member(&own, place) ? "is not empty" : NULL;
+}
+
+/* Where the former data has it, unless the user has named another place. */
+static const char *
+own_place(const CtlNewData *data, const char *link, const char *given)
+{
+	const char *target = data->former ? ctl_link_read(ctl_local_data_file(data->local, link)) : NULL;
+
+	return target && (!given || strcmp(given, target) == 0) ? ctl_former_data_vacate(data->former, link) : NULL;
+}
+
+/* The primary's place is not made with its parents, as their volume may just not be mounted. */
+static void
+place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
+{
+	const char *place = own_place(data, "pg_wal", given);
+	const char *obstacle = NULL;
+
+	if (!place && (place = given ? given : ctl_primary_get(primary, "path", "pg_wal")) != NULL)
+		obstacle = !given && !ctl_file_exists(ctl_path_parent(place)) ? "does not exist" : find_obstacle(data, place);
+	if (obstacle && given)
+		pg_fatal("WAL directory \"%s\" %s", place, obstacle);
+	if (obstacle)
+	{
+		pg_log_warning("pg_wal will be in the data directory, as the primary's \"%s\" %s on this host", place, obstacle);
+		pg_log_warning_hint("Option --waldir names another directory.");
+	}
+	else if (place)
+	{
+		ctl_say_detail("put pg_wal into \"%s\"", place);
+		simple_string_list_append(&data->options, psprintf("--waldir=%s", place));
+		simple_string_list_append(&data->places, place);
+	}
+}
+
+static void
+place_tablespace(CtlNewData *data, const char *oid, const char *path, const char *given)
+{
+	const char *place = own_place(data, psprintf("pg_tblspc/%s", oid), given);
+	const char *stand_in = strstr(path, "/" TABLESPACE_STAND_INS "/");
+	const char *obstacle;
+
+	/*
+	 * The source's stand-in is part of its data directory, so this node gets
+	 * its own.
+	 */
+	if (!place && !given && stand_in)
+		place = ctl_local_data_file(data->local, stand_in + 1);
+	if (!place && (obstacle = find_obstacle(data, place = given ? given : path)) != NULL)
+		ctl_fail(NULL, "Correct that, or choose another directory with --tablespace-mapping.",
+				 "tablespace directory \"%s\" %s", place, obstacle);
+	ctl_say_detail("put tablespace %s into \"%s\"", oid, place);
+	simple_string_list_append(&data->options, psprintf("--tablespace-mapping=%s=%s", escape_place(path), escape_place(place)));
+	simple_string_list_append(&data->places, place);
+}
+
+const char *
+ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlPrimary *primary)
+{
+	const PGresult *rows = ctl_sql(primary->connection,
+								   "SELECT oid, path FROM pg_tablespace, pg_tablespace_location(oid) AS path WHERE path LIKE '/%'", NULL);
+	const char **given = pg_malloc0(PQntuples(rows) * sizeof(char *));
+	size_t		length = 0;
+	const char *control = ctl_primary_read(primary, CTL_CONTROL_FILE, &length);
+
+	if (length < CTL_CONTROL_SIZE)
+		pg_fatal("could not read the control file of server %s", primary->name);
+	for (const SimpleStringListCell *cell = options->tablespace_mappings.head; cell; cell = cell->next)
+	{
+		int			row = 0;
+
+		while (row < PQntuples(rows) && strcmp(ctl_path("/", PQgetvalue(rows, row, 1)), mapping_part(cell->val, false)) != 0)
+			row++;
+		if (row == PQntuples(rows))
+			pg_fatal("server %s has no tablespace in \"%s\"", primary->name, mapping_part(cell->val, false));
+		given[row] = mapping_part(cell->val, true);
+	}
+	place_wal(data, options->wal_directory, primary);
+	for (int row = 0; row < PQntuples(rows); row++)
+		place_tablespace(data, PQgetvalue(rows, row, 0), PQgetvalue(rows, row, 1), given[row]);
+	return control;
+}
+
+static bool
+leads_into(const char *link, const char *directory)
+{
+	const char *target = ctl_link_read(link);
+
+	return target && path_is_prefix_of_path(directory, target);
+}
+
+void
+ctl_new_data_check_places(const CtlLocal *local, const CtlLocalOptions *options)
+{
+	const char *links = ctl_local_data_file(local, "pg_tblspc");
+	const char *hint = "With --replace-data, a node with data is cloned again.";
+
+	if (options->wal_directory && !leads_into(ctl_local_data_file(local, "pg_wal"), options->wal_directory))
+		ctl_fail(NULL, hint, "option --waldir cannot take effect without a clone");
+	for (const SimpleStringListCell *cell = options->tablespace_mappings.head; cell; cell = cell->next)
+	{
+		char	  **name = ctl_directory_list(links);
+
+		while (*name && !leads_into(ctl_path(links, *name), mapping_part(cell->val, true)))
+			name++;
+		if (!*name)
+			ctl_fail(NULL, hint, "option --tablespace-mapping cannot take effect without a clone");
+	}
+}
+
+/* ----------
+ * Making the files
+ * ----------
+ */
+
+static void
+take_back(void *argument)
+{
+	ctl_new_data_resume(((const CtlNewData *) argument)->local);
+}
+
+static void
+remove_if_empty(void *directory)
+{
+	(void) rmdir(directory);
+}
+
+/* The directory keeps its group, which may be that of a backup program. */
+static char *
+begin(CtlNewData *data)
+{
+	const CtlLocal *local = data->local;
+	struct stat former = {.st_gid = (gid_t) -1};
+
+	if (stat(local->data_directory, &former) != 0)
+		ctl_steps_on_failure(remove_if_empty, local->data_directory);
+	ctl_steps_on_failure(take_back, data);
+	if (data->former)
+		ctl_former_data_set_aside(data->former);
+	clean(local);
+	ctl_directory_make(local->data_directory);
+	if ((chown(local->data_directory, (uid_t) -1, former.st_gid) != 0 && errno != EPERM) ||
+		chmod(local->data_directory, pg_dir_create_mode | (former.st_mode & S_ISGID)) != 0)
+		pg_fatal("could not change permissions of directory \"%s\": %m", local->data_directory);
+	ctl_directory_make(ctl_local_data_file(local, WORK));
+	return ctl_local_data_file(local, UNFINISHED);
+}
+
+static void
+finish(const CtlNewData *data)
+{
+	const CtlLocal *local = data->local;
+	const char *directory = ctl_local_data_file(local, UNFINISHED);
+
+	ctl_directory_remove_listed(directory, configuration);
+	if (!file_modes_adjust(directory))
+		pg_fatal("could not change permissions in directory \"%s\": %m", directory);
+	if (data->former && data->keeps_files)
+		ctl_former_data_keep_files(data->former, directory, !data->takes_files);
+	ctl_plan_apply_to_copy(local->data_directory, directory);
+	ctl_steps_keep();
+	ctl_file_rename(directory, ctl_local_data_file(local, COMPLETE));
+	ctl_new_data_resume(local);
+}
+
+static void
+run_statements(const CtlLocal *local, const char *directory, const char *const *statements)
+{
+	const char *const arguments[] = {
+		ctl_local_program(local, "postgres"), "--single", "-D", directory, "-c", "exit_on_error=on", "postgres", NULL
+	};
+	const char *path = ctl_local_data_file(local, STATEMENTS);
+	PQExpBuffer text = createPQExpBuffer();
+	char	   *output;
+
+	for (; *statements; statements++)
+		appendPQExpBuffer(text, "%s\n", *statements);
+	ctl_file_write(path, text->data);
+	if (!ctl_program_feed(arguments, path, &output))
+		ctl_fail(output, NULL, "could not prepare the new database");
+}
+
+void
+ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
+{
+	const CtlLocal *local = data->local;
+	const char *directory = begin(data);
+	const char *role = ctl_user_is_in_container() ? ctl_user_chosen_role() : NULL;
+
+	/*
+	 * In a container the logins are as on the other nodes, so that they
+	 * outlast a change of the user ID.
+	 */
+	const char *const arguments[] = {
+		ctl_local_program(local, "initdb"), CTL_INITDB_OPTIONS, "-D", directory,
+		role ? "--auth-local=trust" : NULL, "-U", role, NULL
+	};
+	char	   *output;
+
+	ctl_say("creating a database in \"%s\"", local->data_directory);
+	if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
+		ctl_fail(output, NULL, "initdb failed");
+	run_statements(local, directory, statements);
+	finish(data);
+}
+
+/* Secrets stay out of the command line, which all users can read. */
+static char *
+make_conninfo(const CtlNewData *data, const CtlPrimary *primary, const char *tls)
+{
+	static const char *const secret[] = {"sslpassword", NULL};
+	const CtlLocal *local = data->local;
+	const char *password = ctl_conninfo_get(tls, "sslpassword");
+	char	   *conninfo = psprintf("user=" NODE_ROLE " port=%d connect_timeout=10 " CTL_SQL_KEEPALIVES " %s",
+									primary->port, ctl_conninfo_select(tls, secret, false));
+
+	if (password[0] != '\0')
+	{
+		const char *service = psprintf("[clone]\nsslpassword=%s\n", password);
+
+		ctl_file_write_bytes(ctl_local_data_file(local, SERVICE), service, strlen(service), S_IRUSR | S_IWUSR);
+		ctl_program_set_variable("PGSERVICEFILE", ctl_local_data_file(local, SERVICE));
+		conninfo = ctl_conninfo_add(conninfo, "service", "clone");
+	}
+	conninfo = ctl_conninfo_add(ctl_conninfo_add(conninfo, "host", primary->host), "passfile", ctl_local_node_file(local, NODE_PASSWORD_FILE));
+	conninfo = ctl_conninfo_add(conninfo, "options", PQserverVersion(primary->connection) < CTL_TRANSACTION_TIMEOUT_VERSION ?
+								CTL_SESSION_OPTIONS : CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
+	return data->former ? ctl_tls_resolve(conninfo, local->data_directory, ctl_former_data_path(data->former)) : conninfo;
+}
+
+void
+ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
+{
+	/* What describes the source as a node, or as a server of Patroni's. */
+	static const char *const of_source[] = {
+		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", TABLESPACE_STAND_INS, "postgresql.auto.conf",
+		"postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
+	};
+	const CtlLocal *local = data->local;
+	const char *directory = begin(data);
+	const char *const fixed[] = {
+		ctl_local_program(local, "pg_basebackup"), psprintf("--pgdata=%s", directory),
+		psprintf("--dbname=%s", make_conninfo(data, primary, tls)), "--wal-method=stream", "--checkpoint=fast",
+		("--label=" ARCHIVE_CLONE_LABEL), "--no-manifest", "--no-password", ctl_steps_are_quiet() ? NULL : "--progress", NULL
+	};
+	SimpleStringList arguments = {0};
+	PQExpBuffer list = createPQExpBuffer();
+
+	/* Whatever is in a recorded directory will be taken for ours. */
+	for (const SimpleStringListCell *cell = data->places.head; cell; cell = cell->next)
+	{
+		if (ctl_directory_list(cell->val)[0])
+			pg_fatal("directory \"%s\" is not empty", cell->val);
+		appendPQExpBuffer(list, "%s\n", cell->val);
+	}
+	ctl_file_write(ctl_local_data_file(local, PLACES), list->data);
+
+	for (const char *const *argument = fixed; *argument; argument++)
+		simple_string_list_append(&arguments, *argument);
+	for (const SimpleStringListCell *cell = data->options.head; cell; cell = cell->next)
+		simple_string_list_append(&arguments, cell->val);
+	ctl_say("cloning server %s into \"%s\"", primary->name, local->data_directory);
+	ctl_base_backup_run(ctl_program_arguments(&arguments), primary->connection);
+
+	/*
+	 * pg_basebackup syncs what is in the directories that it makes, but not
+	 * their own names.
+	 */
+	for (const SimpleStringListCell *cell = data->places.head; cell; cell = cell->next)
+	{
+		if (ctl_file_exists(cell->val))
+			ctl_directory_make(cell->val);
+	}
+	ctl_directory_remove_listed(directory, of_source);
+	for (const SimpleStringListCell *cell = data->of_source.head; cell; cell = cell->next)
+		ctl_file_remove(ctl_path(directory, cell->val));
+	ctl_file_write(ctl_path(directory, "postgresql.auto.conf"), "");
+	ctl_file_write(ctl_path(directory, "standby.signal"), "");
+	ctl_file_write(ctl_path(directory, JOIN_VERIFIED_FILE), "");
+	finish(data);
+}

@@ -1,0 +1,151 @@
+/*-------------------------------------------------------------------------
+ *
+ * patroni.c
+ *		Takes a server over from Patroni.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/plan.h"
+#include "bin/setup/patroni.h"
+
+/* Patroni's copy of the cluster's configuration, in the data directory. */
+#define DYNAMIC_FILE	"patroni.dynamic.json"
+
+void
+ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor)
+{
+	if (ctl_file_exists(ctl_local_data_file(local, DYNAMIC_FILE)) &&
+		strcmp(ctl_editor_get(editor, "wal_keep_size", ""), "128MB") == 0)
+		ctl_editor_unset(editor, "wal_keep_size");
+}
+
+/* Debian's Patroni makes its clusters "manual".  In any other, that is an operator's choice. */
+void
+ctl_patroni_start_at_boot(const CtlLocal *local)
+{
+	const char *path = ctl_path(local->config_directory, "start.conf");
+	const char *start = local->cluster ? ctl_file_read(path, NULL) : NULL;
+	bool		is_manual = start && strncmp(start, "auto", strlen("auto")) != 0 && !strstr(start, "\nauto");
+	bool		was_managed = ctl_file_exists(ctl_local_data_file(local, DYNAMIC_FILE));
+
+	if (is_manual && was_managed)
+	{
+		ctl_say_detail("write \"auto\" into \"%s\", so that the server starts at boot", path);
+		ctl_plan_write(path, "auto\n");
+	}
+	else if (is_manual)
+	{
+		pg_log_warning("cluster %s does not start when the host boots", local->cluster);
+		pg_log_warning_hint("Write \"auto\" into \"%s\".", path);
+	}
+	else if (was_managed && !local->cluster && !local->unit)
+	{
+		pg_log_warning("Patroni no longer starts this server when the host boots");
+		pg_log_warning_hint("Have a service of the host start it.  Option --unit names a systemd unit.");
+	}
+}
+
+/* A process may end meanwhile, or be another user's.  Two zero bytes follow the text. */
+static char *
+read_start_of(const char *path)
+{
+	const size_t limit = 65536;
+	char	   *text = pg_malloc0(limit + 2);
+	FILE	   *stream = fopen(path, "r");
+
+	if (stream)
+	{
+		text[fread(text, 1, limit, stream)] = '\0';
+		fclose(stream);
+	}
+	return text;
+}
+
+static bool
+names_directory(const char *text, const char *directory)
+{
+	for (const char *place = strstr(text, directory); place; place = strstr(place + 1, directory))
+	{
+		const char *after = place + strlen(directory);
+
+		if (strchr(" \t\r\n\"'", after[*after == '/']))
+			return true;
+	}
+	return false;
+}
+
+/* Its command line is "[python] patroni FILE". */
+static bool
+is_patroni_of(const CtlLocal *local, const char *process)
+{
+	static const char *const names[] = {"patroni", "patroni.py", NULL};
+	char	   *words = read_start_of(psprintf("/proc/%s/cmdline", process));
+	bool		is_patroni = false;
+	bool		is_found = false;
+
+	for (const char *word = words; *word != '\0' && !is_found; word += strlen(word) + 1)
+	{
+		if (is_patroni)
+			is_found = names_directory(read_start_of(ctl_path(psprintf("/proc/%s/cwd", process), word)),
+									   local->data_directory);
+		is_patroni |= ctl_is_listed(strrchr(word, '/') ? strrchr(word, '/') + 1 : word, names);
+	}
+	free(words);
+	return is_found;
+}
+
+/* Even when it is paused, Patroni rewrites the configuration. */
+void
+ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
+{
+	bool		runs = connection &&
+	PQntuples(ctl_sql(connection,
+					  "SELECT FROM pg_stat_activity WHERE application_name ~ '^Patroni( heartbeat| restapi)?$'", NULL)) > 0;
+
+	for (char **process = ctl_directory_list("/proc"); *process && !runs; process++)
+		runs = isdigit((unsigned char) **process) && is_patroni_of(local, *process);
+	if (runs)
+		ctl_fail(NULL, "Run \"patronictl pause --wait\", then stop and disable Patroni on all hosts.  PostgreSQL keeps running.",
+				 "Patroni still manages this server");
+}
+
+/* A slot that the configuration names is an operator's. */
+char *
+ctl_patroni_find_slots(const CtlLocal *local, PGconn *connection)
+{
+	const char *dynamic = ctl_file_read(ctl_local_data_file(local, DYNAMIC_FILE), NULL);
+	PGresult   *rows;
+	char	   *names = NULL;
+
+	if (!dynamic)
+		return NULL;
+	rows = ctl_sql(connection, "SELECT slot_name FROM pg_replication_slots"
+				   " WHERE slot_type = 'physical' AND NOT active AND NOT temporary", NULL);
+	for (int row = 0; row < PQntuples(rows); row++)
+	{
+		const char *name = PQgetvalue(rows, row, 0);
+
+		if (strstr(dynamic, psprintf("\"%s\"", name)))
+			continue;
+		ctl_say_detail("drop Patroni's replication slot \"%s\"", name);
+		names = names ? psprintf("%s,%s", names, name) : pg_strdup(name);
+	}
+	return names;
+}
+
+void
+ctl_patroni_drop_slots(PGconn *connection, const char *names)
+{
+	if (!names)
+		return;
+	ctl_say("dropping Patroni's unused replication slots: %s", names);
+	if (!ctl_sql_try(connection, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+					 " WHERE slot_name::text = ANY (string_to_array($1, ',')) AND NOT active", names, NULL))
+		pg_log_warning("%s", ctl_answer_error(connection));
+}

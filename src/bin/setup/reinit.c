@@ -1,0 +1,273 @@
+/*-------------------------------------------------------------------------
+ *
+ * reinit.c
+ *		"pg_leaderctl reinit": clones a standby again.
+ *
+ * The server clones itself, before recovery, so its data need not be sound.  It keeps what
+ * is the node's own, refuses to discard acknowledged commits, and continues after an
+ * interruption.  failover/rejoin/rejoin_plan.h has the files between the two.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/extension.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/plan.h"
+#include "bin/server/primary.h"
+#include "bin/server/trial.h"
+#include "bin/server/verdict.h"
+#include "bin/setup/commands.h"
+#include "bin/setup/setup.h"
+
+#define REPORT_INTERVAL_US	INT64CONST(2000000)
+#define QUEUE_INTERVAL_US	500000
+
+/* A node whose clone is complete has yet to sync it and to catch up. */
+#define QUEUE_PATIENCE_US	INT64CONST(300000000)
+
+#define GRANT_QUERY "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", "")
+
+#define PROGRESS_QUERY \
+"SELECT concat(phase, ': ', pg_size_pretty(backup_streamed), ' of ' || pg_size_pretty(backup_total)) AS progress" \
+" FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
+" WHERE application_name = 'pg_leader rejoin' AND client_addr = inet_client_addr()"
+
+/* At the primary: changes as long as another node restarts by a grant, or its clone advances.  Else it is empty. */
+#define OTHERS_QUERY \
+"SELECT concat((SELECT sum(backup_streamed) FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
+"  WHERE application_name = 'pg_leader rejoin')" \
+CTL_IF_MAY_CALL("pg_leader_get_findings()", \
+				", (SELECT max(now()) FROM pg_leader_findings WHERE code = 'restart_in_progress')", "") ") AS progress"
+
+/* The wait for a node that the same command has taken away on another host. */
+typedef struct CloneQueue
+{
+	char	   *progress;		/* of OTHERS_QUERY; NULL: none was seen */
+	int64		end_us;			/* unless that changes */
+	int64		last_end_us;	/* in any case */
+} CloneQueue;
+
+/* Each start of a member is that of a standby. */
+static void
+refuse_primary(const CtlLocal *local)
+{
+	if (ctl_local_is_running(local) && !ctl_local_is_standby(local))
+		ctl_fail(NULL, "Run \"pg_leaderctl switchover\" first.", "this server is the primary");
+}
+
+static CtlPrimary *
+find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
+{
+	int64		end_us = ctl_primary_deadline(ctl);
+	CtlPrimary *primary;
+	char	   *problems;
+
+	for (;;)
+	{
+		refuse_primary(local);
+		if ((primary = ctl_primary_find_for_standby(ctl, local, own, &problems)) != NULL)
+			return primary;
+		if (ctl_clock_now_us() >= end_us)
+			ctl_fail(psprintf("This node may have the only copy of acknowledged commits.\n%s", problems),
+					 "If there is one, name it with -h and -p.",
+					 "could not find a primary to clone");
+		ctl_steps_pause();
+	}
+}
+
+/* Pauses and returns true if it is worth asking again, as another node is on its way back. */
+static bool
+await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
+{
+	PGconn	   *connection = ctl->dry_run ? NULL : ctl_primary_connect(local, primary);
+	PGresult   *rows = connection ? ctl_sql_try(connection, OTHERS_QUERY, NULL) : NULL;
+	const char *progress = rows ? ctl_sql_text(rows, "progress") : "";
+
+	if (progress[0] != '\0' && (!queue->progress || strcmp(progress, queue->progress) != 0))
+	{
+		if (!queue->progress)
+			ctl_say("waiting for another node to return");
+		pg_free(queue->progress);
+		queue->progress = pg_strdup(progress);
+		queue->end_us = ctl_clock_now_us() + QUEUE_PATIENCE_US;
+	}
+	PQclear(rows);
+	PQfinish(connection);
+	if (ctl_clock_now_us() >= Min(queue->end_us, queue->last_end_us))
+		return false;
+	pg_usleep(QUEUE_INTERVAL_US);
+	return true;
+}
+
+static PGconn *
+connect_to_own(const CtlLocal *local)
+{
+	char	   *error;
+
+	return ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
+}
+
+/* A grant is also given to a node that is needed anyway, but a clone takes much longer than a restart. */
+static CtlPrimary *
+check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
+{
+	for (;;)
+	{
+		PGconn	   *own = connect_to_own(local);
+		CtlPrimary *primary = find_primary(ctl, local, own);
+		bool		may_go = !own || ctl->is_confirmed || ctl_verdict_ask(own, RAFT_NO_NODE).is_dispensable;
+
+		PQfinish(own);
+		PQfinish(primary->connection);
+		if (may_go)
+			return primary;
+		if (!await_others(ctl, local, primary, queue))
+			ctl_fail("Too few other nodes run, so writes would stop until the clone is complete.",
+					 "Start the other nodes, or add --yes.", "the primary needs this node");
+	}
+}
+
+/* The same command may run on the other hosts, each of which has found that the primary can do without it. */
+static void
+await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
+{
+	PGconn	   *own;
+
+	while ((own = connect_to_own(local)) != NULL && !ctl_sql_try(own, GRANT_QUERY, NULL))
+	{
+		bool		is_refused = PQstatus(own) == CONNECTION_OK;
+
+		if (!await_others(ctl, local, primary, queue))
+		{
+			if (is_refused)
+				ctl_fail(ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.",
+						 "the primary needs this node");
+			break;
+		}
+		PQfinish(own);
+	}
+	PQfinish(own);
+}
+
+/* "primary" is NULL if an earlier run has chosen it. */
+static void
+await_clone(const CtlLocal *local, const CtlPrimary *primary)
+{
+	PGconn	   *connection = primary ? ctl_primary_connect(local, primary) : NULL;
+	int64		reported_us = ctl_clock_now_us();
+	const char *failure;
+
+	while (ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE)))
+	{
+		ctl_local_check_running(local);
+		if (ctl_clock_now_us() - reported_us >= REPORT_INTERVAL_US)
+		{
+			PGresult   *rows = connection ? ctl_sql_try(connection, PROGRESS_QUERY, NULL) : NULL;
+
+			if (PQntuples(rows) > 0)
+				ctl_say("%s", ctl_sql_text(rows, "progress"));
+			PQclear(rows);
+			reported_us = ctl_clock_now_us();
+		}
+		ctl_steps_pause();
+	}
+	PQfinish(connection);
+	ctl_steps_set_unfinished(NULL);
+	if ((failure = ctl_file_read(ctl_local_data_file(local, REINIT_FAILURE_FILE), NULL)) == NULL)
+		return;
+	ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
+	ctl_fail(failure, psprintf("The server keeps its data.  See \"%s\".", local->log_file), "could not clone the primary");
+}
+
+static bool
+is_streaming(const PGresult *status, void *about)
+{
+	return strcmp(ctl_sql_text(status, "server_state"), "streaming") == 0 || ctl_sql_is(status, "is_primary") ||
+		strcmp(ctl_sql_text(status, "node_role"), "removed") == 0;
+}
+
+/* The clone is complete, so a missing view is no failure. */
+static void
+await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
+{
+	CtlSetup	setup = {.ctl = ctl,.options = ctl->local,.local = local,.host = "localhost"};
+	PGconn	   *own;
+
+	ctl_say("the data is replaced; waiting for the server");
+	own = ctl_local_connect(local);
+	if (primary && primary->node_id < 0)
+		ctl_say("the primary does not run pg_leader: run \"pg_leaderctl leave\" here to follow it");
+	else if (ctl_sql_try(own, "SELECT server_state FROM pg_leader_status", NULL))
+		ctl_setup_await_peers(ctl_setup_await(&setup, false, "stream from the primary", is_streaming, NULL));
+	PQfinish(own);
+	ctl_say("this node is cloned");
+}
+
+/* A server that dies in its clone looks like one that could not start. */
+static void
+undo_start(void *local)
+{
+	ctl_setup_refuse_undo_in_rejoin(local);
+}
+
+CtlExit
+ctl_commands_reinit(Ctl *ctl)
+{
+	CtlLocal   *local = ctl_local_find(ctl->local);
+	const char *request = ctl_local_data_file(local, REINIT_REQUEST_FILE);
+	const CtlPrimary *primary = NULL;
+	CloneQueue	queue = {.last_end_us = ctl->timeout_us >= 0 ? ctl_clock_now_us() + ctl->timeout_us : PG_INT64_MAX};
+
+	if (ctl_setup_configured_id(local) < 0 || !ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
+		ctl_fail(NULL, "To make a new node, use \"pg_leaderctl join\".",
+				 "the server in \"%s\" is not a node with pg_leader.failover", local->data_directory);
+	ctl_local_find_programs(local, local->version);
+	ctl_local_check(local, ctl->dry_run);
+	local->start_options = local->former_options;
+	if (!ctl_file_exists(request))
+	{
+		ctl_local_check_stop(local);
+		primary = check_primary(ctl, local, &queue);
+		ctl_plan_write(request, psprintf("%d %u %d\n", Max(primary->node_id, 0), primary->timeline, primary->port));
+	}
+	ctl_trial_run(local, NULL, &ctl->local->settings);
+	ctl_trial_end();
+	if (ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would %s",
+				primary ? psprintf("replace the data by a clone of server %s", primary->name) : "finish an interrupted clone");
+		return CTL_YES;
+	}
+
+	if (primary && !ctl->is_confirmed)
+		await_grant(ctl, local, primary, &queue);
+	ctl_local_begin_changes(local, "reinit");
+	ctl_local_restore_on_failure(local);
+	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
+
+	/*
+	 * A server that runs would carry the request out at any restart,
+	 * unattended.
+	 */
+	if (primary)
+	{
+		refuse_primary(local);
+		ctl_local_stop(local);
+		ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
+		ctl_plan_apply(NULL);
+	}
+	ctl_steps_on_failure(undo_start, local);
+	ctl_local_start(local);
+
+	/*
+	 * From here on it is the server that returns to its old data after a
+	 * failure.
+	 */
+	ctl_steps_keep();
+	await_clone(local, primary);
+	await_stream(ctl, local, primary);
+	return CTL_YES;
+}

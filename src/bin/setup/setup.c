@@ -1,0 +1,721 @@
+/*-------------------------------------------------------------------------
+ *
+ * setup.c
+ *		Plans and verifies the settings and files of a node, for "init" and "join".
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/access.h"
+#include "bin/server/local.h"
+#include "bin/server/plan.h"
+#include "bin/server/tls.h"
+#include "bin/server/trial.h"
+#include "bin/server/unit.h"
+#include "bin/setup/new_data.h"
+#include "bin/setup/setup.h"
+#include "common/cluster_name.h"
+#include "pqexpbuffer.h"
+
+/* pg_leader's without that for HTTP, and the launcher of logical replication. */
+#define OWN_WORKERS			6
+#define OTHER_WORKERS		1
+
+/* PostgreSQL's defaults. */
+#define DEFAULT_WORKERS		8
+#define DEFAULT_SENDERS		10
+#define DEFAULT_SLOTS		10
+
+#define PASSWORD_LINE_START	"*:*:*:" NODE_ROLE ":"
+
+/* In the node directory, after --auto-restart=off, so that a later run need not repeat that. */
+#define AUTO_RESTART_FILE	"auto_restart"
+
+/* The files would pass for those of a plain server, and the running node for a stranger. */
+static void
+check_lost_inclusion(const CtlLocal *local)
+{
+	const char *own = ctl_file_read(ctl_path(local->config_directory, OWN_CONFIG_FILE), NULL);
+	int			fd;
+
+	if (!own || !strstr(own, "pg_leader.node_id") || ctl_setup_configured_id(local) >= 0 || ctl_editor_has_own_file(ctl_local_editor(local)) ||
+		(fd = open(ctl_local_node_file(local, NODE_STATE "/" STATE_LOCK_NAME), O_RDONLY | O_CLOEXEC)) < 0)
+		return;
+	if (flock(fd, LOCK_SH | LOCK_NB) != 0)
+		ctl_fail(NULL, "Put the line \"include '" OWN_CONFIG_FILE "'\" back at its end, and reload.",
+				 "this server runs as a node, but its postgresql.conf has lost pg_leader");
+	close(fd);
+}
+
+CtlSetup *
+ctl_setup_begin(const Ctl *ctl)
+{
+	CtlSetup   *setup = pg_malloc0(sizeof(CtlSetup));
+	CtlLocal   *local = ctl_local_find(ctl->local);
+
+	setup->ctl = ctl;
+	setup->options = ctl->local;
+	setup->local = local;
+	if (ctl_new_data_is_interrupted(local))
+	{
+		if (ctl->dry_run)
+			ctl_fail(NULL, "Run the command without --dry-run.", "an interrupted run has left \"%s\" half replaced", local->data_directory);
+		ctl_local_lock(local);
+		ctl_new_data_resume(local);
+		ctl_local_examine(local, ctl->local);
+	}
+	ctl_local_check(local, ctl->dry_run);
+	check_lost_inclusion(local);
+	setup->state_directory = ctl_local_node_file(local, NODE_STATE);
+	return setup;
+}
+
+/* ----------
+ * The node's identity
+ * ----------
+ */
+
+int
+ctl_setup_configured_id(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+
+	return ctl_editor_is_preloaded(editor) && !local->has_copied_configuration ?
+		ctl_editor_get_integer(editor, "pg_leader.node_id", -1) : -1;
+}
+
+int
+ctl_setup_configured_port(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+	char	   *rest = pg_strdup(ctl_editor_get(editor, "pg_leader.cluster", ""));
+	int			port = ctl_setup_configured_id(local) < 0 ? 0 : ctl_editor_get_integer(editor, "pg_leader.port", 0);
+
+	for (int id = ctl_setup_configured_id(local); port == 0 && rest; id--)
+	{
+		const char *colon = strrchr(strsep(&rest, ","), ':');
+
+		if (id == 0 && colon)
+			port = (int) strtol(colon + 1, NULL, 10);
+	}
+	return port;
+}
+
+const char *
+ctl_setup_given(const CtlSetup *setup, const char *name)
+{
+	const char *value = NULL;
+
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
+	{
+		if (pg_strncasecmp(cell->val, name, strlen(name)) == 0 && cell->val[strlen(name)] == '=')
+			value = cell->val + strlen(name) + 1;
+	}
+	return value;
+}
+
+/* Either mistake would show only when the server is restarted. */
+void
+ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
+{
+	const char *name = ctl_setup_given(setup, "pg_leader.cluster_name");
+
+	if (!name)
+		return;
+	if (!cluster_name_is_valid(name))
+		ctl_fail("It must have " CLUSTER_NAME_RULE ".", NULL, "invalid value \"%s\" for pg_leader.cluster_name", name);
+	if (settled && strcmp(name, settled) != 0)
+		ctl_fail("Nodes with different names cannot reach each other.",
+				 "For another name, run \"pg_leaderctl leave\" on all nodes, and set the cluster up again.",
+				 "cannot change pg_leader.cluster_name from \"%s\" to \"%s\"", settled, name);
+}
+
+void
+ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
+{
+	const CtlLocalOptions *options = setup->options;
+	const char *given_port = ctl_setup_given(setup, "port");
+	int			present_port = ctl_local_port(setup->local);
+
+	setup->host = ctl_address_split(options->address ? options->address : default_host, &setup->udp_port);
+	setup->pg_port = options->pg_port ? options->pg_port : given_port ? (int) strtol(given_port, NULL, 10) : present_port;
+	if (options->address && options->udp_port && setup->udp_port != 0 && setup->udp_port != options->udp_port)
+		pg_fatal("options --address and --udp-port name different ports");
+	if (options->udp_port)
+		setup->udp_port = options->udp_port;
+	if (setup->udp_port == 0)
+		setup->udp_port = ctl_setup_configured_port(setup->local);
+	if (setup->udp_port == 0)
+		setup->udp_port = setup->pg_port % PG_UINT16_MAX + 1;
+
+	/* Behind address translation, a node listens at another address. */
+	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
+		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
+		ctl_fail(NULL, "Name an address of this host with --address.", "\"%s\" is not an address of this host", setup->host);
+	if (setup->pg_port != present_port || !ctl_local_is_running(setup->local))
+		close(ctl_address_bind(setup->host, setup->pg_port, false));
+}
+
+void
+ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster)
+{
+	const char *given = ctl_setup_given(setup, "primary_conninfo");
+	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
+
+	setup->file->tls = ctl_tls_override(ctl_tls_override(ctl_tls_merge(of_cluster ? of_cluster : "", own), given ? given : ""),
+										setup->options->tls);
+}
+
+char *
+ctl_setup_tls(const CtlSetup *setup)
+{
+	return ctl_tls_resolve(setup->file->tls, setup->local->data_directory, setup->local->data_directory);
+}
+
+/* ----------
+ * Settings
+ * ----------
+ */
+
+/* Without a superuser, only those can be told that were given by name. */
+void
+ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor, PGconn *connection)
+{
+	const PGresult *rows = !connection ? NULL :
+	ctl_sql(connection, "SELECT name, current_setting(name) FROM pg_settings WHERE source = 'command line'", NULL);
+
+	for (const SimpleStringListCell *cell = local->former_options.head; cell; cell = cell->next)
+	{
+		char	   *value = strncmp(cell->val, "--", 2) == 0 ? pg_strdup(cell->val + 2) : NULL;
+		const char *name = strsep(&value, "=");
+
+		if (value && strcmp(name, "data_directory") != 0 && strcmp(ctl_editor_get(editor, name, ""), value) != 0)
+			ctl_editor_set(editor, name, value);
+	}
+	for (int row = 0; row < PQntuples(rows); row++)
+	{
+		if (strcmp(ctl_editor_get(editor, PQgetvalue(rows, row, 0), ""), PQgetvalue(rows, row, 1)) != 0)
+			ctl_editor_set(editor, PQgetvalue(rows, row, 0), PQgetvalue(rows, row, 1));
+	}
+}
+
+static void
+set_number(CtlEditor *editor, const char *name, int value)
+{
+	ctl_editor_set(editor, name, psprintf("%d", value));
+}
+
+static void
+raise_to_default(const CtlSetup *setup, CtlEditor *editor, const char *name, int by_default)
+{
+	if (ctl_editor_get_integer(editor, name, by_default) < by_default && !ctl_setup_given(setup, name))
+		set_number(editor, name, by_default);
+}
+
+static void
+configure_listening(const CtlSetup *setup, CtlEditor *editor)
+{
+	const char *listening = ctl_editor_get(editor, "listen_addresses", "");
+
+	if (ctl_address_is_covered(listening, setup->host))
+		return;
+	if (ctl_address_is_loopback(setup->host))
+		ctl_editor_set(editor, "listen_addresses", listening[0] == '\0' ? setup->host : psprintf("%s,%s", listening, setup->host));
+	else if (!ctl_setup_given(setup, "listen_addresses"))
+	{
+		/*
+		 * A server that does not find a listed address at boot stays deaf
+		 * there.
+		 */
+		ctl_editor_set(editor, "listen_addresses", "*");
+		pg_log_warning("listen_addresses becomes '*', which opens port %d on all addresses of this host", setup->pg_port);
+		pg_log_warning_hint("To open only some, list them with --set=listen_addresses=...");
+	}
+	else if (ctl_address_is_reached(setup->host))
+		pg_fatal("listen_addresses does not include \"%s\", the address of this node", setup->host);
+}
+
+/* Debian's default is not for every user, and the root of a container may be read-only. */
+const char *
+ctl_setup_socket_directory(void)
+{
+	return access(DEFAULT_PGSOCKET_DIR, W_OK) == 0 ? DEFAULT_PGSOCKET_DIR : access("/tmp", W_OK) == 0 ? "/tmp" : "/dev/shm";
+}
+
+static void
+configure_network(const CtlSetup *setup, CtlEditor *editor)
+{
+	configure_listening(setup, editor);
+	if (ctl_editor_get_integer(editor, "port", 0) != setup->pg_port)
+		set_number(editor, "port", setup->pg_port);
+	if (!ctl_editor_get(editor, "unix_socket_directories", NULL) && access(DEFAULT_PGSOCKET_DIR, W_OK) != 0)
+		ctl_editor_set(editor, "unix_socket_directories", ctl_setup_socket_directory());
+}
+
+static char *
+with_tls(const CtlSetup *setup, const char *conninfo)
+{
+	const char *tls = setup->file->tls;
+
+	return psprintf("%s%s%s", ctl_conninfo_select(conninfo, ctl_tls_keywords, false), tls[0] != '\0' ? " " : "", tls);
+}
+
+/* Timeouts and the like are kept. */
+static char *
+make_conninfo(const CtlSetup *setup, const char *former)
+{
+	static const char *const replaced[] = {
+		"host*", "port", "dbname", "user", "pass*", "service", "application_name", "fallback_application_name",
+		"replication", "target_session_attrs", NULL
+	};
+	const char *given = ctl_setup_given(setup, "primary_conninfo");
+
+	/*
+	 * Without the empty password, a PGPASSWORD of whoever starts the server
+	 * would be used.
+	 */
+	const char *login = ctl_conninfo_add("user=" NODE_ROLE " password=''", "passfile", ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
+
+	if (given && strcmp(ctl_conninfo_select(psprintf("%s %s", login, ctl_conninfo_select(given, replaced, true)), replaced, true), login) != 0)
+		ctl_fail("The nodes log in at the leader as role \"" NODE_ROLE "\".", NULL, "option --set cannot give primary_conninfo a server or a login");
+	return with_tls(setup, psprintf("%s %s", login, ctl_conninfo_select(former, replaced, false)));
+}
+
+/* The members use no slots, so decoding would wait for ever.  It waits for a majority instead. */
+static void
+configure_slots(const CtlSetup *setup, CtlEditor *editor)
+{
+	const char *names = ctl_editor_get(editor, "synchronized_standby_slots", "");
+
+	if (names[0] == '\0' || ctl_setup_given(setup, "synchronized_standby_slots"))
+		return;
+	pg_log_warning("synchronized_standby_slots = '%s' is removed", names);
+	pg_log_warning_detail("In a cluster, logical decoding waits for a majority of the nodes instead.");
+	ctl_editor_unset(editor, "synchronized_standby_slots");
+}
+
+/* What a server with pg_leader.failover would refuse to start with. */
+static void
+configure_replication(const CtlSetup *setup, CtlEditor *editor)
+{
+	static const char *const needed[] = {"fsync", "full_page_writes", "hot_standby"};
+
+	/*
+	 * pg_leader overrides the last, which would hold up commits once it is
+	 * gone.
+	 */
+	static const char *const unwanted[] = {
+		"primary_slot_name", "recovery_target*", "recovery_min_apply_delay", "sync_replication_slots",
+		"synchronous_standby_names"
+	};
+
+	for (size_t i = 0; i < lengthof(needed); i++)
+	{
+		if (!ctl_editor_get_boolean(editor, needed[i], true))
+			ctl_editor_set(editor, needed[i], "on");
+	}
+	for (size_t i = 0; i < lengthof(unwanted); i++)
+		ctl_editor_unset(editor, unwanted[i]);
+	if (pg_strcasecmp(ctl_editor_get(editor, "wal_level", ""), "minimal") == 0)
+		ctl_editor_set(editor, "wal_level", "replica");
+	raise_to_default(setup, editor, "max_wal_senders", DEFAULT_SENDERS);
+	raise_to_default(setup, editor, "max_replication_slots", DEFAULT_SLOTS);
+	configure_slots(setup, editor);
+	ctl_editor_set(editor, "wal_log_hints", "on");
+}
+
+static void
+configure_http(const CtlSetup *setup, CtlEditor *editor)
+{
+	if (strcmp(ctl_editor_get(editor, HTTP_SETTING, ""), setup->http_address) != 0)
+		ctl_editor_set(editor, HTTP_SETTING, setup->http_address);
+}
+
+static char *
+name_of(const SimpleStringListCell *setting)
+{
+	return pnstrdup(setting->val, strcspn(setting->val, "="));
+}
+
+static bool
+has_given_value(const CtlSetup *setup, const CtlEditor *editor, const char *name)
+{
+	static const char *const on[] = {"on", "true", "yes", "1", NULL};
+	static const char *const off[] = {"off", "false", "no", "0", NULL};
+	const char *given = ctl_setup_given(setup, name);
+	const char *value = ctl_editor_get(editor, name, "");
+
+	return strcmp(value, given) == 0 || (strcmp(value, "on") == 0 && ctl_is_listed(given, on)) ||
+		(value[0] == '\0' && ctl_is_listed(given, off));
+}
+
+/* The settings that the command adds to have taken effect all the same. */
+static void
+check_given_settings(const CtlSetup *setup, const CtlEditor *editor)
+{
+	static const char *const extended[] = {"shared_preload_libraries", "primary_conninfo", "listen_addresses", HTTP_SETTING, NULL};
+	static const char *const of_files[] = {"data_directory", "config_file", "include*", NULL};
+
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
+	{
+		const char *name = name_of(cell);
+
+		if (ctl_is_listed(name, of_files) || (!ctl_is_listed(name, extended) && !has_given_value(setup, editor, name)))
+			ctl_fail("The cluster depends on that setting, or another option gives it.", NULL, "option --set cannot change %s", name);
+	}
+}
+
+/* "present" is max_worker_processes without pg_leader. */
+static int
+count_other_workers(const CtlEditor *editor, int present)
+{
+	return Max(present, OTHER_WORKERS + ctl_editor_get_integer(editor, "max_parallel_workers", DEFAULT_WORKERS));
+}
+
+void
+ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
+{
+	bool		has_workers = ctl_editor_is_preloaded(editor) || ctl_editor_get(editor, "pg_leader.port", NULL);
+	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
+
+	/* A node that joins has to agree with the primary. */
+	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->options->join_file);
+
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
+		ctl_editor_set(editor, name_of(cell), strchr(cell->val, '=') + 1);
+	configure_network(setup, editor);
+	if (!has_workers && !ctl_setup_given(setup, "max_worker_processes"))
+		set_number(editor, "max_worker_processes", own_workers + count_other_workers(editor, workers));
+	ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
+	if (!setup->is_witness)
+		configure_replication(setup, editor);
+
+	/* A witness logs in, too, to fetch the names of the nodes. */
+	ctl_editor_set(editor, "primary_conninfo", make_conninfo(setup, ctl_editor_get(editor, "primary_conninfo", "")));
+
+	ctl_editor_unset(editor, "pg_leader.cluster");
+	ctl_editor_unset(editor, "pg_leader.initial_state");
+	ctl_editor_unset(editor, setup->is_witness ? "pg_leader.failover" : "pg_leader.witness");
+	ctl_editor_set(editor, setup->is_witness ? "pg_leader.witness" : "pg_leader.failover", "on");
+	set_number(editor, "pg_leader.node_id", setup->node_id);
+	set_number(editor, "pg_leader.port", setup->udp_port);
+	configure_http(setup, editor);
+	ctl_editor_set(editor, "pg_leader.secret_file", ctl_local_node_file(setup->local, NODE_SECRET_FILE));
+	ctl_editor_set(editor, "pg_leader.state_directory", setup->state_directory);
+	ctl_editor_prepare_backups(editor);
+	check_given_settings(setup, editor);
+}
+
+bool
+ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path)
+{
+	static const struct
+	{
+		const char *name;
+		const char *label;		/* of pg_controldata */
+		int			by_default;
+	}			limits[] = {
+		{"max_connections", "max_connections setting", 100},
+		{"max_worker_processes", "max_worker_processes setting", DEFAULT_WORKERS},
+		{"max_wal_senders", "max_wal_senders setting", DEFAULT_SENDERS},
+		{"max_prepared_transactions", "max_prepared_xacts setting", 0},
+		{"max_locks_per_transaction", "max_locks_per_xact setting", 64}
+	};
+	bool		is_raised = false;
+
+	for (size_t i = 0; i < lengthof(limits); i++)
+	{
+		long		of_primary = primary ? strtol(ctl_primary_show(primary, limits[i].name), NULL, 10) : 0;
+		long		of_wal = strtol(ctl_local_control(local, limits[i].label), NULL, 10);
+		const char *needed = psprintf("%ld", Max(of_primary, of_wal));
+
+		if (ctl_editor_get_integer(editor, limits[i].name, limits[i].by_default) >= Max(of_primary, of_wal))
+			continue;
+		ctl_editor_set_in(editor, path, limits[i].name, needed, 0);
+
+		/*
+		 * Patroni gives them on the command line too, where the last value
+		 * counts.
+		 */
+		if (local->former_options.head)
+			simple_string_list_append(&local->former_options, psprintf("--%s=%s", limits[i].name, needed));
+		is_raised = true;
+	}
+	return is_raised;
+}
+
+/* ----------
+ * A node that is set up already
+ * ----------
+ */
+
+static void
+refuse_change(const char *what)
+{
+	ctl_fail(NULL, "Change its configuration, and restart it.  \"pg_leaderctl alter\" tells the cluster of a new UDP address.",
+			 "cannot change the %s of a node that is set up", what);
+}
+
+static bool
+has_given_tls(const CtlSetup *setup)
+{
+	return setup->options->tls[0] != '\0' || ctl_setup_given(setup, "primary_conninfo");
+}
+
+static void
+note_change(CtlSetup *setup, const CtlEditor *editor, const char *name)
+{
+	if (strcmp(ctl_editor_get(ctl_local_editor(setup->local), name, ""), ctl_editor_get(editor, name, "")) != 0 &&
+		ctl_local_is_running(setup->local) && !simple_string_list_member(&setup->changed, name))
+		simple_string_list_append(&setup->changed, name);
+}
+
+void
+ctl_setup_update(CtlSetup *setup)
+{
+	static const char *const fixed[] = {
+		"pg_leader.node_id", "pg_leader.port", "pg_leader.cluster", "pg_leader.initial_state", "pg_leader.failover",
+		"pg_leader.witness", "pg_leader.secret_file", "pg_leader.state_directory", "synchronous_standby_names",
+		"sync_replication_slots", NULL
+	};
+	CtlLocal   *local = setup->local;
+	CtlEditor  *editor = ctl_local_editor(local);
+
+	if (setup->pg_port != ctl_local_port(local) && setup->pg_port != ctl_editor_get_integer(editor, "port", 0))
+		refuse_change("TCP port");
+	if (setup->udp_port != ctl_setup_configured_port(local))
+		refuse_change("UDP port");
+	if (local->configured_node_directory && strcmp(local->configured_node_directory, local->node_directory) != 0)
+		refuse_change("node directory");
+	setup->is_update = true;
+	local->start_options = local->former_options;
+	ctl_setup_choose_tls(setup, setup->is_witness ? setup->file->tls : NULL);
+
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
+	{
+		const char *name = name_of(cell);
+		const char *present = ctl_editor_get(editor, name, NULL);
+
+		if (!ctl_is_listed(name, fixed) && (!present || strcmp(present, ctl_setup_given(setup, name)) != 0))
+			ctl_editor_set(editor, name, ctl_setup_given(setup, name));
+	}
+	if (ctl_setup_given(setup, "listen_addresses"))
+		configure_listening(setup, editor);
+	if (ctl_setup_given(setup, "shared_preload_libraries"))
+		ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
+	if (has_given_tls(setup) || setup->is_witness)
+		ctl_editor_set(editor, "primary_conninfo",
+					   (ctl_setup_given(setup, "primary_conninfo") || setup->is_witness ? make_conninfo : with_tls) (setup, ctl_editor_get(editor, "primary_conninfo", "")));
+	configure_http(setup, editor);
+	ctl_editor_prepare_backups(editor);
+	check_given_settings(setup, editor);
+
+	note_change(setup, editor, HTTP_SETTING);
+	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
+		note_change(setup, editor, name_of(cell));
+	ctl_setup_plan_secrets(setup);
+	ctl_editor_save(editor);
+}
+
+void
+ctl_setup_fill_gaps(const CtlSetup *setup, bool lacks_workers)
+{
+	CtlEditor  *editor = ctl_local_editor(setup->local);
+	int			workers = OWN_WORKERS + (ctl_editor_get(editor, HTTP_SETTING, "")[0] != '\0') +
+	count_other_workers(editor, DEFAULT_WORKERS);
+
+	configure_network(setup, editor);
+	if (lacks_workers && !ctl_setup_given(setup, "max_worker_processes") &&
+		ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS) < workers)
+		ctl_editor_set_in(editor, ctl_path(setup->local->config_directory, OWN_CONFIG_FILE),
+						  "max_worker_processes", psprintf("%d", workers), 0);
+	if (!setup->is_witness)
+		configure_replication(setup, editor);
+	ctl_editor_save(editor);
+}
+
+void
+ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection)
+{
+	const PGresult *others = ctl_sql(connection, "SELECT node_id, address FROM pg_leader_nodes WHERE wanted_role <> 'witness'", NULL);
+	int			port;
+
+	for (int row = 0; row < PQntuples(others); row++)
+	{
+		if (strtol(PQgetvalue(others, row, 0), NULL, 10) != setup->node_id &&
+			!ctl_access_may_admit(&setup->options->networks, ctl_address_split(PQgetvalue(others, row, 1), &port)))
+			pg_fatal("option --allow would lock out node %s at %s", PQgetvalue(others, row, 0), PQgetvalue(others, row, 1));
+	}
+}
+
+/* ----------
+ * The node directory
+ * ----------
+ */
+
+static void
+plan_private(const CtlLocal *local, const char *name, const char *bytes, size_t length)
+{
+	const char *path = ctl_local_node_file(local, name);
+
+	ctl_plan_write_bytes(path, bytes, length, ctl_plan_exists(path) ? 0 : S_IRUSR | S_IWUSR);
+}
+
+/*
+ * A node that was set up by hand has its secret elsewhere, and only a restart could change
+ * that.  With a copy in the node directory, somebody would rotate the wrong file.
+ */
+static void
+plan_secret(const CtlSetup *setup)
+{
+	const CtlLocal *local = setup->local;
+	const char *usual = ctl_local_node_file(local, NODE_SECRET_FILE);
+	const char *used = ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", ""));
+	struct stat of_usual = {0};
+	struct stat of_used = {0};
+
+	(void) stat(usual, &of_usual);
+	(void) stat(used, &of_used);
+	if (setup->is_update && (of_used.st_ino != of_usual.st_ino || of_used.st_dev != of_usual.st_dev))
+		ctl_plan_link(usual, used);
+	if (!setup->is_update && ctl_link_read(usual))
+		ctl_plan_unlink(usual);
+	plan_private(local, setup->is_update ? used : usual, setup->file->secret, setup->file->secret_length);
+}
+
+void
+ctl_setup_plan_secrets(const CtlSetup *setup)
+{
+	static const char *const of_host[] = {"sslpassword", NULL};
+	const char *text;
+	const CtlLocal *local = setup->local;
+	CtlJoinFile copy = *setup->file;
+	PQExpBuffer line = createPQExpBuffer();
+
+	appendPQExpBufferStr(line, PASSWORD_LINE_START);
+	for (const char *place = copy.password; *place != '\0'; place++)
+		appendPQExpBuffer(line, "%s%c", *place == ':' || *place == '\\' ? "\\" : "", *place);
+	appendPQExpBufferChar(line, '\n');
+	plan_private(local, NODE_PASSWORD_FILE, line->data, line->len);
+	plan_secret(setup);
+
+	/*
+	 * Whoever can fetch the file from this host can probably reach its
+	 * server.
+	 */
+	copy.servers.head = copy.servers.tail = NULL;
+	simple_string_list_append(&copy.servers, ctl_address_join(setup->host, setup->pg_port));
+	for (const SimpleStringListCell *cell = setup->file->servers.head; cell; cell = cell->next)
+	{
+		if (!simple_string_list_member(&copy.servers, cell->val))
+			simple_string_list_append(&copy.servers, cell->val);
+	}
+	copy.tls = ctl_conninfo_select(copy.tls, of_host, false);
+	text = ctl_join_file_format(&copy);
+	plan_private(local, NODE_JOIN_FILE, text, strlen(text));
+}
+
+static char *
+read_password(const CtlLocal *local)
+{
+	const char *text = ctl_file_read(ctl_local_node_file(local, NODE_PASSWORD_FILE), NULL);
+	const char *place = text ? strstr(text, PASSWORD_LINE_START) : NULL;
+	PQExpBuffer password = createPQExpBuffer();
+
+	if (!place)
+		return NULL;
+	for (place += strlen(PASSWORD_LINE_START); !strchr(":\r\n", *place); place++)
+	{
+		if (*place == '\\' && place[1] != '\0')
+			place++;
+		appendPQExpBufferChar(password, *place);
+	}
+	return password->data;
+}
+
+CtlJoinFile *
+ctl_setup_read_secrets(const CtlLocal *local)
+{
+	const CtlEditor *editor = ctl_local_editor(local);
+	const char *path = ctl_local_node_file(local, NODE_JOIN_FILE);
+	const char *secret_file = ctl_editor_get(editor, "pg_leader.secret_file", "");
+	CtlJoinFile *file = ctl_file_exists(path) ? ctl_join_file_read(path) : pg_malloc0(sizeof(CtlJoinFile));
+
+	file->cluster_name = ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader");
+	file->password = read_password(local);
+	file->secret = secret_file[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, secret_file), &file->secret_length) : NULL;
+	return file;
+}
+
+/* ----------
+ * Verifying the plan
+ * ----------
+ */
+
+static void
+plan_auto_restart(const CtlSetup *setup)
+{
+	const char *path = ctl_local_node_file(setup->local, AUTO_RESTART_FILE);
+	const char *given = setup->options->auto_restart;
+	const char *value = given ? given : ctl_plan_read(path, NULL);
+
+	if (!setup->local->unit && given && strcmp(given, "on") == 0)
+		ctl_fail(NULL, "Name it with --unit.", "option --auto-restart needs a systemd unit");
+	if (setup->local->unit && given)
+		ctl_plan_write(path, given);
+	ctl_unit_plan_restart(!value || strcmp(value, "off") != 0);
+}
+
+/* With these mistakes the server would start all the same. */
+static void
+check_given_places(const CtlSetup *setup)
+{
+	const char *listening = ctl_setup_given(setup, "pg_leader.listen_addresses");
+	const char *ident_file = ctl_setup_given(setup, "ident_file");
+	int			port;
+
+	if (listening && listening[0] != '\0' && strcmp(listening, "*") != 0 && !ctl_address_is_local(ctl_address_split(listening, &port)))
+		pg_fatal("\"%s\" of pg_leader.listen_addresses is not an address of this host", listening);
+	if (ident_file && !ctl_plan_exists(ident_file))
+		pg_fatal("ident_file \"%s\" does not exist", ident_file);
+	for (const char *const *keyword = ctl_tls_parameters; *keyword; keyword++)
+	{
+		const char *path = ctl_conninfo_get(setup->options->tls, *keyword);
+
+		/* libpq would do without. */
+		if (is_absolute_path(path) && access(path, R_OK) != 0)
+			pg_fatal("cannot read file \"%s\" of option --%s: %m", path, *keyword);
+	}
+}
+
+void
+ctl_setup_verify(CtlSetup *setup, const char *control)
+{
+	const CtlLocal *local = setup->local;
+	bool		checks_tls = !setup->is_witness && (!setup->is_update || has_given_tls(setup) || setup->options->settings.head);
+
+	if (!ctl_access_may_admit(&setup->options->networks, setup->host))
+		ctl_fail("It could not log in at the other nodes after a failover.", NULL,
+				 "option --allow does not include %s, the address of this node", setup->host);
+	if (checks_tls && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
+		ctl_fail(NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.",
+				 "the nodes demand TLS of each other, but ssl is off on this server");
+	if (setup->is_witness && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
+		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it has a certificate");
+	check_given_places(setup);
+	setup->admission = ctl_access_plan(local, setup->file, setup->options);
+	plan_auto_restart(setup);
+	ctl_trial_run(local, control, &setup->options->settings);
+	if (checks_tls && ctl_tls_demands(setup->file->tls, "require"))
+		ctl_trial_tls(local, setup->host, ctl_setup_tls(setup));
+	ctl_trial_end();
+}

@@ -1,0 +1,462 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_change.c
+ *		How "config" makes a change: all nodes verify it, the primary stores it as a proposal, and new
+ *		logins confirm it.
+ *
+ * A node can try the logins of its own host, but not those of this program.  So the change expires unless
+ * the program has logged in again at each node, under the new configuration.  A program that is killed,
+ * cut off or locked out has nothing to clean up.  One that still can withdraws its proposal, which
+ * only shortens the wait.
+ *
+ * A primary of version 0.4 knows no proposals.  It makes the change final at once, and the withdrawal is
+ * the only way back.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+
+#include "bin/client/extension.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/process/child.h"
+#include "bin/server/join_file.h"
+#include "bin/shared_config/commands.h"
+#include "bin/shared_config/concealed.h"
+#include "bin/shared_config/survey.h"
+#include "common/logging.h"
+#include "common/refusal.h"
+#include "common/shared_config.h"
+
+/* Without --timeout: for each step, and for the changes of other commands that come first. */
+#define STEP_LIMIT_S	30
+#define TURN_LIMIT_S	120
+
+/* The confirmation does not wait for a slow standby beyond the second of these. */
+#define LIFETIME_S		30
+#define PATIENCE_S		20
+
+#define US_PER_S		INT64CONST(1000000)
+
+#define SQLSTATE_CHANGED_MEANWHILE	"40001"
+
+#define CAN_PROPOSE_QUERY	"SELECT " CTL_SINCE("0.5", "pg_leader_version() <> '0.4'", "false") " AS can_propose"
+
+typedef struct ConfigChange
+{
+	const char *changes;		/* a JSON object */
+	const char *signature;
+	bool		is_proposal;
+	int64		version;		/* once it is committed */
+	bool	   *was_superuser;	/* for each of Ctl.nodes, before the change */
+} ConfigChange;
+
+static volatile sig_atomic_t is_interrupted = false;
+
+/* An expression of type text.  In this form, no setting of the session changes its meaning. */
+static char *
+quote(const char *text)
+{
+	return psprintf("convert_from(decode('%s', 'hex'), 'UTF8')", ctl_hex_encode(text, strlen(text)));
+}
+
+/* ----------
+ * Up to the commit
+ * ----------
+ */
+
+/* Where the program has logged in as the role of the nodes, it needs the word of a superuser. */
+static const char *
+sign(const Ctl *ctl, const char *changes, int64 version)
+{
+	const CtlNode *signer = NULL;
+	bool		is_needed = false;
+
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (ctl_survey_is(node, "is_superuser"))
+			signer = node;
+		else if (node->state == CTL_ANSWERED)
+			is_needed = true;
+	}
+	if (!signer)
+	{
+		pg_log_error("a change needs a login as a superuser, which no server has accepted");
+		pg_log_error_hint("Run the command on the host of a node that is up, or name a superuser with -U.");
+		exit(CTL_NO);
+	}
+	if (!is_needed)
+		return "";
+	signer = ctl_concealed_call(ctl, signer,
+								psprintf("SELECT pg_leader_sign_config(%s::json, " INT64_FORMAT "::bigint)"
+										 " AS signature",
+										 CTL_CONCEALED, version),
+								changes, 0);
+	if (signer->state != CTL_ANSWERED)
+		exit(ctl_survey_fail(ctl, signer));
+	return ctl_view_text(signer, "signature");
+}
+
+/* "arguments" are those between the changes and the signature. */
+static const CtlNode *
+send_change(const Ctl *ctl, const CtlNode *node, const ConfigChange *change, const char *function,
+			const char *arguments, int limit_s)
+{
+	return ctl_concealed_call(ctl, node,
+							  psprintf("SELECT %s(" CTL_CONCEALED "::json, %s, %s) AS version",
+									   function, arguments, quote(change->signature)),
+							  change->changes, ctl_survey_deadline(ctl, limit_s));
+}
+
+static bool
+has_reason(const CtlNode *answer, const char *reason)
+{
+	return answer->state == CTL_REFUSED && answer->reason && strcmp(answer->reason, reason) == 0;
+}
+
+/*
+ * Returns the answer that forbids the change, or NULL.  A standby that has gone verifies it when it
+ * returns.  A host may override a value because that does not suit it, so it is enough if such a value
+ * works on some node.
+ */
+static const CtlNode *
+verify(const Ctl *ctl, const ConfigChange *change, SimpleStringList *warnings)
+{
+	const CtlNode *primary = ctl_survey_primary(ctl);
+	const CtlNode *overriding = NULL;
+	bool		works = false;
+
+	for (int i = 0; i < ctl->count; i++)
+	{
+		const CtlNode *node = &ctl->nodes[(primary - ctl->nodes + i) % ctl->count];
+		const CtlNode *answer = node;
+
+		if (ctl_survey_has_data(ctl, node))
+			answer = send_change(ctl, node, change, "pg_leader_alter_config", "true", STEP_LIMIT_S);
+		else if (!ctl_survey_is_missing(ctl, node))
+			continue;
+
+		if (node == primary && answer->warning)
+			simple_string_list_append(warnings, answer->warning);
+		else if (answer->warning && !simple_string_list_member(warnings, answer->warning))
+			simple_string_list_append(warnings, psprintf("%s: %s", ctl_survey_name(ctl, node), answer->warning));
+		if (answer->state == CTL_ANSWERED)
+			works = true;
+		else if (has_reason(answer, REFUSAL_OVERRIDDEN))
+		{
+			overriding = answer;
+			simple_string_list_append(warnings, psprintf("%s must keep its own value, as it could not start "
+														 "with the shared one: %s",
+														 ctl_survey_name(ctl, node), answer->detail));
+		}
+		else if (node == primary || (answer != node && answer->state == CTL_REFUSED))
+			return answer;
+		else
+			simple_string_list_append(warnings, psprintf("%s does not answer, and could not verify the change",
+														 ctl_survey_name(ctl, node)));
+	}
+	return works ? NULL : overriding;
+}
+
+static void
+warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
+{
+	static const char *const timing[] = {
+		"pg_leader.election_*", "pg_leader.heartbeat_interval", "pg_leader.max_clock_drift", NULL
+	};
+
+	for (const SimpleStringListCell *name = names->head; name; name = name->next)
+	{
+		for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+		{
+			if (ctl_is_listed(name->val, timing) && node->state == CTL_ANSWERED && !ctl_survey_is(node, "has_data"))
+				pg_log_warning("witness %s has its own configuration, so change %s there too",
+							   ctl_survey_name(ctl, node), name->val);
+		}
+	}
+}
+
+static void
+note_interrupt(int signal_number)
+{
+	is_interrupted = true;
+	(void) signal(signal_number, ctl_child_die);
+}
+
+/* A second signal ends the program at once. */
+static void
+catch_interrupts(void)
+{
+	static const int signals[] = {SIGHUP, SIGINT, SIGTERM};
+	const struct sigaction action = {.sa_handler = note_interrupt,.sa_flags = SA_RESTART};
+
+	for (size_t i = 0; i < lengthof(signals); i++)
+	{
+		struct sigaction former;
+
+		if (sigaction(signals[i], NULL, &former) == 0 && former.sa_handler != SIG_IGN)
+			(void) sigaction(signals[i], &action, NULL);
+	}
+}
+
+/* Values that are shared already make no new version, unless a node that has refused them is to try again. */
+static const CtlNode *
+commit(const Ctl *ctl, ConfigChange *change)
+{
+	const CtlNode *primary = ctl_survey_primary(ctl);
+	const CtlNode *answer = ctl_survey_call(ctl, primary, CAN_PROPOSE_QUERY, 0);
+	bool		is_refused = false;
+
+	if (answer->state != CTL_ANSWERED)
+		return answer;
+	for (int i = 0; i < ctl->count; i++)
+	{
+		change->was_superuser[i] = ctl_survey_is(&ctl->nodes[i], "is_superuser");
+		is_refused |= ctl_view_text(&ctl->nodes[i], "refuses")[0] != '\0';
+	}
+	change->is_proposal = ctl_survey_is(answer, "can_propose");
+	catch_interrupts();
+	if (!change->is_proposal)
+		return send_change(ctl, primary, change, "pg_leader_alter_config", "false", STEP_LIMIT_S);
+	return send_change(ctl, primary, change, "pg_leader_propose_config",
+					   psprintf("'%d s'::interval, %s", LIFETIME_S, is_refused ? "true" : "false"), TURN_LIMIT_S);
+}
+
+/* Ends the program if it fails.  A signature holds for one version, so after another change it begins again. */
+static void
+verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
+{
+	int64		end_us = ctl_survey_deadline(ctl, TURN_LIMIT_S);
+	SimpleStringList warnings;
+	const CtlNode *answer;
+	bool		is_sent;
+	CtlExit		status;
+
+	do
+	{
+		int64		version = ctl_survey_number(ctl_survey_begin(ctl), "version");
+
+		memset(&warnings, 0, sizeof(warnings));
+		change->signature = sign(ctl, change->changes, version);
+		answer = verify(ctl, change, &warnings);
+		is_sent = !answer && !ctl->dry_run;
+		if (is_sent)
+			answer = commit(ctl, change);
+	} while (answer && strcmp(answer->sqlstate, SQLSTATE_CHANGED_MEANWHILE) == 0 && !is_interrupted &&
+			 ctl_clock_now_us() < end_us);
+
+	if (answer && answer->state != CTL_ANSWERED)
+	{
+		status = ctl_survey_fail(ctl, answer);
+		pg_log_info(!is_sent || status == CTL_NO ? "nothing was changed" :
+					change->is_proposal ? "if the change was made, it expires by itself" :
+					"\"pg_leaderctl config show\" tells whether the change was made");
+		exit(status);
+	}
+	for (const SimpleStringListCell *warning = warnings.head; warning; warning = warning->next)
+		pg_log_warning("%s", warning->val);
+	warn_of_witnesses(ctl, names);
+	change->version = answer ? ctl_survey_number(answer, "version") : 0;
+}
+
+/* ----------
+ * After the commit
+ * ----------
+ */
+
+static bool
+has_verdict(const CtlNode *node, const ConfigChange *change)
+{
+	return node && ctl_survey_number(node, "node_version") >= change->version;
+}
+
+static bool
+have_verdicts(const Ctl *ctl, const ConfigChange *change)
+{
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (ctl_survey_has_data(ctl, node) && !has_verdict(node, change))
+			return false;
+	}
+	return ctl_survey_primary(ctl) != NULL;
+}
+
+/* Each wait for a server that was silent before the commit would use up the proposal's lifetime. */
+static void
+exclude_silent_nodes(Ctl *ctl)
+{
+	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (node->state == CTL_UNREACHABLE && node->has_timed_out)
+			ctl_query_exclude(node, pg_strdup(node->message));
+	}
+}
+
+/* Without a primary that has the change, no login would prove anything, whatever --timeout says. */
+static void
+await_verdicts(Ctl *ctl, const ConfigChange *change, int64 end_us)
+{
+	int64		now_us = ctl_clock_now_us();
+	int64		standbys_end_us = Min(end_us, now_us + PATIENCE_S * US_PER_S);
+
+	ctl_survey_ask(ctl);
+	while (!is_interrupted && !have_verdicts(ctl, change) &&
+		   ctl_survey_again(ctl, has_verdict(ctl_survey_primary(ctl), change) ?
+							standbys_end_us : now_us + LIFETIME_S * US_PER_S))
+		;
+}
+
+/* Why a new session is worth less than one before the change; or NULL.  It may have fallen back on another role. */
+static const char *
+try_login(const Ctl *ctl, const ConfigChange *change, const CtlNode *node)
+{
+	const CtlNode *login = ctl_survey_call(ctl, node,
+										   "SELECT current_setting('is_superuser')::boolean AS is_superuser", 0);
+
+	if (login->state != CTL_ANSWERED)
+		return login->message;
+	if (change->was_superuser[node - ctl->nodes] && !ctl_survey_is(login, "is_superuser"))
+		return "the superuser is refused";
+	return NULL;
+}
+
+/* Why the change must not be confirmed; or NULL. */
+static const char *
+find_objection(Ctl *ctl, const ConfigChange *change)
+{
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && !is_interrupted; node++)
+	{
+		const char *reason;
+
+		if (!ctl_survey_has_data(ctl, node) || !try_login(ctl, change, node))
+			continue;
+
+		/* A node that has stopped has ended the survey's session too. */
+		ctl_survey_ask(ctl);
+		if (node->state == CTL_ANSWERED && (reason = try_login(ctl, change, node)) != NULL)
+			return psprintf("its author could no longer log in at %s: %s", ctl_survey_name(ctl, node), reason);
+	}
+	return is_interrupted ? "its command was interrupted" : NULL;
+}
+
+/* Ends the program. */
+static void
+give_up(const ConfigChange *change)
+{
+	if (change->is_proposal)
+		pg_log_error("the primary has not acknowledged the confirmation of the change");
+	else
+		pg_log_error("the change was committed, but then the primary was lost");
+	if (change->is_proposal)
+		pg_log_error_hint("An unconfirmed change expires after %d seconds.  Run the command again.", LIFETIME_S);
+	exit(CTL_CANNOT_TELL);
+}
+
+/*
+ * Has the primary run a statement in the survey's session, which is from before the change.  Ends the
+ * program unless that succeeds.
+ */
+static void
+tell_primary(Ctl *ctl, const ConfigChange *change, const char *statement)
+{
+	CtlNode    *primary = ctl_survey_primary(ctl);
+	const char *message;
+
+	if (!primary)
+		give_up(change);
+	ctl_query_act(ctl->servers, primary, statement, ctl_clock_now_us() + LIFETIME_S * US_PER_S + ctl->limit_us);
+	if (has_reason(primary, REFUSAL_UNDONE))
+	{
+		message = pg_strdup(primary->message);
+		(void) ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, STEP_LIMIT_S));
+		pg_fatal("%s", message);
+	}
+	if (primary->state != CTL_ANSWERED)
+	{
+		pg_log_error("%s", primary->message);
+		give_up(change);
+	}
+	ctl_survey_ask(ctl);
+}
+
+/* Ends the program unless the change is final.  A proposal that was withdrawn cannot be confirmed. */
+static void
+decide(Ctl *ctl, const ConfigChange *change)
+{
+	const char *objection = find_objection(ctl, change);
+	const CtlNode *primary;
+
+	if (objection)
+		tell_primary(ctl, change,
+					 psprintf("SELECT count(pg_leader_undo_config(" INT64_FORMAT "::bigint, %s))%s",
+							  change->version, quote(objection),
+							  change->is_proposal ?
+							  " FROM pg_leader_get_proposal() WHERE expires_in IS NOT NULL" : ""));
+	else
+		ctl_survey_ask(ctl);
+
+	if ((primary = ctl_survey_primary(ctl)) == NULL)
+		give_up(change);
+	if (ctl_survey_number(primary, "version") == change->version + 1 && ctl_view_text(primary, "refusal")[0] != '\0')
+	{
+		const char *refusal = pg_strdup(ctl_view_text(primary, "refusal"));
+
+		(void) ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, STEP_LIMIT_S));
+		pg_fatal("the change was undone, as %s", refusal);
+	}
+	if (change->is_proposal)
+	{
+		bool		is_superuser = ctl_survey_is(primary, "is_superuser");
+
+		tell_primary(ctl, change,
+					 psprintf("SELECT pg_leader_confirm_config(" INT64_FORMAT "::bigint, %s)", change->version,
+							  quote(is_superuser ? "" : sign(ctl, SHARED_CONFIRMATION, change->version))));
+	}
+}
+
+/* A node that stopped before it has learned of the confirmation would begin with its former values. */
+static bool
+is_on_probation(const Ctl *ctl, const ConfigChange *change)
+{
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && change->is_proposal; node++)
+	{
+		if (ctl_survey_has_data(ctl, node) && ctl_survey_number(node, "node_version") == change->version &&
+			ctl_survey_is(ctl_survey_call(ctl, node, "SELECT on_probation FROM pg_leader_get_proposal()", 0),
+						  "on_probation"))
+			return true;
+	}
+	return false;
+}
+
+CtlExit
+ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *names)
+{
+	ConfigChange change = {.changes = changes,.was_superuser = pg_malloc0(ctl->count * sizeof(bool))};
+	int64		end_us;
+	bool		is_settled;
+
+	verify_and_commit(ctl, &change, names);
+	if (ctl->dry_run)
+	{
+		if (ctl->json || !ctl->quiet)
+			puts(ctl->json ? "{\"verified\": true}" :
+				 "nothing was changed; the nodes would start with this configuration");
+		return CTL_YES;
+	}
+	end_us = ctl_survey_deadline(ctl, STEP_LIMIT_S);
+	exclude_silent_nodes(ctl);
+	await_verdicts(ctl, &change, end_us);
+	decide(ctl, &change);
+	while ((!have_verdicts(ctl, &change) || is_on_probation(ctl, &change)) && !is_interrupted &&
+		   ctl_survey_again(ctl, end_us))
+		;
+	is_settled = have_verdicts(ctl, &change);
+	if (!ctl_survey_primary(ctl))
+	{
+		pg_log_error("the change was committed, but then the primary was lost");
+		return CTL_CANNOT_TELL;
+	}
+	return ctl_commands_show_config(ctl, names, false) == CTL_NO ? CTL_NO : is_settled ? CTL_YES : CTL_CANNOT_TELL;
+}

@@ -1,0 +1,309 @@
+/*-------------------------------------------------------------------------
+ *
+ * rules_command.c
+ *		The command "config hba": shows and changes the shared rules of pg_hba.conf.
+ *
+ * The author of a change has seen only the rules that the command prints.  So before a change, the command reads each
+ * node's file, composes the future one as the node will, and tells what else would change there.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/sql.h"
+#include "bin/cluster/print.h"
+#include "bin/lib/files.h"
+#include "bin/output/json.h"
+#include "bin/server/join_file.h"
+#include "bin/shared_config/commands.h"
+#include "bin/shared_config/survey.h"
+#include "common/hba_sharing.h"
+#include "common/logging.h"
+#include "common/shared_config.h"
+#include "mb/pg_wchar.h"
+
+#define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
+
+#define RULES_QUERY \
+"SELECT (SELECT encode(convert_to(hba, 'UTF8'), 'hex') FROM pg_leader_fetch_config()) AS shared," \
+" min(value) FILTER (WHERE kind = 'file' AND name = 'pg_hba.conf') AS file," \
+" min(value) FILTER (WHERE kind = 'setting' AND name = 'primary_conninfo') AS conninfo," \
+" pg_leader_version() ~ '^0[.]4' AS is_of_0_4 FROM pg_leader_get_configuration()"
+
+typedef struct RulesChange
+{
+	const char *former;			/* what the command would have printed */
+	const char *future;			/* what it was given */
+	const char *role;			/* of the nodes, on the primary */
+	bool		is_first;		/* no rules are shared yet */
+} RulesChange;
+
+/* ----------
+ * The present rules
+ * ----------
+ */
+
+static char *
+decode(const CtlNode *answer, const char *column)
+{
+	size_t		length;
+	char	   *text = ctl_hex_decode(ctl_view_text(answer, column), &length);
+
+	return text ? text : "";
+}
+
+static const CtlNode *
+ask_primary(Ctl *ctl)
+{
+	const CtlNode *answer = ctl_survey_call(ctl, ctl_survey_begin(ctl), RULES_QUERY, 0);
+
+	if (answer->state != CTL_ANSWERED)
+		exit(ctl_survey_fail(ctl, answer));
+	return answer;
+}
+
+/* Before any are shared, the primary's are the ones to begin with. */
+static char *
+rules_of(const CtlNode *answer)
+{
+	return decode(answer, ctl_view_text(answer, "shared")[0] != '\0' ? "shared" : "file");
+}
+
+static const char *
+role_of(const CtlNode *answer)
+{
+	return ctl_conninfo_get(ctl_view_text(answer, "conninfo"), "user");
+}
+
+static CtlExit
+print_rules(Ctl *ctl)
+{
+	const char *rules = rules_of(ask_primary(ctl));
+	PQExpBuffer json = createPQExpBuffer();
+
+	ctl_json_open(json, '{');
+	ctl_json_key(json, "rules");
+	ctl_json_text(json, rules);
+	appendPQExpBufferChar(json, '}');
+	if (ctl->json)
+		ctl_print_json(stdout, json);
+	else if (rules[0] != '\0')
+		printf(rules[strlen(rules) - 1] == '\n' ? "%s" : "%s\n", rules);
+	return CTL_YES;
+}
+
+/* ----------
+ * What else a change does
+ * ----------
+ */
+
+static bool
+is_removed(const HbaRule *rule, HbaRules future, const char *role)
+{
+	return rule->key && !hba_rules_is_only_for(rule, role) && hba_rules_find(future, rule) < 0;
+}
+
+/* The author expects that the clients of a removed rule are locked out, or no longer rejected. */
+static void
+warn_of_remains(const RulesChange *change, const char *name, HbaRules own, const char *role)
+{
+	HbaRules	former = hba_rules_parse(change->former);
+	HbaRules	future = hba_rules_parse(change->future);
+
+	for (int i = 0; i < own.count; i++)
+	{
+		const HbaRule *rule = &own.lines[i];
+
+		for (int j = 0; rule->key && !hba_rules_is_only_for(rule, role) && j < former.count; j++)
+		{
+			const HbaRule *removed = &former.lines[j];
+
+			if (hba_rules_is_rejection(rule) != hba_rules_is_rejection(removed) || !hba_rules_overlap(rule, removed) ||
+				!is_removed(removed, future, role))
+				continue;
+			pg_log_warning("%s keeps its own rule \"%s\", which can match the clients of the removed \"%s\"",
+						   name, hba_rules_show(rule), hba_rules_show(removed));
+			break;
+		}
+	}
+}
+
+/* Returns whether the node would lose or reorder rules.  To gain the primary's is the purpose of the sharing. */
+static bool
+foresee(const RulesChange *change, const char *name, const CtlNode *answer)
+{
+	HbaNode		node = {decode(answer, "file"), "", role_of(answer), ctl_survey_is(answer, "is_of_0_4")};
+	bool		is_first = !hba_sharing_is_marked(node.present);
+	const char *future;
+	HbaParts	parts;
+	bool		has_risk = false;
+
+	/* A node of 0.4 trusts the marks. */
+	if (!is_first && !node.is_of_0_4)
+		node.last = psprintf(SHARED_HBA_BEGIN "%s" SHARED_HBA_END,
+							 hba_sharing_select(change->former, node.role, false));
+	future = hba_sharing_compose(&node, hba_sharing_select(change->future, change->role, false));
+	parts = hba_sharing_split(node.is_of_0_4 && hba_sharing_enclosed(node.present) ? node.present : future);
+	warn_of_remains(change, name, parts.before, node.role);
+	warn_of_remains(change, name, parts.after, node.role);
+	for (const HbaChange *found = is_first ? hba_sharing_compare(&node, future, change->former) : NULL; found;
+		 found = found->next)
+	{
+		pg_log_warning("pg_hba.conf of %s %s", name, hba_sharing_describe(found));
+		has_risk |= found->kind != HBA_GAINED;
+	}
+	return has_risk;
+}
+
+static bool
+is_in_survey(const Ctl *ctl, int node_id)
+{
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (ctl_survey_node_id(node) == node_id)
+			return true;
+	}
+	return ctl_survey_lists(ctl, "witnesses", node_id);
+}
+
+static bool
+warn_of_unknown(const RulesChange *change, const char *name)
+{
+	if (change->is_first)
+		pg_log_warning("the rules of %s could not be read; it will log those that it loses", name);
+	return true;
+}
+
+/* Ends the program if the first sharing would, or might, take rules from a node without the author's consent. */
+static void
+examine_nodes(const Ctl *ctl, const RulesChange *change)
+{
+	bool		has_risk = false;
+	bool		is_blind = false;
+
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		const CtlNode *answer = ctl_survey_has_data(ctl, node) ? ctl_survey_call(ctl, node, RULES_QUERY, 0) : NULL;
+
+		if (answer && answer->state == CTL_ANSWERED)
+			has_risk |= foresee(change, ctl_survey_name(ctl, node), answer);
+		else if (answer || ctl_survey_is_missing(ctl, node))
+			is_blind = warn_of_unknown(change, ctl_survey_name(ctl, node));
+	}
+	for (int i = 0; i < ctl->member_count; i++)
+	{
+		if (!is_in_survey(ctl, ctl->members[i].node_id))
+			is_blind = warn_of_unknown(change, ctl->members[i].name);
+	}
+	if (!change->is_first || ctl->is_confirmed || (!has_risk && !is_blind))
+		return;
+	pg_log_error(has_risk ? "sharing these rules would change who is admitted, so nothing was changed" :
+				 "sharing these rules might change who is admitted, so nothing was changed");
+	pg_log_error_hint(has_risk ?
+					  "Add those rules to the file, or correct them on their nodes; or accept that with --yes." :
+					  "Run the command again when all nodes answer, or accept that with --yes.");
+	exit(CTL_NO);
+}
+
+/* A rule that was forgotten shows here, and can be put back. */
+static void
+print_removed(const Ctl *ctl, const RulesChange *change)
+{
+	HbaRules	former = hba_rules_parse(change->former);
+	HbaRules	future = hba_rules_parse(change->future);
+
+	for (int i = 0; i < former.count && !ctl->quiet && !ctl->json; i++)
+	{
+		const HbaRule *rule = &former.lines[i];
+
+		if (is_removed(rule, future, change->role))
+			printf("%s: %s\n", ctl->dry_run ? "would remove" : "removed",
+				   hba_rules_has_password(rule->text) ? hba_rules_show(rule) : rule->text);
+	}
+}
+
+/* ----------
+ * The new rules
+ * ----------
+ */
+
+/* The nodes write the rules in UTF-8, so a name in another encoding would no longer match. */
+static char *
+to_utf8(const HbaRule *rule, const char *path)
+{
+	char	   *text = pg_strdup(rule->text);
+	int			length = (int) strlen(text);
+	int			valid = 0;
+
+	while ((valid += pg_encoding_verifymbstr(PG_UTF8, text + valid, length - valid)) < length)
+	{
+		if (valid < rule->comment - rule->text)
+		{
+			pg_log_error("the rule in line %d of file \"%s\" is not in UTF-8", rule->number, path);
+			pg_log_error_hint("Convert the file.  If a name needs another encoding, make its rule each node's own.");
+			exit(CTL_NO);
+		}
+		text[valid] = '?';
+	}
+	return text;
+}
+
+static const char *
+read_rules(const char *path)
+{
+	const char *text = ctl_file_read_input(path);
+	PQExpBuffer converted = createPQExpBuffer();
+	HbaRules	rules;
+
+	if (!text)
+		pg_fatal("file \"%s\" does not exist", path);
+	if ((unsigned char) text[0] >= 0xFE)
+		pg_fatal("file \"%s\" is in UTF-16, which PostgreSQL cannot read", path);
+	if (strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0)
+		text += strlen(BYTE_ORDER_MARK);
+	rules = hba_rules_parse(text);
+	for (int i = 0; i < rules.count; i++)
+	{
+		/*
+		 * To PostgreSQL, such a line end is a space, and a comment would hide
+		 * the rules after it.
+		 */
+		if (strchr(rules.lines[i].comment, '\r'))
+			pg_fatal("line %d of file \"%s\" ends with a carriage return alone", rules.lines[i].number, path);
+		appendPQExpBuffer(converted, "%s\n", to_utf8(&rules.lines[i], path));
+	}
+	return converted->data;
+}
+
+static CtlExit
+change_rules(Ctl *ctl, const char *rules)
+{
+	const CtlNode *primary = ask_primary(ctl);
+	RulesChange change = {rules_of(primary), rules, role_of(primary), ctl_view_text(primary, "shared")[0] == '\0'};
+	PQExpBuffer changes = createPQExpBuffer();
+	SimpleStringList names = {0};
+	CtlExit		status;
+
+	examine_nodes(ctl, &change);
+	if (hba_rules_has_password(rules))
+	{
+		pg_log_warning(SHARED_HBA_PASSWORD_WARNING);
+		if (ctl_survey_is(primary, "is_of_0_4"))
+			pg_log_warning_detail("The primary runs version 0.4, so pg_stat_statements and the log may show it.");
+		pg_log_warning_hint("To keep it out of the database, make its rule each node's own.");
+	}
+	simple_string_list_append(&names, SHARED_HBA_NAME);
+	ctl_json_open(changes, '{');
+	ctl_json_key(changes, SHARED_HBA_NAME);
+	ctl_json_text(changes, rules);
+	appendPQExpBufferChar(changes, '}');
+	status = ctl_commands_change_config(ctl, changes->data, &names);
+	print_removed(ctl, &change);
+	return status;
+}
+
+CtlExit
+ctl_commands_config_rules(Ctl *ctl, const char *path)
+{
+	return path ? change_rules(ctl, read_rules(path)) : print_rules(ctl);
+}

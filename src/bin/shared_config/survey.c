@@ -1,0 +1,231 @@
+/*-------------------------------------------------------------------------
+ *
+ * survey.c
+ *		What "config" and "restart" know of each node.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/members.h"
+#include "bin/lib/clock.h"
+#include "bin/shared_config/survey.h"
+#include "common/logging.h"
+#include "common/shared_config.h"
+
+#define PAUSE_US		100000
+
+/* For a failover that is under way. */
+#define ELECTION_S		5
+
+/* The last columns count on the primary.  They list nodes, with a space on both sides of each ID. */
+#define SURVEY_QUERY \
+"SELECT s.node_id, s.node_role, s.server_state, " CTL_IS_PRIMARY "," \
+" s.paused, s.note, c.version, c.node_version, c.refusal," \
+" current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean AS is_superuser," \
+" current_setting('pg_leader.priority')::integer AS priority, " CTL_STARTED_AT " AS started_at," \
+" (SELECT system_identifier FROM pg_control_system()), " CTL_CLUSTER_ID " AS cluster_id," \
+" (1000000 * extract(epoch FROM clock_timestamp() - pg_postmaster_start_time()))::bigint AS uptime," \
+" s.min_copies, s.leader_id," \
+" (SELECT string_agg(code, ' ') FROM pg_leader_findings) AS findings," \
+" EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART ") AS is_pending," \
+" (SELECT min(detail) FROM pg_leader_config WHERE state = '" CONFIG_REFUSED "') AS refuses," \
+" (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_peers WHERE rank IS NOT NULL) AS successors," \
+" (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_peers WHERE acknowledges) AS supporters," \
+" (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_nodes WHERE role <> 'replica') AS electors," \
+" (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_nodes WHERE role = 'voter') AS voters," \
+" (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_nodes WHERE wanted_role = 'witness') AS witnesses" \
+" FROM pg_leader_status AS s, pg_leader_fetch_config() AS c"
+
+/* That of the primary at the beginning. */
+static const char *cluster_id = "";
+
+static int64 asked_us = 0;
+
+int64
+ctl_survey_asked_us(void)
+{
+	return asked_us;
+}
+
+void
+ctl_survey_ask(Ctl *ctl)
+{
+	asked_us = ctl_clock_now_us();
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, SURVEY_QUERY, ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
+	ctl_view_exclude_foreign(ctl->nodes, ctl->count, cluster_id);
+}
+
+int64
+ctl_survey_number(const CtlNode *node, const char *column)
+{
+	return strtoll(ctl_view_text(node, column), NULL, 10);
+}
+
+bool
+ctl_survey_is(const CtlNode *node, const char *column)
+{
+	return ctl_view_text(node, column)[0] == 't';
+}
+
+int
+ctl_survey_node_id(const CtlNode *node)
+{
+	return ctl_view_text(node, "node_id")[0] != '\0' ? (int) ctl_survey_number(node, "node_id") : node->server->node_id;
+}
+
+const char *
+ctl_survey_name(const Ctl *ctl, const CtlNode *node)
+{
+	return ctl_survey_node_id(node) >= 0 ? ctl_members_name(ctl, ctl_survey_node_id(node)) : node->server->name;
+}
+
+bool
+ctl_survey_has_data(const Ctl *ctl, const CtlNode *node)
+{
+	for (const CtlNode *other = ctl->nodes; other < node; other++)
+	{
+		if (other->state == CTL_ANSWERED && ctl_survey_node_id(other) == ctl_survey_node_id(node))
+			return false;
+	}
+	return ctl_survey_is(node, "has_data") && strcmp(ctl_view_text(node, "node_role"), "removed") != 0;
+}
+
+CtlNode *
+ctl_survey_primary(const Ctl *ctl)
+{
+	return ctl_view_find_primary(ctl->nodes, ctl->count, NULL);
+}
+
+bool
+ctl_survey_lists(const Ctl *ctl, const char *column, int node_id)
+{
+	char		item[16];
+
+	snprintf(item, sizeof(item), " %d ", node_id);
+	return strstr(ctl_view_text(ctl_survey_primary(ctl), column), item) != NULL;
+}
+
+bool
+ctl_survey_is_missing(const Ctl *ctl, const CtlNode *node)
+{
+	return node->state != CTL_ANSWERED && !ctl_survey_lists(ctl, "witnesses", ctl_survey_node_id(node));
+}
+
+int64
+ctl_survey_deadline(const Ctl *ctl, int default_s)
+{
+	return ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : default_s * INT64CONST(1000000));
+}
+
+bool
+ctl_survey_again(Ctl *ctl, int64 end_us)
+{
+	if (ctl_clock_now_us() >= end_us)
+		return false;
+	pg_usleep(PAUSE_US);
+	ctl_survey_ask(ctl);
+	return true;
+}
+
+static bool
+has_any_data(const Ctl *ctl)
+{
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (ctl_survey_has_data(ctl, node))
+			return true;
+	}
+	return false;
+}
+
+CtlNode *
+ctl_survey_begin(Ctl *ctl)
+{
+	int64		end_us = ctl_survey_deadline(ctl, ELECTION_S);
+	CtlExit		status = CTL_NO;
+	CtlNode    *primary;
+	const CtlNode *rival;
+
+	ctl_survey_ask(ctl);
+	while ((primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival)) == NULL &&
+		   has_any_data(ctl) && ctl_survey_again(ctl, end_us))
+		;
+	cluster_id = pg_strdup(ctl_view_text(primary, "cluster_id"));
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (!primary && node->state != CTL_ANSWERED && ctl_survey_fail(ctl, node) == CTL_CANNOT_TELL)
+			status = CTL_CANNOT_TELL;
+		if (primary && ctl_survey_is(node, "has_data") &&
+			(strcmp(ctl_view_text(node, "system_identifier"), ctl_view_text(primary, "system_identifier")) != 0 ||
+			 ctl_view_is_foreign(node, cluster_id) || node == rival))
+			pg_fatal("servers %s and %s do not belong to one cluster", primary->server->name, node->server->name);
+	}
+	for (int i = 0; primary && i < ctl->member_count; i++)
+	{
+		const CtlNode *node = ctl->nodes;
+
+		while (node < ctl->nodes + ctl->count && ctl_survey_node_id(node) != ctl->members[i].node_id)
+			node++;
+		if (node == ctl->nodes + ctl->count)
+			pg_log_warning("the server of %s was not found, so the command cannot speak for it", ctl->members[i].name);
+	}
+	if (primary)
+		return primary;
+	pg_log_error("no server has reported that it is the primary");
+	if (status == CTL_NO && !has_any_data(ctl))
+		pg_log_error_hint("The command needs pg_leader.failover, and version 0.4 of the extension in database \"postgres\".");
+	exit(status);
+}
+
+static bool
+have_verdicts(const Ctl *ctl)
+{
+	const CtlNode *primary = ctl_survey_primary(ctl);
+
+	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		if (ctl_survey_has_data(ctl, node) && ctl_survey_number(node, "node_version") != ctl_survey_number(primary, "version"))
+			return false;
+	}
+	return primary != NULL;
+}
+
+/* The answers of one round are not of one moment: the primary's may be older than an undoing. */
+bool
+ctl_survey_await_verdicts(Ctl *ctl, int64 end_us)
+{
+	ctl_survey_ask(ctl);
+	do
+	{
+		if (!have_verdicts(ctl))
+			continue;
+		ctl_survey_ask(ctl);
+		if (have_verdicts(ctl))
+			return true;
+	} while (ctl_survey_again(ctl, end_us));
+	return false;
+}
+
+CtlNode *
+ctl_survey_call(const Ctl *ctl, const CtlNode *node, const char *statement, int64 end_us)
+{
+	CtlNode    *call = pg_malloc0(sizeof(CtlNode));
+
+	call->server = node->server;
+	ctl_query_act(ctl->servers, call, statement, Max(end_us, ctl_clock_now_us() + ctl->limit_us));
+	PQfinish(call->connection);
+	call->connection = NULL;
+	return call;
+}
+
+CtlExit
+ctl_survey_fail(const Ctl *ctl, const CtlNode *node)
+{
+	pg_log_error("%s: %s", ctl_survey_name(ctl, node), node->message);
+	if (node->detail)
+		pg_log_error_detail("%s", node->detail);
+	if (node->hint)
+		pg_log_error_hint("%s", node->hint);
+	return node->state == CTL_REFUSED ? CTL_NO : CTL_CANNOT_TELL;
+}

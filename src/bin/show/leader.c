@@ -1,0 +1,359 @@
+/*-------------------------------------------------------------------------
+ *
+ * leader.c
+ *		The commands leader, is-leader and wait.
+ *
+ * A question is over as soon as its answer is known: a node that hangs delays
+ * none that another one has settled.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/cluster/commands.h"
+#include "bin/cluster/print.h"
+#include "bin/lib/clock.h"
+#include "bin/output/json.h"
+#include "bin/output/message.h"
+#include "common/logging.h"
+
+/* Between two questions of "wait" to a node, unless the node itself waits. */
+#define WAIT_INTERVAL_US		INT64CONST(100000)
+
+/* How long a node itself waits for a leader at most. */
+#define WAIT_IN_SERVER_US		INT64CONST(1000000)
+
+/* --- asking --------------------------------------------------------------- */
+
+static CtlSummary
+ask(Ctl *ctl, const char *query, int64 limit_us, CtlSettled settled)
+{
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, query,
+				  ctl_clock_now_us() + limit_us, settled, ctl);
+	return ctl_view_judge(ctl->nodes, ctl->count);
+}
+
+static void
+complain_of_all(const Ctl *ctl)
+{
+	int			i;
+
+	for (i = 0; i < ctl->count && !ctl->quiet; i++)
+		ctl_print_failure(&ctl->nodes[i]);
+}
+
+/* --- who leads ------------------------------------------------------------ */
+
+/* Where the leader can be connected to; NULL: not known. */
+static CtlServer *
+find_leader(const CtlSummary *summary)
+{
+	const char *host;
+	const char *port;
+
+	if (summary->leadership != CTL_LEADERSHIP_NAMED)
+		return NULL;
+	host = ctl_view_field(summary->told_by, CTL_STATUS_LEADER_HOST);
+	port = ctl_view_field(summary->told_by, CTL_STATUS_LEADER_PORT);
+	return host && port ? ctl_servers_make(host, port) : NULL;
+}
+
+CtlExit
+ctl_commands_leader(Ctl *ctl)
+{
+	CtlSummary	summary = ask(ctl, ctl_view_leader_query, ctl->limit_us,
+							  ctl_view_some_leads);
+	CtlServer  *told;
+	char	   *string = NULL;
+	char	   *sentence;
+	CtlExit		status = CTL_YES;
+
+	/* It is not among the servers: those who name it also know where it is. */
+	if (summary.leadership == CTL_LEADERSHIP_NAMED)
+		summary = ask(ctl, ctl_view_status_query, ctl->limit_us,
+					  ctl_view_some_leads);
+	told = find_leader(&summary);
+	sentence = ctl_print_leader_text(&summary);
+
+	if (summary.leadership == CTL_LEADERSHIP_HELD)
+		string = ctl_servers_connection_string(ctl->servers, summary.leader->server);
+	else if (told)
+		string = ctl_servers_connection_string(ctl->servers, told);
+	else if (summary.answered_count == 0 ||
+			 summary.leadership == CTL_LEADERSHIP_NAMED)
+		status = CTL_CANNOT_TELL;
+	else
+		status = CTL_NO;
+
+	if (ctl->json)
+	{
+		PQExpBuffer json = createPQExpBuffer();
+
+		ctl_json_open(json, '{');
+		ctl_json_key(json, "leader");
+		ctl_print_leader_json(json, &summary);
+		ctl_json_key(json, "connection_string");
+		ctl_json_text(json, string);
+		appendPQExpBufferChar(json, '}');
+		ctl_print_json(stdout, json);
+	}
+	else if (string && !ctl->quiet)
+		printf("%s\n", string);
+
+	if (status == CTL_CANNOT_TELL)
+		complain_of_all(ctl);
+	if (!ctl->quiet && summary.answered_count > 0)
+	{
+		if (status == CTL_YES && told)
+			pg_log_warning("%s", sentence);
+		else if (status != CTL_YES)
+			pg_log_error("%s", sentence);
+		if (status == CTL_CANNOT_TELL)
+			pg_log_error_detail("The address of its server is unknown.");
+	}
+	pg_free(sentence);
+	pg_free(string);
+	ctl_servers_free(told);
+	return status;
+}
+
+/* Does any of the servers named lead? */
+static CtlExit
+judge_servers(const Ctl *ctl, const CtlSummary *summary)
+{
+	if (summary->leadership == CTL_LEADERSHIP_HELD)
+		return CTL_YES;
+	return summary->answered_count == ctl->count ? CTL_NO : CTL_CANNOT_TELL;
+}
+
+/* A server that has not answered may have a vote. */
+static bool
+is_named_by_majority(const Ctl *ctl, const CtlSummary *summary)
+{
+	int			voting = 0;
+	int			agreeing = 1;
+
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (ctl_view_has_no_vote(&ctl->nodes[i]))
+			continue;
+		voting++;
+		agreeing += ctl_view_agrees(&ctl->nodes[i], summary);
+	}
+	return voting > 0 && 2 * agreeing > voting;
+}
+
+/*
+ * Does ctl->node_id lead?  If it cannot be asked, the others' word counts when
+ * they are a majority together with the leader that they name: there can be no
+ * other one then.
+ */
+static CtlExit
+judge_node(const Ctl *ctl, const CtlSummary *summary)
+{
+	bool		is_named = summary->leader_id == ctl->node_id;
+
+	if (summary->leadership == CTL_LEADERSHIP_HELD ||
+		(summary->leadership == CTL_LEADERSHIP_NAMED && is_named_by_majority(ctl, summary)))
+		return is_named ? CTL_YES : CTL_NO;
+	if (summary->leadership == CTL_LEADERSHIP_WITHOUT_LEASE && is_named)
+		return CTL_NO;
+	return summary->answered_count == ctl->count ? CTL_NO : CTL_CANNOT_TELL;
+}
+
+/* A CtlSettled about the Ctl: is it known whether its node leads? */
+static bool
+is_node_judged(const CtlNode *nodes, int count, const void *about)
+{
+	CtlSummary	summary = ctl_view_judge(unconstify(CtlNode *, nodes), count);
+
+	return judge_node(about, &summary) != CTL_CANNOT_TELL;
+}
+
+static void
+print_is_leader(const Ctl *ctl, const CtlSummary *summary, CtlExit status)
+{
+	if (status == CTL_YES && summary->leadership == CTL_LEADERSHIP_HELD)
+		ctl_message_print("%s: node %d leads, in term " INT64_FORMAT "\n",
+						  summary->leader->server->name, summary->leader_id, summary->term);
+	else if (status == CTL_YES)
+	{
+		char	   *sentence = ctl_print_leader_text(summary);
+
+		ctl_message_print("%s\n", sentence);
+		pg_free(sentence);
+	}
+	else if (status == CTL_NO && ctl->node_id >= 0)
+		ctl_message_print("node %d does not lead\n", ctl->node_id);
+	else if (status == CTL_NO && ctl->count == 1)
+		ctl_message_print("%s: node %s does not lead\n", ctl->nodes[0].server->name,
+						  ctl_view_field(&ctl->nodes[0], CTL_STATUS_NODE_ID));
+	else if (status == CTL_NO)
+		printf("none of %d servers leads\n", ctl->count);
+}
+
+CtlExit
+ctl_commands_is_leader(Ctl *ctl)
+{
+	CtlSummary	summary;
+	CtlExit		status;
+
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_view_leader_query,
+				  ctl_clock_now_us() + ctl->limit_us,
+				  ctl->node_id >= 0 ? is_node_judged : ctl_view_some_leads, ctl);
+	summary = ctl_view_judge(ctl->nodes, ctl->count);
+	status = ctl->node_id >= 0 ? judge_node(ctl, &summary) :
+		judge_servers(ctl, &summary);
+
+	if (ctl->json)
+	{
+		PQExpBuffer json = createPQExpBuffer();
+
+		ctl_json_open(json, '{');
+		ctl_print_verdict_json(json, "is_leader", status);
+		ctl_json_key(json, "leader");
+		ctl_print_leader_json(json, &summary);
+		appendPQExpBufferChar(json, '}');
+		ctl_print_json(stdout, json);
+	}
+	else if (!ctl->quiet)
+		print_is_leader(ctl, &summary, status);
+	if (status == CTL_CANNOT_TELL)
+		complain_of_all(ctl);
+	return status;
+}
+
+/* Returns the primary, unless it refuses writes for lack of space or IDs. */
+static const CtlNode *
+find_writable(const CtlNode *nodes, int count)
+{
+	const CtlNode *primary = ctl_view_find_primary(nodes, count, NULL);
+
+	return primary && ctl_view_text(primary, "takes_writes")[0] == 't' ? primary : NULL;
+}
+
+/* --- waiting -------------------------------------------------------------- */
+
+/* A CtlSettled about the Ctl: is what is waited for true? */
+static bool
+is_reached(const CtlNode *nodes, int count, const void *about)
+{
+	const Ctl  *ctl = about;
+	CtlSummary	summary = ctl_view_judge(unconstify(CtlNode *, nodes), count);
+	bool		leads = summary.leadership == CTL_LEADERSHIP_HELD;
+
+	/*
+	 * Others name a leader for a while when it has gone already.  Their word
+	 * counts if it cannot be one of those that have not answered.
+	 */
+	if (summary.leadership == CTL_LEADERSHIP_NAMED)
+		leads = summary.answered_count == count;
+
+	switch (ctl->goal)
+	{
+		case CTL_GOAL_LEADER:
+			return leads;
+		case CTL_GOAL_NODE:
+			return leads && summary.leader_id == ctl->node_id;
+		case CTL_GOAL_WRITABLE:
+			return find_writable(nodes, count) != NULL;
+		case CTL_GOAL_NO_LEADER:
+			break;
+	}
+
+	/* Give a server that had no time to answer that it leads another chance. */
+	return summary.answered_count > 0 &&
+		summary.leadership == CTL_LEADERSHIP_NONE &&
+		summary.answered_count + summary.refused_count +
+		summary.unreachable_count == count;
+}
+
+/* Asks until the goal is reached or the time over; the nodes hold the answers. */
+static bool
+wait_for_goal(Ctl *ctl)
+{
+	const char *question = ctl->goal == CTL_GOAL_WRITABLE ?
+	ctl_view_writable_query : ctl_view_leader_query;
+	CtlRepetition repetition = {
+		.first_query = question,
+		.query = question,
+		.limit_us = ctl->limit_us,
+		.interval_us = WAIT_INTERVAL_US,
+		.end_us = PG_INT64_MAX,
+	};
+	char	   *query = NULL;
+	bool		reached;
+
+	if (ctl->timeout_us == 0)
+	{
+		(void) ask(ctl, question, ctl->limit_us, NULL);
+		return is_reached(ctl->nodes, ctl->count, ctl);
+	}
+
+	if (ctl->timeout_us > 0)
+	{
+		repetition.end_us = ctl_clock_now_us() + ctl->timeout_us;
+		repetition.limit_us = Min(ctl->limit_us, ctl->timeout_us);
+	}
+	if (ctl->goal == CTL_GOAL_LEADER)
+		repetition.query = query =
+			ctl_view_wait_query(Min(WAIT_IN_SERVER_US, repetition.limit_us / 2));
+	reached = ctl_query_repeat(ctl->servers, ctl->nodes, ctl->count, &repetition,
+							   is_reached, ctl);
+	pg_free(query);
+	return reached;
+}
+
+/* How things are at the end; the caller frees it. */
+static char *
+describe_end(const Ctl *ctl, const CtlSummary *summary, const CtlNode *writable)
+{
+	if (ctl->goal != CTL_GOAL_WRITABLE)
+		return ctl_print_leader_text(summary);
+	if (!writable)
+		return pg_strdup("no server has reported that it accepts writes");
+	return psprintf("%s: node %s takes writes", writable->server->name,
+					ctl_view_field(writable, CTL_STATUS_NODE_ID));
+}
+
+CtlExit
+ctl_commands_wait(Ctl *ctl)
+{
+	bool		reached = wait_for_goal(ctl);
+	CtlSummary	summary = ctl_view_judge(ctl->nodes, ctl->count);
+	const CtlNode *writable = ctl->goal == CTL_GOAL_WRITABLE ?
+	find_writable(ctl->nodes, ctl->count) : NULL;
+	CtlExit		status = CTL_YES;
+	char	   *sentence;
+
+	if (!reached)
+		status = summary.answered_count > 0 ? CTL_NO : CTL_CANNOT_TELL;
+
+	if (ctl->json)
+	{
+		PQExpBuffer json = createPQExpBuffer();
+
+		ctl_json_open(json, '{');
+		ctl_print_verdict_json(json, "reached", status);
+		ctl_json_key(json, "leader");
+		ctl_print_leader_json(json, &summary);
+		if (ctl->goal == CTL_GOAL_WRITABLE)
+		{
+			ctl_json_key(json, "writable_node_id");
+			ctl_json_made(json, writable ?
+						  ctl_view_field(writable, CTL_STATUS_NODE_ID) : "null");
+		}
+		appendPQExpBufferChar(json, '}');
+		ctl_print_json(stdout, json);
+	}
+
+	sentence = describe_end(ctl, &summary, writable);
+	if (status == CTL_CANNOT_TELL)
+		complain_of_all(ctl);
+	else if (status == CTL_NO && !ctl->quiet)
+		pg_log_error("timed out: %s", sentence);
+	else if (status == CTL_YES && !ctl->quiet && !ctl->json)
+		ctl_message_print("%s\n", sentence);
+	pg_free(sentence);
+	return status;
+}

@@ -1,0 +1,357 @@
+/*-------------------------------------------------------------------------
+ *
+ * list.c
+ *		The command "list": a line for each node, and the findings below.
+ *
+ * The lines are those of the members (members.h), so a node that is down has one.  Each node
+ * speaks for itself.  The findings are the part of "check" that probes nothing.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/check/check.h"
+#include "bin/client/extension.h"
+#include "bin/cluster/print.h"
+#include "bin/lib/clock.h"
+#include "bin/output/json.h"
+#include "bin/output/table.h"
+#include "common/tags.h"
+
+#define WIDTH			80
+#define GAP				2
+#define ELLIPSIS		"..."
+
+/* An address is cut before a name is, which has to be typed; but one of IPv4 is not. */
+#define ADDRESS_WIDTH	((int) strlen("255.255.255.255:65535"))
+
+/* Further columns of the status. */
+#define LIST_QUERY		"SELECT *, EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART "), " TAGS_SETTING " FROM (%s) AS status"
+#define PENDING_RESTART	(CTL_STATUS_JSON + 1)
+#define TAGS			(CTL_STATUS_JSON + 2)
+
+enum
+{
+	CELL_ID, CELL_NAME, CELL_ADDRESS, CELL_ROLE, CELL_STATE, CELL_LAG, CELL_RESTART, CELL_TAGS, CELL_COUNT
+};
+
+static const char *const headers[CELL_COUNT] = {"ID", "Name", "Address", "Role", "State", "Lag", "Restart", "Tags"};
+
+/* What is known of a node, or -1. */
+typedef struct ListedNode
+{
+	const CtlMember *member;
+	bool		has_answered;
+	int64		lag;
+	int			is_pending;
+	Tags		tags;
+	char	   *cells[CELL_COUNT];
+} ListedNode;
+
+/* ----------
+ * Asking
+ * ----------
+ */
+
+static const char *
+text_of(const CtlNode *node, int column)
+{
+	return ctl_view_field(node, column) ? ctl_view_field(node, column) : "";
+}
+
+static const char *
+state_of(const CtlNode *node)
+{
+	const char *state = text_of(node, CTL_STATUS_SERVER_STATE);
+
+	if (strcmp(text_of(node, CTL_STATUS_ROLE), "down") == 0)
+		return "no ticker";
+	if (strcmp(state, "primary") == 0)
+		return text_of(node, CTL_STATUS_TAKES_WRITES)[0] == 't' ? "running" : "read-only";
+	return state[0] == '\0' || text_of(node, CTL_STATUS_IS_WITNESS)[0] == 't' ? "running" : state;
+}
+
+static void
+take_status(ListedNode *listed, const CtlNode *node)
+{
+	listed->has_answered = true;
+	listed->cells[CELL_STATE] = pg_strdup(state_of(node));
+	listed->is_pending = text_of(node, PENDING_RESTART)[0] == 't';
+	(void) tags_parse(text_of(node, TAGS), &listed->tags);
+	if (!ctl_view_is_leader(node))
+		listed->lag = ctl_view_number(node, CTL_STATUS_BEHIND_BYTES, -1);
+}
+
+static ListedNode *
+ask_nodes(Ctl *ctl)
+{
+	ListedNode *listed = pg_malloc0((ctl->member_count + 1) * sizeof(ListedNode));
+	char	   *query = psprintf(LIST_QUERY, ctl_view_status_query);
+	CtlSummary	summary;
+
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, query, ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
+	summary = ctl_view_judge(ctl->nodes, ctl->count);
+	for (int m = 0; m < ctl->member_count; m++)
+	{
+		listed[m].member = &ctl->members[m];
+		listed[m].lag = listed[m].is_pending = -1;
+		for (int i = 0; i < ctl->count && !listed[m].has_answered; i++)
+		{
+			if (ctl_view_number(&ctl->nodes[i], CTL_STATUS_NODE_ID, -1) == ctl->members[m].node_id &&
+				ctl_view_same_cluster(&ctl->nodes[i], &summary))
+				take_status(&listed[m], &ctl->nodes[i]);
+		}
+	}
+	pg_free(query);
+	return listed;
+}
+
+/* It does not wait again for a server that has just been silent. */
+static CtlCheck *
+make_overview(Ctl *ctl)
+{
+	CtlCheck   *check;
+
+	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+		node->known_failure = node->state == CTL_UNREACHABLE ? pg_strdup(node->message) : NULL;
+	check = ctl_check_overview(ctl);
+	for (CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
+	{
+		pg_free(node->known_failure);
+		node->known_failure = NULL;
+	}
+	return check;
+}
+
+/* What the node is meant to be.  If it counts for less at present, that is a finding. */
+static const char *
+role_of(const CtlCheck *check, int id)
+{
+	switch (id >= 0 && id < check->membership.count ? check->membership.members[id].wanted : RAFT_NODE_NONE)
+	{
+		case RAFT_NODE_NONE:
+			return "unknown";
+		case RAFT_NODE_WITNESS:
+			return "witness";
+		case RAFT_NODE_REPLICA:
+			return "replica";
+		case RAFT_NODE_VOTER:
+			break;
+	}
+	if (check->has_failover)
+		return id == check->leader_id ? "primary" : "standby";
+	return id == check->leader_id ? "leader" : "follower";
+}
+
+static char *
+format_size(int64 bytes)
+{
+	static const char *const units[] = {"B", "kB", "MB", "GB", "TB"};
+	int			unit = 0;
+
+	for (; bytes >= 10000 && unit < lengthof(units) - 1; unit++)
+		bytes = (bytes + 512) / 1024;
+	return psprintf(INT64_FORMAT " %s", bytes, units[unit]);
+}
+
+static char *
+format_tags(const Tags *tags)
+{
+	PQExpBufferData text;
+
+	initPQExpBuffer(&text);
+	for (int i = 0; i < tags->count; i++)
+		appendPQExpBuffer(&text, "%s%s=%s", i > 0 ? ", " : "", tags->names[i], tags->values[i]);
+	return text.data;
+}
+
+static void
+complete(ListedNode *listed, const CtlCheck *check)
+{
+	const CtlMember *member = listed->member;
+	int			id = member->node_id;
+
+	listed->cells[CELL_ID] = psprintf("%d", id);
+	listed->cells[CELL_NAME] = pg_strdup(member->name);
+	listed->cells[CELL_ADDRESS] = member->port == 0 ? pg_strdup(member->host) :
+		psprintf(strchr(member->host, ':') ? "[%s]:%d" : "%s:%d", member->host, member->port);
+	listed->cells[CELL_ROLE] = pg_strdup(role_of(check, id));
+	if (!listed->has_answered)
+		listed->cells[CELL_STATE] = pg_strdup(id >= 0 && id < check->membership.count && check->nodes[id].is_down ? "down" : "no answer");
+	listed->cells[CELL_LAG] = listed->lag < 0 ? pg_strdup("") : format_size(listed->lag);
+	listed->cells[CELL_RESTART] = pg_strdup(listed->is_pending > 0 ? "pending" : "");
+	listed->cells[CELL_TAGS] = format_tags(&listed->tags);
+}
+
+/* ----------
+ * Printing
+ * ----------
+ */
+
+/* A text is cut in the middle, as names and addresses tend to differ at either end. */
+static void
+print_line(FILE *file, const char *const *cells, const int *widths)
+{
+	PQExpBuffer line = createPQExpBuffer();
+
+	for (int c = 0; c < CELL_COUNT && widths[c] > 0; c++)
+	{
+		int			length = (int) strlen(cells[c]);
+		int			kept = widths[c] - (int) strlen(ELLIPSIS);
+
+		if (length > widths[c])
+			appendPQExpBuffer(line, "%.*s" ELLIPSIS "%s", kept - kept / 2, cells[c], cells[c] + length - kept / 2);
+		else
+			appendPQExpBuffer(line, c == CELL_ID || c == CELL_LAG ? "%*s" : "%-*s", widths[c], cells[c]);
+		appendPQExpBuffer(line, "%*s", GAP, "");
+	}
+	while (line->data[line->len - 1] == ' ')
+		line->data[--line->len] = '\0';
+	ctl_table_print_folded(file, line->data, 0, 0, PG_INT32_MAX);
+	destroyPQExpBuffer(line);
+}
+
+static void
+narrow(int *width, int least, int *excess)
+{
+	int			cut = Max(0, Min(*excess, *width - least));
+
+	*width -= cut;
+	*excess -= cut;
+}
+
+/* Tags have a column only if all of them fit.  Otherwise they go below their node. */
+static void
+print_table(FILE *file, const ListedNode *listed, int count)
+{
+	int			widths[CELL_COUNT];
+	int			excess = GAP * (CELL_COUNT - 1) - WIDTH;
+	bool		has_tags = false;
+
+	for (int c = 0; c < CELL_COUNT; c++)
+	{
+		widths[c] = (int) strlen(headers[c]);
+		for (int m = 0; m < count; m++)
+			widths[c] = Max(widths[c], (int) strlen(listed[m].cells[c]));
+		excess += widths[c];
+	}
+	for (int m = 0; m < count; m++)
+		has_tags |= listed[m].tags.count > 0;
+	if (!has_tags || excess > 0)
+	{
+		excess -= GAP + widths[CELL_TAGS];
+		widths[CELL_TAGS] = 0;
+	}
+	narrow(&widths[CELL_ADDRESS], ADDRESS_WIDTH, &excess);
+	narrow(&widths[CELL_NAME], ADDRESS_WIDTH / 2, &excess);
+	narrow(&widths[CELL_STATE], (int) strlen(headers[CELL_STATE]), &excess);
+	print_line(file, headers, widths);
+	for (int m = 0; m < count; m++)
+	{
+		print_line(file, (const char *const *) listed[m].cells, widths);
+		if (widths[CELL_TAGS] == 0 && listed[m].tags.count > 0)
+		{
+			int			indent = fprintf(file, "%*s", widths[CELL_ID] + 2 * GAP, "");
+
+			ctl_table_print_folded(file, listed[m].cells[CELL_TAGS], indent, indent, WIDTH);
+		}
+	}
+}
+
+static void
+add_if_known(PQExpBuffer json, int64 number)
+{
+	if (number < 0)
+		ctl_json_null(json);
+	else
+		ctl_json_number(json, number);
+}
+
+static void
+add_tags(PQExpBuffer json, const Tags *tags)
+{
+	ctl_json_open(json, '{');
+	for (int i = 0; i < tags->count; i++)
+	{
+		ctl_json_key(json, tags->names[i]);
+		ctl_json_text(json, tags->values[i]);
+	}
+	appendPQExpBufferChar(json, '}');
+}
+
+static void
+print_json(FILE *file, const ListedNode *listed, int count, const CtlCheck *check)
+{
+	PQExpBuffer json = createPQExpBuffer();
+
+	ctl_json_open(json, '{');
+	ctl_json_key(json, "nodes");
+	ctl_json_open(json, '[');
+	for (; count > 0; count--, listed++)
+	{
+		ctl_json_open(json, '{');
+		ctl_json_node_id(json, "node_id", listed->member->node_id);
+		ctl_json_key(json, "name");
+		ctl_json_text(json, listed->member->name);
+		ctl_json_key(json, "host");
+		ctl_json_text(json, listed->member->host);
+		ctl_json_key(json, "port");
+		add_if_known(json, listed->member->port != 0 ? listed->member->port : -1);
+		ctl_json_key(json, "role");
+		ctl_json_text(json, listed->cells[CELL_ROLE]);
+		ctl_json_key(json, "state");
+		ctl_json_text(json, listed->cells[CELL_STATE]);
+		ctl_json_key(json, "lag_bytes");
+		add_if_known(json, listed->lag);
+		ctl_json_key(json, "pending_restart");
+		ctl_json_made(json, listed->is_pending < 0 ? "null" : listed->is_pending ? "true" : "false");
+		ctl_json_key(json, "tags");
+		if (listed->has_answered)
+			add_tags(json, &listed->tags);
+		else
+			ctl_json_null(json);
+		appendPQExpBufferChar(json, '}');
+	}
+	appendPQExpBufferChar(json, ']');
+	ctl_check_add_json(check, json);
+	appendPQExpBufferChar(json, '}');
+	ctl_print_json(file, json);
+}
+
+static CtlExit
+look(Ctl *ctl, FILE *file, int width)
+{
+	ListedNode *listed = ask_nodes(ctl);
+	CtlCheck   *check = make_overview(ctl);
+	bool		has_answer = false;
+
+	for (int m = 0; m < ctl->member_count; m++)
+	{
+		complete(&listed[m], check);
+		has_answer |= listed[m].has_answered;
+	}
+	if (ctl->json)
+		print_json(file, listed, ctl->member_count, check);
+	else
+	{
+		if (ctl->member_count > 0)
+			print_table(file, listed, ctl->member_count);
+		if (ctl->member_count > 0 && (check->has_failover || ctl_check_exit_status(check) != CTL_YES))
+			fputc('\n', file);
+		ctl_check_print_brief(check, file);
+	}
+	for (int m = 0; m < ctl->member_count; m++)
+	{
+		for (int c = 0; c < CELL_COUNT; c++)
+			pg_free(listed[m].cells[c]);
+	}
+	pg_free(listed);
+	ctl_check_free(check);
+	return has_answer ? CTL_YES : CTL_CANNOT_TELL;
+}
+
+CtlExit
+ctl_commands_list(Ctl *ctl)
+{
+	return ctl_watch(ctl, look, "list", true);
+}

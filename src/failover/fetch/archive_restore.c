@@ -1,0 +1,142 @@
+/*-------------------------------------------------------------------------
+ *
+ * archive_restore.c
+ *		Takes restore_command away from recovery, and runs it in a child process.
+ *
+ * Called by the walreceiver and the failover worker.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <poll.h>
+#include <unistd.h>
+
+#include "access/xlogrecovery.h"
+#include "common/archive.h"
+#include "common/command.h"
+#include "failover/fetch/archive_restore.h"
+#include "internals/compat.h"
+#include "port/clock.h"
+#include "utils/guc_tables.h"
+
+/* For %r: no file may be removed from the archive. */
+#define NO_RESTART_POINT	"000000000000000000000000"
+
+typedef struct Request
+{
+	const char *command;
+	const char *name;
+	const char *path;
+} Request;
+
+/* The value of restore_command. */
+static char *user_command;
+
+/*
+ * An override would hide the user's value from SHOW and from reloads.  So the
+ * setting gets another variable, and the one that recovery reads stays empty.
+ */
+void
+archive_restore_install(void)
+{
+	static char nothing[] = "";
+	int			count;
+	struct config_generic **settings = compat_get_guc_variables(&count);
+
+	for (int i = 0; i < count; i++)
+	{
+		if (strcmp(settings[i]->name, "restore_command") != 0)
+			continue;
+		user_command = recoveryRestoreCommand;
+		((struct config_string *) settings[i])->variable = &user_command;
+		recoveryRestoreCommand = nothing;
+	}
+}
+
+bool
+archive_restore_is_configured(void)
+{
+	return user_command != NULL && user_command[0] != '\0';
+}
+
+/* The child.  A tool may leave a process that goes on with the next files. */
+static void
+run_command(int socket, const void *argument)
+{
+	const Request *request = argument;
+	const char *line = BuildRestoreCommand(request->command, request->path, request->name,
+										   NO_RESTART_POINT);
+	const char *const arguments[] = {"/bin/sh", "-c", line, NULL};
+	const Command command = {.arguments = arguments,.may_leave_processes = true};
+	bool		is_found = command_supervise(&command, socket) && access(request->path, F_OK) == 0;
+
+	(void) child_process_send(socket, &is_found, sizeof(is_found));
+}
+
+static bool
+begin_command(Job *call, const char *command, const char *name, const char *path)
+{
+	const Request request = {command, name, path};
+	const ChildPlan plan = {
+		.title = "restore",
+		.end = CHILD_ENDS_WHEN_DONE,
+		.output_fd = STDERR_FILENO,
+		.run = run_command,
+		.argument = &request
+	};
+
+	if (!job_start(call, &plan))
+		ereport(LOG,
+				(errmsg("could not start a process for a shell command: %m")));
+	return call->is_running;
+}
+
+bool
+archive_restore_begin(Job *call, const char *name, const char *path)
+{
+	(void) unlink(path);
+	return begin_command(call, user_command, name, path);
+}
+
+RestoreResult
+archive_restore_poll(Job *call)
+{
+	bool		is_found = false;
+
+	if (job_receive(call, &is_found, sizeof(is_found)) == JOB_IS_SILENT)
+		return RESTORE_RUNNING;
+	job_end(call, clock_now_ns());
+	return is_found ? RESTORE_FOUND : RESTORE_FAILED;
+}
+
+void
+archive_restore_cancel(Job *call)
+{
+	/* The command may be stuck in the kernel, so do not wait. */
+	job_end(call, 0);
+}
+
+bool
+archive_restore_run_other(const char *command, const char *name, const char *path)
+{
+	Job			call = {0};
+	RestoreResult result;
+
+	if (!begin_command(&call, command, name, path))
+		return false;
+	while ((result = archive_restore_poll(&call)) == RESTORE_RUNNING)
+	{
+		struct pollfd child = {.fd = call.socket,.events = POLLIN};
+
+		(void) poll(&child, 1, -1);
+	}
+	return result == RESTORE_FOUND;
+}
+
+RestoreResult
+archive_restore_run(const char *name, const char *path)
+{
+	(void) unlink(path);
+	return archive_restore_run_other(user_command, name, path) ? RESTORE_FOUND : RESTORE_FAILED;
+}

@@ -1,0 +1,187 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_checks.c
+ *		Finds the files that make pg_rewind or pg_basebackup fail.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <dirent.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "catalog/objectaccess.h"
+#include "common/file_utils.h"
+#include "common/relpath.h"
+#include "failover/files/rejoin_checks.h"
+#include "failover/server/conninfo.h"
+#include "storage/fd.h"
+#include "utils/fmgroids.h"
+#include "utils/guc.h"
+
+typedef enum Reader
+{
+	/* Skips pg_wal, links and special files; see sendDir() in basebackup.c. */
+	CLONE_SOURCE,
+
+	/* Lists all directories, follows links, and reads a socket as a file. */
+	REWIND_SOURCE,
+	REWIND_TARGET
+} Reader;
+
+/* Neither program copies the files in these. */
+static bool
+is_excluded(const char *name)
+{
+	static const char *const names[] = {
+		"pg_dynshmem", "pg_notify", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat_tmp",
+		"pg_subtrans"
+	};
+
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	}
+	return strncmp(name, PG_TEMP_FILE_PREFIX, strlen(PG_TEMP_FILE_PREFIX)) == 0;
+}
+
+/* A server removes files all the time. */
+static char *
+describe_error(const char *path, Reader reader)
+{
+	if (errno == ENOENT)
+		return NULL;
+	return psprintf("\"%s\" cannot be %s (%s)", strncmp(path, "./", 2) == 0 ? path + 2 : path,
+					reader == REWIND_TARGET ? "written" : "read", strerror(errno));
+}
+
+static char *check_directory(const char *path, Reader reader, bool is_copied);
+
+static char *
+check_entry(const char *directory, const char *name, Reader reader, bool is_copied)
+{
+	char		path[MAXPGPATH];
+	struct stat found;
+
+	snprintf(path, sizeof(path), "%s/%s", directory, name);
+	is_copied = is_copied && (reader == REWIND_TARGET || !is_excluded(name));
+	if (reader == CLONE_SOURCE && (!is_copied || strcmp(path, "./" XLOGDIR) == 0))
+		return NULL;
+	if (reader == CLONE_SOURCE && strcmp(directory, "./pg_tblspc") == 0)
+		strlcat(path, "/" TABLESPACE_VERSION_DIRECTORY, sizeof(path));
+	if ((reader == REWIND_SOURCE ? stat(path, &found) : lstat(path, &found)) != 0)
+		return describe_error(path, reader);
+	if (S_ISDIR(found.st_mode))
+		return check_directory(path, reader, is_copied);
+
+	/* The link of standby_signal.h leads to a device that reads as empty. */
+	if (!is_copied || (S_ISCHR(found.st_mode) &&
+					   (strcmp(path, "./" STANDBY_SIGNAL_FILE) == 0 || strcmp(path, "./recovery.conf") == 0)))
+		return NULL;
+	if (!S_ISREG(found.st_mode))
+		return reader == REWIND_SOURCE ? psprintf("\"%s\" is not a regular file", path + 2) : NULL;
+	return access(path, reader == REWIND_TARGET ? R_OK | W_OK : R_OK) == 0 ? NULL : describe_error(path, reader);
+}
+
+/* A loop of links ends with ELOOP. */
+static char *
+check_directory(const char *path, Reader reader, bool is_copied)
+{
+	DIR		   *directory = NULL;
+	struct dirent *entry;
+	char	   *problem = NULL;
+
+	if (access(path, reader == REWIND_TARGET ? R_OK | W_OK | X_OK : R_OK | X_OK) != 0 ||
+		(directory = opendir(path)) == NULL)
+		return describe_error(path, reader);
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	while (problem == NULL && (entry = readdir(directory)) != NULL)
+	{
+		const char *name = entry->d_name;
+
+		/* A running server can read its relations, and there can be millions. */
+		if (reader != REWIND_TARGET && entry->d_type == DT_REG && name[strspn(name, "0123456789._fsmv")] == '\0')
+			continue;
+		if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
+			problem = check_entry(path, name, reader, is_copied);
+	}
+	closedir(directory);
+	return problem;
+}
+
+char *
+rejoin_checks_clone_source(void)
+{
+	return check_directory(".", CLONE_SOURCE, true);
+}
+
+char *
+rejoin_checks_rewind_source(void)
+{
+	return check_directory(".", REWIND_SOURCE, true);
+}
+
+char *
+rejoin_checks_rewind_target(const char *directory)
+{
+	return check_directory(directory, REWIND_TARGET, true);
+}
+
+void
+rejoin_checks_copy_text(char *target, const char *text, size_t size)
+{
+	strlcpy(target, text, size);
+	for (char *place = target; *place != '\0'; place++)
+	{
+		if (IS_HIGHBIT_SET(*place))
+			*place = '?';
+		else if (*place < ' ')
+			*place = ' ';
+	}
+}
+
+/* ----------
+ * In the source's backends
+ * ----------
+ */
+
+static object_access_hook_type previous_object_access = NULL;
+
+/*
+ * Refuses to be the source of a rewind that would fail or hang.
+ *
+ * pg_rewind reads files by SQL, to which a named pipe looks like an empty file.  A backend
+ * that opens one cannot be terminated, and the server can then neither stop nor hand over.
+ * Only the source itself can tell the difference.
+ *
+ * The privilege to call the function has been checked by now.
+ */
+static void
+access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+{
+	static bool has_passed = false;
+	char	   *obstacle;
+
+	if (previous_object_access != NULL)
+		previous_object_access(access, class_id, object_id, sub_id, arg);
+	if (access != OAT_FUNCTION_EXECUTE || object_id != F_PG_READ_BINARY_FILE_TEXT_INT8_INT8_BOOL ||
+		has_passed || strcmp(application_name, REJOIN_APPLICATION_NAME) != 0)
+		return;
+	obstacle = rejoin_checks_rewind_source();
+	if (obstacle != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot be the source of a rewind because %s", obstacle)));
+	has_passed = true;
+}
+
+void
+rejoin_checks_install(void)
+{
+	previous_object_access = object_access_hook;
+	object_access_hook = access_object;
+}

@@ -1,0 +1,387 @@
+/*-------------------------------------------------------------------------
+ *
+ * standby_limits.c
+ *		Lets a standby run with lower limits than its primary.
+ *
+ * Runs in the postmaster and the startup process.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "access/twophase.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "catalog/pg_control.h"
+#include "failover/guard/standby_limits.h"
+#include "internals/compat.h"
+#include "internals/setting_table.h"
+#include "miscadmin.h"
+#include "port/clock.h"
+#include "process/marker_file.h"
+#include "replication/walsender.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+#include "storage/ipc.h"
+#include "storage/lock.h"
+#include "storage/shmem.h"
+#include "utils/guc.h"
+
+/* Beyond the announced value.  Each restart repeats some replay, so the steps are large. */
+#define GROWTH_FACTOR		4
+#define GROWTH_MIN			64
+#define GROWTH_MAX			65536
+
+/* Followed by a setting's name, it passes that setting's new value through exec(). */
+#define RAISED_VARIABLE		"PG_LEADER_RAISED_"
+
+/* Has the announced values while pg_control has lower ones.  Without it, steps are larger. */
+#define LIMITS_FILE			"pg_leader.limits"
+#define LIMITS_FORMAT		1
+
+#define RESTART_WAIT_NS		(60 * CLOCK_NS_PER_S)
+#define RESTART_POLL_US		10000
+
+typedef enum StandbyLimit
+{
+	LIMIT_CONNECTIONS,
+	LIMIT_WORKERS,
+	LIMIT_WAL_SENDERS,
+	LIMIT_PREPARED,
+	LIMIT_LOCKS,
+	LIMIT_NONE
+} StandbyLimit;
+
+const char *const standby_limit_names[STANDBY_LIMIT_COUNT] = {
+	[LIMIT_CONNECTIONS] = "max_connections",
+	[LIMIT_WORKERS] = "max_worker_processes",
+	[LIMIT_WAL_SENDERS] = "max_wal_senders",
+	[LIMIT_PREPARED] = "max_prepared_transactions",
+	[LIMIT_LOCKS] = "max_locks_per_transaction"
+};
+
+static int *const own_values[STANDBY_LIMIT_COUNT] = {
+	[LIMIT_CONNECTIONS] = &MaxConnections,
+	[LIMIT_WORKERS] = &max_worker_processes,
+	[LIMIT_WAL_SENDERS] = &max_wal_senders,
+	[LIMIT_PREPARED] = &max_prepared_xacts,
+	[LIMIT_LOCKS] = &max_locks_per_xact
+};
+
+typedef struct SharedLimits
+{
+	StandbyLimit exhausted;
+	int			announced[STANDBY_LIMIT_COUNT]; /* by the WAL, as far as it is
+												 * replayed */
+} SharedLimits;
+
+/* Once recovery runs, only the startup process writes it. */
+static volatile SharedLimits *limits;
+
+/* In the copy of pg_control in shared memory. */
+static int *required[STANDBY_LIMIT_COUNT];
+
+static void (*server_redo) (XLogReaderState *record);
+static emit_log_hook_type previous_emit_log = NULL;
+
+/* ----------
+ * Skipping PostgreSQL's check
+ * ----------
+ */
+
+static ControlFileData *
+find_control_file(void)
+{
+	bool		found;
+	ControlFileData *control = ShmemInitStruct("Control File", sizeof(ControlFileData), &found);
+
+	if (!found)
+		elog(FATAL, "could not find the control file in shared memory");
+	required[LIMIT_CONNECTIONS] = &control->MaxConnections;
+	required[LIMIT_WORKERS] = &control->max_worker_processes;
+	required[LIMIT_WAL_SENDERS] = &control->max_wal_senders;
+	required[LIMIT_PREPARED] = &control->max_prepared_xacts;
+	required[LIMIT_LOCKS] = &control->max_locks_per_xact;
+	return control;
+}
+
+static void
+forget_announced(void)
+{
+	if (access(LIMITS_FILE, F_OK) == 0)
+		(void) durable_unlink(LIMITS_FILE, LOG);
+}
+
+/* A server that has last run as a primary has announced its own values since. */
+static void
+recall_announced(const ControlFileData *control)
+{
+	Marker		marker;
+	char	   *place = marker.rest;
+	bool		needs_file = false;
+	char	   *text = "";
+
+	if (control->state == DB_SHUTDOWNED || control->state == DB_SHUTDOWNING || control->state == DB_IN_PRODUCTION ||
+		!marker_file_read(LIMITS_FILE, &marker) || marker.is_copy || marker.number != LIMITS_FORMAT)
+		marker.rest[0] = '\0';
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+	{
+		int			noted = (int) strtol(place, &place, 10);
+
+		limits->announced[i] = Max(*required[i], noted);
+		needs_file |= limits->announced[i] > Min(*required[i], *own_values[i]);
+		text = psprintf("%s %d", text, limits->announced[i]);
+	}
+	if (!needs_file)
+		forget_announced();
+	else if (strcmp(text, marker.rest) != 0)
+		marker_file_write(LIMITS_FILE, LIMITS_FORMAT, text);
+}
+
+/* A full disk is no reason not to start. */
+static void
+try_to_recall_announced(const ControlFileData *control)
+{
+	MemoryContext context = CurrentMemoryContext;
+
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+		limits->announced[i] = *required[i];
+	PG_TRY();
+	{
+		recall_announced(control);
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		EmitErrorReport();
+		FlushErrorState();
+	}
+	PG_END_TRY();
+}
+
+/*
+ * Recovery begins by comparing the settings with this copy of pg_control.  It also writes
+ * the copy to disk, so the file has the lower values until the primary's change again.
+ */
+static void
+lower_control_file(ControlFileData *control)
+{
+	bool		is_lowered = false;
+
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+	{
+		is_lowered |= *required[i] > *own_values[i];
+		*required[i] = Min(*required[i], *own_values[i]);
+	}
+
+	/*
+	 * A promotion writes the settings to WAL only if they differ from these.
+	 * Standbys without pg_leader need that record to lower theirs.
+	 */
+	if (is_lowered && control->MaxConnections == MaxConnections)
+		control->MaxConnections--;
+}
+
+/* The check is repeated for each change on the primary, but only by a hot standby. */
+static void
+redo_unchecked(XLogReaderState *record)
+{
+	bool		is_hot_standby = EnableHotStandby;
+
+	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_PARAMETER_CHANGE)
+	{
+		server_redo(record);
+		return;
+	}
+	EnableHotStandby = false;
+	server_redo(record);
+	EnableHotStandby = is_hot_standby;
+
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+		limits->announced[i] = *required[i];
+	forget_announced();
+}
+
+/* ----------
+ * Overflows
+ * ----------
+ */
+
+/*
+ * Two tables name their setting in a hint, in any wording and language.  Other lacks of
+ * memory have the same code, but no higher limit would help.  The third has only a text,
+ * which is never translated.
+ */
+static bool
+is_overflow(const ErrorData *error, StandbyLimit limit)
+{
+	if (limit == LIMIT_CONNECTIONS)
+		return error->message != NULL && strstr(error->message, "too many KnownAssignedXids") != NULL;
+	return error->sqlerrcode == ERRCODE_OUT_OF_MEMORY && error->hint != NULL &&
+		strstr(error->hint, standby_limit_names[limit]) != NULL;
+}
+
+static StandbyLimit
+find_exhausted_limit(const ErrorData *error)
+{
+	if (MyBackendType != B_STARTUP || error->elevel != FATAL)
+		return LIMIT_NONE;
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+	{
+		if (is_overflow(error, i) && *own_values[i] < GROWTH_MAX)
+			return i;
+	}
+	return LIMIT_NONE;
+}
+
+/*
+ * If the startup process exited with its error, the server would shut down.  So it waits
+ * here until the failover worker's restart ends it.
+ */
+static void
+await_restart(StandbyLimit limit)
+{
+	uint64		deadline_ns = clock_now_ns() + RESTART_WAIT_NS;
+
+	ereport(LOG,
+			(errmsg("recovery needs a higher %s than %d", standby_limit_names[limit], *own_values[limit]),
+			 errdetail("The server will restart in place with a higher value.")));
+
+	/* The worker may need one of them.  The full table was left unchanged. */
+	LWLockReleaseAll();
+	limits->exhausted = limit;
+	ConditionVariableBroadcast(&shared_state->changed);
+	while (clock_now_ns() < deadline_ns)
+	{
+		ProcessStartupProcInterrupts();
+		pg_usleep(RESTART_POLL_US);
+	}
+}
+
+static void
+catch_overflow(ErrorData *error)
+{
+	StandbyLimit limit = find_exhausted_limit(error);
+
+	if (limit != LIMIT_NONE)
+		await_restart(limit);
+	if (previous_emit_log != NULL)
+		previous_emit_log(error);
+}
+
+bool
+standby_limits_need_restart(void)
+{
+	return limits->exhausted != LIMIT_NONE;
+}
+
+static char *
+raised_variable(StandbyLimit limit)
+{
+	return psprintf(RAISED_VARIABLE "%s", standby_limit_names[limit]);
+}
+
+static void
+remember(StandbyLimit limit, int value)
+{
+	(void) setenv(raised_variable(limit), psprintf("%d", Min(value, GROWTH_MAX)), 1);
+}
+
+/* Returns false if that is no more than the server has. */
+static bool
+remember_announced(StandbyLimit limit)
+{
+	if (Min(limits->announced[limit], GROWTH_MAX) <= *own_values[limit])
+		return false;
+	remember(limit, limits->announced[limit]);
+	return true;
+}
+
+/* A restart that an operator has asked for brings back the configured values, also by a switchover. */
+static void
+forget_raised(int code, Datum argument)
+{
+	const Lifecycle *life = &shared_state->lifecycle;
+
+	if (limits->exhausted != LIMIT_NONE || (life->restart_request == ON_NOTHING && life->state != SERVER_HANDED_OVER))
+		return;
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+		(void) unsetenv(raised_variable(i));
+}
+
+/* Postmaster, just before it discards shared memory. */
+static void
+remember_overflow(int code, Datum argument)
+{
+	StandbyLimit limit = limits->exhausted;
+	bool		is_raised = false;
+
+	/* A process that crashed may have overwritten it. */
+	if ((unsigned int) limit >= STANDBY_LIMIT_COUNT || remember_announced(limit))
+		return;
+
+	/* The size of a table depends on the other settings, too. */
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+		is_raised |= remember_announced(i);
+	if (!is_raised)
+		remember(limit, Max(*own_values[limit] * GROWTH_FACTOR, GROWTH_MIN));
+}
+
+static void
+raise_limit(StandbyLimit limit)
+{
+	const char *name = standby_limit_names[limit];
+	const char *value = getenv(raised_variable(limit));
+
+	if (value == NULL || strtol(value, NULL, 10) <= *own_values[limit])
+		return;
+	ereport(WARNING,
+			(errmsg("raising %s from %d to %s", name, *own_values[limit], value),
+			 errdetail("The configured value was too low to replay the WAL.  It applies again when you restart the server."),
+			 errhint("Set %s to the same value on all nodes.", name)));
+	SetConfigOption(name, value, PGC_POSTMASTER, PGC_S_OVERRIDE);
+}
+
+/* ----------
+ * Setup
+ * ----------
+ */
+
+void
+standby_limits_install(bool is_restart)
+{
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+	{
+		if (is_restart)
+			raise_limit(i);
+		else
+			(void) unsetenv(raised_variable(i));
+	}
+	server_redo = RmgrTable[RM_XLOG_ID].rm_redo;
+	RmgrTable[RM_XLOG_ID].rm_redo = redo_unchecked;
+	log_level_install();
+	previous_emit_log = emit_log_hook;
+	emit_log_hook = catch_overflow;
+}
+
+Size
+standby_limits_size(void)
+{
+	return sizeof(*limits);
+}
+
+void
+standby_limits_prepare(void)
+{
+	ControlFileData *control = find_control_file();
+	bool		found;
+
+	limits = ShmemInitStruct("pg_leader standby limits", standby_limits_size(), &found);
+	limits->exhausted = LIMIT_NONE;
+	on_shmem_exit(remember_overflow, (Datum) 0);
+	on_shmem_exit(forget_raised, (Datum) 0);
+	try_to_recall_announced(control);
+	lower_control_file(control);
+}

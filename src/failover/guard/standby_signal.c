@@ -1,0 +1,342 @@
+/*-------------------------------------------------------------------------
+ *
+ * standby_signal.c
+ *		Keeps a member from accepting writes if it is started without pg_leader.
+ *
+ * Runs in the postmaster, the failover worker, the launcher and walsenders, and in the
+ * processes of a server that starts without recovery; standby_signal.h says which does what.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "common/atomic_file.h"
+#include "common/server_files.h"
+#include "failover/guard/standby_signal.h"
+#include "miscadmin.h"
+#include "port/clock.h"
+#include "process/worker.h"
+#include "replication/walsender.h"
+#include "replication/walsender_private.h"
+#include "storage/fd.h"
+#include "storage/ipc.h"
+
+/* Base backups and pg_rewind skip such names. */
+#define NEW_FILE			"pgsql_tmp.pg_leader.signal"
+
+/* PostgreSQL follows the link, so it must lead somewhere whichever volumes are mounted. */
+#define LINK_TARGET			"/dev/null"
+
+#define GUARD_TEXT			GUARD_MARK \
+	"# This file keeps the server from accepting writes if it is started without pg_leader.\n" \
+	"# It does not mean that the server is a standby.  Remove it only from a copy.\n"
+
+#define WATCH_MS			1000
+#define RECOVERY_WATCH_MS	100
+
+typedef enum SignalForm
+{
+	SIGNAL_MISSING,
+	SIGNAL_ORDINARY,
+	SIGNAL_GUARD_FILE,
+	SIGNAL_GUARD_LINK
+} SignalForm;
+
+static emit_log_hook_type previous_emit_log_hook = NULL;
+static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
+
+/* By standby_signal_lift(), in this process or its parent. */
+static bool is_lifted = false;
+
+static SignalForm
+form_of(const char *path)
+{
+	char		start[sizeof(GUARD_MARK)] = "";
+	struct stat found;
+	int			fd;
+
+	if (lstat(path, &found) != 0)
+		return SIGNAL_MISSING;
+	if (S_ISLNK(found.st_mode))
+		return SIGNAL_GUARD_LINK;
+	if ((fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)) < 0)
+		return SIGNAL_ORDINARY;
+	if (read(fd, start, sizeof(start) - 1) < 0)
+		start[0] = '\0';
+	close(fd);
+	return strcmp(start, GUARD_MARK) == 0 ? SIGNAL_GUARD_FILE : SIGNAL_ORDINARY;
+}
+
+static bool
+is_guard(const char *path)
+{
+	return form_of(path) >= SIGNAL_GUARD_FILE;
+}
+
+static bool
+put_link(const char *path)
+{
+	(void) unlink(NEW_FILE);
+	if (symlink(LINK_TARGET, NEW_FILE) != 0 || rename(NEW_FILE, path) != 0)
+		return false;
+	fsync_fname(".", true);
+	return true;
+}
+
+/* Replaces what is there, durably.  False, with errno: could not. */
+static bool
+put(const char *path, SignalForm form)
+{
+	const char *text = form == SIGNAL_GUARD_FILE ? GUARD_TEXT : "";
+	AtomicFile	file;
+
+	if (form == SIGNAL_GUARD_LINK)
+		return put_link(path);
+	return atomic_file_begin(&file, path, NEW_FILE, 0) == NULL &&
+		atomic_file_finish(&file, text, strlen(text)) == NULL;
+}
+
+/* A link needs no room on the disk, and one sync less; but not every file system has links. */
+static bool
+put_guard(const char *path)
+{
+	return put(path, SIGNAL_GUARD_LINK) || put(path, SIGNAL_GUARD_FILE);
+}
+
+static void
+report_failure(int level, const char *path)
+{
+	ereport(level,
+			(errcode_for_file_access(),
+			 errmsg("could not create file \"%s\": %m", path)));
+}
+
+/* Against the other processes that change a guard.  It ends with its holder. */
+static int
+lock_guard(void)
+{
+	int			fd = open(".", O_RDONLY | O_CLOEXEC);
+
+	while (fd >= 0 && flock(fd, LOCK_EX) != 0 && errno == EINTR)
+		;
+	return fd;
+}
+
+static void
+unlock_guard(int fd)
+{
+	if (fd >= 0)
+		close(fd);
+}
+
+static void
+remove_guard(const char *path)
+{
+	if (is_guard(path))
+		(void) durable_unlink(path, FATAL);
+}
+
+/* ----------
+ * Standby and primary
+ * ----------
+ */
+
+bool
+standby_signal_is_set(void)
+{
+	return form_of(STANDBY_SIGNAL_FILE) == SIGNAL_ORDINARY;
+}
+
+bool
+standby_signal_is_guard(void)
+{
+	return is_guard(STANDBY_SIGNAL_FILE);
+}
+
+void
+standby_signal_set(void)
+{
+	/* Whoever has made the file may not have synced it. */
+	if (standby_signal_is_set())
+		fsync_fname(".", true);
+	else if (!put(STANDBY_SIGNAL_FILE, SIGNAL_ORDINARY))
+		report_failure(FATAL, STANDBY_SIGNAL_FILE);
+	remove_guard(PROMOTION_FILE);
+}
+
+void
+standby_signal_begin_promotion(void)
+{
+	int			lock = lock_guard();
+
+	if (!put_guard(PROMOTION_FILE))
+		report_failure(ERROR, PROMOTION_FILE);
+	unlock_guard(lock);
+}
+
+/* Either name will do after a crash, so this needs no sync.  The launcher would try again. */
+void
+standby_signal_end_promotion(void)
+{
+	int			lock = lock_guard();
+
+	if (is_guard(PROMOTION_FILE))
+		(void) rename(PROMOTION_FILE, STANDBY_SIGNAL_FILE);
+	unlock_guard(lock);
+}
+
+/* ----------
+ * Base backups
+ * ----------
+ */
+
+/* A walsender has that state before it calls standby_signal_hide(). */
+static bool
+is_backup_running(void)
+{
+	for (int i = 0; i < max_wal_senders; i++)
+	{
+		if (WalSndCtl->walsnds[i].pid != 0 && WalSndCtl->walsnds[i].state == WALSNDSTATE_BACKUP)
+			return true;
+	}
+	return false;
+}
+
+void
+standby_signal_hide(void)
+{
+	int			lock = lock_guard();
+
+	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_FILE && !put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_LINK))
+		report_failure(WARNING, STANDBY_SIGNAL_FILE);
+	unlock_guard(lock);
+}
+
+/* That the link is skipped is no reason for a warning. */
+static void
+drop_warning(ErrorData *message)
+{
+	if (am_walsender && message->elevel == WARNING && message->message_id != NULL &&
+		strcmp(message->message_id, "skipping special file \"%s\"") == 0 &&
+		strstr(message->message, "./" STANDBY_SIGNAL_FILE) != NULL)
+		message->output_to_server = message->output_to_client = false;
+	else if (previous_emit_log_hook != NULL)
+		previous_emit_log_hook(message);
+}
+
+/* At the postmaster's exit.  People copy and chown a stopped server, and may follow a link. */
+static void
+leave_no_link(int code, Datum postmaster)
+{
+	if (MyProcPid == DatumGetInt32(postmaster) && form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_LINK)
+		(void) put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_FILE);
+}
+
+void
+standby_signal_install(void)
+{
+	on_proc_exit(leave_no_link, Int32GetDatum(MyProcPid));
+	previous_emit_log_hook = emit_log_hook;
+	emit_log_hook = drop_warning;
+}
+
+/* It may be missing because somebody has found a standby.signal on a primary odd. */
+long
+standby_signal_watch(void)
+{
+	static LogLimit limit;
+	uint64		suppressed;
+	int			lock;
+
+	if (RecoveryInProgress())
+		return is_lifted ? RECOVERY_WATCH_MS : WATCH_MS;
+	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_FILE && !is_guard(PROMOTION_FILE))
+		return WATCH_MS;
+
+	standby_signal_end_promotion();
+	lock = lock_guard();
+	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_MISSING && !put_guard(STANDBY_SIGNAL_FILE) &&
+		worker_may_log(&limit, clock_now_ns(), &suppressed))
+		report_failure(WARNING, STANDBY_SIGNAL_FILE);
+	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_LINK && !is_backup_running())
+		(void) put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_FILE);
+	unlock_guard(lock);
+	return WATCH_MS;
+}
+
+/* ----------
+ * Servers that start without recovery
+ * ----------
+ */
+
+/* Such a server is often run because the disk is full, and then a link has to do. */
+static void
+restore_guard(void)
+{
+	int			lock;
+
+	if (!is_lifted)
+		return;
+	lock = lock_guard();
+	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_MISSING && !put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_FILE) &&
+		!put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_LINK))
+		report_failure(WARNING, STANDBY_SIGNAL_FILE);
+	unlock_guard(lock);
+}
+
+static void
+restore_in_session(XactEvent event, void *argument)
+{
+	static bool is_done = false;
+
+	if (event != XACT_EVENT_PRE_COMMIT || is_done)
+		return;
+	is_done = true;
+	restore_guard();
+}
+
+/* For a start that has failed. */
+static void
+restore_at_exit(int code, Datum argument)
+{
+	if (MyProcPid == DatumGetInt32(argument))
+		restore_guard();
+}
+
+/* Right before recovery, and again after a crash of one of the server's processes. */
+static void
+lift_guard(void)
+{
+	if (previous_shmem_startup_hook != NULL)
+		previous_shmem_startup_hook();
+	if (!is_lifted && (is_guard(STANDBY_SIGNAL_FILE) || is_guard(PROMOTION_FILE)))
+	{
+		on_proc_exit(restore_at_exit, Int32GetDatum(MyProcPid));
+		is_lifted = true;
+	}
+	remove_guard(STANDBY_SIGNAL_FILE);
+	remove_guard(PROMOTION_FILE);
+}
+
+void
+standby_signal_lift(void)
+{
+	previous_shmem_startup_hook = shmem_startup_hook;
+	shmem_startup_hook = lift_guard;
+	RmgrTable[RM_XLOG_ID].rm_startup = restore_guard;
+
+	/*
+	 * A witness has its launcher, and its sessions must not wait for the
+	 * disk.
+	 */
+	if (IsBinaryUpgrade || !IsPostmasterEnvironment)
+		RegisterXactCallback(restore_in_session, NULL);
+}

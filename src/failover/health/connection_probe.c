@@ -1,0 +1,187 @@
+/*-------------------------------------------------------------------------
+ *
+ * connection_probe.c
+ *		Finds out whether the own server accepts connections, without waiting.
+ *
+ * Runs in the ticker; hide_probe(), in the backend that the probe starts.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+/*
+ * What of struct Port depends on libraries comes behind the fields that are used
+ * here, or has the same size without them; so their headers are not needed.
+ */
+#undef ENABLE_GSS
+#undef USE_OPENSSL
+#undef USE_SSL
+
+#include <netinet/in.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "failover/health/connection_probe.h"
+#include "guc_values.h"
+#include "libpq/libpq-be.h"
+#include "miscadmin.h"
+#include "postmaster/postmaster.h"
+#include "shared/shared_state.h"
+
+static emit_log_hook_type previous_emit_log = NULL;
+
+static int	probe_socket = -1;
+static bool is_connected;
+static HealthConnection result = HEALTH_CONNECTION_UNTRIED;
+
+static uint16
+port_of(const struct sockaddr_storage *address)
+{
+	if (address->ss_family == AF_INET)
+		return ntohs(((const struct sockaddr_in *) address)->sin_port);
+	if (address->ss_family == AF_INET6)
+		return ntohs(((const struct sockaddr_in6 *) address)->sin6_port);
+	return 0;
+}
+
+/* While the probe has its port, nobody else connects from there. */
+static bool
+is_probe(const Port *port)
+{
+	PeerAddress local = {port->laddr.addr, port->laddr.salen};
+	PeerAddress remote = {port->raddr.addr, port->raddr.salen};
+
+	return port_of(&remote.address) != 0 && peers_same_host(&local, &remote) &&
+		port_of(&remote.address) == pg_atomic_read_u32(&shared_state->failover.probe_port);
+}
+
+/* Only before a startup packet, which a probe never sends. */
+static void
+hide_probe(ErrorData *error)
+{
+	if (error->elevel == LOG && MyProcPort != NULL && MyProcPort->user_name == NULL &&
+		shared_state != NULL && is_probe(MyProcPort))
+		error->output_to_server = false;
+	else if (previous_emit_log != NULL)
+		previous_emit_log(error);
+}
+
+void
+connection_probe_install(void)
+{
+	previous_emit_log = emit_log_hook;
+	emit_log_hook = hide_probe;
+}
+
+static void
+end_attempt(HealthConnection outcome)
+{
+	pg_atomic_write_u32(&shared_state->failover.probe_port, 0);
+	if (probe_socket >= 0)
+		(void) close(probe_socket);
+	probe_socket = -1;
+	result = outcome;
+}
+
+static void
+fail_attempt(int error)
+{
+	end_attempt(error == ECONNREFUSED ? HEALTH_CONNECTION_REFUSED : HEALTH_CONNECTION_UNREACHED);
+}
+
+static void
+begin_attempt(void)
+{
+	static KnownAddresses addresses;
+	static uint64 address_changes = 0;
+	PeerAddress own;
+
+	(void) shared_state_read_addresses(&address_changes, &addresses);
+	own = addresses.nodes[guc_node_id];
+	if (own.length != 0)
+	{
+		peers_set_port(&own, 0);
+		probe_socket = socket(own.address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	}
+
+	/* The ticker's own trouble says nothing of the postmaster. */
+	if (probe_socket < 0 ||
+		bind(probe_socket, (struct sockaddr *) &own.address, own.length) != 0 ||
+		getsockname(probe_socket, (struct sockaddr *) &own.address, &own.length) != 0)
+	{
+		end_attempt(HEALTH_CONNECTION_UNTRIED);
+		return;
+	}
+	pg_atomic_write_u32(&shared_state->failover.probe_port, port_of(&own.address));
+	peers_set_port(&own, (uint16) PostPortNumber);
+	is_connected = false;
+	if (connect(probe_socket, (struct sockaddr *) &own.address, own.length) != 0 &&
+		errno != EINPROGRESS)
+		fail_attempt(errno);
+}
+
+static void
+await_connection(void)
+{
+	struct pollfd writable = {.fd = probe_socket,.events = POLLOUT};
+	int			error = 0;
+	socklen_t	length = sizeof(error);
+
+	if (poll(&writable, 1, 0) <= 0)
+	{
+		result = HEALTH_CONNECTION_UNREACHED;
+		return;
+	}
+	(void) getsockopt(probe_socket, SOL_SOCKET, SO_ERROR, &error, &length);
+	if (error != 0)
+	{
+		fail_attempt(error);
+		return;
+	}
+	(void) shutdown(probe_socket, SHUT_WR);
+	is_connected = true;
+	if (result != HEALTH_CONNECTION_NO_PROCESS)
+		result = HEALTH_CONNECTION_IGNORED;
+}
+
+static void
+await_answer(void)
+{
+	char		byte;
+	ssize_t		length = recv(probe_socket, &byte, 1, 0);
+
+	if (length == 0)
+		end_attempt(HEALTH_CONNECTION_ACCEPTED);
+	else if (length > 0)
+		end_attempt(HEALTH_CONNECTION_NO_PROCESS);
+	else if (errno != EAGAIN && errno != EINTR)
+		fail_attempt(errno);
+}
+
+HealthConnection
+connection_probe_poll(bool begin)
+{
+	/* An outcome is returned once at least, before the next attempt hides it. */
+	if (probe_socket >= 0 && is_connected)
+	{
+		await_answer();
+		return result;
+	}
+	if (probe_socket >= 0)
+		await_connection();
+	if (!begin || (probe_socket >= 0 && is_connected))
+		return result;
+
+	/* TCP repeats a dropped request less and less often, so start afresh. */
+	end_attempt(result);
+	begin_attempt();
+	if (probe_socket >= 0)
+		await_connection();
+	return result;
+}
+
+void
+connection_probe_end(void)
+{
+	end_attempt(HEALTH_CONNECTION_UNTRIED);
+}

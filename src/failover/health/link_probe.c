@@ -1,0 +1,319 @@
+/*-------------------------------------------------------------------------
+ *
+ * link_probe.c
+ *		Measures the network between this node and the other voters, without waiting for it.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <ifaddrs.h>
+#include <linux/if_link.h>
+#include <net/if.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "failover/health/link_probe.h"
+#include "failover/health/load.h"
+#include "guc_values.h"
+#include "port/clock.h"
+#include "process/child_process.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+#include "storage/ipc.h"
+
+/* An attempt without an answer is given up after this time, and counts as that. */
+#define LOST_MS				500
+
+/* Each attempt starts a process on the other host, so a trouble that lasts is measured less often. */
+#define FIRST_PAUSE_MS		150
+#define FIRST_ROUNDS		100
+#define LATER_PAUSE_MS		1000
+
+/* A mean of fewer attempts would mostly show chance. */
+#define LEAST_ATTEMPTS		6
+
+/* The rate of the network interface is an average over about this long. */
+#define TRAFFIC_MEMORY_NS	(3 * CLOCK_NS_PER_S)
+
+/* Where the child connects, by node ID; the length is 0 for a node that is left out. */
+typedef struct LinkTargets
+{
+	PeerAddress own;
+	PeerAddress nodes[RAFT_MAX_NODES];
+} LinkTargets;
+
+/* The child sends one after each round. */
+typedef struct LinkReport
+{
+	uint32		mean_ms[RAFT_MAX_NODES];	/* 0: not known */
+	uint64		traffic;		/* bytes a second */
+} LinkReport;
+
+/* ----------
+ * The child
+ * ----------
+ */
+
+/* Returns the socket of a new attempt, or -1.  It comes from this node's own address, as the WAL does. */
+static int
+begin_attempt(const PeerAddress *own, const PeerAddress *target)
+{
+	int			fd = target->length == 0 ? -1 : socket(target->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK, 0);
+
+	if (fd < 0)
+		return -1;
+	(void) bind(fd, (const struct sockaddr *) &own->address, own->length);
+	if (connect(fd, (const struct sockaddr *) &target->address, target->length) == 0 || errno == EINPROGRESS)
+		return fd;
+	(void) close(fd);
+	return -1;
+}
+
+/* Waits for an attempt, and returns its time.  That is the kernel's figure, which a busy processor does not spoil. */
+static uint64
+end_attempt(int fd, uint64 deadline_ns)
+{
+	struct pollfd attempt = {.fd = fd,.events = POLLOUT};
+	int			left_ms = (int) (clock_elapsed_ns(clock_now_ns(), deadline_ns) / CLOCK_NS_PER_MS);
+	uint64		time_ns = LOST_MS * CLOCK_NS_PER_MS;
+	struct tcp_info state;
+	socklen_t	length = sizeof(state);
+
+	if (fd < 0)
+		return time_ns;
+	if (poll(&attempt, 1, left_ms) == 1 && (attempt.revents & (POLLERR | POLLHUP)) == 0 &&
+		getsockopt(fd, IPPROTO_TCP, TCP_INFO, &state, &length) == 0)
+		time_ns = Min(time_ns, state.tcpi_rtt * CLOCK_NS_PER_US);
+	(void) close(fd);
+	return time_ns;
+}
+
+static bool
+has_address(const struct ifaddrs *interface, const PeerAddress *own)
+{
+	PeerAddress address = {.length = own->length};
+
+	if (interface->ifa_addr == NULL || interface->ifa_addr->sa_family != own->address.ss_family)
+		return false;
+	memcpy(&address.address, interface->ifa_addr, own->length);
+	return peers_same_host(&address, own);
+}
+
+/*
+ * Returns the bytes that the interface with this node's address has sent and received.  If that is no network card, the
+ * packets may take another, so all interfaces count.  The count wraps around.
+ */
+static uint32
+count_traffic(const PeerAddress *own)
+{
+	struct ifaddrs *interfaces;
+	char		name[IF_NAMESIZE] = "";
+	uint32		bytes = 0;
+
+	if (getifaddrs(&interfaces) != 0)
+		return 0;
+	for (const struct ifaddrs *interface = interfaces; interface != NULL; interface = interface->ifa_next)
+	{
+		if (has_address(interface, own) && (interface->ifa_flags & (IFF_LOOPBACK | IFF_NOARP)) == 0)
+			strlcpy(name, interface->ifa_name, sizeof(name));
+	}
+
+	/* An address may have a label, such as "eth0:1". */
+	name[strcspn(name, ":")] = '\0';
+	for (const struct ifaddrs *interface = interfaces; interface != NULL; interface = interface->ifa_next)
+	{
+		const struct rtnl_link_stats *counts = interface->ifa_data;
+
+		if (counts != NULL && (name[0] == '\0' || strcmp(name, interface->ifa_name) == 0))
+			bytes += counts->rx_bytes + counts->tx_bytes;
+	}
+	freeifaddrs(interfaces);
+	return bytes;
+}
+
+/* Sums in which the past fades. */
+typedef struct Traffic
+{
+	uint32		count;
+	uint64		counted_ns;
+	double		bytes;
+	double		seconds;
+} Traffic;
+
+/* Returns the recent rate in bytes a second. */
+static uint64
+measure_traffic(Traffic *traffic, const PeerAddress *own)
+{
+	uint32		count = count_traffic(own);
+	uint64		step_ns = clock_now_ns() - traffic->counted_ns;
+	double		kept = (double) TRAFFIC_MEMORY_NS / (double) (TRAFFIC_MEMORY_NS + step_ns);
+
+	traffic->bytes = traffic->bytes * kept + (uint32) (count - traffic->count);
+	traffic->seconds = traffic->seconds * kept + (double) step_ns / CLOCK_NS_PER_S;
+	traffic->count = count;
+	traffic->counted_ns += step_ns;
+	return (uint64) (traffic->bytes / traffic->seconds);
+}
+
+static void
+run_child(int socket, const void *argument)
+{
+	static ProbeTimes times[RAFT_MAX_NODES];
+	const LinkTargets *wanted = argument;
+	Traffic		traffic = {.count = count_traffic(&wanted->own),.counted_ns = clock_now_ns()};
+	LinkReport	result = {0};
+	uint64		rounds = 0;
+
+	do
+	{
+		uint64		deadline_ns = clock_now_ns() + LOST_MS * CLOCK_NS_PER_MS;
+		int			attempts[RAFT_MAX_NODES];
+
+		for (int id = 0; id < RAFT_MAX_NODES; id++)
+			attempts[id] = begin_attempt(&wanted->own, &wanted->nodes[id]);
+		for (int id = 0; id < RAFT_MAX_NODES; id++)
+		{
+			if (wanted->nodes[id].length != 0)
+				probe_times_add(&times[id], end_attempt(attempts[id], deadline_ns));
+			result.mean_ms[id] = probe_times_mean_ms(&times[id], LEAST_ATTEMPTS, PROBE_TIMES_MAX);
+		}
+		(void) poll(NULL, 0, rounds++ < FIRST_ROUNDS ? FIRST_PAUSE_MS : LATER_PAUSE_MS);
+		result.traffic = measure_traffic(&traffic, &wanted->own);
+	} while (child_process_send(socket, &result, sizeof(result)));
+}
+
+/* ----------
+ * The ticker
+ * ----------
+ */
+
+static Job	job;
+static LinkTargets targets;		/* of the running child */
+static LinkReport report;
+
+/* The shortest round trip that was seen with each node.  A node that restarts may have moved. */
+static struct
+{
+	uint64		session;
+	uint64		time_ns;
+}			usual[RAFT_MAX_NODES];
+
+void
+link_probe_learn(const RaftNode *node)
+{
+	RaftPeerView peer;
+
+	for (int32 id = 0; raft_peer_view(node, id, &peer); id++)
+	{
+		if (usual[id].session != peer.session || usual[id].time_ns == 0)
+			usual[id].time_ns = peer.last_round_trip_ns;
+		else if (peer.last_round_trip_ns != 0)
+			usual[id].time_ns = Min(usual[id].time_ns, peer.last_round_trip_ns);
+		usual[id].session = peer.session;
+	}
+}
+
+static void
+find_targets(const RaftNode *node, LinkTargets *found)
+{
+	static KnownAddresses addresses;
+	static uint64 address_changes = 0;
+	RaftPeerView peer;
+
+	(void) shared_state_read_addresses(&address_changes, &addresses);
+	memset(found, 0, sizeof(*found));
+	found->own = addresses.nodes[guc_node_id];
+	peers_set_port(&found->own, 0);
+	for (int32 id = 0; raft_peer_view(node, id, &peer); id++)
+	{
+		if (id == guc_node_id || members_role(id) != RAFT_NODE_VOTER || peer.advertised_port == 0)
+			continue;
+		found->nodes[id] = addresses.nodes[id];
+		peers_set_port(&found->nodes[id], peer.advertised_port);
+	}
+}
+
+static void
+end_child(int code, Datum argument)
+{
+	job_end(&job, clock_now_ns());
+}
+
+static void
+start_child(void)
+{
+	static const ChildPlan plan = {
+		.title = "link probe",.end = CHILD_ENDS_AT_ONCE,.run = run_child,.argument = &targets
+	};
+	static bool ends_at_exit = false;
+
+	if (!ends_at_exit)
+		on_proc_exit(end_child, (Datum) 0);
+	ends_at_exit = true;
+
+	/* If this fails, the link is not known, and the next poll tries again. */
+	(void) job_start(&job, &plan);
+}
+
+/* Returns the time within which so many of the measured nodes answer; 0 if there are fewer. */
+static uint32
+quorum_ms(const uint32 *times_ms, int count)
+{
+	uint32		least_ms = 0;
+
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		int			as_quick = 0;
+
+		if (report.mean_ms[id] == 0)
+			continue;
+		for (int other = 0; other < RAFT_MAX_NODES; other++)
+			as_quick += report.mean_ms[other] != 0 && times_ms[other] <= times_ms[id];
+		if (as_quick >= count && (least_ms == 0 || times_ms[id] < least_ms))
+			least_ms = times_ms[id];
+	}
+	return least_ms;
+}
+
+LinkProbe
+link_probe_poll(const RaftNode *node, bool is_wanted, int confirmations)
+{
+	static LinkTargets present;
+	LinkProbe	probe = {0};
+	uint32		usual_ms[RAFT_MAX_NODES];
+	LinkReport	received;
+	JobNews		news = JOB_IS_SILENT;
+
+	if (is_wanted)
+		find_targets(node, &present);
+	while (job.is_running && (news = job_receive(&job, &received, sizeof(received))) == JOB_HAS_REPORTED)
+		report = received;
+	if (job.is_running && (!is_wanted || news == JOB_HAS_ENDED || memcmp(&present, &targets, sizeof(targets)) != 0))
+	{
+		job_stop(&job);
+		memset(&report, 0, sizeof(report));
+	}
+	if (job_is_idle(&job) && is_wanted && confirmations > 0)
+	{
+		targets = present;
+		start_child();
+	}
+	if (!is_wanted)
+		return probe;
+
+	/* A commit that waits for nobody takes no round trip. */
+	if (confirmations == 0)
+	{
+		probe.link_ms = probe.usual_ms = 1;
+		return probe;
+	}
+	for (int id = 0; id < RAFT_MAX_NODES; id++)
+		usual_ms[id] = (uint32) (usual[id].time_ns / CLOCK_NS_PER_MS) + 1;
+	probe.link_ms = quorum_ms(report.mean_ms, confirmations);
+	probe.usual_ms = quorum_ms(usual_ms, confirmations);
+	probe.is_busy = load_link_is_busy(report.traffic);
+	return probe;
+}

@@ -1,0 +1,106 @@
+/*-------------------------------------------------------------------------
+ *
+ * load.c
+ *		Tells a disk or link that is slow from one that is merely busy.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "failover/health/load.h"
+#include "port/clock.h"
+
+#define MEGABYTE			(UINT64CONST(1024) * 1024)
+
+/*
+ * Bytes a second that can saturate a modest device.  That is little for reads, as each page can cost a seek.
+ */
+#define BUSY_READ_RATE		(MEGABYTE / 2)
+#define BUSY_WRITE_RATE		(4 * MEGABYTE)
+#define BUSY_LINK_RATE		(MEGABYTE / 2)
+
+/* A load that comes in bursts counts for this long after each. */
+#define BUSY_NS				(5 * CLOCK_NS_PER_S)
+
+/* The kernel takes a burst of writes at once, and then keeps the disk busy, at this rate at least. */
+#define WRITEBACK_RATE		(20 * MEGABYTE)
+#define LONGEST_WRITEBACK_NS (120 * CLOCK_NS_PER_S)
+
+/* Shorter intervals would turn a few pages into a high rate. */
+#define LEAST_INTERVAL_NS	CLOCK_NS_PER_S
+
+static uint64
+growth(uint64 before, uint64 after)
+{
+	return after - Min(before, after);
+}
+
+void
+load_count_disk(DiskLoad *load, const LoadCounters *counters)
+{
+	LoadCounters *last = &load->last;
+	double		seconds = (double) growth(last->at_ns, counters->at_ns) / CLOCK_NS_PER_S;
+	double		read = (double) growth(last->read, counters->read);
+
+	/*
+	 * A byte of WAL is written as such and in its table, and a small commit
+	 * writes a whole page of each.
+	 */
+	uint64		replicated = 2 * growth(last->wal, counters->wal) +
+	(uint64) (uint32) (counters->commits - last->commits) * (XLOG_BLCKSZ + BLCKSZ);
+	double		written = (double) growth(replicated, growth(last->written, counters->written));
+
+	if (counters->at_ns == 0 || last->at_ns == 0)
+	{
+		*last = *counters;
+		return;
+	}
+	if (counters->at_ns < last->at_ns + LEAST_INTERVAL_NS)
+		return;
+	if (read >= BUSY_READ_RATE * seconds || written >= BUSY_WRITE_RATE * seconds)
+		load->busy_until_ns = counters->at_ns + BUSY_NS;
+	load->written_until_ns = Min(Max(load->written_until_ns, last->at_ns) +
+								 (uint64) (written / WRITEBACK_RATE * CLOCK_NS_PER_S),
+								 counters->at_ns + LONGEST_WRITEBACK_NS);
+
+	/*
+	 * The bytes of a session that ends are missing from the sums until the
+	 * postmaster has reaped it, and must not count again then.
+	 */
+	last->at_ns = counters->at_ns;
+	last->read = Max(last->read, counters->read);
+	last->written = Max(last->written, counters->written);
+	last->wal = counters->wal;
+	last->commits = counters->commits;
+}
+
+bool
+load_disk_is_busy(const DiskLoad *load, uint64 now_ns)
+{
+	return now_ns < Max(load->busy_until_ns, load->written_until_ns);
+}
+
+bool
+load_link_is_busy(uint64 rate)
+{
+	return rate >= BUSY_LINK_RATE;
+}
+
+void
+probe_times_add(ProbeTimes *times, uint64 time_ns)
+{
+	times->times_ns[times->count++ % PROBE_TIMES_MAX] = time_ns;
+}
+
+uint32
+probe_times_mean_ms(const ProbeTimes *times, int least, int latest)
+{
+	uint64		count = Min(times->count, (uint64) Min(latest, PROBE_TIMES_MAX));
+	uint64		sum_ns = 0;
+
+	if (count == 0 || count < (uint64) least)
+		return 0;
+	for (uint64 age = 1; age <= count; age++)
+		sum_ns += times->times_ns[(times->count - age) % PROBE_TIMES_MAX];
+	return (uint32) Max(sum_ns / count / CLOCK_NS_PER_MS, 1);
+}

@@ -1,0 +1,314 @@
+/*-------------------------------------------------------------------------
+ *
+ * session_probe.c
+ *		Finds out whether sessions can start and log on the own server, without waiting.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+/* As in connection_probe.c. */
+#undef ENABLE_GSS
+#undef USE_OPENSSL
+#undef USE_SSL
+
+#include "access/xact.h"
+#include "access/xlogrecovery.h"
+#include "failover/health/session_probe.h"
+#include "failover/wal/position.h"
+#include "libpq/libpq-be.h"
+#include "miscadmin.h"
+#include "port/clock.h"
+#include "replication/walreceiver.h"
+#include "shared/shared_state.h"
+#include "storage/proc.h"
+
+#define SIGNS		(&shared_state->session_signs)
+
+/* A session is seen to stand still within this time of its line, if that is what holds it up. */
+#define LOGGED_RECENT_NS	(3 * CLOCK_NS_PER_S)
+
+/* Until a backend has its slot, the ticker cannot see it.  One that has logged should have started by then. */
+#define EARLY_LINE_NS		(2 * CLOCK_NS_PER_S)
+
+/* ----------
+ * Clients' sessions
+ * ----------
+ */
+
+static emit_log_hook_type previous_emit_log = NULL;
+static bool has_started = false;
+
+static bool
+serves_client(void)
+{
+	return MyBackendType == B_BACKEND && MyProcPort != NULL && shared_state != NULL;
+}
+
+/* The first transaction is the one in which a session starts.  A late start counts like one that has failed. */
+static void
+watch_transaction(XactEvent event, void *arg)
+{
+	if ((event != XACT_EVENT_COMMIT && event != XACT_EVENT_PREPARE) || !serves_client())
+		return;
+	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+		(void) pg_atomic_fetch_add_u32(&SIGNS->commits, 1);
+	if (has_started)
+		return;
+	has_started = true;
+	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
+	(void) pg_atomic_fetch_add_u32(trial_session_is_late(0) ? &SIGNS->failed : &SIGNS->started, 1);
+}
+
+/* Unlike the server's own callbacks, this one is inherited from the postmaster. */
+static void
+watch_exit(void)
+{
+	trial_session_note_exit();
+	if (has_started || MyProcPort == NULL || shared_state == NULL)
+		return;
+	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
+	if (!serves_client() || MyProcPort->user_name == NULL)
+		return;
+	(void) pg_atomic_fetch_add_u32(&SIGNS->failed, 1);
+	if (OidIsValid(MyDatabaseId))
+		pg_atomic_write_u64(&SIGNS->failed_target, (uint64) MyDatabaseId << 32 | GetSessionUserId());
+}
+
+/* Notes that a line is about to be written.  There is no hook for when that is done. */
+static void
+watch_line(ErrorData *line)
+{
+	uint64		none = 0;
+
+	if (previous_emit_log != NULL)
+		previous_emit_log(line);
+	if (!line->output_to_server || MyProcPort == NULL || shared_state == NULL)
+		return;
+	if (line->message != NULL)
+		(void) pg_atomic_fetch_add_u64(&SIGNS->logged_bytes, strlen(line->message));
+	if (MyProc != NULL)
+		pg_atomic_write_u64(&SIGNS->line_ns, clock_now_ns());
+	else if (!has_started)
+		(void) pg_atomic_compare_exchange_u64(&SIGNS->early_line_ns, &none, clock_now_ns());
+}
+
+void
+session_probe_install(void)
+{
+	if (atexit(watch_exit) != 0)
+		elog(FATAL, "could not register an exit handler");
+	RegisterXactCallback(watch_transaction, NULL);
+	previous_emit_log = emit_log_hook;
+	emit_log_hook = watch_line;
+}
+
+/* ----------
+ * The ticker
+ * ----------
+ */
+
+/* The trials of the server as a whole. */
+static struct
+{
+	Trial		trial;
+	bool		counts;			/* it began after the last reset */
+	uint32		count;
+	uint32		seen_started;	/* sessions, at the last look */
+	uint32		seen_failed;
+	bool		doubts_start;
+	bool		doubts_log;
+	HealthTrial outcome;		/* of the last one */
+	uint64		ended_ns;
+}			general;
+
+/* The trials of one database and role. */
+static struct
+{
+	Trial		trial;
+	bool		counts;			/* it began after the last reset */
+	uint64		tried_ns;
+	SessionTarget target;
+	XLogRecPtr	received;		/* when the leader asked */
+	bool		is_given;		/* by the leader */
+	bool		is_due;
+	bool		awaits_worker;
+	bool		fails;
+}			suspect;
+
+void
+session_probe_reset(bool is_doubted, SessionTarget asked)
+{
+	general.counts = false;
+	general.seen_started = pg_atomic_read_u32(&SIGNS->started);
+	general.seen_failed = pg_atomic_read_u32(&SIGNS->failed);
+	general.doubts_start = general.doubts_log = is_doubted;
+	general.outcome = HEALTH_TRIAL_WORKS;
+
+	pg_atomic_write_u64(&SIGNS->failed_target, 0);
+	suspect.counts = false;
+	suspect.target = asked;
+	suspect.fails = OidIsValid(asked.database);
+	suspect.received = suspect.fails ? GetWalRcvFlushRecPtr(NULL, NULL) : InvalidXLogRecPtr;
+	suspect.is_given = is_doubted;
+}
+
+bool
+session_probe_has_logged(uint64 now_ns)
+{
+	uint64		line_ns = pg_atomic_read_u64(&SIGNS->line_ns);
+
+	return line_ns > general.trial.began_ns && clock_elapsed_ns(line_ns, now_ns) < LOGGED_RECENT_NS;
+}
+
+static bool
+is_failed_start(HealthTrial outcome)
+{
+	return outcome == HEALTH_TRIAL_FAILS || outcome == HEALTH_TRIAL_STARTS_SLOWLY || outcome == HEALTH_TRIAL_EXHAUSTED;
+}
+
+/* Takes the outcome of a general trial that has ended.  A start that has failed is tried again. */
+static void
+conclude_general(uint64 now_ns)
+{
+	HealthTrial outcome = trial_session_outcome(&general.trial);
+
+	general.count++;
+	if (!general.counts)
+		return;
+	general.outcome = outcome;
+	general.ended_ns = now_ns;
+	general.doubts_start &= is_failed_start(outcome) || !general.trial.plan.starts;
+
+	/* A standby has no clients that would raise the doubt again. */
+	general.doubts_log |= suspect.is_given && outcome != HEALTH_TRIAL_WORKS;
+}
+
+static void
+poll_general(bool begin, bool stands_still, uint64 now_ns)
+{
+	uint32		started = pg_atomic_read_u32(&SIGNS->started);
+	uint32		failed = pg_atomic_read_u32(&SIGNS->failed);
+	uint64		early_line_ns = pg_atomic_read_u64(&SIGNS->early_line_ns);
+	bool		has_ended = trial_session_reap(&general.trial);
+
+	if (has_ended)
+		conclude_general(now_ns);
+	if (started != general.seen_started)
+		general.doubts_start = false;
+	else if (failed != general.seen_failed)
+		general.doubts_start = true;
+	general.seen_started = started;
+	general.seen_failed = failed;
+	if (!general.doubts_start && is_failed_start(general.outcome))
+		general.outcome = HEALTH_TRIAL_WORKS;
+	if (early_line_ns != 0 && clock_elapsed_ns(early_line_ns, now_ns) >= EARLY_LINE_NS)
+	{
+		pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
+		general.doubts_log = true;
+	}
+	general.doubts_log |= stands_still;
+
+	if (begin && (general.doubts_start || general.doubts_log) && general.trial.handle == NULL && !has_ended)
+	{
+		TrialPlan	plan = {.starts = general.doubts_start,.logs = general.doubts_log};
+
+		general.counts = trial_session_begin(&general.trial, plan);
+		general.doubts_log &= !general.counts;
+	}
+}
+
+/* Returns the last outcome if that is bad and still holds, and otherwise how far the present trial has come. */
+static HealthTrial
+general_state(uint64 now_ns, uint64 recent_ns)
+{
+	bool		is_recent = now_ns - general.ended_ns < recent_ns;
+	bool		is_bad = is_failed_start(general.outcome) || general.outcome == HEALTH_TRIAL_LOGS_SLOWLY;
+
+	if (general.outcome == HEALTH_TRIAL_FAILS || general.outcome == HEALTH_TRIAL_STARTS_SLOWLY || (is_bad && is_recent))
+		return general.outcome;
+	if (general.trial.handle == NULL)
+		return HEALTH_TRIAL_WORKS;
+
+	/* A trial that has met an error logs it before it ends. */
+	return trial_session_outcome(&general.trial) == HEALTH_TRIAL_STARTING ?
+		HEALTH_TRIAL_STARTING : HEALTH_TRIAL_LOGGING;
+}
+
+/* Or a trial would succeed only because the setting that makes it fail has yet to be replayed. */
+static bool
+awaits_replay(void)
+{
+	return suspect.received != InvalidXLogRecPtr && position_caught_up(GetXLogReplayRecPtr(NULL)) < suspect.received;
+}
+
+/* A trial that shows nothing counts neither against a leader, nor for a standby that would replace it. */
+static void
+poll_suspect(bool begin)
+{
+	if (trial_session_reap(&suspect.trial) && suspect.counts)
+	{
+		HealthTrial outcome = trial_session_outcome(&suspect.trial);
+
+		suspect.fails = suspect.is_given ? outcome != HEALTH_TRIAL_WORKS : outcome == HEALTH_TRIAL_FAILS;
+		suspect.tried_ns = suspect.trial.began_ns;
+	}
+	suspect.is_due |= begin;
+	if (!suspect.is_due || suspect.trial.handle != NULL || awaits_replay())
+		return;
+	if (!suspect.is_given && !suspect.fails && !suspect.awaits_worker)
+	{
+		uint64		failed = pg_atomic_exchange_u64(&SIGNS->failed_target, 0);
+
+		suspect.target.database = (Oid) (failed >> 32);
+		suspect.target.role = (Oid) (failed % (1 << RAFT_ROLE_OID_BITS));
+	}
+	if (OidIsValid(suspect.target.database))
+	{
+		TrialPlan	plan = {.starts = true,.target = suspect.target};
+
+		suspect.counts = trial_session_begin(&suspect.trial, plan);
+	}
+
+	/* The other trial may have taken the last worker. */
+	suspect.is_due = suspect.awaits_worker = OidIsValid(suspect.target.database) && suspect.trial.handle == NULL;
+}
+
+SessionProbe
+session_probe_poll(bool begin, bool stands_still, uint64 recent_ns)
+{
+	uint64		now_ns = clock_now_ns();
+	SessionProbe probe = {0};
+
+	poll_general(begin, stands_still, now_ns);
+	poll_suspect(begin);
+	probe.trial = general_state(now_ns, recent_ns);
+	probe.trials = general.count;
+	probe.is_under_way = general.trial.handle != NULL || suspect.trial.handle != NULL || awaits_replay();
+	if (suspect.fails)
+		probe.failing_target = suspect.target;
+	probe.target_tried_ns = suspect.tried_ns;
+	return probe;
+}
+
+StartProbeResult
+session_probe_poll_start(bool begin, bool is_doubted)
+{
+	const TrialPlan plan = {.starts = true};
+	uint32		failed = pg_atomic_read_u32(&SIGNS->failed);
+	StartProbeResult result = {0};
+
+	if (trial_session_reap(&general.trial) && general.trial.plan.starts)
+	{
+		result.has_ended = true;
+		result.outcome = trial_session_outcome(&general.trial);
+	}
+	else if (begin && general.trial.handle == NULL && (is_doubted || failed != general.seen_failed))
+	{
+		general.seen_failed = failed;
+		(void) trial_session_begin(&general.trial, plan);
+	}
+	if (general.trial.handle != NULL && general.trial.plan.starts)
+		result.starting_since_ns = general.trial.began_ns;
+	return result;
+}

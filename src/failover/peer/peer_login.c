@@ -1,0 +1,436 @@
+/*-------------------------------------------------------------------------
+ *
+ * peer_login.c
+ *		Finds out whether the nodes can log in at each other for replication, and
+ *		whether their settings differ.
+ *
+ * A node runs one probe at a time.  So the probes of all nodes fit in a standby's
+ * max_wal_senders, which is at least the number of nodes.  The primary may have only one
+ * to spare, so it is probed rarely.
+ *
+ * Runs in the failover worker; run_probe(), in its child.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "access/xlogrecovery.h"
+#include "failover/peer/peer_login.h"
+#include "failover/peer/peer_probe.h"
+#include "failover/server/shutdown.h"
+#include "failover/server/turn.h"
+#include "guc_values.h"
+#include "port/clock.h"
+#include "process/child_process.h"
+#include "report/diagnosis.h"
+#include "report/login_advice.h"
+#include "shared/members.h"
+#include "utils/guc.h"
+#include "utils/timestamp.h"
+
+#define LOOK_INTERVAL_NS		(500 * CLOCK_NS_PER_MS)
+
+/* Routine probes keep out of a failover's way. */
+#define SETTLED_NS				CLOCK_NS_PER_S
+
+/* The other server may log each probe, and logs each that fails. */
+#define INTERVAL_NS				(Max(30, 5 * members_count()) * CLOCK_NS_PER_S)
+#define LEADER_INTERVAL_NS		(20 * INTERVAL_NS)
+#define FIRST_RETRY_NS			CLOCK_NS_PER_S
+
+/* A single failure may come from a server that has just begun to stop. */
+#define FAILURES_TO_REPORT		2
+
+/* How often to look for the result of a probe that a switchover waits for. */
+#define CHECK_POLL_MS			5
+
+/* What is known about another node, since it last started or was silent. */
+typedef struct Peer
+{
+	uint64		session;
+	uint8		reloads;
+	uint64		due_ns;
+	bool		works;			/* and nothing has cast doubt on that since */
+	int			failures;		/* in a row */
+	LoginFailure failure;		/* the last one, and its message */
+	char		error[SHARED_NOTE_SIZE];
+	bool		has_limits;
+	int			limits[STANDBY_LIMIT_COUNT];
+} Peer;
+
+/* The probe that is under way. */
+typedef struct Attempt
+{
+	Job			job;
+	PeerProbe	probe;
+	LoginCheck	check;			/* that it answers; 0: it is routine */
+} Attempt;
+
+static Peer peers[RAFT_MAX_NODES];
+static Attempt attempt;
+static PublishedState published;
+static uint64 look_at_ns = 0;
+
+/* The check for which a probe has been started, or none is needed. */
+static LoginCheck served_check = 0;
+
+#define STATUS_TABLE	(&shared_state->failover.status_table)
+
+/* ----------
+ * One probe
+ * ----------
+ */
+
+static void
+run_probe(int socket, const void *argument)
+{
+	PeerProbeResult result;
+
+	peer_probe_run(argument, &published, &result);
+	(void) child_process_send(socket, &result, sizeof(result));
+}
+
+static bool
+start_probe(int32 node_id, LoginCheck check, uint64 now_ns)
+{
+	ChildPlan	plan = {
+		.title = "login check",
+		.end = CHILD_ENDS_AT_ONCE,
+		.run = run_probe,
+		.argument = &attempt.probe
+	};
+
+	peer_probe_prepare(&attempt.probe, &published, node_id);
+	attempt.probe.wants_limits = !peers[node_id].has_limits;
+	attempt.check = check;
+	peers[node_id].due_ns = now_ns + FIRST_RETRY_NS;
+	return job_start(&attempt.job, &plan);
+}
+
+static void
+record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
+{
+	Peer	   *peer = &peers[node_id];
+	bool		is_leader = node_id == published.raft.leader_id;
+
+	peer->works = result->works;
+	if (result->has_limits)
+	{
+		peer->has_limits = true;
+		memcpy(peer->limits, result->limits, sizeof(peer->limits));
+	}
+
+	/* This node has its stream, and needs no second walsender there. */
+	if (result->works || (result->is_full && is_leader))
+	{
+		if (peer->failures >= FAILURES_TO_REPORT)
+			ereport(LOG,
+					(errmsg("node %d can log in at node %d for replication again", guc_node_id, node_id)));
+		peer->failures = 0;
+		peer->due_ns = now_ns + (is_leader && peer->has_limits ? LEADER_INTERVAL_NS : INTERVAL_NS);
+		return;
+	}
+	peer->failure = result->failure;
+	strlcpy(peer->error, result->error, sizeof(peer->error));
+	peer->due_ns = now_ns + Min(FIRST_RETRY_NS << Min(peer->failures, 10), INTERVAL_NS);
+
+	/* A refused switchover must find its reason in the log and the note. */
+	if (peer->failures < FAILURES_TO_REPORT && attempt.check != 0)
+		peer->failures = FAILURES_TO_REPORT - 1;
+	if (++peer->failures == FAILURES_TO_REPORT)
+		ereport(WARNING,
+				(errmsg("node %d cannot log in at node %d for replication", guc_node_id, node_id),
+				 errdetail_internal("%s", peer->error),
+				 errhint("%s", login_advice(peer->failure, 0))));
+}
+
+static void
+take_result(uint64 now_ns)
+{
+	PeerProbeResult result;
+	JobNews		news = job_receive(&attempt.job, &result, sizeof(result));
+
+	if (news == JOB_IS_SILENT)
+		return;
+	job_stop(&attempt.job);
+	if (news == JOB_HAS_ENDED)
+	{
+		memset(&result, 0, sizeof(result));
+		strlcpy(result.error, "the process that tried it has failed", sizeof(result.error));
+	}
+	record_result(attempt.probe.node_id, &result, now_ns);
+	if (attempt.check != 0 && attempt.check == peer_status_check(STATUS_TABLE))
+		peer_status_answer(STATUS_TABLE, guc_node_id, attempt.check, result.works ? ANSWER_WORKS : ANSWER_FAILS);
+	look_at_ns = 0;
+}
+
+/* ----------
+ * What is reported
+ * ----------
+ */
+
+/* Only a failure at a voter that may be elected next keeps a failover from working. */
+static int
+weigh_failure(int32 node_id)
+{
+	if (members_role(node_id) != RAFT_NODE_VOTER)
+		return 0;
+	return node_id == published.raft.leader_id ? 1 : 2;
+}
+
+static int32
+find_refusing_node(void)
+{
+	int32		found = RAFT_NO_NODE;
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		if (peers[id].failures >= FAILURES_TO_REPORT &&
+			(found == RAFT_NO_NODE || weigh_failure(id) > weigh_failure(found)))
+			found = id;
+	}
+	return found;
+}
+
+static void
+report_status(bool has_reloaded)
+{
+	static uint32 told_renames = 0;
+	uint32		renames = pg_atomic_read_u32(&shared_state->names.renames);
+	int32		refusing = find_refusing_node();
+	PeerStatus	status = peer_status_read(STATUS_TABLE, guc_node_id);
+
+	/* The nodes fetch the names after each reload of the primary. */
+	has_reloaded |= renames != told_renames;
+	told_renames = renames;
+	status.conditions = (status.conditions + (has_reloaded ? CONDITION_ONE_RELOAD : 0)) & CONDITION_RELOADS;
+	if (!RecoveryInProgress() || HotStandbyActive())
+		status.conditions |= CONDITION_ACCEPTING;
+	if (shutdown_has_begun())
+		status.conditions |= CONDITION_STOPPING;
+	if (DefaultXactReadOnly)
+		status.conditions |= CONDITION_READ_ONLY;
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		if (peers[id].works && id != published.raft.leader_id && members_role(id) == RAFT_NODE_VOTER)
+			status.conditions |= CONDITION_LOGS_IN;
+	}
+	status.refused_by = (uint8) (refusing + 1);
+	peer_status_write(STATUS_TABLE, guc_node_id, status);
+	if (refusing == RAFT_NO_NODE)
+		failover_note_set(NOTE_LOGIN, "");
+	else
+	{
+		PostedNote	note = {
+			FINDING_LOGIN_FAILED, psprintf("It cannot log in at node %d for replication", refusing),
+			peers[refusing].error, peers[refusing].failure
+		};
+
+		failover_note_post(NOTE_LOGIN, note);
+	}
+}
+
+/* Appends "100 on nodes 0, 2, and 200 on node 1"; returns the number of values. */
+static int
+describe_limit(StringInfo text, int limit)
+{
+	bool		is_named[RAFT_MAX_NODES] = {0};
+	int			values = 0;
+
+	for (int first = 0; first < members_count(); first++)
+	{
+		int			ids[RAFT_MAX_NODES];
+		int			count = 0;
+
+		if (!peers[first].has_limits || is_named[first])
+			continue;
+		for (int id = first; id < members_count(); id++)
+		{
+			if (peers[id].has_limits && peers[id].limits[limit] == peers[first].limits[limit])
+			{
+				is_named[id] = true;
+				ids[count++] = id;
+			}
+		}
+		appendStringInfo(text, "%s%d on ", values++ > 0 ? " but " : "", peers[first].limits[limit]);
+		diagnosis_nodes(text, ids, count);
+	}
+	return values;
+}
+
+static void
+report_differences(void)
+{
+	Peer	   *self = &peers[guc_node_id];
+	StringInfoData note;
+	StringInfoData values;
+
+	for (int i = 0; i < STANDBY_LIMIT_COUNT && !self->has_limits; i++)
+		self->limits[i] = (int) strtol(GetConfigOption(standby_limit_names[i], false, false), NULL, 10);
+	self->has_limits = true;
+
+	initStringInfo(&note);
+	initStringInfo(&values);
+	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
+	{
+		resetStringInfo(&values);
+		if (describe_limit(&values, i) > 1)
+			diagnosis_append(&note, psprintf("%s is %s", standby_limit_names[i], values.data));
+	}
+	if (note.len >= SHARED_NOTE_SIZE)
+		strlcpy(note.data + SHARED_NOTE_SIZE - sizeof(" ...."), " ....", sizeof(" ...."));
+	failover_note_set(NOTE_DIFFERENCE, note.data);
+}
+
+/* ----------
+ * When to probe
+ * ----------
+ */
+
+/* Other parts of the note tell of a node that is silent, starting or stopping. */
+static bool
+accepts_connections(int32 node_id, uint64 now_ns)
+{
+	const RaftPeerView *view = &published.peers[node_id];
+	uint8		conditions = peer_status_read(STATUS_TABLE, node_id).conditions;
+
+	if (!members_other_has_data(&published, node_id) ||
+		!diagnosis_reachable(&published.raft, view, now_ns) || view->differs || view->is_other_database)
+		return false;
+	if ((conditions & CONDITION_REPORTED) == 0)
+		return view->data_state == RAFT_DATA_STANDBY || view->data_state == RAFT_DATA_PRIMARY;
+	return (conditions & (CONDITION_ACCEPTING | CONDITION_STOPPING)) == CONDITION_ACCEPTING;
+}
+
+/* Returns whether that node may be probed. */
+static bool
+observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
+{
+	Peer	   *peer = &peers[node_id];
+	uint8		reloads = peer_status_read(STATUS_TABLE, node_id).conditions & CONDITION_RELOADS;
+	bool		is_up = accepts_connections(node_id, now_ns);
+	bool		is_new = !is_up || peer->session != published.peers[node_id].session;
+
+	if (is_new)
+		memset(peer, 0, sizeof(*peer));
+	if (is_new || is_doubtful || peer->reloads != reloads)
+	{
+		peer->works = false;
+		peer->due_ns = 0;
+
+		/* Its result would be out of date. */
+		if (attempt.check == 0 && attempt.probe.node_id == node_id)
+			job_stop(&attempt.job);
+	}
+	peer->session = published.peers[node_id].session;
+	peer->reloads = reloads;
+	return is_up;
+}
+
+static bool
+is_settled(const Lifecycle *life, uint64 now_ns)
+{
+	return (life->state == SERVER_PRIMARY || life->state == SERVER_AWAITING_QUORUM ||
+			life->state == SERVER_STREAMING || life->state == SERVER_CATCHING_UP) &&
+		clock_elapsed_ns(life->since_ns, now_ns) >= SETTLED_NS;
+}
+
+static void
+look_around(uint64 now_ns)
+{
+	static TimestampTz reload_time = 0;
+	static uint64 known_refused_term = 0;
+	uint64		refused_term = pg_atomic_read_u64(&STATUS_TABLE->refused_term);
+	bool		has_reloaded = reload_time != PgReloadTime;
+
+	/* What keeps the walreceiver from logging in may do so everywhere. */
+	bool		is_doubtful = has_reloaded || refused_term != known_refused_term;
+	Lifecycle	life = lifecycle_read();
+	int32		next = RAFT_NO_NODE;
+
+	look_at_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_NS);
+	reload_time = PgReloadTime;
+	known_refused_term = refused_term;
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		if (id == guc_node_id || !observe_peer(id, is_doubtful, now_ns))
+			continue;
+
+		/*
+		 * A walreceiver that is connecting needs the walsender, and tells
+		 * more.
+		 */
+		if (id == published.raft.leader_id && life.state != SERVER_STREAMING)
+			peers[id].failures = 0;
+		else if (peers[id].due_ns <= now_ns && (next == RAFT_NO_NODE || peers[id].due_ns < peers[next].due_ns))
+			next = id;
+	}
+	report_status(has_reloaded);
+	report_differences();
+	if (next != RAFT_NO_NODE && job_is_idle(&attempt.job) &&
+		served_check == peer_status_check(STATUS_TABLE) && is_settled(&life, now_ns))
+		(void) start_probe(next, 0, now_ns);
+}
+
+/* Only a probe that starts after the check was asked for can answer it. */
+static void
+serve_check(LoginCheck check, uint64 now_ns)
+{
+	int32		target = peer_status_target(check);
+	bool		needs_probe = check != 0 && target != guc_node_id && members_role(target) != RAFT_NODE_NONE;
+
+	/* Round numbers are used again.  The target's own answer is the ticker's. */
+	if (check == 0 || target != guc_node_id)
+		peer_status_answer(STATUS_TABLE, guc_node_id, check, ANSWER_NONE);
+	if (needs_probe || attempt.check != 0)
+		job_stop(&attempt.job);
+	if (needs_probe && !job_is_idle(&attempt.job))
+		return;
+	served_check = check;
+	if (needs_probe && !start_probe(target, check, now_ns))
+	{
+		ereport(LOG, (errmsg("could not start a process to check the login at node %d: %m", target)));
+		peer_status_answer(STATUS_TABLE, guc_node_id, check, ANSWER_FAILS);
+	}
+}
+
+long
+peer_login_watch(void)
+{
+	uint64		now_ns = clock_now_ns();
+	LoginCheck	check = peer_status_check(STATUS_TABLE);
+
+	if (attempt.job.is_running)
+		take_result(now_ns);
+	if ((check != served_check || now_ns >= look_at_ns) && shared_state_read(&published))
+	{
+		if (check != served_check)
+			serve_check(check, now_ns);
+		if (now_ns >= look_at_ns)
+			look_around(now_ns);
+	}
+	if (check != served_check || (attempt.job.is_running && attempt.check != 0))
+		return CHECK_POLL_MS;
+	return job_is_idle(&attempt.job) ? TURN_IDLE_MS : TURN_WATCH_MS;
+}
+
+void
+peer_login_ask(int32 target)
+{
+	peer_status_ask(STATUS_TABLE, pg_atomic_read_u64(&shared_state->failover.granted_timeline), target);
+}
+
+LoginResult
+peer_login_result(int32 node_id)
+{
+	static const LoginResult results[] = {
+		[ANSWER_NONE] = LOGIN_PENDING,
+		[ANSWER_WORKS] = LOGIN_WORKS,
+		[ANSWER_FAILS] = LOGIN_FAILS,
+		[ANSWER_NEVER] = LOGIN_UNKNOWN
+	};
+
+	return results[peer_status_answer_of(STATUS_TABLE, node_id)];
+}

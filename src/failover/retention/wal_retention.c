@@ -1,0 +1,466 @@
+/*-------------------------------------------------------------------------
+ *
+ * wal_retention.c
+ *		Decides which WAL this server keeps, for the members and for the archive.
+ *
+ * Nothing is stored.  A new worker keeps all that pg_wal has, within the limits, until
+ * it has heard from every member.  So it does for a node that is added, which may be
+ * taking a base backup.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/timeline.h"
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "access/xlogrecovery.h"
+#include "failover/retention/wal_retention.h"
+#include "failover/server/walsenders.h"
+#include "failover/slots/slot_table.h"
+#include "failover/wal/wal_files.h"
+#include "guc_values.h"
+#include "port/clock.h"
+#include "replication/slot.h"
+#include "shared/lifecycle.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+#include "storage/fd.h"
+#include "storage/lwlock.h"
+
+#define LOOK_INTERVAL_MS	1000
+
+/* A restartpoint may follow soon after the start of replay. */
+#define HURRY_INTERVAL_MS	50
+
+/* After a start, a member has this long to tell its position. */
+#define PATIENCE_NS			(10 * CLOCK_NS_PER_S)
+
+#define BYTES_PER_MB		((uint64) 1024 * 1024)
+#define NO_SEGMENT			PG_UINT64_MAX
+
+typedef struct Checkpoint
+{
+	XLogRecPtr	redo;			/* invalid: not known */
+	XLogRecPtr	seen_at;		/* its record ends here at the latest */
+} Checkpoint;
+
+typedef struct Member
+{
+	uint64		since_ns;		/* when this worker first kept WAL for it; 0:
+								 * it needs none */
+	XLogSegNo	oldest;			/* the first segment that there was then */
+	RaftPosition position;		/* the last that it knew */
+	XLogRecPtr	redo;			/* of a checkpoint that it has; or invalid */
+	Checkpoint	next;			/* a later one that it has yet to receive */
+	const char *given_up;		/* why its WAL is not kept; NULL: it is */
+} Member;
+
+/* This server's WAL at one look. */
+typedef struct Wal
+{
+	TimeLineID	timeline;
+	List	   *history;
+	Checkpoint	checkpoint;
+	XLogSegNo	oldest;
+	XLogSegNo	last;
+
+	/* The first segment that each limit allows. */
+	XLogSegNo	by_space;
+	XLogSegNo	by_slot_limit;
+	XLogSegNo	by_member_limit;
+} Wal;
+
+static Member members[RAFT_MAX_NODES];
+static XLogSegNo unarchived = 1;
+static XLogSegNo first_allowed = 0;
+
+static XLogSegNo
+segment_of(XLogRecPtr position)
+{
+	return position / wal_segment_size;
+}
+
+/* The first segment that is at most so many bytes behind the last. */
+static XLogSegNo
+first_within(const Wal *wal, uint64 bytes)
+{
+	return wal->last - Min(wal->last, bytes / wal_segment_size);
+}
+
+/* ----------
+ * This server
+ * ----------
+ */
+
+/* The checkpointer holds the lock while it syncs the control file. */
+static XLogRecPtr
+read_redo_point(void)
+{
+	static XLogRecPtr redo = InvalidXLogRecPtr;
+	TimeLineID	timeline;
+
+	if (LWLockConditionalAcquire(ControlFileLock, LW_SHARED))
+	{
+		GetOldestRestartPoint(&redo, &timeline);
+		LWLockRelease(ControlFileLock);
+	}
+	return redo;
+}
+
+static void
+measure_disk(Wal *wal)
+{
+	DIR		   *directory = AllocateDir(XLOGDIR);
+	struct dirent *entry;
+	uint64		used = 0;
+
+	wal->oldest = wal->last;
+	while ((entry = ReadDir(directory, XLOGDIR)) != NULL)
+	{
+		TimeLineID	timeline;
+		XLogSegNo	segment;
+
+		if (!IsXLogFileName(entry->d_name))
+			continue;
+		XLogFromFileName(entry->d_name, &timeline, &segment, wal_segment_size);
+		wal->oldest = Min(wal->oldest, segment);
+		used += wal_segment_size;
+	}
+	FreeDir(directory);
+	wal->by_space = first_within(wal, wal_files_room(XLOGDIR, used));
+}
+
+static Wal
+read_wal(bool is_primary)
+{
+	Wal			wal = {.checkpoint.redo = read_redo_point()};
+
+	wal.checkpoint.seen_at = is_primary ? GetFlushRecPtr(&wal.timeline) :
+		GetXLogReplayRecPtr(&wal.timeline);
+	wal.history = readTimeLineHistory(wal.timeline);
+	wal.last = segment_of(wal.checkpoint.seen_at);
+	measure_disk(&wal);
+	if (max_slot_wal_keep_size_mb >= 0)
+		wal.by_slot_limit = first_within(&wal, max_slot_wal_keep_size_mb * BYTES_PER_MB);
+	wal.by_member_limit = first_within(&wal, guc_member_wal_keep_mb * BYTES_PER_MB);
+	return wal;
+}
+
+/* ----------
+ * The members
+ * ----------
+ */
+
+/* Up to where the member's WAL is the same as this server's; invalid: not known. */
+static XLogRecPtr
+common_position(const Member *member, const Wal *wal)
+{
+	XLogRecPtr	fork;
+
+	if (!tliInHistory((TimeLineID) member->position.timeline, wal->history))
+		return InvalidXLogRecPtr;
+	fork = tliSwitchPoint((TimeLineID) member->position.timeline, wal->history, NULL);
+	return XLogRecPtrIsInvalid(fork) ? member->position.lsn : Min(member->position.lsn, fork);
+}
+
+static void
+update_member(Member *member, const RaftPeerView *peer, const Wal *wal)
+{
+	if (raft_is_known(&peer->position) && !peer->is_other_database)
+		member->position = peer->position;
+	if (common_position(member, wal) < member->next.seen_at)
+		return;
+	member->redo = member->next.redo;
+	member->next = wal->checkpoint;
+}
+
+/* Returns whether any other node needs WAL. */
+static bool
+update_members(const Wal *wal)
+{
+	PublishedState *published = palloc(sizeof(*published));
+	bool		is_read = shared_state_read(published);
+	bool		any = false;
+
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		Member	   *member = &members[id];
+
+		if (!members_other_has_data(published, id))
+		{
+			memset(member, 0, sizeof(*member));
+			continue;
+		}
+		if (member->since_ns == 0)
+		{
+			member->since_ns = clock_now_ns();
+			member->oldest = wal->oldest;
+		}
+		if (is_read)
+			update_member(member, &published->peers[id], wal);
+		any = true;
+	}
+	return any;
+}
+
+/* The first segment that any member needs, within pg_leader.member_wal_keep_size. */
+static XLogSegNo
+first_for_members(const Wal *wal)
+{
+	XLogSegNo	first = NO_SEGMENT;
+
+	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
+	{
+		if (members[id].since_ns != 0)
+			first = Min(first, segment_of(members[id].redo));
+	}
+	return Max(first, wal->by_member_limit);
+}
+
+/* Without this WAL, a bulk load would stop all commits until a standby is cloned. */
+static XLogSegNo
+first_for_streams(void)
+{
+	XLogRecPtr	committed = walsenders_committed();
+	XLogSegNo	first = XLogRecPtrIsInvalid(committed) ? NO_SEGMENT : segment_of(committed);
+
+	for (int32 id = 0; id < members_count(); id++)
+	{
+		XLogRecPtr	flushed = walsenders_flushed_by(id);
+
+		/* No commit waits for a node that is to stay a replica or a witness. */
+		if (!XLogRecPtrIsInvalid(flushed) && members_current()->membership.members[id].wanted == RAFT_NODE_VOTER)
+			first = Min(first, segment_of(flushed));
+	}
+	return first;
+}
+
+/* ----------
+ * What the operator is told
+ * ----------
+ */
+
+/* A member on another timeline may have to be rewound. */
+static XLogSegNo
+needed_by(const Member *member, const Wal *wal)
+{
+	XLogRecPtr	common = common_position(member, wal);
+
+	if (member->position.timeline != wal->timeline && !XLogRecPtrIsInvalid(member->redo))
+		return segment_of(member->redo);
+	if (!XLogRecPtrIsInvalid(common))
+		return segment_of(common);
+	return clock_now_ns() - member->since_ns < PATIENCE_NS ? NO_SEGMENT : member->oldest;
+}
+
+static const char *
+reason_to_give_up(XLogSegNo needed, const Wal *wal)
+{
+	if (needed < wal->by_space)
+		return "the disk of pg_wal is short of space";
+	if (needed < wal->by_slot_limit)
+		return "that node is further behind than max_slot_wal_keep_size";
+	if (needed < wal->by_member_limit)
+		return "that node is further behind than pg_leader.member_wal_keep_size";
+	return "that WAL is not on this server";
+}
+
+/* Primary: returns the note.  "first" is what the slot keeps. */
+static const char *
+report_members(const Wal *wal, XLogSegNo first)
+{
+	const char *note = "";
+
+	/* PostgreSQL keeps some WAL by itself. */
+	first = Min(first, first_within(wal, wal_keep_size_mb * BYTES_PER_MB));
+	first = Max(wal->oldest, Min(first, segment_of(wal->checkpoint.redo)));
+	for (int32 id = members_count() - 1; id >= 0; id--)
+	{
+		Member	   *member = &members[id];
+		XLogSegNo	needed = needed_by(member, wal);
+
+		if (member->since_ns == 0 || needed >= first ||
+			!XLogRecPtrIsInvalid(walsenders_flushed_by(id)))
+		{
+			member->given_up = NULL;
+			continue;
+		}
+		if (member->given_up == NULL)
+		{
+			member->given_up = reason_to_give_up(needed, wal);
+			ereport(WARNING,
+					(errmsg("no longer keeping WAL for node %d because %s", id, member->given_up),
+					 errdetail("That node may have to catch up from the archive, or be cloned.")));
+		}
+		note = psprintf("It no longer keeps WAL for node %d because %s: node %d may have to catch up from the archive, or be cloned.",
+						id, member->given_up, id);
+	}
+	return note;
+}
+
+/* ----------
+ * The slot
+ * ----------
+ */
+
+static void
+create_slot(void *argument)
+{
+	/* pg_basebackup needs one, also for a clone. */
+	if (slot_table_count_free() < 2)
+		ereport(ERROR,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 errmsg("fewer than two replication slots are free"),
+				 errhint("Increase max_replication_slots.")));
+	slot_table_create_unowned(WAL_SLOT_NAME);
+}
+
+/*
+ * False if the slot is missing.  The checkpointer invalidates one that holds too much,
+ * and remains its owner, so it could not be dropped.  It is made valid again instead.
+ */
+static bool
+move_slot(XLogRecPtr position)
+{
+	ReplicationSlot *slot;
+
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	slot = SearchNamedReplicationSlot(WAL_SLOT_NAME, false);
+
+	/* A user's slot of that name is left alone. */
+	if (slot != NULL && (slot->data.persistency != RS_TEMPORARY || SlotIsLogical(slot)))
+		slot = NULL;
+	if (slot != NULL)
+	{
+		SpinLockAcquire(&slot->mutex);
+#if PG_VERSION_NUM >= 160000
+		if (slot->data.invalidated != RS_INVAL_NONE)
+			slot->active_pid = 0;
+		slot->data.invalidated = RS_INVAL_NONE;
+#else
+		if (!XLogRecPtrIsInvalid(slot->data.invalidated_at))
+			slot->active_pid = 0;
+		slot->data.invalidated_at = InvalidXLogRecPtr;
+#endif
+#if PG_VERSION_NUM >= 170000
+		slot->inactive_since = 0;	/* for idle_replication_slot_timeout */
+#endif
+		slot->data.restart_lsn = position;
+		SpinLockRelease(&slot->mutex);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+	if (slot != NULL)
+		ReplicationSlotsComputeRequiredLSN();
+	return slot != NULL;
+}
+
+static void
+drop_slot(void *argument)
+{
+	if (move_slot(InvalidXLogRecPtr))
+		ReplicationSlotDrop(WAL_SLOT_NAME, true);
+}
+
+/* Neither a full disk nor a lack of slots may end the worker, which failovers need. */
+static bool
+attempt(void (*action) (void *argument), const char *verb)
+{
+	static bool has_failed_before = false;
+	const ErrorData *error = slot_table_attempt(action, NULL);
+
+	if (error != NULL && !has_failed_before)
+		ereport(WARNING,
+				(errmsg("could not %s replication slot \"%s\": %s", verb, WAL_SLOT_NAME, error->message),
+				 errdetail("The slot keeps WAL for the other nodes and for the archive."),
+				 error->hint != NULL ? errhint("%s", error->hint) : 0));
+	has_failed_before = error != NULL;
+	return error == NULL;
+}
+
+/*
+ * Once replay has begun: keep the WAL from this position on, which may be below the
+ * last one.  InvalidXLogRecPtr drops the slot.  Returns false if the slot could not be
+ * created or dropped; the first failure in a row is logged.
+ */
+static bool
+set_slot(XLogRecPtr position)
+{
+	/* Without slots, nobody else sets what checkpoints keep for them. */
+	if (max_replication_slots == 0)
+	{
+		XLogSetReplicationSlotMinimumLSN(position);
+		return true;
+	}
+	if (XLogRecPtrIsInvalid(position))
+		return attempt(drop_slot, "drop");
+	return move_slot(position) || (attempt(create_slot, "create") && move_slot(position));
+}
+
+/* ----------
+ * Each look
+ * ----------
+ */
+
+static void
+keep_wal(bool is_primary)
+{
+	Wal			wal = read_wal(is_primary);
+	bool		is_for_members = update_members(&wal) && guc_member_wal_keep_mb > 0;
+	XLogSegNo	first = XLogArchivingActive() && unarchived != 0 ? unarchived : NO_SEGMENT;
+	const char *note = "";
+
+	if (is_for_members)
+	{
+		XLogSegNo	for_members = first_for_members(&wal);
+		XLogSegNo	for_streams = is_primary ? first_for_streams() : NO_SEGMENT;
+
+		first = Min(first, Min(for_members, for_streams));
+	}
+
+	/* Until a membership comes, any of this WAL may be needed. */
+	if (members_count() == 0 && guc_member_wal_keep_mb > 0)
+		first = Min(first, wal.by_member_limit);
+	first_allowed = Max(wal.by_space, wal.by_slot_limit);
+	if (first == NO_SEGMENT)
+		(void) set_slot(InvalidXLogRecPtr);
+	else
+	{
+		first = Max(Min(first, wal.last), Max(first_allowed, wal.oldest));
+		if (!set_slot(first * wal_segment_size))
+			note = "It keeps no WAL for other nodes beyond wal_keep_size, because it has no replication slot: the server log says why.";
+		else if (is_for_members && is_primary)
+			note = report_members(&wal, first);
+	}
+	failover_note_set(NOTE_KEPT_WAL, note);
+}
+
+long
+wal_retention_watch(void)
+{
+	static uint64 due_ns = 0;
+	uint64		now_ns = clock_now_ns();
+	bool		is_primary = !RecoveryInProgress();
+
+	/* The startup process has yet to load the replication slots. */
+	if (XLogRecPtrIsInvalid(GetXLogReplayRecPtr(NULL)))
+		return HURRY_INTERVAL_MS;
+
+	/* A promotion does not wait for this.  The slot stays where it is. */
+	if (is_primary ? !lifecycle_has(GATE_OPEN) :
+		lifecycle_has(GATE_POSITION) && !lifecycle_has(GATE_RECEIVE))
+		return LOOK_INTERVAL_MS;
+	if (now_ns >= due_ns)
+	{
+		keep_wal(is_primary);
+		due_ns = clock_next_multiple_ns(now_ns, LOOK_INTERVAL_MS * CLOCK_NS_PER_MS);
+	}
+	return (long) ((due_ns - now_ns) / CLOCK_NS_PER_MS) + 1;
+}
+
+XLogSegNo
+wal_retention_keep_unarchived(XLogSegNo segment)
+{
+	unarchived = segment;
+	return Max(segment, first_allowed);
+}

@@ -1,0 +1,486 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_check.c
+ *		Verifies a shared configuration without touching the running server.
+ *
+ * PostgreSQL is the judge wherever it can be: its own checks of each value, and then a trial start
+ * with all of a node's files (bin/server/trial.h).  A value that fails in a trial, after a reload or at a
+ * start needs no rule here; see config_sync.c.  The rules are only for harm that cannot be taken back, or
+ * that shows too late for that, and each says which.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fnmatch.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "common/hba_rules.h"
+#include "common/server_files.h"
+#include "executor/spi.h"
+#include "failover/guard/start_guard.h"
+#include "failover/shared_config/config_check.h"
+#include "failover/shared_config/config_rules.h"
+#include "guc_values.h"
+#include "internals/setting_table.h"
+#include "miscadmin.h"
+#include "process/program.h"
+#include "process/worker.h"
+#include "storage/fd.h"
+#include "storage/ipc.h"
+#include "utils/varlena.h"
+
+#define TRIAL_TIMEOUT_S			30
+
+/* Clients that come after a good start must leave some for the nodes and for pg_leaderctl. */
+#define LEAST_OPEN_CONNECTIONS	5
+
+/* The rest is for the processes and the kernel. */
+#define MOST_MEMORY_PERCENT		90
+#define BYTES_PER_MB			(INT64CONST(1024) * 1024)
+
+/* Ends SHARED_TRIAL_VARIABLE if the running server has such rules already. */
+#define HAS_DEAD_RULES			" hostssl without ssl"
+
+#define NAME_CHARACTERS			"abcdefghijklmnopqrstuvwxyz_0123456789"
+
+static const char *const per_node[] = {
+	PER_NODE_SETTINGS, "primary_conninfo", "promote_trigger_file", "unix_socket_*", "pg_leader.allow_discard",
+	"pg_leader.allow_unauthenticated", "pg_leader.cluster_name", NULL
+};
+
+/*
+ * allow_alter_system forbids the change that would take it back.  With client_encoding, and with the
+ * developer options, wrong data may be stored.  recovery_end_command first runs at a promotion, and
+ * can make each one fail.
+ */
+static const char *const irrevocable[] = {"allow_alter_system", "client_encoding", "recovery_end_command", NULL};
+
+/*
+ * Below these values, elections, streams or sessions fail only now and then.  So a change would pass each
+ * trial, and later break the commit that is to undo it.  In the setting's own unit; 0 turns a limit off.
+ */
+static const struct
+{
+	const char *name;
+	int			least;
+	const char *shown;
+}			floors[] = {
+	{"idle_session_timeout", 1000, "1s"},
+	{"pg_leader.election_timeout_min", 200, "200ms"},
+	{"shared_buffers", 1024 * 1024 / BLCKSZ, "1MB"},
+	{"tcp_user_timeout", 1000, "1s"},
+	{"wal_receiver_timeout", 1000, "1s"},
+	{"wal_sender_timeout", 1000, "1s"}
+};
+
+/* ----------
+ * A single setting
+ * ----------
+ */
+
+static void
+refuse(const char *name, const char *value, const char *reason)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("invalid value for parameter \"%s\": \"%s\"", name, value),
+			 errdetail_internal("%s", reason)));
+}
+
+static bool
+matches_any(const char *name, const char *const *patterns)
+{
+	while (*patterns != NULL && fnmatch(*patterns, name, 0) != 0)
+		patterns++;
+	return *patterns != NULL;
+}
+
+/* A library that is not loaded yet may define it.  A configuration file allows only one dot. */
+static bool
+is_of_other_extension(const char *name)
+{
+	const char *dot = name + strspn(name, NAME_CHARACTERS);
+
+	return fnmatch("[a-z_]*.[a-z_]*", name, 0) == 0 && fnmatch("pg_leader*", name, 0) != 0 &&
+		*dot == '.' && dot[1 + strspn(dot + 1, NAME_CHARACTERS)] == '\0';
+}
+
+/* For ereport(): where a setting that cannot be shared can be made instead. */
+static int
+hint_at_other_places(const struct config_generic *setting)
+{
+	bool		suits_role = setting->context >= PGC_SUSET;
+
+	if ((setting->flags & GUC_DISALLOW_IN_FILE) != 0)
+		return suits_role ? errhint("Set it in the sessions that need it.") : 0;
+	return suits_role ? errhint("Set it for a role or a database, or on one node at a time.") :
+		errhint("Set it on one node at a time.");
+}
+
+static void
+check_name(const char *name, const struct config_generic *setting)
+{
+	if (matches_any(name, per_node))
+		ereport(ERROR,
+				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
+				 errmsg("parameter \"%s\" cannot be shared", name),
+				 errdetail("It describes a single node, or pg_leader manages it.")));
+	if (setting == NULL && !is_of_other_extension(name))
+		ereport(ERROR,
+				(errcode(ERRCODE_UNDEFINED_OBJECT),
+				 errmsg("unrecognized configuration parameter \"%s\"", name)));
+	if (setting == NULL)
+		ereport(WARNING,
+				(errmsg("no library that is loaded now defines parameter \"%s\"", name)));
+	else if (matches_any(name, irrevocable) || setting->group == DEVELOPER_OPTIONS ||
+			 (setting->flags & GUC_DISALLOW_IN_FILE) != 0)
+		ereport(ERROR,
+				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
+				 errmsg("parameter \"%s\" cannot be shared", name),
+				 errdetail("It could make the whole cluster unusable."),
+				 hint_at_other_places(setting)));
+}
+
+static int
+count_rows(const char *query)
+{
+	(void) SPI_execute(query, true, 0);
+	return (int) SPI_processed;
+}
+
+static void
+check_floor(const char *name, const char *value, int number)
+{
+	for (int i = 0; i < lengthof(floors); i++)
+	{
+		if (strcmp(name, floors[i].name) == 0 && number > 0 && number < floors[i].least)
+			refuse(name, value, psprintf("A value below %s could stop the cluster.  Is a unit missing?", floors[i].shown));
+	}
+}
+
+/*
+ * Why that is too little for what the cluster has now; or NULL.  A standby starts well with such a value.
+ * Only after its promotion would it make logical slots useless, and its replay would fail only at the
+ * next commit of a replication origin.
+ */
+static const char *
+find_shortage(const char *name, const char *value)
+{
+	int			needed = 0;
+	int			number;
+
+	if (strcmp(name, "wal_level") == 0 && pg_strcasecmp(value, "logical") != 0 &&
+		count_rows("SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical'") > 0)
+		return "The server has logical replication slots.";
+
+	if (strcmp(name, PG_VERSION_NUM >= 180000 ? "max_active_replication_origins" : "max_replication_slots") == 0)
+		needed = count_rows("SELECT FROM pg_replication_origin");
+	return needed > 0 && parse_int(value, &number, 0, NULL) && number < needed ? psprintf("This cluster needs at least %d.", needed) : NULL;
+}
+
+/*
+ * If a library before pg_leader failed to load, nobody would return to the former list.  Only Citus
+ * insists on the first place.
+ */
+static const char *
+order_libraries(const char *value)
+{
+	const char *before = "";
+	const char *own = NULL;
+	const char *after = "";
+	List	   *paths = NIL;
+	ListCell   *cell;
+
+	if (!SplitDirectoriesString(pstrdup(value), ',', &paths))
+		refuse(START_GUARD_LIBRARIES, value, "List syntax is invalid.");
+	foreach(cell, paths)
+	{
+		const char *path = psprintf(strchr(lfirst(cell), ',') != NULL ? "\"%s\"" : "%s", (const char *) lfirst(cell));
+
+		if (start_guard_has_library(path))
+			own = path;
+		else if (strcmp(path, "citus") == 0)
+			before = "citus,";
+		else
+			after = psprintf("%s,%s", after, path);
+	}
+	if (own == NULL)
+		refuse(START_GUARD_LIBRARIES, value, "The list must include pg_leader.");
+	return psprintf("%s%s%s", before, own, after);
+}
+
+const char *
+config_check_setting(const char *name, const char *value)
+{
+	const struct config_generic *setting = setting_table_look_up(name);
+	const char *shortage;
+	int			number;
+
+	if (setting != NULL && (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
+		setting = NULL;
+	check_name(name, setting);
+	if (strpbrk(value, "\r\n") != NULL)
+		refuse(name, value, "It must not contain a newline.");
+	if (setting == NULL)
+		return value;
+
+	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, ERROR, false);
+	if (setting->vartype == PGC_INT && parse_int(value, &number, setting->flags, NULL))
+		check_floor(name, value, number);
+	if ((shortage = find_shortage(name, value)) != NULL)
+		refuse(name, value, shortage);
+	return strcmp(name, START_GUARD_LIBRARIES) == 0 ? order_libraries(value) : value;
+}
+
+void
+config_check_reset(const char *name)
+{
+	const struct config_generic *setting = setting_table_look_up(name);
+	const char *value = start_guard_own_value(name);
+	const char *shortage;
+
+	if (value == NULL)
+		value = setting != NULL && setting->vartype == PGC_INT ? psprintf("%d", ((const struct config_int *) setting)->boot_val) : "";
+	if ((shortage = find_shortage(name, value)) != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot reset parameter \"%s\", as the node's own value is too low", name),
+				 errdetail_internal("%s", shortage)));
+}
+
+/* ----------
+ * The trial, as the running server sees it
+ * ----------
+ */
+
+/* Keeps the words of postgres, which pg_leaderctl passes on as a detail, or else its own error. */
+static void
+take_line(Program *program, const char *line)
+{
+	static const char *const labels[] = {"pg_leaderctl: ", "error: ", "detail: ", "FATAL:  ", "LOG:  ", "DETAIL:  ", "CONTEXT:  "};
+	StringInfo	reason = program->context;
+
+	if (fnmatch("pg_leaderctl: detail: *", line, 0) == 0)
+		resetStringInfo(reason);
+	for (int i = 0; i < lengthof(labels); i++)
+	{
+		if (strncmp(line, labels[i], strlen(labels[i])) == 0)
+			line += strlen(labels[i]);
+	}
+	if (pg_strncasecmp(line, "hint: ", strlen("hint: ")) != 0 && line[strspn(line, "0123456789")] != '\0')
+		appendStringInfo(reason, "%s%s", reason->len > 0 ? "; " : "", line);
+}
+
+/* The text may hold passwords, so it gets no name in a file system.  Returns a descriptor, or -1. */
+static int
+pass_text(Program *program, const char *text)
+{
+	int			fd = memfd_create("configuration", 0);
+
+	if (fd >= 0 && write(fd, text, strlen(text)) != (ssize_t) strlen(text))
+	{
+		close(fd);
+		return -1;
+	}
+	program_add(program, psprintf("/proc/self/fd/%d", fd));
+	return fd;
+}
+
+/* PostgreSQL only logs that they cannot match, and refuses their clients. */
+static bool
+has_dead_rules(void)
+{
+	return strcmp(GetConfigOption("ssl", false, false), "off") == 0 && config_rules_has_type(config_files_read().hba, "hostssl");
+}
+
+const char *
+config_check_files(const ConfigFiles *files, bool includes)
+{
+	StringInfo	reason = makeStringInfo();
+	const char *present = psprintf("%s %d%s", GetConfigOption("shared_memory_size", false, false),
+								   max_worker_processes, has_dead_rules() ? HAS_DEAD_RULES : "");
+	Program		program;
+	int			fds[2];
+	bool		works = false;
+
+	if (start_guard_find_loss() != NULL)
+		return "its configuration files have lost pg_leader";
+	program_begin(&program, "pg_leaderctl");
+	program_add(&program, TRY_CONFIG_OPTION);
+	program_add(&program, includes ? TRY_CONFIG_AND_INCLUDE : TRY_CONFIG_ONLY);
+	program_add(&program, DataDir);
+	program_add(&program, ConfigFileName);
+	program_add(&program, HbaFileName);
+	fds[0] = pass_text(&program, files->settings);
+	fds[1] = pass_text(&program, files->hba);
+	program.timeout_s = TRIAL_TIMEOUT_S;
+	program.take_line = take_line;
+	program.context = reason;
+
+	if (fds[0] < 0 || fds[1] < 0 || setenv(SHARED_TRIAL_VARIABLE, present, 1) != 0)
+		appendStringInfo(reason, "could not prepare a trial start: %m");
+	else
+		works = program_run(&program);
+	(void) unsetenv(SHARED_TRIAL_VARIABLE);
+	for (int i = 0; i < lengthof(fds); i++)
+	{
+		if (fds[i] >= 0)
+			close(fds[i]);
+	}
+	if (works)
+		return NULL;
+	return reason->len > 0 ? hba_rules_redact(reason->data, files->hba) : "a trial start was killed, or did not end";
+}
+
+const char *
+config_check_overridden(const ConfigFiles *files, List *names)
+{
+	const char *winners = "";
+	const char *volatile reason = NULL;
+	ListCell   *cell;
+
+	foreach(cell, names)
+	{
+		const char *name = lfirst(cell);
+
+		if (config_files_get(files->settings, name) != NULL && start_guard_own_value(name) != NULL)
+			winners = psprintf("%s%s ", winners, name);
+	}
+	if (winners[0] == '\0')
+		return NULL;
+	if (setenv(SHARED_WINNERS_VARIABLE, winners, 1) != 0)
+		return psprintf("could not prepare a trial start: %m");
+	PG_TRY();
+	{
+		reason = config_check_files(files, false);
+	}
+	PG_FINALLY();
+	{
+		(void) unsetenv(SHARED_WINNERS_VARIABLE);
+	}
+	PG_END_TRY();
+	return reason;
+}
+
+/* ----------
+ * Within the trial
+ * ----------
+ */
+
+/* The rest of the first line that begins with the label; empty if there is none. */
+static char *
+read_labeled(const char *path, const char *label)
+{
+	FILE	   *file = AllocateFile(path, "r");
+	char		line[MAXPGPATH];
+	char	   *found = NULL;
+
+	while (found == NULL && file != NULL && fgets(line, sizeof(line), file) != NULL)
+	{
+		if (strncmp(line, label, strlen(label)) == 0)
+			found = pchomp(line + strlen(label));
+	}
+	if (file != NULL)
+		(void) FreeFile(file);
+	return found != NULL ? found : pstrdup("");
+}
+
+/* That of the host, unless a control group, such as a container's, allows less. */
+static int64
+usable_memory_mb(void)
+{
+	int64		bytes = (int64) sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
+	char	   *group = psprintf("%s/", read_labeled("/proc/self/cgroup", "0::"));
+
+	for (char *slash = strrchr(group, '/'); slash != NULL; slash = strrchr(group, '/'))
+	{
+		int64		limit;
+
+		*slash = '\0';
+		limit = strtoll(read_labeled(psprintf("/sys/fs/cgroup%s/memory.max", group), ""), NULL, 10);
+		if (limit > 0)
+			bytes = Min(bytes, limit);
+	}
+	return bytes / BYTES_PER_MB;
+}
+
+static int64
+number_of(const char *name)
+{
+	const char *value = GetConfigOption(name, true, false);
+
+	return value != NULL ? strtoll(value, NULL, 10) : 0;
+}
+
+/*
+ * The size is known only at the exit.  Nothing is allocated: the running server holds the huge pages,
+ * and the kernel might kill it to make room.
+ */
+static void
+check_memory(int code, Datum present_mb)
+{
+	int64		needed_mb = number_of("shared_memory_size");
+	int64		huge_mb = strtoll(read_labeled("/proc/meminfo", "Hugetlb:"), NULL, 10) / 1024;
+	bool		is_huge = strcmp(GetConfigOption("huge_pages", false, false), "on") == 0;
+	int64		limit_mb = is_huge ? huge_mb : usable_memory_mb() * MOST_MEMORY_PERCENT / 100;
+
+	if (code == 0 && needed_mb > limit_mb && (is_huge || needed_mb > DatumGetInt32(present_mb)))
+		ereport(FATAL,
+				(errcode(ERRCODE_OUT_OF_MEMORY),
+				 errmsg("the server would need %lld MB of %s, but can have only %lld MB",
+						(long long) needed_mb, is_huge ? "huge pages" : "shared memory", (long long) limit_mb)));
+}
+
+/* All libraries are loaded by the exit.  A start would only warn of what they reject. */
+static void
+check_settings_of_libraries(int code, Datum argument)
+{
+	ListCell   *cell;
+
+	foreach(cell, code == 0 ? config_files_parse(config_files_read().settings) : NIL)
+	{
+		const SharedSetting *setting = lfirst(cell);
+
+		if (is_of_other_extension(setting->name))
+			(void) set_config_option(setting->name, setting->value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, FATAL, false);
+	}
+}
+
+/* A server that does without its hook runner now may go on so. */
+static void
+check_worker_slots(int code, Datum present)
+{
+	int			needed = code == 0 && guc_enabled() ? worker_count_needed_slots() : 0;
+
+	if (max_worker_processes < needed - (max_worker_processes >= DatumGetInt32(present)))
+		ereport(FATAL,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 errmsg("max_worker_processes is %d, but pg_leader and the other libraries need at least %d",
+						max_worker_processes, needed)));
+}
+
+void
+config_check_trial(void)
+{
+	const char *present = getenv(SHARED_TRIAL_VARIABLE);
+	const char *archive_library = GetConfigOption("archive_library", false, false);
+	char	   *rest;
+
+	if (present == NULL)
+		return;
+	if (MaxConnections - number_of("superuser_reserved_connections") - number_of("reserved_connections") < LEAST_OPEN_CONNECTIONS)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("max_connections must exceed the reserved connections by at least %d", LEAST_OPEN_CONNECTIONS)));
+	if (has_dead_rules() && strstr(present, HAS_DEAD_RULES) == NULL)
+		ereport(FATAL,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("the clients of the hostssl rules would be locked out, as ssl would be off")));
+	if (archive_library[0] != '\0')
+		load_file(archive_library, false);
+	on_proc_exit(check_settings_of_libraries, (Datum) 0);
+	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present, &rest, 10)));
+	on_proc_exit(check_worker_slots, Int32GetDatum((int32) strtol(rest, NULL, 10)));
+}

@@ -1,0 +1,361 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_files.c
+ *		A node's files of the shared configuration, and its ways back to those that worked.
+ *
+ * The server reads SHARED_CONFIG_FILE, and the lines between two marks in pg_hba.conf.  What
+ * only holds for this host is in the state directory, where no base backup copies it:
+ *
+ * 	config.former	the settings before a change; it exists while that is on probation
+ * 	config.former_hba	pg_hba.conf before that change
+ * 	config.started	the settings of the last start that was good
+ * 	config.refused	a line with a reason, and the settings of the version that has failed
+ *
+ * Only one process at a time writes: the postmaster while it is alone, or the child of the
+ * failover worker.  Backends read.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "common/atomic_file.h"
+#include "common/server_files.h"
+#include "failover/shared_config/config_files.h"
+#include "failover/shared_config/config_rules.h"
+#include "guc_values.h"
+#include "internals/setting_table.h"
+#include "lib/stringinfo.h"
+#include "process/marker_file.h"
+#include "storage/fd.h"
+#include "storage/ipc.h"
+#include "utils/memutils.h"
+
+#define FORMER_HBA_FILE	CONFIG_STORE_FILE("former_hba")
+#define STARTED_FILE	CONFIG_STORE_FILE("started")
+#define REFUSED_FILE	CONFIG_STORE_FILE("refused")
+
+#define VERSION_MARK	"# Version "
+#define HEADING			VERSION_MARK INT64_FORMAT " of the shared configuration.  Change it with \"pg_leaderctl config\".\n"
+
+#define START_REFUSAL	"the server did not start with it, and has returned to earlier values; see its log"
+
+/* Children of the postmaster inherit it. */
+static const char *settings_at_start = "";
+
+/* ----------
+ * Settings
+ * ----------
+ */
+
+/* Only for what config_files_set() has made.  Other lines are skipped. */
+List *
+config_files_parse(const char *settings)
+{
+	List	   *list = NIL;
+
+	for (char *rest = pstrdup(settings); rest != NULL;)
+	{
+		char	   *line = strsep(&rest, "\n");
+		const char *quoted = strchr(line, '\'');
+		SharedSetting *setting;
+
+		if (line[0] == '#' || quoted == NULL || quoted[1] == '\0' || line[strlen(line) - 1] != '\'')
+			continue;
+		setting = palloc(sizeof(*setting));
+		setting->name = pnstrdup(line, strcspn(line, " ="));
+		setting->value = DeescapeQuotedString(quoted);
+		list = lappend(list, setting);
+	}
+	return list;
+}
+
+const char *
+config_files_get(const char *settings, const char *name)
+{
+	ListCell   *cell;
+
+	foreach(cell, config_files_parse(settings))
+	{
+		const SharedSetting *setting = lfirst(cell);
+
+		if (pg_strcasecmp(setting->name, name) == 0)
+			return setting->value;
+	}
+	return NULL;
+}
+
+static int
+compare_names(const ListCell *one, const ListCell *other)
+{
+	return strcmp(((const SharedSetting *) lfirst(one))->name, ((const SharedSetting *) lfirst(other))->name);
+}
+
+/* The result is sorted and has no comments, so equal settings give equal texts. */
+char *
+config_files_set(const char *settings, const char *name, const char *value)
+{
+	SharedSetting changed = {name, value};
+	List	   *list = lappend(config_files_parse(settings), &changed);
+	StringInfoData text;
+	ListCell   *cell;
+
+	initStringInfo(&text);
+	list_sort(list, compare_names);
+	foreach(cell, list)
+	{
+		const SharedSetting *setting = lfirst(cell);
+
+		if (setting->value == NULL || (setting != &changed && strcmp(setting->name, name) == 0))
+			continue;
+		appendStringInfo(&text, "%s = '", setting->name);
+		for (const char *place = setting->value; *place != '\0'; place++)
+			appendStringInfo(&text, SQL_STR_DOUBLE(*place, true) ? "%c%c" : "%c", *place, *place);
+		appendStringInfoString(&text, "'\n");
+	}
+	return text.data;
+}
+
+static bool
+have_same_values(const char *one, const char *other)
+{
+	return strcmp(config_files_set(one, "", NULL), config_files_set(other, "", NULL)) == 0;
+}
+
+int64
+config_files_version(const char *settings)
+{
+	return strncmp(settings, VERSION_MARK, strlen(VERSION_MARK)) == 0 ? strtoll(settings + strlen(VERSION_MARK), NULL, 10) : 0;
+}
+
+/* ----------
+ * Changing the files
+ * ----------
+ */
+
+ConfigFiles
+config_files_read(void)
+{
+	ConfigFiles files = {config_store_read(SHARED_CONFIG_FILE), config_store_read(HbaFileName)};
+
+	return files;
+}
+
+ConfigFiles
+config_files_compose(const SharedConfig *config)
+{
+	ConfigFiles files = {
+		psprintf(HEADING "%s", config->version, config->settings),
+		config_rules_compose(config_store_read(HbaFileName), config->hba)
+	};
+
+	return files;
+}
+
+/*
+ * Rules and settings can depend on each other, as clientcert does on ssl_ca_file.  A start between
+ * the two writes takes both back; see config_files_fall_back().
+ */
+void
+config_files_install(const ConfigFiles *files)
+{
+	ConfigFiles former = config_files_read();
+
+	config_rules_save(former.hba, files->hba);
+	if (strcmp(former.hba, files->hba) != 0)
+		config_store_write(FORMER_HBA_FILE, former.hba);
+	else
+		config_store_write(FORMER_HBA_FILE, NULL);
+	config_store_write(CONFIG_FORMER_FILE, former.settings);
+	config_store_write(SHARED_CONFIG_FILE, files->settings);
+	config_store_write(HbaFileName, files->hba);
+}
+
+void
+config_files_keep(void)
+{
+	config_store_write(REFUSED_FILE, NULL);
+	config_store_write(CONFIG_FORMER_FILE, NULL);
+}
+
+void
+config_files_take_back(void)
+{
+	if (access(FORMER_HBA_FILE, F_OK) == 0)
+	{
+		const char *former = config_store_read(FORMER_HBA_FILE);
+
+		config_rules_save_edit(config_store_read(HbaFileName), former);
+		config_store_write(HbaFileName, former);
+	}
+	config_store_write(SHARED_CONFIG_FILE, config_store_read(CONFIG_FORMER_FILE));
+}
+
+void
+config_files_refuse(const ConfigFiles *files, const char *reason)
+{
+	config_store_write(REFUSED_FILE, psprintf("%s\n%s", pnstrdup(reason, strcspn(reason, "\n")), files->settings));
+}
+
+const char *
+config_files_refusal(const ConfigFiles *files)
+{
+	char	   *settings = config_store_read(REFUSED_FILE);
+	const char *reason = strsep(&settings, "\n");
+
+	return settings != NULL && strcmp(settings, files->settings) == 0 ? reason : NULL;
+}
+
+/* ----------
+ * A start that fails
+ * ----------
+ */
+
+void
+config_files_begin_start(void)
+{
+	settings_at_start = MemoryContextStrdup(TopMemoryContext, config_store_read(SHARED_CONFIG_FILE));
+}
+
+static bool
+is_first_start(void)
+{
+	return !have_same_values(settings_at_start, config_store_read(STARTED_FILE));
+}
+
+void
+config_files_confirm_start(void)
+{
+	if (is_first_start())
+		config_store_write(STARTED_FILE, settings_at_start);
+}
+
+/* Those that only a start reads, or reads in earnest.  A library that has failed has defined none. */
+static bool
+is_for_start(const char *name)
+{
+	const struct config_generic *setting = setting_table_look_up(name);
+
+	return setting == NULL || setting->context == PGC_POSTMASTER || setting->group == LOGGING_WHERE ||
+		(setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0;
+}
+
+static const char *
+with_values_for_start(const char *settings, const char *started)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_concat(config_files_parse(settings), config_files_parse(started)))
+	{
+		const char *name = ((const SharedSetting *) lfirst(cell))->name;
+
+		if (is_for_start(name))
+			settings = config_files_set(settings, name, config_files_get(started, name));
+	}
+	return settings;
+}
+
+/* The settings with which a start has failed, while earlier ones take their place; or NULL. */
+static const char *
+read_failed_settings(void)
+{
+	char	   *refused = config_store_read(REFUSED_FILE);
+
+	return strcmp(strsep(&refused, "\n"), START_REFUSAL) == 0 ? refused : NULL;
+}
+
+static bool
+has_fallen_back(void)
+{
+	return read_failed_settings() != NULL;
+}
+
+/*
+ * The last start may be months ago, so the first attempt keeps what reloads have changed since.
+ * If the second fails too, the shared configuration is not the cause, and is put back.
+ */
+static bool
+fall_back(void)
+{
+	ConfigFiles present = {.settings = config_store_read(SHARED_CONFIG_FILE)};
+	const char *started = config_files_set(config_store_read(STARTED_FILE), "", NULL);
+	const char *next = with_values_for_start(present.settings, started);
+	const char *failed = read_failed_settings();
+
+	if (config_store_is_on_probation())
+	{
+		config_files_take_back();
+		config_files_keep();
+		return true;
+	}
+	if (have_same_values(present.settings, started))
+	{
+		if (failed != NULL)
+		{
+			config_store_write(SHARED_CONFIG_FILE, failed);
+			config_store_write(REFUSED_FILE, NULL);
+		}
+		return false;
+	}
+
+	/* What an earlier attempt has written has no version. */
+	if (config_files_version(present.settings) != 0)
+		config_files_refuse(&present, START_REFUSAL);
+	config_store_write(SHARED_CONFIG_FILE, have_same_values(next, present.settings) ? started : next);
+	return true;
+}
+
+/* Values that have arrived since the start have not failed, and may be the correction. */
+bool
+config_files_give_up_start(void)
+{
+	return !have_same_values(config_store_read(SHARED_CONFIG_FILE), settings_at_start) || fall_back();
+}
+
+/* An error would end the postmaster, which may have other ways to go on. */
+static bool
+call_without_error(bool (*function) (void))
+{
+	MemoryContext context = CurrentMemoryContext;
+	bool		was_exiting = proc_exit_inprogress;
+	volatile bool result = false;
+
+	proc_exit_inprogress = false;
+	PG_TRY();
+	{
+		result = access(SHARED_CONFIG_FILE, F_OK) == 0 && function();
+	}
+	PG_CATCH();
+	{
+		MemoryContextSwitchTo(context);
+		EmitErrorReport();
+		FlushErrorState();
+	}
+	PG_END_TRY();
+	proc_exit_inprogress = was_exiting;
+	return result;
+}
+
+bool
+config_files_fall_back(void)
+{
+	if (!call_without_error(fall_back))
+		return false;
+	ereport(WARNING,
+			(errcode(ERRCODE_CONFIG_FILE_ERROR),
+			 errmsg("the server cannot start, so it tries earlier values of the shared configuration")));
+	return true;
+}
+
+bool
+config_files_is_first_start(void)
+{
+	return call_without_error(is_first_start);
+}
+
+bool
+config_files_has_fallen_back(void)
+{
+	return call_without_error(has_fallen_back);
+}

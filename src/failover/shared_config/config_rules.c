@@ -1,0 +1,373 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_rules.c
+ *		A node's pg_hba.conf, while the rules for logins are shared.
+ *
+ * Beside that file, pg_hba.conf.unshared has the node's rules from before the sharing.  The state directory has:
+ *
+ * 	config.hba		the last pg_hba.conf with the shared rules that has passed its probation
+ * 	config.new_hba	a pg_hba.conf that the node has written since, and may have taken back
+ * 	config.news		warnings that are not logged yet, each as lines with its message, detail and hint
+ * 	config.edited.N	a pg_hba.conf in which the node has reverted an edit; it is never read again
+ *
+ * A rule may hold a password, so a message shows it only by hba_rules_show().
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fnmatch.h>
+#include <unistd.h>
+
+#include "access/xlogrecovery.h"
+#include "common/hba_sharing.h"
+#include "common/server_files.h"
+#include "failover/server/conninfo.h"
+#include "failover/shared_config/config_rules.h"
+#include "guc_values.h"
+#include "lib/stringinfo.h"
+#include "utils/guc.h"
+
+#define LAST_FILE		CONFIG_STORE_FILE("hba")
+#define NEW_FILE		CONFIG_STORE_FILE("new_hba")
+#define NEWS_FILE		CONFIG_STORE_FILE("news")
+#define EDITED_FILE(n)	psprintf("%s/" STATE_EDITED_PREFIX "%d", guc_state_directory, (n))
+#define UNSHARED_FILE	psprintf("%s.unshared", HbaFileName)
+
+/* Of a file that has been replaced as a whole, the copy tells more than a list would. */
+#define MOST_CHANGES_SHOWN	20
+#define LONGEST_DETAIL		4000
+
+/* Only a role that primary_conninfo names has rules of its own.  libpq's default is the administrator's role. */
+static const char *
+role_of_nodes(void)
+{
+	const char *role = conninfo_value(PrimaryConnInfo, "user");
+
+	return role != NULL ? role : "";
+}
+
+static bool
+are_equal(const char *one, const char *other)
+{
+	return one != NULL && other != NULL && strcmp(one, other) == 0;
+}
+
+/* What the node itself has written must not pass for an edit, however far the probation has come. */
+static HbaNode
+this_node(const char *present)
+{
+	HbaNode		node = {.present = present,.last = config_store_read(LAST_FILE),.role = role_of_nodes()};
+	const char *written = config_store_read(NEW_FILE);
+	const char *shared = hba_sharing_enclosed(written);
+
+	if (written[0] != '\0' &&
+		(config_store_is_on_probation() || are_equal(present, written) ||
+		 are_equal(hba_sharing_enclosed(present), shared)))
+		node.last = shared != NULL ? written : "";
+	return node;
+}
+
+/* ----------
+ * The file as it is, and as it will be
+ * ----------
+ */
+
+const char *
+config_rules_find_shared(const char *hba)
+{
+	HbaNode		node = this_node(hba);
+
+	return hba_sharing_enclosed(hba_sharing_is_rearranged(&node) ? node.last : hba);
+}
+
+int
+config_rules_offset(const char *hba)
+{
+	HbaParts	parts = hba_sharing_split(hba);
+
+	return parts.has_pair ? parts.all.lines[parts.before.count].number + SHARED_HBA_NOTICE_LINES : 0;
+}
+
+bool
+config_rules_has_own(const char *hba)
+{
+	HbaParts	parts = hba_sharing_split(hba);
+	const char *role = role_of_nodes();
+
+	for (int i = 0; parts.has_pair && i < parts.before.count; i++)
+	{
+		if (parts.before.lines[i].key != NULL && !hba_rules_is_only_for(&parts.before.lines[i], role))
+			return true;
+	}
+	return false;
+}
+
+bool
+config_rules_has_type(const char *hba, const char *pattern)
+{
+	HbaRules	rules = hba_rules_parse(hba);
+
+	for (int i = 0; i < rules.count; i++)
+	{
+		const char *line = rules.lines[i].text;
+		const char *type = hba_files_next_word(&line);
+
+		if (type != NULL && fnmatch(pattern, type, 0) == 0)
+			return true;
+	}
+	return false;
+}
+
+char *
+config_rules_compose(const char *present, const char *shared)
+{
+	HbaNode		node = this_node(present);
+
+	if (shared == NULL)
+		return hba_sharing_end(&node, hba_sharing_is_marked(present) ? config_store_read(UNSHARED_FILE) : "");
+	return hba_sharing_compose(&node, shared);
+}
+
+/* ----------
+ * Saying what changes
+ * ----------
+ */
+
+/* In ASCII, as the file has no encoding.  Empty if there are no changes. */
+static const char *
+describe(const HbaChange *changes)
+{
+	StringInfoData text;
+
+	initStringInfo(&text);
+	for (int count = 0; changes != NULL && count <= MOST_CHANGES_SHOWN; changes = changes->next, count++)
+		appendStringInfo(&text, "%s%s", count > 0 ? "; it " : "",
+						 count < MOST_CHANGES_SHOWN ? hba_sharing_describe(changes) : "has further changes");
+	for (char *place = text.data; *place != '\0'; place++)
+	{
+		if (IS_HIGHBIT_SET(*place))
+			*place = '?';
+	}
+	return text.data;
+}
+
+static void
+warn_of_changes(const char *present, const char *future)
+{
+	HbaNode		node = this_node(present);
+	const char *changes = describe(hba_sharing_compare(&node, future, ""));
+
+	if (changes[0] != '\0')
+		ereport(WARNING,
+				(errmsg("with this change, pg_hba.conf %s", changes)));
+}
+
+/* The probation would find these mistakes too, but only after clients had been refused. */
+static void
+check_completeness(const char *shared, const char *present, const char *future)
+{
+	if (!config_rules_has_type(shared, "*"))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("there is no rule in the new pg_hba.conf")));
+	if (config_rules_has_type(present, "local") &&
+		!config_rules_has_type(future, "local") && !config_rules_has_type(future, "include*"))
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("the new pg_hba.conf admits nobody by the socket"),
+				 errhint("It replaces all rules.  Begin with those that \"pg_leaderctl config hba\" prints.")));
+}
+
+static bool
+has_foreign_rule_of_nodes(const char *hba, const char *present, const char *role)
+{
+	HbaRules	given = hba_rules_parse(hba);
+	HbaRules	own = hba_rules_parse(present);
+
+	for (int i = 0; i < given.count; i++)
+	{
+		if (hba_rules_is_only_for(&given.lines[i], role) && hba_rules_find(own, &given.lines[i]) < 0)
+			return true;
+	}
+	return false;
+}
+
+const char *
+config_rules_check(const char *hba, bool check_only)
+{
+	const char *role = role_of_nodes();
+	const char *shared = hba != NULL ? hba_sharing_select(hba, role, false) : NULL;
+	const char *present = config_store_read(HbaFileName);
+	const char *future = config_rules_compose(present, shared);
+
+	if (shared != NULL)
+		check_completeness(shared, present, future);
+	if (shared == NULL || (!check_only && config_rules_find_shared(present) == NULL))
+		warn_of_changes(present, future);
+	if (shared != NULL && !check_only && hba_rules_has_password(shared))
+		ereport(WARNING,
+				(errmsg(SHARED_HBA_PASSWORD_WARNING)));
+	if (shared != NULL && has_foreign_rule_of_nodes(hba, present, role))
+		ereport(WARNING,
+				(errmsg("the rules for role \"%s\" are left out, as each node has its own,"
+						" which \"pg_leaderctl init\" can change", role)));
+	return shared;
+}
+
+/* ----------
+ * Changing the files
+ * ----------
+ */
+
+/* A tool that writes the same file again and again makes only one copy. */
+static const char *
+keep_edited(const char *present)
+{
+	int			number = 1;
+
+	while (access(EDITED_FILE(number), F_OK) == 0 && strcmp(config_store_read(EDITED_FILE(number)), present) != 0)
+		number++;
+	config_store_write(EDITED_FILE(number), present);
+	return EDITED_FILE(number);
+}
+
+static bool
+has_any_loss(const HbaChange *changes)
+{
+	while (changes != NULL && changes->kind != HBA_LOST)
+		changes = changes->next;
+	return changes != NULL;
+}
+
+/* They go through a file, so that they outlast a child that is killed after it has replaced pg_hba.conf. */
+static void
+leave_news(const char *message, const HbaChange *changes, const char *hint)
+{
+	const char *detail = changes != NULL ? psprintf("The file %.*s.", LONGEST_DETAIL, describe(changes)) : "";
+
+	config_store_write(NEWS_FILE,
+					   psprintf("%s%s\n%s\n%s\n", config_store_read(NEWS_FILE), message, detail, hint));
+}
+
+void
+config_rules_take_news(char *news)
+{
+	strlcpy(news, config_store_read(NEWS_FILE), CONFIG_RULES_NEWS_SIZE);
+	if (news[0] != '\0')
+		(void) unlink(NEWS_FILE);
+}
+
+void
+config_rules_log_news(char *news)
+{
+	while (news != NULL)
+	{
+		const char *message = strsep(&news, "\n");
+		const char *detail = strsep(&news, "\n");
+		const char *hint = strsep(&news, "\n");
+
+		if (hint != NULL)
+			ereport(WARNING,
+					(errcode(ERRCODE_CONFIG_FILE_ERROR),
+					 errmsg_internal("%s", message),
+					 detail[0] != '\0' ? errdetail_internal("%s", detail) : 0,
+					 errhint("%s", hint)));
+	}
+}
+
+/* The file begins to have shared rules, or ceases to. */
+static void
+note_transition(const HbaNode *node, const char *future, bool is_first)
+{
+	const HbaChange *changes = hba_sharing_compare(node, future, "");
+
+	if (changes != NULL)
+		leave_news(psprintf("%s changes the rules in \"%s\"",
+							is_first ? "the first sharing" : "the end of the sharing", HbaFileName),
+				   changes,
+				   psprintf("The former file is kept as \"%s\".",
+							is_first ? UNSHARED_FILE : keep_edited(node->present)));
+}
+
+/* A node that has just joined knows no last file, and takes what is between the marks for an earlier version. */
+static void
+note_reversal(const HbaNode *node, const char *future)
+{
+	const char *enclosed = hba_sharing_enclosed(node->present);
+	const char *former = hba_sharing_enclosed(node->last[0] != '\0' ? node->last : node->present);
+	const HbaChange *changes = hba_sharing_compare(node, future, former != NULL ? former : "");
+
+	if (!has_any_loss(changes) && (are_equal(enclosed, former) || are_equal(enclosed, hba_sharing_enclosed(future))))
+		return;
+	leave_news(psprintf("reverting an edit of the shared rules in \"%s\"", HbaFileName), changes,
+			   psprintf("The edited file is kept as \"%s\".  Change the shared rules with \"pg_leaderctl config hba\".",
+						keep_edited(node->present)));
+}
+
+void
+config_rules_save(const char *present, const char *future)
+{
+	HbaNode		node = this_node(present);
+	bool		was_marked = hba_sharing_is_marked(present);
+	bool		will_be_marked = hba_sharing_is_marked(future);
+
+	if (!was_marked && will_be_marked)
+		config_store_write(UNSHARED_FILE, present);
+	if (will_be_marked && (was_marked || node.last[0] != '\0'))
+		note_reversal(&node, future);
+	else if (was_marked || will_be_marked)
+		note_transition(&node, future, will_be_marked);
+
+	/*
+	 * If the new file is taken back, this is the one to which the node
+	 * returns.
+	 */
+	if (!config_store_is_on_probation())
+		config_store_write(LAST_FILE, node.last[0] != '\0' ? node.last : NULL);
+	config_store_write(NEW_FILE, was_marked || will_be_marked ? future : NULL);
+}
+
+void
+config_rules_save_edit(const char *present, const char *former)
+{
+	HbaNode		node = this_node(present);
+	const char *written = config_store_read(NEW_FILE);
+
+	if (strcmp(present, written) == 0 || strcmp(present, former) == 0)
+		return;
+	leave_news(psprintf("reverting an edit of \"%s\" along with a change of the shared rules", HbaFileName),
+			   hba_sharing_compare(&node, former, written),
+			   psprintf("The edited file is kept as \"%s\".", keep_edited(present)));
+}
+
+void
+config_rules_remember(const ConfigFiles *files)
+{
+	config_store_write(LAST_FILE, files != NULL && hba_sharing_split(files->hba).has_pair ? files->hba : NULL);
+	config_store_write(NEW_FILE, NULL);
+}
+
+/* Any other edit waits for the next fetch, which tries the file before it writes it. */
+bool
+config_rules_repair(void)
+{
+	HbaNode		node = this_node(config_store_read(HbaFileName));
+	const char *future;
+	const HbaChange *change;
+
+	if (!hba_sharing_is_rearranged(&node))
+		return false;
+	future = hba_sharing_compose(&node, hba_sharing_enclosed(node.last));
+	for (change = hba_sharing_compare(&node, future, node.last); change != NULL; change = change->next)
+	{
+		if (change->kind != HBA_LOST &&
+			hba_rules_is_only_for(change->kind == HBA_GAINED ? change->rule : change->other, node.role))
+			break;
+	}
+	if (change == NULL)
+		return false;
+	config_rules_save(node.present, future);
+	config_store_write(HbaFileName, future);
+	return true;
+}

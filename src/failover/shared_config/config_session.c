@@ -1,0 +1,174 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_session.c
+ *		Tries new shared values in one session, before any client gets them.
+ *
+ * A trial start sees nothing of what a value does to sessions, and neither do the sessions of the nodes
+ * and of pg_leaderctl, which override many settings.  So the node logs in at its own server with all new
+ * values that a session can choose, whether or not the node overrides them, and does what any client
+ * does.  The values are in the startup packet, which no log shows.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <ctype.h>
+
+#include "access/xlogrecovery.h"
+#include "failover/server/conninfo.h"
+#include "failover/shared_config/config_files.h"
+#include "failover/shared_config/config_session.h"
+#include "internals/setting_table.h"
+#include "port/clock.h"
+#include "postmaster/postmaster.h"
+#include "process/client.h"
+#include "shared/members.h"
+
+#define ANSWER_LIMIT_NS		(5 * CLOCK_NS_PER_S)
+
+/* A busy host can make a session miss a tight but usable time limit. */
+#define ATTEMPTS			3
+
+/* A client that takes this long has to be served.  A bare "60", meant as seconds, does not allow for that. */
+#define PAUSE_MS			60
+
+/* A startup packet has at most 10000 bytes. */
+#define LONGEST_VALUE		500
+
+#define SCHEMA_QUERY \
+"SELECT extnamespace::pg_catalog.regnamespace FROM pg_catalog.pg_extension" \
+" WHERE extname OPERATOR(pg_catalog.=) 'pg_leader'"
+
+typedef struct SessionPlan
+{
+	const char *options;		/* of the startup packet */
+	bool		takes_time;		/* one of the values is a time */
+} SessionPlan;
+
+static SessionPlan
+make_plan(const ConfigFiles *files)
+{
+	const char *present = config_files_read().settings;
+	SessionPlan plan = {0};
+	StringInfoData options;
+	ListCell   *cell;
+
+	initStringInfo(&options);
+	foreach(cell, config_files_parse(files->settings))
+	{
+		const SharedSetting *shared = lfirst(cell);
+		const struct config_generic *setting = setting_table_look_up(shared->name);
+		const char *former = config_files_get(present, shared->name);
+
+		if (setting == NULL || setting->context != PGC_USERSET || (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0 ||
+			strlen(shared->value) > LONGEST_VALUE || (former != NULL && strcmp(former, shared->value) == 0))
+			continue;
+		plan.takes_time |= (setting->flags & GUC_UNIT_TIME) != 0;
+		appendStringInfo(&options, " --%s=", shared->name);
+		for (const char *place = shared->value; *place != '\0'; place++)
+			appendStringInfo(&options, "%s%c", isspace((unsigned char) *place) || *place == '\\' ? "\\" : "", *place);
+	}
+	plan.options = options.data;
+	return plan;
+}
+
+/* The client is idle outside of a transaction and within one, and then waits for a query. */
+static void
+take_time(Client *client)
+{
+	pg_usleep(PAUSE_MS * 1000L);
+	(void) client_ask(client, "BEGIN");
+	pg_usleep(PAUSE_MS * 1000L);
+	(void) client_ask(client, "COMMIT");
+	(void) client_ask(client, psprintf("SELECT pg_catalog.pg_sleep(%g)", PAUSE_MS / 1000.0));
+}
+
+static bool
+shows(Client *client, const char *name, const char *value)
+{
+	return client_ask(client, psprintf("SHOW %s", name)) && strcmp(client_value(client, 0), value) == 0;
+}
+
+/*
+ * It reads a view that the administrator needs.  Each node may get the other role, and no node that has
+ * that role need be there to try the values.
+ */
+static void
+work(Client *client, const SessionPlan *plan)
+{
+	if (plan->takes_time)
+		take_time(client);
+	if (client_ask(client, SCHEMA_QUERY))
+		(void) client_ask(client, psprintf("SELECT FROM %s.pg_leader_status LIMIT 0", client_value(client, 0)));
+	if (shows(client, "default_transaction_read_only", "on"))
+		client->error = pstrdup("it would accept no writes");
+	if (shows(client, "default_transaction_isolation", "serializable"))
+		client->error = pstrdup("it could run no query in a hot standby");
+}
+
+/*
+ * Returns the error of a session that has started.  Logins are judged by the probation (config_sync.c).
+ * If the node's own default were read-only, every session would fail, and nothing could be found out.
+ */
+static const char *
+try_session_as(const SessionPlan *plan, bool is_walsender, bool *has_started)
+{
+	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(guc_node_id)->host, PostPortNumber,
+											   false, NULL);
+	const char *options = conninfo_value(conninfo, "options");
+	const ConninfoItem items[] = {
+		{"application_name", "pg_leader config"},
+		{"options", psprintf("%s --default_transaction_read_only=off%s", options != NULL ? options : "",
+							 plan->options)},
+		{"replication", is_walsender ? "database" : NULL},
+		{NULL}
+	};
+	Client	   *client = palloc0(sizeof(Client));
+
+	client->connection = PQconnectStart(conninfo_change(conninfo, items, NULL));
+	client->deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS;
+	client->timeout_error = "the server did not answer in time";
+	PG_TRY();
+	{
+		if ((*has_started = client_log_in(client)))
+			work(client, plan);
+	}
+	PG_FINALLY();
+	{
+		(void) client_close(client);
+	}
+	PG_END_TRY();
+	return client->error;
+}
+
+/* A full server still admits a walsender, which can run SQL.  The nodes fetch changes in that way too. */
+static const char *
+try_session(const SessionPlan *plan, bool *has_started)
+{
+	const char *error = try_session_as(plan, false, has_started);
+
+	return *has_started ? error : try_session_as(plan, true, has_started);
+}
+
+const char *
+config_session_find_problem(const ConfigFiles *files)
+{
+	const SessionPlan plan = make_plan(files);
+	const SessionPlan unchanged = {""};
+	const char *error = NULL;
+	bool		has_started;
+
+	if (plan.options[0] == '\0')
+		return NULL;
+	for (int attempt = 0; attempt < ATTEMPTS; attempt++)
+	{
+		if ((error = try_session(&plan, &has_started)) == NULL || !has_started)
+			return NULL;
+	}
+
+	/* What fails without the new values is not their fault. */
+	if (try_session(&unchanged, &has_started) != NULL)
+		return NULL;
+	return psprintf("a session could not work with it: %s%s", pnstrdup(error, strcspn(error, "\n")),
+					plan.takes_time ? "; is a unit missing?" : "");
+}

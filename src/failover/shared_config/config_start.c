@@ -1,0 +1,192 @@
+/*-------------------------------------------------------------------------
+ *
+ * config_start.c
+ *		Judges a start with new shared values.
+ *
+ * Such a start is good only when the node takes part in the cluster again: it is the primary or streams
+ * from it, and it admits sessions.  A start fails if the postmaster exits (lifecycle/startup.c), if the
+ * server keeps crashing, or if the node is held up for some time by something that does not depend on
+ * other nodes.  Time in which it waits for others does not count, so a node that starts alone keeps its
+ * values for as long as that takes.
+ *
+ * Nothing here asks which value is at fault, or whether any is.  The node restarts with earlier values
+ * (config_files.c), and that start is judged likewise.  If it fails too, the new values were not the
+ * cause, and are put back.
+ *
+ * The postmaster and the failover worker run this.  The worker's child (config_sync.c) tries the
+ * logins, and writes the files.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xlogrecovery.h"
+#include "failover/shared_config/config_files.h"
+#include "failover/shared_config/config_start.h"
+#include "failover/wal/position.h"
+#include "miscadmin.h"
+#include "port/clock.h"
+#include "storage/ipc.h"
+
+/* For what does not work at all, and for what may just be slow. */
+#define FAULT_LIMIT_S		15
+#define STALL_LIMIT_S		45
+
+/* A longer time between two turns means that the host has stood still, and does not count. */
+#define LONGEST_TURN_NS		(2 * CLOCK_NS_PER_S)
+
+/* The number of crashes in a row outlasts a restart in place in this variable. */
+#define CRASHES_VARIABLE	"PG_LEADER_CRASHES"
+#define MOST_CRASHES		5
+
+typedef struct Holdup
+{
+	const char *detail;
+	int			limit_s;
+} Holdup;
+
+static const Holdup no_workers = {"The workers of pg_leader do not run.", FAULT_LIMIT_S};
+static const Holdup no_sessions = {"The server admits no session.", FAULT_LIMIT_S};
+static const Holdup no_standbys = {"The server admits no standby.", FAULT_LIMIT_S};
+static const Holdup no_replay = {"Its recovery makes no progress.", STALL_LIMIT_S};
+static const Holdup no_stream = {"It does not stream, although the primary admits it.", STALL_LIMIT_S};
+
+/* The failover worker inherits it. */
+static bool is_on_trial = false;
+
+static bool has_crashed = false;
+
+/* ----------
+ * The postmaster
+ * ----------
+ */
+
+void
+config_start_begin(void)
+{
+	is_on_trial = config_files_is_first_start() || config_files_has_fallen_back();
+}
+
+/* No process would be there to judge this start.  At the exit, lifecycle/startup.c tries earlier values. */
+void
+config_start_without_workers(void)
+{
+	if (!is_on_trial)
+		return;
+	if (config_files_is_first_start())
+		ereport(FATAL,
+				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+				 errmsg("no background worker slot is free for pg_leader"),
+				 errhint("Increase max_worker_processes.")));
+	(void) config_files_fall_back();
+}
+
+/* Without the lock, which a process may have held when it was ended. */
+static void
+note_end(int code, Datum argument)
+{
+	const Lifecycle *life = &shared_state->lifecycle;
+
+	if (MyProcPid == PostmasterPid)
+		has_crashed = is_on_trial && !life->is_start_judged && !lifecycle_states[life->state].is_final;
+}
+
+void
+config_start_watch_crashes(void)
+{
+	on_shmem_exit(note_end, (Datum) 0);
+}
+
+void
+config_start_before_restart(void)
+{
+	const char *former = getenv(CRASHES_VARIABLE);
+	long		crashes = !has_crashed ? 0 : former != NULL ? strtol(former, NULL, 10) + 1 : 1;
+
+	if (crashes == MOST_CRASHES)
+		(void) config_files_fall_back();
+	(void) setenv(CRASHES_VARIABLE, psprintf("%ld", crashes % MOST_CRASHES), 1);
+}
+
+/* ----------
+ * The failover worker
+ * ----------
+ */
+
+bool
+config_start_is_open(const Turn *turn)
+{
+	return is_on_trial && !turn->life.is_start_judged;
+}
+
+/* The WAL senders of a primary may all be in use.  A standby has to admit others when it is promoted. */
+static bool
+takes_part(const Turn *turn, const StartLogins *logins)
+{
+	return logins->session == PROBE_WORKS &&
+		(turn->life.state == SERVER_PRIMARY ||
+		 (turn->life.state == SERVER_STREAMING && logins->replication == PROBE_WORKS));
+}
+
+/* At a boot, the network may come up after the server. */
+static bool
+lacks_address(void)
+{
+	KnownAddresses *addresses = palloc0(sizeof(KnownAddresses));
+	uint64		changes = 0;
+
+	return shared_state_read_addresses(&changes, addresses) && addresses->note[0] != '\0';
+}
+
+/* NULL if the node makes progress, or waits for other nodes. */
+static const Holdup *
+find_holdup(const Turn *turn, const StartLogins *logins)
+{
+	static uint64 known_progress_ns = 0;
+	bool		advances = turn->life.progress_ns != known_progress_ns;
+
+	known_progress_ns = turn->life.progress_ns;
+	if (lacks_address())
+		return NULL;
+	if (!shared_state_is_live(&turn->published))
+		return &no_workers;
+	if (logins->session == PROBE_FAILS)
+		return &no_sessions;
+	if (logins->replication == PROBE_FAILS && turn->life.state != SERVER_READ_ONLY)
+		return &no_standbys;
+	if (advances)
+		return NULL;
+
+	/*
+	 * Before replay, all files are synced.  After it, recovery starts a
+	 * walreceiver.
+	 */
+	if (turn->life.state == SERVER_RECOVERING)
+		return GetXLogReplayRecPtr(NULL) != InvalidXLogRecPtr && position_receiver_pid() == 0 ? &no_replay : NULL;
+	return turn->life.state == SERVER_CATCHING_UP && logins->primary == PROBE_WORKS ? &no_stream : NULL;
+}
+
+StartVerdict
+config_start_judge(const Turn *turn, const StartLogins *logins)
+{
+	static uint64 former_ns = 0;
+	static double used = 0;		/* of the time that a holdup may last */
+	static bool is_logged = false;
+	uint64		turn_ns = Min(turn->now_ns - former_ns, LONGEST_TURN_NS);
+	const Holdup *holdup;
+
+	if (takes_part(turn, logins))
+		return START_GOOD;
+	holdup = find_holdup(turn, logins);
+	former_ns = turn->now_ns;
+	used = holdup == NULL ? 0 : used + (double) turn_ns / CLOCK_NS_PER_S / holdup->limit_s;
+	if (holdup == NULL || used < 1)
+		return START_UNDECIDED;
+	if (!is_logged)
+		ereport(WARNING,
+				(errcode(ERRCODE_CONFIG_FILE_ERROR),
+				 errmsg("this node has not taken part in the cluster since it started with other shared values"),
+				 errdetail_internal("%s", holdup->detail)));
+	is_logged = true;
+	return START_FAILED;
+}

@@ -1,0 +1,863 @@
+/*-------------------------------------------------------------------------
+ *
+ * guc_definitions.c
+ *		Defines the settings (GUCs) of pg_leader, and checks them at the start.
+ *
+ * Check hooks run wherever PostgreSQL reads the configuration; all else here
+ * runs in the postmaster, when the server starts.  No locks.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <limits.h>
+
+#include "auth/auth.h"
+#include "common/cluster_name.h"
+#include "common/tags.h"
+#include "failover/commit/server_settings.h"
+#include "failover/wal/position.h"
+#include "guc_definitions.h"
+#include "guc_values.h"
+#include "hook/hook_command.h"
+#include "http/server.h"
+#include "log/event_fields.h"
+#include "port/clock.h"
+#include "shared/members.h"
+#include "storage/ipc.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+#include "utils/varlena.h"
+#include "wire/wire.h"
+
+/*
+ * Longest pg_leader.state_directory: it may stand behind the data directory,
+ * and file names follow it.
+ */
+#define STATE_DIRECTORY_MAX (MAXPGPATH / 2)
+
+/* Longest pg_leader.log_file. */
+#define LOG_FILE_MAX		(MAXPGPATH - 1)
+
+/* Bounds of single values, in ms, wide enough for the rules between them. */
+#define HEARTBEAT_MIN_MS	10
+#define HEARTBEAT_MAX_MS	10000
+#define TIMEOUT_MIN_MS		10
+#define TIMEOUT_MAX_MS		600000
+#define HOOK_TIME_MAX_MS	(24 * 3600 * 1000)
+
+#define CLUSTER_EXAMPLE		"'192.0.2.1:5433, 192.0.2.2:5433, 192.0.2.3:5433'"
+
+/* pg_leader.initial_state */
+typedef enum InitialState
+{
+	INITIAL_STATE_EXISTING,
+	INITIAL_STATE_NEW
+} InitialState;
+
+static int	initial_state = INITIAL_STATE_EXISTING;
+
+static const struct config_enum_entry initial_state_options[] = {
+	{"existing", INITIAL_STATE_EXISTING, false},
+	{"new", INITIAL_STATE_NEW, false},
+	{NULL, 0, false}
+};
+
+static const struct config_enum_entry enable_log_options[] = {
+	{"off", LOG_LEVEL_OFF, false},
+	{"on", LOG_LEVEL_ON, false},
+	{"replay", LOG_LEVEL_REPLAY, false},
+	{"false", LOG_LEVEL_OFF, true},
+	{"true", LOG_LEVEL_ON, true},
+	{"no", LOG_LEVEL_OFF, true},
+	{"yes", LOG_LEVEL_ON, true},
+	{"0", LOG_LEVEL_OFF, true},
+	{"1", LOG_LEVEL_ON, true},
+	{NULL, 0, false}
+};
+
+/*
+ * The settings, and the values that the configuration gave them before they
+ * were defined (NULL: none), for refuse_invalid_values().
+ */
+typedef struct GivenValue
+{
+	const char *name;
+	char	   *value;
+} GivenValue;
+
+static GivenValue given_values[] = {
+	{"pg_leader.node_id", NULL},	/* first: says whether the rest matters */
+	{"pg_leader.cluster", NULL},
+	{"pg_leader.cluster_name", NULL},
+	{"pg_leader.listen_addresses", NULL},
+	{"pg_leader.port", NULL},
+	{"pg_leader.http_address", NULL},
+	{"pg_leader.heartbeat_interval", NULL},
+	{"pg_leader.election_timeout_min", NULL},
+	{"pg_leader.election_timeout_max", NULL},
+	{"pg_leader.max_clock_drift", NULL},
+	{"pg_leader.priority", NULL},
+	{"pg_leader.tags", NULL},
+	{"pg_leader.host_settings", NULL},
+	{"pg_leader.secret_file", NULL},
+	{"pg_leader.allow_unauthenticated", NULL},
+	{"pg_leader.state_directory", NULL},
+	{"pg_leader.initial_state", NULL},
+	{"pg_leader.on_leader_change", NULL},
+	{"pg_leader.hook_timeout", NULL},
+	{"pg_leader.hook_retry_interval", NULL},
+	{"pg_leader.hook_repeat_interval", NULL},
+	{"pg_leader.enable_log", NULL},
+	{"pg_leader.log_file", NULL},
+	{"pg_leader.failover", NULL},
+	{"pg_leader.witness", NULL},
+	{"pg_leader.commit_quorum", NULL},
+	{"pg_leader.stale_reads", NULL},
+	{"pg_leader.failover_slots", NULL},
+	{"pg_leader.rejoin", NULL},
+	{"pg_leader.allow_discard", NULL},
+	{"pg_leader.max_saved_wal_size", NULL},
+	{"pg_leader.member_wal_keep_size", NULL},
+	{"pg_leader.max_replay_lag", NULL},
+	{"pg_leader.stall_timeout", NULL},
+	{"pg_leader.switchover_drain_timeout", NULL}
+};
+
+/*-------------------------------------------------------------------------
+ * Single values
+ *-------------------------------------------------------------------------
+ */
+
+/* Less cannot be kept by heartbeats, and is most likely seconds without their unit. */
+#define LEAST_REPLAY_LAG_MS		200
+
+static bool
+/* cppcheck-suppress constParameter ; the type is that of all such hooks */
+check_max_replay_lag(int *newval, void **extra, GucSource source)
+{
+	if (*newval == 0 || *newval >= LEAST_REPLAY_LAG_MS)
+		return true;
+	GUC_check_errdetail("The limit must be at least %d ms, or 0 to disable it.", LEAST_REPLAY_LAG_MS);
+	GUC_check_errhint("A value without a unit is taken as milliseconds.");
+	return false;
+}
+
+static bool
+check_cluster(char **newval, void **extra, GucSource source)
+{
+	PeerList   *list = palloc(sizeof(*list));
+	char	   *detail;
+	bool		ok = peers_parse(*newval, list, &detail);
+
+	pfree(list);
+	if (!ok)
+	{
+		GUC_check_errdetail("%s", detail);
+		GUC_check_errhint("Write the list as 'host:port, host:port, ...', for up to %d nodes, with ports from 1 to 65535 and IPv6 addresses in brackets.",
+						  RAFT_MAX_NODES);
+		pfree(detail);
+	}
+	return ok;
+}
+
+/* Skips one to "most" of these digits, and the character that has to follow. */
+static bool
+skip_number(const char **text, const char *digits, size_t most, char next)
+{
+	size_t		length = strspn(*text, digits);
+
+	if (length < 1 || length > most || (*text)[length] != next)
+		return false;
+	*text += length + 1;
+	return true;
+}
+
+static bool
+check_allow_discard(char **newval, void **extra, GucSource source)
+{
+	static const char hexadecimal[] = "0123456789ABCDEFabcdef";
+	const char *text = *newval;
+
+	if (*text == '\0' ||
+		(skip_number(&text, "0123456789", 10, ':') && skip_number(&text, hexadecimal, 8, '/') &&
+		 skip_number(&text, hexadecimal, 8, '\0')))
+		return true;
+	GUC_check_errdetail("The value must be a timeline and a WAL location, such as \"3:0/5000A28\".");
+	GUC_check_errhint("Copy it from the column \"note\" of pg_leader_status.");
+	return false;
+}
+
+static bool
+check_cluster_name(char **newval, void **extra, GucSource source)
+{
+	if (!cluster_name_is_valid(*newval))
+	{
+		GUC_check_errdetail("The name of a cluster has " CLUSTER_NAME_RULE ".");
+		return false;
+	}
+	return true;
+}
+
+static bool
+check_listen_addresses(char **newval, void **extra, GucSource source)
+{
+	char		host[PEER_HOST_MAX + 1];
+	char	   *detail;
+
+	if ((*newval)[0] == '\0' || peers_parse_host(*newval, host, &detail))
+		return true;
+	GUC_check_errdetail("%s", detail);
+	GUC_check_errhint("Write one address or host name without a port, \"*\" for every address of this host, or leave it empty for the node's own address in pg_leader.cluster.");
+	pfree(detail);
+	return false;
+}
+
+static bool
+check_http_address(char **newval, void **extra, GucSource source)
+{
+	PeerName	name;
+	char	   *detail;
+
+	if ((*newval)[0] == '\0')
+		return true;
+	if (!server_is_built())
+	{
+		GUC_check_errdetail("This build of pg_leader has no HTTP endpoint, because it was made without libmicrohttpd.");
+		GUC_check_errhint("Install libmicrohttpd with its headers, and build pg_leader again.");
+		return false;
+	}
+	if (peers_parse_listener(*newval, &name, &detail))
+		return true;
+	GUC_check_errdetail("%s", detail);
+	GUC_check_errhint("Write one address with a port, such as \"192.0.2.1:8008\", \"[::1]:8008\" or \"*:8008\" for every address of this host.");
+	pfree(detail);
+	return false;
+}
+
+static bool
+check_tags(char **newval, void **extra, GucSource source)
+{
+	Tags		tags;
+	const char *rule = tags_parse(*newval, &tags);
+
+	if (rule != NULL)
+		GUC_check_errdetail("%s", rule);
+	return rule == NULL;
+}
+
+static bool
+check_host_settings(char **newval, void **extra, GucSource source)
+{
+	char	   *copy = pstrdup(*newval);
+	List	   *names;
+	ListCell   *cell;
+	bool		is_valid = SplitIdentifierString(copy, ',', &names);
+
+	foreach(cell, names)
+		is_valid &= strchr(lfirst(cell), '*') == NULL &&
+		pg_strncasecmp(lfirst(cell), "pg_leader.", strlen("pg_leader.")) != 0;
+	if (!is_valid)
+		GUC_check_errdetail("The list consists of exact names, of which none is a setting of pg_leader.");
+	list_free(names);
+	pfree(copy);
+	return is_valid;
+}
+
+static bool
+check_state_directory(char **newval, void **extra, GucSource source)
+{
+	size_t		length = strlen(*newval);
+
+	if (length < 1 || length > STATE_DIRECTORY_MAX)
+	{
+		GUC_check_errdetail("The path of a directory, absolute or relative to the data directory, has 1 to %d characters.",
+							STATE_DIRECTORY_MAX);
+		return false;
+	}
+	return true;
+}
+
+static bool
+check_on_leader_change(char **newval, void **extra, GucSource source)
+{
+	const char *fault = hook_command_fault(*newval);
+
+	if (fault == NULL)
+		return true;
+	if (fault[1] == '\0')
+		GUC_check_errdetail("The command ends with a single \"%%\".");
+	else if (fault[1] > ' ' && fault[1] <= '~')
+		GUC_check_errdetail("\"%%%c\" is not a placeholder.", fault[1]);
+	else
+		GUC_check_errdetail("The character after a \"%%\" does not form a placeholder.");
+	GUC_check_errhint("The placeholders are %%n (this node), %%l (leader), %%o (previous leader), %%t (term), %%r (role of this node), %%h and %%p (host and port of the leader); write %%%% for a percent sign.");
+	return false;
+}
+
+static bool
+check_log_file(char **newval, void **extra, GucSource source)
+{
+	size_t		length = strlen(*newval);
+
+	if (length == 0 ||
+		(length <= LOG_FILE_MAX && (*newval)[length - 1] != '/'))
+		return true;
+	GUC_check_errdetail("The path of a file, absolute or relative to the data directory, has at most %d characters and does not end with \"/\".",
+						LOG_FILE_MAX);
+	return false;
+}
+
+static void
+assign_initial_state(int newval, void *extra)
+{
+	guc_initial_state_new = (newval == INITIAL_STATE_NEW);
+}
+
+/* In every process that reads the configuration; which then has the new names. */
+static void
+assign_commit_quorum(bool newval, void *extra)
+{
+	server_settings_set_quorum(newval);
+}
+
+static void
+define_identity(void)
+{
+	DefineCustomIntVariable("pg_leader.node_id",
+							"Sets the ID of this node.",
+							"With pg_leader.cluster, it is the node's position in that list, starting at 0.  -1 disables pg_leader.",
+							&guc_node_id,
+							-1, -1, RAFT_MAX_NODES - 1,
+							PGC_POSTMASTER, 0, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.cluster",
+							   "Sets the addresses of all nodes, as 'host:port, host:port, ...'.",
+							   "The list must be the same on every node.  The ports are UDP ports of pg_leader, not those of PostgreSQL.",
+							   &guc_cluster,
+							   "",
+							   PGC_POSTMASTER, GUC_LIST_INPUT,
+							   check_cluster, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.cluster_name",
+							   "Sets the name of the cluster.",
+							   "Nodes accept messages only from nodes with the same cluster name.",
+							   &guc_cluster_name,
+							   "pg_leader",
+							   PGC_POSTMASTER, 0,
+							   check_cluster_name, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.listen_addresses",
+							   "Sets the address on which this node receives datagrams.",
+							   "\"*\" means all addresses of this host.  If empty, the node uses all addresses if pg_leader.port is set, and otherwise its own address in the cluster.",
+							   &guc_listen_addresses,
+							   "",
+							   PGC_POSTMASTER, 0,
+							   check_listen_addresses, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.port",
+							"Sets the UDP port on which this node receives datagrams.",
+							"Zero uses the port of the node's own address in the cluster.",
+							&guc_port,
+							0, 0, PG_UINT16_MAX,
+							PGC_POSTMASTER, 0, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.http_address",
+							   "Sets the address and TCP port of the read-only HTTP endpoint, as 'host:port'.",
+							   "The host \"*\" means all addresses of this host.  If empty, there is no endpoint.",
+							   &guc_http_address,
+							   "",
+							   PGC_POSTMASTER, 0,
+							   check_http_address, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.secret_file",
+							   "Sets the file with the secret that signs datagrams.",
+							   "If empty, datagrams are not signed.  Only the server's user may have access to the file.",
+							   &guc_secret_file,
+							   "",
+							   PGC_POSTMASTER, GUC_SUPERUSER_ONLY,
+							   NULL, NULL, NULL);
+	DefineCustomBoolVariable("pg_leader.allow_unauthenticated",
+							 "Allows communication with nodes on other hosts without a secret.",
+							 NULL,
+							 &guc_allow_unauthenticated,
+							 false,
+							 PGC_POSTMASTER, 0, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.state_directory",
+							   "Sets the directory of the file that stores term and vote.",
+							   "A relative path is relative to the data directory.",
+							   &guc_state_directory,
+							   "pg_leader",
+							   PGC_POSTMASTER, 0,
+							   check_state_directory, NULL, NULL);
+	DefineCustomEnumVariable("pg_leader.initial_state",
+							 "Sets whether a node without a state file belongs to a new cluster or has lost that file.",
+							 NULL,
+							 &initial_state,
+							 INITIAL_STATE_EXISTING, initial_state_options,
+							 PGC_POSTMASTER, 0,
+							 NULL, assign_initial_state, NULL);
+}
+
+static void
+define_timings(void)
+{
+	DefineCustomIntVariable("pg_leader.heartbeat_interval",
+							"Sets the interval between heartbeats sent by the leader.",
+							NULL,
+							&guc_heartbeat_interval_ms,
+							100, HEARTBEAT_MIN_MS, HEARTBEAT_MAX_MS,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.election_timeout_min",
+							"Sets the minimum time without a heartbeat after which a node starts an election.",
+							"It must be at least five heartbeat intervals.",
+							&guc_election_timeout_min_ms,
+							1000, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.election_timeout_max",
+							"Sets the maximum time without a heartbeat after which a node starts an election.",
+							"It must be greater than pg_leader.election_timeout_min.  If the default is not, 1.5 times that value is used.",
+							&guc_election_timeout_max_ms,
+							GUC_TIMEOUT_MAX_DEFAULT_MS, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.max_clock_drift",
+							"Sets the maximum error of any node's clock rate, in parts per million.",
+							"The leader shortens its lease by this error, for its own clock and for those of the voters.",
+							&guc_max_clock_drift_ppm,
+							10000, 0, 200000,
+							PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.priority",
+							"Sets the priority of this node as the next leader.",
+							"A node with priority 0 votes, but does not lead.  With pg_leader.failover, it does while it alone has the newest WAL.",
+							&guc_priority,
+							100, 0, 1000,
+							PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.tags",
+							   "Sets the tags of this node, as 'name=value, ...'.",
+							   "The tag \"zone\" says where the node is, and \"noloadbalance=true\" keeps load balancers from sending it reads.",
+							   &guc_tags,
+							   "",
+							   PGC_SIGHUP, 0,
+							   check_tags, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.host_settings",
+							   "Lists further settings that describe a host, and may differ between the nodes.",
+							   NULL,
+							   &guc_host_settings,
+							   "",
+							   PGC_SIGHUP, GUC_LIST_INPUT,
+							   check_host_settings, NULL, NULL);
+}
+
+static void
+define_hook(void)
+{
+	DefineCustomStringVariable("pg_leader.on_leader_change",
+							   "Sets the shell command that this node runs whenever the leader that it knows changes.",
+							   "Placeholders: %n this node, %l leader, %o previous leader, %t term, %r role of this node, %h and %p host and port of the leader, %% a percent sign.",
+							   &guc_on_leader_change,
+							   "",
+							   PGC_SIGHUP, GUC_SUPERUSER_ONLY,
+							   check_on_leader_change, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.hook_timeout",
+							"Sets the maximum time that pg_leader.on_leader_change may take.",
+							"Zero disables the timeout.",
+							&guc_hook_timeout_ms,
+							60000, 0, HOOK_TIME_MAX_MS,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.hook_retry_interval",
+							"Sets the time after which a failed pg_leader.on_leader_change is retried, unless the leader changes first.",
+							"Zero disables retries.",
+							&guc_hook_retry_interval_ms,
+							0, 0, HOOK_TIME_MAX_MS,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.hook_repeat_interval",
+							"Sets the time after which a successful pg_leader.on_leader_change is run again, unless the leader changes first.",
+							"Zero disables repetition.",
+							&guc_hook_repeat_interval_ms,
+							0, 0, HOOK_TIME_MAX_MS,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+}
+
+static void
+define_log(void)
+{
+	DefineCustomEnumVariable("pg_leader.enable_log",
+							 "Logs each event of the election algorithm.",
+							 "\"replay\" also logs every input and output of the algorithm, so that a run can be repeated.",
+							 &guc_enable_log,
+							 LOG_LEVEL_OFF, enable_log_options,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.log_file",
+							   "Sets the file to which events of the election algorithm are written.",
+							   "If empty, they go to the server log.  A relative path is relative to the data directory.  The file is opened again at each reload.",
+							   &guc_log_file,
+							   "",
+							   PGC_SIGHUP, GUC_SUPERUSER_ONLY,
+							   check_log_file, NULL, NULL);
+}
+
+static void
+define_failover(void)
+{
+	static char *position;
+
+	DefineCustomStringVariable(POSITION_SETTING,
+							   "Shows where the WAL of this node ends, for other nodes.",
+							   NULL,
+							   &position,
+							   "",
+							   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE,
+							   NULL, NULL, position_show);
+	DefineCustomBoolVariable("pg_leader.failover",
+							 "Enables automatic failover: the leader is the primary, and all other nodes are its standbys.",
+							 "It must be the same on every node.",
+							 &guc_failover,
+							 false,
+							 PGC_POSTMASTER, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("pg_leader.witness",
+							 "Makes this server a witness, which votes in a cluster with failover but holds none of its data.",
+							 NULL,
+							 &guc_witness,
+							 false,
+							 PGC_POSTMASTER, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("pg_leader.commit_quorum",
+							 "Sets whether commits wait for a majority of the nodes, so that no failover loses them.",
+							 "This has no effect without pg_leader.failover.",
+							 &guc_commit_quorum,
+							 true,
+							 PGC_SIGHUP, 0, NULL, assign_commit_quorum, NULL);
+	DefineCustomBoolVariable("pg_leader.stale_reads",
+							 "Sets whether a primary serves reads while it does not hold the lease.",
+							 "This has no effect without pg_leader.failover.",
+							 &guc_stale_reads,
+							 true,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("pg_leader.failover_slots",
+							 "Sets whether the primary's replication slots are copied to the standbys, so that they survive a failover.",
+							 "This has no effect without pg_leader.failover.",
+							 &guc_failover_slots,
+							 false,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("pg_leader.rejoin",
+							 "Sets whether a standby that cannot follow the primary is rewound or cloned automatically.",
+							 "This has no effect without pg_leader.failover.",
+							 &guc_rejoin,
+							 true,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomStringVariable("pg_leader.allow_discard",
+							   "Allows a rejoin to discard acknowledged commits beyond one particular fork.",
+							   "A node that refuses to rejoin shows the value in pg_leader_status.",
+							   &guc_allow_discard,
+							   "",
+							   PGC_SIGHUP, 0, check_allow_discard, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.max_saved_wal_size",
+							"Sets the maximum total size of the discarded WAL that rejoins keep.",
+							"Zero keeps none.",
+							&guc_max_saved_wal_mb,
+							1024, 0, INT_MAX,
+							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.member_wal_keep_size",
+							"Sets the maximum size of the WAL that is kept for members that do not stream.",
+							"Zero keeps no WAL for any member.",
+							&guc_member_wal_keep_mb,
+							16384, 0, INT_MAX,
+							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.max_replay_lag",
+							"Sets the maximum time that a failover should have to wait for replay.",
+							"To keep it, queries on standbys are canceled, and commits are paced.  Zero disables the limit.",
+							&guc_max_replay_lag_ms,
+							0, 0, 3600000,
+							PGC_SIGHUP, GUC_UNIT_MS, check_max_replay_lag, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.stall_timeout",
+							"Sets the time after which a primary resigns if it cannot serve clients, or its standbys receive no WAL.",
+							"Zero disables the timeout.",
+							&guc_stall_timeout_ms,
+							10000, 0, INT_MAX,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.switchover_drain_timeout",
+							"Sets the time that running transactions have to finish in a switchover.",
+							"Zero terminates them at once.",
+							&guc_drain_timeout_ms,
+							1000, 0, 60000,
+							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
+}
+
+void
+guc_definitions_install(void)
+{
+	for (int i = 0; i < lengthof(given_values); i++)
+	{
+		const char *value = GetConfigOption(given_values[i].name, true, false);
+
+		if (value != NULL)
+			given_values[i].value =
+				MemoryContextStrdup(TopMemoryContext, value);
+	}
+
+	define_identity();
+	define_timings();
+	define_hook();
+	define_log();
+	define_failover();
+	MarkGUCPrefixReserved("pg_leader");
+}
+
+/*-------------------------------------------------------------------------
+ * Rules between values
+ *-------------------------------------------------------------------------
+ */
+
+/*
+ * A value that PostgreSQL refuses when a setting is defined costs no more
+ * than a warning, and the default is used instead.  An election must not run
+ * on settings that nobody chose, so check the value once more, fatally.
+ */
+static void
+refuse_invalid_value(const GivenValue *given)
+{
+	if (given->value != NULL)
+		(void) set_config_option(given->name, given->value,
+								 PGC_POSTMASTER, PGC_S_ARGV, GUC_ACTION_SET,
+								 false, FATAL, false);
+}
+
+/* Of pg_leader.cluster, even if this node is not among them. */
+static int	listed_count;
+
+static shmem_startup_hook_type previous_shmem_startup_hook;
+
+/*
+ * Fills in guc_peers and guc_fingerprint.  A list without this node says
+ * nothing about it: a node that joins has its primary's configuration.
+ */
+static void
+read_cluster(void)
+{
+	char	   *detail;
+
+	if (!peers_parse(guc_cluster, &guc_peers, &detail))
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("invalid value for parameter \"%s\": \"%s\"",
+						"pg_leader.cluster", guc_cluster),
+				 errdetail_internal("%s", detail)));
+	listed_count = guc_peers.count;
+	if (guc_node_id >= guc_peers.count)
+		memset(&guc_peers, 0, sizeof(guc_peers));
+	guc_fingerprint = wire_fingerprint(guc_peers.count,
+										  guc_cluster_name);
+}
+
+static void
+check_witness(void)
+{
+	if (!guc_witness)
+		return;
+	if (guc_failover)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.witness and pg_leader.failover cannot both be on"),
+				 errdetail("A witness holds none of the cluster's data, so it is never a primary or a standby."),
+				 errhint("Set pg_leader.failover to off on a witness.")));
+	if (guc_initial_state_new)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.initial_state cannot be \"new\" on a witness"),
+				 errdetail("A witness can only join a cluster that exists."),
+				 errhint("Remove pg_leader.initial_state from the configuration.")));
+	if (guc_port == 0)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.witness is on, but pg_leader.port is not set"),
+				 errhint("Set pg_leader.port to the UDP port of this node's address in the cluster.")));
+}
+
+/* Without a stored membership, the settings must say where this node listens. */
+static void
+check_own_entry(void)
+{
+	if (guc_peers.count > 0 && guc_port != 0 &&
+		guc_port != guc_peers.peers[guc_node_id].port)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.port is %d, but node %d has port %d in pg_leader.cluster",
+						guc_port, guc_node_id, guc_peers.peers[guc_node_id].port),
+				 errhint("Use the same port in both settings, or remove one of them.")));
+	if (guc_peers.count > 0 || guc_port != 0)
+		return;
+	if (listed_count == 0)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.node_id is %d, but pg_leader.cluster is empty",
+						guc_node_id),
+				 errdetail("The node knows neither its own address nor its peers."),
+				 errhint("Set pg_leader.port to create or join a cluster, pg_leader.cluster to the addresses of all nodes, such as " CLUSTER_EXAMPLE ", or pg_leader.node_id to -1 to disable pg_leader.")));
+	ereport(FATAL,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("pg_leader.node_id is %d, but there is no such node in pg_leader.cluster",
+					guc_node_id),
+			 errdetail("The highest ID in the list is %d.", listed_count - 1),
+			 errhint("Set pg_leader.node_id to this node's position in the list, starting at 0.")));
+}
+
+/*
+ * A node sends to all its peers from one socket, and is known to them by that
+ * socket's address, so all addresses must be of one kind.  Names can be
+ * resolved to either.
+ */
+static void
+check_address_families(void)
+{
+	PeerName	listen;
+	char	   *detail;
+	int			first = -1;
+	int			own_family;
+	int			listen_family;
+
+	for (int i = 0; i < guc_peers.count; i++)
+	{
+		int			family = peers_literal_family(&guc_peers.peers[i]);
+
+		if (family == AF_UNSPEC)
+			continue;
+		if (first < 0)
+			first = i;
+		if (family != peers_literal_family(&guc_peers.peers[first]))
+			ereport(FATAL,
+					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+					 errmsg("pg_leader.cluster mixes IPv4 and IPv6 addresses"),
+					 errdetail("Node %d is \"%s\", node %d is \"%s\"; a node with an IPv4 address and one with an IPv6 address cannot reach each other.",
+							   first, guc_peers.peers[first].host,
+							   i, guc_peers.peers[i].host),
+					 errhint("Use addresses of one kind, or host names.")));
+	}
+
+	/* IPv6's wildcard takes IPv4 too. */
+	if (guc_peers.count == 0 || guc_listen_addresses[0] == '\0' ||
+		strcmp(guc_listen_addresses, "::") == 0 ||
+		strcmp(guc_listen_addresses, "[::]") == 0 ||
+		!peers_parse_host(guc_listen_addresses, listen.host, &detail))
+		return;
+	own_family = peers_literal_family(&guc_peers.peers[guc_node_id]);
+	listen_family = peers_literal_family(&listen);
+	if (own_family != AF_UNSPEC && listen_family != AF_UNSPEC &&
+		own_family != listen_family)
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("pg_leader.listen_addresses does not match this node's address in pg_leader.cluster"),
+				 errdetail("One of \"%s\" and \"%s\" is an IPv4 address, and the other is an IPv6 address.",
+						   guc_listen_addresses,
+						   guc_peers.peers[guc_node_id].host),
+				 errhint("Set pg_leader.listen_addresses to an address of the same kind, or to \"*\".")));
+}
+
+static void
+demand_secret(const char *reason)
+{
+	ereport(FATAL,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("pg_leader needs a secret to communicate with other hosts"),
+			 errdetail("%s, and pg_leader.secret_file is not set.  Without a secret, anybody who can send datagrams to this node can forge votes.",
+					   reason),
+			 errhint("Set pg_leader.secret_file to a file with at least %d bytes, the same on all nodes.  If nobody else can reach the network, you can set pg_leader.allow_unauthenticated to on instead.",
+					 AUTH_SECRET_MIN_BYTES)));
+}
+
+/*
+ * The node's own entry counts too, so that the same list gets the same verdict
+ * on every node; a node that is alone talks to nobody.
+ */
+static void
+check_unsigned_peers(const PeerName *peers, const char *origin)
+{
+	int			count = 0;
+
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+		count += peers[i].port != 0;
+	if (auth_enabled() || guc_allow_unauthenticated || count < 2)
+		return;
+	for (int i = 0; i < RAFT_MAX_NODES; i++)
+	{
+		if (peers[i].port != 0 && !peers_is_loopback(&peers[i]))
+			demand_secret(psprintf("Node %d of %s, \"%s\", is not on the loopback interface",
+								   i, origin, peers[i].host));
+	}
+}
+
+/* Load the secret, or see to it that none is needed. */
+static void
+check_authentication(void)
+{
+	PeerName	listen;
+	char	   *detail;
+
+	if (guc_secret_file[0] != '\0')
+	{
+		auth_load(guc_secret_file);
+		return;
+	}
+	check_unsigned_peers(guc_peers.peers, "pg_leader.cluster");
+	if (guc_port != 0 && !guc_allow_unauthenticated &&
+		!(peers_parse_host(guc_listen_addresses, listen.host, &detail) &&
+		  peers_is_loopback(&listen)))
+		demand_secret("With pg_leader.port, this node receives datagrams from other hosts unless pg_leader.listen_addresses is a loopback address");
+}
+
+/* The stored membership is known once there is shared memory. */
+static void
+check_membership(void)
+{
+	static bool is_checked = false;
+	const MemberList *list;
+	PeerList   *members;
+
+	if (previous_shmem_startup_hook != NULL)
+		previous_shmem_startup_hook();
+
+	/* The restart after a crash must not fail. */
+	if (is_checked)
+		return;
+	is_checked = true;
+
+	list = members_current();
+	if (!membership_is_stored(&list->membership))
+	{
+		check_own_entry();
+		return;
+	}
+	members = palloc0(sizeof(*members));
+	for (int i = 0; i < list->membership.count; i++)
+	{
+		if (membership_role(&list->membership, i) != RAFT_NODE_NONE)
+			members->peers[i] = list->addresses[i];
+	}
+	check_unsigned_peers(members->peers, "the stored membership");
+	pfree(members);
+}
+
+void
+guc_definitions_check_later(void)
+{
+	previous_shmem_startup_hook = shmem_startup_hook;
+	shmem_startup_hook = check_membership;
+}
+
+void
+guc_definitions_check_at_start(void)
+{
+	char	   *detail;
+	char	   *hint;
+
+	refuse_invalid_value(&given_values[0]);
+	if (!guc_enabled())
+		return;
+	for (int i = 1; i < lengthof(given_values); i++)
+		refuse_invalid_value(&given_values[i]);
+
+	read_cluster();
+	if (guc_http_address[0] != '\0')
+		(void) peers_parse_listener(guc_http_address, &guc_http_name, &detail);
+	check_witness();
+	check_address_families();
+	if (!guc_read_timings(&guc_start_timings, &detail, &hint))
+		ereport(FATAL,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("conflicting pg_leader settings"),
+				 errdetail_internal("%s", detail),
+				 errhint("%s", hint)));
+	check_authentication();
+}

@@ -1,0 +1,59 @@
+/*-------------------------------------------------------------------------
+ *
+ * member_list.h
+ *		A membership with the addresses of its nodes, and its layout as bytes.
+ *
+ * The core knows an address only by its digest.  The same bytes are kept in the state
+ * directory and sent to other nodes.  Pure functions: no I/O, no allocation, no ereport.
+ *
+ * Numbers are unsigned and little-endian.
+ *
+ *	OFFSET	SIZE	MEANING
+ *	0		8		magic, the characters "PGLNODES"
+ *	8		1		version of the layout, MEMBER_LIST_VERSION
+ *	9		1		number of node IDs, 1 ... RAFT_MAX_NODES
+ *	10		1		min_copies
+ *	11		1		1: paused; else 0
+ *	12		4		stamp: version, from 1
+ *	16		8		stamp: term
+ *	24		8		stamp: changed_term
+ *	32		8		cluster ID
+ *	40		1		stamp: author
+ *	41				for each node ID:
+ *		0	8		incarnation
+ *		8	1		role, RaftNodeRole
+ *		9	1		wanted role
+ *		10	2		UDP port; 0: the ID is unused
+ *		12	1		length of the host, up to PEER_HOST_MAX
+ *		13			the host, as in pg_leader.cluster but without brackets
+ *	last	4		CRC-32C over all bytes before it
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_MEMBER_LIST_H
+#define PG_LEADER_MEMBER_LIST_H
+
+#include "members/peers.h"
+
+#define MEMBER_LIST_VERSION		1
+#define MEMBER_LIST_MAX_SIZE	(41 + RAFT_MAX_NODES * (13 + PEER_HOST_MAX) + 4)
+
+typedef struct MemberList
+{
+	RaftMembership membership;
+	PeerName	addresses[RAFT_MAX_NODES];	/* by node ID; all zero: none */
+} MemberList;
+
+/* For RaftMember.address; never 0.  The case of a host name does not matter. */
+extern uint64 member_list_digest(const PeerName *address);
+
+/* What pg_leader.cluster stands for; it may be empty. */
+extern void member_list_from_setting(MemberList *list, const PeerList *peers, uint64 fingerprint);
+
+/* Lay out a stored list in up to MEMBER_LIST_MAX_SIZE bytes; returns how many. */
+extern size_t member_list_encode(const MemberList *list, uint8 *bytes);
+
+/* False, and *list is undefined, unless the bytes are exactly one valid list. */
+extern bool member_list_decode(const uint8 *bytes, size_t length, MemberList *list);
+
+#endif							/* PG_LEADER_MEMBER_LIST_H */
