@@ -4,7 +4,7 @@
  *		Unit tests of held WAL on a disk that is nearly full.
  *
  * If this broke, a primary whose backlog has filled its disk would lose that WAL as a
- * standby, or take the last room for copies of it.  t/445_archive_held.pl has the rest.
+ * standby, or take the last room for copies of it.  t/445_archive_outage.pl has the rest.
  *
  *-------------------------------------------------------------------------
  */

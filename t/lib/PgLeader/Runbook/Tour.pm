@@ -261,7 +261,7 @@ sub run
 	_remove($site);
 	_restore($site, @rows);
 
-	# 404_discard.pl, 832_standby_recipes.pl and PgLeader::Runbook::Recovery follow these.
+	# 404_discard_commits.pl, 832_standby_recipes.pl and PgLeader::Runbook::Recovery follow these.
 	my %recipes = (
 		'disaster.md' => [
 			'Point-in-time recovery',
