@@ -55,10 +55,10 @@ static Job	job;
 static const char *
 ask_primary(const NameSource *source)
 {
-	const ConninfoItem items[] = {{"application_name", "pg_leader names"}, {NULL}};
+	const ConnstrItem items[] = {{"application_name", "pg_leader names"}, {NULL}};
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, source->host, source->port, false, NULL);
 	Client		client = {
-		.connection = PQconnectStart(conninfo_change(conninfo, items, NULL)),
+		.connection = PQconnectStart(connstr_change(conninfo, items, NULL)),
 		.deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS,
 		.timeout_error = "the server did not answer in time"
 	};

@@ -17,17 +17,14 @@
 #include "bin/client/scripts_file.h"
 #include "bin/client/servers.h"
 #include "bin/lib/user.h"
+#include "common/connstr.h"
 #include "common/logging.h"
 #include "pqexpbuffer.h"
 
-/* Options that are another matter for one server than for a list of them. */
-static const char *const per_server[] = {
-	"host", "hostaddr", "port", "target_session_attrs", "load_balance_hosts",
-	NULL
-};
+/* The parameters that mean something else for one server than for a list of servers. */
+#define PER_SERVER	"host", "hostaddr", "port", "target_session_attrs", "load_balance_hosts"
 
-/* Options that nobody should find in the output of a command. */
-static const char *const secret[] = {"password", "sslpassword", NULL};
+static const char *const per_server[] = {PER_SERVER, NULL};
 
 static bool
 contains(const char *const *words, const char *word)
@@ -48,34 +45,16 @@ ctl_servers_is_connection_string(const char *text)
 		strchr(text, '=') != NULL;
 }
 
-static PQconninfoOption *
-find_option(PQconninfoOption *options, const char *keyword)
-{
-	for (; options->keyword; options++)
-	{
-		if (strcmp(options->keyword, keyword) == 0)
-			return options;
-	}
-	return NULL;
-}
-
-/* A value, or NULL if there is none; libpq takes an empty one for none. */
-static const char *
-value_of(PQconninfoOption *options, const char *keyword)
-{
-	const PQconninfoOption *option = find_option(options, keyword);
-
-	return option && option->val && option->val[0] ? option->val : NULL;
-}
-
 /* The connection string has the last word, as with psql. */
 static void
 set_unless_given(PQconninfoOption *options, const char *keyword, const char *value)
 {
-	PQconninfoOption *option = find_option(options, keyword);
-
-	if (value && option && !option->val)
-		option->val = pg_strdup(value); /* libpq frees it by free() */
+	for (PQconninfoOption *option = options; value && option->keyword; option++)
+	{
+		/* PQconninfoFree() passes the copy to free(). */
+		if (!option->val && strcmp(option->keyword, keyword) == 0)
+			option->val = pg_strdup(value);
+	}
 }
 
 /* The items of a list with commas, each of which may be empty. */
@@ -211,8 +190,8 @@ add_config(PQconninfoOption *options, const char *path, char **error)
 {
 	CtlScriptsServers servers;
 
-	if (value_of(options, "host") || value_of(options, "hostaddr") ||
-		value_of(options, "port"))
+	if (connstr_option(options, "host") || connstr_option(options, "hostaddr") ||
+		connstr_option(options, "port"))
 	{
 		*error = pg_strdup("a configuration file names all servers, so hosts and ports cannot be given");
 		return false;
@@ -223,7 +202,7 @@ add_config(PQconninfoOption *options, const char *path, char **error)
 	set_unless_given(options, "port", servers.ports);
 
 	/* The scripts' superuser, and where they create the extension. */
-	if (!value_of(options, "service") && !getenv("PGSERVICE"))
+	if (!connstr_option(options, "service") && !getenv("PGSERVICE"))
 	{
 		if (!getenv("PGDATABASE"))
 			set_unless_given(options, "dbname", "postgres");
@@ -258,7 +237,7 @@ read_explicit(const CtlConnectionArguments *arguments, char **error)
 	set_unless_given(options, "host", arguments->host);
 	set_unless_given(options, "port", arguments->port);
 	set_unless_given(options, "user", arguments->user);
-	if (arguments->is_local && (arguments->config || value_of(options, "host") || value_of(options, "hostaddr") || value_of(options, "port")))
+	if (arguments->is_local && (arguments->config || connstr_option(options, "host") || connstr_option(options, "hostaddr") || connstr_option(options, "port")))
 		*error = pg_strdup("options -D and --cluster name the server, so hosts and ports cannot be given");
 	if (*error || (arguments->config && !add_config(options, arguments->config, error)))
 	{
@@ -304,7 +283,7 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 	servers->options = options;
 
 	/* libpq looks into the service file if this names one. */
-	service = value_of(options, "service");
+	service = connstr_option(options, "service");
 	if (service && setenv("PGSERVICE", service, 1) != 0)
 		*error = psprintf("could not set an environment variable: %m");
 	else if (getenv("PGSERVICE"))
@@ -319,17 +298,17 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 	else
 	{
 #define VALUE(keyword) \
-	(value_of(options, keyword) ? value_of(options, keyword) : \
-	 value_of(defaults, keyword))
+	(connstr_option(options, keyword) ? connstr_option(options, keyword) : \
+	 connstr_option(defaults, keyword))
 
 		timeout = VALUE("connect_timeout");
 		servers->connect_timeout_s = timeout ? Max(0, strtol(timeout, NULL, 10)) : 0;
-		servers->hostaddr_elsewhere = value_of(defaults, "hostaddr") != NULL;
+		servers->hostaddr_elsewhere = connstr_option(defaults, "hostaddr") != NULL;
 		servers->has_application_name = VALUE("application_name") != NULL;
 		servers->session_options = pg_strdup(VALUE("options") ? VALUE("options") : "");
 		servers->has_host = VALUE("host") != NULL;
-		servers->has_port = value_of(options, "port") || getenv("PGPORT") || getenv("PGSERVICE");
-		servers->has_user = value_of(options, "user") || (getenv("PGUSER") && !ctl_user_chosen_role()) ||
+		servers->has_port = connstr_option(options, "port") || getenv("PGPORT") || getenv("PGSERVICE");
+		servers->has_user = connstr_option(options, "user") || (getenv("PGUSER") && !ctl_user_chosen_role()) ||
 			getenv("PGSERVICE");
 		servers->has_database = VALUE("dbname") != NULL;
 		(void) make_list(servers, VALUE("host"), VALUE("hostaddr"),
@@ -472,55 +451,20 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 	return connection;
 }
 
-static void
-append_option(PQExpBuffer string, const char *keyword, const char *value)
-{
-	const char *c;
-	bool		plain = value[0] != '\0';
-
-	for (c = value; *c; c++)
-		plain = plain && *c != '\'' && *c != '\\' &&
-			!isspace((unsigned char) *c);
-
-	if (string->len > 0)
-		appendPQExpBufferChar(string, ' ');
-	appendPQExpBuffer(string, "%s=", keyword);
-	if (plain)
-	{
-		appendPQExpBufferStr(string, value);
-		return;
-	}
-	appendPQExpBufferChar(string, '\'');
-	for (c = value; *c; c++)
-	{
-		if (*c == '\'' || *c == '\\')
-			appendPQExpBufferChar(string, '\\');
-		appendPQExpBufferChar(string, *c);
-	}
-	appendPQExpBufferChar(string, '\'');
-}
-
 char *
 ctl_servers_connection_string(const CtlServers *servers, const CtlServer *server)
 {
-	const PQconninfoOption *option;
-	PQExpBuffer string = createPQExpBuffer();
-	char	   *result;
+	static const char *const left_out[] = {PER_SERVER, "password", "sslpassword", NULL};
+	StringInfoData string;
 
+	initStringInfo(&string);
 	if (server->host)
-		append_option(string, "host", server->host);
-	if (server->hostaddr)
-		append_option(string, "hostaddr", server->hostaddr);
-	else if (servers->hostaddr_elsewhere)
-		append_option(string, "hostaddr", "");	/* that one is not meant */
-	append_option(string, "port", server->port);
-	for (option = servers->options; option->keyword; option++)
-	{
-		if (option->val && !contains(per_server, option->keyword) &&
-			!contains(secret, option->keyword))
-			append_option(string, option->keyword, option->val);
-	}
-	result = pg_strdup(string->data);
-	destroyPQExpBuffer(string);
-	return result;
+		connstr_append(&string, "host", server->host, CONNSTR_QUOTE_IF_NEEDED);
+
+	/* An empty hostaddr overrides the environment's or the service file's. */
+	if (server->hostaddr || servers->hostaddr_elsewhere)
+		connstr_append(&string, "hostaddr", server->hostaddr ? server->hostaddr : "", CONNSTR_QUOTE_IF_NEEDED);
+	connstr_append(&string, "port", server->port, CONNSTR_QUOTE_IF_NEEDED);
+	connstr_append_selected(&string, servers->options, left_out, false, CONNSTR_QUOTE_IF_NEEDED);
+	return string.data;
 }

@@ -12,7 +12,7 @@
 #include "bin/client/sql.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
-#include "fe_utils/string_utils.h"
+#include "common/connstr.h"
 
 #define PARAMETERS_MAX	8
 
@@ -104,7 +104,7 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 	for (size_t i = 0; i < lengthof(keywords); i++)
 	{
 		if (values[i] && values[i][0] != '\0')
-			conninfo = ctl_conninfo_add(conninfo, keywords[i], values[i]);
+			conninfo = connstr_add(conninfo, keywords[i], values[i]);
 	}
 	connection = ctl_sql_open(conninfo);
 	if (PQstatus(connection) != CONNECTION_OK)
@@ -114,51 +114,6 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 		return NULL;
 	}
 	return connection;
-}
-
-/* The message of libpq might quote a password. */
-static PQconninfoOption *
-parse_conninfo(const char *conninfo)
-{
-	PQconninfoOption *options = PQconninfoParse(conninfo, NULL);
-
-	if (!options)
-		pg_fatal("primary_conninfo is not a valid connection string");
-	return options;
-}
-
-char *
-ctl_conninfo_select(const char *conninfo, const char *const *keywords, bool are_listed)
-{
-	char	   *selected = "";
-
-	for (const PQconninfoOption *option = parse_conninfo(conninfo); option->keyword; option++)
-	{
-		if (option->val && ctl_is_listed(option->keyword, keywords) == are_listed)
-			selected = ctl_conninfo_add(selected, option->keyword, option->val);
-	}
-	return selected;
-}
-
-char *
-ctl_conninfo_get(const char *conninfo, const char *keyword)
-{
-	for (const PQconninfoOption *option = parse_conninfo(conninfo); option->keyword; option++)
-	{
-		if (option->val && strcmp(option->keyword, keyword) == 0)
-			return option->val;
-	}
-	return "";
-}
-
-char *
-ctl_conninfo_add(const char *conninfo, const char *keyword, const char *value)
-{
-	PQExpBuffer text = createPQExpBuffer();
-
-	appendPQExpBuffer(text, "%s%s%s=", conninfo, conninfo[0] != '\0' ? " " : "", keyword);
-	appendConnStrVal(text, value);
-	return text->data;
 }
 
 static PGresult *

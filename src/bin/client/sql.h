@@ -27,15 +27,6 @@ extern PGconn *ctl_sql_connect(const char *host, int port, const char *database,
 /* Why the last of these calls has failed. */
 extern LoginFailure ctl_sql_login_failure(void);
 
-/* The parameters of a connection string that are in the list (see ctl_is_listed()), or the others. */
-extern char *ctl_conninfo_select(const char *conninfo, const char *const *keywords, bool are_listed);
-
-/* Empty if it has no such parameter. */
-extern char *ctl_conninfo_get(const char *conninfo, const char *keyword);
-
-/* The last value of a parameter counts, so this also replaces one. */
-extern char *ctl_conninfo_add(const char *conninfo, const char *keyword, const char *value);
-
 /*
  * The extension's objects need no schema (client/extension.h).  The parameters are strings, and
  * end with NULL.  Any error ends the program.

@@ -17,6 +17,7 @@
 
 #include <sys/stat.h>
 
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/run/run.h"

@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/process/child.h"
@@ -133,7 +134,7 @@ plan_parameters(Run *run, CtlSetup *setup, const char *tls, const char *awaited)
 	ctl_editor_save(editor);
 	setup->file->tls = tls;
 	ctl_setup_plan_secrets(setup);
-	run->options.tls = ctl_conninfo_add(run->options.tls, "sslmode", sslmode_of(tls));
+	run->options.tls = connstr_add(run->options.tls, "sslmode", sslmode_of(tls));
 }
 
 /* The parameters for the time until all nodes have "wanted"; NULL if those can be used at once. */
@@ -150,7 +151,7 @@ choose_interim(const char *former, const char *wanted)
 	/* With an authority, libpq verifies certificates in any mode. */
 	if (ctl_conninfo_get(former, "sslrootcert")[0] == '\0')
 		wanted = ctl_conninfo_select(wanted, authority, false);
-	return ctl_tls_override(wanted, ctl_conninfo_add("", "sslmode", sslmode_of(former)));
+	return ctl_tls_override(wanted, connstr_add("", "sslmode", sslmode_of(former)));
 }
 
 void

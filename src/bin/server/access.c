@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/lib/address.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/steps.h"
 #include "bin/server/access.h"
 #include "bin/server/plan.h"

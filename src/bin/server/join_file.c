@@ -14,6 +14,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/server/join_file.h"
+#include "common/connstr.h"
 #include "common/hashfn.h"
 #include "common/hmac.h"
 #include "common/secret_format.h"
@@ -100,12 +101,8 @@ take_value(CtlJoinFile *file, const char *key, const char *value)
 		file->password = value;
 	else if (strcmp(key, "tls") == 0)
 	{
-		PQconninfoOption *options = PQconninfoParse(value, NULL);
-		bool		is_valid = options != NULL;
-
-		PQconninfoFree(options);
 		file->tls = value;
-		return is_valid;
+		return connstr_is_valid(value);
 	}
 	else if (strcmp(key, "secret") == 0)
 	{

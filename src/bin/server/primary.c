@@ -20,6 +20,7 @@
 
 #include "bin/lib/address.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/server/primary.h"
@@ -289,7 +290,7 @@ ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
 		"host*", "port", "dbname", "replication", "target_session_attrs", is_member_name ? "application_name" : NULL, NULL
 	};
 
-	return psprintf("%s port=%d %s", ctl_conninfo_add("", "host", primary->host), primary->port, ctl_conninfo_select(own, replaced, false));
+	return psprintf("%s port=%d %s", connstr_add("", "host", primary->host), primary->port, ctl_conninfo_select(own, replaced, false));
 }
 
 static PGconn *

@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/client/sql.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/server/tls.h"
 
@@ -54,7 +55,7 @@ ctl_tls_merge(const char *first, const char *second)
 
 	if (sslmode[0] == '\0' || ctl_tls_demands(merged, sslmode))
 		return merged;
-	return ctl_tls_override(merged, ctl_conninfo_add("", "sslmode", sslmode));
+	return ctl_tls_override(merged, connstr_add("", "sslmode", sslmode));
 }
 
 char *
@@ -70,7 +71,7 @@ ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved)
 
 		/* These name the system's authorities, and a key of an engine. */
 		if (value[0] != '\0' && strcmp(value, "system") != 0 && !strchr(value, ':'))
-			resolved = ctl_conninfo_add(resolved, *keyword, below ? ctl_path(moved, below) : path);
+			resolved = connstr_add(resolved, *keyword, below ? ctl_path(moved, below) : path);
 	}
 	return resolved;
 }

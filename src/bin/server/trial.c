@@ -23,6 +23,7 @@
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
+#include "common/connstr.h"
 #include "common/file_perm.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
@@ -420,7 +421,7 @@ ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
 	const char *log_file = scratch_file("log");
 	int			port = free_port();
 	const char *target = psprintf("hostaddr=127.0.0.1 port=%d connect_timeout=30 gssencmode=disable", port);
-	const char *conninfo = ctl_conninfo_add(psprintf("%s %s", tls, target), "host", host);
+	const char *conninfo = connstr_add(psprintf("%s %s", tls, target), "host", host);
 	pid_t		server = start_empty_server(local, port, log_file);
 	int64		end_us = ctl_clock_now_us() + START_LIMIT_US;
 	const char *error = NULL;

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/server/plan.h"

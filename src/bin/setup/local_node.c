@@ -18,6 +18,7 @@
 
 #include "bin/cluster/members.h"
 #include "bin/lib/address.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/user.h"
 #include "bin/process/child.h"
@@ -107,7 +108,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 			sizeof(node->secret_file));
 	strlcpy(node->host, ctl_local_host(local), sizeof(node->host));
 	strlcpy(node->address, ctl_address_split(file->servers.head->val, &port), sizeof(node->address));
-	if (strlcpy(node->login, ctl_conninfo_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
+	if (strlcpy(node->login, connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
 				sizeof(node->login)) >= sizeof(node->login))
 		pg_fatal("primary_conninfo is too long");
 	if (!node->is_running)
@@ -330,7 +331,7 @@ ctl_local_node_find(Ctl *ctl)
 	 */
 	if (!servers->has_user && ctl_user_chosen_role())
 		routes = make_route(node->host, node,
-							ctl_conninfo_add(database ? database : "", "user", ctl_user_find(node->owner)->pw_name),
+							connstr_add(database ? database : "", "user", ctl_user_find(node->owner)->pw_name),
 							ctl->node_user, routes);
 	if (ctl->node_user != 0)
 		routes = make_route(node->host, node, database, servers->has_user ? ctl->node_user : 0, routes);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bin/client/session.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
@@ -513,11 +514,11 @@ make_conninfo(const CtlNewData *data, const CtlPrimary *primary, const char *tls
 
 		ctl_file_write_bytes(ctl_local_data_file(local, SERVICE), service, strlen(service), S_IRUSR | S_IWUSR);
 		ctl_program_set_variable("PGSERVICEFILE", ctl_local_data_file(local, SERVICE));
-		conninfo = ctl_conninfo_add(conninfo, "service", "clone");
+		conninfo = connstr_add(conninfo, "service", "clone");
 	}
-	conninfo = ctl_conninfo_add(ctl_conninfo_add(conninfo, "host", primary->host), "passfile", ctl_local_node_file(local, NODE_PASSWORD_FILE));
-	conninfo = ctl_conninfo_add(conninfo, "options", PQserverVersion(primary->connection) < CTL_TRANSACTION_TIMEOUT_VERSION ?
-								CTL_SESSION_OPTIONS : CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
+	conninfo = connstr_add(connstr_add(conninfo, "host", primary->host), "passfile", ctl_local_node_file(local, NODE_PASSWORD_FILE));
+	conninfo = connstr_add(conninfo, "options", PQserverVersion(primary->connection) < CTL_TRANSACTION_TIMEOUT_VERSION ?
+						   CTL_SESSION_OPTIONS : CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
 	return data->former ? ctl_tls_resolve(conninfo, local->data_directory, ctl_former_data_path(data->former)) : conninfo;
 }
 

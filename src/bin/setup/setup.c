@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "bin/lib/address.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/server/access.h"
@@ -283,7 +284,7 @@ make_conninfo(const CtlSetup *setup, const char *former)
 	 * Without the empty password, a PGPASSWORD of whoever starts the server
 	 * would be used.
 	 */
-	const char *login = ctl_conninfo_add("user=" NODE_ROLE " password=''", "passfile", ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
+	const char *login = connstr_add("user=" NODE_ROLE " password=''", "passfile", ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
 
 	if (given && strcmp(ctl_conninfo_select(psprintf("%s %s", login, ctl_conninfo_select(given, replaced, true)), replaced, true), login) != 0)
 		ctl_fail("The nodes log in at the leader as role \"" NODE_ROLE "\".", NULL, "option --set cannot give primary_conninfo a server or a login");

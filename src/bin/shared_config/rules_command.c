@@ -12,6 +12,7 @@
 
 #include "bin/client/sql.h"
 #include "bin/cluster/print.h"
+#include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/output/json.h"
 #include "bin/server/join_file.h"

@@ -24,6 +24,7 @@
 #include "bin/lib/program.h"
 #include "bin/switchover/pgbouncer.h"
 #include "common/atomic_file.h"
+#include "common/connstr.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
@@ -315,20 +316,9 @@ error_has(const CtlPooler *pooler, const char *text)
 }
 
 static const char *
-option_of(const CtlPooler *pooler, const char *keyword)
-{
-	for (const PQconninfoOption *option = pooler->options; option->keyword; option++)
-	{
-		if (strcmp(option->keyword, keyword) == 0 && option->val && option->val[0])
-			return option->val;
-	}
-	return NULL;
-}
-
-static const char *
 port_of(const CtlPooler *pooler)
 {
-	return option_of(pooler, "port") ? option_of(pooler, "port") : DEFAULT_PORT;
+	return connstr_option(pooler->options, "port") ? connstr_option(pooler->options, "port") : DEFAULT_PORT;
 }
 
 const char *
@@ -340,9 +330,9 @@ ctl_pgbouncer_define(CtlPooler *pooler, const char *string)
 	pooler->options = PQconninfoParse(string, NULL);
 	if (!pooler->options)
 		return "It must be a connection string, such as \"host=pool1 port=6432 user=admin\".";
-	if (option_of(pooler, "password") || option_of(pooler, "sslpassword"))
+	if (connstr_option(pooler->options, "password") || connstr_option(pooler->options, "sslpassword"))
 		return "Other users could read a password on the command line; use a password file.";
-	host = option_of(pooler, "host");
+	host = connstr_option(pooler->options, "host");
 	if (!host || strchr(host, ','))
 		return "It must name one host; repeat the option for each PgBouncer.";
 	pooler->name = psprintf("%s:%s", host, port_of(pooler));

@@ -19,6 +19,7 @@
 #include "bin/switchover/pgbouncer.h"
 #include "bin/usage/arguments.h"
 #include "bin/usage/syntax.h"
+#include "common/connstr.h"
 #include "common/logging.h"
 #include "common/node_name.h"
 #include "common/string.h"
@@ -194,14 +195,14 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 			local->wal_directory = make_absolute_path(value);
 			break;
 		case OPTION_SSLMODE:
-			local->tls = ctl_conninfo_add(local->tls, "sslmode", value);
+			local->tls = connstr_add(local->tls, "sslmode", value);
 			return ctl_tls_strictness(value) >= 0 ? NULL : "disable, allow, prefer, require, verify-ca or verify-full";
 		case OPTION_SSLROOTCERT:
-			local->tls = ctl_conninfo_add(local->tls, "sslrootcert", strcmp(value, "system") == 0 ? value : make_absolute_path(value));
+			local->tls = connstr_add(local->tls, "sslrootcert", strcmp(value, "system") == 0 ? value : make_absolute_path(value));
 			break;
 		case OPTION_SSLCERT:
 		case OPTION_SSLKEY:
-			local->tls = ctl_conninfo_add(local->tls, code == OPTION_SSLCERT ? "sslcert" : "sslkey", make_absolute_path(value));
+			local->tls = connstr_add(local->tls, code == OPTION_SSLCERT ? "sslcert" : "sslkey", make_absolute_path(value));
 			break;
 		case OPTION_AUTO_RESTART:
 			local->auto_restart = value;

@@ -19,11 +19,11 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "catalog/pg_authid.h"
+#include "common/connstr.h"
 #include "common/hashfn.h"
 #include "failover/compare/certificates.h"
 #include "failover/compare/compare.h"
 #include "failover/compare/setting_list.h"
-#include "failover/server/conninfo.h"
 #include "failover/server/turn.h"
 #include "guc_values.h"
 #include "libpq/hba.h"
@@ -182,8 +182,8 @@ static void
 examine(int socket, const void *argument)
 {
 	Report		report = {.has_handshake = true};
-	const char *certificate = conninfo_value(PrimaryConnInfo, "sslcert");
-	const char *authority = conninfo_value(PrimaryConnInfo, "sslrootcert");
+	const char *certificate = connstr_value(PrimaryConnInfo, "sslcert");
+	const char *authority = connstr_value(PrimaryConnInfo, "sslrootcert");
 
 	if (request.wants_files)
 	{
@@ -243,8 +243,8 @@ take_report(void)
 		publish(&report);
 	if (request.wants_files || request.wants_handshake)
 		job_back_off(&job, FIRST_RETRY_NS, FILES_INTERVAL_NS);
-	else if (conninfo_value(PrimaryConnInfo, "sslcert") != NULL ||
-			 conninfo_value(PrimaryConnInfo, "sslrootcert") != NULL)
+	else if (connstr_value(PrimaryConnInfo, "sslcert") != NULL ||
+			 connstr_value(PrimaryConnInfo, "sslrootcert") != NULL)
 		job.retry_at_ns = clock_now_ns() + FILES_INTERVAL_NS;
 	else
 		job.retry_at_ns = PG_UINT64_MAX;
@@ -297,7 +297,7 @@ compare_watch(void)
 static const char *
 nodes_role(void)
 {
-	const char *role = conninfo_value(PrimaryConnInfo, "user");
+	const char *role = connstr_value(PrimaryConnInfo, "user");
 	const struct passwd *user;
 
 	/* cppcheck-suppress getpwuidCalled; there is one thread */

@@ -78,7 +78,7 @@ describe(PGresult *result)
 static const char *
 open_stream(const WalSource *source, TimeLineID timeline, XLogRecPtr position)
 {
-	const ConninfoItem items[] = {{"hostaddr", source->probe.address}, {"application_name", source->application_name}, {NULL}};
+	const ConnstrItem items[] = {{"hostaddr", source->probe.address}, {"application_name", source->application_name}, {NULL}};
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, source->host, source->probe.port, true, NULL);
 	PGresult   *result;
 
@@ -86,7 +86,7 @@ open_stream(const WalSource *source, TimeLineID timeline, XLogRecPtr position)
 	stream.source = source;
 	stream.timeline = timeline;
 	stream.position = position;
-	stream.connection = PQconnectdb(conninfo_change(conninfo, items, NULL));
+	stream.connection = PQconnectdb(connstr_change(conninfo, items, NULL));
 	if (PQstatus(stream.connection) != CONNECTION_OK)
 		return pchomp(PQerrorMessage(stream.connection));
 	result = PQexec(stream.connection,

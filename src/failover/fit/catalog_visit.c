@@ -274,7 +274,7 @@ connect_to_database(void)
 {
 	static const char *const entrances[VISIT_ENTRANCES] = {"postgres", "template1", "template0"};
 
-	for (const ConninfoItem *setting = conninfo_session_settings; setting->keyword != NULL; setting++)
+	for (const ConnstrItem *setting = conninfo_session_settings; setting->keyword != NULL; setting++)
 		SetConfigOption(setting->keyword, setting->value, PGC_USERSET, PGC_S_OVERRIDE);
 	SetConfigOption("lock_timeout", LOCK_WAIT, PGC_USERSET, PGC_S_OVERRIDE);
 	SetConfigOption("log_min_messages", "error", PGC_SUSET, PGC_S_OVERRIDE);

@@ -147,11 +147,11 @@ void
 peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
 {
 	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
-	const ConninfoItem items[] = {{"hostaddr", probe->address}, {"application_name", "pg_leader check"}, {NULL}};
+	const ConnstrItem items[] = {{"hostaddr", probe->address}, {"application_name", "pg_leader check"}, {NULL}};
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(probe->node_id)->host,
 											   probe->port, false, NULL);
 	Client		client = {
-		.connection = PQconnectStart(conninfo_change(conninfo, items, NULL)),
+		.connection = PQconnectStart(connstr_change(conninfo, items, NULL)),
 		.deadline_ns = deadline_ns,
 		.timeout_error = TIMEOUT_ERROR
 	};

@@ -20,9 +20,9 @@
 #include <unistd.h>
 
 #include "access/xlogrecovery.h"
+#include "common/connstr.h"
 #include "common/hba_sharing.h"
 #include "common/server_files.h"
-#include "failover/server/conninfo.h"
 #include "failover/shared_config/config_rules.h"
 #include "guc_values.h"
 #include "lib/stringinfo.h"
@@ -42,7 +42,7 @@
 static const char *
 role_of_nodes(void)
 {
-	const char *role = conninfo_value(PrimaryConnInfo, "user");
+	const char *role = connstr_value(PrimaryConnInfo, "user");
 
 	return role != NULL ? role : "";
 }

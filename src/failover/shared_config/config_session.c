@@ -115,8 +115,8 @@ try_session_as(const SessionPlan *plan, bool is_walsender, bool *has_started)
 {
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(guc_node_id)->host, PostPortNumber,
 											   false, NULL);
-	const char *options = conninfo_value(conninfo, "options");
-	const ConninfoItem items[] = {
+	const char *options = connstr_value(conninfo, "options");
+	const ConnstrItem items[] = {
 		{"application_name", "pg_leader config"},
 		{"options", psprintf("%s --default_transaction_read_only=off%s", options != NULL ? options : "",
 							 plan->options)},
@@ -125,7 +125,7 @@ try_session_as(const SessionPlan *plan, bool is_walsender, bool *has_started)
 	};
 	Client	   *client = palloc0(sizeof(Client));
 
-	client->connection = PQconnectStart(conninfo_change(conninfo, items, NULL));
+	client->connection = PQconnectStart(connstr_change(conninfo, items, NULL));
 	client->deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS;
 	client->timeout_error = "the server did not answer in time";
 	PG_TRY();

@@ -184,9 +184,9 @@ static StartLogins start_logins;
 static Client
 begin_client(const char *conninfo)
 {
-	const ConninfoItem items[] = {{"application_name", APPLICATION_NAME}, {"client_encoding", "UTF8"}, {NULL}};
+	const ConnstrItem items[] = {{"application_name", APPLICATION_NAME}, {"client_encoding", "UTF8"}, {NULL}};
 	Client		client = {
-		.connection = PQconnectStart(conninfo_change(conninfo, items, NULL)),
+		.connection = PQconnectStart(connstr_change(conninfo, items, NULL)),
 		.deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS,
 		.timeout_error = "the server did not answer in time"
 	};
@@ -304,12 +304,12 @@ begin_as_administrator(const char *role)
 	List	   *sockets = NIL;
 	bool		has_socket = SplitDirectoriesString(pstrdup(GetConfigOption("unix_socket_directories", false, false)), ',', &sockets) &&
 	sockets != NIL;
-	const ConninfoItem items[] = {
+	const ConnstrItem items[] = {
 		{"host", has_socket ? linitial(sockets) : "localhost"}, {"port", psprintf("%d", PostPortNumber)},
 		{"dbname", "postgres"}, {"user", role}, {NULL}
 	};
 
-	return begin_client(conninfo_change("", items, NULL));
+	return begin_client(connstr_change("", items, NULL));
 }
 
 static Admission

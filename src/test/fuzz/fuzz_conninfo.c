@@ -10,11 +10,11 @@
  */
 #include "postgres.h"
 
-#include "failover/server/conninfo.h"
+#include "common/connstr.h"
 #include "fuzz.h"
 #include "libpq-fe.h"
 
-static const ConninfoItem items[] = {
+static const ConnstrItem items[] = {
 	{"host", "leader's\\host"},
 	{"hostaddr", NULL},
 	{"connect_timeout", "10",.is_default = true},
@@ -59,7 +59,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	FuzzInput	input = {data, size};
 	char	   *conninfo = fuzz_text(&input);
 	char	   *password;
-	char	   *changed = conninfo_change(conninfo, items, &password);
+	char	   *changed = connstr_change(conninfo, items, &password);
 	PQconninfoOption *said = PQconninfoParse(conninfo, NULL);
 
 	if (said == NULL)
