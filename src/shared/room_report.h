@@ -10,6 +10,7 @@
 #ifndef PG_LEADER_ROOM_REPORT_H
 #define PG_LEADER_ROOM_REPORT_H
 
+#include "internals/ids_left.h"
 #include "raft/raft.h"
 
 /* Of more volumes, those with the least room are reported. */
@@ -58,14 +59,6 @@ typedef struct VolumeList
 	int			count;
 	Volume		items[ROOM_MAX_VOLUMES];
 } VolumeList;
-
-/* How many more IDs PostgreSQL will assign. */
-typedef struct IdsLeft
-{
-	bool		is_known;		/* only on a primary */
-	uint32		transactions;
-	uint32		multixacts;
-} IdsLeft;
 
 typedef struct RoomReport
 {

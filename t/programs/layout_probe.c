@@ -7,7 +7,7 @@
  *
  *-------------------------------------------------------------------------
  */
-#include "shared/server_layout.c"
+#include "internals/server_layout.c"
 
 #include "fmgr.h"
 

@@ -17,7 +17,7 @@
  * ready for a failover (report/availability.c), and no switchover goes to it.  Whether a primary
  * gives way is decided along with its other faults (pipeline/health_watch.c).
  *
- * On a primary, the ticker also reads how many IDs are left (ids_left.c).  While these or the space
+ * On a primary, the ticker also reads how many IDs are left (ids_left.h).  While these or the space
  * for tables are used up, PostgreSQL refuses writes although pg_leader lets them pass, and
  * "takes_writes" and the history say so.  The server remains the primary for all who look for
  * that, such as a load balancer, because the repair has to be made there.
@@ -28,11 +28,11 @@
  */
 #include "postgres.h"
 
-#include "failover/room/ids_left.h"
 #include "failover/room/room_rules.h"
 #include "failover/room/room_watch.h"
 #include "failover/room/volumes.h"
 #include "guc_values.h"
+#include "internals/ids_left.h"
 #include "port/clock.h"
 #include "process/child_process.h"
 #include "process/worker.h"

@@ -10,8 +10,8 @@
 #include "access/multixact.h"
 #include "access/transam.h"
 #include "access/xlog.h"
-#include "failover/room/ids_left.h"
 #include "internals/compat.h"
+#include "internals/ids_left.h"
 #include "storage/lwlock.h"
 
 /* PostgreSQL stops this far from the wraparound, and does not export that limit for multixacts. */

@@ -9,10 +9,10 @@
 
 #include "access/xact.h"
 #include "access/xlog_internal.h"
+#include "internals/server_layout.h"
 #include "replication/slot.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
-#include "shared/server_layout.h"
 #include "storage/buf_internals.h"
 #include "storage/ipc.h"
 #include "storage/proc.h"

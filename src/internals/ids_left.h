@@ -11,7 +11,13 @@
 #ifndef PG_LEADER_IDS_LEFT_H
 #define PG_LEADER_IDS_LEFT_H
 
-#include "shared/room_report.h"
+/* How many more IDs PostgreSQL will assign. */
+typedef struct IdsLeft
+{
+	bool		is_known;		/* only on a primary */
+	uint32		transactions;
+	uint32		multixacts;
+} IdsLeft;
 
 /*
  * Any process with shared memory.  It never waits, as PostgreSQL holds these counters' locks
