@@ -498,6 +498,7 @@ static void
 wait_for_something(uint64 now_ns)
 {
 	int			events = WL_LATCH_SET | WL_POSTMASTER_DEATH;
+	int			happened;
 	pgsocket	socket = addresses_socket();
 	long		timeout_ms = worker_timeout_ms(now_ns, next_deadline(now_ns));
 
@@ -510,14 +511,17 @@ wait_for_something(uint64 now_ns)
 		files_ms = Min(Min(files_ms, signal_ms), names_ms);
 		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);
 	}
-	if (socket != PGINVALID_SOCKET)
-		events |= WL_SOCKET_READABLE;
 	if (timeout_ms >= 0)
 		events |= WL_TIMEOUT;
 
+	/* WaitLatch() is cheaper, as it keeps its set of events between calls. */
+	if (socket == PGINVALID_SOCKET)
+		happened = WaitLatch(MyLatch, events, timeout_ms, PG_WAIT_EXTENSION);
+	else
+		happened = WaitLatchOrSocket(MyLatch, events | WL_SOCKET_READABLE, socket, timeout_ms, PG_WAIT_EXTENSION);
+
 	/* Backends may live on for seconds: they must not believe in the lease. */
-	if (WaitLatchOrSocket(MyLatch, events, socket, timeout_ms,
-						  PG_WAIT_EXTENSION) & WL_POSTMASTER_DEATH)
+	if (happened & WL_POSTMASTER_DEATH)
 		proc_exit(1);
 	ResetLatch(MyLatch);
 }

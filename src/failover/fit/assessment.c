@@ -45,14 +45,9 @@
 /* What is not urgent keeps out of a failover's way. */
 #define SETTLED_NS				(500 * CLOCK_NS_PER_MS)
 
-/* The least intervals: while something is lacking or may have changed, and otherwise. */
+/* The files are checked at the short interval while one is lacking, and otherwise at the long one. */
 #define SHORT_INTERVAL_NS		(10 * CLOCK_NS_PER_S)
 #define CHILD_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
-#define IDLE_INTERVAL_NS		(600 * CLOCK_NS_PER_S)
-
-/* The same for each database.  A visit takes about 10 ms. */
-#define SHORT_PER_DATABASE_NS	(2 * CLOCK_NS_PER_S)
-#define IDLE_PER_DATABASE_NS	(120 * CLOCK_NS_PER_S)
 
 #define CHILD_LIMIT_NS			(30 * CLOCK_NS_PER_S)
 
@@ -126,16 +121,6 @@ watch_files(uint64 now_ns)
  * ----------
  */
 
-static uint64
-round_interval_ns(void)
-{
-	uint64		count = catalogs.progress.database_count;
-
-	if (catalogs.found.count > 0 || catalogs.progress.missed_count > 0 || catalog_round_may_be_stale(&catalogs))
-		return Max(SHORT_INTERVAL_NS, count * SHORT_PER_DATABASE_NS);
-	return Max(IDLE_INTERVAL_NS, count * IDLE_PER_DATABASE_NS);
-}
-
 /* A check replaces a round that nobody waits for.  Others are finished first, or checks could starve each other. */
 static long
 watch_catalogs(const Turn *turn)
@@ -151,7 +136,7 @@ watch_catalogs(const Turn *turn)
 
 	if (RecoveryInProgress() && !HotStandbyActive())
 		return TURN_WATCH_MS;
-	is_due = reloaded_ns > progress->began_ns || turn->now_ns - ended_ns >= round_interval_ns();
+	is_due = reloaded_ns > progress->began_ns || turn->now_ns - ended_ns >= catalog_round_interval_ns(&catalogs);
 	if (is_under_way ? is_asked && !is_awaited : is_asked || progress->began_ns == 0 || (is_calm && is_due))
 	{
 		catalog_round_begin(&catalogs, is_asked || catalogs.found.count + former_round.count > 0, turn->now_ns);

@@ -22,6 +22,16 @@
 /* A visit takes milliseconds, unless a session has locked a catalog. */
 #define VISIT_LIMIT_NS	(10 * CLOCK_NS_PER_S)
 
+/*
+ * The interval between two rounds is so long for each database, but at least that of five databases.  A visit
+ * takes about 10 ms.  The first value holds while something is lacking or unknown, the second while transactions
+ * write, and the third otherwise.
+ */
+#define LACKING_PER_DATABASE_NS	(2 * CLOCK_NS_PER_S)
+#define WRITING_PER_DATABASE_NS	(12 * CLOCK_NS_PER_S)
+#define IDLE_PER_DATABASE_NS	(120 * CLOCK_NS_PER_S)
+#define LEAST_DATABASES			5
+
 static bool
 is_listing(const CatalogRound *round)
 {
@@ -35,13 +45,25 @@ wal_position(void)
 }
 
 /*
+ * Returns whether a transaction may have changed a catalog since the round read it.
+ *
  * A catalog changes only by a transaction that has an ID and writes WAL.  WAL alone says too little: a visit
  * can write some itself, by setting hint bits, and each round would then cause the next.
  */
-bool
-catalog_round_may_be_stale(const CatalogRound *round)
+static bool
+may_be_stale(const CatalogRound *round)
 {
 	return wal_position() != round->wal_at_begin && ReadNextTransactionId() != round->oldest_unseen;
+}
+
+uint64
+catalog_round_interval_ns(const CatalogRound *round)
+{
+	uint64		count = Max(round->progress.database_count, LEAST_DATABASES);
+
+	if (round->found.count > 0 || round->progress.missed_count > 0)
+		return count * LACKING_PER_DATABASE_NS;
+	return count * (may_be_stale(round) ? WRITING_PER_DATABASE_NS : IDLE_PER_DATABASE_NS);
 }
 
 void

@@ -37,8 +37,8 @@ typedef struct CatalogRound
 /* Also gives up a round that is not complete. */
 extern void catalog_round_begin(CatalogRound *round, bool has_templates, uint64 now_ns);
 
-/* May a transaction have changed a catalog since the round read it? */
-extern bool catalog_round_may_be_stale(const CatalogRound *round);
+/* Returns how long after the end of this round the next one is due. */
+extern uint64 catalog_round_interval_ns(const CatalogRound *round);
 
 /* Takes the result of a visit that has ended, and starts the next.  The end of a visit sets the latch. */
 extern void catalog_round_advance(CatalogRound *round, uint64 now_ns);

@@ -27,7 +27,9 @@
 
 /* A server that has just started or been promoted has more urgent work. */
 #define FIRST_DELAY_NS		(5 * CLOCK_NS_PER_S)
-#define INTERVAL_NS			(30 * CLOCK_NS_PER_S)
+
+/* A check starts three programs, which is a tenth of all that an idle server does. */
+#define INTERVAL_NS			(60 * CLOCK_NS_PER_S)
 
 /* Asking for privileges takes a connection, which the server may log. */
 #define PRIVILEGES_INTERVAL_NS	(600 * CLOCK_NS_PER_S)
