@@ -130,7 +130,7 @@ typedef struct Lifecycle
 								 * 0: it never was */
 
 	/* Set by the postmaster, and then by the failover worker. */
-	int			origin;			/* an Origin of failover/data/origin.h */
+	int			origin;			/* an Origin of failover/data/origin_rules.h */
 	bool		is_copy;		/* so the ticker has to mark the data */
 	RaftPosition cloned_at;		/* these two: see raft_mark_of_replaced() */
 	RaftPosition confirmed_before;

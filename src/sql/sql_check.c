@@ -13,9 +13,10 @@
 
 #include "common/finding.h"
 #include "executor/spi.h"
-#include "failover/files/rejoin_checks.h"
+#include "failover/files/file_obstacles.h"
 #include "failover/guard/start_guard.h"
 #include "failover/peer/peer_probe.h"
+#include "failover/server/note_text.h"
 #include "failover/slots/slot_table.h"
 #include "guc_values.h"
 #include "internals/compat.h"
@@ -233,10 +234,10 @@ check_files(Findings *findings)
 {
 	char	   *problem;
 
-	if ((problem = rejoin_checks_clone_source()) != NULL)
+	if ((problem = file_obstacles_clone_source()) != NULL)
 		findings_add(findings, FINDING_REWIND_FILE, FINDING_NO_NODE,
 					 psprintf("no node could be cloned or rewound from this one, as %s", problem));
-	else if ((problem = rejoin_checks_rewind_source()) != NULL)
+	else if ((problem = file_obstacles_rewind_source()) != NULL)
 		findings_add(findings, FINDING_REWIND_FILE, FINDING_NO_NODE,
 					 psprintf("no node could be rewound from this one, as %s", problem));
 }
@@ -359,9 +360,9 @@ put_finding(SqlRow *row, const Finding *finding, bool with_code)
 	sql_row_add_text(row, finding->check);
 	sql_row_add_text(row, severity_names[finding->severity]);
 	sql_row_add_id(row, finding->node_id == guc_node_id ? FINDING_NO_NODE : finding->node_id);
-	rejoin_checks_copy_text(text, finding->text, sizeof(text));
+	note_text_copy(text, finding->text, sizeof(text));
 	sql_row_add_text(row, text);
-	rejoin_checks_copy_text(text, finding->remedy, sizeof(text));
+	note_text_copy(text, finding->remedy, sizeof(text));
 	sql_row_add_text(row, text);
 	if (with_code)
 		sql_row_add_text(row, finding_kinds[finding->code].name);

@@ -39,8 +39,8 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "common/server_files.h"
 #include "failover/data/data_check.h"
+#include "failover/data/data_owner.h"
 #include "failover/data/origin.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/server/walsenders.h"
@@ -50,7 +50,6 @@
 #include "failover/wal/wal_tail.h"
 #include "guc_values.h"
 #include "port/clock.h"
-#include "process/marker_file.h"
 #include "raft/raft.h"
 #include "replication/walreceiver.h"
 #include "shared/members.h"
@@ -61,116 +60,6 @@
 
 /* Where the WAL ended before any had been received. */
 static RaftPosition first_position;
-
-/* ----------
- * Do the data directory and the state directory belong together?
- *
- * They can be on different volumes.  With a stored membership, each gets a note
- * (marker_file.h) whose number is the cluster ID.  The one in the state directory also
- * has the system identifier.  It is written last, and both count only if it names the
- * present cluster: so neither force nor a crash between the two looks like other data.
- *
- * The note in the data directory goes on with the IDs of the clusters that the data has
- * belonged to before, the latest first.  By these "pg_leaderctl join" knows a former node
- * after a force.
- * ----------
- */
-
-typedef enum DataOwner
-{
-	OWNER_UNDISPUTED,
-	OWNER_OTHER_DATABASE,		/* than this node has had in this cluster */
-	OWNER_OTHER_CLUSTER			/* a member of another one has run on it */
-} DataOwner;
-
-static char *
-state_note_path(void)
-{
-	return psprintf("%s/" STATE_DATABASE_NAME, guc_state_directory);
-}
-
-static char *
-present_database(void)
-{
-	return psprintf(" " UINT64_FORMAT, GetSystemIdentifier());
-}
-
-static bool
-is_stored_member(const RaftView *view)
-{
-	return view->standing == RAFT_MEMBER && view->stamp.version != 0;
-}
-
-static DataOwner
-data_owner_judge(const RaftView *view)
-{
-	Marker		of_state;
-	Marker		of_data;
-
-	if (!is_stored_member(view) || !marker_file_read(state_note_path(), &of_state) ||
-		of_state.number != view->cluster_id)
-		return OWNER_UNDISPUTED;
-
-	/* A backup may be older than the cluster; origin.h deals with copies. */
-	if (marker_file_read(OWNER_FILE, &of_data) && !of_data.is_copy && of_data.number != view->cluster_id)
-		return OWNER_OTHER_CLUSTER;
-	return strcmp(of_state.rest, present_database()) == 0 ? OWNER_UNDISPUTED : OWNER_OTHER_DATABASE;
-}
-
-static void
-renew_note(const char *path, uint64 cluster_id, const char *rest)
-{
-	Marker		marker;
-
-	if (!marker_file_read(path, &marker) || marker.is_copy || marker.number != cluster_id || strcmp(marker.rest, rest) != 0)
-		marker_file_write(path, cluster_id, rest);
-}
-
-static char *
-list_former_clusters(uint64 cluster_id)
-{
-	Marker		marker;
-	char	   *list;
-
-	if (!marker_file_read(OWNER_FILE, &marker) || marker.number == cluster_id)
-		return pstrdup(marker.rest);
-	list = psprintf(" " UINT64_FORMAT "%s", marker.number, marker.rest);
-	while (strlen(list) > MARKER_MAX_LENGTH / 2)
-		*strrchr(list, ' ') = '\0';
-	return list;
-}
-
-/* In each turn once the data is accepted.  A failure is only logged. */
-static void
-data_owner_record(const RaftView *view)
-{
-	static uint64 recorded_id = 0;
-	MemoryContext context = CurrentMemoryContext;
-
-	/* If a write has failed, the view may show a cluster that is not durable. */
-	if (!is_stored_member(view) || view->data_mark.is_set || view->storage_failed || view->cluster_id == recorded_id)
-		return;
-	recorded_id = view->cluster_id;
-
-	/* A full disk must not end the worker, which failovers need. */
-	PG_TRY();
-	{
-		renew_note(OWNER_FILE, view->cluster_id, list_former_clusters(view->cluster_id));
-		renew_note(state_note_path(), view->cluster_id, present_database());
-	}
-	PG_CATCH();
-	{
-		ErrorData  *error;
-
-		MemoryContextSwitchTo(context);
-		error = CopyErrorData();
-		FlushErrorState();
-		ereport(LOG,
-				(errmsg_internal("%s", error->message),
-				 errdetail("At its next start, this node might not notice another data directory in place of its own.")));
-	}
-	PG_END_TRY();
-}
 
 /* ----------
  * Positions
@@ -393,7 +282,7 @@ check_at_start(const PublishedState *published)
 		return DATA_UNCHECKED;
 	if (origin == ORIGIN_UNCLAIMED)
 		verdict = check_unclaimed(published);
-	else if (origin_is_foreign(origin))
+	else if (origin_rules_is_foreign(origin))
 		verdict = check_foreign(published);
 	if (verdict != DATA_SOUND)
 		return verdict;
@@ -416,8 +305,8 @@ check_at_start(const PublishedState *published)
 	if (view->standing >= RAFT_MEMBER)
 		wal_tail_recover(&view->data_mark, was_elected_since(view, first_position.timeline));
 	if (origin == ORIGIN_SHORT)
-		failover_note_set(NOTE_STANDBY, origin_describe(origin));
-	else if (origin_is_foreign(origin))
+		failover_note_set(NOTE_STANDBY, origin_rules_describe(origin));
+	else if (origin_rules_is_foreign(origin))
 		failover_note_set(NOTE_STANDBY, "");
 	origin_accept((TimeLineID) first_position.timeline);
 	LIFECYCLE_SET(is_copy, false);
@@ -501,9 +390,9 @@ static void
 report_foreign(const PublishedState *published)
 {
 	static bool is_logged = false;
-	const char *cause = origin_describe(present_origin());
+	const char *cause = origin_rules_describe(present_origin());
 	const char *remedy = "It is replaced by a base backup of the next leader.";
-	PostedNote	note = rejoin_obstacle(published->raft.leader_term);
+	PostedNote	note = rejoin_plan_obstacle(published->raft.leader_term);
 
 	if (published->raft.standing == RAFT_AMNESIAC && members_count() == 0)
 		remedy = "It is replaced by a base backup if this node joins a cluster.";

@@ -4,7 +4,7 @@
  *		Where on this host a tablespace can be.
  *
  * Runs in the startup process, and in the postmaster during a rejoin;
- * tablespace_replay_watch(), in the failover worker.
+ * tablespace_place_watch(), in the failover worker.
  *
  *-------------------------------------------------------------------------
  */
@@ -191,7 +191,7 @@ describe_stand_ins(void)
 }
 
 void
-tablespace_replay_watch(void)
+tablespace_place_watch(void)
 {
 	static uint64 due_ns = 0;
 

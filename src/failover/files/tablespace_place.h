@@ -46,6 +46,6 @@ extern void tablespace_place_create(const char *links, Oid oid, const char *loca
 extern void tablespace_replay_install(void);
 
 /* Failover worker, in each turn: keep "note" up to date. */
-extern void tablespace_replay_watch(void);
+extern void tablespace_place_watch(void);
 
 #endif							/* PG_LEADER_TABLESPACE_PLACE_H */

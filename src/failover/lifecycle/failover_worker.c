@@ -76,7 +76,7 @@
 #include "failover/shared_config/config_sync.h"
 #include "failover/slots/slot_wal.h"
 #include "failover/slots/slots.h"
-#include "failover/wal/position.h"
+#include "failover/wal/consistency.h"
 #include "guc_values.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -125,7 +125,7 @@ demote_may_rejoin(const Turn *turn)
 	/* The cluster may have been paused while this node was away. */
 	if (!membership_same_contents(&turn->published.peers[turn->leader_id].stamp, &members_current()->membership.stamp))
 		return false;
-	return rejoin_may_begin(term);
+	return rejoin_plan_may_begin(term);
 }
 
 /*
@@ -139,7 +139,7 @@ demote_await_mark(const Turn *turn)
 	if (!turn->life.is_marked)
 		return TURN_WATCH_MS;
 	if (turn->life.cause == ON_MAY_REJOIN && demote_may_rejoin(turn))
-		rejoin_plan(find_need(turn), turn->leader_id, turn->published.raft.leader_term);
+		rejoin_plan_make(find_need(turn), turn->leader_id, turn->published.raft.leader_term);
 	(void) transition_make(SET_OF(ON_MARKED));
 	return 0;
 }
@@ -245,7 +245,7 @@ finish_rejoin(const Turn *turn)
 		(turn->life.state != SERVER_STREAMING || !HotStandbyActive() ||
 		 timeline != turn->published.raft.leader_term))
 		return false;
-	rejoin_report();
+	rejoin_plan_finish();
 	return true;
 }
 
@@ -493,7 +493,7 @@ pg_leader_failover_main(Datum main_arg)
 			wait_ms = sooner(wait_ms, compare_watch());
 			wait_ms = sooner(wait_ms, config_sync_watch(turn));
 			wait_ms = sooner(wait_ms, assessment_watch(turn));
-			tablespace_replay_watch();
+			tablespace_place_watch();
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				rejoin_watch();
 			if (turn->life.state == SERVER_PRIMARY)

@@ -28,6 +28,7 @@
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slots.h"
 #include "failover/wal/position.h"
+#include "failover/wal/spare_segment.h"
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_tail.h"

@@ -24,14 +24,15 @@
 #include "failover/consumers/consumer_gate.h"
 #include "failover/data/origin.h"
 #include "failover/fetch/archive_fetch.h"
+#include "failover/files/file_obstacles.h"
 #include "failover/files/leftovers.h"
-#include "failover/files/rejoin_checks.h"
 #include "failover/guard/standby_limits.h"
 #include "failover/guard/standby_signal.h"
 #include "failover/guard/start_guard.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/startup.h"
+#include "failover/rejoin/reinit_request.h"
 #include "failover/rejoin/rejoin.h"
 #include "failover/server/dismissal.h"
 #include "failover/server/restart.h"
@@ -185,10 +186,10 @@ prepare_start(void)
 		config_start_before_restart();
 		await_valid_configuration();
 	}
-	rejoin_plan_take_request();
+	reinit_request_take();
 	if (rejoin_carry_out(member_reader()))
 	{
-		rejoin_plan_answer_request();
+		reinit_request_answer();
 		await_valid_configuration();
 		restart_server();
 	}
@@ -227,7 +228,7 @@ startup_install(MemberReader read_members)
 	archive_install();
 	promote_install();
 	write_gate_install();
-	rejoin_checks_install();
+	file_obstacles_install();
 	slots_install();
 	prepared_replay_install();
 	previous_shmem_request_hook = shmem_request_hook;

@@ -13,7 +13,7 @@
 
 #include "access/xlogrecovery.h"
 #include "common/ip.h"
-#include "failover/files/rejoin_checks.h"
+#include "failover/files/file_obstacles.h"
 #include "failover/peer/member_name.h"
 #include "failover/peer/peer_probe.h"
 #include "failover/server/conninfo.h"

@@ -14,17 +14,18 @@
 #include "datatype/timestamp.h"
 #include "failover/archive/archive_held.h"
 #include "failover/fetch/archive_restore.h"
-#include "failover/files/rejoin_checks.h"
 #include "failover/rejoin/rejoin.h"
 #include "failover/rejoin/rejoin_counts.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
+#include "failover/rejoin/rejoin_save.h"
 #include "failover/rejoin/rejoin_tools.h"
+#include "failover/server/note_text.h"
 #include "failover/server/restart.h"
 #include "failover/server/transition.h"
 #include "failover/wal/progress.h"
-#include "failover/wal/rejoin_wal.h"
 #include "failover/wal/timelines.h"
+#include "failover/wal/wal_scan.h"
 #include "guc_values.h"
 #include "port/clock.h"
 #include "postmaster/postmaster.h"
@@ -77,7 +78,7 @@ static bool
 has_failed(RejoinPlan *plan, const char *error)
 {
 	if (error != NULL)
-		rejoin_checks_copy_text(plan->failure, error, sizeof(plan->failure));
+		note_text_copy(plan->failure, error, sizeof(plan->failure));
 	return error != NULL;
 }
 
@@ -252,7 +253,7 @@ may_replace(RejoinPlan *plan, const WalHistory *history, bool is_final)
 	}
 	if (!is_final)
 		return true;
-	if (!rejoin_loss_save(&loss, plan->since_s))
+	if (!rejoin_save_wal(&loss, plan->since_s))
 	{
 		plan->obstacle = OBSTACLE_NOT_SAVED;
 		return false;
@@ -318,7 +319,7 @@ static RejoinStep
 finish_rewind(RejoinPlan *plan, const RejoinSource *source)
 {
 	if (archive_restore_is_configured() ||
-		rejoin_wal_scan(&source->history, plan->fork, plan->fork + 1).end > plan->fork)
+		wal_scan_records(&source->history, plan->fork, plan->fork + 1).end > plan->fork)
 		return STEP_RETURN_FORMER;
 	(void) is_rewind_ruled_out(plan, "the source has removed the WAL that follows the fork");
 	return STEP_COPY;

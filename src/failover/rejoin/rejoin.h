@@ -16,9 +16,9 @@
  *	  pg_leader has written it (data/data_check.c).
  *
  * 2. Rewind, clone, or nothing yet: the failover worker, in rejoin_plan.c.
- *	  rejoin_may_begin() says whether a rejoin may begin, and rejoin_plan() chooses: a
+ *	  rejoin_plan_may_begin() says whether a rejoin may begin, and rejoin_plan_make() chooses: a
  *	  rewind for diverged data, unless an earlier rewind has left it inconsistent, and a
- *	  clone for all else.  "pg_leaderctl reinit" also plans one, in that file.
+ *	  clone for all else.  "pg_leaderctl reinit" also plans one (reinit_request.h).
  *
  * 3. Whether the rewind really takes place: the postmaster, in prepare_rewind() of
  *	  rejoin.c.  It goes on to pg_rewind, falls back to a clone if the files or the source
@@ -41,7 +41,7 @@
  *
  * Nothing changes before may_replace() in rejoin.c knows that the source has all commits
  * which this node knows to be acknowledged, and has saved the WAL that the source lacks
- * (rejoin_loss.h, which reads it by rejoin_wal.h).  Otherwise the server starts with its
+ * (rejoin_loss.h, rejoin_save.h).  Otherwise the server starts with its
  * old data, and "note" says why.
  *
  * Why the vote is safe
@@ -55,7 +55,7 @@
  *
  * A child of each failover worker looks ahead for what would make a rejoin fail, and warns
  * of it (rejoin_watch.h).  A backend of the source refuses a pg_rewind that would hang on
- * one of its files (rejoin_checks.h).
+ * one of its files (file_obstacles.h).
  *
  *-------------------------------------------------------------------------
  */

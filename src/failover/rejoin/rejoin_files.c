@@ -19,7 +19,7 @@
 #include "common/file_utils.h"
 #include "common/relpath.h"
 #include "failover/archive/archive_held.h"
-#include "failover/files/rejoin_checks.h"
+#include "failover/files/file_obstacles.h"
 #include "failover/files/tablespace_place.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/wal/timelines.h"
@@ -441,7 +441,7 @@ check_place(const char *place, bool (*belongs) (const char *name))
 		if (!belongs(lfirst(cell)))
 			return psprintf("\"%s/%s\" is not part of the database", place, (char *) lfirst(cell));
 	}
-	return rejoin_checks_rewind_target(place);
+	return file_obstacles_rewind_target(place);
 }
 
 char *
@@ -460,9 +460,9 @@ rejoin_files_check_rewind(void)
 		if (link_target(database[i]) != NULL)
 			problem = psprintf("\"%s\" is a symbolic link", database[i]);
 		else if (is_directory(database[i]))
-			problem = rejoin_checks_rewind_target(database[i]);
+			problem = file_obstacles_rewind_target(database[i]);
 	}
-	return problem != NULL ? problem : rejoin_checks_rewind_target("global");
+	return problem != NULL ? problem : file_obstacles_rewind_target("global");
 }
 
 /* ----------

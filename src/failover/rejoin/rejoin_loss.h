@@ -1,14 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_loss.h
- *		What this server would lose if it took another server's data, and a copy of it.
+ *		What this server would lose if it took another server's data.
  *
  * The election rules give every leader all acknowledged commits, if their assumptions
  * hold.  This check does not rely on them: it compares the other server's history with
  * the position that this node knows a quorum to have had (progress.h).
- *
- * The WAL that a rejoin discards gets a directory in REJOIN_SAVED, which is complete or
- * absent.  The oldest ones are removed to keep all within pg_leader.max_saved_wal_size.
  *
  * Postmaster only, before recovery.
  *
@@ -18,8 +15,6 @@
 #define PG_LEADER_REJOIN_LOSS_H
 
 #include "failover/wal/wal_history.h"
-
-#define REJOIN_SAVED		"pg_leader.saved"
 
 typedef struct RejoinLoss
 {
@@ -42,11 +37,5 @@ typedef struct RejoinLoss
 /* "is_foreign": see REJOIN_FOREIGN. */
 extern void rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign,
 							   const WalHistory *other, RejoinLoss *loss);
-
-/*
- * Save it durably, and log what it holds.  A second call for the same time and fork
- * copies nothing.  False: it holds commits, and could not be written.
- */
-extern bool rejoin_loss_save(const RejoinLoss *loss, int64 planned_at_s);
 
 #endif							/* PG_LEADER_REJOIN_LOSS_H */

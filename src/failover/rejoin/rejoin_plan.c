@@ -10,7 +10,6 @@
 #include "postgres.h"
 
 #include <time.h>
-#include <unistd.h>
 
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
@@ -159,7 +158,7 @@ is_paused(void)
 }
 
 PostedNote
-rejoin_obstacle(uint64 leader_term)
+rejoin_plan_obstacle(uint64 leader_term)
 {
 	RejoinPlan	plan;
 	PostedNote	note = {FINDING_NOT_FOLLOWING};
@@ -207,7 +206,7 @@ has_paused(const RejoinPlan *plan)
 }
 
 bool
-rejoin_may_begin(uint64 leader_term)
+rejoin_plan_may_begin(uint64 leader_term)
 {
 	RejoinPlan	plan;
 
@@ -236,7 +235,7 @@ is_rewind_unfinished(const RejoinPlan *plan)
 }
 
 void
-rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
+rejoin_plan_make(RejoinNeed need, int32 leader_id, uint64 leader_term)
 {
 	PublishedState *published = palloc(sizeof(*published));
 	RejoinPlan	former;
@@ -277,7 +276,7 @@ rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term)
 }
 
 void
-rejoin_report(void)
+rejoin_plan_finish(void)
 {
 	static bool is_reported = false;
 	RejoinPlan	plan;
@@ -295,92 +294,4 @@ rejoin_report(void)
 			 errdetail("%s took " INT64_FORMAT " s.",
 					   plan.is_lost ? "Rewinding its data" : "Replacing its data by a base backup",
 					   (int64) time(NULL) - plan.since_s)));
-}
-
-/* ----------
- * A clone on an operator's request
- * ----------
- */
-
-/* False if there is none.  A wrong number only makes the search for a source fail. */
-static bool
-read_request(RejoinPlan *plan)
-{
-	FILE	   *file = AllocateFile(REINIT_REQUEST_FILE, "r");
-	char		line[64];
-	char	   *rest;
-
-	if (file == NULL)
-		return false;
-	if (fgets(line, sizeof(line), file) == NULL)
-		line[0] = '\0';
-	FreeFile(file);
-	rest = line;
-	plan->leader_id = (int32) (strtoul(rest, &rest, 10) % RAFT_MAX_NODES);
-	plan->leader_term = strtou64(rest, &rest, 10);
-	plan->ports[plan->leader_id] = (uint16) strtoul(rest, &rest, 10);
-	return true;
-}
-
-void
-rejoin_plan_take_request(void)
-{
-	RejoinPlan	plan = {.step = STEP_COPY,.round = 1,.since_s = (int64) time(NULL)};
-	RejoinPlan	former;
-
-	if (!read_request(&plan))
-		return;
-	if (rejoin_plan_read(&former))
-	{
-		if (former.step != STEP_DONE && former.step != STEP_FAILED)
-			return;
-
-		/*
-		 * Rewound data may not be consistent yet, so there is no way back to
-		 * it.
-		 */
-		plan.is_lost = former.step == STEP_DONE && former.is_lost;
-		plan.is_foreign = former.step == STEP_FAILED && former.is_foreign;
-		plan.bound = former.bound;
-	}
-	ereport(LOG,
-			(errmsg("node %d was asked to clone the primary", guc_node_id)));
-	rejoin_plan_write(&plan);
-}
-
-static const char *
-describe_failure(const RejoinPlan *plan)
-{
-	if (plan->obstacle == OBSTACLE_ACKNOWLEDGED)
-		return psprintf("The primary lacks %s of this node.  To accept the loss, set pg_leader.allow_discard = '%s'.",
-						rejoin_plan_describe_commits(plan), rejoin_plan_name_fork(plan));
-	if (plan->obstacle == OBSTACLE_NOT_SAVED)
-		return "The WAL that the clone would discard could not be saved.";
-	return plan->failure[0] != '\0' ? plan->failure : "No primary has answered.";
-}
-
-static void
-write_failure(const RejoinPlan *plan)
-{
-	FILE	   *file = AllocateFile(REINIT_FAILURE_FILE, "w");
-
-	if (file == NULL ||
-		fputs(describe_failure(plan), file) < 0 ||
-		FreeFile(file) != 0)
-		ereport(LOG,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", REINIT_FAILURE_FILE)));
-}
-
-/* After a rewind that was under way, the request stays for the next start. */
-void
-rejoin_plan_answer_request(void)
-{
-	RejoinPlan	plan;
-
-	if (access(REINIT_REQUEST_FILE, F_OK) != 0 || !rejoin_plan_read(&plan) || plan.is_lost)
-		return;
-	if (plan.step == STEP_FAILED)
-		write_failure(&plan);
-	(void) durable_unlink(REINIT_REQUEST_FILE, FATAL);
 }

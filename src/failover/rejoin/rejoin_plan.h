@@ -75,19 +75,19 @@ typedef struct RejoinPlan
  * paused, if one has failed a moment ago, or if it would discard acknowledged commits
  * and no operator has allowed that.
  */
-extern bool rejoin_may_begin(uint64 leader_term);
+extern bool rejoin_plan_may_begin(uint64 leader_term);
 
 /*
  * Any process: why the data was kept rather than replaced by that leader's.
  * No text: no rejoin has failed, and no pause holds it up.
  */
-extern PostedNote rejoin_obstacle(uint64 leader_term);
+extern PostedNote rejoin_plan_obstacle(uint64 leader_term);
 
 /* Failover worker, once the data is marked: record durably what the postmaster does. */
-extern void rejoin_plan(RejoinNeed need, int32 leader_id, uint64 leader_term);
+extern void rejoin_plan_make(RejoinNeed need, int32 leader_id, uint64 leader_term);
 
 /* Failover worker, when the node streams and confirms: end the rejoin. */
-extern void rejoin_report(void);
+extern void rejoin_plan_finish(void);
 
 /* The rest is for the postmaster. */
 
@@ -101,21 +101,5 @@ extern bool rejoin_plan_may_discard(const RejoinPlan *plan);
 
 /* What OBSTACLE_ACKNOWLEDGED protects, as the object of a sentence. */
 extern char *rejoin_plan_describe_commits(const RejoinPlan *plan);
-
-/*
- * Before rejoin_carry_out(): plan a clone if "pg_leaderctl reinit" has asked for one.
- *
- * While the server is stopped, the command writes the file "pg_leader.reinit" into the data
- * directory: the primary's node ID, timeline and TCP port, separated by spaces.  The server
- * removes it when the clone has ended.  If it has kept its data, it first writes the reason
- * into "pg_leader.reinit_failed".
- *
- * No ticker runs that could mark the data.  The next one does, before the node votes again, with
- * the start of the clone as the bound (raft_mark_of_replaced()).
- */
-extern void rejoin_plan_take_request(void);
-
-/* After a plan was carried out: end the request if that has settled it. */
-extern void rejoin_plan_answer_request(void);
 
 #endif							/* PG_LEADER_REJOIN_PLAN_H */

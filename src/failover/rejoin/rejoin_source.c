@@ -18,7 +18,7 @@
 #include "failover/rejoin/rejoin_source.h"
 #include "failover/server/conninfo.h"
 #include "failover/wal/position.h"
-#include "failover/wal/rejoin_wal.h"
+#include "failover/wal/wal_scan.h"
 #include "guc_values.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -274,7 +274,7 @@ char *
 rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 {
 	Client		session = open_session(source, false);
-	char	   *segment = rejoin_wal_file_name(&source->history, fork / wal_segment_size);
+	char	   *segment = wal_scan_file_name(&source->history, fork / wal_segment_size);
 
 	compare_data_format(&session, source);
 	(void) ask(&session, FILES_QUERY, rejoin_source_timeout_s(source));

@@ -20,8 +20,9 @@
 #include "failover/guard/standby_limits.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_tools.h"
-#include "failover/wal/rejoin_wal.h"
 #include "failover/wal/wal_end.h"
+#include "failover/wal/wal_files.h"
+#include "failover/wal/wal_scan.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/program.h"
@@ -70,7 +71,7 @@ log_line(Program *program, const char *line)
 
 	/* pg_rewind copies mostly WAL, and syncs nothing before its end. */
 	if (output->has_rewind_begun && strstr(line, " kB (") != NULL)
-		rejoin_wal_start_writeback();
+		wal_files_start_writeback();
 	if (strstr(line, " kB (") != NULL && strstr(line, "(100%)") == NULL)
 	{
 		if (output->progress_logged_ns != 0 &&
@@ -137,7 +138,7 @@ static XLogRecPtr
 find_end_without_replay(const char *directory, const ControlFileData *control, TimeLineID timeline)
 {
 	WalHistory	history;
-	RejoinScan	scan;
+	WalScan		scan;
 
 	/* pg_rewind of PostgreSQL 15 takes the timeline from the checkpoint. */
 	if (control->state != DB_IN_ARCHIVE_RECOVERY ||
@@ -152,7 +153,7 @@ find_end_without_replay(const char *directory, const ControlFileData *control, T
 		return InvalidXLogRecPtr;
 
 	/* WAL that ends before minRecoveryPoint is damaged. */
-	scan = rejoin_wal_scan(&history, control->checkPoint, HISTORY_NO_END);
+	scan = wal_scan_records(&history, control->checkPoint, HISTORY_NO_END);
 	return scan.checkpoints == 1 && scan.end >= control->minRecoveryPoint ? scan.end : InvalidXLogRecPtr;
 }
 

@@ -11,10 +11,11 @@
 #include "postgres.h"
 
 #include "access/xlogrecovery.h"
-#include "failover/files/rejoin_checks.h"
+#include "failover/files/file_obstacles.h"
 #include "failover/guard/start_guard.h"
 #include "failover/rejoin/rejoin_watch.h"
 #include "failover/server/conninfo.h"
+#include "failover/server/note_text.h"
 #include "guc_values.h"
 #include "port/clock.h"
 #include "postmaster/postmaster.h"
@@ -95,13 +96,13 @@ find_obstacle(const Checks *checks, Outcome *outcome)
 		return "It could not restart as a standby, as its configuration contains errors: see pg_file_settings.";
 	if (!checks->of_source)
 		return "";
-	if ((problem = rejoin_checks_clone_source()) != NULL)
+	if ((problem = file_obstacles_clone_source()) != NULL)
 		return psprintf("No node could be cloned or rewound from it, as %s.", problem);
 	if ((problem = program_check("pg_basebackup")) != NULL)
 		return psprintf("It could not take a base backup to rejoin, as %s.", problem);
 	if ((problem = program_check("pg_rewind")) != NULL)
 		return psprintf("It would need a base backup after a crash, as %s.", problem);
-	if ((problem = rejoin_checks_rewind_source()) != NULL)
+	if ((problem = file_obstacles_rewind_source()) != NULL)
 		return psprintf("A diverged node would need a base backup instead of a rewind, as %s.", problem);
 	if (checks->of_role && (problem = check_role()) != NULL)
 		return problem;
@@ -114,8 +115,8 @@ run_checks(int socket, const void *argument)
 {
 	Outcome		outcome = {0};
 
-	rejoin_checks_copy_text(outcome.sentence, find_obstacle(argument, &outcome),
-							sizeof(outcome.sentence));
+	note_text_copy(outcome.sentence, find_obstacle(argument, &outcome),
+				   sizeof(outcome.sentence));
 	(void) child_process_send(socket, &outcome, sizeof(outcome));
 }
 

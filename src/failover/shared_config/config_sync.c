@@ -48,9 +48,9 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "failover/files/rejoin_checks.h"
 #include "failover/guard/start_guard.h"
 #include "failover/server/conninfo.h"
+#include "failover/server/note_text.h"
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/config_rules.h"
 #include "failover/shared_config/config_session.h"
@@ -454,7 +454,7 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 		 (refusal = install(task, &fetched, &wanted)) != NULL))
 	{
 		report->is_refused = true;
-		rejoin_checks_copy_text(report->problem, refusal, sizeof(report->problem));
+		note_text_copy(report->problem, refusal, sizeof(report->problem));
 
 		/*
 		 * If it lacks earlier versions too, the cause may lie in one of
@@ -562,7 +562,7 @@ run_sync(int socket, const void *argument)
 	PG_CATCH();
 	{
 		MemoryContextSwitchTo(context);
-		rejoin_checks_copy_text(report.problem, CopyErrorData()->message, sizeof(report.problem));
+		note_text_copy(report.problem, CopyErrorData()->message, sizeof(report.problem));
 	}
 	PG_END_TRY();
 	(void) client_close(&primary);

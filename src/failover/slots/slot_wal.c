@@ -9,20 +9,17 @@
  */
 #include "postgres.h"
 
-#include <fcntl.h>
 #include <unistd.h>
 
-#include "access/heapam_xlog.h"
-#include "access/rewriteheap.h"
 #include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
-#include "access/xlogreader.h"
 #include "access/xlogrecovery.h"
 #include "failover/fetch/archive_restore.h"
 #include "failover/fetch/wal_fetch.h"
-#include "failover/files/rejoin_checks.h"
+#include "failover/server/note_text.h"
 #include "failover/slots/slot_list.h"
+#include "failover/slots/slot_mappings.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slot_wal.h"
 #include "failover/wal/wal_files.h"
@@ -166,7 +163,7 @@ report_progress(void)
 }
 
 static void
-segment_path(char path[MAXPGPATH], XLogSegNo segment)
+segment_path(char *path, XLogSegNo segment)
 {
 	if (segment == withheld)
 		strlcpy(path, FIRST_FILE, MAXPGPATH);
@@ -307,104 +304,6 @@ fetch_segments(XLogSegNo first)
 }
 
 /* ----------
- * The child: the files of pg_logical/mappings
- *
- * Logical decoding needs them to read a catalog that VACUUM FULL or CLUSTER has rewritten.
- * A restartpoint removes them unless a logical slot holds them, so a copy that was made
- * late may lack some.  But all of their contents are in the WAL that the slot needs anyway.
- * ----------
- */
-
-typedef struct MappingScan
-{
-	XLogRecPtr	end;
-	bool		is_at_end;
-	XLogSegNo	segment;
-	int			fd;				/* of that segment; -1: none is open */
-} MappingScan;
-
-/* A primary may have flushed only part of its last record. */
-static int
-read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr record, char *buffer)
-{
-	MappingScan *scan = reader->private_data;
-	char		path[MAXPGPATH];
-
-	scan->is_at_end = page + needed > scan->end;
-	if (scan->is_at_end)
-		return -1;
-	if (scan->fd < 0 || scan->segment != page / wal_segment_size)
-	{
-		if (scan->fd >= 0)
-			(void) CloseTransientFile(scan->fd);
-		scan->segment = page / wal_segment_size;
-		segment_path(path, scan->segment);
-		scan->fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
-	}
-	if (scan->fd < 0 || pread(scan->fd, buffer, XLOG_BLCKSZ, XLogSegmentOffset(page, wal_segment_size)) != XLOG_BLCKSZ)
-		return -1;
-	return (int) Min(XLOG_BLCKSZ, scan->end - page);
-}
-
-/*
- * As heap_xlog_logical_rewrite(), but the file is not truncated: replay may have added
- * to it.  The next checkpoint syncs it, and a start before that repeats this.
- */
-static void
-write_mappings(XLogReaderState *reader, const xl_heap_rewrite_mapping *record)
-{
-	ssize_t		length = record->num_mappings * sizeof(LogicalRewriteMappingData);
-	char		path[MAXPGPATH];
-	int			fd;
-
-	snprintf(path, sizeof(path), "pg_logical/mappings/" LOGICAL_REWRITE_FORMAT,
-			 record->mapped_db, record->mapped_rel, LSN_FORMAT_ARGS(record->start_lsn),
-			 record->mapped_xid, XLogRecGetXid(reader));
-	fd = OpenTransientFile(path, O_WRONLY | O_CREAT | PG_BINARY);
-
-	/* A short write sets none. */
-	if (fd >= 0)
-		errno = ENOSPC;
-	if (fd < 0 || pwrite(fd, record + 1, length, record->offset) != length)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", path)));
-	(void) CloseTransientFile(fd);
-}
-
-/* "begin" is a logical slot's restart_lsn; "end" is replayed or flushed.  Can run beside replay. */
-static void
-rebuild_mappings(XLogRecPtr begin, XLogRecPtr end)
-{
-	MappingScan scan = {.end = end,.fd = -1};
-	XLogReaderRoutine routine = {.page_read = read_page};
-	XLogReaderState *reader;
-	char	   *error = NULL;
-
-	if (begin >= end)
-		return;
-	reader = XLogReaderAllocate(wal_segment_size, NULL, &routine, &scan);
-	if (reader == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_OUT_OF_MEMORY),
-				 errmsg("out of memory")));
-	XLogBeginRead(reader, begin);
-	while (XLogReadRecord(reader, &error) != NULL)
-	{
-		if (XLogRecGetRmid(reader) == RM_HEAP2_ID && (XLogRecGetInfo(reader) & XLOG_HEAP_OPMASK) == XLOG_HEAP2_REWRITE)
-			write_mappings(reader, (const xl_heap_rewrite_mapping *) XLogRecGetData(reader));
-	}
-	if (!scan.is_at_end)
-		ereport(ERROR,
-				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("could not read WAL at %X/%X: %s", LSN_FORMAT_ARGS(reader->EndRecPtr),
-						error != NULL ? error : "its file cannot be read")));
-	if (scan.fd >= 0)
-		(void) CloseTransientFile(scan.fd);
-	XLogReaderFree(reader);
-}
-
-/* ----------
  * The child: all slots
  * ----------
  */
@@ -439,7 +338,7 @@ complete_slots(void)
 				logical = Min(logical, job->needs[i].restart_lsn);
 		}
 		fetch_segments(first);
-		rebuild_mappings(logical, mapped_from);
+		slot_mappings_rebuild(logical, mapped_from, segment_path);
 		mapped_from = logical;
 		if (withheld != 0)
 			install_segment(FIRST_FILE, withheld);
@@ -466,7 +365,7 @@ run_child(int socket, const void *argument)
 	PG_CATCH();
 	{
 		MemoryContextSwitchTo(context);
-		rejoin_checks_copy_text(report.failure, CopyErrorData()->message, sizeof(report.failure));
+		note_text_copy(report.failure, CopyErrorData()->message, sizeof(report.failure));
 		FlushErrorState();
 	}
 	PG_END_TRY();

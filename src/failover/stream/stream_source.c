@@ -18,7 +18,7 @@
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/server/conninfo.h"
 #include "failover/stream/stream_source.h"
-#include "failover/wal/position.h"
+#include "failover/wal/consistency.h"
 #include "failover/wal/timelines.h"
 #include "guc_values.h"
 #include "miscadmin.h"
@@ -236,8 +236,8 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 				  XLogRecPtr replayed)
 {
 	uint64		term = leader_term();
-	bool		will_rejoin = rejoin_may_begin(term);
-	PostedNote	obstacle = rejoin_obstacle(term);
+	bool		will_rejoin = rejoin_plan_may_begin(term);
+	PostedNote	obstacle = rejoin_plan_obstacle(term);
 	bool		is_held_up = !will_rejoin && obstacle.text != NULL;
 
 	if (is_held_up)
@@ -348,12 +348,12 @@ divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
 		LIFECYCLE_SET(receiver.lacking_at, place);
 		return;
 	}
-	obstacle = rejoin_obstacle(term);
+	obstacle = rejoin_plan_obstacle(term);
 	if (obstacle.text != NULL)
 		failover_note_post(NOTE_STANDBY, obstacle);
 	else
 		failover_note_set(NOTE_STANDBY,
-						  psprintf(rejoin_may_begin(term) ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
+						  psprintf(rejoin_plan_may_begin(term) ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
 								   "Node %d has removed WAL that it needs: take a new base backup.",
 								   sender));
 	need_rejoin(REJOIN_TOO_OLD);

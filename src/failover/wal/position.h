@@ -57,10 +57,4 @@ extern pid_t position_receiver_pid(void);
  */
 extern void position_settle(void);
 
-/* Failover worker: set FailoverState.is_consistent once that is so. */
-extern void consistency_watch(void);
-
-/* Walreceiver: the position that replay has yet to reach; 0: none is known. */
-extern XLogRecPtr consistency_awaited(TimeLineID *timeline);
-
 #endif							/* PG_LEADER_POSITION_H */

@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -18,9 +17,7 @@
 #include "access/xlogarchive.h"
 #include "common/file_utils.h"
 #include "failover/wal/wal_files.h"
-#include "port/clock.h"
 #include "storage/fd.h"
-#include "storage/lwlock.h"
 
 #define COMMENT_BEGIN		"# pg_leader: "
 
@@ -260,105 +257,24 @@ wal_files_timeline_of(const char *name)
 	return (TimeLineID) strtoul(digits, NULL, 16);
 }
 
-/* ----------
- * An empty WAL segment that a standby keeps ready for the next timeline
- *
- * The failover worker writes it; the worker or the walreceiver installs it.  Its blocks
- * are written, not just reserved: a sparse segment would make each commit's sync slower,
- * and a full disk a PANIC.
- * ----------
- */
-
-/* pg_rewind does not copy names with this prefix. */
-#define SPARE_FILE		XLOGDIR "/" PG_TEMP_FILE_PREFIX ".pg_leader_spare"
-
-/* Its name until all of it is on disk. */
-#define PARTIAL_FILE	SPARE_FILE ".new"
-
-/* The spare is not worth the last room on a disk. */
-#define LEAST_FREE_SEGMENTS	8
-
-#define RETRY_NS		(60 * CLOCK_NS_PER_S)
-
-static bool
-has_spare(void)
-{
-	struct stat found;
-
-	return stat(SPARE_FILE, &found) == 0 && found.st_size == wal_segment_size;
-}
-
-static bool
-has_room(void)
-{
-	struct statvfs disk;
-
-	return statvfs(XLOGDIR, &disk) == 0 &&
-		(uint64) disk.f_bavail * disk.f_frsize >= (uint64) LEAST_FREE_SEGMENTS * wal_segment_size;
-}
-
-/* The first piece replaces what an earlier worker has left. */
-static bool
-write_piece(int offset)
-{
-	char	   *zeros = palloc0(PIECE_SIZE);
-	int			fd = OpenTransientFile(PARTIAL_FILE,
-									   O_WRONLY | PG_BINARY | (offset == 0 ? O_CREAT | O_TRUNC : 0));
-	bool		is_written;
-
-	if (fd >= 0)
-		errno = ENOSPC;			/* for a short write */
-	is_written = fd >= 0 && pwrite(fd, zeros, PIECE_SIZE, offset) == PIECE_SIZE && pg_fsync(fd) == 0;
-	if (!is_written)
-		ereport(LOG,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", PARTIAL_FILE)));
-	if (fd >= 0)
-		(void) CloseTransientFile(fd);
-	pfree(zeros);
-	return is_written;
-}
-
-bool
-spare_segment_prepare(uint64 now_ns)
-{
-	static int	written = 0;
-	static uint64 due_ns = 0;
-
-	/* Without wal_init_zero, PostgreSQL creates a segment in no time. */
-	if (!wal_init_zero || now_ns < due_ns || has_spare())
-		return false;
-	if (has_room() && write_piece(written))
-	{
-		written += PIECE_SIZE;
-		if (written < wal_segment_size)
-			return true;
-		written = 0;
-		if (durable_rename(PARTIAL_FILE, SPARE_FILE, LOG) == 0)
-			return false;
-	}
-	(void) unlink(PARTIAL_FILE);
-	written = 0;
-	due_ns = now_ns + RETRY_NS;
-	return false;
-}
-
 void
-spare_segment_install(TimeLineID timeline, XLogSegNo segment)
+wal_files_start_writeback(void)
 {
-	char		path[MAXPGPATH];
+	DIR		   *directory = AllocateDir(XLOGDIR);
+	struct dirent *entry;
 
-	if (!has_spare())
-		return;
-	XLogFilePath(path, timeline, segment, wal_segment_size);
-
-	/* A restartpoint recycles segments under this lock. */
-	LWLockAcquire(ControlFileLock, LW_EXCLUSIVE);
-	if (access(path, F_OK) != 0 && errno == ENOENT)
+	while ((entry = ReadDirExtended(directory, XLOGDIR, DEBUG1)) != NULL)
 	{
-		/* WAL must not be written to a file whose name may not be on disk. */
-		if (durable_rename(SPARE_FILE, path, LOG) != 0)
-			(void) unlink(path);
+		char		path[MAXPGPATH];
+		int			fd;
+
+		snprintf(path, sizeof(path), XLOGDIR "/%s", entry->d_name);
+		if (!IsXLogFileName(entry->d_name) || (fd = OpenTransientFile(path, O_RDONLY | PG_BINARY)) < 0)
+			continue;
+
+		/* This does not wait, and so leaves errors for fsync() to report. */
+		(void) sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+		(void) CloseTransientFile(fd);
 	}
-	LWLockRelease(ControlFileLock);
+	FreeDir(directory);
 }

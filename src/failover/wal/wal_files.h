@@ -15,7 +15,7 @@
  *                  of the failover worker if the archive or a slot does.
  * wal_tail.h       Before a promotion and after a start, the failover worker reads what was
  *                  received but not replayed, to tell an incomplete record from damage.
- * this file        The failover worker keeps an empty segment ready, which the walreceiver
+ * spare_segment.h  The failover worker keeps an empty segment ready, which the walreceiver
  *                  or a promotion takes for the next timeline.
  * wal_message.h    A primary writes records of its own into the WAL, which the startup process
  *                  of each standby reads.
@@ -94,19 +94,7 @@ extern void wal_files_complete_forks(TimeLineID timeline);
 /* By the name of a segment, a history file, or another file of pg_wal that has a timeline. */
 extern TimeLineID wal_files_timeline_of(const char *name);
 
-/* ----------
- * An empty WAL segment that a standby keeps ready for the next timeline
- *
- * After a promotion no commit is acknowledged until a standby has created a segment of
- * the new timeline, and PostgreSQL fills and syncs the whole file first.  A standby that
- * has no spare is slower, and nothing else; so failures are only logged.
- * ----------
- */
-
-/* Failover worker: write a piece of the spare.  Returns whether more is to be written. */
-extern bool spare_segment_prepare(uint64 now_ns);
-
-/* Make the spare that segment, unless either it is missing or the segment exists. */
-extern void spare_segment_install(TimeLineID timeline, XLogSegNo segment);
+/* Have the kernel begin to write all segments to disk.  Only a hint: it syncs nothing. */
+extern void wal_files_start_writeback(void);
 
 #endif							/* PG_LEADER_WAL_FILES_H */

@@ -96,11 +96,11 @@ write_own_file(const char *path, const char *text)
 static void
 carry_out_plan(void)
 {
-	(void) rejoin_may_begin(8);
-	(void) rejoin_obstacle(8);
+	(void) rejoin_plan_may_begin(8);
+	(void) rejoin_plan_obstacle(8);
 	if (rejoin_carry_out(members_current()))
 		FUZZ_CHECK(!rejoin_carry_out(members_current()));
-	rejoin_plan(REJOIN_DIVERGED, 1, 8);
+	rejoin_plan_make(REJOIN_DIVERGED, 1, 8);
 	FUZZ_CHECK(rejoin_carry_out(members_current()));
 }
 

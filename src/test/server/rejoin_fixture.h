@@ -18,8 +18,9 @@
 #include "failover/rejoin/rejoin.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
+#include "failover/rejoin/rejoin_save.h"
 #include "failover/rejoin/rejoin_tools.h"
-#include "failover/wal/rejoin_wal.h"
+#include "failover/wal/wal_scan.h"
 #include "failover/server/restart.h"
 #include "process/program.h"
 #include "failover/wal/progress.h"
@@ -168,15 +169,15 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const WalHistory *o
 }
 
 bool
-rejoin_loss_save(const RejoinLoss *loss, int64 planned_at_s)
+rejoin_save_wal(const RejoinLoss *loss, int64 planned_at_s)
 {
 	return succeeds(SAVE_WAL);
 }
 
-RejoinScan
-rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
+WalScan
+wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
-	RejoinScan	scan = {.end = succeeds(CHECK_FORK) ? to : from};
+	WalScan		scan = {.end = succeeds(CHECK_FORK) ? to : from};
 
 	return scan;
 }

@@ -22,9 +22,10 @@
 
 #include <cmocka.h>
 
+#include "failover/wal/consistency.h"
+#include "failover/wal/spare_segment.h"
 #include "internals/compat.h"
 #include "error_fixture.h"
-#include "failover/wal/position.h"
 #include "failover/slots/slot_copies.h"
 #include "failover/fetch/archive_fetch.h"
 #include "failover/wal/progress.h"
@@ -131,7 +132,7 @@ consistency_awaited(TimeLineID *timeline)
 }
 
 PostedNote
-rejoin_obstacle(uint64 leader_term)
+rejoin_plan_obstacle(uint64 leader_term)
 {
 	PostedNote	none = {FINDING_NOT_FOLLOWING};
 
@@ -149,7 +150,7 @@ spare_segment_install(TimeLineID timeline, XLogSegNo segment)
 }
 
 bool
-rejoin_may_begin(uint64 leader_term)
+rejoin_plan_may_begin(uint64 leader_term)
 {
 	return false;
 }

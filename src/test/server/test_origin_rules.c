@@ -16,7 +16,7 @@
 
 #include <cmocka.h>
 
-#include "failover/data/origin.h"
+#include "failover/data/origin_rules.h"
 
 #define JOINED		5
 #define CHECKPOINT	UINT64CONST(0x3000028)
@@ -51,7 +51,7 @@ run_other_server(DBState state, int checkpoints)
 	found.checkpoint += checkpoints;
 }
 
-#define assert_verdict(origin)	assert_int_equal(origin_judge(&record, &found), origin)
+#define assert_verdict(origin)	assert_int_equal(origin_rules_judge(&record, &found), origin)
 
 static void
 test_crash_at_each_step_of_a_promotion(void **state)
@@ -163,7 +163,7 @@ test_crashed_node_may_run_as_a_plain_standby(void **state)
 	for (int was_primary = 0; was_primary <= 1; was_primary++)
 	{
 		run_idle_standby(was_primary);
-		assert_true(origin_depends_on_wal(&record, &found));
+		assert_true(origin_rules_depends_on_wal(&record, &found));
 		assert_verdict(ORIGIN_OWN);
 
 		/* The leader's last record. */
@@ -284,7 +284,7 @@ test_verdict_outlasts_its_evidence(void **state)
 		record.origin = origin;
 		assert_verdict(origin);
 		found.is_copy = true;
-		assert_verdict(origin_is_foreign(origin) ? origin : ORIGIN_COPY);
+		assert_verdict(origin_rules_is_foreign(origin) ? origin : ORIGIN_COPY);
 	}
 }
 
@@ -292,7 +292,7 @@ static void
 test_data_of_earlier_versions(void **state)
 {
 	leave(PHASE_RUNNING, DB_IN_PRODUCTION);
-	origin_parse("", &record);
+	origin_rules_parse("", &record);
 	assert_int_equal(record.phase, PHASE_UNRECORDED);
 	assert_verdict(ORIGIN_OWN);
 	record.joined = 0;
@@ -310,18 +310,18 @@ test_stored_format(void **state)
 	record.origin = ORIGIN_UNMANAGED;
 	record.granted = 7;
 	record.damaged_at = UINT64CONST(0x1000000A0);
-	origin_format(&record, text);
+	origin_rules_format(&record, text);
 	assert_string_equal(text, stored);
 
 	memset(&record, 0, sizeof(record));
-	origin_parse(stored, &record);
-	origin_format(&record, text);
+	origin_rules_parse(stored, &record);
+	origin_rules_format(&record, text);
 	assert_string_equal(text, stored);
 
 	for (int length = sizeof(stored) - 2; length >= 0; length--)
 	{
 		text[length] = '\0';
-		origin_parse(text, &record);
+		origin_rules_parse(text, &record);
 		assert_int_equal(record.phase, PHASE_UNRECORDED);
 	}
 }

@@ -140,7 +140,7 @@ rejoin(RejoinNeed need)
 {
 	trace[0] = '\0';
 	shared_fixture_refresh();
-	rejoin_plan(need, LEADER, TERM);
+	rejoin_plan_make(need, LEADER, TERM);
 	assert_true(rejoin_carry_out(members_current()));
 	assert_false(rejoin_carry_out(members_current()));
 	return trace;
@@ -151,7 +151,7 @@ test_rewinding_comes_first(void **state)
 {
 	assert_false(rejoin_carry_out(members_current()));
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
-	rejoin_report();
+	rejoin_plan_finish();
 	assert_non_null(strstr(error.message, "can follow its leader again"));
 	assert_non_null(strstr(error.detail, "Rewinding"));
 	assert_false(files_exist("pg_leader.rejoin"));
@@ -244,7 +244,7 @@ test_server_starts_if_there_is_no_primary(void **state)
 {
 	absent_for_s = 1000;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
-	assert_true(rejoin_may_begin(TERM + 1));
+	assert_true(rejoin_plan_may_begin(TERM + 1));
 
 	absent_for_s = 0;
 	lose_primary(COPY_PRIMARY, 1000);
@@ -294,19 +294,19 @@ test_old_data_stays_until_there_is_a_copy(void **state)
 	failures[COPY_PRIMARY] = 1000;
 	for (int round = 0; round < 20; round++)
 		assert_string_equal(rejoin(REJOIN_TOO_OLD), "bb");
-	assert_int_equal(rejoin_obstacle(TERM).code, FINDING_REJOIN_FAILED);
-	assert_non_null(strstr(rejoin_obstacle(TERM).detail, "error of b"));
+	assert_int_equal(rejoin_plan_obstacle(TERM).code, FINDING_REJOIN_FAILED);
+	assert_non_null(strstr(rejoin_plan_obstacle(TERM).detail, "error of b"));
 
 	/* A moment later it would fail again; the next leader may be luckier. */
-	assert_false(rejoin_may_begin(TERM));
-	assert_true(rejoin_may_begin(TERM + 1));
+	assert_false(rejoin_plan_may_begin(TERM));
+	assert_true(rejoin_plan_may_begin(TERM + 1));
 
 	assert_true(rejoin_plan_read(&plan));
 	plan.failed_s -= 60;
 	rejoin_plan_write(&plan);
-	assert_true(rejoin_may_begin(TERM));
+	assert_true(rejoin_plan_may_begin(TERM));
 	guc_rejoin = false;
-	assert_false(rejoin_may_begin(TERM));
+	assert_false(rejoin_plan_may_begin(TERM));
 }
 
 /* There is nothing left to go back to. */
@@ -332,19 +332,19 @@ test_acknowledged_commits_are_kept(void **state)
 	failures[CHECK_COMMITS] = 1000;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
-	assert_int_equal(rejoin_obstacle(TERM).code, FINDING_REJOIN_REFUSED);
-	assert_non_null(strstr(rejoin_obstacle(TERM).text, "90 acknowledged commits"));
-	assert_non_null(strstr(rejoin_obstacle(TERM).detail, "allow_discard = '7:0/A28'"));
-	assert_false(rejoin_may_begin(TERM));
+	assert_int_equal(rejoin_plan_obstacle(TERM).code, FINDING_REJOIN_REFUSED);
+	assert_non_null(strstr(rejoin_plan_obstacle(TERM).text, "90 acknowledged commits"));
+	assert_non_null(strstr(rejoin_plan_obstacle(TERM).detail, "allow_discard = '7:0/A28'"));
+	assert_false(rejoin_plan_may_begin(TERM));
 
 	/* A new term is no reason to restart, unless its history forks elsewhere. */
-	assert_false(rejoin_may_begin(TERM + 1));
+	assert_false(rejoin_plan_may_begin(TERM + 1));
 	files_write_history(TERM + 1, "7\t0/A28\n8\t0/C00\n");
-	assert_false(rejoin_may_begin(TERM + 1));
-	assert_non_null(rejoin_obstacle(TERM + 1).text);
+	assert_false(rejoin_plan_may_begin(TERM + 1));
+	assert_non_null(rejoin_plan_obstacle(TERM + 1).text);
 	files_write_history(TERM + 2, "7\t0/B00\n");
-	assert_true(rejoin_may_begin(TERM + 2));
-	assert_null(rejoin_obstacle(TERM + 2).text);
+	assert_true(rejoin_plan_may_begin(TERM + 2));
+	assert_null(rejoin_plan_obstacle(TERM + 2).text);
 	failures[CHECK_COMMITS] = 0;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 }
@@ -355,11 +355,11 @@ test_operator_allows_one_fork(void **state)
 	failures[CHECK_COMMITS] = 1000;
 	guc_allow_discard = "6:0/A28";
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
-	assert_false(rejoin_may_begin(TERM));
+	assert_false(rejoin_plan_may_begin(TERM));
 	guc_allow_discard = "7:0/A2";
-	assert_false(rejoin_may_begin(TERM));
+	assert_false(rejoin_plan_may_begin(TERM));
 	guc_allow_discard = "7:0/a28";
-	assert_true(rejoin_may_begin(TERM));
+	assert_true(rejoin_plan_may_begin(TERM));
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 }
 
@@ -383,7 +383,7 @@ test_nothing_changes_before_wal_is_saved(void **state)
 	failures[SAVE_WAL] = 1000;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?w");
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bw");
-	assert_non_null(strstr(rejoin_obstacle(TERM).text, "cannot save"));
+	assert_non_null(strstr(rejoin_plan_obstacle(TERM).text, "cannot save"));
 }
 
 /* Step, is_lost, leader, term, round, time, ports, and nothing more. */
@@ -396,11 +396,11 @@ test_plan_of_an_older_version(void **state)
 
 	/* Time alone ends a failure, but no refusal. */
 	marker_file_write("pg_leader.rejoin", 1, " 8 0 1 8 1 1700000000 6000 6001 6002");
-	assert_true(rejoin_may_begin(TERM));
+	assert_true(rejoin_plan_may_begin(TERM));
 	marker_file_write("pg_leader.rejoin", 1, " 1 0 1 8 1 1700000000 6000 6001 6002");
 	failures[CHECK_COMMITS] = 1000;
 	assert_true(rejoin_carry_out(members_current()));
-	assert_false(rejoin_may_begin(TERM));
+	assert_false(rejoin_plan_may_begin(TERM));
 }
 
 /* The postmaster dies; the next one goes on with the plan. */
@@ -424,7 +424,7 @@ test_each_start_goes_on(void **state)
 		failures[REWIND] = round % 2;
 		(void) unlink("pg_leader.rejoin");
 		shared_fixture_refresh();
-		rejoin_plan(REJOIN_DIVERGED, LEADER, TERM);
+		rejoin_plan_make(REJOIN_DIVERGED, LEADER, TERM);
 		while (crashes_after(steps + lives, start_server))
 			assert_true(lives++ < CRASHES_MAX);
 		removed = strchr(trace, 'X');
@@ -447,7 +447,7 @@ test_copied_plan_does_not_count(void **state)
 {
 	char	   *plan;
 
-	rejoin_plan(REJOIN_DIVERGED, LEADER, TERM);
+	rejoin_plan_make(REJOIN_DIVERGED, LEADER, TERM);
 	plan = pstrdup(files_read("pg_leader.rejoin"));
 	assert_int_equal(rename("pg_leader.rejoin", "kept"), 0);
 	files_write("pg_leader.rejoin", plan);
@@ -461,13 +461,13 @@ test_damaged_plan(void **state)
 	char	   *plan;
 	char	   *step;
 
-	rejoin_plan(REJOIN_DIVERGED, LEADER, TERM);
+	rejoin_plan_make(REJOIN_DIVERGED, LEADER, TERM);
 	step = plan = pstrdup(files_read("pg_leader.rejoin"));
 	for (int field = 0; field < 3; field++)
 		step = strchr(step, ' ') + 1;
 	*step = '0';
 	files_write("pg_leader.rejoin", plan);
-	ASSERT_ERROR((void) rejoin_may_begin(TERM), "is damaged");
+	ASSERT_ERROR((void) rejoin_plan_may_begin(TERM), "is damaged");
 	ASSERT_ERROR((void) rejoin_carry_out(members_current()), "is damaged");
 }
 

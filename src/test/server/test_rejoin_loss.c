@@ -19,7 +19,7 @@
 #include "error_fixture.h"
 #include "failover/wal/progress.h"
 #include "failover/rejoin/rejoin_loss.h"
-#include "failover/wal/rejoin_wal.h"
+#include "failover/wal/wal_scan.h"
 #include "failover/wal/timelines.h"
 #include "files_fixture.h"
 
@@ -49,10 +49,10 @@ progress_read_committed(void)
 	return committed;
 }
 
-RejoinScan
-rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
+WalScan
+wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
-	RejoinScan	scan = {.end = from};
+	WalScan		scan = {.end = from};
 
 	while (from >= readable_from && scan.end < to && scan.end + RECORD <= readable_to)
 	{

@@ -20,10 +20,11 @@
 #include <signal.h>
 #include <sys/resource.h>
 
+#include "failover/rejoin/rejoin_save.h"
 #include "guc_values.h"
 #include "error_fixture.h"
 #include "failover/rejoin/rejoin_loss.h"
-#include "failover/wal/rejoin_wal.h"
+#include "failover/wal/wal_scan.h"
 #include "files_fixture.h"
 
 #define MB				(1024 * 1024)
@@ -60,13 +61,13 @@ ReadDirExtended(DIR *dir, const char *dirname, int elevel)
 }
 
 char *
-rejoin_wal_file_name(const WalHistory *history, XLogSegNo segment)
+wal_scan_file_name(const WalHistory *history, XLogSegNo segment)
 {
 	return psprintf("%08X%016X", 3, (int) segment);
 }
 
 int
-rejoin_wal_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segments)
+wal_scan_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segments)
 {
 	static XLogSegNo all[] = {0, 1, 2, 3, LAST_SEGMENT};
 	int			first = Max(from / MB, 1);
@@ -75,10 +76,10 @@ rejoin_wal_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segm
 	return LAST_SEGMENT + 1 - first;
 }
 
-RejoinScan
-rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
+WalScan
+wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
-	RejoinScan	scan = {.end = to};
+	WalScan		scan = {.end = to};
 
 	scan.commits = (to / MB - from / MB) * commits_per_segment;
 	return scan;
@@ -89,7 +90,7 @@ set_up(void **state)
 {
 	files_begin();
 	for (int i = 1; i <= LAST_SEGMENT; i++)
-		files_write(psprintf(XLOGDIR "/%s", rejoin_wal_file_name(NULL, i)), psprintf("%d", i));
+		files_write(psprintf(XLOGDIR "/%s", wal_scan_file_name(NULL, i)), psprintf("%d", i));
 	files_write_history(3, "1\t0/100\n");
 	assert_true(wal_history_read(XLOGDIR, 3, &loss.history));
 	loss.fork = 3 * MB + 0x28;
@@ -131,7 +132,7 @@ saved_segments(void)
 static void
 save(void)
 {
-	assert_true(rejoin_loss_save(&loss, now_s));
+	assert_true(rejoin_save_wal(&loss, now_s));
 }
 
 static void
@@ -195,7 +196,7 @@ saves_on_full_disk(void)
 	none.rlim_cur = 0;
 	(void) signal(SIGXFSZ, SIG_IGN);
 	(void) setrlimit(RLIMIT_FSIZE, &none);
-	is_saved = rejoin_loss_save(&loss, now_s);
+	is_saved = rejoin_save_wal(&loss, now_s);
 	assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
 	return is_saved;
 }

@@ -1,18 +1,18 @@
 /*-------------------------------------------------------------------------
  *
- * rejoin_wal.h
+ * wal_scan.h
  *		Reads the WAL in pg_wal of a server that is down.
  *
  * Postmaster only, before recovery.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef PG_LEADER_REJOIN_WAL_H
-#define PG_LEADER_REJOIN_WAL_H
+#ifndef PG_LEADER_WAL_SCAN_H
+#define PG_LEADER_WAL_SCAN_H
 
 #include "failover/wal/wal_history.h"
 
-typedef struct RejoinScan
+typedef struct WalScan
 {
 	/* Records of COMMIT, PREPARE TRANSACTION and COMMIT PREPARED. */
 	uint64		commits;
@@ -25,25 +25,22 @@ typedef struct RejoinScan
 
 	/* End of the last record that was read; where it began, if none was. */
 	XLogRecPtr	end;
-} RejoinScan;
+} WalScan;
 
 /*
  * Read records along that history until one reaches "to", or cannot be read.  Only
  * commits that end at or before "to" are counted.
  */
-extern RejoinScan rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to);
+extern WalScan wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to);
 
 /*
  * The numbers, in ascending order, of the segments of that history which hold WAL from
  * that position on; returns how many there are.
  */
-extern int	rejoin_wal_segments(const WalHistory *history, XLogRecPtr from,
-								XLogSegNo **segments);
-
-/* Have the kernel begin to write all segments to disk.  Only a hint: it syncs nothing. */
-extern void rejoin_wal_start_writeback(void);
+extern int	wal_scan_segments(const WalHistory *history, XLogRecPtr from,
+							  XLogSegNo **segments);
 
 /* The name of such a segment's file. */
-extern char *rejoin_wal_file_name(const WalHistory *history, XLogSegNo segment);
+extern char *wal_scan_file_name(const WalHistory *history, XLogSegNo segment);
 
-#endif							/* PG_LEADER_REJOIN_WAL_H */
+#endif							/* PG_LEADER_WAL_SCAN_H */

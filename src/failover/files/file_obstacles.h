@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * rejoin_checks.h
+ * file_obstacles.h
  *		Finds the files that make pg_rewind or pg_basebackup fail.
  *
  * The functions return a clause that names the first such file, or NULL.  They read
@@ -8,8 +8,8 @@
  *
  *-------------------------------------------------------------------------
  */
-#ifndef PG_LEADER_REJOIN_CHECKS_H
-#define PG_LEADER_REJOIN_CHECKS_H
+#ifndef PG_LEADER_FILE_OBSTACLES_H
+#define PG_LEADER_FILE_OBSTACLES_H
 
 /* A row for each function that pg_rewind calls, and the session's user may not. */
 #define MISSING_PRIVILEGE_QUERY \
@@ -19,16 +19,13 @@
 	" WHERE NOT has_function_privilege(name, 'EXECUTE')"
 
 /* What keeps other nodes from cloning this server, or from being rewound from it. */
-extern char *rejoin_checks_clone_source(void);
-extern char *rejoin_checks_rewind_source(void);
+extern char *file_obstacles_clone_source(void);
+extern char *file_obstacles_rewind_source(void);
 
 /* What pg_rewind could not read, write or remove in that directory. */
-extern char *rejoin_checks_rewind_target(const char *directory);
+extern char *file_obstacles_rewind_target(const char *directory);
 
 /* Postmaster, in _PG_init(): have backends refuse a pg_rewind that would meet such a file. */
-extern void rejoin_checks_install(void);
+extern void file_obstacles_install(void);
 
-/* Makes a text fit for a line of the plan, and for "note" in any encoding. */
-extern void rejoin_checks_copy_text(char *target, const char *text, size_t size);
-
-#endif							/* PG_LEADER_REJOIN_CHECKS_H */
+#endif							/* PG_LEADER_FILE_OBSTACLES_H */

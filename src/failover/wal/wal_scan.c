@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * rejoin_wal.c
+ * wal_scan.c
  *		Reads the WAL in pg_wal of a server that is down.
  *
  * Runs in the postmaster.
@@ -18,11 +18,11 @@
 #include "access/xlog_internal.h"
 #include "access/xlogreader.h"
 #include "catalog/pg_control.h"
-#include "failover/wal/rejoin_wal.h"
+#include "failover/wal/wal_scan.h"
 #include "storage/fd.h"
 
 char *
-rejoin_wal_file_name(const WalHistory *history, XLogSegNo segment)
+wal_scan_file_name(const WalHistory *history, XLogSegNo segment)
 {
 	char	   *name = palloc(MAXFNAMELEN);
 
@@ -34,7 +34,7 @@ rejoin_wal_file_name(const WalHistory *history, XLogSegNo segment)
 static bool
 read_wal(const WalHistory *history, XLogRecPtr position, void *buffer, int length)
 {
-	char	   *name = rejoin_wal_file_name(history, position / wal_segment_size);
+	char	   *name = wal_scan_file_name(history, position / wal_segment_size);
 	char		path[MAXPGPATH];
 	bool		is_read;
 	int			fd;
@@ -87,11 +87,11 @@ is_shutdown_on(XLogReaderState *reader, TimeLineID timeline)
 	return checkpoint.ThisTimeLineID == timeline;
 }
 
-RejoinScan
-rejoin_wal_scan(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
+WalScan
+wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
 {
 	XLogReaderRoutine routine = {.page_read = read_page};
-	RejoinScan	scan = {.end = from};
+	WalScan		scan = {.end = from};
 	XLogReaderState *reader;
 	char	   *error;
 
@@ -138,7 +138,7 @@ compare_segments(const void *one, const void *other)
 }
 
 int
-rejoin_wal_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segments)
+wal_scan_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segments)
 {
 	DIR		   *directory = AllocateDir(XLOGDIR);
 	struct dirent *entry;
@@ -154,7 +154,7 @@ rejoin_wal_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segm
 			continue;
 		XLogFromFileName(entry->d_name, &timeline, &segment, wal_segment_size);
 		if (segment < from / wal_segment_size ||
-			strcmp(entry->d_name, rejoin_wal_file_name(history, segment)) != 0 ||
+			strcmp(entry->d_name, wal_scan_file_name(history, segment)) != 0 ||
 			!is_written(history, segment))
 			continue;
 		*segments = repalloc(*segments, (count + 1) * sizeof(XLogSegNo));
@@ -163,26 +163,4 @@ rejoin_wal_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segm
 	FreeDir(directory);
 	qsort(*segments, count, sizeof(XLogSegNo), compare_segments);
 	return count;
-}
-
-void
-rejoin_wal_start_writeback(void)
-{
-	DIR		   *directory = AllocateDir(XLOGDIR);
-	struct dirent *entry;
-
-	while ((entry = ReadDirExtended(directory, XLOGDIR, DEBUG1)) != NULL)
-	{
-		char		path[MAXPGPATH];
-		int			fd;
-
-		snprintf(path, sizeof(path), XLOGDIR "/%s", entry->d_name);
-		if (!IsXLogFileName(entry->d_name) || (fd = OpenTransientFile(path, O_RDONLY | PG_BINARY)) < 0)
-			continue;
-
-		/* This does not wait, and so leaves errors for fsync() to report. */
-		(void) sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
-		(void) CloseTransientFile(fd);
-	}
-	FreeDir(directory);
 }

@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * rejoin_checks.c
+ * file_obstacles.c
  *		Finds the files that make pg_rewind or pg_basebackup fail.
  *
  *-------------------------------------------------------------------------
@@ -16,7 +16,7 @@
 #include "catalog/objectaccess.h"
 #include "common/file_utils.h"
 #include "common/relpath.h"
-#include "failover/files/rejoin_checks.h"
+#include "failover/files/file_obstacles.h"
 #include "failover/server/conninfo.h"
 #include "storage/fd.h"
 #include "utils/fmgroids.h"
@@ -114,34 +114,21 @@ check_directory(const char *path, Reader reader, bool is_copied)
 }
 
 char *
-rejoin_checks_clone_source(void)
+file_obstacles_clone_source(void)
 {
 	return check_directory(".", CLONE_SOURCE, true);
 }
 
 char *
-rejoin_checks_rewind_source(void)
+file_obstacles_rewind_source(void)
 {
 	return check_directory(".", REWIND_SOURCE, true);
 }
 
 char *
-rejoin_checks_rewind_target(const char *directory)
+file_obstacles_rewind_target(const char *directory)
 {
 	return check_directory(directory, REWIND_TARGET, true);
-}
-
-void
-rejoin_checks_copy_text(char *target, const char *text, size_t size)
-{
-	strlcpy(target, text, size);
-	for (char *place = target; *place != '\0'; place++)
-	{
-		if (IS_HIGHBIT_SET(*place))
-			*place = '?';
-		else if (*place < ' ')
-			*place = ' ';
-	}
 }
 
 /* ----------
@@ -171,7 +158,7 @@ access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 	if (access != OAT_FUNCTION_EXECUTE || object_id != F_PG_READ_BINARY_FILE_TEXT_INT8_INT8_BOOL ||
 		has_passed || strcmp(application_name, REJOIN_APPLICATION_NAME) != 0)
 		return;
-	obstacle = rejoin_checks_rewind_source();
+	obstacle = file_obstacles_rewind_source();
 	if (obstacle != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -180,7 +167,7 @@ access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 }
 
 void
-rejoin_checks_install(void)
+file_obstacles_install(void)
 {
 	previous_object_access = object_access_hook;
 	object_access_hook = access_object;

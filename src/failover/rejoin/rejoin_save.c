@@ -1,0 +1,286 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_save.c
+ *		Saves a copy of the WAL that a rejoin discards.
+ *
+ * Runs in the postmaster.  Files are copied, not linked, as recovery and pg_rewind
+ * write to them in place.  An error must not end the server, which can still start with
+ * its old data.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "access/xlog.h"
+#include "access/xlog_internal.h"
+#include "common/file_utils.h"
+#include "failover/rejoin/rejoin_save.h"
+#include "failover/wal/wal_scan.h"
+#include "guc_values.h"
+#include "miscadmin.h"
+#include "storage/fd.h"
+
+/*
+ * Base backups skip names with this prefix, so the copies stay on this
+ * node.  PostgreSQL removes such files only from its own temporary directories.
+ */
+#define NAME_PREFIX			PG_TEMP_FILE_PREFIX "."
+
+/* A directory has this name while it is filled or emptied. */
+#define INCOMPLETE			REJOIN_SAVED "/" PG_TEMP_FILE_PREFIX "_incomplete"
+
+#define COPY_BUFFER_SIZE	(64 * 1024)
+
+/* ----------
+ * The size limit of what is saved
+ * ----------
+ */
+
+static bool
+fail(const char *action, const char *path)
+{
+	ereport(LOG,
+			(errcode_for_file_access(),
+			 errmsg("could not %s \"%s\": %m", action, path)));
+	return false;
+}
+
+static bool
+remove_incomplete(void)
+{
+	return access(INCOMPLETE, F_OK) != 0 || rmtree(INCOMPLETE, true);
+}
+
+static int64
+count_segments(const char *path)
+{
+	DIR		   *directory = AllocateDir(path);
+	struct dirent *entry;
+	int64		count = 0;
+
+	while ((entry = ReadDirExtended(directory, path, LOG)) != NULL)
+		count += IsXLogFileName(entry->d_name);
+	FreeDir(directory);
+	return count;
+}
+
+/* Remove the oldest directories until at most so many segments are left. */
+static bool
+make_room(int64 allowed)
+{
+	for (;;)
+	{
+		DIR		   *directory = AllocateDir(REJOIN_SAVED);
+		struct dirent *entry;
+		char	   *oldest = NULL;
+		int64		count = 0;
+
+		while ((entry = ReadDirExtended(directory, REJOIN_SAVED, LOG)) != NULL)
+		{
+			char	   *path = psprintf(REJOIN_SAVED "/%s", entry->d_name);
+
+			if (strncmp(entry->d_name, NAME_PREFIX, strlen(NAME_PREFIX)) != 0)
+				continue;
+			count += count_segments(path);
+			if (oldest == NULL || strcmp(path, oldest) < 0)
+				oldest = path;
+		}
+		FreeDir(directory);
+		if (count <= allowed)
+			return true;
+		ereport(LOG,
+				(errmsg("removing saved WAL in \"%s\" to stay within pg_leader.max_saved_wal_size",
+						oldest)));
+		if (rename(oldest, INCOMPLETE) != 0)
+			return fail("rename directory", oldest);
+		if (!remove_incomplete())
+			return false;
+	}
+}
+
+/* ----------
+ * Copying
+ * ----------
+ */
+
+static bool
+copy_content(int from, int to)
+{
+	static char buffer[COPY_BUFFER_SIZE];
+	ssize_t		length;
+
+	while ((length = read(from, buffer, sizeof(buffer))) > 0)
+	{
+		/* A short write sets no errno. */
+		errno = ENOSPC;
+		if (write(to, buffer, length) != length)
+			return false;
+	}
+	return length == 0 && pg_fsync(to) == 0;
+}
+
+/* A history file may be missing. */
+static bool
+copy_wal_file(const char *name)
+{
+	char	   *path = psprintf(XLOGDIR "/%s", name);
+	int			from = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	int			to;
+	bool		is_copied;
+
+	if (from < 0)
+		return (errno == ENOENT && IsTLHistoryFileName(name)) || fail("open file", path);
+	to = OpenTransientFile(psprintf(INCOMPLETE "/%s", name), O_WRONLY | O_CREAT | O_EXCL | PG_BINARY);
+	is_copied = (to >= 0 && copy_content(from, to)) || fail("save file", path);
+	if (to >= 0)
+		(void) CloseTransientFile(to);
+	(void) CloseTransientFile(from);
+	return is_copied;
+}
+
+static bool
+copy_wal(const WalHistory *history, const XLogSegNo *segments, int count, const char *path)
+{
+	if (MakePGDirectory(INCOMPLETE) != 0)
+		return fail("create directory", INCOMPLETE);
+	for (int i = 0; i < history->count; i++)
+	{
+		char		name[MAXFNAMELEN];
+
+		TLHistoryFileName(name, history->entries[i].tli);
+		if (!copy_wal_file(name))
+			return false;
+	}
+	for (int i = 0; i < count; i++)
+	{
+		if (!copy_wal_file(wal_scan_file_name(history, segments[i])))
+			return false;
+	}
+	fsync_fname(INCOMPLETE, true);
+	return rename(INCOMPLETE, path) == 0 || fail("rename directory", INCOMPLETE);
+}
+
+static bool
+store(const WalHistory *history, const XLogSegNo *segments, int count, int64 limit,
+	  const char *path)
+{
+	if (MakePGDirectory(REJOIN_SAVED) != 0 && errno != EEXIST)
+		return fail("create directory", REJOIN_SAVED);
+	if (access(path, F_OK) != 0 &&
+		!(remove_incomplete() && make_room(limit - count) &&
+		  (count == 0 || copy_wal(history, segments, count, path))))
+	{
+		(void) remove_incomplete();
+		return false;
+	}
+	fsync_fname(REJOIN_SAVED, true);
+	fsync_fname(".", true);
+	return true;
+}
+
+/* ----------
+ * What is saved
+ * ----------
+ */
+
+/* Names sort by age. */
+static char *
+directory_path(int64 planned_at_s, XLogRecPtr from)
+{
+	time_t		time = (time_t) planned_at_s;
+	struct tm	parts = {0};
+
+	(void) gmtime_r(&time, &parts);
+	return psprintf(REJOIN_SAVED "/" NAME_PREFIX "%04d%02d%02dT%02d%02d%02dZ_%X-%X",
+					parts.tm_year + 1900, parts.tm_mon + 1, parts.tm_mday,
+					parts.tm_hour, parts.tm_min, parts.tm_sec, LSN_FORMAT_ARGS(from));
+}
+
+/* Reading goes on after a gap or a damaged record, with the next segment. */
+static uint64
+count_commits(const WalHistory *history, XLogRecPtr from, const XLogSegNo *segments, int count)
+{
+	uint64		commits = 0;
+
+	for (int i = 0; i < count; i++)
+	{
+		WalScan		scan;
+
+		if (from >= (segments[i] + 1) * wal_segment_size)
+			continue;
+		scan = wal_scan_records(history, Max(from, segments[i] * wal_segment_size),
+								(segments[count - 1] + 1) * wal_segment_size);
+		commits += scan.commits;
+		from = scan.end;
+	}
+	return commits;
+}
+
+static bool
+save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
+{
+	const WalHistory *history = &loss->history;
+	int64		limit = (int64) guc_max_saved_wal_mb * 1024 * 1024 / wal_segment_size;
+	XLogSegNo  *segments;
+	int			total = loss->has_own_wal ? wal_scan_segments(history, from, &segments) : 0;
+	int			count = (int) Min(total, limit);
+	uint64		all_commits;
+	uint64		commits;
+
+	if (total == 0)
+	{
+		ereport(LOG,
+				(errmsg("node %d has no WAL beyond the fork to save", guc_node_id)));
+		return true;
+	}
+	commits = all_commits = count_commits(history, from, segments, total);
+
+	/* WAL is of most use if it continues what the new data has. */
+	if (loss->is_fork_unknown)
+		segments += total - count;
+	if (count < total)
+		commits = count_commits(history, from, segments, count);
+	if (!store(history, segments, count, limit, path))
+	{
+		ereport(WARNING,
+				(errmsg("node %d could not save the WAL that a rejoin discards", guc_node_id),
+				 errdetail("Commits in that WAL: " UINT64_FORMAT ".", all_commits),
+				 commits == 0 ? 0 :
+				 errhint("Make room in the data directory, or lower pg_leader.max_saved_wal_size.")));
+		return commits == 0;
+	}
+	if (count > 0)
+	{
+		from = Max(from, segments[0] * wal_segment_size);
+		ereport(LOG,
+				(errmsg("node %d saved the WAL that it discards in \"%s/%s\"",
+						guc_node_id, DataDir, path),
+				 errdetail("Commits in the saved WAL: " UINT64_FORMAT ".  It starts at %X/%X in segment %s.%s",
+						   commits, LSN_FORMAT_ARGS(from), wal_scan_file_name(history, segments[0]),
+						   loss->is_fork_unknown ? "  The fork is not known, so the leader may have some of these commits." : "")));
+	}
+	if (count < total)
+		ereport(WARNING,
+				(errmsg("node %d saved only %d of %d WAL segments because of pg_leader.max_saved_wal_size",
+						guc_node_id, count, total),
+				 errdetail("Commits that were not saved: " UINT64_FORMAT ".", all_commits - commits)));
+	return true;
+}
+
+bool
+rejoin_save_wal(const RejoinLoss *loss, int64 planned_at_s)
+{
+	static char reported[MAXPGPATH];
+	XLogRecPtr	from = loss->is_fork_unknown ? InvalidXLogRecPtr : loss->fork;
+	char	   *path = directory_path(planned_at_s, from);
+
+	if (strcmp(path, reported) != 0 && !save(loss, from, path))
+		return false;
+	strlcpy(reported, path, sizeof(reported));
+	return true;
+}

@@ -1,0 +1,25 @@
+/*-------------------------------------------------------------------------
+ *
+ * slot_mappings.h
+ *		Rebuilds the files of pg_logical/mappings from the WAL.
+ *
+ * Logical decoding needs these files to read a catalog that VACUUM FULL or CLUSTER has rewritten.
+ * A restartpoint removes them unless a logical slot holds them, so a copy of a slot that was made
+ * late may lack some.  But all of their contents are in the WAL that the slot needs anyway.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SLOT_MAPPINGS_H
+#define PG_LEADER_SLOT_MAPPINGS_H
+
+#include "access/xlogdefs.h"
+
+/*
+ * Writes the mappings of all records from "begin", a logical slot's restart_lsn, up to "end", which
+ * must be replayed or flushed.  "segment_path" names the file of each segment.  This can run beside
+ * replay.  ereport(ERROR)s if any part of that WAL cannot be read.
+ */
+extern void slot_mappings_rebuild(XLogRecPtr begin, XLogRecPtr end,
+								  void (*segment_path) (char *path, XLogSegNo segment));
+
+#endif							/* PG_LEADER_SLOT_MAPPINGS_H */
