@@ -282,6 +282,12 @@ check_mutants()
 	script/dev/test/mutate.pl check
 }
 
+# Continuous integration runs on the newest PostgreSQL what this script prints.
+check_tests_of_internals()
+{
+	script/dev/test/internals_tests.sh >/dev/null
+}
+
 check_paths()
 {
 	grep -nHE '(^|[^[:alnum:]_.$}-])/(home|root|work|farm|Users)(/|\b)' "${files[@]}" || true
@@ -354,6 +360,7 @@ run "shellcheck" check_shell
 run "cppcheck" check_cppcheck
 run "banned functions" check_banned
 run "a mutant for each rule, and all apply" check_mutants
+run "a test in CI for each internal of PostgreSQL" check_tests_of_internals
 run "one version" check_versions
 run "no path of one machine" check_paths
 run "no marks of unfinished work" check_marks

@@ -3,7 +3,7 @@
 #
 #	quick	make check; with PROVE_TESTS or REGRESS, only the tests that these name
 #	rest	what make check-all adds to that
-#	ci		most of "rest", for .ci/run
+#	ci		"rest" with fewer seeds and steps, and partly on the newest PostgreSQL, for .ci/run
 #	long	make check-long
 #
 # A stage that fails does not end the run, unless it is a build that the others
@@ -15,14 +15,6 @@ dev=script/dev
 
 # Each main feature once.  TAP tests that no list names belong to "rest".
 quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,006,800}_*.pl)
-
-# Each tour of the manual exists for two layouts; "ci" runs it in one.
-second_layouts=(t/{804,809,810}_*.pl)
-
-# "ci" has a time limit, and also leaves these to "rest".  They are further cases of features
-# that it tests in other files: first of elections, hooks and fixed lists, then of databases.
-further_cases=(t/{012,104,118,124,130,144,146,148,150,156,160,206,210,234,602}_*.pl
-	t/{338,340,372,402,416,442,448,636,830}_*.pl)
 
 # Leaks show only over many restarts or requests, and on a machine that does nothing else.
 long_tests=(t/{116,644}_*.pl)
@@ -165,9 +157,15 @@ tier_rest()
 	SCENARIOS=all all_but_quick
 }
 
+# A test of PostgreSQL's internals says most on the newest version, so it runs there instead.
 tier_ci()
 {
-	SEEDS=150 STEP_STRIDE=9 all_but_quick "${second_layouts[@]}" "${further_cases[@]}"
+	local of_internals
+	of_internals=$($dev/test/internals_tests.sh)
+	local -x STEP_STRIDE=9
+	SEEDS=150 all_but_quick "$of_internals"
+	stage "tests of PostgreSQL's internals, on version 18" env "PROVE_TESTS=${of_internals//$'\n'/ }" \
+		$dev/test/check_versions.sh 18
 }
 
 # loses_commits VARIABLE=VALUE...: whether make check-data fails, and for that reason.

@@ -11,6 +11,7 @@
 #
 #	CHROOTS=dir		keep these installations there for later runs, 200 MB each
 #					(default: a temporary directory; micromamba caches downloads)
+#	ONLY_BUILD=1	compile, without optimization, and run no test
 #	NO_SKIP=		allow test files to be skipped
 #
 # Fails if a version is not available, a test fails, or a test file is skipped.
@@ -70,6 +71,11 @@ check_version()
 	rm -rf "$copy"
 	mkdir "$copy"
 	tree_files | tar -T - -cf - | tar -C "$copy" --no-same-owner -xf - || return
+	if [ -n "${ONLY_BUILD-}" ]; then
+		# The flags of distributions warn of a build that is not optimized.
+		make --no-print-directory -s -C "$copy" all "${arguments[@]}" COPT='-O0 -g0 -Wno-cpp'
+		return
+	fi
 	make --no-print-directory -C "$copy" check "${arguments[@]}" && return
 
 	if [ -d "$copy/tmp_check" ]; then
@@ -98,5 +104,5 @@ for version in "${versions[@]}"; do
 done
 
 heading "all versions"
-printf '%-12s%-10s%-10s%s\n' PostgreSQL server seconds "make check" "${table[@]}"
+printf '%-12s%-10s%-10s%s\n' PostgreSQL server seconds outcome "${table[@]}"
 [ ${#failed[@]} -eq 0 ] || die "did not pass on PostgreSQL ${failed[*]}"
