@@ -86,16 +86,16 @@ fork(void)
 	return steps > 0 && fails("run", "a program") ? -1 : real();
 }
 
-PGresult *
-PQexecParams(PGconn *connection, const char *statement, int count, const Oid *types, const char *const *values,
-			 const int *lengths, const int *formats, int format)
+int
+PQsendQueryParams(PGconn *connection, const char *statement, int count, const Oid *types, const char *const *values,
+				  const int *lengths, const int *formats, int format)
 {
 	static const char *const changes[] = {
 		"CREATE EXTENSION", "DROP EXTENSION", "ALTER ROLE", "GRANT EXECUTE", "pg_leader_init(", "pg_leader_add_node($",
 		"pg_leader_alter_node($", NULL
 	};
 
-	__typeof__(PQexecParams) * real = dlsym(RTLD_NEXT, "PQexecParams");
+	__typeof__(PQsendQueryParams) * real = dlsym(RTLD_NEXT, "PQsendQueryParams");
 
 	for (const char *const *change = changes; *change; change++)
 	{
