@@ -98,7 +98,7 @@ add_from_file(Search *search, const CtlJoinFile *file)
 		simple_string_list_append(&search->servers, cell->val);
 }
 
-/* A node's TCP port is known only while it leads.  Most have this server's, or the default of "init". */
+/* Guesses the TCP port of the node with that UDP address.  Most have this server's, or the default of "init". */
 static void
 add_node(Search *search, const char *address, int own_port)
 {
@@ -131,6 +131,15 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 
 	if (ctl_file_exists(join_file))
 		add_from_file(search, ctl_join_file_read(join_file));
+
+	/*
+	 * Since version 0.4, a node remembers the others' ports, even after they
+	 * have left.
+	 */
+	rows = own ? ctl_sql_try(own, "SELECT host, port FROM pg_leader_get_servers()"
+							 " WHERE node_id <> pg_leader_node_id() AND port > 0", NULL) : NULL;
+	for (int row = 0; row < PQntuples(rows); row++)
+		add_server(search, PQgetvalue(rows, row, 0), (int) strtol(PQgetvalue(rows, row, 1), NULL, 10));
 	rows = own ? ctl_sql_try(own, "SELECT address FROM pg_leader_nodes WHERE NOT is_self", NULL) : NULL;
 	for (int row = 0; row < PQntuples(rows); row++)
 		add_node(search, PQgetvalue(rows, row, 0), port);
@@ -325,16 +334,27 @@ static const char *
 find_problem(const Search *search, CtlPrimary *candidate)
 {
 	PGconn	   *connection = candidate->connection = connect_with(search->local, candidate, "replication=true");
+	bool		is_primary;
+	bool		has_failover;
 	const char *node_id;
 
 	if (!identify_system(connection, candidate))
 		return ctl_answer_error(connection);
 	if (strcmp(candidate->system_identifier, search->system_identifier) != 0)
 		return "it has another database";
-	if (strcmp(ctl_primary_show(candidate, "in_hot_standby"), "off") != 0)
+	is_primary = strcmp(ctl_primary_show(candidate, "in_hot_standby"), "off") == 0;
+	node_id = is_primary ? ctl_primary_show(candidate, "pg_leader.node_id") : "";
+	has_failover = is_primary && strcmp(ctl_primary_show(candidate, "pg_leader.failover"), "on") == 0;
+
+	/*
+	 * A server that has stopped answering must not pass for one without
+	 * pg_leader.
+	 */
+	if (PQstatus(connection) != CONNECTION_OK)
+		return ctl_answer_error(connection);
+	if (!is_primary)
 		return "it is a standby";
-	node_id = ctl_primary_show(candidate, "pg_leader.node_id");
-	candidate->node_id = strcmp(ctl_primary_show(candidate, "pg_leader.failover"), "on") == 0 ? (int) strtol(node_id, NULL, 10) : -1;
+	candidate->node_id = has_failover ? (int) strtol(node_id, NULL, 10) : -1;
 
 	/* Unless it is the host that has replaced this one. */
 	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1) &&

@@ -40,7 +40,10 @@ extern const char *ctl_primary_get(const CtlPrimary *primary, const char *kind, 
 /* A small file of its data directory; NULL if that is missing or empty.  "length" may be NULL. */
 extern char *ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length);
 
-/* The value in force; empty if the server has no such setting. */
+/*
+ * Returns the value of a setting that is in force at the primary.  It is empty if the server has no such setting,
+ * but also if the connection is lost, so the caller has to check the connection before it acts on the value.
+ */
 extern const char *ctl_primary_show(const CtlPrimary *primary, const char *name);
 
 /*

@@ -442,6 +442,11 @@ plan(Join *join, const PGresult *self)
 	if (join->data == DATA_STANDBY || (join->data == DATA_FRESH && is_clone(join)))
 		ctl_plan_write(ctl_local_data_file(local, JOIN_VERIFIED_FILE), "");
 	plan_settings(join, is_clone(join) && join->new_data.takes_files);
+
+	/* Over a lost connection, the primary's settings have read as empty. */
+	if (PQstatus(join->primary->connection) != CONNECTION_OK)
+		ctl_fail(ctl_answer_error(join->primary->connection), "Run the command again.",
+				 "lost the connection to the primary, %s", join->primary->name);
 	ctl_patroni_start_at_boot(local);
 	ctl_setup_verify(setup, control);
 }

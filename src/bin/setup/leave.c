@@ -7,7 +7,9 @@
  * order does not matter.  A server leaves as the primary only if it holds the lease as the
  * only voter, and then shuts down as the primary.  Any other gets standby.signal first.
  *
- * The command may run on all hosts at once, so the primary may leave while a standby talks to it.
+ * The command may run on all hosts at once, so the primary may restart, or leave, between any two
+ * statements of a standby's run.  A statement that fails for that reason says nothing about the
+ * cluster.  Before the first change, the run then looks for the primary again and starts over.
  *
  * One write takes pg_leader out of the configuration.  If a run is interrupted before that,
  * another starts from the beginning, and trusts nothing that this one has found.  The node's
@@ -101,13 +103,34 @@ has_text(const PGresult *status, const char *column, const char *text)
  * ----------
  */
 
-/* As that server knows the membership: is there one voter, and are all others to be replicas? */
+/*
+ * Returns the ID of the only voter if all other nodes are to be replicas, as that server knows the
+ * membership.  Returns -1 if there are more voters, or if the server does not answer.
+ */
+static int
+find_only_voter(PGconn *connection)
+{
+	PGresult   *rows = ctl_sql_try(connection,
+								   "SELECT node_id FROM pg_leader_nodes WHERE wanted_role <> 'replica'", NULL);
+
+	return PQntuples(rows) == 1 ? ctl_sql_integer(rows, "node_id") : -1;
+}
+
 static bool
 has_only_one_voter(PGconn *connection)
 {
-	PGresult   *rows = ctl_sql_try(connection, "SELECT FROM pg_leader_nodes WHERE wanted_role <> 'replica'", NULL);
+	return find_only_voter(connection) >= 0;
+}
 
-	return PQntuples(rows) == 1;
+/*
+ * Is the server of that session a primary that runs pg_leader?  It may have handed over, or left, since
+ * it was found.  Either ends all its sessions, so the answer holds as long as this session does.
+ */
+static bool
+is_primary_node(PGconn *connection)
+{
+	return connection && PQntuples(ctl_sql_try(connection, "SELECT WHERE NOT pg_is_in_recovery() AND"
+											   " current_setting('pg_leader.failover', true) = 'on'", NULL)) == 1;
 }
 
 /* May that session make the changes? */
@@ -121,16 +144,23 @@ may_end_failover(PGconn *leader)
 								 NULL)) > 0;
 }
 
-/* All other nodes are to become replicas.  That ends failover, so it needs --yes. */
-static void
+/*
+ * Plans to make all other nodes replicas, unless they are already.  That ends failover, so it needs --yes.
+ * Returns false, and plans nothing, if the leader has failed to answer.
+ */
+static bool
 plan_end_of_failover(Leave *leave, PGconn *leader)
 {
 	const Ctl  *ctl = leave->ctl;
-	const PGresult *status = ctl_sql(leader, "SELECT * FROM pg_leader_status", NULL);
-	const PGresult *others = ctl_sql(leader, OTHERS_QUERY, NULL);
+	const PGresult *status = ctl_sql_try(leader, "SELECT * FROM pg_leader_status", NULL);
+	const PGresult *others = status ? ctl_sql_try(leader, OTHERS_QUERY, NULL) : NULL;
 
+	if (!others)
+		return false;
 	if (has_only_one_voter(leader))
-		return;
+		return true;
+	if (PQstatus(leader) != CONNECTION_OK)
+		return false;
 	for (int row = 0; row < PQntuples(others); row++)
 	{
 		if (PQgetvalue(others, row, 1)[0] != 't')
@@ -142,26 +172,59 @@ plan_end_of_failover(Leave *leave, PGconn *leader)
 				 "leaving ends automatic failover for the whole cluster");
 	leave->cluster = status;
 	leave->others = others;
+	return true;
 }
 
+/* Connects to this host's server, which is the primary, as soon as it accepts writes. */
 static PGconn *
-connect_to_leader(const Leave *leave)
+connect_to_own_primary(const Leave *leave)
 {
 	CtlSetup	setup = {.ctl = leave->ctl,.local = leave->local};
-	PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) :
-	ctl_setup_await(&setup, false, "accept writes", ctl_setup_is_primary, NULL);
 
-	if (!leader)
-		pg_fatal("could not connect to the primary, %s", leave->primary->name);
-	return leader;
+	return ctl_setup_await(&setup, false, "accept writes", ctl_setup_is_primary, NULL);
 }
 
+/*
+ * Connects a standby's run to whichever node is the primary by now, and waits for one if necessary.
+ * Returns NULL if the primary has left the cluster.
+ */
+static PGconn *
+connect_to_current_primary(const Leave *leave)
+{
+	int64		end_us = ctl_primary_deadline(leave->ctl);
+	const CtlPrimary *primary = leave->primary;
+
+	for (;;)
+	{
+		PGconn	   *connection = primary ? ctl_primary_connect(leave->local, primary) : NULL;
+		char	   *problems;
+
+		if (is_primary_node(connection))
+			return connection;
+		PQfinish(connection);
+		if (ctl_clock_now_us() >= end_us)
+			pg_fatal("could not connect to the primary, %s", leave->primary->name);
+		ctl_steps_pause();
+
+		connection = ctl_local_try_connect(leave->local, "postgres", &problems);
+		primary = ctl_primary_find_for_standby(leave->ctl, leave->local, connection, &problems);
+		PQfinish(connection);
+		if (primary)
+			PQfinish(primary->connection);
+		if (primary && primary->node_id < 0)
+			return NULL;
+	}
+}
+
+/* A CtlUndo for end_failover().  Once the primary has left, there is no membership to restore. */
 static void
 restore_failover(void *argument)
 {
 	const Leave *leave = argument;
-	PGconn	   *leader = connect_to_leader(leave);
+	PGconn	   *leader = leave->primary ? connect_to_current_primary(leave) : connect_to_own_primary(leave);
 
+	if (!leader)
+		return;
 	ctl_say("giving the other nodes their roles back");
 	for (int row = PQntuples(leave->others) - 1; row >= 0; row--)
 		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, $2::text)",
@@ -174,7 +237,10 @@ restore_failover(void *argument)
 	}
 }
 
-/* After the primary has failed to answer a standby: is that because the primary is leaving? */
+/*
+ * After the primary has failed to answer a standby: is that because another run has ended failover?  That
+ * counts only if the primary is still the one that this standby is planned to follow.
+ */
 static bool
 has_ended_elsewhere(const Leave *leave)
 {
@@ -187,7 +253,8 @@ has_ended_elsewhere(const Leave *leave)
 		char	   *problems;
 		CtlPrimary *primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, &problems);
 
-		has_ended = has_only_one_voter(own) || (primary && primary->node_id < 0);
+		has_ended = find_only_voter(own) == leave->primary->node_id ||
+			(primary && primary->node_id < 0 && primary->timeline == leave->primary->timeline);
 		if (primary)
 		{
 			PQfinish(primary->connection);
@@ -215,25 +282,40 @@ demote_others(const Leave *leave, PGconn *leader)
 	return works;
 }
 
+/*
+ * Makes all other nodes replicas, or fails.  Each change can be repeated, so a standby's run tries again
+ * if it loses its connection to the primary.
+ */
 static void
 end_failover(Leave *leave)
 {
-	PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) :
-	connect_to_leader(leave);
-	bool		is_demoted;
+	int64		end_us = ctl_primary_deadline(leave->ctl);
+	bool		has_begun = false;
+	bool		has_ended = false;
 
-	if (leader)
-		ctl_steps_on_failure(restore_failover, leave);
-	is_demoted = demote_others(leave, leader);
-	if ((!is_demoted || !has_only_one_voter(leader)) && !has_ended_elsewhere(leave))
+	while (!has_ended)
 	{
-		if (!leader)
-			pg_fatal("could not connect to the primary, %s", leave->primary->name);
-		if (!is_demoted)
-			ctl_fail(ctl_answer_error(leader), NULL, "could not make the other nodes replicas");
-		ctl_fail(NULL, "Run the command again.", "somebody else has changed the membership meanwhile");
+		PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) :
+		connect_to_own_primary(leave);
+		bool		is_demoted;
+
+		if (leader && !has_begun)
+			ctl_steps_on_failure(restore_failover, leave);
+		has_begun |= leader != NULL;
+		is_demoted = demote_others(leave, leader);
+		has_ended = (is_demoted && has_only_one_voter(leader)) || has_ended_elsewhere(leave);
+		if (!has_ended && (!leave->primary || PQstatus(leader) == CONNECTION_OK || ctl_clock_now_us() >= end_us))
+		{
+			if (!leader)
+				pg_fatal("could not connect to the primary, %s", leave->primary->name);
+			if (!is_demoted || PQstatus(leader) != CONNECTION_OK)
+				ctl_fail(ctl_answer_error(leader), NULL, "could not make the other nodes replicas");
+			ctl_fail(NULL, "Run the command again.", "somebody else has changed the membership meanwhile");
+		}
+		PQfinish(leader);
+		if (!has_ended)
+			ctl_steps_pause();
 	}
-	PQfinish(leader);
 }
 
 /* ----------
@@ -309,55 +391,93 @@ is_outside(PGconn *own, PGconn *leader)
 /*
  * A copy of a node's disk has that node's ID, address and password, and finds the original primary.
  * But the primary's datagrams do not reach it.  Fails unless they do, or nothing is left to change.
+ * Returns false if either connection is lost before that is known.
  */
-static void
+static bool
 check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
 {
 	int64		end_us = ctl_primary_deadline(leave->ctl);
 
 	while (!has_text(ctl_sql_try(own, STATUS_QUERY, NULL), "leader_id", psprintf("%d", leave->primary->node_id)) &&
-		   !has_only_one_voter(leader) && PQstatus(leader) == CONNECTION_OK)
+		   !has_only_one_voter(leader))
 	{
+		if (PQstatus(leader) != CONNECTION_OK || PQstatus(own) != CONNECTION_OK)
+			return false;
 		if (ctl_clock_now_us() >= end_us)
 			ctl_fail("It may run on a copy of a node's disk, and would end failover for the original cluster.",
 					 "Repair the network, or run \"pg_leaderctl leave\" on the primary first.",
 					 "this server does not hear the primary, %s", leave->primary->name);
 		ctl_steps_pause();
 	}
+	return true;
 }
 
-/* While it counts, the primary needs it, and a failover would leave it behind. */
-static void
-prepare_standby(Leave *leave, PGconn *own, const PGresult *status)
+/*
+ * Finds out at the primary whether this standby's run has to end failover, and plans that.  "leader" is
+ * NULL if the primary does not admit the standby's role.  Returns false if the primary has failed to answer.
+ */
+static bool
+consult_primary(Leave *leave, PGconn *own, PGconn *leader)
+{
+	if (leader)
+	{
+		if (!is_primary_node(leader) || (!is_outside(own, leader) && !check_is_heard(leave, own, leader)))
+			return false;
+		if (is_outside(own, leader))
+		{
+			ctl_say("this server is no longer a member, so the cluster goes on");
+			return true;
+		}
+		if (PQstatus(own) != CONNECTION_OK)
+			return false;
+		if (may_end_failover(leader))
+			return plan_end_of_failover(leave, leader);
+		if (PQstatus(leader) != CONNECTION_OK)
+			return false;
+	}
+	if (!has_ended_elsewhere(leave))
+		ctl_fail("The role of primary_conninfo may not change the membership.",
+				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", leave->primary->name),
+				 "this standby cannot leave before the primary");
+	return true;
+}
+
+/*
+ * Plans that this server follows leave->primary as a plain standby.  Failover has to end first: the primary
+ * needs a standby that is a voter, and a failover would leave a plain standby behind.
+ *
+ * Returns false, with the reason in *problems, if the primary has failed to answer.
+ */
+static bool
+prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **problems)
 {
 	CtlPrimary *primary = leave->primary;
 	const char *error = NULL;
 	PGconn	   *connection;
+	bool		has_answered;
 
 	leave->role = AS_STANDBY;
 	(void) ctl_setup_raise_limits(leave->local, primary, leave->editor, ctl_path(leave->local->config_directory, OWN_CONFIG_FILE));
 	if (!has_text(status, "lsn", "") && !has_text(status, "server_state", "streaming"))
 		error = check_stream(primary->connection, ctl_sql_integer(status, "timeline"), ctl_sql_text(status, "lsn"));
+	has_answered = PQstatus(primary->connection) == CONNECTION_OK;
+	*problems = ctl_answer_error(primary->connection);
 	PQfinish(primary->connection);
+	if (!has_answered)
+		return false;
 	if (error)
 		ctl_fail(error, "Run \"pg_leaderctl reinit\" first.", "this server could not stream from the primary, %s", primary->name);
 	if (primary->node_id < 0 || has_text(status, "node_role", "removed") || has_only_one_voter(own))
-		return;
+		return true;
 
 	if (!status)
 		ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
 	connection = ctl_primary_connect(leave->local, primary);
-	if (connection && !is_outside(own, connection))
-		check_is_heard(leave, own, connection);
-	if (connection && is_outside(own, connection))
-		ctl_say("this server is no longer a member, so the cluster goes on");
-	else if (connection && may_end_failover(connection))
-		plan_end_of_failover(leave, connection);
-	else if (!has_ended_elsewhere(leave))
-		ctl_fail("The role of primary_conninfo may not change the membership.",
-				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", primary->name),
-				 "this standby cannot leave before the primary");
+	has_answered = (connection || LOGIN_FAILURE_IS_LASTING(ctl_sql_login_failure())) &&
+		consult_primary(leave, own, connection);
+	*problems = connection ? ctl_answer_error(connection) : "It does not accept a connection to database \"postgres\".";
 	PQfinish(connection);
+	return has_answered;
 }
 
 /* Returns whether it is decided; if not, "problems" says why. */
@@ -366,6 +486,7 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 {
 	const PGresult *status = ctl_sql_try(own, STATUS_QUERY, NULL);
 
+	leave->primary = NULL;
 	*problems = psprintf("Its state is \"%s\".  %s", ctl_sql_text(status, "server_state"), ctl_sql_text(status, "note"));
 	if (PQstatus(own) != CONNECTION_OK)
 		return false;
@@ -377,8 +498,10 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	if (has_text(status, "server_state", "primary"))
 	{
 		leave->role = AS_PRIMARY;
-		plan_end_of_failover(leave, own);
-		return true;
+		if (plan_end_of_failover(leave, own))
+			return true;
+		*problems = ctl_answer_error(own);
+		return false;
 	}
 	if (!ctl_local_is_standby(leave->local))
 	{
@@ -392,9 +515,7 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 		(has_text(status, "server_state", "recovering") && has_text(status, "lsn", "")))
 		return false;
 	leave->primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, problems);
-	if (leave->primary)
-		prepare_standby(leave, own, status);
-	return leave->primary != NULL;
+	return leave->primary && prepare_standby(leave, own, status, problems);
 }
 
 /* Each start of a former primary holds WAL, usually only until it hears from its successor. */
@@ -430,6 +551,9 @@ prepare(Leave *leave)
 		PQfinish(own);
 		if (is_decided)
 			return;
+		if (ctl_clock_now_us() >= end_us && leave->primary)
+			ctl_fail(problems, "Run the command again.", "could not get an answer from the primary, %s",
+					 leave->primary->name);
 		if (ctl_clock_now_us() >= end_us)
 			ctl_fail(problems, "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.",
 					 "this server does not accept writes, and no other primary was found");
