@@ -1,3 +1,5 @@
+# Replication slots fail over: their copies on standbys, through failovers, rewinds and invalidation.
+#
 # If this broke, a consumer would lose its slot, or miss commits, at a failover.
 
 use strict;

@@ -1,3 +1,5 @@
+# How standbys replay the list of replication slots, also when they cannot apply it.
+#
 # If this broke, a record about replication slots would stop all standbys at once, or
 # a restore.
 

@@ -1,3 +1,5 @@
+# Replication slots that are left on a former primary.
+#
 # If this broke, a slot of a former primary would fill its disk unnoticed, or be used
 # again after its catalog rows are gone.
 

@@ -1,4 +1,5 @@
-
+# A node fetches the WAL that its copy of a replication slot lacks.
+#
 # A copy of a replication slot can be older than its node's WAL: after a clone, or if
 # the copy was made late.  The node says so, and gets what is missing.
 

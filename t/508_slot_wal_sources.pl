@@ -1,4 +1,5 @@
-
+# Where a standby finds the missing WAL of a replication slot, and what it reports if no source has it.
+#
 # Copies that are made late, as pg_leader.failover_slots is turned on: the standbys have
 # removed the slot's WAL, and the other sources may have lost it too.
 

@@ -1,3 +1,5 @@
+# Copies of replication slots that would not work after a failover: plugins, namesakes and missing copies.
+#
 # If this broke, a node would pass for a successor though a slot would not work there, or
 # would give up a sound copy.
 

@@ -1,3 +1,5 @@
+# The replication clients of the primary get only WAL that a majority has.
+#
 # If this broke, a subscriber would keep rows that a failover has lost, and pg_receivewal
 # or a standby outside the cluster could not follow the next primary.
 

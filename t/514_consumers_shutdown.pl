@@ -1,3 +1,5 @@
+# Shutdowns and switchovers beside replication clients that are stuck, or that wait for a quorum.
+#
 # If this broke, a consumer that is stuck, or that waits for a quorum, would keep a server
 # from stopping or from handing over.
 

@@ -1,3 +1,5 @@
+# The replication clients of a standby get only committed WAL, and those of a stopping primary get all of it.
+#
 # If this broke, the consumers of a standby would get WAL that a failover loses; or
 # consumers would lack the last WAL of a primary that was stopped.
 

@@ -1,3 +1,5 @@
+# A replication client ends its stream while the next record waits for a majority.
+#
 # If this broke, the initial copy of a subscription would fail now and then under load, as
 # it ends its stream while the next record waits for a majority.
 

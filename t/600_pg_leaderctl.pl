@@ -1,3 +1,5 @@
+# The commands of pg_leaderctl for the election: status, peers, leader, is-leader, wait, transfer and step-down.
+#
 # If this broke, an operator would be shown a wrong picture of the cluster at
 # the moment when it matters, a load balancer would send clients to a server
 # that does not lead, or the tool would hang with the server that hangs.

@@ -1,5 +1,6 @@
-# The command line of pg_leaderctl: the help of each command, the abbreviations that
-# releases have accepted, and the completion for bash.  No server is needed.
+# The command line of pg_leaderctl: help, abbreviations, errors as JSON, and the completion for bash.
+#
+# The abbreviations are those that releases have accepted.  No server is needed.
 
 use strict;
 use warnings;

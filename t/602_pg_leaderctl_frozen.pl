@@ -1,3 +1,5 @@
+# pg_leaderctl beside frozen and dead servers, and "status --watch" on a terminal.
+#
 # If this broke, the tool would hang exactly when it is needed: while one server
 # of a cluster is frozen as a whole, and another one is dead.
 

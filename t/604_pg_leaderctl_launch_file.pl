@@ -1,3 +1,5 @@
+# The option --config of pg_leaderctl, which reads the configuration file of the launch scripts.
+#
 # If this broke, pg_leaderctl would ask other servers than those that the
 # scripts have started, or would run what a configuration file holds.
 

@@ -1,3 +1,5 @@
+# "pg_leaderctl history" merges the steps of the elections from all nodes.
+#
 # If this broke, whoever asks in the morning why leadership moved at night would
 # be told a story with pages missing, or in the wrong order.
 

@@ -1,3 +1,5 @@
+# The view pg_leader_primary_changes, and how "pg_leaderctl history" shows it.
+#
 # If this broke, whoever asks in the morning why the primary has changed at night would
 # get no answer or a wrong one, or keeping the answer would hold up a failover.
 

@@ -1,3 +1,5 @@
+# status, peers, wait, switchover, transfer and step-down of pg_leaderctl in a cluster with failover.
+#
 # If this broke, an operator would not see which server accepts writes and which
 # one lags, a script would write too early, or a database that was handed over
 # well would be reported as a failure.

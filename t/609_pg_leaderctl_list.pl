@@ -1,5 +1,7 @@
-# pg_leaderctl needs no arguments on a node's host, and one server from elsewhere.  "list"
-# shows each node by its name.  The settings of a database's owner disturb no command.
+# "pg_leaderctl list", the names of nodes, and how pg_leaderctl finds the servers.
+#
+# pg_leaderctl needs no arguments on a node's host, and one server from elsewhere.  The settings of a
+# database's owner disturb no command.
 
 use strict;
 use warnings;

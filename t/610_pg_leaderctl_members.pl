@@ -1,5 +1,6 @@
-# pg_leaderctl stores and changes the membership of a cluster with failover, and its
-# other commands cope with a replica, a witness, a removed node and a gap in the IDs.
+# The commands of pg_leaderctl that store, show and change the membership of a cluster with failover.
+#
+# The other commands have to cope with a replica, a witness, a removed node and a gap in the IDs.
 
 use strict;
 use warnings;

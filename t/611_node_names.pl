@@ -1,5 +1,6 @@
-# Logs, findings, errors and pg_leaderctl's messages have the names of nodes beside their IDs:
-# on every kind of node, after a rename, and after a start without a leader.
+# Logs, findings, errors and pg_leaderctl's messages have the names of nodes beside their IDs.
+#
+# That holds on every kind of node, after a rename, and after a start without a leader.
 
 use strict;
 use warnings;

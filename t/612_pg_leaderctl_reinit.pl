@@ -1,5 +1,6 @@
-# "reinit" and "leave".  The primary leaves first, while the former primary is down with
-# WAL that nobody else has.
+# "pg_leaderctl reinit", and "leave" with the primary first.
+#
+# When the primary leaves, the former primary is down with WAL that no other node has.
 
 use strict;
 use warnings;

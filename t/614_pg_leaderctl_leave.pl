@@ -1,5 +1,6 @@
-# A cluster of "init" and "join" returns to plain replication, the standby first, and
-# is then set up again.
+# "pg_leaderctl leave" with the standby first.
+#
+# A cluster of "init" and "join" returns to plain replication, and is then set up again.
 
 use strict;
 use warnings;

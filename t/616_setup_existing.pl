@@ -1,3 +1,5 @@
+# "pg_leaderctl init" and "join" on an existing primary and its standbys.
+#
 # If this broke, "pg_leaderctl init" and "join" would harm a database that is in use,
 # or leave it with a cluster that cannot fail over.
 

@@ -1,3 +1,5 @@
+# "pg_leaderctl init" and "join" on new hosts: witnesses, replicas, --replace and --force.
+#
 # If this broke, a new cluster could not get a witness or a replica, replace a lost
 # host, or recover from the loss of its majority by "pg_leaderctl init" and "join".
 

@@ -1,3 +1,5 @@
+# pg_leaderctl calls no function or operator that another role has put into the extension's schema.
+#
 # If this broke, a role that may create objects in the extension's schema could have
 # its code run with the rights of whoever runs pg_leaderctl, usually a superuser.
 

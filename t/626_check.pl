@@ -1,3 +1,5 @@
+# "pg_leaderctl check" finds faults of logins, settings, replay, the archive, slots and nodes.
+#
 # If this broke, "pg_leaderctl check" would call a cluster ready that is not, raise an
 # alarm for a healthy one, or show a password.
 

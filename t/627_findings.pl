@@ -1,3 +1,5 @@
+# The view pg_leader_findings, and how the note, HTTP and "pg_leaderctl check" use it.
+#
 # If this broke, the view of findings would contradict the note, HTTP would show what libpq
 # has said, or "pg_leaderctl check" would judge by the wording, or by the extension's version.
 

@@ -1,3 +1,5 @@
+# "pg_leaderctl check" finds firewalls and silent hosts.
+#
 # If this broke, "pg_leaderctl check" would miss a firewall between two standbys, or hang
 # on a host that drops packets.
 

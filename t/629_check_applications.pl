@@ -1,3 +1,5 @@
+# "pg_leaderctl check" finds what applications would lack after a failover: rules, certificates, libraries and locales.
+#
 # If this broke, "pg_leaderctl check" would say "ready" although applications would fail after
 # a failover, a broken replica would raise an alarm, or the owner of a database could disturb
 # the sessions that the servers open.

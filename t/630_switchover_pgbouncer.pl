@@ -1,3 +1,5 @@
+# "pg_leaderctl switchover" with two PgBouncers under load, by the manual's command.
+#
 # If this broke, a switchover by the manual would cost the clients of PgBouncer an
 # error, the former primary a rewind, or the archive some WAL.
 #

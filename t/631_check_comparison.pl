@@ -1,3 +1,5 @@
+# "pg_leaderctl check" compares the settings, rules and certificates of the nodes.
+#
 # If this broke, "pg_leaderctl check" would miss a setting, a rule or a certificate by which a
 # standby differs from the primary, or would raise an alarm about a mere spelling; or nothing
 # would warn before a certificate or the nodes' password expires.

@@ -1,3 +1,5 @@
+# "pg_leaderctl switchover" when it is refused, fails or is interrupted, with and without PgBouncer.
+#
 # If this broke, a switchover that fails or is interrupted would leave PgBouncer
 # paused or pointing at a standby, or would be reported as something that it was not.
 

@@ -1,5 +1,6 @@
-# pg_leaderctl is given a server that is not of the cluster.  If this broke, one mistyped
-# port would have a command act on another cluster, or on both.
+# pg_leaderctl is given a server that is not of the cluster.
+#
+# If this broke, one mistyped port would have a command act on another cluster, or on both.
 
 use strict;
 use warnings;

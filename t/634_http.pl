@@ -1,3 +1,5 @@
+# The paths and documents of the HTTP endpoint, on a primary and on its standbys.
+#
 # If this broke, a load balancer that was set up for Patroni would send writes or reads
 # to the wrong node, or monitoring would not find its keys.
 

@@ -1,3 +1,5 @@
+# Findings about the programs, files and libraries that a host lacks.
+#
 # If this broke, a host that lacks its archiving program, a file or a library would count as ready,
 # only "pg_leaderctl check" would know of it, or a check would give up on many databases.
 

@@ -1,3 +1,5 @@
+# The HTTP endpoint during a rewind, a clone and a restart in place.
+#
 # If this broke, a liveness probe would kill a server during a rewind or clone, a standby
 # with lost rows would serve reads, or the HTTP endpoint would repeat libpq's errors.
 

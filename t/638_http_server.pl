@@ -1,3 +1,5 @@
+# The HTTP server itself: addresses, odd and idle clients, and a build without libmicrohttpd.
+#
 # If this broke, a client, a taken port or a missing library could keep health checks from
 # being answered, or disturb the election.
 

@@ -1,3 +1,5 @@
+# The option --http-address of "pg_leaderctl init" and "join", and the HTTP endpoint of a witness.
+#
 # If this broke, nodes that "pg_leaderctl init" and "join" set up would lack their HTTP
 # endpoint, or a witness would be taken for a database.
 

@@ -1,3 +1,5 @@
+# The metrics at /metrics of a primary, a standby, a witness and a node without failover.
+#
 # If this broke, /metrics would tell other values than the views, or than the manual
 # lists; or a witness, or a cluster without failover, would look sick.
 

@@ -1,3 +1,5 @@
+# The HTTP endpoint under load.
+#
 # If this broke, many requests or idle connections would cause an election, keep health
 # checks from being answered, or make the HTTP process grow.  "make bench BENCH=http" does
 # the same for a minute, with the default timeouts.

@@ -1,3 +1,5 @@
+# "pg_leaderctl init", and "leave" on a primary, are interrupted at each of their steps.
+#
 # If this broke, an "init" or a "leave" that fails or is killed would leave a primary
 # down or read-only, with no command to bring it back.
 

@@ -1,3 +1,5 @@
+# "pg_leaderctl join", "reinit", and "leave" on a standby, are interrupted at each of their steps.
+#
 # If this broke, a "join", "reinit" or "leave" that fails or is killed would leave a
 # standby down, or its data half replaced, with no command to bring it back.
 

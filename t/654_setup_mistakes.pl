@@ -1,3 +1,5 @@
+# "pg_leaderctl init", "join" and "leave" refuse wrong options and settings before they change anything.
+#
 # If this broke, a typo or an unusual host would make "init", "join" or "leave" stop a
 # server that then does not start, or an option would silently do nothing.
 

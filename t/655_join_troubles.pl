@@ -1,3 +1,5 @@
+# "pg_leaderctl join" with servers that refuse in German, are silent or stall, and on a rebuilt host.
+#
 # If this broke, "join" would hang, blame the wrong cause or add a rebuilt host beside its own
 # dead node, or commands would need a server that speaks English and has libxml.
 

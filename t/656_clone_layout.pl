@@ -1,3 +1,5 @@
+# What a clone by "pg_leaderctl join" or "reinit" keeps of its host: volumes, TLS files and configuration files.
+#
 # If this broke, a clone would lose the volumes, certificates or configuration files of its
 # host, or setting a node up would disclose a secret, or admit it without TLS.
 

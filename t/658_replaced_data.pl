@@ -1,3 +1,5 @@
+# A member's data is replaced or rewound while the primary is lost, has no free connection, or cannot commit.
+#
 # If this broke, replacing the data of a member would cost its vote, could not be done when it
 # is needed most, or would happen for a passing lack of connections.
 

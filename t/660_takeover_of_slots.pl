@@ -1,3 +1,5 @@
+# "pg_leaderctl init", "join" and "leave" on servers that already have logical replication slots.
+#
 # If this broke, "init" and "join" would stop the consumers of a primary's logical slots,
 # or its vacuum, and "leave" would keep pg_upgrade from taking the slots along.
 

@@ -1,3 +1,5 @@
+# What "pg_leaderctl list" and "check" report during an incident: its cause, and a remedy that works.
+#
 # If this broke, "list" and "check" would bury the cause of an incident under its consequences,
 # name a command that fails in that state, or not say that the database takes no writes.
 

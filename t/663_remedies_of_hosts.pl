@@ -1,3 +1,5 @@
+# The remedies of "pg_leaderctl check" for critical faults of one host are carried out.
+#
 # If this broke, the remedy for a critical fault of one host would not end that fault.
 
 use strict;

@@ -1,3 +1,5 @@
+# The remedies of "pg_leaderctl check" for critical faults of the membership are carried out.
+#
 # If this broke, the command that "check" names for a cluster with too few nodes, or with one too
 # many, would fail or change nothing.
 

@@ -1,3 +1,5 @@
+# Each critical finding has a test of its remedy, and each finding is in the manual.
+#
 # If this broke, a critical finding could have a remedy that nobody has ever tried.
 
 use strict;

@@ -1,5 +1,6 @@
-# A change of the shared configuration reaches every node, whatever that has missed, and
-# only a superuser can make one.
+# The shared configuration: "pg_leaderctl config" and the SQL functions that change it.
+#
+# A change reaches every node, whatever that node has missed, and only a superuser can make one.
 
 use strict;
 use warnings;

@@ -1,5 +1,6 @@
-# "list", "check", "config" and "restart --pending" agree on which nodes wait for a restart.  If this
-# broke, a change would stay without effect, or nodes would be restarted again and again.
+# "list", "check", "config" and "restart --pending" agree on which nodes wait for a restart.
+#
+# If this broke, a change would stay without effect, or nodes would be restarted again and again.
 
 use strict;
 use warnings;

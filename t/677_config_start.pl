@@ -1,5 +1,7 @@
-# A start with new shared values is good only if the node takes part in the cluster again.
-# All hosts restart at once, and nobody helps them.  troublemaker.c spoils their starts.
+# A server whose start with new shared values fails returns to its earlier values.
+#
+# Such a start is good only if the node takes part in the cluster again.  All hosts restart at once,
+# and no administrator helps them.  troublemaker.c spoils their starts.
 
 use strict;
 use warnings;

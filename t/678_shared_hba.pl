@@ -1,5 +1,6 @@
-# Sharing pg_hba.conf never changes who is admitted without saying so, and keeps a rule's
-# password out of the logs.
+# Sharing pg_hba.conf by "pg_leaderctl config hba".
+#
+# The sharing never changes who is admitted without saying so, and keeps a rule's password out of the logs.
 
 use strict;
 use warnings;

@@ -1,5 +1,7 @@
-# A change by pg_leaderctl expires unless a new login confirms it.  Several commands may run at
-# once, overridden values are tried, and values mean what they mean in postgresql.conf.
+# A change of the shared configuration by pg_leaderctl expires unless a new login confirms it.
+#
+# Also, several commands may run at once, overridden values are tried, and values mean what they mean
+# in postgresql.conf.
 
 use strict;
 use warnings;

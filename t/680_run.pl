@@ -1,3 +1,5 @@
+# "pg_leaderctl run" creates a cluster from empty volumes exactly once, and joins it later.
+#
 # If this broke, a container with an empty volume could create a second cluster, or one
 # that was interrupted would never start.  "make check-containers" runs the image itself.
 

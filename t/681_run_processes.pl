@@ -1,3 +1,5 @@
+# "pg_leaderctl run" in process namespaces: orphans, signals, exit statuses and lock files.
+#
 # If this broke, a stray process would crash the server of its container, or an init process
 # would turn the safeguards of "run" off.  Each node has another process 1.
 

@@ -1,3 +1,5 @@
+# pg_leaderctl leaves no child process behind when it gives up or is interrupted.
+#
 # If this broke, a command in a container could leave a process to process 1.  A postmaster in
 # that place takes its end for a crash, and other programs never reap it.
 

@@ -1,3 +1,5 @@
+# The options of "pg_leaderctl run", and TLS, come and go in a rolling update.
+#
 # If this broke, a change of a container's options could stop a rolling update, or could not be undone.
 
 use strict;

@@ -1,3 +1,5 @@
+# "pg_leaderctl run" restores dumps as initialization scripts, and works under a user ID without a name.
+#
 # If this broke, a cluster of containers could not be made from its own dump, as for a major upgrade,
 # or not under a user ID that has no name.
 

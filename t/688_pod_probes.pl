@@ -1,5 +1,6 @@
-# A node is ready only when the others know its address, and one that is to stop waits for its turn.
+# The probes of a Kubernetes pod: /readiness and "pg_leaderctl prepare-stop".
 #
+# A node is ready only when the others know its address, and one that is to stop waits for its turn.
 # If this broke, Kubernetes could take a majority down by an update or a drain.
 
 use strict;

@@ -1,5 +1,6 @@
-# Tags, in "list" and by HTTP; what "check" says of zones; and "switchover --zone" with
-# witnesses and priorities, when it is refused, and when it is interrupted.
+# Tags and zones: "list", HTTP, "check" and "switchover --zone".
+#
+# The switchover is tried with witnesses and priorities, when it is refused, and when it is interrupted.
 
 use strict;
 use warnings;

@@ -1,3 +1,5 @@
+# The launch scripts nodelaunch.sh and watchpsql.sh.
+#
 # If this broke, who follows the manual's first page would get no cluster, or
 # one that loses what he has changed; or a node whose data directory was made
 # again would vote twice.

@@ -1,3 +1,5 @@
+# net_init.sh makes and removes the network of the test stand.
+#
 # If this broke, the test stand would collide with what the machine has, touch
 # rules of somebody else, or leave namespaces and interfaces behind.
 

@@ -1,3 +1,5 @@
+# The commands of ctl.sh, which controls the test stand.
+#
 # If this broke, the commands of the manual would do something else than it
 # says, and whoever tries out a partition would learn nothing, or the wrong
 # thing.

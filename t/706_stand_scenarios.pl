@@ -1,3 +1,5 @@
+# The scenarios of the test stand, which split its network.
+#
 # If this broke, some split of the network would give the cluster two leaders,
 # or none where there could be one, or an election for nothing.
 

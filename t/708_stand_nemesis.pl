@@ -1,3 +1,5 @@
+# nemesis.sh, which makes random faults on the test stand.
+#
 # If this broke, nobody would try the cluster in splits that nobody has thought
 # of, or a failure found so could not be had again.
 

@@ -1,3 +1,5 @@
+# Servers that systemd runs restart in place without systemd's notice.
+#
 # If this broke, systemd would take a primary that becomes a standby for a server
 # that has crashed: it would start a second one, or take this one down.
 

@@ -1,3 +1,5 @@
+# "pg_leaderctl init" and "leave" as root, with and without a systemd unit.
+#
 # If this broke, a killed server would stay down under systemd, or "pg_leaderctl" would
 # pass the rights or the environment of root on to a server.
 

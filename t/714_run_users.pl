@@ -1,3 +1,5 @@
+# "pg_leaderctl run" as root, and on a volume of another user ID.
+#
 # If this broke, containers could not be started as root, or not go on under another user ID.
 
 use strict;

@@ -1,3 +1,5 @@
+# The manual agrees with the settings, functions, views and options that exist, and its links lead somewhere.
+#
 # If this broke, the documents would send a user after a setting, a function, a
 # column or an option that does not exist, or would tell a default that is not so;
 # links, and references of the source, would lead nowhere.

@@ -1,3 +1,5 @@
+# The quick start of the README, command by command.
+#
 # If this broke, a user who does what the README says would have no database, or
 # none that survives.  This is for the plain layout; "make check-deb" types the same
 # commands on Debian, unchanged.

@@ -1,3 +1,5 @@
+# The manual's procedures for setting up and operating a cluster, with a plain data directory.
+#
 # If this broke, a DBA who follows the runbooks with a plain data directory would
 # lose commits, or be left without a primary.
 

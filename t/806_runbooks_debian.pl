@@ -1,3 +1,5 @@
+# The manual's procedures for setting up and operating a cluster, with Debian's layout.
+#
 # If this broke, a DBA who follows the runbooks with Debian's layout would lose
 # commits, or be left without a primary.
 

@@ -1,3 +1,5 @@
+# The manual's procedures for settings, upgrades and restores, with a plain data directory.
+#
 # If this broke, a DBA who changes settings, upgrades or restores by the manual, with a
 # plain data directory, would lose commits or be left without a primary.
 

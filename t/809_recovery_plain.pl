@@ -1,3 +1,5 @@
+# The manual's procedures for point-in-time recovery and Barman, with a plain data directory.
+#
 # If this broke, a DBA with a plain data directory could not recover to a point in time, or
 # from Barman's backups, by the manual.
 

@@ -1,3 +1,5 @@
+# The manual's procedures for settings, upgrades and restores, with Debian's layout.
+#
 # If this broke, a DBA who changes settings, upgrades or restores by the manual, with
 # Debian's layout, would lose commits or be left without a primary.
 

@@ -1,3 +1,5 @@
+# The manual's procedures for point-in-time recovery and Barman, with Debian's layout.
+#
 # If this broke, a DBA with Debian's layout could not recover to a point in time, or
 # from Barman's backups, by the manual.
 

@@ -1,3 +1,5 @@
+# The manual's procedures for a fixed list of nodes, and likely mistakes in them.
+#
 # If this broke, a cluster with pg_leader.cluster could not be set up, resized or given a
 # stored membership by the manual, or a likely mistake would lose commits or make two
 # primaries.

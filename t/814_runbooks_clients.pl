@@ -1,3 +1,5 @@
+# The manual's settings for libpq, JDBC and HAProxy when the primary's host goes silent.
+#
 # If this broke, a client that connects as docs/guide/clients.md says would hang for
 # minutes or hours when the primary's host dies, or not find the next primary.
 

@@ -1,3 +1,5 @@
+# The manual's examples for a cluster without failover: HAProxy, PgBouncer, cron jobs and fencing tokens.
+#
 # If this broke, who follows docs/other/election_only.md would send clients to a server
 # that does not lead, or let a former leader write.
 

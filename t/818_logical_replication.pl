@@ -1,3 +1,5 @@
+# The manual's subscriptions, pg_recvlogical, pg_receivewal and outside standbys, through failovers.
+#
 # If this broke, a consumer that is set up as docs/guide/logical_replication.md says would stop
 # at a failover or switchover, miss rows, or keep some that the cluster has lost.
 

@@ -1,3 +1,5 @@
+# The manual's alert queries, and its commands that prepare a cluster for its clients.
+#
 # If this broke, the alerts of docs/guide/monitoring.md would stay silent about a lost or
 # lagging standby or a failed hook, or never end; or a node whose state directory is
 # moved as docs/guide/backup.md says would lose its vote.  Or the commands with which

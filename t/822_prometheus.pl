@@ -1,3 +1,5 @@
+# The shipped configuration and alert rules for Prometheus.
+#
 # If this broke, the shipped alert rules would stay silent about a real fault, or never
 # end.  A real Prometheus scrapes three nodes with the files of config/.
 

@@ -1,3 +1,5 @@
+# HAProxy routes writes and reads by the HTTP endpoint, through failovers and partitions.
+#
 # If this broke, HAProxy would not lead writes to the primary and reads to the standbys
 # after a fault, with the shipped configuration or with one that was written for Patroni;
 # or two nodes would answer 200 to /primary at once.

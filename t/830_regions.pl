@@ -1,3 +1,5 @@
+# The manual's procedures for a cluster in two regions.
+#
 # If this broke, a DBA with three nodes in each of two regions, 40 ms apart, who follows
 # regions.md would lose commits in a swap, or keep two primaries after a disaster.
 

@@ -1,3 +1,5 @@
+# The manual's recipes for standbys: other sources of their data, delayed replay, and a preferred primary.
+#
 # If this broke, the manual's recipes would fail: joining from a standby or from a backup,
 # a delayed standby, and a preferred primary.
 

@@ -1,4 +1,6 @@
-# check_upgrade.pl TREE OLD-TREE HOSTS: what check_upgrade.sh runs.
+# The upgrade of a cluster without failover from version 0.1, and the way back.
+#
+# check_upgrade.pl TREE OLD-TREE HOSTS: run by check_upgrade.sh.
 #
 # Three servers, a primary and its two standbys, each with a PostgreSQL of its
 # own below HOSTS, go from version 0.1 (OLD-TREE) to this tree's as

@@ -1,3 +1,5 @@
+# The upgrade of a cluster with failover and a fixed list of nodes from version 0.2.
+#
 # check_upgrade_failover.pl TREE OLD-TREE HOSTS: run by check_upgrade.sh.
 #
 # A replicated database of version 0.2 is upgraded node by node under a writing

@@ -1,3 +1,5 @@
+# The upgrade of a cluster of "init" and "join" from version 0.3 or later, and the way back.
+#
 # check_upgrade_setup.pl TREE OLD-TREE HOSTS: run by check_upgrade.sh.
 #
 # Two voters and a witness, which "init" and "join" of version 0.3 or later have set up,
