@@ -92,16 +92,16 @@ examine_wal(const ControlFileData *control, TimeLineID joined)
 {
 	OriginWal	wal = {0};
 	RaftPosition confirmed;
-	WalHistory	history;
+	List	   *history = wal_history_read(XLOGDIR, joined);
 	WalScan		scan;
 	XLogRecPtr	from;
 
-	if (!wal_history_read(XLOGDIR, joined, &history))
+	if (history == NIL)
 		return wal;
 	(void) progress_read_confirmed(&confirmed);
-	wal.own_end = confirmed.timeline == joined ? confirmed.lsn : wal_history_find(&history, joined)->begin;
+	wal.own_end = confirmed.timeline == joined ? confirmed.lsn : wal_history_find(history, joined)->begin;
 	from = wal.own_end - Min(wal.own_end, CHECKPOINT_SPAN);
-	scan = wal_scan_records(&history, Min(from - from % wal_segment_size, control->checkPoint), PG_UINT64_MAX);
+	scan = wal_scan_records(history, Min(from - from % wal_segment_size, control->checkPoint), PG_UINT64_MAX);
 	wal.shutdown_end = scan.shutdown_end;
 	if (scan.end > control->checkPoint && scan.end >= control->minRecoveryPoint)
 		wal.end = scan.end;

@@ -229,7 +229,7 @@ is_still_there(const RejoinSource *source)
  * "is_final" the old data is about to change, so what it loses is saved.
  */
 static bool
-may_replace(RejoinPlan *plan, const WalHistory *history, bool is_final)
+may_replace(RejoinPlan *plan, List *history, bool is_final)
 {
 	RejoinLoss	loss;
 
@@ -293,11 +293,11 @@ prepare_rewind(RejoinPlan *plan)
 	{
 		RejoinSource source;
 
-		if (!await_source(plan, PATIENCE_NS, &source) || !may_replace(plan, &source.history, false))
+		if (!await_source(plan, PATIENCE_NS, &source) || !may_replace(plan, source.history, false))
 			return STEP_FAILED;
 		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)))
 		{
-			if (!may_replace(plan, &source.history, true))
+			if (!may_replace(plan, source.history, true))
 				return STEP_FAILED;
 			plan->is_lost = true;
 			return STEP_REWINDING;
@@ -319,7 +319,7 @@ static RejoinStep
 finish_rewind(RejoinPlan *plan, const RejoinSource *source)
 {
 	if (archive_restore_is_configured() ||
-		wal_scan_records(&source->history, plan->fork, plan->fork + 1).end > plan->fork)
+		wal_scan_records(source->history, plan->fork, plan->fork + 1).end > plan->fork)
 		return STEP_RETURN_FORMER;
 	(void) is_rewind_ruled_out(plan, "the source has removed the WAL that follows the fork");
 	return STEP_COPY;
@@ -346,7 +346,7 @@ rewind_data(RejoinPlan *plan)
 		bool		is_untouched;
 
 		if (!await_source(plan, REWIND_PATIENCE_NS, &source) || !is_primary(plan, &source) ||
-			!may_replace(plan, &source.history, true))
+			!may_replace(plan, source.history, true))
 			break;
 
 		/* The check can wait for long, and meanwhile the history can change. */
@@ -389,12 +389,12 @@ is_clone_ruled_out(RejoinPlan *plan, const char *error)
 static bool
 take_copy(RejoinPlan *plan, const RejoinSource *source)
 {
-	WalHistory	history;
+	List	   *history;
 	List	   *places;
 
 	if (is_clone_ruled_out(plan, program_check("pg_basebackup")) ||
 		is_clone_ruled_out(plan, rejoin_files_check_replace()) ||
-		!may_replace(plan, &source->history, false))
+		!may_replace(plan, source->history, false))
 		return false;
 	ereport(LOG,
 			(errmsg("node %d takes a base backup of node %d", guc_node_id, source->node_id),
@@ -404,7 +404,7 @@ take_copy(RejoinPlan *plan, const RejoinSource *source)
 	rejoin_files_prepare_copy(places);
 	if (!has_failed(plan, rejoin_tools_copy(REJOIN_COPY, rejoin_files_copy_of_wal(),
 											rejoin_files_tablespaces(places), source, &history)) &&
-		may_replace(plan, &history, true))
+		may_replace(plan, history, true))
 		return true;
 	rejoin_files_prepare_copy(places);
 	return false;

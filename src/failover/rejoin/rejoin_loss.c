@@ -28,7 +28,7 @@ read_control_file(void)
 
 /* The control file tells even if the WAL at the fork has been removed. */
 static bool
-has_passed(const WalHistory *history, XLogRecPtr fork)
+has_passed(List *history, XLogRecPtr fork)
 {
 	ControlFileData *control = read_control_file();
 
@@ -39,7 +39,7 @@ has_passed(const WalHistory *history, XLogRecPtr fork)
 
 /* Up to where this server's WAL is known to be committed. */
 static XLogRecPtr
-committed_end(const WalHistory *own, bool is_foreign, const WalHistory *other,
+committed_end(List *own, bool is_foreign, List *other,
 			  const WalFork *fork)
 {
 	RaftPosition committed = progress_read_committed();
@@ -52,11 +52,11 @@ committed_end(const WalHistory *own, bool is_foreign, const WalHistory *other,
 	/* Of two timelines with that number, the foreign one is this server's. */
 	if (is_foreign && entry->tli > fork->timeline && wal_history_find(other, entry->tli) != NULL)
 		return InvalidXLogRecPtr;
-	return Min(committed.lsn, entry->end);
+	return Min(committed.lsn, wal_history_end(own, entry));
 }
 
 void
-rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const WalHistory *other,
+rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 				   RejoinLoss *loss)
 {
 	WalFork		fork;
@@ -64,13 +64,14 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const WalHistory *o
 	WalScan		scan;
 
 	memset(loss, 0, sizeof(*loss));
-	if (!wal_history_read(XLOGDIR, own_timeline, &loss->history))
-		(void) wal_history_parse(own_timeline, "", &loss->history);
-	fork = wal_history_fork(&loss->history, other);
+	loss->history = wal_history_read(XLOGDIR, own_timeline);
+	if (loss->history == NIL)
+		loss->history = wal_history_parse(own_timeline, "");
+	fork = wal_history_fork(loss->history, other);
 	loss->fork = fork.lsn;
 	loss->is_fork_unknown = fork.timeline == 0 || (is_foreign && fork.timeline == own_timeline);
 	loss->has_own_wal = loss->is_fork_unknown;
-	if (!has_passed(&loss->history, fork.lsn))
+	if (!has_passed(loss->history, fork.lsn))
 		return;
 	loss->has_own_wal = true;
 
@@ -78,10 +79,10 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const WalHistory *o
 	 * The position alone does not decide.  A quorum may have had the first
 	 * part of a record, and the next timeline then begins before that record.
 	 */
-	committed = committed_end(&loss->history, is_foreign, other, &fork);
+	committed = committed_end(loss->history, is_foreign, other, &fork);
 	if (committed <= fork.lsn)
 		return;
-	scan = wal_scan_records(&loss->history, fork.lsn, committed);
+	scan = wal_scan_records(loss->history, fork.lsn, committed);
 	loss->acknowledged = scan.commits;
 	loss->is_acknowledged = scan.commits > 0 || scan.end < committed;
 }

@@ -18,7 +18,7 @@
 
 typedef struct RejoinLoss
 {
-	WalHistory	history;		/* this server's */
+	List	   *history;		/* this server's */
 	XLogRecPtr	fork;
 
 	/* Has it written or replayed anything that the other server may lack? */
@@ -36,6 +36,6 @@ typedef struct RejoinLoss
 
 /* "is_foreign": see REJOIN_FOREIGN. */
 extern void rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign,
-							   const WalHistory *other, RejoinLoss *loss);
+							   List *other, RejoinLoss *loss);
 
 #endif							/* PG_LEADER_REJOIN_LOSS_H */

@@ -139,16 +139,16 @@ rejoin_plan_describe_commits(const RejoinPlan *plan)
 static bool
 has_failed(const RejoinPlan *plan, uint64 leader_term)
 {
-	WalHistory	own;
-	WalHistory	leaders;
+	List	   *own;
+	List	   *leaders;
 
 	if (plan->step != STEP_FAILED || plan->leader_term == leader_term)
 		return plan->step == STEP_FAILED;
 	return plan->obstacle == OBSTACLE_ACKNOWLEDGED && !plan->is_foreign &&
 		timelines_of_data() == plan->timeline &&
-		wal_history_read(XLOGDIR, plan->timeline, &own) &&
-		wal_history_read(XLOGDIR, (TimeLineID) leader_term, &leaders) &&
-		(leaders.count == 1 || wal_history_fork(&own, &leaders).lsn == plan->fork);
+		(own = wal_history_read(XLOGDIR, plan->timeline)) != NIL &&
+		(leaders = wal_history_read(XLOGDIR, (TimeLineID) leader_term)) != NIL &&
+		(list_length(leaders) == 1 || wal_history_fork(own, leaders).lsn == plan->fork);
 }
 
 static bool

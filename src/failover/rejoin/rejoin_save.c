@@ -20,6 +20,7 @@
 #include "access/xlog_internal.h"
 #include "common/file_utils.h"
 #include "failover/rejoin/rejoin_save.h"
+#include "failover/wal/wal_files.h"
 #include "failover/wal/wal_scan.h"
 #include "guc_values.h"
 #include "miscadmin.h"
@@ -144,21 +145,21 @@ copy_wal_file(const char *name)
 }
 
 static bool
-copy_wal(const WalHistory *history, const XLogSegNo *segments, int count, const char *path)
+copy_wal(List *history, const XLogSegNo *segments, int count, const char *path)
 {
 	if (MakePGDirectory(INCOMPLETE) != 0)
 		return fail("create directory", INCOMPLETE);
-	for (int i = 0; i < history->count; i++)
+	for (int i = 0; i < list_length(history); i++)
 	{
 		char		name[MAXFNAMELEN];
 
-		TLHistoryFileName(name, history->entries[i].tli);
+		TLHistoryFileName(name, ((const TimeLineHistoryEntry *) list_nth(history, i))->tli);
 		if (!copy_wal_file(name))
 			return false;
 	}
 	for (int i = 0; i < count; i++)
 	{
-		if (!copy_wal_file(wal_scan_file_name(history, segments[i])))
+		if (!copy_wal_file(wal_files_name(history, segments[i])))
 			return false;
 	}
 	fsync_fname(INCOMPLETE, true);
@@ -166,7 +167,7 @@ copy_wal(const WalHistory *history, const XLogSegNo *segments, int count, const 
 }
 
 static bool
-store(const WalHistory *history, const XLogSegNo *segments, int count, int64 limit,
+store(List *history, const XLogSegNo *segments, int count, int64 limit,
 	  const char *path)
 {
 	if (MakePGDirectory(REJOIN_SAVED) != 0 && errno != EEXIST)
@@ -203,7 +204,7 @@ directory_path(int64 planned_at_s, XLogRecPtr from)
 
 /* Reading goes on after a gap or a damaged record, with the next segment. */
 static uint64
-count_commits(const WalHistory *history, XLogRecPtr from, const XLogSegNo *segments, int count)
+count_commits(List *history, XLogRecPtr from, const XLogSegNo *segments, int count)
 {
 	uint64		commits = 0;
 
@@ -224,7 +225,7 @@ count_commits(const WalHistory *history, XLogRecPtr from, const XLogSegNo *segme
 static bool
 save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 {
-	const WalHistory *history = &loss->history;
+	List	   *history = loss->history;
 	int64		limit = (int64) guc_max_saved_wal_mb * 1024 * 1024 / wal_segment_size;
 	XLogSegNo  *segments;
 	int			total = loss->has_own_wal ? wal_scan_segments(history, from, &segments) : 0;
@@ -261,7 +262,7 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 				(errmsg("node %d saved the WAL that it discards in \"%s/%s\"",
 						guc_node_id, DataDir, path),
 				 errdetail("Commits in the saved WAL: " UINT64_FORMAT ".  It starts at %X/%X in segment %s.%s",
-						   commits, LSN_FORMAT_ARGS(from), wal_scan_file_name(history, segments[0]),
+						   commits, LSN_FORMAT_ARGS(from), wal_files_name(history, segments[0]),
 						   loss->is_fork_unknown ? "  The fork is not known, so the leader may have some of these commits." : "")));
 	}
 	if (count < total)

@@ -18,7 +18,7 @@
 #include "failover/rejoin/rejoin_source.h"
 #include "failover/server/conninfo.h"
 #include "failover/wal/position.h"
-#include "failover/wal/wal_scan.h"
+#include "failover/wal/wal_files.h"
 #include "guc_values.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -177,7 +177,7 @@ rejoin_source_identify(RejoinSource *source)
 	source->position.lsn |= strtou64(rest + (*rest == '/'), NULL, 16);
 	source->conninfo = make_conninfo(source, false, &source->password);
 	if ((timeline == 1 || ask(&session, psprintf("TIMELINE_HISTORY %u", timeline), COMMAND_TIMEOUT_S)) &&
-		!wal_history_parse(timeline, timeline == 1 ? "" : client_value(&session, 1), &source->history))
+		(source->history = wal_history_parse(timeline, timeline == 1 ? "" : client_value(&session, 1))) == NIL)
 		session.error = psprintf("invalid data in its history file of timeline %u", timeline);
 	if (session.error == NULL && !source->is_primary)
 		ask_position(&session, &source->position);
@@ -274,7 +274,7 @@ char *
 rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 {
 	Client		session = open_session(source, false);
-	char	   *segment = wal_scan_file_name(&source->history, fork / wal_segment_size);
+	char	   *segment = wal_files_name(source->history, fork / wal_segment_size);
 
 	compare_data_format(&session, source);
 	(void) ask(&session, FILES_QUERY, rejoin_source_timeout_s(source));

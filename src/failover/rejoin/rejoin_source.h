@@ -26,7 +26,7 @@ typedef struct RejoinSource
 	/* Set by rejoin_source_identify(). */
 	bool		is_primary;
 	RaftPosition position;		/* the end of its WAL */
-	WalHistory	history;
+	List	   *history;
 	char	   *conninfo;		/* of one host, without the password */
 	char	   *password;		/* or NULL */
 

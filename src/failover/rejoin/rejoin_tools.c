@@ -137,7 +137,7 @@ pass_setting(Program *postgres, const char *name)
 static XLogRecPtr
 find_end_without_replay(const char *directory, const ControlFileData *control, TimeLineID timeline)
 {
-	WalHistory	history;
+	List	   *history;
 	WalScan		scan;
 
 	/* pg_rewind of PostgreSQL 15 takes the timeline from the checkpoint. */
@@ -149,11 +149,11 @@ find_end_without_replay(const char *directory, const ControlFileData *control, T
 	if (!XLogRecPtrIsInvalid(control->backupStartPoint) || control->backupEndRequired ||
 		access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) == 0)
 		return InvalidXLogRecPtr;
-	if (!wal_history_read(XLOGDIR, timeline, &history))
+	if ((history = wal_history_read(XLOGDIR, timeline)) == NIL)
 		return InvalidXLogRecPtr;
 
 	/* WAL that ends before minRecoveryPoint is damaged. */
-	scan = wal_scan_records(&history, control->checkPoint, HISTORY_NO_END);
+	scan = wal_scan_records(history, control->checkPoint, HISTORY_NO_END);
 	return scan.checkpoints == 1 && scan.end >= control->minRecoveryPoint ? scan.end : InvalidXLogRecPtr;
 }
 
@@ -294,7 +294,7 @@ is_same_database(const char *directory)
 
 char *
 rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source, WalHistory *history)
+				  const RejoinSource *source, List **history)
 {
 	Program		basebackup;
 	Output		output;
@@ -329,9 +329,9 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 
 	/* A standby's last restartpoint can be on an earlier timeline. */
 	control = get_controlfile(directory, &is_sound);
-	if (!wal_history_read(wal_directory,
-						  Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI),
-						  history))
+	*history = wal_history_read(wal_directory,
+								Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI));
+	if (*history == NIL)
 		return pstrdup("the history file of the base backup cannot be read");
 	return NULL;
 }

@@ -29,7 +29,7 @@ extern char *rejoin_tools_rewind(const char *directory, RejoinSource *source,
  */
 extern char *rejoin_tools_copy(const char *directory, const char *wal_directory,
 							   List *tablespaces, const RejoinSource *source,
-							   WalHistory *history);
+							   List **history);
 
 extern void rejoin_tools_pause(int seconds);
 

@@ -476,11 +476,9 @@ mark_path(const char *name)
 static TimeLineID
 parent_of(TimeLineID timeline)
 {
-	WalHistory	history;
+	List	   *history = wal_history_read(XLOGDIR, timeline);
 
-	if (!wal_history_read(XLOGDIR, timeline, &history) || history.count < 2)
-		return 0;
-	return history.entries[history.count - 2].tli;
+	return list_length(history) < 2 ? 0 : ((const TimeLineHistoryEntry *) lsecond(history))->tli;
 }
 
 static SlotMark

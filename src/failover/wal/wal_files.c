@@ -53,6 +53,15 @@ wal_files_timeline(List *history, XLogSegNo segment)
 	return tliOfPointInHistory((segment + 1) * wal_segment_size - 1, history);
 }
 
+char *
+wal_files_name(List *history, XLogSegNo segment)
+{
+	char	   *name = palloc(MAXFNAMELEN);
+
+	XLogFileName(name, wal_files_timeline(history, segment), segment, wal_segment_size);
+	return name;
+}
+
 bool
 wal_files_is_segment_of(const char *path, XLogSegNo segment, uint64 system_identifier)
 {

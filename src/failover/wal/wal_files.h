@@ -49,6 +49,9 @@ typedef struct SegmentRange
  */
 extern TimeLineID wal_files_timeline(List *history, XLogSegNo segment);
 
+/* Returns the name of the file that has a segment under that timeline. */
+extern char *wal_files_name(List *history, XLogSegNo segment);
+
 /* Has the file the size and the header of that segment of this database system? */
 extern bool wal_files_is_segment(const char *path, XLogSegNo segment);
 

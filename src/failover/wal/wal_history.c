@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wal_history.c
- *		Compares the timeline histories of two servers.
+ *		Reads timeline histories, and compares those of two servers.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,34 +16,36 @@
 #include "failover/wal/wal_history.h"
 #include "storage/fd.h"
 
+/*
+ * Makes a timeline the newest of a history, which may be empty.  The timeline begins where the
+ * previous one ends.  Returns false if its number is not greater than that of the previous one.
+ */
 static bool
-append_timeline(WalHistory *history, TimeLineID timeline, XLogRecPtr end)
+add_timeline(List **history, TimeLineID timeline, XLogRecPtr end)
 {
-	TimeLineHistoryEntry *entry = &history->entries[history->count];
-	bool		is_first = history->count++ == 0;
+	const TimeLineHistoryEntry *parent = *history != NIL ? linitial(*history) : NULL;
+	TimeLineHistoryEntry *entry = palloc(sizeof(*entry));
 
 	entry->tli = timeline;
-	entry->begin = is_first ? InvalidXLogRecPtr : entry[-1].end;
+	entry->begin = parent != NULL ? parent->end : InvalidXLogRecPtr;
 	entry->end = end;
-	return timeline > (is_first ? 0 : entry[-1].tli);
+	*history = lcons(entry, *history);
+	return timeline > (parent != NULL ? parent->tli : 0);
 }
 
-bool
-wal_history_parse(TimeLineID timeline, const char *text, WalHistory *history)
+List *
+wal_history_parse(TimeLineID timeline, const char *text)
 {
-	size_t		lines = 1;
+	List	   *history = NIL;
+	bool		is_valid = true;
 	HistoryLine line;
 
-	for (const char *place = text; *place != '\0'; place++)
-		lines += *place == '\n';
-	history->entries = palloc((lines + 1) * sizeof(TimeLineHistoryEntry));
-	history->count = 0;
-	while (history_next_line(&text, &line))
-	{
-		if (!line.is_valid || !append_timeline(history, line.timeline, line.end))
-			return false;
-	}
-	return append_timeline(history, timeline, HISTORY_NO_END);
+	while (is_valid && history_next_line(&text, &line))
+		is_valid = line.is_valid && add_timeline(&history, line.timeline, line.end);
+	if (is_valid && add_timeline(&history, timeline, InvalidXLogRecPtr))
+		return history;
+	list_free_deep(history);
+	return NIL;
 }
 
 char *
@@ -66,9 +68,10 @@ wal_history_text(const char *path)
 	return text;
 }
 
-bool
-wal_history_read(const char *directory, TimeLineID timeline, WalHistory *history)
+List *
+wal_history_read(const char *directory, TimeLineID timeline)
 {
+	List	   *history = NIL;
 	char		name[MAXFNAMELEN];
 	char	   *path;
 	char	   *text;
@@ -80,54 +83,61 @@ wal_history_read(const char *directory, TimeLineID timeline, WalHistory *history
 		ereport(LOG,
 				(errcode_for_file_access(),
 				 errmsg("could not read file \"%s\": %m", path)));
-	else if (!wal_history_parse(timeline, text != NULL ? text : "", history))
+	else if ((history = wal_history_parse(timeline, text != NULL ? text : "")) == NIL)
 		ereport(LOG,
 				(errcode(ERRCODE_DATA_CORRUPTED),
 				 errmsg("invalid data in history file \"%s\"", path)));
-	else
-		return true;
-	return false;
+	return history;
+}
+
+static const TimeLineHistoryEntry *
+entry_at(List *history, int index)
+{
+	return list_nth(history, index);
+}
+
+/* Returns the index of a timeline in a history, or -1 if the history does not have that timeline. */
+static int
+index_of(List *history, TimeLineID timeline)
+{
+	int			index = list_length(history) - 1;
+
+	while (index >= 0 && entry_at(history, index)->tli != timeline)
+		index--;
+	return index;
 }
 
 const TimeLineHistoryEntry *
-wal_history_find(const WalHistory *history, TimeLineID timeline)
+wal_history_find(List *history, TimeLineID timeline)
 {
-	for (int i = 0; i < history->count; i++)
-	{
-		if (history->entries[i].tli == timeline)
-			return &history->entries[i];
-	}
-	return NULL;
+	int			index = index_of(history, timeline);
+
+	return index >= 0 ? entry_at(history, index) : NULL;
 }
 
+/*
+ * Follows both histories from old to new, for as long as they switch to the same timeline at the
+ * same position.  A history lacks its oldest timelines if a history file was once missing, so the
+ * comparison begins with the later of the two oldest timelines.
+ */
 WalFork
-wal_history_fork(const WalHistory *one, const WalHistory *other)
+wal_history_fork(List *one, List *other)
 {
-	/* A history lacks its oldest timelines if a file was once missing. */
-	TimeLineID	first = Max(one->entries[0].tli, other->entries[0].tli);
-	const TimeLineHistoryEntry *a = wal_history_find(one, first);
-	const TimeLineHistoryEntry *b = wal_history_find(other, first);
+	TimeLineID	one_oldest = entry_at(one, list_length(one) - 1)->tli;
+	TimeLineID	other_oldest = entry_at(other, list_length(other) - 1)->tli;
+	int			a = index_of(one, Max(one_oldest, other_oldest));
+	int			b = index_of(other, Max(one_oldest, other_oldest));
 	WalFork		fork = {0, InvalidXLogRecPtr};
 
-	if (a == NULL || b == NULL)
+	if (a < 0 || b < 0)
 		return fork;
-	while (a->tli != wal_history_timeline(one) && b->tli != wal_history_timeline(other) &&
-		   a->end == b->end && a[1].tli == b[1].tli)
+	while (a > 0 && b > 0 && entry_at(one, a)->end == entry_at(other, b)->end &&
+		   entry_at(one, a - 1)->tli == entry_at(other, b - 1)->tli)
 	{
-		a++;
-		b++;
+		a--;
+		b--;
 	}
-	fork.timeline = a->tli;
-	fork.lsn = Min(a->end, b->end);
+	fork.timeline = entry_at(one, a)->tli;
+	fork.lsn = Min(wal_history_end(one, entry_at(one, a)), wal_history_end(other, entry_at(other, b)));
 	return fork;
-}
-
-TimeLineID
-wal_history_segment_timeline(const WalHistory *history, XLogRecPtr segment_end)
-{
-	int			i = history->count - 1;
-
-	while (i > 0 && history->entries[i].begin >= segment_end)
-		i--;
-	return history->entries[i].tli;
 }

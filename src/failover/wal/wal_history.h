@@ -1,10 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * wal_history.h
- *		Compares the timeline histories of two servers.
+ *		Reads timeline histories, and compares those of two servers.
  *
- * A timeline's number alone proves nothing, as a server that was promoted outside of
- * the cluster takes the next free one.  So switch points are compared too.
+ * A history is what PostgreSQL's readTimeLineHistory() returns: a List of TimeLineHistoryEntry,
+ * with the server's own timeline first and its oldest ancestor last.  That function reads only
+ * files in pg_wal, and ends the process at an invalid one, so this file has a parser too.
+ *
+ * The number of a timeline alone proves nothing, as a server that was promoted outside of
+ * the cluster takes the next free number.  So switch points are compared too.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,50 +17,46 @@
 
 #include "access/timeline.h"
 
-/* The end of a timeline that nothing has succeeded. */
+/* As a position: the end of a timeline that no other timeline has succeeded. */
 #define HISTORY_NO_END		PG_UINT64_MAX
 
-/* Oldest first; the last entry is the server's own timeline. */
-typedef struct WalHistory
-{
-	TimeLineHistoryEntry *entries;
-	int			count;
-} WalHistory;
-
-/* Where two histories part. */
+/* The point at which two histories diverge. */
 typedef struct WalFork
 {
-	TimeLineID	timeline;		/* the last that they share; 0: none */
-	XLogRecPtr	lsn;			/* HISTORY_NO_END: they are the same */
+	TimeLineID	timeline;		/* the last timeline that both have; 0: none */
+	XLogRecPtr	lsn;			/* HISTORY_NO_END: the histories are equal */
 } WalFork;
 
-/* The content of a history file; NULL, with errno, if it cannot be read. */
+/* Returns the content of a history file, or NULL, with errno set, if the file cannot be read. */
 extern char *wal_history_text(const char *path);
 
-/* From the text of that timeline's history file.  False: it is not valid. */
-extern bool wal_history_parse(TimeLineID timeline, const char *text, WalHistory *history);
+/* Returns the history of a timeline from the text of its history file, or NIL if the text is invalid. */
+extern List *wal_history_parse(TimeLineID timeline, const char *text);
 
 /*
- * From the file in that directory.  If it is missing, the timeline has no known
- * ancestors.  False, with a line in the log: it is unreadable or not valid.
+ * Returns the history of a timeline from its history file in the given directory.  If the file is
+ * missing, the history has no ancestors.  If it is unreadable or invalid, logs that and returns NIL.
  */
-extern bool wal_history_read(const char *directory, TimeLineID timeline,
-							 WalHistory *history);
+extern List *wal_history_read(const char *directory, TimeLineID timeline);
 
-/* NULL: the history has no such timeline. */
-extern const TimeLineHistoryEntry *wal_history_find(const WalHistory *history,
-													TimeLineID timeline);
+/* Returns the entry of a timeline, or NULL if the history does not have that timeline. */
+extern const TimeLineHistoryEntry *wal_history_find(List *history, TimeLineID timeline);
 
-extern WalFork wal_history_fork(const WalHistory *one, const WalHistory *other);
+/* Returns the point at which two histories diverge.  Their order does not matter. */
+extern WalFork wal_history_fork(List *one, List *other);
 
-/* The timeline under which recovery reads the segment that ends at that position. */
-extern TimeLineID wal_history_segment_timeline(const WalHistory *history,
-											   XLogRecPtr segment_end);
-
+/* Returns the newest timeline of a history, which is that of its server. */
 static inline TimeLineID
-wal_history_timeline(const WalHistory *history)
+wal_history_timeline(List *history)
 {
-	return history->entries[history->count - 1].tli;
+	return ((const TimeLineHistoryEntry *) linitial(history))->tli;
+}
+
+/* Returns the position at which the history leaves one of its timelines; HISTORY_NO_END for the newest. */
+static inline XLogRecPtr
+wal_history_end(List *history, const TimeLineHistoryEntry *entry)
+{
+	return entry->tli == wal_history_timeline(history) ? HISTORY_NO_END : entry->end;
 }
 
 #endif							/* PG_LEADER_WAL_HISTORY_H */

@@ -18,23 +18,14 @@
 #include "access/xlog_internal.h"
 #include "access/xlogreader.h"
 #include "catalog/pg_control.h"
+#include "failover/wal/wal_files.h"
 #include "failover/wal/wal_scan.h"
 #include "storage/fd.h"
 
-char *
-wal_scan_file_name(const WalHistory *history, XLogSegNo segment)
-{
-	char	   *name = palloc(MAXFNAMELEN);
-
-	XLogFileName(name, wal_history_segment_timeline(history, (segment + 1) * wal_segment_size),
-				 segment, wal_segment_size);
-	return name;
-}
-
 static bool
-read_wal(const WalHistory *history, XLogRecPtr position, void *buffer, int length)
+read_wal(List *history, XLogRecPtr position, void *buffer, int length)
 {
-	char	   *name = wal_scan_file_name(history, position / wal_segment_size);
+	char	   *name = wal_files_name(history, position / wal_segment_size);
 	char		path[MAXPGPATH];
 	bool		is_read;
 	int			fd;
@@ -53,7 +44,7 @@ static int
 read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr record,
 		  char *buffer)
 {
-	return read_wal(reader->private_data, page, buffer, XLOG_BLCKSZ) ? XLOG_BLCKSZ : -1;
+	return read_wal((List *) reader->private_data, page, buffer, XLOG_BLCKSZ) ? XLOG_BLCKSZ : -1;
 }
 
 static bool
@@ -88,15 +79,14 @@ is_shutdown_on(XLogReaderState *reader, TimeLineID timeline)
 }
 
 WalScan
-wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
+wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 {
 	XLogReaderRoutine routine = {.page_read = read_page};
 	WalScan		scan = {.end = from};
 	XLogReaderState *reader;
 	char	   *error;
 
-	reader = XLogReaderAllocate(wal_segment_size, NULL, &routine,
-								unconstify(WalHistory *, history));
+	reader = XLogReaderAllocate(wal_segment_size, NULL, &routine, history);
 	if (reader == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OUT_OF_MEMORY),
@@ -120,7 +110,7 @@ wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
 
 /* A recycled file has the name of a future segment, and the pages of a former one. */
 static bool
-is_written(const WalHistory *history, XLogSegNo segment)
+is_written(List *history, XLogSegNo segment)
 {
 	XLogPageHeaderData header;
 
@@ -138,7 +128,7 @@ compare_segments(const void *one, const void *other)
 }
 
 int
-wal_scan_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segments)
+wal_scan_segments(List *history, XLogRecPtr from, XLogSegNo **segments)
 {
 	DIR		   *directory = AllocateDir(XLOGDIR);
 	struct dirent *entry;
@@ -154,7 +144,7 @@ wal_scan_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segmen
 			continue;
 		XLogFromFileName(entry->d_name, &timeline, &segment, wal_segment_size);
 		if (segment < from / wal_segment_size ||
-			strcmp(entry->d_name, wal_scan_file_name(history, segment)) != 0 ||
+			strcmp(entry->d_name, wal_files_name(history, segment)) != 0 ||
 			!is_written(history, segment))
 			continue;
 		*segments = repalloc(*segments, (count + 1) * sizeof(XLogSegNo));

@@ -31,16 +31,13 @@ typedef struct WalScan
  * Read records along that history until one reaches "to", or cannot be read.  Only
  * commits that end at or before "to" are counted.
  */
-extern WalScan wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to);
+extern WalScan wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to);
 
 /*
  * The numbers, in ascending order, of the segments of that history which hold WAL from
  * that position on; returns how many there are.
  */
-extern int	wal_scan_segments(const WalHistory *history, XLogRecPtr from,
+extern int	wal_scan_segments(List *history, XLogRecPtr from,
 							  XLogSegNo **segments);
-
-/* The name of such a segment's file. */
-extern char *wal_scan_file_name(const WalHistory *history, XLogSegNo segment);
 
 #endif							/* PG_LEADER_WAL_SCAN_H */

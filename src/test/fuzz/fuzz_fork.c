@@ -20,17 +20,17 @@
 #include "test/server/error_fixture.h"
 #include "fuzz_files.h"
 
-static bool
-parse(FuzzInput *input, TimeLineID timeline, WalHistory *history)
+static List *
+parse(FuzzInput *input, TimeLineID timeline)
 {
 	char	   *text = fuzz_line(input);
-	bool		is_valid;
+	List	   *history;
 
 	for (char *place = text; (place = strchr(place, ';')) != NULL;)
 		*place = '\n';
-	is_valid = wal_history_parse(timeline, text, history);
+	history = wal_history_parse(timeline, text);
 	free(text);
-	return is_valid;
+	return history;
 }
 
 int
@@ -39,19 +39,18 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	FuzzInput	input = {data, size};
 	TimeLineID	one_timeline = fuzz_byte(&input);
 	TimeLineID	other_timeline = fuzz_byte(&input);
-	WalHistory	one;
-	WalHistory	other;
-	bool		is_valid = parse(&input, one_timeline, &one);
+	List	   *one = parse(&input, one_timeline);
+	List	   *other = parse(&input, other_timeline);
 
-	if (parse(&input, other_timeline, &other) && is_valid)
+	if (one != NIL && other != NIL)
 	{
-		WalFork		fork = wal_history_fork(&one, &other);
+		WalFork		fork = wal_history_fork(one, other);
 
-		FUZZ_CHECK(fork.lsn == wal_history_fork(&other, &one).lsn);
-		FUZZ_CHECK(fork.timeline == 0 || wal_history_find(&other, fork.timeline) != NULL);
-		FUZZ_CHECK(wal_history_fork(&one, &one).lsn == HISTORY_NO_END);
+		FUZZ_CHECK(fork.lsn == wal_history_fork(other, one).lsn);
+		FUZZ_CHECK(fork.timeline == 0 || wal_history_find(other, fork.timeline) != NULL);
+		FUZZ_CHECK(wal_history_fork(one, one).lsn == HISTORY_NO_END);
 	}
-	pfree(one.entries);
-	pfree(other.entries);
+	list_free_deep(one);
+	list_free_deep(other);
 	return 0;
 }

@@ -27,6 +27,7 @@
 #include "access/xlogarchive.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
+#include "list_fixture.h"
 #include "miscadmin.h"
 #include "nodes/pg_list.h"
 #include "storage/fd.h"
@@ -387,28 +388,6 @@ readTimeLineHistory(TimeLineID targetTLI)
 		list->elements[i].ptr_value = entry;
 	}
 	return list;
-}
-
-List *
-lappend(List *list, void *datum)
-{
-	if (list == NULL)
-	{
-		list = calloc(1, sizeof(List));
-		list->type = T_List;
-	}
-	list->elements = realloc(list->elements, (list->length + 1) * sizeof(ListCell));
-	list->elements[list->length++].ptr_value = datum;
-	return list;
-}
-
-void
-list_free_deep(List *list)
-{
-	for (int i = 0; i < list->length; i++)
-		free(list->elements[i].ptr_value);
-	free(list->elements);
-	free(list);
 }
 
 static const char *

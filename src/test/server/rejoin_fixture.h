@@ -138,10 +138,7 @@ rejoin_files_return(const char *directory)
 char *
 rejoin_source_identify(RejoinSource *source)
 {
-	static TimeLineHistoryEntry entry = {8, 0, HISTORY_NO_END};
-
-	source->history.entries = &entry;
-	source->history.count = 1;
+	source->history = wal_history_parse(8, "");
 	return answers(source) ? NULL : pstrdup("no answer");
 }
 
@@ -159,7 +156,7 @@ rejoin_source_places(const RejoinSource *source)
 }
 
 void
-rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, const WalHistory *other,
+rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 				   RejoinLoss *loss)
 {
 	check_loss(own_timeline, is_foreign);
@@ -175,7 +172,7 @@ rejoin_save_wal(const RejoinLoss *loss, int64 planned_at_s)
 }
 
 WalScan
-wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
+wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 {
 	WalScan		scan = {.end = succeeds(CHECK_FORK) ? to : from};
 
@@ -199,7 +196,7 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 
 char *
 rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source, WalHistory *history)
+				  const RejoinSource *source, List **history)
 {
 	*history = source->history;
 	return error_of(source->is_primary ? COPY_PRIMARY : COPY_STANDBY);

@@ -89,14 +89,6 @@ GetWALInsertionTimeLine(void)
 	return 2;
 }
 
-TimeLineID
-tliOfPointInHistory(XLogRecPtr ptr, List *history)
-{
-	const TimeLineHistoryEntry *newest = linitial(history);
-
-	return ptr >= newest->begin ? newest->tli : 1;
-}
-
 bool
 tliInHistory(TimeLineID tli, List *expectedTLEs)
 {

@@ -82,12 +82,6 @@ GetOldestRestartPoint(XLogRecPtr *oldrecptr, TimeLineID *oldtli)
 	*oldrecptr = 4 * SEGMENT_SIZE;
 }
 
-TimeLineID
-tliOfPointInHistory(XLogRecPtr ptr, List *history)
-{
-	return 1;
-}
-
 void
 SetConfigOption(const char *name, const char *value, GucContext context, GucSource source)
 {

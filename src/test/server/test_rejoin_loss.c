@@ -19,6 +19,7 @@
 #include "error_fixture.h"
 #include "failover/wal/progress.h"
 #include "failover/rejoin/rejoin_loss.h"
+#include "failover/wal/wal_files.h"
 #include "failover/wal/wal_scan.h"
 #include "failover/wal/timelines.h"
 #include "files_fixture.h"
@@ -27,6 +28,8 @@
 #define OWN_TIMELINE	3
 #define OWN_HISTORY		"1\t0/100\tno recovery target specified\n"
 #define RECORD			0x100
+
+int			wal_segment_size = RECORD;
 
 static RaftPosition committed;
 static XLogRecPtr readable_from;
@@ -50,7 +53,7 @@ progress_read_committed(void)
 }
 
 WalScan
-wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
+wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 {
 	WalScan		scan = {.end = from};
 
@@ -87,11 +90,11 @@ tear_down(void **state)
 static RejoinLoss
 assess(TimeLineID timeline, const char *text)
 {
-	WalHistory	other;
+	List	   *other = wal_history_parse(timeline, text);
 	RejoinLoss	loss;
 
-	assert_true(wal_history_parse(timeline, text, &other));
-	rejoin_loss_assess(OWN_TIMELINE, is_foreign, &other, &loss);
+	assert_non_null(other);
+	rejoin_loss_assess(OWN_TIMELINE, is_foreign, other, &loss);
 	return loss;
 }
 
@@ -205,22 +208,20 @@ test_missing_history_is_no_fork(void **state)
 static void
 test_invalid_history(void **state)
 {
-	WalHistory	history;
-
-	assert_false(wal_history_parse(3, "1\tnowhere\n", &history));
-	assert_false(wal_history_parse(3, "2\t0/1\n1\t0/2\n", &history));
-	assert_false(wal_history_parse(3, "3\t0/1\n", &history));
-	assert_false(wal_history_parse(0, "", &history));
+	assert_null(wal_history_parse(3, "1\tnowhere\n"));
+	assert_null(wal_history_parse(3, "2\t0/1\n1\t0/2\n"));
+	assert_null(wal_history_parse(3, "3\t0/1\n"));
+	assert_null(wal_history_parse(0, ""));
 }
 
 static void
 test_segment_of_a_switch_is_the_new_timelines(void **state)
 {
-	WalHistory	history;
+	List	   *history = wal_history_parse(3, OWN_HISTORY);
 
-	assert_true(wal_history_parse(3, OWN_HISTORY, &history));
-	assert_int_equal(wal_history_segment_timeline(&history, 0x100), 1);
-	assert_int_equal(wal_history_segment_timeline(&history, 0x101), 3);
+	assert_int_equal(wal_files_timeline(history, 0), 1);
+	assert_int_equal(wal_files_timeline(history, 1), 3);
+	assert_int_equal(wal_files_timeline(wal_history_parse(3, "1\t0/FF\n"), 0), 3);
 }
 
 #define TEST(function) \

@@ -21,6 +21,7 @@
 #include <sys/resource.h>
 
 #include "failover/rejoin/rejoin_save.h"
+#include "failover/wal/wal_files.h"
 #include "guc_values.h"
 #include "error_fixture.h"
 #include "failover/rejoin/rejoin_loss.h"
@@ -61,13 +62,13 @@ ReadDirExtended(DIR *dir, const char *dirname, int elevel)
 }
 
 char *
-wal_scan_file_name(const WalHistory *history, XLogSegNo segment)
+wal_files_name(List *history, XLogSegNo segment)
 {
 	return psprintf("%08X%016X", 3, (int) segment);
 }
 
 int
-wal_scan_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segments)
+wal_scan_segments(List *history, XLogRecPtr from, XLogSegNo **segments)
 {
 	static XLogSegNo all[] = {0, 1, 2, 3, LAST_SEGMENT};
 	int			first = Max(from / MB, 1);
@@ -77,7 +78,7 @@ wal_scan_segments(const WalHistory *history, XLogRecPtr from, XLogSegNo **segmen
 }
 
 WalScan
-wal_scan_records(const WalHistory *history, XLogRecPtr from, XLogRecPtr to)
+wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 {
 	WalScan		scan = {.end = to};
 
@@ -90,9 +91,10 @@ set_up(void **state)
 {
 	files_begin();
 	for (int i = 1; i <= LAST_SEGMENT; i++)
-		files_write(psprintf(XLOGDIR "/%s", wal_scan_file_name(NULL, i)), psprintf("%d", i));
+		files_write(psprintf(XLOGDIR "/%s", wal_files_name(NULL, i)), psprintf("%d", i));
 	files_write_history(3, "1\t0/100\n");
-	assert_true(wal_history_read(XLOGDIR, 3, &loss.history));
+	loss.history = wal_history_read(XLOGDIR, 3);
+	assert_non_null(loss.history);
 	loss.fork = 3 * MB + 0x28;
 	loss.has_own_wal = true;
 	loss.is_fork_unknown = false;
