@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -235,7 +236,7 @@ sub transfer_to_hung
 			# Its last acknowledgement has to be fresh still: or once more.
 			$target = $hung[0];
 			$from   = $cluster->log_size($leader);
-			kill 'STOP', @tickers;
+			PgLeader::Process::suspend(@tickers);
 			$rows =
 			  $cluster->session($leader)
 			  ->query("SELECT pg_leader_transfer($target)");

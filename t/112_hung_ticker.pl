@@ -9,6 +9,7 @@ use FindBin;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -25,7 +26,7 @@ $cluster->ask($old, 'BEGIN');
 $cluster->ask($old,
 	'SELECT pg_leader_is_leader(), pg_leader_fencing_token()');
 
-kill 'STOP', $ticker;
+PgLeader::Process::suspend($ticker);
 my ($leader, $new_term) = $cluster->wait_for_leader(
 	among => \@others,
 	above => $term);
@@ -103,7 +104,7 @@ $cluster->wait_for(
 $ticker = $cluster->status($leader)->{ticker_pid};
 my $from = $cluster->log_size($leader);
 $cluster->ask($leader, q{SET statement_timeout = '100ms'});
-kill 'STOP', $ticker;
+PgLeader::Process::suspend($ticker);
 (undef, $code) = $cluster->error($leader, 'SELECT pg_leader_step_down()');
 kill 'CONT', $ticker;
 is($code, '57014',

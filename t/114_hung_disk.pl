@@ -12,6 +12,7 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Peer;
+use PgLeader::Process;
 use POSIX ();
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -268,7 +269,7 @@ open_session();
 # A sender that does not run; it does so again when the shutdown has begun.
 $pids = $cluster->pipeline_pids($node);
 my $sender = $cluster->status($node)->{sender_pid};
-kill 'STOP', $sender;
+PgLeader::Process::suspend($sender);
 flood('outbox_full');
 pass('outbox full: what finds no room is counted');
 wait_for_acknowledgement($node, 'f');
@@ -277,7 +278,7 @@ wait_for_acknowledgement($node, 't');
 is($cluster->pipeline_pids($node),
 	$pids, 'outbox full: the same workers go on');
 
-kill 'STOP', $sender;
+PgLeader::Process::suspend($sender);
 flood('outbox_full');
 my $from  = $cluster->log_size($node);
 my $waker = fork // die "could not fork: $!";

@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Hook;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -173,7 +174,7 @@ foreach my $round (1 .. 5)
 
 ($leader, $term) = wait_for_all_told($cluster->ids);
 my $ticker = $cluster->status($leader)->{ticker_pid};
-kill 'STOP', $ticker;
+PgLeader::Process::suspend($ticker);
 $lost = $hook->wait_for_told($leader, -1);
 is($lost->{reason}, 'lease ran out', 'a leader hangs: its hook is told');
 isnt($lost->{role}, 'leader', 'a leader hangs: it leads no more');
@@ -182,7 +183,7 @@ kill 'CONT', $ticker;
 
 my $follower = ($leader + 1) % 3;
 $ticker = $cluster->status($follower)->{ticker_pid};
-kill 'STOP', $ticker;
+PgLeader::Process::suspend($ticker);
 $lost = $hook->wait_for_told($follower, -1);
 is($lost->{role}, 'down', 'a follower hangs: its hook is told');
 is( $lost->{reason},

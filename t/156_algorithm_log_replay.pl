@@ -14,6 +14,7 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::EventLog;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -68,14 +69,16 @@ sub signal_worker
 	my $pid = $cluster->status($leader)->{"${worker}_pid"};
 
 	kill $signal, $pid or die "could not signal the $worker: $!";
-	return $pid;
+	return;
 }
 
 # Stops the leader's ticker until another node leads.
 sub freeze_ticker
 {
-	my $pid    = signal_worker('STOP', 'ticker');
+	my $pid    = $cluster->status($leader)->{ticker_pid};
 	my @others = grep { $_ != $leader } $cluster->ids;
+
+	PgLeader::Process::suspend($pid);
 	$cluster->wait_for_leader(among => \@others, above => $term);
 	kill 'CONT', $pid;
 	return;

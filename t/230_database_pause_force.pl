@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -40,12 +41,12 @@ my $former = $database->wait_for_standbys($database->wait_for_primary);
 # Only the replica receives the primary's last commit.
 #
 
-kill 'STOP',
-  map { $_->[0] } @{
-	$database->ask($former,
-		q{SELECT pid FROM pg_stat_replication WHERE application_name !~ '^pg_leader_3'}
-	)
-  };
+PgLeader::Process::suspend(
+	map { $_->[0] } @{
+		$database->ask($former,
+			q{SELECT pid FROM pg_stat_replication WHERE application_name !~ '^pg_leader_3'}
+		)
+	});
 my $client = IPC::Run::start(
 	[
 		'psql',                                        '-d',

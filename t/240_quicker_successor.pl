@@ -7,6 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Process;
 use Test::More;
 
 my $database = PgLeader::Cluster->new(
@@ -34,7 +35,7 @@ $database->wait_for_sql($slow,
 	"SELECT pg_get_wal_replay_pause_state() = 'paused'");
 my $startup = $database->value($slow,
 	"SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'");
-kill 'STOP', $startup;
+PgLeader::Process::suspend($startup);
 $database->ask($primary, 'INSERT INTO written VALUES (1)');
 write_wal(1_500_000);
 $database->wait_for_standbys($primary, @quick);
@@ -45,7 +46,7 @@ END
 my $senders = $database->ask($primary, <<'END');
 SELECT pid FROM pg_stat_replication ORDER BY replay_lsn OFFSET 1
 END
-kill 'STOP', map { $_->[0] } @$senders;
+PgLeader::Process::suspend(map { $_->[0] } @$senders);
 $database->wait_for_sql($slow, write_wal(1));
 
 # Without this node, nobody else can be elected.

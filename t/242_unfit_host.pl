@@ -10,6 +10,7 @@ use JSON::PP;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Http;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -47,10 +48,11 @@ sub fail_over
 {
 	my ($primary, $behind, $row) = @_;
 
-	kill 'STOP',
-	  $database->value($primary,
-		"SELECT pid FROM pg_stat_replication WHERE application_name ~ '^pg_leader_$behind'"
-	  );
+	PgLeader::Process::suspend(
+		$database->value(
+			$primary,
+			"SELECT pid FROM pg_stat_replication WHERE application_name ~ '^pg_leader_$behind'"
+		));
 	$database->ask($primary, "INSERT INTO written VALUES ($row)");
 	$database->power_off($primary);
 	return;
@@ -209,7 +211,7 @@ $database->wait_for_sql($first,
 	"SELECT pg_get_wal_replay_pause_state() = 'paused'");
 my $startup = $database->value($first,
 	"SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'");
-kill 'STOP', $startup;
+PgLeader::Process::suspend($startup);
 $from = $database->log_size($bad);
 fail_over($good, $first, 2);
 $database->wait_for_log($bad, qr/no longer waits for node $first/, $from);

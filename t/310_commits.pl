@@ -48,7 +48,7 @@ sub hold_standbys
 			},
 			"the walreceiver of node $id");
 	}
-	kill 'STOP', @held;
+	PgLeader::Process::suspend(@held);
 	return;
 }
 

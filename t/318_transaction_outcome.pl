@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Clients;
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PgLeader::Runbook;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
@@ -151,7 +152,7 @@ my $backend = $clients->of_process($late, 'pid');
 my %titles  = $database->processes($primary);
 my @workers =
   grep { $titles{$_} =~ /pg_leader (ticker|failover)/ } keys %titles;
-kill 'STOP', $backend, @workers;
+PgLeader::Process::suspend($backend, @workers);
 $clients->release_standbys;
 $database->wait_for(
 	sub {

@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -27,7 +28,7 @@ my $data = $database->node($witness)->data_dir;
 # The witness votes, and receives nothing.
 my $receiver =
   $database->value($witness, 'SELECT pid FROM pg_stat_wal_receiver');
-kill 'STOP', $receiver;
+PgLeader::Process::suspend($receiver);
 my (undef, $term) = $database->wait_for_leader;
 $database->power_off($first);
 my $history = $database->wait_for(

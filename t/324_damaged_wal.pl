@@ -46,7 +46,7 @@ foreach my $kind (sort keys %damage)
 	# that lacks some of its WAL, so the other standby receives no more.
 	my $receiver =
 	  $database->value($other, 'SELECT pid FROM pg_stat_wal_receiver');
-	kill 'STOP', $receiver;
+	PgLeader::Process::suspend($receiver);
 	$database->ask($primary,
 		'SELECT pg_terminate_backend(pid, 180000) FROM pg_stat_replication'
 		  . " WHERE application_name = 'pg_leader_$other'");

@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Cluster;
 use PgLeaderSession;
+use PgLeader::Process;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -54,7 +55,7 @@ foreach my $value ('on', 'off')
 $database->wait_for_standbys($primary);
 $database->stop('fast', $other);
 my $receiver = $database->value($one, 'SELECT pid FROM pg_stat_wal_receiver');
-kill 'STOP', $receiver;
+PgLeader::Process::suspend($receiver);
 my $client = IPC::Run::start(
 	[
 		'psql', '-X',

@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -67,7 +68,7 @@ my $primary  = $database->start_database;
 	my @others = $database->standbys($primary);
 	my @replay = map { $database->wait_for_process($_, qr/startup/) } @others;
 
-	kill 'STOP', @replay;
+	PgLeader::Process::suspend(@replay);
 	$database->ask($former,
 		'INSERT INTO written SELECT -generate_series(1, 100000)');
 	$writer->wait_for_rows(20);
@@ -102,9 +103,9 @@ foreach my $late ('a standby', 'the former primary')
 	if ($late eq 'the former primary')
 	{
 		# It has something that nobody else has.
-		kill 'STOP',
-		  map { $database->wait_for_process($_, qr/walreceiver/) } $one,
-		  $other;
+		PgLeader::Process::suspend(
+			map { $database->wait_for_process($_, qr/walreceiver/) } $one,
+			$other);
 		$database->ask($former, $_)
 		  foreach
 		  q{SELECT pg_logical_emit_message(false, 'own', repeat(' ', 1000000))},

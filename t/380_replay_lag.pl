@@ -13,6 +13,7 @@ use PgLeader::Cluster;
 use PgLeader::Ctl qw(ctl_until);
 use PgLeader::Http;
 use PgLeader::Metrics;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -212,7 +213,7 @@ is($cluster->value($standby, 'SELECT pg_is_wal_replay_paused()'),
 
 $cluster->reload($standby, priority => 200);
 forecast_ok("successor_id = $standby", 'priority decides the successor');
-kill 'STOP', $startup;
+PgLeader::Process::suspend($startup);
 $cluster->ask($standby, 'SELECT pg_wal_replay_resume()');
 $cluster->note_ok($primary,
 	qr/node $standby is not kept .* does not advance/);

@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
+use PgLeader::Process;
 use Test::More;
 
 my $cluster = PgLeader::Cluster->new(
@@ -61,7 +62,7 @@ ok( $cluster->wait_for(
 	'commits are paced for that standby');
 
 my $receiver = $cluster->value($slow, 'SELECT pid FROM pg_stat_wal_receiver');
-kill 'STOP', $receiver;
+PgLeader::Process::suspend($receiver);
 write_megabytes(1);
 $cluster->note_ok($primary, qr/node $slow is not kept .* receives no WAL/);
 forecast_ok('after_crash IS NULL',

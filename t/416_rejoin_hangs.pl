@@ -45,7 +45,7 @@ $database->node($id)
   ->append_conf('postgresql.conf', 'wal_receiver_timeout = 1s');
 my $checkpointer = $database->value($primary,
 	q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'});
-kill 'STOP', $checkpointer;
+PgLeader::Process::suspend($checkpointer);
 $from = $database->log_size($id);
 $database->start_without_waiting($id);
 $database->wait_for_log($id, qr/(?:terminated pg_basebackup.*){3}/s, $from);

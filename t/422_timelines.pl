@@ -209,9 +209,9 @@ sub settle
 	  @standbys;
 
 	# The standbys' workers would replace the stream of the former primary.
-	kill 'STOP', values %sender, values %worker;
+	PgLeader::Process::suspend(values %sender, values %worker);
 	my $client = start_waiting_client($former, 10000);
-	kill 'STOP', $database->status($former)->{ticker_pid};
+	PgLeader::Process::suspend($database->status($former)->{ticker_pid});
 	my ($next)  = $database->wait_for_leader(among => \@standbys);
 	my ($voter) = grep { $_ != $next } @standbys;
 	my $size    = $database->log_size($voter);
@@ -245,7 +245,7 @@ sub settle
 	my ($former, $behind, $ahead) = settle();
 	my %sender = walsenders($former);
 
-	kill 'STOP', $sender{$behind};
+	PgLeader::Process::suspend($sender{$behind});
 	insert(10000);
 	$database->power_off($former);
 	is($database->wait_for_primary,
@@ -262,7 +262,7 @@ sub settle
 	my ($former, @standbys) = settle();
 	my %sender = walsenders($former);
 
-	kill 'STOP', values %sender;
+	PgLeader::Process::suspend(values %sender);
 	my $client = start_waiting_client($former, 10000);
 	$database->power_off($former);
 	finish_client($client);
@@ -335,7 +335,7 @@ sub kill_between_timelines
 	  map { $_ => $database->wait_for_process($_, qr/startup/) } @standbys;
 
 	# The next primary is promoted when the others follow it, and not before.
-	kill 'STOP', values %startup;
+	PgLeader::Process::suspend(values %startup);
 	$database->stop('fast', $former);
 	my ($next, $term) = $database->wait_for_leader(among => \@standbys);
 

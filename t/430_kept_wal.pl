@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -54,7 +55,7 @@ sub stop_walsenders
 	my @pids = map { $_->[0] }
 	  @{ $database->ask($primary, 'SELECT pid FROM pg_stat_replication') };
 
-	kill 'STOP', @pids;
+	PgLeader::Process::suspend(@pids);
 	return @pids;
 }
 

@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Archive;
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -32,7 +33,7 @@ sub hand_over_twice
 		push @startup, grep { $processes{$_} =~ /startup/ } keys %processes;
 	}
 	is(scalar @startup, 2, 'both standbys replay');
-	kill 'STOP', @startup;
+	PgLeader::Process::suspend(@startup);
 
 	# A switchover would wait for their replay.
 	$database->stop('fast', $former);

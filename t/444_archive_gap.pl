@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Archive;
 use PgLeader::Cluster;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -188,7 +189,7 @@ my $worker = $database->wait_for(
 	},
 	'the failover worker');
 my $is_lost = "SELECT wal_status = 'lost' FROM pg_replication_slots";
-kill 'STOP', $worker;
+PgLeader::Process::suspend($worker);
 @waiting = map { $archive->add_rows($third) } 1 .. 5;
 $database->checkpoint_all;
 is($database->value($late, $is_lost), 't', 'the limit invalidates the slot');

@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -145,9 +146,10 @@ sub switch_over
 # Returns a complete segment that no other node has received.
 sub crash_diverged
 {
-	kill 'STOP', split ' ',
-	  $database->node($primary)
-	  ->safe_psql('postgres', 'SELECT pid FROM pg_stat_replication');
+	PgLeader::Process::suspend(
+		split ' ',
+		$database->node($primary)
+		  ->safe_psql('postgres', 'SELECT pid FROM pg_stat_replication'));
 	my $diverged = switch_segment();
 	$database->power_off($primary);
 	$primary = $database->wait_for_primary;

@@ -58,7 +58,7 @@ sub hold_standbys
 		$database->ask($self->{primary},
 			'SELECT pid FROM pg_stat_replication')
 	};
-	kill 'STOP', @held;
+	PgLeader::Process::suspend(@held);
 	return;
 }
 

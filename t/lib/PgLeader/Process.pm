@@ -170,19 +170,25 @@ sub segments
 	return _read($pid, 'maps') =~ m{ (/dev/shm/PostgreSQL\.\d+)$}mg;
 }
 
-=item PgLeader::Process::suspend($pid)
+=item PgLeader::Process::suspend(@pids)
 
-Sends SIGSTOP to a process when it sleeps, and so is unlikely to hold a lock.
+Sends SIGSTOP to each process when it sleeps, and so is unlikely to hold a lock.  A process that has
+exited is passed over.  Use this for any process that shares memory with others that go on: a walsender,
+for example, wakes a commit while it holds a lock, and may not have run again when the client is answered.
 
 =cut
 
 sub suspend
 {
-	my ($pid) = @_;
+	my (@pids) = @_;
 
-	poll(sub { _read($pid, 'status') =~ /^State:\s*S/m })
-	  or die "process $pid does not sleep";
-	kill 'STOP', $pid;
+	foreach my $pid (@pids)
+	{
+		die 'there is no process to suspend' unless $pid;
+		poll(sub { _read($pid, 'status') !~ /^State:\s*[RD]/m })
+		  or die "process $pid does not sleep";
+		kill 'STOP', $pid;
+	}
 	return;
 }
 

@@ -18,6 +18,7 @@ use warnings;
 use Exporter 'import';
 use IPC::Run;
 use PgLeader::Failure;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -504,9 +505,8 @@ sub let_diverge
 	my ($cluster, $former) = @_;
 	my ($answer,  $error)  = ('', '');
 
-	kill 'STOP',
-	  map { $_->[0] }
-	  @{ $cluster->ask($former, 'SELECT pid FROM pg_stat_replication') };
+	PgLeader::Process::suspend(map { $_->[0] }
+		  @{ $cluster->ask($former, 'SELECT pid FROM pg_stat_replication') });
 	my $client = IPC::Run::start(
 		[
 			'psql',                                       '-d',
