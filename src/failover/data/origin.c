@@ -103,7 +103,7 @@ examine_wal(const ControlFileData *control, TimeLineID joined)
 	from = wal.own_end - Min(wal.own_end, CHECKPOINT_SPAN);
 	scan = wal_scan_records(history, Min(from - from % wal_segment_size, control->checkPoint), PG_UINT64_MAX);
 	wal.shutdown_end = scan.shutdown_end;
-	if (scan.end > control->checkPoint && scan.end >= control->minRecoveryPoint)
+	if (!scan.has_failed && scan.end > control->checkPoint && scan.end >= control->minRecoveryPoint)
 		wal.end = scan.end;
 	return wal;
 }

@@ -15,9 +15,6 @@
  */
 #include "postgres.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
@@ -25,54 +22,45 @@
 #include "failover/data/wal_digest.h"
 #include "failover/wal/position.h"
 #include "failover/wal/timelines.h"
+#include "failover/wal/wal_reader.h"
 #include "guc_values.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 
 /*
- * False: the file has no WAL there.  After a WAL switch the position is the end
- * of the segment.  The primary fills the rest with zeros, but a standby may have
- * stopped before it received them, and have the pages of a recycled file instead.
+ * Reads the page at the given address, and returns false if the file has no WAL there.  After a WAL
+ * switch a position is the end of the segment.  The primary fills the rest of that segment with zeros,
+ * but a standby may have stopped before it received them, and have the pages of a recycled file instead.
  */
 static bool
-read_page(int fd, const char *path, XLogRecPtr address, PGAlignedXLogBlock *page)
+read_page(WalReader *reader, XLogRecPtr address, PGAlignedXLogBlock *page)
 {
 	const XLogPageHeaderData *header = (const XLogPageHeaderData *) page->data;
-	ssize_t		length = pread(fd, page->data, XLOG_BLCKSZ,
-							   XLogSegmentOffset(address, wal_segment_size));
 
-	if (length < 0)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not read file \"%s\": %m", path)));
-	return length == XLOG_BLCKSZ && header->xlp_magic == XLOG_PAGE_MAGIC &&
+	return wal_reader_page(reader, address, page->data) && header->xlp_magic == XLOG_PAGE_MAGIC &&
 		header->xlp_pageaddr == address;
 }
 
-/* 0: that timeline has no file with this WAL. */
+/*
+ * Returns the digest of a segment's WAL up to "end", or 0 if the timeline has no file with that WAL.
+ * Raises an error if the file cannot be read.
+ */
 static uint32
 digest_segment(TimeLineID timeline, XLogSegNo segment, XLogRecPtr end)
 {
+	WalReader	reader = {.timeline = timeline};
 	XLogRecPtr	begin = segment * wal_segment_size;
 	XLogRecPtr	address = begin;
 	PGAlignedXLogBlock page;
-	char		path[MAXPGPATH];
 	uint64		hash = 0;
-	int			fd;
 
-	XLogFilePath(path, timeline, segment, wal_segment_size);
-	fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
-	if (fd < 0 && errno == ENOENT)
-		return 0;
-	if (fd < 0)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not open file \"%s\": %m", path)));
-	for (; address < end && read_page(fd, path, address, &page); address += XLOG_BLCKSZ)
+	for (; address < end && read_page(&reader, address, &page); address += XLOG_BLCKSZ)
 		hash = hash_bytes_extended((const unsigned char *) page.data,
 								   (int) Min(end - address, XLOG_BLCKSZ), hash);
-	(void) CloseTransientFile(fd);
+	wal_reader_close(&reader);
+	if (reader.result == WAL_READ_FAILED)
+		wal_reader_report_failure(&reader, ERROR);
 	return address == begin ? 0 : Max((uint32) hash, 1);
 }
 

@@ -318,10 +318,15 @@ prepare_rewind(RejoinPlan *plan)
 static RejoinStep
 finish_rewind(RejoinPlan *plan, const RejoinSource *source)
 {
-	if (archive_restore_is_configured() ||
-		wal_scan_records(source->history, plan->fork, plan->fork + 1).end > plan->fork)
+	WalScan		scan;
+
+	if (archive_restore_is_configured())
 		return STEP_RETURN_FORMER;
-	(void) is_rewind_ruled_out(plan, "the source has removed the WAL that follows the fork");
+	scan = wal_scan_records(source->history, plan->fork, plan->fork + 1);
+	if (scan.end > plan->fork)
+		return STEP_RETURN_FORMER;
+	(void) is_rewind_ruled_out(plan, scan.has_failed ? "the WAL that follows the fork cannot be read" :
+							   "the source has removed the WAL that follows the fork");
 	return STEP_COPY;
 }
 

@@ -26,15 +26,22 @@ read_control_file(void)
 	return get_controlfile(DataDir, &is_sound);
 }
 
-/* The control file tells even if the WAL at the fork has been removed. */
+/*
+ * Returns whether this server has written or replayed WAL beyond the fork, or may have because the
+ * WAL there cannot be read.  The control file shows that even if the WAL at the fork has been removed.
+ */
 static bool
 has_passed(List *history, XLogRecPtr fork)
 {
 	ControlFileData *control = read_control_file();
+	WalScan		scan;
 
-	return fork != HISTORY_NO_END &&
-		(control->checkPoint >= fork || control->minRecoveryPoint > fork ||
-		 wal_scan_records(history, fork, fork + 1).end > fork);
+	if (fork == HISTORY_NO_END)
+		return false;
+	if (control->checkPoint >= fork || control->minRecoveryPoint > fork)
+		return true;
+	scan = wal_scan_records(history, fork, fork + 1);
+	return scan.end > fork || scan.has_failed;
 }
 
 /* Up to where this server's WAL is known to be committed. */

@@ -202,12 +202,17 @@ directory_path(int64 planned_at_s, XLogRecPtr from)
 					parts.tm_hour, parts.tm_min, parts.tm_sec, LSN_FORMAT_ARGS(from));
 }
 
-/* Reading goes on after a gap or a damaged record, with the next segment. */
+/*
+ * Returns the number of commits in the listed segments, from the given position on.  After a gap or a
+ * damaged record, reading goes on with the next segment.  *has_failed is set to whether a file could
+ * not be read, in which case there may be more commits.
+ */
 static uint64
-count_commits(List *history, XLogRecPtr from, const XLogSegNo *segments, int count)
+count_commits(List *history, XLogRecPtr from, const XLogSegNo *segments, int count, bool *has_failed)
 {
 	uint64		commits = 0;
 
+	*has_failed = false;
 	for (int i = 0; i < count; i++)
 	{
 		WalScan		scan;
@@ -217,6 +222,7 @@ count_commits(List *history, XLogRecPtr from, const XLogSegNo *segments, int cou
 		scan = wal_scan_records(history, Max(from, segments[i] * wal_segment_size),
 								(segments[count - 1] + 1) * wal_segment_size);
 		commits += scan.commits;
+		*has_failed |= scan.has_failed;
 		from = scan.end;
 	}
 	return commits;
@@ -232,6 +238,7 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 	int			count = (int) Min(total, limit);
 	uint64		all_commits;
 	uint64		commits;
+	bool		has_unread_wal;
 
 	if (total == 0)
 	{
@@ -239,21 +246,23 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 				(errmsg("node %d has no WAL beyond the fork to save", guc_node_id)));
 		return true;
 	}
-	commits = all_commits = count_commits(history, from, segments, total);
+	commits = all_commits = count_commits(history, from, segments, total, &has_unread_wal);
 
 	/* WAL is of most use if it continues what the new data has. */
 	if (loss->is_fork_unknown)
 		segments += total - count;
 	if (count < total)
-		commits = count_commits(history, from, segments, count);
+		commits = count_commits(history, from, segments, count, &has_unread_wal);
 	if (!store(history, segments, count, limit, path))
 	{
+		bool		may_have_commits = commits > 0 || has_unread_wal;
+
 		ereport(WARNING,
 				(errmsg("node %d could not save the WAL that a rejoin discards", guc_node_id),
 				 errdetail("Commits in that WAL: " UINT64_FORMAT ".", all_commits),
-				 commits == 0 ? 0 :
+				 !may_have_commits ? 0 :
 				 errhint("Make room in the data directory, or lower pg_leader.max_saved_wal_size.")));
-		return commits == 0;
+		return !may_have_commits;
 	}
 	if (count > 0)
 	{

@@ -154,7 +154,9 @@ find_end_without_replay(const char *directory, const ControlFileData *control, T
 
 	/* WAL that ends before minRecoveryPoint is damaged. */
 	scan = wal_scan_records(history, control->checkPoint, HISTORY_NO_END);
-	return scan.checkpoints == 1 && scan.end >= control->minRecoveryPoint ? scan.end : InvalidXLogRecPtr;
+	if (scan.has_failed || scan.end < control->minRecoveryPoint)
+		return InvalidXLogRecPtr;
+	return scan.checkpoints == 1 ? scan.end : InvalidXLogRecPtr;
 }
 
 /*

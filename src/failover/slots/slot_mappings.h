@@ -12,14 +12,13 @@
 #ifndef PG_LEADER_SLOT_MAPPINGS_H
 #define PG_LEADER_SLOT_MAPPINGS_H
 
-#include "access/xlogdefs.h"
+#include "failover/wal/wal_reader.h"
 
 /*
  * Writes the mappings of all records from "begin", a logical slot's restart_lsn, up to "end", which
  * must be replayed or flushed.  "segment_path" names the file of each segment.  This can run beside
  * replay.  ereport(ERROR)s if any part of that WAL cannot be read.
  */
-extern void slot_mappings_rebuild(XLogRecPtr begin, XLogRecPtr end,
-								  void (*segment_path) (char *path, XLogSegNo segment));
+extern void slot_mappings_rebuild(XLogRecPtr begin, XLogRecPtr end, WalSegmentPath segment_path);
 
 #endif							/* PG_LEADER_SLOT_MAPPINGS_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wal_scan.c
- *		Reads the WAL in pg_wal of a server that is down.
+ *		Scans the WAL in pg_wal of a server that is down.
  *
  * Runs in the postmaster.
  *
@@ -9,113 +9,90 @@
  */
 #include "postgres.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "access/rmgr.h"
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
-#include "access/xlogreader.h"
 #include "catalog/pg_control.h"
 #include "failover/wal/wal_files.h"
+#include "failover/wal/wal_reader.h"
 #include "failover/wal/wal_scan.h"
 #include "storage/fd.h"
 
+/* Returns whether a record commits or prepares a transaction, either of which a client can be told of. */
 static bool
-read_wal(List *history, XLogRecPtr position, void *buffer, int length)
+is_commit(XLogReaderState *record)
 {
-	char	   *name = wal_files_name(history, position / wal_segment_size);
-	char		path[MAXPGPATH];
-	bool		is_read;
-	int			fd;
+	uint8		operation = XLogRecGetInfo(record) & XLOG_XACT_OPMASK;
 
-	snprintf(path, sizeof(path), XLOGDIR "/%s", name);
-	pfree(name);
-	fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
-	if (fd < 0)
-		return false;
-	is_read = pread(fd, buffer, length, XLogSegmentOffset(position, wal_segment_size)) == length;
-	(void) CloseTransientFile(fd);
-	return is_read;
-}
-
-static int
-read_page(XLogReaderState *reader, XLogRecPtr page, int needed, XLogRecPtr record,
-		  char *buffer)
-{
-	return read_wal((List *) reader->private_data, page, buffer, XLOG_BLCKSZ) ? XLOG_BLCKSZ : -1;
-}
-
-static bool
-is_commit(XLogReaderState *reader)
-{
-	uint8		operation = XLogRecGetInfo(reader) & XLOG_XACT_OPMASK;
-
-	return XLogRecGetRmid(reader) == RM_XACT_ID &&
+	return XLogRecGetRmid(record) == RM_XACT_ID &&
 		(operation == XLOG_XACT_COMMIT || operation == XLOG_XACT_PREPARE ||
 		 operation == XLOG_XACT_COMMIT_PREPARED);
 }
 
 static bool
-is_checkpoint(XLogReaderState *reader)
+is_checkpoint(XLogReaderState *record)
 {
-	uint8		operation = XLogRecGetInfo(reader) & ~XLR_INFO_MASK;
+	uint8		operation = XLogRecGetInfo(record) & ~XLR_INFO_MASK;
 
-	return XLogRecGetRmid(reader) == RM_XLOG_ID &&
+	return XLogRecGetRmid(record) == RM_XLOG_ID &&
 		(operation == XLOG_CHECKPOINT_ONLINE || operation == XLOG_CHECKPOINT_SHUTDOWN);
 }
 
+/* Returns whether a record is a shutdown checkpoint that was written on the given timeline. */
 static bool
-is_shutdown_on(XLogReaderState *reader, TimeLineID timeline)
+is_shutdown_on(XLogReaderState *record, TimeLineID timeline)
 {
 	CheckPoint	checkpoint;
 
-	if (XLogRecGetRmid(reader) != RM_XLOG_ID ||
-		(XLogRecGetInfo(reader) & ~XLR_INFO_MASK) != XLOG_CHECKPOINT_SHUTDOWN)
+	if (XLogRecGetRmid(record) != RM_XLOG_ID ||
+		(XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_CHECKPOINT_SHUTDOWN)
 		return false;
-	memcpy(&checkpoint, XLogRecGetData(reader), sizeof(checkpoint));
+	memcpy(&checkpoint, XLogRecGetData(record), sizeof(checkpoint));
 	return checkpoint.ThisTimeLineID == timeline;
 }
 
 WalScan
 wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 {
-	XLogReaderRoutine routine = {.page_read = read_page};
+	WalReader	reader = {.history = history};
 	WalScan		scan = {.end = from};
-	XLogReaderState *reader;
-	char	   *error;
 
-	reader = XLogReaderAllocate(wal_segment_size, NULL, &routine, history);
-	if (reader == NULL)
-		ereport(ERROR,
-				(errcode(ERRCODE_OUT_OF_MEMORY),
-				 errmsg("out of memory")));
-	if (from != InvalidXLogRecPtr && XLogFindNextRecord(reader, from) != InvalidXLogRecPtr)
+	if (from != InvalidXLogRecPtr && wal_reader_find(&reader, from))
 	{
-		while (scan.end < to && XLogReadRecord(reader, &error) != NULL)
+		while (scan.end < to && wal_reader_next(&reader))
 		{
-			scan.end = reader->EndRecPtr;
-			if (scan.end <= to && is_commit(reader))
+			scan.end = reader.record->EndRecPtr;
+			if (scan.end <= to && is_commit(reader.record))
 				scan.commits++;
-			if (is_checkpoint(reader))
+			if (is_checkpoint(reader.record))
 				scan.checkpoints++;
-			if (scan.shutdown_end == InvalidXLogRecPtr && is_shutdown_on(reader, wal_history_timeline(history)))
+			if (scan.shutdown_end == InvalidXLogRecPtr && is_shutdown_on(reader.record, wal_history_timeline(history)))
 				scan.shutdown_end = scan.end;
 		}
 	}
-	XLogReaderFree(reader);
+	wal_reader_close(&reader);
+	scan.has_failed = reader.result == WAL_READ_FAILED;
+	if (scan.has_failed)
+		wal_reader_report_failure(&reader, LOG);
 	return scan;
 }
 
-/* A recycled file has the name of a future segment, and the pages of a former one. */
+/*
+ * Returns whether a segment's file has been written under its present name, or cannot be read.  A
+ * recycled file has the name of a future segment, but still the pages of an old one.
+ */
 static bool
-is_written(List *history, XLogSegNo segment)
+may_have_wal(List *history, XLogSegNo segment)
 {
-	XLogPageHeaderData header;
+	WalReader	reader = {.history = history};
+	PGAlignedXLogBlock page;
+	bool		is_read = wal_reader_page(&reader, segment * wal_segment_size, page.data);
 
-	return read_wal(history, segment * wal_segment_size, &header, sizeof(header)) &&
-		header.xlp_pageaddr == segment * wal_segment_size;
+	wal_reader_close(&reader);
+	if (!is_read)
+		return reader.result == WAL_READ_FAILED;
+	return ((const XLogPageHeaderData *) page.data)->xlp_pageaddr == segment * wal_segment_size;
 }
 
 static int
@@ -145,7 +122,7 @@ wal_scan_segments(List *history, XLogRecPtr from, XLogSegNo **segments)
 		XLogFromFileName(entry->d_name, &timeline, &segment, wal_segment_size);
 		if (segment < from / wal_segment_size ||
 			strcmp(entry->d_name, wal_files_name(history, segment)) != 0 ||
-			!is_written(history, segment))
+			!may_have_wal(history, segment))
 			continue;
 		*segments = repalloc(*segments, (count + 1) * sizeof(XLogSegNo));
 		(*segments)[count++] = segment;

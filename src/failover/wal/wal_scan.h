@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wal_scan.h
- *		Reads the WAL in pg_wal of a server that is down.
+ *		Scans the WAL in pg_wal of a server that is down.
  *
  * Postmaster only, before recovery.
  *
@@ -12,32 +12,37 @@
 
 #include "failover/wal/wal_history.h"
 
+/* What wal_scan_records() has found. */
 typedef struct WalScan
 {
-	/* Records of COMMIT, PREPARE TRANSACTION and COMMIT PREPARED. */
+	/* The number of COMMIT, PREPARE TRANSACTION and COMMIT PREPARED records. */
 	uint64		commits;
 
-	/* Checkpoint records, online or of a shutdown. */
+	/* The number of checkpoint records, online or of a shutdown. */
 	uint64		checkpoints;
 
-	/* End of the first shutdown checkpoint of the last timeline; 0: none. */
+	/* The end of the newest timeline's first shutdown checkpoint; 0: none. */
 	XLogRecPtr	shutdown_end;
 
-	/* End of the last record that was read; where it began, if none was. */
+	/* The end of the last record that was read; "from" if none was read. */
 	XLogRecPtr	end;
+
+	/* A file could not be opened or read, so WAL may go on beyond "end". */
+	bool		has_failed;
 } WalScan;
 
 /*
- * Read records along that history until one reaches "to", or cannot be read.  Only
- * commits that end at or before "to" are counted.
+ * Reads the records of a history, beginning with the first at or after "from", until a record ends at
+ * or after "to", or until the next record is missing, invalid or unreadable.  Only commits that end at
+ * or before "to" are counted.  A file that cannot be read is logged.
  */
 extern WalScan wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to);
 
 /*
- * The numbers, in ascending order, of the segments of that history which hold WAL from
- * that position on; returns how many there are.
+ * Lists the segments of a history that have WAL from the given position on, or that may have some
+ * because they cannot be read.  Sets *segments to their numbers, in ascending order, and returns
+ * how many there are.
  */
-extern int	wal_scan_segments(List *history, XLogRecPtr from,
-							  XLogSegNo **segments);
+extern int	wal_scan_segments(List *history, XLogRecPtr from, XLogSegNo **segments);
 
 #endif							/* PG_LEADER_WAL_SCAN_H */
