@@ -21,6 +21,7 @@
 #include "guc_values.h"
 #include "hook/hook_command.h"
 #include "http/server.h"
+#include "internals/shmem_hook.h"
 #include "log/event_fields.h"
 #include "port/clock.h"
 #include "shared/members.h"
@@ -618,8 +619,6 @@ refuse_invalid_value(const GivenValue *given)
 /* Of pg_leader.cluster, even if this node is not among them. */
 static int	listed_count;
 
-static shmem_startup_hook_type previous_shmem_startup_hook;
-
 /*
  * Fills in guc_peers and guc_fingerprint.  A list without this node says
  * nothing about it: a node that joins has its primary's configuration.
@@ -639,7 +638,7 @@ read_cluster(void)
 	if (guc_node_id >= guc_peers.count)
 		memset(&guc_peers, 0, sizeof(guc_peers));
 	guc_fingerprint = wire_fingerprint(guc_peers.count,
-										  guc_cluster_name);
+									   guc_cluster_name);
 }
 
 static void
@@ -805,9 +804,6 @@ check_membership(void)
 	const MemberList *list;
 	PeerList   *members;
 
-	if (previous_shmem_startup_hook != NULL)
-		previous_shmem_startup_hook();
-
 	/* The restart after a crash must not fail. */
 	if (is_checked)
 		return;
@@ -832,8 +828,7 @@ check_membership(void)
 void
 guc_definitions_check_later(void)
 {
-	previous_shmem_startup_hook = shmem_startup_hook;
-	shmem_startup_hook = check_membership;
+	shmem_hook_on_startup(check_membership);
 }
 
 void

@@ -33,6 +33,7 @@
 #include "http/rejoin_responder.h"
 #include "internals/compat.h"
 #include "internals/server_layout.h"
+#include "internals/shmem_hook.h"
 #include "miscadmin.h"
 #include "process/worker.h"
 #include "replication/logicallauncher.h"
@@ -101,7 +102,7 @@ _PG_init(void)
 
 		/* Before a rewind, such a server replays WAL. */
 		if (guc_failover)
-			tablespace_replay_install();
+			tablespace_place_install();
 		return;
 	}
 
@@ -124,7 +125,7 @@ _PG_init(void)
 	{
 		sql_config_store_install();
 		startup_install(state_preload_read);
-		tablespace_replay_install();
+		tablespace_place_install();
 		connection_probe_install();
 		login_log_install();
 		session_probe_install();
@@ -136,7 +137,9 @@ _PG_init(void)
 	}
 	if (guc_failover || guc_witness)
 		start_guard_install();
-	server_layout_install();
+
+	/* Added last, so that it runs before all other callbacks. */
+	shmem_hook_before_startup(server_layout_check);
 	if (!worker_register_static())
 		config_start_without_workers();
 }

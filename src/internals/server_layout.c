@@ -14,14 +14,11 @@
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "storage/buf_internals.h"
-#include "storage/ipc.h"
 #include "storage/proc.h"
 #include "utils/guc.h"
 
 /* Every server has so many buffers, and individual LWLocks. */
 #define NUMBERED_ELEMENTS	16
-
-static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
 
 static void
 require(bool is_alike, const char *structure, size_t size)
@@ -38,8 +35,8 @@ require(bool is_alike, const char *structure, size_t size)
 #define REQUIRE(is_alike, structure)	require(is_alike, #structure, sizeof(structure))
 
 /* Where the server does not tell a size, elements have to be found where they belong. */
-static void
-check_layout(void)
+void
+server_layout_check(void)
 {
 	REQUIRE(max_replication_slots == 0 || ReplicationSlotsShmemSize() ==
 			offsetof(ReplicationSlotCtlData, replication_slots) + max_replication_slots * sizeof(ReplicationSlot),
@@ -52,14 +49,4 @@ check_layout(void)
 		REQUIRE(GetBufferDescriptor(i)->buf_id == i, BufferDescPadded);
 		REQUIRE(MainLWLockArray[i].lock.tranche == i, LWLockPadded);
 	}
-
-	if (previous_shmem_startup_hook != NULL)
-		previous_shmem_startup_hook();
-}
-
-void
-server_layout_install(void)
-{
-	previous_shmem_startup_hook = shmem_startup_hook;
-	shmem_startup_hook = check_layout;
 }

@@ -12,7 +12,7 @@
 #ifndef PG_LEADER_SERVER_LAYOUT_H
 #define PG_LEADER_SERVER_LAYOUT_H
 
-/* Postmaster, last in _PG_init(), so that the check precedes pg_leader's other hooks. */
-extern void server_layout_install(void);
+/* Postmaster, when it has created shared memory, before any other use of those arrays.  A mismatch is fatal. */
+extern void server_layout_check(void);
 
 #endif							/* PG_LEADER_SERVER_LAYOUT_H */

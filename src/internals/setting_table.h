@@ -14,7 +14,4 @@
 extern struct config_generic *setting_table_look_up(const char *name);
 extern struct config_generic *setting_table_find(const char *name);
 
-/* Postmaster, in _PG_init(), before the hooks that rely on it.  Only the first call acts. */
-extern void log_level_install(void);
-
 #endif							/* PG_LEADER_SETTING_TABLE_H */

@@ -24,13 +24,13 @@
 
 #include <netdb.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "auth/auth.h"
 #include "failover/server/shutdown.h"
 #include "guc_values.h"
+#include "internals/signal_hook.h"
 #include "miscadmin.h"
 #include "net/udp.h"
 #include "pgstat.h"
@@ -154,25 +154,12 @@ handle_sigquit(SIGNAL_ARGS)
  * All processes of the server wake up together when the postmaster has died, and
  * between two steps of this one others may run.  So it resigns before it looks.
  */
-static void
-handle_postmaster_death(SIGNAL_ARGS)
+static bool
+handle_postmaster_death(int signal_number)
 {
-	int			saved_errno = errno;
-
-	postmaster_possibly_dead = true;
 	if (getppid() != PostmasterPid)
 		send_exit_resignation();
-	errno = saved_errno;
-}
-
-/* PostgreSQL has chosen a signal for it, and sets a flag. */
-static void
-hear_of_postmaster_death(void)
-{
-	int			death_signal = 0;
-
-	if (prctl(PR_GET_PDEATHSIG, &death_signal) == 0 && death_signal != 0)
-		pqsignal(death_signal, handle_postmaster_death);
+	return true;
 }
 
 static void
@@ -446,7 +433,7 @@ pg_leader_sender_main(Datum main_arg)
 	before_shmem_exit(send_at_exit, (Datum) 0);
 	pqsignal(SIGTERM, handle_sigterm);
 	pqsignal(SIGQUIT, handle_sigquit);
-	hear_of_postmaster_death();
+	signal_hook_filter_postmaster_death(handle_postmaster_death);
 	segment = queues_attach(DatumGetUInt32(main_arg));
 	set_up(segment);
 

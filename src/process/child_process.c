@@ -21,20 +21,14 @@
 
 #include "guc_values.h"
 #include "internals/compat.h"
+#include "internals/process_flags.h"
 #include "miscadmin.h"
-#include "pgstat.h"
 #include "port/clock.h"
 #include "process/child_process.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
-#include "storage/pg_shmem.h"
-#include "storage/proc.h"
 #include "utils/ps_status.h"
 #include "utils/wait_event.h"
-
-#if PG_VERSION_NUM >= 180000
-#include "storage/aio_internal.h"
-#endif
 
 /* Who has not ended so long after he could have waits for a device. */
 #define GRACE_NS		(500 * CLOCK_NS_PER_MS)
@@ -115,18 +109,7 @@ child_process_ends_with(pid_t parent, int signal_number)
 static void
 leave_server(const char *title)
 {
-	PG_exception_stack = NULL;
-	error_context_stack = NULL;
-	on_exit_reset();
-	emit_log_hook = NULL;
-	MyProcPid = getpid();
-	pgstat_reset_wait_event_storage();
-	MyProc = NULL;
-#if PG_VERSION_NUM >= 180000
-	/* Or closing a file would look for the worker's I/O in shared memory. */
-	pgaio_my_backend = NULL;
-#endif
-	PGSharedMemoryDetach();
+	process_flags_leave_server();
 	shared_state_forget();
 	init_ps_display(psprintf("pg_leader %s, node %d", title, guc_node_id));
 }

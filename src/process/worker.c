@@ -19,6 +19,7 @@
 
 #include "auth/auth.h"
 #include "guc_values.h"
+#include "internals/worker_slots.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
@@ -30,9 +31,6 @@
 
 /* Seconds until the postmaster starts an ended static worker again. */
 #define STATIC_RESTART_S	1
-
-/* No server preloads more workers than this. */
-#define MOST_COUNTED_SLOTS	1024
 
 /* A LogLimit lets one message through in this time. */
 #define LOG_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
@@ -72,9 +70,6 @@ static const char *const resource_owner_names[WORKER_KINDS] = {
 	"pg_leader sender", "pg_leader hook runner", "pg_leader failover worker",
 	"pg_leader HTTP worker"
 };
-
-/* The outcome of try_to_register(). */
-static bool is_refused;
 
 /*
  * The postmaster tells of started and ended workers by SIGUSR1, which it
@@ -213,29 +208,6 @@ worker_describe(WorkerKind kind, BackgroundWorker *worker)
 			sizeof(worker->bgw_function_name));
 }
 
-static void
-note_refusal(ErrorData *message)
-{
-	is_refused = true;
-	message->output_to_server = false;
-}
-
-/* RegisterBackgroundWorker() has no result, and tells of a failure only by a line for the log. */
-static bool
-try_to_register(BackgroundWorker *worker)
-{
-	emit_log_hook_type hook = emit_log_hook;
-	int			level = log_min_messages;
-
-	is_refused = false;
-	emit_log_hook = note_refusal;
-	log_min_messages = LOG;
-	RegisterBackgroundWorker(worker);
-	log_min_messages = level;
-	emit_log_hook = hook;
-	return !is_refused;
-}
-
 static bool
 register_static(WorkerKind kind)
 {
@@ -243,7 +215,7 @@ register_static(WorkerKind kind)
 
 	worker_describe(kind, &worker);
 	worker.bgw_restart_time = STATIC_RESTART_S;
-	if (try_to_register(&worker))
+	if (worker_slots_register(&worker))
 		return true;
 	ereport(WARNING,
 			(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
@@ -269,21 +241,13 @@ worker_register_static(void)
 	return have_slots;
 }
 
-/* It fills a generous number of slots, and sees how many were free.  Only "postgres" may register this late. */
 int
 worker_count_needed_slots(void)
 {
-	BackgroundWorker filler;
-	int			configured = max_worker_processes;
-	int			taken = MOST_COUNTED_SLOTS;
+	BackgroundWorker model;
 
-	worker_describe(WORKER_LAUNCHER, &filler);
-	strlcpy(filler.bgw_library_name, "postgres", sizeof(filler.bgw_library_name));
-	max_worker_processes = MOST_COUNTED_SLOTS;
-	while (taken > 0 && try_to_register(&filler))
-		taken--;
-	max_worker_processes = configured;
-	return taken + (PIPELINE_END - PIPELINE_FIRST) + 1;
+	worker_describe(WORKER_LAUNCHER, &model);
+	return worker_slots_count_taken(&model) + (PIPELINE_END - PIPELINE_FIRST) + 1;
 }
 
 bool

@@ -13,6 +13,7 @@
 #include "common/atomic_file.h"
 #include "common/server_files.h"
 #include "guc_values.h"
+#include "internals/log_hook.h"
 #include "miscadmin.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
@@ -22,8 +23,6 @@
 
 /* This process's copy.  The postmaster keeps what it has read at its start. */
 static NodeNames known;
-
-static emit_log_hook_type previous_emit_log = NULL;
 
 void
 node_names_parse(const char *lines, NodeNames *names)
@@ -118,20 +117,18 @@ add_to(char **text, const ErrorData *message)
 	pfree(former);
 }
 
-static void
+static bool
 name_nodes(ErrorData *message)
 {
 	add_to(&message->message, message);
 	add_to(&message->detail, message);
 	add_to(&message->hint, message);
-	if (previous_emit_log != NULL)
-		previous_emit_log(message);
+	return true;
 }
 
 void
 node_names_install(void)
 {
 	node_names_read_file(&known);
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = name_nodes;
+	log_hook_add_filter(name_nodes);
 }

@@ -12,6 +12,7 @@
 #include "postgres.h"
 
 #include "guc_values.h"
+#include "internals/shmem_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
@@ -43,9 +44,6 @@ SharedState *shared_state = NULL;
 
 static bool serves_clients = false;
 
-static shmem_request_hook_type previous_shmem_request_hook = NULL;
-static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
-
 /* ----------
  * Creation
  * ----------
@@ -54,9 +52,6 @@ static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
 static void
 request_memory(void)
 {
-	if (previous_shmem_request_hook != NULL)
-		previous_shmem_request_hook();
-
 	RequestAddinShmemSpace(MAXALIGN(sizeof(SharedState)));
 	RequestNamedLWLockTranche(SHARED_STATE_NAME, SHARED_STATE_LOCKS);
 }
@@ -173,9 +168,6 @@ create_state(void)
 {
 	bool		found;
 
-	if (previous_shmem_startup_hook != NULL)
-		previous_shmem_startup_hook();
-
 	LWLockAcquire(AddinShmemInitLock, LW_EXCLUSIVE);
 	shared_state = ShmemInitStruct(SHARED_STATE_NAME, sizeof(SharedState),
 								   &found);
@@ -188,10 +180,8 @@ create_state(void)
 void
 shared_state_install_hooks(void)
 {
-	previous_shmem_request_hook = shmem_request_hook;
-	shmem_request_hook = request_memory;
-	previous_shmem_startup_hook = shmem_startup_hook;
-	shmem_startup_hook = create_state;
+	shmem_hook_on_request(request_memory);
+	shmem_hook_on_startup(create_state);
 }
 
 void

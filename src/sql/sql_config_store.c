@@ -28,12 +28,12 @@
 #include "commands/defrem.h"
 #include "commands/extension.h"
 #include "foreign/foreign.h"
+#include "internals/session_hook.h"
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
 #include "shared/shared_state.h"
 #include "sql/sql_config_store.h"
 #include "storage/lmgr.h"
-#include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
@@ -271,7 +271,6 @@ sql_config_store_save(const StoredConfig *stored)
  * ----------
  */
 
-static ProcessUtility_hook_type next_process_utility;
 static List *kept_names = NIL;
 static List *kept_options = NIL;
 
@@ -336,16 +335,13 @@ put_back(void)
 
 /* PostgreSQL itself refuses what others than a superuser ask for, and a write on a standby. */
 static void
-process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
-				ProcessUtilityContext context, ParamListInfo parameters,
-				QueryEnvironment *environment, DestReceiver *receiver,
-				QueryCompletion *completion)
+process_utility(Node *statement, const UtilityCall *call)
 {
-	bool		creates = creates_extension(statement->utilityStmt);
+	bool		creates = creates_extension(statement);
 
-	if (drops_extension(statement->utilityStmt) && !XactReadOnly && superuser() && find_server() != NULL)
+	if (drops_extension(statement) && !XactReadOnly && superuser() && find_server() != NULL)
 		set_aside();
-	next_process_utility(statement, query, read_only_tree, context, parameters, environment, receiver, completion);
+	session_hook_run_utility(call);
 	if (creates && find_server() != NULL)
 		put_back();
 }
@@ -353,6 +349,5 @@ process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
 void
 sql_config_store_install(void)
 {
-	next_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = process_utility;
+	session_hook_around_utility(process_utility);
 }

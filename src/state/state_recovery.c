@@ -8,6 +8,7 @@
 #include "postgres.h"
 
 #include "guc_values.h"
+#include "internals/shmem_hook.h"
 #include "miscadmin.h"
 #include "report/server_log.h"
 #include "shared/members.h"
@@ -192,8 +193,6 @@ state_recovery_compare_setting(const MemberList *stored, char *note, size_t note
  * ----------
  */
 
-static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
-
 /* If anything is wrong with the files, the ticker reports it. */
 const MemberList *
 state_preload_read(void)
@@ -208,14 +207,11 @@ state_preload_read(void)
 static void
 preload_at_startup(void)
 {
-	if (previous_shmem_startup_hook != NULL)
-		previous_shmem_startup_hook();
 	members_publish(state_preload_read());
 }
 
 void
 state_preload_install_hook(void)
 {
-	previous_shmem_startup_hook = shmem_startup_hook;
-	shmem_startup_hook = preload_at_startup;
+	shmem_hook_on_startup(preload_at_startup);
 }

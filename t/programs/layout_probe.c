@@ -10,27 +10,29 @@
 #include "internals/server_layout.c"
 
 #include "fmgr.h"
+#include "storage/ipc.h"
 
 PG_MODULE_MAGIC;
 
 extern PGDLLEXPORT void _PG_init(void);
 
-#ifdef DISPLACE
+static shmem_startup_hook_type previous_hook = NULL;
+
 static void
-displace(void)
+probe(void)
 {
+#ifdef DISPLACE
 	PreparedXactProcs = (PGPROC *) ((char *) PreparedXactProcs + 8 * ProcGlobal->allProcCount);
-	previous_shmem_startup_hook();
-}
+#else
+	server_layout_check();
 #endif
+	if (previous_hook != NULL)
+		previous_hook();
+}
 
 void
 _PG_init(void)
 {
-#ifdef DISPLACE
-	previous_shmem_startup_hook = shmem_startup_hook;
-	shmem_startup_hook = displace;
-#else
-	server_layout_install();
-#endif
+	previous_hook = shmem_startup_hook;
+	shmem_startup_hook = probe;
 }

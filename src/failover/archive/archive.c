@@ -33,6 +33,7 @@
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
+#include "internals/redo_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/child_process.h"
@@ -52,9 +53,6 @@
 /* What this primary has archived, and since when it is one; 0: it is not. */
 static ArchiveProgress progress;
 static uint64 primary_since_ns = 0;
-
-static void (*server_message_redo) (XLogReaderState *record);
-static void (*server_xlog_redo) (XLogReaderState *record);
 
 /* ----------
  * Replay
@@ -116,32 +114,27 @@ replay_with(void (*action) (XLogReaderState *record), XLogReaderState *record)
 	MemoryContextDelete(context);
 }
 
+/* After a logical message is replayed: applies it if it is the primary's report on the archive. */
 static void
 redo_message(XLogReaderState *record)
 {
-	server_message_redo(record);
 	if (archive_progress_is_report(record))
 		replay_with(replay_report, record);
 }
 
+/* Before a checkpoint record is replayed, which lets a restartpoint remove WAL. */
 static void
-redo_xlog(XLogReaderState *record)
+redo_checkpoint(XLogReaderState *record)
 {
-	uint8		operation = XLogRecGetInfo(record) & ~XLR_INFO_MASK;
-
-	if (operation == XLOG_CHECKPOINT_ONLINE || operation == XLOG_CHECKPOINT_SHUTDOWN)
-		replay_with(replay_checkpoint, record);
-	server_xlog_redo(record);
+	replay_with(replay_checkpoint, record);
 }
 
 void
 archive_install(void)
 {
 	archive_restore_install();
-	server_message_redo = RmgrTable[RM_LOGICALMSG_ID].rm_redo;
-	RmgrTable[RM_LOGICALMSG_ID].rm_redo = redo_message;
-	server_xlog_redo = RmgrTable[RM_XLOG_ID].rm_redo;
-	RmgrTable[RM_XLOG_ID].rm_redo = redo_xlog;
+	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
+	redo_hook_before(REDO_CHECKPOINT, redo_checkpoint);
 }
 
 /* ----------

@@ -67,8 +67,11 @@
 #include "failover/server/shutdown.h"
 #include "failover/server/walsenders.h"
 #include "guc_values.h"
+#include "internals/client_output.h"
 #include "internals/compat.h"
-#include "internals/setting_table.h"
+#include "internals/log_hook.h"
+#include "internals/process_flags.h"
+#include "internals/setting_hook.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
@@ -81,8 +84,6 @@
 #include "storage/latch.h"
 #include "storage/pmsignal.h"
 #include "storage/proc.h"
-#include "tcop/dest.h"
-#include "tcop/tcopprot.h"
 #include "utils/guc.h"
 #include "utils/wait_event.h"
 
@@ -99,7 +100,6 @@ typedef struct OwnSettings
 	int			client_min_messages;
 } OwnSettings;
 
-static emit_log_hook_type previous_emit_log = NULL;
 static OwnSettings own_settings;
 static bool is_guarded = false; /* this commit waits, by our settings */
 static bool is_abandoned = false;	/* its client was disconnected */
@@ -235,13 +235,6 @@ demand_lease(void)
 	}
 }
 
-static void
-set_synchronous_commit(int value)
-{
-	synchronous_commit = value;
-	assign_synchronous_commit(value, NULL);
-}
-
 /*
  * For one commit, and behind the back of SET and SHOW.  If the wait is ended,
  * PostgreSQL warns the client, and with the warning it would send what it has
@@ -257,8 +250,8 @@ begin_guard(void)
 	own_settings.client_min_messages = client_min_messages;
 	is_guarded = true;
 	if (synchronous_commit < SYNCHRONOUS_COMMIT_REMOTE_FLUSH)
-		set_synchronous_commit(SYNCHRONOUS_COMMIT_REMOTE_FLUSH);
-	client_min_messages = Max(client_min_messages, ERROR);
+		setting_hook_force_synchronous_commit(SYNCHRONOUS_COMMIT_REMOTE_FLUSH);
+	setting_hook_force_client_min_messages(Max(client_min_messages, ERROR));
 }
 
 static void
@@ -267,9 +260,9 @@ end_guard(void)
 	if (!is_guarded)
 		return;
 	is_guarded = false;
-	client_min_messages = own_settings.client_min_messages;
+	setting_hook_force_client_min_messages(own_settings.client_min_messages);
 	if (synchronous_commit != own_settings.synchronous_commit)
-		set_synchronous_commit(own_settings.synchronous_commit);
+		setting_hook_force_synchronous_commit(own_settings.synchronous_commit);
 }
 
 /* Nothing of this transaction has to last, but what it has seen. */
@@ -306,18 +299,10 @@ end_reading(void)
 static void
 disconnect(void)
 {
-	whereToSendOutput = DestNone;
+	client_output_stop();
 	if (MyProcPort != NULL)
 		(void) shutdown(MyProcPort->sock, SHUT_RDWR);
 	dismissal_forget();
-}
-
-/* At the next check for interrupts. */
-static void
-end_process(void)
-{
-	ProcDiePending = true;
-	InterruptPending = true;
 }
 
 static void
@@ -339,9 +324,9 @@ abandon(void)
 	pg_atomic_fetch_add_u32(&shared_state->failover.abandoned, 1);
 
 	/* Here too, a message would take along what is buffered. */
-	if (pq_is_send_pending())
-		whereToSendOutput = DestNone;
-	client_min_messages = own_settings.client_min_messages;
+	if (client_output_is_pending())
+		client_output_stop();
+	setting_hook_force_client_min_messages(own_settings.client_min_messages);
 	report_doubt(WARNING_CLIENT_ONLY);
 	disconnect();
 	report_doubt(WARNING);
@@ -356,7 +341,7 @@ end_abandoned(void)
 	is_abandoned = false;
 	pg_atomic_fetch_sub_u32(&shared_state->failover.abandoned, 1);
 	ConditionVariableBroadcast(&shared_state->changed);
-	end_process();
+	process_flags_request_exit();
 }
 
 /*
@@ -394,7 +379,7 @@ await_copies(XLogRecPtr end, bool was_interrupted)
  * An error can tell of a visible commit too, as "duplicate key" does.  It cannot wait
  * here, as it may have been raised under any lock.
  */
-static void
+static bool
 handle_message(ErrorData *message)
 {
 	if (is_guarded && !is_abandoned && message->elevel == WARNING &&
@@ -402,17 +387,16 @@ handle_message(ErrorData *message)
 	{
 		message->output_to_server = false;
 		await_copies(MyProc->waitLSN, true);
-		return;
+		return false;
 	}
 	if (has_read && message->elevel == ERROR && message->output_to_client &&
 		message->sqlerrcode != ERRCODE_QUERY_CANCELED && !is_certain())
 	{
 		message->output_to_client = false;
 		disconnect();
-		end_process();
+		process_flags_request_exit();
 	}
-	if (previous_emit_log != NULL)
-		previous_emit_log(message);
+	return true;
 }
 
 /*
@@ -529,9 +513,8 @@ void
 commits_install(void)
 {
 	RegisterXactCallback(handle_event, NULL);
-	log_level_install();
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = handle_message;
+	log_hook_see_all_warnings();
+	log_hook_add_filter(handle_message);
 }
 
 /* ----------

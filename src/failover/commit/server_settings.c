@@ -29,7 +29,6 @@
  *	walsenders
  *	postmaster,				standby_limits.c	point 4
  *	startup process
- *	any process				setting_table.c		replaces a setting's hook or variable
  *
  * pg_leader's own settings are defined in src/guc_definitions.c.
  *
@@ -46,7 +45,7 @@
 #include "failover/guard/standby_limits.h"
 #include "failover/peer/member_name.h"
 #include "guc_values.h"
-#include "internals/setting_table.h"
+#include "internals/setting_hook.h"
 #include "miscadmin.h"
 #include "replication/walsender.h"
 #include "shared/members.h"
@@ -255,7 +254,7 @@ static void
 set_up_server(void)
 {
 	server_settings_set_quorum(guc_commit_quorum);
-	((struct config_string *) setting_table_find("synchronous_standby_names"))->show_hook = show_standby_names;
+	setting_hook_show("synchronous_standby_names", show_standby_names);
 
 	/* They were checked, but a reload could change them. */
 	override_setting("fsync", "on");

@@ -27,15 +27,16 @@
 #include "failover/peer/member_name.h"
 #include "failover/server/walsenders.h"
 #include "guc_values.h"
-#include "internals/setting_table.h"
+#include "internals/client_output.h"
+#include "internals/setting_hook.h"
 #include "libpq/libpq-be.h"
-#include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "replication/syncrep.h"
 #include "replication/walsender_private.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
+#include "utils/guc.h"
 
 /* A member's former walsender has so long to end. */
 #define END_INTERVAL_US			1000
@@ -51,13 +52,9 @@
  * It releases the commits that its standby's report has made safe (commits.h), and
  * ends when the membership no longer names its standby.
  *
- * PostgreSQL has no hook there.  But right after it has read the standby's reports, the
- * loop asks whether output is pending, through the replaceable table PqCommMethods.
+ * A turn comes right after the walsender has read the standby's reports.
  * ----------
  */
-
-static const PQcommMethods *previous_methods;
-static PQcommMethods methods;
 
 static int32 served_node;
 static uint64 served_incarnation;
@@ -95,15 +92,14 @@ act_on_report(void)
 	commit_queue_release();
 }
 
-static bool
-is_send_pending(void)
+static void
+take_turn(void)
 {
 	if (MyWalSnd != NULL && MyWalSnd->state != WALSNDSTATE_STARTUP && !proc_exit_inprogress)
 	{
 		act_on_report();
 		follow_membership();
 	}
-	return previous_methods->is_send_pending();
 }
 
 /*
@@ -127,10 +123,7 @@ walsender_turn_install(int32 node_id, uint64 incarnation)
 	/* The postmaster's value may be from before the membership was stored. */
 	server_settings_set_quorum(guc_commit_quorum);
 
-	previous_methods = PqCommMethods;
-	methods = *previous_methods;
-	methods.is_send_pending = is_send_pending;
-	PqCommMethods = &methods;
+	client_output_on_turn(take_turn);
 	before_shmem_exit(act_on_last_report, (Datum) 0);
 }
 
@@ -143,17 +136,14 @@ walsender_turn_install(int32 node_id, uint64 incarnation)
  * ----------
  */
 
-static GucStringCheckHook previous_check;
 static int32 own_node;
 
+/* Returns false, to refuse that value of application_name, if it is the name of another member. */
 static bool
-check_name(char **name, void **extra, GucSource source)
+check_name(const char *name)
 {
-	int32		node_id;
+	int32		node_id = member_name_node(name);
 
-	if (previous_check != NULL && !previous_check(name, extra, source))
-		return false;
-	node_id = member_name_node(*name);
 	if (node_id == RAFT_NO_NODE || node_id == own_node)
 		return true;
 	GUC_check_errmsg(MEMBER_NAME_REFUSAL, node_id);
@@ -168,11 +158,8 @@ check_name(char **name, void **extra, GucSource source)
 static void
 name_guard_begin(int32 proved_node)
 {
-	struct config_string *setting = (struct config_string *) setting_table_find("application_name");
-
 	own_node = proved_node;
-	previous_check = setting->check_hook;
-	setting->check_hook = check_name;
+	setting_hook_check_application_name(check_name);
 }
 
 /* ----------

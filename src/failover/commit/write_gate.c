@@ -21,7 +21,6 @@
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "catalog/objectaccess.h"
 #include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "catalog/pg_database.h"
@@ -35,10 +34,12 @@
 #include "failover/commit/write_gate.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
-#include "internals/setting_table.h"
+#include "internals/log_hook.h"
+#include "internals/process_flags.h"
+#include "internals/session_hook.h"
+#include "internals/setting_hook.h"
 #include "libpq/auth.h"
 #include "miscadmin.h"
-#include "optimizer/planner.h"
 #include "postmaster/postmaster.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
@@ -58,59 +59,12 @@ typedef enum Reach
 	REACH_OUTCOMES				/* that, or what has become of transactions */
 } Reach;
 
-static planner_hook_type previous_planner = NULL;
-static object_access_hook_type previous_object_access = NULL;
-
 /* Authenticated, but the settings of role and database are still to be applied. */
 static bool is_starting = false;
 
 /* This session was made read-only because the server accepted no writes; and how. */
 static bool was_turned_away = false;
 static GucSource read_only_source;
-
-/* ----------
- * The hooks by which a session is watched
- * ----------
- */
-
-typedef struct SessionHooks
-{
-	ExecutorStart_hook_type start_executor;
-	ProcessUtility_hook_type process_utility;
-	ClientAuthentication_hook_type authenticate;
-	emit_log_hook_type emit_log;	/* may be NULL */
-} SessionHooks;
-
-static SessionHooks next_hooks;
-
-static void
-ignore_authentication(Port *port, int status)
-{
-}
-
-static void
-ignore_message(ErrorData *error)
-{
-}
-
-/* Installs all four, and returns what each has to call in turn, which is never NULL. */
-static SessionHooks
-session_hooks_install(SessionHooks hooks)
-{
-	SessionHooks next = {
-		ExecutorStart_hook != NULL ? ExecutorStart_hook : standard_ExecutorStart,
-		ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility,
-		ClientAuthentication_hook != NULL ? ClientAuthentication_hook : ignore_authentication,
-		emit_log_hook != NULL ? emit_log_hook : ignore_message
-	};
-
-	ExecutorStart_hook = hooks.start_executor;
-	ProcessUtility_hook = hooks.process_utility;
-	ClientAuthentication_hook = hooks.authenticate;
-	if (hooks.emit_log != NULL)
-		emit_log_hook = hooks.emit_log;
-	return next;
-}
 
 /* ----------
  * Statements
@@ -137,7 +91,7 @@ refuse_new_transaction(Reach reach)
 {
 	if (GetCurrentTransactionStartTimestamp() < lifecycle_read().since)
 		return;
-	XactReadOnly = true;
+	process_flags_set_read_only(true);
 	if (reach > REACH_SERVER && !was_turned_away && MyBackendType == B_BACKEND)
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
@@ -167,7 +121,7 @@ pass_gate(Reach reach)
 	if (reach >= REACH_CATALOGS)
 		commits_await_certainty();
 	if (lifecycle_write_status() == WRITES_REFUSED)
-		XactReadOnly = true;
+		process_flags_set_read_only(true);
 	else if (was_turned_away && !lifecycle_has(GATE_ENDING))
 	{
 		was_turned_away = false;
@@ -252,33 +206,28 @@ reads_data(Oid function)
 	}
 }
 
-/* Also for fast-path calls and PL/pgSQL's expressions, which need no executor. */
+/* Before a function is executed: one that reads data has to pass the gate like a query. */
 static void
-access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+check_function(Oid function)
 {
-	if (previous_object_access != NULL)
-		previous_object_access(access, class_id, object_id, sub_id, arg);
-	if (access == OAT_FUNCTION_EXECUTE && reads_data(object_id))
+	if (reads_data(function))
 		pass_gate(REACH_OUTCOMES);
 }
 
 /*
- * The executor is given its snapshot.  A query that waits here instead takes it
- * afterwards, in READ COMMITTED, and so sees the commits that it has waited for.
+ * After planning: lets a query that reads data pass the gate.  The executor is given its snapshot, so a wait there
+ * would come too late.  A query that waits here takes its snapshot afterwards, in READ COMMITTED, and so sees the
+ * commits that it has waited for.
  */
-static PlannedStmt *
-plan(Query *query, const char *text, int options, ParamListInfo parameters)
+static void
+check_plan(const PlannedStmt *statement)
 {
-	planner_hook_type next = previous_planner != NULL ? previous_planner : standard_planner;
-	PlannedStmt *statement = next(query, text, options, parameters);
-
 	if (reach_of_plan(statement) == REACH_DATA)
 		pass_gate(REACH_DATA);
-	return statement;
 }
 
 static void
-start_executor(QueryDesc *query, int flags)
+start_executor(const QueryDesc *query, int flags)
 {
 	const PlannedStmt *statement = query->plannedstmt;
 
@@ -286,7 +235,6 @@ start_executor(QueryDesc *query, int flags)
 		(flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && is_gated())
 		dismissal_check_write();
 	pass_gate(reach_of_plan(statement));
-	next_hooks.start_executor(query, flags);
 }
 
 /* COMMIT PREPARED, ROLLBACK PREPARED */
@@ -314,23 +262,19 @@ needs_primary(Node *statement)
 }
 
 static void
-process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
-				ProcessUtilityContext context, ParamListInfo parameters,
-				QueryEnvironment *environment, DestReceiver *receiver,
-				QueryCompletion *completion)
+process_utility(Node *statement, const UtilityCall *call)
 {
-	bool		ends_prepared = is_second_phase(statement->utilityStmt) && !RecoveryInProgress();
+	bool		ends_prepared = is_second_phase(statement) && !RecoveryInProgress();
 
-	if (is_gated() && needs_primary(statement->utilityStmt))
+	if (is_gated() && needs_primary(statement))
 		dismissal_check_write();
 
 	/* Transactions must always be able to end. */
-	if (!IsA(statement->utilityStmt, TransactionStmt))
-		pass_gate(reach_of_utility(statement->utilityStmt));
+	if (!IsA(statement, TransactionStmt))
+		pass_gate(reach_of_utility(statement));
 	if (ends_prepared)
 		commits_begin_second_phase();
-	next_hooks.process_utility(statement, query, read_only_tree, context, parameters, environment,
-							   receiver, completion);
+	session_hook_run_utility(call);
 	if (ends_prepared)
 		commits_end_second_phase();
 }
@@ -371,11 +315,8 @@ finish_startup(XactEvent event, void *arg)
 
 /* After authentication; nothing has been told to the client yet. */
 static void
-admit(Port *port, int status)
+admit(struct Port *port)
 {
-	next_hooks.authenticate(port, status);
-	if (status != STATUS_OK)
-		return;
 	dismissal_admit();
 
 	/* A consumer that was dismissed has to find the other primary. */
@@ -387,13 +328,11 @@ admit(Port *port, int status)
 void
 write_gate_install(void)
 {
-	const SessionHooks hooks = {start_executor, process_utility, admit, NULL};
-
-	previous_planner = planner_hook;
-	planner_hook = plan;
-	previous_object_access = object_access_hook;
-	object_access_hook = access_object;
-	next_hooks = session_hooks_install(hooks);
+	session_hook_after_planning(check_plan);
+	session_hook_before_function(check_function);
+	session_hook_before_execution(start_executor);
+	session_hook_around_utility(process_utility);
+	session_hook_after_login(admit);
 	RegisterXactCallback(finish_startup, NULL);
 	commits_install();
 	dismissal_install();
@@ -424,7 +363,7 @@ refuse_writes(void)
 {
 	is_first_statement = false;
 	if (!is_administering)
-		XactReadOnly = true;
+		process_flags_set_read_only(true);
 }
 
 static bool
@@ -458,22 +397,19 @@ is_administration(Node *statement)
 }
 
 static void
-witness_process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
-						ProcessUtilityContext context, ParamListInfo parameters,
-						QueryEnvironment *environment, DestReceiver *receiver,
-						QueryCompletion *completion)
+witness_process_utility(Node *statement, const UtilityCall *call)
 {
 	bool		was_administering = is_administering;
 
-	if (is_administration(statement->utilityStmt))
+	if (is_administration(statement))
 	{
 		is_administering = true;
-		XactReadOnly = false;
+		process_flags_set_read_only(false);
 	}
 	refuse_writes();
 	PG_TRY();
 	{
-		next_hooks.process_utility(statement, query, read_only_tree, context, parameters, environment, receiver, completion);
+		session_hook_run_utility(call);
 	}
 	PG_FINALLY();
 	{
@@ -484,7 +420,7 @@ witness_process_utility(PlannedStmt *statement, const char *query, bool read_onl
 
 /* Either answer would attract some clients; after an error, libpq tries the next host. */
 static void
-witness_start_executor(QueryDesc *query, int flags)
+witness_start_executor(const QueryDesc *query, int flags)
 {
 	if (is_first_statement && query->sourceText != NULL && strcmp(query->sourceText, LIBPQ_QUESTION) == 0)
 	{
@@ -495,7 +431,6 @@ witness_start_executor(QueryDesc *query, int flags)
 				 errhint("Remove it from the client's list of hosts.")));
 	}
 	refuse_writes();
-	next_hooks.start_executor(query, flags);
 }
 
 /* Without an index, which the first session after a start cannot open this early. */
@@ -520,10 +455,9 @@ has_database(const char *name)
  * only if that comes before authentication has succeeded.
  */
 static void
-check_login(Port *port, int status)
+check_login(Port *port)
 {
-	next_hooks.authenticate(port, status);
-	if (status != STATUS_OK || am_walsender)
+	if (am_walsender)
 		return;
 	if (!OidIsValid(get_role_oid(port->user_name, true)))
 		ereport(FATAL,
@@ -538,23 +472,24 @@ check_login(Port *port, int status)
 }
 
 /* The same for a password that is not known here, and for pg_hba.conf. */
-static void
+static bool
 soften_refusal(ErrorData *error)
 {
 	if (error->elevel == FATAL && ClientAuthInProgress &&
 		ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION)
 		error->sqlerrcode = ERRCODE_CANNOT_CONNECT_NOW;
-	next_hooks.emit_log(error);
+	return true;
 }
 
 void
 witness_install(void)
 {
-	const SessionHooks hooks = {witness_start_executor, witness_process_utility, check_login, soften_refusal};
-
 	SetConfigOption("default_transaction_read_only", "on", PGC_POSTMASTER, PGC_S_OVERRIDE);
-	setting_table_find("in_hot_standby")->flags &= ~GUC_REPORT;
+	setting_hook_stop_reporting("in_hot_standby");
 
-	log_level_install();
-	next_hooks = session_hooks_install(hooks);
+	session_hook_before_execution(witness_start_executor);
+	session_hook_around_utility(witness_process_utility);
+	session_hook_after_login(check_login);
+	log_hook_see_all_warnings();
+	log_hook_add_filter(soften_refusal);
 }

@@ -12,11 +12,10 @@
  * its standbys' reports; a standby has the position from the last heartbeat.  Once the cluster
  * has left a timeline, its limit is the fork, for ever, and who wants more gets an error.
  *
- * PostgreSQL has no hook for this.  Logical decoding is held before each record, through
- * RmgrTable, so that no plugin or SQL function can get around it.  A physical stream is held
- * in the walsender's output, through PqCommMethods, and passed on in whole records.  Base
- * backups and pg_leader's own tools are exempt, as a primary may need them to get its quorum
- * back.
+ * Logical decoding is held before each record (internals/decoding_hook.h), so that no plugin or
+ * SQL function can get around it.  A physical stream is held in the walsender's output
+ * (internals/client_output.h), and passed on in whole records.  Base backups and pg_leader's own
+ * tools are exempt, as a primary may need them to get its quorum back.
  *
  * Without a quorum a consumer waits, and "note" says so.  A primary that may have been replaced
  * dismisses it once (server/dismissal.c).  Otherwise only a shutdown ends that wait: the cluster
@@ -52,19 +51,19 @@
 #include "failover/slots/slots.h"
 #include "failover/wal/progress.h"
 #include "guc_values.h"
+#include "internals/client_output.h"
 #include "internals/compat.h"
+#include "internals/decoding_hook.h"
+#include "internals/signal_hook.h"
 #include "libpq/libpq-be.h"
-#include "libpq/libpq.h"
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
-#include "replication/decode.h"
 #include "replication/slot.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "shared/shared_state.h"
-#include "tcop/tcopprot.h"
 #include "utils/guc.h"
 #include "utils/timeout.h"
 #include "utils/timestamp.h"
@@ -96,7 +95,6 @@ static bool consumer_gate_is_on(void);
 #define REPORT_INTERVAL_MS	5
 
 static bool is_installed = false;
-static struct sigaction server_action;
 static volatile sig_atomic_t is_last_cycle = false;
 
 static TimeoutId timeout;
@@ -115,11 +113,11 @@ consumer_shutdown_limit_ms(void)
 }
 
 /* The postmaster's signal that the checkpoint is written. */
-static void
+static bool
 handle_last_cycle(int signal_number)
 {
 	is_last_cycle = true;
-	server_action.sa_handler(signal_number);
+	return true;
 }
 
 /* PostgreSQL sets the latch. */
@@ -158,7 +156,7 @@ consumer_shutdown_check(void)
 	else if (is_overdue)
 	{
 		/* To tell a client that does not read would block. */
-		whereToSendOutput = DestNone;
+		client_output_stop();
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
 				 errmsg("terminating replication connection because it delays the shutdown"),
@@ -206,13 +204,8 @@ consumer_shutdown_keep_report(void)
 void
 consumer_shutdown_install(void)
 {
-	struct sigaction action;
-
 	timeout = RegisterTimeout(USER_TIMEOUT, handle_timeout);
-	(void) sigaction(SIGUSR2, NULL, &server_action);
-	action = server_action;
-	action.sa_handler = handle_last_cycle;
-	(void) sigaction(SIGUSR2, &action, NULL);
+	signal_hook_filter(SIGUSR2, handle_last_cycle);
 	is_installed = true;
 }
 
@@ -477,9 +470,9 @@ whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr 
 /* ----------
  * What the walsender of a consumer sends
  *
- * All messages pass through the replaceable table PqCommMethods.  WAL that may not go yet is
- * kept here, and counts as pending output.  So the walsender reads no further WAL, but its
- * loop goes on with replies, keepalives and timeouts, and the wait is in its attempt to flush.
+ * WAL that may not go yet is kept here, and counts as pending output.  So the walsender reads no
+ * further WAL, but its loop goes on with replies, keepalives and timeouts, and the wait is in
+ * its attempt to flush.
  *
  * Runs in the walsenders that serve no member.
  * ----------
@@ -513,9 +506,6 @@ typedef struct Stream
 	XLogRecPtr	held_end;
 	ConsumerWait wait;
 } Stream;
-
-static const PQcommMethods *previous_methods;
-static PQcommMethods methods;
 
 static Stream stream;
 static StringInfoData held;
@@ -595,7 +585,7 @@ release_wal(XLogRecPtr limit)
 	appendBinaryStringInfo(&output, wal, end - stream.held_start);
 	stream.held_start = end;
 	memset(&stream.wait, 0, sizeof(stream.wait));
-	previous_methods->putmessage_noblock(COPY_DATA, output.data, output.len);
+	client_output_socket_put(COPY_DATA, output.data, output.len);
 }
 
 /* It overtakes the held WAL, so it must not tell of that. */
@@ -608,7 +598,7 @@ put_keepalive(const char *message, size_t length)
 	pq_sendbyte(&output, KEEPALIVE);
 	pq_sendint64(&output, stream.held_start);
 	appendBinaryStringInfo(&output, message + rest, length - rest);
-	previous_methods->putmessage_noblock(COPY_DATA, output.data, output.len);
+	client_output_socket_put(COPY_DATA, output.data, output.len);
 }
 
 static void
@@ -631,7 +621,7 @@ await_timeline(TimeLineID timeline)
 static void
 begin_result(void)
 {
-	const char *command = debug_query_string;
+	const char *command = client_output_command();
 
 	/* A base backup tells its start before it sends a file. */
 	if (MyWalSnd != NULL && MyWalSnd->state == WALSNDSTATE_BACKUP)
@@ -644,8 +634,9 @@ begin_result(void)
 		await_timeline((TimeLineID) strtoul(command + strlen(HISTORY_COMMAND), NULL, 10));
 }
 
-static int
-put_message(char type, const char *message, size_t length)
+/* Before a message outside of a stream: notes that a stream or a result begins, or that a command has ended. */
+static void
+watch_message(char type, const char *message)
 {
 	if (type == COPY_BOTH_RESPONSE)
 		begin_stream();
@@ -653,7 +644,6 @@ put_message(char type, const char *message, size_t length)
 		begin_result();
 	else if (type == ERROR_RESPONSE || type == READY_FOR_QUERY)
 		memset(&stream, 0, sizeof(stream));
-	return previous_methods->putmessage(type, message, length);
 }
 
 static void
@@ -672,7 +662,7 @@ put_message_noblock(char type, const char *message, size_t length)
 	else if (type == COPY_DATA && is_holding() && message[0] == KEEPALIVE)
 		put_keepalive(message, length);
 	else
-		previous_methods->putmessage_noblock(type, message, length);
+		client_output_socket_put(type, message, length);
 }
 
 static int
@@ -682,14 +672,14 @@ flush_if_writable(void)
 	bool		is_final;
 
 	if (!is_holding())
-		return previous_methods->flush_if_writable();
+		return client_output_socket_flush();
 	limit = consumer_gate_limit(stream.timeline, &is_final);
 	release_wal(limit);
-	if (previous_methods->flush_if_writable() != 0)
+	if (client_output_socket_flush() != 0)
 		return EOF;
 
 	/* Otherwise the walsender's loop does the waiting. */
-	if (is_holding() && !previous_methods->is_send_pending())
+	if (is_holding() && !client_output_socket_is_pending())
 	{
 		if (is_final)
 			consumer_gate_refuse(stream.timeline);
@@ -702,13 +692,12 @@ flush_if_writable(void)
 	return 0;
 }
 
-/* Each loop in which a streaming walsender waits calls this. */
-static bool
-is_send_pending(void)
+/* In each turn of a streaming walsender: ends it if it has delayed a shutdown for too long. */
+static void
+take_turn(void)
 {
 	if (stream.is_active)
 		consumer_shutdown_check();
-	return is_holding() || previous_methods->is_send_pending();
 }
 
 /* Has the present stream been closed by CopyDone? */
@@ -721,75 +710,34 @@ consumer_stream_is_ending(void)
 void
 consumer_stream_install(void)
 {
+	static const StreamHolder holder = {put_message_noblock, flush_if_writable, is_holding};
 	MemoryContext caller_context = MemoryContextSwitchTo(TopMemoryContext);
 
 	initStringInfo(&held);
 	initStringInfo(&output);
 	MemoryContextSwitchTo(caller_context);
 
-	previous_methods = PqCommMethods;
-	methods = *previous_methods;
-	methods.putmessage = put_message;
-	methods.putmessage_noblock = put_message_noblock;
-	methods.flush_if_writable = flush_if_writable;
-	methods.is_send_pending = is_send_pending;
-	PqCommMethods = &methods;
+	client_output_before_message(watch_message);
+	client_output_on_turn(take_turn);
+	client_output_hold_stream(&holder);
 	consumer_shutdown_install();
 }
 
 /* ----------
  * Logical decoding waits until each record is committed
  *
- * PostgreSQL has no hook there, but it decodes through the table RmgrTable.
- *
  * Runs in walsenders and backends that decode.
  * ----------
  */
 
-typedef void (*DecodeFunction) (LogicalDecodingContext *context, XLogRecordBuffer *buffer);
-
-static DecodeFunction server_decode[RM_MAX_ID + 1];
-
 /* Records that end here or before need no further look. */
 static XLogRecPtr known_committed = InvalidXLogRecPtr;
 
-/*
- * A walsender reads replies, sends keepalives and applies its timeout in the callback by
- * which a plugin tells of progress within a transaction.  But it does so only when half of
- * the timeout has passed, so the timeout is off while a reply is to be read.
- */
+/* Waits until the WAL up to "end" is committed, or until the client has ended the stream. */
 static void
-serve_client(LogicalDecodingContext *context, bool has_reply)
+await_commit(struct LogicalDecodingContext *context, XLogRecPtr end)
 {
-	int			timeout = wal_sender_timeout;
-
-	/*
-	 * A keepalive may have been queued just before this record was read.  If
-	 * the connection is lost, the next check for interrupts ends the process.
-	 */
-	(void) pq_flush_if_writable();
-
-	context->end_xact = false;
-	if (has_reply && !pq_is_send_pending())
-		wal_sender_timeout = 0;
-	PG_TRY();
-	{
-		context->update_progress(context, InvalidXLogRecPtr, InvalidTransactionId, false);
-	}
-	PG_FINALLY();
-	{
-		/* Unless it was reloaded meanwhile. */
-		if (wal_sender_timeout == 0)
-			wal_sender_timeout = timeout;
-	}
-	PG_END_TRY();
-}
-
-/* Or until the client has ended the stream. */
-static void
-await_commit(LogicalDecodingContext *context, XLogRecPtr end)
-{
-	bool		has_client = am_walsender && context->update_progress != NULL;
+	bool		has_client = decoding_hook_has_client(context);
 	ConsumerWait wait = {0};
 
 	while (!consumer_stream_is_ending())
@@ -813,47 +761,33 @@ await_commit(LogicalDecodingContext *context, XLogRecPtr end)
 			consumer_gate_refuse(timeline);
 		has_reply = consumer_gate_sleep(&wait, timeline, limit, has_client);
 		if (has_client)
-			serve_client(context, has_reply);
+			decoding_hook_serve_client(context, has_reply);
 	}
 }
 
-static void
-decode_record(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
+/* Waits until the record that ends at "end" may be decoded.  Returns false if it is to be left out. */
+static bool
+admit_record(struct LogicalDecodingContext *context, XLogRecPtr end)
 {
-	DecodeFunction decode = server_decode[XLogRecGetRmid(buffer->record)];
-
 	slot_sessions_check_use();
 
 	/*
 	 * PostgreSQL's synchronization of slots delivers nothing, and a promotion
 	 * waits for its end.
 	 */
-	if (buffer->endptr > known_committed && !compat_is_syncing_slots())
-		await_commit(context, buffer->endptr);
+	if (end > known_committed && !compat_is_syncing_slots())
+		await_commit(context, end);
 
 	/*
-	 * The record may not be committed, and is left out.  The client cannot
-	 * confirm it, as nothing more is sent or read in this stream.  The next
-	 * one starts from the slot's position.
+	 * If the client has ended the stream, the record may not be committed,
+	 * and is left out.  The client cannot confirm it, as nothing more is sent
+	 * or read in this stream.  The next one starts from the slot's position.
 	 */
-	if (consumer_stream_is_ending())
-		return;
-
-	/* As LogicalDecodingProcessRecord() does. */
-	if (decode != NULL)
-		decode(context, buffer);
-	else
-		ReorderBufferProcessXid(context->reorder, XLogRecGetXid(buffer->record), buffer->origptr);
+	return !consumer_stream_is_ending();
 }
 
 void
 consumer_decoding_install(void)
 {
-	for (int id = 0; id <= RM_MAX_ID; id++)
-	{
-		if (!RmgrIdExists(id))
-			continue;
-		server_decode[id] = RmgrTable[id].rm_decode;
-		RmgrTable[id].rm_decode = decode_record;
-	}
+	decoding_hook_install(admit_record);
 }

@@ -12,13 +12,12 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "access/xlogrecovery.h"
 #include "common/archive.h"
 #include "common/command.h"
 #include "failover/fetch/archive_restore.h"
 #include "internals/compat.h"
+#include "internals/setting_hook.h"
 #include "port/clock.h"
-#include "utils/guc_tables.h"
 
 /* For %r: no file may be removed from the archive. */
 #define NO_RESTART_POINT	"000000000000000000000000"
@@ -33,25 +32,10 @@ typedef struct Request
 /* The value of restore_command. */
 static char *user_command;
 
-/*
- * An override would hide the user's value from SHOW and from reloads.  So the
- * setting gets another variable, and the one that recovery reads stays empty.
- */
 void
 archive_restore_install(void)
 {
-	static char nothing[] = "";
-	int			count;
-	struct config_generic **settings = compat_get_guc_variables(&count);
-
-	for (int i = 0; i < count; i++)
-	{
-		if (strcmp(settings[i]->name, "restore_command") != 0)
-			continue;
-		user_command = recoveryRestoreCommand;
-		((struct config_string *) settings[i])->variable = &user_command;
-		recoveryRestoreCommand = nothing;
-	}
+	setting_hook_divert_restore_command(&user_command);
 }
 
 bool

@@ -13,11 +13,11 @@
 
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
-#include "catalog/objectaccess.h"
 #include "common/file_utils.h"
 #include "common/relpath.h"
 #include "failover/files/file_obstacles.h"
 #include "failover/server/conninfo.h"
+#include "internals/session_hook.h"
 #include "storage/fd.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
@@ -136,8 +136,6 @@ file_obstacles_rewind_target(const char *directory)
  * ----------
  */
 
-static object_access_hook_type previous_object_access = NULL;
-
 /*
  * Refuses to be the source of a rewind that would fail or hang.
  *
@@ -148,14 +146,12 @@ static object_access_hook_type previous_object_access = NULL;
  * The privilege to call the function has been checked by now.
  */
 static void
-access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+check_function(Oid function)
 {
 	static bool has_passed = false;
 	char	   *obstacle;
 
-	if (previous_object_access != NULL)
-		previous_object_access(access, class_id, object_id, sub_id, arg);
-	if (access != OAT_FUNCTION_EXECUTE || object_id != F_PG_READ_BINARY_FILE_TEXT_INT8_INT8_BOOL ||
+	if (function != F_PG_READ_BINARY_FILE_TEXT_INT8_INT8_BOOL ||
 		has_passed || strcmp(application_name, REJOIN_APPLICATION_NAME) != 0)
 		return;
 	obstacle = file_obstacles_rewind_source();
@@ -169,6 +165,5 @@ access_object(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, 
 void
 file_obstacles_install(void)
 {
-	previous_object_access = object_access_hook;
-	object_access_hook = access_object;
+	session_hook_before_function(check_function);
 }

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * leftovers.h
- *		Removes leftover files that would stop or mislead recovery.
+ *		Removes leftover files that would stop recovery.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,8 +10,5 @@
 
 /* In the postmaster, before recovery begins in that data directory. */
 extern void leftovers_remove(const char *directory);
-
-/* Postmaster, in _PG_init(). */
-extern void prepared_replay_install(void);
 
 #endif							/* PG_LEADER_LEFTOVERS_H */

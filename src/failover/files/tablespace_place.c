@@ -13,11 +13,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "access/xlog_internal.h"
 #include "commands/tablespace.h"
 #include "common/file_perm.h"
 #include "common/relpath.h"
 #include "failover/files/tablespace_place.h"
+#include "internals/redo_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
@@ -142,25 +142,25 @@ tablespace_place_create(const char *links, Oid oid, const char *location)
 
 #define LOOK_INTERVAL_NS	CLOCK_NS_PER_S
 
-static void (*server_redo) (XLogReaderState *record);
-
-/* A tablespace without a location is in pg_tblspc itself, on any host. */
-static void
+/*
+ * Replays the creation of a tablespace.  Returns false, to leave that to PostgreSQL, for a tablespace without a
+ * location: that one is in pg_tblspc itself, on any host.
+ */
+static bool
 redo_tablespace(XLogReaderState *record)
 {
 	const xl_tblspc_create_rec *creation = (const xl_tblspc_create_rec *) XLogRecGetData(record);
 
-	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) == XLOG_TBLSPC_CREATE && creation->ts_path[0] != '\0')
-		tablespace_place_create(TABLESPACE_LINKS, creation->ts_id, creation->ts_path);
-	else
-		server_redo(record);
+	if (creation->ts_path[0] == '\0')
+		return false;
+	tablespace_place_create(TABLESPACE_LINKS, creation->ts_id, creation->ts_path);
+	return true;
 }
 
 void
-tablespace_replay_install(void)
+tablespace_place_install(void)
 {
-	server_redo = RmgrTable[RM_TBLSPC_ID].rm_redo;
-	RmgrTable[RM_TBLSPC_ID].rm_redo = redo_tablespace;
+	redo_hook_instead(REDO_CREATE_TABLESPACE, redo_tablespace);
 }
 
 /* Only the links are read, so a volume that hangs does not hold up the worker. */

@@ -43,7 +43,7 @@ extern const char *tablespace_place_obstacle(const char *location);
 extern void tablespace_place_create(const char *links, Oid oid, const char *location);
 
 /* Postmaster or single-user server, in _PG_init(). */
-extern void tablespace_replay_install(void);
+extern void tablespace_place_install(void);
 
 /* Failover worker, in each turn: keep "note" up to date. */
 extern void tablespace_place_watch(void);

@@ -33,6 +33,7 @@
 #include "failover/server/conninfo.h"
 #include "failover/slots/slot_table.h"
 #include "internals/compat.h"
+#include "internals/log_hook.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
@@ -285,7 +286,7 @@ connect_to_database(void)
 	 * database.
 	 */
 	SetConfigOption("compute_query_id", "off", PGC_SUSET, PGC_S_OVERRIDE);
-	emit_log_hook = take_error;
+	(void) log_hook_replace(take_error);
 	commits_exempt_worker();
 
 	if (OidIsValid(order.plan.database))

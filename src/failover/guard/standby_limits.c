@@ -17,7 +17,8 @@
 #include "catalog/pg_control.h"
 #include "failover/guard/standby_limits.h"
 #include "internals/compat.h"
-#include "internals/setting_table.h"
+#include "internals/log_hook.h"
+#include "internals/redo_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/marker_file.h"
@@ -82,9 +83,6 @@ static volatile SharedLimits *limits;
 
 /* In the copy of pg_control in shared memory. */
 static int *required[STANDBY_LIMIT_COUNT];
-
-static void (*server_redo) (XLogReaderState *record);
-static emit_log_hook_type previous_emit_log = NULL;
 
 /* ----------
  * Skipping PostgreSQL's check
@@ -184,21 +182,10 @@ lower_control_file(ControlFileData *control)
 		control->MaxConnections--;
 }
 
-/* The check is repeated for each change on the primary, but only by a hot standby. */
+/* After a change of the primary's limits is replayed: notes the new values, which pg_control now has, too. */
 static void
-redo_unchecked(XLogReaderState *record)
+note_announced(XLogReaderState *record)
 {
-	bool		is_hot_standby = EnableHotStandby;
-
-	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_PARAMETER_CHANGE)
-	{
-		server_redo(record);
-		return;
-	}
-	EnableHotStandby = false;
-	server_redo(record);
-	EnableHotStandby = is_hot_standby;
-
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 		limits->announced[i] = *required[i];
 	forget_announced();
@@ -260,15 +247,14 @@ await_restart(StandbyLimit limit)
 	}
 }
 
-static void
+static bool
 catch_overflow(ErrorData *error)
 {
 	StandbyLimit limit = find_exhausted_limit(error);
 
 	if (limit != LIMIT_NONE)
 		await_restart(limit);
-	if (previous_emit_log != NULL)
-		previous_emit_log(error);
+	return true;
 }
 
 bool
@@ -359,11 +345,10 @@ standby_limits_install(bool is_restart)
 		else
 			(void) unsetenv(raised_variable(i));
 	}
-	server_redo = RmgrTable[RM_XLOG_ID].rm_redo;
-	RmgrTable[RM_XLOG_ID].rm_redo = redo_unchecked;
-	log_level_install();
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = catch_overflow;
+	redo_hook_accept_higher_limits();
+	redo_hook_after(REDO_PARAMETER_CHANGE, note_announced);
+	log_hook_see_all_warnings();
+	log_hook_add_filter(catch_overflow);
 }
 
 Size

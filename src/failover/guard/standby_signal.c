@@ -21,6 +21,9 @@
 #include "common/atomic_file.h"
 #include "common/server_files.h"
 #include "failover/guard/standby_signal.h"
+#include "internals/log_hook.h"
+#include "internals/redo_hook.h"
+#include "internals/shmem_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/worker.h"
@@ -49,9 +52,6 @@ typedef enum SignalForm
 	SIGNAL_GUARD_FILE,
 	SIGNAL_GUARD_LINK
 } SignalForm;
-
-static emit_log_hook_type previous_emit_log_hook = NULL;
-static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
 
 /* By standby_signal_lift(), in this process or its parent. */
 static bool is_lifted = false;
@@ -221,15 +221,17 @@ standby_signal_hide(void)
 }
 
 /* That the link is skipped is no reason for a warning. */
-static void
+static bool
 drop_warning(ErrorData *message)
 {
 	if (am_walsender && message->elevel == WARNING && message->message_id != NULL &&
 		strcmp(message->message_id, "skipping special file \"%s\"") == 0 &&
 		strstr(message->message, "./" STANDBY_SIGNAL_FILE) != NULL)
+	{
 		message->output_to_server = message->output_to_client = false;
-	else if (previous_emit_log_hook != NULL)
-		previous_emit_log_hook(message);
+		return false;
+	}
+	return true;
 }
 
 /* At the postmaster's exit.  People copy and chown a stopped server, and may follow a link. */
@@ -244,8 +246,7 @@ void
 standby_signal_install(void)
 {
 	on_proc_exit(leave_no_link, Int32GetDatum(MyProcPid));
-	previous_emit_log_hook = emit_log_hook;
-	emit_log_hook = drop_warning;
+	log_hook_add_filter(drop_warning);
 }
 
 /* It may be missing because somebody has found a standby.signal on a primary odd. */
@@ -315,8 +316,6 @@ restore_at_exit(int code, Datum argument)
 static void
 lift_guard(void)
 {
-	if (previous_shmem_startup_hook != NULL)
-		previous_shmem_startup_hook();
 	if (!is_lifted && (is_guard(STANDBY_SIGNAL_FILE) || is_guard(PROMOTION_FILE)))
 	{
 		on_proc_exit(restore_at_exit, Int32GetDatum(MyProcPid));
@@ -329,9 +328,8 @@ lift_guard(void)
 void
 standby_signal_lift(void)
 {
-	previous_shmem_startup_hook = shmem_startup_hook;
-	shmem_startup_hook = lift_guard;
-	RmgrTable[RM_XLOG_ID].rm_startup = restore_guard;
+	shmem_hook_on_startup(lift_guard);
+	redo_hook_at_start(restore_guard);
 
 	/*
 	 * A witness has its launcher, and its sessions must not wait for the

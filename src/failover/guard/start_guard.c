@@ -20,7 +20,10 @@
 #include "common/string.h"
 #include "failover/guard/start_guard.h"
 #include "internals/compat.h"
+#include "internals/session_hook.h"
 #include "internals/setting_table.h"
+#include "internals/shmem_hook.h"
+#include "internals/signal_hook.h"
 #include "libpq/hba.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -30,7 +33,6 @@
 #include "storage/fd.h"
 #include "storage/ipc.h"
 #include "storage/shmem.h"
-#include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -586,11 +588,6 @@ typedef struct ReloadCheck
 /* NULL while the postmaster has no shared memory. */
 static ReloadCheck *volatile reload_check = NULL;
 
-static void (*server_reload_handler) (int);
-static ProcessUtility_hook_type next_process_utility;
-static shmem_request_hook_type previous_shmem_request_hook = NULL;
-static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
-
 /* ----------
  * ALTER SYSTEM
  * ----------
@@ -625,14 +622,11 @@ check_alter_system(VariableSetStmt *change)
 }
 
 static void
-process_utility(PlannedStmt *statement, const char *query, bool read_only_tree,
-				ProcessUtilityContext context, ParamListInfo parameters,
-				QueryEnvironment *environment, DestReceiver *receiver,
-				QueryCompletion *completion)
+process_utility(Node *statement, const UtilityCall *call)
 {
-	if (IsA(statement->utilityStmt, AlterSystemStmt))
-		check_alter_system(((AlterSystemStmt *) statement->utilityStmt)->setstmt);
-	next_process_utility(statement, query, read_only_tree, context, parameters, environment, receiver, completion);
+	if (IsA(statement, AlterSystemStmt))
+		check_alter_system(((AlterSystemStmt *) statement)->setstmt);
+	session_hook_run_utility(call);
 }
 
 /* ----------
@@ -661,14 +655,11 @@ is_reload_refused(void)
 	return pg_atomic_read_u32(&check->refused) != 0;
 }
 
-static void
-handle_reload(int signal_number)
+/* On SIGHUP: returns whether PostgreSQL's handler may see the signal. */
+static bool
+allows_reload(int signal_number)
 {
-	int			saved_errno = errno;
-
-	if (!is_reload_refused())
-		server_reload_handler(signal_number);
-	errno = saved_errno;
+	return !is_reload_refused();
 }
 
 long
@@ -706,8 +697,6 @@ start_guard_watch(void)
 static void
 request_memory(void)
 {
-	if (previous_shmem_request_hook != NULL)
-		previous_shmem_request_hook();
 	RequestAddinShmemSpace(sizeof(ReloadCheck));
 }
 
@@ -723,8 +712,6 @@ prepare_memory(void)
 	ReloadCheck *check;
 	bool		is_found;
 
-	if (previous_shmem_startup_hook != NULL)
-		previous_shmem_startup_hook();
 	check = ShmemInitStruct("pg_leader reload check", sizeof(ReloadCheck), &is_found);
 	pg_atomic_init_u32(&check->asked, 0);
 	pg_atomic_init_u32(&check->answered, 0);
@@ -737,19 +724,8 @@ prepare_memory(void)
 void
 start_guard_install(void)
 {
-	struct sigaction action;
-
-	next_process_utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
-	ProcessUtility_hook = process_utility;
-	previous_shmem_request_hook = shmem_request_hook;
-	shmem_request_hook = request_memory;
-	previous_shmem_startup_hook = shmem_startup_hook;
-	shmem_startup_hook = prepare_memory;
-
-	if (sigaction(SIGHUP, NULL, &action) != 0 || (action.sa_flags & SA_SIGINFO) != 0 ||
-		action.sa_handler == SIG_DFL || action.sa_handler == SIG_IGN)
-		return;
-	server_reload_handler = action.sa_handler;
-	action.sa_handler = handle_reload;
-	(void) sigaction(SIGHUP, &action, NULL);
+	session_hook_around_utility(process_utility);
+	shmem_hook_on_request(request_memory);
+	shmem_hook_on_startup(prepare_memory);
+	signal_hook_filter(SIGHUP, allows_reload);
 }

@@ -23,12 +23,11 @@
 
 #include "failover/health/connection_probe.h"
 #include "guc_values.h"
+#include "internals/log_hook.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
 #include "shared/shared_state.h"
-
-static emit_log_hook_type previous_emit_log = NULL;
 
 static int	probe_socket = -1;
 static bool is_connected;
@@ -56,21 +55,22 @@ is_probe(const Port *port)
 }
 
 /* Only before a startup packet, which a probe never sends. */
-static void
+static bool
 hide_probe(ErrorData *error)
 {
 	if (error->elevel == LOG && MyProcPort != NULL && MyProcPort->user_name == NULL &&
 		shared_state != NULL && is_probe(MyProcPort))
+	{
 		error->output_to_server = false;
-	else if (previous_emit_log != NULL)
-		previous_emit_log(error);
+		return false;
+	}
+	return true;
 }
 
 void
 connection_probe_install(void)
 {
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = hide_probe;
+	log_hook_add_filter(hide_probe);
 }
 
 static void

@@ -16,6 +16,7 @@
 #include "access/xlogrecovery.h"
 #include "failover/health/session_probe.h"
 #include "failover/wal/position.h"
+#include "internals/log_hook.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -36,7 +37,6 @@
  * ----------
  */
 
-static emit_log_hook_type previous_emit_log = NULL;
 static bool has_started = false;
 
 static bool
@@ -77,12 +77,10 @@ watch_exit(void)
 
 /* Notes that a line is about to be written.  There is no hook for when that is done. */
 static void
-watch_line(ErrorData *line)
+watch_line(const ErrorData *line)
 {
 	uint64		none = 0;
 
-	if (previous_emit_log != NULL)
-		previous_emit_log(line);
 	if (!line->output_to_server || MyProcPort == NULL || shared_state == NULL)
 		return;
 	if (line->message != NULL)
@@ -99,8 +97,7 @@ session_probe_install(void)
 	if (atexit(watch_exit) != 0)
 		elog(FATAL, "could not register an exit handler");
 	RegisterXactCallback(watch_transaction, NULL);
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = watch_line;
+	log_hook_add_observer(watch_line);
 }
 
 /* ----------

@@ -17,6 +17,7 @@
 #include "failover/health/kernel_counters.h"
 #include "failover/health/trial_session.h"
 #include "guc_values.h"
+#include "internals/log_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
@@ -55,7 +56,6 @@ outcome_of(const TrialPlan *plan)
  */
 
 static TrialPlan own_plan;
-static emit_log_hook_type previous_emit_log = NULL;
 
 /*
  * Says what an error of the trial means for the host.  The trial runs no user's code, so a user can make it fail in
@@ -83,13 +83,12 @@ classify_error(const ErrorData *error)
 	return HEALTH_TRIAL_FAILS;
 }
 
-static void
+static bool
 watch_error(ErrorData *error)
 {
 	if (error->elevel >= ERROR && !proc_exit_inprogress)
 		pg_atomic_write_u32(outcome_of(&own_plan), classify_error(error));
-	if (previous_emit_log != NULL)
-		previous_emit_log(error);
+	return true;
 }
 
 /* Neither a role's nor a database's value replaces one that is set in this way. */
@@ -196,8 +195,7 @@ pg_leader_trial_main(Datum main_arg)
 
 	/* The hook sees only what goes to the log. */
 	fix_setting("log_min_messages", "error");
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = watch_error;
+	log_hook_add_filter(watch_error);
 
 	/*
 	 * A wait for standbys or for a client's lock must not look like a start

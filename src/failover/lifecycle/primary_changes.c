@@ -42,6 +42,7 @@
 #include "failover/server/turn.h"
 #include "failover/wal/wal_message.h"
 #include "guc_values.h"
+#include "internals/redo_hook.h"
 #include "port/checksum.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
@@ -125,7 +126,6 @@ typedef struct SharedChanges
 } SharedChanges;
 
 static SharedChanges *shared = NULL;
-static void (*next_redo) (XLogReaderState *record);
 
 /* ----------
  * The list, and its bytes: the lines, and then their checksum
@@ -422,13 +422,13 @@ primary_changes_add(const RaftView *view, uint32 term)
 	XLogSetAsyncXactLSN(wal_message_insert(LIST_PREFIX, bytes->data, bytes->len));
 }
 
+/* After a logical message is replayed: takes in a primary's farewell, or its list of changes. */
 static void
 redo_message(XLogReaderState *record)
 {
 	const char *bytes;
 	size_t		size;
 
-	next_redo(record);
 	if ((bytes = wal_message_payload(record, FAREWELL_PREFIX, &size)) != NULL && size == sizeof(Farewell))
 		memcpy(&shared->farewell, bytes, size);
 	if ((bytes = wal_message_payload(record, LIST_PREFIX, &size)) == NULL)
@@ -481,8 +481,7 @@ primary_changes_prepare(void)
 	change_init(&shared->list_changes);
 	change_init(&shared->heard_changes);
 	load_list();
-	next_redo = RmgrTable[RM_LOGICALMSG_ID].rm_redo;
-	RmgrTable[RM_LOGICALMSG_ID].rm_redo = redo_message;
+	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
 }
 
 /* The child.  It reports an errno. */

@@ -34,6 +34,7 @@
 #include "failover/wal/wal_tail.h"
 #include "guc_values.h"
 #include "internals/compat.h"
+#include "internals/redo_hook.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "port/clock.h"
@@ -210,7 +211,7 @@ await_summarizer(void)
 void
 promote_install(void)
 {
-	RmgrTable[RM_XLOG_ID].rm_cleanup = await_summarizer;
+	redo_hook_at_end(await_summarizer);
 }
 
 /* pg_rewind takes this server's timeline from its last checkpoint. */

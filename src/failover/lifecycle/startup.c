@@ -43,6 +43,8 @@
 #include "failover/stream/stream.h"
 #include "failover/wal/timelines.h"
 #include "guc_values.h"
+#include "internals/shmem_hook.h"
+#include "internals/two_phase.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
@@ -52,9 +54,10 @@
 
 #define RETRY_INTERVAL_S	5
 
-static shmem_request_hook_type previous_shmem_request_hook = NULL;
-static shmem_startup_hook_type previous_shmem_startup_hook = NULL;
 static MemberReader member_reader;
+
+/* This postmaster has created shared memory before. */
+static bool has_started = false;
 
 /*
  * At the postmaster's exit.  A primary that has handed over is a standby from now on.
@@ -72,8 +75,6 @@ stay_standby(int code, Datum argument)
 static void
 request_memory(void)
 {
-	if (previous_shmem_request_hook != NULL)
-		previous_shmem_request_hook();
 	RequestAddinShmemSpace(shutdown_notice_size());
 	RequestAddinShmemSpace(standby_limits_size());
 	RequestAddinShmemSpace(primary_changes_size());
@@ -166,11 +167,13 @@ startup_begin(void)
 	on_proc_exit(retry_with_earlier_settings, BoolGetDatum(server_settings_is_restart()));
 }
 
+/*
+ * Runs before any library initializes its shared memory.  Carries out a pending rejoin, and restarts the server in
+ * place after that, or if this postmaster has run a server before.  Returns only if the start is to go on.
+ */
 static void
-prepare_start(void)
+restart_if_needed(void)
 {
-	static bool has_started = false;
-
 	/* That of the former life is gone. */
 	shared_state_forget();
 
@@ -195,8 +198,12 @@ prepare_start(void)
 	}
 	if (has_started)
 		restart_server();
-	if (previous_shmem_startup_hook != NULL)
-		previous_shmem_startup_hook();
+}
+
+/* Prepares the data directory, and the features' shared memory, for a start as a standby. */
+static void
+prepare_start(void)
+{
 	has_started = true;
 	leftovers_remove(".");
 	slots_prepare();
@@ -230,9 +237,8 @@ startup_install(MemberReader read_members)
 	write_gate_install();
 	file_obstacles_install();
 	slots_install();
-	prepared_replay_install();
-	previous_shmem_request_hook = shmem_request_hook;
-	shmem_request_hook = request_memory;
-	previous_shmem_startup_hook = shmem_startup_hook;
-	shmem_startup_hook = prepare_start;
+	two_phase_install();
+	shmem_hook_on_request(request_memory);
+	shmem_hook_before_startup(restart_if_needed);
+	shmem_hook_on_startup(prepare_start);
 }

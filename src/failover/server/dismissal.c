@@ -47,6 +47,8 @@
 #include "access/xlog.h"
 #include "failover/server/dismissal.h"
 #include "internals/compat.h"
+#include "internals/log_hook.h"
+#include "internals/signal_hook.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -160,18 +162,14 @@ dismissal_is_due(void)
  */
 
 static ClientConnection *own = NULL;
-static struct sigaction server_action;
-static emit_log_hook_type previous_emit_log = NULL;
 
-static void
+/* On SIGTERM: shuts the socket down if step 2 was taken.  PostgreSQL's handler runs afterwards. */
+static bool
 handle_termination(int signal_number)
 {
-	int			saved_errno = errno;
-
 	if (own != NULL && pg_atomic_read_u32(&own->is_cut) != 0)
 		(void) shutdown(own->socket, SHUT_RDWR);
-	errno = saved_errno;
-	server_action.sa_handler(signal_number);
+	return true;
 }
 
 void
@@ -192,8 +190,6 @@ forget_at_exit(int code, Datum argument)
 void
 dismissal_admit(void)
 {
-	struct sigaction action;
-
 	own = &dismissal->connections[MyProc - ProcGlobal->allProcs];
 	own->socket = MyProcPort->sock;
 	pg_atomic_write_u32(&own->is_marked, 0);
@@ -202,10 +198,7 @@ dismissal_admit(void)
 	pg_atomic_write_u32(&own->is_cut, 0);
 	on_shmem_exit(forget_at_exit, (Datum) 0);
 
-	(void) sigaction(SIGTERM, NULL, &server_action);
-	action = server_action;
-	action.sa_handler = handle_termination;
-	(void) sigaction(SIGTERM, &action, NULL);
+	signal_hook_filter(SIGTERM, handle_termination);
 
 	pg_write_barrier();
 	pg_atomic_write_u32(&own->pid, MyProcPid);
@@ -244,7 +237,7 @@ explain_dismissal(ErrorData *message)
  * A write that no statement announces, such as nextval() or COMMIT PREPARED, shows by its refusal.
  * The message for SIGTERM would blame an administrator.
  */
-static void
+static bool
 handle_message(ErrorData *message)
 {
 	if (own != NULL && message->elevel == ERROR && message->sqlerrcode == ERRCODE_READ_ONLY_SQL_TRANSACTION &&
@@ -257,15 +250,13 @@ handle_message(ErrorData *message)
 	else if (own != NULL && message->elevel == FATAL && message->sqlerrcode == ERRCODE_ADMIN_SHUTDOWN &&
 			 pg_atomic_read_u64(&own->told_ns) != 0)
 		explain_dismissal(message);
-	if (previous_emit_log != NULL)
-		previous_emit_log(message);
+	return true;
 }
 
 void
 dismissal_install(void)
 {
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = handle_message;
+	log_hook_add_filter(handle_message);
 }
 
 /* ----------

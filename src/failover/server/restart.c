@@ -21,8 +21,9 @@
 #include "common/string.h"
 #include "failover/server/restart.h"
 #include "internals/compat.h"
+#include "internals/process_flags.h"
+#include "internals/signal_hook.h"
 #include "miscadmin.h"
-#include "postmaster/postmaster.h"
 #include "preload/lock_file.h"
 #include "utils/guc.h"
 
@@ -41,7 +42,6 @@ static int	first_output = -1;
 static int	first_error = -1;
 
 static const int stop_signals[] = {SIGTERM, SIGINT, SIGQUIT};
-static void (*server_handlers[lengthof(stop_signals)]) (int);
 
 /* The last of these signals that has arrived; 0: none. */
 static volatile sig_atomic_t stop_signal = 0;
@@ -50,18 +50,14 @@ static volatile sig_atomic_t is_reload_pending = false;
 static const RestartObserver *restart_observer = NULL;
 
 /*
- * From PostgreSQL 16 on, the postmaster's handlers only set a private flag for its main
- * loop, to which it does not return before the restart.
+ * Remembers a request to stop, and passes it on.  From PostgreSQL 16 on, the postmaster's handlers only set a private
+ * flag for its main loop, to which it does not return before the restart.
  */
-static void
+static bool
 note_stop(int signal_number)
 {
 	stop_signal = signal_number;
-	for (int i = 0; i < lengthof(stop_signals); i++)
-	{
-		if (stop_signals[i] == signal_number)
-			server_handlers[i] (signal_number);
-	}
+	return true;
 }
 
 void
@@ -70,16 +66,7 @@ restart_prepare(void)
 	first_output = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3);
 	first_error = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 3);
 	for (int i = 0; i < lengthof(stop_signals); i++)
-	{
-		struct sigaction action;
-
-		if (sigaction(stop_signals[i], NULL, &action) != 0 || (action.sa_flags & SA_SIGINFO) != 0 ||
-			action.sa_handler == SIG_DFL || action.sa_handler == SIG_IGN)
-			continue;
-		server_handlers[i] = action.sa_handler;
-		action.sa_handler = note_stop;
-		(void) sigaction(stop_signals[i], &action, NULL);
-	}
+		signal_hook_filter(stop_signals[i], note_stop);
 }
 
 /* Returns how many there are, or 0, with errno. */
@@ -184,18 +171,16 @@ note_reload(int signal_number)
 void
 restart_suspend_service(void)
 {
-	struct sigaction stop = {.sa_handler = exit_at_once};
-	struct sigaction reload = {.sa_handler = note_reload,.sa_flags = SA_RESTART};
 	sigset_t	blocked;
 
 	visit_descriptors(stop_listening);
 	sigfillset(&blocked);
 	sigdelset(&blocked, SIGHUP);
-	(void) sigaction(SIGHUP, &reload, NULL);
+	signal_hook_replace(SIGHUP, note_reload, SA_RESTART);
 	for (int i = 0; i < lengthof(stop_signals); i++)
 	{
 		sigdelset(&blocked, stop_signals[i]);
-		(void) sigaction(stop_signals[i], &stop, NULL);
+		signal_hook_replace(stop_signals[i], exit_at_once, 0);
 	}
 	(void) sigprocmask(SIG_SETMASK, &blocked, NULL);
 	if (stop_signal != 0)
@@ -211,13 +196,12 @@ restore_output(void)
 		(void) dup2(first_error, STDERR_FILENO);
 }
 
-/* By these pipes they take the postmaster for dead.  A logging collector waits for the others. */
+/* The logging collector exits last, when all processes, this one too, have closed their ends of its pipe. */
 bool
 restart_end_children(void)
 {
 	restore_output();
-	if (postmaster_alive_fds[POSTMASTER_FD_OWN] >= 0)
-		close(postmaster_alive_fds[POSTMASTER_FD_OWN]);
+	process_flags_feign_postmaster_death();
 	for (int waited_ms = 0; waited_ms < CHILDREN_LIMIT_MS; waited_ms++)
 	{
 		if (waitpid(-1, NULL, WNOHANG) < 0)

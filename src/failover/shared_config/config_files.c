@@ -25,6 +25,7 @@
 #include "failover/shared_config/config_files.h"
 #include "failover/shared_config/config_rules.h"
 #include "guc_values.h"
+#include "internals/process_flags.h"
 #include "internals/setting_table.h"
 #include "lib/stringinfo.h"
 #include "process/marker_file.h"
@@ -318,10 +319,9 @@ static bool
 call_without_error(bool (*function) (void))
 {
 	MemoryContext context = CurrentMemoryContext;
-	bool		was_exiting = proc_exit_inprogress;
+	bool		was_exiting = process_flags_set_exiting(false);
 	volatile bool result = false;
 
-	proc_exit_inprogress = false;
 	PG_TRY();
 	{
 		result = access(SHARED_CONFIG_FILE, F_OK) == 0 && function();
@@ -333,7 +333,7 @@ call_without_error(bool (*function) (void))
 		FlushErrorState();
 	}
 	PG_END_TRY();
-	proc_exit_inprogress = was_exiting;
+	(void) process_flags_set_exiting(was_exiting);
 	return result;
 }
 

@@ -12,22 +12,19 @@
 
 #include "common/hba_rules.h"
 #include "failover/shared_config/login_log.h"
+#include "internals/log_hook.h"
 #include "postmaster/postmaster.h"
 
-static emit_log_hook_type previous_emit_log = NULL;
-
-static void
+static bool
 cut_password(ErrorData *message)
 {
 	if (ClientAuthInProgress && message->detail_log != NULL && hba_rules_has_password(message->detail_log))
 		message->detail_log = psprintf("%.*s...\"", hba_rules_find_password(message->detail_log), message->detail_log);
-	if (previous_emit_log != NULL)
-		previous_emit_log(message);
+	return true;
 }
 
 void
 login_log_install(void)
 {
-	previous_emit_log = emit_log_hook;
-	emit_log_hook = cut_password;
+	log_hook_add_filter(cut_password);
 }

@@ -17,6 +17,7 @@
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_table.h"
+#include "internals/redo_hook.h"
 #include "shared/shared_state.h"
 #include "utils/memutils.h"
 
@@ -50,9 +51,6 @@ typedef struct ReplayTask
 	size_t		size;
 	XLogRecPtr	end;
 } ReplayTask;
-
-static RmgrData server_messages;
-static RmgrData server_databases;
 
 /* Recovery starts from a base backup or a rewind, so pg_replslot is empty. */
 static bool starts_from_backup = false;
@@ -381,12 +379,12 @@ attempt_in_replay(void (*action) (void *argument), void *argument)
 	MemoryContextDelete(context);
 }
 
+/* After a logical message is replayed: applies it if it is the primary's list of slots. */
 static void
 redo_message(XLogReaderState *record)
 {
 	ReplayTask	task = {.end = record->EndRecPtr};
 
-	server_messages.rm_redo(record);
 	task.bytes = slot_log_payload(record, &task.size);
 	if (task.bytes != NULL)
 		attempt_in_replay(replay_list, &task);
@@ -427,24 +425,25 @@ unlist_slots_of_database(void *argument)
 }
 
 /*
- * Replay drops the slots of a database, and fails if one is active, as it is while the
- * failover worker creates it.  ALTER DATABASE SET TABLESPACE writes the same record, but
- * without a transaction ID, and the primary keeps its slots.
+ * Before DROP DATABASE is replayed: keeps the failover worker away from the copies, and takes the database's slots
+ * off the list.  Replay drops these slots, and fails if one is active, as it is while the failover worker creates
+ * it.  ALTER DATABASE SET TABLESPACE writes the same record, but without a transaction ID, and the primary keeps its
+ * slots.
  */
 static void
-redo_database(XLogReaderState *record)
+begin_database_drop(XLogReaderState *record)
 {
-	FileOutcome outcome = {0};
-
-	if ((XLogRecGetInfo(record) & ~XLR_INFO_MASK) != XLOG_DBASE_DROP)
-	{
-		server_databases.rm_redo(record);
-		return;
-	}
 	set_replaying(true);
 	if (TransactionIdIsValid(XLogRecGetXid(record)))
 		attempt_in_replay(unlist_slots_of_database, record);
-	server_databases.rm_redo(record);
+}
+
+/* After DROP DATABASE is replayed: brings back the copies that are still on the list. */
+static void
+end_database_drop(XLogReaderState *record)
+{
+	FileOutcome outcome = {0};
+
 	set_replaying(false);
 	attempt_in_replay(apply_file, &outcome);
 }
@@ -463,11 +462,10 @@ begin_replay(void)
 void
 slot_copies_install(void)
 {
-	server_messages = RmgrTable[RM_LOGICALMSG_ID];
-	server_databases = RmgrTable[RM_DBASE_ID];
-	RmgrTable[RM_LOGICALMSG_ID].rm_startup = begin_replay;
-	RmgrTable[RM_LOGICALMSG_ID].rm_redo = redo_message;
-	RmgrTable[RM_DBASE_ID].rm_redo = redo_database;
+	redo_hook_at_start(begin_replay);
+	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
+	redo_hook_before(REDO_DROP_DATABASE, begin_database_drop);
+	redo_hook_after(REDO_DROP_DATABASE, end_database_drop);
 }
 
 void

@@ -7,17 +7,11 @@
  */
 #include "postgres.h"
 
-/* As in standby_auth.c. */
-#undef ENABLE_GSS
-#undef USE_OPENSSL
-#undef USE_SSL
-
 #include "access/timeline.h"
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "catalog/objectaccess.h"
 #include "failover/server/walsenders.h"
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slot_list.h"
@@ -26,8 +20,8 @@
 #include "failover/slots/slots.h"
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
-#include "libpq/auth.h"
-#include "libpq/libpq.h"
+#include "internals/client_output.h"
+#include "internals/session_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "replication/slot.h"
@@ -211,11 +205,6 @@ typedef enum SlotChange
 	CHANGE_CREATE				/* or alter */
 } SlotChange;
 
-static object_access_hook_type previous_object_access = NULL;
-static ClientAuthentication_hook_type previous_client_authentication = NULL;
-static const PQcommMethods *previous_methods;
-static PQcommMethods methods;
-
 /* Of this transaction, by SQL functions. */
 static SlotChange pending_change = CHANGE_NONE;
 
@@ -349,14 +338,11 @@ confirm(SlotChange change)
  * ----------
  */
 
+/* Before a function is executed: notes the change that the end of the transaction has to confirm. */
 static void
-note_function(ObjectAccessType access, Oid class_id, Oid object_id, int sub_id, void *arg)
+note_function(Oid function)
 {
-	if (previous_object_access != NULL)
-		previous_object_access(access, class_id, object_id, sub_id, arg);
-	if (access != OAT_FUNCTION_EXECUTE)
-		return;
-	switch (object_id)
+	switch (function)
 	{
 		case F_PG_CREATE_PHYSICAL_REPLICATION_SLOT:
 		case F_PG_CREATE_LOGICAL_REPLICATION_SLOT:
@@ -420,35 +406,27 @@ change_before(char type, const char *message)
 	return CHANGE_NONE;
 }
 
-static int
-put_message(char type, const char *message, size_t size)
+/* Before a walsender sends a message: checks the slot of a new stream, and confirms a change of a slot. */
+static void
+check_answer(char type, const char *message)
 {
 	if (type == COPY_BOTH_RESPONSE)
 		slot_sessions_check_use();
 	confirm(change_before(type, message));
-	return previous_methods->putmessage(type, message, size);
 }
 
 static void
-admit(Port *port, int status)
+admit(struct Port *port)
 {
-	if (previous_client_authentication != NULL)
-		previous_client_authentication(port, status);
-	if (status != STATUS_OK || !am_walsender)
-		return;
-	previous_methods = PqCommMethods;
-	methods = *previous_methods;
-	methods.putmessage = put_message;
-	PqCommMethods = &methods;
+	if (am_walsender)
+		client_output_before_message(check_answer);
 }
 
 /* Postmaster, in _PG_init(). */
 static void
 slot_sessions_install(void)
 {
-	previous_object_access = object_access_hook;
-	object_access_hook = note_function;
-	previous_client_authentication = ClientAuthentication_hook;
-	ClientAuthentication_hook = admit;
+	session_hook_before_function(note_function);
+	session_hook_after_login(admit);
 	RegisterXactCallback(end_transaction, NULL);
 }

@@ -3,8 +3,8 @@
  * stream.c
  *		A standby's stream of WAL: from whom it comes, and what is confirmed.
  *
- * PostgreSQL's walreceiver goes on doing all the work.  It talks to the other server through
- * a table of functions, and some of them are ours:
+ * PostgreSQL's walreceiver goes on doing all the work.  But it talks to the other server through
+ * the functions of this file (internals/upstream.h):
  *
  *	connect		adds the address of the leader to the user's primary_conninfo,
  *				and waits while there is nobody to follow
@@ -13,8 +13,6 @@
  *				history, and waits if the two have diverged
  *	receive		ends the stream when this node votes for another leader
  *	send		tells the other server only what raft_reported_lsn() allows
- *
- * Subscriptions use the same table, and are left alone.
  *
  * The last two keep commits safe.  A node that has voted in a later term confirms nothing
  * more to the former leader, so that one cannot commit what the next may lack.  For this, a
@@ -43,7 +41,6 @@
  */
 #include "postgres.h"
 
-#include <dlfcn.h>
 #include <unistd.h>
 
 #include "access/xlog.h"
@@ -58,6 +55,7 @@
 #include "failover/wal/timelines.h"
 #include "guc_values.h"
 #include "internals/compat.h"
+#include "internals/upstream.h"
 #include "miscadmin.h"
 #include "port/pg_bswap.h"
 #include "replication/walreceiver.h"
@@ -81,13 +79,7 @@
 #define FEEDBACK_TYPE			'h'
 #define FEEDBACK_CATALOG_XMIN	17
 
-#define DEFAULT_STATUS_INTERVAL_S	10
-
-static WalReceiverFunctionsType own_functions;
-static WalReceiverFunctionsType server_functions;
-
-/* From whom this process receives, and how it was told to connect. */
-static WalReceiverConn *sender; /* NULL: from nobody, for now */
+/* How the walreceiver was told to connect. */
 static char *own_conninfo;
 static char *own_name;
 static uint64 own_incarnation;	/* as which it has connected */
@@ -138,10 +130,12 @@ report_exit(int code, Datum argument)
 	report_confirming(0);
 }
 
-static void
+/* Waits for a leader to follow, and connects to it.  Returns false, and sets *problem, if the connection fails. */
+static bool
 connect_to_leader(bool is_idle, char **problem)
 {
 	StreamSource source;
+	bool		is_connected;
 
 	stream_source_await(&source, is_idle);
 	stream.sender = source.node_id;
@@ -149,62 +143,37 @@ connect_to_leader(bool is_idle, char **problem)
 
 	/* It may have been told to leave that node when another one led. */
 	pg_atomic_write_u64(&shared_state->failover.leaving, 0);
-	sender = NULL;
 	*problem = conninfo_check(own_conninfo);
-	if (*problem == NULL)
-		sender = (server_functions.walrcv_connect) (COMPAT_CONNECT_STANDBY(stream_source_conninfo(own_conninfo, &source),
-																		   own_name, problem));
-	stream_source_note_attempt(&source, sender != NULL);
-	if (sender == NULL)
+	is_connected = *problem == NULL &&
+		upstream_connect(stream_source_conninfo(own_conninfo, &source), own_name, problem);
+	stream_source_note_attempt(&source, is_connected);
+	if (!is_connected)
 	{
 		PostedNote	note = {FINDING_STREAM_FAILED, psprintf(STREAM_CONNECTION_FAILURE, source.node_id), pchomp(*problem)};
 
 		failover_note_post(NOTE_STANDBY, note);
 	}
+	return is_connected;
 }
 
-static WalReceiverConn *
-connect_to(COMPAT_CONNECT_PARAMETERS)
+/* Makes the walreceiver's first connection. */
+static bool
+connect_to(const char *conninfo, const char *name, char **problem)
 {
-	if (!AmWalReceiverProcess())
-		return (server_functions.walrcv_connect) (COMPAT_CONNECT_ARGUMENTS(conninfo));
-
 	/* Recovery has reached the end of WAL, which the failover worker awaits. */
 	if (!lifecycle_has(GATE_POSITION))
 		wake_worker();
 	before_shmem_exit(report_exit, (Datum) 0);
 
 	own_conninfo = MemoryContextStrdup(TopMemoryContext, conninfo);
-	own_name = MemoryContextStrdup(TopMemoryContext, appname);
-	connect_to_leader(true, err);
-	return sender;
-}
-
-static void
-disconnect(WalReceiverConn *connection)
-{
-	WalReceiverConn *former = sender;
-
-	if (!AmWalReceiverProcess())
-		(server_functions.walrcv_disconnect) (connection);
-	else if (former != NULL)
-	{
-		sender = NULL;
-		(server_functions.walrcv_disconnect) (former);
-	}
+	own_name = MemoryContextStrdup(TopMemoryContext, name);
+	return connect_to_leader(true, problem);
 }
 
 /* ----------
  * Another leader
  * ----------
  */
-
-/* The walreceiver knows its first connection only. */
-static WalReceiverConn *
-present_sender(WalReceiverConn *connection)
-{
-	return AmWalReceiverProcess() ? sender : connection;
-}
 
 /*
  * For the walreceiver this is the end of the stream.  In two cases it has to exit
@@ -226,11 +195,11 @@ leave_sender(const char *reason)
 
 /* For pg_stat_wal_receiver, which roles read that do not have the secret. */
 static char *
-describe_connection(WalReceiverConn *connection)
+describe_connection(void)
 {
-	char	   *conninfo = (server_functions.walrcv_get_conninfo) (present_sender(connection));
+	char	   *conninfo = upstream_describe();
 
-	if (conninfo != NULL && AmWalReceiverProcess())
+	if (conninfo != NULL)
 		stream_source_hide_proof(conninfo);
 	return conninfo;
 }
@@ -239,11 +208,11 @@ describe_connection(WalReceiverConn *connection)
 static void
 show_sender(void)
 {
-	char	   *conninfo = describe_connection(sender);
+	char	   *conninfo = describe_connection();
 	char	   *host = NULL;
 	int			port = 0;
 
-	(server_functions.walrcv_get_senderinfo) (sender, &host, &port);
+	upstream_get_address(&host, &port);
 	SpinLockAcquire(&WalRcv->mutex);
 	strlcpy(WalRcv->conninfo, conninfo != NULL ? conninfo : "", MAXCONNINFO);
 	strlcpy(WalRcv->sender_host, host != NULL ? host : "", NI_MAXHOST);
@@ -256,41 +225,31 @@ show_sender(void)
  * startup process, which finds it, wants a stream again.
  */
 static void
-end_stream(WalReceiverConn *connection, TimeLineID *next_timeline)
+end_stream(TimeLineID *next_timeline)
 {
-	StreamEnd	end = AmWalReceiverProcess() ? stream_end : STREAM_GOES_ON;
 	char	   *problem = NULL;
 
 	report_confirming(0);
-	if (end == STREAM_GOES_ON)
+	if (stream_end == STREAM_GOES_ON)
 	{
 		/* A timeline's last segment is partial, too: see leave_sender(). */
-		if (AmWalReceiverProcess() && XLogArchivingAlways() &&
+		if (XLogArchivingAlways() &&
 			pg_atomic_read_u64(&shared_state->failover.taken) % wal_segment_size != 0)
 			(void) leave_sender(psprintf("node %d has ended the stream", stream.sender));
-		(server_functions.walrcv_endstreaming) (present_sender(connection), next_timeline);
+		upstream_end(next_timeline);
 		return;
 	}
-	if (end == STREAM_IS_LEFT)
+	if (stream_end == STREAM_IS_LEFT)
 	{
 		LIFECYCLE_SET(receiver.pid, 0);
-		disconnect(connection);
-		connect_to_leader(false, &problem);
-		if (sender == NULL)
+		upstream_disconnect();
+		if (!connect_to_leader(false, &problem))
 			ereport(ERROR,
 					(errcode(ERRCODE_CONNECTION_FAILURE),
 					 errmsg("could not connect to the primary server: %s", problem)));
 		show_sender();
 	}
-	(void) (server_functions.walrcv_identify_system) (sender, next_timeline);
-}
-
-static void
-read_history(WalReceiverConn *connection, TimeLineID timeline, char **name,
-			 char **content, int *size)
-{
-	(server_functions.walrcv_readtimelinehistoryfile) (present_sender(connection), timeline,
-													   name, content, size);
+	(void) upstream_identify(next_timeline);
 }
 
 /* ----------
@@ -299,30 +258,20 @@ read_history(WalReceiverConn *connection, TimeLineID timeline, char **name,
  */
 
 /*
- * Recent minor releases wait, before they start a stream, until the sender has
- * reached its start point.  On a new timeline that may never happen; see
- * start_at_fork().  Older releases lack the variable, so it is looked up by name.
+ * Asks the sender for its system identifier, which is returned, and for its timeline.  The walreceiver does that before
+ * each stream.  It must not wait until the sender has reached the stream's start, as on a new timeline that may never
+ * happen; see start_at_fork().
  */
-static void
-skip_wait_for_sender(void)
+static char *
+identify(TimeLineID *timeline)
 {
-	XLogRecPtr *sender_position = dlsym(RTLD_DEFAULT, "WalRcvIdentifySystemLsn");
+	char	   *identifier = upstream_identify(timeline);
 	TimeLineID	replayed_timeline;
 
-	(void) GetXLogReplayRecPtr(&replayed_timeline);
-	if (sender_position != NULL && sender_timeline > replayed_timeline)
-		*sender_position = InvalidXLogRecPtr;
-}
-
-/* It says who it is each time before it is asked for a stream. */
-static char *
-identify(WalReceiverConn *connection, TimeLineID *timeline)
-{
-	char	   *identifier = (server_functions.walrcv_identify_system) (present_sender(connection), timeline);
-
 	sender_timeline = *timeline;
-	if (AmWalReceiverProcess())
-		skip_wait_for_sender();
+	(void) GetXLogReplayRecPtr(&replayed_timeline);
+	if (sender_timeline > replayed_timeline)
+		upstream_skip_wait();
 	return identifier;
 }
 
@@ -366,13 +315,13 @@ was_replayed_from(TimeLineID timeline, XLogRecPtr position)
  * waiting for the rest of the record until the failover worker restarts the server.
  */
 static void
-start_at_fork(WalRcvStreamOptions *options, XLogRecPtr fork)
+start_at_fork(UpstreamRequest *request, XLogRecPtr fork)
 {
 	XLogRecPtr	segment = fork - XLogSegmentOffset(fork, wal_segment_size);
 
-	if (options->startpoint <= segment)
+	if (request->start <= segment)
 		return;
-	options->startpoint = segment;
+	request->start = segment;
 
 	/* As RequestXLogStreaming() would have, or no flush would be published. */
 	SpinLockAcquire(&WalRcv->mutex);
@@ -388,51 +337,42 @@ start_at_fork(WalRcvStreamOptions *options, XLogRecPtr fork)
  * not have what that leader has, though it may have as many bytes.
  */
 static bool
-start(WalReceiverConn *connection, const WalRcvStreamOptions *options)
+start(UpstreamRequest request)
 {
-	WalRcvStreamOptions exact = *options;
-	bool		is_started;
+	TimeLineID	replayed_timeline;
+	XLogRecPtr	replayed = GetXLogReplayRecPtr(&replayed_timeline);
 
-	if (AmWalReceiverProcess())
+	/* A backup without WAL needs a stream to read its first record. */
+	if (XLogRecPtrIsInvalid(replayed))
 	{
-		TimeLineID	replayed_timeline;
-		XLogRecPtr	replayed = GetXLogReplayRecPtr(&replayed_timeline);
-
-		/* A backup without WAL needs a stream to read its first record. */
-		if (XLogRecPtrIsInvalid(replayed))
-		{
-			replayed = options->startpoint;
-			replayed_timeline = options->proto.physical.startpointTLI;
-		}
-		stream.timeline = options->proto.physical.startpointTLI;
-		stream_begin = InvalidXLogRecPtr;
-		stream.is_on_history = timelines_include(options->proto.physical.startpointTLI,
-												 replayed_timeline, replayed,
-												 &stream_begin);
-		is_joined = stream.timeline <= timelines_joined();
-		if (!is_joined && pg_atomic_read_u32(&shared_state->failover.unjoined_timeline) == 0)
-			pg_atomic_write_u32(&shared_state->failover.unjoined_timeline, (uint32) stream.timeline);
-		is_obeyed = false;
-		pg_atomic_write_u64(&shared_state->failover.taken, 0);
-		divergence_check(stream.sender, sender_timeline, (TimeLineID) stream.timeline, replayed_timeline, replayed);
-
-		/*
-		 * PostgreSQL asks for the whole segment, lest half a file be made. If
-		 * the file is there, that would overwrite WAL that has been verified
-		 * with the sender's, which may be damaged.
-		 */
-		if ((has_received(stream.timeline, replayed) ||
-			 (stream.timeline == replayed_timeline && was_replayed_from(replayed_timeline, replayed))) &&
-			options->startpoint < replayed &&
-			XLByteInSeg(replayed, options->startpoint / wal_segment_size, wal_segment_size))
-			exact.startpoint = replayed;
-		else if (stream.timeline > replayed_timeline)
-			start_at_fork(&exact, replayed);
+		replayed = request.start;
+		replayed_timeline = request.timeline;
 	}
-	is_started = (server_functions.walrcv_startstreaming) (present_sender(connection), &exact);
-	if (!AmWalReceiverProcess())
-		return is_started;
-	stream_end = is_started ? STREAM_GOES_ON : STREAM_WAS_NONE;
+	stream.timeline = request.timeline;
+	stream_begin = InvalidXLogRecPtr;
+	stream.is_on_history = timelines_include(request.timeline,
+											 replayed_timeline, replayed,
+											 &stream_begin);
+	is_joined = stream.timeline <= timelines_joined();
+	if (!is_joined && pg_atomic_read_u32(&shared_state->failover.unjoined_timeline) == 0)
+		pg_atomic_write_u32(&shared_state->failover.unjoined_timeline, (uint32) stream.timeline);
+	is_obeyed = false;
+	pg_atomic_write_u64(&shared_state->failover.taken, 0);
+	divergence_check(stream.sender, sender_timeline, (TimeLineID) stream.timeline, replayed_timeline, replayed);
+
+	/*
+	 * PostgreSQL asks for the whole segment, lest half a file be made. If the
+	 * file is there, that would overwrite WAL that has been verified with the
+	 * sender's, which may be damaged.
+	 */
+	if ((has_received(stream.timeline, replayed) ||
+		 (stream.timeline == replayed_timeline && was_replayed_from(replayed_timeline, replayed))) &&
+		request.start < replayed &&
+		XLByteInSeg(replayed, request.start / wal_segment_size, wal_segment_size))
+		request.start = replayed;
+	else if (stream.timeline > replayed_timeline)
+		start_at_fork(&request, replayed);
+	stream_end = upstream_start(request.start) ? STREAM_GOES_ON : STREAM_WAS_NONE;
 	return true;
 }
 
@@ -484,7 +424,7 @@ receive_or_leave(char **buffer, pgsocket *wait_fd)
 
 	PG_TRY();
 	{
-		length = (server_functions.walrcv_receive) (sender, buffer, wait_fd);
+		length = upstream_receive(buffer, wait_fd);
 	}
 	PG_CATCH();
 	{
@@ -511,7 +451,7 @@ receive_or_leave(char **buffer, pgsocket *wait_fd)
  * round, and one of the two notices.
  */
 static int
-receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
+receive(char **buffer, pgsocket *wait_fd)
 {
 	FailoverState *failover = &shared_state->failover;
 	RaftAckTarget ack_target;
@@ -519,14 +459,9 @@ receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
 	XLogRecPtr	begin;
 	bool		is_first;
 
-	if (!AmWalReceiverProcess())
-		return (server_functions.walrcv_receive) (connection, buffer, wait_fd);
 	if (stream_end == STREAM_WAS_NONE)
 		return -1;
-
-	/* With 0, PostgreSQL would confirm nothing. */
-	if (wal_receiver_status_interval <= 0)
-		wal_receiver_status_interval = DEFAULT_STATUS_INTERVAL_S;
+	upstream_ensure_reports();
 	if (pg_atomic_read_u64(&failover->leaving) == STREAM_ID(MyProcPid, stream.sender))
 		return leave_sender(psprintf("node %d is no longer the leader", stream.sender));
 	ack_target = failover_state_ack_target(failover);
@@ -605,33 +540,33 @@ omit_copies(char *feedback)
 }
 
 static void
-send_report(WalReceiverConn *connection, const char *report, int size)
+send_report(const char *report, int size)
 {
 	char		changed[128];
 
 	/* Its stream may have ended with it. */
-	if (AmWalReceiverProcess() && stream_end != STREAM_GOES_ON)
+	if (stream_end != STREAM_GOES_ON)
 		return;
 	(void) obeys_sender();
-	if (AmWalReceiverProcess() && report[0] == FEEDBACK_TYPE &&
+	if (report[0] == FEEDBACK_TYPE &&
 		size >= FEEDBACK_CATALOG_XMIN + (int) sizeof(uint64) && size <= (int) sizeof(changed))
 	{
 		memcpy(changed, report, size);
 		omit_copies(changed);
 		report = changed;
 	}
-	if (!AmWalReceiverProcess() || report[0] != REPORT_TYPE ||
+	if (report[0] != REPORT_TYPE ||
 		size < REPORT_MIN_SIZE || size > (int) sizeof(changed) ||
 		confirmed_lsn(read_position(report, REPORT_FLUSHED)) != 0)
 	{
-		(server_functions.walrcv_send) (present_sender(connection), report, size);
+		upstream_send(report, size);
 		return;
 	}
 	memcpy(changed, report, size);
 	write_position(changed, REPORT_WRITTEN, 0);
 	write_position(changed, REPORT_FLUSHED, 0);
 	write_position(changed, REPORT_APPLIED, 0);
-	(server_functions.walrcv_send) (sender, changed, size);
+	upstream_send(changed, size);
 }
 
 void
@@ -643,18 +578,15 @@ stream_report_again(void)
 void
 stream_install(void)
 {
-	/* Whoever loads it later finds it loaded, and the table as it is here. */
-	load_file("libpqwalreceiver", false);
-	server_functions = *WalReceiverFunctions;
-	own_functions = server_functions;
-	own_functions.walrcv_connect = connect_to;
-	own_functions.walrcv_disconnect = disconnect;
-	own_functions.walrcv_get_conninfo = describe_connection;
-	own_functions.walrcv_identify_system = identify;
-	own_functions.walrcv_readtimelinehistoryfile = read_history;
-	own_functions.walrcv_startstreaming = start;
-	own_functions.walrcv_endstreaming = end_stream;
-	own_functions.walrcv_receive = receive;
-	own_functions.walrcv_send = send_report;
-	WalReceiverFunctions = &own_functions;
+	static const UpstreamDriver driver = {
+		.connect = connect_to,
+		.describe = describe_connection,
+		.identify = identify,
+		.start = start,
+		.end = end_stream,
+		.receive = receive,
+		.send = send_report
+	};
+
+	upstream_install(&driver);
 }

@@ -12,6 +12,7 @@
 #ifndef SHARED_FIXTURE_H
 #define SHARED_FIXTURE_H
 
+#include "internals/shmem_hook.h"
 #include "port/clock.h"
 #include "guc_values.h"
 #include "miscadmin.h"
@@ -50,8 +51,18 @@ BackendType MyBackendType = B_BG_WORKER;
 Oid			MyDatabaseId = InvalidOid;
 volatile sig_atomic_t InterruptPending = false;
 LWLockPadded *MainLWLockArray;
-shmem_request_hook_type shmem_request_hook = NULL;
-shmem_startup_hook_type shmem_startup_hook = NULL;
+
+void
+shmem_hook_on_request(ShmemCallback request)
+{
+}
+
+/* Shared memory is created at once. */
+void
+shmem_hook_on_startup(ShmemCallback startup)
+{
+	startup();
+}
 
 uint64_t
 clock_now_ns(void)
@@ -160,7 +171,6 @@ shared_fixture_begin(void)
 	guc_node_id = SELF;
 	guc_peers.count = NODE_COUNT;
 	shared_state_install_hooks();
-	shmem_startup_hook();
 	pg_atomic_write_u32(&shared_state->workers[WORKER_TICKER].pid, TICKER_PID);
 	for (int id = 0; id < NODE_COUNT; id++)
 		shared_state->published.peers[id].advertised_port = PEER_PORT + id;
@@ -175,7 +185,6 @@ shared_fixture_end(void)
 	locks_held = 0;
 	free(shared_state);
 	shared_state_forget();
-	shmem_startup_hook = NULL;
 	assert_int_equal(held, 0);
 }
 

@@ -46,7 +46,7 @@
 static char restore_command[] = "cp archive/%f %p 2>/dev/null";
 static char none[] = "";
 static PgStat_ArchiverStats archiver;
-static struct config_string setting = {.gen.name = "restore_command"};
+static struct config_string setting = {.gen.name = "restore_command",.gen.vartype = PGC_STRING};
 static struct config_generic *settings[] = {&setting.gen};
 static const char *problem;
 
@@ -163,6 +163,7 @@ set_up(void **state)
 	shared_fixture_begin();
 	assert_int_equal(mkdir("archive", 0700), 0);
 	recoveryRestoreCommand = restore_command;
+	setting.variable = &recoveryRestoreCommand;
 	archive_restore_install();
 	memset(&archiver, 0, sizeof(archiver));
 	PgReloadTime++;

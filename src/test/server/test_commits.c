@@ -35,7 +35,7 @@
 #include "failover/server/shutdown.h"
 #include "failover/server/walsenders.h"
 #include "failover/replay/commit_pace.h"
-#include "internals/setting_table.h"
+#include "internals/log_hook.h"
 #include "libpq/libpq.h"
 #include "postmaster/interrupt.h"
 #include "replication/logicalworker.h"
@@ -128,7 +128,7 @@ dismissal_forget(void)
 }
 
 void
-log_level_install(void)
+log_hook_see_all_warnings(void)
 {
 }
 

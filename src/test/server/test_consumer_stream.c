@@ -171,7 +171,7 @@ socket_is_pending(void)
 }
 
 static int
-set_up(void **state)
+begin(void **state)
 {
 	static const PQcommMethods of_socket = {
 		.putmessage = socket_put,
@@ -180,9 +180,16 @@ set_up(void **state)
 		.is_send_pending = socket_is_pending
 	};
 
-	committed = data_messages = 0;
 	PqCommMethods = &of_socket;
 	consumer_stream_install();
+	return 0;
+}
+
+/* A stream begins. */
+static int
+set_up(void **state)
+{
+	committed = data_messages = 0;
 	pq_putmessage('W', NULL, 0);
 	return 0;
 }
@@ -229,5 +236,5 @@ main(void)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, begin, NULL);
 }

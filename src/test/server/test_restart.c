@@ -68,7 +68,9 @@ run_postmaster(void)
 	strlcpy(my_exec_path, "/proc/self/exe", sizeof(my_exec_path));
 	if (chdir(DataDir) != 0)
 		return 1;
+	(void) signal(SIGTERM, request_shutdown);
 	(void) signal(SIGINT, request_shutdown);
+	(void) signal(SIGQUIT, request_shutdown);
 	restart_prepare();
 	if (getenv(STOP_VARIABLE) != NULL)
 		(void) raise(SIGINT);

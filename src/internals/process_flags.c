@@ -1,0 +1,74 @@
+/*-------------------------------------------------------------------------
+ *
+ * process_flags.c
+ *		Changes the variables in which PostgreSQL keeps the state of the calling process.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <unistd.h>
+
+#include "access/xact.h"
+#include "internals/process_flags.h"
+#include "miscadmin.h"
+#include "postmaster/postmaster.h"
+#include "storage/ipc.h"
+#include "storage/pg_shmem.h"
+#include "storage/proc.h"
+#include "utils/wait_event.h"
+
+#if PG_VERSION_NUM >= 180000
+#include "storage/aio_internal.h"
+#endif
+
+void
+process_flags_set_read_only(bool is_read_only)
+{
+	XactReadOnly = is_read_only;
+}
+
+void
+process_flags_request_exit(void)
+{
+	ProcDiePending = true;
+	InterruptPending = true;
+}
+
+bool
+process_flags_set_exiting(bool is_exiting)
+{
+	bool		was_exiting = proc_exit_inprogress;
+
+	proc_exit_inprogress = is_exiting;
+	return was_exiting;
+}
+
+void
+process_flags_leave_server(void)
+{
+	PG_exception_stack = NULL;
+	error_context_stack = NULL;
+	on_exit_reset();
+	emit_log_hook = NULL;
+	MyProcPid = getpid();
+	pgstat_reset_wait_event_storage();
+	MyProc = NULL;
+#if PG_VERSION_NUM >= 180000
+
+	/*
+	 * Otherwise closing a file would look for the parent's I/O in shared
+	 * memory.
+	 */
+	pgaio_my_backend = NULL;
+#endif
+	PGSharedMemoryDetach();
+}
+
+/* The children watch a pipe whose other end only the postmaster holds, so that end is closed. */
+void
+process_flags_feign_postmaster_death(void)
+{
+	if (postmaster_alive_fds[POSTMASTER_FD_OWN] >= 0)
+		close(postmaster_alive_fds[POSTMASTER_FD_OWN]);
+}

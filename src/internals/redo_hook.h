@@ -1,0 +1,57 @@
+/*-------------------------------------------------------------------------
+ *
+ * redo_hook.h
+ *		Calls pg_leader for the WAL records of certain kinds that recovery replays.
+ *
+ * PostgreSQL has no hook for replay, but calls each resource manager through RmgrTable, which can be changed.
+ * Callbacks are added before recovery begins, in the postmaster or in a single-user server, and run in the process
+ * that replays.  Those of one kind run in the order in which they were added.  An error in one ends recovery.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_REDO_HOOK_H
+#define PG_LEADER_REDO_HOOK_H
+
+#include "access/xlogreader.h"
+
+typedef enum RedoKind
+{
+	REDO_CHECKPOINT,			/* online, or at a shutdown */
+	REDO_PARAMETER_CHANGE,		/* of max_connections and its like */
+	REDO_PREPARE,				/* PREPARE TRANSACTION */
+	REDO_LOGICAL_MESSAGE,
+	REDO_CREATE_TABLESPACE,
+	REDO_DROP_DATABASE,			/* also ALTER DATABASE SET TABLESPACE */
+	REDO_KINDS
+} RedoKind;
+
+typedef void (*RedoCallback) (XLogReaderState *record);
+typedef bool (*RedoSubstitute) (XLogReaderState *record);
+typedef void (*RecoveryCallback) (void);
+
+/* Calls "callback" before, or after, each record of that kind is replayed. */
+extern void redo_hook_before(RedoKind kind, RedoCallback callback);
+extern void redo_hook_after(RedoKind kind, RedoCallback callback);
+
+/*
+ * Lets "substitute" replay the records of that kind.  If it returns false, PostgreSQL replays the record.  A kind can
+ * have one substitute.
+ */
+extern void redo_hook_instead(RedoKind kind, RedoSubstitute substitute);
+
+/*
+ * Keeps replay from stopping when the primary raises max_connections, or a related limit, above this server's value.
+ * This takes the substitute of REDO_PARAMETER_CHANGE.
+ */
+extern void redo_hook_accept_higher_limits(void);
+
+/*
+ * Calls "callback" before the first record is replayed, when the signal files and the replication slots have been
+ * read.  A server that starts without recovery does not call it.
+ */
+extern void redo_hook_at_start(RecoveryCallback callback);
+
+/* Calls "callback" after the last record has been replayed, and before a promotion chooses its timeline. */
+extern void redo_hook_at_end(RecoveryCallback callback);
+
+#endif							/* PG_LEADER_REDO_HOOK_H */

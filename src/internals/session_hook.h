@@ -1,0 +1,50 @@
+/*-------------------------------------------------------------------------
+ *
+ * session_hook.h
+ *		Calls pg_leader when a client logs in, and for each statement.
+ *
+ * Callbacks are added in _PG_init(), and run in backends, walsenders and background workers.  Each may refuse
+ * with an error.  Those of one kind run in the order in which they were added, unless their function says otherwise.
+ * A hook of the server is set only if it has a callback.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_SESSION_HOOK_H
+#define PG_LEADER_SESSION_HOOK_H
+
+#include "executor/execdesc.h"
+
+struct Port;
+
+/* A utility command on its way to the server's own code. */
+typedef struct UtilityCall UtilityCall;
+
+typedef void (*LoginCallback) (struct Port *port);
+typedef void (*PlanCallback) (const PlannedStmt *plan);
+typedef void (*ExecutorCallback) (const QueryDesc *query, int flags);
+typedef void (*FunctionCallback) (Oid function);
+typedef void (*UtilityWrapper) (Node *statement, const UtilityCall *call);
+
+/* After a successful authentication, and before the client is told of it.  Earlier libraries' hooks have run. */
+extern void session_hook_after_login(LoginCallback callback);
+
+/* When a query has been planned, and before the snapshot for its execution is taken. */
+extern void session_hook_after_planning(PlanCallback callback);
+
+/* Before the executor starts a plan, and before the hooks of earlier libraries. */
+extern void session_hook_before_execution(ExecutorCallback callback);
+
+/*
+ * Before a function is executed, when the privilege to call it has been checked.  This includes fast-path calls and
+ * PL/pgSQL's simple expressions, which need no executor.  Earlier libraries' hooks have run.
+ */
+extern void session_hook_before_function(FunctionCallback callback);
+
+/*
+ * Calls "wrapper" in place of each utility command.  The wrapper has the command executed by passing "call" to
+ * session_hook_run_utility().  The wrapper that was added last is the outermost.
+ */
+extern void session_hook_around_utility(UtilityWrapper wrapper);
+extern void session_hook_run_utility(const UtilityCall *call);
+
+#endif							/* PG_LEADER_SESSION_HOOK_H */

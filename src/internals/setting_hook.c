@@ -1,0 +1,91 @@
+/*-------------------------------------------------------------------------
+ *
+ * setting_hook.c
+ *		Changes how PostgreSQL's own settings are checked, shown, reported and applied.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "access/xact.h"
+#include "access/xlogrecovery.h"
+#include "internals/compat.h"
+#include "internals/expectation.h"
+#include "internals/setting_hook.h"
+#include "internals/setting_table.h"
+#include "utils/guc.h"
+#include "utils/guc_tables.h"
+
+static GucStringCheckHook server_name_check = NULL;
+static SettingCheck own_name_check = NULL;
+
+/* Returns PostgreSQL's record of a setting, which has to exist and to be of that type. */
+static struct config_generic *
+find_record(const char *name, enum config_type type)
+{
+	struct config_generic *record = setting_table_look_up(name);
+
+	if (record == NULL || record->vartype != type)
+		expectation_check(false, psprintf("there is a setting %s of the usual type", name));
+	return record;
+}
+
+void
+setting_hook_show(const char *name, SettingShower shower)
+{
+	((struct config_string *) find_record(name, PGC_STRING))->show_hook = shower;
+}
+
+/* The check hook of application_name: runs PostgreSQL's, which may replace the value, and then pg_leader's. */
+static bool
+check_name(char **value, void **extra, GucSource source)
+{
+	if (server_name_check != NULL && !server_name_check(value, extra, source))
+		return false;
+	return own_name_check(*value);
+}
+
+void
+setting_hook_check_application_name(SettingCheck check)
+{
+	struct config_string *setting = ((struct config_string *) find_record("application_name", PGC_STRING));
+
+	if (own_name_check != NULL)
+		elog(FATAL, "setting application_name already has a check");
+	own_name_check = check;
+	server_name_check = setting->check_hook;
+	setting->check_hook = check_name;
+}
+
+void
+setting_hook_stop_reporting(const char *name)
+{
+	find_record(name, PGC_BOOL)->flags &= ~GUC_REPORT;
+}
+
+void
+setting_hook_divert_restore_command(char **command)
+{
+	static char nothing[] = "";
+	struct config_string *setting = ((struct config_string *) find_record("restore_command", PGC_STRING));
+
+	expectation_check(setting->variable == &recoveryRestoreCommand,
+					  "setting restore_command is kept in the variable that recovery reads");
+	*command = recoveryRestoreCommand;
+	setting->variable = command;
+	recoveryRestoreCommand = nothing;
+}
+
+/* The wait for standbys goes by a private variable of syncrep.c, which the setting's assign hook sets. */
+void
+setting_hook_force_synchronous_commit(int level)
+{
+	synchronous_commit = level;
+	assign_synchronous_commit(level, NULL);
+}
+
+void
+setting_hook_force_client_min_messages(int level)
+{
+	client_min_messages = level;
+}

@@ -1,0 +1,17 @@
+/*-------------------------------------------------------------------------
+ *
+ * two_phase.h
+ *		Makes recovery take a prepared transaction from its WAL record, and not from a leftover file.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_TWO_PHASE_H
+#define PG_LEADER_TWO_PHASE_H
+
+/*
+ * Postmaster, in _PG_init().  Without this, a server of version 17 or later can lose a prepared transaction after a
+ * rewind, a clone or a crash.  On older versions it does nothing.
+ */
+extern void two_phase_install(void);
+
+#endif							/* PG_LEADER_TWO_PHASE_H */

@@ -1,0 +1,226 @@
+/*-------------------------------------------------------------------------
+ *
+ * upstream.c
+ *		Puts pg_leader between the walreceiver and the server from which it streams, its upstream.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <dlfcn.h>
+
+#include "internals/compat.h"
+#include "internals/expectation.h"
+#include "internals/upstream.h"
+#include "miscadmin.h"
+#include "replication/walreceiver.h"
+
+/* The default of wal_receiver_status_interval. */
+#define DEFAULT_STATUS_INTERVAL_S	10
+
+static WalReceiverFunctionsType own_functions;
+static WalReceiverFunctionsType server_functions;
+static const UpstreamDriver *own_driver = NULL;
+
+/*
+ * The walreceiver's present connection; NULL if there is none.  The walreceiver itself keeps passing its first
+ * connection, which may have been closed since, so that argument is ignored in the walreceiver.
+ */
+static WalReceiverConn *upstream = NULL;
+
+/* What the walreceiver has asked for, while the driver's start() runs. */
+static WalRcvStreamOptions requested;
+
+/* ----------
+ * From the driver to the upstream
+ * ----------
+ */
+
+bool
+upstream_connect(const char *conninfo, const char *name, char **problem)
+{
+	upstream = (server_functions.walrcv_connect) (COMPAT_CONNECT_STANDBY(conninfo, name, problem));
+	return upstream != NULL;
+}
+
+void
+upstream_disconnect(void)
+{
+	WalReceiverConn *previous = upstream;
+
+	upstream = NULL;
+	if (previous != NULL)
+		(server_functions.walrcv_disconnect) (previous);
+}
+
+char *
+upstream_describe(void)
+{
+	return (server_functions.walrcv_get_conninfo) (upstream);
+}
+
+void
+upstream_get_address(char **host, int *port)
+{
+	(server_functions.walrcv_get_senderinfo) (upstream, host, port);
+}
+
+char *
+upstream_identify(TimeLineID *timeline)
+{
+	return (server_functions.walrcv_identify_system) (upstream, timeline);
+}
+
+/* Forgets the position that the upstream has reported.  Older releases lack that variable, so it is found by name. */
+void
+upstream_skip_wait(void)
+{
+	XLogRecPtr *upstream_position = dlsym(RTLD_DEFAULT, "WalRcvIdentifySystemLsn");
+
+	if (upstream_position != NULL)
+		*upstream_position = InvalidXLogRecPtr;
+}
+
+bool
+upstream_start(XLogRecPtr start)
+{
+	WalRcvStreamOptions options = requested;
+
+	options.startpoint = start;
+	return (server_functions.walrcv_startstreaming) (upstream, &options);
+}
+
+void
+upstream_end(TimeLineID *next_timeline)
+{
+	(server_functions.walrcv_endstreaming) (upstream, next_timeline);
+}
+
+int
+upstream_receive(char **buffer, pgsocket *wait_fd)
+{
+	return (server_functions.walrcv_receive) (upstream, buffer, wait_fd);
+}
+
+void
+upstream_send(const char *message, int size)
+{
+	(server_functions.walrcv_send) (upstream, message, size);
+}
+
+void
+upstream_ensure_reports(void)
+{
+	if (wal_receiver_status_interval <= 0)
+		wal_receiver_status_interval = DEFAULT_STATUS_INTERVAL_S;
+}
+
+/* ----------
+ * The entries of WalReceiverFunctions: in the walreceiver they call the driver, and elsewhere the server's function
+ * ----------
+ */
+
+static WalReceiverConn *
+route_connect(COMPAT_CONNECT_PARAMETERS)
+{
+	if (!AmWalReceiverProcess())
+		return (server_functions.walrcv_connect) (COMPAT_CONNECT_ARGUMENTS(conninfo));
+	return own_driver->connect(conninfo, appname, err) ? upstream : NULL;
+}
+
+static void
+route_disconnect(WalReceiverConn *connection)
+{
+	if (!AmWalReceiverProcess())
+		(server_functions.walrcv_disconnect) (connection);
+	else
+		upstream_disconnect();
+}
+
+static char *
+route_describe(WalReceiverConn *connection)
+{
+	if (!AmWalReceiverProcess())
+		return (server_functions.walrcv_get_conninfo) (connection);
+	return own_driver->describe();
+}
+
+static char *
+route_identify(WalReceiverConn *connection, TimeLineID *timeline)
+{
+	if (!AmWalReceiverProcess())
+		return (server_functions.walrcv_identify_system) (connection, timeline);
+	return own_driver->identify(timeline);
+}
+
+static void
+route_read_history(WalReceiverConn *connection, TimeLineID timeline, char **name, char **content, int *size)
+{
+	(server_functions.walrcv_readtimelinehistoryfile) (AmWalReceiverProcess() ? upstream : connection,
+													   timeline, name, content, size);
+}
+
+static bool
+route_start(WalReceiverConn *connection, const WalRcvStreamOptions *options)
+{
+	UpstreamRequest request;
+
+	if (!AmWalReceiverProcess())
+		return (server_functions.walrcv_startstreaming) (connection, options);
+	requested = *options;
+	request.timeline = options->proto.physical.startpointTLI;
+	request.start = options->startpoint;
+	return own_driver->start(request);
+}
+
+static void
+route_end(WalReceiverConn *connection, TimeLineID *next_timeline)
+{
+	if (!AmWalReceiverProcess())
+		(server_functions.walrcv_endstreaming) (connection, next_timeline);
+	else
+		own_driver->end(next_timeline);
+}
+
+static int
+route_receive(WalReceiverConn *connection, char **buffer, pgsocket *wait_fd)
+{
+	if (!AmWalReceiverProcess())
+		return (server_functions.walrcv_receive) (connection, buffer, wait_fd);
+	return own_driver->receive(buffer, wait_fd);
+}
+
+static void
+route_send(WalReceiverConn *connection, const char *message, int size)
+{
+	if (!AmWalReceiverProcess())
+		(server_functions.walrcv_send) (connection, message, size);
+	else
+		own_driver->send(message, size);
+}
+
+/*
+ * The library libpqwalreceiver sets the table when it is loaded.  It is loaded here, so a walreceiver that asks for it
+ * later finds it loaded, and the table stays as it is.
+ */
+void
+upstream_install(const UpstreamDriver *driver)
+{
+	if (own_driver != NULL)
+		elog(FATAL, "the walreceiver already has a driver");
+	load_file("libpqwalreceiver", false);
+	expectation_check(WalReceiverFunctions != NULL, "library libpqwalreceiver sets WalReceiverFunctions");
+	own_driver = driver;
+	server_functions = *WalReceiverFunctions;
+	own_functions = server_functions;
+	own_functions.walrcv_connect = route_connect;
+	own_functions.walrcv_disconnect = route_disconnect;
+	own_functions.walrcv_get_conninfo = route_describe;
+	own_functions.walrcv_identify_system = route_identify;
+	own_functions.walrcv_readtimelinehistoryfile = route_read_history;
+	own_functions.walrcv_startstreaming = route_start;
+	own_functions.walrcv_endstreaming = route_end;
+	own_functions.walrcv_receive = route_receive;
+	own_functions.walrcv_send = route_send;
+	WalReceiverFunctions = &own_functions;
+}

@@ -1,0 +1,61 @@
+/*-------------------------------------------------------------------------
+ *
+ * worker_slots.c
+ *		Finds out what RegisterBackgroundWorker() does not return: whether a slot was free.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "internals/log_hook.h"
+#include "internals/worker_slots.h"
+#include "miscadmin.h"
+#include "utils/guc.h"
+
+/* No server preloads more workers than this. */
+#define MOST_COUNTED_SLOTS	1024
+
+/* Set by note_refusal(). */
+static bool is_refused;
+
+/* Takes any message for the refusal of a worker, and keeps it out of the server log. */
+static void
+note_refusal(ErrorData *message)
+{
+	is_refused = true;
+	message->output_to_server = false;
+}
+
+/* The server reports a refusal only by a message of level LOG, so all such messages are caught meanwhile. */
+bool
+worker_slots_register(BackgroundWorker *worker)
+{
+	LogHandler	previous = log_hook_replace(note_refusal);
+	int			level = log_min_messages;
+
+	is_refused = false;
+	log_min_messages = LOG;
+	RegisterBackgroundWorker(worker);
+	log_min_messages = level;
+	(void) log_hook_replace(previous);
+	return !is_refused;
+}
+
+/*
+ * Raises the limit, and counts how many more workers fit.  Once the libraries are loaded, the server accepts only
+ * workers of the library "postgres".
+ */
+int
+worker_slots_count_taken(const BackgroundWorker *model)
+{
+	BackgroundWorker filler = *model;
+	int			configured = max_worker_processes;
+	int			taken = MOST_COUNTED_SLOTS;
+
+	strlcpy(filler.bgw_library_name, "postgres", sizeof(filler.bgw_library_name));
+	max_worker_processes = MOST_COUNTED_SLOTS;
+	while (taken > 0 && worker_slots_register(&filler))
+		taken--;
+	max_worker_processes = configured;
+	return taken;
+}
