@@ -11,6 +11,7 @@
 #include "failover/wal/position.h"
 #include "guc_values.h"
 #include "internals/compat.h"
+#include "internals/setting_info.h"
 #include "log/event_log.h"
 #include "pipeline/database.h"
 #include "pipeline/requests.h"
@@ -21,7 +22,6 @@
 #include "shared/control_slot.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
-#include "utils/guc_tables.h"
 
 static void member_request_feed(Drive *drive, ControlCall *call);
 static void member_request_issue_ticket(const Drive *drive, const ControlCall *call);
@@ -448,18 +448,7 @@ answer(RaftResult result, const char *detail, const char *hint)
 static bool
 says_new(void)
 {
-	static const struct config_generic *setting = NULL;
-
-	if (setting == NULL)
-	{
-		int			count;
-		struct config_generic **settings = compat_get_guc_variables(&count);
-
-		while (strcmp((*settings)->name, "pg_leader.initial_state") != 0)
-			settings++;
-		setting = *settings;
-	}
-	return guc_initial_state_new != ((setting->status & GUC_PENDING_RESTART) != 0);
+	return guc_initial_state_new != setting_info_find("pg_leader.initial_state").is_restart_pending;
 }
 
 void

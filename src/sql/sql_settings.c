@@ -16,6 +16,7 @@
 
 #include "failover/compare/setting_list.h"
 #include "internals/compat.h"
+#include "internals/setting_info.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/bgworker.h"
@@ -24,7 +25,6 @@
 #include "storage/dsm.h"
 #include "storage/ipc.h"
 #include "tcop/tcopprot.h"
-#include "utils/guc_tables.h"
 #include "utils/resowner.h"
 #include "utils/wait_event.h"
 
@@ -150,7 +150,7 @@ pg_leader_get_settings(PG_FUNCTION_ARGS)
 	sql_functions_check_running();
 	sql_row_begin_set(fcinfo, &row);
 
-	(void) compat_get_guc_variables(&capacity);
+	pfree(setting_info_list(&capacity));
 	capacity += SPARE_SETTINGS;
 	segment = dsm_create(offsetof(SettingsAnswer, settings) + capacity * sizeof(ListedSetting), 0);
 	answer = dsm_segment_address(segment);

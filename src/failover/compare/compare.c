@@ -26,7 +26,7 @@
 #include "failover/compare/setting_list.h"
 #include "failover/server/turn.h"
 #include "guc_values.h"
-#include "libpq/hba.h"
+#include "internals/auth_files.h"
 #include "port/clock.h"
 #include "process/child_process.h"
 #include "storage/fd.h"
@@ -76,61 +76,9 @@ setting(const char *name)
  */
 
 static uint64
-digest_lines(List *lines, uint64 digest)
-{
-	ListCell   *line;
-	ListCell   *field;
-	ListCell   *cell;
-
-	foreach(line, lines)
-	{
-		foreach(field, ((TokenizedAuthLine *) lfirst(line))->fields)
-		{
-			foreach(cell, (List *) lfirst(field))
-			{
-				const AuthToken *token = lfirst(cell);
-
-				digest = hash_bytes_extended((const unsigned char *) token->string, (int) strlen(token->string),
-											 digest + token->quoted);
-			}
-			digest++;
-		}
-	}
-	return digest;
-}
-
-/* The tokens include those of other files, but neither comments nor layout. */
-static uint64
-digest_rule_file(const char *path, uint64 digest)
-{
-	List	   *lines = NIL;
-
-#if PG_VERSION_NUM >= 160000
-	FILE	   *file = open_auth_file(path, DEBUG1, 0, NULL);
-
-	if (file == NULL)
-		return digest;
-	tokenize_auth_file(path, file, &lines, DEBUG1, 0);
-	digest = digest_lines(lines, digest);
-	free_auth_file(file, 0);
-#else
-	FILE	   *file = AllocateFile(path, "r");
-	MemoryContext tokens;
-
-	if (file == NULL)
-		return digest;
-	tokens = tokenize_auth_file(path, file, &lines, DEBUG1);
-	(void) FreeFile(file);
-	digest = digest_lines(lines, digest);
-	MemoryContextDelete(tokens);
-#endif
-	return digest;
-}
-
-static uint64
 digest_rules(void)
 {
-	return digest_rule_file(IdentFileName, digest_rule_file(HbaFileName, 0));
+	return auth_files_digest(IdentFileName, auth_files_digest(HbaFileName, 0));
 }
 
 /* Of several authorities, the last one counts, as an old one often stays in the file. */

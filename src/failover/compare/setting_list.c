@@ -16,12 +16,11 @@
 #include "common/string.h"
 #include "failover/compare/setting_list.h"
 #include "guc_values.h"
-#include "internals/compat.h"
+#include "internals/setting_info.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "pgtime.h"
 #include "utils/builtins.h"
-#include "utils/guc_tables.h"
 #include "utils/varlena.h"
 
 /* ----------
@@ -105,7 +104,7 @@ is_among(const char *name, const char *const *patterns)
 }
 
 static bool
-is_custom(const struct config_generic *setting)
+is_custom(const SettingInfo *setting)
 {
 	return strchr(setting->name, GUC_QUALIFIER_SEPARATOR) != NULL;
 }
@@ -126,7 +125,7 @@ is_exempted(const char *name)
 }
 
 static SettingKind
-kind_of(const struct config_generic *setting)
+kind_of(const SettingInfo *setting)
 {
 	if (is_among(setting->name, host_settings) || is_exempted(setting->name))
 		return SETTING_OF_HOST;
@@ -135,7 +134,7 @@ kind_of(const struct config_generic *setting)
 	if (is_among(setting->name, cluster_settings))
 		return SETTING_OF_CLUSTER;
 	if (is_custom(setting) || is_among(setting->name, application_settings) ||
-		is_among(config_group_names[setting->group], application_categories))
+		is_among(setting->category, application_categories))
 		return SETTING_OF_APPLICATIONS;
 	return SETTING_OF_TUNING;
 }
@@ -225,7 +224,7 @@ spell_list(const char *name, const char *value)
 }
 
 static const char *
-spell_string(const struct config_generic *setting, const char *value)
+spell_string(const SettingInfo *setting, const char *value)
 {
 	const char *name = setting->name;
 
@@ -242,34 +241,23 @@ spell_string(const struct config_generic *setting, const char *value)
 	return value;
 }
 
+/* Is the built-in default in force?  A string may be spelled otherwise than the default. */
 static bool
-has_default(const struct config_generic *setting)
+has_default(const SettingInfo *setting)
 {
-#define IS_BOOT_VALUE(type)	(*((const struct type *) setting)->variable == ((const struct type *) setting)->boot_val)
-	switch (setting->vartype)
-	{
-		case PGC_BOOL:
-			return IS_BOOT_VALUE(config_bool);
-		case PGC_INT:
-			return IS_BOOT_VALUE(config_int);
-		case PGC_REAL:
-			return IS_BOOT_VALUE(config_real);
-		case PGC_ENUM:
-			return IS_BOOT_VALUE(config_enum);
-		case PGC_STRING:
-			break;
-	}
+	if (!setting->is_string)
+		return setting->has_boot_value;
 	return strcmp(spell_string(setting, GetConfigOption(setting->name, false, false)),
-				  spell_string(setting, ((const struct config_string *) setting)->boot_val)) == 0;
+				  spell_string(setting, setting->boot_string)) == 0;
 }
 
 /* As SHOW has it, except where that needs a role or shows the session's socket. */
 static const char *
-read_value(const struct config_generic *setting)
+read_value(const SettingInfo *setting)
 {
 	const char *value;
 
-	if (setting->vartype != PGC_STRING && (setting->flags & GUC_SUPERUSER_ONLY) == 0 &&
+	if (!setting->is_string && (setting->flags & GUC_SUPERUSER_ONLY) == 0 &&
 		strncmp(setting->name, "tcp_", strlen("tcp_")) != 0)
 		return GetConfigOptionByName(setting->name, NULL, false);
 	value = GetConfigOption(setting->name, false, false);
@@ -306,15 +294,15 @@ setting_list_keyed_digest(const char *text)
 
 /* A placeholder outlasts the line that has made it.  PostgreSQL's hidden settings belong to sessions. */
 static bool
-is_listed(const struct config_generic *setting)
+is_listed(const SettingInfo *setting)
 {
-	if ((setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
+	if (setting->is_placeholder)
 		return setting->source != PGC_S_DEFAULT;
 	return is_custom(setting) || (setting->flags & GUC_NO_SHOW_ALL) == 0;
 }
 
 static ListedSetting *
-describe(const struct config_generic *setting)
+describe(const SettingInfo *setting)
 {
 	ListedSetting *listed = palloc0(sizeof(ListedSetting));
 	const char *value;
@@ -328,8 +316,8 @@ describe(const struct config_generic *setting)
 		return listed;
 
 	value = read_value(setting);
-	listed->is_default = (setting->flags & GUC_CUSTOM_PLACEHOLDER) == 0 && has_default(setting);
-	listed->is_public = setting->vartype != PGC_STRING ||
+	listed->is_default = !setting->is_placeholder && has_default(setting);
+	listed->is_public = !setting->is_string ||
 		(is_custom(setting) ? is_among(setting->name, public_custom_settings) :
 		 !is_among(setting->name, secret_settings));
 	if (listed->is_public)
@@ -340,9 +328,9 @@ describe(const struct config_generic *setting)
 	 * guess.  A node that has not loaded an extension has strings in place of
 	 * its numbers, so these need a digest too.
 	 */
-	if (setting->vartype == PGC_STRING)
+	if (setting->is_string)
 		value = spell_string(setting, value);
-	if (setting->vartype == PGC_STRING || (is_custom(setting) && listed->kind != SETTING_OF_CLUSTER))
+	if (setting->is_string || (is_custom(setting) && listed->kind != SETTING_OF_CLUSTER))
 		value = setting_list_keyed_digest(psprintf("%s=%s", listed->name, value));
 	strlcpy(listed->comparand, value[0] != '\0' ? value : "empty", sizeof(listed->comparand));
 	return listed;
@@ -352,13 +340,13 @@ List *
 setting_list_read(void)
 {
 	int			count;
-	struct config_generic **settings = compat_get_guc_variables(&count);
+	const SettingInfo *settings = setting_info_list(&count);
 	List	   *list = NIL;
 
 	for (int i = 0; i < count; i++)
 	{
-		if (is_listed(settings[i]))
-			list = lappend(list, describe(settings[i]));
+		if (is_listed(&settings[i]))
+			list = lappend(list, describe(&settings[i]));
 	}
 	return list;
 }
@@ -386,13 +374,13 @@ uint64
 setting_list_digest(void)
 {
 	int			count;
-	struct config_generic **settings = compat_get_guc_variables(&count);
+	const SettingInfo *settings = setting_info_list(&count);
 	uint64		digest = DIGEST_IS_KNOWN |
 	part_of_digest(spell_list("shared_preload_libraries", shared_preload_libraries_string), DIGEST_LIBRARIES);
 
 	for (int i = 0; i < count; i++)
 	{
-		const struct config_generic *setting = settings[i];
+		const SettingInfo *setting = &settings[i];
 		const ListedSetting *listed;
 
 		if ((setting->context != PGC_SIGHUP && setting->context < PGC_SUSET) || !is_listed(setting) ||

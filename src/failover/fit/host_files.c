@@ -19,9 +19,8 @@
 #include "failover/fit/host_files.h"
 #include "failover/fit/shell_needs.h"
 #include "failover/slots/slot_table.h"
-#include "internals/setting_table.h"
+#include "internals/setting_info.h"
 #include "utils/guc.h"
-#include "utils/guc_tables.h"
 #include "utils/varlena.h"
 
 /* As much of a script's first line as Linux reads. */
@@ -190,7 +189,7 @@ value_of(const char *name)
 static const char *
 keytab_path(const char *value)
 {
-	if (value[0] == '\0' || setting_table_look_up("krb_server_keyfile")->source == PGC_S_DEFAULT)
+	if (value[0] == '\0' || setting_info_find("krb_server_keyfile").source == PGC_S_DEFAULT)
 		return "";
 	if (strncmp(value, "FILE:", strlen("FILE:")) == 0)
 		return value + strlen("FILE:");

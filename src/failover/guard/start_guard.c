@@ -19,12 +19,11 @@
 #include "common/shared_config.h"
 #include "common/string.h"
 #include "failover/guard/start_guard.h"
-#include "internals/compat.h"
+#include "internals/auth_files.h"
 #include "internals/session_hook.h"
-#include "internals/setting_table.h"
+#include "internals/setting_info.h"
 #include "internals/shmem_hook.h"
 #include "internals/signal_hook.h"
-#include "libpq/hba.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/program.h"
@@ -36,7 +35,6 @@
 #include "utils/acl.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
-#include "utils/guc_tables.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
@@ -141,60 +139,15 @@ start_guard_is_valid(void)
 static bool
 outranks_files(const char *name)
 {
-	const struct config_generic *setting = setting_table_look_up(name);
+	SettingInfo setting = setting_info_find(name);
 
-	return setting != NULL && setting->source > PGC_S_FILE;
+	return setting.source > PGC_S_FILE;
 }
 
 bool
 start_guard_is_shared(const ConfigVariable *item)
 {
 	return item->filename != NULL && pg_str_endswith(item->filename, "/" SHARED_CONFIG_FILE);
-}
-
-/* By the rules of load_hba(), which only the postmaster can call. */
-static bool
-hba_lines_are_valid(List *lines)
-{
-	ListCell   *cell;
-
-	foreach(cell, lines)
-	{
-		TokenizedAuthLine *line = lfirst(cell);
-
-		if (line->err_msg != NULL || parse_hba_line(line, DEBUG1) == NULL)
-			return false;
-	}
-	return lines != NIL;
-}
-
-/* A running server ignores such a file, but a start fails.  Not so for pg_ident.conf. */
-static bool
-hba_file_is_valid(void)
-{
-	List	   *lines = NIL;
-	bool		is_valid;
-
-#if PG_VERSION_NUM >= 160000
-	FILE	   *file = open_auth_file(HbaFileName, DEBUG1, 0, NULL);
-
-	if (file == NULL)
-		return false;
-	tokenize_auth_file(HbaFileName, file, &lines, DEBUG1, 0);
-	is_valid = hba_lines_are_valid(lines);
-	free_auth_file(file, 0);
-#else
-	FILE	   *file = AllocateFile(HbaFileName, "r");
-	MemoryContext tokens;
-
-	if (file == NULL)
-		return false;
-	tokens = tokenize_auth_file(HbaFileName, file, &lines, DEBUG1);
-	(void) FreeFile(file);
-	is_valid = hba_lines_are_valid(lines);
-	MemoryContextDelete(tokens);
-#endif
-	return is_valid;
 }
 
 void
@@ -219,7 +172,7 @@ start_guard_check_trial(void)
 
 	/* "postgres -C" has silenced the messages that name the line. */
 	SetConfigOption("log_min_messages", "log", PGC_POSTMASTER, PGC_S_OVERRIDE);
-	if (!load_hba())
+	if (!auth_files_load_hba())
 		ereport(FATAL,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
 				 errmsg("could not load \"%s\"", HbaFileName)));
@@ -230,10 +183,10 @@ start_guard_check_trial(void)
 static bool
 is_or_was_shared(const ConfigVariable *item)
 {
-	const struct config_generic *setting = setting_table_look_up(item->name);
+	SettingInfo setting = setting_info_find(item->name);
 
 	return start_guard_is_shared(item) ||
-		(setting != NULL && setting->sourcefile != NULL && pg_str_endswith(setting->sourcefile, "/" SHARED_CONFIG_FILE) &&
+		(setting.source_file != NULL && pg_str_endswith(setting.source_file, "/" SHARED_CONFIG_FILE) &&
 		 !pg_str_endswith(item->filename, "/" PG_AUTOCONF_FILENAME));
 }
 
@@ -246,7 +199,9 @@ start_guard_find_risk(void)
 		return "its configuration contains errors";
 	if (start_guard_find_loss() != NULL)
 		return "its configuration would disable pg_leader";
-	if (!hba_file_is_valid())
+
+	/* A running server ignores an invalid pg_hba.conf, but a start fails. */
+	if (!auth_files_hba_is_valid())
 		return "its pg_hba.conf contains errors";
 	for (const ConfigVariable *item = first; item != NULL; item = item->next)
 	{
@@ -319,18 +274,19 @@ is_from_option(const ConfigVariable *item)
 const char *
 start_guard_find_override(const char *name, const char *value)
 {
-	const struct config_generic *setting = setting_table_look_up(name);
+	SettingInfo setting = setting_info_find(name);
 	const ConfigVariable *last = find_last_line(name, true);
 
-	if (setting != NULL && setting->reset_source == PGC_S_ARGV)
+	if (setting.reset_source == PGC_S_ARGV)
 		return "by the server's command line";
 
 	/*
 	 * A size that was chosen at the start, as for wal_buffers, has that
 	 * source too.
 	 */
-	if (setting != NULL && setting->reset_source == PGC_S_OVERRIDE &&
-		!(setting->vartype == PGC_INT && start_guard_awaits_restart(name)) && strcmp(GetConfigOption(name, false, false), value) != 0)
+	if (setting.reset_source == PGC_S_OVERRIDE &&
+		!(setting.is_integer && start_guard_awaits_restart(name)) &&
+		strcmp(GetConfigOption(name, false, false), value) != 0)
 		return "by pg_leader";
 	if (last == NULL)
 		return "as no file includes " SHARED_CONFIG_FILE;
@@ -345,34 +301,35 @@ start_guard_find_override(const char *name, const char *value)
 bool
 start_guard_awaits_restart(const char *name)
 {
-	const struct config_generic *setting = setting_table_look_up(name);
+	SettingInfo setting = setting_info_find(name);
 
 	/* Its library may be among those that the restart will load. */
-	if (setting != NULL && (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
+	if (setting.is_placeholder)
 		return start_guard_awaits_restart(START_GUARD_LIBRARIES);
 
 	/*
 	 * Of what each start overrides (server_settings.c), only this needs a
 	 * restart.
 	 */
-	if (setting != NULL && setting->reset_source == PGC_S_OVERRIDE && strcmp(setting->name, "recovery_target_timeline") == 0)
+	if (setting.reset_source == PGC_S_OVERRIDE && strcmp(setting.name, "recovery_target_timeline") == 0)
 		return false;
-	return setting != NULL && (setting->status & GUC_PENDING_RESTART) != 0 && setting->reset_source != PGC_S_ARGV &&
-		(setting->reset_source == PGC_S_FILE || find_last_line(name, true) != NULL);
+	return setting.is_restart_pending && setting.reset_source != PGC_S_ARGV &&
+		(setting.reset_source == PGC_S_FILE || find_last_line(name, true) != NULL);
 }
 
 List *
 start_guard_list_pending(void)
 {
 	int			count;
-	struct config_generic **settings = compat_get_guc_variables(&count);
+	SettingInfo *settings = setting_info_list(&count);
 	List	   *names = NIL;
 
 	for (int i = 0; i < count; i++)
 	{
-		if ((settings[i]->status & GUC_PENDING_RESTART) != 0 && start_guard_awaits_restart(settings[i]->name))
-			names = lappend(names, pstrdup(settings[i]->name));
+		if (settings[i].is_restart_pending && start_guard_awaits_restart(settings[i].name))
+			names = lappend(names, pstrdup(settings[i].name));
 	}
+	pfree(settings);
 	return names;
 }
 

@@ -23,7 +23,7 @@
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/config_rules.h"
 #include "guc_values.h"
-#include "internals/setting_table.h"
+#include "internals/setting_info.h"
 #include "miscadmin.h"
 #include "process/program.h"
 #include "process/worker.h"
@@ -109,7 +109,7 @@ is_of_other_extension(const char *name)
 
 /* For ereport(): where a setting that cannot be shared can be made instead. */
 static int
-hint_at_other_places(const struct config_generic *setting)
+hint_at_other_places(const SettingInfo *setting)
 {
 	bool		suits_role = setting->context >= PGC_SUSET;
 
@@ -120,21 +120,23 @@ hint_at_other_places(const struct config_generic *setting)
 }
 
 static void
-check_name(const char *name, const struct config_generic *setting)
+check_name(const char *name, const SettingInfo *setting)
 {
+	bool		is_defined = setting->exists && !setting->is_placeholder;
+
 	if (matches_any(name, per_node))
 		ereport(ERROR,
 				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
 				 errmsg("parameter \"%s\" cannot be shared", name),
 				 errdetail("It describes a single node, or pg_leader manages it.")));
-	if (setting == NULL && !is_of_other_extension(name))
+	if (!is_defined && !is_of_other_extension(name))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_OBJECT),
 				 errmsg("unrecognized configuration parameter \"%s\"", name)));
-	if (setting == NULL)
+	if (!is_defined)
 		ereport(WARNING,
 				(errmsg("no library that is loaded now defines parameter \"%s\"", name)));
-	else if (matches_any(name, irrevocable) || setting->group == DEVELOPER_OPTIONS ||
+	else if (matches_any(name, irrevocable) || setting->is_developer_option ||
 			 (setting->flags & GUC_DISALLOW_IN_FILE) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_CANT_CHANGE_RUNTIME_PARAM),
@@ -214,20 +216,18 @@ order_libraries(const char *value)
 const char *
 config_check_setting(const char *name, const char *value)
 {
-	const struct config_generic *setting = setting_table_look_up(name);
+	SettingInfo setting = setting_info_find(name);
 	const char *shortage;
 	int			number;
 
-	if (setting != NULL && (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0)
-		setting = NULL;
-	check_name(name, setting);
+	check_name(name, &setting);
 	if (strpbrk(value, "\r\n") != NULL)
 		refuse(name, value, "It must not contain a newline.");
-	if (setting == NULL)
+	if (!setting.exists || setting.is_placeholder)
 		return value;
 
 	(void) set_config_option(name, value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, ERROR, false);
-	if (setting->vartype == PGC_INT && parse_int(value, &number, setting->flags, NULL))
+	if (setting.is_integer && parse_int(value, &number, setting.flags, NULL))
 		check_floor(name, value, number);
 	if ((shortage = find_shortage(name, value)) != NULL)
 		refuse(name, value, shortage);
@@ -237,12 +237,12 @@ config_check_setting(const char *name, const char *value)
 void
 config_check_reset(const char *name)
 {
-	const struct config_generic *setting = setting_table_look_up(name);
+	SettingInfo setting = setting_info_find(name);
 	const char *value = start_guard_own_value(name);
 	const char *shortage;
 
 	if (value == NULL)
-		value = setting != NULL && setting->vartype == PGC_INT ? psprintf("%d", ((const struct config_int *) setting)->boot_val) : "";
+		value = setting.is_integer ? psprintf("%d", setting.boot_integer) : "";
 	if ((shortage = find_shortage(name, value)) != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

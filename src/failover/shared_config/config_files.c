@@ -26,7 +26,7 @@
 #include "failover/shared_config/config_rules.h"
 #include "guc_values.h"
 #include "internals/process_flags.h"
-#include "internals/setting_table.h"
+#include "internals/setting_info.h"
 #include "lib/stringinfo.h"
 #include "process/marker_file.h"
 #include "storage/fd.h"
@@ -236,10 +236,10 @@ config_files_confirm_start(void)
 static bool
 is_for_start(const char *name)
 {
-	const struct config_generic *setting = setting_table_look_up(name);
+	SettingInfo setting = setting_info_find(name);
 
-	return setting == NULL || setting->context == PGC_POSTMASTER || setting->group == LOGGING_WHERE ||
-		(setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0;
+	return !setting.exists || setting.is_placeholder || setting.context == PGC_POSTMASTER ||
+		setting.is_about_log_destination;
 }
 
 static const char *

@@ -18,7 +18,7 @@
 #include "failover/server/conninfo.h"
 #include "failover/shared_config/config_files.h"
 #include "failover/shared_config/config_session.h"
-#include "internals/setting_table.h"
+#include "internals/setting_info.h"
 #include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "process/client.h"
@@ -57,13 +57,13 @@ make_plan(const ConfigFiles *files)
 	foreach(cell, config_files_parse(files->settings))
 	{
 		const SharedSetting *shared = lfirst(cell);
-		const struct config_generic *setting = setting_table_look_up(shared->name);
+		SettingInfo setting = setting_info_find(shared->name);
 		const char *former = config_files_get(present, shared->name);
 
-		if (setting == NULL || setting->context != PGC_USERSET || (setting->flags & GUC_CUSTOM_PLACEHOLDER) != 0 ||
+		if (!setting.exists || setting.is_placeholder || setting.context != PGC_USERSET ||
 			strlen(shared->value) > LONGEST_VALUE || (former != NULL && strcmp(former, shared->value) == 0))
 			continue;
-		plan.takes_time |= (setting->flags & GUC_UNIT_TIME) != 0;
+		plan.takes_time |= (setting.flags & GUC_UNIT_TIME) != 0;
 		appendStringInfo(&options, " --%s=", shared->name);
 		for (const char *place = shared->value; *place != '\0'; place++)
 			appendStringInfo(&options, "%s%c", isspace((unsigned char) *place) || *place == '\\' ? "\\" : "", *place);
