@@ -12,12 +12,12 @@
 #include "guc_values.h"
 #include "internals/compat.h"
 #include "internals/setting_info.h"
+#include "internals/wal_receiver.h"
 #include "log/event_log.h"
 #include "pipeline/database.h"
 #include "pipeline/requests.h"
 #include "pipeline/state_writes.h"
 #include "port/clock.h"
-#include "replication/walreceiver.h"
 #include "report/diagnosis.h"
 #include "shared/control_slot.h"
 #include "shared/members.h"
@@ -566,7 +566,7 @@ check_force(const Drive *drive, const RaftRequest *request)
 		Max(diagnosis_patience_ns(view), view->timings.election_timeout_max_ns))
 		return answer(RAFT_BUSY, "This node has not been running for long enough to hear a leader.", "");
 	if (view->data.state == RAFT_DATA_UNKNOWN && view->node_count > 1 && !guc_witness &&
-		RecoveryInProgress() && XLogRecPtrIsInvalid(GetWalRcvFlushRecPtr(NULL, NULL)))
+		RecoveryInProgress() && XLogRecPtrIsInvalid(wal_receiver_flushed(NULL, NULL)))
 		return answer(RAFT_BUSY, "This node is still replaying its WAL.", "");
 	if (objection == NULL)
 		return RAFT_OK;

@@ -23,8 +23,8 @@
 #include "fmgr.h"
 #include "funcapi.h"
 #include "guc_values.h"
+#include "internals/wal_receiver.h"
 #include "port/clock.h"
-#include "replication/walreceiver.h"
 #include "report/availability.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
@@ -78,16 +78,13 @@ sql_database_standby(const PublishedState *state)
 	XLogRecPtr	received = position_received(&replayed.lsn, &timeline);
 	int32		leader_id = state->raft.leader_id;
 	TimestampTz replayed_at = GetLatestXTime();
-	XLogRecPtr	sender_end;
+	WalReceiverStatus status = wal_receiver_status();
 	bool		is_streaming;
 	bool		is_following;
 	uint64		lag;
 
-	SpinLockAcquire(&WalRcv->mutex);
-	sender_end = WalRcv->latestWalEnd;
-	is_streaming = WalRcv->pid != 0 && WalRcv->pid == receiver.pid &&
-		WalRcv->ready_to_display && receiver.idle_pid != WalRcv->pid;
-	SpinLockRelease(&WalRcv->mutex);
+	is_streaming = status.pid != 0 && status.pid == receiver.pid &&
+		status.is_displayed && receiver.idle_pid != status.pid;
 	facts.source = is_streaming ? receiver.source : RAFT_NO_NODE;
 
 	/* An elected standby lags behind what it has received itself. */
@@ -104,8 +101,8 @@ sql_database_standby(const PublishedState *state)
 
 	/* The stream has later news than the last heartbeat. */
 	if (is_streaming && receiver.source == leader_id && timeline == state->raft.leader_term &&
-		sender_end > replayed.lsn)
-		lag = Max(lag, sender_end - replayed.lsn);
+		status.sender_end > replayed.lsn)
+		lag = Max(lag, status.sender_end - replayed.lsn);
 	facts.has_lag = true;
 	facts.lag = lag;
 	facts.has_delay = lag == 0 || replayed_at != 0;

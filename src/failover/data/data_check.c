@@ -49,9 +49,9 @@
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_tail.h"
 #include "guc_values.h"
+#include "internals/wal_receiver.h"
 #include "port/clock.h"
 #include "raft/raft.h"
-#include "replication/walreceiver.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 
@@ -87,7 +87,7 @@ replayed_position(void)
 static bool
 has_replayed_all(void)
 {
-	return !XLogRecPtrIsInvalid(GetWalRcvFlushRecPtr(NULL, NULL));
+	return !XLogRecPtrIsInvalid(wal_receiver_flushed(NULL, NULL));
 }
 
 /* ----------

@@ -22,16 +22,16 @@
 #include "failover/fetch/wal_fetch.h"
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
+#include "internals/wal_locks.h"
+#include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
-#include "replication/walreceiver.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "storage/latch.h"
-#include "storage/lwlock.h"
 
 /* The name that recovery itself uses, and removes at its end. */
 #define FETCHED_FILE		XLOGDIR "/RECOVERYXLOG"
@@ -41,7 +41,7 @@
 static RestoreResult
 restore(const char *name, const char *path)
 {
-	uint64		deadline_ns = clock_now_ns() + wal_receiver_timeout * CLOCK_NS_PER_MS;
+	uint64		deadline_ns = clock_now_ns() + wal_receiver_timeout_ms() * CLOCK_NS_PER_MS;
 	Job			call = {0};
 	RestoreResult result;
 
@@ -49,7 +49,7 @@ restore(const char *name, const char *path)
 		return RESTORE_FAILED;
 	do
 	{
-		if (wal_receiver_timeout > 0 && clock_now_ns() > deadline_ns)
+		if (wal_receiver_timeout_ms() > 0 && clock_now_ns() > deadline_ns)
 		{
 			archive_restore_cancel(&call);
 			ereport(LOG,
@@ -110,11 +110,11 @@ fetch_segment(TimeLineID *checked, TimeLineID timeline, XLogSegNo segment)
 		return false;
 	}
 
-	/* The checkpointer recycles files to free names under this lock. */
+	/* The checkpointer must not recycle a file to this name meanwhile. */
 	fsync_fname(FETCHED_FILE, false);
-	LWLockAcquire(ControlFileLock, LW_EXCLUSIVE);
+	wal_locks_block_new_segments();
 	(void) durable_rename(FETCHED_FILE, path, ERROR);
-	LWLockRelease(ControlFileLock);
+	wal_locks_unblock_new_segments();
 	XLogArchiveForceDone(name);
 	WalSndRqstFileReload();
 
@@ -137,9 +137,7 @@ archive_fetch_wal(TimeLineID timeline)
 	if (!archive_restore_is_configured())
 		return;
 	failover_note_set(NOTE_STANDBY, "It fetches WAL from the archive, as its leader has removed it.");
-	SpinLockAcquire(&WalRcv->mutex);
-	wanted = WalRcv->receiveStart;
-	SpinLockRelease(&WalRcv->mutex);
+	wanted = wal_receiver_status().requested_lsn;
 
 	/* A restored backup replays nothing before it has read its checkpoint. */
 	end = Max(wanted, get_controlfile(DataDir, &is_sound)->checkPoint) +

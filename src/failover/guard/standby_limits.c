@@ -17,6 +17,7 @@
 #include "catalog/pg_control.h"
 #include "failover/guard/standby_limits.h"
 #include "internals/compat.h"
+#include "internals/control_file.h"
 #include "internals/log_hook.h"
 #include "internals/redo_hook.h"
 #include "miscadmin.h"
@@ -45,16 +46,6 @@
 #define RESTART_WAIT_NS		(60 * CLOCK_NS_PER_S)
 #define RESTART_POLL_US		10000
 
-typedef enum StandbyLimit
-{
-	LIMIT_CONNECTIONS,
-	LIMIT_WORKERS,
-	LIMIT_WAL_SENDERS,
-	LIMIT_PREPARED,
-	LIMIT_LOCKS,
-	LIMIT_NONE
-} StandbyLimit;
-
 const char *const standby_limit_names[STANDBY_LIMIT_COUNT] = {
 	[LIMIT_CONNECTIONS] = "max_connections",
 	[LIMIT_WORKERS] = "max_worker_processes",
@@ -81,29 +72,10 @@ typedef struct SharedLimits
 /* Once recovery runs, only the startup process writes it. */
 static volatile SharedLimits *limits;
 
-/* In the copy of pg_control in shared memory. */
-static int *required[STANDBY_LIMIT_COUNT];
-
 /* ----------
  * Skipping PostgreSQL's check
  * ----------
  */
-
-static ControlFileData *
-find_control_file(void)
-{
-	bool		found;
-	ControlFileData *control = ShmemInitStruct("Control File", sizeof(ControlFileData), &found);
-
-	if (!found)
-		elog(FATAL, "could not find the control file in shared memory");
-	required[LIMIT_CONNECTIONS] = &control->MaxConnections;
-	required[LIMIT_WORKERS] = &control->max_worker_processes;
-	required[LIMIT_WAL_SENDERS] = &control->max_wal_senders;
-	required[LIMIT_PREPARED] = &control->max_prepared_xacts;
-	required[LIMIT_LOCKS] = &control->max_locks_per_xact;
-	return control;
-}
 
 static void
 forget_announced(void)
@@ -114,22 +86,23 @@ forget_announced(void)
 
 /* A server that has last run as a primary has announced its own values since. */
 static void
-recall_announced(const ControlFileData *control)
+recall_announced(void)
 {
+	DBState		state = control_file_shared_state();
 	Marker		marker;
 	char	   *place = marker.rest;
 	bool		needs_file = false;
 	char	   *text = "";
 
-	if (control->state == DB_SHUTDOWNED || control->state == DB_SHUTDOWNING || control->state == DB_IN_PRODUCTION ||
+	if (state == DB_SHUTDOWNED || state == DB_SHUTDOWNING || state == DB_IN_PRODUCTION ||
 		!marker_file_read(LIMITS_FILE, &marker) || marker.is_copy || marker.number != LIMITS_FORMAT)
 		marker.rest[0] = '\0';
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 	{
 		int			noted = (int) strtol(place, &place, 10);
 
-		limits->announced[i] = Max(*required[i], noted);
-		needs_file |= limits->announced[i] > Min(*required[i], *own_values[i]);
+		limits->announced[i] = Max(control_file_limit(i), noted);
+		needs_file |= limits->announced[i] > Min(control_file_limit(i), *own_values[i]);
 		text = psprintf("%s %d", text, limits->announced[i]);
 	}
 	if (!needs_file)
@@ -140,15 +113,15 @@ recall_announced(const ControlFileData *control)
 
 /* A full disk is no reason not to start. */
 static void
-try_to_recall_announced(const ControlFileData *control)
+try_to_recall_announced(void)
 {
 	MemoryContext context = CurrentMemoryContext;
 
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
-		limits->announced[i] = *required[i];
+		limits->announced[i] = control_file_limit(i);
 	PG_TRY();
 	{
-		recall_announced(control);
+		recall_announced();
 	}
 	PG_CATCH();
 	{
@@ -164,22 +137,22 @@ try_to_recall_announced(const ControlFileData *control)
  * the copy to disk, so the file has the lower values until the primary's change again.
  */
 static void
-lower_control_file(ControlFileData *control)
+lower_control_file(void)
 {
 	bool		is_lowered = false;
 
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 	{
-		is_lowered |= *required[i] > *own_values[i];
-		*required[i] = Min(*required[i], *own_values[i]);
+		is_lowered |= control_file_limit(i) > *own_values[i];
+		control_file_set_limit(i, Min(control_file_limit(i), *own_values[i]));
 	}
 
 	/*
 	 * A promotion writes the settings to WAL only if they differ from these.
 	 * Standbys without pg_leader need that record to lower theirs.
 	 */
-	if (is_lowered && control->MaxConnections == MaxConnections)
-		control->MaxConnections--;
+	if (is_lowered && control_file_limit(LIMIT_CONNECTIONS) == MaxConnections)
+		control_file_set_limit(LIMIT_CONNECTIONS, MaxConnections - 1);
 }
 
 /* After a change of the primary's limits is replayed: notes the new values, which pg_control now has, too. */
@@ -187,7 +160,7 @@ static void
 note_announced(XLogReaderState *record)
 {
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
-		limits->announced[i] = *required[i];
+		limits->announced[i] = control_file_limit(i);
 	forget_announced();
 }
 
@@ -360,13 +333,13 @@ standby_limits_size(void)
 void
 standby_limits_prepare(void)
 {
-	ControlFileData *control = find_control_file();
 	bool		found;
 
+	control_file_attach();
 	limits = ShmemInitStruct("pg_leader standby limits", standby_limits_size(), &found);
 	limits->exhausted = LIMIT_NONE;
 	on_shmem_exit(remember_overflow, (Datum) 0);
 	on_shmem_exit(forget_raised, (Datum) 0);
-	try_to_recall_announced(control);
-	lower_control_file(control);
+	try_to_recall_announced();
+	lower_control_file();
 }

@@ -17,10 +17,10 @@
 #include "failover/health/session_probe.h"
 #include "failover/wal/position.h"
 #include "internals/log_hook.h"
+#include "internals/wal_receiver.h"
 #include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "port/clock.h"
-#include "replication/walreceiver.h"
 #include "shared/shared_state.h"
 #include "storage/proc.h"
 
@@ -146,7 +146,7 @@ session_probe_reset(bool is_doubted, SessionTarget asked)
 	suspect.counts = false;
 	suspect.target = asked;
 	suspect.fails = OidIsValid(asked.database);
-	suspect.received = suspect.fails ? GetWalRcvFlushRecPtr(NULL, NULL) : InvalidXLogRecPtr;
+	suspect.received = suspect.fails ? wal_receiver_flushed(NULL, NULL) : InvalidXLogRecPtr;
 	suspect.is_given = is_doubted;
 }
 

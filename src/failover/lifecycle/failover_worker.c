@@ -78,12 +78,12 @@
 #include "failover/slots/slots.h"
 #include "failover/wal/consistency.h"
 #include "guc_values.h"
+#include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
-#include "replication/walreceiver.h"
 #include "shared/members.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
@@ -221,7 +221,7 @@ watch_progress(Turn *turn)
 	present = replay_progress();
 	if (measure == MEASURE_STREAM)
 	{
-		XLogRecPtr	received = GetWalRcvFlushRecPtr(NULL, NULL);
+		XLogRecPtr	received = wal_receiver_flushed(NULL, NULL);
 
 		present += received;
 		lacks_nothing = turn->life.state == SERVER_STREAMING && turn->leader_id != RAFT_NO_NODE &&

@@ -20,9 +20,9 @@
 #include "failover/wal/spare_segment.h"
 #include "failover/wal/timelines.h"
 #include "internals/compat.h"
+#include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "port/clock.h"
-#include "replication/walreceiver.h"
 
 /*
  * PostgreSQL waits for wal_retrieve_retry_interval before it looks for another
@@ -70,18 +70,6 @@ replay_wake(void)
  * The walreceiver
  * ----------
  */
-
-/* Does the walreceiver wait until the startup process wants a stream? */
-static bool
-is_receiver_waiting(void)
-{
-	WalRcvState state;
-
-	SpinLockAcquire(&WalRcv->mutex);
-	state = WalRcv->walRcvState;
-	SpinLockRelease(&WalRcv->mutex);
-	return state == WALRCV_WAITING;
-}
 
 void
 follow_end_receiver(void)
@@ -189,7 +177,7 @@ leave_former_leader(const ReceiverReport *receiver, uint64 waited_ns)
 	{
 		pg_atomic_write_u64(&shared_state->failover.leaving,
 							STREAM_ID(receiver->pid, receiver->source));
-		WalRcvForceReply();
+		wal_receiver_request_report();
 	}
 }
 
@@ -231,7 +219,7 @@ follow_leader(const Turn *turn)
 	(void) GetXLogReplayRecPtr(&replayed);
 	is_recent = turn->now_ns - term_since_ns < HURRY_NS ||
 		(replayed != term && turn->now_ns - turn->life.progress_ns < HURRY_NS);
-	if (pid == 0 || is_receiver_waiting())
+	if (pid == 0 || wal_receiver_status().is_waiting)
 	{
 		replay_unblock();
 		if (is_recent || turn->now_ns - woken_ns >= RETRY_NS)

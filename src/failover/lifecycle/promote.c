@@ -35,12 +35,12 @@
 #include "guc_values.h"
 #include "internals/compat.h"
 #include "internals/redo_hook.h"
+#include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "port/clock.h"
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
-#include "replication/walreceiver.h"
 #include "storage/fd.h"
 #include "storage/latch.h"
 #include "storage/proc.h"
@@ -80,7 +80,7 @@ has_stopped_receiving(const Turn *turn)
 	follow_end_receiver();
 	replay_unblock();
 	WakeupRecovery();
-	return pid == 0 && GetXLogReplayRecPtr(NULL) >= GetWalRcvFlushRecPtr(NULL, NULL);
+	return pid == 0 && GetXLogReplayRecPtr(NULL) >= wal_receiver_flushed(NULL, NULL);
 }
 
 /*

@@ -26,12 +26,12 @@
 #include "failover/slots/slots.h"
 #include "failover/wal/wal_end.h"
 #include "guc_values.h"
+#include "internals/wal_locks.h"
 #include "miscadmin.h"
 #include "pgstat.h"
 #include "port/clock.h"
 #include "postmaster/bgwriter.h"
 #include "storage/latch.h"
-#include "storage/lwlock.h"
 
 #define CHECK_INTERVAL_MS		5
 
@@ -68,10 +68,10 @@ freeze_wal(void)
 	XLogRecPtr	end = wal_end();
 
 	XLogFlush(end);
-	LWLockAcquire(WALWriteLock, LW_EXCLUSIVE);
+	wal_locks_block_writes();
 	if (wal_end() == end)
 		return end;
-	LWLockRelease(WALWriteLock);
+	wal_locks_unblock_writes();
 	return InvalidXLogRecPtr;
 }
 
@@ -131,7 +131,7 @@ hand_over(int32 successor, const Switchover *switchover, PublishedState *publish
 	LIFECYCLE_SET(stop_successor, 0);
 	(void) transition_make(SET_OF(ON_SWITCHOVER_FAILED));
 	if (end != InvalidXLogRecPtr)
-		LWLockRelease(WALWriteLock);
+		wal_locks_unblock_writes();
 	return false;
 }
 
@@ -287,7 +287,7 @@ hand_over_at_shutdown(void)
 		return;
 	if (await_promotion(published))
 		stop_at_once();
-	LWLockRelease(WALWriteLock);
+	wal_locks_unblock_writes();
 	(void) transition_make(SET_OF(ON_SHUTDOWN));
 }
 

@@ -20,10 +20,11 @@
 #include "failover/wal/position.h"
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
+#include "internals/control_file.h"
+#include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/client.h"
-#include "replication/walreceiver.h"
 #include "utils/builtins.h"
 
 /* A replication command reads no more than one small file. */
@@ -55,40 +56,6 @@
 #define CONTROL_QUERY \
 	"SELECT encode(pg_read_binary_file('" XLOG_CONTROL_FILE "'), 'hex')"
 
-typedef struct ControlField
-{
-	const char *name;
-	size_t		offset;
-	size_t		size;
-} ControlField;
-
-#define CONTROL_FIELD(field, name) \
-	{name, offsetof(ControlFileData, field), sizeof(((ControlFileData *) NULL)->field)}
-
-/*
- * All that says how the data files are to be read.  pg_rewind keeps most of this server's
- * pages, but takes these from the source.  The versions come first, as they fix the layout.
- */
-static const ControlField data_format[] = {
-	CONTROL_FIELD(pg_control_version, "the version of pg_control"),
-	CONTROL_FIELD(catalog_version_no, "the catalog version"),
-	CONTROL_FIELD(data_checksum_version, "the use of data checksums"),
-#if PG_VERSION_NUM >= 180000
-	CONTROL_FIELD(default_char_signedness, "the signedness of characters"),
-#endif
-	CONTROL_FIELD(maxAlign, "the alignment of data"),
-	CONTROL_FIELD(floatFormat, "the format of floating-point numbers"),
-	CONTROL_FIELD(float8ByVal, "the passing of float8 values"),
-	CONTROL_FIELD(blcksz, "the block size"),
-	CONTROL_FIELD(relseg_size, "the segment size of relations"),
-	CONTROL_FIELD(xlog_blcksz, "the block size of WAL"),
-	CONTROL_FIELD(xlog_seg_size, "the segment size of WAL"),
-	CONTROL_FIELD(nameDataLen, "the length of identifiers"),
-	CONTROL_FIELD(indexMaxKeys, "the number of columns in an index"),
-	CONTROL_FIELD(toast_max_chunk_size, "the size of TOAST chunks"),
-	CONTROL_FIELD(loblksize, "the size of chunks of large objects")
-};
-
 /*
  * A source is silent during its checkpoint, too.  So the limit doubles until that fits
  * in.
@@ -96,7 +63,8 @@ static const ControlField data_format[] = {
 int
 rejoin_source_timeout_s(const RejoinSource *source)
 {
-	int			first_s = wal_receiver_timeout > 0 ? (int) (((int64) wal_receiver_timeout + 999) / 1000) : DEFAULT_TIMEOUT_S;
+	int64		timeout_ms = wal_receiver_timeout_ms();
+	int			first_s = timeout_ms > 0 ? (int) ((timeout_ms + 999) / 1000) : DEFAULT_TIMEOUT_S;
 
 	return first_s << Min(Max(*source->timeouts, 0), DOUBLINGS_MAX);
 }
@@ -202,13 +170,18 @@ await_checkpoint(Client *session, const RejoinSource *source)
 	session->error = psprintf("its first checkpoint has not ended in %d s", CHECKPOINT_WAIT_S);
 }
 
-/* A running server never changes these fields, so a torn read does no harm. */
+/*
+ * Sets the session's error if the source's data files have another format than this server's.  pg_rewind would keep
+ * most of this server's pages, but take the control file from the source.  A running server never changes the
+ * fields that describe the format, so a torn read does no harm.
+ */
 static void
 compare_data_format(Client *session, const RejoinSource *source)
 {
 	bool		is_sound;
-	const char *own = (const char *) get_controlfile(DataDir, &is_sound);
-	char		other[sizeof(ControlFileData)];
+	const ControlFileData *own = get_controlfile(DataDir, &is_sound);
+	ControlFileData other;
+	const char *difference;
 
 	if (!ask(session, CONTROL_QUERY, rejoin_source_timeout_s(source)))
 		return;
@@ -217,14 +190,9 @@ compare_data_format(Client *session, const RejoinSource *source)
 		session->error = pstrdup("its control file is too short");
 		return;
 	}
-	(void) hex_decode(client_value(session, 0), 2 * sizeof(other), other);
-	for (int i = 0; i < lengthof(data_format) && session->error == NULL; i++)
-	{
-		const ControlField *field = &data_format[i];
-
-		if (memcmp(own + field->offset, other + field->offset, field->size) != 0)
-			session->error = psprintf("the source differs from this server in %s", field->name);
-	}
+	(void) hex_decode(client_value(session, 0), 2 * sizeof(other), (char *) &other);
+	if ((difference = control_file_compare_format(own, &other)) != NULL)
+		session->error = psprintf("the source differs from this server in %s", difference);
 }
 
 static List *

@@ -20,6 +20,7 @@
 #include "failover/slots/slot_table.h"
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
+#include "internals/control_file.h"
 #include "port/clock.h"
 #include "replication/slot.h"
 #include "shared/lifecycle.h"
@@ -93,18 +94,13 @@ first_within(const Wal *wal, uint64 bytes)
  * ----------
  */
 
-/* The checkpointer holds the lock while it syncs the control file. */
+/* Returns the redo point of the last checkpoint, or the one seen before while the control file is being synced. */
 static XLogRecPtr
 read_redo_point(void)
 {
 	static XLogRecPtr redo = InvalidXLogRecPtr;
-	TimeLineID	timeline;
 
-	if (LWLockConditionalAcquire(ControlFileLock, LW_SHARED))
-	{
-		GetOldestRestartPoint(&redo, &timeline);
-		LWLockRelease(ControlFileLock);
-	}
+	control_file_try_redo_point(&redo);
 	return redo;
 }
 

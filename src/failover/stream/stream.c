@@ -56,6 +56,7 @@
 #include "guc_values.h"
 #include "internals/compat.h"
 #include "internals/upstream.h"
+#include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "port/pg_bswap.h"
 #include "replication/walreceiver.h"
@@ -184,7 +185,7 @@ connect_to(const char *conninfo, const char *name, char **problem)
 static int
 leave_sender(const char *reason)
 {
-	if (WalRcv->is_temp_slot || XLogArchivingAlways())
+	if (wal_receiver_has_temporary_slot() || XLogArchivingAlways())
 		ereport(ERROR,
 				(errcode(ERRCODE_CONNECTION_FAILURE),
 				 errmsg("%s", reason)));
@@ -213,11 +214,7 @@ show_sender(void)
 	int			port = 0;
 
 	upstream_get_address(&host, &port);
-	SpinLockAcquire(&WalRcv->mutex);
-	strlcpy(WalRcv->conninfo, conninfo != NULL ? conninfo : "", MAXCONNINFO);
-	strlcpy(WalRcv->sender_host, host != NULL ? host : "", NI_MAXHOST);
-	WalRcv->sender_port = port;
-	SpinLockRelease(&WalRcv->mutex);
+	wal_receiver_show_sender(conninfo, host, port);
 }
 
 /*
@@ -281,7 +278,7 @@ has_received(uint64 timeline, XLogRecPtr position)
 {
 	TimeLineID	received_timeline;
 	XLogRecPtr	last_chunk = InvalidXLogRecPtr;
-	XLogRecPtr	received = GetWalRcvFlushRecPtr(&last_chunk, &received_timeline);
+	XLogRecPtr	received = wal_receiver_flushed(&last_chunk, &received_timeline);
 
 	/* See position_received(). */
 	return received >= position && received != last_chunk && received_timeline == timeline;
@@ -322,12 +319,7 @@ start_at_fork(UpstreamRequest *request, XLogRecPtr fork)
 	if (request->start <= segment)
 		return;
 	request->start = segment;
-
-	/* As RequestXLogStreaming() would have, or no flush would be published. */
-	SpinLockAcquire(&WalRcv->mutex);
-	if (WalRcv->flushedUpto == WalRcv->latestChunkStart)
-		WalRcv->flushedUpto = WalRcv->latestChunkStart = segment;
-	SpinLockRelease(&WalRcv->mutex);
+	wal_receiver_move_start(segment);
 	LIFECYCLE_SET(receiver.missed_timeline, (uint32) stream.timeline);
 }
 
@@ -572,7 +564,7 @@ send_report(const char *report, int size)
 void
 stream_report_again(void)
 {
-	WalRcvForceReply();
+	wal_receiver_request_report();
 }
 
 void

@@ -11,36 +11,15 @@
 #include "postgres.h"
 
 #include "access/xlogrecovery.h"
-#include "common/controldata_utils.h"
 #include "failover/wal/consistency.h"
+#include "internals/control_file.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
-#include "storage/lwlock.h"
 
 static bool
 is_consistent(void)
 {
 	return pg_atomic_read_u32(&shared_state->failover.is_consistent) != 0;
-}
-
-/* The server writes the file under that lock. */
-static ControlFileData
-read_control(void)
-{
-	bool		is_sound;
-	ControlFileData *file;
-	ControlFileData control;
-
-	LWLockAcquire(ControlFileLock, LW_SHARED);
-	file = get_controlfile(DataDir, &is_sound);
-	LWLockRelease(ControlFileLock);
-	if (!is_sound)
-		ereport(ERROR,
-				(errcode(ERRCODE_DATA_CORRUPTED),
-				 errmsg("incorrect checksum in control file")));
-	control = *file;
-	pfree(file);
-	return control;
 }
 
 /* As CheckRecoveryConsistency() decides. */
@@ -52,7 +31,7 @@ consistency_watch(void)
 
 	if (is_consistent() || XLogRecPtrIsInvalid(replayed))
 		return;
-	control = read_control();
+	control = control_file_read();
 	if (control.backupEndRequired || GetXLogReplayRecPtr(NULL) < control.minRecoveryPoint)
 		return;
 	pg_atomic_write_u32(&shared_state->failover.is_consistent, 1);
@@ -66,7 +45,7 @@ consistency_awaited(TimeLineID *timeline)
 
 	if (is_consistent())
 		return InvalidXLogRecPtr;
-	control = read_control();
+	control = control_file_read();
 	*timeline = control.minRecoveryPointTLI;
 	return GetXLogReplayRecPtr(NULL) < control.minRecoveryPoint ? control.minRecoveryPoint : InvalidXLogRecPtr;
 }

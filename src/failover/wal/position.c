@@ -13,8 +13,8 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "failover/wal/position.h"
+#include "internals/wal_receiver.h"
 #include "miscadmin.h"
-#include "replication/walreceiver.h"
 #include "shared/shared_state.h"
 
 /* Together as long as a slow disk may take; most need a fiftieth of it. */
@@ -63,7 +63,7 @@ position_received(XLogRecPtr *replayed, TimeLineID *timeline)
 {
 	TimeLineID	received_timeline;
 	XLogRecPtr	last_chunk;
-	XLogRecPtr	received = GetWalRcvFlushRecPtr(&last_chunk, &received_timeline);
+	XLogRecPtr	received = wal_receiver_flushed(&last_chunk, &received_timeline);
 	RaftWalEnds ends = {0};
 	RaftPosition end;
 
@@ -162,19 +162,14 @@ position_show(void)
 pid_t
 position_receiver_pid(void)
 {
-	pid_t		pid;
-
-	SpinLockAcquire(&WalRcv->mutex);
-	pid = WalRcv->pid;
-	SpinLockRelease(&WalRcv->mutex);
-	return pid;
+	return wal_receiver_status().pid;
 }
 
 static bool
 is_settled(void)
 {
 	return position_receiver_pid() == 0 ||
-		GetWalRcvFlushRecPtr(NULL, NULL) >= pg_atomic_read_u64(&shared_state->failover.taken);
+		wal_receiver_flushed(NULL, NULL) >= pg_atomic_read_u64(&shared_state->failover.taken);
 }
 
 void

@@ -20,9 +20,9 @@
 #include "access/xlog_internal.h"
 #include "common/file_utils.h"
 #include "failover/wal/spare_segment.h"
+#include "internals/wal_locks.h"
 #include "port/clock.h"
 #include "storage/fd.h"
-#include "storage/lwlock.h"
 
 /*
  * No segment is smaller than this.  The spare one is written in such pieces, as the worker must not
@@ -113,13 +113,13 @@ spare_segment_install(TimeLineID timeline, XLogSegNo segment)
 		return;
 	XLogFilePath(path, timeline, segment, wal_segment_size);
 
-	/* A restartpoint recycles segments under this lock. */
-	LWLockAcquire(ControlFileLock, LW_EXCLUSIVE);
+	/* A restartpoint must not recycle a file to this name meanwhile. */
+	wal_locks_block_new_segments();
 	if (access(path, F_OK) != 0 && errno == ENOENT)
 	{
 		/* WAL must not be written to a file whose name may not be on disk. */
 		if (durable_rename(SPARE_FILE, path, LOG) != 0)
 			(void) unlink(path);
 	}
-	LWLockRelease(ControlFileLock);
+	wal_locks_unblock_new_segments();
 }
