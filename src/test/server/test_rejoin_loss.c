@@ -36,6 +36,7 @@ static XLogRecPtr readable_from;
 static XLogRecPtr readable_to;
 static XLogRecPtr commit_end;	/* of the only commit */
 static bool is_foreign;
+static bool has_failing_file;	/* at readable_to, instead of the end of WAL */
 
 /* The server frees with a memory context what was allocated in it. */
 extern const char *__asan_default_options(void);
@@ -62,6 +63,7 @@ wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 		scan.end += RECORD;
 		scan.commits += scan.end == commit_end && scan.end <= to;
 	}
+	scan.has_failed = has_failing_file && scan.end < to;
 	return scan;
 }
 
@@ -77,6 +79,7 @@ set_up(void **state)
 	readable_to = 0x900;
 	commit_end = 0x600;
 	is_foreign = false;
+	has_failing_file = false;
 	return 0;
 }
 
@@ -152,6 +155,23 @@ test_unreadable_wal_may_hold_commits(void **state)
 	readable_to = 0x900;
 	update_controlfile(DataDir, &control, false);
 	assert_true(assess(5, OWN_HISTORY "3\t0/400\n").is_acknowledged);
+}
+
+static void
+test_failed_read_at_the_fork_is_not_the_end(void **state)
+{
+	RejoinLoss	loss;
+
+	readable_to = 0x500;
+	assert_false(assess(5, OWN_HISTORY "3\t0/500\n").has_own_wal);
+	has_failing_file = true;
+	loss = assess(5, OWN_HISTORY "3\t0/500\n");
+	assert_true(loss.has_own_wal && loss.is_acknowledged);
+
+	/* What no quorum is known to have had is only saved. */
+	committed.lsn = 0x500;
+	loss = assess(5, OWN_HISTORY "3\t0/500\n");
+	assert_true(loss.has_own_wal && !loss.is_acknowledged);
 }
 
 static void
@@ -235,6 +255,7 @@ main(void)
 		TEST(test_unacknowledged_commit_is_only_saved),
 		TEST(test_torn_record_is_no_loss),
 		TEST(test_unreadable_wal_may_hold_commits),
+		TEST(test_failed_read_at_the_fork_is_not_the_end),
 		TEST(test_same_number_is_not_same_timeline),
 		TEST(test_foreign_commits_are_only_saved),
 		TEST(test_two_writers_of_one_timeline),

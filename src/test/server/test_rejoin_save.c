@@ -38,6 +38,7 @@ int			wal_segment_size = MB;
 static RejoinLoss loss;
 static int64 now_s = 0;
 static int	commits_per_segment;
+static bool has_failing_file;
 
 /* The server frees with a memory context what was allocated in it. */
 extern const char *__asan_default_options(void);
@@ -80,7 +81,7 @@ wal_scan_segments(List *history, XLogRecPtr from, XLogSegNo **segments)
 WalScan
 wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 {
-	WalScan		scan = {.end = to};
+	WalScan		scan = {.end = to,.has_failed = has_failing_file};
 
 	scan.commits = (to / MB - from / MB) * commits_per_segment;
 	return scan;
@@ -100,6 +101,7 @@ set_up(void **state)
 	loss.is_fork_unknown = false;
 	guc_max_saved_wal_mb = 1024;
 	commits_per_segment = 1;
+	has_failing_file = false;
 	now_s++;
 	return 0;
 }
@@ -213,6 +215,19 @@ test_full_disk_matters_only_for_commits(void **state)
 }
 
 static void
+test_unreadable_wal_may_have_commits(void **state)
+{
+	commits_per_segment = 0;
+	has_failing_file = true;
+	assert_int_equal(remove(psprintf(XLOGDIR "/%s", wal_files_name(NULL, LAST_SEGMENT))), 0);
+	assert_false(rejoin_save_wal(&loss, now_s));
+
+	/* The operator can do without the copy. */
+	guc_max_saved_wal_mb = 0;
+	save();
+}
+
+static void
 test_each_start_goes_on(void **state)
 {
 	guc_max_saved_wal_mb = 2;
@@ -235,6 +250,7 @@ main(void)
 		TEST(test_oldest_make_room),
 		TEST(test_more_than_the_limit),
 		TEST(test_full_disk_matters_only_for_commits),
+		TEST(test_unreadable_wal_may_have_commits),
 		TEST(test_each_start_goes_on),
 	};
 

@@ -36,6 +36,9 @@
 static FILE *file;
 static TimeLineID file_timeline;
 
+/* If not 0, the error with which any file fails to open. */
+static int	open_errno;
+
 /* What wal_digest.c needs of the server and of its neighbours. */
 int			wal_segment_size = SEGMENT_SIZE;
 
@@ -45,8 +48,8 @@ OpenTransientFile(const char *path, int flags)
 	char		present[MAXPGPATH];
 
 	XLogFilePath(present, file_timeline, BEGIN / SEGMENT_SIZE, SEGMENT_SIZE);
-	errno = ENOENT;
-	return strcmp(path, present) == 0 ? fileno(file) : -1;
+	errno = open_errno != 0 ? open_errno : ENOENT;
+	return strcmp(path, present) == 0 && open_errno == 0 ? fileno(file) : -1;
 }
 
 int
@@ -101,11 +104,34 @@ list_free_deep(List *list)
 {
 }
 
+/* A digest reads only pages, of one timeline at a time. */
+TimeLineID
+tliOfPointInHistory(XLogRecPtr position, List *history)
+{
+	fail();
+	return 0;
+}
+
+void
+XLogReaderFree(XLogReaderState *state)
+{
+	fail();
+}
+
 bool
 timelines_include(TimeLineID timeline, TimeLineID of_position, XLogRecPtr position,
 				  XLogRecPtr *begin)
 {
 	return of_position == 2 || position <= FORK;
+}
+
+/* The server frees with a memory context what was allocated in it. */
+extern const char *__asan_default_options(void);
+
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0";
 }
 
 static void
@@ -203,6 +229,19 @@ test_files_of_two_timelines(void **state)
 }
 
 static void
+test_failure_is_not_the_end(void **state)
+{
+	open_errno = EMFILE;
+	ASSERT_ERROR(ask(2, FORK + 8), "could not read file");
+	open_errno = 0;
+
+	/* A file that is open only for writing fails in read(). */
+	fclose(file);
+	file = fopen("/dev/null", "w");
+	ASSERT_ERROR(ask(2, FORK + 8), "could not read file");
+}
+
+static void
 test_base_backup(void **state)
 {
 	checkpoint_redo = 0x300028;
@@ -228,6 +267,7 @@ main(void)
 		TEST(test_digest_ends_at_the_position),
 		TEST(test_digest_after_a_switch),
 		TEST(test_files_of_two_timelines),
+		TEST(test_failure_is_not_the_end),
 		TEST(test_base_backup),
 	};
 

@@ -1,0 +1,82 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_wal_scan.c
+ *		Unit tests of the scan of WAL before a rejoin or a start.
+ *
+ * If this broke, a rejoin would discard the commits in a file that it could not read.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "failover/wal/wal_scan.h"
+#include "wal_fixture.h"
+
+static WalScan
+scan_all(void)
+{
+	return wal_scan_records(wal_history_parse(1, ""), PAGE(4), HISTORY_NO_END);
+}
+
+static int
+count_segments(void)
+{
+	XLogSegNo  *segments;
+
+	return wal_scan_segments(wal_history_parse(1, ""), PAGE(4), &segments);
+}
+
+static void
+test_end_of_wal_is_no_failure(void **state)
+{
+	WalScan		scan = scan_all();
+
+	assert_true(scan.end == PAGE(10) && scan.commits == 5 && scan.checkpoints == 1 && !scan.has_failed);
+	assert_int_equal(remove(wal_path(PAGE(8))), 0);
+	scan = scan_all();
+	assert_true(scan.end == PAGE(8) && scan.commits == 3 && !scan.has_failed);
+}
+
+static void
+test_failure_is_not_the_end(void **state)
+{
+	for (int fault = 0; fault < WAL_FAULTS; fault++)
+	{
+		WalScan		scan;
+
+		error.message[0] = '\0';
+		wal_break(8, fault);
+		scan = scan_all();
+		assert_true(scan.end == PAGE(8) && scan.has_failed);
+		assert_non_null(strstr(error.message, "could not read file"));
+		assert_int_equal(count_segments(), 2);
+		wal_repair(8);
+	}
+}
+
+static void
+test_recycled_segment_is_not_listed(void **state)
+{
+	assert_int_equal(count_segments(), 2);
+	assert_int_equal(rename(pstrdup(wal_path(PAGE(4))), pstrdup(wal_path(PAGE(12)))), 0);
+	assert_int_equal(count_segments(), 1);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_end_of_wal_is_no_failure),
+		TEST(test_failure_is_not_the_end),
+		TEST(test_recycled_segment_is_not_listed),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
