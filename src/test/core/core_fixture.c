@@ -577,8 +577,15 @@ RaftView
 core_view(const Core *core)
 {
 	RaftView	view;
+	RaftAckTarget confirms;
 
 	raft_view(core->raft, &view);
+
+	/* Tests compare views bytewise, and this member has arbitrary padding. */
+	confirms = view.confirms;
+	memset(&view.confirms, 0, sizeof(view.confirms));
+	view.confirms.term = confirms.term;
+	view.confirms.leader = confirms.leader;
 	return view;
 }
 
