@@ -84,7 +84,9 @@
 #:   make mutants         break each rule of docs/internals/correctness.md, and check that a test fails
 #:   make replay          feed the core what algorithm logs of real servers say that it
 #:                        was given, and compare: LOG=file or LOG='file file ...'
-#:   make coverage        lines and branches of the core that the unit tests reach
+#:   make coverage        the lines of each folder that the unit, regression and TAP tests reach;
+#:                        PROVE_TESTS and REGRESS choose tests, UNIT=0 leaves out the unit
+#:                        tests, ADD=1 adds to the results of earlier runs
 #:
 #: Change
 #:   make format          lay out C and Perl, renew typedefs.list and the generated pages
@@ -334,7 +336,7 @@ check-versions:
 	@$(DEV)/test/check_versions.sh $(VERSIONS)
 
 coverage:
-	@$(DEV)/install_packages.sh core
+	@$(DEV)/install_packages.sh coverage $$([ "$$(id -u)" -ne 0 ] || echo stand systemd clients)
 	@$(DEV)/test/coverage.sh
 
 deb:

@@ -9,6 +9,7 @@
 #	demo	make demo
 #	check	make check, make soak
 #	memory	make check-memory
+#	coverage	make coverage
 #	stand	make check-stand, and the test stand
 #	power	make check-data POWER=1
 #	systemd	make check-systemd
@@ -58,6 +59,7 @@ has_dh_addon()	{ [ -f "/usr/share/perl5/Debian/Debhelper/Sequence/$1.pm" ]; }
 has_fuzzer()	{ echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' | clang -fsanitize=fuzzer -x c -o /dev/null -; }
 has_header()	{ echo "#include <$1>" | gcc -E -; }
 has_perl()		{ perl -M"$1" -e 1; }
+has_profiler()	{ echo 'int main(void) { return 0; }' | clang -fprofile-instr-generate -x c -o /dev/null -; }
 has_python()	{ /usr/bin/python3 -c "import $1"; }
 has_server()	{ [ -x "$("$PG_CONFIG" --bindir)/postgres" ]; }
 
@@ -131,6 +133,12 @@ need_set()
 			need_set check
 			need binutils "looks for AddressSanitizer in a library" has_command nm
 			need valgrind "watches programs" has_command valgrind
+			;;
+		coverage)
+			need_set check
+			need clang "compiles with counters" has_command clang
+			need "libclang-rt-$(clang_major)-dev" "keeps the counters in files" has_profiler
+			need llvm "reads these files" has_command llvm-cov
 			;;
 		stand)
 			need_set check
@@ -300,7 +308,7 @@ install_missing()
 	echo "Installed."
 }
 
-[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, stand, power, systemd, peers, lint, clients, deb, check-deb, containers, dist, versions, upgrade"
+[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, coverage, stand, power, systemd, peers, lint, clients, deb, check-deb, containers, dist, versions, upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 

@@ -1,62 +1,121 @@
 #!/bin/bash
-# coverage.sh: which lines and branches of the core do the unit tests reach?
+# coverage.sh: which lines of the product do the tests reach?
 #
-# Prints a table and every line that none reached; fails if lines are not above
-# 97 %, or branches not above 90 %.  A branch counts as reached if it was taken
-# at least once (gcov -b).
+# Runs the unit tests, the regression tests and all TAP tests on an instrumented build, in a copy
+# of the tree.  Prints a table of the folders, and leaves these files in build/coverage:
+#
+#	folders.txt		that table
+#	files.txt		the same for each file
+#	unreached.txt	each line that no test has reached
+#
+#	PROVE_TESTS, REGRESS	if one is set, even to nothing, only the tests that they name need a server
+#	UNIT=0					leaves out the unit tests
+#	ADD=1					adds to the results of the earlier runs, which may have had another PG_CONFIG
+#
+# Fails, after the report, if a test has failed, or if the unit tests reach too little of the core.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
+umask 022
 
-build=build/coverage
+build=$top/build/coverage
+copy=$build/tree
+results=$build/results
+problems=()
+
+# What the unit tests alone have to exceed in src/raft, in percent.
 line_goal=97
 branch_goal=90
 
-core_make=(make -s -f script/dev/mk/core_tests.mk "BUILD=$build" "SANITIZE=--coverage")
-"${core_make[@]}" -j"$(nproc)" core
-find "$build" -name '*.gcda' -delete
-"${core_make[@]}" run-core >"$build/tests.log" 2>&1 || {
-	tail -n 30 "$build/tests.log"
-	die "the unit tests fail: $build/tests.log"
+# Tests kill servers, so a process cannot write its counters when it exits.  Instead it maps a
+# file, which "%c" in the name asks for.  The name is compiled in, as tests empty the environment.
+compiler='clang -Qunused-arguments -fcoverage-mapping -fprofile-update=atomic -mllvm -runtime-counter-relocation'
+flags='-O0 -g0 -U_FORTIFY_SOURCE -w'
+
+# collect NAME PROGRAM...: saves what these programs have counted as a file in $results, and
+# sets "result" to its path.  The file has the checksums of the sources, and then lcov's format.
+collect()
+{
+	local name=$1 program
+	shift
+	result=$(mktemp "$results/$name.XXXXXX")
+	llvm-profdata merge -sparse -o "$counters/$name.profdata" "$counters/$name"/*.profraw 2>"$build/$name.log" ||
+		die "could not read the counters: see $build/$name.log"
+	{
+		find src -name '*.[ch]' -exec sha1sum {} +
+		for program; do
+			llvm-cov export -format=lcov -skip-functions -ignore-filename-regex='/src/test/' \
+				-instr-profile="$counters/$name.profdata" "$program" 2>>"$build/$name.log" ||
+				die "could not read the coverage of $program: see $build/$name.log"
+		done | sed "s|^SF:$(pwd -P)/|SF:|"
+	} >"$result"
 }
 
-mapfile -t sources < <(printf '%s\n' src/raft/*.c)
-mkdir -p "$build/gcov"
-for source in "${sources[@]}"; do
-	gcov -b -c -o "$build/raft" "$source" >"$build/gcov/$(basename "$source").summary"
-	mv -- *.gcov "$build/gcov"
+unit_tests()
+{
+	local programs
+
+	# The stub of a function must not count for the function, which has the same name.
+	printf '%s\n' '[clang]' '!src:src/test/*' 'src:*' >build/instrumented
+	local arguments=(-s -f script/dev/mk/core_tests.mk "SANITIZE=$flags -fprofile-list=build/instrumented"
+		"CC=$compiler -fprofile-instr-generate=$counters/unit/%p%c.profraw")
+
+	heading "unit tests"
+	make "${arguments[@]}" -j"$(nproc)" all
+	ALSO_COPY='build/core build/instrumented' script/dev/test/as_test_user.sh \
+		env CMOCKA_MESSAGE_OUTPUT=TAP make "${arguments[@]}" run || problems+=("a unit test has failed")
+	mapfile -t programs < <(find build/core/test -type f -executable)
+	collect unit "${programs[@]}"
+	perl script/dev/test/coverage_report.pl --goals src/raft "$line_goal" "$branch_goal" "$result" ||
+		problems+=("the unit tests reach too little of the core")
+}
+
+# The product is built even if no test needs it, so that the report has all of its lines.
+server_tests()
+{
+	# With "%m", all processes of a program share one file.
+	local arguments=(--no-print-directory WERROR=0 "COPT=$flags"
+		"CC=$compiler -fprofile-instr-generate=$counters/server/%m%c.profraw")
+
+	heading "instrumented build"
+	make -s -j"$(nproc)" "${arguments[@]}" all
+
+	# The first run creates the program's file of counters, which root and the tests' user share.
+	(umask 0 && src/bin/pg_leaderctl --version)
+	if [ -n "$PROVE_TESTS$REGRESS" ]; then
+		make "${arguments[@]}" check "PROVE_TESTS=$PROVE_TESTS" "REGRESS=$REGRESS" ||
+			problems+=("a test has failed: see $copy/tmp_check")
+	fi
+	collect server ./*.so src/bin/pg_leaderctl
+}
+
+if [ -z "${PROVE_TESTS+set}${REGRESS+set}" ]; then
+	PROVE_TESTS='t/*.pl'
+	REGRESS=$(find sql -name '*.sql' ! -name 'pg_leader--*' -printf '%f\n' | sed 's/\.sql$//' | sort | xargs)
+fi
+: "${PROVE_TESTS=}" "${REGRESS=}"
+for file in $PROVE_TESTS; do
+	[ -f "$file" ] || die "there is no test file \"$file\""
 done
 
-awk -v line_goal="$line_goal" -v branch_goal="$branch_goal" '
-	function percent(part, all) { return all ? 100 * part / all : 100 }
-	function say(name, lines, line_total, branches, branch_total)
-	{
-		printf "%-22s %6d %8.1f %% %9d %8.1f %%\n", name, line_total,
-			percent(lines, line_total), branch_total, percent(branches, branch_total)
-	}
-	BEGIN { printf "%-22s %6s %10s %9s %10s\n", "file", "lines", "reached", "branches", "reached" }
-	FNR == 1 { wanted = 0 }
-	/^File / { wanted = ($0 ~ /src\/raft\/[a-z_]+\.c/); name = $0; gsub(/^File .src\/raft\/|.$/, "", name) }
-	!wanted { next }
-	/^Lines executed/ { split($0, word, /[:%]| of /); lines = word[2] / 100 * word[4]; line_total = word[4] }
-	/^Taken at least once/ {
-		split($0, word, /[:%]| of /)
-		say(name, lines, line_total, word[2] / 100 * word[4], word[4])
-		all_lines += lines; all_line_total += line_total
-		all_branches += word[2] / 100 * word[4]; all_branch_total += word[4]
-		wanted = 0
-	}
-	END {
-		say("all", all_lines, all_line_total, all_branches, all_branch_total)
-		exit !(percent(all_lines, all_line_total) > line_goal &&
-			percent(all_branches, all_branch_total) > branch_goal)
-	}' "$build"/gcov/*.summary && status=0 || status=1
+# Not below the tree: root runs servers as another user, who may be unable to enter it.
+counters=$(mktemp -d "${TMPDIR:-/tmp}/pg_leader-coverage.XXXXXX")
+trap 'rm -rf "$counters"' EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM HUP
+chmod 755 "$counters"
+mkdir -m 777 "$counters/unit" "$counters/server"
 
-echo
-echo "Lines that no test reached:"
-for source in "${sources[@]}"; do
-	grep -H '^ *#####:' "$build/gcov/$(basename "$source").gcov" |
-		sed -E 's/^[^:]*\/([a-z_]+\.c)\.gcov: *#####: *([0-9]+):[[:space:]]*/    \1:\2: /' || true
-done
+[ "${ADD:-0}" != 0 ] || rm -rf "$build"
+rm -rf "$copy"
+mkdir -p "$copy/build" "$results"
+tree_files | tar -T - -cf - | tar -C "$copy" --no-same-owner -xf -
+cd "$copy"
 
-[ "$status" -eq 0 ] || die "less than $line_goal % of the lines or $branch_goal % of the branches"
-echo "coverage ok"
+[ "${UNIT:-1}" = 0 ] || unit_tests
+server_tests
+
+heading "coverage"
+perl script/dev/test/coverage_report.pl "$build" "$results"/*
+cat "$build/folders.txt"
+echo "The lines that no test has reached are in ${build#"$top"/}/unreached.txt."
+[ ${#problems[@]} -eq 0 ] || die "$(printf '%s\n' "${problems[@]}")"
