@@ -49,10 +49,6 @@
 #define InitMaterializedSRF(fcinfo, flags)	SetSingleFuncCall(fcinfo, flags)
 #endif
 
-#if PG_VERSION_NUM < 160000
-#define pgstat_get_local_beentry_by_index(index)	pgstat_fetch_stat_local_beentry(index)
-#endif
-
 /* Does this process hold that lock on a shared catalog?  17 has another argument. */
 static inline bool
 compat_holds_shared_catalog(Oid relation, LOCKMODE mode)
@@ -116,13 +112,6 @@ compat_create_wait_event_set(int event_count)
 #define TransamVariables	ShmemVariableCache
 #endif
 
-/* Has the WAL writer started (storage/proc.h)? */
-#if PG_VERSION_NUM >= 180000
-#define compat_has_wal_writer()	(ProcGlobal->walwriterProc != INVALID_PROC_NUMBER)
-#else
-#define compat_has_wal_writer()	(ProcGlobal->walwriterLatch != NULL)
-#endif
-
 #if PG_VERSION_NUM < 180000
 #define ProcessStartupProcInterrupts()	HandleStartupProcInterrupts()
 #endif
@@ -168,38 +157,11 @@ compat_summarized_lsn(void)
 #define compat_is_syncing_slots()	false
 #endif
 
-/* What is broadcast when WAL is flushed.  15 sets the latches of walsenders instead. */
-#if PG_VERSION_NUM >= 160000
-#define compat_wal_flush_event(otherwise)	(&WalSndCtl->wal_flush_cv)
-#else
-#define compat_wal_flush_event(otherwise)	(otherwise)
-#endif
-
 /* All settings of this process, and their number (utils/guc_tables.h). */
 #if PG_VERSION_NUM >= 160000
 #define compat_get_guc_variables(count)	get_guc_variables(count)
 #else
 #define compat_get_guc_variables(count)	(*(count) = GetNumConfigOptions(), get_guc_variables())
-#endif
-
-/* Of a PGPROC; 0 outside of a transaction. */
-#if PG_VERSION_NUM >= 170000
-#define compat_local_transaction_id(process)	((process)->vxid.lxid)
-#else
-#define compat_local_transaction_id(process)	((process)->lxid)
-#endif
-
-/* A queue of WalSndCtl (replication/walsender_private.h); NULL: it is empty. */
-#if PG_VERSION_NUM >= 160000
-#define compat_first_sync_rep_waiter(queue) \
-	(dlist_is_empty(queue) ? NULL : dlist_head_element(PGPROC, syncRepLinks, queue))
-#define compat_remove_sync_rep_waiter(process)	dlist_delete_thoroughly(&(process)->syncRepLinks)
-#define compat_wake_walsenders()	WalSndWakeup(true, false)
-#else
-#define compat_first_sync_rep_waiter(queue) \
-	((PGPROC *) SHMQueueNext(queue, queue, offsetof(PGPROC, syncRepLinks)))
-#define compat_remove_sync_rep_waiter(process)	SHMQueueDelete(&(process)->syncRepLinks)
-#define compat_wake_walsenders()	WalSndWakeup()
 #endif
 
 #endif							/* PG_LEADER_COMPAT_H */

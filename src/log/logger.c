@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "guc_values.h"
+#include "internals/process_table.h"
 #include "log/event_format.h"
 #include "log/logger.h"
 #include "port/clock.h"
@@ -246,7 +247,7 @@ void
 log_writer_run(int socket, const void *argument)
 {
 	/* What log_line_prefix and csvlog tell of who has written a message. */
-	strlcpy(MyBgworkerEntry->bgw_type, "pg_leader logger", BGW_MAXLEN);
+	process_table_rename_worker("pg_leader logger");
 
 	for (;;)
 	{

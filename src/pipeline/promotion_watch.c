@@ -18,14 +18,12 @@
 #include "failover/server/walsenders.h"
 #include "failover/wal/position.h"
 #include "guc_values.h"
-#include "internals/compat.h"
+#include "internals/process_table.h"
 #include "pipeline/promotion_watch.h"
 #include "port/clock.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
-#include "utils/backend_status.h"
-#include "utils/timestamp.h"
 
 #define PROMOTION_TIMEOUT_S		60
 
@@ -116,19 +114,7 @@ standbys_advance(const Drive *drive)
 static bool
 serves_rejoin(void)
 {
-	TimestampTz now = GetCurrentTimestamp();
-	int			count = pgstat_fetch_stat_numbackends();
-	bool		found = false;
-
-	for (int i = 1; i <= count && !found; i++)
-	{
-		const PgBackendStatus *status = &pgstat_get_local_beentry_by_index(i)->backendStatus;
-
-		found = strcmp(status->st_appname, REJOIN_APPLICATION_NAME) == 0 &&
-			TimestampDifferenceExceeds(status->st_proc_start_timestamp, now, LEAST_REJOIN_AGE_MS);
-	}
-	pgstat_clear_backend_activity_snapshot();
-	return found;
+	return process_table_has_application(REJOIN_APPLICATION_NAME, LEAST_REJOIN_AGE_MS);
 }
 
 static bool

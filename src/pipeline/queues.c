@@ -19,10 +19,10 @@
 
 #include <sys/mman.h>
 
+#include "internals/queue_ends.h"
 #include "miscadmin.h"
 #include "pipeline/queues.h"
 #include "storage/latch.h"
-#include "storage/proc.h"
 #include "storage/shm_mq.h"
 #include "storage/shm_toc.h"
 #include "utils/memutils.h"
@@ -182,15 +182,11 @@ void
 queues_begin_hearing(dsm_segment *segment)
 {
 	PipelineHeader *header = look_up(segment, QUEUES_KEY_HEADER);
-	PGPROC	   *sender;
 
 	/* In this order: the sender takes its end of the queue, then looks. */
 	pg_atomic_write_u32(&header->is_hearing, true);
 	pg_memory_barrier();
-	sender = shm_mq_get_receiver(look_up(segment,
-										 QUEUES_KEY_FIRST + QUEUE_OUTBOX));
-	if (sender != NULL)
-		SetLatch(&sender->procLatch);
+	queue_ends_wake_reader(look_up(segment, QUEUES_KEY_FIRST + QUEUE_OUTBOX));
 }
 
 bool
@@ -220,7 +216,7 @@ queue_attach_reader(dsm_segment *segment, QueueName name)
 {
 	shm_mq	   *mq = look_up(segment, QUEUES_KEY_FIRST + name);
 
-	shm_mq_set_receiver(mq, MyProc);
+	queue_ends_take_reader(mq);
 	return attach_end(segment, name, mq);
 }
 
@@ -238,7 +234,7 @@ queue_attach_writer(dsm_segment *segment, QueueName name)
 	shm_mq	   *mq = look_up(segment, QUEUES_KEY_FIRST + name);
 	Queue	   *queue;
 
-	shm_mq_set_sender(mq, MyProc);
+	queue_ends_take_writer(mq);
 	queue = attach_end(segment, name, mq);
 
 	/* The last callback runs first: before shm_mq's, which wakes the reader. */

@@ -9,10 +9,10 @@
 
 #include <poll.h>
 
+#include "internals/process_table.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/client.h"
-#include "storage/proc.h"
 
 #define INTERRUPT_INTERVAL_MS	100
 
@@ -24,7 +24,7 @@ await_socket(Client *client, short events)
 
 	while (poll(&socket, 1, INTERRUPT_INTERVAL_MS) <= 0)
 	{
-		if (MyProc != NULL)
+		if (process_table_has_self())
 			CHECK_FOR_INTERRUPTS();
 		if (clock_now_ns() >= client->deadline_ns)
 		{

@@ -20,6 +20,7 @@
 #include "failover/slots/slot_table.h"
 #include "guc_values.h"
 #include "internals/compat.h"
+#include "internals/process_table.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/bgworker.h"
@@ -33,7 +34,6 @@
 #include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
-#include "storage/proc.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
@@ -161,9 +161,9 @@ count_other_workers(void)
 {
 	int			count = max_logical_replication_workers > 0;
 
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	for (int i = 0; i < process_table_size(); i++)
 	{
-		int			pid = ProcGlobal->allProcs[i].pid;
+		pid_t		pid = process_table_read(i).pid;
 		const char *type = pid != 0 ? GetBackgroundWorkerTypeByPid(pid) : NULL;
 
 		count += type != NULL && strncmp(type, "pg_leader ", strlen("pg_leader ")) != 0 &&

@@ -24,6 +24,7 @@
 #include "failover/server/availability_facts.h"
 #include "fmgr.h"
 #include "guc_values.h"
+#include "internals/client_port.h"
 #include "mb/pg_wchar.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -36,7 +37,6 @@
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/timestamp.h"
-
 
 /* How long an acting function waits for its turn and for the answer. */
 #define REQUEST_TIMEOUT_NS		(10 * CLOCK_NS_PER_S)
@@ -350,9 +350,6 @@ append_name(StringInfo out, const char *name)
 
 /*
  * Where the client is: "local", or its address; palloc'd or constant.
- *
- * SQL's own function knows, and spares us struct Port, whose header wants
- * those of all libraries that the server was built with (GSSAPI, OpenSSL).
  */
 static const char *
 describe_client(void)
@@ -360,7 +357,7 @@ describe_client(void)
 	LOCAL_FCINFO(fcinfo, 0);
 	Datum		address;
 
-	if (MyProcPort == NULL)
+	if (!client_port_exists())
 		return "none";			/* a background worker */
 	InitFunctionCallInfoData(*fcinfo, NULL, 0, InvalidOid, NULL, NULL);
 	address = inet_client_addr(fcinfo);

@@ -68,22 +68,21 @@
 #include "failover/server/walsenders.h"
 #include "guc_values.h"
 #include "internals/client_output.h"
-#include "internals/compat.h"
+#include "internals/client_port.h"
 #include "internals/log_hook.h"
 #include "internals/process_flags.h"
 #include "internals/setting_hook.h"
+#include "internals/sync_rep.h"
+#include "internals/wal_sender.h"
 #include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
 #include "replication/logicalworker.h"
-#include "replication/syncrep.h"
 #include "replication/walsender.h"
-#include "replication/walsender_private.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/latch.h"
 #include "storage/pmsignal.h"
-#include "storage/proc.h"
 #include "utils/guc.h"
 #include "utils/wait_event.h"
 
@@ -300,8 +299,8 @@ static void
 disconnect(void)
 {
 	client_output_stop();
-	if (MyProcPort != NULL)
-		(void) shutdown(MyProcPort->sock, SHUT_RDWR);
+	if (client_port_exists())
+		(void) shutdown(client_port_socket(), SHUT_RDWR);
 	dismissal_forget();
 }
 
@@ -383,10 +382,10 @@ static bool
 handle_message(ErrorData *message)
 {
 	if (is_guarded && !is_abandoned && message->elevel == WARNING &&
-		MyProc->waitLSN != InvalidXLogRecPtr)
+		sync_rep_awaited_lsn() != InvalidXLogRecPtr)
 	{
 		message->output_to_server = false;
-		await_copies(MyProc->waitLSN, true);
+		await_copies(sync_rep_awaited_lsn(), true);
 		return false;
 	}
 	if (has_read && message->elevel == ERROR && message->output_to_client &&
@@ -524,13 +523,6 @@ commits_install(void)
  * ----------
  */
 
-/*
- * In WalSndCtl->lsn while the primary's own copy is enough.  No report would wake a
- * backend then, and with this it does not sleep.  It has flushed its commit before it
- * looks.  Only the ticker sets this value, and takes it back.
- */
-#define NO_WAIT		PG_UINT64_MAX
-
 /* The ticker has yet to release by the present rule; its predecessor may not have. */
 static bool is_release_due = true;
 
@@ -553,54 +545,26 @@ needs_no_standby(const RaftCommitRule *rule)
 	return rule->quorum_count > 0;
 }
 
-/* Under SyncRepLock.  The queue is ordered by position; syncrep.c has the protocol. */
-static void
-release_up_to(int mode, XLogRecPtr lsn)
-{
-	PGPROC	   *waiter;
-
-	if (WalSndCtl->lsn[mode] >= lsn)
-		return;
-	WalSndCtl->lsn[mode] = lsn;
-	while ((waiter = compat_first_sync_rep_waiter(&WalSndCtl->SyncRepQueue[mode])) != NULL &&
-		   waiter->waitLSN <= lsn)
-	{
-		compat_remove_sync_rep_waiter(waiter);
-		pg_write_barrier();
-		waiter->syncRepState = SYNC_REP_WAIT_COMPLETE;
-		SetLatch(&waiter->procLatch);
-	}
-}
-
-static void
-release_and_unlock(XLogRecPtr committed, XLogRecPtr applied)
-{
-	release_up_to(SYNC_REP_WAIT_WRITE, committed);
-	release_up_to(SYNC_REP_WAIT_FLUSH, committed);
-	release_up_to(SYNC_REP_WAIT_APPLY, applied);
-	LWLockRelease(SyncRepLock);
-}
-
 void
 commit_queue_release(void)
 {
 	XLogRecPtr	committed = walsenders_committed();
 
 	if (commit_queue_is_managed())
-	{
-		XLogRecPtr	applied = walsenders_applied(committed);
-
-		LWLockAcquire(SyncRepLock, LW_EXCLUSIVE);
-		release_and_unlock(committed, applied);
-	}
+		sync_rep_release(committed, walsenders_applied(committed));
 	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
 }
 
+/*
+ * Releases the commits that the present rule allows, unless the ticker has done so since the rule was set.  While the
+ * primary's own copy is enough, no standby's report would wake a backend, so no commit is made to wait at all.  Only
+ * the ticker orders that, and takes it back.  If the lock of the queues is taken, the next call tries again.
+ */
 void
 commit_queue_follow_rule(void)
 {
-	XLogRecPtr	committed = NO_WAIT;
-	XLogRecPtr	applied = NO_WAIT;
+	XLogRecPtr	committed = SYNC_REP_RELEASE_ALL;
+	XLogRecPtr	applied = SYNC_REP_RELEASE_ALL;
 
 	if (!is_release_due || !commit_queue_is_managed())
 		return;
@@ -609,22 +573,8 @@ commit_queue_follow_rule(void)
 		committed = walsenders_committed();
 		applied = walsenders_applied(committed);
 	}
-	if (!LWLockConditionalAcquire(SyncRepLock, LW_EXCLUSIVE))
-		return;
-	release_and_unlock(committed, applied);
-	is_release_due = false;
-}
-
-/* This needs no lock, as no other process replaces NO_WAIT. */
-static void
-resume_waits(void)
-{
-	for (int mode = 0; mode < NUM_SYNC_REP_WAIT_MODE; mode++)
-	{
-		if (WalSndCtl->lsn[mode] == NO_WAIT)
-			WalSndCtl->lsn[mode] = InvalidXLogRecPtr;
-	}
-	pg_memory_barrier();
+	if (sync_rep_try_release(committed, applied))
+		is_release_due = false;
 }
 
 /*
@@ -635,7 +585,7 @@ void
 commit_queue_set_rule(const RaftCommitRule *rule)
 {
 	if (!needs_no_standby(rule))
-		resume_waits();
+		sync_rep_resume_waits();
 	(void) walsenders_committed();
 	failover_state_set_rule(&shared_state->failover, rule);
 	is_release_due = true;
@@ -644,5 +594,5 @@ commit_queue_set_rule(const RaftCommitRule *rule)
 	/* For those who wait outside of the queue, and for standby_auth.c. */
 	ConditionVariableBroadcast(&shared_state->changed);
 	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
-	compat_wake_walsenders();
+	wal_sender_wake_all();
 }

@@ -9,14 +9,6 @@
  */
 #include "postgres.h"
 
-/*
- * What of struct Port depends on libraries comes behind the fields that are used
- * here, or has the same size without them; so their headers are not needed.
- */
-#undef ENABLE_GSS
-#undef USE_OPENSSL
-#undef USE_SSL
-
 #include <signal.h>
 
 #include "failover/commit/commits.h"
@@ -28,11 +20,11 @@
 #include "failover/server/walsenders.h"
 #include "guc_values.h"
 #include "internals/client_output.h"
+#include "internals/client_port.h"
 #include "internals/setting_hook.h"
-#include "libpq/libpq-be.h"
+#include "internals/sync_rep.h"
+#include "internals/wal_sender.h"
 #include "miscadmin.h"
-#include "replication/syncrep.h"
-#include "replication/walsender_private.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
@@ -78,24 +70,27 @@ follow_membership(void)
 
 	/* For sync_state in pg_stat_replication. */
 	server_settings_set_quorum(guc_commit_quorum);
-	SyncRepInitConfig();
+	sync_rep_renew_priority();
 }
 
-/* Only this process writes these fields, so it reads them without the spinlock. */
+/* Releases the commits that have become safe, if the standby has reported other positions since the last call. */
 static void
 act_on_report(void)
 {
-	if (MyWalSnd == NULL || (MyWalSnd->flush == seen_flush && MyWalSnd->apply == seen_apply))
+	if (wal_sender_own_phase() == WAL_SENDER_NONE ||
+		(wal_sender_own_flushed() == seen_flush && wal_sender_own_applied() == seen_apply))
 		return;
-	seen_flush = MyWalSnd->flush;
-	seen_apply = MyWalSnd->apply;
+	seen_flush = wal_sender_own_flushed();
+	seen_apply = wal_sender_own_applied();
 	commit_queue_release();
 }
 
 static void
 take_turn(void)
 {
-	if (MyWalSnd != NULL && MyWalSnd->state != WALSNDSTATE_STARTUP && !proc_exit_inprogress)
+	WalSenderPhase phase = wal_sender_own_phase();
+
+	if (phase != WAL_SENDER_NONE && phase != WAL_SENDER_IDLE && !proc_exit_inprogress)
 	{
 		act_on_report();
 		follow_membership();
@@ -170,12 +165,12 @@ name_guard_begin(int32 proved_node)
 static void
 end_walsender(pid_t pid, int32 node_id)
 {
-	if (!walsenders_include(pid))
+	if (!wal_sender_exists(pid))
 		return;
 	(void) kill(pid, SIGTERM);
-	for (int i = 0; i < END_ATTEMPTS && walsenders_include(pid); i++)
+	for (int i = 0; i < END_ATTEMPTS && wal_sender_exists(pid); i++)
 		pg_usleep(END_INTERVAL_US);
-	if (walsenders_include(pid))
+	if (wal_sender_exists(pid))
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
 				 errmsg("process %d still serves node %d", (int) pid, node_id)));
@@ -293,39 +288,24 @@ admit_probe(const char *name)
 	pfree(published);
 }
 
-/* What the session will be called is taken from the list later on. */
-static void
-cut_name(Port *port)
-{
-	ListCell   *cell = list_head(port->guc_options);
-
-	member_name_cut(port->application_name);
-	while (cell != NULL)
-	{
-		const char *option = lfirst(cell);
-
-		cell = lnext(port->guc_options, cell);
-		if (strcmp(option, "application_name") == 0)
-			member_name_cut(lfirst(cell));
-		cell = lnext(port->guc_options, cell);
-	}
-}
-
 void
-standby_auth_admit(Port *port)
+standby_auth_admit(void)
 {
-	if (member_name_node(port->application_name) != RAFT_NO_NODE)
+	/* This string is shortened in place below. */
+	const char *name = client_port_application_name();
+
+	if (member_name_node(name) != RAFT_NO_NODE)
 	{
-		admit_member(port->application_name);
-		cut_name(port);
+		admit_member(name);
+		client_port_shorten_application_name(member_name_cut);
 	}
-	else if (member_name_probing_node(port->application_name) != RAFT_NO_NODE)
+	else if (member_name_probing_node(name) != RAFT_NO_NODE)
 	{
-		admit_probe(port->application_name);
-		cut_name(port);
+		admit_probe(name);
+		client_port_shorten_application_name(member_name_cut);
 		compare_note_password();
 	}
-	if (member_name_node(port->application_name) == RAFT_NO_NODE)
+	if (member_name_node(name) == RAFT_NO_NODE)
 		consumer_stream_install();
-	name_guard_begin(member_name_node(port->application_name));
+	name_guard_begin(member_name_node(name));
 }

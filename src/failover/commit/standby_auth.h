@@ -8,9 +8,7 @@
 #ifndef PG_LEADER_STANDBY_AUTH_H
 #define PG_LEADER_STANDBY_AUTH_H
 
-struct Port;
-
 /* In a walsender, after authentication.  Refuses with FATAL. */
-extern void standby_auth_admit(struct Port *port);
+extern void standby_auth_admit(void);
 
 #endif							/* PG_LEADER_STANDBY_AUTH_H */

@@ -34,6 +34,7 @@
 #include "failover/commit/write_gate.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
+#include "internals/client_port.h"
 #include "internals/log_hook.h"
 #include "internals/process_flags.h"
 #include "internals/session_hook.h"
@@ -43,7 +44,6 @@
 #include "postmaster/postmaster.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
-#include "storage/proc.h"
 #include "tcop/utility.h"
 #include "utils/acl.h"
 #include "utils/fmgroids.h"
@@ -322,7 +322,7 @@ admit(struct Port *port)
 	/* A consumer that was dismissed has to find the other primary. */
 	is_starting = !am_walsender || dismissal_is_due();
 	if (am_walsender)
-		standby_auth_admit(port);
+		standby_auth_admit();
 }
 
 void
@@ -455,19 +455,19 @@ has_database(const char *name)
  * only if that comes before authentication has succeeded.
  */
 static void
-check_login(Port *port)
+check_login(struct Port *port)
 {
 	if (am_walsender)
 		return;
-	if (!OidIsValid(get_role_oid(port->user_name, true)))
+	if (!OidIsValid(get_role_oid(client_port_user(), true)))
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("role \"%s\" does not exist", port->user_name),
+				 errmsg("role \"%s\" does not exist", client_port_user()),
 				 errdetail(WITNESS_DETAIL)));
-	if (!has_database(port->database_name))
+	if (!has_database(client_port_database()))
 		ereport(FATAL,
 				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("database \"%s\" does not exist", port->database_name),
+				 errmsg("database \"%s\" does not exist", client_port_database()),
 				 errdetail(WITNESS_DETAIL)));
 }
 

@@ -52,17 +52,17 @@
 #include "failover/wal/progress.h"
 #include "guc_values.h"
 #include "internals/client_output.h"
+#include "internals/client_port.h"
 #include "internals/compat.h"
 #include "internals/decoding_hook.h"
 #include "internals/signal_hook.h"
-#include "libpq/libpq-be.h"
+#include "internals/wal_sender.h"
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "replication/slot.h"
 #include "replication/walsender.h"
-#include "replication/walsender_private.h"
 #include "shared/shared_state.h"
 #include "utils/guc.h"
 #include "utils/timeout.h"
@@ -132,14 +132,14 @@ static bool
 delays_shutdown(void)
 {
 	return is_last_cycle ||
-		(MyWalSnd->state != WALSNDSTATE_STOPPING && shared_state_worker_pid(WORKER_LAUNCHER) == 0 &&
+		(wal_sender_own_phase() != WAL_SENDER_STOPPING && shared_state_worker_pid(WORKER_LAUNCHER) == 0 &&
 		 shared_state_worker_pid(WORKER_TICKER) == 0 && shutdown_has_begun());
 }
 
 void
 consumer_shutdown_check(void)
 {
-	if (!is_installed || MyWalSnd == NULL || !INTERRUPTS_CAN_BE_PROCESSED())
+	if (!is_installed || wal_sender_own_phase() == WAL_SENDER_NONE || !INTERRUPTS_CAN_BE_PROCESSED())
 		return;
 	if (!delays_shutdown())
 	{
@@ -180,7 +180,7 @@ has_consumer(void)
 {
 	for (int i = 0; i < max_wal_senders; i++)
 	{
-		pid_t		pid = WalSndCtl->walsnds[i].pid;
+		pid_t		pid = wal_sender_pid_at(i);
 
 		if (pid != 0 && !serves_member(pid))
 			return true;
@@ -191,11 +191,11 @@ has_consumer(void)
 void
 consumer_shutdown_keep_report(void)
 {
-	if (MyWalSnd == NULL || MyWalSnd->state != WALSNDSTATE_STOPPING || RecoveryInProgress() || !consumer_gate_is_on())
+	if (wal_sender_own_phase() != WAL_SENDER_STOPPING || RecoveryInProgress() || !consumer_gate_is_on())
 		return;
 	for (int waited_ms = 0; waited_ms < consumer_shutdown_limit_ms(); waited_ms += REPORT_INTERVAL_MS)
 	{
-		if (walsenders_have_committed(MyWalSnd->flush) || !has_consumer())
+		if (walsenders_have_committed(wal_sender_own_flushed()) || !has_consumer())
 			return;
 		pg_usleep(REPORT_INTERVAL_MS * 1000L);
 	}
@@ -345,7 +345,7 @@ choose_event(XLogRecPtr limit)
 	ConditionVariable *committed_changed = &shared_state->failover.committed_changed;
 
 	if (!RecoveryInProgress() && GetFlushRecPtr(NULL) == limit)
-		return compat_wal_flush_event(committed_changed);
+		return wal_sender_flush_event(committed_changed);
 	return committed_changed;
 }
 
@@ -381,7 +381,7 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 		events = WaitLatchOrSocket(MyLatch,
 								   WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH |
 								   (watches_client ? WL_SOCKET_READABLE : 0),
-								   watches_client ? MyProcPort->sock : PGINVALID_SOCKET,
+								   watches_client ? client_port_socket() : PGINVALID_SOCKET,
 								   sleep_time_ms(), wait_event);
 	ConditionVariableCancelSleep();
 
@@ -624,7 +624,7 @@ begin_result(void)
 	const char *command = client_output_command();
 
 	/* A base backup tells its start before it sends a file. */
-	if (MyWalSnd != NULL && MyWalSnd->state == WALSNDSTATE_BACKUP)
+	if (wal_sender_own_phase() == WAL_SENDER_BACKUP)
 		standby_signal_hide();
 	if (command == NULL || is_exempt())
 		return;

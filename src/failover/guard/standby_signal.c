@@ -24,11 +24,11 @@
 #include "internals/log_hook.h"
 #include "internals/redo_hook.h"
 #include "internals/shmem_hook.h"
+#include "internals/wal_sender.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/worker.h"
 #include "replication/walsender.h"
-#include "replication/walsender_private.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
 
@@ -198,18 +198,10 @@ standby_signal_end_promotion(void)
  * ----------
  */
 
-/* A walsender has that state before it calls standby_signal_hide(). */
-static bool
-is_backup_running(void)
-{
-	for (int i = 0; i < max_wal_senders; i++)
-	{
-		if (WalSndCtl->walsnds[i].pid != 0 && WalSndCtl->walsnds[i].state == WALSNDSTATE_BACKUP)
-			return true;
-	}
-	return false;
-}
-
+/*
+ * Takes the signal file out of the way of a base backup.  By the time that a walsender calls this, it counts for
+ * wal_sender_any_sends_backup().
+ */
 void
 standby_signal_hide(void)
 {
@@ -267,7 +259,7 @@ standby_signal_watch(void)
 	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_MISSING && !put_guard(STANDBY_SIGNAL_FILE) &&
 		worker_may_log(&limit, clock_now_ns(), &suppressed))
 		report_failure(WARNING, STANDBY_SIGNAL_FILE);
-	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_LINK && !is_backup_running())
+	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_LINK && !wal_sender_any_sends_backup())
 		(void) put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_FILE);
 	unlock_guard(lock);
 	return WATCH_MS;

@@ -23,8 +23,8 @@
 
 #include "failover/health/connection_probe.h"
 #include "guc_values.h"
+#include "internals/client_port.h"
 #include "internals/log_hook.h"
-#include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
 #include "shared/shared_state.h"
@@ -45,10 +45,12 @@ port_of(const struct sockaddr_storage *address)
 
 /* While the probe has its port, nobody else connects from there. */
 static bool
-is_probe(const Port *port)
+is_probe(void)
 {
-	PeerAddress local = {port->laddr.addr, port->laddr.salen};
-	PeerAddress remote = {port->raddr.addr, port->raddr.salen};
+	SockAddr	server = client_port_local_address();
+	SockAddr	client = client_port_remote_address();
+	PeerAddress local = {server.addr, server.salen};
+	PeerAddress remote = {client.addr, client.salen};
 
 	return port_of(&remote.address) != 0 && peers_same_host(&local, &remote) &&
 		port_of(&remote.address) == pg_atomic_read_u32(&shared_state->failover.probe_port);
@@ -58,8 +60,8 @@ is_probe(const Port *port)
 static bool
 hide_probe(ErrorData *error)
 {
-	if (error->elevel == LOG && MyProcPort != NULL && MyProcPort->user_name == NULL &&
-		shared_state != NULL && is_probe(MyProcPort))
+	if (error->elevel == LOG && client_port_exists() && client_port_user() == NULL &&
+		shared_state != NULL && is_probe())
 	{
 		error->output_to_server = false;
 		return false;

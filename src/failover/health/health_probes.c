@@ -14,12 +14,13 @@
 #include "failover/health/health_probes.h"
 #include "failover/health/load.h"
 #include "guc_values.h"
+#include "internals/process_table.h"
+#include "internals/wal_locks.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
-#include "storage/proc.h"
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
 
@@ -82,18 +83,18 @@ observe_processes(HealthSample *sample)
 	bool		one_stands_still = false;
 
 	counted_count = 0;
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	for (int i = 0; i < process_table_size(); i++)
 	{
-		const volatile PGPROC *process = &ProcGlobal->allProcs[i];
-		uint32		event = process->wait_event_info;
-		pid_t		pid = process->pid;
+		ServerProcess process = process_table_read(i);
+		uint32		event = process.wait_event;
+		pid_t		pid = process.pid;
 		bool		awaits_wal = event == WAIT_EVENT_WAL_WRITE || event == WAIT_EVENT_WAL_SYNC ||
-		event == (PG_WAIT_LWLOCK | WALWriteLock->tranche);
+		wal_locks_is_write_wait(event);
 
 		if (pid == 0)
 			continue;
 		counted[counted_count].pid = pid;
-		counted[counted_count++].is_session = OidIsValid(process->databaseId);
+		counted[counted_count++].is_session = OidIsValid(process.database);
 		sample->awaits_wal |= awaits_wal;
 		if (event == WAIT_EVENT_WAL_WRITE || event == WAIT_EVENT_WAL_SYNC ||
 			event == WAIT_EVENT_WAL_INIT_WRITE || event == WAIT_EVENT_WAL_INIT_SYNC)
@@ -160,7 +161,7 @@ health_probes_sample(HealthProbes *probes, const RaftNode *node, uint64 now_ns, 
 	if (slots == NULL)
 	{
 		slots = MemoryContextAllocZero(TopMemoryContext, MaxConnections * sizeof(SessionSlot));
-		counted = MemoryContextAlloc(TopMemoryContext, ProcGlobal->allProcCount * sizeof(CountedProcess));
+		counted = MemoryContextAlloc(TopMemoryContext, process_table_size() * sizeof(CountedProcess));
 	}
 	if (answers_leader || health_commits_are_slow(&probes->health))
 		timed_until_ns = now_ns + limit_ns;

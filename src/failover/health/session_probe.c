@@ -16,13 +16,13 @@
 #include "access/xlogrecovery.h"
 #include "failover/health/session_probe.h"
 #include "failover/wal/position.h"
+#include "internals/client_port.h"
 #include "internals/log_hook.h"
+#include "internals/process_table.h"
 #include "internals/wal_receiver.h"
-#include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
-#include "storage/proc.h"
 
 #define SIGNS		(&shared_state->session_signs)
 
@@ -42,7 +42,7 @@ static bool has_started = false;
 static bool
 serves_client(void)
 {
-	return MyBackendType == B_BACKEND && MyProcPort != NULL && shared_state != NULL;
+	return MyBackendType == B_BACKEND && client_port_exists() && shared_state != NULL;
 }
 
 /* The first transaction is the one in which a session starts.  A late start counts like one that has failed. */
@@ -65,10 +65,10 @@ static void
 watch_exit(void)
 {
 	trial_session_note_exit();
-	if (has_started || MyProcPort == NULL || shared_state == NULL)
+	if (has_started || !client_port_exists() || shared_state == NULL)
 		return;
 	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
-	if (!serves_client() || MyProcPort->user_name == NULL)
+	if (!serves_client() || client_port_user() == NULL)
 		return;
 	(void) pg_atomic_fetch_add_u32(&SIGNS->failed, 1);
 	if (OidIsValid(MyDatabaseId))
@@ -81,11 +81,11 @@ watch_line(const ErrorData *line)
 {
 	uint64		none = 0;
 
-	if (!line->output_to_server || MyProcPort == NULL || shared_state == NULL)
+	if (!line->output_to_server || !client_port_exists() || shared_state == NULL)
 		return;
 	if (line->message != NULL)
 		(void) pg_atomic_fetch_add_u64(&SIGNS->logged_bytes, strlen(line->message));
-	if (MyProc != NULL)
+	if (process_table_has_self())
 		pg_atomic_write_u64(&SIGNS->line_ns, clock_now_ns());
 	else if (!has_started)
 		(void) pg_atomic_compare_exchange_u64(&SIGNS->early_line_ns, &none, clock_now_ns());

@@ -12,8 +12,8 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "failover/lifecycle/checkpoint.h"
+#include "internals/dirty_buffers.h"
 #include "postmaster/bgwriter.h"
-#include "storage/buf_internals.h"
 
 /* Replayed, or written by a slow disk, in about a tenth of a second. */
 #define LITTLE_BYTES	(16 * 1024 * 1024)
@@ -52,12 +52,5 @@ checkpoint_is_old(void)
 bool
 checkpoint_would_be_long(void)
 {
-	int			left = LITTLE_BYTES / BLCKSZ;
-
-	for (int i = 0; i < NBuffers && left > 0; i++)
-	{
-		if ((pg_atomic_read_u32(&GetBufferDescriptor(i)->state) & BM_DIRTY) != 0)
-			left--;
-	}
-	return left == 0;
+	return dirty_buffers_reach(LITTLE_BYTES / BLCKSZ);
 }

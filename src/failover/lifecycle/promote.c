@@ -34,6 +34,7 @@
 #include "failover/wal/wal_tail.h"
 #include "guc_values.h"
 #include "internals/compat.h"
+#include "internals/process_table.h"
 #include "internals/redo_hook.h"
 #include "internals/wal_receiver.h"
 #include "miscadmin.h"
@@ -43,7 +44,6 @@
 #include "postmaster/interrupt.h"
 #include "storage/fd.h"
 #include "storage/latch.h"
-#include "storage/proc.h"
 #include "storage/standby.h"
 
 /* Ask PostgreSQL again, if it has not taken notice. */
@@ -286,7 +286,7 @@ promote_await_end(void)
 
 	if (RecoveryInProgress() && requested_ns == 0 && !PromoteIsTriggered())
 		return;
-	while (!compat_has_wal_writer() && !standby_limits_need_restart() && !ShutdownRequestPending &&
+	while (!process_table_has_wal_writer() && !standby_limits_need_restart() && !ShutdownRequestPending &&
 		   clock_now_ns() < deadline_ns)
 	{
 		replay_wake();

@@ -3,8 +3,8 @@
  * sessions.c
  *		The sessions of a primary that is about to close.
  *
- * PGPROC is read without a lock.  A value that is a moment old costs a transaction its
- * time to finish, or the caller one more look.
+ * The process table is read without a lock.  A value that is a moment old costs a transaction
+ * its time to finish, or the caller one more look.
  *
  * Runs in the failover worker.
  *
@@ -15,14 +15,12 @@
 #include <signal.h>
 
 #include "failover/lifecycle/sessions.h"
-#include "failover/server/walsenders.h"
-#include "internals/compat.h"
+#include "internals/process_table.h"
+#include "internals/wal_sender.h"
 #include "shared/shared_state.h"
-#include "storage/proc.h"
-#include "storage/procarray.h"
+#include "storage/lock.h"
+#include "utils/memutils.h"
 #include "utils/wait_event.h"
-
-#define WAIT_CLASS_MASK		0xFF000000U
 
 typedef struct WatchedTransaction
 {
@@ -31,23 +29,26 @@ typedef struct WatchedTransaction
 	bool		is_counted;
 } WatchedTransaction;
 
-/* By the place of its PGPROC. */
+/* The transaction that was last seen at each place of the process table. */
 static WatchedTransaction *watched = NULL;
 
+/*
+ * Is the process at that place a session in the sense of sessions.h?  The entry of a process that has ended keeps its
+ * process ID and its database, so the process has to be found among the live backends too.
+ */
 static bool
-is_session(const PGPROC *process, pid_t pid, pid_t requester)
+is_session(int index, const ServerProcess *process, pid_t requester)
 {
-	/* The PGPROC of a process that has ended keeps both fields. */
-	return pid != 0 && pid != requester && OidIsValid(process->databaseId) &&
-		!walsenders_include(pid) && BackendPidGetProc(pid) == process;
+	return process->pid != 0 && process->pid != requester && OidIsValid(process->database) &&
+		!wal_sender_exists(process->pid) && process_table_find_backend(process->pid) == index;
 }
 
 static bool
-is_of_kind(const PGPROC *process, SessionKind kind)
+is_of_kind(const ServerProcess *process, SessionKind kind)
 {
 	if (kind == SESSIONS_IN_TRANSACTION)
-		return LocalTransactionIdIsValid(compat_local_transaction_id(process));
-	return kind == SESSIONS_ALL || (process->wait_event_info & WAIT_CLASS_MASK) != PG_WAIT_LWLOCK;
+		return LocalTransactionIdIsValid(process->transaction);
+	return kind == SESSIONS_ALL || wait_event_class(process->wait_event) != PG_WAIT_LWLOCK;
 }
 
 int
@@ -56,16 +57,15 @@ sessions_signal(SessionKind kind, int signal_number)
 	pid_t		requester = lifecycle_read().switchover.requester;
 	int			count = 0;
 
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	for (int i = 0; i < process_table_size(); i++)
 	{
-		const PGPROC *process = &ProcGlobal->allProcs[i];
-		pid_t		pid = process->pid;
+		ServerProcess process = process_table_read(i);
 
-		if (!is_of_kind(process, kind) || !is_session(process, pid, requester))
+		if (!is_of_kind(&process, kind) || !is_session(i, &process, requester))
 			continue;
 		count++;
 		if (signal_number != 0)
-			(void) kill(pid, signal_number);
+			(void) kill(process.pid, signal_number);
 	}
 	return count;
 }
@@ -73,9 +73,9 @@ sessions_signal(SessionKind kind, int signal_number)
 bool
 sessions_requester_is_done(void)
 {
-	const PGPROC *process = BackendPidGetProc(lifecycle_read().switchover.requester);
+	int			index = process_table_find_backend(lifecycle_read().switchover.requester);
 
-	return process == NULL || process->wait_event_info == WAIT_EVENT_CLIENT_READ;
+	return index < 0 || process_table_read(index).wait_event == WAIT_EVENT_CLIENT_READ;
 }
 
 void
@@ -84,16 +84,15 @@ sessions_watch_transactions(bool only_new)
 	pid_t		requester = lifecycle_read().switchover.requester;
 
 	if (watched == NULL)
-		watched = MemoryContextAllocZero(TopMemoryContext, ProcGlobal->allProcCount * sizeof(*watched));
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+		watched = MemoryContextAllocZero(TopMemoryContext, process_table_size() * sizeof(*watched));
+	for (int i = 0; i < process_table_size(); i++)
 	{
-		const PGPROC *process = &ProcGlobal->allProcs[i];
-		WatchedTransaction present = {process->pid, compat_local_transaction_id(process)};
+		ServerProcess process = process_table_read(i);
+		WatchedTransaction present = {process.pid, process.transaction};
 
-		present.is_counted = LocalTransactionIdIsValid(present.id) &&
-			(process->statusFlags & PROC_IS_AUTOVACUUM) == 0 &&
+		present.is_counted = LocalTransactionIdIsValid(present.id) && !process.is_autovacuum &&
 			!(only_new && watched[i].pid == present.pid && watched[i].id == present.id) &&
-			is_session(process, present.pid, requester);
+			is_session(i, &process, requester);
 		watched[i] = present;
 	}
 }
@@ -103,12 +102,11 @@ sessions_count_watched(void)
 {
 	int			count = 0;
 
-	for (uint32 i = 0; watched != NULL && i < ProcGlobal->allProcCount; i++)
+	for (int i = 0; watched != NULL && i < process_table_size(); i++)
 	{
-		const PGPROC *process = &ProcGlobal->allProcs[i];
+		ServerProcess process = process_table_read(i);
 
-		if (watched[i].is_counted && watched[i].pid == process->pid &&
-			watched[i].id == compat_local_transaction_id(process))
+		if (watched[i].is_counted && watched[i].pid == process.pid && watched[i].id == process.transaction)
 			count++;
 	}
 	return count;

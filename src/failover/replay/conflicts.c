@@ -16,12 +16,9 @@
 #include "access/transam.h"
 #include "access/xlogrecovery.h"
 #include "failover/replay/conflicts.h"
+#include "internals/process_table.h"
+#include "internals/recovery_conflict.h"
 #include "port/clock.h"
-#include "storage/lock.h"
-#include "storage/proc.h"
-#include "storage/procarray.h"
-#include "storage/procsignal.h"
-#include "utils/wait_event.h"
 
 /* Most conflicts end by themselves within that time. */
 #define GRACE_NS			(50 * CLOCK_NS_PER_MS)
@@ -34,110 +31,70 @@
 
 #define LOG_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
 
+/* Cancels a backend's query, or terminates the backend if replay has been blocked for too long. */
 static void
-cancel(int pid, ProcSignalReason reason, uint64 blocked_ns)
+cancel(pid_t pid, ConflictKind kind, uint64 blocked_ns)
 {
 	if (blocked_ns < TERMINATE_NS)
-		(void) SendProcSignal(pid, reason, -1);
-	else if (BackendPidGetProc(pid) != NULL)
+		recovery_conflict_cancel(pid, kind);
+	else if (process_table_find_backend(pid) >= 0)
 		(void) kill(pid, SIGTERM);
 }
 
-/* On a standby, only replay asks for an exclusive lock on a relation. */
 static void
 cancel_lock_holders(uint64 blocked_ns)
 {
-	const LockData *data = GetLockStatusData();
+	List	   *holders = recovery_conflict_list_lock_holders();
+	ListCell   *cell;
 
-	for (int i = 0; i < data->nelements; i++)
-	{
-		const LockInstanceData *wanted = &data->locks[i];
-
-		if (wanted->waitLockMode != AccessExclusiveLock ||
-			wanted->locktag.locktag_type != LOCKTAG_RELATION)
-			continue;
-		for (int j = 0; j < data->nelements; j++)
-		{
-			const LockInstanceData *held = &data->locks[j];
-
-			if (held->pid != wanted->pid && held->holdMask != 0 &&
-				memcmp(&held->locktag, &wanted->locktag, sizeof(LOCKTAG)) == 0)
-				cancel(held->pid, PROCSIG_RECOVERY_CONFLICT_LOCK, blocked_ns);
-		}
-	}
+	foreach(cell, holders)
+		cancel(lfirst_int(cell), CONFLICT_WITH_LOCK, blocked_ns);
 }
 
-/* The startup process, if it sleeps until certain transactions have ended. */
-static const PGPROC *
-find_sleeper(ProcSignalReason *reason)
-{
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
-	{
-		const PGPROC *process = &ProcGlobal->allProcs[i];
-		uint32		event = process->wait_event_info;
-
-		if (process->pid == 0 || (event != WAIT_EVENT_RECOVERY_CONFLICT_SNAPSHOT &&
-								  event != WAIT_EVENT_RECOVERY_CONFLICT_TABLESPACE))
-			continue;
-		*reason = event == WAIT_EVENT_RECOVERY_CONFLICT_SNAPSHOT ?
-			PROCSIG_RECOVERY_CONFLICT_SNAPSHOT : PROCSIG_RECOVERY_CONFLICT_TABLESPACE;
-		return process;
-	}
-	return NULL;
-}
-
-/* Of the processes without a database, only the startup process waits for a relation. */
 bool
 replay_is_held(void)
 {
-	ProcSignalReason reason;
+	ConflictKind kind;
 
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
-	{
-		const PGPROC *process = &ProcGlobal->allProcs[i];
-
-		if (process->pid != 0 && !OidIsValid(process->databaseId) &&
-			process->wait_event_info == (PG_WAIT_LOCK | LOCKTAG_RELATION))
-			return true;
-	}
-	return find_sleeper(&reason) != NULL || GetStartupBufferPinWaitBufId() >= 0;
+	return recovery_conflict_awaits_lock() || recovery_conflict_find_sleeper(&kind) != 0 ||
+		recovery_conflict_awaits_pin();
 }
 
+/* Returns the oldest xmin among the processes that have a database, or an invalid ID if none has a snapshot. */
 static TransactionId
 oldest_snapshot(void)
 {
 	TransactionId oldest = InvalidTransactionId;
 
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	for (int i = 0; i < process_table_size(); i++)
 	{
-		const PGPROC *process = &ProcGlobal->allProcs[i];
+		ServerProcess process = process_table_read(i);
 
-		if (process->pid != 0 && OidIsValid(process->databaseId))
-			oldest = TransactionIdOlder(oldest, process->xmin);
+		if (OidIsValid(process.database))
+			oldest = TransactionIdOlder(oldest, process.xmin);
 	}
 	return oldest;
 }
 
 /*
- * Which snapshots conflict, only the startup process knows, but they are the oldest of their
- * database.  Of those that are told of a buffer pin, only its holder takes notice.  A tablespace
- * conflicts with every transaction.
+ * Cancels the queries that may be the cause of a conflict of that kind.  Only the startup process knows which snapshots
+ * conflict, but they are the oldest of their database, so with "is_sparing" the oldest ones are tried first.  Of the
+ * backends that are signaled about a buffer pin, only its holder reacts.  A tablespace conflicts with every
+ * transaction.
  */
 static void
-cancel_readers(ProcSignalReason reason, uint64 blocked_ns, bool is_sparing)
+cancel_readers(ConflictKind kind, uint64 blocked_ns, bool is_sparing)
 {
-	bool		takes_all = !is_sparing || blocked_ns >= SPARING_NS || reason != PROCSIG_RECOVERY_CONFLICT_SNAPSHOT;
+	bool		takes_all = !is_sparing || blocked_ns >= SPARING_NS || kind != CONFLICT_WITH_SNAPSHOT;
 	TransactionId oldest = oldest_snapshot();
 
-	for (uint32 i = 0; i < ProcGlobal->allProcCount; i++)
+	for (int i = 0; i < process_table_size(); i++)
 	{
-		const PGPROC *process = &ProcGlobal->allProcs[i];
-		int			pid = process->pid;
-		TransactionId xmin = process->xmin;
+		ServerProcess process = process_table_read(i);
 
-		if (pid != 0 && OidIsValid(process->databaseId) && (takes_all || xmin == oldest) &&
-			(TransactionIdIsValid(xmin) || reason == PROCSIG_RECOVERY_CONFLICT_TABLESPACE))
-			cancel(pid, reason, blocked_ns);
+		if (OidIsValid(process.database) && (takes_all || process.xmin == oldest) &&
+			(TransactionIdIsValid(process.xmin) || kind == CONFLICT_WITH_TABLESPACE))
+			cancel(process.pid, kind, blocked_ns);
 	}
 }
 
@@ -149,9 +106,8 @@ end_conflicts(bool is_sparing)
 	static uint64 still_since_ns = 0;
 	static uint64 looked_ns = 0;
 	uint64		now_ns = clock_now_ns();
-	ProcSignalReason reason = PROCSIG_RECOVERY_CONFLICT_BUFFERPIN;
-	const PGPROC *sleeper = find_sleeper(&reason);
-	int			sleeper_pid = sleeper != NULL ? sleeper->pid : 0;
+	ConflictKind kind = CONFLICT_WITH_BUFFER_PIN;
+	pid_t		sleeper_pid = recovery_conflict_find_sleeper(&kind);
 
 	if (GetXLogReplayRecPtr(NULL) != replayed || now_ns - looked_ns > TERMINATE_NS)
 	{
@@ -162,8 +118,8 @@ end_conflicts(bool is_sparing)
 	{
 		looked_ns = now_ns;
 		cancel_lock_holders(now_ns - still_since_ns);
-		if (sleeper != NULL || GetStartupBufferPinWaitBufId() >= 0)
-			cancel_readers(reason, now_ns - still_since_ns, is_sparing);
+		if (sleeper_pid != 0 || recovery_conflict_awaits_pin())
+			cancel_readers(kind, now_ns - still_since_ns, is_sparing);
 	}
 
 	/* It sleeps for up to a second, and not on its latch. */

@@ -25,17 +25,12 @@
  * The watch has to work when the log or a disk hangs.  It runs in the handler of a timer, takes no
  * lock, logs nothing and opens no file.  Two processes keep it: the receiver, which does not depend
  * on a disk, and the launcher, which runs when the receiver cannot.  Each step can be repeated.
- * PGPROC, the life cycle and the published state are read without their locks; a value that is a
- * moment old delays a dismissal by one look, or costs a client its connection.
+ * The process table, the life cycle and the published state are read without their locks; a value
+ * that is a moment old delays a dismissal by one look, or costs a client its connection.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
-
-/* As in standby_auth.c. */
-#undef ENABLE_GSS
-#undef USE_OPENSSL
-#undef USE_SSL
 
 #include <signal.h>
 #include <sys/prctl.h>
@@ -46,15 +41,15 @@
 
 #include "access/xlog.h"
 #include "failover/server/dismissal.h"
-#include "internals/compat.h"
+#include "internals/client_port.h"
 #include "internals/log_hook.h"
+#include "internals/process_table.h"
 #include "internals/signal_hook.h"
-#include "libpq/libpq-be.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
-#include "storage/proc.h"
+#include "storage/lock.h"
 #include "storage/shmem.h"
 #include "utils/wait_event.h"
 
@@ -74,13 +69,11 @@
 #define LAPSE_LOOK_US		250000
 #define IDLE_LOOK_US		999999
 
-#define WAIT_CLASS_MASK		0xFF000000U
-
 #define DISMISSAL_MESSAGE	"terminating connection because this server does not hold the lease"
 #define DISMISSAL_DETAIL	"Another node may have become the primary."
 #define DISMISSAL_HINT		"Connect to the server that accepts writes, and repeat the transaction."
 
-/* The connection of the process whose PGPROC has the same index. */
+/* The connection of the process that has the same index in the process table. */
 typedef struct ClientConnection
 {
 	/* Written by that process, which sets "pid" last. */
@@ -179,7 +172,7 @@ dismissal_forget(void)
 		pg_atomic_write_u32(&own->pid, 0);
 }
 
-/* This runs before the PGPROC is free for another process. */
+/* This runs before the place in the process table is free for another process. */
 static void
 forget_at_exit(int code, Datum argument)
 {
@@ -190,8 +183,8 @@ forget_at_exit(int code, Datum argument)
 void
 dismissal_admit(void)
 {
-	own = &dismissal->connections[MyProc - ProcGlobal->allProcs];
-	own->socket = MyProcPort->sock;
+	own = &dismissal->connections[process_table_own_index()];
+	own->socket = client_port_socket();
 	pg_atomic_write_u32(&own->is_marked, 0);
 	pg_atomic_write_u32(&own->transaction, InvalidLocalTransactionId);
 	pg_atomic_write_u64(&own->told_ns, 0);
@@ -330,10 +323,10 @@ is_requester(pid_t pid)
  * a statement before it is known to write: the log, for one, gets it first.
  */
 static bool
-is_stuck(ClientConnection *connection, const volatile PGPROC *process, uint64 now_ns)
+is_stuck(ClientConnection *connection, ServerProcess process, uint64 now_ns)
 {
-	LocalTransactionId transaction = compat_local_transaction_id(process);
-	uint32		event = process->wait_event_info;
+	LocalTransactionId transaction = process.transaction;
+	uint32		event = process.wait_event;
 
 	if (transaction != pg_atomic_read_u32(&connection->transaction))
 	{
@@ -347,7 +340,7 @@ is_stuck(ClientConnection *connection, const volatile PGPROC *process, uint64 no
 		return false;
 	if (shared_state->published.raft.must_stop || ticker_hangs())
 		return event != WAIT_EVENT_CLIENT_READ;
-	return event == WAIT_EVENT_SYNC_REP || (event & WAIT_CLASS_MASK) == PG_WAIT_LOCK;
+	return event == WAIT_EVENT_SYNC_REP || wait_event_class(event) == PG_WAIT_LOCK;
 }
 
 /* A dismissal that has begun is completed, even if the lease has returned. */
@@ -367,7 +360,7 @@ look_at_connections(bool is_due, uint64 now_ns)
 		if (told_ns == 0)
 		{
 			if (is_due && (pg_atomic_read_u32(&connection->is_marked) != 0 ||
-						   is_stuck(connection, &ProcGlobal->allProcs[i], now_ns)))
+						   is_stuck(connection, process_table_read(i), now_ns)))
 				tell(connection, pid);
 		}
 		else if (clock_elapsed_ns(told_ns, now_ns) >= FAREWELL_NS && pg_atomic_read_u32(&connection->is_cut) == 0)
@@ -425,7 +418,7 @@ tell_waiting_commits(void)
 
 		if (pid == 0)
 			continue;
-		if (ProcGlobal->allProcs[i].wait_event_info == WAIT_EVENT_SYNC_REP)
+		if (process_table_read(i).wait_event == WAIT_EVENT_SYNC_REP)
 			tell(connection, pid);
 		is_telling = is_telling || pg_atomic_read_u64(&connection->told_ns) != 0;
 	}
@@ -444,9 +437,9 @@ dismissal_finish(void)
 	{
 		ClientConnection *connection = &dismissal->connections[i];
 		pid_t		pid = (pid_t) pg_atomic_read_u32(&connection->pid);
-		uint32		event = ProcGlobal->allProcs[i].wait_event_info;
+		uint32		event = process_table_read(i).wait_event;
 
-		if (pid != 0 && !is_requester(pid) && (event == 0 || (event & WAIT_CLASS_MASK) == PG_WAIT_IO))
+		if (pid != 0 && !is_requester(pid) && (event == 0 || wait_event_class(event) == PG_WAIT_IO))
 			shut_down_from_outside(connection, pid);
 	}
 }

@@ -11,37 +11,16 @@
 
 #include "access/xlog.h"
 #include "failover/server/walsenders.h"
+#include "internals/wal_sender.h"
 #include "raft/raft.h"
-#include "replication/walsender.h"
-#include "replication/walsender_private.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
-
-static WalSnd *
-find_sender(pid_t pid)
-{
-	for (int i = 0; pid != 0 && i < max_wal_senders; i++)
-	{
-		if (WalSndCtl->walsnds[i].pid == pid)
-			return &WalSndCtl->walsnds[i];
-	}
-	return NULL;
-}
-
-bool
-walsenders_include(pid_t pid)
-{
-	return find_sender(pid) != NULL;
-}
 
 /* What is known of a node's stream; all zero: it has none. */
 typedef struct StreamProgress
 {
 	uint64		incarnation;
-	XLogRecPtr	sent;
-	XLogRecPtr	flushed;
-	XLogRecPtr	applied;
-	bool		is_catching_up;
+	WalSenderProgress sender;
 } StreamProgress;
 
 static StreamProgress
@@ -49,21 +28,11 @@ read_stream(int32 node_id)
 {
 	FailoverState *failover = &shared_state->failover;
 	pid_t		pid = (pid_t) pg_atomic_read_u32(&failover->followers[node_id]);
-	WalSnd	   *sender = find_sender(pid);
 	StreamProgress none = {0};
 	StreamProgress stream = {0};
 
-	if (sender == NULL)
+	if (!wal_sender_read(pid, &stream.sender))
 		return none;
-	SpinLockAcquire(&sender->mutex);
-	if (sender->pid == pid)
-	{
-		stream.sent = sender->sentPtr;
-		stream.flushed = sender->flush;
-		stream.applied = sender->apply;
-		stream.is_catching_up = sender->state == WALSNDSTATE_CATCHUP;
-	}
-	SpinLockRelease(&sender->mutex);
 
 	/* The incarnation is this walsender's, unless another has taken over. */
 	stream.incarnation = pg_atomic_read_u64(&failover->incarnations[node_id]);
@@ -92,19 +61,19 @@ walsenders_is_member(int32 node_id, uint64 incarnation)
 XLogRecPtr
 walsenders_sent_to(int32 node_id)
 {
-	return read_member_stream(node_id).sent;
+	return read_member_stream(node_id).sender.sent;
 }
 
 XLogRecPtr
 walsenders_flushed_by(int32 node_id)
 {
-	return read_member_stream(node_id).flushed;
+	return read_member_stream(node_id).sender.flushed;
 }
 
 XLogRecPtr
 walsenders_applied_by(int32 node_id)
 {
-	return read_member_stream(node_id).applied;
+	return read_member_stream(node_id).sender.applied;
 }
 
 XLogRecPtr
@@ -112,7 +81,7 @@ walsenders_confirmed_by(int32 node_id, uint64 incarnation)
 {
 	StreamProgress stream = read_stream(node_id);
 
-	return stream.incarnation == incarnation ? stream.flushed : InvalidXLogRecPtr;
+	return stream.incarnation == incarnation ? stream.sender.flushed : InvalidXLogRecPtr;
 }
 
 /* "flushed" must have been read before the rule is, which happens here. */
@@ -130,7 +99,7 @@ count_copies(XLogRecPtr own_lsn, XLogRecPtr flushed, bool needs_replay)
 			StreamProgress stream = read_stream(node_id);
 			RaftReport	report = {.node_id = node_id,.incarnation = stream.incarnation};
 
-			report.lsn = needs_replay ? Min(stream.applied, stream.flushed) : stream.flushed;
+			report.lsn = needs_replay ? Min(stream.sender.applied, stream.sender.flushed) : stream.sender.flushed;
 			reports[count++] = report;
 		}
 	}
@@ -184,5 +153,5 @@ walsenders_have_committed(XLogRecPtr lsn)
 bool
 walsenders_is_catching_up(int32 node_id)
 {
-	return read_member_stream(node_id).is_catching_up;
+	return read_member_stream(node_id).sender.is_catching_up;
 }

@@ -10,8 +10,6 @@
 
 #include "access/xlogdefs.h"
 
-extern bool walsenders_include(pid_t pid);
-
 /* Does the membership name that incarnation of that node? */
 extern bool walsenders_is_member(int32 node_id, uint64 incarnation);
 

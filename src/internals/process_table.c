@@ -1,0 +1,109 @@
+/*-------------------------------------------------------------------------
+ *
+ * process_table.c
+ *		The server's processes, as shared memory describes them (PGPROC and the backends' status).
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "internals/process_table.h"
+#include "pgstat.h"
+#include "postmaster/bgworker.h"
+#include "storage/proc.h"
+#include "storage/procarray.h"
+#include "utils/backend_status.h"
+#include "utils/timestamp.h"
+
+int
+process_table_size(void)
+{
+	return (int) ProcGlobal->allProcCount;
+}
+
+ServerProcess
+process_table_read(int index)
+{
+	const volatile PGPROC *entry = &ProcGlobal->allProcs[index];
+	ServerProcess process = {.pid = entry->pid};
+
+	if (process.pid == 0)
+		return process;
+#if PG_VERSION_NUM >= 170000
+	process.transaction = entry->vxid.lxid;
+#else
+	process.transaction = entry->lxid;
+#endif
+	process.xmin = entry->xmin;
+	process.wait_event = entry->wait_event_info;
+	process.is_autovacuum = (entry->statusFlags & PROC_IS_AUTOVACUUM) != 0;
+	process.database = entry->databaseId;
+	return process;
+}
+
+int
+process_table_find_backend(pid_t pid)
+{
+	const PGPROC *entry = BackendPidGetProc(pid);
+
+	return entry != NULL ? (int) (entry - ProcGlobal->allProcs) : -1;
+}
+
+bool
+process_table_has_self(void)
+{
+	return MyProc != NULL;
+}
+
+int
+process_table_own_index(void)
+{
+	return (int) (MyProc - ProcGlobal->allProcs);
+}
+
+/* The WAL writer announces itself in ProcGlobal when it has started, so that backends can wake it. */
+bool
+process_table_has_wal_writer(void)
+{
+#if PG_VERSION_NUM >= 180000
+	return ProcGlobal->walwriterProc != INVALID_PROC_NUMBER;
+#else
+	return ProcGlobal->walwriterLatch != NULL;
+#endif
+}
+
+/* Returns an entry of this process's snapshot of the backends' status.  The numbers begin with 1. */
+static const PgBackendStatus *
+status_at(int number)
+{
+#if PG_VERSION_NUM >= 160000
+	return &pgstat_get_local_beentry_by_index(number)->backendStatus;
+#else
+	return &pgstat_fetch_stat_local_beentry(number)->backendStatus;
+#endif
+}
+
+/* Searches a snapshot of the backends' status, and then discards the snapshot, so that the next call takes another. */
+bool
+process_table_has_application(const char *name, int least_age_ms)
+{
+	TimestampTz now = GetCurrentTimestamp();
+	int			count = pgstat_fetch_stat_numbackends();
+	bool		found = false;
+
+	for (int i = 1; i <= count && !found; i++)
+	{
+		const PgBackendStatus *status = status_at(i);
+
+		found = strcmp(status->st_appname, name) == 0 &&
+			TimestampDifferenceExceeds(status->st_proc_start_timestamp, now, least_age_ms);
+	}
+	pgstat_clear_backend_activity_snapshot();
+	return found;
+}
+
+void
+process_table_rename_worker(const char *type)
+{
+	strlcpy(MyBgworkerEntry->bgw_type, type, BGW_MAXLEN);
+}

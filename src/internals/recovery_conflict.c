@@ -1,0 +1,96 @@
+/*-------------------------------------------------------------------------
+ *
+ * recovery_conflict.c
+ *		What the startup process of a standby waits for, and how a query is made to give it up.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "internals/process_table.h"
+#include "internals/recovery_conflict.h"
+#include "storage/lock.h"
+#include "storage/proc.h"
+#include "storage/procsignal.h"
+#include "utils/wait_event.h"
+
+/* Only the startup process has these two wait events, so the events identify it. */
+pid_t
+recovery_conflict_find_sleeper(ConflictKind *kind)
+{
+	for (int i = 0; i < process_table_size(); i++)
+	{
+		ServerProcess process = process_table_read(i);
+
+		if (process.wait_event == WAIT_EVENT_RECOVERY_CONFLICT_SNAPSHOT)
+			*kind = CONFLICT_WITH_SNAPSHOT;
+		else if (process.wait_event == WAIT_EVENT_RECOVERY_CONFLICT_TABLESPACE)
+			*kind = CONFLICT_WITH_TABLESPACE;
+		else
+			continue;
+		return process.pid;
+	}
+	return 0;
+}
+
+/* Of the processes without a database, only the startup process ever waits for a lock on a relation. */
+bool
+recovery_conflict_awaits_lock(void)
+{
+	for (int i = 0; i < process_table_size(); i++)
+	{
+		ServerProcess process = process_table_read(i);
+
+		if (!OidIsValid(process.database) && process.wait_event == (PG_WAIT_LOCK | LOCKTAG_RELATION))
+			return true;
+	}
+	return false;
+}
+
+bool
+recovery_conflict_awaits_pin(void)
+{
+	return GetStartupBufferPinWaitBufId() >= 0;
+}
+
+/*
+ * Returns the IDs of the processes that hold a lock on a relation which another process waits to lock
+ * exclusively.  On a standby, only the startup process asks for such a lock.
+ */
+List *
+recovery_conflict_list_lock_holders(void)
+{
+	const LockData *data = GetLockStatusData();
+	List	   *holders = NIL;
+
+	for (int i = 0; i < data->nelements; i++)
+	{
+		const LockInstanceData *wanted = &data->locks[i];
+
+		if (wanted->waitLockMode != AccessExclusiveLock || wanted->locktag.locktag_type != LOCKTAG_RELATION)
+			continue;
+		for (int j = 0; j < data->nelements; j++)
+		{
+			const LockInstanceData *held = &data->locks[j];
+
+			if (held->pid != wanted->pid && held->holdMask != 0 &&
+				memcmp(&held->locktag, &wanted->locktag, sizeof(LOCKTAG)) == 0)
+				holders = lappend_int(holders, held->pid);
+		}
+	}
+	return holders;
+}
+
+void
+recovery_conflict_cancel(pid_t pid, ConflictKind kind)
+{
+	static const ProcSignalReason reasons[] = {
+		[CONFLICT_WITH_LOCK] = PROCSIG_RECOVERY_CONFLICT_LOCK,
+		[CONFLICT_WITH_SNAPSHOT] = PROCSIG_RECOVERY_CONFLICT_SNAPSHOT,
+		[CONFLICT_WITH_TABLESPACE] = PROCSIG_RECOVERY_CONFLICT_TABLESPACE,
+		[CONFLICT_WITH_BUFFER_PIN] = PROCSIG_RECOVERY_CONFLICT_BUFFERPIN
+	};
+
+	/* With -1 for the backend's number, PostgreSQL searches by process ID. */
+	(void) SendProcSignal(pid, reasons[kind], -1);
+}
