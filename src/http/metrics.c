@@ -21,8 +21,8 @@
 #include "guc_values.h"
 #include "http/documents.h"
 #include "http/metrics.h"
+#include "internals/server_slot.h"
 #include "port/clock.h"
-#include "replication/slot.h"
 #include "report/diagnosis.h"
 #include "report/shortage.h"
 #include "shared/members.h"
@@ -448,42 +448,28 @@ write_archive(SeriesWriter *out)
 
 /* A slot that has been invalidated may still have its position, but keeps nothing. */
 static uint64
-bytes_kept_by(const ReplicationSlotPersistentData *slot, XLogRecPtr end)
+bytes_kept_by(const ServerSlot *slot, XLogRecPtr end)
 {
-#if PG_VERSION_NUM >= 160000
-	if (slot->invalidated != RS_INVAL_NONE)
+	if (slot->invalidated != 0 || XLogRecPtrIsInvalid(slot->restart_lsn))
 		return 0;
-#endif
-	return XLogRecPtrIsInvalid(slot->restart_lsn) ? 0 : end - Min(slot->restart_lsn, end);
+	return end - Min(slot->restart_lsn, end);
 }
 
 static void
 write_slots(SeriesWriter *out, XLogRecPtr end)
 {
-	ReplicationSlotPersistentData *slots = palloc(max_replication_slots * sizeof(*slots));
-	int			count = 0;
+	ServerSlots slots = server_slot_read_all();
 	uint64		own = 0;
 
-	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-	for (int i = 0; i < max_replication_slots; i++)
-	{
-		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
-
-		if (!slot->in_use)
-			continue;
-		SpinLockAcquire(&slot->mutex);
-		slots[count++] = slot->data;
-		SpinLockRelease(&slot->mutex);
-	}
-	LWLockRelease(ReplicationSlotControlLock);
-
 	series_begin(out, "pg_leader_slot_wal_kept_bytes", "WAL that this replication slot keeps.");
-	for (int i = 0; i < count; i++)
+	for (int i = 0; i < slots.count; i++)
 	{
-		if (strcmp(NameStr(slots[i].name), WAL_SLOT_NAME) == 0 && slots[i].persistency == RS_TEMPORARY)
-			own = bytes_kept_by(&slots[i], end);
-		else if (strcmp(NameStr(slots[i].name), SLOT_HOLD_NAME) != 0)
-			series_add_labeled(out, "slot", NameStr(slots[i].name), bytes_kept_by(&slots[i], end));
+		const ServerSlot *slot = &slots.items[i];
+
+		if (strcmp(NameStr(slot->name), WAL_SLOT_NAME) == 0 && slot->is_temporary)
+			own = bytes_kept_by(slot, end);
+		else if (strcmp(NameStr(slot->name), SLOT_HOLD_NAME) != 0)
+			series_add_labeled(out, "slot", NameStr(slot->name), bytes_kept_by(slot, end));
 	}
 	series_write(out, "pg_leader_wal_kept_bytes", "WAL that pg_leader keeps on this node.", own);
 }
@@ -511,7 +497,7 @@ metrics_write(StringInfo text, const NodeStatus *status)
 		write_next_failover(&out, status);
 		if (XLogArchivingActive() && lifecycle_has(GATE_OPEN))
 			write_archive(&out);
-		if (max_replication_slots > 0)
+		if (server_slot_capacity() > 0)
 			write_slots(&out, status->lsn);
 	}
 	if (guc_failover || guc_witness)

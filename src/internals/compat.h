@@ -164,4 +164,7 @@ compat_summarized_lsn(void)
 #define compat_get_guc_variables(count)	(*(count) = GetNumConfigOptions(), get_guc_variables())
 #endif
 
+/* Does recovery invalidate a logical slot when it removes catalog rows that the slot needs? */
+#define COMPAT_RECOVERY_INVALIDATES_SLOTS	(PG_VERSION_NUM >= 160000)
+
 #endif							/* PG_LEADER_COMPAT_H */

@@ -18,8 +18,8 @@
 #include "failover/fit/assessment.h"
 #include "funcapi.h"
 #include "guc_values.h"
+#include "internals/server_slot.h"
 #include "port/clock.h"
-#include "replication/slot.h"
 #include "report/diagnosis.h"
 #include "report/login_advice.h"
 #include "report/node_names.h"
@@ -211,16 +211,11 @@ add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
 void
 sql_findings_add_clone_slot(Findings *findings)
 {
-	for (int i = 0; i < max_replication_slots; i++)
-	{
-		const ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
-
-		if (!slot->in_use || (slot->data.persistency == RS_TEMPORARY && slot->active_pid != 0))
-			return;
-	}
+	if (server_slot_any_is_available())
+		return;
 	findings_add(findings, FINDING_NO_SLOT_FOR_CLONE, guc_node_id,
 				 psprintf("no node could be cloned from this one, as none of its %d replication slots is free",
-						  max_replication_slots));
+						  server_slot_capacity()));
 }
 
 static Findings
@@ -274,7 +269,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		assessment_describe(&findings);
 
 		/* To have no slots at all is a choice, which only a check questions. */
-		if (state->raft.data.state == RAFT_DATA_PRIMARY && max_replication_slots > 0)
+		if (state->raft.data.state == RAFT_DATA_PRIMARY && server_slot_capacity() > 0)
 			sql_findings_add_clone_slot(&findings);
 	}
 	if (state->raft.standing != RAFT_MEMBER || membership_is_stored(&membership))

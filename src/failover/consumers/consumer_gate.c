@@ -55,13 +55,13 @@
 #include "internals/client_port.h"
 #include "internals/compat.h"
 #include "internals/decoding_hook.h"
+#include "internals/server_slot.h"
 #include "internals/signal_hook.h"
 #include "internals/wal_sender.h"
 #include "libpq/pqformat.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
-#include "replication/slot.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
 #include "utils/guc.h"
@@ -514,12 +514,14 @@ static StringInfoData output;
 static bool
 is_exempt(void)
 {
+	ServerSlot	slot;
+
 	/*
 	 * pg_basebackup may have been given another name, but then its slot
 	 * tells.
 	 */
-	if (MyReplicationSlot != NULL && MyReplicationSlot->data.persistency == RS_TEMPORARY &&
-		strncmp(NameStr(MyReplicationSlot->data.name), BACKUP_SLOT_PREFIX, strlen(BACKUP_SLOT_PREFIX)) == 0)
+	if (server_slot_read_own(&slot) && slot.is_temporary &&
+		strncmp(NameStr(slot.name), BACKUP_SLOT_PREFIX, strlen(BACKUP_SLOT_PREFIX)) == 0)
 		return true;
 	return strcmp(application_name, "pg_basebackup") == 0 ||
 		strcmp(application_name, "pg_leaderctl") == 0 ||
@@ -539,9 +541,11 @@ is_holding(void)
 static void
 begin_stream(void)
 {
+	ServerSlot	slot;
+
 	memset(&stream, 0, sizeof(stream));
 	stream.is_active = true;
-	stream.is_gated = (MyReplicationSlot == NULL || SlotIsPhysical(MyReplicationSlot)) && !is_exempt();
+	stream.is_gated = (!server_slot_read_own(&slot) || !OidIsValid(slot.database)) && !is_exempt();
 	stream.timeline = consumer_gate_timeline();
 
 	/* A consumer that comes back to a former primary has no other to go to. */

@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "failover/files/leftovers.h"
-#include "replication/slot.h"
+#include "internals/server_slot.h"
 #include "storage/fd.h"
 
 /* ----------
@@ -39,7 +39,7 @@ remove_half_removed_slots(const char *slots)
 		const char *path = psprintf("%s/%s", slots, entry->d_name);
 		struct stat found;
 
-		if (ReplicationSlotValidateName(entry->d_name, DEBUG5) &&
+		if (server_slot_name_is_valid(entry->d_name) &&
 			lstat(path, &found) == 0 && S_ISDIR(found.st_mode) &&
 			lstat(psprintf("%s/state", path), &found) != 0 && errno == ENOENT && rmtree(path, true))
 			ereport(LOG,

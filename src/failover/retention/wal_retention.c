@@ -21,8 +21,8 @@
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
 #include "internals/control_file.h"
+#include "internals/server_slot.h"
 #include "port/clock.h"
-#include "replication/slot.h"
 #include "shared/lifecycle.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -304,58 +304,19 @@ static void
 create_slot(void *argument)
 {
 	/* pg_basebackup needs one, also for a clone. */
-	if (slot_table_count_free() < 2)
+	if (server_slot_count_free() < 2)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("fewer than two replication slots are free"),
 				 errhint("Increase max_replication_slots.")));
-	slot_table_create_unowned(WAL_SLOT_NAME);
-}
-
-/*
- * False if the slot is missing.  The checkpointer invalidates one that holds too much,
- * and remains its owner, so it could not be dropped.  It is made valid again instead.
- */
-static bool
-move_slot(XLogRecPtr position)
-{
-	ReplicationSlot *slot;
-
-	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-	slot = SearchNamedReplicationSlot(WAL_SLOT_NAME, false);
-
-	/* A user's slot of that name is left alone. */
-	if (slot != NULL && (slot->data.persistency != RS_TEMPORARY || SlotIsLogical(slot)))
-		slot = NULL;
-	if (slot != NULL)
-	{
-		SpinLockAcquire(&slot->mutex);
-#if PG_VERSION_NUM >= 160000
-		if (slot->data.invalidated != RS_INVAL_NONE)
-			slot->active_pid = 0;
-		slot->data.invalidated = RS_INVAL_NONE;
-#else
-		if (!XLogRecPtrIsInvalid(slot->data.invalidated_at))
-			slot->active_pid = 0;
-		slot->data.invalidated_at = InvalidXLogRecPtr;
-#endif
-#if PG_VERSION_NUM >= 170000
-		slot->inactive_since = 0;	/* for idle_replication_slot_timeout */
-#endif
-		slot->data.restart_lsn = position;
-		SpinLockRelease(&slot->mutex);
-	}
-	LWLockRelease(ReplicationSlotControlLock);
-	if (slot != NULL)
-		ReplicationSlotsComputeRequiredLSN();
-	return slot != NULL;
+	server_slot_create_unowned(WAL_SLOT_NAME);
 }
 
 static void
 drop_slot(void *argument)
 {
-	if (move_slot(InvalidXLogRecPtr))
-		ReplicationSlotDrop(WAL_SLOT_NAME, true);
+	if (server_slot_keep_wal(WAL_SLOT_NAME, InvalidXLogRecPtr))
+		server_slot_drop(WAL_SLOT_NAME);
 }
 
 /* Neither a full disk nor a lack of slots may end the worker, which failovers need. */
@@ -363,7 +324,7 @@ static bool
 attempt(void (*action) (void *argument), const char *verb)
 {
 	static bool has_failed_before = false;
-	const ErrorData *error = slot_table_attempt(action, NULL);
+	const ErrorData *error = server_slot_attempt(action, NULL);
 
 	if (error != NULL && !has_failed_before)
 		ereport(WARNING,
@@ -383,14 +344,14 @@ static bool
 set_slot(XLogRecPtr position)
 {
 	/* Without slots, nobody else sets what checkpoints keep for them. */
-	if (max_replication_slots == 0)
+	if (server_slot_capacity() == 0)
 	{
 		XLogSetReplicationSlotMinimumLSN(position);
 		return true;
 	}
 	if (XLogRecPtrIsInvalid(position))
 		return attempt(drop_slot, "drop");
-	return move_slot(position) || (attempt(create_slot, "create") && move_slot(position));
+	return server_slot_keep_wal(WAL_SLOT_NAME, position) || (attempt(create_slot, "create") && server_slot_keep_wal(WAL_SLOT_NAME, position));
 }
 
 /* ----------

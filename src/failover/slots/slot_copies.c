@@ -18,6 +18,7 @@
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_table.h"
 #include "internals/redo_hook.h"
+#include "internals/server_slot.h"
 #include "shared/shared_state.h"
 #include "utils/memutils.h"
 
@@ -90,7 +91,7 @@ create_copy(const ListedSlot *slot)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("wal_level is lower than on the primary")));
-	if (slot_table_count_free() == 0)
+	if (server_slot_count_free() == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("max_replication_slots is too low")));
@@ -215,7 +216,7 @@ describe_lack(const char *name, const char *reason)
 static const char *
 attempt_task(CopyTask task)
 {
-	const ErrorData *error = slot_table_attempt(run_task, &task);
+	const ErrorData *error = server_slot_attempt(run_task, &task);
 
 	if (error == NULL)
 		return NULL;
@@ -329,7 +330,7 @@ replay_list(void *argument)
 
 	if (problem != NULL)
 	{
-		(void) slot_table_attempt(invalidate_copies, NULL);
+		(void) server_slot_attempt(invalidate_copies, NULL);
 		ereport(ERROR, (errmsg_internal("%s", problem)));
 	}
 	list.lsn = task->end;
@@ -362,7 +363,7 @@ attempt_in_replay(void (*action) (void *argument), void *argument)
 	const ErrorData *error;
 
 	error_context_stack = NULL;
-	error = slot_table_attempt(action, argument);
+	error = server_slot_attempt(action, argument);
 	if (error != NULL)
 	{
 		if (!slot_store->is_broken)
@@ -487,7 +488,7 @@ hold_catalog_rows(void *argument)
 	LWLockAcquire(slot_store->lock, LW_EXCLUSIVE);
 	list = slot_store_read();
 	for (int i = 0; i < list->count; i++)
-		slot_table_touch(NameStr(list->slots[i].entry.name));
+		server_slot_touch(NameStr(list->slots[i].entry.name));
 	if (list->count > 0)
 		slot_table_hold(slot_table_oldest_xmin(list));
 	else
@@ -530,15 +531,15 @@ slot_copies_check(void)
 {
 	static char failure[SHARED_NOTE_SIZE] = "";
 	FileOutcome outcome = {0};
-	const ErrorData *error = slot_table_attempt(apply_file, &outcome);
+	const ErrorData *error = server_slot_attempt(apply_file, &outcome);
 
 	/* Only a look at all slots can tell that a lack is over. */
 	if (outcome.failure != NULL || outcome.is_complete)
 		strlcpy(failure, outcome.failure != NULL ? outcome.failure : "", sizeof(failure));
 
-	(void) slot_table_attempt(invalidate_after_force, NULL);
+	(void) server_slot_attempt(invalidate_after_force, NULL);
 	if (error == NULL)
-		error = slot_table_attempt(hold_catalog_rows, NULL);
+		error = server_slot_attempt(hold_catalog_rows, NULL);
 	if (slot_store->is_broken)
 		return "Replication slots may not survive a failover to this node, because it could not apply their list: the server log says why.";
 	if (failure[0] != '\0')
@@ -574,7 +575,7 @@ invalidate_namesakes(void *argument)
 void
 slot_copies_invalidate_namesakes(void)
 {
-	(void) slot_table_attempt(invalidate_namesakes, NULL);
+	(void) server_slot_attempt(invalidate_namesakes, NULL);
 }
 
 TransactionId

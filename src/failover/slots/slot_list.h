@@ -13,6 +13,7 @@
 #define PG_LEADER_SLOT_LIST_H
 
 #include "access/xlogdefs.h"
+#include "internals/server_slot.h"
 #include "lib/stringinfo.h"
 #include "storage/lwlock.h"
 
@@ -23,10 +24,7 @@
 #define SLOT_PLUGIN_BARRED	0x08	/* on the primary; see slot_table.h */
 #define SLOT_PLUGIN_MISSING 0x10	/* likewise */
 
-/* SlotEntry.invalidated; other causes are those of ReplicationSlotInvalidationCause. */
-#define SLOT_WAL_REMOVED	1
-
-/* The fields of ReplicationSlotPersistentData, without padding. */
+/* The lasting fields of a ServerSlot, as they are stored: without padding. */
 typedef struct SlotEntry
 {
 	NameData	name;

@@ -13,6 +13,7 @@
 #include "failover/slots/slot_table.h"
 #include "failover/wal/wal_message.h"
 #include "guc_values.h"
+#include "internals/server_slot.h"
 #include "shared/members.h"
 
 #define MESSAGE_PREFIX		"pg_leader slots"
@@ -265,7 +266,7 @@ log_what_is_due(void *argument)
 const char *
 slot_log_changes(void)
 {
-	const ErrorData *error = slot_table_attempt(guc_failover_slots ? log_what_is_due : withdraw, NULL);
+	const ErrorData *error = server_slot_attempt(guc_failover_slots ? log_what_is_due : withdraw, NULL);
 	SlotEntry	hold;
 
 	if (error == NULL)
@@ -274,7 +275,7 @@ slot_log_changes(void)
 	/* If nothing keeps their catalog rows, the copies are no longer valid. */
 	if (guc_failover_slots && !slot_table_find(SLOT_HOLD_NAME, &hold))
 	{
-		(void) slot_table_attempt(withdraw, NULL);
+		(void) server_slot_attempt(withdraw, NULL);
 		return psprintf("Its replication slots do not fail over, because it cannot create slot \"%s\": %s.",
 						SLOT_HOLD_NAME, error->message);
 	}

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * slot_table.c
- *		Reads and changes PostgreSQL's replication slots, in any of its versions.
+ *		This server's replication slots as the entries of a list, and the files that belong to them.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,121 +20,71 @@
 #include "failover/slots/slot_table.h"
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_history.h"
+#include "internals/server_slot.h"
 #include "miscadmin.h"
-#include "pgstat.h"
 #include "process/marker_file.h"
-#include "replication/slot.h"
 #include "storage/fd.h"
 #include "utils/guc.h"
-#include "utils/timestamp.h"
 #include "utils/varlena.h"
 
-ErrorData *
-slot_table_attempt(void (*action) (void *argument), void *argument)
-{
-	MemoryContext context = CurrentMemoryContext;
-	bool		exits_on_error = ExitOnAnyError;
-	uint32		holdoffs = InterruptHoldoffCount;
-	ErrorData  *volatile error = NULL;
-
-	ExitOnAnyError = false;
-	PG_TRY();
-	{
-		action(argument);
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(context);
-		error = CopyErrorData();
-		FlushErrorState();
-		LWLockReleaseAll();
-		if (MyReplicationSlot != NULL)
-			ReplicationSlotRelease();
-		InterruptHoldoffCount = holdoffs;
-	}
-	PG_END_TRY();
-	ExitOnAnyError = exits_on_error;
-	return error;
-}
-
 /* ----------
- * Between a slot and an entry
+ * Between the server's slots and the entries of a list
  * ----------
  */
 
 static SlotEntry
-entry_of(const ReplicationSlotPersistentData *data)
+entry_of(const ServerSlot *slot)
 {
 	SlotEntry	entry = {
-		.name = data->name,
-		.plugin = data->plugin,
-		.restart_lsn = data->restart_lsn,
-		.confirmed_flush = data->confirmed_flush,
-		.two_phase_at = data->two_phase_at,
-		.database = data->database,
-		.xmin = data->xmin,
-		.catalog_xmin = data->catalog_xmin,
-		.flags = data->two_phase ? SLOT_TWO_PHASE : 0
+		.name = slot->name,
+		.plugin = slot->plugin,
+		.restart_lsn = slot->restart_lsn,
+		.confirmed_flush = slot->confirmed_flush,
+		.two_phase_at = slot->two_phase_at,
+		.database = slot->database,
+		.xmin = slot->xmin,
+		.catalog_xmin = slot->catalog_xmin,
+		.invalidated = slot->invalidated,
+		.flags = (slot->has_two_phase ? SLOT_TWO_PHASE : 0) | (slot->has_failover ? SLOT_FAILOVER : 0)
 	};
 
-#if PG_VERSION_NUM >= 160000
-	entry.invalidated = data->invalidated;
-#else
-	if (XLogRecPtrIsInvalid(data->restart_lsn) && !XLogRecPtrIsInvalid(data->invalidated_at))
-		entry.invalidated = SLOT_WAL_REMOVED;
-#endif
-#if PG_VERSION_NUM >= 170000
-	entry.flags |= data->failover ? SLOT_FAILOVER : 0;
-#endif
 	return entry;
 }
 
-static ReplicationSlotPersistentData
-read_data(ReplicationSlot *slot)
+static ServerSlot
+slot_of(const SlotEntry *entry)
 {
-	ReplicationSlotPersistentData data;
+	ServerSlot	slot = {
+		.name = entry->name,
+		.plugin = entry->plugin,
+		.restart_lsn = entry->restart_lsn,
+		.confirmed_flush = entry->confirmed_flush,
+		.two_phase_at = entry->two_phase_at,
+		.database = entry->database,
+		.xmin = entry->xmin,
+		.catalog_xmin = entry->catalog_xmin,
+		.invalidated = entry->invalidated,
+		.has_two_phase = (entry->flags & SLOT_TWO_PHASE) != 0,
+		.has_failover = (entry->flags & SLOT_FAILOVER) != 0
+	};
 
-	SpinLockAcquire(&slot->mutex);
-	data = slot->data;
-	SpinLockRelease(&slot->mutex);
-	return data;
+	return slot;
 }
 
-static void
-write_data(ReplicationSlot *slot, const SlotEntry *entry)
+/* Returns a list of the persistent ones among these slots, or of all with "wants_all", and frees the copies. */
+static SlotList
+list_of(ServerSlots slots, bool wants_all)
 {
-	SpinLockAcquire(&slot->mutex);
-	slot->data.plugin = entry->plugin;
-	slot->data.restart_lsn = entry->restart_lsn;
-	slot->data.confirmed_flush = entry->confirmed_flush;
-	slot->data.two_phase_at = entry->two_phase_at;
-	slot->data.database = entry->database;
-	slot->data.xmin = slot->effective_xmin = entry->xmin;
-	slot->data.catalog_xmin = slot->effective_catalog_xmin = entry->catalog_xmin;
-	slot->data.two_phase = (entry->flags & SLOT_TWO_PHASE) != 0;
-#if PG_VERSION_NUM >= 160000
-	slot->data.invalidated = entry->invalidated;
-#else
-	slot->data.invalidated_at = entry->invalidated != 0 ? Max(entry->confirmed_flush, 1) : InvalidXLogRecPtr;
-#endif
-#if PG_VERSION_NUM >= 170000
-	slot->data.failover = (entry->flags & SLOT_FAILOVER) != 0;
+	SlotList	list = {.kind = SLOT_LIST_COMPLETE};
 
-	/*
-	 * A standby refuses to drop such a slot, also if it has been a primary's
-	 * since.
-	 */
-	slot->data.synced = false;
-#endif
-	slot->dirty = slot->just_dirtied = true;
-	SpinLockRelease(&slot->mutex);
-}
-
-static void
-compute_requirements(void)
-{
-	ReplicationSlotsComputeRequiredXmin(false);
-	ReplicationSlotsComputeRequiredLSN();
+	list.slots = palloc0(sizeof(ListedSlot) * server_slot_capacity());
+	for (int i = 0; i < slots.count; i++)
+	{
+		if (wants_all || slots.items[i].is_persistent)
+			list.slots[list.count++].entry = entry_of(&slots.items[i]);
+	}
+	pfree(slots.items);
+	return list;
 }
 
 /* ----------
@@ -142,107 +92,43 @@ compute_requirements(void)
  * ----------
  */
 
-int
-slot_table_count_free(void)
-{
-	int			count = 0;
-
-	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-	for (int i = 0; i < max_replication_slots; i++)
-		count += !ReplicationSlotCtl->replication_slots[i].in_use;
-	LWLockRelease(ReplicationSlotControlLock);
-	return count;
-}
-
-/* Under ReplicationSlotControlLock. */
-static SlotList
-read_slots(bool wants_all)
-{
-	SlotList	list = {.kind = SLOT_LIST_COMPLETE};
-
-	list.slots = palloc0(sizeof(ListedSlot) * max_replication_slots);
-	for (int i = 0; i < max_replication_slots; i++)
-	{
-		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
-		ReplicationSlotPersistentData data;
-
-		if (!slot->in_use)
-			continue;
-		data = read_data(slot);
-		if (wants_all || data.persistency == RS_PERSISTENT)
-			list.slots[list.count++].entry = entry_of(&data);
-	}
-	return list;
-}
-
-static SlotList
-lock_and_read_slots(bool wants_all)
-{
-	SlotList	list;
-
-	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-	list = read_slots(wants_all);
-	LWLockRelease(ReplicationSlotControlLock);
-	return list;
-}
-
 SlotList
 slot_table_read(void)
 {
-	return lock_and_read_slots(false);
+	return list_of(server_slot_read_all(), false);
 }
 
 SlotList
 slot_table_read_all(void)
 {
-	return lock_and_read_slots(true);
-}
-
-/* The caller releases ReplicationSlotControlLock, also after NULL. */
-static ReplicationSlot *
-lock_slot(const char *name)
-{
-	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
-	return SearchNamedReplicationSlot(name, false);
+	return list_of(server_slot_read_all(), true);
 }
 
 bool
 slot_table_find(const char *name, SlotEntry *entry)
 {
-	ReplicationSlot *slot = lock_slot(name);
+	ServerSlot	slot;
 
-	if (slot != NULL)
-	{
-		ReplicationSlotPersistentData data = read_data(slot);
-
-		*entry = entry_of(&data);
-	}
-	LWLockRelease(ReplicationSlotControlLock);
-	return slot != NULL;
+	if (!server_slot_find(name, &slot))
+		return false;
+	*entry = entry_of(&slot);
+	return true;
 }
 
 bool
 slot_table_is_active(const char *name)
 {
-	const ReplicationSlot *slot = lock_slot(name);
-	bool		is_active = slot != NULL && slot->active_pid != 0;
+	ServerSlot	slot;
 
-	LWLockRelease(ReplicationSlotControlLock);
-	return is_active;
+	return server_slot_find(name, &slot) && slot.is_active;
 }
 
 bool
 slot_table_is_synced(const char *name)
 {
-#if PG_VERSION_NUM >= 170000
-	const ReplicationSlot *slot = lock_slot(name);
-	bool		is_synced = slot != NULL && slot->data.synced;
+	ServerSlot	slot;
 
-	LWLockRelease(ReplicationSlotControlLock);
-	return is_synced;
-#else
-	return false;
-#endif
+	return server_slot_find(name, &slot) && slot.is_synced;
 }
 
 /* ----------
@@ -250,72 +136,34 @@ slot_table_is_synced(const char *name)
  * ----------
  */
 
-static void
-create_slot(const char *name, ReplicationSlotPersistency persistency)
-{
-#if PG_VERSION_NUM >= 170000
-	ReplicationSlotCreate(name, false, persistency, false, false, false);
-#else
-	ReplicationSlotCreate(name, false, persistency, false);
-#endif
-}
-
-void
-slot_table_create_unowned(const char *name)
-{
-	ReplicationSlot *slot;
-
-	create_slot(name, RS_TEMPORARY);
-	slot = MyReplicationSlot;
-	ReplicationSlotRelease();
-	SpinLockAcquire(&slot->mutex);
-	slot->active_pid = 0;
-	SpinLockRelease(&slot->mutex);
-}
-
-/*
- * A restartpoint terminates the process that has acquired a slot whose WAL it removes, and
- * the end of the startup process stops the server.  So an acquired slot reserves no WAL.
- */
+/* Creates the slot, and then gives it its restart_lsn, which server_slot_create() leaves out. */
 void
 slot_table_create(const SlotEntry *entry, void (*prepare) (const char *name))
 {
-	SlotEntry	unreserved = *entry;
+	ServerSlot	slot = slot_of(entry);
 
-	unreserved.restart_lsn = InvalidXLogRecPtr;
-	create_slot(NameStr(entry->name), RS_EPHEMERAL);
-	prepare(NameStr(entry->name));
-
-	/*
-	 * A session may still refer to the dropped statistics of the last slot in
-	 * this place.  Replay of DROP DATABASE would fail to drop them again.
-	 */
-	if (slot_is_logical(entry))
-		pgstat_acquire_replslot(MyReplicationSlot);
-	write_data(MyReplicationSlot, &unreserved);
-	ReplicationSlotPersist();
-	ReplicationSlotRelease();
-	slot_table_update(entry);
+	server_slot_create(&slot, prepare);
+	server_slot_update(&slot);
 }
 
-/* Likewise. */
+/*
+ * Invalidates a slot, and then drops it.  A drop acquires the slot, and a restartpoint terminates the process that has
+ * acquired a slot whose WAL it removes.  That could be the startup process, whose end stops the server.  An invalid
+ * slot reserves no WAL.
+ */
 void
 slot_table_drop(const char *name)
 {
 	slot_table_invalidate(name);
-	ReplicationSlotDrop(name, true);
+	server_slot_drop(name);
 }
 
 void
 slot_table_update(const SlotEntry *entry)
 {
-	ReplicationSlot *slot = lock_slot(NameStr(entry->name));
+	ServerSlot	slot = slot_of(entry);
 
-	if (slot != NULL)
-		write_data(slot, entry);
-	LWLockRelease(ReplicationSlotControlLock);
-	if (slot != NULL)
-		compute_requirements();
+	server_slot_update(&slot);
 }
 
 void
@@ -328,24 +176,6 @@ slot_table_invalidate(const char *name)
 	entry.invalidated = SLOT_WAL_REMOVED;
 	entry.restart_lsn = InvalidXLogRecPtr;
 	slot_table_update(&entry);
-}
-
-void
-slot_table_touch(const char *name)
-{
-#if PG_VERSION_NUM >= 170000
-	TimestampTz now = GetCurrentTimestamp();
-	ReplicationSlot *slot = lock_slot(name);
-
-	if (slot != NULL)
-	{
-		SpinLockAcquire(&slot->mutex);
-		if (slot->active_pid == 0)
-			slot->inactive_since = now;
-		SpinLockRelease(&slot->mutex);
-	}
-	LWLockRelease(ReplicationSlotControlLock);
-#endif
 }
 
 /* ----------
@@ -366,64 +196,26 @@ slot_table_oldest_xmin(const SlotList *list)
 	return oldest;
 }
 
-/*
- * Returns with ReplicationSlotControlLock in exclusive mode, so that nobody computes a
- * horizon meanwhile.  The slot reserves no WAL, so nothing invalidates it.
- */
-static ReplicationSlot *
-lock_hold(void)
-{
-	ReplicationSlot *slot;
-
-	if (SearchNamedReplicationSlot(SLOT_HOLD_NAME, true) == NULL)
-		slot_table_create_unowned(SLOT_HOLD_NAME);
-	LWLockAcquire(ReplicationSlotControlLock, LW_EXCLUSIVE);
-	slot = SearchNamedReplicationSlot(SLOT_HOLD_NAME, false);
-	if (slot == NULL || slot->data.persistency != RS_TEMPORARY || SlotIsLogical(slot))
-		ereport(ERROR,
-				(errcode(ERRCODE_DUPLICATE_OBJECT),
-				 errmsg("replication slot name \"%s\" is reserved", SLOT_HOLD_NAME)));
-	return slot;
-}
-
-static void
-set_hold_and_unlock(ReplicationSlot *slot, TransactionId catalog_xmin)
-{
-	bool		is_changed = slot->effective_catalog_xmin != catalog_xmin;
-
-	SpinLockAcquire(&slot->mutex);
-	slot->data.catalog_xmin = slot->effective_catalog_xmin = catalog_xmin;
-	SpinLockRelease(&slot->mutex);
-	LWLockRelease(ReplicationSlotControlLock);
-	if (is_changed)
-		ReplicationSlotsComputeRequiredXmin(false);
-}
-
 void
 slot_table_hold(TransactionId catalog_xmin)
 {
-	set_hold_and_unlock(lock_hold(), catalog_xmin);
+	server_slot_keep_catalog(SLOT_HOLD_NAME, catalog_xmin);
 }
 
 SlotList
 slot_table_read_and_hold(void)
 {
-	ReplicationSlot *slot = lock_hold();
-	SlotList	list = read_slots(false);
-
-	set_hold_and_unlock(slot, TransactionIdOlder(slot->effective_catalog_xmin, slot_table_oldest_xmin(&list)));
-	return list;
+	return list_of(server_slot_read_and_keep_catalog(SLOT_HOLD_NAME), false);
 }
 
+/* Drops the slot that keeps catalog rows.  A user's slot of that name is persistent or has an owner, and stays. */
 void
 slot_table_drop_hold(void)
 {
-	const ReplicationSlot *slot = lock_slot(SLOT_HOLD_NAME);
-	bool		is_ours = slot != NULL && slot->data.persistency == RS_TEMPORARY && slot->active_pid == 0;
+	ServerSlot	slot;
 
-	LWLockRelease(ReplicationSlotControlLock);
-	if (is_ours)
-		ReplicationSlotDrop(SLOT_HOLD_NAME, true);
+	if (server_slot_find(SLOT_HOLD_NAME, &slot) && slot.is_temporary && !slot.is_active)
+		server_slot_drop(SLOT_HOLD_NAME);
 }
 
 /* ----------

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * slot_table.h
- *		Reads and changes PostgreSQL's replication slots, in any of its versions.
+ *		This server's replication slots as the entries of a list, and the files that belong to them.
  *
- * The functions that change a slot raise errors; see slot_table_attempt().
+ * The functions that change a slot raise errors; see server_slot_attempt().
  *
  *-------------------------------------------------------------------------
  */
@@ -14,14 +14,6 @@
 
 /* The temporary slot that keeps the catalog rows which the copies need. */
 #define SLOT_HOLD_NAME		"pg_leader_catalog"
-
-/*
- * Run the action, and return its error, or NULL.  An error releases all LWLocks of
- * this process, and its slot.
- */
-extern ErrorData *slot_table_attempt(void (*action) (void *argument), void *argument);
-
-extern int	slot_table_count_free(void);
 
 /* The persistent slots, without snapshots. */
 extern SlotList slot_table_read(void);
@@ -39,12 +31,6 @@ extern bool slot_table_is_active(const char *name);
 extern bool slot_table_is_synced(const char *name);
 
 /*
- * Create a temporary slot without an owner.  One with an owner would be dropped when
- * that exits, which is before the last checkpoint of a shutdown.
- */
-extern void slot_table_create_unowned(const char *name);
-
-/*
  * Create a persistent slot; "prepare" runs when its directory exists, before it persists.
  * Its restart_lsn is saved as after slot_table_update().
  */
@@ -56,9 +42,6 @@ extern void slot_table_drop(const char *name);
 /* In memory; the next checkpoint or restartpoint saves it.  No errors. */
 extern void slot_table_update(const SlotEntry *entry);
 extern void slot_table_invalidate(const char *name);
-
-/* Restart the clock of idle_replication_slot_timeout. */
-extern void slot_table_touch(const char *name);
 
 /* Of the slots that are valid; invalid: none has one. */
 extern TransactionId slot_table_oldest_xmin(const SlotList *list);

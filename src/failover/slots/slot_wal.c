@@ -24,9 +24,9 @@
 #include "failover/slots/slot_wal.h"
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
+#include "internals/server_slot.h"
 #include "port/clock.h"
 #include "process/child_process.h"
-#include "replication/slot.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
 #include "storage/fd.h"
@@ -425,7 +425,7 @@ read_slots(void *argument)
 		count++;
 	}
 	if (slots == NULL)
-		slots = MemoryContextAlloc(TopMemoryContext, max_replication_slots * sizeof(WatchedSlot));
+		slots = MemoryContextAlloc(TopMemoryContext, server_slot_capacity() * sizeof(WatchedSlot));
 	memcpy(slots, present, count * sizeof(WatchedSlot));
 	slot_count = count;
 }
@@ -598,7 +598,7 @@ publish_mappings(void)
 		return;
 	if (from == PG_UINT64_MAX)
 	{
-		if (slot_table_attempt(read_slots, NULL) != NULL)
+		if (server_slot_attempt(read_slots, NULL) != NULL)
 			return;
 		from = GetFlushRecPtr(NULL);
 	}
@@ -673,7 +673,7 @@ look(const Turn *turn)
 	bool		is_wanted = false;
 
 	/* A mark that cannot be read is reported where the copies are kept. */
-	(void) slot_table_attempt(read_slots, NULL);
+	(void) server_slot_attempt(read_slots, NULL);
 	if (!job_is_idle(&attempt))
 		return;
 	for (int i = 0; i < slot_count; i++)

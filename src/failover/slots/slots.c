@@ -21,10 +21,11 @@
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
 #include "internals/client_output.h"
+#include "internals/compat.h"
+#include "internals/server_slot.h"
 #include "internals/session_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
-#include "replication/slot.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
 #include "storage/latch.h"
@@ -59,7 +60,7 @@ note_primary(void *argument)
 void
 slots_prepare(void)
 {
-	const ErrorData *error = slot_table_attempt(note_primary, NULL);
+	const ErrorData *error = server_slot_attempt(note_primary, NULL);
 
 	if (error != NULL)
 		ereport(WARNING,
@@ -151,12 +152,12 @@ slots_settle(void)
 	const char *unused = "";
 
 	if (is_standby)
-		(void) slot_table_attempt(drop_synced_slots, NULL);
+		(void) server_slot_attempt(drop_synced_slots, NULL);
 	problem = is_standby ? slot_copies_check() : slot_log_changes();
 	report(NOTE_SLOT_COPIES, is_standby ? FINDING_SLOT_NOT_COPIED : FINDING_SLOTS_NOT_LOGGED, problem);
 	peer_status_set_lack(&shared_state->failover.status_table, guc_node_id, LACKS_SLOT_COPY,
 						 is_standby && problem[0] != '\0');
-	(void) slot_table_attempt(find_unused_slots, &unused);
+	(void) server_slot_attempt(find_unused_slots, &unused);
 	report(NOTE_UNUSED_SLOTS, FINDING_SLOT_UNUSED, unused);
 }
 
@@ -213,11 +214,15 @@ static SlotChange pending_change = CHANGE_NONE;
  * ----------
  */
 
-/* From 16 on, recovery invalidates a slot when it removes the catalog rows. */
+/*
+ * Warns about the use of a slot that was left on a former primary.  A logical one is refused instead, unless recovery
+ * would have invalidated it when it removed the catalog rows that the slot needs.
+ */
 static void
-check_left_slot(const char *name)
+check_left_slot(const ServerSlot *slot)
 {
-	bool		is_unsafe = PG_VERSION_NUM < 160000 && SlotIsLogical(MyReplicationSlot);
+	const char *name = NameStr(slot->name);
+	bool		is_unsafe = !COMPAT_RECOVERY_INVALIDATES_SLOTS && OidIsValid(slot->database);
 
 	ereport(is_unsafe ? ERROR : WARNING,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -254,9 +259,8 @@ has_segment_at(XLogRecPtr position)
  * after them, decoding fails by itself.
  */
 static void
-await_mappings(const char *name)
+await_mappings(const char *name, XLogRecPtr begin)
 {
-	XLogRecPtr	begin = MyReplicationSlot->data.restart_lsn;
 	uint64		deadline_ns = clock_now_ns() + CHECK_WAIT_NS;
 
 	if (begin >= pg_atomic_read_u64(&slot_store->mapped_from) || !has_segment_at(begin))
@@ -276,15 +280,17 @@ await_mappings(const char *name)
 void
 slot_sessions_check_use(void)
 {
-	static const ReplicationSlot *checked_slot = NULL;
+	static int	checked_index = -1;
 	static TimestampTz checked_statement = 0;
+	int			index = server_slot_own_index();
+	ServerSlot	slot;
 	const char *name;
 	SlotMark	mark;
 
-	if (MyReplicationSlot == NULL ||
-		(MyReplicationSlot == checked_slot && GetCurrentStatementStartTimestamp() == checked_statement))
+	if (index < 0 || (index == checked_index && GetCurrentStatementStartTimestamp() == checked_statement))
 		return;
-	name = NameStr(MyReplicationSlot->data.name);
+	(void) server_slot_read_own(&slot);
+	name = NameStr(slot.name);
 	mark = slot_table_get_mark(name);
 	if (mark == SLOT_COPY && RecoveryInProgress())
 		ereport(ERROR,
@@ -292,11 +298,11 @@ slot_sessions_check_use(void)
 				 errmsg("cannot use replication slot \"%s\" on a standby", name),
 				 errdetail("It is a copy of the primary's slot."),
 				 errhint("Connect with target_session_attrs=read-write.")));
-	if (mark == SLOT_COPY && SlotIsLogical(MyReplicationSlot))
-		await_mappings(name);
+	if (mark == SLOT_COPY && OidIsValid(slot.database))
+		await_mappings(name, slot.restart_lsn);
 	if (mark == SLOT_LEFT)
-		check_left_slot(name);
-	checked_slot = MyReplicationSlot;
+		check_left_slot(&slot);
+	checked_index = index;
 	checked_statement = GetCurrentStatementStartTimestamp();
 }
 
@@ -385,16 +391,18 @@ static SlotChange
 change_before(char type, const char *message)
 {
 	static bool is_persistent = false;
+	ServerSlot	own;
+	ServerSlot	hold;
 
 	if (type == ROW_DESCRIPTION)
-		is_persistent = MyReplicationSlot != NULL && MyReplicationSlot->data.persistency == RS_PERSISTENT;
+		is_persistent = server_slot_read_own(&own) && own.is_persistent;
 
 	/*
 	 * START_REPLICATION can enable that.  If it were lost, a PREPARE would be
 	 * sent twice.  Without the hold there are no copies.
 	 */
-	if (type == COPY_BOTH_RESPONSE && MyReplicationSlot != NULL && MyReplicationSlot->data.two_phase &&
-		SearchNamedReplicationSlot(SLOT_HOLD_NAME, true) != NULL)
+	if (type == COPY_BOTH_RESPONSE && server_slot_read_own(&own) && own.has_two_phase &&
+		server_slot_find(SLOT_HOLD_NAME, &hold))
 		return CHANGE_CREATE;
 	if (type != COMMAND_COMPLETE)
 		return CHANGE_NONE;
