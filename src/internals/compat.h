@@ -4,15 +4,16 @@
  *		What differs between the versions of PostgreSQL that pg_leader runs
  *		in: 15 to 18.
  *
- * Each name here is that of the newest version, or one of our own where the
- * call itself has changed.
+ * This header is for what any file may need.  A difference in one of the server's
+ * private structures is handled in the file of this folder that reads the structure.
+ * Each name here is that of the newest version, or begins with "compat".
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_COMPAT_H
 #define PG_LEADER_COMPAT_H
 
-/* Another version may compile, yet differ in the internals of failover/README.md. */
+/* Another version might compile, and yet differ in the internals that README.md lists. */
 #if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 190000
 #error "pg_leader needs PostgreSQL 15, 16, 17 or 18"
 #endif
@@ -24,32 +25,25 @@
 #include "storage/lock.h"
 #include "utils/memutils.h"
 
-/* Where assign_synchronous_commit() is declared. */
-#if PG_VERSION_NUM >= 160000
-#include "utils/guc_hooks.h"
-#else
-#include "replication/syncrep.h"
-#endif
-
 /*
- * Workers take secret, peers and settings from the postmaster's memory, which
- * fork() hands down, and exec() would not.
+ * The workers inherit the secret, the list of nodes and the settings in the postmaster's
+ * memory.  With EXEC_BACKEND they would be started by exec(), which does not keep that memory.
  */
 #ifdef EXEC_BACKEND
 #error "pg_leader needs a PostgreSQL that was built without EXEC_BACKEND"
 #endif
 
-/* 18 has it in front of a declaration, in place of pg_attribute_noreturn(). */
+/* Marks a function that does not return, in front of its declaration.  PostgreSQL defines this from 18 on. */
 #ifndef pg_noreturn
 #define pg_noreturn __attribute__((noreturn))
 #endif
 
-/* 15.0 knows it by this name only; 15 keeps that, 16 does not. */
+/* PostgreSQL 15.0 has only the old name of this function.  Later releases of 15 have both, and 16 only the new one. */
 #if PG_VERSION_NUM < 160000
 #define InitMaterializedSRF(fcinfo, flags)	SetSingleFuncCall(fcinfo, flags)
 #endif
 
-/* Does this process hold that lock on a shared catalog?  17 has another argument. */
+/* Does this process hold a lock of exactly that mode on that shared catalog? */
 static inline bool
 compat_holds_shared_catalog(Oid relation, LOCKMODE mode)
 {
@@ -63,7 +57,10 @@ compat_holds_shared_catalog(Oid relation, LOCKMODE mode)
 #endif
 }
 
-/* 17 asks for a resource owner, and NULL is none; before it was a context. */
+/*
+ * Creates a set of wait events that lasts as long as the process.  The first argument of CreateWaitEventSet() is a
+ * resource owner from 17 on, and a memory context before.
+ */
 static inline WaitEventSet *
 compat_create_wait_event_set(int event_count)
 {
@@ -75,8 +72,8 @@ compat_create_wait_event_set(int event_count)
 }
 
 /*
- * What a walreceiver's "connect" is given; its first argument can be replaced.  And
- * what a standby's gives.
+ * The parameters of walrcv_connect() differ between versions.  The first macro declares them.  The second passes them
+ * on, with another connection string.  The third gives the arguments for a physical replication connection.
  */
 #if PG_VERSION_NUM >= 170000
 #define COMPAT_CONNECT_PARAMETERS \
@@ -103,65 +100,60 @@ compat_create_wait_event_set(int event_count)
 	conninfo, false, name, problem
 #endif
 
-/* 18 keeps a library's name and version, for pg_get_loaded_modules(). */
+/* From 18 on, this macro records a library's name and version for pg_get_loaded_modules(). */
 #ifndef PG_MODULE_MAGIC_EXT
 #define PG_MODULE_MAGIC_EXT(...) PG_MODULE_MAGIC
-#endif
-
-#if PG_VERSION_NUM < 170000
-#define TransamVariables	ShmemVariableCache
 #endif
 
 #if PG_VERSION_NUM < 180000
 #define ProcessStartupProcInterrupts()	HandleStartupProcInterrupts()
 #endif
 
-/* 17 has a WAL summarizer, for which the end of recovery waits. */
-#if PG_VERSION_NUM >= 170000
-#include "postmaster/walsummarizer.h"
-
-static inline XLogRecPtr
-compat_summarized_lsn(void)
-{
-	TimeLineID	timeline;
-	XLogRecPtr	summarized;
-	XLogRecPtr	pending;
-	int			pid;
-
-	GetWalSummarizerState(&timeline, &summarized, &pending, &pid);
-	return pending;
-}
-
-#define compat_summarizes_wal()		summarize_wal
-#define compat_ignore_summarizer()	((void) (summarize_wal = false))
-#else
-#define compat_summarized_lsn()		0
-#define compat_summarizes_wal()		false
-#define compat_ignore_summarizer()	((void) 0)
-#endif
-
-#if PG_VERSION_NUM >= 180000
-#define compat_wake_summarizer()	WakeupWalSummarizer()
-#elif PG_VERSION_NUM >= 170000
-#define compat_wake_summarizer()	SetWalSummarizerLatch()
-#else
-#define compat_wake_summarizer()	((void) 0)
-#endif
-
-/* 17 has names for the wait events of extensions, and synchronizes slots itself. */
+/* Returns a wait event with that name.  Before 17, all waits of extensions have the same event. */
 #if PG_VERSION_NUM >= 170000
 #define compat_wait_event(name)		WaitEventExtensionNew(name)
-#define compat_is_syncing_slots()	IsSyncingReplicationSlots()
 #else
 #define compat_wait_event(name)		PG_WAIT_EXTENSION
-#define compat_is_syncing_slots()	false
 #endif
 
-/* All settings of this process, and their number (utils/guc_tables.h). */
-#if PG_VERSION_NUM >= 160000
-#define compat_get_guc_variables(count)	get_guc_variables(count)
+/* ----------
+ * What a version has, and how it names things
+ * ----------
+ */
+
+#define COMPAT_MAJOR_VERSION	(PG_VERSION_NUM / 10000)
+
+/* Does the server have the setting transaction_timeout, or sync_replication_slots? */
+#define COMPAT_HAS_TRANSACTION_TIMEOUT	(PG_VERSION_NUM >= 170000)
+#define COMPAT_HAS_SLOT_SYNC			(PG_VERSION_NUM >= 170000)
+
+/* The setting that limits replication origins, and a list of those that limit origins and slots. */
+#if PG_VERSION_NUM >= 180000
+#define COMPAT_ORIGIN_LIMIT				"max_active_replication_origins"
+#define COMPAT_SLOT_AND_ORIGIN_LIMITS	COMPAT_ORIGIN_LIMIT, "max_replication_slots"
 #else
-#define compat_get_guc_variables(count)	(*(count) = GetNumConfigOptions(), get_guc_variables())
+#define COMPAT_ORIGIN_LIMIT				"max_replication_slots"
+#define COMPAT_SLOT_AND_ORIGIN_LIMITS	COMPAT_ORIGIN_LIMIT
+#endif
+
+/*
+ * An SQL expression for the library that the server loads for a row of pg_proc.  From 18 on it drops a leading
+ * "$libdir/", and looks for the library in all of dynamic_library_path.
+ */
+#if PG_VERSION_NUM >= 180000
+#define COMPAT_FUNCTION_LIBRARY		"regexp_replace(probin, '^[$]libdir/([^/]*)$', E'\\\\1')"
+#else
+#define COMPAT_FUNCTION_LIBRARY		"probin"
+#endif
+
+/*
+ * An SQL expression for the file that a row of pg_hba_file_rules or pg_ident_file_mappings comes from.  Before 16 no
+ * rules can be included from other files, so it is the file that "setting" names.
+ */
+#if PG_VERSION_NUM >= 160000
+#define COMPAT_RULE_FILE(setting)	"file_name"
+#else
+#define COMPAT_RULE_FILE(setting)	"current_setting('" setting "')"
 #endif
 
 /* Does recovery invalidate a logical slot when it removes catalog rows that the slot needs? */

@@ -10,20 +10,24 @@
 #include "access/multixact.h"
 #include "access/transam.h"
 #include "access/xlog.h"
-#include "internals/compat.h"
 #include "internals/ids_left.h"
 #include "storage/lwlock.h"
 
-/* PostgreSQL stops this far from the wraparound, and does not export that limit for multixacts. */
+#if PG_VERSION_NUM < 170000
+#define TransamVariables	ShmemVariableCache
+#endif
+
+/* PostgreSQL stops assigning multixact IDs this far before the wraparound, and does not export that limit. */
 #define MULTIXACT_RESERVE	3000000
 
-/* IDs are compared modulo 2^32. */
+/* Returns how many IDs lie from "next" up to "limit", or 0 if "next" is past it.  IDs are compared modulo 2^32. */
 static uint32
 distance(uint32 next, uint32 limit)
 {
 	return (uint32) Max((int32) (limit - next), 0);
 }
 
+/* Sets "left" to the number of transaction IDs that remain, or returns false if their lock is taken. */
 static bool
 read_transactions(uint32 *left)
 {
@@ -34,6 +38,7 @@ read_transactions(uint32 *left)
 	return true;
 }
 
+/* Sets "left" to the number of multixact IDs that remain, or returns false if their lock is taken. */
 static bool
 read_multixacts(uint32 *left)
 {
@@ -41,8 +46,8 @@ read_multixacts(uint32 *left)
 	MultiXactId next;
 
 	/*
-	 * The call takes the same lock in shared mode, which a holder gets at
-	 * once.
+	 * ReadMultiXactIdRange() takes the same lock in shared mode.  It cannot
+	 * block, because a process that holds the lock gets it again at once.
 	 */
 	if (!LWLockConditionalAcquire(MultiXactGenLock, LW_SHARED))
 		return false;

@@ -20,8 +20,8 @@ typedef struct IdsLeft
 } IdsLeft;
 
 /*
- * Any process with shared memory.  It never waits, as PostgreSQL holds these counters' locks
- * across I/O: if one is taken, it returns false, and leaves "ids" as it is.
+ * Reads both numbers, in any process with shared memory.  PostgreSQL holds the locks of these counters across I/O, so
+ * the function does not wait: if a lock is taken, it returns false, and leaves "ids" as it is.
  */
 extern bool ids_left_read(IdsLeft *ids);
 

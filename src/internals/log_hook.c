@@ -12,7 +12,7 @@
 #include "internals/callback_list.h"
 #include "internals/expectation.h"
 #include "internals/log_hook.h"
-#include "internals/setting_table.h"
+#include "internals/setting_records.h"
 #include "utils/guc.h"
 #include "utils/guc_tables.h"
 
@@ -115,11 +115,11 @@ drop_unwanted(ErrorData *message)
 void
 log_hook_see_all_warnings(void)
 {
-	struct config_generic *record = setting_table_look_up("log_min_messages");
+	struct config_generic *record = setting_record_look_up("log_min_messages");
 	struct config_enum *setting;
 
 	expectation_check(record != NULL && record->vartype == PGC_ENUM, "setting log_min_messages is an enumeration");
-	setting = (struct config_enum *) record;
+	setting = setting_as_enum(record);
 	if (setting->variable == &wanted_level)
 		return;
 	expectation_check(setting->assign_hook == NULL, "setting log_min_messages has no assign hook");

@@ -17,9 +17,10 @@
 #include "storage/proc.h"
 #include "utils/guc.h"
 
-/* Every server has so many buffers, and individual LWLocks. */
+/* Every server has at least so many buffers, and so many individual LWLocks. */
 #define NUMBERED_ELEMENTS	16
 
+/* Refuses to start unless "is_alike", and names the structure whose size differs from the server's. */
 static void
 require(bool is_alike, const char *structure, size_t size)
 {
@@ -27,14 +28,20 @@ require(bool is_alike, const char *structure, size_t size)
 		ereport(FATAL,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("pg_leader was built for another size of structure %s than this server has", structure),
-				 errdetail("It was built with PostgreSQL %s, where the size is %zu bytes.  The server is PostgreSQL %s.",
+				 errdetail("It was built with PostgreSQL %s, where the size is %zu bytes.  "
+						   "The server is PostgreSQL %s.",
 						   PG_VERSION, size, GetConfigOption("server_version", false, false)),
-				 errhint("Build pg_leader again with the headers of this server, or install a package that was built for it.")));
+				 errhint("Build pg_leader again with the headers of this server, "
+						 "or install a package that was built for it.")));
 }
 
 #define REQUIRE(is_alike, structure)	require(is_alike, #structure, sizeof(structure))
 
-/* Where the server does not tell a size, elements have to be found where they belong. */
+/*
+ * Compares the sizes of the elements of the server's arrays with those in this build's headers.  For slots and
+ * walsenders, the server reports the size of the whole array.  For the others, the check is that a known element, or
+ * the end of the array, is found at the address that this build computes for it.
+ */
 void
 server_layout_check(void)
 {

@@ -5,7 +5,7 @@
  *
  * A minor release or a vendor's build may add a field to a structure.  PG_MODULE_MAGIC does
  * not notice that, but every element after the first of an array is then somewhere else.
- * Whoever indexes another array of the server's adds it to server_layout.c.
+ * Each array of the server's that this folder indexes needs a check in server_layout.c.
  *
  *-------------------------------------------------------------------------
  */

@@ -14,6 +14,10 @@
 #include "replication/slot.h"
 #include "utils/timestamp.h"
 
+#if PG_VERSION_NUM >= 170000
+#include "replication/slotsync.h"
+#endif
+
 #if PG_VERSION_NUM >= 160000
 StaticAssertDecl(RS_INVAL_NONE == 0 && RS_INVAL_WAL_REMOVED == SLOT_WAL_REMOVED,
 				 "the causes of an invalidation have other numbers");
@@ -227,6 +231,16 @@ server_slot_read_own(ServerSlot *copy)
 		return false;
 	*copy = read_slot(MyReplicationSlot);
 	return true;
+}
+
+bool
+server_slot_is_syncing(void)
+{
+#if PG_VERSION_NUM >= 170000
+	return IsSyncingReplicationSlots();
+#else
+	return false;
+#endif
 }
 
 /* ----------

@@ -74,6 +74,9 @@ extern int	server_slot_own_index(void);
 /* Copies the slot that this process has acquired, or returns false if it has none. */
 extern bool server_slot_read_own(ServerSlot *copy);
 
+/* Is this process copying slots from the primary by PostgreSQL's own means, which exist from 17 on? */
+extern bool server_slot_is_syncing(void);
+
 /*
  * Creates a persistent slot with the fields of "wanted", except for restart_lsn, which the caller sets afterwards by
  * server_slot_update().  "prepare" is called when the slot's directory exists, before the slot becomes persistent.

@@ -9,12 +9,17 @@
 
 #include "access/xact.h"
 #include "access/xlogrecovery.h"
-#include "internals/compat.h"
 #include "internals/expectation.h"
 #include "internals/setting_hook.h"
-#include "internals/setting_table.h"
+#include "internals/setting_records.h"
 #include "utils/guc.h"
-#include "utils/guc_tables.h"
+
+/* This header declares assign_synchronous_commit(). */
+#if PG_VERSION_NUM >= 160000
+#include "utils/guc_hooks.h"
+#else
+#include "replication/syncrep.h"
+#endif
 
 static GucStringCheckHook server_name_check = NULL;
 static SettingCheck own_name_check = NULL;
@@ -23,7 +28,7 @@ static SettingCheck own_name_check = NULL;
 static struct config_generic *
 find_record(const char *name, enum config_type type)
 {
-	struct config_generic *record = setting_table_look_up(name);
+	struct config_generic *record = setting_record_look_up(name);
 
 	if (record == NULL || record->vartype != type)
 		expectation_check(false, psprintf("there is a setting %s of the usual type", name));
@@ -33,7 +38,7 @@ find_record(const char *name, enum config_type type)
 void
 setting_hook_show(const char *name, SettingShower shower)
 {
-	((struct config_string *) find_record(name, PGC_STRING))->show_hook = shower;
+	setting_as_string(find_record(name, PGC_STRING))->show_hook = shower;
 }
 
 /* The check hook of application_name: runs PostgreSQL's, which may replace the value, and then pg_leader's. */
@@ -48,7 +53,7 @@ check_name(char **value, void **extra, GucSource source)
 void
 setting_hook_check_application_name(SettingCheck check)
 {
-	struct config_string *setting = ((struct config_string *) find_record("application_name", PGC_STRING));
+	struct config_string *setting = setting_as_string(find_record("application_name", PGC_STRING));
 
 	if (own_name_check != NULL)
 		elog(FATAL, "setting application_name already has a check");
@@ -67,7 +72,7 @@ void
 setting_hook_divert_restore_command(char **command)
 {
 	static char nothing[] = "";
-	struct config_string *setting = ((struct config_string *) find_record("restore_command", PGC_STRING));
+	struct config_string *setting = setting_as_string(find_record("restore_command", PGC_STRING));
 
 	expectation_check(setting->variable == &recoveryRestoreCommand,
 					  "setting restore_command is kept in the variable that recovery reads");

@@ -46,16 +46,6 @@ setting_record_look_up(const char *name)
 	return NULL;
 }
 
-struct config_generic *
-setting_record_find(const char *name)
-{
-	struct config_generic *record = setting_record_look_up(name);
-
-	if (record == NULL)
-		elog(FATAL, "could not find setting %s", name);
-	return record;
-}
-
 /* Returns the address of the structure that holds "record" at that offset, after checking the setting's type. */
 static void *
 find_container(struct config_generic *record, enum config_type type, size_t offset)

@@ -18,9 +18,6 @@ extern struct config_generic **setting_records_all(int *count);
 /* Returns the record of the setting with that name, in which case does not matter, or NULL. */
 extern struct config_generic *setting_record_look_up(const char *name);
 
-/* Does the same for a setting that has to exist, and raises FATAL if it does not. */
-extern struct config_generic *setting_record_find(const char *name);
-
 /*
  * These return the part of a record that belongs to its type, and raise FATAL if the setting has another type.
  * Never cast a record instead: in PostgreSQL 19 such a cast still compiles, but points to the wrong place.

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "common/command.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
 #include "process/program.h"
 
@@ -214,7 +215,7 @@ program_check(const char *name)
 	program.context = &major;
 	if (!program_run(&program) || major == 0)
 		return psprintf("program \"%s\" is missing or does not run", (char *) linitial(program.arguments));
-	if (major != PG_VERSION_NUM / 10000)
+	if (major != COMPAT_MAJOR_VERSION)
 		return psprintf("program \"%s\" is of PostgreSQL %ld", (char *) linitial(program.arguments), major);
 	return NULL;
 }

@@ -30,6 +30,7 @@
 #include "failover/compare/compare.h"
 #include "failover/compare/setting_list.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "shared/members.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
@@ -37,24 +38,17 @@
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
-/* Before version 16, these files can include only lists of names, which the views expand. */
-#if PG_VERSION_NUM >= 160000
-#define FILE_NAME(setting)	"file_name"
-#else
-#define FILE_NAME(setting)	"current_setting('" setting "')"
-#endif
-
 /*
  * The lines of the nodes' own role may differ, and its logins are tried.  The order of
  * mappings has no meaning.
  */
 #define RULES_QUERY \
 	"WITH r (kind, position, file, line, is_valid, rule) AS (" \
-	" SELECT 'hba', row_number() OVER (), " FILE_NAME("hba_file") ", line_number, type IS NOT NULL," \
+	" SELECT 'hba', row_number() OVER (), " COMPAT_RULE_FILE("hba_file") ", line_number, type IS NOT NULL," \
 	"  ROW(type, database, user_name, address, netmask, auth_method, options)::text" \
 	"  FROM pg_hba_file_rules WHERE user_name IS DISTINCT FROM '{pgleader}' UNION ALL" \
 	" SELECT 'ident', row_number() OVER (ORDER BY map_name, sys_name, pg_username)," \
-	"  " FILE_NAME("ident_file") ", line_number, error IS NULL, ROW(map_name, sys_name, pg_username)::text" \
+	"  " COMPAT_RULE_FILE("ident_file") ", line_number, error IS NULL, ROW(map_name, sys_name, pg_username)::text" \
 	"  FROM pg_ident_file_mappings WHERE pg_username IS DISTINCT FROM 'pgleader')" \
 	" (SELECT CASE WHEN is_valid THEN kind ELSE 'error' END, format('line %s of \"%s\"', line, file)," \
 	"  rule FROM r ORDER BY kind, position) UNION ALL" \

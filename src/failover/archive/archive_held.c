@@ -27,9 +27,9 @@
 #include "failover/wal/progress.h"
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
-#include "fmgr.h"
 #include "guc_values.h"
-#include "internals/compat.h"
+#include "internals/archiver.h"
+#include "internals/summarizer.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/pgarch.h"
@@ -39,10 +39,6 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
-
-#if PG_VERSION_NUM >= 160000
-#include "archive/archive_module.h"
-#endif
 
 #define IN_WAL			XLOGDIR "/" HELD_DIRECTORY_NAME
 
@@ -427,7 +423,7 @@ first_needed(void)
 	 * The WAL summarizer begins at the oldest file after each start, and a
 	 * hole stops it.
 	 */
-	if (compat_summarizes_wal())
+	if (summarizer_is_on())
 		return 0;
 	GetOldestRestartPoint(&first, &timeline);
 	for (int i = 0; i < slots.count; i++)
@@ -555,36 +551,6 @@ static SendReport last_report;
 /* The SegmentRanges that this worker has archived. */
 static List *archived = NIL;
 
-/* As the archiver calls it, but initialized for each file. */
-static bool
-call_library(const char *name, const char *path)
-{
-	ArchiveModuleInit init = (ArchiveModuleInit)
-	load_external_function(XLogArchiveLibrary, "_PG_archive_module_init", true, NULL);
-	bool		is_archived;
-
-#if PG_VERSION_NUM >= 160000
-	const ArchiveModuleCallbacks *module = init();
-	ArchiveModuleState state = {0};
-
-	if (module->startup_cb != NULL)
-		module->startup_cb(&state);
-	is_archived = (module->check_configured_cb == NULL || module->check_configured_cb(&state)) &&
-		module->archive_file_cb(&state, name, path);
-	if (module->shutdown_cb != NULL)
-		module->shutdown_cb(&state);
-#else
-	ArchiveModuleCallbacks module = {0};
-
-	init(&module);
-	is_archived = (module.check_configured_cb == NULL || module.check_configured_cb()) &&
-		module.archive_file_cb(name, path);
-	if (module.shutdown_cb != NULL)
-		module.shutdown_cb();
-#endif
-	return is_archived;
-}
-
 static bool
 offer(const HeldSegment *segment)
 {
@@ -596,7 +562,7 @@ offer(const HeldSegment *segment)
 			archive_restore_run_other(XLogArchiveCommand, segment->name, segment->path);
 	PG_TRY();
 	{
-		is_archived = call_library(segment->name, segment->path);
+		is_archived = archiver_call_library(segment->name, segment->path);
 	}
 	PG_CATCH();
 	{

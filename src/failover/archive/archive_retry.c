@@ -17,7 +17,7 @@
 #include "failover/archive/archive_retry.h"
 #include "failover/fetch/archive_restore.h"
 #include "failover/wal/wal_files.h"
-#include "pgstat.h"
+#include "internals/archiver.h"
 #include "port/clock.h"
 #include "postmaster/pgarch.h"
 #include "utils/memutils.h"
@@ -223,19 +223,16 @@ notice_reload(void)
 static void
 watch_archiver(TimeLineID timeline)
 {
-	static PgStat_ArchiverStats seen;
-	PgStat_ArchiverStats now;
+	static ArchiverCounts seen;
+	ArchiverCounts now = archiver_read_counts();
 	const char *accepted = NULL;
 	const char *failed = "";
 
-	pgstat_clear_snapshot();
-	now = *pgstat_fetch_stat_archiver();
-
 	/* A reset of the statistics empties the names. */
-	if (now.archived_count != seen.archived_count && now.last_archived_wal[0] != '\0')
-		accepted = now.last_archived_wal;
-	if (now.failed_count != seen.failed_count && XLogArchiveIsReady(now.last_failed_wal))
-		failed = now.last_failed_wal;
+	if (now.archived != seen.archived && now.last_archived[0] != '\0')
+		accepted = now.last_archived;
+	if (now.failed != seen.failed && XLogArchiveIsReady(now.last_failed))
+		failed = now.last_failed;
 	seen = now;
 
 	/* A success counts only for files that had failed by the previous look. */

@@ -45,6 +45,7 @@
 #include "failover/guard/standby_limits.h"
 #include "failover/peer/member_name.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "internals/setting_hook.h"
 #include "miscadmin.h"
 #include "replication/walsender.h"
@@ -262,10 +263,9 @@ set_up_server(void)
 	override_setting("recovery_min_apply_delay", "0");
 	override_setting("primary_slot_name", "");
 
-#if PG_VERSION_NUM >= 170000
-	/* It cannot work without primary_slot_name, and would keep saying so. */
-	override_setting("sync_replication_slots", "off");
-#endif
+	/* Syncing cannot work without primary_slot_name, and would log that. */
+	if (COMPAT_HAS_SLOT_SYNC)
+		override_setting("sync_replication_slots", "off");
 
 	/* A restore may have left another target, and each leader has a timeline. */
 	override_setting("recovery_target_timeline", "latest");

@@ -71,10 +71,6 @@
 
 static bool consumer_gate_is_on(void);
 
-#if PG_VERSION_NUM >= 170000
-#include "replication/slotsync.h"
-#endif
-
 /* Nothing wakes a waiter for a smart shutdown, or for a history file that arrives. */
 #define LOOK_INTERVAL_MS		1000
 
@@ -779,7 +775,7 @@ admit_record(struct LogicalDecodingContext *context, XLogRecPtr end)
 	 * PostgreSQL's synchronization of slots delivers nothing, and a promotion
 	 * waits for its end.
 	 */
-	if (end > known_committed && !compat_is_syncing_slots())
+	if (end > known_committed && !server_slot_is_syncing())
 		await_commit(context, end);
 
 	/*

@@ -77,16 +77,9 @@ typedef enum LocaleColumn
 	"  WHEN collversion <> pg_collation_actual_version(oid)" \
 	"  THEN EXISTS (SELECT FROM pg_index WHERE c.oid = ANY (indcollation)) END)) ORDER BY collname"
 
-/* Since version 18, a function's library is looked for in all of dynamic_library_path. */
-#if PG_VERSION_NUM >= 180000
-#define FUNCTION_LIBRARY	"regexp_replace(probin, '^[$]libdir/([^/]*)$', E'\\\\1')"
-#else
-#define FUNCTION_LIBRARY	"probin"
-#endif
-
 /* The functions that initdb has made are the same in all databases. */
 #define LIBRARIES_QUERY \
-	"SELECT " FUNCTION_LIBRARY ", current_database() FROM pg_proc WHERE probin <> ''" \
+	"SELECT " COMPAT_FUNCTION_LIBRARY ", current_database() FROM pg_proc WHERE probin <> ''" \
 	" AND oid >= CASE current_database() WHEN 'postgres' THEN 0 ELSE " USERS_OID " END::oid" \
 	" AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c')" \
 	" UNION SELECT btrim(item, ' \"'), current_database() FROM pg_db_role_setting, unnest(setconfig) AS setting," \

@@ -54,13 +54,20 @@ const char *const standby_limit_names[STANDBY_LIMIT_COUNT] = {
 	[LIMIT_LOCKS] = "max_locks_per_transaction"
 };
 
-static int *const own_values[STANDBY_LIMIT_COUNT] = {
-	[LIMIT_CONNECTIONS] = &MaxConnections,
-	[LIMIT_WORKERS] = &max_worker_processes,
-	[LIMIT_WAL_SENDERS] = &max_wal_senders,
-	[LIMIT_PREPARED] = &max_prepared_xacts,
-	[LIMIT_LOCKS] = &max_locks_per_xact
-};
+/* Returns the value that this server has for one of these settings. */
+static int
+own_value(StandbyLimit limit)
+{
+	const int	values[STANDBY_LIMIT_COUNT] = {
+		[LIMIT_CONNECTIONS] = MaxConnections,
+		[LIMIT_WORKERS] = max_worker_processes,
+		[LIMIT_WAL_SENDERS] = max_wal_senders,
+		[LIMIT_PREPARED] = max_prepared_xacts,
+		[LIMIT_LOCKS] = max_locks_per_xact
+	};
+
+	return values[limit];
+}
 
 typedef struct SharedLimits
 {
@@ -102,7 +109,7 @@ recall_announced(void)
 		int			noted = (int) strtol(place, &place, 10);
 
 		limits->announced[i] = Max(control_file_limit(i), noted);
-		needs_file |= limits->announced[i] > Min(control_file_limit(i), *own_values[i]);
+		needs_file |= limits->announced[i] > Min(control_file_limit(i), own_value(i));
 		text = psprintf("%s %d", text, limits->announced[i]);
 	}
 	if (!needs_file)
@@ -143,8 +150,8 @@ lower_control_file(void)
 
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 	{
-		is_lowered |= control_file_limit(i) > *own_values[i];
-		control_file_set_limit(i, Min(control_file_limit(i), *own_values[i]));
+		is_lowered |= control_file_limit(i) > own_value(i);
+		control_file_set_limit(i, Min(control_file_limit(i), own_value(i)));
 	}
 
 	/*
@@ -190,7 +197,7 @@ find_exhausted_limit(const ErrorData *error)
 		return LIMIT_NONE;
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 	{
-		if (is_overflow(error, i) && *own_values[i] < GROWTH_MAX)
+		if (is_overflow(error, i) && own_value(i) < GROWTH_MAX)
 			return i;
 	}
 	return LIMIT_NONE;
@@ -206,7 +213,7 @@ await_restart(StandbyLimit limit)
 	uint64		deadline_ns = clock_now_ns() + RESTART_WAIT_NS;
 
 	ereport(LOG,
-			(errmsg("recovery needs a higher %s than %d", standby_limit_names[limit], *own_values[limit]),
+			(errmsg("recovery needs a higher %s than %d", standby_limit_names[limit], own_value(limit)),
 			 errdetail("The server will restart in place with a higher value.")));
 
 	/* The worker may need one of them.  The full table was left unchanged. */
@@ -252,7 +259,7 @@ remember(StandbyLimit limit, int value)
 static bool
 remember_announced(StandbyLimit limit)
 {
-	if (Min(limits->announced[limit], GROWTH_MAX) <= *own_values[limit])
+	if (Min(limits->announced[limit], GROWTH_MAX) <= own_value(limit))
 		return false;
 	remember(limit, limits->announced[limit]);
 	return true;
@@ -285,7 +292,7 @@ remember_overflow(int code, Datum argument)
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 		is_raised |= remember_announced(i);
 	if (!is_raised)
-		remember(limit, Max(*own_values[limit] * GROWTH_FACTOR, GROWTH_MIN));
+		remember(limit, Max(own_value(limit) * GROWTH_FACTOR, GROWTH_MIN));
 }
 
 static void
@@ -294,10 +301,10 @@ raise_limit(StandbyLimit limit)
 	const char *name = standby_limit_names[limit];
 	const char *value = getenv(raised_variable(limit));
 
-	if (value == NULL || strtol(value, NULL, 10) <= *own_values[limit])
+	if (value == NULL || strtol(value, NULL, 10) <= own_value(limit))
 		return;
 	ereport(WARNING,
-			(errmsg("raising %s from %d to %s", name, *own_values[limit], value),
+			(errmsg("raising %s from %d to %s", name, own_value(limit), value),
 			 errdetail("The configured value was too low to replay the WAL.  It applies again when you restart the server."),
 			 errhint("Set %s to the same value on all nodes.", name)));
 	SetConfigOption(name, value, PGC_POSTMASTER, PGC_S_OVERRIDE);

@@ -17,6 +17,7 @@
 #include "failover/health/kernel_counters.h"
 #include "failover/health/trial_session.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "internals/log_hook.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -204,9 +205,8 @@ pg_leader_trial_main(Datum main_arg)
 	commits_exempt_worker();
 	fix_setting("lock_timeout", "200ms");
 	fix_setting("client_encoding", "SQL_ASCII");
-#if PG_VERSION_NUM >= 170000
-	fix_setting("transaction_timeout", "0");
-#endif
+	if (COMPAT_HAS_TRANSACTION_TIMEOUT)
+		fix_setting("transaction_timeout", "0");
 	BackgroundWorkerUnblockSignals();
 	if (OidIsValid(own_plan.target.database))
 		start_in_target(own_plan.target);

@@ -19,7 +19,7 @@
 #include "failover/wal/position.h"
 #include "failover/wal/spare_segment.h"
 #include "failover/wal/timelines.h"
-#include "internals/compat.h"
+#include "internals/summarizer.h"
 #include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -56,14 +56,14 @@
 uint64
 replay_progress(void)
 {
-	return GetXLogReplayRecPtr(NULL) + compat_summarized_lsn();
+	return GetXLogReplayRecPtr(NULL) + summarizer_position();
 }
 
 void
 replay_wake(void)
 {
 	WakeupRecovery();
-	compat_wake_summarizer();
+	summarizer_wake();
 }
 
 /* ----------

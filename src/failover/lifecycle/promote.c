@@ -33,9 +33,9 @@
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_tail.h"
 #include "guc_values.h"
-#include "internals/compat.h"
 #include "internals/process_table.h"
 #include "internals/redo_hook.h"
+#include "internals/summarizer.h"
 #include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -182,9 +182,9 @@ await_summarizer(void)
 	XLogRecPtr	reached = InvalidXLogRecPtr;
 	uint64		advanced_ns = clock_now_ns();
 
-	while (compat_summarizes_wal() && XLogArchivingActive() && PromoteIsTriggered())
+	while (summarizer_is_on() && XLogArchivingActive() && PromoteIsTriggered())
 	{
-		XLogRecPtr	summarized = compat_summarized_lsn();
+		XLogRecPtr	summarized = summarizer_position();
 
 		if (summarized >= GetXLogReplayRecPtr(NULL))
 			return;
@@ -200,10 +200,10 @@ await_summarizer(void)
 							guc_node_id, LSN_FORMAT_ARGS(reached)),
 					 errdetail("While the summarizer is stuck, incremental backups fail, and WAL is not removed."),
 					 errhint("Turn summarize_wal off until a checkpoint has removed that WAL, and then take a full backup.")));
-			compat_ignore_summarizer();
+			summarizer_ignore();
 			return;
 		}
-		compat_wake_summarizer();
+		summarizer_wake();
 		(void) WaitLatch(NULL, WL_TIMEOUT | WL_EXIT_ON_PM_DEATH, TURN_URGENT_MS, PG_WAIT_EXTENSION);
 	}
 }

@@ -23,6 +23,7 @@
 #include "failover/wal/wal_end.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_scan.h"
+#include "internals/compat.h"
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/program.h"
@@ -42,10 +43,7 @@
  * another directory it does not find what ALTER SYSTEM or the command line have set.
  */
 static const char *const recovery_settings[] = {
-#if PG_VERSION_NUM >= 180000
-	"max_active_replication_origins",
-#endif
-	"max_replication_slots", "track_commit_timestamp", "wal_level", "wal_log_hints"
+	COMPAT_SLOT_AND_ORIGIN_LIMITS, "track_commit_timestamp", "wal_level", "wal_log_hints"
 };
 
 typedef struct Output

@@ -12,6 +12,7 @@
 
 #include "common/session_settings.h"
 #include "failover/server/conninfo.h"
+#include "internals/compat.h"
 #include "lib/stringinfo.h"
 
 #define SESSION_ITEM(name, value) {name, value},
@@ -20,9 +21,9 @@ const ConnstrItem conninfo_session_settings[] = {
 	SESSION_SETTINGS(SESSION_ITEM, " ")
 	{"search_path", "pg_catalog,pg_temp"},
 	{"client_encoding", "SQL_ASCII"},
-#if PG_VERSION_NUM >= 170000
-	{"transaction_timeout", "0"},
-#endif
+
+	/* Where the server lacks this setting, the list ends here. */
+	{COMPAT_HAS_TRANSACTION_TIMEOUT ? "transaction_timeout" : NULL, "0"},
 	{NULL}
 };
 

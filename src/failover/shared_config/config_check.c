@@ -23,6 +23,7 @@
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/config_rules.h"
 #include "guc_values.h"
+#include "internals/compat.h"
 #include "internals/setting_info.h"
 #include "miscadmin.h"
 #include "process/program.h"
@@ -177,7 +178,7 @@ find_shortage(const char *name, const char *value)
 		count_rows("SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical'") > 0)
 		return "The server has logical replication slots.";
 
-	if (strcmp(name, PG_VERSION_NUM >= 180000 ? "max_active_replication_origins" : "max_replication_slots") == 0)
+	if (strcmp(name, COMPAT_ORIGIN_LIMIT) == 0)
 		needed = count_rows("SELECT FROM pg_replication_origin");
 	return needed > 0 && parse_int(value, &number, 0, NULL) && number < needed ? psprintf("This cluster needs at least %d.", needed) : NULL;
 }
