@@ -19,6 +19,9 @@
 #include "failover/rejoin/rejoin_tools.c"
 #include "wal_fixture.h"
 
+/* Defined here, so that standby_limits.c and what it needs are not linked. */
+const char *const standby_limit_names[STANDBY_LIMIT_COUNT];
+
 static void
 test_failure_is_not_the_end(void **state)
 {

@@ -125,15 +125,6 @@ timelines_include(TimeLineID timeline, TimeLineID of_position, XLogRecPtr positi
 	return of_position == 2 || position <= FORK;
 }
 
-/* The server frees with a memory context what was allocated in it. */
-extern const char *__asan_default_options(void);
-
-const char *
-__asan_default_options(void)
-{
-	return "detect_leaks=0";
-}
-
 static void
 write_at(XLogRecPtr position, const void *data, size_t size)
 {
