@@ -36,7 +36,7 @@ end_authentication(Port *port, int status)
 	if (status != STATUS_OK)
 		return;
 	for (int i = 0; i < login_callbacks.count; i++)
-		login_callbacks.items[i] (port);
+		login_callbacks.items[i] ();
 }
 
 void

@@ -14,18 +14,19 @@
 
 #include "executor/execdesc.h"
 
-struct Port;
-
 /* A utility command on its way to the server's own code. */
 typedef struct UtilityCall UtilityCall;
 
-typedef void (*LoginCallback) (struct Port *port);
+typedef void (*LoginCallback) (void);
 typedef void (*PlanCallback) (const PlannedStmt *plan);
 typedef void (*ExecutorCallback) (const QueryDesc *query, int flags);
 typedef void (*FunctionCallback) (Oid function);
 typedef void (*UtilityWrapper) (Node *statement, const UtilityCall *call);
 
-/* After a successful authentication, and before the client is told of it.  Earlier libraries' hooks have run. */
+/*
+ * After a successful authentication, and before the client is told of it.  Earlier libraries' hooks have run.
+ * client_port.h tells who the client is.
+ */
 extern void session_hook_after_login(LoginCallback callback);
 
 /* When a query has been planned, and before the snapshot for its execution is taken. */

@@ -51,11 +51,6 @@
  */
 #include "postgres.h"
 
-/* As in standby_auth.c. */
-#undef ENABLE_GSS
-#undef USE_OPENSSL
-#undef USE_SSL
-
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -74,7 +69,6 @@
 #include "internals/setting_hook.h"
 #include "internals/sync_rep.h"
 #include "internals/wal_sender.h"
-#include "libpq/libpq.h"
 #include "miscadmin.h"
 #include "postmaster/interrupt.h"
 #include "replication/logicalworker.h"

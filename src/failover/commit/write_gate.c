@@ -10,11 +10,6 @@
  */
 #include "postgres.h"
 
-/* As in standby_auth.c. */
-#undef ENABLE_GSS
-#undef USE_OPENSSL
-#undef USE_SSL
-
 #include "access/genam.h"
 #include "access/htup_details.h"
 #include "access/table.h"
@@ -39,7 +34,6 @@
 #include "internals/process_flags.h"
 #include "internals/session_hook.h"
 #include "internals/setting_hook.h"
-#include "libpq/auth.h"
 #include "miscadmin.h"
 #include "postmaster/postmaster.h"
 #include "replication/walsender.h"
@@ -315,7 +309,7 @@ finish_startup(XactEvent event, void *arg)
 
 /* After authentication; nothing has been told to the client yet. */
 static void
-admit(struct Port *port)
+admit(void)
 {
 	dismissal_admit();
 
@@ -455,7 +449,7 @@ has_database(const char *name)
  * only if that comes before authentication has succeeded.
  */
 static void
-check_login(struct Port *port)
+check_login(void)
 {
 	if (am_walsender)
 		return;

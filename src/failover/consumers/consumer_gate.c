@@ -31,11 +31,6 @@
  */
 #include "postgres.h"
 
-/* As in standby_auth.c. */
-#undef ENABLE_GSS
-#undef USE_OPENSSL
-#undef USE_SSL
-
 #include <signal.h>
 
 #include "access/timeline.h"

@@ -9,14 +9,6 @@
  */
 #include "postgres.h"
 
-/*
- * What of struct Port depends on libraries comes behind the fields that are used
- * here, or has the same size without them; so their headers are not needed.
- */
-#undef ENABLE_GSS
-#undef USE_OPENSSL
-#undef USE_SSL
-
 #include <netinet/in.h>
 #include <poll.h>
 #include <unistd.h>

@@ -7,11 +7,6 @@
  */
 #include "postgres.h"
 
-/* As in connection_probe.c. */
-#undef ENABLE_GSS
-#undef USE_OPENSSL
-#undef USE_SSL
-
 #include "access/xact.h"
 #include "access/xlogrecovery.h"
 #include "failover/health/session_probe.h"

@@ -424,7 +424,7 @@ check_answer(char type, const char *message)
 }
 
 static void
-admit(struct Port *port)
+admit(void)
 {
 	if (am_walsender)
 		client_output_before_message(check_answer);

@@ -46,6 +46,13 @@ const char *debug_query_string;
 int			wal_segment_size;
 WalSnd	   *MyWalSnd;
 
+int
+s_lock(volatile slock_t *lock, const char *file, int line, const char *func)
+{
+	fail_msg("%s:%d: the lock is taken", file, line);
+	return 0;
+}
+
 void
 standby_signal_hide(void)
 {
