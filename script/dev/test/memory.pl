@@ -41,10 +41,11 @@ sub is_near
 	my @calls = grep { /^(?:==\d+==)? +(?:at|by|#\d+) / } split /\n/, $_[0];
 
 	splice @calls, NEAR if @calls > NEAR;
-	return grep { m{pg_leader\.so|\bsrc/(?:\w+/)?\w+\.c:} } @calls;
+	return
+	  grep { m{pg_leader\.so|\bsrc/(?:failover/)?(?:\w+/)?\w+\.c:} } @calls;
 }
 
-# Errors near the extension, by their text without addresses and process ids.
+# Returns the errors that count, without those that differ only in addresses and process ids.
 sub errors
 {
 	my %errors;
@@ -55,8 +56,10 @@ sub errors
 
 		# memcheck has a paragraph for each error, AddressSanitizer a file.
 		my @found =
-		  $tool eq 'valgrind' ? split(/^==\d+== *\n/m, $text) : ($text);
-		foreach my $error (grep { is_near($_) } @found)
+		  $tool eq 'valgrind'
+		  ? grep { is_near($_) } split(/^==\d+== *\n/m, $text)
+		  : grep { /ERROR: / } $text;
+		foreach my $error (@found)
 		{
 			my $kind = $error =~ s/^==\d+==|0x[0-9a-fA-F]+//gmr;
 			$errors{$kind} //= "$file:\n$error";
