@@ -86,29 +86,23 @@ $cluster->restart(1);
 is($play->finish->statuses, '0', 'it goes on when the node is back');
 await_restarts($watch, '1 1 0');
 
-# The grant outlasts a failover.  Node 0 must not have more WAL than node 1, or it
-# would be elected as a caretaker, and restart.
+# The grant outlasts a failover.  If node 0 were elected as a caretaker, its restart would end the
+# grant.  So it misses a commit that node 1 has.
 $writer->check('restarts in turn');
 $cluster->ask(0, 'SELECT pg_leader_prepare_restart()');
-$cluster->reload(0, priority => 0);
-$cluster->wait_for_sql(2,
-	'SELECT priority = 0 FROM pg_leader_peers WHERE node_id = 0');
-$cluster->wait_for_standbys(2);
-$cluster->kill9(2);
-my $elected = $cluster->wait_for_primary(not => 2);
+PgLeader::Process::suspend(
+	$cluster->value(
+		2,
+		q{SELECT pid FROM pg_stat_replication WHERE application_name = 'pg_leader_0'}
+	));
+$cluster->commit_row;
+$cluster->power_off(2);
 $cluster->wait_for_sql(1, 'SELECT takes_writes FROM pg_leader_status');
-SKIP:
-{
-	# The primary can write WAL by itself at the last moment.
-	skip 'node 0 was a caretaker, and its restart has ended the grant', 1
-	  if $elected == 0;
-	$cluster->note_ok(
-		1,
-		qr/a restart is granted to node 0/,
-		'after a failover, the new primary knows the grant');
-}
+$cluster->note_ok(
+	1,
+	qr/a restart is granted to node 0/,
+	'after a failover, the new primary knows the grant');
 $cluster->rejoin(2);
-$cluster->reload(0, priority => 1);
 $cluster->restart(0);
 $cluster->wait_until_healthy;
 $writer = PgLeader::Writer->start($cluster);
@@ -150,7 +144,14 @@ typed_ok(
 	'a warning with one');
 $writer->check('restarts');
 
-# The judge of this file, and of "make check-data", can fail.
+# The judge of this file, and of "make check-data", can fail.  It sees an outage only while the primary
+# has its lease, which is therefore made long.
+$cluster->reload(
+	$_,
+	election_timeout_min => '60s',
+	election_timeout_max => '70s') foreach $cluster->ids;
+$cluster->wait_for_sql(1,
+	q{SELECT lease_remaining > '30 s' FROM pg_leader_status});
 $watch = watch();
 $cluster->stop('immediate', 0, 2);
 $cluster->wait_for(sub { $watch->look; $watch->outages =~ /only 1 of 2/ },
