@@ -23,11 +23,7 @@ plan skip_all => "an ordinary user cannot name a host here: $problem"
 my $cluster = PgLeader::Cluster->new;
 my $primary = $cluster->start_database;
 
-sub changes
-{
-	return $cluster->ask_primary(
-		'SELECT count(*) FROM pg_leader_primary_changes')->[0][0];
-}
+sub changes { return PgLeader::Playbook::primary_changes($cluster); }
 
 sub play
 {
@@ -179,11 +175,17 @@ $cluster->stop('immediate', $kept);
 my $findings =
   q{SELECT string_agg(f::text, ' ') FROM pg_leader_findings AS f};
 $cluster->wait_for_sql($primary, "SELECT ($findings) ~ 'node $kept [(]'");
-is( $cluster->node($primary)->safe_psql(
-		'postgres',
-		"SET pg_leaderctl.invoker = 'somebody'; SELECT ($findings) ~ 'node $kept [a-z]', ($findings) ~ 'node $kept [(]'"
-	),
-	't|f',
+
+# The primary has lost its majority, so it may be restarting.
+my $of_0_4 =
+	"SET LOCAL pg_leaderctl.invoker = 'somebody';"
+  . " SELECT words ~ 'node $kept [a-z]', words ~ 'node $kept [(]'"
+  . " FROM ($findings) AS f (words) WHERE words ~ 'node $kept '";
+is_deeply(
+	$cluster->wait_for(
+		sub { ($cluster->session($primary)->query($of_0_4) // [])->[0] },
+		"a finding about node $kept"),
+	[ 't', 'f' ],
 	'version 0.4 gets findings without names');
 
 $cluster->stop('immediate', $primary, $removed);

@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Playbook;
+use PgLeader::Process;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -18,10 +19,40 @@ my $cluster = PgLeader::Cluster->new(
 $cluster->start_database;
 my $writer = PgLeader::Writer->start($cluster);
 
-sub changes
+sub changes { return PgLeader::Playbook::primary_changes($cluster); }
+
+# The queue in which the runs of a command wait for their turn; see src/bin/cluster/turn.h.
+my %queues = (
+	restart => 'restart',
+	map { $_ => 'switchover' } qw(switchover transfer step-down));
+
+# A run that began after the others had ended would rightly repeat their work, as all hosts have one
+# name here.  So sessions of the test pose as the first run in the queue, until all runs have joined it.
+sub start_together
 {
-	return $cluster->ask_primary(
-		'SELECT count(*) FROM pg_leader_primary_changes')->[0][0];
+	my ($hosts, @arguments) = @_;
+	my $queue = $queues{ $arguments[0] }
+	  // return PgLeader::Playbook->start($cluster, @_);
+	my $first = "pg_leaderctl $queue 1 00000000 ffff -1 0";
+	my @sessions =
+	  map { $cluster->open_session($_, "SET application_name = '$first'") }
+	  $cluster->running;
+	my $play = PgLeader::Playbook->start($cluster, @_);
+	my $ids_of_runs =
+		q{SELECT split_part(application_name, ' ', 4) FROM pg_stat_activity}
+	  . " WHERE application_name LIKE 'pg_leaderctl $queue %' AND application_name <> '$first'";
+	my %has_joined;
+
+	$cluster->wait_for(
+		sub {
+			$has_joined{ $_->[0] } = 1
+			  foreach map { @{ $cluster->ask($_, $ids_of_runs) } }
+			  $cluster->running;
+			return keys %has_joined >= @$hosts;
+		},
+		"all runs of \"$arguments[0]\" to join their queue");
+	$_->close foreach @sessions;
+	return $play;
 }
 
 # The primary has to change so many times.
@@ -31,8 +62,7 @@ sub play_ok
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 	my $name    = join ' ', grep { !ref } @arguments;
 	my $changes = changes();
-	my $play =
-	  PgLeader::Playbook->start($cluster, $hosts, @arguments)->finish;
+	my $play    = start_together($hosts, @arguments)->finish;
 
 	is( $play->statuses,
 		join(' ', ('0') x @$hosts),
@@ -106,7 +136,7 @@ $primary = $cluster->wait_until_healthy;
 my ($early, $late) = $cluster->standbys($primary);
 my $checkpointer = $cluster->value($primary,
 	q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'});
-kill 'STOP', $checkpointer;
+PgLeader::Process::suspend($checkpointer);
 my $first = PgLeader::Playbook->start($cluster, [$early], 'reinit');
 $cluster->wait_for_sql($late,
 	"SELECT NOT reachable FROM pg_leader_peers WHERE node_id = $early");
@@ -121,6 +151,7 @@ is($play->finish->statuses . $first->finish->statuses . $play->outages,
 
 $cluster->wait_until_healthy;
 play_ok(\@all, 1, 'switchover', '--zone=z' . standby(), '--yes');
+$cluster->wait_until_healthy;
 play_ok(\@all, 0, 'switchover', map { "--zone=z$_" } @all);
 $cluster->wait_until_healthy;
 $writer->check('the playbooks');

@@ -190,6 +190,24 @@ sub restarts
 	  $database->data_nodes;
 }
 
+=item PgLeader::Playbook::primary_changes($database)
+
+How many changes of primary are recorded.  This waits for the first commit of a new primary, which
+admits writers before it records its own change.
+
+=cut
+
+sub primary_changes
+{
+	my ($database) = @_;
+	my $sql =
+	  q{SELECT (SELECT count(*) FROM pg_leader_primary_changes) FROM pg_leader_status WHERE server_state = 'primary'};
+
+	return $database->wait_for(
+		sub { $database->ask_primary($sql)->[0] },
+		'the first commit of the primary')->[0];
+}
+
 =item $play->look
 
 Asks the primary, if there is one, how many voters stream from it.
