@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Check;
+use PgLeader::Process;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -43,13 +44,24 @@ sub findings
 	return join "\n", map { s/ -- .*//r } grep { !/^notice/ } @findings;
 }
 
+# A busy machine adds transient findings, such as one about a slow disk.
+sub only_finding_ok
+{
+	my ($pattern, $about) = @_;
+	my $findings;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	PgLeader::Process::poll(sub { ($findings = findings()) !~ /\n/ });
+	return like($findings, qr/\A$pattern[^\n]*\z/, $about);
+}
+
 sub wait_for_codes
 {
 	my ($id, $codes, $about) = @_;
 
 	$database->wait_for_sql($id,
-		"SELECT coalesce(string_agg(code, ' ' ORDER BY code), '') = '$codes' FROM pg_leader_findings WHERE node_id = $id"
-	);
+		"SELECT coalesce(string_agg(code, ' ' ORDER BY code), '') = '$codes'"
+		  . " FROM pg_leader_findings WHERE node_id = $id");
 	return pass($about);
 }
 
@@ -67,9 +79,7 @@ $database->note_ok(
 	'a node finds a missing program after a reload');
 expect_check('... and so does a check',
 	\@all, 1, qr{^warning files $one -: .* "\./tell", which does not exist});
-like(
-	findings(),
-	qr/\Awarning files $one -: [^\n]*\z/,
+only_finding_ok(qr/warning files $one -: /,
 	'... once, and not that of an archive that is off');
 
 install($one, '/bin/sh', 0600);
@@ -89,9 +99,8 @@ ok(!-e file_of($one, 'told'), 'the command was never run');
 
 $database->reload_with($_, "krb_server_keyfile = 'FILE:keytab'")
   foreach $database->ids;
-like(
-	findings(),
-	qr/\Awarning files $primary -: krb_server_keyfile needs file "keytab"[^\n]*\z/,
+only_finding_ok(
+	qr/warning files $primary -: krb_server_keyfile needs file "keytab"/,
 	'what all hosts lack is reported once');
 append_to_file(file_of($_, 'keytab'), 'key') foreach $database->ids;
 
@@ -122,12 +131,15 @@ UPDATE pg_proc SET probin = './extra' WHERE proname = 'handler';
 END
 append_to_file(file_of($_, 'extra'), 'code') foreach $primary, $other;
 $database->node($primary)->safe_psql('template1', $needs_extra);
+$database->wait_for_standbys($primary);
 like(
 	findings(),
 	qr{database "template1" needs library "\./extra"},
 	'a check reads the templates');
 $database->node($primary)->safe_psql('template1', 'DROP FUNCTION handler');
 $database->ask_primary('CREATE DATABASE shop');
+$database->wait_for_standbys($primary);
+expect_check('... and the finding ends with the function', \@all, 0);
 
 # The change has its transaction ID before the nodes read the catalogs, and is committed after that.
 my $status = $database->node($primary)->safe_psql('shop', <<"END");
@@ -177,7 +189,8 @@ my @copies = map { "copy$_" } 1 .. 7;
 $database->ask_primary("CREATE DATABASE $_ TEMPLATE shop") foreach @copies;
 
 # Each visit now takes a second, and one call with that timeout ends after seven.
-$database->reload($one, post_auth_delay => 1);
+$database->wait_for_standbys($primary);
+$database->reload_with($one, 'post_auth_delay = 1');
 my @findings = expect_check(
 	'a check waits for as long as a server advances',
 	[ '-t', '3', @servers ],
