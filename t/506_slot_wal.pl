@@ -125,8 +125,8 @@ $database->checkpoint_all;
 # A clone says what it lacks, and is the last choice.
 my ($clone, $other) = $database->standbys($primary);
 clone($clone);
-like(
-	$database->note_of($clone),
+$database->note_ok(
+	$clone,
 	qr/lacks WAL for replication slot "receivewal": the disk of pg_wal is short of space/,
 	'a clone names the slot that is furthest behind');
 ok(!-e $database->wal_file($clone, $oldest), 'and does not fill its disk');
@@ -177,8 +177,8 @@ cmp_ok(scalar keys %$mappings, '>', 0, 'there are mapping files');
 unlink $database->node($clone)->data_dir . "/pg_logical/mappings/$_"
   foreach keys %$mappings;
 fail_over_to($clone);
-like(
-	$database->note_of($clone),
+$database->note_ok(
+	$clone,
 	qr/lacks WAL for replication slot/,
 	'a primary says what it lacks');
 

@@ -15,6 +15,7 @@ use IPC::Run;
 use JSON::PP;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -119,6 +120,9 @@ foreach my $where ($nowhere, $silent_server)
 	  ? qr/Connection refused/
 	  : qr/no connection within 0\.3 s/;
 
+	# A refusal needs no wait, but the program may be held up before it sees one.
+	my $limit = $where eq $nowhere ? 60 : 0.3;
+
 	foreach my $command (
 		['status'],          ['peers'],
 		['history'],         ['leader'],
@@ -126,12 +130,13 @@ foreach my $where ($nowhere, $silent_server)
 		[ 'transfer', '1' ], ['step-down'],
 		[ 'forget-state', '--yes' ])
 	{
-		my ($status, $out, $err) = ctl(@$command, '-t', '0.3', $where);
+		my ($status, $out, $err) = ctl(@$command, '-t', $limit, $where);
 		my $shown = $command->[0] =~ /status|peers|history/ ? $out : $err;
 		ok($status == 2 && $shown =~ $why, "cannot tell: @$command $where");
 		unlike($err, qr/nevertheless/, '... and nothing may have been done');
 
-		($status, $out, $err) = ctl(@$command, '-t', '0.3', '--json', $where);
+		($status, $out, $err) =
+		  ctl(@$command, '-t', $limit, '--json', $where);
 		my $answer = $json->decode($out);
 		is($status, 2, "@$command --json: cannot tell");
 		like($answer->{nodes}[0]{message}, $why, '... and why')
@@ -601,11 +606,12 @@ foreach my $id ($cluster->ids)
 	$cluster->ask($id, 'CREATE SCHEMA "Odd ""one"""');
 	$cluster->ask($id, 'ALTER EXTENSION pg_leader SET SCHEMA "Odd ""one"""');
 }
+my $odd = '"Odd ""one"""';
 ($status, $out, $err) = ctl('is-leader', '-U', 'nobody', $all);
 is($status, 2, 'a schema that the user may not use');
 like(
 	$err,
-	qr/permission denied for schema "Odd ""one"""\n.*detail: .*\n.*hint: GRANT USAGE ON SCHEMA "Odd ""one""" TO nobody\./,
+	qr/permission denied for schema $odd\n.*detail: .*\n.*hint: GRANT USAGE ON SCHEMA $odd TO nobody\./,
 	'... is told, with the mend');
 foreach my $command ('status', 'peers', 'is-leader')
 {
@@ -687,8 +693,10 @@ ok($answer->{done} && exists $answer->{successor}, 'step-down --json');
 ($status, $out, $err) = ctl('wait', '--for=node=9', '--timeout=0', $all);
 is($status, 1, 'wait: in vain');
 like($err, qr/timed out: /, '... is told');
+
+# A server has to answer within --timeout, or the exit status is 2.
 ($status, $out, $err) =
-  ctl('wait', '--for=node=9', '--timeout=0.5', '--json', $all);
+  ctl('wait', '--for=node=9', '--timeout=3', '--json', $all);
 $answer = $json->decode($out);
 ok($status == 1 && defined $answer->{reached} && !$answer->{reached},
 	'wait --json: in vain');
@@ -705,7 +713,7 @@ ok($status == 0 && $answer->{reached} && $answer->{leader}{is_leader},
 ($leader) = $cluster->wait_for_leader;
 my $deaf     = ($leader + 1) % 3;
 my $receiver = $cluster->status($deaf)->{receiver_pid};
-kill 'STOP', $receiver or die "could not stop process $receiver: $!";
+PgLeader::Process::suspend($receiver);
 ($status, $out) = ctl_until(
 	$cluster,
 	sub {
@@ -737,12 +745,12 @@ is( "$status $out",
 {
 	# of a role or a database; shorter than the server waits in one question
 	local $ENV{PGOPTIONS} = '-c statement_timeout=100ms';
-	($status) = ctl('wait', '--timeout=2', $cluster->connstr($deaf));
+	($status) = ctl('wait', '--timeout=4', $cluster->connstr($deaf));
 	is($status, 1, "wait: in vain, whatever the session's statement_timeout");
 
 	# Its first answer comes after a second, as does each one after that.
 	$ENV{PGOPTIONS} = '-c post_auth_delay=1';
-	($status) = ctl('wait', '--timeout=4', $cluster->connstr($deaf));
+	($status) = ctl('wait', '--timeout=6', $cluster->connstr($deaf));
 	is($status, 1, 'wait: in vain, but not without an answer if it is late');
 }
 kill 'CONT', $receiver;
@@ -849,8 +857,8 @@ SQL
 		'wait: the primary accepts writes');
 	my ($standby) = map { $_->host . ' port=' . $_->port } $pair->node(1);
 	($status) = ctl(
-		'wait',          '--for=writable',
-		'--timeout=0.5', "dbname=postgres host=$standby");
+		'wait',        '--for=writable',
+		'--timeout=3', "dbname=postgres host=$standby");
 	is($status, 1, '... and the standby does not');
 	$pair->stop_all;
 }
@@ -964,7 +972,7 @@ my $follower = ($leader + 1) % 3;
 			);
 		},
 		'a connection that is kept');
-	kill 'STOP', $backend or die "could not stop process $backend: $!";
+	PgLeader::Process::suspend($backend);
 	my $message = '';
 	$until->(
 		sub {
@@ -1097,7 +1105,7 @@ is($waited->[0], 1,
 {
 	my ($id) = $cluster->wait_for_leader;
 	my $ticker = $cluster->status($id)->{ticker_pid};
-	kill 'STOP', $ticker or die "could not stop process $ticker: $!";
+	PgLeader::Process::suspend($ticker);
 	$cluster->wait_for(
 		sub { $cluster->value($id, 'SELECT pg_leader_is_leader()') eq 'f' },
 		"the lease of node $id to lapse");
@@ -1114,7 +1122,7 @@ $cluster->wait_for(
 	sub {
 		my ($id) = $cluster->wait_for_leader;
 		my $ticker = $cluster->status($id)->{ticker_pid};
-		kill 'STOP', $ticker or die "could not stop process $ticker: $!";
+		PgLeader::Process::suspend($ticker);
 		($status, $out, $err) =
 		  ctl('step-down', '--timeout=1', $cluster->connstr($id));
 		kill 'CONT', $ticker;
@@ -1136,7 +1144,7 @@ like(
 			($id) = $cluster->wait_for_leader;
 			$from = $cluster->log_size($id);
 			my $ticker = $cluster->status($id)->{ticker_pid};
-			kill 'STOP', $ticker or die "could not stop process $ticker: $!";
+			PgLeader::Process::suspend($ticker);
 			($out, $err) = ('', '');
 			$run = IPC::Run::start(
 				[

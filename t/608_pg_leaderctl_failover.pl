@@ -13,6 +13,7 @@ use IPC::Run;
 use JSON::PP;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -24,6 +25,9 @@ my $database =
 my $primary = $database->start_database;
 
 my $all = $database->connstr($database->ids);
+
+# The default time limit for a node is too short for a busy machine.
+$ENV{PGCONNECT_TIMEOUT} = 60;
 
 # One of the two leads, and the other one may take over.  Node 2 does so if they
 # hear nobody, and hands over to them.
@@ -256,7 +260,7 @@ $database->wait_for(
 		$next    = 1 - $primary;
 		my $ticker = $database->status($primary)->{ticker_pid};
 		($out, $err) = ('', '');
-		kill 'STOP', $ticker or die "could not stop process $ticker: $!";
+		PgLeader::Process::suspend($ticker);
 		$run = IPC::Run::start(
 			[
 				'pg_leaderctl', 'transfer',

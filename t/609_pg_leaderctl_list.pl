@@ -123,7 +123,10 @@ like(on(2, @$_), qr/^0:/, "@$_ on the witness")
 unlike(on(2, 'check'), qr/^[23]|UNKNOWN/, 'check reaches all nodes');
 like(on(1, 'is-leader'), qr/^1:/, 'is-leader speaks of the one server');
 like(on(1, 'status'),    qr/^0: .*Of 1 server/s, '... and so does status');
-like(on(1, 'step-down'), qr/^2:/, '... and step-down spares the primary');
+
+# For as long as a node may take to answer, it waits for a run on the primary's host.
+like(on(1, qw(step-down -t 2)),
+	qr/^2:/, '... and step-down spares the primary');
 is( $cluster->value(
 		0,
 		q{SELECT rolsuper::integer FROM pg_roles WHERE rolname = 'pgleader'}),

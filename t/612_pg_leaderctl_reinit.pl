@@ -10,6 +10,7 @@ use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -117,7 +118,7 @@ my $configuration = slurp_file(data($standby) . '/postgresql.conf');
 my $checkpointer  = $database->value($primary,
 	q{SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'});
 
-kill 'STOP', $checkpointer;
+PgLeader::Process::suspend($checkpointer);
 my $output = '';
 my $run    = IPC::Run::start(
 	[ 'pg_leaderctl', 'reinit', '-D', data($standby), at($primary) ],

@@ -106,7 +106,8 @@ $cluster->wait_for_note($_,
 foreach my $command (qw(list check))
 {
 	like(
-		join('', ctl($command, '-d', $cluster->connstr($cluster->ids))),
+		join('',
+			ctl($command, '-t', 60, '-d', $cluster->connstr($cluster->ids))),
 		qr/no leader.*were restored or moved.*init --force --yes/s,
 		"\"$command\" names the cause and the command");
 }
@@ -136,10 +137,9 @@ unlike(join('', map { $cluster->log_of($_, $logged[$_]) } @voters),
 
 my $primary = $cluster->wait_for_primary;
 my @moved   = grep { $_ != $primary } @voters;
-$cluster->stop('fast', @moved);
+$cluster->stop('fast', @moved, $witness, $primary);
 back_up(map { data_of($_) } @moved);
 restore(map { data_of($_) } @moved);
-$cluster->stop('fast', $witness, $primary);
 back_up(volume_of($witness));
 restore(volume_of($witness));
 $cluster->start($cluster->ids);

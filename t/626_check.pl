@@ -11,6 +11,7 @@ use lib "$FindBin::RealBin/lib";
 use PgLeader::Check;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use POSIX qw(mkfifo);
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -255,7 +256,7 @@ configure($one);
 
 $database->wait_until_healthy;
 my $receiver = $database->value($one, 'SELECT pid FROM pg_stat_wal_receiver');
-kill 'STOP', $receiver;
+PgLeader::Process::suspend($receiver);
 $database->ask_primary(
 	'INSERT INTO written VALUES (1); SELECT pg_switch_wal()')
   foreach 1 .. 32 / $database->{wal_segment_mb} + 1;
@@ -267,8 +268,9 @@ kill 'CONT', $receiver;
 # A node is down, and comes back with other limits and a wrong password.
 #
 $database->stop('fast', $other);
+my $is_down = qr/^critical node - $other: node $other is down/;
 expect_check('a node is down', $all, 1,
-	qr/^critical node - $other: node $other is down.*without the leader, 1 of 2 needed.*No such file.* -- Start its server/
+	qr/$is_down.*without the leader, 1 of 2 needed.*No such file.* -- Start its server/
 );
 my $name = $database->value($primary,
 	"SELECT name FROM pg_leader_get_servers() WHERE node_id = $other");

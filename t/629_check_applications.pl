@@ -232,8 +232,8 @@ UPDATE pg_collation SET collversion = '1' WHERE collname IN ('old_libc', 'unused
 ALTER ROLE monitor IN DATABASE shop SET session_preload_libraries = plpgsql, absent;
 END
 $database->ask_primary(
-	"CREATE DATABASE icu TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C' LOCALE_PROVIDER icu ICU_LOCALE 'de' COLLATION_VERSION '1'"
-);
+		"CREATE DATABASE icu TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'"
+	  . " LOCALE_PROVIDER icu ICU_LOCALE 'de' COLLATION_VERSION '1'");
 expect_only(
 	'what all hosts lack is reported once',
 	1,
@@ -271,8 +271,8 @@ SELECT pg_create_physical_replication_slot('s' || n) FROM generate_series(1,
 END
 expect_only('no slot is left',
 	1, qr/^warning clone $primary -: .* replication slots is free/);
-like(
-	$database->status($primary)->{note},
+$database->note_ok(
+	$primary,
 	qr/no node could be cloned/,
 	'... as the note says too');
 $database->ask_primary("SELECT pg_drop_replication_slot('s1')");

@@ -84,14 +84,12 @@ sub expect_only
 sub expect_verdict
 {
 	my ($about, $id, $reason) = @_;
+	my $sql = 'SELECT can_take_over FROM pg_leader_readiness'
+	  . " WHERE node_id = $id AND coalesce(take_over_reason, '') ~ '$reason'";
 
-	$database->wait_for_sql($primary,
-		"SELECT coalesce(take_over_reason, '') ~ '$reason' FROM pg_leader_readiness WHERE node_id = $id"
-	);
-	is( $database->value(
-			$primary,
-			"SELECT can_take_over FROM pg_leader_readiness WHERE node_id = $id"
-		),
+	# Verdict and reason have to be of the same moment.
+	is( $database->wait_for(
+			sub { $database->ask($primary, $sql)->[0] }, $sql)->[0],
 		$reason eq '^$' ? 'yes' : 'last resort',
 		$about);
 	return;
@@ -430,6 +428,10 @@ expect_reported('each setting that is changed by a reload is reported',
 $database->stop('fast', $one);
 prepend($one, 'postgresql.auto.conf', $tls, lines_of(%changes));
 $database->start($one);
+
+# A check compares the settings of members, and the server knows its role only when its ticker runs.
+$database->wait_for_sql($one,
+	'SELECT node_role IS NOT NULL FROM pg_leader_status');
 expect_reported('... and so is each of the others', %changes);
 
 done_testing();

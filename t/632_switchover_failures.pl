@@ -228,8 +228,8 @@ SKIP:
 	like(
 		join(
 			' ',
-			ctl('switchover', @admin, '--pgbouncer-command=sleep infinity; :')
-		),
+			ctl(qw(switchover -t 10),
+				@admin, '--pgbouncer-command=sleep infinity; :')),
 		qr/nothing left.*did not end in time/s,
 		'a command that hangs is killed and reaped, with its children');
 }

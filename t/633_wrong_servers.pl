@@ -153,6 +153,10 @@ $survivor->stop;
 $clusters[1]->node($_)->stop('immediate')
   foreach grep { $_ != $leader } $clusters[1]->ids;
 $survivor->start;
+$survivor->poll_query_until('postgres',
+	q{SELECT bool_or(cluster_id <> '0') FROM pg_leader_get_servers()})
+  or die 'the survivor does not know its cluster';
+
 foreach my $command (qw(resume step-down switchover))
 {
 	like(

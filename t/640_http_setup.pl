@@ -157,7 +157,7 @@ ok( PgLeader::Process::poll(
 sub findings
 {
 	my ($status, $report) = ctl(
-		'check',
+		qw(check -t 60),
 		-h => join(',', map { $_->host } $first, $second, $witness),
 		-p => join(',', map { $_->port } $first, $second, $witness));
 
@@ -172,6 +172,8 @@ unlike(
 set_up_ok($second, 'join', join_file($first), '--http-address=off');
 system_or_bail(qw(pg_ctl restart -s -l),
 	$second->logfile, '-D', $second->data_dir);
+wait_until($second,
+	q{SELECT server_state = 'streaming' FROM pg_leader_status});
 like(
 	findings(),
 	qr/http_address differs: "on" on \S+, "off" on \S+-1/,

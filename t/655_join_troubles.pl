@@ -76,14 +76,17 @@ sub refusing
 
 sub begin_join
 {
-	my ($server, $file, $errors) = @_;
+	my ($server, $file, $timeout, $errors) = @_;
 
 	return IPC::Run::start(
-		[ 'pg_leaderctl', options_of($server), 'join', $file, '--timeout=1' ],
+		[
+			'pg_leaderctl', options_of($server),
+			'join',         $file,
+			"--timeout=$timeout"
+		],
 		'>',
 		\my $output,
-		'2>',
-		$errors,
+		'2>', $errors,
 		IPC::Run::timeout($PostgreSQL::Test::Utils::timeout_default));
 }
 
@@ -97,7 +100,7 @@ set_up_fails(
 	[ 'join', $file ],
 	qr/^1 .*does not accept the password.*FATAL:  Passwort[^\n]*\n[^\n]*hint/s,
 	'join names the password, and quotes the server without codes');
-like((ctl('check', '-h', '127.0.0.1', '-p', $port))[1],
+like((ctl(qw(check -t 60), '-h', '127.0.0.1', '-p', $port))[1],
 	qr/password\s+file/, '... and so does check');
 ($file) =
   refusing('28000', 'ClientAuthentication', 'kein pg_hba.conf-Eintrag');
@@ -110,13 +113,13 @@ set_up_fails(
 # --- A server that admits the client and says no more, and a clone that stalls
 
 my ($silent) = mock(message('R', pack 'N', 0) . message('Z', 'I'));
-my $unanswered = begin_join($third, $silent, \my $silence);
+my $unanswered = begin_join($third, $silent, 1, \my $silence);
 
 # The clone waits for its checkpoint, until pg_basebackup has been stopped.
 my $checkpointer =
   sql("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
 kill 'STOP', @stopped = $checkpointer;
-my $stalled = begin_join($second, join_file($first), \my $stall);
+my $stalled = begin_join($second, join_file($first), 10, \my $stall);
 wait_until($first,
 	"SELECT phase LIKE 'waiting for checkpoint%' FROM pg_stat_progress_basebackup"
 );
@@ -144,7 +147,7 @@ like(
 set_up_ok($second, 'join', join_file($first), '--name=second');
 sql(q{SELECT format('ALTER FUNCTION %s RENAME TO hidden_%s', oid::regprocedure, oid)}
 	  . q{ FROM pg_proc WHERE proname LIKE '%to\_xml%' \gexec});
-is((ctl('-D', $first->data_dir, @$_))[0], 0, "@$_ needs no XML")
+is((ctl('-D', $first->data_dir, qw(-t 60), @$_))[0], 0, "@$_ needs no XML")
   foreach ['list'], ['status'], ['nodes'], [qw(config show)];
 
 # --- A rebuilt host
@@ -172,7 +175,8 @@ SKIP:
 
 	skip 'this host has no name that a node can have', 2
 	  if $host eq 'localhost'
-	  || (ctl('-D', $first->data_dir, qw(alter 1), "--name=$host"))[0] != 0;
+	  || (ctl('-D', $first->data_dir, qw(alter 1 -t 60), "--name=$host"))[0]
+	  != 0;
 	set_up_fails(
 		$third,
 		[ @beside, '--address=127.0.0.2' ],

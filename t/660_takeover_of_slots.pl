@@ -70,8 +70,8 @@ my $position = sql(
 wait_until($second,
 	"SELECT confirmed_flush_lsn = '$position' FROM pg_replication_slots WHERE slot_name = 'changes'"
 );
-unlike($second->safe_psql('postgres', 'SELECT note FROM pg_leader_status'),
-	qr/slot/, 'the standby has a copy that advances');
+wait_until($second, q{SELECT concat(note) !~ 'slot' FROM pg_leader_status});
+pass('the standby has a copy that advances');
 
 is((ctl(qw(leave --yes -D), $first->data_dir))[0], 0, 'the primary leaves');
 is(consume(), 0, '... with nothing for the slot to consume') if $has_sync;

@@ -22,7 +22,10 @@ $hosts->enter;
 $database->start_database;
 $database->ask_primary("SELECT pg_leader_rename_node($_, 'db$_')")
   foreach $database->ids;
-my @all = ('-t', 3, '-d', $database->connstr($database->ids));
+
+# The short time limit ends the probes of a blocked port.  A command that runs only once needs a long one.
+my @all     = ('-t', 3, '-d', $database->connstr($database->ids));
+my @patient = (@all, '-t', 60);
 my ($primary, $one, $other);
 
 my $at_risk   = qr/might not survive a failover/;
@@ -58,7 +61,7 @@ sub run_in_network
 sub run_ctl
 {
 	my (undef, @words) = split ' ', $_[0];
-	my ($status) = ctl(@words, @all, '--timeout=60');
+	my ($status) = ctl(@words, @patient, '--timeout=60');
 
 	return is($status, 0, "$_[0] works");
 }
@@ -69,10 +72,11 @@ sub run_ctl
 settle();
 run_in_network($one, "iptables -A INPUT -p tcp -s db$_ --syn -j DROP")
   foreach $primary, $other;
-like(
-	causes_ok(
-		[ 'check', @all ], 'cannot_stream',
-		$at_risk,          'a blocked TCP port is one finding'),
+causes_ok(
+	[ 'check', @all ],
+	'cannot_stream',
+	$at_risk,
+	'a blocked TCP port is one finding',
 	qr/Remedy: Open TCP port \d+ (?!.*pg_hba)/,
 	'... whose remedy fits the error');
 remedy_ok(
@@ -103,7 +107,7 @@ $database->ask($one, $_)
   foreach 'ALTER SYSTEM RESET post_auth_delay', 'SELECT pg_reload_conf()';
 
 like(
-	(ctl('min-copies', 9, @all))[2],
+	(ctl('min-copies', 9, @patient))[2],
 	qr/error: \S+ \(db$primary\): /,
 	"a server's error has the name of its node");
 
@@ -117,13 +121,14 @@ $database->wait_for(
 		grep { $database->takes_writes($_) } $one, $other;
 	},
 	'a new primary');
-like(
-	causes_ok(
-		[ $_, @all ], 'udp_blocked',
-		qr/failover/, "$_: a primary that is cut off is one finding"),
+causes_ok(
+	[ $_, @all ],
+	'udp_blocked',
+	qr/failover/,
+	"$_: a primary that is cut off is one finding",
 	qr/^CRITICAL \S+ db$primary: .* it is cut off(?!.*force)/ms,
 	'... which names it, and no force') foreach qw(list check);
-like((ctl('list', '--verbose', @all))[1],
+like((ctl('list', '--verbose', @patient))[1],
 	qr/\[isolated\]/, '--verbose has the consequences');
 $hosts->drop($primary);
 
@@ -133,10 +138,11 @@ $hosts->drop($primary);
 settle();
 run_ctl('pg_leaderctl pause');
 $database->stop('immediate', $primary);
-like(
-	causes_ok(
-		[ 'list', @all ], 'paused',
-		$no_writes,       'a pause is why nobody is elected'),
+causes_ok(
+	[ 'list', @all ],
+	'paused',
+	$no_writes,
+	'a pause is why nobody is elected',
 	qr/no leader: .*paused.*\n  Remedy: Run "pg_leaderctl resume"/,
 	'... and "list" has the command');
 $database->wait_for_log($one,
@@ -150,15 +156,19 @@ remedy_ok('paused leader_missing', \@all, qr/resume/, \&run_ctl);
 my $lost = $primary;
 $primary = $database->wait_for_primary;
 my ($standby) = grep { $_ != $primary } $one, $other;
-like(
-	causes_ok(
-		[ 'check', @all ], 'node_down',
-		$at_risk,          'a node that is down is one finding'),
+causes_ok(
+	[ 'check', @all ],
+	'node_down',
+	$at_risk,
+	'a node that is down is one finding',
 	qr/join FILE --replace=db$lost"/,
 	'... and is to be replaced if it is lost');
 $database->stop('immediate', $standby);
-like(
-	causes_ok([ $_, @all ], 'leader_missing', $no_writes, "$_: so are two"),
+causes_ok(
+	[ $_, @all ],
+	'leader_missing',
+	$no_writes,
+	"$_: so are two",
 	qr/db\d and db\d are down(?!.*(?:remove|--replace)).*"pg_leaderctl init --force" on db$primary/s,
 	'... with no command that needs a leader') foreach qw(list check);
 remedy_ok(
@@ -198,17 +208,18 @@ $database->reload($primary);
 # No session can start, or not for this user.
 #
 settle();
-like(
-	causes_ok(
-		[ 'list', @all, '-U', 'dba' ],
-		'not_checked', qr//, 'a role that does not exist is one finding'),
+causes_ok(
+	[ 'list', @all, '-U', 'dba' ],
+	'not_checked',
+	qr//,
+	'a role that does not exist is one finding',
 	qr/role "dba" does not exist.*\n  Remedy: .*sudo.* -U/,
 	'... with a hint');
 
 my $session = $database->open_session($primary);
 my $pid     = $session->query('SELECT pg_backend_pid()')->[0][0];
 $session->query(
-	'SELECT count(pg_advisory_lock(n)) FROM generate_series(1, 10000000) AS n'
+	'SELECT count(pg_advisory_lock(n)) FROM (SELECT generate_series(1, 10000000)) AS numbers (n)'
 );
 causes_ok(
 	[ $_, @all ],

@@ -49,6 +49,7 @@ sub run_on
 
 		if ($program eq 'pg_leaderctl')
 		{
+			local $ENV{PGCONNECT_TIMEOUT} = 60;
 			is((ctl(@words, '-D', $database->node($id)->data_dir))[0],
 				0, "$command works");
 		}

@@ -1,4 +1,5 @@
 # No value of the shared configuration stops a cluster, or locks its administrator out.
+#
 # A client writes all the time.
 
 use strict;

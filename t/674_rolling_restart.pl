@@ -106,6 +106,9 @@ $cluster->wait_for_sql(1,
 
 $writer->check('restarts');
 $cluster->wait_until_healthy;
+
+# The witness has just started, and the short --timeout below would also limit the wait for its vote.
+$cluster->wait_for_leader;
 $cluster->ask(0, $_)
   foreach 'ALTER SYSTEM SET logging_collector = on',
   q{ALTER SYSTEM SET log_filename = 'missing/log'};

@@ -110,7 +110,8 @@ typed_ok(
 	'a bare number is shown with its unit');
 is( $cluster->value(
 		1,
-		q{SELECT string_agg(current_setting(name), '|') FROM unnest('{work_mem,trial.a,trial.b,trial.c}'::text[]) AS name}
+		q{SELECT string_agg(current_setting(name), '|')}
+		  . q{ FROM unnest('{work_mem,trial.a,trial.b,trial.c}'::text[]) AS name}
 	),
 	q{6MB|it's # A\|'/my bin/x' %p "y"|a#b},
 	'lines of postgresql.conf keep their meaning, and other words are literal'
@@ -219,8 +220,8 @@ is( $cluster->value(
 	'a change by a released function is final');
 await_version(stored('version'));
 
-# No login works, on any node, not even that of the nodes.
-$version = propose('{"session_preload_libraries": "extra"}', '8 s');
+# No login works, on any node, not even that of the nodes.  Each node has to try the proposal within its lifetime.
+$version = propose('{"session_preload_libraries": "extra"}', '15 s');
 await_version($version);
 unlink map { "$folder/$_/extra.so" } $cluster->ids;
 ok(!can_log_in($primary, '127.0.0.1'), 'a proposal locks everybody out');
@@ -230,7 +231,7 @@ await_version($version + 1);
 unlike(stored('settings'), qr/extra/, 'it expires all the same');
 $cluster->wait_for_log($primary, qr/taking back version $version /, 0);
 
-$version = propose('{"work_mem": "8MB"}', '8 s');
+$version = propose('{"work_mem": "8MB"}', '15 s');
 setting_ok($cluster, work_mem => '8MB', 'a proposal reaches all nodes');
 $cluster->power_off($primary);
 $cluster->rejoin($primary);

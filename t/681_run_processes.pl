@@ -84,8 +84,8 @@ sub start
 			"unix_socket_directories=$node->{variables}{PGHOST}",
 			"listen_addresses=$host",
 			"pg_leader.listen_addresses=$host",
-			'pg_leader.election_timeout_min=2s',
-			'pg_leader.election_timeout_max=3s'),
+			'pg_leader.election_timeout_min=3s',
+			'pg_leader.election_timeout_max=4s'),
 		@options);
 	return;
 }
@@ -119,8 +119,8 @@ sub await_primary
 		sub {
 			my ($primary) = grep {
 				holds($_,
-					"takes_writes AND (SELECT count(*) = 3 FROM pg_leader_nodes WHERE role = 'voter') FROM pg_leader_status"
-				)
+					"takes_writes AND (SELECT count(*) = 3 FROM pg_leader_nodes WHERE role = 'voter')"
+					  . ' FROM pg_leader_status')
 			} @nodes;
 			my @standbys = grep {
 				holds($_, "server_state = 'streaming' FROM pg_leader_status")

@@ -60,8 +60,8 @@ append_to_file("$folder/hung/PG_VERSION", "15\n");
 mkfifo("$folder/hung/postgresql.conf", 0600)
   or die "could not create a FIFO: $!";
 leaves_nothing(
-	'a look at a data directory that hangs', SIGTERM,
-	'pg_leaderctl',                          qw(pg_leaderctl list -D),
+	'a look at a data directory that hangs',
+	SIGTERM, 'pg_leaderctl', qw(pg_leaderctl list -t 600 -D),
 	"$folder/hung");
 
 # The command asks each postgres in PATH for its version.

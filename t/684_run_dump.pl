@@ -8,6 +8,7 @@ use warnings;
 
 use File::Path qw(remove_tree);
 use IPC::Run;
+use PgLeader::Process;
 use PgLeader::RunNodes;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -51,19 +52,25 @@ SKIP:
 	  unless $is_nameless;
 	my $standby = ($primary + 1) % 3;
 
-	$nodes->await_ready($standby);
+	$nodes->await_ready($_) foreach 0 .. 2;
 	is( (   $nodes->command(
-				$standby, qw(pg_leaderctl config set work_mem=5MB)))[0],
+				$standby, qw(pg_leaderctl config set -t 60 work_mem=5MB)))[0],
 		0,
 		'without a name, a cluster is created, and commands find the superuser'
 	);
 
-	# pg_rewind needs a server in single-user mode.  The row is on no other node.
-	$nodes->stop($_, 'INT') foreach grep { $_ != $primary } 0 .. 2;
+	# pg_rewind needs a server in single-user mode.  The WAL senders stand still, so the message
+	# reaches no other node.
+	my @senders = split ' ',
+	  $nodes->sql($primary, 'SELECT pid FROM pg_stat_replication');
+	my ($postmaster) =
+	  slurp_file($nodes->data($primary) . '/postmaster.pid') =~ /\A(\d+)/;
+	PgLeader::Process::suspend($_) foreach @senders;
 	$nodes->sql($primary,
 		"SELECT pg_logical_emit_message(false, 'lost', ''), pg_switch_wal()");
-	$nodes->stop($primary, 'QUIT');
-	$nodes->start($_) foreach grep { $_ != $primary } 0 .. 2;
+	kill 'QUIT', $postmaster;
+	kill 'KILL', @senders;
+	$nodes->stop($primary);
 	$nodes->await(
 		'a new primary',
 		sub {

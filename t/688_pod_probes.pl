@@ -23,16 +23,33 @@ sub prepare_stop
 	return PgLeader::Playbook->start($cluster, [@_], 'prepare-stop');
 }
 
+# Kills a command that waits, and returns when the primary knows that the request is withdrawn.
+sub withdraw
+{
+	my ($id, $play) = @_;
+
+	$play->signal('KILL', $id);
+	$play->finish;
+	$cluster->wait_for_sql($id,
+		q{SELECT count(*) = 1 FROM pg_stat_activity WHERE query ~ 'prepare_stop'}
+	);
+	$cluster->wait_for_note($id, qr/\A(?!.*stop of this node waits)/s);
+	$cluster->wait_for_heartbeats($id, 5);
+	return;
+}
+
+# A short --timeout could end before the primary has answered.  So a first command waits without one,
+# and the second shares its request, and thus the answer.
 sub is_refused
 {
 	my ($id, $pattern, $name) = @_;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	my $waiting = prepare_stop($id);
 
-	typed_ok($cluster, $id, [qw(prepare-stop --timeout=1)],
+	$cluster->wait_for_note($id, qr/stop of this node waits: [^;]*$pattern/);
+	typed_ok($cluster, $id, [qw(prepare-stop --timeout=0.2)],
 		1, qr/not granted a stop of node $id.*$pattern/s, $name);
-
-	# Until the primary knows that the request is withdrawn.
-	$cluster->wait_for_heartbeats($id, 5);
+	withdraw($id, $waiting);
 	return;
 }
 

@@ -1,3 +1,5 @@
+# Copies of members, as in a drill on disk snapshots, cannot change the original cluster.
+#
 # Servers that have a member's whole state, but do not receive what is sent to that member,
 # cannot change the cluster.  To the cluster they are disk snapshots, even on a member's host.
 

@@ -276,9 +276,10 @@ is_refused(
 	'nodelaunch.sh', 1);
 my ($status, $output, $errors) = run_script(@launch);
 is($status, 1, 'a cluster of several hosts has no secret of one of them');
+my $no_secret = qr/secret file "\Q$prefix\E.secret" does not exist/;
 like(
 	$errors,
-	qr/secret file "\Q$prefix\E.secret" does not exist\n.*urandom.* > \Q$shell_prefix\E\.secret\n.*copy it.*: 192\.0\.2\.1\n/s,
+	qr/$no_secret\n.*urandom.* > \Q$shell_prefix\E\.secret\n.*copy it.*: 192\.0\.2\.1\n/s,
 	'and what to copy where is said');
 ok(!-e "$folder/a place", 'mistakes have left nothing behind');
 
@@ -291,9 +292,11 @@ foreach my $id (0 .. 2)
 {
 	($status, $output) = run_script('nodelaunch.sh', $id);
 	is($status, 0, "node $id starts");
+	my $psql =
+	  qr/psql -h \Q$shell_prefix$id\E.socket -p ${\($server_port + $id)} /;
 	like(
 		$output,
-		qr/\Anode $id runs on 127.0.0.1.*psql -h \Q$shell_prefix$id\E.socket -p ${\($server_port + $id)} .*pg_ctl -D \Q$shell_prefix$id\E stop\n\z/s,
+		qr/\Anode $id runs on 127.0.0.1.*$psql.*pg_ctl -D \Q$shell_prefix$id\E stop\n\z/s,
 		"node $id: what to do with it is said, as a shell takes it");
 }
 like(value(0, q{SELECT pg_leader_wait('60 s')}),
@@ -371,7 +374,7 @@ stop_watching($all);
 	local $ENV{PGPASSWORD} = <$sum> =~ s/ .*//sr;
 	my $ports  = join ',', map { $server_port + $_ } 0 .. 2;
 	my $server = 'host=127.0.0.1 dbname=postgres';
-	my $all    = "$server user=leader_watch"
+	my $all    = "$server user=leader_watch connect_timeout=60"
 	  . " host=127.0.0.1,127.0.0.1,127.0.0.1 port=$ports";
 
 	sub by_tcp
@@ -383,10 +386,13 @@ stop_watching($all);
 		return ($? >> 8, $output, $errors);
 	}
 
+	# With these short election timeouts, there may be no leader at any time.
 	foreach my $command ('status', 'peers', 'history', 'leader')
 	{
-		is((by_tcp('pg_leaderctl', $command, $all))[0],
-			0, "the watcher may ask for pg_leaderctl $command");
+		ok( wait_for(
+				sub { (by_tcp('pg_leaderctl', $command, $all))[0] == 0 },
+				"an answer to $command"),
+			"the watcher may ask for pg_leaderctl $command");
 	}
 	my $watched = '';
 	my $watch =
@@ -469,8 +475,8 @@ is(value(0, 'SHOW work_mem'), '5MB', 'what a user has added stays');
 is(value(1, 'SHOW pg_leader.heartbeat_interval'),
 	'70ms', 'and a file that a user has edited is left alone');
 
+my $term = value(2, 'SELECT pg_leader_term()');
 stop(2);
-my $term = value(0, 'SELECT pg_leader_term()');
 system_or_bail('rm', '-rf', "${prefix}2");
 is((run_script('nodelaunch.sh', 2))[0],
 	0, 'a node starts whose data directory was lost');
@@ -540,10 +546,14 @@ is_refused('a database of its own, made before',
 	'node0" was made with FAILOVER=off', @launch);
 
 $prefix = "$folder/a database/node";
+
+# With these timeouts, a busy machine causes no election.
 write_config(
 	%config,
-	FAILOVER                => 'on',
-	PGLD_DB_PATHNAME_PREFIX => "'$prefix'");
+	FAILOVER                  => 'on',
+	PGLD_ELECTION_TIMEOUT_MIN => 3000,
+	PGLD_ELECTION_TIMEOUT_MAX => 4000,
+	PGLD_DB_PATHNAME_PREFIX   => "'$prefix'");
 
 # The primary, if there is one and it is not this node.
 sub find_primary
@@ -554,8 +564,7 @@ sub find_primary
 	{
 		my $session = session($id);
 		my $rows    = $session->query(
-			q{SELECT 1 FROM pg_leader_status WHERE database_role = 'primary'}
-		);
+			q{SELECT 1 FROM pg_leader_status WHERE takes_writes});
 		$session->close;
 		return "node $id" if defined $rows && @$rows;
 	}
@@ -567,7 +576,7 @@ sub write_row
 	my ($sql) = @_;
 	my $servers =
 		'user=postgres dbname=postgres'
-	  . ' target_session_attrs=read-write connect_timeout=2'
+	  . ' target_session_attrs=read-write connect_timeout=60'
 	  . " host='"
 	  . join(',', map { "$prefix$_.socket" } 0 .. 2)
 	  . "' port="

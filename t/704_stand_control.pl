@@ -385,8 +385,16 @@ foreach my $count (3, 5)
 		my (@arguments) = @_;
 		my ($output, $errors) = ('', '');
 		IPC::Run::run(
-			[ 'pg_leaderctl', "--config=$stand->{config}", @arguments ],
-			'<', \undef, '>', \$output, '2>', \$errors);
+			[
+				qw(pg_leaderctl -t 60), "--config=$stand->{config}",
+				@arguments
+			],
+			'<',
+			\undef,
+			'>',
+			\$output,
+			'2>',
+			\$errors);
 		note "pg_leaderctl @arguments\n$output$errors";
 		return ($? >> 8, $output, $errors);
 	};
@@ -434,9 +442,11 @@ foreach my $count (3, 5)
 		$before_it,
 		qr/^ *\+[\d.]+ +\d+ +@{[join ' +', @column]} +$old  is no longer leader: quorum lost$/m,
 		'a timeline: the old leader gives up');
+	my $election =
+	  qr/$new  is elected by a majority\n.* $new  holds the lease: leads\n/s;
 	like(
 		$after_it,
-		qr/^[^\n]* $new  is elected by a majority\n.* $new  holds the lease: leads\n.* $old  follows node $new: heard the leader$/ms,
+		qr/^[^\n]* $election.* $old  follows node $new: heard the leader$/ms,
 		'the new one is elected, then the old one follows');
 	my @times = $log =~ /^ *\+([\d.]+) /mg;
 	cmp_ok(scalar @times, '>', 10, 'events have times');

@@ -21,8 +21,8 @@ my $given_up =
 sub voters
 {
 	return $site->value($site->primary,
-		q{SELECT string_agg(substring(address FROM '(.):'), '' ORDER BY address) FROM pg_leader_nodes WHERE wanted_role = 'voter'}
-	);
+		q{SELECT string_agg(substring(address FROM '(.):'), '' ORDER BY address)}
+		  . q{ FROM pg_leader_nodes WHERE wanted_role = 'voter'});
 }
 
 sub note_commit_time

@@ -73,10 +73,12 @@ sub remedy_ok
 	return;
 }
 
-=item causes_ok(\@arguments, $codes, $last_line, $name)
+=item causes_ok(\@arguments, $codes, $last_line, $name, $words, $name_of_words)
 
 Waits until the text of pg_leaderctl has exactly these codes, apart from notices, and a last line
-that matches the pattern.  Returns the text, with its lines joined.
+that matches the pattern.  If C<$words> is given, the same text has to match that pattern too, with
+the lines of each finding joined, which counts as a second test.  The wait includes it, as the words
+of a finding can change while its code stays.
 
 =back
 
@@ -84,7 +86,7 @@ that matches the pattern.  Returns the text, with its lines joined.
 
 sub causes_ok
 {
-	my ($arguments, $codes, $last_line, $name) = @_;
+	my ($arguments, $codes, $last_line, $name, $words, $name_of_words) = @_;
 	my $text;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
@@ -94,10 +96,12 @@ sub causes_ok
 				return join(' ',
 					$text =~ /^(?:CRITICAL|WARNING|UNKNOWN) .* \[(\w+)\]$/mg)
 				  eq $codes
-				  && (split /\n/, $text)[-1] =~ $last_line;
+				  && (split /\n/, $text)[-1] =~ $last_line
+				  && (!defined $words || $text =~ $words);
 			}),
 		$name) or diag $text;
-	return $text;
+	like($text, $words, $name_of_words) if defined $words;
+	return;
 }
 
 1;

@@ -13,7 +13,8 @@ PgLeader::RunNodes - three nodes of "pg_leaderctl run" on loopback addresses
 
 A node's options and variables are given at each start, as by a manifest.  The
 superuser's password is "secret", unless a variable says otherwise.  The nodes
-are stopped when the test ends.
+are stopped when the test ends.  Their election timeouts are so long that a busy
+machine causes no election.
 
 =over
 
@@ -123,6 +124,8 @@ sub start
 			"--set=unix_socket_directories=$self->{sockets}[$id]",
 			"--set=listen_addresses=$host",
 			"--set=pg_leader.listen_addresses=$host",
+			'--set=pg_leader.election_timeout_min=3s',
+			'--set=pg_leader.election_timeout_max=4s',
 			grep { /^-/ } @words
 		],
 		'<',
