@@ -71,7 +71,7 @@ is(refusal(), 'it has started', 'the right headers are accepted');
 foreach my $version (140012, 190000)
 {
 	my $program = qq{#include "postgres.h"\n#undef PG_VERSION_NUM\n}
-	  . qq{#define PG_VERSION_NUM $version\n#include "compat.h"\n};
+	  . qq{#define PG_VERSION_NUM $version\n#include "internals/compat.h"\n};
 	my $errors;
 
 	IPC::Run::run(

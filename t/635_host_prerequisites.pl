@@ -122,6 +122,20 @@ $database->reload_with($_,
 	"default_text_search_config = 'pg_catalog.english'\ntemp_tablespaces = ''"
 ) foreach $database->ids;
 
+# A change that needs a restart
+$database->reload_with($one, 'max_files_per_process = 900');
+unlike(
+	findings(),
+	qr/has an error/,
+	'a change that awaits a restart is no error in the file');
+$database->node($one)
+  ->append_conf('postgresql.conf', 'max_files_per_process = many');
+like(
+	findings(),
+	qr/^warning configuration $one -: line \d+ .* has an error/m,
+	'... but an invalid value of the same setting is');
+$database->reload_with($one, 'max_files_per_process = 1000');
+
 #
 # Databases
 #

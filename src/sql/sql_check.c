@@ -48,14 +48,12 @@
 	"  ORDER BY seqno DESC LIMIT 1) AS last WHERE lower(setting) = 'new'"
 
 /*
- * A change that needs a restart is an "error" too.  Reading pg_file_settings, as the
- * query above has, marks it as pending.  The line itself may hold a password.
+ * The lines that a reload could not apply.  A valid change that needs a restart is among them.  Only the place of a
+ * line is reported, as the line itself may hold a password.
  */
 #define FILE_ERROR_QUERY \
-	"SELECT format('line %s of \"%s\"', sourceline, sourcefile), name, setting FROM pg_file_settings AS f" \
-	" WHERE error IS NOT NULL AND sourcefile IS NOT NULL AND NOT EXISTS" \
-	" (SELECT FROM pg_settings AS s WHERE pending_restart AND lower(s.name) = lower(f.name))" \
-	" ORDER BY seqno"
+	"SELECT format('line %s of \"%s\"', sourceline, sourcefile), name, setting FROM pg_file_settings" \
+	" WHERE error IS NOT NULL AND sourcefile IS NOT NULL ORDER BY seqno"
 
 /* pg_leaderctl turns off parallel queries for its own session. */
 #define WORKERS_PER_GATHER_QUERY \
@@ -96,8 +94,9 @@ select_text(const char *query)
 }
 
 /*
- * pg_file_settings looks for the object that a value names, such as a text search configuration, in
- * this session's database.  A start does not, and neither does a test of the value.
+ * Would a start of the server accept that value, for which pg_file_settings shows an error?  That view also objects
+ * to a change that needs a restart, and looks in this session's database for the object that a value names, such as
+ * a text search configuration.  A start does neither.
  */
 static bool
 is_good_for_start(const char *name, const char *value)
@@ -109,7 +108,7 @@ is_good_for_start(const char *name, const char *value)
 		return false;
 	level = NewGUCNestLevel();
 	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
-	is_good = set_config_option(name, value, PGC_SIGHUP, PGC_S_TEST, GUC_ACTION_SET, false, DEBUG3, false) != 0;
+	is_good = set_config_option(name, value, PGC_POSTMASTER, PGC_S_TEST, GUC_ACTION_SET, false, DEBUG3, false) != 0;
 	AtEOXact_GUC(true, level);
 	return is_good;
 }
