@@ -53,6 +53,8 @@ is($status->{settings_in_force},    't',           'status: settings');
 is($status->{heartbeat_interval},   '00:00:00.05', 'status: heartbeat');
 is($status->{election_timeout_min}, '00:00:01',    'status: timeout');
 
+# The election does not wait for the hook runner.
+$cluster->wait_for_process(0, qr/pg_leader hook runner/);
 my %processes = $cluster->processes(0);
 foreach my $worker (qw(launcher receiver ticker sender))
 {
@@ -142,7 +144,10 @@ pass('those to whom it is granted may call pg_leader_step_down()');
 foreach my $mode (qw(smart fast immediate))
 {
 	$cluster->stop($mode, 0);
-	is(scalar(workers()), 0, "$mode shutdown leaves no process behind");
+
+	# The postmaster does not wait for the children of its workers.
+	ok($cluster->wait_for(sub { !workers() }, 'all processes to end'),
+		"$mode shutdown leaves no process behind");
 	$cluster->start(0);
 	($leader, $new_term) = $cluster->wait_for_leader;
 	cmp_ok($new_term, '>', $term, "after $mode shutdown: a greater term");

@@ -594,7 +594,8 @@ my $settings =
 
 if (started('on'))
 {
-	isnt(scalar(workers()), 0, 'on: there are workers');
+	ok(PgLeader::Process::poll(sub { scalar workers() }),
+		'on: there are workers');
 	isnt($node->safe_psql('postgres', $shared_memory),
 		0, 'on: there is shared memory');
 	$node->stop;

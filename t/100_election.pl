@@ -94,8 +94,12 @@ foreach my $case (
 			[ 'f', undef ],
 			"$name: node $id does not lead without a majority");
 	}
-	is($cluster->status($leader)->{role} eq 'leader',
-		'', "$name: the leader has stepped down");
+
+	# A lease ends by itself, and the role at the ticker's next turn.
+	ok( $cluster->wait_for(
+			sub { $cluster->status($leader)->{role} ne 'leader' },
+			'the leader to step down'),
+		"$name: the leader has stepped down");
 	my $highest = (
 		sort { $b <=> $a }
 		map  { $cluster->value($_, 'SELECT pg_leader_term()') } @left)[0];

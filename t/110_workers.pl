@@ -30,6 +30,8 @@ sub pids
 	return (grep { !$_ } values %pids) ? undef : \%pids;
 }
 
+$cluster->wait_for_leader;
+
 # The pipeline runs before others that wake up with it.
 SKIP:
 {

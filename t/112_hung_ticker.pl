@@ -77,18 +77,18 @@ $cluster->wait_for(
 	},
 	'another session to wait for an answer');
 
-$cluster->ask($old, q{SET statement_timeout = '200ms'});
-my (undef, $code) = $cluster->error($old, 'SELECT pg_leader_step_down()');
+my $impatient =
+  q{SET LOCAL statement_timeout = '200ms'; SELECT pg_leader_step_down()};
+my (undef, $code) = $cluster->error($old, $impatient);
 is($code, '57014', 'waiting for one\'s turn can be cancelled');
 
 $waiting->finish;
 is($objected, "ERROR:  55000\n", 'without an answer a request gives up');
 
-(undef, $code) = $cluster->error($old, 'SELECT pg_leader_step_down()');
+(undef, $code) = $cluster->error($old, $impatient);
 is($code, '57014', 'waiting for an answer can be cancelled');
 
 # Once it runs again, the ticker finds that nobody asks any more.
-$cluster->ask($old, 'RESET statement_timeout');
 kill 'CONT', $ticker;
 ($leader, $term) = $cluster->wait_for_leader;
 is($cluster->status($old)->{ticker_pid}, $ticker, 'the ticker is the same');
@@ -103,14 +103,11 @@ $cluster->wait_for(
 # once.  When a reload is in force, the ticker has finished a whole turn.
 $ticker = $cluster->status($leader)->{ticker_pid};
 my $from = $cluster->log_size($leader);
-$cluster->ask($leader, q{SET statement_timeout = '100ms'});
 PgLeader::Process::suspend($ticker);
-(undef, $code) = $cluster->error($leader, 'SELECT pg_leader_step_down()');
+(undef, $code) = $cluster->error($leader, $impatient =~ s/200ms/100ms/r);
 kill 'CONT', $ticker;
 is($code, '57014',
 	'a request to a ticker that hangs for a moment: cancelled');
-$cluster->ask($leader, 'RESET statement_timeout');
-
 $cluster->reload($leader);
 my $log = $cluster->log_of($leader, $from);
 unlike(

@@ -58,6 +58,9 @@ sub lines_in
 $cluster->start_all;
 $cluster->wait_for_leader;
 
+# Once a reload is in force, the hook runner has seen the first leader, for which there is no command.
+$hook->change(0);
+
 #
 # It fails
 #
@@ -142,14 +145,15 @@ is( scalar(
 	0,
 	'and nothing is repeated for the change before');
 
-# Another command ends the repetitions, and waits for the next change.  While a
-# thousand questions are asked, there would be many.
+# Another command ends the repetitions, and waits for the next change.  Within a
+# second there would be many.
 use_hook("echo never >>\@directory\@/never\n");
 $cluster->wait_for(sub { !$hook->children($hook->runner(0)) },
 	'the last repetition to end');
 my $ended = counters()->{hook_runs};
 (undef, my $same_term) = $cluster->wait_for_leader;
-$cluster->status(0) foreach 1 .. 1000;
+my $since = $cluster->value(0, 'SELECT now()');
+$cluster->wait_for_sql(0, "SELECT now() - '$since' > '1 s'");
 ok( counters()->{hook_runs} == $ended
 	  || ($cluster->wait_for_leader)[1] != $same_term,
 	'another command: the former one is not repeated, nor does it run yet');
@@ -271,13 +275,17 @@ pass('no process for a repetition: it is tried again');
 #
 
 $before = counters();
-use_hook(<<'SCRIPT', hook_timeout => '2s', hook_retry_interval => 0);
+use_hook(<<'SCRIPT', hook_timeout => 0, hook_retry_interval => 0);
 [ $PG_LEADER_LEADER_ID != -1 ] || exit 0
 trap 'echo $PG_LEADER_TERM >>@directory@/polite; exit 5' TERM
 tail -f /dev/null & echo $! >>@directory@/hanging
 wait
 SCRIPT
 $term = $cluster->step_down;
+
+# The limit also applies to a command that already runs.  It is set once the command is ready for its signal.
+$hook->wait_for_living('hanging', 1);
+$hook->change(0, hook_timeout => '500ms');
 wait_for_end($term,
 	qr/took too long and was ended with status (143|5) after /);
 is((lines_in('polite'))[-1], $term, 'a hang: it is told to end, politely');
@@ -296,7 +304,7 @@ cmp_ok(
 is(scalar(lines_in('stubborn')), $settled, 'replaced: nor later');
 
 # Deaf to that, with children that are so too, one in a session of its own.
-use_hook(<<'SCRIPT');
+use_hook(<<'SCRIPT', hook_timeout => 0);
 [ $PG_LEADER_LEADER_ID != -1 ] || exit 0
 trap '' TERM HUP INT
 tail -f /dev/null & echo $! >>@directory@/deaf
@@ -306,6 +314,7 @@ while :; do tail -f /dev/null; done
 SCRIPT
 $term = $cluster->step_down;
 $hook->wait_for_living('deaf', 3);
+$hook->change(0, hook_timeout => '500ms');
 wait_for_end($term,
 	qr/took too long and was ended with status (143|137) after /);
 is(scalar($hook->living('deaf')),
@@ -446,6 +455,9 @@ $hook->sane('runs are in order', 0);
 $hook->change(0, on_leader_change => '');
 $before = counters();
 $cluster->step_down;
+
+# Once a reload is in force, the hook runner has seen that change, and is idle.
+$cluster->reload(0);
 $hook->change(0, on_leader_change => $hook->command(0));
 $term = $cluster->step_down;
 $hook->wait_for_told(0, 0, $term);

@@ -31,6 +31,9 @@ sub open_files
 
 	$cluster->wait_for(sub { !$hook->children($runner) },
 		"the hook of node $id to end");
+
+	# It closes the hook's pipe after it has reaped the hook, and before it is idle again.
+	$cluster->reload($id);
 	return sort map { readlink $_ // () } glob "/proc/$runner/fd/*";
 }
 

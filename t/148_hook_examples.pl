@@ -285,8 +285,10 @@ is( slurp_file($haproxy),
 	"# leader of term $term, written by proxy_target.sh\n"
 	  . "backend postgresql_leader\n\tserver node$leader 127.0.0.1:$port\n",
 	'proxy: HAProxy');
-cmp_ok(slurp_file($hook->path('reloaded')) =~ tr/\n//,
-	'>=', 2, 'proxy: it is told to read the file');
+ok( $addresses->wait_for(
+		sub { slurp_file($hook->path('reloaded')) =~ tr/\n// >= 2 },
+		'both proxies to be reloaded'),
+	'proxy: it is told to read the file');
 
 # Without a leader, and with a port that is not known; a proxy that refuses.
 my $written = slurp_file($bouncer);

@@ -41,7 +41,7 @@ SCRIPT
 $cluster->set(
 	0,
 	on_leader_change => $script,
-	hook_timeout     => '1s');
+	hook_timeout     => 0);
 
 sub start
 {
@@ -124,6 +124,9 @@ append_to_file($hook->path('patient'), '');
 arm();
 start();
 my $pid = wait_for_other_user();
+
+# The limit also applies to a command that already runs, and must not end this one any earlier.
+$hook->change(0, hook_timeout => '500ms');
 $cluster->step_down;
 $cluster->wait_for_log(0,
 	qr/WARNING:  could not end process $pid \("other_user"\) of pg_leader hook \d+ \(leader 0, term \d+\) for .*\n.*DETAIL:  It runs as another user, .*\n.*HINT:  .*sudo timeout/

@@ -11,8 +11,11 @@ use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $cluster = PgLeader::Cluster->new(failover => 0);
-my $log     = PgLeader::EventLog->new($cluster);
+my $cluster = PgLeader::Cluster->new(
+	failover => 0,
+	steady   => 1,
+	settings => { heartbeat_interval => '50ms' });
+my $log = PgLeader::EventLog->new($cluster);
 
 # Process ids of a node's logger.
 sub pids
@@ -140,7 +143,12 @@ foreach my $id ($cluster->ids)
 		0, "node $id: neither heartbeats nor probes");
 }
 
-# While nothing changes, nothing is logged.
+# While nothing changes, nothing is logged.  Once the reload is in the file, so is the whole election.
+my $reloads = @{ [ $log->events($next, event => 'settings') ] };
+$cluster->reload($next);
+$cluster->wait_for(
+	sub { @{ [ $log->events($next, event => 'settings') ] } > $reloads },
+	'the reload to be logged');
 my $before = @{ [ $log->lines($next) ] };
 $cluster->wait_for_heartbeats($next, 40);
 my @more = $log->events($next);
@@ -218,12 +226,14 @@ $cluster->wait_for(sub { -s "$folder/events.log" },
 	'the file to be there when its directory is');
 $cluster->wait_for_log($node,
 	qr/LOG:  log file ".*" of pg_leader can be written again after/, $from);
-my $text = slurp_file("$folder/events.log");
-like(
-	$text,
-	qr/event=leader.* term=$term |term=$term .*event=leader/,
+ok( $cluster->wait_for(
+		sub {
+			slurp_file("$folder/events.log") =~
+			  /event=leader.* term=$term |term=$term .*event=leader/;
+		},
+		"the leader of term $term to be logged"),
 	'what happened meanwhile is told');
-unlike($text, qr/event=lost/, 'nothing is lost');
+unlike(slurp_file("$folder/events.log"), qr/event=lost/, 'nothing is lost');
 my @complaints = $cluster->log_of($node, $from) =~ /could not open log file/g;
 is(scalar(@complaints), 1, 'it is said once');
 is((stat "$folder/events.log")[2] & 07777,

@@ -102,15 +102,14 @@ my @failovers = (
 	'loss of power'           => sub { $cluster->power_off($leader) },
 	'fast shutdown'           => sub { $cluster->stop('fast',      $leader) },
 	'immediate shutdown'      => sub { $cluster->stop('immediate', $leader) },
-	'step-down'               =>
-	  sub { $cluster->ask($leader, 'SELECT pg_leader_step_down()') },
-	'transfer' => sub {
-		my $to = successor();
+	'step-down'               => sub { $cluster->step_down },
+	'transfer'                => sub {
 		$cluster->wait_for(
 			sub {
+				($leader, $term) = $cluster->wait_for_leader;
 				return
 				  defined $cluster->session($leader)
-				  ->query("SELECT pg_leader_transfer($to)");
+				  ->query('SELECT pg_leader_transfer(' . successor() . ')');
 			},
 			'leadership to be handed over');
 	},

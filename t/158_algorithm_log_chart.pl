@@ -360,11 +360,11 @@ foreach my $node (@nodes)
 			$key = $1;
 			last;
 		}
-		next unless defined $key && $key ne 'enable_log';
+		next
+		  unless defined $key && $line =~ /event=(?:start|vote|lease|peer) /;
 		(undef, undef, $err) =
 		  timeline($logs[0], file_of($line =~ s/ $key=(?:"[^"]*"|\S+)//r));
-		like($err, qr/broken|no event/, "without $key it is not whole")
-		  if $line =~ /event=(?:start|vote|lease|peer) /;
+		like($err, qr/broken|no event/, "without $key it is not whole");
 	}
 }
 

@@ -89,8 +89,8 @@ foreach my $id ($cluster->ids)
 	$cluster->wait_for(
 		sub { $cluster->status($id)->{standing} eq 'amnesiac' },
 		"node $id to have lost its state");
-	like($cluster->log_of($id),
-		qr/pg_upgrade/, "node $id: the log names pg_upgrade");
+	ok( $cluster->wait_for_log($id, qr/pg_upgrade/),
+		"node $id: the log names pg_upgrade");
 }
 is( $cluster->value(
 		0, q{SELECT extversion = pg_leader_version() FROM pg_extension

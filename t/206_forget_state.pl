@@ -19,7 +19,6 @@ use Test::More;
 # so that both clusters wait at the same time.  It is for state that a fixed list has lost.
 my $database = PgLeader::Cluster->new(
 	fixed_list     => 1,
-	steady         => 0,
 	nodes          => 3,
 	wal_segment_mb => 1);
 $database->start_database;

@@ -35,8 +35,7 @@ cmp_ok($cluster->value(0, 'SELECT pg_leader_fencing_token()'),
 # Set back, and then the pipeline restarts: no peer remembers, but the
 # server does.
 my $old_state = slurp_file($file);
-$cluster->ask(0, 'SELECT pg_leader_step_down()');
-(undef, $term) = $cluster->wait_for_leader(above => $new_term);
+$term = $cluster->step_down;
 my $ticker = $cluster->status(0)->{ticker_pid};
 
 # The second copy is written when the node has time: not over what comes now.
@@ -124,11 +123,7 @@ $file      = $cluster->state_directory(1) . '/state';
 $old_state = slurp_file($file);
 
 # Node 0 writes what it has seen of node 1's votes along with its next term.
-foreach (1 .. 2)
-{
-	$cluster->ask(0, 'SELECT pg_leader_step_down()');
-	(undef, $term) = $cluster->wait_for_leader(above => $term);
-}
+$cluster->step_down foreach 1 .. 2;
 $cluster->stop_all;
 overwrite($file, 0, $old_state);
 $cluster->start(1);

@@ -49,9 +49,13 @@ sub start_amnesiac
 	like($status->{recovers_in},
 		qr/^00:0[01]:/,
 		"$name: it knows when it can be back at the earliest");
-	like(
-		$cluster->log_of(2, $from),
-		qr/WARNING:  state file of node 2 is lost\n.*HINT:  .*The node is readmitted automatically when nodes 0, 1 have reported their terms, but not earlier than 60 seconds after its start\./s,
+	my $hint =
+	  'The node is readmitted automatically when nodes 0, 1 have reported their terms,'
+	  . ' but not earlier than 60 seconds after its start.';
+	ok( $cluster->wait_for_log(
+			2,
+			qr/WARNING:  state file of node 2 is lost\n.*HINT:  .*\Q$hint\E/s,
+			$from),
 		"$name: the log says how it comes back");
 	return ($status, $from);
 }

@@ -107,6 +107,7 @@ is(members($_), $before, "node $_ has its membership after a kill")
 foreach my $id (0, 2)
 {
 	$cluster->wait_for_note($id, qr/pg_leader.cluster is ignored/);
+	$cluster->wait_for_log($id, qr/WARNING:  ignoring pg_leader.cluster/);
 	is( scalar(
 			() =
 			  $cluster->log_of($id) =~

@@ -15,9 +15,8 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $database = PgLeader::Cluster->new(
-	roles  => [qw(voter voter witness)],
-	steady => 0,
-	conf   => 'autovacuum = off');
+	roles => [qw(voter voter witness)],
+	conf  => 'autovacuum = off');
 $database->start_database;
 $database->ask_primary($_)
   foreach 'CREATE ROLE app LOGIN', 'CREATE ROLE hidden LOGIN',
@@ -83,9 +82,7 @@ $database->wait_for_roles;
 $writer->check('after each node has failed');
 
 # From here on, the primary stays.
-my %steady = (election_timeout_min => '3s', election_timeout_max => '4s');
-$database->reload($_, %steady) foreach $database->running;
-my $replica = $database->add(role => 'replica', settings => \%steady);
+my $replica = $database->add(role => 'replica');
 $primary = $database->wait_for_standbys($database->wait_for_roles);
 my $standby = 1 - $primary;
 my $clients = PgLeader::Clients->new($database, $primary);

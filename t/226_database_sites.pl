@@ -10,9 +10,8 @@ use PgLeader::Cluster;
 use PgLeader::Writer;
 use Test::More;
 
-my $database = PgLeader::Cluster->new(
-	roles  => [qw(voter voter voter voter witness)],
-	steady => 0);
+my $database =
+  PgLeader::Cluster->new(roles => [qw(voter voter voter voter witness)]);
 $database->start_database;
 
 my $writer = PgLeader::Writer->start($database);

@@ -60,7 +60,6 @@ sub new_database
 {
 	$database = PgLeader::Cluster->new(
 		fixed_list     => 1,
-		steady         => 0,
 		wal_segment_mb => 1,
 		conf           => "wal_keep_size = 64MB\nautovacuum = off");
 	run_alone(0,

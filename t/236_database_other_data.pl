@@ -10,9 +10,8 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database =
-  PgLeader::Cluster->new(roles => [qw(voter voter witness)], steady => 0);
-my $witness = 2;
+my $database = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
+my $witness  = 2;
 $database->start_database;
 
 # So that both stay voters, in whichever order they stop.

@@ -123,13 +123,34 @@ verdict_ok(
 	"can_take_over = 'last resort' AND take_over_reason = '$lack' AND rank = 1",
 	'a node that lacks a library ranks last, whatever its priority');
 
-ctl_answers(
-	[ 'list', @servers ],
-	0, qr/^NOTICE \[node\] \S+ takes over only as a last resort/m,
+
+# The verdicts on a node are worse for as long as it, or the other standby, is late with an acknowledgement.
+sub shows_ok
+{
+	my ($condition, $name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	return ok($database->wait_for($condition, "the verdict: $name"), $name);
+}
+
+shows_ok(
+	sub {
+		my ($status, $output) = ctl('list', @servers);
+		return $status == 0
+		  && $output =~
+		  /^NOTICE \[node\] \S+ takes over only as a last resort/m;
+	},
 	'list says so');
-my (undef, $json) = ctl('check', '--json', @servers);
+my $readiness = $database->wait_for(
+	sub {
+		my $row = decode_json((ctl('check', '--json', @servers))[1])
+		  ->{readiness}[$bad];
+		return $row->{dispensable}
+		  && $row->{can_take_over} ne 'no' ? $row : undef;
+	},
+	'check to find both standbys in step');
 is_deeply(
-	decode_json($json)->{readiness}[$bad],
+	$readiness,
 	{
 		node_id          => $bad,
 		can_take_over    => 'last resort',
@@ -138,15 +159,23 @@ is_deeply(
 		needed_reason    => undef
 	},
 	'so does check');
-is( $http->json($first, '/cluster')
-	  ->{members}[$bad]{pg_leader}{can_take_over},
-	'last resort',
+shows_ok(
+	sub {
+		$http->json($first, '/cluster')
+		  ->{members}[$bad]{pg_leader}{can_take_over} eq 'last resort';
+	},
 	'so does the leader by HTTP');
-is($http->json($bad, '/patroni')->{pg_leader}{take_over_reason},
-	$lack, 'and the node itself');
-like(
-	$http->get($first, '/metrics')->{content},
-	qr/^pg_leader_can_take_over\{.*member="pg_leader_$bad"\} 0\.5$/m,
+shows_ok(
+	sub {
+		($http->json($bad, '/patroni')->{pg_leader}{take_over_reason} // '')
+		  eq $lack;
+	},
+	'and the node itself');
+shows_ok(
+	sub {
+		$http->get($first, '/metrics')->{content} =~
+		  /^pg_leader_can_take_over\{.*member="pg_leader_$bad"\} 0\.5$/m;
+	},
 	'and the metrics');
 $http->wait_for_code($bad,  '/readiness?verdict=ignore', 200);
 $http->wait_for_code($good, '/readiness',                200);

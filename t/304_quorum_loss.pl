@@ -146,9 +146,12 @@ END
 		"primary_conninfo = 'user=nobody_of_that_name'");
 	$database->stop('fast', $one);
 	$database->start($one);
-	like(
-		$database->wait_for_note($one, qr/Connecting|connecting/),
-		qr/role "nobody_of_that_name" does not exist/,
+	$database->note_ok(
+		$one,
+		[
+			qr/Connecting|connecting/,
+			qr/role "nobody_of_that_name" does not exist/
+		],
 		'why a standby does not follow');
 
 	my $hba = $database->node($primary)->data_dir . '/pg_hba.conf';

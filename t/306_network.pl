@@ -75,9 +75,10 @@ foreach my $protocol (qw(udp tcp))
 				timeout => $PostgreSQL::Test::Utils::timeout_default),
 			0,
 			'a commit that reaches no standby ends without an answer');
-		like(
-			$database->log_of($former, $from),
-			qr/node $former resigns because its standbys receive no WAL/,
+		ok( $database->wait_for_log(
+				$former,
+				qr/node $former resigns because its standbys receive no WAL/,
+				$from),
 			'... as the primary gives up');
 	}
 	my $next = $database->wait_for_primary(not => $former);

@@ -15,7 +15,7 @@ my $missing = PgLeader::Container::missing();
 plan skip_all => $missing if defined $missing;
 
 # Alone, it is the primary again after each restart.
-my $database  = PgLeader::Cluster->new(steady => 0, nodes => 1);
+my $database  = PgLeader::Cluster->new(nodes => 1);
 my $container = PgLeader::Container->new($database, 0);
 
 $database->start_database;

@@ -219,8 +219,10 @@ sub stop_process
 	like($clients->finish($clients->start('TABLE pg_prepared_xacts')),
 		$dismissed, '... and nobody learns of the prepared transaction');
 
-	$database->start(@standbys);
+	# Together, the standbys could elect one of themselves before they hear the primary.
+	$database->start($standbys[0]);
 	is($database->wait_for_primary, $primary, 'the lease returns');
+	$database->start($standbys[1]);
 	is( $database->value(
 			$primary, "SELECT pg_leader_commit_outcome($transaction)"),
 		'committed',
@@ -274,6 +276,9 @@ sub stop_process
 	stop_process($database->wait_for_process($former, qr/logger/));
 	my $logging =
 	  $clients->start('DELETE FROM had WHERE id < 0 -- ' . 'x' x 100_000);
+	$database->wait_for(
+		sub { ($clients->of_process($logging, 'state') // '') eq 'active' },
+		'the long statement to arrive');
 	stop_process($database->wait_for_process($former, qr/ticker/));
 
 	like($clients->finish($commit),

@@ -108,6 +108,9 @@ is($database->value($primary, 'SELECT balance FROM account'),
 #
 $database->ask($primary, "SELECT lo_from_bytea(1, 'x')");
 $database->reload($primary, stale_reads => 'off');
+
+# A session that has written would be ended, with its prepared statement, if the lease were away for long.
+$database->session($primary)->close;
 $database->ask($primary, 'PREPARE balance AS SELECT balance FROM account');
 is($database->value($primary, 'EXECUTE balance'),
 	800, 'with stale_reads = off, a primary with a lease serves reads');

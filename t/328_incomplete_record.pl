@@ -131,7 +131,7 @@ $part = leave_part(PAGE, 4000);
 $database->power_off($_) foreach $other, $primary;
 $database->start($primary);
 $database->wait_for_primary;
-$database->ask($primary, "SELECT pg_leader_remove_node($other)");
+$database->change("SELECT pg_leader_remove_node($other)");
 $database->start($other);
 $database->wait_for_sql($other,
 	"SELECT node_role = 'removed' AND lsn - '0/0' = $part->{end} FROM pg_leader_status"

@@ -45,8 +45,8 @@ foreach my $case (
 		$node->reload;
 		$database->wait_for_note($id, qr/configuration contains errors/);
 	}
-	$database->wait_for_log($id, $message, crash());
 	my $starts = $database->starts($id);
+	$database->wait_for_log($id, $message, crash());
 	truncate $file, $size or die "could not truncate $file: $!";
 	kill 'HUP', $pid;
 	$database->wait_for_restart($id, $starts);
@@ -86,10 +86,10 @@ unlike($database->log_of($id, $from),
 	cmp_ok(scalar(grep { $_ eq 'Z' } values %children),
 		'<=', 2, 'retries leave no zombies behind');
 
-	$from = $database->log_size($id);
+	$from   = $database->log_size($id);
+	$starts = $database->starts($id);
 	truncate $conf, $sizes{$conf} or die "could not truncate $conf: $!";
 	$database->wait_for_log($id, $retries, $from);
-	$starts = $database->starts($id);
 	truncate $rules, $sizes{$rules} or die "could not truncate $rules: $!";
 	kill 'HUP', $pid;
 	$database->wait_for_restart($id, $starts);

@@ -92,6 +92,8 @@ END
 	\undef,
 	'>&',
 	\my $output);
+$database->wait_for_sql($primary,
+	"SELECT count(*) = 1 FROM pg_stat_activity WHERE query ~ '^DO'");
 stays('it writes temporary files', qr/because it is busy/);
 $database->end_fault($_, 'syncs_are_slow')
   foreach $database->others($primary);

@@ -42,18 +42,19 @@ sub term
 sub try_until_logged
 {
 	my ($pattern, @options) = @_;
-	my $from     = $database->log_size($primary);
-	my $deadline = time + $PostgreSQL::Test::Utils::timeout_default;
+	my $from = $database->log_size($primary);
 
-	until ($database->log_of($primary, $from) =~ $pattern)
-	{
-		die "waited in vain for $pattern" if time > $deadline;
-		run_command(
-			[
-				qw(psql -XAtc SELECT -d),
-				$database->node($primary)->connstr('postgres') . " $_"
-			]) foreach @options ? @options : '';
-	}
+	$database->wait_for(
+		sub {
+			return 1 if $database->log_of($primary, $from) =~ $pattern;
+			run_command(
+				[
+					qw(psql -XAtc SELECT -d),
+					$database->node($primary)->connstr('postgres') . " $_"
+				]) foreach @options ? @options : '';
+			return 0;
+		},
+		"the log of the primary to match $pattern");
 	return;
 }
 
@@ -62,7 +63,10 @@ sub configure
 	my ($id, $line) = @_;
 
 	$database->node($id)->append_conf('postgresql.auto.conf', $line);
-	$database->node($id)->reload;
+
+	# pg_ctl would find no postmaster.pid while the server restarts in place.
+	kill 'HUP', $database->node($id)->{_pid}
+	  or die "could not reload node $id: $!";
 	return;
 }
 

@@ -22,8 +22,8 @@ my $standby  = $standbys[0];
 is($database->status($standby)->{hook_runner_pid},
 	undef, 'the hook runner goes without a slot, and there is no note');
 $database->reload($standby, on_leader_change => 'true');
-like(
-	$database->status($standby)->{note},
+$database->note_ok(
+	$standby,
 	qr/hook runner is not running.*max_worker_processes/,
 	'... until there is a hook');
 

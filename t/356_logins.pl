@@ -87,9 +87,10 @@ is_deeply(streams(), $streams, 'the attempts leave the streams alone');
 $database->reload($_) foreach $primary, $other;
 $database->note_ok($_, $healthy, "the password file is used, on node $_")
   foreach $database->ids;
-like(
-	$database->log_of($other),
-	qr/WARNING:  node $other cannot log in at node $one.*can log in at node $one for replication again/s,
+ok( $database->wait_for_log(
+		$other,
+		qr/WARNING:  node $other cannot log in at node $one.*can log in at node $one for replication again/s
+	),
 	'the log has both events');
 set_method('trust', $one);
 

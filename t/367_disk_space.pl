@@ -21,7 +21,7 @@ my $megabyte = 1024 * 1024;
 my $database = PgLeader::Cluster->new;
 my $http     = PgLeader::Http->new($database);
 my $primary  = $database->start_database;
-my $all      = $database->connection;
+my $all      = $database->connection . ' connect_timeout=60';
 my ($standby, $other) = $database->standbys($primary);
 
 # The same path is another small file system for each server, as on separate hosts.
@@ -83,7 +83,8 @@ $database->note_ok(
 	$standby,
 	qr/\A$disk is short of space, with 1024 kB free: "\Q$disks[$standby]\E"\z/,
 	'a finding comes before the space runs out');
-is($database->note_of($primary), '', '... and the standby is still ready');
+$database->wait_for_heartbeats($primary, 10);
+$database->note_ok($primary, qr/\A\z/, '... and the standby is still ready');
 
 fill($standby, 0);
 $database->note_ok(
@@ -108,7 +109,8 @@ make_room($standby);
 $database->note_ok($_, qr/\A\z/, "with room again, node $_ has no note")
   foreach $standby, $primary;
 
-system "touch '$disks[$standby]/filler$_' 2>/dev/null" foreach 1 .. 200;
+system "cd '$disks[$standby]' && touch 2>/dev/null " . join ' ',
+  map { "filler$_" } 1 .. 200;
 $database->note_ok(
 	$standby,
 	qr/$disk is full, with 0 inodes free:/,
@@ -173,13 +175,11 @@ my $refused_s = clock_gettime(CLOCK_MONOTONIC) - $refused_at;
 ctl_answers([ 'switchover', $all ],
 	0, qr//, 'a switchover finds the primary that takes no writes');
 my $next = $database->wait_for_primary(not => $primary);
-cmp_ok(
-	$database->value(
-		$next,
-		'SELECT extract(epoch FROM writes_stopped) FROM pg_leader_primary_changes ORDER BY term DESC LIMIT 1'
-	),
-	'>=',
-	$refused_s,
+my $stopped_s =
+  'SELECT extract(epoch FROM writes_stopped) FROM pg_leader_primary_changes WHERE term = pg_leader_term()';
+$database->wait_for_sql($next, "SELECT ($stopped_s) IS NOT NULL");
+cmp_ok($database->value($next, $stopped_s),
+	'>=', $refused_s,
 	'... and the history counts from before the disk was full');
 
 $database->stop_all('immediate');

@@ -73,11 +73,18 @@ my $primary  = $database->start_database;
 		'INSERT INTO written SELECT -generate_series(1, 100000)');
 	$writer->wait_for_rows(20);
 	$database->kill9($former);
-	my ($elected) = $database->wait_for_leader(among => \@others);
-	cmp_ok($database->status($elected)->{behind_bytes},
-		'>', 0, 'slow replay: the next primary says how much is left');
-	is($database->status($elected)->{database_role},
-		'promoting', '... and that it is to be promoted');
+
+	# The elected node may hand over to the other one, which is no further.
+	my $status = $database->wait_for(
+		sub {
+			my ($elected) = $database->wait_for_leader(among => \@others);
+			my $now = $database->status($elected);
+			return $now->{role} eq 'leader'
+			  && $now->{database_role} eq 'promoting' ? $now : undef;
+		},
+		'the elected node to say that it is to be promoted');
+	pass('slow replay: the next primary says that it is to be promoted');
+	cmp_ok($status->{behind_bytes}, '>', 0, '... and how much is left');
 	kill 'CONT', @replay;
 	$primary = $database->wait_for_primary;
 	$writer->wait_for_rows(20);

@@ -33,7 +33,16 @@ $database->ask_primary('INSERT INTO written VALUES (-1)');
 my $former    = $database->wait_for_primary;
 my @survivors = $database->others($former);
 $database->kill9($former);
-$database->wait_for_primary(not => $former);
+
+# A write that began during the long promotion would wait for its end, and fail if the lease were lost meanwhile.
+$database->wait_for(
+	sub {
+		grep {
+			(($database->try_status($_) // {})->{server_state} // '') eq
+			  'primary'
+		} @survivors;
+	},
+	'the promotion of another node');
 $database->ask_primary('INSERT INTO written VALUES (-2)');
 is($database->ask_primary('SELECT count(*) FROM written')->[0][0],
 	2, 'another node accepts writes, and has the earlier commit');
@@ -41,8 +50,7 @@ is($database->ask_primary('SELECT count(*) FROM written')->[0][0],
 $database->end_fault($_, 'syncs_are_slow') foreach $database->ids;
 $database->wait_for(
 	sub {
-		!grep { ($database->status($_)->{note} // '') =~ $finding }
-		  @survivors;
+		!grep { $database->note_of($_) =~ /\Adown\z|$finding/ } @survivors;
 	},
 	'the finding to end');
 pass('the finding ends when the disks are quick again');

@@ -128,9 +128,24 @@ sub is_reporting
 	return $rows && $rows->[0][0] eq 'repeatable read';
 }
 
-my %conflicts = (
-	snapshot => [ 'DELETE FROM reported', 'VACUUM (TRUNCATE off) reported' ],
-	lock     => ['TRUNCATE reported']);
+# VACUUM leaves the row, and so causes no conflict, while any process of the primary has an older snapshot.
+# The worker that reads the catalogs after a reload has one.  The page is all-visible once the row is gone.
+sub remove_row
+{
+	run('DELETE FROM reported');
+	$cluster->wait_for(
+		sub {
+			run('VACUUM (TRUNCATE off) reported');
+			return $cluster->value($primary,
+				q{SELECT relallvisible FROM pg_class WHERE oid = 'reported'::regclass}
+			);
+		},
+		'VACUUM to remove the row');
+	return;
+}
+
+my %conflicts =
+  (snapshot => \&remove_row, lock => sub { run('TRUNCATE reported') });
 foreach my $kind (qw(snapshot lock))
 {
 	wait_for_replay($standby, REPLICA);
@@ -139,10 +154,11 @@ foreach my $kind (qw(snapshot lock))
 			'BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE reported')
 	} $standby, REPLICA;
 
-	run(@{ $conflicts{$kind} },
-		'INSERT INTO filler SELECT generate_series(1, 60000)');
+	$conflicts{$kind}->();
+	run('INSERT INTO filler SELECT generate_series(1, 60000)');
 	$cluster->wait_for_sql($primary,
-		"SELECT bool_or(replay_lsn >= pg_current_wal_flush_lsn()) FROM pg_stat_replication WHERE application_name ~ '^pg_leader_$standby'"
+			'SELECT bool_or(replay_lsn >= pg_current_wal_flush_lsn())'
+		  . " FROM pg_stat_replication WHERE application_name ~ '^pg_leader_$standby'"
 	);
 	ok(!is_reporting($needed),
 		"a $kind that would delay a failover is canceled");

@@ -42,9 +42,21 @@ sub write_megabytes
 # Each segment takes at least one flush of 0.4 s, so the standby receives less than 3 MB a second.
 $cluster->ask($primary, 'CREATE TABLE filler (line text)');
 $cluster->begin_fault($slow, 'disk_is_slow');
-write_megabytes(40);
-forecast_ok(
-	qq{slowest_id = $slow AND replay_rate < 3000000 AND after_crash > '5s'},
+
+# However slowly this machine writes, the standby is kept more than ten seconds behind.
+my $is_far_behind =
+  'SELECT pg_current_wal_flush_lsn() - min(flush_lsn) > 30e6 FROM pg_stat_replication';
+my $is_estimated =
+  "SELECT slowest_id = $slow AND replay_rate < 3000000 AND after_crash > '5s'"
+  . ' FROM pg_leader_next_failover';
+ok( $cluster->wait_for(
+		sub {
+			return ($cluster->value($primary, $is_estimated) // '') eq 't'
+			  if $cluster->value($primary, $is_far_behind) eq 't';
+			write_megabytes(5);
+			return 0;
+		},
+		'an estimate of more than 5 s'),
 	'the estimate counts the time in which a standby receives what it lacks');
 
 $cluster->reload($primary, max_replay_lag => '1s');

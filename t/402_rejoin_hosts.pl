@@ -19,13 +19,7 @@ my ($tls, $conninfo) =
 
 # The nodes log in as the role that "init" makes.
 $conninfo =~ s/^user=\w+ //;
-my $database = PgLeader::Cluster->new(
-	settings => {
-		# A busy machine is to bring no election between the steps.
-		election_timeout_min => '1500ms',
-		election_timeout_max => '2000ms'
-	},
-	conf => $tls . <<"END");
+my $database = PgLeader::Cluster->new(conf => $tls . <<"END");
 listen_addresses = '*'
 wal_keep_size = 32MB
 max_wal_size = 32MB

@@ -297,7 +297,8 @@ sub settle
 	$database->wait_for_heartbeats($next, $datagrams);
 	ok(!was_told($client), '... and confirms nothing either');
 	my (undef, $table) =
-	  ctl('status', $database->node($former)->connstr('postgres'));
+	  ctl('status', '--node-timeout=60',
+		$database->node($former)->connstr('postgres'));
 	like($table, $words, '... and pg_leaderctl says what to do');
 
 	$database->start($third);

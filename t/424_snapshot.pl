@@ -91,15 +91,10 @@ is($database->ask_primary('SELECT count(*) FROM written')->[0][0],
 
 $database->stop_all('immediate');
 
-system_or_bail(
-	'make',          '-s',
-	'-C',            "$FindBin::RealBin/..",
-	'-f',            'script/dev/mk/replay.mk',
-	"BUILD=$folder", "$folder/replay");
 like(slurp_file($log->file($lagging)),
 	qr/event=in_renewed/, 'renewals are logged');
 command_like(
-	[ "$folder/replay", $log->file($lagging) ],
+	[ PgLeader::Build::replay(), $log->file($lagging) ],
 	qr/^replay ok$/m,
 	'and the log of a node with failover can be replayed');
 

@@ -11,7 +11,7 @@ use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $database = PgLeader::Cluster->new(steady => 0);
+my $database = PgLeader::Cluster->new;
 $database->start_database;
 
 

@@ -167,10 +167,15 @@ $database->reload($_, member_wal_keep_size => '2MB')
 my $given_up =
   qr/no longer keep(s|ing) WAL for node $away because that node is further behind than pg_leader.member_wal_keep_size/;
 $database->wait_for(sub { note_of_primary() =~ $given_up }, 'the note');
-like($database->log_of($primary),
-	$given_up, 'a node beyond the limit is reported');
-$database->ask($primary, 'CHECKPOINT');
-ok(!has_segment($primary, $needed), '... and its WAL is removed');
+ok( $database->wait_for_log($primary, $given_up),
+	'a node beyond the limit is reported');
+ok( $database->wait_for(
+		sub {
+			$database->ask($primary, 'CHECKPOINT');
+			return !has_segment($primary, $needed);
+		},
+		"$needed to be removed"),
+	'... and its WAL is removed');
 kill 'CONT', @stopped;
 $database->wait_for_standbys($primary);
 check_not_cloned($slow, 'a standby that streams catches up all the same');

@@ -73,9 +73,10 @@ $database->note_ok(
 	qr/it has no replication slot/,
 	'a lack of slots shows');
 is(slots(), '', '... and the last one is left for backups');
-like(
-	$database->log_of($standby),
-	qr/could not create replication slot.*\n.*DETAIL.*\n.*HINT: .*max_replication_slots/,
+ok( $database->wait_for_log(
+		$standby,
+		qr/could not create replication slot.*\n.*DETAIL.*\n.*HINT: .*max_replication_slots/
+	),
 	'... and the log has the remedy');
 
 $database->stop('fast', $standby);

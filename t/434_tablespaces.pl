@@ -141,8 +141,12 @@ like(
 	'... is rewound');
 is(place($first, 'late'), 'location', '... and keeps its other tablespaces');
 
+$database->wait_for_note($first,
+	qr/keeps tablespace \d+ in its data directory/);
 $database->node($primary)
   ->safe_psql('postgres', 'DROP TABLE newer; DROP TABLESPACE newer');
+$database->wait_for_sql($first,
+	"SELECT count(*) = 0 FROM pg_tablespace WHERE spcname = 'newer'");
 $database->wait_for_sql($first,
 	"SELECT coalesce(note, '') !~ 'tablespace' FROM pg_leader_status");
 is( join('',
