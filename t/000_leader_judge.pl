@@ -1,3 +1,5 @@
+# The judge of the samples that show whether two nodes have led at the same time.
+#
 # If this broke, the cluster tests could pass while two nodes lead at a time:
 # it tests the judge of the samples, with samples made up for it.
 

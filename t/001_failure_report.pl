@@ -1,3 +1,5 @@
+# How a test file reports its failure.
+#
 # If this broke, one server that does not start would end a whole run of tests,
 # and the output would not say where or why.
 

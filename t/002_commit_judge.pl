@@ -1,3 +1,5 @@
+# The judges of the commit histories and of the gaps in service that a nemesis records.
+#
 # If this broke, a database could lose commits or accept no writes while its test says
 # that all is well: it tests the judges, with histories made up for them.
 

@@ -1,3 +1,5 @@
+# The judge of what the consumers of replication slots have received.
+#
 # If this broke, a consumer could miss rows, or get some that a failover has lost, while
 # "make check-data CONSUMERS=1" says that all is well: it tests that judge.
 

@@ -1,3 +1,5 @@
+# The extension on a single node: views, functions, privileges, shutdown, and switching it off.
+#
 # If this broke, a user could not load the extension, see what it does, or be
 # rid of it; or a node that is alone would never lead.
 

@@ -1,3 +1,5 @@
+# The refusal of a server whose structures or version differ from those of the build.
+#
 # If this broke, pg_leader would read and write at wrong places in the shared memory of a
 # server that it was not built for.
 # layout_probe.c makes the check with other sizes.
@@ -37,9 +39,11 @@ sub refusal
 }
 
 $database->stop('fast', $id);
+my $message =
+  'pg_leader was built for another size of structure PGPROC than this server has';
 like(
 	refusal('-DDISPLACE'),
-	qr/FATAL: +pg_leader was built for another size of structure PGPROC than this server has.*HINT: +Build pg_leader again/s,
+	qr/FATAL: +$message.*HINT: +Build pg_leader again/s,
 	'pg_leader checks the server at its start');
 
 # The check is built with a header in which one structure has a further field.

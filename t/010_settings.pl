@@ -1,3 +1,5 @@
+# The settings: bad values, rules between them, the secret file, and reloads.
+#
 # If this broke, a mistyped setting could let a node vote under settings that
 # nobody chose, a contradiction could stop a running node, or a server that
 # has pg_leader switched off could pay for it.
@@ -284,11 +286,14 @@ refused(
 	qr/or to "\*"\.$/);
 
 my $contradiction = qr/^conflicting pg_leader settings$/;
+my $timings =
+  'pg_leader.heartbeat_interval is 100 ms, pg_leader.election_timeout_min 2000 ms,'
+  . ' pg_leader.election_timeout_max 2000 ms';
 refused(
 	'timeouts equal',
 	[ election_timeout_min => '2s', election_timeout_max => '2s' ],
 	$contradiction,
-	qr/^pg_leader\.heartbeat_interval is 100 ms, pg_leader\.election_timeout_min 2000 ms, pg_leader\.election_timeout_max 2000 ms, but election_timeout_max must be greater than election_timeout_min\.$/,
+	qr/^\Q$timings\E, but election_timeout_max must be greater than election_timeout_min\.$/,
 	qr/from 500 ms to 60150 ms, /);
 refused(
 	'timeout under five heartbeats',

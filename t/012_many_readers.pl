@@ -1,3 +1,5 @@
+# A node whose state many sessions read without a pause.
+#
 # If this broke, sessions that ask who leads without end, which anybody may do,
 # would keep a node from telling anything new: after some seconds it would seem
 # to be down, and its hook would be told that there is no leader.

@@ -1,3 +1,5 @@
+# The lock on the shared Raft state, held by a reader or a writer that does not go on.
+#
 # If this broke, the Raft state would be read or written without its lock; or a
 # session that holds the lock would delay heartbeats, or leave the cluster with a
 # leader that nobody can see.

@@ -1,3 +1,5 @@
+# "make install" and "make uninstall".
+#
 # If this broke, what the documents tell a user to run would work for as long as
 # he keeps the source tree, and "make uninstall" would leave something behind.
 

@@ -1,3 +1,5 @@
+# Elections in clusters of two to five nodes, and the loss of a majority.
+#
 # If this broke, a cluster would have no leader, or none that all nodes agree
 # on; or a leader that is cut off from the majority would go on leading.
 

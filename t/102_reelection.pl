@@ -1,3 +1,5 @@
+# The election after a leader has crashed, stopped or stepped down, without a database.
+#
 # If this broke, nobody would take over from a leader that dies or leaves, or
 # the old one would believe for a while that it still leads.
 

@@ -1,3 +1,5 @@
+# Terms across restarts, and the state file of an idle cluster.
+#
 # If this broke, a cluster that was restarted as a whole would use a term
 # twice, and two leaders would hold the same fencing token; or it would wear
 # out its disk while nothing happens.

@@ -1,3 +1,5 @@
+# pg_leader_transfer() and the ranks of successors, without a database.
+#
 # If this broke, an operator who wants to work on the leader's machine could
 # not choose who leads instead, would be told the wrong leader, or would end
 # up with two.
@@ -159,10 +161,13 @@ $cluster->wait_for(
 		my $session = $cluster->session($follower);
 		return 0
 		  if defined $session->query("SELECT pg_leader_transfer($target)");
+
 		my $port = $cluster->node($leader)->port;
+		my $hint =
+		  "Connect to node $leader (127.0.0.1, port $port), the current leader.";
 		return $session->sqlstate eq '55000'
 		  && $session->error =~
-		  /node $follower is not the leader.*Connect to node $leader \(127\.0\.0\.1, port $port\), the current leader\./s;
+		  /node $follower is not the leader.*\Q$hint\E/s;
 	},
 	'a follower to refuse and tell who leads');
 pass('a follower refuses, and tells who leads');
@@ -207,9 +212,11 @@ $cluster->wait_for(
 	'the leader to miss node 2');
 ($leader, $message, $code) = refusal(2);
 is($code, '55000', 'not to a node that is down');
+my $silence =
+  qr/It has been silent for \d+\.\d s|No message has arrived from it/;
 like(
 	$message,
-	qr/node 2 cannot take over leadership.*DETAIL: .*(It has been silent for \d+\.\d s|No message has arrived from it)\..*HINT: .*Node $leader still leads/s,
+	qr/node 2 cannot take over leadership.*DETAIL: .*$silence\..*HINT: .*Node $leader still leads/s,
 	'and why');
 is($cluster->peers($leader)->[2]{rank}, undef, 'it has no rank either');
 $cluster->start(2);

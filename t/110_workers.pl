@@ -1,3 +1,5 @@
+# The restart of background workers that end, fail or are killed.
+#
 # If this broke, a worker that fails or is killed would leave a node without a
 # vote until somebody restarts its server by hand; or would take the server
 # down with it.

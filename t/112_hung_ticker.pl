@@ -1,3 +1,5 @@
+# A ticker that hangs: its lease, its status, and requests to it.
+#
 # If this broke, a node whose ticker hangs (in a write to a sick disk, say)
 # would be shown as the leader that it no longer is, and a session that asks
 # it to step down could neither be answered nor cancelled.

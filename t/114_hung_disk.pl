@@ -1,3 +1,5 @@
+# A disk that hangs under the state file, and full queues between the workers.
+#
 # If this broke, a disk that does not answer, or a worker that does not keep up
 # with its queue, would keep PostgreSQL from stopping, or a cluster from having
 # a leader.

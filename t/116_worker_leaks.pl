@@ -1,3 +1,5 @@
+# Leaks of descriptors and memory over many restarts of the workers.
+#
 # If this broke, a server whose workers restart now and then would, after some months,
 # run out of descriptors, memory or slots.
 #

@@ -1,3 +1,5 @@
+# The workers and their children under a postmaster that is the first process of a container.
+#
 # If this broke, each restart of a container would crash its server: unlogged
 # tables come back empty, and whoever restarts a worker of pg_leader cuts off
 # every session.

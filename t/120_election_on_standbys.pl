@@ -1,3 +1,5 @@
+# Elections among standbys without failover, and state files in base backups.
+#
 # If this broke, pg_leader would not work on standbys, which is where a leader
 # is needed most; or a base backup would bring along a second vote.
 

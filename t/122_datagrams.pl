@@ -1,3 +1,5 @@
+# The format of datagrams, and the dropping of forged, malformed and replayed ones.
+#
 # If this broke, whoever can send a datagram to a node could unseat its leader,
 # stop its elections, or crash its server.
 #

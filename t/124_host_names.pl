@@ -1,3 +1,5 @@
+# Host names in pg_leader.cluster, and a lack of background worker slots at the start.
+#
 # If this broke, a cluster whose nodes are given by host name would have no
 # leader, or one name that the resolver does not know would stop all others; or
 # a server that has no worker slot left would miss its vote without a word.

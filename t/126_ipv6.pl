@@ -1,3 +1,5 @@
+# Elections over IPv6.
+#
 # If this broke, servers that reach each other over IPv6 could not have a
 # leader.
 

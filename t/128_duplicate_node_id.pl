@@ -1,3 +1,5 @@
+# Two servers that use the same node ID.
+#
 # If this broke, two servers that run with one node id, as after a virtual
 # machine was cloned, would take turns in voting and acknowledging: each with a
 # memory of its own, so that two leaders could be elected in one term.

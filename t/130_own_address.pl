@@ -1,3 +1,5 @@
+# How a node finds its own address, and what it does while that address is wrong or missing.
+#
 # If this broke, a cluster whose nodes are given by host name would never have a
 # leader where /etc/hosts leads a host's own name to loopback, as Debian's
 # installer and cloud images write it; or a node would take no part, and blame its
@@ -94,9 +96,10 @@ $cluster->note_ok(
 	1,
 	qr/"db1" resolves to loopback, and there is no route/,
 	'no network: the note says what is missing');
+my $loopback = qr/DETAIL: .*"127\.0\.0\.1:$port".*\n.*HINT: .*\/etc\/hosts/;
 $cluster->wait_for_log(
 	1,
-	qr/WARNING: .*could not find the address by which other hosts know node 1\n.*DETAIL: .*"127\.0\.0\.1:$port".*\n.*HINT: .*\/etc\/hosts/,
+	qr/WARNING: .*could not find the address by which other hosts know node 1\n.*$loopback/,
 	$from);
 
 # Meanwhile, another one is misled about node 1.
@@ -111,7 +114,7 @@ is($cluster->count_in_log(1, qr/could not find the address/, $from),
 
 $cluster->wait_for_log(
 	0,
-	qr/WARNING: .*host name "db1" of node 1 resolves to this host.*\n.*DETAIL: .*"127\.0\.0\.1:$port".*\n.*HINT: .*\/etc\/hosts/,
+	qr/WARNING: .*host name "db1" of node 1 resolves to this host.*\n.*$loopback/,
 	$misled_from);
 $cluster->note_ok(
 	0,
@@ -132,9 +135,10 @@ pass('/etc/hosts mended: a reload is enough');
 my $numbers = join ', ', map { "10.9.0.1$_:$port" } $cluster->ids;
 $cluster->set(2, cluster => $numbers =~ s/10\.9\.0\.12/127.0.0.1/r);
 $from = $cluster->restart(2);
-$cluster->wait_for_log(
-	2,
-	qr/WARNING: .*other hosts cannot reach this node's address "127\.0\.0\.1"\n.*DETAIL: .*\n.*HINT: .*pg_leader\.cluster/,
+my $unreachable =
+  qr/other hosts cannot reach this node's address "127\.0\.0\.1"/;
+$cluster->wait_for_log(2,
+	qr/WARNING: .*$unreachable\n.*DETAIL: .*\n.*HINT: .*pg_leader\.cluster/,
 	$from);
 $cluster->note_ok(
 	2,

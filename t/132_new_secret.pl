@@ -1,3 +1,5 @@
+# The change of the cluster's secret, by "pg_leaderctl secret" or by restarts.
+#
 # If this broke, an operator who changes the secret as docs/guide/security.md says
 # would have to stop the whole cluster, or would cause an election.
 

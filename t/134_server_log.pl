@@ -1,3 +1,5 @@
+# What the server log says about elections.
+#
 # If this broke, a DBA would read in the server log neither who leads nor why
 # nobody does, or could not find it among lines that say nothing new.
 
@@ -50,18 +52,21 @@ $cluster->wait_for(
 		  ->query('SELECT pg_leader_step_down()');
 	},
 	'a leader to step down');
-$cluster->wait_for_log(
-	$leader,
-	qr/LOG:  node $leader was asked to step down as leader by user "[^"]+", database "postgres", client local, process \d+, application "[^"]*"\n/,
+my $requester =
+  qr/user "[^"]+", database "postgres", client local, process \d+, application "[^"]*"/;
+$cluster->wait_for_log($leader,
+	qr/LOG:  node $leader was asked to step down as leader by $requester\n/,
 	$from[$leader]);
 $cluster->wait_for_log(
 	$leader,
 	qr/LOG:  node $leader, leader in term \d+, stepped down after $duration: step-down requested\n/,
 	$from[$leader]);
-$cluster->wait_for_log(
-	$_,
-	qr/LOG:  node $_ has lost leader $leader of term \d+: (leader resigned, naming node \d as its successor|higher term \d+)\n/,
-	$from[$_]) foreach grep { $_ != $leader } $cluster->ids;
+my $cause =
+  qr/leader resigned, naming node \d as its successor|higher term \d+/;
+$cluster->wait_for_log($_,
+	qr/LOG:  node $_ has lost leader $leader of term \d+: $cause\n/,
+	$from[$_])
+  foreach grep { $_ != $leader } $cluster->ids;
 pass('stepping down on request');
 
 # The majority is lost: why nobody leads, every few seconds.  (A leader that
@@ -70,9 +75,13 @@ pass('stepping down on request');
 @others = grep { $_ != $leader } $cluster->ids;
 @from   = map  { $cluster->log_size($_) } $cluster->ids;
 $cluster->kill9($_) foreach @others;
+my $last_heard =
+  qr/DETAIL:  Last heard: node \d $duration ago; node \d $duration ago\./;
+my $quorum_lost =
+  qr/, leader in term \d+, stepped down after $duration: quorum lost\n.*$last_heard/;
 $cluster->wait_for_log(
 	$leader,
-	qr/LOG:  node $leader(, leader in term \d+, stepped down after $duration: quorum lost\n.*DETAIL:  Last heard: node \d $duration ago; node \d $duration ago\.| has lost leader \d of term \d+: .*)\n/,
+	qr/LOG:  node $leader($quorum_lost| has lost leader \d of term \d+: .*)\n/,
 	$from[$leader]);
 $cluster->wait_for_log($leader,
 	qr/LOG:  node $leader no longer hears node $_: silent for \d+\.\d s\n/,

@@ -1,3 +1,5 @@
+# The view pg_leader_history.
+#
 # If this broke, a DBA who asks in the morning why leadership moved at night
 # would find nothing, or something that is not so, or not who had asked for it.
 
@@ -157,9 +159,10 @@ $cluster->node($other)->psql(
 	'SELECT pg_leader_step_down()',
 	connstr => 'host=127.0.0.1 dbname=postgres port='
 	  . $cluster->node($other)->port);
+my $detail = qr/DETAIL:  The node refused because it does not lead\./;
 $cluster->wait_for_log(
 	$other,
-	qr/LOG:  node $other was asked to step down as leader by user .*, client 127\.0\.0\.1, .*\n.*DETAIL:  The node refused because it does not lead\.\n/,
+	qr/LOG:  node $other was asked to step down as leader by user .*, client 127\.0\.0\.1, .*\n.*$detail\n/,
 	$from);
 is( scalar(grep { defined $_->{requested_by} } history($other)),
 	scalar @requests,

@@ -1,3 +1,5 @@
+# The views pg_stat_leader*, and the notes about peers.
+#
 # If this broke, a DBA who looks why a node is not counted would be told
 # nothing, or the wrong thing; and graphs drawn from the statistics would jump.
 

@@ -1,3 +1,5 @@
+# The hook pg_leader.on_leader_change: when it runs, what it is told, and its environment.
+#
 # If this broke, whatever follows the leader (an address, a proxy, a job) would
 # stay with the former one, or would be told of a leader that there is not.
 

@@ -1,3 +1,5 @@
+# Hooks that fail, hang, write too much, or are repeated or replaced.
+#
 # If this broke, a hook that fails, hangs or talks too much would go unnoticed,
 # would keep those after it from ever running, or would fill the disk with its
 # words; and the last one to run might not be of the last change.

@@ -1,3 +1,5 @@
+# The processes of a hook when its supervisor, the hook runner or the server ends.
+#
 # If this broke, a hook would live on after its server and go on to move an
 # address or promote a standby; or would keep the server from stopping, or from
 # starting again; or the end of a hook would cost an election, or, in a

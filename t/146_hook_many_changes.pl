@@ -1,3 +1,5 @@
+# The hook over many changes of the leader.
+#
 # If this broke, a cluster that changes its leader often would lose processes,
 # files or, worst, the last of its changes: what the hooks have set up would
 # then be for a leader that is none.

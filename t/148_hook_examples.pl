@@ -1,3 +1,5 @@
+# The example hooks in script/hooks.
+#
 # If this broke, a hook that users copy from the manual would promote a node
 # that does not lead, leave an address on two nodes, or lead clients astray.
 

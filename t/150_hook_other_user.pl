@@ -1,3 +1,5 @@
+# A hook whose process belongs to another user, and cannot be ended.
+#
 # If this broke, a hook that has become root by sudo, and so cannot be ended,
 # would go on beside the next one: an older "ip address add" might come after a
 # newer "delete".  Or nobody would find out why no hook runs any more.
@@ -128,8 +130,11 @@ my $pid = wait_for_other_user();
 # The limit also applies to a command that already runs, and must not end this one any earlier.
 $hook->change(0, hook_timeout => '500ms');
 $cluster->step_down;
+my $advice =
+  qr/DETAIL:  It runs as another user, .*\n.*HINT:  .*sudo timeout/;
+my $whose = qr/pg_leader hook \d+ \(leader 0, term \d+\) for .*/;
 $cluster->wait_for_log(0,
-	qr/WARNING:  could not end process $pid \("other_user"\) of pg_leader hook \d+ \(leader 0, term \d+\) for .*\n.*DETAIL:  It runs as another user, .*\n.*HINT:  .*sudo timeout/
+	qr/WARNING:  could not end process $pid \("other_user"\) of $whose\n.*$advice/
 );
 pass('a time-out: the log says which process lives, and why');
 unlike(

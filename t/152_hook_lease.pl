@@ -1,3 +1,5 @@
+# The hook of a node that is elected but gets no lease.
+#
 # If this broke, the hook of a node that was elected, but that no majority
 # follows, would act as if it led: take the address, say, from the leader.
 #

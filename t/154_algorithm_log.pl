@@ -1,3 +1,5 @@
+# The algorithm log: its events, its file, and its logger process.
+#
 # If this broke, nobody could find out afterwards how an election went; or the
 # log's disk would decide on whether a node leads, or its server stops.
 

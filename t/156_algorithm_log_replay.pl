@@ -1,3 +1,5 @@
+# The replay of real servers' algorithm logs through the core.
+#
 # If this broke, the proofs of the core (simulator, explorer) would say nothing
 # of real servers: the workers could have fed it in an order, or carried out
 # its answers in a way, that nobody has looked at.

@@ -1,3 +1,5 @@
+# timeline.sh, which merges algorithm logs into a text or a chart.
+#
 # If this broke, whoever asks after an outage why leadership moved would get no
 # answer, or a wrong one: events in an order in which they cannot have happened,
 # a vote before its candidacy, a dead node shown alive.

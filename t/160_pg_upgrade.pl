@@ -1,3 +1,5 @@
+# The state directory across pg_upgrade, without failover.
+#
 # If this broke, a cluster would have no leader after PostgreSQL's next major
 # version: pg_upgrade leaves pg_leader's state in the old data directory.
 

@@ -1,3 +1,5 @@
+# The bootstrap of a fixed list by pg_leader.initial_state.
+#
 # If this broke, a new cluster would never get its first leader, or a node
 # that lost its data and was set up again would vote a second time, and there
 # could be two leaders in one term.

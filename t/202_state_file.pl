@@ -1,3 +1,5 @@
+# State files that are damaged, missing, copied or rolled back.
+#
 # If this broke, a node whose state file is lost, damaged, or brought along
 # from elsewhere would vote twice in one term, and there could be two leaders.
 

@@ -1,3 +1,5 @@
+# A state file that cannot be written, and a state directory with wrong permissions.
+#
 # If this broke, a full disk under the state file would stop PostgreSQL, or
 # leave a leader that cannot keep its promises.
 
@@ -86,9 +88,10 @@ my $directory = $cluster->state_directory($old);
 my $from      = $cluster->log_size($old);
 chmod 0755, $directory or die "could not chmod \"$directory\": $!";
 kill 'TERM', $cluster->status($old)->{ticker_pid};
+my $detail = qr/DETAIL:  It must belong to the user that runs the server/;
 $cluster->wait_for_log(
 	$old,
-	qr/ERROR:  state directory "pg_leader" has invalid ownership or permissions\n.*DETAIL:  It must belong to the user that runs the server/,
+	qr/ERROR:  state directory "pg_leader" has invalid ownership or permissions\n.*$detail/,
 	$from);
 pass('a directory that is open to others: the log says what is wrong');
 chmod 0700, $directory or die "could not chmod \"$directory\": $!";

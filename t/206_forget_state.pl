@@ -1,3 +1,5 @@
+# pg_leader_forget_state().
+#
 # If this broke, an operator could not bring a node back that has lost its
 # state when another one has too, or could do so too easily, and the node would
 # vote a second time.
@@ -75,9 +77,11 @@ foreach my $id (1, 2)
 			  && $note =~ /lost its state/;
 		},
 		"node $id to wait for node $other alone");
+	my $advice =
+	  qr/nodes that have lost their state files wait for each other: call pg_leader_forget_state\(\)/;
 	like(
 		$note,
-		qr/waiting for the term of node $other \(has lost its state file\).*; nodes that have lost their state files wait for each other: call pg_leader_forget_state\(\)/,
+		qr/waiting for the term of node $other \(has lost its state file\).*; $advice/,
 		"node $id says that node $other, which has lost its state, cannot help it"
 	);
 }
@@ -106,9 +110,10 @@ cmp_ok(
 	$term + 1000,
 	'its term is beyond any that it can have forgotten');
 $cluster->wait_for_log(1, qr/readmitted in term .*\n/, $from);
+my $readmitted = qr/was readmitted in term \d+ after \d+\.\d s/;
 like(
 	$cluster->log_of(1, $from),
-	qr/LOG:  node 1, which had lost its state file, was readmitted in term \d+ after \d+\.\d s: forgetting was requested\n/,
+	qr/LOG:  node 1, which had lost its state file, $readmitted: forgetting was requested\n/,
 	'the log says how that came about');
 
 # And the history, with who asked

@@ -1,3 +1,5 @@
+# A state file that is deleted or rolled back while its server runs.
+#
 # If this broke, a state file that is deleted or set back under a running
 # server would let the node's term go back, and with it the fencing token; or
 # a vote would be given twice, as no other node is there to notice, or the one

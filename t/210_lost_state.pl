@@ -1,3 +1,5 @@
+# The readmission of a node of a fixed list that has lost its state file.
+#
 # If this broke, a node that has lost its state would stay out of its cluster
 # for ever although all others are there to tell it the term; or it would be
 # back too early, and vote a second time in a term that it has forgotten.
@@ -73,9 +75,10 @@ sub check_recovered
 	cmp_ok($state->{term}, '>=', $term, "$name: its term is not lower");
 	cmp_ok($state->{generation},
 		'>', $generation, "$name: nobody can take its state for an old one");
+	my $readmitted = qr/was readmitted in term \d+ after \d+\.\d s/;
 	$cluster->wait_for_log(
 		2,
-		qr/LOG:  node 2, which had lost its state file, was readmitted in term \d+ after \d+\.\d s: all other nodes have reported their terms\n/,
+		qr/LOG:  node 2, which had lost its state file, $readmitted: all other nodes have reported their terms\n/,
 		$from);
 	$cluster->wait_for(
 		sub {
@@ -130,9 +133,11 @@ is($asking->status(2)->{voted_for}, undef, 'damaged: nor does it vote');
 check_recovered($asking, 'damaged', $term_asking, $old_asking->{generation},
 	$from_asking);
 
+my $reason =
+  qr/this node neither votes nor leads: state lost; waiting for the term of node 1 \(never heard\)/;
 $waiting->wait_for_log(
 	2,
-	qr/LOG:  node 2 has taken no part in elections for \d+\.\d s: this node neither votes nor leads: state lost; waiting for the term of node 1 \(never heard\)\n/,
+	qr/LOG:  node 2 has taken no part in elections for \d+\.\d s: $reason\n/,
 	$from_waiting);
 $status = $waiting->status(2);
 is($status->{standing}, 'amnesiac',

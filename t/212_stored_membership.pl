@@ -1,3 +1,5 @@
+# The stored membership across kills, changed settings and lost state files.
+#
 # A stored membership: it survives kills and wins over the settings, a node
 # that has lost its state returns by itself, every change is logged, and the
 # algorithm log of all this replays.

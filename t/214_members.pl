@@ -1,3 +1,5 @@
+# The SQL functions that change the membership.
+#
 # A cluster without failover is created, grown, changed and shrunk through SQL, until
 # none of its first nodes is left; then it loses its majority.
 

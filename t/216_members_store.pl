@@ -1,4 +1,6 @@
-# pg_leader_store_membership() waits until no running node would be harmed by it.
+# pg_leader_store_membership(), which turns a fixed list into a stored membership.
+#
+# If this broke, the function would not wait until no running node would be harmed by it.
 
 use strict;
 use warnings;

@@ -1,3 +1,5 @@
+# The notes and the membership functions of a cluster with a witness.
+#
 # Two voters and a witness: what the views say while nodes fail, and that the functions
 # work on a server that accepts no writes.
 
@@ -60,9 +62,11 @@ $cluster->change('SELECT pg_leader_alter_cluster(min_copies => 1)');
 $cluster->wait_for_roles($standby => 'witness');
 $cluster->ask_primary('INSERT INTO written VALUES (1)');
 is($cluster->status($primary)->{copies}, 1, 'lowering it lets them go on');
+my $suspended =
+  qr/node $standby is a suspended voter instead of a full voter/;
 $cluster->note_ok(
 	$primary,
-	qr/on one node only; node $standby is a suspended voter instead of a full voter \(silent.*no other node can take over/,
+	qr/on one node only; $suspended \(silent.*no other node can take over/,
 	'with one copy');
 
 # --- The only voter fails

@@ -1,3 +1,5 @@
+# The distribution of the membership, and changes of addresses.
+#
 # A stored membership reaches nodes that are new or were away, and addresses
 # change while the servers run.
 #
@@ -55,7 +57,8 @@ sub wait_until_in_touch
 			members($id) eq members(0)
 			  && (
 				$cluster->value(0,
-					"SELECT n.membership_version = s.membership_version FROM pg_leader_nodes n, pg_leader_status s WHERE n.node_id = $id"
+						'SELECT n.membership_version = s.membership_version'
+					  . " FROM pg_leader_nodes n, pg_leader_status s WHERE n.node_id = $id"
 				) // '') eq 't';
 		},
 		"node $id to have the current membership");

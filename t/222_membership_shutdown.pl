@@ -1,3 +1,5 @@
+# The resignation of a primary that shuts down.
+#
 # With a stored membership, the postmaster of a primary that stops sends its
 # resignation.
 #

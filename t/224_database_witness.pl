@@ -1,3 +1,5 @@
+# A database of two voters and a witness, with a replica and min_copies.
+#
 # If this broke, two servers and a witness would stop accepting writes when one of them
 # fails, or acknowledge a commit that the next primary does not have; or a client
 # would take the witness for the database.

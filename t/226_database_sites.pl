@@ -1,3 +1,5 @@
+# The loss of a site, with four voters and a witness.
+#
 # If this broke, a cluster of two servers at each of two sites, and a witness at a
 # third, would lose commits or stay down when a site fails.
 

@@ -1,3 +1,5 @@
+# Growing, shrinking and replacing the nodes of a database under a writing client.
+#
 # If this broke, a cluster could not be made from one server, or replacing its nodes
 # would lose commits.
 

@@ -1,3 +1,5 @@
+# Replicas, a paused cluster, and pg_leader_init() with force.
+#
 # If this broke, a replica would not follow a failover, a pause would not keep the
 # primary and the data as they are, or the survivor of a lost majority could not go on.
 

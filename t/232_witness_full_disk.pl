@@ -1,4 +1,6 @@
-# A witness whose disk is full takes part in a failover, or says that it might not.
+# A witness whose disk is full.
+#
+# If this broke, such a witness would keep a standby from taking over, and no note would warn of that.
 
 use strict;
 use warnings;

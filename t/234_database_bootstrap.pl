@@ -1,3 +1,5 @@
+# The bootstrap of a database from copies, with a fixed list.
+#
 # If this broke, a new cluster would elect a copy that has run as a primary by
 # itself, and the original's commits would be lost; or it would refuse copies that
 # are merely older.

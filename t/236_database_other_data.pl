@@ -1,3 +1,5 @@
+# A node whose data directory holds another database, or belongs to another cluster.
+#
 # If this broke, a witness would elect a voter whose data directory was recreated, and
 # clients would get an empty database; or a reload would crash the logging collector.
 

@@ -1,3 +1,5 @@
+# The handover from an elected standby that is stuck in replay to a quicker one.
+#
 # If this broke, a standby that is stuck in replay, and is elected because it has
 # received the most WAL, would keep the cluster without a primary until it has caught up.
 

@@ -1,3 +1,5 @@
+# The verdict on a host that lacks what the database needs, in commands, switchovers and failovers.
+#
 # If this broke, a host that lacks what the database needs would become the primary beside a good
 # one, the commands would disagree about it, or a cluster with no better host would have no primary.
 

@@ -1,3 +1,5 @@
+# The failover after a crash of the primary.
+#
 # If this broke, a database of three servers would stop permanently with one of them,
 # or would lose what clients were told to be committed.
 

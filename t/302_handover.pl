@@ -1,3 +1,5 @@
+# The handover of a primary that stops, restarts, transfers leadership or steps down.
+#
 # If this broke, each planned restart of a primary would cost a rewind or a base
 # backup, or rows; or a server would accept writes that does not lead.
 

@@ -1,3 +1,5 @@
+# A primary without a majority, a frozen primary, and standbys that cannot connect.
+#
 # If this broke, a database would accept writes that it cannot keep, stop for a
 # trifle, or not go on when it could; and nobody would be told why.
 

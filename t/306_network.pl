@@ -1,3 +1,5 @@
+# A database whose network fails wholly, or only for UDP or TCP.
+#
 # If this broke, a network that is away for a moment would restart a database, or
 # one half of a network would make two servers accept writes, or none.
 

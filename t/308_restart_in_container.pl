@@ -1,3 +1,5 @@
+# The restart in place of a postmaster that is the first process of a container.
+#
 # If this broke, a primary that has to become a standby would take its container
 # down, or would come back with another process id than whoever started it knows.
 

@@ -1,3 +1,5 @@
+# Commits wait for a quorum, however they are made or interrupted.
+#
 # If this broke, a client would be told of a commit that the next failover loses:
 # because it did not want to wait, was interrupted, committed in two phases, or
 # asked again and found its row there.

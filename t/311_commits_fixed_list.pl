@@ -1,3 +1,5 @@
+# Commits wait for a quorum, with a fixed list.
+#
 # The commit tests once more: with a fixed list, a primary releases its commits in
 # another way.
 

@@ -1,3 +1,5 @@
+# Clients of a database under random faults.
+#
 # If this broke, some fault that nobody has thought of would cost clients what they
 # were told to be committed, show them what never was, or keep them waiting.
 #

@@ -1,3 +1,5 @@
+# The authentication of standbys: certificates, and the names that only nodes may use.
+#
 # If this broke, a client that may replicate could confirm commits in the name of a
 # node that is down, and the next failover would lose them; or a cluster whose
 # connections need certificates could not follow its leader.

@@ -1,3 +1,5 @@
+# Unconfirmed commits stay invisible to other sessions.
+#
 # If this broke, a client could learn of a commit that the next failover loses, by
 # another way than a query of a table; or an operator could not see what is wrong
 # while commits wait.

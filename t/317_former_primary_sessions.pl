@@ -1,3 +1,5 @@
+# The ending of sessions on a primary that may have been replaced.
+#
 # If this broke, an application would stay with a former primary that it can still reach,
 # and be down although the cluster is up; or it would lose its connections for nothing.
 

@@ -1,3 +1,5 @@
+# pg_leader_commit_outcome() and pg_leader.stale_reads.
+#
 # If this broke, a client that follows docs/guide/clients.md would take a lost transaction
 # for committed or make one twice, or would read old data from a deposed primary
 # although pg_leader.stale_reads is off.

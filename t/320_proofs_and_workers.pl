@@ -1,3 +1,5 @@
+# The proofs of standbys, and the commits of other extensions' workers without a lease.
+#
 # If this broke, whoever has seen a standby's proof could confirm commits that no
 # standby has; or an outage of the standbys would end other extensions' workers.
 

@@ -1,3 +1,5 @@
+# A standby that has learned of a timeline that no leader continues.
+#
 # If this broke, a standby that has heard of a primary which died at once would wait
 # for it for ever, and a database of three would be one of two.
 #

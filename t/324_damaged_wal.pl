@@ -1,3 +1,5 @@
+# The election of a standby whose WAL is damaged.
+#
 # If this broke, one damaged byte on a standby would cost the whole cluster every
 # commit after it.
 

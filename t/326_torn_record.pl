@@ -1,3 +1,5 @@
+# A failover in the middle of a WAL record.
+#
 # If this broke, a primary that dies in the middle of a WAL record, as is likely in
 # a bulk load, would leave a cluster that accepts no writes, and a standby that wins
 # the next election with WAL that it does not have.

@@ -1,3 +1,5 @@
+# An incomplete WAL record across restarts, in a paused cluster.
+#
 # If this broke, a paused cluster would stay without a primary after a crash during a
 # write, or a restarted standby would claim WAL that it does not have.
 

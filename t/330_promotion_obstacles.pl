@@ -1,3 +1,5 @@
+# Sessions and settings on a standby that would hold up its promotion.
+#
 # If this broke, a session or a forgotten setting on a standby would keep the
 # cluster without a primary.
 

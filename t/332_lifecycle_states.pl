@@ -1,3 +1,5 @@
+# The states of a server's life cycle, in the log and in pg_leader_status.
+#
 # If this broke, the log and pg_leader_status would not tell what a server is
 # doing, or its data would change before its position is recorded.
 

@@ -1,3 +1,5 @@
+# A restart in place while the configuration files have errors.
+#
 # If this broke, a restart in place would end a server for an error in its configuration.
 
 use strict;

@@ -1,3 +1,5 @@
+# A primary that resigns because its disk or postmaster hangs, or its sessions fail.
+#
 # If this broke, a primary whose disk or postmaster hangs, or that waits in a smart
 # shutdown, would keep its lease while no client can write.
 

@@ -1,3 +1,5 @@
+# A primary that resigns because its disk, link, log or sessions are slow.
+#
 # If this broke, a primary with a slow disk, a lossy link, a log that hangs or sessions
 # that start slowly would stay beside two healthy standbys; or a busy one would go; or a
 # trouble would be chased from node to node.

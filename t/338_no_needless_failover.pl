@@ -1,3 +1,5 @@
+# A primary that stays although it is busy, or in trouble without a successor.
+#
 # If this broke, load would cause a failover; or a primary in trouble would resign
 # although no other node can take over, or would not say what its trouble is.
 

@@ -1,3 +1,5 @@
+# What roles without privileges do must not count against the primary's host.
+#
 # If this broke, a role without privileges could depose the primary, or make it tell the
 # operator to repair a host that is well.
 

@@ -1,3 +1,5 @@
+# Hosts on which sessions cannot start, and faults that all nodes share.
+#
 # If this broke, a primary on which no session can start would stay; a client could
 # depose a primary; or a fault that all nodes share would cause one failover after another.
 

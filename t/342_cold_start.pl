@@ -1,3 +1,5 @@
+# The election after all nodes have stopped, while the former primary still recovers.
+#
 # If this broke, the standbys would elect one of themselves after a power cut, while
 # the former primary is still recovering, and that one would need a rewind.
 

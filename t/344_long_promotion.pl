@@ -1,3 +1,5 @@
+# The promotion timeout, while a standby is being cloned and when nothing advances.
+#
 # If this broke, a leader that needs a standby's clone would resign, and cut it off,
 # each time that it takes longer than the promotion timeout.
 

@@ -1,3 +1,5 @@
+# The notes of pg_leader_status while writes or redundancy are lost.
+#
 # If this broke, a cluster could be without writes or redundancy while its note is
 # empty and its lag is 0, or a healthy one would raise an alarm.
 

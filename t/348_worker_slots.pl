@@ -1,3 +1,5 @@
+# A failover on servers that are short of background worker slots.
+#
 # If this broke, a node that is short of background worker slots could win an
 # election, and then never be promoted.
 

@@ -1,3 +1,5 @@
+# The restart of a primary's workers by the launcher.
+#
 # The launcher ends its workers by the signal of a shutdown, for example when the
 # host gets its address late.  If this broke, a primary's workers would wait for that
 # shutdown, and it would lead without a lease, so that no server accepts writes.

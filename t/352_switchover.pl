@@ -1,3 +1,5 @@
+# Switchovers by SQL: refusals, preparation, cancellation and running transactions.
+#
 # If this broke, a switchover would end sessions and then fail, abort transactions
 # that were about to commit, or stop writes for as long as a standby lags.
 

@@ -1,3 +1,5 @@
+# The fast shutdown of a primary, with and without a checkpoint.
+#
 # If this broke, stopping a primary would stop writes for as long as its checkpoint
 # takes, or a stopped cluster would have no directory that pg_upgrade accepts.
 

@@ -1,3 +1,5 @@
+# The checks of logins and settings between nodes, and a new primary that admits no standby.
+#
 # If this broke, a wrong pg_hba.conf or password, or a setting that differs, would
 # show first after a failover; and a new primary that admits no standby would keep
 # the cluster without writes for a minute.
@@ -105,7 +107,8 @@ $database->wait_for(
 	sub {
 		return 1
 		  if $database->value($primary,
-			q{SELECT current_setting('max_wal_senders')::int - 2 = count(*) FROM pg_stat_replication WHERE application_name = 'holder'}
+			q{SELECT current_setting('max_wal_senders')::int - 2 = count(*)}
+			  . q{ FROM pg_stat_replication WHERE application_name = 'holder'}
 		  ) eq 't';
 		push @holders,
 		  IPC::Run::start([ 'psql', '-Xd', $holder ],

@@ -1,3 +1,5 @@
+# Changing max_connections and the other limits that standbys must match.
+#
 # If this broke, an operator who changes max_connections or its relatives would be left
 # with nodes that do not start, or do not replay.
 

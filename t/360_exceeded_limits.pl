@@ -1,3 +1,5 @@
+# A standby that raises its limits when the WAL exceeds them.
+#
 # If this broke, a standby with lower limits than its primary would shut down when
 # they are too low for the WAL.  It also notices if PostgreSQL rewords these errors.
 

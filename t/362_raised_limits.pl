@@ -1,3 +1,5 @@
+# A raised limit after a promotion, and servers with log_min_messages = panic.
+#
 # If this broke, a limit that a member has raised would pause the standbys outside the
 # cluster after its promotion; or a quiet log would change what the servers do.
 

@@ -1,3 +1,5 @@
+# Two savings in a failover: the spare WAL segment, and the rewind without a second replay.
+#
 # If this broke, a failover would wait for WAL segments to be filled with zeros, or a
 # rewind for a needless replay; or, worse, a rewind would skip a replay that it needs, and
 # leave a standby with outdated rows.

@@ -1,3 +1,5 @@
+# A full disk on the primary or on its successor.
+#
 # If this broke, a full disk would stop a database that has two good servers left,
 # or would cost clients what they were told to be committed.
 

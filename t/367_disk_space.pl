@@ -1,3 +1,5 @@
+# The measurement of free disk space, and its findings.
+#
 # If this broke, a disk would fill without a finding, a standby without room would count
 # as ready, or the files of ordinary sessions would count against the primary's host.
 

@@ -1,3 +1,5 @@
+# A member that starts without the library, and what guards against that.
+#
 # If this broke, a member that has lost pg_leader from its configuration would come back as a
 # second primary; or backups of the primary, pg_upgrade and "leave" would give a standby.
 

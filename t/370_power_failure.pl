@@ -1,3 +1,5 @@
+# A power failure during a start, a restart in place or a clone.
+#
 # If this broke, a node whose power failed at the wrong moment would not start again
 # until somebody repaired its files.
 

@@ -1,3 +1,5 @@
+# Commits across a reload of all nodes, a failover with slow replay, and a power cut of all nodes.
+#
 # If this broke, a changed setting would cost a database its writes, and a power cut
 # of the whole rack, or a replay that takes its time, would cost clients what they
 # were told to be committed.

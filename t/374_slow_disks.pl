@@ -1,3 +1,5 @@
+# Elections when the disks of all nodes are slow.
+#
 # If this broke, a cluster whose disks are slow would commit until its primary is lost,
 # and then elect nobody, without having said a word about the disks.
 

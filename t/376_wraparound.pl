@@ -1,3 +1,5 @@
+# A primary that has run out of transaction IDs or multixact IDs.
+#
 # If this broke, a primary that has run out of transaction IDs or multixact IDs would look
 # healthy, or the manual's repair would not end the stop.
 
@@ -54,9 +56,8 @@ $primary->start;
 value_of(
 	'CREATE TABLE held (id integer); CREATE TABLE shared AS SELECT 1 AS id');
 value_of('VACUUM FREEZE shared, held');
-value_of(
-	"UPDATE pg_class SET relminmxid = '@{[ $multixact + 1000 ]}', relfrozenxid = '@{[ $range + 100_000 ]}' WHERE relname = 'held'"
-);
+value_of("UPDATE pg_class SET relminmxid = '@{[ $multixact + 1000 ]}',"
+	  . " relfrozenxid = '@{[ $range + 100_000 ]}' WHERE relname = 'held'");
 my $oldest =
   value_of('SELECT min(datfrozenxid::text::bigint) FROM pg_database');
 my $xid = $oldest + $range - 3000;

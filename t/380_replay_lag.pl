@@ -1,3 +1,5 @@
+# The estimate of the next failover and pg_leader.max_replay_lag, when replay lags.
+#
 # If this broke, a failover would take longer than was estimated, or than
 # pg_leader.max_replay_lag allows; or that limit would cancel the wrong queries, or stop
 # commits.  src/test/server/test_replay_rules.c has the decisions in detail.

@@ -1,3 +1,5 @@
+# The rejoin of a node by pg_rewind or by a base backup.
+#
 # If this broke, a server that cannot follow its leader would wait for a human, or
 # would come back without its vote, its configuration, or the rows of the others.
 

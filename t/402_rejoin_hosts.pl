@@ -1,3 +1,5 @@
+# Rejoins with tablespaces and certificates, and rejoins that are interrupted or fail.
+#
 # If this broke, a server with tablespaces or certificates could not mend itself, or
 # one that lost power while it did would come back with data that cannot follow.
 #

@@ -1,3 +1,5 @@
+# The refusal to discard acknowledged commits, and pg_leader.allow_discard.
+#
 # If this broke, a node with the last copy of acknowledged commits would replace it by
 # the data of a leader that lacks them, or the operator could not decide as
 # docs/guide/disaster.md says.

@@ -1,3 +1,5 @@
+# The WAL that a rejoin saves before it discards commits.
+#
 # If this broke, a node would refuse to rejoin although nothing acknowledged is at
 # stake, or would discard its other commits without a copy.
 

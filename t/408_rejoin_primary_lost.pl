@@ -1,3 +1,5 @@
+# The loss of the primary during a rejoin.
+#
 # If this broke, two healthy nodes would wait for a dead primary because one of them was
 # being rewound or cloned when it died, or would elect one whose data is not consistent.
 

@@ -1,3 +1,5 @@
+# A rejoin whose source stops answering, and a shutdown during a rejoin.
+#
 # If this broke, a rejoin would wait for hours for a source that has vanished,
 # and the server could not be stopped meanwhile.
 

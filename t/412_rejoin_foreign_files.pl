@@ -1,3 +1,5 @@
+# Files that are not the database's as obstacles to a rejoin.
+#
 # If this broke, a file that is not the database's would keep a node from rejoining, or
 # would be destroyed by that, and nobody would be warned in time.
 #

@@ -1,3 +1,5 @@
+# A leader that lacks the history files of earlier timelines.
+#
 # If this broke, a node that has missed terms could not follow a leader that was cloned,
 # as a base backup has only the history file of its own timeline.
 

@@ -1,3 +1,5 @@
+# A rejoin that meets a named pipe or a slow checkpoint, or loses a process.
+#
 # If this broke, a slow checkpoint, a killed process or a named pipe would keep a node
 # from rejoining for ever.
 

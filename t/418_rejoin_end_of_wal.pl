@@ -1,3 +1,5 @@
+# The end of WAL as a rejoining node and its source see it.
+#
 # If this broke, a node that rejoins would wait for WAL that nobody has to send, because
 # it measures the end of WAL differently from its source.
 

@@ -1,3 +1,5 @@
+# A rejoin between nodes that differ in the use of data checksums.
+#
 # If this broke, a rewind from a node with data checksums would leave a node without
 # them unable to read its pages.
 

@@ -1,3 +1,5 @@
+# What standbys may confirm while the timeline changes.
+#
 # If this broke, a server that has what the primary does not have, or that died
 # while it changed its timeline, would confirm commits that it lacks: the next
 # failover would lose them, and nobody would be told.

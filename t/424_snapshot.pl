@@ -1,3 +1,5 @@
+# A standby that is rolled back to a snapshot of its volume.
+#
 # If this broke, a standby whose volume is rolled back to a snapshot would vote as
 # if it had never confirmed the later commits; or the writes that prevent this would
 # make a slow disk cost the primary its lease.

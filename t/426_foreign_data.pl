@@ -1,3 +1,5 @@
+# Data that something other than the cluster has written.
+#
 # If this broke, a node whose data something else has written would win an
 # election, and the healthy nodes would replace their data by it.
 

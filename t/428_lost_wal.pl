@@ -1,3 +1,5 @@
+# A standby that has lost WAL which it had confirmed.
+#
 # If this broke, a node that has lost WAL which it had confirmed would help to
 # elect a primary that lacks acknowledged commits.
 

@@ -1,3 +1,5 @@
+# The WAL that is kept for members, and pg_leader.member_wal_keep_size.
+#
 # If this broke, one bulk load would have both standbys cloned, a node that was down
 # for a while would be cloned, or a node that is gone would fill all disks.
 

@@ -1,3 +1,5 @@
+# The replication slot that keeps WAL for members.
+#
 # If this broke, the WAL that is kept for members would fill the disk, take a
 # replication slot that a backup needs, or outlast pg_leader.
 

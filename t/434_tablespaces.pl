@@ -1,3 +1,5 @@
+# Tablespaces whose directory a host lacks, in replay, clones and rewinds.
+#
 # If this broke, a tablespace whose directory a host lacks would stop that node, in
 # replay, in a rewind or in a clone.
 

@@ -1,3 +1,5 @@
+# The substitute directories of tablespaces, in "join" and in data that is set aside.
+#
 # If this broke, a node that joins, or one that replays WAL before its rewind, would put a
 # tablespace into the directory of another server; or a base backup would rule out rewinds.
 

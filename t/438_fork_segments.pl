@@ -1,3 +1,5 @@
+# The last segments of timelines that fork within one WAL segment.
+#
 # If this broke, pg_receivewal would stop permanently, and a standby would be cloned, when
 # they have missed two changes of primary within one WAL segment.
 

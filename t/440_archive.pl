@@ -1,3 +1,5 @@
+# The WAL archive across failovers: history files and partial segments.
+#
 # If this broke, a restore from the archive would end before a failover, without
 # a word, and lose what was committed since; or a full pg_wal would stop the
 # primary, as nothing is archived any more.

@@ -1,3 +1,5 @@
+# The use of restore_command by members.
+#
 # If this broke, a member would replay what another server has archived, or a
 # failover would wait for an archive that does not answer; or a standby that the
 # archive could help would be cloned.

@@ -1,3 +1,5 @@
+# The segments that a former primary had not archived.
+#
 # If this broke, the segments that a primary had not archived when it crashed or
 # handed over would never reach the archive, and a restore would end there without
 # an error; or one that it had archived would stop all archiving.

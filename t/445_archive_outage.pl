@@ -1,3 +1,5 @@
+# Changes of the primary during a long outage of the archive.
+#
 # If this broke, a change of the primary during a long outage of the archive would cost
 # the WAL that only the former primary had, and no earlier backup could be recovered past it.
 

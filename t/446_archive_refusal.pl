@@ -1,3 +1,5 @@
+# A segment that the archive refuses while it accepts later ones.
+#
 # If this broke, a segment for which a nearly full archive had no room at a change of
 # the primary would never be archived, and no earlier backup could be recovered past it.
 

@@ -1,3 +1,5 @@
+# Backups and restores by pgBackRest across failovers.
+#
 # If this broke, who backs up by pgBackRest would have no backup after a failover,
 # or one whose restore ends before it.
 
