@@ -351,7 +351,8 @@ set_slot(XLogRecPtr position)
 	}
 	if (XLogRecPtrIsInvalid(position))
 		return attempt(drop_slot, "drop");
-	return server_slot_keep_wal(WAL_SLOT_NAME, position) || (attempt(create_slot, "create") && server_slot_keep_wal(WAL_SLOT_NAME, position));
+	return server_slot_keep_wal(WAL_SLOT_NAME, position) ||
+		(attempt(create_slot, "create") && server_slot_keep_wal(WAL_SLOT_NAME, position));
 }
 
 /* ----------
