@@ -35,7 +35,7 @@ wal_sender_read(pid_t pid, WalSenderProgress *progress)
 {
 	WalSnd	   *sender = find_sender(pid);
 
-	*progress = (WalSenderProgress) {0};
+	memset(progress, 0, sizeof(*progress));
 	if (sender == NULL)
 		return false;
 	SpinLockAcquire(&sender->mutex);
