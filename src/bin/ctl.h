@@ -9,6 +9,7 @@
 #define CTL_H
 
 #include "bin/client/query.h"
+#include "bin/switchover/pgbouncer.h"
 #include "fe_utils/simple_list.h"
 
 /* Exit statuses; scripts know them. */

@@ -32,9 +32,9 @@
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/lib/clock.h"
-#include "bin/lib/steps.h"
 #include "bin/lib/user.h"
 #include "bin/output/json_error.h"
+#include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/server/trial.h"
 #include "bin/setup/local_node.h"
@@ -220,6 +220,6 @@ main(int argc, char **argv)
 	if (arguments->command->scope == CTL_SCOPE_CLUSTER || arguments->command->scope == CTL_SCOPE_SERVERS)
 		return run_with_servers(arguments);
 	ctl_answer_set_timeout(arguments->ctl.timeout_us);
-	ctl_steps_set_output(arguments->ctl.quiet, arguments->ctl.verbose || arguments->ctl.dry_run);
+	ctl_say_set_output(arguments->ctl.quiet, arguments->ctl.verbose || arguments->ctl.dry_run);
 	return end_output(arguments->command->run(&arguments->ctl));
 }

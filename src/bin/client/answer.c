@@ -14,6 +14,7 @@
 #include "bin/client/query.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "common/login_failure.h"
 
 #define US_PER_S		INT64CONST(1000000)

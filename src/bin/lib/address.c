@@ -18,6 +18,7 @@
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
 
 #define NETWORK_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.:/-"
 
@@ -167,14 +168,14 @@ ctl_address_may_be_in(const char *network, const char *host)
 {
 	static const char *const keywords[] = {"all", "samehost", "samenet", ".*", NULL};
 	const char *mask = strchr(network, '/');
-	const struct addrinfo *base = ctl_is_listed(network, keywords) ? NULL :
+	const struct addrinfo *base = ctl_word_list_contains(network, keywords) ? NULL :
 	look_up(pnstrdup(network, strcspn(network, "/")), 0, AF_UNSPEC, 0);
 	int			bits = mask ? (int) strtol(mask + 1, NULL, 10) : 0;
 
 	if (strcmp(network, "samehost") == 0)
 		return ctl_address_is_local(host);
 	if (!base || !mask)
-		return base || ctl_is_listed(network, keywords);
+		return base || ctl_word_list_contains(network, keywords);
 	for (const struct addrinfo *each = look_up(host, 0, base->ai_family, 0); each; each = each->ai_next)
 	{
 		int			same = 0;

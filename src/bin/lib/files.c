@@ -7,16 +7,15 @@
  */
 #include "postgres_fe.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "common/atomic_file.h"
-#include "common/file_perm.h"
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
 
@@ -26,24 +25,6 @@
 /* The children of a command that was killed hold its lock for a moment longer. */
 #define LOCK_ATTEMPTS	40
 
-char *
-ctl_path(const char *directory, const char *name)
-{
-	char	   *path = is_absolute_path(name) ? pg_strdup(name) : psprintf("%s/%s", directory, name);
-
-	canonicalize_path(path);
-	return path;
-}
-
-char *
-ctl_path_parent(const char *path)
-{
-	char	   *parent = pg_strdup(path);
-
-	get_parent_directory(parent);
-	return parent;
-}
-
 bool
 ctl_file_exists(const char *path)
 {
@@ -52,38 +33,8 @@ ctl_file_exists(const char *path)
 	return stat(path, &found) == 0;
 }
 
-bool
-ctl_is_directory(const char *path)
-{
-	return ctl_file_exists(psprintf("%s/.", path));
-}
-
-/* The volumes of a container are often directories of one file system. */
-bool
-ctl_is_mount_point(const char *path)
-{
-	struct stat own;
-	struct stat of_parent;
-
-#ifdef STATX_ATTR_MOUNT_ROOT
-	struct statx found;
-
-	if (statx(AT_FDCWD, path, 0, 0, &found) == 0 && (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
-		return true;
-#endif
-	return stat(path, &own) == 0 && stat(ctl_path_parent(path), &of_parent) == 0 && own.st_dev != of_parent.st_dev;
-}
-
-const char *
-ctl_path_below(const char *directory, const char *path)
-{
-	size_t		length = strlen(directory);
-
-	return strncmp(path, directory, length) == 0 && path[length] == '/' ? path + length + 1 : NULL;
-}
-
 char *
-ctl_link_read(const char *path)
+ctl_file_read_link(const char *path)
 {
 	char		target[PATH_MAX] = "";
 
@@ -91,7 +42,7 @@ ctl_link_read(const char *path)
 }
 
 void
-ctl_link_write(const char *path, const char *target)
+ctl_file_write_link(const char *path, const char *target)
 {
 	const char *temporary = psprintf("%s.new", path);
 
@@ -99,14 +50,6 @@ ctl_link_write(const char *path, const char *target)
 	if (symlink(target, temporary) != 0)
 		pg_fatal("could not create symbolic link \"%s\": %m", temporary);
 	ctl_file_rename(temporary, path);
-}
-
-bool
-ctl_directory_is_writable(const char *path)
-{
-	if (access(psprintf("%s/.", path), W_OK | X_OK) == 0)
-		return true;
-	return errno == ENOENT && strlen(path) > 1 && ctl_directory_is_writable(ctl_path_parent(path));
 }
 
 static char *
@@ -214,65 +157,4 @@ ctl_file_remove(const char *path)
 	if (S_ISDIR(found.st_mode) ? !rmtree(path, true) : unlink(path) != 0)
 		pg_fatal("could not remove \"%s\": %m", path);
 	(void) fsync_parent_path(path);
-}
-
-void
-ctl_directory_make(const char *path)
-{
-	char	   *copy = pg_strdup(path);
-
-	if (pg_mkdir_p(copy, pg_dir_create_mode) != 0)
-		pg_fatal("could not create directory \"%s\": %m", path);
-
-	/* Any directory on the way may be new, also from an interrupted run. */
-	for (char *slash; (slash = strrchr(copy, '/')) != NULL;)
-	{
-		slash[1] = '\0';
-		if (access(copy, W_OK) == 0)
-			(void) fsync_fname(copy, true);
-		slash[0] = '\0';
-	}
-	free(copy);
-}
-
-char	  **
-ctl_directory_list(const char *path)
-{
-	struct dirent **entries = NULL;
-	int			count = scandir(path, &entries, NULL, alphasort);
-	char	  **names = pg_malloc0((Max(count, 0) + 1) * sizeof(char *));
-	int			used = 0;
-
-	for (int i = 0; i < count; i++)
-	{
-		if (strcmp(entries[i]->d_name, ".") != 0 && strcmp(entries[i]->d_name, "..") != 0)
-			names[used++] = pg_strdup(entries[i]->d_name);
-		free(entries[i]);
-	}
-	free(entries);
-	return names;
-}
-
-bool
-ctl_is_listed(const char *word, const char *const *list)
-{
-	for (; *list; list++)
-	{
-		size_t		length = strlen(*list);
-
-		if ((*list)[length - 1] == '*' ? pg_strncasecmp(word, *list, length - 1) == 0 :
-			pg_strcasecmp(word, *list) == 0)
-			return true;
-	}
-	return false;
-}
-
-void
-ctl_directory_remove_listed(const char *directory, const char *const *names)
-{
-	for (char **name = ctl_directory_list(directory); *name; name++)
-	{
-		if (ctl_is_listed(*name, names))
-			ctl_file_remove(ctl_path(directory, *name));
-	}
 }

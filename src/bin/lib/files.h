@@ -8,23 +8,13 @@
 #ifndef CTL_FILES_H
 #define CTL_FILES_H
 
-extern char *ctl_path(const char *directory, const char *name);
-extern char *ctl_path_parent(const char *path);
 extern bool ctl_file_exists(const char *path);
-extern bool ctl_is_directory(const char *path);
-extern bool ctl_is_mount_point(const char *path);
-
-/* The rest of a path that lies below that directory; otherwise NULL. */
-extern const char *ctl_path_below(const char *directory, const char *path);
 
 /* The absolute path to which a symbolic link leads, whether that exists or not; otherwise NULL. */
-extern char *ctl_link_read(const char *path);
+extern char *ctl_file_read_link(const char *path);
 
 /* Replaces what is there at once. */
-extern void ctl_link_write(const char *path, const char *target);
-
-/* Could a file be created there, together with the directories that it lacks?  Sets errno. */
-extern bool ctl_directory_is_writable(const char *path);
+extern void ctl_file_write_link(const char *path, const char *target);
 
 /* With a zero byte after it; NULL if there is no such file.  "length" may be NULL. */
 extern char *ctl_file_read(const char *path, size_t *length);
@@ -45,17 +35,5 @@ extern void ctl_file_rename(const char *from, const char *to);
 
 /* A file or a whole directory, if it exists. */
 extern void ctl_file_remove(const char *path);
-
-/* With its parents, unless it exists.  It gets the mode of the server's directories. */
-extern void ctl_directory_make(const char *path);
-
-/* Sorted, with NULL after the last; none if the directory cannot be read. */
-extern char **ctl_directory_list(const char *path);
-
-/* Is the word in the list, which ends with NULL?  A final "*" there stands for any text. */
-extern bool ctl_is_listed(const char *word, const char *const *list);
-
-/* Removes what is in the directory and in such a list. */
-extern void ctl_directory_remove_listed(const char *directory, const char *const *names);
 
 #endif							/* CTL_FILES_H */

@@ -14,10 +14,10 @@
 #include <unistd.h>
 
 #include "bin/lib/clock.h"
-#include "bin/lib/files.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/lib/word_list.h"
 #include "bin/process/child.h"
 #include "common/command.h"
 #include "common/string.h"
@@ -72,7 +72,7 @@ reduce_environment(void)
 
 	for (char **variable = environ; *variable; variable++)
 	{
-		if (was_root ? ctl_is_listed(*variable, harmless) : !ctl_is_listed(*variable, unwanted))
+		if (was_root ? ctl_word_list_contains(*variable, harmless) : !ctl_word_list_contains(*variable, unwanted))
 			*kept++ = *variable;
 	}
 	*kept = NULL;

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * steps.c
- *		How the commands that work on a local server tell of their steps, and fail.
+ *		How a command that works on a local server fails, and undoes its steps.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "bin/lib/steps.h"
-#include "bin/output/message.h"
+#include "bin/output/say.h"
 #include "bin/process/child.h"
 
 #define PAUSE_US	50000
@@ -23,57 +23,9 @@ typedef struct Step
 	void	   *argument;
 } Step;
 
-static bool is_quiet = false;
-static bool is_verbose = false;
 static const char *volatile unfinished = NULL;
 static Step *last_step = NULL;
 static bool has_kept_steps = false;
-
-void
-ctl_steps_set_output(bool quiet, bool verbose)
-{
-	is_quiet = quiet;
-	is_verbose = verbose;
-}
-
-bool
-ctl_steps_are_quiet(void)
-{
-	return is_quiet;
-}
-
-static void say(const char *format, va_list arguments) pg_attribute_printf(1, 0);
-
-static void
-say(const char *format, va_list arguments)
-{
-	if (is_quiet)
-		return;
-	ctl_message_vprint(format, arguments);
-	printf("\n");
-	fflush(stdout);
-}
-
-void
-ctl_say(const char *format,...)
-{
-	va_list		arguments;
-
-	va_start(arguments, format);
-	say(format, arguments);
-	va_end(arguments);
-}
-
-void
-ctl_say_detail(const char *format,...)
-{
-	va_list		arguments;
-
-	va_start(arguments, format);
-	if (is_verbose)
-		say(format, arguments);
-	va_end(arguments);
-}
 
 void
 ctl_steps_fail(const char *detail, const char *hint)

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * steps.h
- *		How the commands that work on a local server tell of their steps, and fail.
+ *		How a command that works on a local server fails, and undoes its steps.
  *
  * An error ends the program.  On its way out, the program undoes the steps that it has taken,
  * the last one first.  A signal undoes nothing: like a power failure, it leaves a state from
@@ -14,14 +14,6 @@
 #define CTL_STEPS_H
 
 #include "common/logging.h"
-
-/* Prints a line of progress, unless -q was given. */
-extern void ctl_say(const char *format,...) pg_attribute_printf(1, 2);
-
-/* The same, but only with --verbose or --dry-run. */
-extern void ctl_say_detail(const char *format,...) pg_attribute_printf(1, 2);
-extern void ctl_steps_set_output(bool quiet, bool verbose);
-extern bool ctl_steps_are_quiet(void);
 
 /* Ends the program with status 1.  "detail" and "hint" may be NULL. */
 #define ctl_fail(detail, hint, ...) \

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/user.h"
 #include "common/string.h"
 

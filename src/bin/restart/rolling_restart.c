@@ -23,6 +23,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
 #include "bin/output/json_error.h"
+#include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/shared_config/commands.h"
 #include "bin/shared_config/survey.h"
@@ -510,7 +511,7 @@ ctl_commands_restart(Ctl *ctl)
 	int			notes;
 	int			others_count = 0;
 
-	ctl_steps_set_output(ctl->quiet || ctl->json, false);
+	ctl_say_set_output(ctl->quiet || ctl->json, false);
 	restarted = ctl->json ? createPQExpBuffer() : NULL;
 	atexit(print_json);
 	prepare_parting(NULL);

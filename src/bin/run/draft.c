@@ -11,9 +11,13 @@
 #include <unistd.h>
 
 #include "bin/lib/address.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
+#include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/setup/commands.h"
 #include "common/string.h"
@@ -166,7 +170,7 @@ remove_all_but(const char *directory, const char *const *kept)
 {
 	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
-		if (!ctl_is_listed(*name, kept))
+		if (!ctl_word_list_contains(*name, kept))
 			ctl_file_remove(ctl_path(directory, *name));
 	}
 }

@@ -20,9 +20,9 @@
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
 #include "bin/run/run.h"
 #include "bin/server/plan.h"
-#include "bin/server/tls.h"
 #include "bin/server/trial.h"
 #include "bin/setup/http_address.h"
 
@@ -160,7 +160,7 @@ remove_parameters(const char *conninfo, const SimpleStringList *lines)
 		{
 			const char *const keyword[] = {option->keyword, NULL};
 
-			if (option->val && !ctl_is_listed(option->keyword, of_login))
+			if (option->val && !ctl_word_list_contains(option->keyword, of_login))
 				conninfo = ctl_conninfo_select(conninfo, keyword, false);
 		}
 	}
@@ -185,13 +185,13 @@ remove_setting(const char *name, const char *value, void *context)
 
 	if (pg_strcasecmp(name, "primary_conninfo") == 0)
 		return remove_parameters(value, removal->lines);
-	if (ctl_is_listed(name, of_identity) || (ctl_is_listed(name, extended) && ctl_setup_given(removal->given, name)))
+	if (ctl_word_list_contains(name, of_identity) || (ctl_word_list_contains(name, extended) && ctl_setup_given(removal->given, name)))
 		return value;
 	for (const SimpleStringListCell *cell = removal->lines->head; cell; cell = cell->next)
 	{
 		const char *given = after(cell->val, psprintf("%s=", name));
 
-		if (given && (strcmp(given, value) == 0 || (removal->is_own_file && ctl_is_listed(name, extended))))
+		if (given && (strcmp(given, value) == 0 || (removal->is_own_file && ctl_word_list_contains(name, extended))))
 			return NULL;
 	}
 	return value;

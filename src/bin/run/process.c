@@ -23,9 +23,11 @@
 #include <unistd.h>
 
 #include "bin/lib/clock.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/run/run.h"
 

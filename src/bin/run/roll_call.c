@@ -14,10 +14,14 @@
 #include <sys/socket.h>
 
 #include "bin/lib/address.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
-#include "bin/lib/steps.h"
+#include "bin/lib/hex.h"
+#include "bin/lib/path.h"
+#include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/setup/new_data.h"
+#include "common/logging.h"
 #include "pqexpbuffer.h"
 
 #define MAGIC			"pg_leaderctl-run-1"
@@ -101,7 +105,7 @@ has_data_elsewhere(const Run *run)
 {
 	for (const char *place = run->local->data_directory; strcmp(place, "/") != 0; place = ctl_path_parent(place))
 	{
-		if (holds_database(run->local, place, ctl_is_mount_point(place) ? VOLUME_DEPTH : 0))
+		if (holds_database(run->local, place, ctl_directory_is_mount_point(place) ? VOLUME_DEPTH : 0))
 			return true;
 	}
 	return false;

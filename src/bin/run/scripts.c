@@ -20,9 +20,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "pqexpbuffer.h"
 

@@ -22,6 +22,7 @@
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/run/run.h"
 #include "bin/server/access.h"

@@ -18,8 +18,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
 #include "common/file_perm.h"

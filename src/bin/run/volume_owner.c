@@ -17,9 +17,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/output/say.h"
 #include "bin/run/run.h"
 
 /* Of the directory that is to replace another.  While it exists, the entries of both belong together. */
@@ -67,7 +70,7 @@ prepare_as_root(char *data_directory, char *node_directory)
 {
 	if (!is_unused(data_directory))
 		return;
-	if (is_unused(node_directory) && (!ctl_file_exists(data_directory) || !ctl_is_mount_point(data_directory)))
+	if (is_unused(node_directory) && (!ctl_file_exists(data_directory) || !ctl_directory_is_mount_point(data_directory)))
 		hand_over(node_directory);
 	hand_over(data_directory);
 }
@@ -115,7 +118,7 @@ check_replaceable(const char *directory)
 	if (!needs_replacing(directory))
 		return;
 	(void) nftw(directory, check_access, OPEN_DIRECTORIES, FTW_PHYS);
-	if (ctl_is_mount_point(directory) || access(parent, W_OK) != 0 || stat(parent, &of_parent) != 0 ||
+	if (ctl_directory_is_mount_point(directory) || access(parent, W_OK) != 0 || stat(parent, &of_parent) != 0 ||
 		((of_parent.st_mode & S_ISVTX) != 0 && is_foreign(parent)))
 		ctl_fail(NULL, "Give it to this user with \"chown -R\", or mount a writable volume one level above it.",
 				 "directory \"%s\" belongs to another user, and cannot be replaced", directory);

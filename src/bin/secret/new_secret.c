@@ -16,6 +16,7 @@
 
 #include "bin/cluster/turn.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/hex.h"
 #include "bin/secret/secret.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/local_node.h"

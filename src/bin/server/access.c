@@ -10,6 +10,7 @@
 #include "bin/lib/address.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"

@@ -9,10 +9,12 @@
 
 #include <sys/stat.h>
 
-#include "bin/lib/files.h"
-#include "bin/lib/steps.h"
+#include "bin/lib/path.h"
+#include "bin/lib/word_list.h"
+#include "bin/output/say.h"
 #include "bin/server/config_editor.h"
 #include "bin/server/plan.h"
+#include "common/logging.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
 #include "common/string.h"
@@ -121,7 +123,7 @@ read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 	File	  **place = &line->included;
 	char	   *path;
 
-	if (!line->name || !ctl_is_listed(line->name, directives))
+	if (!line->name || !ctl_word_list_contains(line->name, directives))
 		return;
 	if (depth == INCLUDE_DEPTH_MAX)
 		pg_fatal("configuration file \"%s\" is nested too deeply", file->path);
@@ -225,7 +227,7 @@ ctl_editor_paths(const CtlEditor *editor)
 bool
 ctl_editor_is_directive(const char *name)
 {
-	return ctl_is_listed(name, directives);
+	return ctl_word_list_contains(name, directives);
 }
 
 static bool
@@ -233,7 +235,7 @@ sets(const Line *line, const char *name)
 {
 	const char *const names[] = {name, NULL};
 
-	return line->name && ctl_is_listed(line->name, names);
+	return line->name && ctl_word_list_contains(line->name, names);
 }
 
 /* The last line that sets it, and its file; both stay as they are if there is none. */
@@ -303,7 +305,7 @@ ctl_editor_get_boolean(const CtlEditor *editor, const char *name, bool otherwise
 	static const char *const true_values[] = {"on", "t*", "y*", "1", NULL};
 	const char *value = ctl_editor_get(editor, name, NULL);
 
-	return value ? ctl_is_listed(value, true_values) : otherwise;
+	return value ? ctl_word_list_contains(value, true_values) : otherwise;
 }
 
 bool
@@ -329,7 +331,7 @@ list_other_libraries(const CtlEditor *editor, PQExpBuffer others)
 		char	   *name = pg_strdup(slash ? slash + 1 : library + strspn(library, BLANKS "\""));
 
 		name[strcspn(name, BLANKS "\"")] = '\0';
-		if (ctl_is_listed(name, spellings))
+		if (ctl_word_list_contains(name, spellings))
 			is_found = true;
 		else if (name[0] != '\0')
 			appendPQExpBuffer(others, "%s%s", others->len > 0 ? "," : "", library);
@@ -391,7 +393,7 @@ may_be_secret(const char *name, const char *value)
 		return strstr(value, "://") != NULL;
 	}
 	return strcasestr(name, "_command") || pg_strcasecmp(name, "pg_leader.on_leader_change") == 0 ||
-		(strchr(name, '.') && !ctl_is_listed(name, own));
+		(strchr(name, '.') && !ctl_word_list_contains(name, own));
 }
 
 static void
@@ -514,7 +516,7 @@ ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const c
 	if (would_disclose(editor, file, name, value, source))
 		file = editor->automatic;
 	line = put_line(editor, file, name, value);
-	if (file == editor->own && editor->is_outside_data && ctl_is_listed(name, limits) && !find_only_in(editor->shared, NULL, name))
+	if (file == editor->own && editor->is_outside_data && ctl_word_list_contains(name, limits) && !find_only_in(editor->shared, NULL, name))
 		line = repeat_for_backups(editor, line);
 	while ((last = find(editor, name, &file)) != line)
 		disable_line(editor, file, last);

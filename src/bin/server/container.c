@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/server/container.h"
 #include "common/logging.h"
 #include "common/server_files.h"

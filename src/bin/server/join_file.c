@@ -7,75 +7,17 @@
  */
 #include "postgres_fe.h"
 
-#include <unistd.h>
-
-#include "bin/client/answer.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
+#include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
 #include "bin/server/join_file.h"
 #include "common/connstr.h"
 #include "common/hashfn.h"
-#include "common/hmac.h"
 #include "common/secret_format.h"
-#include "common/sha2.h"
-#include "libpq-fe.h"
 #include "pqexpbuffer.h"
 
-#define HEX_DIGITS	"0123456789abcdef"
-#define RANDOM_BYTES	32
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
-
-char *
-ctl_hex_encode(const char *bytes, size_t length)
-{
-	char	   *text = pg_malloc0(2 * length + 1);
-
-	for (size_t i = 0; i < length; i++)
-		snprintf(text + 2 * i, 3, "%02x", (unsigned char) bytes[i]);
-	return text;
-}
-
-char *
-ctl_hex_random(void)
-{
-	char		bytes[RANDOM_BYTES];
-
-	if (getentropy(bytes, sizeof(bytes)) != 0)
-		pg_fatal("could not generate a random secret: %m");
-	return ctl_hex_encode(bytes, sizeof(bytes));
-}
-
-char *
-ctl_hex_sign(const char *key, size_t key_length, const char *text)
-{
-	pg_hmac_ctx *context = pg_hmac_create(PG_SHA256);
-	uint8		tag[PG_SHA256_DIGEST_LENGTH] = {0};
-
-	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
-		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 || pg_hmac_final(context, tag, sizeof(tag)) != 0)
-		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
-	pg_hmac_free(context);
-	return ctl_hex_encode((char *) tag, sizeof(tag));
-}
-
-char *
-ctl_hex_decode(const char *text, size_t *length)
-{
-	char	   *bytes;
-
-	*length = strlen(text) / 2;
-	if (text[2 * *length] != '\0' || text[strspn(text, HEX_DIGITS)] != '\0')
-		return NULL;
-	bytes = pg_malloc0(*length + 1);
-	for (size_t i = 0; i < *length; i++)
-	{
-		const char	pair[] = {text[2 * i], text[2 * i + 1], '\0'};
-
-		bytes[i] = (char) strtol(pair, NULL, 16);
-	}
-	return bytes;
-}
 
 char *
 ctl_join_file_checksum(const CtlJoinFile *file)
@@ -188,29 +130,4 @@ ctl_join_file_format(const CtlJoinFile *file)
 	if (file->tls && file->tls[0] != '\0')
 		appendPQExpBuffer(text, "tls=%s\n", file->tls);
 	return text->data;
-}
-
-#define TLS_HINT	"Options --sslrootcert, --sslcert and --sslkey name the files of this host."
-
-void
-ctl_join_file_fail_login(const char *server, LoginFailure failure, const char *error)
-{
-	if (failure == LOGIN_FAILURE_TLS || failure == LOGIN_FAILURE_CERTIFICATE)
-		ctl_fail(error, TLS_HINT, "could not establish TLS with server %s", server);
-	if (failure == LOGIN_FAILURE_IDENTITY)
-		ctl_fail(error, "Its log says why.  " TLS_HINT, "server %s could not authenticate this host", server);
-	if (failure == LOGIN_FAILURE_NO_RULE)
-		ctl_fail(error, "Add a line \"host replication,postgres " NODE_ROLE " ADDRESS scram-sha-256\" on every node, and reload.",
-				 "pg_hba.conf of server %s does not admit this host", server);
-	if (failure == LOGIN_FAILURE_PASSWORD)
-		ctl_fail(error, "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.",
-				 "server %s does not accept the password in the join file", server);
-	if (failure == LOGIN_FAILURE_ROLE)
-		ctl_fail(error, "Run \"pg_leaderctl init\" on the primary to renew the role.",
-				 "server %s does not let role \"" NODE_ROLE "\" log in", server);
-	if (failure == LOGIN_FAILURE_TIMEOUT)
-		ctl_fail(error, CTL_SILENCE_HINT, "server %s does not answer", server);
-	ctl_fail(error, failure > LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_NONE ? "Option -h names another node." :
-			 "Check that the server runs, and that its TCP port is open.  Option -h names another node.",
-			 "could not connect to server %s", server);
 }

@@ -12,7 +12,6 @@
 #ifndef CTL_JOIN_FILE_H
 #define CTL_JOIN_FILE_H
 
-#include "common/login_failure.h"
 #include "fe_utils/simple_list.h"
 
 /* As which the nodes log in at each other.  Names that begin with "pg_" are reserved. */
@@ -38,17 +37,5 @@ extern char *ctl_join_file_format(const CtlJoinFile *file);
 
 /* Of the secret, as pg_leader_get_configuration() computes it. */
 extern char *ctl_join_file_checksum(const CtlJoinFile *file);
-
-/* Reports why a login of NODE_ROLE has failed with that message of libpq's. */
-extern void ctl_join_file_fail_login(const char *server, LoginFailure failure, const char *error);
-
-extern char *ctl_hex_encode(const char *bytes, size_t length);
-extern char *ctl_hex_random(void);
-
-/* HMAC-SHA256, in hexadecimal. */
-extern char *ctl_hex_sign(const char *key, size_t key_length, const char *text);
-
-/* With a zero byte after it; NULL if the text is not hexadecimal. */
-extern char *ctl_hex_decode(const char *text, size_t *length);
 
 #endif							/* CTL_JOIN_FILE_H */

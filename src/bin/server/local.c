@@ -15,10 +15,13 @@
 
 #include "bin/client/query.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/output/say.h"
 #include "bin/server/container.h"
 #include "bin/server/local.h"
 #include "bin/server/unit.h"
@@ -185,7 +188,7 @@ choose_node_directory(const CtlLocal *local)
 
 	if (ctl_file_exists(outer) || !ctl_file_exists(local->data_directory))
 		return outer;
-	return ctl_file_exists(inner) || ctl_is_mount_point(local->data_directory) || access(parent, W_OK) != 0 ? inner : outer;
+	return ctl_file_exists(inner) || ctl_directory_is_mount_point(local->data_directory) || access(parent, W_OK) != 0 ? inner : outer;
 }
 
 /* ----------

@@ -11,7 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/server/plan.h"
 #include "common/file_perm.h"
@@ -121,7 +123,7 @@ ctl_plan_list(const char *directory)
 	{
 		const char *path = ctl_path(directory, *name);
 
-		if (!is_emptied(path) && !find_change(path) && !ctl_is_directory(path))
+		if (!is_emptied(path) && !find_change(path) && !ctl_directory_exists(path))
 			names[count++] = *name;
 	}
 	for (const FileChange *change = changes; change; change = change->next)
@@ -199,7 +201,7 @@ ctl_plan_write(const char *path, const char *text)
 void
 ctl_plan_link(const char *path, const char *target)
 {
-	const char *present = is_emptied(path) ? NULL : ctl_link_read(path);
+	const char *present = is_emptied(path) ? NULL : ctl_file_read_link(path);
 
 	if (!present || strcmp(present, target) != 0)
 		add_change(path)->link = target;
@@ -210,7 +212,7 @@ ctl_plan_unlink(const char *path)
 {
 	FileChange *change = add_change(path);
 
-	change->former_link = ctl_link_read(path);
+	change->former_link = ctl_file_read_link(path);
 	change->wanted = change->former;
 	change->wanted.mode = S_IRUSR | S_IWUSR;
 }
@@ -303,7 +305,7 @@ make_change(const FileChange *change, const char *path)
 	if (change->former_link)
 		ctl_file_remove(path);
 	if (change->link)
-		ctl_link_write(path, change->link);
+		ctl_file_write_link(path, change->link);
 	else if (!change->is_directory)
 		ctl_file_write_bytes(path, change->wanted.bytes, change->wanted.length, change->wanted.mode);
 }
@@ -322,7 +324,7 @@ undo_change(void *argument)
 	}
 	if (change->former_link)
 	{
-		ctl_link_write(change->path, change->former_link);
+		ctl_file_write_link(change->path, change->former_link);
 		return;
 	}
 	if (change->link || !change->former.bytes)

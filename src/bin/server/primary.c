@@ -22,7 +22,9 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
+#include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
+#include "bin/server/login_error.h"
 #include "bin/server/primary.h"
 #include "bin/server/tls.h"
 #include "pqexpbuffer.h"
@@ -222,7 +224,7 @@ read_history(const Search *search, CtlPrimary *primary)
 	PGconn	   *connection = ctl_sql_connect(primary->host, primary->port, NULL, NODE_ROLE, search->file->password, search->tls, &error);
 
 	if (!connection)
-		ctl_join_file_fail_login(primary->name, ctl_sql_login_failure(), error);
+		ctl_login_error_report(primary->name, ctl_sql_login_failure(), error);
 	if (!identify_system(connection, primary))
 		pg_fatal("could not send replication command \"%s\": %s", "IDENTIFY_SYSTEM", ctl_answer_error(connection));
 	primary->history = "";
@@ -429,7 +431,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	while ((primary = search_once(&search)) == NULL)
 	{
 		if (search.error && (!search.note || LOGIN_FAILURE_IS_LASTING(search.failure)))
-			ctl_join_file_fail_login(search.failed_server, search.failure, search.error);
+			ctl_login_error_report(search.failed_server, search.failure, search.error);
 		if (ctl_clock_now_us() >= end_us)
 			ctl_fail(search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
 					 "Option -h names another node.", "could not find a primary");

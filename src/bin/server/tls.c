@@ -10,6 +10,7 @@
 #include "bin/client/sql.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/server/tls.h"
 
 const char *const ctl_tls_settings[] = {

@@ -17,7 +17,7 @@ extern const char *const ctl_tls_settings[];
 /* The same for the parameters of a client. */
 extern const char *const ctl_tls_parameters[];
 
-/* All parameters that concern TLS, as a list for ctl_is_listed(). */
+/* All parameters that concern TLS, as a list for ctl_word_list_contains(). */
 extern const char *const ctl_tls_keywords[];
 
 /* From 0 for "disable" up; -1 if it is no value of sslmode. */

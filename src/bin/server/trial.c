@@ -17,9 +17,12 @@
 
 #include "bin/lib/address.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
@@ -265,7 +268,7 @@ list_own_names(const SimpleStringList *settings)
 
 	for (const SimpleStringListCell *cell = settings->head; cell; cell = cell->next)
 	{
-		if (ctl_is_listed(cell->val, own))
+		if (ctl_word_list_contains(cell->val, own))
 			appendPQExpBuffer(names, "%.*s ", (int) strcspn(cell->val, "="), cell->val);
 	}
 	return names->data;

@@ -11,9 +11,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/server/unit.h"
 

@@ -18,6 +18,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/setup/force.h"
 

@@ -12,8 +12,12 @@
 #include <unistd.h>
 
 #include "access/xlog_internal.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
+#include "bin/output/say.h"
 #include "bin/setup/former_data.h"
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
@@ -51,7 +55,7 @@ is_mount_point(const char *path)
 static bool
 has_room_beside(const char *path)
 {
-	return !is_mount_point(path) && !ctl_link_read(path) && access(ctl_path_parent(path), W_OK) == 0;
+	return !is_mount_point(path) && !ctl_file_read_link(path) && access(ctl_path_parent(path), W_OK) == 0;
 }
 
 char *
@@ -94,7 +98,7 @@ is_tablespace(const char *name)
 static bool
 belongs_to(const char *link, const char *name)
 {
-	return strcmp(link, "pg_wal") == 0 ? ctl_is_listed(name, of_wal) : is_tablespace(name);
+	return strcmp(link, "pg_wal") == 0 ? ctl_word_list_contains(name, of_wal) : is_tablespace(name);
 }
 
 static bool
@@ -126,7 +130,7 @@ const char *
 ctl_former_data_vacate(CtlFormerData *former, const char *link)
 {
 	const CtlLocal *local = former->local;
-	const char *target = ctl_link_read(ctl_local_data_file(local, link));
+	const char *target = ctl_file_read_link(ctl_local_data_file(local, link));
 	const char *place;
 	bool		has_other_files = false;
 	int			tablespaces = 0;
@@ -161,7 +165,7 @@ ctl_former_data_clear(const char *directory)
 {
 	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
-		if (is_tablespace(*name) || ctl_is_listed(*name, of_wal))
+		if (is_tablespace(*name) || ctl_word_list_contains(*name, of_wal))
 			ctl_file_remove(ctl_path(directory, *name));
 	}
 }
@@ -239,7 +243,7 @@ move_volumes(const CtlFormerData *former, bool is_back)
 			if (belongs_to(link->val, *name))
 				ctl_file_rename(ctl_path(from, *name), ctl_path(to, *name));
 		}
-		ctl_link_write(ctl_path(ctl_former_data_path(former), link->val), to);
+		ctl_file_write_link(ctl_path(ctl_former_data_path(former), link->val), to);
 	}
 }
 
@@ -301,12 +305,12 @@ ctl_former_data_keep_files(const CtlFormerData *former, const char *copy, bool a
 
 	for (char **name = ctl_directory_list(copy); *name; name++)
 	{
-		if (!ctl_is_listed(*name, of_server) && (are_all || ctl_file_exists(ctl_path(directory, *name))))
+		if (!ctl_word_list_contains(*name, of_server) && (are_all || ctl_file_exists(ctl_path(directory, *name))))
 			ctl_file_remove(ctl_path(copy, *name));
 	}
 	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
-		if (!ctl_is_listed(*name, of_server) && strcmp(*name, former->kept) != 0)
+		if (!ctl_word_list_contains(*name, of_server) && strcmp(*name, former->kept) != 0)
 			link_tree(ctl_path(directory, *name), ctl_path(copy, *name));
 	}
 	(void) fsync_fname(copy, true);

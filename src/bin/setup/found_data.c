@@ -8,7 +8,9 @@
 #include "postgres_fe.h"
 
 #include "access/transam.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/server/trial.h"
 #include "bin/setup/found_data.h"

@@ -11,13 +11,16 @@
 #include <unistd.h>
 
 #include "bin/lib/conninfo.h"
-#include "bin/lib/files.h"
-#include "bin/lib/steps.h"
+#include "bin/lib/hex.h"
+#include "bin/lib/path.h"
+#include "bin/lib/word_list.h"
+#include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
 #include "bin/setup/inherit.h"
 #include "bin/setup/new_data.h"
 #include "common/hba_sharing.h"
+#include "common/logging.h"
 #include "common/shared_config.h"
 
 static const char *const per_node[] = {PER_NODE_SETTINGS, NULL};
@@ -180,7 +183,7 @@ set_like_primary(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *ed
 	const char *source = ctl_primary_get(primary, "source", name);
 	const char *path = source ? settings_counterpart(setup->local, primary, source) : NULL;
 
-	if (ctl_is_listed(name, of_own_file) || (!path && ctl_is_listed(name, of_cluster)))
+	if (ctl_word_list_contains(name, of_own_file) || (!path && ctl_word_list_contains(name, of_cluster)))
 		path = ctl_path(setup->local->config_directory, OWN_CONFIG_FILE);
 	ctl_editor_set_in(editor, path ? path : "", name, inherited_value(setup, primary, name), mode_on_primary(primary, source));
 }
@@ -193,7 +196,7 @@ differing_name(const CtlSetup *setup, const CtlPrimary *primary, int row, const 
 	const char *present = ctl_editor_get(editor, name, NULL);
 	const char *value = is_of_kind(primary, row, "setting") ? inherited_value(setup, primary, name) : NULL;
 
-	if (!value || ctl_is_listed(name, per_node) || is_passing(name))
+	if (!value || ctl_word_list_contains(name, per_node) || is_passing(name))
 		return NULL;
 	return present && strcmp(present, value) == 0 ? NULL : name;
 }
@@ -218,7 +221,7 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 	{
 		const char *name = differing_name(setup, primary, row, editor);
 
-		if (name && ctl_is_listed(name, of_cluster))
+		if (name && ctl_word_list_contains(name, of_cluster))
 			set_like_primary(setup, primary, editor, name);
 	}
 	take_shared_settings(setup, primary, editor);
@@ -302,7 +305,7 @@ choose_tls_files(Heir *heir)
 
 	for (const char *const *name = ctl_tls_settings; *name; name++)
 	{
-		if (!ctl_is_listed(*name, directories) && !choose_tls_file(heir, *name, uses_tls) &&
+		if (!ctl_word_list_contains(*name, directories) && !choose_tls_file(heir, *name, uses_tls) &&
 			strcmp(*name, "ssl_key_file") == 0 && uses_tls)
 			decline_with_warning(heir, "ssl");
 	}
@@ -334,7 +337,7 @@ copy_line(const char *name, const char *value, void *context)
 
 	if (ctl_editor_is_directive(name))
 		return copy_directive(heir, name, value);
-	return ctl_is_listed(name, per_node) || is_passing(name) || simple_string_list_member(&heir->declined, name) ? NULL : value;
+	return ctl_word_list_contains(name, per_node) || is_passing(name) || simple_string_list_member(&heir->declined, name) ? NULL : value;
 }
 
 /* Patroni's base file is the primary's former postgresql.conf, which a host with its own does not need. */
@@ -484,7 +487,7 @@ ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
 	{
 		const char *name = differing_name(setup, primary, row, editor);
 
-		if (name && !ctl_is_listed(name, of_cluster) && !simple_string_list_member(&heir.declined, name))
+		if (name && !ctl_word_list_contains(name, of_cluster) && !simple_string_list_member(&heir.declined, name))
 			set_like_primary(setup, primary, editor, name);
 	}
 	return editor;

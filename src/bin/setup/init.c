@@ -14,9 +14,14 @@
 #include "bin/client/extension.h"
 #include "bin/cluster/view.h"
 #include "bin/lib/address.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/hex.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "bin/server/access.h"
+#include "bin/server/login_error.h"
 #include "bin/server/plan.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/force.h"
@@ -403,7 +408,7 @@ check_login(const CtlSetup *setup, const PGresult *self)
 		(setup->options->tls[0] == '\0' && !ctl_setup_given(setup, "primary_conninfo")))
 		return;
 	if ((connection = ctl_sql_connect(host, port, NULL, NODE_ROLE, setup->file->password, ctl_setup_tls(setup), &error)) == NULL)
-		ctl_join_file_fail_login(ctl_address_join(host, port), ctl_sql_login_failure(), error);
+		ctl_login_error_report(ctl_address_join(host, port), ctl_sql_login_failure(), error);
 	PQfinish(connection);
 }
 

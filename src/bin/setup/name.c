@@ -15,6 +15,7 @@
 #include "bin/cluster/view.h"
 #include "bin/lib/steps.h"
 #include "bin/output/message.h"
+#include "bin/output/say.h"
 #include "bin/setup/name.h"
 
 /* Has a row if so.  An older "init" has not granted it. */

@@ -12,10 +12,14 @@
 
 #include "bin/client/session.h"
 #include "bin/lib/conninfo.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/user.h"
+#include "bin/lib/word_list.h"
+#include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
@@ -47,7 +51,7 @@ ctl_new_data_has_room(const CtlLocal *local)
 
 	for (char **name = ctl_directory_list(local->data_directory); *name; name++)
 	{
-		if (!ctl_is_listed(*name, harmless) && !ctl_is_listed(*name, leftovers) &&
+		if (!ctl_word_list_contains(*name, harmless) && !ctl_word_list_contains(*name, leftovers) &&
 			!(has_cloned && strcmp(*name, TABLESPACE_STAND_INS) == 0))
 			return false;
 	}
@@ -172,7 +176,7 @@ gains_group_access(const CtlLocal *local)
 static void
 carry_over(const CtlLocal *local, const char *path, bool is_of_tls)
 {
-	const char *target = path && is_of_tls ? ctl_link_read(path) : NULL;
+	const char *target = path && is_of_tls ? ctl_file_read_link(path) : NULL;
 	struct stat found;
 	const char *bytes;
 	size_t		length;
@@ -298,7 +302,7 @@ find_obstacle(CtlNewData *data, const char *place)
 static const char *
 own_place(const CtlNewData *data, const char *link, const char *given)
 {
-	const char *target = data->former ? ctl_link_read(ctl_local_data_file(data->local, link)) : NULL;
+	const char *target = data->former ? ctl_file_read_link(ctl_local_data_file(data->local, link)) : NULL;
 
 	return target && (!given || strcmp(given, target) == 0) ? ctl_former_data_vacate(data->former, link) : NULL;
 }
@@ -378,7 +382,7 @@ ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const 
 static bool
 leads_into(const char *link, const char *directory)
 {
-	const char *target = ctl_link_read(link);
+	const char *target = ctl_file_read_link(link);
 
 	return target && path_is_prefix_of_path(directory, target);
 }
@@ -535,7 +539,7 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 	const char *const fixed[] = {
 		ctl_local_program(local, "pg_basebackup"), psprintf("--pgdata=%s", directory),
 		psprintf("--dbname=%s", make_conninfo(data, primary, tls)), "--wal-method=stream", "--checkpoint=fast",
-		("--label=" ARCHIVE_CLONE_LABEL), "--no-manifest", "--no-password", ctl_steps_are_quiet() ? NULL : "--progress", NULL
+		("--label=" ARCHIVE_CLONE_LABEL), "--no-manifest", "--no-password", ctl_say_is_quiet() ? NULL : "--progress", NULL
 	};
 	SimpleStringList arguments = {0};
 	PQExpBuffer list = createPQExpBuffer();

@@ -9,8 +9,12 @@
 
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
+#include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "bin/setup/patroni.h"
 
@@ -94,7 +98,7 @@ is_patroni_of(const CtlLocal *local, const char *process)
 		if (is_patroni)
 			is_found = names_directory(read_start_of(ctl_path(psprintf("/proc/%s/cwd", process), word)),
 									   local->data_directory);
-		is_patroni |= ctl_is_listed(strrchr(word, '/') ? strrchr(word, '/') + 1 : word, names);
+		is_patroni |= ctl_word_list_contains(strrchr(word, '/') ? strrchr(word, '/') + 1 : word, names);
 	}
 	free(words);
 	return is_found;

@@ -15,6 +15,7 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/output/say.h"
 #include "bin/server/plan.h"
 #include "bin/server/primary.h"
 #include "bin/server/trial.h"

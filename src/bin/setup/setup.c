@@ -15,7 +15,9 @@
 #include "bin/lib/address.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
 #include "bin/server/access.h"
 #include "bin/server/local.h"
 #include "bin/server/plan.h"
@@ -355,8 +357,8 @@ has_given_value(const CtlSetup *setup, const CtlEditor *editor, const char *name
 	const char *given = ctl_setup_given(setup, name);
 	const char *value = ctl_editor_get(editor, name, "");
 
-	return strcmp(value, given) == 0 || (strcmp(value, "on") == 0 && ctl_is_listed(given, on)) ||
-		(value[0] == '\0' && ctl_is_listed(given, off));
+	return strcmp(value, given) == 0 || (strcmp(value, "on") == 0 && ctl_word_list_contains(given, on)) ||
+		(value[0] == '\0' && ctl_word_list_contains(given, off));
 }
 
 /* The settings that the command adds to have taken effect all the same. */
@@ -370,7 +372,7 @@ check_given_settings(const CtlSetup *setup, const CtlEditor *editor)
 	{
 		const char *name = name_of(cell);
 
-		if (ctl_is_listed(name, of_files) || (!ctl_is_listed(name, extended) && !has_given_value(setup, editor, name)))
+		if (ctl_word_list_contains(name, of_files) || (!ctl_word_list_contains(name, extended) && !has_given_value(setup, editor, name)))
 			ctl_fail("The cluster depends on that setting, or another option gives it.", NULL, "option --set cannot change %s", name);
 	}
 }
@@ -506,7 +508,7 @@ ctl_setup_update(CtlSetup *setup)
 		const char *name = name_of(cell);
 		const char *present = ctl_editor_get(editor, name, NULL);
 
-		if (!ctl_is_listed(name, fixed) && (!present || strcmp(present, ctl_setup_given(setup, name)) != 0))
+		if (!ctl_word_list_contains(name, fixed) && (!present || strcmp(present, ctl_setup_given(setup, name)) != 0))
 			ctl_editor_set(editor, name, ctl_setup_given(setup, name));
 	}
 	if (ctl_setup_given(setup, "listen_addresses"))
@@ -588,7 +590,7 @@ plan_secret(const CtlSetup *setup)
 	(void) stat(used, &of_used);
 	if (setup->is_update && (of_used.st_ino != of_usual.st_ino || of_used.st_dev != of_usual.st_dev))
 		ctl_plan_link(usual, used);
-	if (!setup->is_update && ctl_link_read(usual))
+	if (!setup->is_update && ctl_file_read_link(usual))
 		ctl_plan_unlink(usual);
 	plan_private(local, setup->is_update ? used : usual, setup->file->secret, setup->file->secret_length);
 }

@@ -13,9 +13,14 @@
 #include "bin/cluster/view.h"
 #include "bin/lib/address.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/lib/word_list.h"
+#include "bin/output/say.h"
 #include "bin/server/local.h"
+#include "bin/server/login_error.h"
 #include "bin/server/plan.h"
 #include "bin/server/unit.h"
 #include "bin/setup/new_data.h"
@@ -55,7 +60,7 @@ move_state(const char *from, const char *to)
 
 	for (char **name = ctl_directory_list(from); *name; name++)
 	{
-		if (!ctl_is_listed(*name, names))
+		if (!ctl_word_list_contains(*name, names))
 			continue;
 		ctl_directory_make(to);
 		ctl_file_rename(ctl_path(from, *name), ctl_path(to, *name));
@@ -123,7 +128,7 @@ remove_new_files(const char *directory, char **former, const char *const *names)
 {
 	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
-		if (ctl_is_listed(*name, names) && !ctl_is_listed(*name, (const char *const *) former))
+		if (ctl_word_list_contains(*name, names) && !ctl_word_list_contains(*name, (const char *const *) former))
 			ctl_file_remove(ctl_path(directory, *name));
 	}
 }
@@ -148,7 +153,7 @@ undo_first_start(void *argument)
 	ctl_local_stop(local);
 	ctl_setup_refuse_undo_in_rejoin(local);
 	remove_new_files(local->data_directory, start->of_data, of_data);
-	if (!ctl_is_listed(STATE_FILE_NAME, (const char *const *) start->of_state))
+	if (!ctl_word_list_contains(STATE_FILE_NAME, (const char *const *) start->of_state))
 		remove_new_files(start->state_directory, start->of_state, any);
 	(void) rmdir(start->state_directory);
 	if (!ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
@@ -324,7 +329,7 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 
 		if (!connection && !(connection = try_to_connect(setup, as_node, &progress.note)) &&
 			is_refused_for_good(setup, ctl_sql_login_failure()))
-			ctl_join_file_fail_login(ctl_address_join(setup->host, setup->pg_port), ctl_sql_login_failure(), progress.note);
+			ctl_login_error_report(ctl_address_join(setup->host, setup->pg_port), ctl_sql_login_failure(), progress.note);
 		if (connection)
 			status = ctl_sql_try(connection, "SELECT *, " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL);
 		if (status && reached(status, about))

@@ -20,9 +20,9 @@
 
 #include "bin/client/extension.h"
 #include "bin/lib/clock.h"
-#include "bin/lib/files.h"
+#include "bin/lib/hex.h"
+#include "bin/lib/word_list.h"
 #include "bin/process/child.h"
-#include "bin/server/join_file.h"
 #include "bin/shared_config/commands.h"
 #include "bin/shared_config/concealed.h"
 #include "bin/shared_config/survey.h"
@@ -171,7 +171,7 @@ warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
 	{
 		for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 		{
-			if (ctl_is_listed(name->val, timing) && node->state == CTL_ANSWERED && !ctl_survey_is(node, "has_data"))
+			if (ctl_word_list_contains(name->val, timing) && node->state == CTL_ANSWERED && !ctl_survey_is(node, "has_data"))
 				pg_log_warning("witness %s has its own configuration, so change %s there too",
 							   ctl_survey_name(ctl, node), name->val);
 		}

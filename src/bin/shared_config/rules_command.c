@@ -14,6 +14,7 @@
 #include "bin/cluster/print.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/files.h"
+#include "bin/lib/hex.h"
 #include "bin/output/json.h"
 #include "bin/server/join_file.h"
 #include "bin/shared_config/commands.h"

@@ -1,0 +1,98 @@
+/*-------------------------------------------------------------------------
+ *
+ * directory.c
+ *		Examines, makes and empties directories.  Changes are durable, and any error ends the program.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/word_list.h"
+#include "common/file_perm.h"
+#include "common/file_utils.h"
+#include "common/logging.h"
+
+bool
+ctl_directory_exists(const char *path)
+{
+	return ctl_file_exists(psprintf("%s/.", path));
+}
+
+/* The volumes of a container are often directories of one file system. */
+bool
+ctl_directory_is_mount_point(const char *path)
+{
+	struct stat own;
+	struct stat of_parent;
+
+#ifdef STATX_ATTR_MOUNT_ROOT
+	struct statx found;
+
+	if (statx(AT_FDCWD, path, 0, 0, &found) == 0 && (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
+		return true;
+#endif
+	return stat(path, &own) == 0 && stat(ctl_path_parent(path), &of_parent) == 0 && own.st_dev != of_parent.st_dev;
+}
+
+bool
+ctl_directory_is_writable(const char *path)
+{
+	if (access(psprintf("%s/.", path), W_OK | X_OK) == 0)
+		return true;
+	return errno == ENOENT && strlen(path) > 1 && ctl_directory_is_writable(ctl_path_parent(path));
+}
+
+void
+ctl_directory_make(const char *path)
+{
+	char	   *copy = pg_strdup(path);
+
+	if (pg_mkdir_p(copy, pg_dir_create_mode) != 0)
+		pg_fatal("could not create directory \"%s\": %m", path);
+
+	/* Any directory on the way may be new, also from an interrupted run. */
+	for (char *slash; (slash = strrchr(copy, '/')) != NULL;)
+	{
+		slash[1] = '\0';
+		if (access(copy, W_OK) == 0)
+			(void) fsync_fname(copy, true);
+		slash[0] = '\0';
+	}
+	free(copy);
+}
+
+char	  **
+ctl_directory_list(const char *path)
+{
+	struct dirent **entries = NULL;
+	int			count = scandir(path, &entries, NULL, alphasort);
+	char	  **names = pg_malloc0((Max(count, 0) + 1) * sizeof(char *));
+	int			used = 0;
+
+	for (int i = 0; i < count; i++)
+	{
+		if (strcmp(entries[i]->d_name, ".") != 0 && strcmp(entries[i]->d_name, "..") != 0)
+			names[used++] = pg_strdup(entries[i]->d_name);
+		free(entries[i]);
+	}
+	free(entries);
+	return names;
+}
+
+void
+ctl_directory_remove_listed(const char *directory, const char *const *names)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (ctl_word_list_contains(*name, names))
+			ctl_file_remove(ctl_path(directory, *name));
+	}
+}

@@ -1,0 +1,69 @@
+/*-------------------------------------------------------------------------
+ *
+ * hex.c
+ *		Makes and reads hexadecimal text: of given bytes, of random ones, and of a signature.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/lib/hex.h"
+#include "common/hmac.h"
+#include "common/logging.h"
+#include "common/sha2.h"
+
+#define HEX_DIGITS	"0123456789abcdef"
+#define RANDOM_BYTES	32
+
+char *
+ctl_hex_encode(const char *bytes, size_t length)
+{
+	char	   *text = pg_malloc0(2 * length + 1);
+
+	for (size_t i = 0; i < length; i++)
+		snprintf(text + 2 * i, 3, "%02x", (unsigned char) bytes[i]);
+	return text;
+}
+
+char *
+ctl_hex_random(void)
+{
+	char		bytes[RANDOM_BYTES];
+
+	if (getentropy(bytes, sizeof(bytes)) != 0)
+		pg_fatal("could not generate a random secret: %m");
+	return ctl_hex_encode(bytes, sizeof(bytes));
+}
+
+char *
+ctl_hex_sign(const char *key, size_t key_length, const char *text)
+{
+	pg_hmac_ctx *context = pg_hmac_create(PG_SHA256);
+	uint8		tag[PG_SHA256_DIGEST_LENGTH] = {0};
+
+	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
+		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 || pg_hmac_final(context, tag, sizeof(tag)) != 0)
+		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
+	pg_hmac_free(context);
+	return ctl_hex_encode((char *) tag, sizeof(tag));
+}
+
+char *
+ctl_hex_decode(const char *text, size_t *length)
+{
+	char	   *bytes;
+
+	*length = strlen(text) / 2;
+	if (text[2 * *length] != '\0' || text[strspn(text, HEX_DIGITS)] != '\0')
+		return NULL;
+	bytes = pg_malloc0(*length + 1);
+	for (size_t i = 0; i < *length; i++)
+	{
+		const char	pair[] = {text[2 * i], text[2 * i + 1], '\0'};
+
+		bytes[i] = (char) strtol(pair, NULL, 16);
+	}
+	return bytes;
+}

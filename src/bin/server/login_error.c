@@ -1,0 +1,38 @@
+/*-------------------------------------------------------------------------
+ *
+ * login_error.c
+ *		Explains to the user why a login as the nodes' role has failed.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/answer.h"
+#include "bin/lib/steps.h"
+#include "bin/server/join_file.h"
+#include "bin/server/login_error.h"
+
+#define TLS_HINT	"Options --sslrootcert, --sslcert and --sslkey name the files of this host."
+
+void
+ctl_login_error_report(const char *server, LoginFailure failure, const char *error)
+{
+	if (failure == LOGIN_FAILURE_TLS || failure == LOGIN_FAILURE_CERTIFICATE)
+		ctl_fail(error, TLS_HINT, "could not establish TLS with server %s", server);
+	if (failure == LOGIN_FAILURE_IDENTITY)
+		ctl_fail(error, "Its log says why.  " TLS_HINT, "server %s could not authenticate this host", server);
+	if (failure == LOGIN_FAILURE_NO_RULE)
+		ctl_fail(error, "Add a line \"host replication,postgres " NODE_ROLE " ADDRESS scram-sha-256\" on every node, and reload.",
+				 "pg_hba.conf of server %s does not admit this host", server);
+	if (failure == LOGIN_FAILURE_PASSWORD)
+		ctl_fail(error, "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.",
+				 "server %s does not accept the password in the join file", server);
+	if (failure == LOGIN_FAILURE_ROLE)
+		ctl_fail(error, "Run \"pg_leaderctl init\" on the primary to renew the role.",
+				 "server %s does not let role \"" NODE_ROLE "\" log in", server);
+	if (failure == LOGIN_FAILURE_TIMEOUT)
+		ctl_fail(error, CTL_SILENCE_HINT, "server %s does not answer", server);
+	ctl_fail(error, failure > LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_NONE ? "Option -h names another node." :
+			 "Check that the server runs, and that its TCP port is open.  Option -h names another node.",
+			 "could not connect to server %s", server);
+}
