@@ -36,3 +36,15 @@ ctl_path_below(const char *directory, const char *path)
 
 	return strncmp(path, directory, length) == 0 && path[length] == '/' ? path + length + 1 : NULL;
 }
+
+char *
+ctl_path_resolve(const char *path)
+{
+	char	   *absolute = make_absolute_path(path);
+	char	   *resolved = realpath(absolute, NULL);
+
+	if (resolved)
+		return resolved;
+	resolved = ctl_path_resolve(ctl_path_parent(absolute));
+	return ctl_path(resolved, last_dir_separator(absolute) + 1);
+}

@@ -19,6 +19,9 @@
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
+#include "bin/server/installation.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
 #include "bin/setup/commands.h"
 #include "common/string.h"
 
@@ -90,7 +93,7 @@ make_database(const CtlLocal *local)
 	const char *method = variable("POSTGRES_HOST_AUTH_METHOD", "");
 	const char *hba_file = ctl_local_data_file(local, "pg_hba.conf");
 	const char *const arguments[] = {
-		"/bin/sh", "-c", INITDB_COMMAND, "initdb", ctl_local_program(local, "initdb"), "--data-checksums", "--auth-local=trust",
+		"/bin/sh", "-c", INITDB_COMMAND, "initdb", ctl_installation_program(local, "initdb"), "--data-checksums", "--auth-local=trust",
 		strcmp(method, "trust") == 0 ? "--auth-host=trust" : "--auth-host=scram-sha-256", "-D", directory, "-U", local->superuser,
 		password[0] != '\0' ? psprintf("--pwfile=%s", password_file) : NULL, NULL
 	};
@@ -115,7 +118,7 @@ static void
 fill_database(const Run *run)
 {
 	CtlLocal   *local = run->local;
-	const char *const sync[] = {ctl_local_program(local, "initdb"), "--sync-only", "-D", local->data_directory, NULL};
+	const char *const sync[] = {ctl_installation_program(local, "initdb"), "--sync-only", "-D", local->data_directory, NULL};
 	char	   *output;
 
 	simple_string_list_append(&local->start_options, psprintf("--port=%d", run->self->port));
@@ -123,9 +126,9 @@ fill_database(const Run *run)
 	for (const SimpleStringListCell *cell = run->options.settings.head; cell; cell = cell->next)
 		simple_string_list_append(&local->start_options, psprintf("--%s", cell->val));
 
-	ctl_local_start(local);
+	ctl_postmaster_start(local);
 	ctl_scripts_run(local, ctl_local_data_file(local, DRAFT_MARK "/prologue"));
-	ctl_local_stop(local);
+	ctl_postmaster_stop(local);
 	if (!ctl_program_run(sync, 0, &output))
 		ctl_fail(output, NULL, "could not sync the new database");
 }
@@ -134,7 +137,7 @@ fill_database(const Run *run)
 static void
 enter_nodes(const Run *run)
 {
-	PGconn	   *connection = ctl_local_connect(run->local);
+	PGconn	   *connection = ctl_superuser_connect(run->local);
 
 	for (const RunNode *node = run->nodes + 1; node < run->nodes + run->count; node++)
 		ctl_sql(connection, "SELECT pg_leader_add_node($1::text, $2::text)", ctl_address_join(node->host, node->port + 1), node->role, NULL);
@@ -151,12 +154,12 @@ ctl_draft_make(Run *run)
 	local->superuser = run->options.superuser = getenv("POSTGRES_USER");
 	local->is_private = true;
 	setenv("PGPASSWORD", variable("POSTGRES_PASSWORD", ""), 1);
-	ctl_local_find_programs(local, 0);
+	ctl_installation_find(local, 0);
 	make_database(local);
 	fill_database(run);
 	ctl_commands_init_privately(run->ctl, run->file);
 	enter_nodes(run);
-	ctl_local_stop(local);
+	ctl_postmaster_stop(local);
 }
 
 void
@@ -191,8 +194,8 @@ ctl_draft_discard(Run *run)
 		ctl_fail("It may have data that is needed.", "Save that, and empty the volume.",
 				 "the unfinished database in \"%s\" has been started by other means", local->data_directory);
 	ctl_say("removing the unfinished database");
-	ctl_local_find_programs(local, 0);
-	ctl_local_stop(local);
+	ctl_installation_find(local, 0);
+	ctl_postmaster_stop(local);
 	ctl_directory_remove_listed(local->node_directory, of_init);
 	remove_all_but(local->data_directory, kept);
 	ctl_file_remove(mark);

@@ -22,6 +22,7 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
 #include "bin/run/run.h"
+#include "bin/server/installation.h"
 #include "bin/server/plan.h"
 #include "bin/server/trial.h"
 #include "bin/setup/http_address.h"
@@ -280,7 +281,7 @@ ctl_run_options_apply(Run *run)
 			simple_string_list_append(&run->options.settings, cell->val);
 	}
 	setup = ctl_run_options_begin(run);
-	ctl_local_find_programs(setup->local, setup->local->version);
+	ctl_installation_find(setup->local, setup->local->version);
 	given = *setup;
 	given.options = &all;
 

@@ -30,6 +30,7 @@
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/run/run.h"
+#include "bin/server/installation.h"
 
 /* A logging collector outlives its postmaster, and needs this time for the last lines. */
 #define GRACE_US		1000000
@@ -195,7 +196,7 @@ ctl_run_process_work(Run *run, void (*work) (Run *run))
 void
 ctl_run_process_serve(Run *run)
 {
-	const char *const arguments[] = {ctl_local_program(run->local, "postgres"), "-D", run->local->data_directory, NULL};
+	const char *const arguments[] = {ctl_installation_program(run->local, "postgres"), "-D", run->local->data_directory, NULL};
 	const struct rlimit no_core = {0};
 	pid_t		server = begin_child();
 	int			status = 0;

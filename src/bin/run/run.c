@@ -21,6 +21,8 @@
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
+#include "bin/server/installation.h"
+#include "bin/server/postmaster.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/new_data.h"
 #include "common/secret_format.h"
@@ -382,11 +384,11 @@ ctl_commands_run(Ctl *ctl)
 		ctl_run_volume_clear_data(&run);
 	}
 	ctl_local_examine(run.local, &run.options);
-	if (ctl_local_is_running(run.local))
+	if (ctl_postmaster_is_running(run.local))
 		ctl_fail(NULL, "Stop it first.", "a server already runs in data directory \"%s\"", run.local->data_directory);
 	note_membership(&run);
 	check_identity(&run);
-	ctl_local_find_programs(run.local, run.local->version);
+	ctl_installation_find(run.local, run.local->version);
 	require(&run, ctl_run_options_apply);
 
 	/* The server could also read it in /proc, as this process stays. */

@@ -27,6 +27,8 @@
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
 #include "pqexpbuffer.h"
 
 #define SCRIPT_DIRECTORY	"/docker-entrypoint-initdb.d"
@@ -195,7 +197,7 @@ static PGconn *
 connect_to(const CtlLocal *local, const char *database)
 {
 	char	   *error;
-	PGconn	   *connection = ctl_local_try_connect(local, database, &error);
+	PGconn	   *connection = ctl_superuser_try_connect(local, database, &error);
 
 	if (!connection)
 		ctl_fail(error, NULL, "could not connect to database \"%s\"", database);
@@ -207,7 +209,7 @@ static void
 create_database(const CtlLocal *local)
 {
 	const char *database = getenv("POSTGRES_DB");
-	PGconn	   *connection = ctl_local_connect(local);
+	PGconn	   *connection = ctl_superuser_connect(local);
 
 	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_database WHERE datname = $1", database, NULL)) == 0)
 		ctl_sql(connection, psprintf("CREATE DATABASE %s",
@@ -222,7 +224,7 @@ prepare_role(const CtlLocal *local, const char *path, bool is_dump)
 	const char *const arguments[] = {"/bin/bash", "-c", CREATES_ROLE_COMMAND, path, NULL};
 	char	   *output;
 	bool		creates_role = !is_dump && ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output);
-	PGconn	   *connection = ctl_local_connect(local);
+	PGconn	   *connection = ctl_superuser_connect(local);
 
 	if (creates_role)
 		(void) ctl_sql_try(connection, "DROP ROLE IF EXISTS " NODE_ROLE, NULL);
@@ -235,7 +237,7 @@ prepare_role(const CtlLocal *local, const char *path, bool is_dump)
 static void
 make_room_for_postgres(const CtlLocal *local)
 {
-	PGconn	   *connection = ctl_local_connect(local);
+	PGconn	   *connection = ctl_superuser_connect(local);
 	bool		is_empty = PQntuples(ctl_sql(connection, "SELECT FROM pg_depend WHERE objid >= 16384 LIMIT 1",
 											 NULL)) == 0;
 
@@ -256,7 +258,7 @@ restore_password(const CtlLocal *local)
 
 	if (password[0] == '\0')
 		return;
-	connection = ctl_local_connect(local);
+	connection = ctl_superuser_connect(local);
 	if ((verifier = PQencryptPasswordConn(connection, password, local->superuser, NULL)) == NULL)
 		pg_fatal("could not encrypt the password: %s", PQerrorMessage(connection));
 	ctl_sql(connection, "SET log_statement = none", NULL);
@@ -276,8 +278,8 @@ run_bash(const CtlLocal *local, const char *const *arguments, const char *path)
 											  getenv("PATH") ? getenv("PATH") : "/usr/bin:/bin"));
 	ctl_program_set_variable("PGPASSWORD", getenv("POSTGRES_PASSWORD"));
 	ctl_program_set_variable("PGDATA", local->data_directory);
-	ctl_program_set_variable("PGHOST", ctl_local_host(local));
-	ctl_program_set_variable("PGPORT", psprintf("%d", ctl_local_port(local)));
+	ctl_program_set_variable("PGHOST", ctl_postmaster_host(local));
+	ctl_program_set_variable("PGPORT", psprintf("%d", ctl_postmaster_port(local)));
 	if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, NULL))
 		pg_fatal("initialization script \"%s\" failed", path);
 }

@@ -27,6 +27,7 @@
 #include "bin/run/run.h"
 #include "bin/server/access.h"
 #include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
 #include "bin/server/tls.h"
 
 #define ROUND_US			2000000L
@@ -204,7 +205,7 @@ try_to_finish(Run *run, bool reports)
 {
 	const char *present = configured_tls(ctl_local_editor(run->local));
 	const char *wanted = ctl_tls_override(present, given_tls(&run->options));
-	const char *obstacle = ctl_local_is_running(run->local) ? find_obstacle(run, present, wanted) :
+	const char *obstacle = ctl_postmaster_is_running(run->local) ? find_obstacle(run, present, wanted) :
 	"The server does not run.";
 	CtlSetup   *setup;
 
@@ -219,7 +220,7 @@ try_to_finish(Run *run, bool reports)
 	plan_parameters(run, setup, wanted, NULL);
 	ctl_plan_apply(NULL);
 	ctl_steps_keep();
-	ctl_local_reload(setup->local);
+	ctl_postmaster_reload(setup->local);
 	ctl_say("this node now uses sslmode \"%s\"", sslmode_of(wanted));
 	return true;
 }

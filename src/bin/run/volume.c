@@ -24,6 +24,7 @@
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
+#include "bin/server/postmaster.h"
 #include "common/file_perm.h"
 
 #define OPEN_DIRECTORIES	8
@@ -127,9 +128,9 @@ ctl_run_volume_clear_data(const Run *run)
 	const CtlLocal *local = run->local;
 	const char *path = ctl_local_data_file(local, "postmaster.pid");
 
-	if (names_server(path) && (!ctl_file_exists(path) || ctl_local_is_running(local)))
+	if (names_server(path) && (!ctl_file_exists(path) || ctl_postmaster_is_running(local)))
 		return;
-	ctl_local_refuse_hidden_server(local);
+	ctl_postmaster_refuse_hidden_server(local);
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) || ctl_setup_configured_id(local) >= 0)
 		remove_stale(path);
 }

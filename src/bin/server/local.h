@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * local.h
- *		A server of this host: finds it and its programs, and starts and stops it.
+ *		Finds a server of this host: its directories and its files.
  *
  *-------------------------------------------------------------------------
  */
@@ -39,7 +39,7 @@ typedef struct CtlLocal
 	bool		is_locked;
 	bool		has_copied_configuration;	/* of another node of this host */
 	int			version;		/* major; 0: not known yet */
-	char	   *bin_directory;	/* see ctl_local_find_programs() */
+	char	   *bin_directory;	/* see ctl_installation_find() */
 } CtlLocal;
 
 /*
@@ -57,26 +57,6 @@ extern SimpleStringList ctl_local_list_debian(void);
 /* Part of finding it, and to be repeated if the data directory has been exchanged. */
 extern void ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options);
 
-/* Finds PostgreSQL's programs of that major version, or with 0 of any, beside pg_leader. */
-extern void ctl_local_find_programs(CtlLocal *local, int version);
-
-extern char *ctl_local_program(const CtlLocal *local, const char *name);
-
-/* Keeps other commands away until this one ends, if the node directory exists. */
-extern void ctl_local_lock(CtlLocal *local);
-
-/*
- * Fails unless the caller could stop the server, and start it with the files that it has now.
- * Takes the lock.
- */
-extern void ctl_local_check(CtlLocal *local, bool dry_run);
-
-/* Fails unless that is the postgresql.conf which the command would edit. */
-extern void ctl_local_check_config_file(const CtlLocal *local, const char *used);
-
-/* The first change of every command: makes the node directory. */
-extern void ctl_local_begin_changes(CtlLocal *local, const char *command);
-
 /* A file of the data directory, and of the node directory. */
 extern char *ctl_local_data_file(const CtlLocal *local, const char *name);
 extern char *ctl_local_node_file(const CtlLocal *local, const char *name);
@@ -93,50 +73,10 @@ extern CtlEditor *ctl_local_editor(const CtlLocal *local);
 /* The file that a setting such as hba_file names, or else that one beside postgresql.conf. */
 extern char *ctl_local_config_file(const CtlLocal *local, const char *setting, const char *name);
 
-/* The value in a line of pg_controldata's output, such as "Database cluster state". */
-extern char *ctl_local_control(const CtlLocal *local, const char *label);
-
-extern bool ctl_local_is_running(const CtlLocal *local);
-
-/* For a caller that sees no postmaster.  Fails if locks show that a server runs nevertheless. */
-extern void ctl_local_refuse_hidden_server(const CtlLocal *local);
-
-/* Does it run, but not accept connections yet? */
-extern bool ctl_local_is_starting(const CtlLocal *local);
-
-/* Its port: the one in use if it runs, else the one that a start would use. */
-extern int	ctl_local_port(const CtlLocal *local);
-
-/* Its socket directory, or else an address, if it runs. */
-extern const char *ctl_local_host(const CtlLocal *local);
-
-/* Unless it runs already.  It may not accept connections yet. */
-extern void ctl_local_start(const CtlLocal *local);
-
 /*
- * The same for a node that has to tell what it is, before there is a plan.  It keeps running
- * after a failure, as it may have been elected.  A dry run fails instead.
+ * Returns the data directory for a directory that is named as to "postgres -D", which may hold only the
+ * configuration.
  */
-extern void ctl_local_start_member(const CtlLocal *local, bool dry_run);
-
-/* Fails if a stop would end a container.  A command that needs a stop asks before its first change. */
-extern void ctl_local_check_stop(const CtlLocal *local);
-
-/* In fast mode, if it runs. */
-extern void ctl_local_stop(const CtlLocal *local);
-
-/* If the command fails, the server runs or not as it does now, once all later steps are undone. */
-extern void ctl_local_restore_on_failure(CtlLocal *local);
-
-extern void ctl_local_reload(const CtlLocal *local);
-
-/* Fails, with the end of its log, unless the server runs. */
-extern void ctl_local_check_running(const CtlLocal *local);
-
-/* As a superuser, by its socket if it has one.  NULL and *error if that fails. */
-extern PGconn *ctl_local_try_connect(const CtlLocal *local, const char *database, char **error);
-
-/* The same for the database "postgres", but waits while the server starts, or else fails. */
-extern PGconn *ctl_local_connect(const CtlLocal *local);
+extern char *ctl_local_data_directory_of(const char *directory);
 
 #endif							/* CTL_LOCAL_H */

@@ -24,7 +24,9 @@
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/steps.h"
+#include "bin/server/installation.h"
 #include "bin/server/login_error.h"
+#include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
 #include "bin/server/tls.h"
 #include "pqexpbuffer.h"
@@ -116,7 +118,7 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 {
 	const char *join_file = ctl_local_node_file(search->local, NODE_JOIN_FILE);
 	char	   *setting = pg_strdup(ctl_editor_get(ctl_local_editor(search->local), "pg_leader.cluster", ""));
-	int			port = ctl_local_port(search->local);
+	int			port = ctl_postmaster_port(search->local);
 	PGresult   *rows;
 
 	if (options->ports && !options->hosts)
@@ -360,7 +362,7 @@ find_problem(const Search *search, CtlPrimary *candidate)
 
 	/* Unless it is the host that has replaced this one. */
 	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1) &&
-		(!ctl_local_is_standby(search->local) || !ctl_local_is_running(search->local)))
+		(!ctl_local_is_standby(search->local) || !ctl_postmaster_is_running(search->local)))
 		return "it has the ID of this node";
 	return NULL;
 }
@@ -459,7 +461,7 @@ ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own,
 {
 	Search		search = {
 		.local = local,
-		.system_identifier = ctl_local_control(local, "Database system identifier"),
+		.system_identifier = ctl_installation_read_control(local, "Database system identifier"),
 		.problems = createPQExpBuffer(),
 	};
 	CtlPrimary *primary;

@@ -23,6 +23,7 @@
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
+#include "bin/server/installation.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
@@ -119,7 +120,7 @@ const char *
 ctl_trial_database(const CtlLocal *local)
 {
 	const char *directory = scratch_file("database");
-	const char *const arguments[] = {ctl_local_program(local, "initdb"), CTL_INITDB_OPTIONS, "--no-sync", "-D", directory, NULL};
+	const char *const arguments[] = {ctl_installation_program(local, "initdb"), CTL_INITDB_OPTIONS, "--no-sync", "-D", directory, NULL};
 	char	   *output;
 
 	if (!ctl_file_exists(directory) && !ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
@@ -287,7 +288,7 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	check_directories(local, editor, control == NULL);
 	mirror_files(local, editor, hba_file, control ? control : read_control(local));
 
-	simple_string_list_append(&arguments, ctl_local_program(local, "postgres"));
+	simple_string_list_append(&arguments, ctl_installation_program(local, "postgres"));
 	simple_string_list_append(&arguments, "-Cshared_memory_size");
 	simple_string_list_append(&arguments, psprintf("-D%s", mirror_of(local->config_directory)));
 	add_tls_files(&arguments, local, editor);
@@ -406,7 +407,7 @@ start_empty_server(const CtlLocal *local, int port, const char *log_file)
 
 	/* All users could read it on the command line. */
 	ctl_file_write(ctl_path(ctl_trial_database(local), "postgresql.auto.conf"), psprintf("ssl_passphrase_command = '%s'\n", command));
-	simple_string_list_append(&arguments, ctl_local_program(local, "postgres"));
+	simple_string_list_append(&arguments, ctl_installation_program(local, "postgres"));
 	simple_string_list_append(&arguments, psprintf("-D%s", ctl_trial_database(local)));
 	add_tls_files(&arguments, local, editor);
 	add_setting(&arguments, "ssl", "on");

@@ -11,7 +11,7 @@
  *
  * Plan		It looks at host and cluster, and collects all changes of files in memory (plan.h).
  * Verify	PostgreSQL tries the planned configuration in a temporary directory (trial.h).
- * Apply	The first change is ctl_local_begin_changes().  Each step is durable, and says how
+ * Apply	The first change is ctl_changes_begin().  Each step is durable, and says how
  *			it is undone.  After a kill, the next run tells by what it finds how far this one
  *			has come.
  * Undo		An error takes the steps back (steps.h), up to the command's point of no return,

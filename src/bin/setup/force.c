@@ -12,6 +12,8 @@
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
 #include "bin/setup/force.h"
 #include "common/refusal.h"
 #include "common/server_files.h"
@@ -174,7 +176,7 @@ const char *
 ctl_force_shared_settings(const CtlLocal *local)
 {
 	char	   *error;
-	PGconn	   *connection = ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
+	PGconn	   *connection = ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
 	const PGresult *stored = !connection ? NULL :
 	ctl_sql_try(connection, "SELECT option_value AS settings FROM pg_user_mappings, pg_options_to_table(umoptions)"
 				" WHERE srvname = 'pg_leader' AND umuser = 0 AND option_name = 'settings'", NULL);

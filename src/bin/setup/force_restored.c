@@ -20,6 +20,8 @@
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
 #include "bin/setup/force.h"
 
 /* In the node directory, until the command has ended.  By it, a repeated one takes a leader for its success. */
@@ -348,8 +350,8 @@ ctl_force_restored(CtlSetup *setup)
 		!(ctl_editor_get_boolean(editor, "pg_leader.failover", false) ||
 		  ctl_editor_get_boolean(editor, "pg_leader.witness", false)))
 		return false;
-	ctl_local_start_member(setup->local, setup->ctl->dry_run);
-	restore.connection = ctl_local_connect(setup->local);
+	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
+	restore.connection = ctl_superuser_connect(setup->local);
 	state = ctl_sql_try(restore.connection, "SELECT FROM pg_leader_findings", NULL);
 	PQfinish(restore.connection);
 	if (!state)
@@ -366,7 +368,7 @@ ctl_force_restored(CtlSetup *setup)
 	state = await_comparison(&restore);
 	self = ask_local(&restore, "SELECT host, port FROM pg_leader_peers WHERE is_self");
 	setup->host = ctl_sql_text(self, "host");
-	setup->pg_port = ctl_local_port(setup->local);
+	setup->pg_port = ctl_postmaster_port(setup->local);
 
 	/*
 	 * A run that finds the force made, by an earlier one or on another host,

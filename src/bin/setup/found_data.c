@@ -12,6 +12,9 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/server/installation.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
 #include "bin/server/trial.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/new_data.h"
@@ -35,7 +38,7 @@ static bool
 has_no_objects(const CtlLocal *local, const char *database)
 {
 	char	   *error;
-	PGconn	   *connection = ctl_local_try_connect(local, database, &error);
+	PGconn	   *connection = ctl_superuser_try_connect(local, database, &error);
 	const PGresult *rows = connection ? ctl_sql_try(connection, USER_OBJECTS_QUERY, NULL) : NULL;
 
 	PQfinish(connection);
@@ -48,10 +51,10 @@ is_unused(const CtlLocal *local)
 {
 	if (ctl_file_exists(ctl_local_data_file(local, "standby.signal")) || ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
 		return false;
-	if (ctl_local_is_running(local))
+	if (ctl_postmaster_is_running(local))
 		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
-	return strcmp(ctl_local_control(local, "Database cluster state"), "shut down") == 0 &&
-		strtoul(ctl_local_control(local, "Latest checkpoint's NextOID"), NULL, 10) <= FirstNormalObjectId;
+	return strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") == 0 &&
+		strtoul(ctl_installation_read_control(local, "Latest checkpoint's NextOID"), NULL, 10) <= FirstNormalObjectId;
 }
 
 static uint64
@@ -104,10 +107,10 @@ has_same_ancestors(const CtlLocal *local, const CtlPrimary *primary, uint32 time
 static bool
 is_ancestor(const CtlLocal *local, const CtlPrimary *primary)
 {
-	uint32		checkpoint_timeline = (uint32) strtoul(ctl_local_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
-	uint32		timeline = (uint32) strtoul(ctl_local_control(local, "Min recovery ending loc's timeline"), NULL, 10);
-	uint64		checkpoint = parse_lsn(ctl_local_control(local, "Latest checkpoint location"));
-	uint64		end = parse_lsn(ctl_local_control(local, "Minimum recovery ending location"));
+	uint32		checkpoint_timeline = (uint32) strtoul(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	uint32		timeline = (uint32) strtoul(ctl_installation_read_control(local, "Min recovery ending loc's timeline"), NULL, 10);
+	uint64		checkpoint = parse_lsn(ctl_installation_read_control(local, "Latest checkpoint location"));
+	uint64		end = parse_lsn(ctl_installation_read_control(local, "Minimum recovery ending location"));
 
 	timeline = Max(timeline, checkpoint_timeline);
 	return has_same_ancestors(local, primary, timeline) &&
@@ -121,7 +124,7 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 
 	if (!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
 		(!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		 !strstr(ctl_local_control(local, "Database cluster state"), "recovery")))
+		 !strstr(ctl_installation_read_control(local, "Database cluster state"), "recovery")))
 		ctl_fail("It may have commits that the cluster lacks.", REPLACE_HINT,
 				 "\"%s\" holds a copy of this database that is not a standby", local->data_directory);
 	if (!is_ancestor(local, primary))

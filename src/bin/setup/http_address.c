@@ -9,6 +9,7 @@
 
 #include "bin/lib/address.h"
 #include "bin/lib/steps.h"
+#include "bin/server/postmaster.h"
 #include "bin/setup/http_address.h"
 
 #define ANY_HOST		"*"
@@ -60,7 +61,7 @@ is_http_port_usable(const CtlSetup *setup, const char *host, int port)
 	int			own_port;
 
 	(void) split_http_address(ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, ""), &own_port);
-	if (port == own_port && ctl_setup_configured_id(setup->local) >= 0 && ctl_local_is_running(setup->local))
+	if (port == own_port && ctl_setup_configured_id(setup->local) >= 0 && ctl_postmaster_is_running(setup->local))
 		return true;
 	errno = EADDRINUSE;
 	return port != setup->pg_port && ctl_address_can_listen(host, port);

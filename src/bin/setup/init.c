@@ -21,8 +21,13 @@
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
+#include "bin/server/changes.h"
+#include "bin/server/installation.h"
 #include "bin/server/login_error.h"
 #include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/start_options.h"
+#include "bin/server/superuser.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/force.h"
 #include "bin/setup/http_address.h"
@@ -85,7 +90,7 @@ check_unlogged(const CtlSetup *setup, PGconn *connection)
 	{
 		const char *name = PQgetvalue(databases, row, 0);
 		char	   *error;
-		PGconn	   *database = ctl_local_try_connect(setup->local, name, &error);
+		PGconn	   *database = ctl_superuser_try_connect(setup->local, name, &error);
 		const char *first;
 
 		if (!database)
@@ -141,7 +146,7 @@ plan_slots(const CtlSetup *setup, PGconn *connection)
 static void
 examine_server(const CtlSetup *setup, PGconn *connection)
 {
-	ctl_local_check_config_file(setup->local, ctl_sql_text(ctl_sql(connection, "SHOW config_file", NULL), "config_file"));
+	ctl_start_options_check_config_file(setup->local, ctl_sql_text(ctl_sql(connection, "SHOW config_file", NULL), "config_file"));
 	ctl_patroni_check_gone(setup->local, connection);
 	check_unlogged(setup, connection);
 	plan_slots(setup, connection);
@@ -165,8 +170,8 @@ check_server(const CtlSetup *setup)
 	if (ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
 		ctl_fail(NULL, "Let the recovery finish first.", "this server is in archive recovery");
 	ctl_patroni_check_gone(local, NULL);
-	if (ctl_local_is_running(local))
-		return ctl_local_connect(local);
+	if (ctl_postmaster_is_running(local))
+		return ctl_superuser_connect(local);
 	if (!setup->options->discard_unlogged)
 	{
 		check_unlogged_files(ctl_local_data_file(local, "base"), 1);
@@ -207,7 +212,7 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	CtlEditor  *editor;
 
 	ctl_setup_choose_address(setup, former_address ? former_address : ctl_address_of_host());
-	if (!is_configured || !ctl_local_is_running(local))
+	if (!is_configured || !ctl_postmaster_is_running(local))
 		close(ctl_address_bind(setup->host, setup->udp_port, true));
 	ctl_http_choose_address(setup, NULL);
 	if (!is_configured)
@@ -252,9 +257,9 @@ start_plain_server(const CtlSetup *setup)
 		simple_string_list_append(&local->start_options, psprintf("--unix_socket_directories=%s", sockets));
 	}
 	local->former_options = local->start_options;
-	ctl_local_restore_on_failure(local);
-	ctl_local_start(local);
-	connection = ctl_local_connect(local);
+	ctl_postmaster_restore_on_failure(local);
+	ctl_postmaster_start(local);
+	connection = ctl_superuser_connect(local);
 	examine_server(setup, connection);
 	return connection;
 }
@@ -262,7 +267,7 @@ start_plain_server(const CtlSetup *setup)
 static void
 drop_extension(void *local)
 {
-	PGconn	   *connection = ctl_local_connect(local);
+	PGconn	   *connection = ctl_superuser_connect(local);
 
 	ctl_sql(connection, "SET synchronous_commit = local", NULL);
 	ctl_sql(connection, "DROP EXTENSION pg_leader", NULL);
@@ -303,7 +308,7 @@ make_node(const CtlSetup *setup, CtlNewData *new_data, bool is_configured)
 	static const char *const statements[] = {"CREATE EXTENSION pg_leader", NULL};
 	CtlLocal   *local = setup->local;
 
-	ctl_local_restore_on_failure(local);
+	ctl_postmaster_restore_on_failure(local);
 	if (!is_configured)
 		ctl_setup_forget_cluster(setup);
 	ctl_plan_apply(local->node_directory);
@@ -381,7 +386,7 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 static void
 check_extension(const CtlLocal *local)
 {
-	PGconn	   *connection = ctl_local_connect(local);
+	PGconn	   *connection = ctl_superuser_connect(local);
 
 	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there", NULL), "is_there"))
 		ctl_fail(NULL, "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.",
@@ -428,7 +433,7 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) || !setup->file->secret)
 		ctl_fail("The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL,
 				 "this server is a witness, or runs pg_leader in another way");
-	ctl_local_start_member(setup->local, setup->ctl->dry_run);
+	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
 	check_extension(setup->local);
 	*connection = ctl_setup_await_node(setup);
 	self = ctl_sql(*connection, SELF_QUERY, NULL);
@@ -485,7 +490,7 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
 	if (ctl_new_data_is_fresh(local) && !is_resumed && (is_configured || ctl_local_is_standby(local)))
 		ctl_fail(NULL, "Run \"pg_leaderctl join\" again.", "this server is an unfinished clone");
-	ctl_local_find_programs(local, local->version);
+	ctl_installation_find(local, local->version);
 	setup->node_id = is_configured ? ctl_setup_configured_id(local) : 0;
 	setup->file = ctl_setup_read_secrets(local);
 	local->is_private = secrets != NULL;
@@ -516,7 +521,7 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 		return CTL_YES;
 	}
 
-	ctl_local_begin_changes(local, "init");
+	ctl_changes_begin(local, "init");
 	if (is_set_up)
 	{
 		ctl_setup_apply_update(setup);
@@ -525,7 +530,7 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 		 * A setting with which no session starts could not be corrected by
 		 * another run.
 		 */
-		PQfinish(ctl_local_connect(local));
+		PQfinish(ctl_superuser_connect(local));
 	}
 	else
 	{

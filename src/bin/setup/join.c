@@ -20,8 +20,12 @@
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/access.h"
+#include "bin/server/changes.h"
+#include "bin/server/installation.h"
 #include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
+#include "bin/server/superuser.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
 #include "bin/server/verdict.h"
@@ -162,7 +166,7 @@ find_self(const Join *join)
 		return NULL;
 
 	/* On one host, an ordinary clone of a node has all that. */
-	if (!ctl_local_is_running(local) && ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+	if (!ctl_postmaster_is_running(local) && ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && is_running(join, node))
 		return NULL;
 	return ctl_address_is_local(host) || ctl_editor_get(ctl_local_editor(local), "pg_leader.listen_addresses", NULL) ? node : NULL;
@@ -217,8 +221,8 @@ check_local_server(Join *join, bool is_member)
 	const PGresult *status;
 	char	   *error;
 
-	if (ctl_local_is_running(local))
-		join->superuser = ctl_local_try_connect(local, "postgres", &error);
+	if (ctl_postmaster_is_running(local))
+		join->superuser = ctl_superuser_try_connect(local, "postgres", &error);
 	ctl_patroni_check_gone(local, join->superuser);
 	status = join->superuser && !is_member ? ctl_sql_try(join->superuser, "SELECT leader_id FROM pg_leader_status", NULL) : NULL;
 	if (status && ctl_sql_text(status, "leader_id")[0] != '\0')
@@ -270,12 +274,12 @@ check_data(Join *join, bool is_member)
 	int			version = PQserverVersion(join->primary->connection) / 10000;
 
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
-		ctl_local_find_programs(local, local->version);
+		ctl_installation_find(local, local->version);
 	join->data = ctl_found_data(join->setup, join->primary, is_member);
 	if (local->cluster && local->version != version)
 		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster, version);
 	if (join->data != DATA_NODE)
-		ctl_local_find_programs(local, version);
+		ctl_installation_find(local, version);
 }
 
 static int64
@@ -415,7 +419,7 @@ plan(Join *join, const PGresult *self)
 {
 	CtlSetup   *setup = join->setup;
 	const CtlLocal *local = setup->local;
-	bool		holds_port = ctl_local_is_running(local) && ctl_setup_configured_port(local) == setup->udp_port;
+	bool		holds_port = ctl_postmaster_is_running(local) && ctl_setup_configured_port(local) == setup->udp_port;
 	const char *control = NULL;
 
 	choose_node(join, self);
@@ -547,7 +551,7 @@ keep_standby_startable(void *argument)
 
 	ctl_plan_discard();
 	editor = ctl_local_editor(local);
-	if (ctl_local_is_running(local) || !ctl_setup_raise_limits(local, NULL, editor, ctl_local_data_file(local, "postgresql.auto.conf")))
+	if (ctl_postmaster_is_running(local) || !ctl_setup_raise_limits(local, NULL, editor, ctl_local_data_file(local, "postgresql.auto.conf")))
 		return;
 	pg_log_warning("postgresql.auto.conf keeps the primary's limits, without which this standby would not start");
 	ctl_editor_save(editor);
@@ -561,13 +565,13 @@ apply(Join *join)
 	CtlSetup   *setup = join->setup;
 	CtlLocal   *local = setup->local;
 
-	ctl_local_begin_changes(local, "join");
-	ctl_local_restore_on_failure(local);
-	if (join->data == DATA_STANDBY && ctl_local_is_running(local))
+	ctl_changes_begin(local, "join");
+	ctl_postmaster_restore_on_failure(local);
+	if (join->data == DATA_STANDBY && ctl_postmaster_is_running(local))
 		ctl_steps_on_failure(keep_standby_startable, local);
 	ctl_steps_on_failure(release_port, join);
 	if (join->udp_socket < 0 || join->data != DATA_STANDBY)
-		ctl_local_stop(local);
+		ctl_postmaster_stop(local);
 	if (join->udp_socket < 0)
 	{
 		join->udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
@@ -692,7 +696,7 @@ is_set_up(const Join *join, const PGresult *self)
 	return self && (!setup->options->replace_data || ctl_new_data_is_fresh(setup->local)) &&
 		strcmp(ctl_sql_text(self, "address"), ctl_address_join(setup->host, setup->udp_port)) == 0 &&
 		(join->replaced_id < 0 || join->replaced_id == ctl_sql_integer(self, "node_id")) &&
-		(!is_unfinished(setup->local) || (ctl_local_is_running(setup->local) && is_running(join, self)));
+		(!is_unfinished(setup->local) || (ctl_postmaster_is_running(setup->local) && is_running(join, self)));
 }
 
 static void
@@ -708,7 +712,7 @@ plan_update(Join *join, const PGresult *self)
 	if (setup->options->role && strcmp(setup->options->role, join->role) != 0)
 		ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change its role.", "this server is node %d already, as a %s", setup->node_id, join->role);
 	ctl_say("this server is node %d already", setup->node_id);
-	ctl_local_find_programs(local, local->version);
+	ctl_installation_find(local, local->version);
 	ctl_new_data_check_places(local, setup->options);
 	ctl_http_choose_address(setup, NULL);
 	ctl_setup_update(setup);
@@ -745,7 +749,7 @@ ctl_commands_join(Ctl *ctl)
 		plan_update(&join, self);
 	else
 	{
-		ctl_local_check_stop(local);
+		ctl_postmaster_check_stop(local);
 		plan(&join, self);
 	}
 	ctl_setup_check_networks(setup, join.primary->connection);
@@ -762,9 +766,9 @@ ctl_commands_join(Ctl *ctl)
 
 	if (setup->is_update)
 	{
-		ctl_local_begin_changes(local, "join");
+		ctl_changes_begin(local, "join");
 		ctl_setup_apply_update(setup);
-		ctl_local_start(local);
+		ctl_postmaster_start(local);
 	}
 	else
 	{

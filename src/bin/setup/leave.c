@@ -32,9 +32,13 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
+#include "bin/server/changes.h"
+#include "bin/server/installation.h"
 #include "bin/server/local.h"
 #include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
+#include "bin/server/superuser.h"
 #include "bin/server/trial.h"
 #include "bin/server/unit.h"
 #include "bin/setup/commands.h"
@@ -209,7 +213,7 @@ connect_to_current_primary(const Leave *leave)
 			pg_fatal("could not connect to the primary, %s", leave->primary->name);
 		ctl_steps_pause();
 
-		connection = ctl_local_try_connect(leave->local, "postgres", &problems);
+		connection = ctl_superuser_try_connect(leave->local, "postgres", &problems);
 		primary = ctl_primary_find_for_standby(leave->ctl, leave->local, connection, &problems);
 		PQfinish(connection);
 		if (primary)
@@ -247,7 +251,7 @@ restore_failover(void *argument)
 static bool
 has_ended_elsewhere(const Leave *leave)
 {
-	PGconn	   *own = leave->primary ? ctl_local_connect(leave->local) : NULL;
+	PGconn	   *own = leave->primary ? ctl_superuser_connect(leave->local) : NULL;
 	int64		end_us = ctl_clock_now_us() + OTHER_HOST_US;
 	bool		has_ended = false;
 
@@ -541,10 +545,10 @@ prepare(Leave *leave)
 	int64		end_us = 0;
 	char	   *problems;
 
-	ctl_local_start_member(leave->local, leave->ctl->dry_run);
+	ctl_postmaster_start_member(leave->local, leave->ctl->dry_run);
 	for (;;)
 	{
-		PGconn	   *own = ctl_local_connect(leave->local);
+		PGconn	   *own = ctl_superuser_connect(leave->local);
 		bool		is_decided;
 
 		await_release(leave);
@@ -641,7 +645,7 @@ plan_files(const Leave *leave, bool is_node)
 static void
 check_stopped_primary(const CtlLocal *local)
 {
-	if (ctl_local_is_standby(local) || strcmp(ctl_local_control(local, "Database cluster state"), "shut down") != 0)
+	if (ctl_local_is_standby(local) || strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
 		ctl_fail(NULL, NULL, "the server did not stop as the primary, so it still runs pg_leader");
 }
 
@@ -650,8 +654,8 @@ switch_off(const Leave *leave, bool is_node)
 {
 	CtlLocal   *local = leave->local;
 
-	ctl_local_restore_on_failure(local);
-	ctl_local_stop(local);
+	ctl_postmaster_restore_on_failure(local);
+	ctl_postmaster_stop(local);
 	if (is_role(leave, AS_STANDBY) && !ctl_file_exists(ctl_local_data_file(local, "standby.signal")))
 		ctl_file_write(ctl_local_data_file(local, "standby.signal"), "");
 	if (is_role(leave, AS_PRIMARY) && is_node)
@@ -662,7 +666,7 @@ switch_off(const Leave *leave, bool is_node)
 	if (!is_role(leave, AS_STANDBY))
 		ctl_local_remove_guard(local);
 	if (!is_role(leave, AS_WITNESS))
-		ctl_local_start(local);
+		ctl_postmaster_start(local);
 	ctl_steps_keep();
 }
 
@@ -759,7 +763,7 @@ static void
 finish(const Leave *leave)
 {
 	const CtlLocal *local = leave->local;
-	PGconn	   *own = is_role(leave, AS_WITNESS) ? NULL : ctl_local_connect(local);
+	PGconn	   *own = is_role(leave, AS_WITNESS) ? NULL : ctl_superuser_connect(local);
 
 	remove_files(leave);
 	if (is_role(leave, AS_PRIMARY))
@@ -767,7 +771,7 @@ finish(const Leave *leave)
 	ctl_editor_dissolve(ctl_local_editor(local), "pg_leaderctl.*");
 	ctl_plan_apply(NULL);
 	ctl_file_remove(ctl_path(local->config_directory, OWN_CONFIG_FILE));
-	ctl_local_reload(local);
+	ctl_postmaster_reload(local);
 	ctl_steps_set_unfinished(NULL);
 
 	if (is_role(leave, AS_STANDBY))
@@ -821,15 +825,15 @@ ctl_commands_leave(Ctl *ctl)
 		ctl_say("this server does not run pg_leader; there is nothing to do");
 		return CTL_YES;
 	}
-	ctl_local_find_programs(local, local->version);
+	ctl_installation_find(local, local->version);
 	if (!is_node)
 	{
 		CtlLocalOptions options = {.node_directory = ctl_editor_get(editor, FORMER_NODE, NULL)};
 
 		ctl_local_examine(local, &options);
 	}
-	ctl_local_check(local, ctl->dry_run);
-	ctl_local_check_stop(local);
+	ctl_changes_prepare(local, ctl->dry_run);
+	ctl_postmaster_check_stop(local);
 	local->start_options = local->former_options;
 	if (is_node)
 	{
@@ -849,7 +853,7 @@ ctl_commands_leave(Ctl *ctl)
 		return CTL_YES;
 	}
 
-	ctl_local_begin_changes(local, "leave");
+	ctl_changes_begin(local, "leave");
 	if (leave.others)
 		end_failover(&leave);
 	switch_off(&leave, is_node);

@@ -24,6 +24,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/user.h"
 #include "bin/process/child.h"
+#include "bin/server/postmaster.h"
 #include "bin/server/tls.h"
 #include "bin/setup/local_node.h"
 #include "bin/setup/setup.h"
@@ -93,7 +94,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	int			port;
 
 	node->node_id = ctl_setup_configured_id(local);
-	node->port = ctl_local_port(local);
+	node->port = ctl_postmaster_port(local);
 	if (!is_named && !ctl_editor_is_preloaded(editor) && ctl_file_exists(ctl_path(local->config_directory, "postgresql.conf")))
 		return;
 	if (node->node_id < 0 || !file->password || !file->servers.head)
@@ -104,11 +105,11 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	if (is_root && strchr(ctl_conninfo_get(tls, "sslkey"), ':'))
 		pg_fatal("only the server's owner can use the OpenSSL engine of its sslkey");
 	node->owner = geteuid();
-	node->is_running = ctl_local_is_running(local);
+	node->is_running = ctl_postmaster_is_running(local);
 	strlcpy(node->data_directory, local->data_directory, sizeof(node->data_directory));
 	strlcpy(node->secret_file, ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.secret_file", "")),
 			sizeof(node->secret_file));
-	strlcpy(node->host, ctl_local_host(local), sizeof(node->host));
+	strlcpy(node->host, ctl_postmaster_host(local), sizeof(node->host));
 	strlcpy(node->address, ctl_address_split(file->servers.head->val, &port), sizeof(node->address));
 	if (strlcpy(node->login, connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
 				sizeof(node->login)) >= sizeof(node->login))

@@ -20,6 +20,7 @@
 #include "bin/lib/user.h"
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
+#include "bin/server/installation.h"
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
@@ -465,7 +466,7 @@ static void
 run_statements(const CtlLocal *local, const char *directory, const char *const *statements)
 {
 	const char *const arguments[] = {
-		ctl_local_program(local, "postgres"), "--single", "-D", directory, "-c", "exit_on_error=on", "postgres", NULL
+		ctl_installation_program(local, "postgres"), "--single", "-D", directory, "-c", "exit_on_error=on", "postgres", NULL
 	};
 	const char *path = ctl_local_data_file(local, STATEMENTS);
 	PQExpBuffer text = createPQExpBuffer();
@@ -490,7 +491,7 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 	 * outlast a change of the user ID.
 	 */
 	const char *const arguments[] = {
-		ctl_local_program(local, "initdb"), CTL_INITDB_OPTIONS, "-D", directory,
+		ctl_installation_program(local, "initdb"), CTL_INITDB_OPTIONS, "-D", directory,
 		role ? "--auth-local=trust" : NULL, "-U", role, NULL
 	};
 	char	   *output;
@@ -537,7 +538,7 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 	const CtlLocal *local = data->local;
 	const char *directory = begin(data);
 	const char *const fixed[] = {
-		ctl_local_program(local, "pg_basebackup"), psprintf("--pgdata=%s", directory),
+		ctl_installation_program(local, "pg_basebackup"), psprintf("--pgdata=%s", directory),
 		psprintf("--dbname=%s", make_conninfo(data, primary, tls)), "--wal-method=stream", "--checkpoint=fast",
 		("--label=" ARCHIVE_CLONE_LABEL), "--no-manifest", "--no-password", ctl_say_is_quiet() ? NULL : "--progress", NULL
 	};

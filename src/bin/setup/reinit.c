@@ -16,8 +16,12 @@
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
+#include "bin/server/changes.h"
+#include "bin/server/installation.h"
 #include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
+#include "bin/server/superuser.h"
 #include "bin/server/trial.h"
 #include "bin/server/verdict.h"
 #include "bin/setup/commands.h"
@@ -55,7 +59,7 @@ typedef struct CloneQueue
 static void
 refuse_primary(const CtlLocal *local)
 {
-	if (ctl_local_is_running(local) && !ctl_local_is_standby(local))
+	if (ctl_postmaster_is_running(local) && !ctl_local_is_standby(local))
 		ctl_fail(NULL, "Run \"pg_leaderctl switchover\" first.", "this server is the primary");
 }
 
@@ -108,7 +112,7 @@ connect_to_own(const CtlLocal *local)
 {
 	char	   *error;
 
-	return ctl_local_is_running(local) ? ctl_local_try_connect(local, "postgres", &error) : NULL;
+	return ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
 }
 
 /* A grant is also given to a node that is needed anyway, but a clone takes much longer than a restart. */
@@ -163,7 +167,7 @@ await_clone(const CtlLocal *local, const CtlPrimary *primary)
 
 	while (ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE)))
 	{
-		ctl_local_check_running(local);
+		ctl_postmaster_check_running(local);
 		if (ctl_clock_now_us() - reported_us >= REPORT_INTERVAL_US)
 		{
 			PGresult   *rows = connection ? ctl_sql_try(connection, PROGRESS_QUERY, NULL) : NULL;
@@ -198,7 +202,7 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 	PGconn	   *own;
 
 	ctl_say("the data is replaced; waiting for the server");
-	own = ctl_local_connect(local);
+	own = ctl_superuser_connect(local);
 	if (primary && primary->node_id < 0)
 		ctl_say("the primary does not run pg_leader: run \"pg_leaderctl leave\" here to follow it");
 	else if (ctl_sql_try(own, "SELECT server_state FROM pg_leader_status", NULL))
@@ -225,12 +229,12 @@ ctl_commands_reinit(Ctl *ctl)
 	if (ctl_setup_configured_id(local) < 0 || !ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
 		ctl_fail(NULL, "To make a new node, use \"pg_leaderctl join\".",
 				 "the server in \"%s\" is not a node with pg_leader.failover", local->data_directory);
-	ctl_local_find_programs(local, local->version);
-	ctl_local_check(local, ctl->dry_run);
+	ctl_installation_find(local, local->version);
+	ctl_changes_prepare(local, ctl->dry_run);
 	local->start_options = local->former_options;
 	if (!ctl_file_exists(request))
 	{
-		ctl_local_check_stop(local);
+		ctl_postmaster_check_stop(local);
 		primary = check_primary(ctl, local, &queue);
 		ctl_plan_write(request, psprintf("%d %u %d\n", Max(primary->node_id, 0), primary->timeline, primary->port));
 	}
@@ -245,8 +249,8 @@ ctl_commands_reinit(Ctl *ctl)
 
 	if (primary && !ctl->is_confirmed)
 		await_grant(ctl, local, primary, &queue);
-	ctl_local_begin_changes(local, "reinit");
-	ctl_local_restore_on_failure(local);
+	ctl_changes_begin(local, "reinit");
+	ctl_postmaster_restore_on_failure(local);
 	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
 
 	/*
@@ -256,12 +260,12 @@ ctl_commands_reinit(Ctl *ctl)
 	if (primary)
 	{
 		refuse_primary(local);
-		ctl_local_stop(local);
+		ctl_postmaster_stop(local);
 		ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
 		ctl_plan_apply(NULL);
 	}
 	ctl_steps_on_failure(undo_start, local);
-	ctl_local_start(local);
+	ctl_postmaster_start(local);
 
 	/*
 	 * From here on it is the server that returns to its old data after a

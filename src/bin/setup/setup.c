@@ -19,8 +19,11 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
 #include "bin/server/access.h"
+#include "bin/server/changes.h"
+#include "bin/server/installation.h"
 #include "bin/server/local.h"
 #include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
 #include "bin/server/unit.h"
@@ -72,11 +75,11 @@ ctl_setup_begin(const Ctl *ctl)
 	{
 		if (ctl->dry_run)
 			ctl_fail(NULL, "Run the command without --dry-run.", "an interrupted run has left \"%s\" half replaced", local->data_directory);
-		ctl_local_lock(local);
+		ctl_changes_lock(local);
 		ctl_new_data_resume(local);
 		ctl_local_examine(local, ctl->local);
 	}
-	ctl_local_check(local, ctl->dry_run);
+	ctl_changes_prepare(local, ctl->dry_run);
 	check_lost_inclusion(local);
 	setup->state_directory = ctl_local_node_file(local, NODE_STATE);
 	return setup;
@@ -147,7 +150,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 {
 	const CtlLocalOptions *options = setup->options;
 	const char *given_port = ctl_setup_given(setup, "port");
-	int			present_port = ctl_local_port(setup->local);
+	int			present_port = ctl_postmaster_port(setup->local);
 
 	setup->host = ctl_address_split(options->address ? options->address : default_host, &setup->udp_port);
 	setup->pg_port = options->pg_port ? options->pg_port : given_port ? (int) strtol(given_port, NULL, 10) : present_port;
@@ -164,7 +167,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
 		ctl_fail(NULL, "Name an address of this host with --address.", "\"%s\" is not an address of this host", setup->host);
-	if (setup->pg_port != present_port || !ctl_local_is_running(setup->local))
+	if (setup->pg_port != present_port || !ctl_postmaster_is_running(setup->local))
 		close(ctl_address_bind(setup->host, setup->pg_port, false));
 }
 
@@ -438,7 +441,7 @@ ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *ed
 	for (size_t i = 0; i < lengthof(limits); i++)
 	{
 		long		of_primary = primary ? strtol(ctl_primary_show(primary, limits[i].name), NULL, 10) : 0;
-		long		of_wal = strtol(ctl_local_control(local, limits[i].label), NULL, 10);
+		long		of_wal = strtol(ctl_installation_read_control(local, limits[i].label), NULL, 10);
 		const char *needed = psprintf("%ld", Max(of_primary, of_wal));
 
 		if (ctl_editor_get_integer(editor, limits[i].name, limits[i].by_default) >= Max(of_primary, of_wal))
@@ -478,7 +481,7 @@ static void
 note_change(CtlSetup *setup, const CtlEditor *editor, const char *name)
 {
 	if (strcmp(ctl_editor_get(ctl_local_editor(setup->local), name, ""), ctl_editor_get(editor, name, "")) != 0 &&
-		ctl_local_is_running(setup->local) && !simple_string_list_member(&setup->changed, name))
+		ctl_postmaster_is_running(setup->local) && !simple_string_list_member(&setup->changed, name))
 		simple_string_list_append(&setup->changed, name);
 }
 
@@ -493,7 +496,7 @@ ctl_setup_update(CtlSetup *setup)
 	CtlLocal   *local = setup->local;
 	CtlEditor  *editor = ctl_local_editor(local);
 
-	if (setup->pg_port != ctl_local_port(local) && setup->pg_port != ctl_editor_get_integer(editor, "port", 0))
+	if (setup->pg_port != ctl_postmaster_port(local) && setup->pg_port != ctl_editor_get_integer(editor, "port", 0))
 		refuse_change("TCP port");
 	if (setup->udp_port != ctl_setup_configured_port(local))
 		refuse_change("UDP port");

@@ -22,6 +22,8 @@
 #include "bin/server/local.h"
 #include "bin/server/login_error.h"
 #include "bin/server/plan.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
 #include "bin/server/unit.h"
 #include "bin/setup/new_data.h"
 #include "bin/setup/setup.h"
@@ -45,12 +47,12 @@
 void
 ctl_setup_apply_update(const CtlSetup *setup)
 {
-	ctl_local_restore_on_failure(setup->local);
+	ctl_postmaster_restore_on_failure(setup->local);
 	ctl_plan_apply(NULL);
 	ctl_unit_apply();
 
 	/* Also without changes, which an interrupted run may have made. */
-	ctl_local_reload(setup->local);
+	ctl_postmaster_reload(setup->local);
 }
 
 static void
@@ -150,7 +152,7 @@ undo_first_start(void *argument)
 	const CtlLocal *local = start->local;
 
 	ctl_setup_refuse_undo_in_rejoin(local);
-	ctl_local_stop(local);
+	ctl_postmaster_stop(local);
 	ctl_setup_refuse_undo_in_rejoin(local);
 	remove_new_files(local->data_directory, start->of_data, of_data);
 	if (!ctl_word_list_contains(STATE_FILE_NAME, (const char *const *) start->of_state))
@@ -190,7 +192,7 @@ ctl_setup_restart(const CtlSetup *setup)
 
 	ctl_plan_apply(NULL);
 	ctl_unit_apply();
-	ctl_local_stop(local);
+	ctl_postmaster_stop(local);
 	ctl_new_data_end(local);
 	start->local = local;
 	start->state_directory = ctl_local_data_file(local, setup->state_directory);
@@ -200,7 +202,7 @@ ctl_setup_restart(const CtlSetup *setup)
 
 	/* They are in the configuration now. */
 	local->start_options.head = local->start_options.tail = NULL;
-	ctl_local_start(local);
+	ctl_postmaster_start(local);
 }
 
 void
@@ -245,8 +247,8 @@ try_to_connect(const CtlSetup *setup, bool as_node, char **error)
 	const char *host = ctl_address_is_local(setup->host) ? setup->host : "localhost";
 
 	if (!as_node)
-		return ctl_local_connect(setup->local);
-	ctl_local_check_running(setup->local);
+		return ctl_superuser_connect(setup->local);
+	ctl_postmaster_check_running(setup->local);
 	return ctl_sql_connect(host, setup->pg_port, "postgres", NODE_ROLE, setup->file->password,
 						   setup->is_witness || host != setup->host ? "" : ctl_setup_tls(setup), error);
 }
@@ -345,7 +347,7 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 			PQfinish(connection);
 			connection = NULL;
 		}
-		limit_us = given_us >= 0 ? given_us : !status && ctl_local_is_starting(setup->local) ?
+		limit_us = given_us >= 0 ? given_us : !status && ctl_postmaster_is_starting(setup->local) ?
 			SILENCE_LIMIT_US : DEFAULT_LIMIT_US;
 		PQclear(status);
 

@@ -1,0 +1,111 @@
+/*-------------------------------------------------------------------------
+ *
+ * changes.c
+ *		Checks that a command can change a server of this host, and keeps other commands away meanwhile.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/server/changes.h"
+#include "bin/server/local.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/start_options.h"
+#include "bin/server/unit.h"
+
+/* pg_ctl gives paths to a shell, in double quotes. */
+#define SHELL_CHARACTERS	"$\"`\n"
+
+void
+ctl_changes_lock(CtlLocal *local)
+{
+	if (local->is_locked || !ctl_file_exists(local->node_directory))
+		return;
+	ctl_file_lock(local->node_directory);
+	local->is_locked = true;
+}
+
+/* It stays if it has the server's log. */
+static void
+remove_node_directory(void *argument)
+{
+	const CtlLocal *local = argument;
+
+	ctl_file_remove(ctl_local_node_file(local, NODE_OWNER_FILE));
+	(void) rmdir(local->node_directory);
+}
+
+void
+ctl_changes_begin(CtlLocal *local, const char *command)
+{
+	bool		is_new = !ctl_file_exists(local->node_directory);
+
+	ctl_steps_set_unfinished(psprintf("Run \"pg_leaderctl %s\" again to finish.\n", command));
+	ctl_directory_make(local->node_directory);
+	ctl_changes_lock(local);
+	if (is_new)
+	{
+		ctl_steps_on_failure(remove_node_directory, local);
+		(void) chmod(local->node_directory, S_IRWXU);
+	}
+	ctl_file_write(ctl_local_node_file(local, NODE_OWNER_FILE), local->data_directory);
+}
+
+static void
+check_path(const CtlLocal *local, const char *path)
+{
+	if (!local->unit && (strpbrk(path, SHELL_CHARACTERS) || strstr(path, "\\\\")))
+		ctl_fail("It passes the path to a shell.", "Use a path without dollar signs, double quotes, backquotes and double backslashes.",
+				 "pg_ctl cannot start a server with \"%s\"", path);
+}
+
+/* The next start continues the log of a server that runs. */
+static void
+find_log_file(CtlLocal *local)
+{
+	char	   *path = realpath(psprintf("/proc/%d/fd/2", (int) ctl_postmaster_pid(local)), NULL);
+	struct stat found;
+
+	if (path && stat(path, &found) == 0 && S_ISREG(found.st_mode) && access(path, W_OK) == 0 && !strpbrk(path, SHELL_CHARACTERS))
+		local->log_file = path;
+	else
+		free(path);
+}
+
+void
+ctl_changes_prepare(CtlLocal *local, bool dry_run)
+{
+	const char *owner = ctl_file_read(ctl_local_node_file(local, NODE_OWNER_FILE), NULL);
+
+	if (ctl_unit_is_controlled())
+		ctl_unit_check();
+	else if (local->unit && dry_run)
+		pg_log_warning("without --dry-run, the command needs root, for systemd unit \"%s\"", local->unit);
+	else if (local->unit)
+		ctl_fail(NULL, "Run the command as root.  It changes files as the server's user.",
+				 "only root can start and stop systemd unit \"%s\"", local->unit);
+	if (owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner))
+		pg_fatal("node directory \"%s\" belongs to the server in \"%s\"", local->node_directory, owner);
+	if (!ctl_directory_is_writable(local->node_directory))
+		pg_fatal("cannot use node directory \"%s\": %m", local->node_directory);
+	if (!ctl_directory_is_writable(local->data_directory))
+		pg_fatal("cannot use data directory \"%s\": %m", local->data_directory);
+	if (!local->cluster)
+		find_log_file(local);
+	if (!local->unit && access(local->log_file, W_OK) != 0 && errno != ENOENT)
+		pg_fatal("cannot write log file \"%s\": %m", local->log_file);
+	check_path(local, local->data_directory);
+	check_path(local, local->config_directory);
+	check_path(local, local->log_file);
+	ctl_start_options_read(local);
+	if (!ctl_postmaster_is_running(local))
+		ctl_postmaster_refuse_hidden_server(local);
+	ctl_changes_lock(local);
+}

@@ -1,0 +1,79 @@
+/*-------------------------------------------------------------------------
+ *
+ * installation.c
+ *		Finds the programs of PostgreSQL that belong to a server of this host, and reads its control file by
+ *		them.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
+#include "bin/lib/user.h"
+#include "bin/server/installation.h"
+#include "bin/server/local.h"
+
+#define DEBIAN_PROGRAMS		"/usr/lib/postgresql/%d/bin"
+
+/* 0 if it has none. */
+static int
+version_of_programs(const char *directory)
+{
+	const char *const arguments[] = {ctl_path(directory, "postgres"), "-V", NULL};
+	char	   *output;
+
+	if (!is_absolute_path(directory) || access(arguments[0], X_OK) != 0 || !ctl_program_run(arguments, PROGRAM_C_LOCALE, &output))
+		return 0;
+	return (int) strtol(output + strcspn(output, "0123456789"), NULL, 10);
+}
+
+void
+ctl_installation_find(CtlLocal *local, int version)
+{
+	const char *self = realpath("/proc/self/exe", NULL);
+	char	   *places = psprintf(DEBIAN_PROGRAMS, version);
+
+	if (!local->cluster)
+		places = psprintf("%s:%s:%s", self ? ctl_path_parent(self) : "", getenv("PATH") ? getenv("PATH") : "", places);
+	do
+	{
+		if (!places)
+			ctl_fail(NULL, "Install them, or add their directory to PATH.",
+					 "could not find the programs of PostgreSQL%s", version ? psprintf(" %d", version) : "");
+		local->bin_directory = strsep(&places, ":");
+		local->version = version_of_programs(local->bin_directory);
+	} while (local->version == 0 || (version != 0 && local->version != version));
+
+	/* It is installed with the library. */
+	if (!ctl_file_exists(ctl_installation_program(local, "pg_leaderctl")))
+		pg_fatal("pg_leader is not installed for the PostgreSQL in \"%s\"", local->bin_directory);
+	ctl_user_lend_name(ctl_installation_program(local, "postgres"));
+}
+
+char *
+ctl_installation_program(const CtlLocal *local, const char *name)
+{
+	return ctl_path(local->bin_directory, name);
+}
+
+char *
+ctl_installation_read_control(const CtlLocal *local, const char *label)
+{
+	const char *const arguments[] = {ctl_installation_program(local, "pg_controldata"), "-D", local->data_directory, NULL};
+	const char *wanted = psprintf("\n%s:", label);
+	char	   *output;
+	const char *value = ctl_program_run(arguments, PROGRAM_C_LOCALE, &output) ? strstr(output, wanted) : NULL;
+
+	if (!value)
+		ctl_fail(output, NULL, "could not read the control file in \"%s\"", local->data_directory);
+	value += strlen(wanted);
+	value += strspn(value, " ");
+	return pnstrdup(value, strcspn(value, "\n"));
+}

@@ -1,0 +1,65 @@
+/*-------------------------------------------------------------------------
+ *
+ * owner.c
+ *		Makes the program run as the owner of a server's files.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <pwd.h>
+#include <signal.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/files.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
+#include "bin/server/config_editor.h"
+#include "bin/server/owner.h"
+#include "bin/server/unit.h"
+
+/* Whoever can write the configuration can run any command as the server's user. */
+static void
+check_same_owner(const char *path, uid_t owner)
+{
+	struct stat found;
+
+	if (stat(path, &found) == 0 && found.st_uid != 0 && found.st_uid != owner)
+		ctl_fail("The configuration must belong to the owner of the data directory, or to root.", NULL,
+				 "the owners of \"%s\" and of the data directory do not match", path);
+}
+
+void
+ctl_owner_become(const char *data_directory, const char *config_directory, const char *unit)
+{
+	const char *directory = data_directory;
+	const struct passwd *usual = getpwnam("postgres");
+	struct stat found;
+
+	if (!ctl_file_exists(directory))
+		directory = config_directory;
+	if (stat(directory, &found) != 0)
+	{
+		if (errno != ENOENT)
+			pg_fatal("could not access directory \"%s\": %m", directory);
+		found.st_uid = geteuid() == 0 && usual ? usual->pw_uid : geteuid();
+	}
+	if (found.st_uid == 0)
+		ctl_fail(NULL, "Create the directory, and give it to the user that is to run the server.",
+				 "a server cannot run as root in directory \"%s\"", directory);
+	if (geteuid() == 0)
+	{
+		SimpleStringList paths = ctl_editor_paths(ctl_editor_open(config_directory, config_directory));
+
+		check_same_owner(config_directory, found.st_uid);
+		for (const SimpleStringListCell *cell = paths.head; cell; cell = cell->next)
+			check_same_owner(cell->val, found.st_uid);
+		if (unit)
+			ctl_unit_begin(unit);
+	}
+	ctl_program_become_user(found.st_uid);
+	if (geteuid() != found.st_uid)
+		ctl_fail(NULL, "Run the command as that user, or as root.",
+				 "directory \"%s\" belongs to another user", directory);
+}

@@ -1,0 +1,259 @@
+/*-------------------------------------------------------------------------
+ *
+ * postmaster.c
+ *		Tells whether a server of this host runs, and starts and stops it by the means that usually do.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/container.h"
+#include "bin/server/installation.h"
+#include "bin/server/local.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/unit.h"
+#include "fe_utils/string_utils.h"
+#include "pqexpbuffer.h"
+#include "utils/pidfile.h"
+
+/* For the checkpoint at a stop. */
+#define PATIENCE_S		3600
+
+/* The processes of a server that was killed just now need a moment to end. */
+#define HIDDEN_SERVER_PAUSES	60
+
+#define LOG_TAIL_BYTES	1500
+
+/* A line of postmaster.pid; empty if it is missing. */
+static char *
+read_lock_line(const CtlLocal *local, int number)
+{
+	char	   *rest = ctl_file_read(ctl_local_data_file(local, "postmaster.pid"), NULL);
+	char	   *line = NULL;
+
+	while (number-- > 0)
+		line = strsep(&rest, "\n");
+	return line ? line : "";
+}
+
+pid_t
+ctl_postmaster_pid(const CtlLocal *local)
+{
+	pid_t		pid = (pid_t) labs(strtol(read_lock_line(local, LOCK_FILE_LINE_PID), NULL, 10));
+	struct stat of_process;
+	struct stat of_data;
+
+	if (pid == 0 || kill(pid, 0) != 0)
+		return 0;
+	if (stat(psprintf("/proc/%d/cwd", (int) pid), &of_process) != 0)
+		return ctl_container_may_be_server(pid) ? pid : 0;
+	if (stat(local->data_directory, &of_data) != 0)
+		return 0;
+	return of_data.st_dev == of_process.st_dev && of_data.st_ino == of_process.st_ino ? pid : 0;
+}
+
+bool
+ctl_postmaster_is_running(const CtlLocal *local)
+{
+	return ctl_postmaster_pid(local) != 0;
+}
+
+bool
+ctl_postmaster_is_starting(const CtlLocal *local)
+{
+	const char *status = read_lock_line(local, LOCK_FILE_LINE_PM_STATUS);
+
+	return ctl_postmaster_is_running(local) && strcmp(status, PM_STATUS_READY) != 0;
+}
+
+int
+ctl_postmaster_port(const CtlLocal *local)
+{
+	const char *port = ctl_postmaster_is_running(local) ? read_lock_line(local, LOCK_FILE_LINE_PORT) : "";
+
+	if (port[0] == '\0')
+		port = ctl_editor_get(ctl_local_editor(local), "port", local->cluster ? NULL : getenv("PGPORT"));
+	return port && port[0] != '\0' ? (int) strtol(port, NULL, 10) : DEF_PGPORT;
+}
+
+/* A copy of a node may name the state directory of its source, so only one within its own directories counts. */
+void
+ctl_postmaster_refuse_hidden_server(const CtlLocal *local)
+{
+	const char *configured = ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader");
+	const char *state = ctl_local_data_file(local, configured);
+
+	if (!ctl_path_below(local->node_directory, state) && !ctl_path_below(local->data_directory, state))
+		state = NULL;
+	for (int pauses = 0; ctl_container_has_server(local->node_directory, state); pauses++)
+	{
+		if (pauses == HIDDEN_SERVER_PAUSES)
+			ctl_fail("Its processes hold a lock, but its postmaster has ended or is in another container.",
+					 "Run the command in the server's container, or stop that server.",
+					 "data directory \"%s\" is in use by a server", local->data_directory);
+		ctl_steps_pause();
+	}
+}
+
+static char *
+read_log_tail(const CtlLocal *local)
+{
+	char	   *tail = pg_malloc0(LOG_TAIL_BYTES + 1);
+	int			fd = open(local->log_file, O_RDONLY | O_CLOEXEC);
+	bool		is_cut;
+
+	if (fd < 0)
+		return tail;
+	is_cut = lseek(fd, -LOG_TAIL_BYTES, SEEK_END) > 0;
+	if (read(fd, tail, LOG_TAIL_BYTES) > 0 && is_cut)
+		tail += strcspn(tail, "\n");
+	close(fd);
+	return psprintf("Its log \"%s\" ends with:%s%s", local->log_file, is_cut ? "" : "\n", tail);
+}
+
+void
+ctl_postmaster_check_running(const CtlLocal *local)
+{
+	if (!ctl_postmaster_is_running(local))
+		ctl_fail(read_log_tail(local), "Correct the cause, and run the command again.", "the server has ended");
+}
+
+/* For the option -o of pg_ctl; NULL if there are none. */
+static char *
+quote_options(const CtlLocal *local)
+{
+	PQExpBuffer text = createPQExpBuffer();
+
+	for (const SimpleStringListCell *cell = local->start_options.head; cell; cell = cell->next)
+	{
+		appendPQExpBufferChar(text, ' ');
+		(void) appendShellStringNoError(text, cell->val);
+	}
+	if (local->is_private)
+		appendPQExpBufferStr(text, " " CTL_PRIVATE_OPTIONS);
+	return text->len > 0 ? text->data : NULL;
+}
+
+/* The tools also report a failure if recovery takes long, so only the process counts. */
+void
+ctl_postmaster_start(const CtlLocal *local)
+{
+	const char *options = quote_options(local);
+	const char *const debian[] = {"pg_ctlcluster", local->cluster, "start", options ? "-o" : NULL, options, NULL};
+	const char *const plain[] = {
+		ctl_installation_program(local, "pg_ctl"), "start", "-s", "-w", "-t", "10", "-D", local->config_directory,
+		"-l", local->log_file, options ? "-o" : NULL, options, NULL
+	};
+	char	   *output;
+
+	/* An interrupted run may have asked it to stop. */
+	if (ctl_postmaster_is_running(local) && strcmp(read_lock_line(local, LOCK_FILE_LINE_PM_STATUS), PM_STATUS_STOPPING) == 0)
+		ctl_postmaster_stop(local);
+	if (ctl_postmaster_is_running(local))
+		return;
+	ctl_say("starting the server, with log \"%s\"", local->log_file);
+	if (local->unit)
+		output = ctl_unit_start();
+	else
+		(void) ctl_program_run(local->cluster ? debian : plain, 0, &output);
+	if (!ctl_postmaster_is_running(local))
+		ctl_fail(local->cluster && !local->unit ? output : psprintf("%s\n%s", output, read_log_tail(local)),
+				 "Correct the cause, and run the command again.", "could not start the server");
+}
+
+void
+ctl_postmaster_start_member(const CtlLocal *local, bool dry_run)
+{
+	if (dry_run && !ctl_postmaster_is_running(local))
+		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
+	if (dry_run)
+		return;
+	if (!ctl_postmaster_is_running(local))
+		ctl_directory_make(local->node_directory);
+	ctl_postmaster_start(local);
+}
+
+void
+ctl_postmaster_check_stop(const CtlLocal *local)
+{
+	if (ctl_container_ends_with_server(local->node_directory, ctl_postmaster_pid(local)))
+		ctl_fail("The container would end, and this command with it.",
+				 "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.",
+				 "cannot stop the server of a container");
+}
+
+void
+ctl_postmaster_stop(const CtlLocal *local)
+{
+	const char *const arguments[] = {
+		ctl_installation_program(local, "pg_ctl"), "stop", "-s", "-w", "-t", CppAsString2(PATIENCE_S), "-m", "fast",
+		"-D", local->data_directory, NULL
+	};
+	char	   *output;
+
+	ctl_postmaster_check_stop(local);
+	if (ctl_postmaster_is_running(local))
+		ctl_say("stopping the server");
+
+	/*
+	 * The unit may be about to restart it, or something else may have started
+	 * it.
+	 */
+	if (local->unit)
+		(void) ctl_unit_stop();
+	if (ctl_postmaster_is_running(local) && !ctl_program_run(arguments, 0, &output) && ctl_postmaster_is_running(local))
+		ctl_fail(output, NULL, "could not stop the server");
+}
+
+void
+ctl_postmaster_reload(const CtlLocal *local)
+{
+	pid_t		postmaster = ctl_postmaster_pid(local);
+
+	if (postmaster != 0)
+		(void) kill(postmaster, SIGHUP);
+}
+
+static void
+run_as_before(void *argument)
+{
+	CtlLocal   *local = argument;
+
+	local->start_options = local->former_options;
+	ctl_postmaster_reload(local);
+	ctl_postmaster_start(local);
+}
+
+static void
+stop_again(void *argument)
+{
+	ctl_postmaster_stop(argument);
+}
+
+void
+ctl_postmaster_restore_on_failure(CtlLocal *local)
+{
+	ctl_steps_on_failure(ctl_postmaster_is_running(local) ? run_as_before : stop_again, local);
+}
+
+const char *
+ctl_postmaster_host(const CtlLocal *local)
+{
+	const char *directory = read_lock_line(local, LOCK_FILE_LINE_SOCKET_DIR);
+	const char *address = read_lock_line(local, LOCK_FILE_LINE_LISTEN_ADDR);
+
+	if (directory[0] != '\0')
+		return directory[0] == '@' ? directory : ctl_local_data_file(local, directory);
+	return address[0] == '\0' || strcmp(address, "*") == 0 ? "localhost" : address;
+}

@@ -1,0 +1,104 @@
+/*-------------------------------------------------------------------------
+ *
+ * start_options.c
+ *		Reads from postmaster.opts how a server of this host was last started.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+#include <sys/stat.h>
+
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/server/local.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/start_options.h"
+
+static void
+refuse_other_file(const char *setting, const char *used, const char *expected)
+{
+	if (strcmp(ctl_path_resolve(used), ctl_path_resolve(expected)) != 0)
+		ctl_fail(psprintf("The command would edit \"%s\", and start the server with that.", expected),
+				 strcmp(setting, "config_file") == 0 ?
+				 "Name the directory of that file with -D, if it is a postgresql.conf that sets data_directory.  Otherwise make it the only content of postgresql.conf, by \"include\", and start the server once without the option." :
+				 "Put that setting into postgresql.conf.",
+				 "the server was started with %s \"%s\"", setting, used);
+}
+
+/* Returns whether the setting names one of the files that these commands edit. */
+static bool
+check_file_setting(const CtlLocal *local, const char *name, const char *value)
+{
+	const char *expected = strcmp(name, "config_file") == 0 ? ctl_path(local->config_directory, "postgresql.conf") :
+	strcmp(name, "hba_file") == 0 ? ctl_local_config_file(local, name, "pg_hba.conf") :
+	strcmp(name, "ident_file") == 0 ? ctl_local_config_file(local, name, "pg_ident.conf") : NULL;
+
+	/* Nobody knows any more what a relative path was relative to. */
+	if (expected && (is_absolute_path(value) || !strstr(expected, ctl_path("", value))))
+		refuse_other_file(name, value, expected);
+	return expected != NULL;
+}
+
+void
+ctl_start_options_check_config_file(const CtlLocal *local, const char *used)
+{
+	(void) check_file_setting(local, "config_file", used);
+}
+
+/* The words of postmaster.opts are in double quotes, with no escapes. */
+static char *
+next_option(char **rest)
+{
+	char	   *word = *rest;
+	char	   *end;
+
+	if (!word)
+		return NULL;
+	end = strstr(word, "\" \"");
+	*rest = end ? end + strlen("\" \"") : NULL;
+	if (end || (end = strrchr(word, '"')) != NULL)
+		*end = '\0';
+	return word;
+}
+
+void
+ctl_start_options_read(CtlLocal *local)
+{
+	char	   *text = ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL);
+	char	   *rest = text && strchr(text, '"') ? strchr(text, '"') + 1 : NULL;
+	bool		is_running = ctl_postmaster_is_running(local);
+	char	   *word;
+
+	while ((word = next_option(&rest)) != NULL)
+	{
+		bool		has_value = word[0] == '-' && word[1] != '\0' && strchr("-cD", word[1]);
+		char	   *value = !has_value ? NULL : word[2] != '\0' ? word + 2 : next_option(&rest);
+
+		if (value && word[1] == 'D')
+		{
+			if (!is_absolute_path(value) || strcmp(ctl_path_resolve(value), local->data_directory) == 0)
+				continue;
+
+			/* A copy of the data has the file of its source. */
+			if (strcmp(ctl_local_data_directory_of(value), local->data_directory) != 0)
+				return;
+			ctl_start_options_check_config_file(local, ctl_path(value, "postgresql.conf"));
+			continue;
+		}
+		if (value && strchr(value, '='))
+		{
+			char	   *name = strsep(&value, "=");
+
+			for (char *place = name; *place != '\0'; place++)
+				*place = *place == '-' ? '_' : (char) pg_tolower(*place);
+			if (check_file_setting(local, name, value))
+				continue;
+			word = psprintf("--%s=%s", name, value);
+		}
+		if (is_running)
+			simple_string_list_append(&local->former_options, word);
+	}
+}

@@ -1,0 +1,22 @@
+/*-------------------------------------------------------------------------
+ *
+ * start_options.h
+ *		Reads from postmaster.opts how a server of this host was last started.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_START_OPTIONS_H
+#define CTL_START_OPTIONS_H
+
+#include "bin/server/local.h"
+
+/* Fails unless that is the postgresql.conf which the command would edit. */
+extern void ctl_start_options_check_config_file(const CtlLocal *local, const char *used);
+
+/*
+ * Fails if the last start has named other configuration files.  If the server runs, collects its other options
+ * in local->former_options.
+ */
+extern void ctl_start_options_read(CtlLocal *local);
+
+#endif							/* CTL_START_OPTIONS_H */

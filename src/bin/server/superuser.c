@@ -1,0 +1,54 @@
+/*-------------------------------------------------------------------------
+ *
+ * superuser.c
+ *		Connects to a server of this host as a superuser.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+#include <sys/stat.h>
+
+#include "bin/lib/clock.h"
+#include "bin/lib/steps.h"
+#include "bin/server/local.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
+
+/* For recovery at a start. */
+#define PATIENCE_S		3600
+
+PGconn *
+ctl_superuser_try_connect(const CtlLocal *local, const char *database, char **error)
+{
+	return ctl_sql_connect(ctl_postmaster_host(local), ctl_postmaster_port(local), database, local->superuser, NULL, "", error);
+}
+
+PGconn *
+ctl_superuser_connect(const CtlLocal *local)
+{
+	const char *const keywords[] = {"host", "port", "dbname", "user", "connect_timeout", NULL};
+	int64		end_us = ctl_clock_now_us() + PATIENCE_S * INT64CONST(1000000);
+	int			refusals = 0;
+	PGconn	   *connection;
+	char	   *error;
+
+	while (!(connection = ctl_superuser_try_connect(local, "postgres", &error)))
+	{
+		const char *const values[] = {
+			ctl_postmaster_host(local), psprintf("%d", ctl_postmaster_port(local)), "postgres", local->superuser, "10", NULL
+		};
+
+		/* It may have become ready just now. */
+		ctl_postmaster_check_running(local);
+		refusals = PQpingParams(keywords, values, false) == PQPING_OK ? refusals + 1 : 0;
+		if (refusals == 2 || ctl_clock_now_us() >= end_us)
+			ctl_fail(error, "The command needs a superuser in the database \"postgres\".  Name one with -U, and put any password in a password file.",
+					 "could not connect to the local server");
+		ctl_steps_pause();
+	}
+	if (!PQparameterStatus(connection, "is_superuser") || strcmp(PQparameterStatus(connection, "is_superuser"), "on") != 0)
+		ctl_fail(NULL, "Name one with -U.", "role \"%s\" is not a superuser", PQuser(connection));
+	return connection;
+}
