@@ -6,7 +6,7 @@
  * The user names the servers as for libpq (servers.c), or by the scripts' configuration file
  * (scripts_file.c).  They are not alternatives: each is asked, as each has only its own view, and
  * any may be down, hang, or run another version.  For a command about the whole cluster, members.c
- * adds the other members first.  On a node's host, setup/local_node.c supplies the server and the
+ * adds the other members first.  On a node's host, server/local_node.c supplies the server and the
  * login.  A command has three steps.
  *
  * Ask.  query.c sends one statement to all servers at once, from one process and under one

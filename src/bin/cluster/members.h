@@ -5,7 +5,7 @@
  *
  * Each server knows the hosts of all members, and the ports of those that it has heard.  If the
  * user names fewer servers than there are members, the others are added, with the user's login
- * or that of this host's node (setup/local_node.h).  The leader's answer counts most, as a standby
+ * or that of this host's node (server/local_node.h).  The leader's answer counts most, as a standby
  * may lag, and a witness has no names (sql/sql_names.c).
  *
  * A member's address may lead elsewhere from here, as through a tunnel.  So each statement for

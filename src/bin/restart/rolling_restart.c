@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "bin/cluster/commands.h"
+#include "bin/cluster/survey.h"
 #include "bin/cluster/turn.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/steps.h"
@@ -26,7 +27,6 @@
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/shared_config/commands.h"
-#include "bin/shared_config/survey.h"
 #include "common/finding.h"
 #include "common/readiness.h"
 #include "pqexpbuffer.h"

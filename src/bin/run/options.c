@@ -22,7 +22,9 @@
 #include "bin/lib/steps.h"
 #include "bin/lib/word_list.h"
 #include "bin/run/run.h"
+#include "bin/server/identity.h"
 #include "bin/server/installation.h"
+#include "bin/server/node_secrets.h"
 #include "bin/server/plan.h"
 #include "bin/server/trial.h"
 #include "bin/setup/http_address.h"
@@ -228,12 +230,12 @@ ctl_run_options_begin(const Run *run)
 {
 	CtlSetup   *setup = ctl_setup_begin(run->ctl);
 
-	setup->file = ctl_setup_read_secrets(setup->local);
+	setup->file = ctl_node_secrets_read(setup->local);
 	if (!setup->file->secret || !setup->file->password)
 		pg_fatal("node directory \"%s\" lacks the secret or the password", setup->local->node_directory);
 	setup->host = run->self->host;
 	setup->pg_port = run->self->port;
-	setup->udp_port = ctl_setup_configured_port(setup->local);
+	setup->udp_port = ctl_identity_udp_port(setup->local);
 	setup->is_witness = ctl_editor_get_boolean(ctl_local_editor(setup->local), "pg_leader.witness", false);
 	setup->is_update = true;
 	return setup;

@@ -21,7 +21,9 @@
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
+#include "bin/server/identity.h"
 #include "bin/server/installation.h"
+#include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/new_data.h"
@@ -165,7 +167,7 @@ read_secret(Run *run)
 static bool
 is_set_up(const CtlLocal *local)
 {
-	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_setup_configured_id(local) >= 0 &&
+	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_identity_node_id(local) >= 0 &&
 		ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && !ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
 }
 
@@ -345,7 +347,7 @@ set_up(Run *run)
 static void
 check_identity(const Run *run)
 {
-	const CtlJoinFile *own = ctl_setup_read_secrets(run->local);
+	const CtlJoinFile *own = ctl_node_secrets_read(run->local);
 
 	if (own->servers.head && pg_strcasecmp(own->servers.head->val, run->self->name) != 0)
 		ctl_fail(NULL, "Mount the node's own volume or an empty one, or correct its name and port.",

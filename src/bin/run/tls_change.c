@@ -26,6 +26,7 @@
 #include "bin/process/child.h"
 #include "bin/run/run.h"
 #include "bin/server/access.h"
+#include "bin/server/node_secrets.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/tls.h"
@@ -77,7 +78,7 @@ ask(const Run *run, const RunNode *node, const char *tls, char **error)
 {
 	const char *directory = run->local->data_directory;
 	PGconn	   *connection = ctl_sql_connect(node->host, node->port, "postgres", NODE_ROLE,
-											 ctl_setup_read_secrets(run->local)->password,
+											 ctl_node_secrets_read(run->local)->password,
 											 ctl_tls_resolve(tls, directory, directory), error);
 	const PGresult *status = connection ? ctl_sql_try(connection, STATUS_QUERY, NULL) : NULL;
 

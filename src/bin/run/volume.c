@@ -24,6 +24,7 @@
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
+#include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
 #include "common/file_perm.h"
 
@@ -131,7 +132,7 @@ ctl_run_volume_clear_data(const Run *run)
 	if (names_server(path) && (!ctl_file_exists(path) || ctl_postmaster_is_running(local)))
 		return;
 	ctl_postmaster_refuse_hidden_server(local);
-	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) || ctl_setup_configured_id(local) >= 0)
+	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) || ctl_identity_node_id(local) >= 0)
 		remove_stale(path);
 }
 

@@ -18,8 +18,8 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/hex.h"
 #include "bin/secret/secret.h"
+#include "bin/server/local_node.h"
 #include "bin/setup/commands.h"
-#include "bin/setup/local_node.h"
 #include "common/logging.h"
 #include "pqexpbuffer.h"
 

@@ -12,6 +12,7 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
+#include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
@@ -265,7 +266,7 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 	 * An ordinary clone of a node has its configuration too, but has never
 	 * run as one.
 	 */
-	if (ctl_setup_configured_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
+	if (ctl_identity_node_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 	{
 		check_former_node(local, primary);

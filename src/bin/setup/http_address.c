@@ -9,6 +9,7 @@
 
 #include "bin/lib/address.h"
 #include "bin/lib/steps.h"
+#include "bin/server/identity.h"
 #include "bin/server/postmaster.h"
 #include "bin/setup/http_address.h"
 
@@ -61,7 +62,7 @@ is_http_port_usable(const CtlSetup *setup, const char *host, int port)
 	int			own_port;
 
 	(void) split_http_address(ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, ""), &own_port);
-	if (port == own_port && ctl_setup_configured_id(setup->local) >= 0 && ctl_postmaster_is_running(setup->local))
+	if (port == own_port && ctl_identity_node_id(setup->local) >= 0 && ctl_postmaster_is_running(setup->local))
 		return true;
 	errno = EADDRINUSE;
 	return port != setup->pg_port && ctl_address_can_listen(host, port);
@@ -105,7 +106,7 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 		pg_fatal("options --http-address and --set=%s differ", HTTP_SETTING);
 
 	/* A copy of the primary's files has the primary's address. */
-	if (!value && (!primary || ctl_setup_configured_id(setup->local) >= 0))
+	if (!value && (!primary || ctl_identity_node_id(setup->local) >= 0))
 		value = ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, NULL);
 	is_inherited = !value && primary;
 	if (is_inherited)

@@ -22,8 +22,10 @@
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/changes.h"
+#include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/login_error.h"
+#include "bin/server/node_secrets.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/start_options.h"
@@ -479,7 +481,7 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	CtlNewData	empty = {.local = local};
 	CtlNewData *new_data = ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) ? NULL : &empty;
 	bool		is_resumed = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE));
-	bool		is_configured = !new_data && ctl_setup_configured_id(local) >= 0;
+	bool		is_configured = !new_data && ctl_identity_node_id(local) >= 0;
 	bool		is_plain = !new_data && !is_configured && !ctl_new_data_is_fresh(local);
 	PGconn	   *connection;
 	bool		has_new_password;
@@ -491,8 +493,8 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	if (ctl_new_data_is_fresh(local) && !is_resumed && (is_configured || ctl_local_is_standby(local)))
 		ctl_fail(NULL, "Run \"pg_leaderctl join\" again.", "this server is an unfinished clone");
 	ctl_installation_find(local, local->version);
-	setup->node_id = is_configured ? ctl_setup_configured_id(local) : 0;
-	setup->file = ctl_setup_read_secrets(local);
+	setup->node_id = is_configured ? ctl_identity_node_id(local) : 0;
+	setup->file = ctl_node_secrets_read(local);
 	local->is_private = secrets != NULL;
 	if (secrets)
 		*setup->file = *secrets;

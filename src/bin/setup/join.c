@@ -12,6 +12,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include "bin/cluster/verdict.h"
 #include "bin/lib/address.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
@@ -21,6 +22,7 @@
 #include "bin/output/say.h"
 #include "bin/server/access.h"
 #include "bin/server/changes.h"
+#include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
@@ -28,7 +30,6 @@
 #include "bin/server/superuser.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
-#include "bin/server/verdict.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/http_address.h"
@@ -149,19 +150,19 @@ static PGresult *
 find_self(const Join *join)
 {
 	const CtlLocal *local = join->setup->local;
-	PGresult   *node = find_node(join, ctl_setup_configured_id(local));
+	PGresult   *node = find_node(join, ctl_identity_node_id(local));
 	int			port;
 	const char *host = ctl_address_split(ctl_sql_text(node, "address"), &port);
 	const char *secret_file = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
 
-	if (PQntuples(node) == 0 || port != ctl_setup_configured_port(local) ||
+	if (PQntuples(node) == 0 || port != ctl_identity_udp_port(local) ||
 		!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) ||
 		!ctl_file_exists(ctl_local_data_file(local, secret_file)))
 		return NULL;
 
 	/* Another cluster may list the same ID and address. */
 	if (ctl_found_state(ctl_local_data_file(local, configured_state_directory(local)), join->primary,
-						ctl_setup_configured_id(local)) == FOUND_OTHER_STATE ||
+						ctl_identity_node_id(local)) == FOUND_OTHER_STATE ||
 		(!is_configured_as_witness(local) && !join->setup->options->replace_data && !ctl_found_same_database(local, join->primary)))
 		return NULL;
 
@@ -247,7 +248,7 @@ check_state(Join *join)
 {
 	CtlSetup   *setup = join->setup;
 	const CtlLocal *local = setup->local;
-	const char *directory = ctl_setup_configured_id(local) >= 0 ? configured_state_directory(local) : setup->state_directory;
+	const char *directory = ctl_identity_node_id(local) >= 0 ? configured_state_directory(local) : setup->state_directory;
 
 	join->keeps_state = is_entered(join) &&
 		ctl_found_state(ctl_local_data_file(local, directory), join->primary, setup->node_id) == FOUND_OWN_STATE;
@@ -358,7 +359,7 @@ is_copy_of_other(const Join *join)
 
 	return ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) &&
 		(join->data == DATA_STANDBY || (join->data == DATA_NODE && !local->configured_node_directory)) &&
-		(PQntuples(join->node) == 0 || ctl_setup_configured_id(local) != join->setup->node_id);
+		(PQntuples(join->node) == 0 || ctl_identity_node_id(local) != join->setup->node_id);
 }
 
 static void
@@ -419,7 +420,7 @@ plan(Join *join, const PGresult *self)
 {
 	CtlSetup   *setup = join->setup;
 	const CtlLocal *local = setup->local;
-	bool		holds_port = ctl_postmaster_is_running(local) && ctl_setup_configured_port(local) == setup->udp_port;
+	bool		holds_port = ctl_postmaster_is_running(local) && ctl_identity_udp_port(local) == setup->udp_port;
 	const char *control = NULL;
 
 	choose_node(join, self);

@@ -33,6 +33,7 @@
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
+#include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/local.h"
 #include "bin/server/plan.h"
@@ -805,7 +806,7 @@ ctl_commands_leave(Ctl *ctl)
 {
 	CtlLocal   *local = ctl_local_find(ctl->local);
 	CtlEditor  *editor = ctl_local_editor(local);
-	bool		is_node = ctl_setup_configured_id(local) >= 0;
+	bool		is_node = ctl_identity_node_id(local) >= 0;
 	Leave		leave = {.ctl = ctl,.local = local,.editor = editor,.role = ctl_editor_get(editor, LEAVING, NULL)};
 
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))

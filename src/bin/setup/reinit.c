@@ -12,18 +12,19 @@
 #include "postgres_fe.h"
 
 #include "bin/client/extension.h"
+#include "bin/cluster/verdict.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
+#include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
 #include "bin/server/superuser.h"
 #include "bin/server/trial.h"
-#include "bin/server/verdict.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/setup.h"
 
@@ -226,7 +227,7 @@ ctl_commands_reinit(Ctl *ctl)
 	const CtlPrimary *primary = NULL;
 	CloneQueue	queue = {.last_end_us = ctl->timeout_us >= 0 ? ctl_clock_now_us() + ctl->timeout_us : PG_INT64_MAX};
 
-	if (ctl_setup_configured_id(local) < 0 || !ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
+	if (ctl_identity_node_id(local) < 0 || !ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
 		ctl_fail(NULL, "To make a new node, use \"pg_leaderctl join\".",
 				 "the server in \"%s\" is not a node with pg_leader.failover", local->data_directory);
 	ctl_installation_find(local, local->version);

@@ -20,8 +20,10 @@
 #include "bin/lib/word_list.h"
 #include "bin/server/access.h"
 #include "bin/server/changes.h"
+#include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/local.h"
+#include "bin/server/node_secrets.h"
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/tls.h"
@@ -41,8 +43,6 @@
 #define DEFAULT_SENDERS		10
 #define DEFAULT_SLOTS		10
 
-#define PASSWORD_LINE_START	"*:*:*:" NODE_ROLE ":"
-
 /* In the node directory, after --auto-restart=off, so that a later run need not repeat that. */
 #define AUTO_RESTART_FILE	"auto_restart"
 
@@ -53,7 +53,7 @@ check_lost_inclusion(const CtlLocal *local)
 	const char *own = ctl_file_read(ctl_path(local->config_directory, OWN_CONFIG_FILE), NULL);
 	int			fd;
 
-	if (!own || !strstr(own, "pg_leader.node_id") || ctl_setup_configured_id(local) >= 0 || ctl_editor_has_own_file(ctl_local_editor(local)) ||
+	if (!own || !strstr(own, "pg_leader.node_id") || ctl_identity_node_id(local) >= 0 || ctl_editor_has_own_file(ctl_local_editor(local)) ||
 		(fd = open(ctl_local_node_file(local, NODE_STATE "/" STATE_LOCK_NAME), O_RDONLY | O_CLOEXEC)) < 0)
 		return;
 	if (flock(fd, LOCK_SH | LOCK_NB) != 0)
@@ -89,32 +89,6 @@ ctl_setup_begin(const Ctl *ctl)
  * The node's identity
  * ----------
  */
-
-int
-ctl_setup_configured_id(const CtlLocal *local)
-{
-	const CtlEditor *editor = ctl_local_editor(local);
-
-	return ctl_editor_is_preloaded(editor) && !local->has_copied_configuration ?
-		ctl_editor_get_integer(editor, "pg_leader.node_id", -1) : -1;
-}
-
-int
-ctl_setup_configured_port(const CtlLocal *local)
-{
-	const CtlEditor *editor = ctl_local_editor(local);
-	char	   *rest = pg_strdup(ctl_editor_get(editor, "pg_leader.cluster", ""));
-	int			port = ctl_setup_configured_id(local) < 0 ? 0 : ctl_editor_get_integer(editor, "pg_leader.port", 0);
-
-	for (int id = ctl_setup_configured_id(local); port == 0 && rest; id--)
-	{
-		const char *colon = strrchr(strsep(&rest, ","), ':');
-
-		if (id == 0 && colon)
-			port = (int) strtol(colon + 1, NULL, 10);
-	}
-	return port;
-}
 
 const char *
 ctl_setup_given(const CtlSetup *setup, const char *name)
@@ -159,7 +133,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 	if (options->udp_port)
 		setup->udp_port = options->udp_port;
 	if (setup->udp_port == 0)
-		setup->udp_port = ctl_setup_configured_port(setup->local);
+		setup->udp_port = ctl_identity_udp_port(setup->local);
 	if (setup->udp_port == 0)
 		setup->udp_port = setup->pg_port % PG_UINT16_MAX + 1;
 
@@ -498,7 +472,7 @@ ctl_setup_update(CtlSetup *setup)
 
 	if (setup->pg_port != ctl_postmaster_port(local) && setup->pg_port != ctl_editor_get_integer(editor, "port", 0))
 		refuse_change("TCP port");
-	if (setup->udp_port != ctl_setup_configured_port(local))
+	if (setup->udp_port != ctl_identity_udp_port(local))
 		refuse_change("UDP port");
 	if (local->configured_node_directory && strcmp(local->configured_node_directory, local->node_directory) != 0)
 		refuse_change("node directory");
@@ -628,38 +602,6 @@ ctl_setup_plan_secrets(const CtlSetup *setup)
 	copy.tls = ctl_conninfo_select(copy.tls, of_host, false);
 	text = ctl_join_file_format(&copy);
 	plan_private(local, NODE_JOIN_FILE, text, strlen(text));
-}
-
-static char *
-read_password(const CtlLocal *local)
-{
-	const char *text = ctl_file_read(ctl_local_node_file(local, NODE_PASSWORD_FILE), NULL);
-	const char *place = text ? strstr(text, PASSWORD_LINE_START) : NULL;
-	PQExpBuffer password = createPQExpBuffer();
-
-	if (!place)
-		return NULL;
-	for (place += strlen(PASSWORD_LINE_START); !strchr(":\r\n", *place); place++)
-	{
-		if (*place == '\\' && place[1] != '\0')
-			place++;
-		appendPQExpBufferChar(password, *place);
-	}
-	return password->data;
-}
-
-CtlJoinFile *
-ctl_setup_read_secrets(const CtlLocal *local)
-{
-	const CtlEditor *editor = ctl_local_editor(local);
-	const char *path = ctl_local_node_file(local, NODE_JOIN_FILE);
-	const char *secret_file = ctl_editor_get(editor, "pg_leader.secret_file", "");
-	CtlJoinFile *file = ctl_file_exists(path) ? ctl_join_file_read(path) : pg_malloc0(sizeof(CtlJoinFile));
-
-	file->cluster_name = ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader");
-	file->password = read_password(local);
-	file->secret = secret_file[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, secret_file), &file->secret_length) : NULL;
-	return file;
 }
 
 /* ----------

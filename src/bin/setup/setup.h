@@ -56,12 +56,6 @@ extern CtlSetup *ctl_setup_begin(const Ctl *ctl);
 /* The value that --set gives it, or NULL. */
 extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
 
-/* The ID that the server is configured with; -1 if it does not run pg_leader. */
-extern int	ctl_setup_configured_id(const CtlLocal *local);
-
-/* Its UDP port by the configuration; 0: none. */
-extern int	ctl_setup_configured_port(const CtlLocal *local);
-
 /*
  * Fails if --set gives pg_leader.cluster_name a value that the server would refuse, or
  * another than "settled", the name of the node's cluster.  NULL: there is none yet.
@@ -97,9 +91,6 @@ extern void ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection);
 
 /* Plans the secret file, the password file, and the node's copy of the join file. */
 extern void ctl_setup_plan_secrets(const CtlSetup *setup);
-
-/* The join file for what the node uses now.  Secret and password are NULL if it has none. */
-extern CtlJoinFile *ctl_setup_read_secrets(const CtlLocal *local);
 
 /* Completes the plan by pg_hba.conf and the unit, and verifies it.  "control": see ctl_trial_run(). */
 extern void ctl_setup_verify(CtlSetup *setup, const char *control);

@@ -19,13 +19,13 @@
 #include <signal.h>
 
 #include "bin/client/extension.h"
+#include "bin/cluster/survey.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/hex.h"
 #include "bin/lib/word_list.h"
 #include "bin/process/child.h"
 #include "bin/shared_config/commands.h"
 #include "bin/shared_config/concealed.h"
-#include "bin/shared_config/survey.h"
 #include "common/logging.h"
 #include "common/refusal.h"
 #include "common/shared_config.h"

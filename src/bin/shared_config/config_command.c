@@ -10,13 +10,13 @@
 #include <math.h>
 
 #include "bin/cluster/print.h"
+#include "bin/cluster/survey.h"
 #include "bin/cluster/turn.h"
 #include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
 #include "bin/server/config_editor.h"
 #include "bin/shared_config/commands.h"
-#include "bin/shared_config/survey.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
 

@@ -24,10 +24,12 @@
 #include "bin/lib/path.h"
 #include "bin/lib/user.h"
 #include "bin/process/child.h"
+#include "bin/server/identity.h"
+#include "bin/server/join_file.h"
+#include "bin/server/local_node.h"
+#include "bin/server/node_secrets.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/tls.h"
-#include "bin/setup/local_node.h"
-#include "bin/setup/setup.h"
 #include "common/logging.h"
 #include "common/member_layout.h"
 #include "utils/pidfile.h"
@@ -70,7 +72,7 @@ note_members(HostNode *node, const CtlLocal *local, int file)
 	size_t		length = 0;
 	const uint8 *bytes = (uint8 *) ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, file), &length);
 	size_t		at = MEMBER_LIST_HEADER_SIZE;
-	int			own_udp_port = ctl_setup_configured_port(local);
+	int			own_udp_port = ctl_identity_udp_port(local);
 
 	for (int id = 0; bytes && at + MEMBER_FIXED_SIZE <= length && id < bytes[MEMBER_LIST_AT_COUNT]; id++)
 	{
@@ -89,11 +91,11 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	bool		is_root = geteuid() == 0;
 	const CtlLocal *local = ctl_local_find_to_read(options);
 	const CtlEditor *editor = ctl_local_editor(local);
-	const CtlJoinFile *file = ctl_setup_read_secrets(local);
+	const CtlJoinFile *file = ctl_node_secrets_read(local);
 	const char *tls = ctl_editor_get_boolean(editor, "pg_leader.witness", false) ? file->tls : ctl_editor_get(editor, "primary_conninfo", NULL);
 	int			port;
 
-	node->node_id = ctl_setup_configured_id(local);
+	node->node_id = ctl_identity_node_id(local);
 	node->port = ctl_postmaster_port(local);
 	if (!is_named && !ctl_editor_is_preloaded(editor) && ctl_file_exists(ctl_path(local->config_directory, "postgresql.conf")))
 		return;

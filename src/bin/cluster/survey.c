@@ -8,8 +8,8 @@
 #include "postgres_fe.h"
 
 #include "bin/cluster/members.h"
+#include "bin/cluster/survey.h"
 #include "bin/lib/clock.h"
-#include "bin/shared_config/survey.h"
 #include "common/logging.h"
 #include "common/shared_config.h"
 

@@ -8,7 +8,7 @@
 #include "postgres_fe.h"
 
 #include "bin/client/sql.h"
-#include "bin/server/verdict.h"
+#include "bin/cluster/verdict.h"
 
 /* What the server knows of each member. */
 #define MEMBERS_QUERY \

@@ -16,8 +16,8 @@
  *
  *-------------------------------------------------------------------------
  */
-#ifndef CTL_LOGIN_H
-#define CTL_LOGIN_H
+#ifndef CTL_LOCAL_NODE_H
+#define CTL_LOCAL_NODE_H
 
 #include "bin/ctl.h"
 
@@ -33,4 +33,4 @@ extern void ctl_local_node_find_members(Ctl *ctl, SimpleStringList others);
 /* The data directory of the node of this host whose pg_leader.secret_file is that file; or NULL. */
 extern const char *ctl_local_node_find_user_of(const Ctl *ctl, const char *secret_file);
 
-#endif							/* CTL_LOGIN_H */
+#endif							/* CTL_LOCAL_NODE_H */
