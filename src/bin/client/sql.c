@@ -219,3 +219,9 @@ ctl_sql_is(const PGresult *rows, const char *column)
 {
 	return ctl_sql_text(rows, column)[0] == 't';
 }
+
+bool
+ctl_sql_equals(const PGresult *rows, const char *column, const char *text)
+{
+	return strcmp(ctl_sql_text(rows, column), text) == 0;
+}

@@ -46,5 +46,6 @@ extern const char *ctl_sql_error_field(int field);
 extern const char *ctl_sql_text(const PGresult *rows, const char *column);
 extern int	ctl_sql_integer(const PGresult *rows, const char *column);
 extern bool ctl_sql_is(const PGresult *rows, const char *column);
+extern bool ctl_sql_equals(const PGresult *rows, const char *column, const char *text);
 
 #endif							/* CTL_SQL_H */

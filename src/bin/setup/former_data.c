@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * former_data.c
- *		The data that a command gives up, and the WAL in it that must not be lost.
+ *		Sets the data aside that "join" replaces, and puts it back if no new data arrives.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,7 +11,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "access/xlog_internal.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
@@ -19,10 +18,9 @@
 #include "bin/lib/word_list.h"
 #include "bin/output/say.h"
 #include "bin/setup/former_data.h"
+#include "bin/setup/held_wal.h"
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
-
-static void warn_of_archive_queue(const CtlLocal *local);
 
 /* It has a line for the suffix, one for the name that is kept, and three for each volume. */
 #define RECORD_SUFFIX	".replacing"
@@ -79,7 +77,7 @@ ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 		ctl_fail("It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
 				 "For a member, use \"pg_leaderctl reinit\".  Otherwise stop the server, move the directory's contents away, and run the command again.",
 				 "cannot rename data directory \"%s\"", local->data_directory);
-	warn_of_archive_queue(local);
+	ctl_held_wal_warn_of_queue(local);
 	strftime(suffix, sizeof(suffix), ".old.%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
 	former->local = local;
 	former->suffix = pg_strdup(suffix);
@@ -330,62 +328,4 @@ ctl_former_data_give_up(const CtlFormerData *former)
 	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
 		ctl_say("its %s is in \"%s\"", link->val, aside_of(former, link));
 	ctl_file_remove(record_path(former->local));
-}
-
-/* ----------
- * WAL that the archive may lack
- * ----------
- */
-
-/* The first of the directory's files that is named like a segment and that suffix, or NULL. */
-static char *
-first_segment(const char *directory, const char *suffix)
-{
-	for (char **name = ctl_directory_list(directory); *name; name++)
-	{
-		if (strspn(*name, "0123456789ABCDEF") == XLOG_FNAME_LEN && strcmp(*name + XLOG_FNAME_LEN, suffix) == 0)
-			return pnstrdup(*name, XLOG_FNAME_LEN);
-	}
-	return NULL;
-}
-
-static const char *
-find_directory(const CtlLocal *local)
-{
-	const char *in_wal = ctl_local_data_file(local, XLOGDIR "/" HELD_DIRECTORY_NAME);
-	const char *in_data = ctl_local_data_file(local, HELD_IN_DATA);
-
-	return first_segment(in_wal, "") ? in_wal : first_segment(in_data, "") ? in_data : NULL;
-}
-
-bool
-ctl_held_wal_exists(const CtlLocal *local)
-{
-	return find_directory(local) != NULL;
-}
-
-void
-ctl_held_wal_check(const CtlLocal *local)
-{
-	const char *directory = find_directory(local);
-
-	if (directory)
-		ctl_fail("There may be no other copy, and nothing would archive them afterwards.",
-				 "Repair the archive, and let this node run until it has archived them.  Or move them out of that directory, and then archive them by hand or take a new base backup.",
-				 "\"%s\" holds WAL segments that the archive may lack", directory);
-}
-
-/*
- * Warns of the segments that wait for this server's archiver.  A primary that has not started
- * since its crash holds none yet, but its successor usually has them.
- */
-static void
-warn_of_archive_queue(const CtlLocal *local)
-{
-	const char *first = first_segment(ctl_local_data_file(local, XLOGDIR "/archive_status"), ".ready");
-
-	if (!first)
-		return;
-	pg_log_warning("this server has not archived its WAL from segment %s on", first);
-	pg_log_warning_hint("Keep the former data directory until the archive has that WAL, or take a new base backup.");
 }

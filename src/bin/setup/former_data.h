@@ -1,23 +1,18 @@
 /*-------------------------------------------------------------------------
  *
  * former_data.h
- *		The data that a command gives up, and the WAL in it that must not be lost.
- *
- *-------------------------------------------------------------------------
- */
-#ifndef PG_LEADER_FORMER_DATA_H
-#define PG_LEADER_FORMER_DATA_H
-
-#include "bin/server/local.h"
-
-/* ----------
- * Sets the data aside that "join" replaces, and puts it back if no new data arrives
+ *		Sets the data aside that "join" replaces, and puts it back if no new data arrives.
  *
  * The data directory is renamed.  WAL and tablespaces that lie elsewhere stay on their volumes,
  * but make room there, so that the clone can have the same places.  A file beside the data
  * directory records these moves beforehand, for a later run to finish or to take back.
- * ----------
+ *
+ *-------------------------------------------------------------------------
  */
+#ifndef CTL_FORMER_DATA_H
+#define CTL_FORMER_DATA_H
+
+#include "bin/server/local.h"
 
 typedef struct CtlFormerData
 {
@@ -61,18 +56,4 @@ extern void ctl_former_data_set_aside(const CtlFormerData *former);
 extern void ctl_former_data_put_back(const CtlFormerData *former);
 extern void ctl_former_data_give_up(const CtlFormerData *former);
 
-/* ----------
- * Keeps commands from stranding WAL that the archive may lack
- *
- * Only pg_leader archives the segments that a node holds (failover/archive/archive_held.h), and
- * there may be no other copy.  No option overrides the refusal, since a script would always
- * give it.  The operator gives the segments up by moving them away.
- * ----------
- */
-
-extern bool ctl_held_wal_exists(const CtlLocal *local);
-
-/* Fails if there is any. */
-extern void ctl_held_wal_check(const CtlLocal *local);
-
-#endif							/* PG_LEADER_FORMER_DATA_H */
+#endif							/* CTL_FORMER_DATA_H */

@@ -14,7 +14,6 @@
 
 #include "bin/cluster/verdict.h"
 #include "bin/lib/address.h"
-#include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/program.h"
@@ -29,7 +28,6 @@
 #include "bin/server/primary.h"
 #include "bin/server/superuser.h"
 #include "bin/server/tls.h"
-#include "bin/server/trial.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/http_address.h"
@@ -39,6 +37,7 @@
 #include "bin/setup/new_data.h"
 #include "bin/setup/patroni.h"
 #include "bin/setup/setup.h"
+#include "bin/setup/udp_check.h"
 #include "common/file_perm.h"
 
 /* ----------
@@ -52,14 +51,7 @@
 #define NODES_QUERY \
 "SELECT n.*, p.reachable FROM pg_leader_nodes n JOIN pg_leader_peers p USING (node_id)"
 
-#define DROPS_QUERY \
-"SELECT sum(dropped) AS dropped FROM pg_stat_leader_drops WHERE reason IN ('length', 'magic')"
-
-/* A node drops this datagram, and counts it. */
-#define PROBE				"pg_leaderctl join"
-
 #define LISTEN_INTERVAL_US	100000
-#define DATAGRAM_LIMIT_US	INT64CONST(15000000)
 
 typedef struct Join
 {
@@ -283,42 +275,6 @@ check_data(Join *join, bool is_member)
 		ctl_installation_find(local, version);
 }
 
-static int64
-datagram_deadline(const CtlSetup *setup)
-{
-	return ctl_clock_now_us() + (setup->ctl->timeout_us >= 0 ? Min(setup->ctl->timeout_us, DATAGRAM_LIMIT_US) : DATAGRAM_LIMIT_US);
-}
-
-/* Fails unless datagrams of that socket reach the primary. */
-static void
-check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
-{
-	const char *address = ctl_sql_text(ctl_sql(primary->connection, "SELECT address FROM pg_leader_nodes WHERE is_self", NULL), "address");
-	const char *before = ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped");
-	int64		end_us = datagram_deadline(setup);
-
-	do
-	{
-		if (ctl_clock_now_us() >= end_us)
-			ctl_fail("Datagrams from this host do not arrive there.", "Open the UDP ports of all nodes in the firewalls between them.",
-					 "UDP port %s of the primary is closed", address);
-		ctl_address_send(fd, address, PROBE);
-		ctl_steps_pause();
-	} while (strcmp(before, ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped")) == 0);
-}
-
-/* The other way round.  The leader calls each of its nodes. */
-static void
-check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd)
-{
-	struct pollfd awaited = {.fd = fd,.events = POLLIN};
-
-	if (poll(&awaited, 1, (int) ((datagram_deadline(setup) - ctl_clock_now_us()) / 1000) + 1) == 0)
-		ctl_fail(psprintf("No datagram of server %s arrives here.", primary->name),
-				 "Open the UDP ports of all nodes in the firewalls between them, or name another address with --address.",
-				 "UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port));
-}
-
 /* ----------
  * The plan
  * ----------
@@ -429,7 +385,7 @@ plan(Join *join, const PGresult *self)
 	check_state(join);
 	join->udp_socket = holds_port ? -1 : ctl_address_bind(setup->host, setup->udp_port, true);
 	if (!holds_port)
-		check_sending(join->primary, setup, join->udp_socket);
+		ctl_udp_check_sending(join->primary, setup, join->udp_socket);
 
 	/* The leader has the last word on a new ID. */
 	if (setup->node_id < 0)
@@ -577,7 +533,7 @@ apply(Join *join)
 	{
 		join->udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
 		if (!join->keeps_state)
-			check_sending(join->primary, setup, join->udp_socket);
+			ctl_udp_check_sending(join->primary, setup, join->udp_socket);
 	}
 	ctl_plan_apply(local->node_directory);
 	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
@@ -585,7 +541,7 @@ apply(Join *join)
 		ctl_setup_forget_cluster(setup);
 	enter_membership(join);
 	if (!join->keeps_state)
-		check_receiving(join->primary, setup, join->udp_socket);
+		ctl_udp_check_receiving(join->primary, setup, join->udp_socket);
 	release_port(join);
 	if (needs_new_data(join))
 		make_data(join);

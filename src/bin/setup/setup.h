@@ -116,6 +116,11 @@ extern void ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
 /* Lets a stopped server forget its cluster.  It still knows which commits it must not discard. */
 extern void ctl_setup_forget_cluster(const CtlSetup *setup);
 
+/* For a step that undoes: fails once the server has begun a rewind or a clone, which it must finish. */
+extern void ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local);
+
+/* setup/setup_await.c */
+
 /* "status" is the row of pg_leader_status. */
 typedef bool (*CtlReached) (const PGresult *status, void *about);
 extern bool ctl_setup_is_primary(const PGresult *status, void *about);
@@ -132,8 +137,5 @@ extern PGconn *ctl_setup_await_node(const CtlSetup *setup);
 
 /* For a node that has its role: waits a little until the others that run know it to be ready. */
 extern void ctl_setup_await_peers(PGconn *connection);
-
-/* For a step that undoes: fails once the server has begun a rewind or a clone, which it must finish. */
-extern void ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local);
 
 #endif							/* CTL_SETUP_H */

@@ -1,0 +1,65 @@
+/*-------------------------------------------------------------------------
+ *
+ * held_wal.c
+ *		Keeps commands from stranding WAL that the archive may lack.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+#include <time.h>
+
+#include "access/xlog_internal.h"
+#include "bin/lib/directory.h"
+#include "bin/lib/steps.h"
+#include "bin/setup/held_wal.h"
+
+/* The first of the directory's files that is named like a segment and that suffix, or NULL. */
+static char *
+first_segment(const char *directory, const char *suffix)
+{
+	for (char **name = ctl_directory_list(directory); *name; name++)
+	{
+		if (strspn(*name, "0123456789ABCDEF") == XLOG_FNAME_LEN && strcmp(*name + XLOG_FNAME_LEN, suffix) == 0)
+			return pnstrdup(*name, XLOG_FNAME_LEN);
+	}
+	return NULL;
+}
+
+static const char *
+find_directory(const CtlLocal *local)
+{
+	const char *in_wal = ctl_local_data_file(local, XLOGDIR "/" HELD_DIRECTORY_NAME);
+	const char *in_data = ctl_local_data_file(local, HELD_IN_DATA);
+
+	return first_segment(in_wal, "") ? in_wal : first_segment(in_data, "") ? in_data : NULL;
+}
+
+bool
+ctl_held_wal_exists(const CtlLocal *local)
+{
+	return find_directory(local) != NULL;
+}
+
+void
+ctl_held_wal_check(const CtlLocal *local)
+{
+	const char *directory = find_directory(local);
+
+	if (directory)
+		ctl_fail("There may be no other copy, and nothing would archive them afterwards.",
+				 "Repair the archive, and let this node run until it has archived them.  Or move them out of that directory, and then archive them by hand or take a new base backup.",
+				 "\"%s\" holds WAL segments that the archive may lack", directory);
+}
+
+void
+ctl_held_wal_warn_of_queue(const CtlLocal *local)
+{
+	const char *first = first_segment(ctl_local_data_file(local, XLOGDIR "/archive_status"), ".ready");
+
+	if (!first)
+		return;
+	pg_log_warning("this server has not archived its WAL from segment %s on", first);
+	pg_log_warning_hint("Keep the former data directory until the archive has that WAL, or take a new base backup.");
+}

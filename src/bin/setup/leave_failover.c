@@ -1,0 +1,226 @@
+/*-------------------------------------------------------------------------
+ *
+ * leave_failover.c
+ *		How "leave" ends failover for the whole cluster.
+ *
+ * Only voters campaign, and a membership that is replaced elects nobody.  So once the
+ * primary is the only voter, no other node takes over, whichever were down meanwhile, and
+ * whatever they believe.  A pause would not do: any voter can be told to resume.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/extension.h"
+#include "bin/client/sql.h"
+#include "bin/ctl.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/primary.h"
+#include "bin/server/superuser.h"
+#include "bin/setup/leave.h"
+#include "bin/setup/setup.h"
+
+/* Those that are down come first, as each change needs a majority of the rest. */
+#define OTHERS_QUERY \
+"SELECT node_id, reachable, wanted_role FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
+" WHERE NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable, n.role = 'voter', node_id"
+
+/*
+ * Returns the ID of the only voter if all other nodes are to be replicas, as that server knows the
+ * membership.  Returns -1 if there are more voters, or if the server does not answer.
+ */
+static int
+find_only_voter(PGconn *connection)
+{
+	PGresult   *rows = ctl_sql_try(connection,
+								   "SELECT node_id FROM pg_leader_nodes WHERE wanted_role <> 'replica'", NULL);
+
+	return PQntuples(rows) == 1 ? ctl_sql_integer(rows, "node_id") : -1;
+}
+
+bool
+ctl_leave_has_only_one_voter(PGconn *connection)
+{
+	return find_only_voter(connection) >= 0;
+}
+
+bool
+ctl_leave_is_primary_node(PGconn *connection)
+{
+	return connection && PQntuples(ctl_sql_try(connection, "SELECT WHERE NOT pg_is_in_recovery() AND"
+											   " current_setting('pg_leader.failover', true) = 'on'", NULL)) == 1;
+}
+
+bool
+ctl_leave_may_end_failover(PGconn *leader)
+{
+	return PQntuples(ctl_sql_try(leader, "SELECT FROM pg_leader_status AS s, pg_leader_nodes, pg_leader_peers"
+								 " WHERE has_function_privilege(" CTL_NAMES("pg_leader_alter_node(integer, text, text)") ", 'EXECUTE')"
+								 " AND (s.membership_version > 0 OR has_function_privilege(" CTL_NAMES("pg_leader_store_membership()") ", 'EXECUTE'))"
+								 " AND (min_copies = 1 OR has_function_privilege(" CTL_NAMES("pg_leader_alter_cluster(boolean, integer)") ", 'EXECUTE'))",
+								 NULL)) > 0;
+}
+
+bool
+ctl_leave_plan_end_of_failover(Leave *leave, PGconn *leader)
+{
+	const Ctl  *ctl = leave->ctl;
+	const PGresult *status = ctl_sql_try(leader, "SELECT * FROM pg_leader_status", NULL);
+	const PGresult *others = status ? ctl_sql_try(leader, OTHERS_QUERY, NULL) : NULL;
+
+	if (!others)
+		return false;
+	if (ctl_leave_has_only_one_voter(leader))
+		return true;
+	if (PQstatus(leader) != CONNECTION_OK)
+		return false;
+	for (int row = 0; row < PQntuples(others); row++)
+	{
+		if (PQgetvalue(others, row, 1)[0] != 't')
+			pg_log_warning("node %s is down, and may have to be cloned again", PQgetvalue(others, row, 0));
+	}
+	if (!ctl->is_confirmed && !ctl->dry_run)
+		ctl_fail(psprintf("Node %s stays the primary, and its commits no longer wait for a standby.", ctl_sql_text(status, "node_id")),
+				 "Add --yes.  To take out only one node, run \"pg_leaderctl remove\" first.",
+				 "leaving ends automatic failover for the whole cluster");
+	leave->cluster = status;
+	leave->others = others;
+	return true;
+}
+
+/* Connects to this host's server, which is the primary, as soon as it accepts writes. */
+static PGconn *
+connect_to_own_primary(const Leave *leave)
+{
+	CtlSetup	setup = {.ctl = leave->ctl,.local = leave->local};
+
+	return ctl_setup_await(&setup, false, "accept writes", ctl_setup_is_primary, NULL);
+}
+
+/*
+ * Connects a standby's run to whichever node is the primary by now, and waits for one if necessary.
+ * Returns NULL if the primary has left the cluster.
+ */
+static PGconn *
+connect_to_current_primary(const Leave *leave)
+{
+	int64		end_us = ctl_primary_deadline(leave->ctl);
+	const CtlPrimary *primary = leave->primary;
+
+	for (;;)
+	{
+		PGconn	   *connection = primary ? ctl_primary_connect(leave->local, primary) : NULL;
+		char	   *problems;
+
+		if (ctl_leave_is_primary_node(connection))
+			return connection;
+		PQfinish(connection);
+		if (ctl_clock_now_us() >= end_us)
+			pg_fatal("could not connect to the primary, %s", leave->primary->name);
+		ctl_steps_pause();
+
+		connection = ctl_superuser_try_connect(leave->local, "postgres", &problems);
+		primary = ctl_primary_find_for_standby(leave->ctl, leave->local, connection, &problems);
+		PQfinish(connection);
+		if (primary)
+			PQfinish(primary->connection);
+		if (primary && primary->node_id < 0)
+			return NULL;
+	}
+}
+
+/* A CtlUndo for ctl_leave_end_failover().  Once the primary has left, there is no membership to restore. */
+static void
+restore_failover(void *argument)
+{
+	const Leave *leave = argument;
+	PGconn	   *leader = leave->primary ? connect_to_current_primary(leave) : connect_to_own_primary(leave);
+
+	if (!leader)
+		return;
+	ctl_say("giving the other nodes their roles back");
+	for (int row = PQntuples(leave->others) - 1; row >= 0; row--)
+		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, $2::text)",
+				PQgetvalue(leave->others, row, 0), PQgetvalue(leave->others, row, 2), NULL);
+	for (int64 end_us = ctl_primary_deadline(leave->ctl); ctl_sql_integer(leave->cluster, "min_copies") > 1; ctl_steps_pause())
+	{
+		if ((ctl_clock_now_us() < end_us ? ctl_sql_try : ctl_sql) (leader, "SELECT pg_leader_alter_cluster(NULL::boolean, $1::integer)",
+																   ctl_sql_text(leave->cluster, "min_copies"), NULL))
+			break;
+	}
+}
+
+bool
+ctl_leave_has_ended_elsewhere(const Leave *leave)
+{
+	PGconn	   *own = leave->primary ? ctl_superuser_connect(leave->local) : NULL;
+	int64		end_us = ctl_clock_now_us() + OTHER_HOST_US;
+	bool		has_ended = false;
+
+	for (; own && !has_ended && ctl_clock_now_us() < end_us; ctl_steps_pause())
+	{
+		char	   *problems;
+		CtlPrimary *primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, &problems);
+
+		has_ended = find_only_voter(own) == leave->primary->node_id ||
+			(primary && primary->node_id < 0 && primary->timeline == leave->primary->timeline);
+		if (primary)
+		{
+			PQfinish(primary->connection);
+			break;
+		}
+	}
+	PQfinish(own);
+	return has_ended;
+}
+
+/* Returns false at the first change that fails. */
+static bool
+demote_others(const Leave *leave, PGconn *leader)
+{
+	const PGresult *status = leave->cluster;
+	bool		works = leader != NULL;
+
+	if (works && ctl_sql_integer(status, "membership_version") == 0)
+		works = ctl_sql_try(leader, "SELECT pg_leader_store_membership()", NULL) != NULL;
+	if (works && ctl_sql_integer(status, "min_copies") > 1)
+		works = ctl_sql_try(leader, "SELECT pg_leader_alter_cluster(NULL::boolean, 1)", NULL) != NULL;
+	for (int row = 0; works && row < PQntuples(leave->others); row++)
+		works = ctl_sql_try(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, 'replica'::text)",
+							PQgetvalue(leave->others, row, 0), NULL) != NULL;
+	return works;
+}
+
+void
+ctl_leave_end_failover(Leave *leave)
+{
+	int64		end_us = ctl_primary_deadline(leave->ctl);
+	bool		has_begun = false;
+	bool		has_ended = false;
+
+	while (!has_ended)
+	{
+		PGconn	   *leader = leave->primary ? ctl_primary_connect(leave->local, leave->primary) :
+		connect_to_own_primary(leave);
+		bool		is_demoted;
+
+		if (leader && !has_begun)
+			ctl_steps_on_failure(restore_failover, leave);
+		has_begun |= leader != NULL;
+		is_demoted = demote_others(leave, leader);
+		has_ended = (is_demoted && ctl_leave_has_only_one_voter(leader)) || ctl_leave_has_ended_elsewhere(leave);
+		if (!has_ended && (!leave->primary || PQstatus(leader) == CONNECTION_OK || ctl_clock_now_us() >= end_us))
+		{
+			if (!leader)
+				pg_fatal("could not connect to the primary, %s", leave->primary->name);
+			if (!is_demoted || PQstatus(leader) != CONNECTION_OK)
+				ctl_fail(ctl_answer_error(leader), NULL, "could not make the other nodes replicas");
+			ctl_fail(NULL, "Run the command again.", "somebody else has changed the membership meanwhile");
+		}
+		PQfinish(leader);
+		if (!has_ended)
+			ctl_steps_pause();
+	}
+}

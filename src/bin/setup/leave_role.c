@@ -1,0 +1,266 @@
+/*-------------------------------------------------------------------------
+ *
+ * leave_role.c
+ *		How "leave" decides whether the server stays as the primary, a standby or a witness.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/sql.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/local.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/primary.h"
+#include "bin/server/superuser.h"
+#include "bin/setup/held_wal.h"
+#include "bin/setup/leave.h"
+#include "bin/setup/setup.h"
+#include "common/server_files.h"
+#include "common/timeline_history.h"
+
+/* What is not replayed may be part of a record, before which the primary's timeline forks. */
+#define STATUS_QUERY	"SELECT server_state, node_role, leader_id, timeline," \
+	" least(lsn, pg_last_wal_replay_lsn()) AS lsn, note FROM pg_leader_status"
+
+#define EXTENSION_HINT	"Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
+
+/* A witness has no login at the primary. */
+static void
+prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
+{
+	int64		end_us = ctl_clock_now_us() + OTHER_HOST_US;
+
+	leave->role = AS_WITNESS;
+	while (leave->ctl->is_confirmed && ctl_sql_equals(status, "node_role", "witness") && !ctl_sql_equals(status, "leader_id", "") &&
+		   ctl_clock_now_us() < end_us)
+	{
+		ctl_steps_pause();
+		status = ctl_sql(own, STATUS_QUERY, NULL);
+	}
+	if (ctl_sql_equals(status, "node_role", "replica") || ctl_sql_equals(status, "node_role", "removed"))
+		return;
+	if (!ctl_sql_equals(status, "leader_id", "") || !leave->ctl->is_confirmed)
+		ctl_fail(NULL, ctl_sql_equals(status, "leader_id", "") ? "If the primary has left already, add --yes." :
+				 "Run \"pg_leaderctl leave\" on a node with data first, or \"pg_leaderctl remove\" for this one.",
+				 "the cluster may still need this witness");
+}
+
+/*
+ * NULL if the primary can stream from that position on, or else its error.  A byte before
+ * the position is there if the rest is, and arrives at once.
+ */
+static char *
+check_stream(PGconn *replication, int timeline, const char *lsn)
+{
+	uint64		position = 0;
+	char	   *bytes = NULL;
+	char	   *error;
+	PGresult   *result;
+
+	(void) history_take_lsn(&lsn, &position);
+	position--;
+	result = ctl_sql_command(replication, psprintf("START_REPLICATION %X/%X TIMELINE %d",
+												   (uint32) (position >> 32), (uint32) position, timeline));
+	if (PQresultStatus(result) == PGRES_COPY_BOTH)
+	{
+		int			length;
+
+		while ((length = PQgetCopyData(replication, &bytes, true)) == 0 && ctl_answer_await(replication))
+			;
+		if (length <= 0)
+			result = length == -1 ? ctl_answer_take(replication) : NULL;
+	}
+	PQfreemem(bytes);
+	if (PQresultStatus(result) != PGRES_FATAL_ERROR)
+		return NULL;
+	error = ctl_answer_error(replication);
+	return strsep(&error, "\n");
+}
+
+/* Nobody tells a node that another host has taken its place, so only the leader knows. */
+static bool
+is_outside(PGconn *own, PGconn *leader)
+{
+	const PGresult *self = ctl_sql_try(own, "SELECT node_id, address FROM pg_leader_nodes WHERE is_self", NULL);
+	const PGresult *listed = PQntuples(self) == 0 ? NULL :
+	ctl_sql_try(leader, "SELECT FROM pg_leader_nodes WHERE node_id = $1::integer AND lower(address) = lower($2)",
+				ctl_sql_text(self, "node_id"), ctl_sql_text(self, "address"), NULL);
+
+	return listed && PQntuples(listed) == 0;
+}
+
+/*
+ * A copy of a node's disk has that node's ID, address and password, and finds the original primary.
+ * But the primary's datagrams do not reach it.  Fails unless they do, or nothing is left to change.
+ * Returns false if either connection is lost before that is known.
+ */
+static bool
+check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
+{
+	int64		end_us = ctl_primary_deadline(leave->ctl);
+
+	while (!ctl_sql_equals(ctl_sql_try(own, STATUS_QUERY, NULL), "leader_id", psprintf("%d", leave->primary->node_id)) &&
+		   !ctl_leave_has_only_one_voter(leader))
+	{
+		if (PQstatus(leader) != CONNECTION_OK || PQstatus(own) != CONNECTION_OK)
+			return false;
+		if (ctl_clock_now_us() >= end_us)
+			ctl_fail("It may run on a copy of a node's disk, and would end failover for the original cluster.",
+					 "Repair the network, or run \"pg_leaderctl leave\" on the primary first.",
+					 "this server does not hear the primary, %s", leave->primary->name);
+		ctl_steps_pause();
+	}
+	return true;
+}
+
+/*
+ * Finds out at the primary whether this standby's run has to end failover, and plans that.  "leader" is
+ * NULL if the primary does not admit the standby's role.  Returns false if the primary has failed to answer.
+ */
+static bool
+consult_primary(Leave *leave, PGconn *own, PGconn *leader)
+{
+	if (leader)
+	{
+		if (!ctl_leave_is_primary_node(leader) || (!is_outside(own, leader) && !check_is_heard(leave, own, leader)))
+			return false;
+		if (is_outside(own, leader))
+		{
+			ctl_say("this server is no longer a member, so the cluster goes on");
+			return true;
+		}
+		if (PQstatus(own) != CONNECTION_OK)
+			return false;
+		if (ctl_leave_may_end_failover(leader))
+			return ctl_leave_plan_end_of_failover(leave, leader);
+		if (PQstatus(leader) != CONNECTION_OK)
+			return false;
+	}
+	if (!ctl_leave_has_ended_elsewhere(leave))
+		ctl_fail("The role of primary_conninfo may not change the membership.",
+				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", leave->primary->name),
+				 "this standby cannot leave before the primary");
+	return true;
+}
+
+/*
+ * Plans that this server follows leave->primary as a plain standby.  Failover has to end first: the primary
+ * needs a standby that is a voter, and a failover would leave a plain standby behind.
+ *
+ * Returns false, with the reason in *problems, if the primary has failed to answer.
+ */
+static bool
+prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **problems)
+{
+	CtlPrimary *primary = leave->primary;
+	const char *error = NULL;
+	PGconn	   *connection;
+	bool		has_answered;
+
+	leave->role = AS_STANDBY;
+	(void) ctl_setup_raise_limits(leave->local, primary, leave->editor, ctl_path(leave->local->config_directory, OWN_CONFIG_FILE));
+	if (!ctl_sql_equals(status, "lsn", "") && !ctl_sql_equals(status, "server_state", "streaming"))
+		error = check_stream(primary->connection, ctl_sql_integer(status, "timeline"), ctl_sql_text(status, "lsn"));
+	has_answered = PQstatus(primary->connection) == CONNECTION_OK;
+	*problems = ctl_answer_error(primary->connection);
+	PQfinish(primary->connection);
+	if (!has_answered)
+		return false;
+	if (error)
+		ctl_fail(error, "Run \"pg_leaderctl reinit\" first.", "this server could not stream from the primary, %s", primary->name);
+	if (primary->node_id < 0 || ctl_sql_equals(status, "node_role", "removed") || ctl_leave_has_only_one_voter(own))
+		return true;
+
+	if (!status)
+		ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
+	connection = ctl_primary_connect(leave->local, primary);
+	has_answered = (connection || LOGIN_FAILURE_IS_LASTING(ctl_sql_login_failure())) &&
+		consult_primary(leave, own, connection);
+	*problems = connection ? ctl_answer_error(connection) : "It does not accept a connection to database \"postgres\".";
+	PQfinish(connection);
+	return has_answered;
+}
+
+/* Returns whether it is decided; if not, "problems" says why. */
+static bool
+try_to_prepare(Leave *leave, PGconn *own, char **problems)
+{
+	const PGresult *status = ctl_sql_try(own, STATUS_QUERY, NULL);
+
+	leave->primary = NULL;
+	*problems = psprintf("Its state is \"%s\".  %s", ctl_sql_text(status, "server_state"), ctl_sql_text(status, "note"));
+	if (PQstatus(own) != CONNECTION_OK)
+		return false;
+	if (ctl_editor_get_boolean(ctl_local_editor(leave->local), "pg_leader.witness", false))
+	{
+		prepare_witness(leave, own, status);
+		return true;
+	}
+	if (ctl_sql_equals(status, "server_state", "primary"))
+	{
+		leave->role = AS_PRIMARY;
+		if (ctl_leave_plan_end_of_failover(leave, own))
+			return true;
+		*problems = ctl_answer_error(own);
+		return false;
+	}
+	if (!ctl_local_is_standby(leave->local))
+	{
+		if (!status)
+			ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
+		return false;
+	}
+
+	/* Until then it does not know where its WAL ends. */
+	if (ctl_sql_equals(status, "server_state", "starting") ||
+		(ctl_sql_equals(status, "server_state", "recovering") && ctl_sql_equals(status, "lsn", "")))
+		return false;
+	leave->primary = ctl_primary_find_for_standby(leave->ctl, leave->local, own, problems);
+	return leave->primary && prepare_standby(leave, own, status, problems);
+}
+
+/* Each start of a former primary holds WAL, usually only until it hears from its successor. */
+static void
+await_release(const Leave *leave)
+{
+	int64		end_us = ctl_primary_deadline(leave->ctl);
+
+	if (ctl_held_wal_exists(leave->local))
+		ctl_say("waiting for the WAL that this node holds to be archived");
+	while (ctl_held_wal_exists(leave->local) && ctl_clock_now_us() < end_us)
+		ctl_steps_pause();
+	ctl_held_wal_check(leave->local);
+}
+
+void
+ctl_leave_choose_role(Leave *leave)
+{
+	int64		end_us = 0;
+	char	   *problems;
+
+	ctl_postmaster_start_member(leave->local, leave->ctl->dry_run);
+	for (;;)
+	{
+		PGconn	   *own = ctl_superuser_connect(leave->local);
+		bool		is_decided;
+
+		await_release(leave);
+		if (end_us == 0)
+			end_us = ctl_primary_deadline(leave->ctl);
+		is_decided = try_to_prepare(leave, own, &problems);
+		PQfinish(own);
+		if (is_decided)
+			return;
+		if (ctl_clock_now_us() >= end_us && leave->primary)
+			ctl_fail(problems, "Run the command again.", "could not get an answer from the primary, %s",
+					 leave->primary->name);
+		if (ctl_clock_now_us() >= end_us)
+			ctl_fail(problems, "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.",
+					 "this server does not accept writes, and no other primary was found");
+		ctl_steps_pause();
+	}
+}

@@ -1,0 +1,217 @@
+/*-------------------------------------------------------------------------
+ *
+ * setup_await.c
+ *		Waits until the server of this host has become what a command needs, and shows its progress.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/extension.h"
+#include "bin/cluster/view.h"
+#include "bin/lib/address.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/local.h"
+#include "bin/server/login_error.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/superuser.h"
+#include "bin/setup/setup.h"
+#include "common/finding.h"
+
+#define US_PER_S			INT64CONST(1000000)
+#define DEFAULT_LIMIT_US	(120 * US_PER_S)
+
+/* A server that replays WAL, or is rewound, cannot be asked for its progress. */
+#define SILENCE_LIMIT_US	(3600 * US_PER_S)
+
+/* For the other nodes to learn that this one is ready, which takes about a second. */
+#define NEWS_LIMIT_US		(10 * US_PER_S)
+
+/* Notes of the first seconds tell nothing. */
+#define NOTE_INTERVAL_US	(5 * US_PER_S)
+
+static bool
+is_up(const PGresult *status, void *about)
+{
+	return strcmp(ctl_sql_text(status, "role"), "down") != 0;
+}
+
+bool
+ctl_setup_is_primary(const PGresult *status, void *about)
+{
+	return ctl_sql_is(status, "is_primary");
+}
+
+PGconn *
+ctl_setup_await_node(const CtlSetup *setup)
+{
+	return ctl_setup_await(setup, false, "run", is_up, NULL);
+}
+
+typedef struct Progress
+{
+	int64		at_us;
+	char	   *lsn;
+	int64		least_behind;
+	int64		noted_us;
+	char	   *note;
+	char	   *shown;
+} Progress;
+
+static PGconn *
+try_to_connect(const CtlSetup *setup, bool as_node, char **error)
+{
+	const char *host = ctl_address_is_local(setup->host) ? setup->host : "localhost";
+
+	if (!as_node)
+		return ctl_superuser_connect(setup->local);
+	ctl_postmaster_check_running(setup->local);
+	return ctl_sql_connect(host, setup->pg_port, "postgres", NODE_ROLE, setup->file->password,
+						   setup->is_witness || host != setup->host ? "" : ctl_setup_tls(setup), error);
+}
+
+/* A standby may have yet to replay the role, or its password. */
+static bool
+is_refused_for_good(const CtlSetup *setup, LoginFailure failure)
+{
+	return failure == LOGIN_FAILURE_NO_RULE || (setup->is_witness && LOGIN_FAILURE_IS_LASTING(failure));
+}
+
+/* A standby that streams receives WAL for ever, so there only a smaller lag counts. */
+static void
+observe(Progress *progress, const PGresult *status)
+{
+	const char *state = ctl_sql_text(status, "server_state");
+	const char *note = ctl_sql_text(status, "note");
+	int64		behind = strtoi64(ctl_sql_text(status, "behind_bytes"), NULL, 10);
+
+	if (strcmp(state, "streaming") == 0 ? behind > 0 && behind < progress->least_behind :
+		strcmp(progress->lsn, ctl_sql_text(status, "lsn")) != 0)
+	{
+		progress->at_us = ctl_clock_now_us();
+		progress->lsn = pg_strdup(ctl_sql_text(status, "lsn"));
+		progress->least_behind = behind > 0 ? behind : PG_INT64_MAX;
+	}
+	progress->note = state[0] == '\0' ? pg_strdup(note) :
+		psprintf("The server's state is \"%s\".%s%s", state, note[0] != '\0' ? "  Its note: " : "", note);
+}
+
+/*
+ * A database whose extension is older than 0.4 has no findings, and a role that an older
+ * "init" has made may not read them.  There, only the note tells.
+ */
+static bool
+refuses_to_rejoin(PGconn *connection, const char *note)
+{
+	PGresult   *rows = ctl_sql_try(connection, CTL_FINDINGS_ARE_READABLE, NULL);
+	bool		may_read = PQntuples(rows) > 0;
+	bool		refuses;
+
+	PQclear(rows);
+	if (!may_read)
+		return strstr(note, "pg_leader.allow_discard") != NULL;
+	rows = ctl_sql_try(connection, "SELECT FROM pg_leader_get_findings() WHERE code = $1",
+					   finding_kinds[FINDING_REJOIN_REFUSED].name, NULL);
+	refuses = PQntuples(rows) > 0;
+	PQclear(rows);
+	return refuses;
+}
+
+/* Only an operator can end that wait.  The finding outlasts the permission for a moment. */
+static void
+check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
+{
+	const PGresult *status;
+
+	if (note[0] == '\0' || !refuses_to_rejoin(connection, note) ||
+		ctl_editor_get(ctl_local_editor(local), "pg_leader.allow_discard", "")[0] != '\0')
+		return;
+
+	/* The finding may be newer than that note. */
+	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
+	ctl_fail(status ? ctl_sql_text(status, "note") : note,
+			 "Save what you need of them.  Then run the command with --set for that setting, or with --replace-data.",
+			 "this server has acknowledged commits that the cluster lacks");
+}
+
+PGconn *
+ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reached, void *about)
+{
+	int64		given_us = setup->ctl->timeout_us;
+	Progress	progress = {ctl_clock_now_us(), "", PG_INT64_MAX, ctl_clock_now_us(), "", ""};
+	PGconn	   *connection = NULL;
+
+	for (;;)
+	{
+		PGresult   *status = NULL;
+		int64		limit_us;
+
+		if (!connection && !(connection = try_to_connect(setup, as_node, &progress.note)) &&
+			is_refused_for_good(setup, ctl_sql_login_failure()))
+			ctl_login_error_report(ctl_address_join(setup->host, setup->pg_port), ctl_sql_login_failure(), progress.note);
+		if (connection)
+			status = ctl_sql_try(connection, "SELECT *, " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL);
+		if (status && reached(status, about))
+			return connection;
+		if (status)
+		{
+			check_refusal(setup->local, connection, ctl_sql_text(status, "note"));
+			observe(&progress, status);
+		}
+		else if (connection)
+		{
+			progress.note = ctl_answer_error(connection);
+			PQfinish(connection);
+			connection = NULL;
+		}
+		limit_us = given_us >= 0 ? given_us : !status && ctl_postmaster_is_starting(setup->local) ?
+			SILENCE_LIMIT_US : DEFAULT_LIMIT_US;
+		PQclear(status);
+
+		if (ctl_clock_now_us() - progress.at_us >= limit_us)
+			ctl_fail(progress.note, psprintf("See \"%s\".", setup->local->log_file),
+					 "the node does not %s", goal);
+		if (ctl_clock_now_us() - progress.noted_us >= NOTE_INTERVAL_US && strcmp(progress.note, progress.shown) != 0)
+		{
+			ctl_say("waiting for the node to %s.  %s", goal, progress.note);
+			progress.shown = progress.note;
+			progress.noted_us = ctl_clock_now_us();
+		}
+		ctl_steps_pause();
+	}
+}
+
+/* After a restart, a node first waits out the promises that it may have made. */
+static bool
+is_about_to_be_ready(PGconn *connection)
+{
+	return PQntuples(ctl_sql_try(connection, "SELECT FROM pg_leader_findings WHERE code = $1 OR code = $2",
+								 finding_kinds[FINDING_NOT_VOTING_YET].name, finding_kinds[FINDING_DATA_BEHIND].name, NULL)) > 0;
+}
+
+/* Each message tells of its sender's state, but standbys speak to each other only once a second. */
+void
+ctl_setup_await_peers(PGconn *connection)
+{
+	int64		end_us = ctl_clock_now_us() + NEWS_LIMIT_US;
+	const PGresult *before;
+
+	while (is_about_to_be_ready(connection) && ctl_clock_now_us() < end_us)
+		ctl_steps_pause();
+	before = ctl_sql_try(connection, "SELECT node_id, coalesce(messages_sent, 0), coalesce(messages_received, 0) FROM pg_leader_peers"
+						 " WHERE NOT is_self", NULL);
+	for (int row = 0; row < PQntuples(before); row++)
+	{
+		while (PQntuples(ctl_sql_try(connection, "SELECT FROM pg_leader_peers WHERE node_id = $1::integer"
+									 " AND (reachable OR pg_postmaster_start_time() > now() - interval '2s')"
+									 " AND (reachable AND messages_sent > $2::bigint AND messages_received > $3::bigint) IS NOT TRUE",
+									 PQgetvalue(before, row, 0), PQgetvalue(before, row, 1), PQgetvalue(before, row, 2), NULL)) > 0 &&
+			   ctl_clock_now_us() < end_us)
+			ctl_steps_pause();
+	}
+
+	/* Their views may show that only with the next heartbeat. */
+	(void) ctl_sql_try(connection, "SELECT pg_sleep_for(2 * current_setting('pg_leader.heartbeat_interval')::interval)", NULL);
+}

@@ -1,0 +1,59 @@
+/*-------------------------------------------------------------------------
+ *
+ * udp_check.c
+ *		Checks for "join" that datagrams pass between this host and the primary, in both directions.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <poll.h>
+
+#include "bin/lib/address.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/steps.h"
+#include "bin/server/primary.h"
+#include "bin/setup/setup.h"
+#include "bin/setup/udp_check.h"
+
+#define DROPS_QUERY \
+"SELECT sum(dropped) AS dropped FROM pg_stat_leader_drops WHERE reason IN ('length', 'magic')"
+
+/* A node drops this datagram, and counts it. */
+#define PROBE				"pg_leaderctl join"
+
+#define DATAGRAM_LIMIT_US	INT64CONST(15000000)
+
+static int64
+datagram_deadline(const CtlSetup *setup)
+{
+	return ctl_clock_now_us() + (setup->ctl->timeout_us >= 0 ? Min(setup->ctl->timeout_us, DATAGRAM_LIMIT_US) : DATAGRAM_LIMIT_US);
+}
+
+void
+ctl_udp_check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
+{
+	const char *address = ctl_sql_text(ctl_sql(primary->connection, "SELECT address FROM pg_leader_nodes WHERE is_self", NULL), "address");
+	const char *before = ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped");
+	int64		end_us = datagram_deadline(setup);
+
+	do
+	{
+		if (ctl_clock_now_us() >= end_us)
+			ctl_fail("Datagrams from this host do not arrive there.", "Open the UDP ports of all nodes in the firewalls between them.",
+					 "UDP port %s of the primary is closed", address);
+		ctl_address_send(fd, address, PROBE);
+		ctl_steps_pause();
+	} while (strcmp(before, ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped")) == 0);
+}
+
+void
+ctl_udp_check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd)
+{
+	struct pollfd awaited = {.fd = fd,.events = POLLIN};
+
+	if (poll(&awaited, 1, (int) ((datagram_deadline(setup) - ctl_clock_now_us()) / 1000) + 1) == 0)
+		ctl_fail(psprintf("No datagram of server %s arrives here.", primary->name),
+				 "Open the UDP ports of all nodes in the firewalls between them, or name another address with --address.",
+				 "UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port));
+}
