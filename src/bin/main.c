@@ -4,17 +4,8 @@
  *		pg_leaderctl: reads the command line, and runs a command.
  *
  * A program of libpq's.  Of the extension's sources it has only src/common; what it goes by
- * are the extension's views and functions, of whichever version.  Each folder explains its
- * design in one place:
- *
- * 	cluster/commands.h		commands that ask the servers of a cluster, from any host
- * 	setup/commands.h			init, join, reinit, leave and secret, on a server of this host
- * 	run/run.h				the entry point of a container
- * 	switchover/switchover.c	a planned change of primary, with PgBouncer
- * 	shared_config/commands.h		the shared configuration, and a rolling restart
- * 	check/check.h			whether the cluster would survive a failover
- *
- * output/ has two independent writers, of JSON and of tables.  process/ starts and reaps all children.
+ * are the extension's views and functions, of whichever version.  src/README.md describes the
+ * folders.  Each folder of commands declares them in its commands.h, which also says where their design is.
  *
  * usage/ defines and reads the command line.  Wrong usage ends the program with CTL_USAGE
  * before anything is tried.
@@ -27,8 +18,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "bin/change/commands.h"
 #include "bin/client/answer.h"
-#include "bin/cluster/commands.h"
 #include "bin/cluster/members.h"
 #include "bin/cluster/print.h"
 #include "bin/lib/clock.h"
@@ -38,6 +29,7 @@
 #include "bin/process/child.h"
 #include "bin/server/local_node.h"
 #include "bin/server/trial.h"
+#include "bin/show/commands.h"
 #include "bin/usage/arguments.h"
 #include "common/logging.h"
 #include "common/shared_config.h"

@@ -10,6 +10,7 @@
 #include "postgres_fe.h"
 
 #include "bin/check/check.h"
+#include "bin/check/commands.h"
 #include "bin/cluster/view.h"
 
 static const char *const peers_query =

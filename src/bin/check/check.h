@@ -28,7 +28,7 @@
 #ifndef CTL_CHECK_H
 #define CTL_CHECK_H
 
-#include "bin/cluster/commands.h"
+#include "bin/ctl.h"
 #include "common/finding.h"
 #include "common/readiness.h"
 #include "pqexpbuffer.h"

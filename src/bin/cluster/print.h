@@ -8,7 +8,6 @@
 #ifndef CTL_PRINT_H
 #define CTL_PRINT_H
 
-#include "bin/cluster/commands.h"
 #include "bin/cluster/view.h"
 #include "bin/ctl.h"
 #include "pqexpbuffer.h"
@@ -38,14 +37,5 @@ extern const char *ctl_print_server(const CtlNode *node);
 
 /* Prints a line of JSON, and destroys the buffer. */
 extern void ctl_print_json(FILE *file, PQExpBuffer json);
-
-/*
- * Asks, and prints the answers, to a file or to memory, in lines of at most
- * width characters; 0: no limit.
- */
-typedef CtlExit (*CtlLook) (Ctl *ctl, FILE *file, int width);
-
-/* Looks once, or every ctl->watch_us until it is interrupted or nobody reads any more. */
-extern CtlExit ctl_watch(Ctl *ctl, CtlLook look, const char *title, bool follows_members);
 
 #endif							/* CTL_PRINT_H */

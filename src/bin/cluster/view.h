@@ -3,6 +3,28 @@
  * view.h
  *		What the nodes answer about the cluster, and what follows from it.
  *
+ * This is the design of all commands that ask the servers of a cluster, from any host.
+ *
+ * The user names the servers as for libpq (client/servers.c), or by the scripts' configuration file
+ * (client/scripts_file.c).  They are not alternatives: each is asked, as each has only its own view, and
+ * any may be down, hang, or run another version.  For a command about the whole cluster, members.c
+ * adds the other members first.  On a node's host, server/local_node.c supplies the server and the
+ * login.  A command has three steps.
+ *
+ * Ask.  client/query.c sends one statement to all servers at once, from one process and under one
+ * time limit.  Afterwards each CtlNode holds rows, or the server's error, or why there was no
+ * answer.  A command may end the question as soon as it knows enough, so that a server that
+ * hangs delays nothing.  extension.c adds the schema to the extension's names, so that no
+ * object of another role can stand in for one.  connection.c logs in, and host names are looked up
+ * by children (resolver.c).
+ *
+ * Judge.  view.c has the statements, and makes a CtlSummary of the answers: who leads, how
+ * sure that is, and who agrees.  Silence is never taken for "no".  So there are three results,
+ * which are the exit statuses CTL_YES, CTL_NO and CTL_CANNOT_TELL, and true, false and null
+ * in JSON.
+ *
+ * Tell.  print.c has the phrases that all commands share.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_VIEW_H

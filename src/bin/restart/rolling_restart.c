@@ -18,7 +18,6 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "bin/cluster/commands.h"
 #include "bin/cluster/survey.h"
 #include "bin/cluster/turn.h"
 #include "bin/lib/clock.h"
@@ -26,7 +25,9 @@
 #include "bin/output/json_error.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"
+#include "bin/restart/commands.h"
 #include "bin/shared_config/commands.h"
+#include "bin/switchover/commands.h"
 #include "common/finding.h"
 #include "common/readiness.h"
 #include "pqexpbuffer.h"

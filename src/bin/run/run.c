@@ -19,6 +19,7 @@
 #include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
+#include "bin/run/commands.h"
 #include "bin/run/run.h"
 #include "bin/server/container.h"
 #include "bin/server/identity.h"

@@ -78,9 +78,6 @@ typedef struct Run
 	bool		has_draft;		/* a complete one */
 } Run;
 
-/* run/run.c */
-extern CtlExit ctl_commands_run(Ctl *ctl);
-
 /* run/options.c */
 
 /* Before any file is changed for the options: records that they may be in effect. */

@@ -17,6 +17,7 @@
 #include "bin/cluster/turn.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/hex.h"
+#include "bin/secret/commands.h"
 #include "bin/secret/secret.h"
 #include "bin/server/local_node.h"
 #include "bin/setup/commands.h"

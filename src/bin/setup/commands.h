@@ -9,12 +9,12 @@
  *
  * Each command goes through the same four stages, and --dry-run ends after the second.
  *
- * Plan		It looks at host and cluster, and collects all changes of files in memory (plan.h).
- * Verify	PostgreSQL tries the planned configuration in a temporary directory (trial.h).
+ * Plan		It looks at host and cluster, and collects all changes of files in memory (server/plan.h).
+ * Verify	PostgreSQL tries the planned configuration in a temporary directory (server/trial.h).
  * Apply	The first change is ctl_changes_begin().  Each step is durable, and says how
  *			it is undone.  After a kill, the next run tells by what it finds how far this one
  *			has come.
- * Undo		An error takes the steps back (steps.h), up to the command's point of no return,
+ * Undo		An error takes the steps back (lib/steps.h), up to the command's point of no return,
  *			which is ctl_steps_keep().  After that point, the way out is to repeat the command.
  *
  * Two things can precede the plan.  A data directory that an interrupted run has left half
@@ -31,7 +31,7 @@
  *
  * join (join.c) makes any further node.  The first change is at the beginning of apply(); the
  * first that the cluster sees is enter_membership().
- * 1. Find the primary (primary.c), and check the logins, TLS and the secret there.
+ * 1. Find the primary (server/primary.c), and check the logins, TLS and the secret there.
  * 2. Choose the node's ID and addresses.  Judge the data and the state that are there (found_data.c).
  *    Plan the layout of a clone (new_data.c), and its configuration (inherit.c).
  * 3. Write the secrets.  A member keeps its state; any other node forgets its cluster.
@@ -54,16 +54,13 @@
  * 3. Restart the server without pg_leader, or stop a witness.  There is no return from that.
  * 4. Remove pg_leader's files.
  *
- * They are built on setup.c (what init and join write), setup_start.c (how they start the
- * node), name.c, access.c (the role and pg_hba.conf), tls.c, http_address.c, local.c (the
- * server's directories and process), unit.c (systemd), program.c, config_editor.c, patroni.c,
- * join_file.c, address.c, files.c and sql.c.  Beside them, new_secret.c is the command "secret", and
- * local_node.c finds this host's node for the commands of cluster/.
+ * They are built on setup.c (what init and join write), setup_start.c and setup_await.c (how they
+ * start the node, and wait for it), and the modules of server/, which handle the server's files and process.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef CTL_NODE_COMMANDS_H
-#define CTL_NODE_COMMANDS_H
+#ifndef CTL_SETUP_COMMANDS_H
+#define CTL_SETUP_COMMANDS_H
 
 #include "bin/ctl.h"
 #include "bin/server/join_file.h"
@@ -72,7 +69,6 @@ extern CtlExit ctl_commands_init(Ctl *ctl);
 extern CtlExit ctl_commands_join(Ctl *ctl);
 extern CtlExit ctl_commands_reinit(Ctl *ctl);
 extern CtlExit ctl_commands_leave(Ctl *ctl);
-extern CtlExit ctl_commands_secret(Ctl *ctl);
 
 /*
  * For "run".  The first takes secret and password from that file, and leaves a private server
@@ -82,4 +78,4 @@ extern CtlExit ctl_commands_secret(Ctl *ctl);
 extern void ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets);
 extern void ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument);
 
-#endif							/* CTL_NODE_COMMANDS_H */
+#endif							/* CTL_SETUP_COMMANDS_H */

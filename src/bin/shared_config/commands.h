@@ -1,17 +1,18 @@
 /*-------------------------------------------------------------------------
  *
  * commands.h
- *		The commands that treat the cluster as one server: "config" and "restart".
+ *		The command "config", which treats the cluster as one server.
  *
- * Both commands only ask for a change, and then watch the nodes; the servers verify it and carry it out
- * (failover/shared_config/config_sync.c).  So either may be killed at any moment, and be run again.
+ * The command only asks for a change, and then watches the nodes; the servers verify it and carry it out
+ * (failover/shared_config/config_sync.c).  So it may be killed at any moment, and be run again.
  *
- * 	config_command.c	"config": reads the command line, and shows each node's verdict
+ * 	config_command.c	"config": reads the command line
+ * 	config_show.c		shows the shared values, and each node's verdict
  * 	config_change.c		has all nodes verify a change, proposes it, and confirms it by new logins
  * 	rules_command.c		"config hba"
  * 	concealed.c			keeps a change, which may hold a password, out of the servers' logs
- * 	rolling_restart.c	"restart": one standby at a time, and then a switchover
- * 	survey.c			asks all nodes, for both
+ *
+ * They ask the nodes by cluster/survey.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,7 +22,6 @@
 #include "bin/ctl.h"
 
 extern CtlExit ctl_commands_config(Ctl *ctl);
-extern CtlExit ctl_commands_restart(Ctl *ctl);
 
 /* "config hba".  Without a path, it prints the rules. */
 extern CtlExit ctl_commands_config_rules(Ctl *ctl, const char *path);

@@ -17,11 +17,11 @@
 #include <time.h>
 
 #include "bin/client/extension.h"
-#include "bin/cluster/commands.h"
 #include "bin/cluster/print.h"
 #include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
+#include "bin/show/commands.h"
 #include "common/logging.h"
 
 /* Rows in the order of their numbers; one of NULLs if there are none. */

@@ -10,11 +10,11 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/cluster/commands.h"
 #include "bin/cluster/print.h"
 #include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/output/message.h"
+#include "bin/show/commands.h"
 #include "common/logging.h"
 
 /* Between two questions of "wait" to a node, unless the node itself waits. */

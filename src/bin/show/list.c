@@ -16,6 +16,8 @@
 #include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
+#include "bin/show/commands.h"
+#include "bin/show/watch.h"
 #include "common/tags.h"
 
 #define WIDTH			80

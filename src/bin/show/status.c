@@ -10,11 +10,12 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/cluster/commands.h"
 #include "bin/cluster/print.h"
 #include "bin/lib/clock.h"
 #include "bin/output/json.h"
 #include "bin/output/table.h"
+#include "bin/show/commands.h"
+#include "bin/show/watch.h"
 #include "common/logging.h"
 
 /* --- words ---------------------------------------------------------------- */

@@ -10,14 +10,15 @@
 #include <limits.h>
 #include <math.h>
 
+#include "bin/change/commands.h"
 #include "bin/client/sql.h"
-#include "bin/cluster/commands.h"
 #include "bin/lib/address.h"
 #include "bin/output/json_error.h"
 #include "bin/server/tls.h"
 #include "bin/setup/http_address.h"
 #include "bin/switchover/pgbouncer.h"
 #include "bin/usage/arguments.h"
+#include "bin/usage/help.h"
 #include "bin/usage/syntax.h"
 #include "common/connstr.h"
 #include "common/logging.h"

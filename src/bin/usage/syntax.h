@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * syntax.h
- *		The commands and options of pg_leaderctl, and their help.
+ *		The commands and options of pg_leaderctl.
  *
- * Two tables define the command line.  arguments.c reads it by them, and syntax.c prints them.
+ * Two tables define the command line.  arguments.c reads it by them, and help.c prints them.
  * The completion for bash and the manual page are made from the help.
  *
  *-------------------------------------------------------------------------
@@ -86,8 +86,5 @@ extern bool ctl_syntax_takes(const CtlCommand *command, const CtlOption *option)
 
 /* For getopt_long(). */
 extern struct option *ctl_syntax_long_options(void);
-
-/* NULL stands for the whole program. */
-extern void ctl_help_print(const CtlCommand *command);
 
 #endif							/* CTL_SYNTAX_H */

@@ -1,0 +1,253 @@
+/*-------------------------------------------------------------------------
+ *
+ * leadership.c
+ *		The commands "transfer" and "step-down".
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/change/commands.h"
+#include "bin/change/request.h"
+#include "bin/cluster/members.h"
+#include "bin/cluster/print.h"
+#include "bin/cluster/turn.h"
+#include "bin/lib/clock.h"
+#include "common/logging.h"
+
+/* How long a leader may take to hand over, with some time to answer. */
+static int64
+handover_limit(const Ctl *ctl, const CtlNode *leader)
+{
+	if (ctl->timeout_us >= 0)
+		return ctl->timeout_us;
+	return ctl->limit_us +
+		1000000 * ctl_view_number(leader, CTL_STATUS_TRANSFER_LIMIT, 10);
+}
+
+/*
+ * The node that tells of the latest leader after that term; NULL: none does.
+ * Others may name it before it can be asked itself.
+ */
+static const CtlNode *
+find_reporter(const CtlNode *nodes, int count, int64 former_term)
+{
+	const CtlNode *reporter = NULL;
+	int64		term;
+	int			i;
+
+	for (i = 0; i < count; i++)
+	{
+		term = ctl_view_number(&nodes[i], CTL_STATUS_TERM, 0);
+		if (term > former_term &&
+			ctl_view_number(&nodes[i], CTL_STATUS_LEADER_ID, -1) >= 0)
+		{
+			reporter = &nodes[i];
+			former_term = term;
+		}
+	}
+	return reporter;
+}
+
+/* A CtlSettled about a term: does another leader follow that of the term? */
+static bool
+is_followed(const CtlNode *nodes, int count, const void *about)
+{
+	return find_reporter(nodes, count, *(const int64 *) about) != NULL;
+}
+
+/*
+ * A primary that hands over restarts right after, and its answer may be lost
+ * with the connection.  Then the nodes know who leads next; -1: they name nobody
+ * until that time, perhaps because the former one still leads.
+ */
+static int
+ask_for_next_leader(const Ctl *ctl, int64 former_term, int64 end_us, bool *still_leads)
+{
+	CtlNode    *nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
+	CtlRepetition repetition = {
+		.first_query = ctl_view_leader_query,
+		.query = ctl_view_leader_query,
+		.limit_us = ctl->limit_us,
+		.interval_us = LOOK_INTERVAL_US,
+		.end_us = end_us,
+	};
+	int			leader_id = -1;
+	int			i;
+
+	/* What the leader said last is still to be told if they do not know. */
+	for (i = 0; i < ctl->count; i++)
+		nodes[i].server = ctl->nodes[i].server;
+	if (ctl_query_repeat(ctl->servers, nodes, ctl->count, &repetition,
+						 is_followed, &former_term))
+		leader_id = (int) ctl_view_number(find_reporter(nodes, ctl->count, former_term),
+										  CTL_STATUS_LEADER_ID, -1);
+	*still_leads = leader_id < 0 && ctl_view_some_leads(nodes, ctl->count, NULL);
+	ctl_query_end(nodes, ctl->count);
+	pg_free(nodes);
+	return leader_id;
+}
+
+/*
+ * Has the leader hand over.  Returns the node that it answers with, or that the
+ * others name if its answer is lost; -1: none.  The status changes if it has not
+ * done it, or nobody knows.
+ */
+static int
+hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
+		  int64 limit_us, bool awaits_election, CtlExit *status)
+{
+	CtlNode    *leader = summary->leader;
+	bool		restarts = ctl_view_has_failover(leader);
+	int64		end_us = ctl_clock_now_us() + limit_us;
+	int64		now_us;
+	bool		still_leads = false;
+	int			next_id;
+
+	ctl_query_act(ctl->servers, leader, statement, end_us);
+	now_us = ctl_clock_now_us();
+	next_id = (int) ctl_view_number(leader, 0, -1);
+
+	/*
+	 * A primary whose vote is needed answers early, and warns that nobody
+	 * leads.
+	 */
+	if (awaits_election && restarts && leader->state == CTL_ANSWERED && next_id < 0 &&
+		(next_id = ask_for_next_leader(ctl, summary->term, end_us, &still_leads)) >= 0)
+	{
+		pg_free(leader->warning);
+		leader->warning = NULL;
+	}
+	ctl_request_print_warning(ctl, leader);
+	if (leader->state == CTL_ANSWERED)
+		return next_id;
+	if (restarts && leader->state == CTL_UNREACHABLE && leader->sent)
+		next_id = ask_for_next_leader(ctl, summary->term,
+									  Max(end_us, now_us + ctl->limit_us), &still_leads);
+	if (next_id >= 0)
+		return next_id;
+
+	/* A server withdraws the request of a connection that breaks. */
+	if (still_leads && now_us < end_us)
+	{
+		*status = CTL_NO;
+		if (!ctl->quiet)
+		{
+			ctl_print_failure(leader);
+			pg_log_error_detail("Node %d still leads.", summary->leader_id);
+		}
+	}
+	else
+		*status = ctl_request_explain_failure(ctl, leader);
+	return -1;
+}
+
+CtlExit
+ctl_commands_transfer(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "leader_id"};
+	CtlSummary	summary;
+	CtlNode    *leader;
+	char	   *statement;
+	int			next_id;
+
+	(void) ctl_request_take_turn(ctl, "switchover");
+	if ((leader = ctl_request_find_leader(ctl, &summary, &outcome)) == NULL)
+		return ctl_request_report(ctl, NULL, &outcome);
+	if (summary.leadership == CTL_LEADERSHIP_HELD &&
+		summary.leader_id == ctl->node_id)
+	{
+		outcome.value = psprintf("%d", ctl->node_id);
+		outcome.sentence = psprintf("node %d already leads", ctl->node_id);
+		return ctl_request_report(ctl, leader, &outcome);
+	}
+
+	statement = psprintf("SELECT pg_leader_transfer(%d)", ctl->node_id);
+	next_id = hand_over(ctl, &summary, statement, handover_limit(ctl, leader), true, &outcome.status);
+	pg_free(statement);
+
+	if (next_id >= 0)
+	{
+		outcome.status = next_id == ctl->node_id ? CTL_YES : CTL_NO;
+		outcome.value = psprintf("%d", next_id);
+		outcome.sentence = psprintf("node %d leads", next_id);
+	}
+	else if (leader->state == CTL_ANSWERED)
+		outcome.status = CTL_NO;
+	return ctl_request_report(ctl, leader, &outcome);
+}
+
+/*
+ * Returns true if the outcome is settled, as the leader has stepped down for another run.  Only the
+ * run on the leader's host may have the leader among its servers, and it need not be the first.
+ * So the runs of a script on the other hosts give it the time of one answer to begin.
+ */
+static bool
+has_stepped_down(Ctl *ctl, CtlTurn *turn, Outcome *outcome)
+{
+	bool		is_elsewhere = ctl->count > ctl->servers->count && turn->leader_id != ctl->nodes->server->node_id;
+	int64		end_us = ctl_clock_now_us() + (is_elsewhere && !ctl_run_note_is_attended() ? ctl->limit_us : 0);
+	CtlSummary	summary;
+
+	while (turn->leader_id >= 0)
+	{
+		if (turn->is_shared && !ctl_request_ask_who_leads(ctl, &summary, outcome))
+			return true;
+		if (turn->is_shared && summary.answered_count > 0 &&
+			(summary.leader_id != turn->leader_id || summary.leadership == CTL_LEADERSHIP_WITHOUT_LEASE))
+		{
+			ctl_turn_explain(turn);
+			outcome->sentence = psprintf("node %d has stepped down meanwhile", turn->leader_id);
+			return true;
+		}
+		if (ctl_clock_now_us() >= end_us)
+			break;
+		ctl_turn_yield(turn, ctl_request_turn_limit(ctl));
+	}
+	return false;
+}
+
+CtlExit
+ctl_commands_step_down(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "successor"};
+	CtlSummary	summary;
+	CtlNode    *leader;
+	int64		limit_us = ctl->timeout_us < 0 ? ctl->limit_us : ctl->timeout_us;
+	int			next_id;
+
+	/*
+	 * The runs of the other hosts are found at the other members, but only a
+	 * given server is to step down.
+	 */
+	if (ctl->local_node)
+		(void) ctl_members_find(ctl);
+	if (has_stepped_down(ctl, ctl_request_take_turn(ctl, "switchover"), &outcome))
+		return ctl_request_report(ctl, NULL, &outcome);
+	while (ctl->count > ctl->servers->count)
+		ctl_query_end(&ctl->nodes[--ctl->count], 1);
+	if ((leader = ctl_request_find_leader(ctl, &summary, &outcome)) == NULL)
+		return ctl_request_report(ctl, NULL, &outcome);
+
+	/* A primary first checks its successor and drains its sessions. */
+	if (ctl_view_has_failover(leader))
+		limit_us = handover_limit(ctl, leader);
+	next_id = hand_over(ctl, &summary, "SELECT pg_leader_step_down()", limit_us, false,
+						&outcome.status);
+
+	if (next_id >= 0)
+		outcome.value = psprintf("%d", next_id);
+	if (outcome.status != CTL_YES)
+		return ctl_request_report(ctl, leader, &outcome);
+
+	if (leader->state != CTL_ANSWERED)
+		outcome.sentence = psprintf("node %d has stepped down, and node %d was elected",
+									summary.leader_id, next_id);
+	else if (next_id >= 0)
+		outcome.sentence = psprintf("node %d has stepped down, and named node %d as its successor",
+									summary.leader_id, next_id);
+	else
+		outcome.sentence = psprintf("node %d has stepped down, and could name no successor",
+									summary.leader_id);
+	return ctl_request_report(ctl, leader, &outcome);
+}

@@ -1,0 +1,348 @@
+/*-------------------------------------------------------------------------
+ *
+ * membership.c
+ *		The commands that change the membership, including min_copies and the pause.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/change/commands.h"
+#include "bin/change/request.h"
+#include "bin/cluster/members.h"
+#include "bin/cluster/print.h"
+#include "bin/cluster/turn.h"
+#include "bin/lib/clock.h"
+#include "common/logging.h"
+#include "common/refusal.h"
+
+/* The server gives up a change of the membership within so many times the limit of a transfer. */
+#define TRANSFER_LIMITS			3
+
+#define RESUME					"SELECT pg_leader_alter_cluster(false, NULL::integer)"
+
+/* Has that node been added, and has not started yet? */
+#define AWAITED_QUERY \
+"SELECT node_id FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
+" WHERE lower(n.address) = lower(%s) AND wanted_role = lower(%s) AND last_heard IS NULL AND NOT n.is_self"
+
+/* Before version 0.4, only that phrase in the message or the hint tells the reason. */
+static bool
+is_refused_for(const CtlNode *node, const char *reason, const char *old_phrase)
+{
+	if (node->reason)
+		return strcmp(node->reason, reason) == 0;
+	return node->state == CTL_REFUSED && (strstr(node->message, old_phrase) || (node->hint && strstr(node->hint, old_phrase)));
+}
+
+/* The server's hints name SQL functions.  NULL: its own will do. */
+static const char *
+hint_for(const Ctl *ctl, const CtlNode *node, bool has_failover)
+{
+	if (is_refused_for(node, REFUSAL_NODE_LEADS, "pg_leader_transfer()"))
+		return has_failover ? "Run \"pg_leaderctl switchover\" first." : "Run \"pg_leaderctl step-down\" first.";
+	if (is_refused_for(node, REFUSAL_NOT_STORED, "pg_leader_store_membership()"))
+		return "Run \"pg_leaderctl store-membership\" first.  After that, the cluster cannot go back to pg_leader 0.2.";
+	if (is_refused_for(node, REFUSAL_MIN_COPIES, "lower min_copies"))
+		return "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.";
+	if (is_refused_for(node, REFUSAL_PAUSED, "paused => false"))
+		return "The cluster is paused and has no leader.  Run \"pg_leaderctl resume\".";
+	if (is_refused_for(node, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes") || strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
+		return "\"pg_leaderctl nodes\" shows the membership.";
+	if (ctl->local->name && strcmp(node->sqlstate, UNDEFINED_FUNCTION) == 0)
+		return "Names need version 0.4 of the extension.  Run ALTER EXTENSION pg_leader UPDATE.";
+	return NULL;
+}
+
+static char *
+quote(const char *text)
+{
+	PQExpBuffer literal;
+
+	if (!text)
+		return "NULL";
+	literal = createPQExpBuffer();
+	appendPQExpBufferStr(literal, "E'");
+	for (; *text != '\0'; text++)
+	{
+		if (*text == '\'' || *text == '\\')
+			appendPQExpBufferChar(literal, *text);
+		appendPQExpBufferChar(literal, *text);
+	}
+	appendPQExpBufferChar(literal, '\'');
+	return literal->data;
+}
+
+static int64
+limit_of(const Ctl *ctl, const CtlNode *node)
+{
+	if (ctl->timeout_us >= 0)
+		return ctl->timeout_us;
+	return ctl->limit_us + TRANSFER_LIMITS * INT64CONST(1000000) * ctl_view_number(node, CTL_STATUS_TRANSFER_LIMIT, 10);
+}
+
+static void
+fail(const Ctl *ctl, Outcome *outcome, CtlNode *node, bool has_failover)
+{
+	CtlExit		status;
+	const char *hint = hint_for(ctl, node, has_failover);
+
+	if (hint)
+		node->hint = pg_strdup(hint);
+	status = ctl_request_explain_failure(ctl, node);
+	outcome->status = Max(outcome->status, status);
+	outcome->message = node->message;
+
+	/* The one error after which the change may still take effect. */
+	if (strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
+		outcome->status = CTL_CANNOT_TELL;
+}
+
+/* Returns the leader's row if another run has made the change that it has just refused; or NULL. */
+typedef const CtlNode *(*MadeBefore) (const Ctl *ctl, const CtlNode *leader);
+
+/* Returns the leader with its answer, or NULL if the change has failed.  "made_before" may be NULL. */
+static const CtlNode *
+ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *outcome)
+{
+	CtlSummary	summary;
+	CtlNode    *leader = ctl_request_find_leader(ctl, &summary, outcome);
+	const CtlNode *former;
+	bool		has_failover;
+
+	if (!leader)
+	{
+		if (!outcome->message)
+			outcome->message = "no leader has answered";
+		return NULL;
+	}
+	if (!ctl_view_field(leader, CTL_STATUS_NODE_ROLE))
+	{
+		outcome->status = CTL_NO;
+		outcome->message = "this command needs version 0.3 of the extension";
+		if (!ctl->quiet)
+		{
+			pg_log_error("%s: %s", ctl_print_server(leader), outcome->message);
+			pg_log_error_hint("Upgrade pg_leader on all nodes, then run ALTER EXTENSION pg_leader UPDATE.");
+		}
+		return NULL;
+	}
+	has_failover = ctl_view_has_failover(leader);
+	(void) ctl_request_send(ctl, leader, statement, limit_of(ctl, leader));
+	if (leader->state == CTL_ANSWERED)
+		return leader;
+	if (made_before && leader->state == CTL_REFUSED && (former = made_before(ctl, leader)) != NULL)
+		return former;
+	fail(ctl, outcome, leader, has_failover);
+	return NULL;
+}
+
+static CtlExit
+make_change(Ctl *ctl, const char *statement, const char *sentence)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
+
+	if (ctl->node_id >= 0)
+		outcome.value = psprintf("%d", ctl->node_id);
+	if (ask_leader(ctl, statement, NULL, &outcome))
+		outcome.sentence = pg_strdup(sentence);
+	return ctl_request_report(ctl, NULL, &outcome);
+}
+
+CtlExit
+ctl_commands_store_membership(Ctl *ctl)
+{
+	return make_change(ctl, "SELECT pg_leader_store_membership()",
+					   "the membership is stored; the cluster cannot go back to pg_leader 0.2");
+}
+
+static const char *
+role_to_add(const Ctl *ctl)
+{
+	return quote(ctl->local->role ? ctl->local->role : "voter");
+}
+
+/* A MadeBefore. */
+static const CtlNode *
+was_added(const Ctl *ctl, const CtlNode *leader)
+{
+	CtlNode    *answer = pg_malloc0(sizeof(CtlNode));
+
+	answer->server = leader->server;
+	ctl_query_ask(ctl->servers, answer, 1, psprintf(AWAITED_QUERY, quote(ctl->address), role_to_add(ctl)),
+				  ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
+	return ctl_view_field(answer, 0) ? answer : NULL;
+}
+
+CtlExit
+ctl_commands_add(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
+	const char *statement = psprintf("SELECT pg_leader_add_node(%s::text, %s::text)",
+									 quote(ctl->address), role_to_add(ctl));
+	const CtlNode *leader = ask_leader(ctl, statement, was_added, &outcome);
+
+	if (leader)
+	{
+		int			node_id = (int) ctl_view_number(leader, 0, -1);
+
+		outcome.value = psprintf("%d", node_id);
+		outcome.sentence = psprintf("node %d was added; start its server with pg_leader.node_id = %d", node_id, node_id);
+	}
+	return ctl_request_report(ctl, NULL, &outcome);
+}
+
+/*
+ * A change of the membership cannot be rolled back, so it follows that of the name, in the same
+ * transaction.  If either is refused, nothing has changed.
+ */
+CtlExit
+ctl_commands_alter(Ctl *ctl)
+{
+	const CtlLocalOptions *options = ctl->local;
+	int			holder = options->name ? ctl_members_lookup(ctl, options->name) : -1;
+	const char *change = "";
+	const char *renaming = "";
+
+	if (!options->address && !options->role && !options->name)
+	{
+		pg_log_error("command \"alter\" needs --role or --address, or --name");
+		return CTL_USAGE;
+	}
+
+	/* The server does not know the names that nodes have by default. */
+	if (holder >= 0 && holder != ctl->node_id)
+	{
+		Outcome		outcome = {CTL_NO, "node_id", psprintf("%d", ctl->node_id)};
+
+		outcome.message = psprintf("node %d is named \"%s\" already", holder, ctl_members_name(ctl, holder));
+		if (!ctl->quiet)
+			pg_log_error("%s", outcome.message);
+		return ctl_request_report(ctl, NULL, &outcome);
+	}
+	if (options->address || options->role)
+		change = psprintf("pg_leader_alter_node(%d, %s::text, %s::text)", ctl->node_id, quote(options->address), quote(options->role));
+	if (options->name)
+		renaming = psprintf(" FROM pg_leader_rename_node(%d, %s::text)", ctl->node_id, quote(options->name));
+	return make_change(ctl, psprintf("SELECT %s%s", change, renaming),
+					   psprintf("node %d was changed%s", ctl->node_id,
+								options->role && strcmp(options->role, "replica") != 0 ?
+								"; \"nodes\" shows when it has its role" : ""));
+}
+
+static bool
+was_member(const Ctl *ctl)
+{
+	return ctl_members_lookup(ctl, ctl_members_name(ctl, ctl->node_id)) == ctl->node_id;
+}
+
+/* A MadeBefore.  The node was a member when this run began, or has left its name behind. */
+static const CtlNode *
+was_removed(const Ctl *ctl, const CtlNode *leader)
+{
+	if (!is_refused_for(leader, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes"))
+		return NULL;
+	return was_member(ctl) || ctl_members_find_removed(ctl, ctl->node_id, NULL) >= 0 ? leader : NULL;
+}
+
+CtlExit
+ctl_commands_remove(Ctl *ctl)
+{
+	Outcome		outcome = {CTL_YES, "node_id", psprintf("%d", ctl->node_id)};
+	CtlTurn    *turn = ctl_request_take_turn(ctl, "remove");
+
+	/*
+	 * A node without a stored name leaves no other trace for a run that
+	 * begins after its removal.
+	 */
+	if ((turn->is_shared && turn->memo[0] != '\0' && !was_member(ctl)) ||
+		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), was_removed, &outcome))
+	{
+		outcome.sentence = psprintf("node %d was removed; its server can be stopped", ctl->node_id);
+		strlcpy(turn->memo, "removed", sizeof(turn->memo));
+	}
+	return ctl_request_report(ctl, NULL, &outcome);
+}
+
+CtlExit
+ctl_commands_min_copies(Ctl *ctl)
+{
+	return make_change(ctl, psprintf("SELECT pg_leader_alter_cluster(NULL::boolean, %d)", ctl->min_copies),
+					   psprintf("min_copies is %d", ctl->min_copies));
+}
+
+CtlExit
+ctl_commands_pause(Ctl *ctl)
+{
+	return make_change(ctl, "SELECT pg_leader_alter_cluster(true, NULL::integer)",
+					   "the cluster is paused: no other node takes over until \"resume\"");
+}
+
+/* Others name a leader for up to an election timeout after it has failed. */
+static bool
+await_verdict(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
+{
+	int64		start_us = ctl_clock_now_us();
+
+	while (ctl_request_ask_who_leads(ctl, summary, outcome))
+	{
+		if (summary->leadership != CTL_LEADERSHIP_NAMED ||
+			ctl_clock_now_us() - start_us >= limit_of(ctl, summary->told_by) / TRANSFER_LIMITS)
+			return true;
+		pg_usleep(LOOK_INTERVAL_US);
+	}
+	return false;
+}
+
+/* A CtlSettled. */
+static bool
+has_voter_resumed(const CtlNode *nodes, int count, const void *about)
+{
+	for (int i = 0; i < count; i++)
+	{
+		if (ctl_view_field(&nodes[i], 0))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Only a voter that is asked campaigns, and only one with the newest data can win.  So
+ * all are asked at once.  Returns false if the leader is to be asked instead.
+ */
+static bool
+ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)
+{
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count,
+				  RESUME " FROM pg_leader_get_membership() WHERE paused AND node_role = 'voter'",
+				  ctl_clock_now_us() + limit_of(ctl, told_by), has_voter_resumed, NULL);
+	if (has_voter_resumed(ctl->nodes, ctl->count, NULL))
+		return true;
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (is_refused_for(&ctl->nodes[i], REFUSAL_NOT_LEADER, "is not the leader") ||
+			is_refused_for(&ctl->nodes[i], REFUSAL_PAUSED, "is not the leader"))
+			return false;
+	}
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (ctl->nodes[i].state != CTL_ANSWERED && ctl->nodes[i].sent)
+			fail(ctl, outcome, &ctl->nodes[i], false);
+	}
+	return outcome->status != CTL_YES;
+}
+
+CtlExit
+ctl_commands_resume(Ctl *ctl)
+{
+	Outcome		outcome = {.status = CTL_YES,.key = "node_id"};
+	CtlSummary	summary;
+
+	if (!await_verdict(ctl, &summary, &outcome))
+		return ctl_request_report(ctl, NULL, &outcome);
+	if (!summary.told_by || summary.leadership != CTL_LEADERSHIP_NONE || !ask_voters(ctl, summary.told_by, &outcome))
+		(void) ask_leader(ctl, RESUME, NULL, &outcome);
+	if (outcome.status == CTL_YES)
+		outcome.sentence = pg_strdup("the cluster is resumed");
+	return ctl_request_report(ctl, NULL, &outcome);
+}

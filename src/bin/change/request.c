@@ -1,0 +1,164 @@
+/*-------------------------------------------------------------------------
+ *
+ * request.c
+ *		Asks one node to do something, and prints what came of it.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/change/request.h"
+#include "bin/cluster/print.h"
+#include "bin/cluster/turn.h"
+#include "bin/lib/clock.h"
+#include "bin/output/json.h"
+#include "bin/output/message.h"
+#include "common/logging.h"
+
+/* Without --timeout, for the other runs. */
+#define TURN_LIMIT_US			INT64CONST(60000000)
+
+/* A fixed list has the ID 0, also on a node that has yet to learn that it was stored. */
+#define WITH_CLUSTER_ID			"SELECT *, nullif(" CTL_CLUSTER_ID ", '0') AS cluster_id FROM (%s) AS leader"
+
+/*
+ * A CtlSettled.  A leader alone might be a server that was named by mistake.  But a hung
+ * server, which may be the reason for the command, should not delay it.
+ */
+static bool
+have_leader_and_majority_answered(const CtlNode *nodes, int count, const void *about)
+{
+	int			answered = 0;
+
+	for (int i = 0; i < count; i++)
+		answered += nodes[i].state == CTL_ANSWERED;
+	return 2 * answered > count && ctl_view_some_leads(nodes, count, about);
+}
+
+bool
+ctl_request_ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
+{
+	const char *message;
+
+	ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, psprintf(WITH_CLUSTER_ID, ctl_view_leader_query),
+				  ctl_clock_now_us() + ctl->limit_us, have_leader_and_majority_answered, NULL);
+	*summary = ctl_view_judge(ctl->nodes, ctl->count);
+	if (!summary->told_by)
+		return true;
+	if ((message = ctl_view_find_second_cluster(ctl, summary->told_by)) == NULL)
+	{
+		/* A node of a cluster that was given up may have the leader's ID. */
+		ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_view_text(summary->told_by, "cluster_id"));
+		*summary = ctl_view_judge(ctl->nodes, ctl->count);
+		return true;
+	}
+	outcome->status = CTL_NO;
+	outcome->message = message;
+	if (!ctl->quiet)
+	{
+		pg_log_error("%s", message);
+		pg_log_error_hint(CTL_ONE_CLUSTER_HINT);
+	}
+	return false;
+}
+
+CtlNode *
+ctl_request_find_leader(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
+{
+	char	   *sentence;
+	bool		have_given_answered = true;
+	int			i;
+
+	if (!ctl_request_ask_who_leads(ctl, summary, outcome))
+		return NULL;
+	if (summary->leader)
+		return summary->leader;
+
+	for (i = 0; i < ctl->servers->count; i++)
+		have_given_answered &= ctl->nodes[i].state == CTL_ANSWERED;
+	outcome->status = summary->leadership == CTL_LEADERSHIP_NONE && have_given_answered ? CTL_NO : CTL_CANNOT_TELL;
+	for (i = 0; i < ctl->count && !ctl->quiet; i++)
+		ctl_print_failure(&ctl->nodes[i]);
+	if (summary->answered_count > 0 && !ctl->quiet)
+	{
+		sentence = ctl_print_leader_text(summary);
+		pg_log_error("%s", sentence);
+		if (summary->leadership == CTL_LEADERSHIP_NAMED && have_given_answered && !ctl->local_node)
+			pg_log_error_hint("Include the leader's server in the connection string.");
+		pg_free(sentence);
+	}
+	return NULL;
+}
+
+void
+ctl_request_print_warning(const Ctl *ctl, const CtlNode *node)
+{
+	if (node->warning && !ctl->quiet)
+		pg_log_warning("%s: %s", ctl_print_server(node), node->warning);
+}
+
+const char *
+ctl_request_send(Ctl *ctl, CtlNode *node, const char *statement, int64 limit_us)
+{
+	ctl_query_act(ctl->servers, node, statement, ctl_clock_now_us() + limit_us);
+	ctl_request_print_warning(ctl, node);
+	return ctl_view_field(node, 0);
+}
+
+CtlExit
+ctl_request_explain_failure(const Ctl *ctl, const CtlNode *node)
+{
+	if (!ctl->quiet)
+		ctl_print_failure(node);
+	if (node->state == CTL_REFUSED)
+		return CTL_NO;
+	if (!ctl->quiet && node->sent)
+		pg_log_error_detail("It may have been carried out nevertheless.");
+	return CTL_CANNOT_TELL;
+}
+
+/* That a connection was lost matters only if the nodes could not help out. */
+static const char *
+message_of(const CtlNode *node, const Outcome *outcome)
+{
+	if (outcome->message)
+		return outcome->message;
+	if (!node || (node->state == CTL_UNREACHABLE && outcome->value))
+		return NULL;
+	return node->message ? node->message : node->warning;
+}
+
+CtlExit
+ctl_request_report(const Ctl *ctl, const CtlNode *node, Outcome *outcome)
+{
+	if (ctl->json)
+	{
+		PQExpBuffer json = createPQExpBuffer();
+
+		ctl_json_open(json, '{');
+		ctl_print_verdict_json(json, "done", outcome->status);
+		ctl_json_key(json, outcome->key);
+		ctl_json_made(json, outcome->value ? outcome->value : "null");
+		ctl_json_key(json, "message");
+		ctl_json_text(json, message_of(node, outcome));
+		appendPQExpBufferChar(json, '}');
+		ctl_print_json(stdout, json);
+	}
+	else if (outcome->sentence && !ctl->quiet)
+		ctl_message_print("%s\n", outcome->sentence);
+	pg_free(outcome->value);
+	pg_free(outcome->sentence);
+	return outcome->status;
+}
+
+int64
+ctl_request_turn_limit(const Ctl *ctl)
+{
+	return ctl->timeout_us >= 0 ? ctl->timeout_us : TURN_LIMIT_US;
+}
+
+CtlTurn *
+ctl_request_take_turn(const Ctl *ctl, const char *queue)
+{
+	return ctl_turn_take(ctl, queue, ctl_request_turn_limit(ctl), NULL);
+}

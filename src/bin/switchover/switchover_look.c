@@ -1,0 +1,141 @@
+/*-------------------------------------------------------------------------
+ *
+ * switchover_look.c
+ *		Asks the servers during a switchover which of them is the primary.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/extension.h"
+#include "bin/cluster/print.h"
+#include "bin/lib/clock.h"
+#include "bin/switchover/pgbouncer.h"
+#include "bin/switchover/supervisor.h"
+#include "bin/switchover/switchover.h"
+
+char *
+ctl_switchover_make_look_query(const Ctl *ctl)
+{
+	return psprintf("SELECT w.*%s, " CTL_CLUSTER_ID " AS cluster_id,"
+					" to_regproc(" CTL_NAMES("pg_leader_prepare_switchover") ") IS NOT NULL AS can_prepare,"
+					" EXISTS (SELECT FROM pg_stat_activity WHERE state = 'active' AND"
+					" strpos(query, 'pg_leader_' || 'transfer(') > 0) AS has_request"
+					" FROM (%s) AS w%s",
+					ctl->pooler_count > 0 ? ", s.leader_host, s.leader_port" : "",
+					ctl_view_writable_query,
+					ctl->pooler_count > 0 ? ", pg_leader_status AS s" : "");
+}
+
+bool
+ctl_switchover_is_primary(const CtlNode *node)
+{
+	return ctl_view_find_primary(node, 1, NULL) && ctl_view_has_failover(node) &&
+		ctl_view_is_leader(node);
+}
+
+CtlPoolerTarget
+ctl_switchover_target_of(const CtlNode *node)
+{
+	CtlPoolerTarget target = {
+		.node_id = (int) ctl_view_number(node, CTL_STATUS_NODE_ID, -1),
+		.term = ctl_view_number(node, CTL_STATUS_TERM, 0),
+	};
+
+	strlcpy(target.host, ctl_view_text(node, "leader_host"), sizeof(target.host));
+	strlcpy(target.port, ctl_view_text(node, "leader_port"), sizeof(target.port));
+	return target;
+}
+
+char *
+ctl_switchover_cluster_id(const Switchover *run)
+{
+	return unvolatize(Progress *, run->progress)->cluster_id;
+}
+
+void
+ctl_switchover_look(Switchover *run, CtlNode *nodes, int count)
+{
+	ctl_query_ask(run->ctl->servers, nodes, count, run->look_query,
+				  ctl_clock_now_us() + run->ctl->limit_us, NULL, NULL);
+	ctl_view_exclude_foreign(nodes, count, ctl_switchover_cluster_id(run));
+}
+
+static bool
+is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
+{
+	Ctl		   *ctl = run->ctl;
+	char	   *message;
+
+	if (rival)
+		return ctl_switchover_fail(run, CTL_NO, pg_strdup("more than one server accepts writes"), NULL, CTL_ONE_CLUSTER_HINT);
+	if ((message = ctl_view_find_second_cluster(ctl, primary)) != NULL)
+		return ctl_switchover_fail(run, CTL_NO, message, NULL, CTL_ONE_CLUSTER_HINT);
+	ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_switchover_cluster_id(run));
+	return true;
+}
+
+/* Is there no primary only because an election or a promotion is not over? */
+static bool
+is_changing(const Switchover *run)
+{
+	const Ctl  *ctl = run->ctl;
+	const CtlNode *primary = ctl_view_find_primary(ctl->nodes, ctl->count, NULL);
+	bool		has_failover = false;
+
+	for (int i = 0; i < ctl->count; i++)
+		has_failover |= ctl_view_has_failover(&ctl->nodes[i]);
+	return has_failover && !primary && (run->turn->is_shared || ctl_view_some_leads(ctl->nodes, ctl->count, NULL));
+}
+
+bool
+ctl_switchover_look_again(Switchover *run, int64 end_us)
+{
+	if (ctl_supervisor_is_interrupted() || ctl_clock_now_us() >= end_us)
+		return false;
+	pg_usleep(LOOK_INTERVAL_US);
+	ctl_switchover_look(run, run->ctl->nodes, run->ctl->count);
+	return true;
+}
+
+bool
+ctl_switchover_find_primary(Switchover *run)
+{
+	Ctl		   *ctl = run->ctl;
+	int			answered = 0;
+	const CtlNode *primary;
+	const CtlNode *rival;
+	int64		end_us = ctl_switchover_deadline(ctl, SETTLE_LIMIT_US);
+
+	run->former.node_id = -1;
+	ctl_switchover_look(run, ctl->nodes, ctl->count);
+	while (is_changing(run) && ctl_switchover_look_again(run, end_us))
+		;
+	for (int i = 0; i < ctl->count; i++)
+	{
+		const CtlNode *node = &ctl->nodes[i];
+
+		if (node->state != CTL_ANSWERED)
+			continue;
+		answered++;
+		if (!ctl_view_has_failover(node))
+			return ctl_switchover_fail(run, CTL_NO, psprintf("%s: pg_leader.failover is off", ctl_print_server(node)),
+									   NULL, "Use \"transfer\" or \"step-down\" to change the leader.");
+	}
+	primary = ctl_view_find_primary(ctl->nodes, ctl->count, &rival);
+	if (primary && ctl_switchover_is_primary(primary))
+	{
+		run->former = ctl_switchover_target_of(primary);
+		run->former_index = (int) (primary - ctl->nodes);
+		run->former_started_at = strtoll(ctl_view_text(primary, "started_at"), NULL, 10);
+		strlcpy(ctl_switchover_cluster_id(run), ctl_view_text(primary, "cluster_id"), sizeof(run->progress->cluster_id));
+		return is_one_cluster(run, primary, rival);
+	}
+
+	for (int i = 0; i < ctl->count && !ctl->quiet; i++)
+		ctl_print_failure(&ctl->nodes[i]);
+	return ctl_switchover_fail(run, answered == ctl->count ? CTL_NO : CTL_CANNOT_TELL,
+							   pg_strdup("no server has reported that it accepts writes"), NULL,
+							   ctl->member_count > 0 ? "\"pg_leaderctl list\" shows why there is no primary." :
+							   "Name the servers of all nodes.  \"status\" shows whether there is a primary.");
+}

@@ -1,0 +1,220 @@
+/*-------------------------------------------------------------------------
+ *
+ * switchover_transfer.c
+ *		Has the primary check its successor and hand over, and waits for the new primary.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/connection.h"
+#include "bin/client/query.h"
+#include "bin/cluster/view.h"
+#include "bin/lib/clock.h"
+#include "bin/switchover/pgbouncer.h"
+#include "bin/switchover/supervisor.h"
+#include "bin/switchover/switchover.h"
+#include "common/logging.h"
+
+/* A request whose connection broke may take so long to show at the server. */
+#define IN_FLIGHT_US			INT64CONST(1000000)
+
+static bool
+has_answered(const Ctl *ctl, int node_id)
+{
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (ctl_view_number(&ctl->nodes[i], CTL_STATUS_NODE_ID, -1) == node_id)
+			return true;
+	}
+	return false;
+}
+
+/* Why the server of that node has not answered; NULL if no server is known to be that node's. */
+static const char *
+failure_of(const Ctl *ctl, int node_id)
+{
+	for (int i = 0; i < ctl->count; i++)
+	{
+		if (ctl->nodes[i].server->node_id == node_id)
+			return ctl->nodes[i].message;
+	}
+	return NULL;
+}
+
+/* Asks the statement once, and cancels it at a signal or at end_us; then looks. */
+static CtlRepetition
+make_repetition(const Switchover *run, const char *statement, int64 end_us)
+{
+	return (CtlRepetition)
+	{
+		.first_query = statement ? statement : run->look_query,
+			.query = run->look_query,
+			.limit_us = end_us - ctl_clock_now_us() + run->ctl->limit_us,
+			.interval_us = LOOK_INTERVAL_US,
+			.end_us = end_us,
+			.is_interrupted = statement ? ctl_supervisor_is_interrupted : NULL,
+			.grace_us = run->ctl->limit_us,
+	};
+}
+
+/* A CtlSettled. */
+static bool
+is_any_answer(const CtlNode *nodes, int count, const void *about)
+{
+	return true;
+}
+
+/* Before version 0.3 the server has no check of its own to call. */
+static char *
+make_prepare_query(const Ctl *ctl, bool can_prepare)
+{
+	if (can_prepare)
+		return psprintf("SELECT pg_leader_prepare_switchover(nullif(%d, -1), %s)",
+						ctl->node_id, ctl->dry_run ? "true" : "false");
+	return ctl->node_id < 0 ?
+		pg_strdup("SELECT node_id FROM pg_leader_peers WHERE rank IS NOT NULL ORDER BY rank LIMIT 1") :
+		psprintf("SELECT %d", ctl->node_id);
+}
+
+bool
+ctl_switchover_prepare(Switchover *run)
+{
+	Ctl		   *ctl = run->ctl;
+	CtlNode    *former = &ctl->nodes[run->former_index];
+	bool		can_prepare = ctl_view_text(former, "can_prepare")[0] == 't';
+	int64		end_us = ctl_switchover_deadline(ctl, PREPARE_LIMIT_US);
+	CtlRepetition repetition;
+	char	   *query;
+
+	if (!can_prepare && ctl->dry_run)
+		return ctl_switchover_fail(run, CTL_CANNOT_TELL,
+								   pg_strdup("--dry-run needs version 0.3 of the extension in this database"),
+								   NULL, "Run ALTER EXTENSION pg_leader UPDATE.");
+	if (!ctl_switchover_may_go_on(run))
+		return false;
+	query = make_prepare_query(ctl, can_prepare);
+	repetition = make_repetition(run, query, end_us);
+	ctl_query_end(former, 1);
+	(void) ctl_query_repeat(ctl->servers, former, 1, &repetition, is_any_answer, NULL);
+	pg_free(query);
+	if (!ctl_switchover_may_go_on(run))
+		return false;
+	if (former->state != CTL_UNREACHABLE && ctl_clock_now_us() >= end_us)
+		return ctl_switchover_fail(run, CTL_NO, pg_strdup("timed out before the switchover began"), NULL,
+								   "Allow more time with --timeout.");
+	if (former->state != CTL_ANSWERED)
+		return ctl_switchover_fail_at_node(run, former->state == CTL_REFUSED ? CTL_NO : CTL_CANNOT_TELL, former);
+	run->successor_id = (int) ctl_view_number(former, 0, -1);
+	if (run->successor_id < 0)
+		return ctl_switchover_fail(run, CTL_NO, pg_strdup("no node can take over"), NULL,
+								   "\"peers\" shows what the primary knows about the others.");
+
+	/* The primary warns of a successor that is only a last resort. */
+	if (former->warning && !ctl->quiet)
+		pg_log_warning("%s", former->warning);
+
+	/* It may have come up while the primary waited for it. */
+	ctl_query_end(former, 1);
+	if (!has_answered(ctl, run->successor_id))
+		ctl_switchover_look(run, ctl->nodes, ctl->count);
+
+	/* A server that has just restarted streams before it accepts sessions. */
+	end_us = ctl_switchover_deadline(ctl, SETTLE_LIMIT_US);
+	while (!has_answered(ctl, run->successor_id) && failure_of(ctl, run->successor_id) && ctl_switchover_look_again(run, end_us))
+		;
+	return has_answered(ctl, run->successor_id) ||
+		ctl_switchover_fail(run, CTL_NO,
+							psprintf("node %d is not among the servers that answer", run->successor_id),
+							failure_of(ctl, run->successor_id),
+							failure_of(ctl, run->successor_id) ? "Try again when it accepts this login." :
+							"Name the servers of all nodes.");
+}
+
+static void
+take_answer(Switchover *run, const CtlNode *former)
+{
+	run->answered_us = ctl_clock_now_us();
+	run->lost = former->state == CTL_UNREACHABLE;
+	run->refusal.server = former->server;
+	run->refusal.message = ctl_switchover_copy_text(former->message);
+	run->refusal.detail = ctl_switchover_copy_text(former->detail);
+	run->refusal.hint = ctl_switchover_copy_text(former->hint);
+}
+
+/* May the primary that was asked still hand over? */
+static bool
+is_request_pending(const Switchover *run, const CtlNode *former)
+{
+	return run->answered_us == 0 ||
+		(run->lost && (ctl_view_text(former, "has_request")[0] == 't' ||
+					   ctl_clock_now_us() < run->answered_us + IN_FLIGHT_US));
+}
+
+/* A CtlSettled about a Switchover: is there a primary that is to stay? */
+static bool
+has_settled(const CtlNode *nodes, int count, const void *about)
+{
+	Switchover *run = *(Switchover *const *) about;
+
+	if (run->answered_us == 0 && nodes[run->former_index].state != CTL_IDLE)
+		take_answer(run, &nodes[run->former_index]);
+	for (int i = 0; i < count; i++)
+	{
+		CtlPoolerTarget target = ctl_switchover_target_of(&nodes[i]);
+
+		if (!ctl_switchover_is_primary(&nodes[i]) || ctl_view_is_foreign(&nodes[i], ctl_switchover_cluster_id(run)) ||
+			target.term < run->primary.term ||
+			(target.term <= run->progress->requested_term && is_request_pending(run, &nodes[i])))
+			continue;
+		run->primary = target;
+		run->primary_index = i;
+		run->resumed_us = ctl_clock_now_us();
+	}
+	return run->primary.node_id >= 0;
+}
+
+bool
+ctl_switchover_await_primary(Switchover *run, const char *statement, int64 end_us)
+{
+	Ctl		   *ctl = run->ctl;
+	CtlNode    *nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
+	CtlRepetition repetition = make_repetition(run, statement, end_us);
+	bool		found;
+
+	for (int i = 0; i < ctl->count; i++)
+		nodes[i].server = ctl->nodes[i].server;
+	run->primary.node_id = -1;
+	run->resumed_us = 0;
+	found = ctl_query_repeat(ctl->servers, nodes, ctl->count, &repetition, has_settled, &run);
+	ctl_query_end(nodes, ctl->count);
+	pg_free(nodes);
+	return found;
+}
+
+bool
+ctl_switchover_request(Switchover *run, int64 end_us)
+{
+	char	   *statement;
+	bool		found;
+
+	statement = psprintf("SELECT CASE WHEN pg_leader_node_id() = %d AND pg_leader_term() = "
+						 INT64_FORMAT " AND " CTL_STARTED_AT " = " INT64_FORMAT " THEN pg_leader_transfer(%d) END",
+						 run->former.node_id, run->former.term, run->former_started_at, run->successor_id);
+	run->progress->requested_term = run->former.term;
+	found = ctl_switchover_await_primary(run, statement, end_us);
+	pg_free(statement);
+	if (ctl_supervisor_is_interrupted())
+		run->canceled = "interrupted";
+	else if (ctl_clock_now_us() >= end_us)
+		run->canceled = "timed out";
+
+	/* Poolers need a primary, so a signal does not shorten the wait for one. */
+	if (!found && run->ctl->pooler_count > 0)
+	{
+		run->lost = run->lost || run->answered_us == 0;
+		run->answered_us = ctl_clock_now_us();
+		found = ctl_switchover_await_primary(run, NULL, end_us);
+	}
+	return found;
+}

@@ -1,0 +1,16 @@
+/*-------------------------------------------------------------------------
+ *
+ * help.h
+ *		Prints the help of pg_leaderctl, from the tables of syntax.c.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_HELP_H
+#define CTL_HELP_H
+
+#include "bin/usage/syntax.h"
+
+/* NULL stands for the whole program. */
+extern void ctl_help_print(const CtlCommand *command);
+
+#endif							/* CTL_HELP_H */
