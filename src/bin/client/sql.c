@@ -172,10 +172,9 @@ ctl_sql(PGconn *connection, const char *statement,...)
 	if (has_succeeded(result))
 		return result;
 	if (ctl_answer_is_overdue(connection))
-		ctl_fail(NULL, CTL_SILENCE_HINT, "%s", ctl_answer_error(connection));
+		ctl_fail(ctl_answer_error(connection), NULL, CTL_SILENCE_HINT);
 	message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
-	ctl_fail(PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL), PQresultErrorField(result, PG_DIAG_MESSAGE_HINT),
-			 "%s", message ? message : ctl_answer_error(connection));
+	ctl_fail(message ? message : ctl_answer_error(connection), PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL), PQresultErrorField(result, PG_DIAG_MESSAGE_HINT));
 }
 
 PGresult *

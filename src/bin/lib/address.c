@@ -331,8 +331,7 @@ ctl_address_bind(const char *host, int port, bool is_udp)
 		pg_fatal("could not resolve host name \"%s\"", host);
 	fd = try_to_bind(address, is_udp ? SOCK_DGRAM : SOCK_STREAM);
 	if (fd < 0)
-		ctl_fail(NULL, is_udp ? "Choose another one with --udp-port." : "Choose another one with --pg-port.",
-				 "cannot use %s port %d of %s: %m", is_udp ? "UDP" : "TCP", port, host);
+		ctl_fail(psprintf("cannot use %s port %d of %s: %m", is_udp ? "UDP" : "TCP", port, host), NULL, is_udp ? "Choose another one with --udp-port." : "Choose another one with --pg-port.");
 	return fd;
 }
 

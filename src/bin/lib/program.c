@@ -44,7 +44,7 @@ ctl_program_become_user(uid_t user)
 		return;
 	entry = ctl_user_find(user);
 	if (entry->pw_gid == 0)
-		ctl_fail(NULL, "Run the command as that user.", "the group of user \"%s\" is root", entry->pw_name);
+		ctl_fail(psprintf("the group of user \"%s\" is root", entry->pw_name), NULL, "Run the command as that user.");
 	setenv("HOME", entry->pw_dir, 1);
 	setenv("USER", entry->pw_name, 1);
 	setenv("LOGNAME", entry->pw_name, 1);

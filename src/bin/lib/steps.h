@@ -15,10 +15,13 @@
 
 #include "common/logging.h"
 
-/* Ends the program with status 1.  "detail" and "hint" may be NULL. */
-#define ctl_fail(detail, hint, ...) \
+/*
+ * Prints an error, and ends the program with status 1.  The arguments are texts, not formats, and "detail" and
+ * "hint" may be NULL.  The message is evaluated first, so psprintf() can make it with "%m".
+ */
+#define ctl_fail(message, detail, hint) \
 	do { \
-		pg_log_error(__VA_ARGS__); \
+		pg_log_error("%s", message); \
 		ctl_steps_fail(detail, hint); \
 		pg_unreachable(); \
 	} while (0)

@@ -255,11 +255,9 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 		if (is_one_restarting(ctl))
 			end_us = Min(last_end_us, ctl_survey_deadline(ctl, SETTLE_LIMIT_S));
 		if (strstr(objection, "min_copies") && !is_one_restarting(ctl))
-			ctl_fail(NULL, "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.",
-					 "cannot restart %s, as %s", ctl_survey_name(ctl, node), objection);
+			ctl_fail(psprintf("cannot restart %s, as %s", ctl_survey_name(ctl, node), objection), NULL, "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.");
 		if (!ask_again(ctl, end_us))
-			ctl_fail(NULL, "Start or repair the nodes that are not ready first; \"pg_leaderctl list\" shows them.",
-					 "cannot restart %s, as %s", ctl_survey_name(ctl, node), objection);
+			ctl_fail(psprintf("cannot restart %s, as %s", ctl_survey_name(ctl, node), objection), NULL, "Start or repair the nodes that are not ready first; \"pg_leaderctl list\" shows them.");
 	}
 }
 
@@ -298,8 +296,7 @@ call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_pr
 		(node->state == CTL_UNREACHABLE && is_one_restarting(ctl)))
 		return;
 	if (answer->has_timed_out && answer->sent)
-		ctl_fail(ctl_view_text(node, "note"), "Allow more time with --timeout.",
-				 "the restart of %s has not begun in time", ctl_survey_name(ctl, node));
+		ctl_fail(psprintf("the restart of %s has not begun in time", ctl_survey_name(ctl, node)), ctl_view_text(node, "note"), "Allow more time with --timeout.");
 	exit(ctl_survey_fail(ctl, answer));
 }
 
@@ -363,10 +360,7 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 		if (has_become_leader(node, was_primary) && strcmp(ctl_view_text(node, "started_at"), former_start) == 0)
 			return false;
 		if (!ask_again(ctl, end_us))
-			ctl_fail(node->state != CTL_ANSWERED ? node->message :
-					 psprintf("Its state is \"%s\".  %s",
-							  ctl_view_text(node, "server_state"), ctl_view_text(node, "note")),
-					 "See its server log.  No further node is restarted.", "%s has not returned", name);
+			ctl_fail(psprintf("%s has not returned", name), node->state != CTL_ANSWERED ? node->message : psprintf("Its state is \"%s\".  %s", ctl_view_text(node, "server_state"), ctl_view_text(node, "note")), "See its server log.  No further node is restarted.");
 		measure_pause(ctl, &pause);
 	}
 	if (pause.total_us > 0)
@@ -402,8 +396,7 @@ restart(Ctl *ctl, const CtlNode *node)
 	if (!await_return(ctl, node, former_start, was_voter, is_primary))
 		return false;
 	if (!was_refusing && ctl_view_text(node, "refuses")[0] != '\0')
-		ctl_fail(NULL, "Correct the value with \"pg_leaderctl config\".  No further node is restarted.",
-				 "%s refuses the shared configuration: %s", name, ctl_view_text(node, "refuses"));
+		ctl_fail(psprintf("%s refuses the shared configuration: %s", name, ctl_view_text(node, "refuses")), NULL, "Correct the value with \"pg_leaderctl config\".  No further node is restarted.");
 	return true;
 }
 
@@ -425,8 +418,7 @@ choose_nodes(const Ctl *ctl)
 
 		/* The others might fail in the same way. */
 		if (ctl->node_id < 0 && ctl_view_text(node, "refuses")[0] != '\0')
-			ctl_fail(NULL, "Correct the value with \"pg_leaderctl config\", or name the node that is to restart.",
-					 "%s refuses the shared configuration: %s", ctl_survey_name(ctl, node), ctl_view_text(node, "refuses"));
+			ctl_fail(psprintf("%s refuses the shared configuration: %s", ctl_survey_name(ctl, node), ctl_view_text(node, "refuses")), NULL, "Correct the value with \"pg_leaderctl config\", or name the node that is to restart.");
 		is_found |= ctl_survey_has_data(ctl, node) && ctl_survey_node_id(node) == ctl->node_id;
 		if (!is_wanted(ctl, node))
 			continue;
@@ -435,8 +427,7 @@ choose_nodes(const Ctl *ctl)
 		is_due[i] = true;
 	}
 	if (!is_found)
-		ctl_fail(NULL, "A witness, or a node that is down, has to be restarted on its host.",
-				 "node %d does not answer as a node with data", ctl->node_id);
+		ctl_fail(psprintf("node %d does not answer as a node with data", ctl->node_id), NULL, "A witness, or a node that is down, has to be restarted on its host.");
 	return is_due;
 }
 
@@ -495,9 +486,7 @@ take_over(Ctl *ctl, const bool *is_due)
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && choose_next(ctl, is_due) >= 0; node++)
 	{
 		if (ctl_survey_is_missing(ctl, node) && ctl->node_id < 0)
-			ctl_fail(node->message, "See its server log, and run the command again.",
-					 "%s does not answer, and another run of the command may have restarted it",
-					 ctl_survey_name(ctl, node));
+			ctl_fail(psprintf("%s does not answer, and another run of the command may have restarted it", ctl_survey_name(ctl, node)), node->message, "See its server log, and run the command again.");
 		if (ctl_survey_has_data(ctl, node) && has_restarted(node))
 			(void) await_return(ctl, node, "", false, true);
 	}
@@ -524,7 +513,7 @@ ctl_commands_restart(Ctl *ctl)
 	(void) ctl_survey_begin(ctl);
 	await_missing(ctl);
 	if (!ctl_survey_await_verdicts(ctl, ctl_survey_deadline(ctl, SETTLE_LIMIT_S)) && ctl->node_id < 0)
-		ctl_fail(NULL, "See \"pg_leaderctl config show\".", "not all nodes have fetched the shared configuration");
+		ctl_fail("not all nodes have fetched the shared configuration", NULL, "See \"pg_leaderctl config show\".");
 	is_due = choose_nodes(ctl);
 	if (turn->is_shared)
 		take_over(ctl, is_due);

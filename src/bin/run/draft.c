@@ -74,7 +74,7 @@ check_variables(void)
 	if (strcmp(variable("POSTGRES_HOST_AUTH_METHOD", ""), "trust") == 0)
 		pg_log_warning("with POSTGRES_HOST_AUTH_METHOD=trust, anyone who reaches a node can log in as any role");
 	else if (!variable("POSTGRES_PASSWORD", NULL))
-		ctl_fail(NULL, "Set POSTGRES_PASSWORD or POSTGRES_PASSWORD_FILE.", "the superuser needs a password");
+		ctl_fail("the superuser needs a password", NULL, "Set POSTGRES_PASSWORD or POSTGRES_PASSWORD_FILE.");
 	if (strpbrk(variable("POSTGRES_PASSWORD", ""), "\r\n"))
 		pg_fatal("POSTGRES_PASSWORD must be one line");
 	if (strcmp(variable("POSTGRES_USER", ""), NODE_ROLE) == 0)
@@ -104,7 +104,7 @@ make_database(const CtlLocal *local)
 	ctl_directory_make(ctl_local_data_file(local, DRAFT_MARK));
 	ctl_file_write_bytes(password_file, password, strlen(password), S_IRUSR | S_IWUSR);
 	if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
-		ctl_fail(output, NULL, "initdb failed");
+		ctl_fail("initdb failed", output, NULL);
 	ctl_file_remove(password_file);
 	if (stat(directory, &made) != 0 || chmod(local->data_directory, made.st_mode & ALLPERMS) != 0)
 		pg_fatal("could not change permissions of directory \"%s\": %m", local->data_directory);
@@ -130,7 +130,7 @@ fill_database(const Run *run)
 	ctl_scripts_run(local, ctl_local_data_file(local, DRAFT_MARK "/prologue"));
 	ctl_postmaster_stop(local);
 	if (!ctl_program_run(sync, 0, &output))
-		ctl_fail(output, NULL, "could not sync the new database");
+		ctl_fail("could not sync the new database", output, NULL);
 }
 
 /* Three voters need two copies anyway.  Fewer are meant to go on with one. */
@@ -191,8 +191,7 @@ ctl_draft_discard(Run *run)
 		return;
 	last_start = ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL);
 	if (last_start && last_start[0] != '\0' && !strstr(last_start, "\"" CTL_NO_TCP_OPTION "\""))
-		ctl_fail("It may have data that is needed.", "Save that, and empty the volume.",
-				 "the unfinished database in \"%s\" has been started by other means", local->data_directory);
+		ctl_fail(psprintf("the unfinished database in \"%s\" has been started by other means", local->data_directory), "It may have data that is needed.", "Save that, and empty the volume.");
 	ctl_say("removing the unfinished database");
 	ctl_installation_find(local, 0);
 	ctl_postmaster_stop(local);

@@ -303,7 +303,7 @@ make_draft(Run *run)
 	if (ctl_run_process_work(run, ctl_draft_make) != EXIT_SUCCESS)
 	{
 		require(run, ctl_draft_discard);
-		ctl_fail(NULL, "Correct the cause.  The next start tries again.", "no cluster was created");
+		ctl_fail("no cluster was created", NULL, "Correct the cause.  The next start tries again.");
 	}
 	ctl_file_write(ctl_local_node_file(run->local, RUN_PLEDGE_FILE), run->creation);
 	run->has_draft = true;
@@ -351,8 +351,7 @@ check_identity(const Run *run)
 	const CtlJoinFile *own = ctl_node_secrets_read(run->local);
 
 	if (own->servers.head && pg_strcasecmp(own->servers.head->val, run->self->name) != 0)
-		ctl_fail(NULL, "Mount the node's own volume or an empty one, or correct its name and port.",
-				 "the volume is that of %s, but this node is %s", own->servers.head->val, run->self->name);
+		ctl_fail(psprintf("the volume is that of %s, but this node is %s", own->servers.head->val, run->self->name), NULL, "Mount the node's own volume or an empty one, or correct its name and port.");
 	if (!own->secret || strcmp(ctl_join_file_checksum(own), ctl_join_file_checksum(run->file)) == 0)
 		return;
 	pg_log_warning("this node keeps its secret, which is not that of PG_LEADER_SECRET_FILE");
@@ -388,7 +387,7 @@ ctl_commands_run(Ctl *ctl)
 	}
 	ctl_local_examine(run.local, &run.options);
 	if (ctl_postmaster_is_running(run.local))
-		ctl_fail(NULL, "Stop it first.", "a server already runs in data directory \"%s\"", run.local->data_directory);
+		ctl_fail(psprintf("a server already runs in data directory \"%s\"", run.local->data_directory), NULL, "Stop it first.");
 	note_membership(&run);
 	check_identity(&run);
 	ctl_installation_find(run.local, run.local->version);

@@ -200,7 +200,7 @@ connect_to(const CtlLocal *local, const char *database)
 	PGconn	   *connection = ctl_superuser_try_connect(local, database, &error);
 
 	if (!connection)
-		ctl_fail(error, NULL, "could not connect to database \"%s\"", database);
+		ctl_fail(psprintf("could not connect to database \"%s\"", database), error, NULL);
 	return connection;
 }
 

@@ -159,16 +159,13 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOp
 	keeps_tls = summary.role_lines > 0 && !summary.admits_role_without_tls && (!replaces_tls || summary.role_lines > own_lines);
 	summary.demands_tls |= keeps_tls;
 	if (keeps_tls && !has_tls)
-		ctl_fail(NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.",
-				 "\"%s\" admits other nodes only with TLS, which this server would not have", path);
+		ctl_fail(psprintf("\"%s\" admits other nodes only with TLS, which this server would not have", path), NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.");
 	if (summary.role_lines > own_lines && replaces_networks)
-		ctl_fail(NULL, "Change those lines, or remove them.",
-				 "option --allow cannot take effect, as \"%s\" has other lines for role \"%s\"", path, NODE_ROLE);
+		ctl_fail(psprintf("option --allow cannot take effect, as \"%s\" has other lines for role \"%s\"", path, NODE_ROLE), NULL, "Change those lines, or remove them.");
 	if (summary.role_lines > own_lines)
 		return NULL;
 	if (has_tls && summary.demands_tls && !ctl_tls_demands(file->tls, "allow"))
-		ctl_fail(NULL, "Use --sslmode=require, or write the line for role \"" NODE_ROLE "\" yourself.",
-				 "sslmode is \"disable\", but \"%s\" demands TLS", path);
+		ctl_fail(psprintf("sslmode is \"disable\", but \"%s\" demands TLS", path), NULL, "Use --sslmode=require, or write the line for role \"" NODE_ROLE "\" yourself.");
 
 	if (!networks.head || replaces_networks)
 		networks = file->networks;

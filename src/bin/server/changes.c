@@ -62,8 +62,7 @@ static void
 check_path(const CtlLocal *local, const char *path)
 {
 	if (!local->unit && (strpbrk(path, SHELL_CHARACTERS) || strstr(path, "\\\\")))
-		ctl_fail("It passes the path to a shell.", "Use a path without dollar signs, double quotes, backquotes and double backslashes.",
-				 "pg_ctl cannot start a server with \"%s\"", path);
+		ctl_fail(psprintf("pg_ctl cannot start a server with \"%s\"", path), "It passes the path to a shell.", "Use a path without dollar signs, double quotes, backquotes and double backslashes.");
 }
 
 /* The next start continues the log of a server that runs. */
@@ -89,8 +88,7 @@ ctl_changes_prepare(CtlLocal *local, bool dry_run)
 	else if (local->unit && dry_run)
 		pg_log_warning("without --dry-run, the command needs root, for systemd unit \"%s\"", local->unit);
 	else if (local->unit)
-		ctl_fail(NULL, "Run the command as root.  It changes files as the server's user.",
-				 "only root can start and stop systemd unit \"%s\"", local->unit);
+		ctl_fail(psprintf("only root can start and stop systemd unit \"%s\"", local->unit), NULL, "Run the command as root.  It changes files as the server's user.");
 	if (owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner))
 		pg_fatal("node directory \"%s\" belongs to the server in \"%s\"", local->node_directory, owner);
 	if (!ctl_directory_is_writable(local->node_directory))

@@ -45,8 +45,7 @@ ctl_installation_find(CtlLocal *local, int version)
 	do
 	{
 		if (!places)
-			ctl_fail(NULL, "Install them, or add their directory to PATH.",
-					 "could not find the programs of PostgreSQL%s", version ? psprintf(" %d", version) : "");
+			ctl_fail(psprintf("could not find the programs of PostgreSQL%s", version ? psprintf(" %d", version) : ""), NULL, "Install them, or add their directory to PATH.");
 		local->bin_directory = strsep(&places, ":");
 		local->version = version_of_programs(local->bin_directory);
 	} while (local->version == 0 || (version != 0 && local->version != version));
@@ -72,7 +71,7 @@ ctl_installation_read_control(const CtlLocal *local, const char *label)
 	const char *value = ctl_program_run(arguments, PROGRAM_C_LOCALE, &output) ? strstr(output, wanted) : NULL;
 
 	if (!value)
-		ctl_fail(output, NULL, "could not read the control file in \"%s\"", local->data_directory);
+		ctl_fail(psprintf("could not read the control file in \"%s\"", local->data_directory), output, NULL);
 	value += strlen(wanted);
 	value += strspn(value, " ");
 	return pnstrdup(value, strcspn(value, "\n"));

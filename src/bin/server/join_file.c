@@ -109,8 +109,7 @@ ctl_join_file_read(const char *path)
 	if (!text)
 		pg_fatal("join file \"%s\" does not exist", path);
 	if (!ctl_join_file_parse(text, file))
-		ctl_fail(NULL, "Copy the file that \"pg_leaderctl init\" names.",
-				 "\"%s\" is not a join file, or is damaged", path);
+		ctl_fail(psprintf("\"%s\" is not a join file, or is damaged", path), NULL, "Copy the file that \"pg_leaderctl init\" names.");
 	return file;
 }
 

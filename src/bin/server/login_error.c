@@ -18,21 +18,16 @@ void
 ctl_login_error_report(const char *server, LoginFailure failure, const char *error)
 {
 	if (failure == LOGIN_FAILURE_TLS || failure == LOGIN_FAILURE_CERTIFICATE)
-		ctl_fail(error, TLS_HINT, "could not establish TLS with server %s", server);
+		ctl_fail(psprintf("could not establish TLS with server %s", server), error, TLS_HINT);
 	if (failure == LOGIN_FAILURE_IDENTITY)
-		ctl_fail(error, "Its log says why.  " TLS_HINT, "server %s could not authenticate this host", server);
+		ctl_fail(psprintf("server %s could not authenticate this host", server), error, "Its log says why.  " TLS_HINT);
 	if (failure == LOGIN_FAILURE_NO_RULE)
-		ctl_fail(error, "Add a line \"host replication,postgres " NODE_ROLE " ADDRESS scram-sha-256\" on every node, and reload.",
-				 "pg_hba.conf of server %s does not admit this host", server);
+		ctl_fail(psprintf("pg_hba.conf of server %s does not admit this host", server), error, "Add a line \"host replication,postgres " NODE_ROLE " ADDRESS scram-sha-256\" on every node, and reload.");
 	if (failure == LOGIN_FAILURE_PASSWORD)
-		ctl_fail(error, "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.",
-				 "server %s does not accept the password in the join file", server);
+		ctl_fail(psprintf("server %s does not accept the password in the join file", server), error, "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.");
 	if (failure == LOGIN_FAILURE_ROLE)
-		ctl_fail(error, "Run \"pg_leaderctl init\" on the primary to renew the role.",
-				 "server %s does not let role \"" NODE_ROLE "\" log in", server);
+		ctl_fail(psprintf("server %s does not let role \"" NODE_ROLE "\" log in", server), error, "Run \"pg_leaderctl init\" on the primary to renew the role.");
 	if (failure == LOGIN_FAILURE_TIMEOUT)
-		ctl_fail(error, CTL_SILENCE_HINT, "server %s does not answer", server);
-	ctl_fail(error, failure > LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_NONE ? "Option -h names another node." :
-			 "Check that the server runs, and that its TCP port is open.  Option -h names another node.",
-			 "could not connect to server %s", server);
+		ctl_fail(psprintf("server %s does not answer", server), error, CTL_SILENCE_HINT);
+	ctl_fail(psprintf("could not connect to server %s", server), error, failure > LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_NONE ? "Option -h names another node." : "Check that the server runs, and that its TCP port is open.  Option -h names another node.");
 }

@@ -99,9 +99,7 @@ ctl_postmaster_refuse_hidden_server(const CtlLocal *local)
 	for (int pauses = 0; ctl_container_has_server(local->node_directory, state); pauses++)
 	{
 		if (pauses == HIDDEN_SERVER_PAUSES)
-			ctl_fail("Its processes hold a lock, but its postmaster has ended or is in another container.",
-					 "Run the command in the server's container, or stop that server.",
-					 "data directory \"%s\" is in use by a server", local->data_directory);
+			ctl_fail(psprintf("data directory \"%s\" is in use by a server", local->data_directory), "Its processes hold a lock, but its postmaster has ended or is in another container.", "Run the command in the server's container, or stop that server.");
 		ctl_steps_pause();
 	}
 }
@@ -126,7 +124,7 @@ void
 ctl_postmaster_check_running(const CtlLocal *local)
 {
 	if (!ctl_postmaster_is_running(local))
-		ctl_fail(read_log_tail(local), "Correct the cause, and run the command again.", "the server has ended");
+		ctl_fail("the server has ended", read_log_tail(local), "Correct the cause, and run the command again.");
 }
 
 /* For the option -o of pg_ctl; NULL if there are none. */
@@ -168,15 +166,14 @@ ctl_postmaster_start(const CtlLocal *local)
 	else
 		(void) ctl_program_run(local->cluster ? debian : plain, 0, &output);
 	if (!ctl_postmaster_is_running(local))
-		ctl_fail(local->cluster && !local->unit ? output : psprintf("%s\n%s", output, read_log_tail(local)),
-				 "Correct the cause, and run the command again.", "could not start the server");
+		ctl_fail("could not start the server", local->cluster && !local->unit ? output : psprintf("%s\n%s", output, read_log_tail(local)), "Correct the cause, and run the command again.");
 }
 
 void
 ctl_postmaster_start_member(const CtlLocal *local, bool dry_run)
 {
 	if (dry_run && !ctl_postmaster_is_running(local))
-		ctl_fail(NULL, "Start it, or leave out --dry-run.", "the server does not run, so its cluster cannot be checked");
+		ctl_fail("the server does not run, so its cluster cannot be checked", NULL, "Start it, or leave out --dry-run.");
 	if (dry_run)
 		return;
 	if (!ctl_postmaster_is_running(local))
@@ -188,9 +185,7 @@ void
 ctl_postmaster_check_stop(const CtlLocal *local)
 {
 	if (ctl_container_ends_with_server(local->node_directory, ctl_postmaster_pid(local)))
-		ctl_fail("The container would end, and this command with it.",
-				 "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.",
-				 "cannot stop the server of a container");
+		ctl_fail("cannot stop the server of a container", "The container would end, and this command with it.", "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.");
 }
 
 void
@@ -213,7 +208,7 @@ ctl_postmaster_stop(const CtlLocal *local)
 	if (local->unit)
 		(void) ctl_unit_stop();
 	if (ctl_postmaster_is_running(local) && !ctl_program_run(arguments, 0, &output) && ctl_postmaster_is_running(local))
-		ctl_fail(output, NULL, "could not stop the server");
+		ctl_fail("could not stop the server", output, NULL);
 }
 
 void

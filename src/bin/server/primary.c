@@ -254,9 +254,7 @@ check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
 			strcmp(PQgetvalue(primary->configuration, row, 2), checksum) == 0)
 			return;
 	}
-	ctl_fail("It may have been rotated since the file was written.",
-			 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.",
-			 "the secret in the join file is not that of server %s", primary->name);
+	ctl_fail(psprintf("the secret in the join file is not that of server %s", primary->name), "It may have been rotated since the file was written.", "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.");
 }
 
 const char *
@@ -386,8 +384,7 @@ choose(CtlPrimary *one, CtlPrimary *other)
 
 	if ((one->node_id < 0 || other->node_id < 0) &&
 		(one->port != other->port || strcmp(PQhostaddr(one->connection), PQhostaddr(other->connection)) != 0))
-		ctl_fail(NULL, "Stop all but one.  If both names mean one server, give one of them with -h and -p.",
-				 "servers %s and %s are both primaries of this database", one->name, other->name);
+		ctl_fail(psprintf("servers %s and %s are both primaries of this database", one->name, other->name), NULL, "Stop all but one.  If both names mean one server, give one of them with -h and -p.");
 	PQfinish(later == one ? other->connection : one->connection);
 	return later;
 }
@@ -435,8 +432,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 		if (search.error && (!search.note || LOGIN_FAILURE_IS_LASTING(search.failure)))
 			ctl_login_error_report(search.failed_server, search.failure, search.error);
 		if (ctl_clock_now_us() >= end_us)
-			ctl_fail(search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
-					 "Option -h names another node.", "could not find a primary");
+			ctl_fail("could not find a primary", search.error ? psprintf("%s\n%s", search.note, search.error) : search.note, "Option -h names another node.");
 		search.error = search.note = NULL;
 		ctl_steps_pause();
 	}
@@ -451,7 +447,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 		primary->configuration = ctl_sql(primary->connection, CONFIGURATION_QUERY, NULL);
 	primary->owner = ctl_primary_read(primary, OWNER_FILE, NULL);
 	if (!primary->owner)
-		ctl_fail(NULL, "Its log says why.  It tries again at its next start.", "server %s has not recorded the ID of its cluster", primary->name);
+		ctl_fail(psprintf("server %s has not recorded the ID of its cluster", primary->name), NULL, "Its log says why.  It tries again at its next start.");
 	check_secret(file, primary);
 	return primary;
 }

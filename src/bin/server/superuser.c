@@ -44,11 +44,10 @@ ctl_superuser_connect(const CtlLocal *local)
 		ctl_postmaster_check_running(local);
 		refusals = PQpingParams(keywords, values, false) == PQPING_OK ? refusals + 1 : 0;
 		if (refusals == 2 || ctl_clock_now_us() >= end_us)
-			ctl_fail(error, "The command needs a superuser in the database \"postgres\".  Name one with -U, and put any password in a password file.",
-					 "could not connect to the local server");
+			ctl_fail("could not connect to the local server", error, "The command needs a superuser in the database \"postgres\".  Name one with -U, and put any password in a password file.");
 		ctl_steps_pause();
 	}
 	if (!PQparameterStatus(connection, "is_superuser") || strcmp(PQparameterStatus(connection, "is_superuser"), "on") != 0)
-		ctl_fail(NULL, "Name one with -U.", "role \"%s\" is not a superuser", PQuser(connection));
+		ctl_fail(psprintf("role \"%s\" is not a superuser", PQuser(connection)), NULL, "Name one with -U.");
 	return connection;
 }

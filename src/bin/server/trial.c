@@ -63,7 +63,7 @@ scratch_file(const char *name)
 			atexit(ctl_trial_end);
 	}
 	if (!scratch)
-		ctl_fail(NULL, "Set TMPDIR to a writable directory.", "could not create a temporary directory: %m");
+		ctl_fail(psprintf("could not create a temporary directory: %m"), NULL, "Set TMPDIR to a writable directory.");
 	return psprintf("%s/%s", scratch, name);
 }
 
@@ -124,7 +124,7 @@ ctl_trial_database(const CtlLocal *local)
 	char	   *output;
 
 	if (!ctl_file_exists(directory) && !ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
-		ctl_fail(output, NULL, "initdb failed in a temporary directory");
+		ctl_fail("initdb failed in a temporary directory", output, NULL);
 	return directory;
 }
 
@@ -244,7 +244,7 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 	struct stat found;
 
 	if (keeps_data && stat(local->data_directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
-		ctl_fail("They must be 0700 or 0750.", NULL, "data directory \"%s\" has invalid permissions", local->data_directory);
+		ctl_fail(psprintf("data directory \"%s\" has invalid permissions", local->data_directory), "They must be 0700 or 0750.", NULL);
 	if (ctl_editor_get_boolean(editor, "logging_collector", false) && !ctl_directory_is_writable(logs))
 		pg_fatal("cannot use log_directory \"%s\": %m", logs);
 
@@ -309,8 +309,7 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	}
 	ctl_program_set_variable(TRIAL_VARIABLE, list_own_names(settings));
 	if (!ctl_program_run(ctl_program_arguments(&arguments), 0, &output))
-		ctl_fail(with_real_paths(output), "Correct that, and run the command again.  Line numbers count the lines that the command would add.",
-				 "the server would not start, as its configuration contains errors");
+		ctl_fail("the server would not start, as its configuration contains errors", with_real_paths(output), "Correct that, and run the command again.  Line numbers count the lines that the command would add.");
 }
 
 static void
@@ -433,7 +432,7 @@ ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
 	while (PQping(psprintf("%s sslmode=disable", target)) != PQPING_OK)
 	{
 		if (waitpid(server, NULL, WNOHANG) != 0 || ctl_clock_now_us() >= end_us)
-			ctl_fail(ctl_file_read(log_file, NULL), NULL, "could not start a temporary server to check the certificate");
+			ctl_fail("could not start a temporary server to check the certificate", ctl_file_read(log_file, NULL), NULL);
 		ctl_steps_pause();
 	}
 	if (PQping(conninfo) != PQPING_OK)
@@ -441,7 +440,5 @@ ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
 	(void) kill(server, SIGQUIT);
 	(void) waitpid(server, NULL, 0);
 	if (error)
-		ctl_fail(strstr(error, "failed: ") ? strstr(error, "failed: ") + strlen("failed: ") : error,
-				 "Give a name that is in the certificate with --address, and its authority with --sslrootcert.",
-				 "other nodes would not accept the certificate of this server at \"%s\"", host);
+		ctl_fail(psprintf("other nodes would not accept the certificate of this server at \"%s\"", host), strstr(error, "failed: ") ? strstr(error, "failed: ") + strlen("failed: ") : error, "Give a name that is in the certificate with --address, and its authority with --sslrootcert.");
 }

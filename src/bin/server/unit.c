@@ -168,7 +168,7 @@ ctl_unit_check(void)
 	const char *output = ask(UNIT_SHOW)->output;
 
 	if (!strstr(output, "LoadState=loaded"))
-		ctl_fail(output, "Name the unit that runs this server with --unit.", "cannot use systemd unit \"%s\"", name);
+		ctl_fail(psprintf("cannot use systemd unit \"%s\"", name), output, "Name the unit that runs this server with --unit.");
 }
 
 char *
@@ -194,7 +194,7 @@ ctl_unit_plan_restart(bool is_wanted)
 	if (is_wanted ? !strstr(state, "Restart=no") : !ask(UNIT_HAS_DROP_IN)->is_done)
 		return;
 	if (!ask(UNIT_MAY_CHANGE)->is_done)
-		ctl_fail(NULL, is_wanted ? "With --auto-restart=off, the unit is left as it is." : NULL, "cannot change file \"%s\"", drop_in);
+		ctl_fail(psprintf("cannot change file \"%s\"", drop_in), NULL, is_wanted ? "With --auto-restart=off, the unit is left as it is." : NULL);
 	planned = is_wanted ? UNIT_ADD_DROP_IN : UNIT_REMOVE_DROP_IN;
 	ctl_say_detail("%s \"%s\", by which systemd restarts a server that was killed", is_wanted ? "write" : "remove", drop_in);
 }
@@ -215,6 +215,6 @@ ctl_unit_apply(void)
 	ctl_steps_on_failure(undo_drop_in, NULL);
 	answer = ask(planned);
 	if (!answer->is_done)
-		ctl_fail(answer->output, NULL, "could not change systemd unit \"%s\"", name);
+		ctl_fail(psprintf("could not change systemd unit \"%s\"", name), answer->output, NULL);
 	ctl_say("systemd %s restarts the server if it is killed", planned == UNIT_ADD_DROP_IN ? "now" : "no longer");
 }

@@ -75,6 +75,6 @@ ctl_base_backup_run(const char *const *arguments, PGconn *source)
 	Watch		watch = {.source = source,.mark = pg_strdup(""),.marked_us = ctl_clock_now_us()};
 
 	if (!ctl_program_watch(arguments, ctl_answer_limit_us(source) / LOOKS_PER_LIMIT, goes_on, &watch))
-		ctl_fail(watch.stall, watch.stall ? CTL_SILENCE_HINT : NULL, "could not clone the primary");
+		ctl_fail("could not clone the primary", watch.stall, watch.stall ? CTL_SILENCE_HINT : NULL);
 	pg_free(watch.mark);
 }

@@ -37,7 +37,7 @@ void
 ctl_force_fail_if(const CtlForceRefusal *refusal)
 {
 	if (refusal)
-		ctl_fail(refusal->detail, refusal->hint, "%s", refusal->message);
+		ctl_fail(refusal->message, refusal->detail, refusal->hint);
 }
 
 /* "reached" has the columns node_id and host, and may be NULL. */

@@ -177,7 +177,7 @@ connect_to_newest(Restore *restore, int id)
 	const PGresult *found;
 
 	if (!connection)
-		ctl_fail(error, hint, "could not connect to node %d, which has the newest data", id);
+		ctl_fail(psprintf("could not connect to node %d, which has the newest data", id), error, hint);
 	found = ctl_sql_try(connection, "SELECT " CTL_MAY_CALL("pg_leader_init(text, boolean)") " AS may_force"
 						" FROM pg_leader_status s JOIN pg_leader_get_servers() USING (node_id),"
 						" pg_leader_peers p, pg_leader_findings"
@@ -185,8 +185,7 @@ connect_to_newest(Restore *restore, int id)
 						" AND p.reachable AND code = 'nodes_restored'",
 						psprintf("%d", id), ctl_sql_text(server, "cluster_id"), psprintf("%d", setup->node_id), NULL);
 	if (PQntuples(found) > 0 && !ctl_sql_is(found, "may_force"))
-		ctl_fail("Role \"" NODE_ROLE "\" may not call pg_leader_init(), as in an extension before version 0.5.", hint,
-				 "cannot force node %d, which has the newest data, from here", id);
+		ctl_fail(psprintf("cannot force node %d, which has the newest data, from here", id), "Role \"" NODE_ROLE "\" may not call pg_leader_init(), as in an extension before version 0.5.", hint);
 	if (PQntuples(found) > 0)
 		return connection;
 	PQfinish(connection);
@@ -295,9 +294,7 @@ await_cluster(Restore *restore)
 			 wait_for(restore, has_primary ? "the other nodes to follow" : "the new cluster to accept writes"));
 
 	if (!has_primary || ctl_sql_text(progress, "leader_id")[0] == '\0')
-		ctl_fail(ctl_sql_text(progress, "note"),
-				 "The nodes go on by themselves.  \"pg_leaderctl list\" shows what they wait for.",
-				 "the new cluster accepts no writes yet");
+		ctl_fail("the new cluster accepts no writes yet", ctl_sql_text(progress, "note"), "The nodes go on by themselves.  \"pg_leaderctl list\" shows what they wait for.");
 	if (ctl_sql_text(progress, "pending")[0] != '\0')
 	{
 		pg_log_warning("not all nodes have their roles yet: %s", ctl_sql_text(progress, "pending"));

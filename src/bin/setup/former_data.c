@@ -74,9 +74,7 @@ ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 	ctl_held_wal_check(local);
 	if (!has_room_beside(local->data_directory) || is_mount_point(ctl_local_data_file(local, "pg_wal")) ||
 		path_is_prefix_of_path(local->data_directory, local->node_directory))
-		ctl_fail("It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
-				 "For a member, use \"pg_leaderctl reinit\".  Otherwise stop the server, move the directory's contents away, and run the command again.",
-				 "cannot rename data directory \"%s\"", local->data_directory);
+		ctl_fail(psprintf("cannot rename data directory \"%s\"", local->data_directory), "It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.", "For a member, use \"pg_leaderctl reinit\".  Otherwise stop the server, move the directory's contents away, and run the command again.");
 	ctl_held_wal_warn_of_queue(local);
 	strftime(suffix, sizeof(suffix), ".old.%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
 	former->local = local;
@@ -136,14 +134,14 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 	if (!target || ctl_path_below(local->data_directory, target) || is_shared(local, link))
 		return NULL;
 	if (access(target, W_OK) != 0)
-		ctl_fail(NULL, "Mount its volume, or remove the link.", "cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link));
+		ctl_fail(psprintf("cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link)), NULL, "Mount its volume, or remove the link.");
 	for (char **name = ctl_directory_list(target); *name; name++)
 	{
 		has_other_files |= !belongs_to(link, *name);
 		tablespaces += is_tablespace(*name);
 	}
 	if (tablespaces > 1)
-		ctl_fail(NULL, "Choose another directory with --tablespace-mapping.", "\"%s\" holds tablespaces of several versions of PostgreSQL", target);
+		ctl_fail(psprintf("\"%s\" holds tablespaces of several versions of PostgreSQL", target), NULL, "Choose another directory with --tablespace-mapping.");
 	place = has_room_beside(target) && !has_other_files ? target : ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
 	if (place != target && ctl_directory_list(place)[0])
 		pg_fatal("directory \"%s\" is not empty", place);
@@ -208,9 +206,7 @@ ctl_former_data_check_volumes(const CtlFormerData *former)
 	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
 	{
 		if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_file_exists(aside_of(former, link)))
-			ctl_fail(psprintf("An interrupted run has moved %s there.", link->val),
-					 psprintf("Mount its volume.  If that is lost, delete \"%s\".", ctl_former_data_path(former)),
-					 "directory \"%s\" is missing", aside_of(former, link));
+			ctl_fail(psprintf("directory \"%s\" is missing", aside_of(former, link)), psprintf("An interrupted run has moved %s there.", link->val), psprintf("Mount its volume.  If that is lost, delete \"%s\".", ctl_former_data_path(former)));
 	}
 }
 

@@ -126,13 +126,11 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 	if (!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
 		(!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		 !strstr(ctl_installation_read_control(local, "Database cluster state"), "recovery")))
-		ctl_fail("It may have commits that the cluster lacks.", REPLACE_HINT,
-				 "\"%s\" holds a copy of this database that is not a standby", local->data_directory);
+		ctl_fail(psprintf("\"%s\" holds a copy of this database that is not a standby", local->data_directory), "It may have commits that the cluster lacks.", REPLACE_HINT);
 	if (!is_ancestor(local, primary))
-		ctl_fail("It has replayed WAL that is not in the primary's history.", REPLACE_HINT,
-				 "the standby in \"%s\" has diverged from the cluster", local->data_directory);
+		ctl_fail(psprintf("the standby in \"%s\" has diverged from the cluster", local->data_directory), "It has replayed WAL that is not in the primary's history.", REPLACE_HINT);
 	if (ctl_editor_get_integer(editor, "recovery_min_apply_delay", 0) != 0)
-		ctl_fail("A node replays all WAL at once.", "Remove recovery_min_apply_delay first.", "this standby is delayed");
+		ctl_fail("this standby is delayed", "A node replays all WAL at once.", "Remove recovery_min_apply_delay first.");
 }
 
 /* ----------
@@ -206,11 +204,9 @@ check_former_node(const CtlLocal *local, const CtlPrimary *primary)
 	bool		is_in_history = timeline == primary->timeline || switch_point(primary->history, timeline) != 0;
 
 	if (!is_of_cluster(local, primary))
-		ctl_fail("Its cluster is neither the primary's, nor one that the primary has recorded as replaced.", REPLACE_HINT,
-				 "the data in \"%s\" may be from another forced cluster", local->data_directory);
+		ctl_fail(psprintf("the data in \"%s\" may be from another forced cluster", local->data_directory), "Its cluster is neither the primary's, nor one that the primary has recorded as replaced.", REPLACE_HINT);
 	if (timeline > primary->timeline || (is_in_history && !has_same_ancestors(local, primary, timeline)))
-		ctl_fail(psprintf("It has reached timeline %u, whose WAL is not the primary's.", timeline), REPLACE_HINT,
-				 "the data in \"%s\" has gone on in a former cluster", local->data_directory);
+		ctl_fail(psprintf("the data in \"%s\" has gone on in a former cluster", local->data_directory), psprintf("It has reached timeline %u, whose WAL is not the primary's.", timeline), REPLACE_HINT);
 }
 
 /*
@@ -230,8 +226,7 @@ check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
 	if (!secret && setup->node_id < 0)
 		check_standby(local, primary);
 	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
-		ctl_fail("Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT,
-				 "the data in \"%s\" may be from another cluster", local->data_directory);
+		ctl_fail(psprintf("the data in \"%s\" may be from another cluster", local->data_directory), "Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT);
 }
 
 FoundData
@@ -244,9 +239,7 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
 		return DATA_NONE;
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
-		ctl_fail(psprintf("It has no PG_VERSION, but holds \"%s\".", ctl_directory_list(local->data_directory)[0]),
-				 "If its contents are not needed, stop any server that uses it, and empty it.  Otherwise name another directory with -D.",
-				 "directory \"%s\" is neither empty nor a data directory", local->data_directory);
+		ctl_fail(psprintf("directory \"%s\" is neither empty nor a data directory", local->data_directory), psprintf("It has no PG_VERSION, but holds \"%s\".", ctl_directory_list(local->data_directory)[0]), "If its contents are not needed, stop any server that uses it, and empty it.  Otherwise name another directory with -D.");
 	is_same = ctl_found_same_database(local, primary);
 	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
 		return DATA_FRESH;
@@ -259,8 +252,7 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
 		return DATA_NODE;
 	if (setup->is_witness || !is_same)
-		ctl_fail(NULL, REPLACE_HINT, is_same ? "\"%s\" holds the cluster's data, which a witness does not have" :
-				 "\"%s\" holds another database", local->data_directory);
+		ctl_fail(psprintf(is_same ? "\"%s\" holds the cluster's data, which a witness does not have" : "\"%s\" holds another database", local->data_directory), NULL, REPLACE_HINT);
 
 	/*
 	 * An ordinary clone of a node has its configuration too, but has never

@@ -116,11 +116,10 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 		return;
 
 	if (!HAS_HTTP)
-		ctl_fail("It was made without libmicrohttpd.", "Build it again with that library, or use --http-address=off.",
-				 "this build of pg_leader has no HTTP endpoint");
+		ctl_fail("this build of pg_leader has no HTTP endpoint", "It was made without libmicrohttpd.", "Build it again with that library, or use --http-address=off.");
 	host = split_http_address(value, &port);
 	if (port == 0)
-		ctl_fail(NULL, "Write it as HOST:PORT.", "invalid value \"%s\" for setting %s", value, HTTP_SETTING);
+		ctl_fail(psprintf("invalid value \"%s\" for setting %s", value, HTTP_SETTING), NULL, "Write it as HOST:PORT.");
 	if (is_inherited && host)
 	{
 		host = inherit_http_host(setup, host);
@@ -131,8 +130,8 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 	if (!host)
 		host = ctl_address_is_loopback(setup->host) ? setup->host : ANY_HOST;
 	if (!is_wildcard(host) && !ctl_address_is_local(host))
-		ctl_fail(NULL, "Name an address of this host, or \"*\", with --http-address.", "\"%s\" is not an address of this host", host);
+		ctl_fail(psprintf("\"%s\" is not an address of this host", host), NULL, "Name an address of this host, or \"*\", with --http-address.");
 	if (!is_http_port_usable(setup, host, port))
-		ctl_fail(NULL, "Choose another one with --http-address.", "cannot use TCP port %d of %s for HTTP: %m", port, host);
+		ctl_fail(psprintf("cannot use TCP port %d of %s for HTTP: %m", port, host), NULL, "Choose another one with --http-address.");
 	setup->http_address = ctl_address_join(host, port);
 }

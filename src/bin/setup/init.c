@@ -76,11 +76,7 @@ check_host(const CtlSetup *setup, bool has_data)
 	if (has_data && setup->options->force)
 		ctl_force_check_alone(setup);
 	else
-		ctl_fail(psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory, local->data_directory,
-						  has_data ? "is not set up as one" : "holds no database"),
-				 has_data ? FORCE_HINT :
-				 "Mount the volume with its data, or use \"pg_leaderctl join\".  If that cluster is permanently lost, remove the node directory and the state directory.",
-				 "this host has been part of a cluster");
+		ctl_fail("this host has been part of a cluster", psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory, local->data_directory, has_data ? "is not set up as one" : "holds no database"), has_data ? FORCE_HINT : "Mount the volume with its data, or use \"pg_leaderctl join\".  If that cluster is permanently lost, remove the node directory and the state directory.");
 }
 
 static void
@@ -96,12 +92,11 @@ check_unlogged(const CtlSetup *setup, PGconn *connection)
 		const char *first;
 
 		if (!database)
-			ctl_fail(error, "With --discard-unlogged, the check is left out.",
-					 "could not check database \"%s\" for unlogged tables", name);
+			ctl_fail(psprintf("could not check database \"%s\" for unlogged tables", name), error, "With --discard-unlogged, the check is left out.");
 		first = ctl_sql_text(ctl_sql(database, "SELECT oid::regclass AS name FROM pg_class"
 									 " WHERE relpersistence = 'u' AND relkind IN ('r', 'S') ORDER BY relkind DESC LIMIT 1", NULL), "name");
 		if (first[0] != '\0')
-			ctl_fail(UNLOGGED_DETAIL, UNLOGGED_HINT, "database \"%s\" has unlogged relations, such as %s", name, first);
+			ctl_fail(psprintf("database \"%s\" has unlogged relations, such as %s", name, first), UNLOGGED_DETAIL, UNLOGGED_HINT);
 		PQfinish(database);
 	}
 }
@@ -115,7 +110,7 @@ check_unlogged_files(const char *directory, int depth)
 		if (depth > 0)
 			check_unlogged_files(ctl_path(directory, *name), depth - 1);
 		else if (strcmp(*name + strspn(*name, "0123456789"), "_init") == 0)
-			ctl_fail(UNLOGGED_DETAIL, UNLOGGED_HINT, "the server has unlogged relations, such as that of file \"%s/%s\"", directory, *name);
+			ctl_fail(psprintf("the server has unlogged relations, such as that of file \"%s/%s\"", directory, *name), UNLOGGED_DETAIL, UNLOGGED_HINT);
 	}
 }
 
@@ -166,11 +161,11 @@ check_server(const CtlSetup *setup)
 	const CtlLocal *local = setup->local;
 
 	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
-		ctl_fail(NULL, FORCE_HINT, "this data has been part of a cluster");
+		ctl_fail("this data has been part of a cluster", NULL, FORCE_HINT);
 	if (!setup->options->force && ctl_local_is_standby(local))
-		ctl_fail(NULL, "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.", "this server is a standby");
+		ctl_fail("this server is a standby", NULL, "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.");
 	if (ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
-		ctl_fail(NULL, "Let the recovery finish first.", "this server is in archive recovery");
+		ctl_fail("this server is in archive recovery", NULL, "Let the recovery finish first.");
 	ctl_patroni_check_gone(local, NULL);
 	if (ctl_postmaster_is_running(local))
 		return ctl_superuser_connect(local);
@@ -391,8 +386,7 @@ check_extension(const CtlLocal *local)
 	PGconn	   *connection = ctl_superuser_connect(local);
 
 	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there", NULL), "is_there"))
-		ctl_fail(NULL, "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.",
-				 "database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION);
+		ctl_fail(psprintf("database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION), NULL, "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.");
 	PQfinish(connection);
 }
 
@@ -433,15 +427,14 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	bool		creates;
 
 	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) || !setup->file->secret)
-		ctl_fail("The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL,
-				 "this server is a witness, or runs pg_leader in another way");
+		ctl_fail("this server is a witness, or runs pg_leader in another way", "The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL);
 	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
 	check_extension(setup->local);
 	*connection = ctl_setup_await_node(setup);
 	self = ctl_sql(*connection, SELF_QUERY, NULL);
 	address = ctl_sql_text(self, "address");
 	if ((address[0] == '\0' || ctl_sql_is(self, "is_lost")) && !setup->options->force)
-		ctl_fail(NULL, FORCE_HINT, "this node has lost its state file, or was removed from its cluster");
+		ctl_fail("this node has lost its state file, or was removed from its cluster", NULL, FORCE_HINT);
 
 	/* A copy on another host has the address of its original. */
 	if (ctl_sql_is(self, "is_lost") && !ctl_address_is_local(ctl_address_split(address, &port)) &&
@@ -457,10 +450,9 @@ plan_node(CtlSetup *setup, PGconn **connection)
 		ctl_force_confirm(setup);
 	}
 	else if (pg_strcasecmp(address, ctl_address_join(setup->host, setup->udp_port)) != 0)
-		ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change it.", "this node is set up with address %s", address);
+		ctl_fail(psprintf("this node is set up with address %s", address), NULL, "Use \"pg_leaderctl alter\" to change it.");
 	else if (!setup->file->password && !ctl_sql_is(self, "is_primary") && !ctl_sql_is(self, "is_alone"))
-		ctl_fail(NULL, "Run the command on the primary, and then \"pg_leaderctl join\" on each other node.",
-				 "this node has no join file, and is not the primary");
+		ctl_fail("this node has no join file, and is not the primary", NULL, "Run the command on the primary, and then \"pg_leaderctl join\" on each other node.");
 	else
 		ctl_setup_check_networks(setup, *connection);
 
@@ -491,7 +483,7 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	if (new_data && !ctl_new_data_has_room(local))
 		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
 	if (ctl_new_data_is_fresh(local) && !is_resumed && (is_configured || ctl_local_is_standby(local)))
-		ctl_fail(NULL, "Run \"pg_leaderctl join\" again.", "this server is an unfinished clone");
+		ctl_fail("this server is an unfinished clone", NULL, "Run \"pg_leaderctl join\" again.");
 	ctl_installation_find(local, local->version);
 	setup->node_id = is_configured ? ctl_identity_node_id(local) : 0;
 	setup->file = ctl_node_secrets_read(local);

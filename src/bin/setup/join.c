@@ -170,8 +170,7 @@ static void
 check_majority_without(const Join *join, int node_id)
 {
 	if (ctl_verdict_ask(join->primary->connection, node_id).lack == READINESS_LACKS_MAJORITY)
-		ctl_fail("Too few other nodes run, so the cluster would have no leader meanwhile.",
-				 "First start, replace or remove the nodes that are down.", "the primary needs this node");
+		ctl_fail("the primary needs this node", "Too few other nodes run, so the cluster would have no leader meanwhile.", "First start, replace or remove the nodes that are down.");
 }
 
 /* A silent node at this very address can only be this one, with its data or state lost. */
@@ -194,8 +193,7 @@ choose_node(Join *join, const PGresult *self)
 	if (ctl_sql_is(node, "is_leader"))
 		pg_fatal("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address"));
 	if (!is_self && is_running(join, node))
-		ctl_fail(NULL, "Stop its server permanently, and run the command again.", "node %d at %s is still running",
-				 setup->node_id, ctl_sql_text(node, "address"));
+		ctl_fail(psprintf("node %d at %s is still running", setup->node_id, ctl_sql_text(node, "address")), NULL, "Stop its server permanently, and run the command again.");
 	if (is_self)
 		check_majority_without(join, setup->node_id);
 	else
@@ -219,8 +217,7 @@ check_local_server(Join *join, bool is_member)
 	ctl_patroni_check_gone(local, join->superuser);
 	status = join->superuser && !is_member ? ctl_sql_try(join->superuser, "SELECT leader_id FROM pg_leader_status", NULL) : NULL;
 	if (status && ctl_sql_text(status, "leader_id")[0] != '\0')
-		ctl_fail(psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")), "Stop that cluster, or remove this node from it.",
-				 "this server is a node of another cluster");
+		ctl_fail("this server is a node of another cluster", psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")), "Stop that cluster, or remove this node from it.");
 }
 
 /* Has the leader this node already, at this address and in this role? */
@@ -255,9 +252,7 @@ check_former_slot(const Join *join, const char *name)
 	if (PQntuples(ctl_sql(join->primary->connection,
 						  "SELECT FROM regexp_split_to_table(current_setting('synchronized_standby_slots', true), '[ ,\"]+') AS name"
 						  " WHERE lower(name) = $1 AND name <> ''", name, NULL)) > 0)
-		ctl_fail("A node uses no slot.  Logical decoding waits for a majority of the nodes instead.",
-				 "Take the slot out of that setting, and reload.",
-				 "synchronized_standby_slots of the primary names replication slot \"%s\" of this standby", name);
+		ctl_fail(psprintf("synchronized_standby_slots of the primary names replication slot \"%s\" of this standby", name), "A node uses no slot.  Logical decoding waits for a majority of the nodes instead.", "Take the slot out of that setting, and reload.");
 }
 
 static void
@@ -408,8 +403,7 @@ plan(Join *join, const PGresult *self)
 
 	/* Over a lost connection, the primary's settings have read as empty. */
 	if (PQstatus(join->primary->connection) != CONNECTION_OK)
-		ctl_fail(ctl_answer_error(join->primary->connection), "Run the command again.",
-				 "lost the connection to the primary, %s", join->primary->name);
+		ctl_fail(psprintf("lost the connection to the primary, %s", join->primary->name), ctl_answer_error(join->primary->connection), "Run the command again.");
 	ctl_patroni_start_at_boot(local);
 	ctl_setup_verify(setup, control);
 }
@@ -667,7 +661,7 @@ plan_update(Join *join, const PGresult *self)
 	setup->state_directory = configured_state_directory(local);
 	join->role = ctl_sql_text(self, "wanted_role");
 	if (setup->options->role && strcmp(setup->options->role, join->role) != 0)
-		ctl_fail(NULL, "Use \"pg_leaderctl alter\" to change its role.", "this server is node %d already, as a %s", setup->node_id, join->role);
+		ctl_fail(psprintf("this server is node %d already, as a %s", setup->node_id, join->role), NULL, "Use \"pg_leaderctl alter\" to change its role.");
 	ctl_say("this server is node %d already", setup->node_id);
 	ctl_installation_find(local, local->version);
 	ctl_new_data_check_places(local, setup->options);

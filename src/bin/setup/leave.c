@@ -139,7 +139,7 @@ static void
 check_stopped_primary(const CtlLocal *local)
 {
 	if (ctl_local_is_standby(local) || strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
-		ctl_fail(NULL, NULL, "the server did not stop as the primary, so it still runs pg_leader");
+		ctl_fail("the server did not stop as the primary, so it still runs pg_leader", NULL, NULL);
 }
 
 static void
@@ -212,7 +212,7 @@ static void
 drop_extension(PGconn *own)
 {
 	if (ctl_sql_is(ctl_sql(own, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
-		ctl_fail(NULL, "If no other server was made the primary, promote this one.", "this server was to be the primary, but is a standby");
+		ctl_fail("this server was to be the primary, but is a standby", NULL, "If no other server was made the primary, promote this one.");
 
 	/*
 	 * pg_upgrade refuses a slot that has not consumed that change, and its
@@ -246,8 +246,7 @@ await_stream(const Leave *leave, PGconn *own)
 			end_us = ctl_primary_deadline(leave->ctl);
 		}
 		else if (ctl_clock_now_us() >= end_us)
-			ctl_fail(NULL, psprintf("See \"%s\".", leave->local->log_file),
-					 "this server has left the cluster, but does not stream from the primary");
+			ctl_fail("this server has left the cluster, but does not stream from the primary", NULL, psprintf("See \"%s\".", leave->local->log_file));
 		ctl_steps_pause();
 	}
 }
@@ -286,11 +285,9 @@ check_node(const CtlLocal *local, const CtlEditor *editor)
 {
 	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
 		!ctl_editor_get_boolean(editor, "pg_leader.witness", false))
-		ctl_fail("Without it, pg_leader does not manage replication.",
-				 "Run \"pg_leaderctl remove\", and take pg_leader out of shared_preload_libraries.",
-				 "pg_leader.failover is off");
+		ctl_fail("pg_leader.failover is off", "Without it, pg_leader does not manage replication.", "Run \"pg_leaderctl remove\", and take pg_leader out of shared_preload_libraries.");
 	if (local->has_copied_configuration)
-		ctl_fail(NULL, NULL, "the configuration of this server is a copy of another node's");
+		ctl_fail("the configuration of this server is a copy of another node's", NULL, NULL);
 }
 
 CtlExit
@@ -309,8 +306,7 @@ ctl_commands_leave(Ctl *ctl)
 		const char *left;
 
 		if (ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
-			ctl_fail(NULL, "Restore its settings, and run the command again.",
-					 "this data has been part of a cluster, but the configuration does not run pg_leader");
+			ctl_fail("this data has been part of a cluster, but the configuration does not run pg_leader", NULL, "Restore its settings, and run the command again.");
 
 		/* A run may have been interrupted before its last step. */
 		if (!ctl->dry_run && !ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL && strstr(left, LEAVING))

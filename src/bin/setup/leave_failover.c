@@ -82,9 +82,7 @@ ctl_leave_plan_end_of_failover(Leave *leave, PGconn *leader)
 			pg_log_warning("node %s is down, and may have to be cloned again", PQgetvalue(others, row, 0));
 	}
 	if (!ctl->is_confirmed && !ctl->dry_run)
-		ctl_fail(psprintf("Node %s stays the primary, and its commits no longer wait for a standby.", ctl_sql_text(status, "node_id")),
-				 "Add --yes.  To take out only one node, run \"pg_leaderctl remove\" first.",
-				 "leaving ends automatic failover for the whole cluster");
+		ctl_fail("leaving ends automatic failover for the whole cluster", psprintf("Node %s stays the primary, and its commits no longer wait for a standby.", ctl_sql_text(status, "node_id")), "Add --yes.  To take out only one node, run \"pg_leaderctl remove\" first.");
 	leave->cluster = status;
 	leave->others = others;
 	return true;
@@ -216,8 +214,8 @@ ctl_leave_end_failover(Leave *leave)
 			if (!leader)
 				pg_fatal("could not connect to the primary, %s", leave->primary->name);
 			if (!is_demoted || PQstatus(leader) != CONNECTION_OK)
-				ctl_fail(ctl_answer_error(leader), NULL, "could not make the other nodes replicas");
-			ctl_fail(NULL, "Run the command again.", "somebody else has changed the membership meanwhile");
+				ctl_fail("could not make the other nodes replicas", ctl_answer_error(leader), NULL);
+			ctl_fail("somebody else has changed the membership meanwhile", NULL, "Run the command again.");
 		}
 		PQfinish(leader);
 		if (!has_ended)

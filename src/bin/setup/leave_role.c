@@ -44,9 +44,7 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 	if (ctl_sql_equals(status, "node_role", "replica") || ctl_sql_equals(status, "node_role", "removed"))
 		return;
 	if (!ctl_sql_equals(status, "leader_id", "") || !leave->ctl->is_confirmed)
-		ctl_fail(NULL, ctl_sql_equals(status, "leader_id", "") ? "If the primary has left already, add --yes." :
-				 "Run \"pg_leaderctl leave\" on a node with data first, or \"pg_leaderctl remove\" for this one.",
-				 "the cluster may still need this witness");
+		ctl_fail("the cluster may still need this witness", NULL, ctl_sql_equals(status, "leader_id", "") ? "If the primary has left already, add --yes." : "Run \"pg_leaderctl leave\" on a node with data first, or \"pg_leaderctl remove\" for this one.");
 }
 
 /*
@@ -109,9 +107,7 @@ check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
 		if (PQstatus(leader) != CONNECTION_OK || PQstatus(own) != CONNECTION_OK)
 			return false;
 		if (ctl_clock_now_us() >= end_us)
-			ctl_fail("It may run on a copy of a node's disk, and would end failover for the original cluster.",
-					 "Repair the network, or run \"pg_leaderctl leave\" on the primary first.",
-					 "this server does not hear the primary, %s", leave->primary->name);
+			ctl_fail(psprintf("this server does not hear the primary, %s", leave->primary->name), "It may run on a copy of a node's disk, and would end failover for the original cluster.", "Repair the network, or run \"pg_leaderctl leave\" on the primary first.");
 		ctl_steps_pause();
 	}
 	return true;
@@ -141,9 +137,7 @@ consult_primary(Leave *leave, PGconn *own, PGconn *leader)
 			return false;
 	}
 	if (!ctl_leave_has_ended_elsewhere(leave))
-		ctl_fail("The role of primary_conninfo may not change the membership.",
-				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", leave->primary->name),
-				 "this standby cannot leave before the primary");
+		ctl_fail("this standby cannot leave before the primary", "The role of primary_conninfo may not change the membership.", psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", leave->primary->name));
 	return true;
 }
 
@@ -171,12 +165,12 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
 	if (!has_answered)
 		return false;
 	if (error)
-		ctl_fail(error, "Run \"pg_leaderctl reinit\" first.", "this server could not stream from the primary, %s", primary->name);
+		ctl_fail(psprintf("this server could not stream from the primary, %s", primary->name), error, "Run \"pg_leaderctl reinit\" first.");
 	if (primary->node_id < 0 || ctl_sql_equals(status, "node_role", "removed") || ctl_leave_has_only_one_voter(own))
 		return true;
 
 	if (!status)
-		ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
+		ctl_fail("the command needs version 0.3 of the extension", NULL, EXTENSION_HINT);
 	connection = ctl_primary_connect(leave->local, primary);
 	has_answered = (connection || LOGIN_FAILURE_IS_LASTING(ctl_sql_login_failure())) &&
 		consult_primary(leave, own, connection);
@@ -211,7 +205,7 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	if (!ctl_local_is_standby(leave->local))
 	{
 		if (!status)
-			ctl_fail(NULL, EXTENSION_HINT, "the command needs version 0.3 of the extension");
+			ctl_fail("the command needs version 0.3 of the extension", NULL, EXTENSION_HINT);
 		return false;
 	}
 
@@ -256,11 +250,9 @@ ctl_leave_choose_role(Leave *leave)
 		if (is_decided)
 			return;
 		if (ctl_clock_now_us() >= end_us && leave->primary)
-			ctl_fail(problems, "Run the command again.", "could not get an answer from the primary, %s",
-					 leave->primary->name);
+			ctl_fail(psprintf("could not get an answer from the primary, %s", leave->primary->name), problems, "Run the command again.");
 		if (ctl_clock_now_us() >= end_us)
-			ctl_fail(problems, "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.",
-					 "this server does not accept writes, and no other primary was found");
+			ctl_fail("this server does not accept writes, and no other primary was found", problems, "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.");
 		ctl_steps_pause();
 	}
 }

@@ -104,9 +104,7 @@ ctl_lost_node_check(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, co
 
 		if (member->node_id != setup->node_id && port == setup->udp_port && has_own_address(setup, member) &&
 			!runs(member->node_id, about))
-			ctl_fail(psprintf("Its address is %s.", ctl_address_join(member->host, port)),
-					 psprintf(REPLACE_HINT, member->name, member->name, ""),
-					 "node %d is down, and has the address of this host", member->node_id);
+			ctl_fail(psprintf("node %d is down, and has the address of this host", member->node_id), psprintf("Its address is %s.", ctl_address_join(member->host, port)), psprintf(REPLACE_HINT, member->name, member->name, ""));
 	}
 	if (setup->node_id >= 0)
 		return;
@@ -114,9 +112,6 @@ ctl_lost_node_check(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, co
 	{
 		if (given_name ? is_same_name(given_name, member->name) && !runs(member->node_id, about) :
 			resembles(setup, member) && !is_host_shared(setup, &cluster, runs, about))
-			ctl_fail(psprintf("Its address is %s.", ctl_address_join(member->host, udp_port_of(primary, member))),
-					 psprintf(REPLACE_HINT, member->name, member->name, ", or give this node another name with --name"),
-					 "node %d is down, and has the %s of this host", member->node_id,
-					 !given_name && has_own_address(setup, member) ? "address" : "name");
+			ctl_fail(psprintf("node %d is down, and has the %s of this host", member->node_id, !given_name && has_own_address(setup, member) ? "address" : "name"), psprintf("Its address is %s.", ctl_address_join(member->host, udp_port_of(primary, member))), psprintf(REPLACE_HINT, member->name, member->name, ", or give this node another name with --name"));
 	}
 }

@@ -49,8 +49,7 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 	if (!name)
 		return;
 	if (PQntuples(ctl_sql(connection, MAY_RENAME, NULL)) == 0)
-		ctl_fail(NULL, "On the primary, run ALTER EXTENSION pg_leader UPDATE, and then \"pg_leaderctl init\".",
-				 "option --name needs version 0.4 of the extension");
+		ctl_fail("option --name needs version 0.4 of the extension", NULL, "On the primary, run ALTER EXTENSION pg_leader UPDATE, and then \"pg_leaderctl init\".");
 	holder = ctl_name_lookup(connection, name);
 	if (holder >= 0 && holder != setup->node_id && !setup->options->force)
 		pg_fatal("node %d is named \"%s\" already", holder, name);
@@ -111,7 +110,7 @@ ctl_name_store(const CtlSetup *setup, PGconn *connection, bool has_moved)
 	if (primary != connection)
 		PQfinish(primary);
 	if (error && setup->options->name)
-		ctl_fail(error, "Run the command again when the primary accepts writes.", "node %d runs, but could not be named", setup->node_id);
+		ctl_fail(psprintf("node %d runs, but could not be named", setup->node_id), error, "Run the command again when the primary accepts writes.");
 	if (error && !setup->is_update)
 		ctl_say("node %d has not been named; use \"pg_leaderctl alter %d --name\" when the primary accepts writes", setup->node_id, setup->node_id);
 }

@@ -346,8 +346,7 @@ place_tablespace(CtlNewData *data, const char *oid, const char *path, const char
 	if (!place && !given && stand_in)
 		place = ctl_local_data_file(data->local, stand_in + 1);
 	if (!place && (obstacle = find_obstacle(data, place = given ? given : path)) != NULL)
-		ctl_fail(NULL, "Correct that, or choose another directory with --tablespace-mapping.",
-				 "tablespace directory \"%s\" %s", place, obstacle);
+		ctl_fail(psprintf("tablespace directory \"%s\" %s", place, obstacle), NULL, "Correct that, or choose another directory with --tablespace-mapping.");
 	ctl_say_detail("put tablespace %s into \"%s\"", oid, place);
 	simple_string_list_append(&data->options, psprintf("--tablespace-mapping=%s=%s", escape_place(path), escape_place(place)));
 	simple_string_list_append(&data->places, place);
@@ -395,7 +394,7 @@ ctl_new_data_check_places(const CtlLocal *local, const CtlLocalOptions *options)
 	const char *hint = "With --replace-data, a node with data is cloned again.";
 
 	if (options->wal_directory && !leads_into(ctl_local_data_file(local, "pg_wal"), options->wal_directory))
-		ctl_fail(NULL, hint, "option --waldir cannot take effect without a clone");
+		ctl_fail("option --waldir cannot take effect without a clone", NULL, hint);
 	for (const SimpleStringListCell *cell = options->tablespace_mappings.head; cell; cell = cell->next)
 	{
 		char	  **name = ctl_directory_list(links);
@@ -403,7 +402,7 @@ ctl_new_data_check_places(const CtlLocal *local, const CtlLocalOptions *options)
 		while (*name && !leads_into(ctl_path(links, *name), mapping_part(cell->val, true)))
 			name++;
 		if (!*name)
-			ctl_fail(NULL, hint, "option --tablespace-mapping cannot take effect without a clone");
+			ctl_fail("option --tablespace-mapping cannot take effect without a clone", NULL, hint);
 	}
 }
 
@@ -476,7 +475,7 @@ run_statements(const CtlLocal *local, const char *directory, const char *const *
 		appendPQExpBuffer(text, "%s\n", *statements);
 	ctl_file_write(path, text->data);
 	if (!ctl_program_feed(arguments, path, &output))
-		ctl_fail(output, NULL, "could not prepare the new database");
+		ctl_fail("could not prepare the new database", output, NULL);
 }
 
 void
@@ -498,7 +497,7 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 
 	ctl_say("creating a database in \"%s\"", local->data_directory);
 	if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
-		ctl_fail(output, NULL, "initdb failed");
+		ctl_fail("initdb failed", output, NULL);
 	run_statements(local, directory, statements);
 	finish(data);
 }

@@ -115,8 +115,7 @@ ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
 	for (char **process = ctl_directory_list("/proc"); *process && !runs; process++)
 		runs = isdigit((unsigned char) **process) && is_patroni_of(local, *process);
 	if (runs)
-		ctl_fail(NULL, "Run \"patronictl pause --wait\", then stop and disable Patroni on all hosts.  PostgreSQL keeps running.",
-				 "Patroni still manages this server");
+		ctl_fail("Patroni still manages this server", NULL, "Run \"patronictl pause --wait\", then stop and disable Patroni on all hosts.  PostgreSQL keeps running.");
 }
 
 /* A slot that the configuration names is an operator's. */

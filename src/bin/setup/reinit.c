@@ -61,7 +61,7 @@ static void
 refuse_primary(const CtlLocal *local)
 {
 	if (ctl_postmaster_is_running(local) && !ctl_local_is_standby(local))
-		ctl_fail(NULL, "Run \"pg_leaderctl switchover\" first.", "this server is the primary");
+		ctl_fail("this server is the primary", NULL, "Run \"pg_leaderctl switchover\" first.");
 }
 
 static CtlPrimary *
@@ -77,9 +77,7 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 		if ((primary = ctl_primary_find_for_standby(ctl, local, own, &problems)) != NULL)
 			return primary;
 		if (ctl_clock_now_us() >= end_us)
-			ctl_fail(psprintf("This node may have the only copy of acknowledged commits.\n%s", problems),
-					 "If there is one, name it with -h and -p.",
-					 "could not find a primary to clone");
+			ctl_fail("could not find a primary to clone", psprintf("This node may have the only copy of acknowledged commits.\n%s", problems), "If there is one, name it with -h and -p.");
 		ctl_steps_pause();
 	}
 }
@@ -131,8 +129,7 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 		if (may_go)
 			return primary;
 		if (!await_others(ctl, local, primary, queue))
-			ctl_fail("Too few other nodes run, so writes would stop until the clone is complete.",
-					 "Start the other nodes, or add --yes.", "the primary needs this node");
+			ctl_fail("the primary needs this node", "Too few other nodes run, so writes would stop until the clone is complete.", "Start the other nodes, or add --yes.");
 	}
 }
 
@@ -149,8 +146,7 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 		if (!await_others(ctl, local, primary, queue))
 		{
 			if (is_refused)
-				ctl_fail(ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.",
-						 "the primary needs this node");
+				ctl_fail("the primary needs this node", ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.");
 			break;
 		}
 		PQfinish(own);
@@ -185,7 +181,7 @@ await_clone(const CtlLocal *local, const CtlPrimary *primary)
 	if ((failure = ctl_file_read(ctl_local_data_file(local, REINIT_FAILURE_FILE), NULL)) == NULL)
 		return;
 	ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
-	ctl_fail(failure, psprintf("The server keeps its data.  See \"%s\".", local->log_file), "could not clone the primary");
+	ctl_fail("could not clone the primary", failure, psprintf("The server keeps its data.  See \"%s\".", local->log_file));
 }
 
 static bool
@@ -228,8 +224,7 @@ ctl_commands_reinit(Ctl *ctl)
 	CloneQueue	queue = {.last_end_us = ctl->timeout_us >= 0 ? ctl_clock_now_us() + ctl->timeout_us : PG_INT64_MAX};
 
 	if (ctl_identity_node_id(local) < 0 || !ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
-		ctl_fail(NULL, "To make a new node, use \"pg_leaderctl join\".",
-				 "the server in \"%s\" is not a node with pg_leader.failover", local->data_directory);
+		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL, "To make a new node, use \"pg_leaderctl join\".");
 	ctl_installation_find(local, local->version);
 	ctl_changes_prepare(local, ctl->dry_run);
 	local->start_options = local->former_options;

@@ -57,8 +57,7 @@ check_lost_inclusion(const CtlLocal *local)
 		(fd = open(ctl_local_node_file(local, NODE_STATE "/" STATE_LOCK_NAME), O_RDONLY | O_CLOEXEC)) < 0)
 		return;
 	if (flock(fd, LOCK_SH | LOCK_NB) != 0)
-		ctl_fail(NULL, "Put the line \"include '" OWN_CONFIG_FILE "'\" back at its end, and reload.",
-				 "this server runs as a node, but its postgresql.conf has lost pg_leader");
+		ctl_fail("this server runs as a node, but its postgresql.conf has lost pg_leader", NULL, "Put the line \"include '" OWN_CONFIG_FILE "'\" back at its end, and reload.");
 	close(fd);
 }
 
@@ -74,7 +73,7 @@ ctl_setup_begin(const Ctl *ctl)
 	if (ctl_new_data_is_interrupted(local))
 	{
 		if (ctl->dry_run)
-			ctl_fail(NULL, "Run the command without --dry-run.", "an interrupted run has left \"%s\" half replaced", local->data_directory);
+			ctl_fail(psprintf("an interrupted run has left \"%s\" half replaced", local->data_directory), NULL, "Run the command without --dry-run.");
 		ctl_changes_lock(local);
 		ctl_new_data_resume(local);
 		ctl_local_examine(local, ctl->local);
@@ -112,11 +111,9 @@ ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
 	if (!name)
 		return;
 	if (!cluster_name_is_valid(name))
-		ctl_fail("It must have " CLUSTER_NAME_RULE ".", NULL, "invalid value \"%s\" for pg_leader.cluster_name", name);
+		ctl_fail(psprintf("invalid value \"%s\" for pg_leader.cluster_name", name), "It must have " CLUSTER_NAME_RULE ".", NULL);
 	if (settled && strcmp(name, settled) != 0)
-		ctl_fail("Nodes with different names cannot reach each other.",
-				 "For another name, run \"pg_leaderctl leave\" on all nodes, and set the cluster up again.",
-				 "cannot change pg_leader.cluster_name from \"%s\" to \"%s\"", settled, name);
+		ctl_fail(psprintf("cannot change pg_leader.cluster_name from \"%s\" to \"%s\"", settled, name), "Nodes with different names cannot reach each other.", "For another name, run \"pg_leaderctl leave\" on all nodes, and set the cluster up again.");
 }
 
 void
@@ -140,7 +137,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 	/* Behind address translation, a node listens at another address. */
 	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
-		ctl_fail(NULL, "Name an address of this host with --address.", "\"%s\" is not an address of this host", setup->host);
+		ctl_fail(psprintf("\"%s\" is not an address of this host", setup->host), NULL, "Name an address of this host with --address.");
 	if (setup->pg_port != present_port || !ctl_postmaster_is_running(setup->local))
 		close(ctl_address_bind(setup->host, setup->pg_port, false));
 }
@@ -266,7 +263,7 @@ make_conninfo(const CtlSetup *setup, const char *former)
 	const char *login = connstr_add("user=" NODE_ROLE " password=''", "passfile", ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
 
 	if (given && strcmp(ctl_conninfo_select(psprintf("%s %s", login, ctl_conninfo_select(given, replaced, true)), replaced, true), login) != 0)
-		ctl_fail("The nodes log in at the leader as role \"" NODE_ROLE "\".", NULL, "option --set cannot give primary_conninfo a server or a login");
+		ctl_fail("option --set cannot give primary_conninfo a server or a login", "The nodes log in at the leader as role \"" NODE_ROLE "\".", NULL);
 	return with_tls(setup, psprintf("%s %s", login, ctl_conninfo_select(former, replaced, false)));
 }
 
@@ -350,7 +347,7 @@ check_given_settings(const CtlSetup *setup, const CtlEditor *editor)
 		const char *name = name_of(cell);
 
 		if (ctl_word_list_contains(name, of_files) || (!ctl_word_list_contains(name, extended) && !has_given_value(setup, editor, name)))
-			ctl_fail("The cluster depends on that setting, or another option gives it.", NULL, "option --set cannot change %s", name);
+			ctl_fail(psprintf("option --set cannot change %s", name), "The cluster depends on that setting, or another option gives it.", NULL);
 	}
 }
 
@@ -441,8 +438,7 @@ ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *ed
 static void
 refuse_change(const char *what)
 {
-	ctl_fail(NULL, "Change its configuration, and restart it.  \"pg_leaderctl alter\" tells the cluster of a new UDP address.",
-			 "cannot change the %s of a node that is set up", what);
+	ctl_fail(psprintf("cannot change the %s of a node that is set up", what), NULL, "Change its configuration, and restart it.  \"pg_leaderctl alter\" tells the cluster of a new UDP address.");
 }
 
 static bool
@@ -617,7 +613,7 @@ plan_auto_restart(const CtlSetup *setup)
 	const char *value = given ? given : ctl_plan_read(path, NULL);
 
 	if (!setup->local->unit && given && strcmp(given, "on") == 0)
-		ctl_fail(NULL, "Name it with --unit.", "option --auto-restart needs a systemd unit");
+		ctl_fail("option --auto-restart needs a systemd unit", NULL, "Name it with --unit.");
 	if (setup->local->unit && given)
 		ctl_plan_write(path, given);
 	ctl_unit_plan_restart(!value || strcmp(value, "off") != 0);
@@ -652,11 +648,9 @@ ctl_setup_verify(CtlSetup *setup, const char *control)
 	bool		checks_tls = !setup->is_witness && (!setup->is_update || has_given_tls(setup) || setup->options->settings.head);
 
 	if (!ctl_access_may_admit(&setup->options->networks, setup->host))
-		ctl_fail("It could not log in at the other nodes after a failover.", NULL,
-				 "option --allow does not include %s, the address of this node", setup->host);
+		ctl_fail(psprintf("option --allow does not include %s, the address of this node", setup->host), "It could not log in at the other nodes after a failover.", NULL);
 	if (checks_tls && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
-		ctl_fail(NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.",
-				 "the nodes demand TLS of each other, but ssl is off on this server");
+		ctl_fail("the nodes demand TLS of each other, but ssl is off on this server", NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.");
 	if (setup->is_witness && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
 		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it has a certificate");
 	check_given_places(setup);

@@ -131,9 +131,7 @@ check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 
 	/* The finding may be newer than that note. */
 	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
-	ctl_fail(status ? ctl_sql_text(status, "note") : note,
-			 "Save what you need of them.  Then run the command with --set for that setting, or with --replace-data.",
-			 "this server has acknowledged commits that the cluster lacks");
+	ctl_fail("this server has acknowledged commits that the cluster lacks", status ? ctl_sql_text(status, "note") : note, "Save what you need of them.  Then run the command with --set for that setting, or with --replace-data.");
 }
 
 PGconn *
@@ -171,8 +169,7 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 		PQclear(status);
 
 		if (ctl_clock_now_us() - progress.at_us >= limit_us)
-			ctl_fail(progress.note, psprintf("See \"%s\".", setup->local->log_file),
-					 "the node does not %s", goal);
+			ctl_fail(psprintf("the node does not %s", goal), progress.note, psprintf("See \"%s\".", setup->local->log_file));
 		if (ctl_clock_now_us() - progress.noted_us >= NOTE_INTERVAL_US && strcmp(progress.note, progress.shown) != 0)
 		{
 			ctl_say("waiting for the node to %s.  %s", goal, progress.note);
