@@ -155,7 +155,8 @@ run_with_servers(const CtlArguments *arguments)
 		ctl.nodes[i].server = &servers->list[i];
 
 	if (ctl.limit_us == 0)
-		ctl.limit_us = INT64CONST(1000000) * (servers->connect_timeout_s > 0 ? Min(servers->connect_timeout_s, SECONDS_MAX) : NODE_LIMIT_DEFAULT_S);
+		ctl.limit_us = INT64CONST(1000000) * (servers->connect_timeout_s > 0 ?
+											  Min(servers->connect_timeout_s, SECONDS_MAX) : NODE_LIMIT_DEFAULT_S);
 
 	status = prepare(&ctl, arguments->command);
 	if (status == CTL_YES)

@@ -32,7 +32,8 @@ is_refused_for(const CtlNode *node, const char *reason, const char *old_phrase)
 {
 	if (node->reason)
 		return strcmp(node->reason, reason) == 0;
-	return node->state == CTL_REFUSED && (strstr(node->message, old_phrase) || (node->hint && strstr(node->hint, old_phrase)));
+	return node->state == CTL_REFUSED &&
+		(strstr(node->message, old_phrase) || (node->hint && strstr(node->hint, old_phrase)));
 }
 
 /* The server's hints name SQL functions.  NULL: its own will do. */
@@ -47,7 +48,8 @@ hint_for(const Ctl *ctl, const CtlNode *node, bool has_failover)
 		return "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.";
 	if (is_refused_for(node, REFUSAL_PAUSED, "paused => false"))
 		return "The cluster is paused and has no leader.  Run \"pg_leaderctl resume\".";
-	if (is_refused_for(node, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes") || strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
+	if (is_refused_for(node, REFUSAL_NO_SUCH_NODE, "pg_leader_nodes") ||
+		strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
 		return "\"pg_leaderctl nodes\" shows the membership.";
 	if (ctl->local->name && strcmp(node->sqlstate, UNDEFINED_FUNCTION) == 0)
 		return "Names need version 0.4 of the extension.  Run ALTER EXTENSION pg_leader UPDATE.";
@@ -187,7 +189,8 @@ ctl_commands_add(Ctl *ctl)
 		int			node_id = (int) ctl_view_number(leader, 0, -1);
 
 		outcome.value = psprintf("%d", node_id);
-		outcome.sentence = psprintf("node %d was added; start its server with pg_leader.node_id = %d", node_id, node_id);
+		outcome.sentence = psprintf("node %d was added; start its server with pg_leader.node_id = %d", node_id,
+									node_id);
 	}
 	return ctl_request_report(ctl, NULL, &outcome);
 }
@@ -221,7 +224,8 @@ ctl_commands_alter(Ctl *ctl)
 		return ctl_request_report(ctl, NULL, &outcome);
 	}
 	if (options->address || options->role)
-		change = psprintf("pg_leader_alter_node(%d, %s::text, %s::text)", ctl->node_id, quote(options->address), quote(options->role));
+		change = psprintf("pg_leader_alter_node(%d, %s::text, %s::text)", ctl->node_id, quote(options->address),
+						  quote(options->role));
 	if (options->name)
 		renaming = psprintf(" FROM pg_leader_rename_node(%d, %s::text)", ctl->node_id, quote(options->name));
 	return make_change(ctl, psprintf("SELECT %s%s", change, renaming),

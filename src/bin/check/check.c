@@ -61,7 +61,8 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 	if (!ctl_view_same_cluster(node, summary) || id < 0 || id >= check->membership.count)
 	{
 		ctl_check_add(check, FINDING_OTHER_CLUSTER, server, CTL_NONE,
-					  is_given_up ? "it belongs to another cluster, which was given up" : "it belongs to another cluster",
+					  is_given_up ?
+					  "it belongs to another cluster, which was given up" : "it belongs to another cluster",
 					  is_given_up ? finding_kinds[FINDING_CLUSTER_GIVEN_UP].remedy : NULL);
 		return;
 	}
@@ -231,7 +232,8 @@ check_absent(CtlCheck *check, int id)
 
 	if (witness == CTL_NONE || find_reporter(check, id, "t") != CTL_NONE)
 		finding = ctl_check_add(check, FINDING_NODE_NOT_ASKED, CTL_NONE, id,
-								ctl_check_text(check, "could not check node %d: none of the given servers answers for it", id),
+								ctl_check_text(check, "could not check node %d: none of the given servers answers "
+											   "for it", id),
 								check->silent_count == 0 ? NULL :
 								check->ctl->count < check->member_count ?
 								"Name the servers of all nodes, and check those that give no answer." :
@@ -241,8 +243,10 @@ check_absent(CtlCheck *check, int id)
 		check->nodes[id].is_down = check->nodes[id].lacks_vote = true;
 		check->nodes[id].obstacle = "is down or cut off";
 		finding = ctl_check_add(check, FINDING_NODE_DOWN, CTL_NONE, id,
-								ctl_check_text(check, "node %d%s is down or cut off: no node hears it", id, is_replica ? ", a replica," : ""),
-								ctl_check_text(check, "Start its server, with \"%s\" on its host.  If that runs, open UDP port %s on %s in the firewall.",
+								ctl_check_text(check, "node %d%s is down or cut off: no node hears it", id,
+											   is_replica ? ", a replica," : ""),
+								ctl_check_text(check, "Start its server, with \"%s\" on its host.  "
+											   "If that runs, open UDP port %s on %s in the firewall.",
 											   check->start_command,
 											   peer_field(check, witness, id, PEER_PORT),
 											   peer_field(check, witness, id, PEER_HOST)));

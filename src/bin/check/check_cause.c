@@ -359,7 +359,8 @@ single_out_deaf_node(CtlCheck *check)
 			Finding    *record = &move_to_front(check, first)->record;
 
 			record->text = ctl_check_text(check, "%s, nor from any other node: it is cut off", record->text);
-			record->remedy = ctl_check_text(check, "%s  Do so for each other node, or repair that host's network.", record->remedy);
+			record->remedy = ctl_check_text(check, "%s  Do so for each other node, or repair that host's network.",
+											record->remedy);
 			return;
 		}
 	}
@@ -382,12 +383,14 @@ describe_down(CtlCheck *check)
 		if (!check->nodes[id].is_down || check->membership.members[id].role < RAFT_NODE_WITNESS)
 			continue;
 		if (last != CTL_NONE)
-			others = others ? ctl_check_text(check, "%s, node %d", others, last) : ctl_check_text(check, "node %d", last);
+			others = others ?
+				ctl_check_text(check, "%s, node %d", others, last) : ctl_check_text(check, "node %d", last);
 		last = id;
 	}
 	if (last == CTL_NONE)
 		return NULL;
-	return others ? ctl_check_text(check, "%s and node %d are", others, last) : ctl_check_text(check, "node %d is", last);
+	return others ?
+		ctl_check_text(check, "%s and node %d are", others, last) : ctl_check_text(check, "node %d is", last);
 }
 
 static int
@@ -411,7 +414,8 @@ describe_force(CtlCheck *check)
 	for (int id = 0; id < check->membership.count; id++)
 	{
 		if (check->nodes[id].server != CTL_NONE && !check->servers[check->nodes[id].server].is_witness)
-			return ctl_check_text(check, "  Only if they are permanently lost, run \"pg_leaderctl init --force\" on node %d, which may lose commits.", id);
+			return ctl_check_text(check, "  Only if they are permanently lost, run \"pg_leaderctl init --force\" on "
+								  "node %d, which may lose commits.", id);
 	}
 	return "  If they are permanently lost, restore a backup.";
 }
@@ -445,12 +449,15 @@ explain_outage(CtlCheck *check)
 	{
 		cause = move_to_front(check, missing);
 		cause->server = CTL_NONE;
-		cause->record.text = ctl_check_text(check, "%s: %s down or cut off, and an election needs %s", check->has_failover ?
-											"there is no leader, so no server accepts writes" : "there is no leader", down,
+		cause->record.text = ctl_check_text(check, "%s: %s down or cut off, and an election needs %s",
+											check->has_failover ?
+											"there is no leader, so no server accepts writes" : "there is no leader",
+											down,
 											count_up(check, RAFT_NODE_WITNESS) >= majority ? "a voter" :
 											ctl_check_text(check, "%d nodes", majority));
 		cause->record.detail = describe_silence(check);
-		cause->record.remedy = ctl_check_text(check, "Start the servers that are down, with \"%s\" on their hosts.  If they run, repair the network (UDP); they may have a leader.%s",
+		cause->record.remedy = ctl_check_text(check, "Start the servers that are down, with \"%s\" on their hosts.  "
+											  "If they run, repair the network (UDP); they may have a leader.%s",
 											  check->start_command, describe_force(check));
 		return cause;
 	}
@@ -468,7 +475,8 @@ explain_outage(CtlCheck *check)
 	if (!missing || !paused || check->leader_id != CTL_NONE)
 		return NULL;
 	cause = move_to_front(check, paused);
-	cause->record.text = down ? ctl_check_text(check, "there is no leader: %s down or cut off, and %s", down, cause->record.text) :
+	cause->record.text = down ?
+		ctl_check_text(check, "there is no leader: %s down or cut off, and %s", down, cause->record.text) :
 		ctl_check_text(check, "there is no leader: %s", cause->record.text);
 	return cause;
 }

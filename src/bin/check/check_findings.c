@@ -44,7 +44,8 @@ static const struct
 };
 
 #define NOTE_REMEDY \
-"See the server logs of this node and of those that are named, and the manual's page \"Troubleshooting\" (troubleshooting.md)."
+"See the server logs of this node and of those that are named, and the manual's page \"Troubleshooting\" " \
+"(troubleshooting.md)."
 
 static Finding
 recognize(const char *phrase)
@@ -299,12 +300,14 @@ ctl_check_read_estimate(CtlCheck *check)
 	int			leader = ctl_check_leader_server(check);
 	bool	   *chosen;
 
-	if (!check->has_failover || leader == CTL_NONE || !check->servers[leader].is_member || !check->servers[leader].has_records)
+	if (!check->has_failover || leader == CTL_NONE || !check->servers[leader].is_member ||
+		!check->servers[leader].has_records)
 		return;
 	chosen = pg_malloc0(ctl->count * sizeof(bool));
 	chosen[leader] = true;
 	ctl_query_ask_some(ctl->servers, ctl->nodes, ctl->count, chosen,
-					   "SELECT (1000 * date_part('epoch', after_crash))::int8, (1000 * date_part('epoch', after_host_loss))::int8"
+					   "SELECT (1000 * date_part('epoch', after_crash))::int8, (1000 * date_part('epoch',"
+					   " after_host_loss))::int8"
 					   " FROM pg_leader_next_failover", ctl_clock_now_us() + ctl->limit_us);
 	check->after_crash_ms = ctl_view_number(&ctl->nodes[leader], 0, 0);
 	check->after_host_loss_ms = ctl_view_number(&ctl->nodes[leader], 1, 0);

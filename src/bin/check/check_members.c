@@ -55,7 +55,8 @@ ctl_check_loss_remedy(CtlCheck *check, int id)
 {
 	return ctl_check_text(check, check->has_failover ?
 						  "If its host is permanently lost, run \"pg_leaderctl join FILE --replace=%s\" on a new one." :
-						  "If it is permanently lost, run \"pg_leaderctl remove %s\".", ctl_members_name(check->ctl, id));
+						  "If it is permanently lost, run \"pg_leaderctl remove %s\".",
+						  ctl_members_name(check->ctl, id));
 }
 
 static void
@@ -75,7 +76,8 @@ take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 					  ctl_check_text(check, "node %d is a %s instead of a %s: %s", id,
 									 membership_role_in_words(member), membership_wanted_in_words(member), note),
 					  needs_third ? NULL :
-					  ctl_check_text(check, "It gets the role once it runs and has caught up.  %s", ctl_check_loss_remedy(check, id)));
+					  ctl_check_text(check, "It gets the role once it runs and has caught up.  %s",
+									 ctl_check_loss_remedy(check, id)));
 }
 
 bool
@@ -103,7 +105,8 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 	if (answer.state != CTL_ANSWERED)
 	{
 		ctl_check_add(check, FINDING_NOT_CHECKED, CTL_NONE, CTL_NONE,
-					  ctl_check_text(check, "could not read the membership at %s: %s", told_by->server->name, answer.message),
+					  ctl_check_text(check, "could not read the membership at %s: %s", told_by->server->name,
+									 answer.message),
 					  "Connect as a member of pg_monitor, or allow more time with --node-timeout.")->check = "node";
 		ctl_query_end(&answer, 1);
 		return false;
@@ -132,7 +135,8 @@ ctl_check_is_replica(const CtlCheck *check, int id)
 static int
 count_wanted_voting(const RaftMembership *membership)
 {
-	return membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_WITNESS);
+	return membership_count_wanted(membership, RAFT_NODE_VOTER) +
+		membership_count_wanted(membership, RAFT_NODE_WITNESS);
 }
 
 #define THIRD_NODE		"a third node, which may be a witness"
@@ -188,8 +192,10 @@ ctl_check_copies(CtlCheck *check)
 
 	if (voters < check->membership.min_copies)
 		ctl_check_add(check, FINDING_TOO_FEW_VOTERS, CTL_NONE, CTL_NONE,
-					  ctl_check_text(check, "commits wait for %d voters, but the cluster has %d", check->membership.min_copies, voters),
-					  ctl_check_text(check, "Bring back the nodes that do not have their wanted roles.  Or run \"pg_leaderctl min-copies %d\".", voters));
+					  ctl_check_text(check, "commits wait for %d voters, but the cluster has %d",
+									 check->membership.min_copies, voters),
+					  ctl_check_text(check, "Bring back the nodes that do not have their wanted roles.  "
+									 "Or run \"pg_leaderctl min-copies %d\".", voters));
 	else if (copies == 1)
 		add_shortage(check, FINDING_ONE_COPY,
 					 "new commits are guaranteed to be on one node only, so no other node can take over",
@@ -197,7 +203,8 @@ ctl_check_copies(CtlCheck *check)
 					 count_wanted_voting(&check->membership) < 3 ? voter_remedy(check, THIRD_NODE) : NULL);
 	else if (copies < wanted)
 		add_shortage(check, FINDING_FEWER_COPIES,
-					 ctl_check_text(check, "new commits are guaranteed to be on %d nodes instead of %d", copies, wanted), NULL);
+					 ctl_check_text(check, "new commits are guaranteed to be on %d nodes instead of %d", copies,
+									wanted), NULL);
 }
 
 static Readiness
@@ -214,7 +221,8 @@ void
 ctl_check_quorum(CtlCheck *check)
 {
 	const RaftMembership *membership = &check->membership;
-	int			voting = membership_count_role(membership, RAFT_NODE_VOTER) + membership_count_role(membership, RAFT_NODE_WITNESS);
+	int			voting = membership_count_role(membership, RAFT_NODE_VOTER) +
+	membership_count_role(membership, RAFT_NODE_WITNESS);
 	Readiness	readiness = judge(check);
 
 	check->lacks_quorum = readiness.lack == READINESS_LACKS_MAJORITY || readiness.lack == READINESS_LACKS_VOTERS;
@@ -232,7 +240,9 @@ ctl_check_quorum(CtlCheck *check)
 					 ctl_check_text(check, "without the leader, %d of %d needed voters would be ready",
 									readiness.ready_voters, readiness.least_voters),
 					 membership_count_wanted(membership, RAFT_NODE_VOTER) > readiness.least_voters ? NULL :
-					 readiness.least_voters > 1 ? ctl_check_text(check, "%s  Or lower min_copies.", voter_remedy(check, "a voter")) : voter_remedy(check, "a voter"));
+					 readiness.least_voters > 1 ?
+					 ctl_check_text(check, "%s  Or lower min_copies.", voter_remedy(check, "a voter")) :
+					 voter_remedy(check, "a voter"));
 	else if (readiness.lack == READINESS_LACKS_PRIORITY && !check->has_failover)
 		ctl_check_add(check, FINDING_NO_SUCCESSOR, CTL_NONE, CTL_NONE,
 					  "all nodes that could take over have priority 0", NULL);
@@ -284,7 +294,8 @@ check_zone(CtlCheck *check, const char *const *zones, const char *zone)
 	remedy = lacks_others ? "Bring back the nodes that are down or not ready, and check again." : NULL;
 	if (check->has_failover && voters >= copies)
 		ctl_check_add(check, FINDING_ZONE_HOLDS_COMMITS, CTL_NONE, CTL_NONE,
-					  ctl_check_text(check, "the loss of zone \"%s\" would stop the cluster, and could lose commits: it has %d of the voters, and a commit waits for %d",
+					  ctl_check_text(check, "the loss of zone \"%s\" would stop the cluster, and could lose commits: "
+									 "it has %d of the voters, and a commit waits for %d",
 									 zone, voters, copies), remedy);
 	else if (lack)
 		ctl_check_add(check, FINDING_ZONE_NEEDED, CTL_NONE, CTL_NONE,

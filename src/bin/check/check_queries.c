@@ -95,9 +95,11 @@ static const QueryCheck query_checks[] = {
 		"  FROM pg_leader_status WHERE in_recovery)"
 		" SELECT NULL,"
 		" format('%s%s of WAL would have to be replayed before a promotion',"
-		"  CASE WHEN paused THEN 'replay is paused; ' WHEN held THEN 'a query holds up replay; ' END, pg_size_pretty(lag)),"
+		"  CASE WHEN paused THEN 'replay is paused; ' WHEN held THEN 'a query holds up replay; ' END,"
+		" pg_size_pretty(lag)),"
 		" CASE WHEN paused THEN 'Find the reason in the server log, then call pg_wal_replay_resume().'"
-		"  WHEN held THEN 'End the queries that hold it up (see pg_stat_activity), or lower max_standby_streaming_delay.' END"
+		"  WHEN held THEN 'End the queries that hold it up (see pg_stat_activity), or lower "
+		"max_standby_streaming_delay.' END"
 		" FROM s WHERE CASE WHEN paused OR lag > " LAG_LIMIT " THEN true"
 		"  WHEN lag = 0 OR behind_time < '5 s' THEN false"
 	"  WHEN pg_sleep(1)::text = '' THEN pg_last_wal_replay_lsn() < received END"},
@@ -117,7 +119,8 @@ static const QueryCheck query_checks[] = {
 	{FINDING_SLOT_HOLDS_WAL, true,
 		"SELECT NULL, format('%sreplication slot \"%s\" holds %s of WAL',"
 		"  CASE WHEN NOT (active OR own) THEN 'inactive ' END, slot_name, pg_size_pretty(held)),"
-		" CASE WHEN own THEN 'It keeps WAL for nodes that do not stream, and for the archive: bring these up to date.' END"
+		" CASE WHEN own THEN 'It keeps WAL for nodes that do not stream,"
+		" and for the archive: bring these up to date.' END"
 	FROM_SLOTS " WHERE holds ORDER BY slot_name"},
 
 	{FINDING_SLOT_STAYS_BEHIND, true,
@@ -197,10 +200,12 @@ add_obstacle(CtlCheck *check, int server, const char *what, bool exists, const c
 {
 	if (exists)
 		ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
-					  ctl_check_text(check, "could not check %s: permission denied for function %s", what, function), NULL);
+					  ctl_check_text(check, "could not check %s: permission denied for function %s", what, function),
+					  NULL);
 	else
 		ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
-					  ctl_check_text(check, "could not check %s: the extension is older than version %s", what, version),
+					  ctl_check_text(check, "could not check %s: the extension is older than version %s", what,
+									 version),
 					  "Upgrade pg_leader on all nodes, then run ALTER EXTENSION pg_leader UPDATE.");
 }
 
@@ -219,7 +224,8 @@ ctl_check_find_probes(CtlCheck *check)
 		checked->has_check = may_check && may_check[0] == 't';
 		checked->has_probes = checked->has_check && may_probe && may_probe[0] == 't';
 		if (!checked->has_check)
-			add_obstacle(check, server, "logins, rewind, configuration files and worker slots", may_check != NULL, "pg_leader_check", "0.3");
+			add_obstacle(check, server, "logins, rewind, configuration files and worker slots", may_check != NULL,
+						 "pg_leader_check", "0.3");
 		else if (!checked->has_probes && check->has_failover && !checked->is_witness)
 			add_obstacle(check, server, "what applications need", may_probe != NULL, "pg_leader_probe", "0.4");
 	}
@@ -376,7 +382,8 @@ find_plugins(CtlCheck *check)
 	ctl_check_ask_probed(check, "library", plugins_query);
 	if ((hex = ctl_view_field(&check->ctl->nodes[leader], 0)) == NULL)
 		return "''";
-	return ctl_check_text(check, "convert_from(decode('%.*s', 'hex'), 'SQL_ASCII')", (int) strspn(hex, "0123456789abcdef"), hex);
+	return ctl_check_text(check, "convert_from(decode('%.*s', 'hex'), 'SQL_ASCII')",
+						  (int) strspn(hex, "0123456789abcdef"), hex);
 }
 
 /* A function may take three and a half times its timeout. */

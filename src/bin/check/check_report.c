@@ -86,13 +86,15 @@ remedy_for_connection(LoginFailure failure)
 	switch (failure)
 	{
 		case LOGIN_FAILURE_NOT_LISTENING:
-			return "The server is not running, or not listening there.  Start it, or check the host, the port and listen_addresses.";
+			return "The server is not running, or not listening there.  "
+				"Start it, or check the host, the port and listen_addresses.";
 		case LOGIN_FAILURE_TIMEOUT:
 			return "Check that the server runs and can be reached, or allow more time with --node-timeout.";
 		case LOGIN_FAILURE_NOT_READY:
 			return "The server is starting or stopping.  Wait, or see its server log.";
 		case LOGIN_FAILURE_EXHAUSTED:
-			return "End the sessions that hold many locks or much memory, from the application or with \"pg_ctl kill TERM PID\" on that host.";
+			return "End the sessions that hold many locks or much memory, from the application or with \"pg_ctl kill "
+				"TERM PID\" on that host.";
 		case LOGIN_FAILURE_FULL:
 			return "All of its connections are in use.  End some sessions, or connect as a superuser.";
 		case LOGIN_FAILURE_NO_RULE:
@@ -120,7 +122,8 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	if (node->state == CTL_UNREACHABLE)
 		remedy = remedy_for_connection(node->failure);
 	else if (!remedy)
-		remedy = "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run ALTER EXTENSION pg_leader UPDATE.";
+		remedy = "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run "
+			"ALTER EXTENSION pg_leader UPDATE.";
 	finding = ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE, "could not check",
 							ctl_check_text(check, "%s", remedy));
 	finding->detail = ctl_check_text(check, "%s", node->message);
@@ -352,7 +355,8 @@ print_findings(const CtlCheck *check, FILE *file, bool is_brief)
 		print_line(file, remedy, is_brief);
 	}
 	if (left_out > 0)
-		fprintf(file, "Use --verbose to see %d more finding%s, such as consequences.\n", left_out, left_out == 1 ? "" : "s");
+		fprintf(file, "Use --verbose to see %d more finding%s, such as consequences.\n", left_out,
+				left_out == 1 ? "" : "s");
 }
 
 /* Prints the last line if the database takes no writes, and otherwise the duration of a failover. */
@@ -451,7 +455,8 @@ ctl_check_add_json(const CtlCheck *check, PQExpBuffer json)
 		add_text(json, "finding", text);
 		add_text(json, "remedy", record->remedy);
 		add_text(json, "code", record->code < FINDING_CODES ? finding_kinds[record->code].name : NULL);
-		add_text(json, "follows_from", finding->cause == CTL_NONE ? NULL : finding_kinds[check->findings[finding->cause].record.code].name);
+		add_text(json, "follows_from",
+				 finding->cause == CTL_NONE ? NULL : finding_kinds[check->findings[finding->cause].record.code].name);
 		appendPQExpBufferChar(json, '}');
 		pg_free(text);
 	}

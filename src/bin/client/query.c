@@ -110,7 +110,8 @@ forget_answer(CtlNode *node)
 static bool
 may_time_out(const CtlNode *node)
 {
-	return node->looks_up && !node->limits_transactions && !node->is_pooler && node->version >= CTL_TRANSACTION_TIMEOUT_VERSION;
+	return node->looks_up && !node->limits_transactions && !node->is_pooler &&
+		node->version >= CTL_TRANSACTION_TIMEOUT_VERSION;
 }
 
 /* The server may have been restarted since the last time: then once more. */
@@ -328,8 +329,10 @@ conclude(const CtlServers *servers, CtlNode *node)
 	else
 	{
 		explain_error(node);
-		if (node->server->is_found && node->server->login && !node->hint && strcmp(node->sqlstate, INSUFFICIENT_PRIVILEGE) == 0)
-			node->hint = pg_strdup("After an upgrade, update the extension, and run \"pg_leaderctl init\" on the primary to renew the grants of the nodes' role.");
+		if (node->server->is_found && node->server->login && !node->hint &&
+			strcmp(node->sqlstate, INSUFFICIENT_PRIVILEGE) == 0)
+			node->hint = pg_strdup("After an upgrade, update the extension, and run \"pg_leaderctl init\" on the "
+								   "primary to renew the grants of the nodes' role.");
 		node->state = CTL_REFUSED;
 
 		/* The question may have been chosen by a privilege that is gone. */

@@ -597,7 +597,8 @@ check_names(CtlConfigFile *file)
 		prefix[strspn(prefix, letters)] != '\0' ||
 		isdigit((unsigned char) prefix[length - 1]))
 		fail_at(file, CTL_SETTING_INTERFACE_PREFIX,
-				"PGLD_INTERFACE_PREFIX is \"%s\", but has to be a letter and up to 11 letters, digits or \"_\", without a digit at its end",
+				"PGLD_INTERFACE_PREFIX is \"%s\", but has to be a letter and up to 11 letters, digits or \"_\", "
+				"without a digit at its end",
 				prefix);
 	if (strncmp(bridge, prefix, length) == 0 && bridge[length] != '\0' &&
 		bridge[length + strspn(bridge + length, "0123456789")] == '\0')

@@ -237,7 +237,9 @@ read_explicit(const CtlConnectionArguments *arguments, char **error)
 	set_unless_given(options, "host", arguments->host);
 	set_unless_given(options, "port", arguments->port);
 	set_unless_given(options, "user", arguments->user);
-	if (arguments->is_local && (arguments->config || connstr_option(options, "host") || connstr_option(options, "hostaddr") || connstr_option(options, "port")))
+	if (arguments->is_local &&
+		(arguments->config || connstr_option(options, "host") || connstr_option(options, "hostaddr") ||
+		 connstr_option(options, "port")))
 		*error = pg_strdup("options -D and --cluster name the server, so hosts and ports cannot be given");
 	if (*error || (arguments->config && !add_config(options, arguments->config, error)))
 	{

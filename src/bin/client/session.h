@@ -28,6 +28,7 @@ SESSION_SETTINGS(CTL_SESSION_OPTION, "\\ ") \
 
 /* An expression, as early minor versions lack the setting. */
 #define CTL_ALLOW_VIEWS(is_local) \
-"(SELECT set_config(n, '', " is_local ") FROM lower('restrict_nonsystem_relation_kind') AS n WHERE current_setting(n, true) <> '')"
+"(SELECT set_config(n, '', " is_local ") FROM lower('restrict_nonsystem_relation_kind') AS n" \
+" WHERE current_setting(n, true) <> '')"
 
 #endif							/* CTL_SESSION_H */

@@ -97,7 +97,9 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 				const char *password, const char *tls, char **error)
 {
 	const char *const keywords[] = {"host", "dbname", "user", "password", "connect_timeout", "replication"};
-	const char *const values[] = {host, database, user, password, has_given_connect_timeout() ? NULL : "5", database ? NULL : "true"};
+	const char *const values[] = {
+		host, database, user, password, has_given_connect_timeout() ? NULL : "5", database ? NULL : "true"
+	};
 	const char *conninfo = psprintf("%s port=%d " CTL_SQL_KEEPALIVES, tls, port);
 	PGconn	   *connection;
 
@@ -174,7 +176,8 @@ ctl_sql(PGconn *connection, const char *statement,...)
 	if (ctl_answer_is_overdue(connection))
 		ctl_fail(ctl_answer_error(connection), NULL, CTL_SILENCE_HINT);
 	message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
-	ctl_fail(message ? message : ctl_answer_error(connection), PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL), PQresultErrorField(result, PG_DIAG_MESSAGE_HINT));
+	ctl_fail(message ? message : ctl_answer_error(connection), PQresultErrorField(result, PG_DIAG_MESSAGE_DETAIL),
+			 PQresultErrorField(result, PG_DIAG_MESSAGE_HINT));
 }
 
 PGresult *

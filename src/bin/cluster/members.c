@@ -36,7 +36,8 @@ const char *const ctl_members_query =
 "SELECT pg_leader_node_id(), pg_leader_leader_id(), current_setting('pg_leader.witness', true), " CLUSTER_NAME ","
 " member.* FROM (SELECT) AS one LEFT JOIN ("
 CTL_IF_MAY_CALL("pg_leader_get_servers()", SERVERS,
-				CTL_IF_MAY_CALL("pg_leader_get_peers()", CTL_IF_MAY_CALL("pg_leader_get_status()", PEERS, NOBODY), NOBODY))
+				CTL_IF_MAY_CALL("pg_leader_get_peers()", CTL_IF_MAY_CALL("pg_leader_get_status()", PEERS, NOBODY),
+								NOBODY))
 ") AS member ON true ORDER BY member.node_id";
 
 enum
@@ -303,7 +304,8 @@ identify_given(const Ctl *ctl, const CtlNode *teller)
 	{
 		CtlServer  *server = &ctl->servers->list[i];
 
-		if (ctl_view_differs(&ctl->nodes[i], teller, TELLER_CLUSTER_NAME) || ctl_view_differs(&ctl->nodes[i], teller, MEMBER_CLUSTER_ID))
+		if (ctl_view_differs(&ctl->nodes[i], teller, TELLER_CLUSTER_NAME) ||
+			ctl_view_differs(&ctl->nodes[i], teller, MEMBER_CLUSTER_ID))
 		{
 			is_one_cluster = false;
 			continue;
@@ -433,14 +435,16 @@ ctl_members_find(Ctl *ctl)
 		const CtlNode *teller;
 		bool		is_final;
 
-		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query, ctl_clock_now_us() + ctl->limit_us, is_settled, ctl);
+		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query, ctl_clock_now_us() + ctl->limit_us,
+					  is_settled, ctl);
 		teller = find_teller(ctl->nodes, ctl->count);
 		if (worth_of(teller) == OF_NOBODY)
 			return round > 0;
 		is_final = worth_of(teller) == OF_LEADER;
 		ctl_members_take(ctl, teller->result);
 		if (!identify_given(ctl, teller) ||
-			(ctl->count == ctl->servers->count && count_distinct(ctl->nodes, ctl->count) >= ctl->member_count && !ctl->local_node))
+			(ctl->count == ctl->servers->count && count_distinct(ctl->nodes, ctl->count) >= ctl->member_count &&
+			 !ctl->local_node))
 			break;
 		show_local_address(ctl);
 		if (!add_missing(ctl, teller) || is_final)

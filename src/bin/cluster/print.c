@@ -32,7 +32,8 @@ ctl_print_leader_text(const CtlSummary *summary)
 			return psprintf("node %d leads in term " INT64_FORMAT
 							", as other nodes report; it %s itself",
 							summary->leader_id, summary->term,
-							summary->unreachable_count + summary->refused_count > 0 ? "did not respond" : "was not asked");
+							summary->unreachable_count + summary->refused_count > 0 ?
+							"did not respond" : "was not asked");
 		case CTL_LEADERSHIP_WITHOUT_LEASE:
 			return psprintf("node %d is reported as leader of term " INT64_FORMAT
 							", but does not hold the lease",

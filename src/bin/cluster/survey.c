@@ -22,7 +22,8 @@
 #define SURVEY_QUERY \
 "SELECT s.node_id, s.node_role, s.server_state, " CTL_IS_PRIMARY "," \
 " s.paused, s.note, c.version, c.node_version, c.refusal," \
-" current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean AS is_superuser," \
+" current_setting('pg_leader.failover')::boolean AS has_data, current_setting('is_superuser')::boolean" \
+" AS is_superuser," \
 " current_setting('pg_leader.priority')::integer AS priority, " CTL_STARTED_AT " AS started_at," \
 " (SELECT system_identifier FROM pg_control_system()), " CTL_CLUSTER_ID " AS cluster_id," \
 " (1000000 * extract(epoch FROM clock_timestamp() - pg_postmaster_start_time()))::bigint AS uptime," \
@@ -174,7 +175,8 @@ ctl_survey_begin(Ctl *ctl)
 		return primary;
 	pg_log_error("no server has reported that it is the primary");
 	if (status == CTL_NO && !has_any_data(ctl))
-		pg_log_error_hint("The command needs pg_leader.failover, and version 0.4 of the extension in database \"postgres\".");
+		pg_log_error_hint("The command needs pg_leader.failover, and version 0.4 of the extension in database "
+						  "\"postgres\".");
 	exit(status);
 }
 
@@ -185,7 +187,8 @@ have_verdicts(const Ctl *ctl)
 
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
-		if (ctl_survey_has_data(ctl, node) && ctl_survey_number(node, "node_version") != ctl_survey_number(primary, "version"))
+		if (ctl_survey_has_data(ctl, node) &&
+			ctl_survey_number(node, "node_version") != ctl_survey_number(primary, "version"))
 			return false;
 	}
 	return primary != NULL;

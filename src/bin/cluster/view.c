@@ -30,7 +30,8 @@
 
 #define SYSTEM_IDENTIFIER \
 CTL_IF_MAY_CALL("pg_catalog.pg_control_system()", \
-				"CASE WHEN NOT in_recovery THEN (SELECT system_identifier FROM pg_control_system()) END", "NULL::bigint")
+				"CASE WHEN NOT in_recovery THEN (SELECT system_identifier FROM pg_control_system()) END", \
+				"NULL::bigint")
 
 /*
  * What pg_leader_transfer() waits for at most.  The setting in force may be an
@@ -123,7 +124,8 @@ SECONDS("last_round_trip") ", " SECONDS("last_measured") ")"
 
 /* Before version 0.3, the nodes of pg_leader.cluster are all voters. */
 #define FROM_PEERS \
-"(SELECT node_id, concat(CASE WHEN strpos(host, ':') > 0 THEN '[' || host || ']' ELSE host END, ':', port) AS address," \
+"(SELECT node_id, concat(CASE WHEN strpos(host, ':') > 0 THEN '[' || host || ']' ELSE host END, ':'," \
+" port) AS address," \
 " 'voter' AS role, 'voter' AS wanted_role, coalesce(node_id = pg_leader_leader_id(), false) AS is_leader," \
 " 0 AS membership_version, note FROM pg_leader_peers)"
 
@@ -277,7 +279,8 @@ is_seconded(const CtlNode *nodes, int count, const CtlNode *reporter)
 {
 	for (const CtlNode *node = nodes; node < nodes + count; node++)
 	{
-		if (ctl_view_differs(node, reporter, CTL_STATUS_NODE_ID) && !ctl_view_is_foreign(node, ctl_view_text(reporter, "cluster_id")) &&
+		if (ctl_view_differs(node, reporter, CTL_STATUS_NODE_ID) &&
+			!ctl_view_is_foreign(node, ctl_view_text(reporter, "cluster_id")) &&
 			ctl_view_number(node, CTL_STATUS_LEADER_ID, -1) == ctl_view_number(reporter, CTL_STATUS_LEADER_ID, -2))
 			return true;
 	}
@@ -292,9 +295,11 @@ static bool
 is_replaced_by(const Ctl *ctl, const CtlNode *node, const CtlNode *reporter)
 {
 	CtlNode		answers[] = {{.server = node->server}, {.server = reporter->server}};
-	char	   *query = psprintf("SELECT address, EXISTS (SELECT FROM pg_leader_get_findings() WHERE code = '%s') AS is_given_up"
+	char	   *query = psprintf("SELECT address, EXISTS (SELECT FROM pg_leader_get_findings()"
+								 " WHERE code = '%s') AS is_given_up"
 								 " FROM pg_leader_nodes WHERE node_id = %d",
-								 finding_kinds[FINDING_CLUSTER_GIVEN_UP].name, (int) ctl_view_number(reporter, CTL_STATUS_NODE_ID, -1));
+								 finding_kinds[FINDING_CLUSTER_GIVEN_UP].name,
+								 (int) ctl_view_number(reporter, CTL_STATUS_NODE_ID, -1));
 	bool		is_replaced;
 
 	ctl_query_ask(ctl->servers, answers, lengthof(answers), query, ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
@@ -314,7 +319,8 @@ ctl_view_find_second_cluster(const Ctl *ctl, const CtlNode *reporter)
 			continue;
 		if (ctl_view_field(node, CTL_STATUS_LEADER_ID) ||
 			!(is_seconded(ctl->nodes, ctl->count, reporter) || is_replaced_by(ctl, node, reporter)))
-			return psprintf("servers %s and %s do not belong to one cluster", reporter->server->name, node->server->name);
+			return psprintf("servers %s and %s do not belong to one cluster", reporter->server->name,
+							node->server->name);
 	}
 	return NULL;
 }

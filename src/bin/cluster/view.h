@@ -46,7 +46,10 @@ CTL_IF_MAY_CALL("pg_leader_get_servers()", "(SELECT cluster_id FROM pg_leader_ge
  */
 #define CTL_IS_PRIMARY "(s.takes_writes OR s.is_leader AND s.server_state = 'primary') AS is_primary"
 
-/* A condition for a row of pg_settings.  Before version 0.4 there is only PostgreSQL's flag, which can be set in vain. */
+/*
+ * A condition for a row of pg_settings.  Before version 0.4 there is only PostgreSQL's flag, which can be set
+ * in vain.
+ */
 #define CTL_AWAITS_RESTART \
 CTL_IF_MAY_CALL("pg_leader_awaits_restart(text)", \
 				"CASE WHEN pending_restart THEN pg_leader_awaits_restart(name) ELSE false END", "pending_restart")

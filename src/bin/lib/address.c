@@ -76,7 +76,8 @@ to_text(const struct sockaddr *address)
 {
 	char		text[NI_MAXHOST] = "";
 
-	(void) getnameinfo(address, address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6),
+	(void) getnameinfo(address,
+					   address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6),
 					   text, sizeof(text), NULL, 0, NI_NUMERICHOST);
 	return pg_strdup(text);
 }
@@ -331,7 +332,8 @@ ctl_address_bind(const char *host, int port, bool is_udp)
 		pg_fatal("could not resolve host name \"%s\"", host);
 	fd = try_to_bind(address, is_udp ? SOCK_DGRAM : SOCK_STREAM);
 	if (fd < 0)
-		ctl_fail(psprintf("cannot use %s port %d of %s: %m", is_udp ? "UDP" : "TCP", port, host), NULL, is_udp ? "Choose another one with --udp-port." : "Choose another one with --pg-port.");
+		ctl_fail(psprintf("cannot use %s port %d of %s: %m", is_udp ? "UDP" : "TCP", port, host), NULL,
+				 is_udp ? "Choose another one with --udp-port." : "Choose another one with --pg-port.");
 	return fd;
 }
 

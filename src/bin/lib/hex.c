@@ -44,7 +44,8 @@ ctl_hex_sign(const char *key, size_t key_length, const char *text)
 	uint8		tag[PG_SHA256_DIGEST_LENGTH] = {0};
 
 	if (pg_hmac_init(context, (const uint8 *) key, key_length) != 0 ||
-		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 || pg_hmac_final(context, tag, sizeof(tag)) != 0)
+		pg_hmac_update(context, (const uint8 *) text, strlen(text)) != 0 ||
+		pg_hmac_final(context, tag, sizeof(tag)) != 0)
 		pg_fatal("could not compute a signature: %s", pg_hmac_error(context));
 	pg_hmac_free(context);
 	return ctl_hex_encode((char *) tag, sizeof(tag));

@@ -39,7 +39,8 @@ extern bool ctl_program_run(const char *const *arguments, int flags, char **outp
  * The same for a program with children whose output is ours.  "goes_on" is called at that
  * interval, and the program is ended if it returns false.
  */
-extern bool ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_on) (void *), void *argument);
+extern bool ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_on) (void *),
+							  void *argument);
 
 /* ctl_program_run() with a file as its standard input. */
 extern bool ctl_program_feed(const char *const *arguments, const char *input, char **output);

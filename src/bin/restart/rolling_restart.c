@@ -185,7 +185,8 @@ is_back(const Ctl *ctl, const CtlNode *node, const char *former_start, bool was_
 	if (strcmp(ctl_view_text(node, "server_state"), "streaming") != 0)
 		return false;
 	return !was_voter || (ctl_survey_lists(ctl, "voters", id) && ctl_survey_lists(ctl, "supporters", id) &&
-						  (ctl_survey_lists(ctl, "successors", id) || ctl_survey_number(node, "priority") == 0 || ctl_survey_is(primary, "paused")));
+						  (ctl_survey_lists(ctl, "successors", id) || ctl_survey_number(node, "priority") == 0 ||
+						   ctl_survey_is(primary, "paused")));
 }
 
 /* ----------
@@ -255,9 +256,11 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 		if (is_one_restarting(ctl))
 			end_us = Min(last_end_us, ctl_survey_deadline(ctl, SETTLE_LIMIT_S));
 		if (strstr(objection, "min_copies") && !is_one_restarting(ctl))
-			ctl_fail(psprintf("cannot restart %s, as %s", ctl_survey_name(ctl, node), objection), NULL, "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.");
+			ctl_fail(psprintf("cannot restart %s, as %s", ctl_survey_name(ctl, node), objection), NULL,
+					 "Add a voter, or run \"pg_leaderctl min-copies\" with a lower number, first.");
 		if (!ask_again(ctl, end_us))
-			ctl_fail(psprintf("cannot restart %s, as %s", ctl_survey_name(ctl, node), objection), NULL, "Start or repair the nodes that are not ready first; \"pg_leaderctl list\" shows them.");
+			ctl_fail(psprintf("cannot restart %s, as %s", ctl_survey_name(ctl, node), objection), NULL,
+					 "Start or repair the nodes that are not ready first; \"pg_leaderctl list\" shows them.");
 	}
 }
 
@@ -296,7 +299,8 @@ call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_pr
 		(node->state == CTL_UNREACHABLE && is_one_restarting(ctl)))
 		return;
 	if (answer->has_timed_out && answer->sent)
-		ctl_fail(psprintf("the restart of %s has not begun in time", ctl_survey_name(ctl, node)), ctl_view_text(node, "note"), "Allow more time with --timeout.");
+		ctl_fail(psprintf("the restart of %s has not begun in time", ctl_survey_name(ctl, node)),
+				 ctl_view_text(node, "note"), "Allow more time with --timeout.");
 	exit(ctl_survey_fail(ctl, answer));
 }
 
@@ -360,7 +364,10 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 		if (has_become_leader(node, was_primary) && strcmp(ctl_view_text(node, "started_at"), former_start) == 0)
 			return false;
 		if (!ask_again(ctl, end_us))
-			ctl_fail(psprintf("%s has not returned", name), node->state != CTL_ANSWERED ? node->message : psprintf("Its state is \"%s\".  %s", ctl_view_text(node, "server_state"), ctl_view_text(node, "note")), "See its server log.  No further node is restarted.");
+			ctl_fail(psprintf("%s has not returned", name),
+					 node->state != CTL_ANSWERED ? node->message :
+					 psprintf("Its state is \"%s\".  %s", ctl_view_text(node, "server_state"),
+							  ctl_view_text(node, "note")), "See its server log.  No further node is restarted.");
 		measure_pause(ctl, &pause);
 	}
 	if (pause.total_us > 0)
@@ -384,7 +391,8 @@ restart(Ctl *ctl, const CtlNode *node)
 	was_voter = ctl_survey_lists(ctl, "voters", ctl_survey_node_id(node));
 	is_primary = node == ctl_survey_primary(ctl);
 	ctl_say("%s %s%s", ctl->dry_run ? "would restart" : "restarting", name,
-			!is_primary ? "" : has_successor(ctl) ? ", the primary, by a switchover" : ", which stays the primary; writes stop meanwhile");
+			!is_primary ? "" : has_successor(ctl) ?
+			", the primary, by a switchover" : ", which stays the primary; writes stop meanwhile");
 	if (!ctl->dry_run)
 		prepare_parting(name);
 	if (is_primary && has_successor(ctl))
@@ -396,7 +404,8 @@ restart(Ctl *ctl, const CtlNode *node)
 	if (!await_return(ctl, node, former_start, was_voter, is_primary))
 		return false;
 	if (!was_refusing && ctl_view_text(node, "refuses")[0] != '\0')
-		ctl_fail(psprintf("%s refuses the shared configuration: %s", name, ctl_view_text(node, "refuses")), NULL, "Correct the value with \"pg_leaderctl config\".  No further node is restarted.");
+		ctl_fail(psprintf("%s refuses the shared configuration: %s", name, ctl_view_text(node, "refuses")), NULL,
+				 "Correct the value with \"pg_leaderctl config\".  No further node is restarted.");
 	return true;
 }
 
@@ -418,7 +427,9 @@ choose_nodes(const Ctl *ctl)
 
 		/* The others might fail in the same way. */
 		if (ctl->node_id < 0 && ctl_view_text(node, "refuses")[0] != '\0')
-			ctl_fail(psprintf("%s refuses the shared configuration: %s", ctl_survey_name(ctl, node), ctl_view_text(node, "refuses")), NULL, "Correct the value with \"pg_leaderctl config\", or name the node that is to restart.");
+			ctl_fail(psprintf("%s refuses the shared configuration: %s", ctl_survey_name(ctl, node),
+							  ctl_view_text(node, "refuses")), NULL,
+					 "Correct the value with \"pg_leaderctl config\", or name the node that is to restart.");
 		is_found |= ctl_survey_has_data(ctl, node) && ctl_survey_node_id(node) == ctl->node_id;
 		if (!is_wanted(ctl, node))
 			continue;
@@ -427,7 +438,8 @@ choose_nodes(const Ctl *ctl)
 		is_due[i] = true;
 	}
 	if (!is_found)
-		ctl_fail(psprintf("node %d does not answer as a node with data", ctl->node_id), NULL, "A witness, or a node that is down, has to be restarted on its host.");
+		ctl_fail(psprintf("node %d does not answer as a node with data", ctl->node_id), NULL,
+				 "A witness, or a node that is down, has to be restarted on its host.");
 	return is_due;
 }
 
@@ -486,7 +498,9 @@ take_over(Ctl *ctl, const bool *is_due)
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && choose_next(ctl, is_due) >= 0; node++)
 	{
 		if (ctl_survey_is_missing(ctl, node) && ctl->node_id < 0)
-			ctl_fail(psprintf("%s does not answer, and another run of the command may have restarted it", ctl_survey_name(ctl, node)), node->message, "See its server log, and run the command again.");
+			ctl_fail(psprintf("%s does not answer, and another run of the command may have restarted it",
+							  ctl_survey_name(ctl, node)), node->message,
+					 "See its server log, and run the command again.");
 		if (ctl_survey_has_data(ctl, node) && has_restarted(node))
 			(void) await_return(ctl, node, "", false, true);
 	}
@@ -557,7 +571,8 @@ ctl_commands_restart(Ctl *ctl)
 		ctl_turn_explain(turn);
 	count += others_count;
 	if (count == 0)
-		ctl_say(status == CTL_YES ? "no node waits for a restart" : "none of the nodes that answer waits for a restart");
+		ctl_say(status == CTL_YES ?
+				"no node waits for a restart" : "none of the nodes that answer waits for a restart");
 	else if (!ctl->dry_run)
 		ctl_say(count == 1 ? "%d node has restarted" : "%d nodes have restarted", count);
 	is_done = status == CTL_YES;

@@ -93,8 +93,10 @@ make_database(const CtlLocal *local)
 	const char *method = variable("POSTGRES_HOST_AUTH_METHOD", "");
 	const char *hba_file = ctl_local_data_file(local, "pg_hba.conf");
 	const char *const arguments[] = {
-		"/bin/sh", "-c", INITDB_COMMAND, "initdb", ctl_installation_program(local, "initdb"), "--data-checksums", "--auth-local=trust",
-		strcmp(method, "trust") == 0 ? "--auth-host=trust" : "--auth-host=scram-sha-256", "-D", directory, "-U", local->superuser,
+		"/bin/sh", "-c", INITDB_COMMAND, "initdb", ctl_installation_program(local, "initdb"), "--data-checksums",
+		"--auth-local=trust",
+		strcmp(method, "trust") == 0 ? "--auth-host=trust" : "--auth-host=scram-sha-256", "-D", directory, "-U",
+		local->superuser,
 		password[0] != '\0' ? psprintf("--pwfile=%s", password_file) : NULL, NULL
 	};
 	struct stat made;
@@ -118,11 +120,14 @@ static void
 fill_database(const Run *run)
 {
 	CtlLocal   *local = run->local;
-	const char *const sync[] = {ctl_installation_program(local, "initdb"), "--sync-only", "-D", local->data_directory, NULL};
+	const char *const sync[] = {
+		ctl_installation_program(local, "initdb"), "--sync-only", "-D", local->data_directory, NULL
+	};
 	char	   *output;
 
 	simple_string_list_append(&local->start_options, psprintf("--port=%d", run->self->port));
-	simple_string_list_append(&local->start_options, psprintf("--unix_socket_directories=%s", ctl_setup_socket_directory()));
+	simple_string_list_append(&local->start_options,
+							  psprintf("--unix_socket_directories=%s", ctl_setup_socket_directory()));
 	for (const SimpleStringListCell *cell = run->options.settings.head; cell; cell = cell->next)
 		simple_string_list_append(&local->start_options, psprintf("--%s", cell->val));
 
@@ -140,8 +145,11 @@ enter_nodes(const Run *run)
 	PGconn	   *connection = ctl_superuser_connect(run->local);
 
 	for (const RunNode *node = run->nodes + 1; node < run->nodes + run->count; node++)
-		ctl_sql(connection, "SELECT pg_leader_add_node($1::text, $2::text)", ctl_address_join(node->host, node->port + 1), node->role, NULL);
-	ctl_sql(connection, "SELECT pg_leader_alter_cluster(min_copies => 2) FROM pg_leader_nodes WHERE wanted_role = 'voter' HAVING count(*) >= 3", NULL);
+		ctl_sql(connection, "SELECT pg_leader_add_node($1::text, $2::text)",
+				ctl_address_join(node->host, node->port + 1), node->role, NULL);
+	ctl_sql(connection,
+			"SELECT pg_leader_alter_cluster(min_copies => 2) FROM pg_leader_nodes WHERE wanted_role = 'voter'"
+			" HAVING count(*) >= 3", NULL);
 	PQfinish(connection);
 }
 
@@ -182,7 +190,9 @@ void
 ctl_draft_discard(Run *run)
 {
 	static const char *const kept[] = {DRAFT_MARK, INNER_NODE_DIRECTORY, "lost+found", NULL};
-	static const char *const of_init[] = {NODE_JOIN_FILE, NODE_PASSWORD_FILE, NODE_SECRET_FILE, NODE_STATE, CREATING_FILE, "server.log", NULL};
+	static const char *const of_init[] = {
+		NODE_JOIN_FILE, NODE_PASSWORD_FILE, NODE_SECRET_FILE, NODE_STATE, CREATING_FILE, "server.log", NULL
+	};
 	CtlLocal   *local = run->local;
 	const char *mark = ctl_local_data_file(local, DRAFT_MARK);
 	const char *last_start;
@@ -191,7 +201,8 @@ ctl_draft_discard(Run *run)
 		return;
 	last_start = ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL);
 	if (last_start && last_start[0] != '\0' && !strstr(last_start, "\"" CTL_NO_TCP_OPTION "\""))
-		ctl_fail(psprintf("the unfinished database in \"%s\" has been started by other means", local->data_directory), "It may have data that is needed.", "Save that, and empty the volume.");
+		ctl_fail(psprintf("the unfinished database in \"%s\" has been started by other means", local->data_directory),
+				 "It may have data that is needed.", "Save that, and empty the volume.");
 	ctl_say("removing the unfinished database");
 	ctl_installation_find(local, 0);
 	ctl_postmaster_stop(local);

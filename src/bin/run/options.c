@@ -188,7 +188,8 @@ remove_setting(const char *name, const char *value, void *context)
 
 	if (pg_strcasecmp(name, "primary_conninfo") == 0)
 		return remove_parameters(value, removal->lines);
-	if (ctl_word_list_contains(name, of_identity) || (ctl_word_list_contains(name, extended) && ctl_setup_given(removal->given, name)))
+	if (ctl_word_list_contains(name, of_identity) ||
+		(ctl_word_list_contains(name, extended) && ctl_setup_given(removal->given, name)))
 		return value;
 	for (const SimpleStringListCell *cell = removal->lines->head; cell; cell = cell->next)
 	{

@@ -196,7 +196,9 @@ ctl_run_process_work(Run *run, void (*work) (Run *run))
 void
 ctl_run_process_serve(Run *run)
 {
-	const char *const arguments[] = {ctl_installation_program(run->local, "postgres"), "-D", run->local->data_directory, NULL};
+	const char *const arguments[] = {
+		ctl_installation_program(run->local, "postgres"), "-D", run->local->data_directory, NULL
+	};
 	const struct rlimit no_core = {0};
 	pid_t		server = begin_child();
 	int			status = 0;

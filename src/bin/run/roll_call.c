@@ -122,7 +122,8 @@ ctl_roll_call_open(Run *run)
 		run->volume = ANSWER_PLEDGED;
 	else if (!ctl_new_data_has_room(local) || ctl_new_data_is_interrupted(local) || has_data_elsewhere(run))
 		run->volume = ANSWER_HAS_DATA;
-	else if (ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, NODE_STATE)))
+	else if (ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) ||
+			 ctl_file_exists(ctl_local_node_file(local, NODE_STATE)))
 		run->volume = ANSWER_BOUND;
 	else
 		run->volume = ANSWER_EMPTY;
@@ -223,7 +224,8 @@ ctl_roll_call_receive(Run *run)
 		sender->answer = Max(sender->answer, ANSWER_FOREIGN);
 	else if (strcmp(fields[FIELD_WORD], QUESTION) == 0)
 	{
-		compose(run, text, answers[answer_question(run, fields)].word, fields[FIELD_ROUND], run->self->token, run->self->role);
+		compose(run, text, answers[answer_question(run, fields)].word, fields[FIELD_ROUND], run->self->token,
+				run->self->role);
 		(void) sendto(run->socket, text, strlen(text), MSG_DONTWAIT, (struct sockaddr *) &source, length);
 	}
 	else if (strcmp(fields[FIELD_ROUND], run->round) == 0)

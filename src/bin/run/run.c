@@ -72,10 +72,13 @@ read_nodes(Run *run)
 			continue;
 		node->host = ctl_address_split(entry, &node->port);
 		if (node->port == 0 && strcmp(entry, node->host) == 0)
-			(void) ctl_address_split(psprintf(":%s", getenv("PGPORT") ? getenv("PGPORT") : DEF_PGPORT_STR), &node->port);
+			(void) ctl_address_split(psprintf(":%s", getenv("PGPORT") ? getenv("PGPORT") : DEF_PGPORT_STR),
+									 &node->port);
 		node->name = ctl_address_join(node->host, node->port);
-		if (node->port == 0 || node->port == PG_UINT16_MAX || node->host[0] == '\0' || strlen(node->host) > HOST_MAX_BYTES ||
-			node->host[strspn(node->host, HOST_CHARACTERS)] != '\0' || simple_string_list_member(&run->file->servers, node->name))
+		if (node->port == 0 || node->port == PG_UINT16_MAX || node->host[0] == '\0' ||
+			strlen(node->host) > HOST_MAX_BYTES ||
+			node->host[strspn(node->host, HOST_CHARACTERS)] != '\0' ||
+			simple_string_list_member(&run->file->servers, node->name))
 			refuse(hint, "entry \"%s\" of PG_LEADER_NODES is invalid or repeated", entry);
 		simple_string_list_append(&run->file->servers, node->name);
 		run->key = ctl_hex_sign(run->key, strlen(run->key), node->name);
@@ -155,7 +158,8 @@ read_secret(Run *run)
 		file->password = ctl_hex_sign(text, strlen(text), "password");
 	}
 	else if (!ctl_join_file_parse(text, file))
-		refuse(hint, "file \"%s\" is neither one line of %d to %d characters, nor a join file", path, AUTH_SECRET_MIN_BYTES, AUTH_SECRET_MAX_BYTES);
+		refuse(hint, "file \"%s\" is neither one line of %d to %d characters, nor a join file", path,
+			   AUTH_SECRET_MIN_BYTES, AUTH_SECRET_MAX_BYTES);
 	file->servers.head = file->servers.tail = NULL;
 	run->key = ctl_hex_sign(file->secret, file->secret_length, "roll call");
 }
@@ -169,7 +173,8 @@ static bool
 is_set_up(const CtlLocal *local)
 {
 	return ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) && ctl_identity_node_id(local) >= 0 &&
-		ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && !ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
+		ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) &&
+		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
 }
 
 /* A start must not need room on the disk. */
@@ -219,7 +224,8 @@ look_around(Run *run)
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
 		if (node != run->self &&
-			PQping(psprintf("host=%s port=%d user=" NODE_ROLE " dbname=postgres connect_timeout=2", node->host, node->port)) <= PQPING_REJECT)
+			PQping(psprintf("host=%s port=%d user=" NODE_ROLE " dbname=postgres connect_timeout=2", node->host,
+							node->port)) <= PQPING_REJECT)
 		{
 			ctl_say("a server runs at %s, so this node joins its cluster", node->name);
 			exit(FOUND_SERVER);
@@ -286,7 +292,10 @@ call_roll(Run *run)
 	return outcome;
 }
 
-/* Others may be pledged to the creation of an earlier start.  With another list, the pledge may not be this node's own. */
+/*
+ * Others may be pledged to the creation of an earlier start.  With another list, the pledge may not be this
+ * node's own.
+ */
 static const char *
 choose_creation(const Run *run)
 {
@@ -351,7 +360,8 @@ check_identity(const Run *run)
 	const CtlJoinFile *own = ctl_node_secrets_read(run->local);
 
 	if (own->servers.head && pg_strcasecmp(own->servers.head->val, run->self->name) != 0)
-		ctl_fail(psprintf("the volume is that of %s, but this node is %s", own->servers.head->val, run->self->name), NULL, "Mount the node's own volume or an empty one, or correct its name and port.");
+		ctl_fail(psprintf("the volume is that of %s, but this node is %s", own->servers.head->val, run->self->name),
+				 NULL, "Mount the node's own volume or an empty one, or correct its name and port.");
 	if (!own->secret || strcmp(ctl_join_file_checksum(own), ctl_join_file_checksum(run->file)) == 0)
 		return;
 	pg_log_warning("this node keeps its secret, which is not that of PG_LEADER_SECRET_FILE");
@@ -387,7 +397,8 @@ ctl_commands_run(Ctl *ctl)
 	}
 	ctl_local_examine(run.local, &run.options);
 	if (ctl_postmaster_is_running(run.local))
-		ctl_fail(psprintf("a server already runs in data directory \"%s\"", run.local->data_directory), NULL, "Stop it first.");
+		ctl_fail(psprintf("a server already runs in data directory \"%s\"", run.local->data_directory), NULL,
+				 "Stop it first.");
 	note_membership(&run);
 	check_identity(&run);
 	ctl_installation_find(run.local, run.local->version);

@@ -95,7 +95,8 @@ extern void ctl_run_options_apply(Run *run);
  * Completes the plan for changed options, and verifies it.  "all" has the unchanged options too, and "before" is
  * the former configuration.  "has_changed" is about the options for TLS.
  */
-extern void ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const CtlEditor *before, bool has_changed);
+extern void ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const CtlEditor *before,
+								bool has_changed);
 
 /* Does --sslmode wait for other nodes?  Then a child calls the second, which returns when it is in effect. */
 extern bool ctl_tls_change_is_awaited(const Run *run);

@@ -61,7 +61,8 @@ hand_over(char *directory)
 
 	if (pg_mkdir_p(directory, S_IRWXU | S_IRGRP | S_IXGRP | S_IROTH | S_IXOTH) != 0 || chmod(directory, S_IRWXU) != 0 ||
 		lchown(directory, usual ? usual->pw_uid : USUAL_USER_ID, usual ? usual->pw_gid : (gid_t) -1) != 0)
-		ctl_fail(psprintf("could not give directory \"%s\" to an ordinary user: %m", directory), "PostgreSQL does not run as root.", "Start the container under any other user ID.");
+		ctl_fail(psprintf("could not give directory \"%s\" to an ordinary user: %m", directory),
+				 "PostgreSQL does not run as root.", "Start the container under any other user ID.");
 }
 
 /* Root goes on as the owner of the data directory, who may be unable to write to a new volume. */
@@ -70,7 +71,8 @@ prepare_as_root(char *data_directory, char *node_directory)
 {
 	if (!is_unused(data_directory))
 		return;
-	if (is_unused(node_directory) && (!ctl_file_exists(data_directory) || !ctl_directory_is_mount_point(data_directory)))
+	if (is_unused(node_directory) &&
+		(!ctl_file_exists(data_directory) || !ctl_directory_is_mount_point(data_directory)))
 		hand_over(node_directory);
 	hand_over(data_directory);
 }
@@ -104,7 +106,8 @@ static int
 check_access(const char *path, const struct stat *found, int kind, struct FTW *place)
 {
 	if (kind != FTW_SL && !strstr(path, "/lost+found") && access(path, R_OK | W_OK | (kind == FTW_F ? 0 : X_OK)) != 0)
-		ctl_fail(psprintf("user ID %ld cannot use \"%s\", which belongs to user ID %ld", (long) geteuid(), path, (long) found->st_uid), NULL, OWNER_HINT);
+		ctl_fail(psprintf("user ID %ld cannot use \"%s\", which belongs to user ID %ld", (long) geteuid(), path,
+						  (long) found->st_uid), NULL, OWNER_HINT);
 	return 0;
 }
 
@@ -119,7 +122,8 @@ check_replaceable(const char *directory)
 	(void) nftw(directory, check_access, OPEN_DIRECTORIES, FTW_PHYS);
 	if (ctl_directory_is_mount_point(directory) || access(parent, W_OK) != 0 || stat(parent, &of_parent) != 0 ||
 		((of_parent.st_mode & S_ISVTX) != 0 && is_foreign(parent)))
-		ctl_fail(psprintf("directory \"%s\" belongs to another user, and cannot be replaced", directory), NULL, "Give it to this user with \"chown -R\", or mount a writable volume one level above it.");
+		ctl_fail(psprintf("directory \"%s\" belongs to another user, and cannot be replaced", directory), NULL,
+				 "Give it to this user with \"chown -R\", or mount a writable volume one level above it.");
 }
 
 /* NFS with all_squash, for one, gives each new file to the same user.  No replacement could change that. */
@@ -136,7 +140,9 @@ make_successor(const char *directory)
 	else if (is_foreign(successor))
 	{
 		(void) rmdir(successor);
-		ctl_fail(psprintf("directory \"%s\" belongs to another user, and cannot be replaced", directory), "Its file system does not give new files to the user who creates them.", "Start the container under the user ID that owns the directory.");
+		ctl_fail(psprintf("directory \"%s\" belongs to another user, and cannot be replaced", directory),
+				 "Its file system does not give new files to the user who creates them.",
+				 "Start the container under the user ID that owns the directory.");
 	}
 }
 

@@ -36,7 +36,8 @@
 "DO $$DECLARE what text; BEGIN FOR what IN" \
 " WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
 " v AS (SELECT c.oid FROM pg_class c, e WHERE relnamespace = extnamespace AND relname IN" \
-"  ('pg_leader_status', 'pg_leader_nodes', 'pg_leader_peers', 'pg_leader_findings', 'pg_leader_config', 'pg_stat_leader_drops'))" \
+"  ('pg_leader_status', 'pg_leader_nodes', 'pg_leader_peers', 'pg_leader_findings', 'pg_leader_config', " \
+"'pg_stat_leader_drops'))" \
 " SELECT 'USAGE ON SCHEMA ' || extnamespace::regnamespace::text FROM e" \
 " UNION SELECT 'SELECT ON ' || oid::regclass::text FROM v" \
 " UNION SELECT 'EXECUTE ON FUNCTION ' || p.oid::regprocedure::text FROM pg_proc p, e" \
@@ -68,7 +69,8 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 		"SET log_min_duration_sample = -1", "SET log_min_error_statement = panic",
 		CREATE_ROLE,
 		psprintf("ALTER ROLE " NODE_ROLE " REPLICATION LOGIN%s", verifier ? psprintf(" PASSWORD '%s'", verifier) : ""),
-		"GRANT CONNECT ON DATABASE postgres TO " NODE_ROLE, "GRANT pg_monitor TO " NODE_ROLE, GRANT_REWIND, GRANT_JOIN, NULL
+		"GRANT CONNECT ON DATABASE postgres TO " NODE_ROLE, "GRANT pg_monitor TO " NODE_ROLE, GRANT_REWIND, GRANT_JOIN,
+		NULL
 	};
 
 	if (password && !verifier)
@@ -84,9 +86,11 @@ summarize(char *text, HbaSummary *summary)
 		const char *line = strsep(&text, "\n");
 		bool		rejects = hba_files_has_word(line, "reject");
 
-		summary->demands_tls |= !hba_files_has_word(line, NODE_ROLE) && hba_files_has_word(line, rejects ? "hostnossl" : "hostssl");
+		summary->demands_tls |= !hba_files_has_word(line, NODE_ROLE) &&
+			hba_files_has_word(line, rejects ? "hostnossl" : "hostssl");
 		summary->role_lines += hba_files_has_word(line, NODE_ROLE);
-		summary->admits_role_without_tls |= hba_files_has_word(line, NODE_ROLE) && !rejects && !hba_files_has_word(line, "hostssl");
+		summary->admits_role_without_tls |= hba_files_has_word(line, NODE_ROLE) && !rejects &&
+			!hba_files_has_word(line, "hostssl");
 	}
 }
 
@@ -109,7 +113,8 @@ skip_own_lines(const char **text, SimpleStringList *networks)
 		const char *rest = strstr(*text, NODE_ROLE);
 		const char *network = rest && skip(&rest, NODE_ROLE) ? hba_files_next_word(&rest) : NULL;
 
-		if (network && (skip(text, psprintf(ADMISSION, "host", network)) || skip(text, psprintf(ADMISSION, "hostssl", network))))
+		if (network &&
+			(skip(text, psprintf(ADMISSION, "host", network)) || skip(text, psprintf(ADMISSION, "hostssl", network))))
 			simple_string_list_append(networks, network);
 		else if (!skip(text, REJECTION))
 			return count;
@@ -156,16 +161,21 @@ ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOp
 		if (cell->val[strlen(cell->val) - 1] != '/')
 			summarize(ctl_plan_read(cell->val, NULL), &summary);
 	}
-	keeps_tls = summary.role_lines > 0 && !summary.admits_role_without_tls && (!replaces_tls || summary.role_lines > own_lines);
+	keeps_tls = summary.role_lines > 0 && !summary.admits_role_without_tls &&
+		(!replaces_tls || summary.role_lines > own_lines);
 	summary.demands_tls |= keeps_tls;
 	if (keeps_tls && !has_tls)
-		ctl_fail(psprintf("\"%s\" admits other nodes only with TLS, which this server would not have", path), NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.");
+		ctl_fail(psprintf("\"%s\" admits other nodes only with TLS, which this server would not have", path), NULL,
+				 "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and "
+				 "--set=ssl_key_file.");
 	if (summary.role_lines > own_lines && replaces_networks)
-		ctl_fail(psprintf("option --allow cannot take effect, as \"%s\" has other lines for role \"%s\"", path, NODE_ROLE), NULL, "Change those lines, or remove them.");
+		ctl_fail(psprintf("option --allow cannot take effect, as \"%s\" has other lines for role \"%s\"", path,
+						  NODE_ROLE), NULL, "Change those lines, or remove them.");
 	if (summary.role_lines > own_lines)
 		return NULL;
 	if (has_tls && summary.demands_tls && !ctl_tls_demands(file->tls, "allow"))
-		ctl_fail(psprintf("sslmode is \"disable\", but \"%s\" demands TLS", path), NULL, "Use --sslmode=require, or write the line for role \"" NODE_ROLE "\" yourself.");
+		ctl_fail(psprintf("sslmode is \"disable\", but \"%s\" demands TLS", path), NULL,
+				 "Use --sslmode=require, or write the line for role \"" NODE_ROLE "\" yourself.");
 
 	if (!networks.head || replaces_networks)
 		networks = file->networks;

@@ -62,7 +62,8 @@ static void
 check_path(const CtlLocal *local, const char *path)
 {
 	if (!local->unit && (strpbrk(path, SHELL_CHARACTERS) || strstr(path, "\\\\")))
-		ctl_fail(psprintf("pg_ctl cannot start a server with \"%s\"", path), "It passes the path to a shell.", "Use a path without dollar signs, double quotes, backquotes and double backslashes.");
+		ctl_fail(psprintf("pg_ctl cannot start a server with \"%s\"", path), "It passes the path to a shell.",
+				 "Use a path without dollar signs, double quotes, backquotes and double backslashes.");
 }
 
 /* The next start continues the log of a server that runs. */
@@ -72,7 +73,8 @@ find_log_file(CtlLocal *local)
 	char	   *path = realpath(psprintf("/proc/%d/fd/2", (int) ctl_postmaster_pid(local)), NULL);
 	struct stat found;
 
-	if (path && stat(path, &found) == 0 && S_ISREG(found.st_mode) && access(path, W_OK) == 0 && !strpbrk(path, SHELL_CHARACTERS))
+	if (path && stat(path, &found) == 0 && S_ISREG(found.st_mode) && access(path, W_OK) == 0 &&
+		!strpbrk(path, SHELL_CHARACTERS))
 		local->log_file = path;
 	else
 		free(path);
@@ -88,7 +90,8 @@ ctl_changes_prepare(CtlLocal *local, bool dry_run)
 	else if (local->unit && dry_run)
 		pg_log_warning("without --dry-run, the command needs root, for systemd unit \"%s\"", local->unit);
 	else if (local->unit)
-		ctl_fail(psprintf("only root can start and stop systemd unit \"%s\"", local->unit), NULL, "Run the command as root.  It changes files as the server's user.");
+		ctl_fail(psprintf("only root can start and stop systemd unit \"%s\"", local->unit), NULL,
+				 "Run the command as root.  It changes files as the server's user.");
 	if (owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner))
 		pg_fatal("node directory \"%s\" belongs to the server in \"%s\"", local->node_directory, owner);
 	if (!ctl_directory_is_writable(local->node_directory))

@@ -369,7 +369,8 @@ add_line(const CtlEditor *editor, File *file)
 	Line	   *line = pg_malloc0(sizeof(Line));
 	Line	  **place = &file->lines;
 
-	while (*place && !((*place)->included && ((*place)->included == editor->own || (*place)->included == editor->shared)))
+	while (*place &&
+		   !((*place)->included && ((*place)->included == editor->own || (*place)->included == editor->shared)))
 		place = &(*place)->next;
 	line->next = *place;
 	*place = line;
@@ -451,7 +452,8 @@ include_own_file(CtlEditor *editor)
 static mode_t
 mode_of(const CtlEditor *editor, const File *file)
 {
-	return ctl_plan_mode(file == editor->own && !ctl_plan_exists(file->path) ? editor->main->path : file->path) & DEFFILEMODE;
+	return ctl_plan_mode(file == editor->own && !ctl_plan_exists(file->path) ?
+						 editor->main->path : file->path) & DEFFILEMODE;
 }
 
 static mode_t
@@ -464,7 +466,8 @@ readers_of(const CtlEditor *editor, const File *file)
 static bool
 would_disclose(const CtlEditor *editor, const File *file, const char *name, const char *value, mode_t source)
 {
-	return may_be_secret(name, value) && (readers_of(editor, file) & ~source & ~readers_of(editor, editor->automatic)) != 0;
+	return may_be_secret(name, value) &&
+		(readers_of(editor, file) & ~source & ~readers_of(editor, editor->automatic)) != 0;
 }
 
 static Line *
@@ -516,7 +519,8 @@ ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const c
 	if (would_disclose(editor, file, name, value, source))
 		file = editor->automatic;
 	line = put_line(editor, file, name, value);
-	if (file == editor->own && editor->is_outside_data && ctl_word_list_contains(name, limits) && !find_only_in(editor->shared, NULL, name))
+	if (file == editor->own && editor->is_outside_data && ctl_word_list_contains(name, limits) &&
+		!find_only_in(editor->shared, NULL, name))
 		line = repeat_for_backups(editor, line);
 	while ((last = find(editor, name, &file)) != line)
 		disable_line(editor, file, last);
@@ -645,7 +649,8 @@ ctl_editor_share(CtlEditor *editor, const char *text)
 	exclude_shared(editor);
 	include_own_file(editor);
 	line = add_line(editor, editor->own);
-	fill_line(editor->own, line, "include_if_exists", editor->is_outside_data ? editor->shared_path : SHARED_CONFIG_FILE);
+	fill_line(editor->own, line, "include_if_exists",
+			  editor->is_outside_data ? editor->shared_path : SHARED_CONFIG_FILE);
 	line->change = "include " SHARED_CONFIG_FILE;
 	line->included = parse_file(editor, editor->shared_path, pg_strdup(text), 0);
 	for (const char *const *name = limits; *name; name++)

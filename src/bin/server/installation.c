@@ -29,7 +29,8 @@ version_of_programs(const char *directory)
 	const char *const arguments[] = {ctl_path(directory, "postgres"), "-V", NULL};
 	char	   *output;
 
-	if (!is_absolute_path(directory) || access(arguments[0], X_OK) != 0 || !ctl_program_run(arguments, PROGRAM_C_LOCALE, &output))
+	if (!is_absolute_path(directory) || access(arguments[0], X_OK) != 0 ||
+		!ctl_program_run(arguments, PROGRAM_C_LOCALE, &output))
 		return 0;
 	return (int) strtol(output + strcspn(output, "0123456789"), NULL, 10);
 }
@@ -45,7 +46,8 @@ ctl_installation_find(CtlLocal *local, int version)
 	do
 	{
 		if (!places)
-			ctl_fail(psprintf("could not find the programs of PostgreSQL%s", version ? psprintf(" %d", version) : ""), NULL, "Install them, or add their directory to PATH.");
+			ctl_fail(psprintf("could not find the programs of PostgreSQL%s", version ? psprintf(" %d", version) : ""),
+					 NULL, "Install them, or add their directory to PATH.");
 		local->bin_directory = strsep(&places, ":");
 		local->version = version_of_programs(local->bin_directory);
 	} while (local->version == 0 || (version != 0 && local->version != version));
@@ -65,7 +67,9 @@ ctl_installation_program(const CtlLocal *local, const char *name)
 char *
 ctl_installation_read_control(const CtlLocal *local, const char *label)
 {
-	const char *const arguments[] = {ctl_installation_program(local, "pg_controldata"), "-D", local->data_directory, NULL};
+	const char *const arguments[] = {
+		ctl_installation_program(local, "pg_controldata"), "-D", local->data_directory, NULL
+	};
 	const char *wanted = psprintf("\n%s:", label);
 	char	   *output;
 	const char *value = ctl_program_run(arguments, PROGRAM_C_LOCALE, &output) ? strstr(output, wanted) : NULL;

@@ -82,7 +82,8 @@ trim(char *text)
 bool
 ctl_join_file_parse(char *text, CtlJoinFile *file)
 {
-	char	   *rest = strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0 ? text + strlen(BYTE_ORDER_MARK) : text;
+	char	   *rest = strncmp(text, BYTE_ORDER_MARK, strlen(BYTE_ORDER_MARK)) == 0 ?
+	text + strlen(BYTE_ORDER_MARK) : text;
 	bool		has_format = false;
 	bool		is_valid = true;
 
@@ -109,7 +110,8 @@ ctl_join_file_read(const char *path)
 	if (!text)
 		pg_fatal("join file \"%s\" does not exist", path);
 	if (!ctl_join_file_parse(text, file))
-		ctl_fail(psprintf("\"%s\" is not a join file, or is damaged", path), NULL, "Copy the file that \"pg_leaderctl init\" names.");
+		ctl_fail(psprintf("\"%s\" is not a join file, or is damaged", path), NULL,
+				 "Copy the file that \"pg_leaderctl init\" names.");
 	return file;
 }
 

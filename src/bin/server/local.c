@@ -134,7 +134,8 @@ configured_node_directory(CtlLocal *local)
 {
 	const char *secret_file = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
 	char	   *directory = ctl_path_parent(secret_file);
-	const char *owner = is_absolute_path(secret_file) ? ctl_file_read(ctl_path(directory, NODE_OWNER_FILE), NULL) : NULL;
+	const char *owner = is_absolute_path(secret_file) ?
+	ctl_file_read(ctl_path(directory, NODE_OWNER_FILE), NULL) : NULL;
 
 	/* The data directory may have been moved. */
 	local->has_copied_configuration = owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner);
@@ -151,7 +152,8 @@ choose_node_directory(const CtlLocal *local)
 
 	if (ctl_file_exists(outer) || !ctl_file_exists(local->data_directory))
 		return outer;
-	return ctl_file_exists(inner) || ctl_directory_is_mount_point(local->data_directory) || access(parent, W_OK) != 0 ? inner : outer;
+	return ctl_file_exists(inner) || ctl_directory_is_mount_point(local->data_directory) || access(parent, W_OK) != 0 ?
+		inner : outer;
 }
 
 /* ----------
@@ -206,7 +208,8 @@ ctl_local_find_to_read(const CtlLocalOptions *options)
 void
 ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 {
-	const char *version = local->cluster ? local->cluster : ctl_file_read(ctl_local_data_file(local, "PG_VERSION"), NULL);
+	const char *version = local->cluster ?
+	local->cluster : ctl_file_read(ctl_local_data_file(local, "PG_VERSION"), NULL);
 	struct stat found;
 
 	local->version = version ? (int) strtol(version, NULL, 10) : 0;
@@ -217,7 +220,8 @@ ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 		local->node_directory = ctl_path_resolve(options->node_directory);
 	if (!local->node_directory)
 		local->node_directory = choose_node_directory(local);
-	local->log_file = local->cluster ? ctl_path(local->config_directory, "log") : ctl_local_node_file(local, "server.log");
+	local->log_file = local->cluster ?
+		ctl_path(local->config_directory, "log") : ctl_local_node_file(local, "server.log");
 	if (local->cluster && !ctl_file_exists(local->log_file))
 		local->log_file = psprintf("/var/log/postgresql/postgresql-%s.log", debian_instance(local));
 }

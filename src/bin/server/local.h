@@ -18,7 +18,8 @@
 
 /* A private server leaves no trace outside its host, not even in an archive, so its data can be discarded. */
 #define CTL_NO_TCP_OPTION		"--listen_addresses="
-#define CTL_PRIVATE_OPTIONS		CTL_NO_TCP_OPTION " --archive_command= --archive_library= --pg_leader.http_address= --pg_leader.on_leader_change="
+#define CTL_PRIVATE_OPTIONS \
+CTL_NO_TCP_OPTION " --archive_command= --archive_library= --pg_leader.http_address= --pg_leader.on_leader_change="
 
 /* All paths are absolute, and none need exist. */
 typedef struct CtlLocal

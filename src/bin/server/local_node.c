@@ -68,7 +68,8 @@ note_server(HostNode *node, const char *server)
 static void
 note_members(HostNode *node, const CtlLocal *local, int file)
 {
-	const char *directory = ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader"));
+	const char *directory = ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local),
+																	  "pg_leader.state_directory", "pg_leader"));
 	size_t		length = 0;
 	const uint8 *bytes = (uint8 *) ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, file), &length);
 	size_t		at = MEMBER_LIST_HEADER_SIZE;
@@ -77,10 +78,12 @@ note_members(HostNode *node, const CtlLocal *local, int file)
 	for (int id = 0; bytes && at + MEMBER_FIXED_SIZE <= length && id < bytes[MEMBER_LIST_AT_COUNT]; id++)
 	{
 		const uint8 *member = bytes + at;
-		int			port = ctl_members_infer_port(member[MEMBER_AT_PORT] | member[MEMBER_AT_PORT + 1] << 8, own_udp_port, node->port);
+		int			port = ctl_members_infer_port(member[MEMBER_AT_PORT] | member[MEMBER_AT_PORT + 1] << 8,
+												  own_udp_port, node->port);
 
 		if (member[MEMBER_AT_ROLE] != 0 && id != node->node_id && port > 0)
-			note_server(node, ctl_address_join(pnstrdup((const char *) member + MEMBER_FIXED_SIZE, member[MEMBER_AT_HOST_LENGTH]), port));
+			note_server(node, ctl_address_join(pnstrdup((const char *) member + MEMBER_FIXED_SIZE,
+														member[MEMBER_AT_HOST_LENGTH]), port));
 		at += MEMBER_FIXED_SIZE + member[MEMBER_AT_HOST_LENGTH];
 	}
 }
@@ -92,12 +95,14 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	const CtlLocal *local = ctl_local_find_to_read(options);
 	const CtlEditor *editor = ctl_local_editor(local);
 	const CtlJoinFile *file = ctl_node_secrets_read(local);
-	const char *tls = ctl_editor_get_boolean(editor, "pg_leader.witness", false) ? file->tls : ctl_editor_get(editor, "primary_conninfo", NULL);
+	const char *tls = ctl_editor_get_boolean(editor, "pg_leader.witness", false) ?
+	file->tls : ctl_editor_get(editor, "primary_conninfo", NULL);
 	int			port;
 
 	node->node_id = ctl_identity_node_id(local);
 	node->port = ctl_postmaster_port(local);
-	if (!is_named && !ctl_editor_is_preloaded(editor) && ctl_file_exists(ctl_path(local->config_directory, "postgresql.conf")))
+	if (!is_named && !ctl_editor_is_preloaded(editor) &&
+		ctl_file_exists(ctl_path(local->config_directory, "postgresql.conf")))
 		return;
 	if (node->node_id < 0 || !file->password || !file->servers.head)
 		pg_fatal("the server in \"%s\" has not been set up by \"init\" or \"join\"", local->data_directory);
@@ -113,7 +118,8 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 			sizeof(node->secret_file));
 	strlcpy(node->host, ctl_postmaster_host(local), sizeof(node->host));
 	strlcpy(node->address, ctl_address_split(file->servers.head->val, &port), sizeof(node->address));
-	if (strlcpy(node->login, connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
+	if (strlcpy(node->login,
+				connstr_add(psprintf("%s user=" NODE_ROLE " dbname=postgres", tls), "password", file->password),
 				sizeof(node->login)) >= sizeof(node->login))
 		pg_fatal("primary_conninfo is too long");
 	if (!node->is_running)
@@ -176,7 +182,8 @@ try_directory(const Ctl *ctl, const char *directory)
 	CtlLocalOptions options = {.directory = directory};
 	HostNode   *node = directory && directory[0] != '\0' ? examine(ctl, &options, false) : NULL;
 
-	if (!node || node->node_id < 0 || ((servers->has_host || servers->has_port) && node->port != strtol(servers->list->port, NULL, 10)))
+	if (!node || node->node_id < 0 ||
+		((servers->has_host || servers->has_port) && node->port != strtol(servers->list->port, NULL, 10)))
 		return NULL;
 	return !servers->has_host || strcmp(node->host, servers->list->host) == 0 ? node : NULL;
 }
@@ -208,7 +215,8 @@ list_directories(const char *sockets)
 
 	for (char **name = ctl_directory_list(sockets); *name; name++)
 	{
-		const char *directory = fnmatch(".s.PGSQL.*.lock", *name, 0) == 0 ? read_socket_lock(ctl_path(sockets, *name)) : NULL;
+		const char *directory = fnmatch(".s.PGSQL.*.lock", *name, 0) == 0 ?
+		read_socket_lock(ctl_path(sockets, *name)) : NULL;
 
 		if (directory)
 			simple_string_list_append(&directories, directory);
@@ -248,7 +256,8 @@ is_left_over(const CtlServer *server)
 	if (fd < 0)
 		return false;
 	snprintf(address.sun_path, sizeof(address.sun_path), "%s/.s.PGSQL.%s", server->host, server->port);
-	is_refused = connect(fd, (struct sockaddr *) &address, sizeof(address)) != 0 && (errno == ECONNREFUSED || errno == ENOENT);
+	is_refused = connect(fd, (struct sockaddr *) &address, sizeof(address)) != 0 &&
+		(errno == ECONNREFUSED || errno == ENOENT);
 	close(fd);
 	return is_refused;
 }

@@ -22,12 +22,18 @@ ctl_login_error_report(const char *server, LoginFailure failure, const char *err
 	if (failure == LOGIN_FAILURE_IDENTITY)
 		ctl_fail(psprintf("server %s could not authenticate this host", server), error, "Its log says why.  " TLS_HINT);
 	if (failure == LOGIN_FAILURE_NO_RULE)
-		ctl_fail(psprintf("pg_hba.conf of server %s does not admit this host", server), error, "Add a line \"host replication,postgres " NODE_ROLE " ADDRESS scram-sha-256\" on every node, and reload.");
+		ctl_fail(psprintf("pg_hba.conf of server %s does not admit this host", server), error,
+				 "Add a line \"host replication,postgres " NODE_ROLE
+				 " ADDRESS scram-sha-256\" on every node, and reload.");
 	if (failure == LOGIN_FAILURE_PASSWORD)
-		ctl_fail(psprintf("server %s does not accept the password in the join file", server), error, "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.");
+		ctl_fail(psprintf("server %s does not accept the password in the join file", server), error,
+				 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.");
 	if (failure == LOGIN_FAILURE_ROLE)
-		ctl_fail(psprintf("server %s does not let role \"" NODE_ROLE "\" log in", server), error, "Run \"pg_leaderctl init\" on the primary to renew the role.");
+		ctl_fail(psprintf("server %s does not let role \"" NODE_ROLE "\" log in", server), error,
+				 "Run \"pg_leaderctl init\" on the primary to renew the role.");
 	if (failure == LOGIN_FAILURE_TIMEOUT)
 		ctl_fail(psprintf("server %s does not answer", server), error, CTL_SILENCE_HINT);
-	ctl_fail(psprintf("could not connect to server %s", server), error, failure > LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_NONE ? "Option -h names another node." : "Check that the server runs, and that its TCP port is open.  Option -h names another node.");
+	ctl_fail(psprintf("could not connect to server %s", server), error,
+			 failure > LOGIN_FAILURE_TIMEOUT || failure == LOGIN_FAILURE_NONE ? "Option -h names another node." :
+			 "Check that the server runs, and that its TCP port is open.  Option -h names another node.");
 }

@@ -42,6 +42,7 @@ ctl_node_secrets_read(const CtlLocal *local)
 
 	file->cluster_name = ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader");
 	file->password = read_password(local);
-	file->secret = secret_file[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, secret_file), &file->secret_length) : NULL;
+	file->secret = secret_file[0] != '\0' ?
+		ctl_file_read(ctl_local_data_file(local, secret_file), &file->secret_length) : NULL;
 	return file;
 }

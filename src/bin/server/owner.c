@@ -26,7 +26,8 @@ check_same_owner(const char *path, uid_t owner)
 	struct stat found;
 
 	if (stat(path, &found) == 0 && found.st_uid != 0 && found.st_uid != owner)
-		ctl_fail(psprintf("the owners of \"%s\" and of the data directory do not match", path), "The configuration must belong to the owner of the data directory, or to root.", NULL);
+		ctl_fail(psprintf("the owners of \"%s\" and of the data directory do not match", path),
+				 "The configuration must belong to the owner of the data directory, or to root.", NULL);
 }
 
 void
@@ -45,7 +46,8 @@ ctl_owner_become(const char *data_directory, const char *config_directory, const
 		found.st_uid = geteuid() == 0 && usual ? usual->pw_uid : geteuid();
 	}
 	if (found.st_uid == 0)
-		ctl_fail(psprintf("a server cannot run as root in directory \"%s\"", directory), NULL, "Create the directory, and give it to the user that is to run the server.");
+		ctl_fail(psprintf("a server cannot run as root in directory \"%s\"", directory), NULL,
+				 "Create the directory, and give it to the user that is to run the server.");
 	if (geteuid() == 0)
 	{
 		SimpleStringList paths = ctl_editor_paths(ctl_editor_open(config_directory, config_directory));
@@ -58,5 +60,6 @@ ctl_owner_become(const char *data_directory, const char *config_directory, const
 	}
 	ctl_program_become_user(found.st_uid);
 	if (geteuid() != found.st_uid)
-		ctl_fail(psprintf("directory \"%s\" belongs to another user", directory), NULL, "Run the command as that user, or as root.");
+		ctl_fail(psprintf("directory \"%s\" belongs to another user", directory), NULL,
+				 "Run the command as that user, or as root.");
 }

@@ -72,7 +72,8 @@ read_present(const char *path)
 	FileContents contents = {.mode = pg_file_create_mode};
 	struct stat found;
 
-	if (!is_emptied(path) && (contents.bytes = ctl_file_read(path, &contents.length)) != NULL && stat(path, &found) == 0)
+	if (!is_emptied(path) && (contents.bytes = ctl_file_read(path, &contents.length)) != NULL &&
+		stat(path, &found) == 0)
 		contents.mode = found.st_mode & ACCESSPERMS;
 	return contents;
 }
@@ -249,8 +250,10 @@ ctl_plan_check_writable(const char *path)
 	char		resolved[PATH_MAX];
 	bool		exists = realpath(path, resolved) != NULL;
 
-	if (!ctl_directory_is_writable(ctl_path_parent(exists ? resolved : path)) || (exists && access(resolved, W_OK) != 0))
-		ctl_fail(psprintf("cannot change file \"%s\": %m", exists ? resolved : path), NULL, "The server's user must be able to write the file and its directory.");
+	if (!ctl_directory_is_writable(ctl_path_parent(exists ? resolved : path)) ||
+		(exists && access(resolved, W_OK) != 0))
+		ctl_fail(psprintf("cannot change file \"%s\": %m", exists ? resolved : path), NULL,
+				 "The server's user must be able to write the file and its directory.");
 }
 
 /* A new data directory keeps the links to files and directories that are managed elsewhere. */
@@ -356,7 +359,8 @@ ctl_plan_apply(const char *directory)
 	while ((change = take_change(directory)) != NULL)
 	{
 		if (!change->is_directory && !has_same_bytes(read_present(change->path), change->former))
-			ctl_fail(psprintf("somebody else has changed file \"%s\" meanwhile", change->path), NULL, "Run the command again.");
+			ctl_fail(psprintf("somebody else has changed file \"%s\" meanwhile", change->path), NULL,
+					 "Run the command again.");
 		ctl_steps_on_failure(undo_change, change);
 		make_change(change, change->path);
 	}

@@ -99,7 +99,9 @@ ctl_postmaster_refuse_hidden_server(const CtlLocal *local)
 	for (int pauses = 0; ctl_container_has_server(local->node_directory, state); pauses++)
 	{
 		if (pauses == HIDDEN_SERVER_PAUSES)
-			ctl_fail(psprintf("data directory \"%s\" is in use by a server", local->data_directory), "Its processes hold a lock, but its postmaster has ended or is in another container.", "Run the command in the server's container, or stop that server.");
+			ctl_fail(psprintf("data directory \"%s\" is in use by a server", local->data_directory),
+					 "Its processes hold a lock, but its postmaster has ended or is in another container.",
+					 "Run the command in the server's container, or stop that server.");
 		ctl_steps_pause();
 	}
 }
@@ -156,7 +158,8 @@ ctl_postmaster_start(const CtlLocal *local)
 	char	   *output;
 
 	/* An interrupted run may have asked it to stop. */
-	if (ctl_postmaster_is_running(local) && strcmp(read_lock_line(local, LOCK_FILE_LINE_PM_STATUS), PM_STATUS_STOPPING) == 0)
+	if (ctl_postmaster_is_running(local) &&
+		strcmp(read_lock_line(local, LOCK_FILE_LINE_PM_STATUS), PM_STATUS_STOPPING) == 0)
 		ctl_postmaster_stop(local);
 	if (ctl_postmaster_is_running(local))
 		return;
@@ -166,14 +169,17 @@ ctl_postmaster_start(const CtlLocal *local)
 	else
 		(void) ctl_program_run(local->cluster ? debian : plain, 0, &output);
 	if (!ctl_postmaster_is_running(local))
-		ctl_fail("could not start the server", local->cluster && !local->unit ? output : psprintf("%s\n%s", output, read_log_tail(local)), "Correct the cause, and run the command again.");
+		ctl_fail("could not start the server",
+				 local->cluster && !local->unit ? output : psprintf("%s\n%s", output, read_log_tail(local)),
+				 "Correct the cause, and run the command again.");
 }
 
 void
 ctl_postmaster_start_member(const CtlLocal *local, bool dry_run)
 {
 	if (dry_run && !ctl_postmaster_is_running(local))
-		ctl_fail("the server does not run, so its cluster cannot be checked", NULL, "Start it, or leave out --dry-run.");
+		ctl_fail("the server does not run, so its cluster cannot be checked", NULL,
+				 "Start it, or leave out --dry-run.");
 	if (dry_run)
 		return;
 	if (!ctl_postmaster_is_running(local))
@@ -185,7 +191,8 @@ void
 ctl_postmaster_check_stop(const CtlLocal *local)
 {
 	if (ctl_container_ends_with_server(local->node_directory, ctl_postmaster_pid(local)))
-		ctl_fail("cannot stop the server of a container", "The container would end, and this command with it.", "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.");
+		ctl_fail("cannot stop the server of a container", "The container would end, and this command with it.",
+				 "To clone a node of \"pg_leaderctl run\" again, start it with an empty volume.");
 }
 
 void

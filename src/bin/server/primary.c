@@ -183,8 +183,12 @@ ask_status(Search *search, CtlPrimary *candidate)
 	LoginFailure failure;
 
 	PQfinish(candidate->connection);
-	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE, search->file->password, search->tls, &error);
-	if (candidate->connection && !(status = ctl_sql_try(candidate->connection, "SELECT *, is_leader AND NOT pg_is_in_recovery() AS is_source FROM pg_leader_status", NULL)))
+	candidate->connection = ctl_sql_connect(candidate->host, candidate->port, "postgres", NODE_ROLE,
+											search->file->password, search->tls, &error);
+	if (candidate->connection &&
+		!(status = ctl_sql_try(candidate->connection,
+							   "SELECT *, is_leader AND NOT pg_is_in_recovery() AS is_source FROM pg_leader_status",
+							   NULL)))
 		error = ctl_answer_error(candidate->connection);
 	failure = ctl_answer_is_overdue(candidate->connection) ? LOGIN_FAILURE_TIMEOUT : ctl_sql_login_failure();
 	if (!status && (!search->error || failure > search->failure))
@@ -209,7 +213,8 @@ ask_for_join(Search *search, CtlPrimary *candidate)
 		return false;
 
 	/* Also if it is that server: the node will use this address. */
-	set_server(candidate, ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port")));
+	set_server(candidate,
+			   ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port")));
 	status = ask_status(search, candidate);
 	if (!status || !ctl_sql_is(status, "is_source"))
 		return false;
@@ -223,7 +228,8 @@ static void
 read_history(const Search *search, CtlPrimary *primary)
 {
 	char	   *error;
-	PGconn	   *connection = ctl_sql_connect(primary->host, primary->port, NULL, NODE_ROLE, search->file->password, search->tls, &error);
+	PGconn	   *connection = ctl_sql_connect(primary->host, primary->port, NULL, NODE_ROLE, search->file->password,
+											 search->tls, &error);
 
 	if (!connection)
 		ctl_login_error_report(primary->name, ctl_sql_login_failure(), error);
@@ -254,7 +260,9 @@ check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
 			strcmp(PQgetvalue(primary->configuration, row, 2), checksum) == 0)
 			return;
 	}
-	ctl_fail(psprintf("the secret in the join file is not that of server %s", primary->name), "It may have been rotated since the file was written.", "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.");
+	ctl_fail(psprintf("the secret in the join file is not that of server %s", primary->name),
+			 "It may have been rotated since the file was written.",
+			 "Run \"pg_leaderctl init\" on a node to renew its join file, and copy that.");
 }
 
 const char *
@@ -280,7 +288,8 @@ ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
 	do
 	{
 		former = encoded;
-		encoded = ctl_sql_text(ctl_sql(primary->connection, "SELECT encode(pg_read_binary_file($1, 0, 1048576, true), 'hex') AS bytes",
+		encoded = ctl_sql_text(ctl_sql(primary->connection,
+									   "SELECT encode(pg_read_binary_file($1, 0, 1048576, true), 'hex') AS bytes",
 									   name, NULL), "bytes");
 	} while (strcmp(encoded, former) != 0);
 	return encoded[0] != '\0' ? ctl_hex_decode(encoded, length ? length : &ignored) : NULL;
@@ -296,19 +305,23 @@ char *
 ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
 {
 	const char *own = ctl_editor_get(ctl_local_editor(local), "primary_conninfo", "");
-	bool		is_member_name = strncmp(ctl_conninfo_get(own, "application_name"), "pg_leader_", strlen("pg_leader_")) == 0;
+	bool		is_member_name = strncmp(ctl_conninfo_get(own, "application_name"), "pg_leader_",
+										 strlen("pg_leader_")) == 0;
 	const char *const replaced[] = {
-		"host*", "port", "dbname", "replication", "target_session_attrs", is_member_name ? "application_name" : NULL, NULL
+		"host*", "port", "dbname", "replication", "target_session_attrs", is_member_name ? "application_name" : NULL,
+		NULL
 	};
 
-	return psprintf("%s port=%d %s", connstr_add("", "host", primary->host), primary->port, ctl_conninfo_select(own, replaced, false));
+	return psprintf("%s port=%d %s", connstr_add("", "host", primary->host), primary->port,
+					ctl_conninfo_select(own, replaced, false));
 }
 
 static PGconn *
 connect_with(const CtlLocal *local, const CtlPrimary *primary, const char *parameters)
 {
 	return ctl_sql_open(psprintf(TIME_LIMITS " %s %s",
-								 ctl_tls_resolve(ctl_primary_conninfo(local, primary), local->data_directory, local->data_directory),
+								 ctl_tls_resolve(ctl_primary_conninfo(local, primary), local->data_directory,
+												 local->data_directory),
 								 parameters));
 }
 
@@ -384,7 +397,8 @@ choose(CtlPrimary *one, CtlPrimary *other)
 
 	if ((one->node_id < 0 || other->node_id < 0) &&
 		(one->port != other->port || strcmp(PQhostaddr(one->connection), PQhostaddr(other->connection)) != 0))
-		ctl_fail(psprintf("servers %s and %s are both primaries of this database", one->name, other->name), NULL, "Stop all but one.  If both names mean one server, give one of them with -h and -p.");
+		ctl_fail(psprintf("servers %s and %s are both primaries of this database", one->name, other->name), NULL,
+				 "Stop all but one.  If both names mean one server, give one of them with -h and -p.");
 	PQfinish(later == one ? other->connection : one->connection);
 	return later;
 }
@@ -432,7 +446,9 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 		if (search.error && (!search.note || LOGIN_FAILURE_IS_LASTING(search.failure)))
 			ctl_login_error_report(search.failed_server, search.failure, search.error);
 		if (ctl_clock_now_us() >= end_us)
-			ctl_fail("could not find a primary", search.error ? psprintf("%s\n%s", search.note, search.error) : search.note, "Option -h names another node.");
+			ctl_fail("could not find a primary",
+					 search.error ? psprintf("%s\n%s", search.note, search.error) : search.note,
+					 "Option -h names another node.");
 		search.error = search.note = NULL;
 		ctl_steps_pause();
 	}
@@ -442,12 +458,14 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	 * The extension may be older, and an older "init" has not granted the
 	 * second function.
 	 */
-	primary->configuration = ctl_sql_try(primary->connection, CONFIGURATION_QUERY " UNION ALL SELECT * FROM pg_leader_get_layout()", NULL);
+	primary->configuration = ctl_sql_try(primary->connection,
+										 CONFIGURATION_QUERY " UNION ALL SELECT * FROM pg_leader_get_layout()", NULL);
 	if (!primary->configuration)
 		primary->configuration = ctl_sql(primary->connection, CONFIGURATION_QUERY, NULL);
 	primary->owner = ctl_primary_read(primary, OWNER_FILE, NULL);
 	if (!primary->owner)
-		ctl_fail(psprintf("server %s has not recorded the ID of its cluster", primary->name), NULL, "Its log says why.  It tries again at its next start.");
+		ctl_fail(psprintf("server %s has not recorded the ID of its cluster", primary->name), NULL,
+				 "Its log says why.  It tries again at its next start.");
 	check_secret(file, primary);
 	return primary;
 }

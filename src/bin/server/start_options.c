@@ -21,7 +21,12 @@ static void
 refuse_other_file(const char *setting, const char *used, const char *expected)
 {
 	if (strcmp(ctl_path_resolve(used), ctl_path_resolve(expected)) != 0)
-		ctl_fail(psprintf("the server was started with %s \"%s\"", setting, used), psprintf("The command would edit \"%s\", and start the server with that.", expected), strcmp(setting, "config_file") == 0 ? "Name the directory of that file with -D, if it is a postgresql.conf that sets data_directory.  Otherwise make it the only content of postgresql.conf, by \"include\", and start the server once without the option." : "Put that setting into postgresql.conf.");
+		ctl_fail(psprintf("the server was started with %s \"%s\"", setting, used),
+				 psprintf("The command would edit \"%s\", and start the server with that.", expected),
+				 strcmp(setting, "config_file") == 0 ?
+				 "Name the directory of that file with -D, if it is a postgresql.conf that sets data_directory.  "
+				 "Otherwise make it the only content of postgresql.conf, by \"include\", and start the server once "
+				 "without the option." : "Put that setting into postgresql.conf.");
 }
 
 /* Returns whether the setting names one of the files that these commands edit. */

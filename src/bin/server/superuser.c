@@ -22,7 +22,8 @@
 PGconn *
 ctl_superuser_try_connect(const CtlLocal *local, const char *database, char **error)
 {
-	return ctl_sql_connect(ctl_postmaster_host(local), ctl_postmaster_port(local), database, local->superuser, NULL, "", error);
+	return ctl_sql_connect(ctl_postmaster_host(local), ctl_postmaster_port(local), database, local->superuser, NULL, "",
+						   error);
 }
 
 PGconn *
@@ -37,17 +38,21 @@ ctl_superuser_connect(const CtlLocal *local)
 	while (!(connection = ctl_superuser_try_connect(local, "postgres", &error)))
 	{
 		const char *const values[] = {
-			ctl_postmaster_host(local), psprintf("%d", ctl_postmaster_port(local)), "postgres", local->superuser, "10", NULL
+			ctl_postmaster_host(local), psprintf("%d", ctl_postmaster_port(local)), "postgres", local->superuser, "10",
+			NULL
 		};
 
 		/* It may have become ready just now. */
 		ctl_postmaster_check_running(local);
 		refusals = PQpingParams(keywords, values, false) == PQPING_OK ? refusals + 1 : 0;
 		if (refusals == 2 || ctl_clock_now_us() >= end_us)
-			ctl_fail("could not connect to the local server", error, "The command needs a superuser in the database \"postgres\".  Name one with -U, and put any password in a password file.");
+			ctl_fail("could not connect to the local server", error,
+					 "The command needs a superuser in the database \"postgres\".  "
+					 "Name one with -U, and put any password in a password file.");
 		ctl_steps_pause();
 	}
-	if (!PQparameterStatus(connection, "is_superuser") || strcmp(PQparameterStatus(connection, "is_superuser"), "on") != 0)
+	if (!PQparameterStatus(connection, "is_superuser") ||
+		strcmp(PQparameterStatus(connection, "is_superuser"), "on") != 0)
 		ctl_fail(psprintf("role \"%s\" is not a superuser", PQuser(connection)), NULL, "Name one with -U.");
 	return connection;
 }

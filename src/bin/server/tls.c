@@ -44,7 +44,8 @@ ctl_tls_demands(const char *tls, const char *sslmode)
 char *
 ctl_tls_override(const char *first, const char *second)
 {
-	return ctl_conninfo_select(psprintf("%s %s", ctl_conninfo_select(first, ctl_tls_keywords, true), ctl_conninfo_select(second, ctl_tls_keywords, true)),
+	return ctl_conninfo_select(psprintf("%s %s", ctl_conninfo_select(first, ctl_tls_keywords, true),
+										ctl_conninfo_select(second, ctl_tls_keywords, true)),
 							   ctl_tls_keywords, true);
 }
 
@@ -81,6 +82,7 @@ char *
 ctl_tls_path(const char *setting, const char *value, const char *data_directory)
 {
 	if (!value)
-		value = strcmp(setting, "ssl_cert_file") == 0 ? "server.crt" : strcmp(setting, "ssl_key_file") == 0 ? "server.key" : "";
+		value = strcmp(setting, "ssl_cert_file") == 0 ? "server.crt" : strcmp(setting, "ssl_key_file") == 0 ?
+			"server.key" : "";
 	return value[0] != '\0' ? ctl_path(data_directory, value) : NULL;
 }

@@ -59,7 +59,8 @@ scratch_file(const char *name)
 
 	for (size_t i = 0; i < lengthof(places) && !scratch; i++)
 	{
-		if (places[i] && is_absolute_path(places[i]) && (scratch = mkdtemp(ctl_path(places[i], "pg_leaderctl.XXXXXX"))) != NULL)
+		if (places[i] && is_absolute_path(places[i]) &&
+			(scratch = mkdtemp(ctl_path(places[i], "pg_leaderctl.XXXXXX"))) != NULL)
 			atexit(ctl_trial_end);
 	}
 	if (!scratch)
@@ -120,7 +121,9 @@ const char *
 ctl_trial_database(const CtlLocal *local)
 {
 	const char *directory = scratch_file("database");
-	const char *const arguments[] = {ctl_installation_program(local, "initdb"), CTL_INITDB_OPTIONS, "--no-sync", "-D", directory, NULL};
+	const char *const arguments[] = {
+		ctl_installation_program(local, "initdb"), CTL_INITDB_OPTIONS, "--no-sync", "-D", directory, NULL
+	};
 	char	   *output;
 
 	if (!ctl_file_exists(directory) && !ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
@@ -244,7 +247,8 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 	struct stat found;
 
 	if (keeps_data && stat(local->data_directory, &found) == 0 && (found.st_mode & PG_MODE_MASK_GROUP) != 0)
-		ctl_fail(psprintf("data directory \"%s\" has invalid permissions", local->data_directory), "They must be 0700 or 0750.", NULL);
+		ctl_fail(psprintf("data directory \"%s\" has invalid permissions", local->data_directory),
+				 "They must be 0700 or 0750.", NULL);
 	if (ctl_editor_get_boolean(editor, "logging_collector", false) && !ctl_directory_is_writable(logs))
 		pg_fatal("cannot use log_directory \"%s\": %m", logs);
 
@@ -309,7 +313,8 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	}
 	ctl_program_set_variable(TRIAL_VARIABLE, list_own_names(settings));
 	if (!ctl_program_run(ctl_program_arguments(&arguments), 0, &output))
-		ctl_fail("the server would not start, as its configuration contains errors", with_real_paths(output), "Correct that, and run the command again.  Line numbers count the lines that the command would add.");
+		ctl_fail("the server would not start, as its configuration contains errors", with_real_paths(output),
+				 "Correct that, and run the command again.  Line numbers count the lines that the command would add.");
 }
 
 static void
@@ -401,11 +406,13 @@ static pid_t
 start_empty_server(const CtlLocal *local, int port, const char *log_file)
 {
 	const CtlEditor *editor = ctl_local_editor(local);
-	const char *command = escape_single_quotes_ascii(redirect_command(local, ctl_editor_get(editor, "ssl_passphrase_command", "")));
+	const char *command =
+	escape_single_quotes_ascii(redirect_command(local, ctl_editor_get(editor, "ssl_passphrase_command", "")));
 	SimpleStringList arguments = {0};
 
 	/* All users could read it on the command line. */
-	ctl_file_write(ctl_path(ctl_trial_database(local), "postgresql.auto.conf"), psprintf("ssl_passphrase_command = '%s'\n", command));
+	ctl_file_write(ctl_path(ctl_trial_database(local), "postgresql.auto.conf"),
+				   psprintf("ssl_passphrase_command = '%s'\n", command));
 	simple_string_list_append(&arguments, ctl_installation_program(local, "postgres"));
 	simple_string_list_append(&arguments, psprintf("-D%s", ctl_trial_database(local)));
 	add_tls_files(&arguments, local, editor);
@@ -414,7 +421,8 @@ start_empty_server(const CtlLocal *local, int port, const char *log_file)
 	add_setting(&arguments, "port", psprintf("%d", port));
 	add_setting(&arguments, "unix_socket_directories", "");
 	add_setting(&arguments, "shared_buffers", "1MB");
-	return ctl_program_begin(ctl_program_arguments(&arguments), open(log_file, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
+	return ctl_program_begin(ctl_program_arguments(&arguments),
+							 open(log_file, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
 }
 
 /* An empty server shows the certificate to libpq, which judges as it will on the other nodes. */
@@ -432,7 +440,8 @@ ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
 	while (PQping(psprintf("%s sslmode=disable", target)) != PQPING_OK)
 	{
 		if (waitpid(server, NULL, WNOHANG) != 0 || ctl_clock_now_us() >= end_us)
-			ctl_fail("could not start a temporary server to check the certificate", ctl_file_read(log_file, NULL), NULL);
+			ctl_fail("could not start a temporary server to check the certificate", ctl_file_read(log_file, NULL),
+					 NULL);
 		ctl_steps_pause();
 	}
 	if (PQping(conninfo) != PQPING_OK)
@@ -440,5 +449,7 @@ ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
 	(void) kill(server, SIGQUIT);
 	(void) waitpid(server, NULL, 0);
 	if (error)
-		ctl_fail(psprintf("other nodes would not accept the certificate of this server at \"%s\"", host), strstr(error, "failed: ") ? strstr(error, "failed: ") + strlen("failed: ") : error, "Give a name that is in the certificate with --address, and its authority with --sslrootcert.");
+		ctl_fail(psprintf("other nodes would not accept the certificate of this server at \"%s\"", host),
+				 strstr(error, "failed: ") ? strstr(error, "failed: ") + strlen("failed: ") : error,
+				 "Give a name that is in the certificate with --address, and its authority with --sslrootcert.");
 }

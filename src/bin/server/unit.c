@@ -157,7 +157,8 @@ ask(UnitRequest request)
 	UnitAnswer *answer = pg_malloc0(sizeof(UnitAnswer));
 	char		byte = (char) request;
 
-	if (send(child_fd, &byte, 1, MSG_NOSIGNAL) != 1 || recv(child_fd, answer, sizeof(UnitAnswer), 0) != sizeof(UnitAnswer))
+	if (send(child_fd, &byte, 1, MSG_NOSIGNAL) != 1 ||
+		recv(child_fd, answer, sizeof(UnitAnswer), 0) != sizeof(UnitAnswer))
 		strlcpy(answer->output, "The process that runs systemctl has ended.", sizeof(answer->output));
 	return answer;
 }
@@ -168,7 +169,8 @@ ctl_unit_check(void)
 	const char *output = ask(UNIT_SHOW)->output;
 
 	if (!strstr(output, "LoadState=loaded"))
-		ctl_fail(psprintf("cannot use systemd unit \"%s\"", name), output, "Name the unit that runs this server with --unit.");
+		ctl_fail(psprintf("cannot use systemd unit \"%s\"", name), output,
+				 "Name the unit that runs this server with --unit.");
 }
 
 char *
@@ -194,9 +196,11 @@ ctl_unit_plan_restart(bool is_wanted)
 	if (is_wanted ? !strstr(state, "Restart=no") : !ask(UNIT_HAS_DROP_IN)->is_done)
 		return;
 	if (!ask(UNIT_MAY_CHANGE)->is_done)
-		ctl_fail(psprintf("cannot change file \"%s\"", drop_in), NULL, is_wanted ? "With --auto-restart=off, the unit is left as it is." : NULL);
+		ctl_fail(psprintf("cannot change file \"%s\"", drop_in), NULL,
+				 is_wanted ? "With --auto-restart=off, the unit is left as it is." : NULL);
 	planned = is_wanted ? UNIT_ADD_DROP_IN : UNIT_REMOVE_DROP_IN;
-	ctl_say_detail("%s \"%s\", by which systemd restarts a server that was killed", is_wanted ? "write" : "remove", drop_in);
+	ctl_say_detail("%s \"%s\", by which systemd restarts a server that was killed", is_wanted ? "write" : "remove",
+				   drop_in);
 }
 
 static void

@@ -176,7 +176,8 @@ const char *
 ctl_force_shared_settings(const CtlLocal *local)
 {
 	char	   *error;
-	PGconn	   *connection = ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
+	PGconn	   *connection = ctl_postmaster_is_running(local) ?
+	ctl_superuser_try_connect(local, "postgres", &error) : NULL;
 	const PGresult *stored = !connection ? NULL :
 	ctl_sql_try(connection, "SELECT option_value AS settings FROM pg_user_mappings, pg_options_to_table(umoptions)"
 				" WHERE srvname = 'pg_leader' AND umuser = 0 AND option_name = 'settings'", NULL);

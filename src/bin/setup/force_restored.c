@@ -185,7 +185,8 @@ connect_to_newest(Restore *restore, int id)
 						" AND p.reachable AND code = 'nodes_restored'",
 						psprintf("%d", id), ctl_sql_text(server, "cluster_id"), psprintf("%d", setup->node_id), NULL);
 	if (PQntuples(found) > 0 && !ctl_sql_is(found, "may_force"))
-		ctl_fail(psprintf("cannot force node %d, which has the newest data, from here", id), "Role \"" NODE_ROLE "\" may not call pg_leader_init(), as in an extension before version 0.5.", hint);
+		ctl_fail(psprintf("cannot force node %d, which has the newest data, from here", id),
+				 "Role \"" NODE_ROLE "\" may not call pg_leader_init(), as in an extension before version 0.5.", hint);
 	if (PQntuples(found) > 0)
 		return connection;
 	PQfinish(connection);
@@ -294,7 +295,8 @@ await_cluster(Restore *restore)
 			 wait_for(restore, has_primary ? "the other nodes to follow" : "the new cluster to accept writes"));
 
 	if (!has_primary || ctl_sql_text(progress, "leader_id")[0] == '\0')
-		ctl_fail("the new cluster accepts no writes yet", ctl_sql_text(progress, "note"), "The nodes go on by themselves.  \"pg_leaderctl list\" shows what they wait for.");
+		ctl_fail("the new cluster accepts no writes yet", ctl_sql_text(progress, "note"),
+				 "The nodes go on by themselves.  \"pg_leaderctl list\" shows what they wait for.");
 	if (ctl_sql_text(progress, "pending")[0] != '\0')
 	{
 		pg_log_warning("not all nodes have their roles yet: %s", ctl_sql_text(progress, "pending"));

@@ -27,7 +27,8 @@
 
 /* All else in a data directory belongs to the host, as in a rejoin. */
 static const char *const of_server[] = {
-	DATABASE_FILES, EMPTIED_DIRECTORIES, "global", "pg_wal", "PG_VERSION", "backup_*", "tablespace_map*", "postmaster.pid",
+	DATABASE_FILES, EMPTIED_DIRECTORIES, "global", "pg_wal", "PG_VERSION", "backup_*", "tablespace_map*",
+	"postmaster.pid",
 	"postmaster.opts", "current_logfiles", "standby.signal", "recovery.*", "pg_leader", "pg_leader.*", "pgsql_tmp*",
 	"patroni.dynamic.json", "lost+found", NULL
 };
@@ -47,7 +48,8 @@ is_mount_point(const char *path)
 	struct stat own;
 	struct stat of_parent;
 
-	return lstat(path, &own) == 0 && S_ISDIR(own.st_mode) && stat(ctl_path_parent(path), &of_parent) == 0 && own.st_dev != of_parent.st_dev;
+	return lstat(path, &own) == 0 && S_ISDIR(own.st_mode) && stat(ctl_path_parent(path), &of_parent) == 0 &&
+		own.st_dev != of_parent.st_dev;
 }
 
 static bool
@@ -74,7 +76,10 @@ ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 	ctl_held_wal_check(local);
 	if (!has_room_beside(local->data_directory) || is_mount_point(ctl_local_data_file(local, "pg_wal")) ||
 		path_is_prefix_of_path(local->data_directory, local->node_directory))
-		ctl_fail(psprintf("cannot rename data directory \"%s\"", local->data_directory), "It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.", "For a member, use \"pg_leaderctl reinit\".  Otherwise stop the server, move the directory's contents away, and run the command again.");
+		ctl_fail(psprintf("cannot rename data directory \"%s\"", local->data_directory),
+				 "It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
+				 "For a member, use \"pg_leaderctl reinit\".  "
+				 "Otherwise stop the server, move the directory's contents away, and run the command again.");
 	ctl_held_wal_warn_of_queue(local);
 	strftime(suffix, sizeof(suffix), ".old.%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
 	former->local = local;
@@ -103,7 +108,8 @@ is_same_file(const char *one, const char *other)
 	struct stat of_one;
 	struct stat of_other;
 
-	return stat(one, &of_one) == 0 && stat(other, &of_other) == 0 && of_one.st_dev == of_other.st_dev && of_one.st_ino == of_other.st_ino;
+	return stat(one, &of_one) == 0 && stat(other, &of_other) == 0 && of_one.st_dev == of_other.st_dev &&
+		of_one.st_ino == of_other.st_ino;
 }
 
 /* A copy of a data directory has the links of its source, whose server may run on this host. */
@@ -114,7 +120,8 @@ is_shared(const CtlLocal *local, const char *link)
 	{
 		const char *directory = psprintf("/proc/%s/cwd", *process);
 
-		if (is_same_file(ctl_path(directory, link), ctl_local_data_file(local, link)) && !is_same_file(directory, local->data_directory) &&
+		if (is_same_file(ctl_path(directory, link), ctl_local_data_file(local, link)) &&
+			!is_same_file(directory, local->data_directory) &&
 			ctl_file_exists(ctl_path(directory, "postmaster.pid")))
 			return true;
 	}
@@ -134,15 +141,18 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 	if (!target || ctl_path_below(local->data_directory, target) || is_shared(local, link))
 		return NULL;
 	if (access(target, W_OK) != 0)
-		ctl_fail(psprintf("cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link)), NULL, "Mount its volume, or remove the link.");
+		ctl_fail(psprintf("cannot use \"%s\", to which \"%s\" leads: %m", target, ctl_local_data_file(local, link)),
+				 NULL, "Mount its volume, or remove the link.");
 	for (char **name = ctl_directory_list(target); *name; name++)
 	{
 		has_other_files |= !belongs_to(link, *name);
 		tablespaces += is_tablespace(*name);
 	}
 	if (tablespaces > 1)
-		ctl_fail(psprintf("\"%s\" holds tablespaces of several versions of PostgreSQL", target), NULL, "Choose another directory with --tablespace-mapping.");
-	place = has_room_beside(target) && !has_other_files ? target : ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
+		ctl_fail(psprintf("\"%s\" holds tablespaces of several versions of PostgreSQL", target), NULL,
+				 "Choose another directory with --tablespace-mapping.");
+	place = has_room_beside(target) && !has_other_files ?
+		target : ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
 	if (place != target && ctl_directory_list(place)[0])
 		pg_fatal("directory \"%s\" is not empty", place);
 	simple_string_list_append(&former->volumes, link);
@@ -206,7 +216,9 @@ ctl_former_data_check_volumes(const CtlFormerData *former)
 	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
 	{
 		if (ctl_file_exists(ctl_former_data_path(former)) && !ctl_file_exists(aside_of(former, link)))
-			ctl_fail(psprintf("directory \"%s\" is missing", aside_of(former, link)), psprintf("An interrupted run has moved %s there.", link->val), psprintf("Mount its volume.  If that is lost, delete \"%s\".", ctl_former_data_path(former)));
+			ctl_fail(psprintf("directory \"%s\" is missing", aside_of(former, link)),
+					 psprintf("An interrupted run has moved %s there.", link->val),
+					 psprintf("Mount its volume.  If that is lost, delete \"%s\".", ctl_former_data_path(former)));
 	}
 }
 
@@ -320,7 +332,8 @@ ctl_former_data_give_up(const CtlFormerData *former)
 		ctl_file_remove(ctl_local_data_file(former->local, former->kept));
 		ctl_file_rename(kept, ctl_local_data_file(former->local, former->kept));
 	}
-	ctl_say("renamed the former data directory to \"%s\"; delete it when you no longer need it", ctl_former_data_path(former));
+	ctl_say("renamed the former data directory to \"%s\"; delete it when you no longer need it",
+			ctl_former_data_path(former));
 	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
 		ctl_say("its %s is in \"%s\"", link->val, aside_of(former, link));
 	ctl_file_remove(record_path(former->local));

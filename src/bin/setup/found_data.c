@@ -50,7 +50,8 @@ has_no_objects(const CtlLocal *local, const char *database)
 static bool
 is_unused(const CtlLocal *local)
 {
-	if (ctl_file_exists(ctl_local_data_file(local, "standby.signal")) || ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
+	if (ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
+		ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
 		return false;
 	if (ctl_postmaster_is_running(local))
 		return has_no_objects(local, "postgres") && has_no_objects(local, "template1");
@@ -108,8 +109,10 @@ has_same_ancestors(const CtlLocal *local, const CtlPrimary *primary, uint32 time
 static bool
 is_ancestor(const CtlLocal *local, const CtlPrimary *primary)
 {
-	uint32		checkpoint_timeline = (uint32) strtoul(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
-	uint32		timeline = (uint32) strtoul(ctl_installation_read_control(local, "Min recovery ending loc's timeline"), NULL, 10);
+	uint32		checkpoint_timeline =
+	(uint32) strtoul(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	uint32		timeline = (uint32) strtoul(ctl_installation_read_control(local, "Min recovery ending loc's timeline"),
+											NULL, 10);
 	uint64		checkpoint = parse_lsn(ctl_installation_read_control(local, "Latest checkpoint location"));
 	uint64		end = parse_lsn(ctl_installation_read_control(local, "Minimum recovery ending location"));
 
@@ -126,11 +129,14 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 	if (!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
 		(!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		 !strstr(ctl_installation_read_control(local, "Database cluster state"), "recovery")))
-		ctl_fail(psprintf("\"%s\" holds a copy of this database that is not a standby", local->data_directory), "It may have commits that the cluster lacks.", REPLACE_HINT);
+		ctl_fail(psprintf("\"%s\" holds a copy of this database that is not a standby", local->data_directory),
+				 "It may have commits that the cluster lacks.", REPLACE_HINT);
 	if (!is_ancestor(local, primary))
-		ctl_fail(psprintf("the standby in \"%s\" has diverged from the cluster", local->data_directory), "It has replayed WAL that is not in the primary's history.", REPLACE_HINT);
+		ctl_fail(psprintf("the standby in \"%s\" has diverged from the cluster", local->data_directory),
+				 "It has replayed WAL that is not in the primary's history.", REPLACE_HINT);
 	if (ctl_editor_get_integer(editor, "recovery_min_apply_delay", 0) != 0)
-		ctl_fail("this standby is delayed", "A node replays all WAL at once.", "Remove recovery_min_apply_delay first.");
+		ctl_fail("this standby is delayed", "A node replays all WAL at once.",
+				 "Remove recovery_min_apply_delay first.");
 }
 
 /* ----------
@@ -167,7 +173,8 @@ ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id)
 
 	if (length < STATE_SLOT_SPACING + STATE_AT_GENERATION + sizeof(uint64))
 		return FOUND_NO_STATE;
-	if (little_endian(record + STATE_SLOT_SPACING + STATE_AT_GENERATION, 8) > little_endian(record + STATE_AT_GENERATION, 8))
+	if (little_endian(record + STATE_SLOT_SPACING + STATE_AT_GENERATION, 8) >
+		little_endian(record + STATE_AT_GENERATION, 8))
 		record += STATE_SLOT_SPACING;
 	return little_endian(record + STATE_AT_CLUSTER_ID, 8) == strtou64(primary->owner, NULL, 10) &&
 		little_endian(record + STATE_AT_NODE_ID, 4) == (uint64) node_id ? FOUND_OWN_STATE : FOUND_OTHER_STATE;
@@ -204,9 +211,12 @@ check_former_node(const CtlLocal *local, const CtlPrimary *primary)
 	bool		is_in_history = timeline == primary->timeline || switch_point(primary->history, timeline) != 0;
 
 	if (!is_of_cluster(local, primary))
-		ctl_fail(psprintf("the data in \"%s\" may be from another forced cluster", local->data_directory), "Its cluster is neither the primary's, nor one that the primary has recorded as replaced.", REPLACE_HINT);
+		ctl_fail(psprintf("the data in \"%s\" may be from another forced cluster", local->data_directory),
+				 "Its cluster is neither the primary's, nor one that the primary has recorded as replaced.",
+				 REPLACE_HINT);
 	if (timeline > primary->timeline || (is_in_history && !has_same_ancestors(local, primary, timeline)))
-		ctl_fail(psprintf("the data in \"%s\" has gone on in a former cluster", local->data_directory), psprintf("It has reached timeline %u, whose WAL is not the primary's.", timeline), REPLACE_HINT);
+		ctl_fail(psprintf("the data in \"%s\" has gone on in a former cluster", local->data_directory),
+				 psprintf("It has reached timeline %u, whose WAL is not the primary's.", timeline), REPLACE_HINT);
 }
 
 /*
@@ -226,7 +236,9 @@ check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
 	if (!secret && setup->node_id < 0)
 		check_standby(local, primary);
 	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
-		ctl_fail(psprintf("the data in \"%s\" may be from another cluster", local->data_directory), "Its secret is not that of the join file, and it may have commits that this cluster lacks.", REPLACE_HINT);
+		ctl_fail(psprintf("the data in \"%s\" may be from another cluster", local->data_directory),
+				 "Its secret is not that of the join file, and it may have commits that this cluster lacks.",
+				 REPLACE_HINT);
 }
 
 FoundData
@@ -239,7 +251,10 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
 		return DATA_NONE;
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
-		ctl_fail(psprintf("directory \"%s\" is neither empty nor a data directory", local->data_directory), psprintf("It has no PG_VERSION, but holds \"%s\".", ctl_directory_list(local->data_directory)[0]), "If its contents are not needed, stop any server that uses it, and empty it.  Otherwise name another directory with -D.");
+		ctl_fail(psprintf("directory \"%s\" is neither empty nor a data directory", local->data_directory),
+				 psprintf("It has no PG_VERSION, but holds \"%s\".", ctl_directory_list(local->data_directory)[0]),
+				 "If its contents are not needed, stop any server that uses it, and empty it.  "
+				 "Otherwise name another directory with -D.");
 	is_same = ctl_found_same_database(local, primary);
 	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
 		return DATA_FRESH;
@@ -252,7 +267,8 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
 		return DATA_NODE;
 	if (setup->is_witness || !is_same)
-		ctl_fail(psprintf(is_same ? "\"%s\" holds the cluster's data, which a witness does not have" : "\"%s\" holds another database", local->data_directory), NULL, REPLACE_HINT);
+		ctl_fail(psprintf(is_same ? "\"%s\" holds the cluster's data, which a witness does not have" :
+						  "\"%s\" holds another database", local->data_directory), NULL, REPLACE_HINT);
 
 	/*
 	 * An ordinary clone of a node has its configuration too, but has never

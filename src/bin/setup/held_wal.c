@@ -48,7 +48,10 @@ ctl_held_wal_check(const CtlLocal *local)
 	const char *directory = find_directory(local);
 
 	if (directory)
-		ctl_fail(psprintf("\"%s\" holds WAL segments that the archive may lack", directory), "There may be no other copy, and nothing would archive them afterwards.", "Repair the archive, and let this node run until it has archived them.  Or move them out of that directory, and then archive them by hand or take a new base backup.");
+		ctl_fail(psprintf("\"%s\" holds WAL segments that the archive may lack", directory),
+				 "There may be no other copy, and nothing would archive them afterwards.",
+				 "Repair the archive, and let this node run until it has archived them.  "
+				 "Or move them out of that directory, and then archive them by hand or take a new base backup.");
 }
 
 void

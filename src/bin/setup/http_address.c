@@ -96,7 +96,8 @@ inherit_http_port(const CtlSetup *setup, const CtlPrimary *primary, const char *
 void
 ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 {
-	const char *given = setup->options->http_address ? setup->options->http_address : ctl_setup_given(setup, HTTP_SETTING);
+	const char *given = setup->options->http_address ?
+	setup->options->http_address : ctl_setup_given(setup, HTTP_SETTING);
 	const char *value = given;
 	bool		is_inherited;
 	const char *host;
@@ -116,7 +117,8 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 		return;
 
 	if (!HAS_HTTP)
-		ctl_fail("this build of pg_leader has no HTTP endpoint", "It was made without libmicrohttpd.", "Build it again with that library, or use --http-address=off.");
+		ctl_fail("this build of pg_leader has no HTTP endpoint", "It was made without libmicrohttpd.",
+				 "Build it again with that library, or use --http-address=off.");
 	host = split_http_address(value, &port);
 	if (port == 0)
 		ctl_fail(psprintf("invalid value \"%s\" for setting %s", value, HTTP_SETTING), NULL, "Write it as HOST:PORT.");
@@ -130,8 +132,10 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 	if (!host)
 		host = ctl_address_is_loopback(setup->host) ? setup->host : ANY_HOST;
 	if (!is_wildcard(host) && !ctl_address_is_local(host))
-		ctl_fail(psprintf("\"%s\" is not an address of this host", host), NULL, "Name an address of this host, or \"*\", with --http-address.");
+		ctl_fail(psprintf("\"%s\" is not an address of this host", host), NULL,
+				 "Name an address of this host, or \"*\", with --http-address.");
 	if (!is_http_port_usable(setup, host, port))
-		ctl_fail(psprintf("cannot use TCP port %d of %s for HTTP: %m", port, host), NULL, "Choose another one with --http-address.");
+		ctl_fail(psprintf("cannot use TCP port %d of %s for HTTP: %m", port, host), NULL,
+				 "Choose another one with --http-address.");
 	setup->http_address = ctl_address_join(host, port);
 }

@@ -40,7 +40,9 @@ static const struct
 };
 
 /* These belong in pg_leader.conf, as they are changed for pg_leader's sake. */
-static const char *const of_own_file[] = {"shared_preload_libraries", "max_worker_processes", "primary_conninfo", "wal_log_hints", NULL};
+static const char *const of_own_file[] = {
+	"shared_preload_libraries", "max_worker_processes", "primary_conninfo", "wal_log_hints", NULL
+};
 
 /* A server does not start if what they name is missing. */
 static const char *const directories[] = {"ssl_crl_dir", "log_directory", "unix_socket_directories", NULL};
@@ -114,9 +116,11 @@ mode_of_copy(const Heir *heir, const char *source, const char *path)
 {
 	bool		is_in_data = ctl_path_below(heir->local->data_directory, path) != NULL;
 
-	if (is_in_data && (!ctl_primary_get(heir->primary, "mode", source) || strcmp(ctl_primary_show(heir->primary, "data_directory_mode"), "0700") == 0))
+	if (is_in_data && (!ctl_primary_get(heir->primary, "mode", source) ||
+					   strcmp(ctl_primary_show(heir->primary, "data_directory_mode"), "0700") == 0))
 		return 0;
-	return mode_on_primary(heir->primary, source) & (is_in_data || ctl_plan_exists(path) ? ctl_plan_mode(path) : DEFFILEMODE);
+	return mode_on_primary(heir->primary,
+						   source) & (is_in_data || ctl_plan_exists(path) ? ctl_plan_mode(path) : DEFFILEMODE);
 }
 
 static bool
@@ -159,7 +163,8 @@ ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
 			add_if_below(&names, directory, PQgetvalue(primary->configuration, row, 1));
 	}
 	for (size_t i = 0; i < lengthof(of_host); i++)
-		add_if_below(&names, directory, ctl_tls_path(of_host[i], ctl_primary_get(primary, "setting", of_host[i]), directory));
+		add_if_below(&names, directory,
+					 ctl_tls_path(of_host[i], ctl_primary_get(primary, "setting", of_host[i]), directory));
 	add_if_below(&names, directory, conninfo ? ctl_conninfo_get(conninfo, "sslkey") : NULL);
 	add_if_below(&names, directory, conninfo ? ctl_conninfo_get(conninfo, "sslcert") : NULL);
 	return names;
@@ -174,7 +179,9 @@ ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
 static const char *
 inherited_value(const CtlSetup *setup, const CtlPrimary *primary, const char *name)
 {
-	return ctl_primary_get(primary, !setup->is_witness && ctl_primary_get(primary, "path", "config_file") ? "own" : "setting", name);
+	return ctl_primary_get(primary,
+						   !setup->is_witness && ctl_primary_get(primary, "path", "config_file") ? "own" : "setting",
+						   name);
 }
 
 static void
@@ -185,7 +192,8 @@ set_like_primary(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *ed
 
 	if (ctl_word_list_contains(name, of_own_file) || (!path && ctl_word_list_contains(name, of_cluster)))
 		path = ctl_path(setup->local->config_directory, OWN_CONFIG_FILE);
-	ctl_editor_set_in(editor, path ? path : "", name, inherited_value(setup, primary, name), mode_on_primary(primary, source));
+	ctl_editor_set_in(editor, path ? path : "", name, inherited_value(setup, primary, name),
+					  mode_on_primary(primary, source));
 }
 
 /* NULL if the row is not to be taken. */
@@ -267,7 +275,8 @@ choose_tls_file(Heir *heir, const char *name, bool uses_tls)
 {
 	const CtlLocal *local = heir->local;
 	const char *given = ctl_setup_given(heir->setup, name);
-	const char *own = ctl_tls_path(name, given ? given : ctl_editor_get(ctl_local_editor(local), name, NULL), local->data_directory);
+	const char *own = ctl_tls_path(name, given ? given : ctl_editor_get(ctl_local_editor(local), name, NULL),
+								   local->data_directory);
 	const char *path = ctl_tls_path(name, ctl_primary_get(heir->primary, "setting", name), local->data_directory);
 	const char *below = path ? ctl_path_below(local->data_directory, path) : NULL;
 	const char *bytes;
@@ -275,7 +284,8 @@ choose_tls_file(Heir *heir, const char *name, bool uses_tls)
 
 	ctl_new_data_keep_tls_file(local, own);
 	ctl_new_data_keep_tls_file(local, path);
-	if (path && !given && (!own || !ctl_plan_exists(own) || (strstr(own, "snakeoil") && ctl_primary_get(heir->primary, "setting", name))))
+	if (path && !given &&
+		(!own || !ctl_plan_exists(own) || (strstr(own, "snakeoil") && ctl_primary_get(heir->primary, "setting", name))))
 	{
 		if (below ? ctl_plan_exists(path) : access(path, R_OK) == 0)
 			return true;
@@ -337,7 +347,8 @@ copy_line(const char *name, const char *value, void *context)
 
 	if (ctl_editor_is_directive(name))
 		return copy_directive(heir, name, value);
-	return ctl_word_list_contains(name, per_node) || is_passing(name) || simple_string_list_member(&heir->declined, name) ? NULL : value;
+	return ctl_word_list_contains(name, per_node) || is_passing(name) ||
+		simple_string_list_member(&heir->declined, name) ? NULL : value;
 }
 
 /* Patroni's base file is the primary's former postgresql.conf, which a host with its own does not need. */
@@ -347,7 +358,8 @@ is_wanted(const CtlLocal *local, const char *path)
 	const char *name = path ? strrchr(path, '/') + 1 : NULL;
 
 	return name && !ctl_plan_exists(path) && strcmp(name, OWN_CONFIG_FILE) != 0 &&
-		(strcmp(name, "postgresql.base.conf") != 0 || !ctl_plan_exists(ctl_path(local->config_directory, "postgresql.conf")));
+		(strcmp(name, "postgresql.base.conf") != 0 ||
+		 !ctl_plan_exists(ctl_path(local->config_directory, "postgresql.conf")));
 }
 
 /*
@@ -379,8 +391,10 @@ copy_settings_files(Heir *heir)
 	{
 		const char *path = heir->path = settings_counterpart(local, primary, cell->val);
 		bool		is_in_data = ctl_path_below(local->data_directory, path) != NULL;
-		bool		is_private = !is_in_data && local->cluster && (usual & ~mode_on_primary(primary, cell->val) & S_IROTH) != 0;
-		const char *text = is_private ? "" : ctl_editor_rewrite(decode(ctl_primary_get(primary, "settings", cell->val)), copy_line, heir);
+		bool		is_private = !is_in_data && local->cluster &&
+		(usual & ~mode_on_primary(primary, cell->val) & S_IROTH) != 0;
+		const char *text = is_private ?
+		"" : ctl_editor_rewrite(decode(ctl_primary_get(primary, "settings", cell->val)), copy_line, heir);
 
 		ctl_say_detail("copy the primary's \"%s\" to \"%s\"", cell->val, path);
 		ctl_plan_write_bytes(path, text, strlen(text), is_private ? usual : mode_of_copy(heir, cell->val, path));

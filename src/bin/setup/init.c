@@ -56,7 +56,8 @@
 static bool
 has_member_list(const char *directory)
 {
-	return ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "0")) || ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "1"));
+	return ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "0")) ||
+		ctl_file_exists(ctl_path(directory, STATE_MEMBERS_PREFIX "1"));
 }
 
 /*
@@ -71,18 +72,25 @@ check_host(const CtlSetup *setup, bool has_data)
 
 	if (!has_member_list(ctl_local_node_file(local, NODE_STATE)) &&
 		!(is_absolute_path(configured) && has_member_list(configured)) &&
-		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) || ctl_file_exists(ctl_local_node_file(local, CREATING_FILE))))
+		(!ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) ||
+		 ctl_file_exists(ctl_local_node_file(local, CREATING_FILE))))
 		return;
 	if (has_data && setup->options->force)
 		ctl_force_check_alone(setup);
 	else
-		ctl_fail("this host has been part of a cluster", psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory, local->data_directory, has_data ? "is not set up as one" : "holds no database"), has_data ? FORCE_HINT : "Mount the volume with its data, or use \"pg_leaderctl join\".  If that cluster is permanently lost, remove the node directory and the state directory.");
+		ctl_fail("this host has been part of a cluster",
+				 psprintf("Node directory \"%s\" belongs to a member, but \"%s\" %s.", local->node_directory,
+						  local->data_directory, has_data ? "is not set up as one" : "holds no database"),
+				 has_data ? FORCE_HINT :
+				 "Mount the volume with its data, or use \"pg_leaderctl join\".  "
+				 "If that cluster is permanently lost, remove the node directory and the state directory.");
 }
 
 static void
 check_unlogged(const CtlSetup *setup, PGconn *connection)
 {
-	PGresult   *databases = ctl_sql(connection, "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2", NULL);
+	PGresult   *databases = ctl_sql(connection,
+									"SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2", NULL);
 
 	for (int row = 0; row < PQntuples(databases) && !setup->options->discard_unlogged; row++)
 	{
@@ -92,11 +100,14 @@ check_unlogged(const CtlSetup *setup, PGconn *connection)
 		const char *first;
 
 		if (!database)
-			ctl_fail(psprintf("could not check database \"%s\" for unlogged tables", name), error, "With --discard-unlogged, the check is left out.");
+			ctl_fail(psprintf("could not check database \"%s\" for unlogged tables", name), error,
+					 "With --discard-unlogged, the check is left out.");
 		first = ctl_sql_text(ctl_sql(database, "SELECT oid::regclass AS name FROM pg_class"
-									 " WHERE relpersistence = 'u' AND relkind IN ('r', 'S') ORDER BY relkind DESC LIMIT 1", NULL), "name");
+									 " WHERE relpersistence = 'u' AND relkind IN ('r', 'S')"
+									 " ORDER BY relkind DESC LIMIT 1", NULL), "name");
 		if (first[0] != '\0')
-			ctl_fail(psprintf("database \"%s\" has unlogged relations, such as %s", name, first), UNLOGGED_DETAIL, UNLOGGED_HINT);
+			ctl_fail(psprintf("database \"%s\" has unlogged relations, such as %s", name, first), UNLOGGED_DETAIL,
+					 UNLOGGED_HINT);
 		PQfinish(database);
 	}
 }
@@ -110,7 +121,8 @@ check_unlogged_files(const char *directory, int depth)
 		if (depth > 0)
 			check_unlogged_files(ctl_path(directory, *name), depth - 1);
 		else if (strcmp(*name + strspn(*name, "0123456789"), "_init") == 0)
-			ctl_fail(psprintf("the server has unlogged relations, such as that of file \"%s/%s\"", directory, *name), UNLOGGED_DETAIL, UNLOGGED_HINT);
+			ctl_fail(psprintf("the server has unlogged relations, such as that of file \"%s/%s\"", directory, *name),
+					 UNLOGGED_DETAIL, UNLOGGED_HINT);
 	}
 }
 
@@ -119,8 +131,11 @@ static void
 plan_slots(const CtlSetup *setup, PGconn *connection)
 {
 	const char *unused = ctl_patroni_find_slots(setup->local, connection);
-	const PGresult *slots = ctl_sql(connection, "SELECT string_agg(slot_name, ', ') AS names, bool_or(to_jsonb(s) ->> 'failover' = 'true') AS fail_over"
-									" FROM pg_replication_slots AS s WHERE NOT temporary AND slot_name::text <> ALL (string_to_array($1, ','))",
+	const PGresult *slots = ctl_sql(connection,
+									"SELECT string_agg(slot_name, ', ') AS names,"
+									" bool_or(to_jsonb(s) ->> 'failover' = 'true') AS fail_over"
+									" FROM pg_replication_slots AS s"
+									" WHERE NOT temporary AND slot_name::text <> ALL (string_to_array($1, ','))",
 									unused ? unused : "", NULL);
 	CtlEditor  *editor = ctl_local_editor(setup->local);
 
@@ -135,7 +150,8 @@ plan_slots(const CtlSetup *setup, PGconn *connection)
 	if (ctl_sql_text(slots, "names")[0] != '\0' && !ctl_editor_get_boolean(editor, "pg_leader.failover_slots", false))
 	{
 		pg_log_warning("these replication slots retain WAL, and do not fail over: %s", ctl_sql_text(slots, "names"));
-		pg_log_warning_hint("A standby that joins drops its own.  Drop any other that is not needed, and turn on pg_leader.failover_slots for the rest.");
+		pg_log_warning_hint("A standby that joins drops its own.  "
+							"Drop any other that is not needed, and turn on pg_leader.failover_slots for the rest.");
 	}
 }
 
@@ -143,7 +159,8 @@ plan_slots(const CtlSetup *setup, PGconn *connection)
 static void
 examine_server(const CtlSetup *setup, PGconn *connection)
 {
-	ctl_start_options_check_config_file(setup->local, ctl_sql_text(ctl_sql(connection, "SHOW config_file", NULL), "config_file"));
+	ctl_start_options_check_config_file(setup->local,
+										ctl_sql_text(ctl_sql(connection, "SHOW config_file", NULL), "config_file"));
 	ctl_patroni_check_gone(setup->local, connection);
 	check_unlogged(setup, connection);
 	plan_slots(setup, connection);
@@ -163,7 +180,8 @@ check_server(const CtlSetup *setup)
 	if (!setup->options->force && ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
 		ctl_fail("this data has been part of a cluster", NULL, FORCE_HINT);
 	if (!setup->options->force && ctl_local_is_standby(local))
-		ctl_fail("this server is a standby", NULL, "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.");
+		ctl_fail("this server is a standby", NULL,
+				 "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.");
 	if (ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
 		ctl_fail("this server is in archive recovery", NULL, "Let the recovery finish first.");
 	ctl_patroni_check_gone(local, NULL);
@@ -311,7 +329,8 @@ make_node(const CtlSetup *setup, CtlNewData *new_data, bool is_configured)
 	ctl_plan_apply(local->node_directory);
 	if (new_data)
 		ctl_new_data_initdb(new_data, statements);
-	ctl_steps_set_unfinished("The server may be down, or refuse writes, until \"pg_leaderctl init\" has been run again.\n");
+	ctl_steps_set_unfinished("The server may be down, or refuse writes, until \"pg_leaderctl init\" has been run "
+							 "again.\n");
 	ctl_setup_restart(setup);
 }
 
@@ -327,7 +346,8 @@ create_cluster(const CtlSetup *setup, PGconn *connection)
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
 
 	ctl_say("creating the cluster, with node %d at %s", setup->node_id, address);
-	if (!ctl_sql_try(connection, "SELECT pg_leader_init($1::text, $2::boolean)", address, setup->options->force ? "t" : "f", NULL) &&
+	if (!ctl_sql_try(connection, "SELECT pg_leader_init($1::text, $2::boolean)", address,
+					 setup->options->force ? "t" : "f", NULL) &&
 		PQstatus(connection) == CONNECTION_OK)
 		pg_fatal("could not create the cluster: %s", ctl_answer_error(connection));
 	PQfinish(connection);
@@ -338,8 +358,10 @@ static void
 prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 {
 	const PGresult *status = ctl_sql(connection, "SELECT node_count, membership_version,"
-									 " NOT EXISTS (SELECT FROM pg_authid WHERE rolname = '" NODE_ROLE "' AND rolcanlogin) AS lacks_role FROM pg_leader_status", NULL);
-	bool		sets_password = has_new_password || ctl_sql_is(status, "lacks_role") || ctl_sql_integer(status, "node_count") == 1;
+									 " NOT EXISTS (SELECT FROM pg_authid WHERE rolname = '" NODE_ROLE
+									 "' AND rolcanlogin) AS lacks_role FROM pg_leader_status", NULL);
+	bool		sets_password = has_new_password || ctl_sql_is(status, "lacks_role") ||
+	ctl_sql_integer(status, "node_count") == 1;
 
 	if (ctl_sql_integer(status, "membership_version") == 0)
 	{
@@ -385,8 +407,10 @@ check_extension(const CtlLocal *local)
 {
 	PGconn	   *connection = ctl_superuser_connect(local);
 
-	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there", NULL), "is_there"))
-		ctl_fail(psprintf("database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION), NULL, "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.");
+	if (!ctl_sql_is(ctl_sql(connection, "SELECT to_regclass(" CTL_NAMES("pg_leader_nodes") ") IS NOT NULL AS is_there",
+							NULL), "is_there"))
+		ctl_fail(psprintf("database \"postgres\" lacks version %s of extension pg_leader", PG_LEADER_VERSION), NULL,
+				 "Use CREATE EXTENSION or ALTER EXTENSION pg_leader UPDATE on the primary.");
 	PQfinish(connection);
 }
 
@@ -408,7 +432,8 @@ check_login(const CtlSetup *setup, const PGresult *self)
 	if (ctl_sql_is(self, "is_primary") || port == 0 ||
 		(setup->options->tls[0] == '\0' && !ctl_setup_given(setup, "primary_conninfo")))
 		return;
-	if ((connection = ctl_sql_connect(host, port, NULL, NODE_ROLE, setup->file->password, ctl_setup_tls(setup), &error)) == NULL)
+	if ((connection = ctl_sql_connect(host, port, NULL, NODE_ROLE, setup->file->password, ctl_setup_tls(setup),
+									  &error)) == NULL)
 		ctl_login_error_report(ctl_address_join(host, port), ctl_sql_login_failure(), error);
 	PQfinish(connection);
 }
@@ -427,7 +452,8 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	bool		creates;
 
 	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) || !setup->file->secret)
-		ctl_fail("this server is a witness, or runs pg_leader in another way", "The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL);
+		ctl_fail("this server is a witness, or runs pg_leader in another way",
+				 "The command needs a node with data, pg_leader.failover and pg_leader.secret_file.", NULL);
 	ctl_postmaster_start_member(setup->local, setup->ctl->dry_run);
 	check_extension(setup->local);
 	*connection = ctl_setup_await_node(setup);
@@ -450,9 +476,11 @@ plan_node(CtlSetup *setup, PGconn **connection)
 		ctl_force_confirm(setup);
 	}
 	else if (pg_strcasecmp(address, ctl_address_join(setup->host, setup->udp_port)) != 0)
-		ctl_fail(psprintf("this node is set up with address %s", address), NULL, "Use \"pg_leaderctl alter\" to change it.");
+		ctl_fail(psprintf("this node is set up with address %s", address), NULL,
+				 "Use \"pg_leaderctl alter\" to change it.");
 	else if (!setup->file->password && !ctl_sql_is(self, "is_primary") && !ctl_sql_is(self, "is_alone"))
-		ctl_fail("this node has no join file, and is not the primary", NULL, "Run the command on the primary, and then \"pg_leaderctl join\" on each other node.");
+		ctl_fail("this node has no join file, and is not the primary", NULL,
+				 "Run the command on the primary, and then \"pg_leaderctl join\" on each other node.");
 	else
 		ctl_setup_check_networks(setup, *connection);
 
@@ -509,7 +537,8 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would %s",
-				new_data ? psprintf("create a database in \"%s\", as the first node of a cluster", local->data_directory) :
+				new_data ?
+				psprintf("create a database in \"%s\", as the first node of a cluster", local->data_directory) :
 				!is_set_up ? "restart the server as the first node of a cluster" :
 				creates ? "make a new cluster from this node" : "only renew the join file, and reload");
 		return CTL_YES;

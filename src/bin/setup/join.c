@@ -84,7 +84,8 @@ is_clone(const Join *join)
 static PGresult *
 find_node(const Join *join, int node_id)
 {
-	return ctl_sql(join->primary->connection, NODES_QUERY " WHERE node_id = $1::integer", psprintf("%d", node_id), NULL);
+	return ctl_sql(join->primary->connection, NODES_QUERY " WHERE node_id = $1::integer", psprintf("%d", node_id),
+				   NULL);
 }
 
 /* ----------
@@ -155,14 +156,16 @@ find_self(const Join *join)
 	/* Another cluster may list the same ID and address. */
 	if (ctl_found_state(ctl_local_data_file(local, configured_state_directory(local)), join->primary,
 						ctl_identity_node_id(local)) == FOUND_OTHER_STATE ||
-		(!is_configured_as_witness(local) && !join->setup->options->replace_data && !ctl_found_same_database(local, join->primary)))
+		(!is_configured_as_witness(local) && !join->setup->options->replace_data &&
+		 !ctl_found_same_database(local, join->primary)))
 		return NULL;
 
 	/* On one host, an ordinary clone of a node has all that. */
 	if (!ctl_postmaster_is_running(local) && ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && is_running(join, node))
 		return NULL;
-	return ctl_address_is_local(host) || ctl_editor_get(ctl_local_editor(local), "pg_leader.listen_addresses", NULL) ? node : NULL;
+	return ctl_address_is_local(host) || ctl_editor_get(ctl_local_editor(local), "pg_leader.listen_addresses", NULL) ?
+		node : NULL;
 }
 
 /* The node is down meanwhile.  If it loses its state, only a leader can give it a vote again. */
@@ -170,7 +173,9 @@ static void
 check_majority_without(const Join *join, int node_id)
 {
 	if (ctl_verdict_ask(join->primary->connection, node_id).lack == READINESS_LACKS_MAJORITY)
-		ctl_fail("the primary needs this node", "Too few other nodes run, so the cluster would have no leader meanwhile.", "First start, replace or remove the nodes that are down.");
+		ctl_fail("the primary needs this node",
+				 "Too few other nodes run, so the cluster would have no leader meanwhile.",
+				 "First start, replace or remove the nodes that are down.");
 }
 
 /* A silent node at this very address can only be this one, with its data or state lost. */
@@ -193,7 +198,8 @@ choose_node(Join *join, const PGresult *self)
 	if (ctl_sql_is(node, "is_leader"))
 		pg_fatal("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address"));
 	if (!is_self && is_running(join, node))
-		ctl_fail(psprintf("node %d at %s is still running", setup->node_id, ctl_sql_text(node, "address")), NULL, "Stop its server permanently, and run the command again.");
+		ctl_fail(psprintf("node %d at %s is still running", setup->node_id, ctl_sql_text(node, "address")), NULL,
+				 "Stop its server permanently, and run the command again.");
 	if (is_self)
 		check_majority_without(join, setup->node_id);
 	else
@@ -215,16 +221,20 @@ check_local_server(Join *join, bool is_member)
 	if (ctl_postmaster_is_running(local))
 		join->superuser = ctl_superuser_try_connect(local, "postgres", &error);
 	ctl_patroni_check_gone(local, join->superuser);
-	status = join->superuser && !is_member ? ctl_sql_try(join->superuser, "SELECT leader_id FROM pg_leader_status", NULL) : NULL;
+	status = join->superuser && !is_member ?
+		ctl_sql_try(join->superuser, "SELECT leader_id FROM pg_leader_status", NULL) : NULL;
 	if (status && ctl_sql_text(status, "leader_id")[0] != '\0')
-		ctl_fail("this server is a node of another cluster", psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")), "Stop that cluster, or remove this node from it.");
+		ctl_fail("this server is a node of another cluster",
+				 psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")),
+				 "Stop that cluster, or remove this node from it.");
 }
 
 /* Has the leader this node already, at this address and in this role? */
 static bool
 is_entered(const Join *join)
 {
-	return pg_strcasecmp(ctl_sql_text(join->node, "address"), ctl_address_join(join->setup->host, join->setup->udp_port)) == 0 &&
+	return pg_strcasecmp(ctl_sql_text(join->node, "address"),
+						 ctl_address_join(join->setup->host, join->setup->udp_port)) == 0 &&
 		strcmp(ctl_sql_text(join->node, "wanted_role"), join->role) == 0;
 }
 
@@ -237,7 +247,8 @@ check_state(Join *join)
 {
 	CtlSetup   *setup = join->setup;
 	const CtlLocal *local = setup->local;
-	const char *directory = ctl_identity_node_id(local) >= 0 ? configured_state_directory(local) : setup->state_directory;
+	const char *directory = ctl_identity_node_id(local) >= 0 ?
+	configured_state_directory(local) : setup->state_directory;
 
 	join->keeps_state = is_entered(join) &&
 		ctl_found_state(ctl_local_data_file(local, directory), join->primary, setup->node_id) == FOUND_OWN_STATE;
@@ -250,9 +261,12 @@ static void
 check_former_slot(const Join *join, const char *name)
 {
 	if (PQntuples(ctl_sql(join->primary->connection,
-						  "SELECT FROM regexp_split_to_table(current_setting('synchronized_standby_slots', true), '[ ,\"]+') AS name"
+						  "SELECT FROM regexp_split_to_table(current_setting('synchronized_standby_slots', true),"
+						  " '[ ,\"]+') AS name"
 						  " WHERE lower(name) = $1 AND name <> ''", name, NULL)) > 0)
-		ctl_fail(psprintf("synchronized_standby_slots of the primary names replication slot \"%s\" of this standby", name), "A node uses no slot.  Logical decoding waits for a majority of the nodes instead.", "Take the slot out of that setting, and reload.");
+		ctl_fail(psprintf("synchronized_standby_slots of the primary names replication slot \"%s\" of this standby",
+						  name), "A node uses no slot.  Logical decoding waits for a majority of the nodes instead.",
+				 "Take the slot out of that setting, and reload.");
 }
 
 static void
@@ -265,7 +279,8 @@ check_data(Join *join, bool is_member)
 		ctl_installation_find(local, local->version);
 	join->data = ctl_found_data(join->setup, join->primary, is_member);
 	if (local->cluster && local->version != version)
-		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster, version);
+		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster,
+				 version);
 	if (join->data != DATA_NODE)
 		ctl_installation_find(local, version);
 }
@@ -290,7 +305,8 @@ plan_new_data(Join *join)
 	data->local = local;
 	if (join->data != DATA_NONE)
 	{
-		data->former = ctl_former_data_plan(local, join->keeps_state ? ctl_local_data_file(local, setup->state_directory) : NULL);
+		data->former = ctl_former_data_plan(local, join->keeps_state ?
+											ctl_local_data_file(local, setup->state_directory) : NULL);
 		ctl_say_detail("rename \"%s\" to \"%s\"", local->data_directory, ctl_former_data_path(data->former));
 		if (!data->keeps_files && ctl_path_below(local->data_directory, local->log_file))
 			setup->local->log_file = ctl_local_node_file(local, "server.log");
@@ -317,7 +333,8 @@ static void
 plan_settings(const Join *join, bool inherits_all)
 {
 	const CtlSetup *setup = join->setup;
-	CtlEditor  *editor = inherits_all ? ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
+	CtlEditor  *editor = inherits_all ?
+	ctl_inherit_configuration(setup, join->primary) : ctl_local_editor(setup->local);
 	const char *workers = ctl_primary_get(join->primary, "setting", "max_worker_processes");
 	const char *unshared = ctl_primary_get(join->primary, "own", "max_worker_processes");
 	long		of_primary = workers ? strtol(workers, NULL, 10) : -1;
@@ -384,7 +401,9 @@ plan(Join *join, const PGresult *self)
 
 	/* The leader has the last word on a new ID. */
 	if (setup->node_id < 0)
-		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, "SELECT least(max(node_id) + 1, 127) AS id FROM pg_leader_nodes", NULL), "id");
+		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection,
+												 "SELECT least(max(node_id) + 1, 127) AS id FROM pg_leader_nodes",
+												 NULL), "id");
 
 	/* A member's files stay as they are, as in any other clone. */
 	join->new_data.keeps_files = has_own_configuration(join);
@@ -403,7 +422,8 @@ plan(Join *join, const PGresult *self)
 
 	/* Over a lost connection, the primary's settings have read as empty. */
 	if (PQstatus(join->primary->connection) != CONNECTION_OK)
-		ctl_fail(psprintf("lost the connection to the primary, %s", join->primary->name), ctl_answer_error(join->primary->connection), "Run the command again.");
+		ctl_fail(psprintf("lost the connection to the primary, %s", join->primary->name),
+				 ctl_answer_error(join->primary->connection), "Run the command again.");
 	ctl_patroni_start_at_boot(local);
 	ctl_setup_verify(setup, control);
 }
@@ -424,7 +444,8 @@ describe_membership(int node_id)
 static PGresult *
 alter_node(const Join *join, const char *address, const char *role, bool may_fail)
 {
-	return (may_fail ? ctl_sql_try : ctl_sql) (join->primary->connection, "SELECT pg_leader_alter_node($1::integer, $2::text, $3::text)",
+	return (may_fail ? ctl_sql_try : ctl_sql) (join->primary->connection,
+											   "SELECT pg_leader_alter_node($1::integer, $2::text, $3::text)",
 											   psprintf("%d", join->setup->node_id), address, role, NULL);
 }
 
@@ -436,7 +457,8 @@ leave_membership(void *argument)
 
 	if (PQntuples(join->node) > 0 ?
 		!alter_node(join, ctl_sql_text(join->node, "address"), ctl_sql_text(join->node, "wanted_role"), true) :
-		!ctl_sql_try(join->primary->connection, "SELECT pg_leader_remove_node($1::integer)", psprintf("%d", join->setup->node_id), NULL))
+		!ctl_sql_try(join->primary->connection, "SELECT pg_leader_remove_node($1::integer)",
+					 psprintf("%d", join->setup->node_id), NULL))
 		fputs(describe_membership(join->setup->node_id), stderr);
 	ctl_steps_set_unfinished("Run \"pg_leaderctl join\" again to finish.\n");
 }
@@ -450,8 +472,10 @@ enter_membership(Join *join)
 
 	if (PQntuples(join->node) == 0)
 	{
-		ctl_steps_set_unfinished("If \"pg_leaderctl nodes\" shows this node, the primary keeps WAL for it until it joins or is removed.\n");
-		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection, "SELECT pg_leader_add_node($1::text, $2::text) AS node_id",
+		ctl_steps_set_unfinished("If \"pg_leaderctl nodes\" shows this node, the primary keeps WAL for it until it "
+								 "joins or is removed.\n");
+		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection,
+												 "SELECT pg_leader_add_node($1::text, $2::text) AS node_id",
 												 address, join->role, NULL), "node_id");
 		ctl_editor_set(editor, "pg_leader.node_id", psprintf("%d", setup->node_id));
 		ctl_editor_save(editor);
@@ -478,7 +502,8 @@ make_data(Join *join)
 
 	/* Once it runs, a witness refuses writes. */
 	simple_string_list_append(&statements, "CREATE EXTENSION pg_leader");
-	for (const char **statement = ctl_access_role_statements(join->primary->connection, setup->file->password); *statement; statement++)
+	for (const char **statement = ctl_access_role_statements(join->primary->connection, setup->file->password);
+		 *statement; statement++)
 		simple_string_list_append(&statements, *statement);
 	ctl_new_data_initdb(&join->new_data, ctl_program_arguments(&statements));
 }
@@ -502,7 +527,8 @@ keep_standby_startable(void *argument)
 
 	ctl_plan_discard();
 	editor = ctl_local_editor(local);
-	if (ctl_postmaster_is_running(local) || !ctl_setup_raise_limits(local, NULL, editor, ctl_local_data_file(local, "postgresql.auto.conf")))
+	if (ctl_postmaster_is_running(local) ||
+		!ctl_setup_raise_limits(local, NULL, editor, ctl_local_data_file(local, "postgresql.auto.conf")))
 		return;
 	pg_log_warning("postgresql.auto.conf keeps the primary's limits, without which this standby would not start");
 	ctl_editor_save(editor);
@@ -557,7 +583,8 @@ apply(Join *join)
 /* The other nodes that are reachable, and are about to count for majorities. */
 #define RISING_QUERY \
 "SELECT count(*) FILTER (WHERE role <> 'replica') AS counting," \
-" count(*) FILTER (WHERE role = 'replica' AND wanted_role <> 'replica' AND reachable AND node_id <> $1::integer) AS rising" \
+" count(*) FILTER (WHERE role = 'replica' AND wanted_role <> 'replica' AND reachable" \
+" AND node_id <> $1::integer) AS rising" \
 " FROM (" NODES_QUERY ") AS nodes"
 
 /* The third node also waits for the second, so that the cluster can fail over afterwards. */
@@ -591,7 +618,8 @@ drop_former_slots(const Join *join, PGconn *connection)
 	if (!name)
 		return;
 	ctl_patroni_drop_slots(connection, ctl_patroni_find_slots(local, connection));
-	dropped = ctl_sql_try(join->primary->connection, "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+	dropped = ctl_sql_try(join->primary->connection,
+						  "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
 						  " WHERE slot_name = $1 AND slot_type = 'physical' AND NOT temporary", name, NULL);
 	if (dropped && PQntuples(dropped) > 0)
 		ctl_say("dropped replication slot \"%s\" on the primary", name);
@@ -661,7 +689,8 @@ plan_update(Join *join, const PGresult *self)
 	setup->state_directory = configured_state_directory(local);
 	join->role = ctl_sql_text(self, "wanted_role");
 	if (setup->options->role && strcmp(setup->options->role, join->role) != 0)
-		ctl_fail(psprintf("this server is node %d already, as a %s", setup->node_id, join->role), NULL, "Use \"pg_leaderctl alter\" to change its role.");
+		ctl_fail(psprintf("this server is node %d already, as a %s", setup->node_id, join->role), NULL,
+				 "Use \"pg_leaderctl alter\" to change its role.");
 	ctl_say("this server is node %d already", setup->node_id);
 	ctl_installation_find(local, local->version);
 	ctl_new_data_check_places(local, setup->options);
@@ -691,10 +720,12 @@ ctl_commands_join(Ctl *ctl)
 		file->networks = setup->options->networks;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);
 	find_primary(&join);
-	if (ctl->local->replaced_name && (join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name)) < 0)
+	if (ctl->local->replaced_name &&
+		(join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name)) < 0)
 		pg_fatal("the cluster has no node \"%s\"", ctl->local->replaced_name);
 	self = find_self(&join);
-	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") : ctl_address_of_socket(PQsocket(join.primary->connection)));
+	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") :
+							 ctl_address_of_socket(PQsocket(join.primary->connection)));
 	check_local_server(&join, self != NULL);
 	if (is_set_up(&join, self))
 		plan_update(&join, self);
@@ -711,7 +742,8 @@ ctl_commands_join(Ctl *ctl)
 		ctl_say("nothing was changed; without --dry-run, the server would %s",
 				setup->is_update ? "reload its configuration" :
 				psprintf("join at %s as a %s, with %s", ctl_address_join(setup->host, setup->udp_port), join.role,
-						 !needs_new_data(&join) ? "its own data" : setup->is_witness ? "an empty database" : "a clone of the primary"));
+						 !needs_new_data(&join) ? "its own data" : setup->is_witness ?
+						 "an empty database" : "a clone of the primary"));
 		return CTL_YES;
 	}
 

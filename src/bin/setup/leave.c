@@ -138,7 +138,8 @@ plan_files(const Leave *leave, bool is_node)
 static void
 check_stopped_primary(const CtlLocal *local)
 {
-	if (ctl_local_is_standby(local) || strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
+	if (ctl_local_is_standby(local) ||
+		strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
 		ctl_fail("the server did not stop as the primary, so it still runs pg_leader", NULL, NULL);
 }
 
@@ -173,7 +174,8 @@ static void
 remove_state(const char *directory)
 {
 	static const char *const names[] = {
-		STATE_FILE_NAME, STATE_FILE_NAME ".new", STATE_FILE_NAME ".tmp", STATE_MEMBERS_PREFIX "*", STATE_CONFIG_PREFIX "*", STATE_PROGRESS_NAME,
+		STATE_FILE_NAME, STATE_FILE_NAME ".new", STATE_FILE_NAME ".tmp", STATE_MEMBERS_PREFIX "*",
+		STATE_CONFIG_PREFIX "*", STATE_PROGRESS_NAME,
 		STATE_DATABASE_NAME, STATE_DATABASE_NAME ".tmp", STATE_REJOINS_NAME "*", STATE_LOCK_NAME, PROBE_FILE_NAME,
 		STATE_NAMES_NAME, STATE_NAMES_NAME ".tmp", NULL
 	};
@@ -212,7 +214,8 @@ static void
 drop_extension(PGconn *own)
 {
 	if (ctl_sql_is(ctl_sql(own, "SELECT pg_is_in_recovery() AS is_standby", NULL), "is_standby"))
-		ctl_fail("this server was to be the primary, but is a standby", NULL, "If no other server was made the primary, promote this one.");
+		ctl_fail("this server was to be the primary, but is a standby", NULL,
+				 "If no other server was made the primary, promote this one.");
 
 	/*
 	 * pg_upgrade refuses a slot that has not consumed that change, and its
@@ -221,7 +224,8 @@ drop_extension(PGconn *own)
 	if (PQserverVersion(own) >= 170000 &&
 		PQntuples(ctl_sql(own, "SELECT FROM pg_replication_slots WHERE database = current_database()", NULL)) > 0)
 		ctl_say("the extension stays in database \"postgres\", whose logical slots would have to consume its removal");
-	else if (!ctl_sql_try(own, "SET client_min_messages = warning", NULL) || !ctl_sql_try(own, SHARED_CONFIG_DROP, NULL) ||
+	else if (!ctl_sql_try(own, "SET client_min_messages = warning", NULL) ||
+			 !ctl_sql_try(own, SHARED_CONFIG_DROP, NULL) ||
 			 !ctl_sql_try(own, "DROP EXTENSION IF EXISTS pg_leader", NULL))
 		pg_log_warning("could not drop the extension: %s", ctl_answer_error(own));
 }
@@ -246,7 +250,8 @@ await_stream(const Leave *leave, PGconn *own)
 			end_us = ctl_primary_deadline(leave->ctl);
 		}
 		else if (ctl_clock_now_us() >= end_us)
-			ctl_fail("this server has left the cluster, but does not stream from the primary", NULL, psprintf("See \"%s\".", leave->local->log_file));
+			ctl_fail("this server has left the cluster, but does not stream from the primary", NULL,
+					 psprintf("See \"%s\".", leave->local->log_file));
 		ctl_steps_pause();
 	}
 }
@@ -285,7 +290,8 @@ check_node(const CtlLocal *local, const CtlEditor *editor)
 {
 	if (!ctl_editor_get_boolean(editor, "pg_leader.failover", false) &&
 		!ctl_editor_get_boolean(editor, "pg_leader.witness", false))
-		ctl_fail("pg_leader.failover is off", "Without it, pg_leader does not manage replication.", "Run \"pg_leaderctl remove\", and take pg_leader out of shared_preload_libraries.");
+		ctl_fail("pg_leader.failover is off", "Without it, pg_leader does not manage replication.",
+				 "Run \"pg_leaderctl remove\", and take pg_leader out of shared_preload_libraries.");
 	if (local->has_copied_configuration)
 		ctl_fail("the configuration of this server is a copy of another node's", NULL, NULL);
 }
@@ -306,10 +312,12 @@ ctl_commands_leave(Ctl *ctl)
 		const char *left;
 
 		if (ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
-			ctl_fail("this data has been part of a cluster, but the configuration does not run pg_leader", NULL, "Restore its settings, and run the command again.");
+			ctl_fail("this data has been part of a cluster, but the configuration does not run pg_leader", NULL,
+					 "Restore its settings, and run the command again.");
 
 		/* A run may have been interrupted before its last step. */
-		if (!ctl->dry_run && !ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL && strstr(left, LEAVING))
+		if (!ctl->dry_run && !ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL &&
+			strstr(left, LEAVING))
 			ctl_file_remove(own_file);
 		ctl_say("this server does not run pg_leader; there is nothing to do");
 		return CTL_YES;

@@ -57,9 +57,12 @@ bool
 ctl_leave_may_end_failover(PGconn *leader)
 {
 	return PQntuples(ctl_sql_try(leader, "SELECT FROM pg_leader_status AS s, pg_leader_nodes, pg_leader_peers"
-								 " WHERE has_function_privilege(" CTL_NAMES("pg_leader_alter_node(integer, text, text)") ", 'EXECUTE')"
-								 " AND (s.membership_version > 0 OR has_function_privilege(" CTL_NAMES("pg_leader_store_membership()") ", 'EXECUTE'))"
-								 " AND (min_copies = 1 OR has_function_privilege(" CTL_NAMES("pg_leader_alter_cluster(boolean, integer)") ", 'EXECUTE'))",
+								 " WHERE has_function_privilege(" CTL_NAMES("pg_leader_alter_node(integer, text, text)")
+								 ", 'EXECUTE')"
+								 " AND (s.membership_version > 0 OR has_function_privilege("
+								 CTL_NAMES("pg_leader_store_membership()") ", 'EXECUTE'))"
+								 " AND (min_copies = 1 OR has_function_privilege("
+								 CTL_NAMES("pg_leader_alter_cluster(boolean, integer)") ", 'EXECUTE'))",
 								 NULL)) > 0;
 }
 
@@ -82,7 +85,10 @@ ctl_leave_plan_end_of_failover(Leave *leave, PGconn *leader)
 			pg_log_warning("node %s is down, and may have to be cloned again", PQgetvalue(others, row, 0));
 	}
 	if (!ctl->is_confirmed && !ctl->dry_run)
-		ctl_fail("leaving ends automatic failover for the whole cluster", psprintf("Node %s stays the primary, and its commits no longer wait for a standby.", ctl_sql_text(status, "node_id")), "Add --yes.  To take out only one node, run \"pg_leaderctl remove\" first.");
+		ctl_fail("leaving ends automatic failover for the whole cluster",
+				 psprintf("Node %s stays the primary, and its commits no longer wait for a standby.",
+						  ctl_sql_text(status, "node_id")),
+				 "Add --yes.  To take out only one node, run \"pg_leaderctl remove\" first.");
 	leave->cluster = status;
 	leave->others = others;
 	return true;
@@ -142,10 +148,12 @@ restore_failover(void *argument)
 	for (int row = PQntuples(leave->others) - 1; row >= 0; row--)
 		ctl_sql(leader, "SELECT pg_leader_alter_node($1::integer, NULL::text, $2::text)",
 				PQgetvalue(leave->others, row, 0), PQgetvalue(leave->others, row, 2), NULL);
-	for (int64 end_us = ctl_primary_deadline(leave->ctl); ctl_sql_integer(leave->cluster, "min_copies") > 1; ctl_steps_pause())
+	for (int64 end_us = ctl_primary_deadline(leave->ctl); ctl_sql_integer(leave->cluster, "min_copies") > 1;
+		 ctl_steps_pause())
 	{
-		if ((ctl_clock_now_us() < end_us ? ctl_sql_try : ctl_sql) (leader, "SELECT pg_leader_alter_cluster(NULL::boolean, $1::integer)",
-																   ctl_sql_text(leave->cluster, "min_copies"), NULL))
+		if ((ctl_clock_now_us() < end_us ?
+			 ctl_sql_try : ctl_sql) (leader, "SELECT pg_leader_alter_cluster(NULL::boolean, $1::integer)",
+									 ctl_sql_text(leave->cluster, "min_copies"), NULL))
 			break;
 	}
 }

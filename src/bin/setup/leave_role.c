@@ -26,7 +26,8 @@
 #define STATUS_QUERY	"SELECT server_state, node_role, leader_id, timeline," \
 	" least(lsn, pg_last_wal_replay_lsn()) AS lsn, note FROM pg_leader_status"
 
-#define EXTENSION_HINT	"Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
+#define EXTENSION_HINT \
+"Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
 
 /* A witness has no login at the primary. */
 static void
@@ -35,7 +36,8 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 	int64		end_us = ctl_clock_now_us() + OTHER_HOST_US;
 
 	leave->role = AS_WITNESS;
-	while (leave->ctl->is_confirmed && ctl_sql_equals(status, "node_role", "witness") && !ctl_sql_equals(status, "leader_id", "") &&
+	while (leave->ctl->is_confirmed && ctl_sql_equals(status, "node_role", "witness") &&
+		   !ctl_sql_equals(status, "leader_id", "") &&
 		   ctl_clock_now_us() < end_us)
 	{
 		ctl_steps_pause();
@@ -44,7 +46,9 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 	if (ctl_sql_equals(status, "node_role", "replica") || ctl_sql_equals(status, "node_role", "removed"))
 		return;
 	if (!ctl_sql_equals(status, "leader_id", "") || !leave->ctl->is_confirmed)
-		ctl_fail("the cluster may still need this witness", NULL, ctl_sql_equals(status, "leader_id", "") ? "If the primary has left already, add --yes." : "Run \"pg_leaderctl leave\" on a node with data first, or \"pg_leaderctl remove\" for this one.");
+		ctl_fail("the cluster may still need this witness", NULL,
+				 ctl_sql_equals(status, "leader_id", "") ? "If the primary has left already, add --yes." :
+				 "Run \"pg_leaderctl leave\" on a node with data first, or \"pg_leaderctl remove\" for this one.");
 }
 
 /*
@@ -101,13 +105,16 @@ check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
 {
 	int64		end_us = ctl_primary_deadline(leave->ctl);
 
-	while (!ctl_sql_equals(ctl_sql_try(own, STATUS_QUERY, NULL), "leader_id", psprintf("%d", leave->primary->node_id)) &&
+	while (!ctl_sql_equals(ctl_sql_try(own, STATUS_QUERY, NULL), "leader_id",
+						   psprintf("%d", leave->primary->node_id)) &&
 		   !ctl_leave_has_only_one_voter(leader))
 	{
 		if (PQstatus(leader) != CONNECTION_OK || PQstatus(own) != CONNECTION_OK)
 			return false;
 		if (ctl_clock_now_us() >= end_us)
-			ctl_fail(psprintf("this server does not hear the primary, %s", leave->primary->name), "It may run on a copy of a node's disk, and would end failover for the original cluster.", "Repair the network, or run \"pg_leaderctl leave\" on the primary first.");
+			ctl_fail(psprintf("this server does not hear the primary, %s", leave->primary->name),
+					 "It may run on a copy of a node's disk, and would end failover for the original cluster.",
+					 "Repair the network, or run \"pg_leaderctl leave\" on the primary first.");
 		ctl_steps_pause();
 	}
 	return true;
@@ -137,7 +144,9 @@ consult_primary(Leave *leave, PGconn *own, PGconn *leader)
 			return false;
 	}
 	if (!ctl_leave_has_ended_elsewhere(leave))
-		ctl_fail("this standby cannot leave before the primary", "The role of primary_conninfo may not change the membership.", psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", leave->primary->name));
+		ctl_fail("this standby cannot leave before the primary",
+				 "The role of primary_conninfo may not change the membership.",
+				 psprintf("Run \"pg_leaderctl leave\" on the host of the primary, %s, first.", leave->primary->name));
 	return true;
 }
 
@@ -156,7 +165,8 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
 	bool		has_answered;
 
 	leave->role = AS_STANDBY;
-	(void) ctl_setup_raise_limits(leave->local, primary, leave->editor, ctl_path(leave->local->config_directory, OWN_CONFIG_FILE));
+	(void) ctl_setup_raise_limits(leave->local, primary, leave->editor,
+								  ctl_path(leave->local->config_directory, OWN_CONFIG_FILE));
 	if (!ctl_sql_equals(status, "lsn", "") && !ctl_sql_equals(status, "server_state", "streaming"))
 		error = check_stream(primary->connection, ctl_sql_integer(status, "timeline"), ctl_sql_text(status, "lsn"));
 	has_answered = PQstatus(primary->connection) == CONNECTION_OK;
@@ -165,7 +175,8 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
 	if (!has_answered)
 		return false;
 	if (error)
-		ctl_fail(psprintf("this server could not stream from the primary, %s", primary->name), error, "Run \"pg_leaderctl reinit\" first.");
+		ctl_fail(psprintf("this server could not stream from the primary, %s", primary->name), error,
+				 "Run \"pg_leaderctl reinit\" first.");
 	if (primary->node_id < 0 || ctl_sql_equals(status, "node_role", "removed") || ctl_leave_has_only_one_voter(own))
 		return true;
 
@@ -186,7 +197,8 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	const PGresult *status = ctl_sql_try(own, STATUS_QUERY, NULL);
 
 	leave->primary = NULL;
-	*problems = psprintf("Its state is \"%s\".  %s", ctl_sql_text(status, "server_state"), ctl_sql_text(status, "note"));
+	*problems = psprintf("Its state is \"%s\".  %s", ctl_sql_text(status, "server_state"),
+						 ctl_sql_text(status, "note"));
 	if (PQstatus(own) != CONNECTION_OK)
 		return false;
 	if (ctl_editor_get_boolean(ctl_local_editor(leave->local), "pg_leader.witness", false))
@@ -250,9 +262,11 @@ ctl_leave_choose_role(Leave *leave)
 		if (is_decided)
 			return;
 		if (ctl_clock_now_us() >= end_us && leave->primary)
-			ctl_fail(psprintf("could not get an answer from the primary, %s", leave->primary->name), problems, "Run the command again.");
+			ctl_fail(psprintf("could not get an answer from the primary, %s", leave->primary->name), problems,
+					 "Run the command again.");
 		if (ctl_clock_now_us() >= end_us)
-			ctl_fail("this server does not accept writes, and no other primary was found", problems, "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.");
+			ctl_fail("this server does not accept writes, and no other primary was found", problems,
+					 "Start enough nodes to elect one.  If the primary has left already, name it with -h and -p.");
 		ctl_steps_pause();
 	}
 }

@@ -67,7 +67,8 @@ has_numbered_name(const CtlSetup *setup, const CtlMember *member)
 	const char *number = psprintf("-%d", member->node_id);
 	int			length = (int) strlen(member->name) - (int) strlen(number);
 
-	return length > 0 && strcmp(member->name + length, number) == 0 && is_own_name(setup, pnstrdup(member->name, length));
+	return length > 0 && strcmp(member->name + length, number) == 0 &&
+		is_own_name(setup, pnstrdup(member->name, length));
 }
 
 static bool
@@ -86,7 +87,8 @@ udp_port_of(PGconn *primary, const CtlMember *member)
 {
 	int			port;
 
-	(void) ctl_address_split(ctl_sql_text(ctl_sql(primary, "SELECT address FROM pg_leader_nodes WHERE node_id = $1::integer",
+	(void) ctl_address_split(ctl_sql_text(ctl_sql(primary,
+												  "SELECT address FROM pg_leader_nodes WHERE node_id = $1::integer",
 												  psprintf("%d", member->node_id), NULL), "address"), &port);
 	return port;
 }
@@ -104,7 +106,9 @@ ctl_lost_node_check(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, co
 
 		if (member->node_id != setup->node_id && port == setup->udp_port && has_own_address(setup, member) &&
 			!runs(member->node_id, about))
-			ctl_fail(psprintf("node %d is down, and has the address of this host", member->node_id), psprintf("Its address is %s.", ctl_address_join(member->host, port)), psprintf(REPLACE_HINT, member->name, member->name, ""));
+			ctl_fail(psprintf("node %d is down, and has the address of this host", member->node_id),
+					 psprintf("Its address is %s.", ctl_address_join(member->host, port)),
+					 psprintf(REPLACE_HINT, member->name, member->name, ""));
 	}
 	if (setup->node_id >= 0)
 		return;
@@ -112,6 +116,10 @@ ctl_lost_node_check(const CtlSetup *setup, PGconn *primary, CtlNodeRuns runs, co
 	{
 		if (given_name ? is_same_name(given_name, member->name) && !runs(member->node_id, about) :
 			resembles(setup, member) && !is_host_shared(setup, &cluster, runs, about))
-			ctl_fail(psprintf("node %d is down, and has the %s of this host", member->node_id, !given_name && has_own_address(setup, member) ? "address" : "name"), psprintf("Its address is %s.", ctl_address_join(member->host, udp_port_of(primary, member))), psprintf(REPLACE_HINT, member->name, member->name, ", or give this node another name with --name"));
+			ctl_fail(psprintf("node %d is down, and has the %s of this host", member->node_id,
+							  !given_name && has_own_address(setup, member) ? "address" : "name"),
+					 psprintf("Its address is %s.", ctl_address_join(member->host, udp_port_of(primary, member))),
+					 psprintf(REPLACE_HINT, member->name, member->name,
+							  ", or give this node another name with --name"));
 	}
 }

@@ -49,7 +49,8 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 	if (!name)
 		return;
 	if (PQntuples(ctl_sql(connection, MAY_RENAME, NULL)) == 0)
-		ctl_fail("option --name needs version 0.4 of the extension", NULL, "On the primary, run ALTER EXTENSION pg_leader UPDATE, and then \"pg_leaderctl init\".");
+		ctl_fail("option --name needs version 0.4 of the extension", NULL,
+				 "On the primary, run ALTER EXTENSION pg_leader UPDATE, and then \"pg_leaderctl init\".");
 	holder = ctl_name_lookup(connection, name);
 	if (holder >= 0 && holder != setup->node_id && !setup->options->force)
 		pg_fatal("node %d is named \"%s\" already", holder, name);
@@ -65,8 +66,10 @@ choose(const CtlSetup *setup, PGconn *primary, bool has_moved)
 	if (setup->options->name)
 		return setup->options->name;
 	if (PQntuples(ctl_sql_try(primary, MAY_RENAME, NULL)) == 0 ||
-		(!has_moved && PQntuples(ctl_sql_try(primary, "SELECT FROM pg_leader_get_servers() WHERE node_id = $1::integer AND name IS NULL",
-											 psprintf("%d", setup->node_id), NULL)) == 0))
+		(!has_moved &&
+		 PQntuples(ctl_sql_try(primary,
+							   "SELECT FROM pg_leader_get_servers() WHERE node_id = $1::integer AND name IS NULL",
+							   psprintf("%d", setup->node_id), NULL)) == 0))
 		return NULL;
 	(void) gethostname(host, HOST_NAME_MAX);
 	name = ctl_members_name_of_host(host);
@@ -85,7 +88,8 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 			return NULL;
 		if (!ctl_sql_is(ctl_sql_try(primary, "SELECT " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL), "is_primary"))
 			return "The primary accepts no writes.";
-		if (ctl_sql_try(primary, "SELECT pg_leader_rename_node($1::integer, $2::text)", psprintf("%d", setup->node_id), name, NULL))
+		if (ctl_sql_try(primary, "SELECT pg_leader_rename_node($1::integer, $2::text)", psprintf("%d", setup->node_id),
+						name, NULL))
 		{
 			ctl_message_set_name(setup->node_id, name);
 			ctl_say("node %d is named \"%s\"", setup->node_id, name);
@@ -98,19 +102,23 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 void
 ctl_name_store(const CtlSetup *setup, PGconn *connection, bool has_moved)
 {
-	const PGresult *status = ctl_sql_try(connection, "SELECT is_leader, leader_host, leader_port FROM pg_leader_status", NULL);
+	const PGresult *status = ctl_sql_try(connection, "SELECT is_leader, leader_host, leader_port FROM pg_leader_status",
+										 NULL);
 	PGconn	   *primary = ctl_sql_is(status, "is_leader") ? connection : NULL;
 	char	   *error = "There is no primary.";
 
 	if (!primary && ctl_sql_integer(status, "leader_port") != 0)
-		primary = ctl_sql_connect(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port"), "postgres", NODE_ROLE,
+		primary = ctl_sql_connect(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port"),
+								  "postgres", NODE_ROLE,
 								  setup->file->password, ctl_setup_tls(setup), &error);
 	if (primary)
 		error = store(setup, primary, has_moved);
 	if (primary != connection)
 		PQfinish(primary);
 	if (error && setup->options->name)
-		ctl_fail(psprintf("node %d runs, but could not be named", setup->node_id), error, "Run the command again when the primary accepts writes.");
+		ctl_fail(psprintf("node %d runs, but could not be named", setup->node_id), error,
+				 "Run the command again when the primary accepts writes.");
 	if (error && !setup->is_update)
-		ctl_say("node %d has not been named; use \"pg_leaderctl alter %d --name\" when the primary accepts writes", setup->node_id, setup->node_id);
+		ctl_say("node %d has not been named; use \"pg_leaderctl alter %d --name\" when the primary accepts writes",
+				setup->node_id, setup->node_id);
 }

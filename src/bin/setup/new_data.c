@@ -170,7 +170,8 @@ gains_group_access(const CtlLocal *local)
 {
 	struct stat found;
 
-	return pg_dir_create_mode == PG_DIR_MODE_GROUP && stat(local->data_directory, &found) == 0 && (found.st_mode & S_IXGRP) == 0;
+	return pg_dir_create_mode == PG_DIR_MODE_GROUP && stat(local->data_directory, &found) == 0 &&
+		(found.st_mode & S_IXGRP) == 0;
 }
 
 /* A certificate is often a link to one that gets renewed.  A key must not gain group access. */
@@ -321,7 +322,8 @@ place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 		pg_fatal("WAL directory \"%s\" %s", place, obstacle);
 	if (obstacle)
 	{
-		pg_log_warning("pg_wal will be in the data directory, as the primary's \"%s\" %s on this host", place, obstacle);
+		pg_log_warning("pg_wal will be in the data directory, as the primary's \"%s\" %s on this host", place,
+					   obstacle);
 		pg_log_warning_hint("Option --waldir names another directory.");
 	}
 	else if (place)
@@ -346,9 +348,11 @@ place_tablespace(CtlNewData *data, const char *oid, const char *path, const char
 	if (!place && !given && stand_in)
 		place = ctl_local_data_file(data->local, stand_in + 1);
 	if (!place && (obstacle = find_obstacle(data, place = given ? given : path)) != NULL)
-		ctl_fail(psprintf("tablespace directory \"%s\" %s", place, obstacle), NULL, "Correct that, or choose another directory with --tablespace-mapping.");
+		ctl_fail(psprintf("tablespace directory \"%s\" %s", place, obstacle), NULL,
+				 "Correct that, or choose another directory with --tablespace-mapping.");
 	ctl_say_detail("put tablespace %s into \"%s\"", oid, place);
-	simple_string_list_append(&data->options, psprintf("--tablespace-mapping=%s=%s", escape_place(path), escape_place(place)));
+	simple_string_list_append(&data->options,
+							  psprintf("--tablespace-mapping=%s=%s", escape_place(path), escape_place(place)));
 	simple_string_list_append(&data->places, place);
 }
 
@@ -356,7 +360,8 @@ const char *
 ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlPrimary *primary)
 {
 	const PGresult *rows = ctl_sql(primary->connection,
-								   "SELECT oid, path FROM pg_tablespace, pg_tablespace_location(oid) AS path WHERE path LIKE '/%'", NULL);
+								   "SELECT oid, path FROM pg_tablespace, pg_tablespace_location(oid) AS path"
+								   " WHERE path LIKE '/%'", NULL);
 	const char **given = pg_malloc0(PQntuples(rows) * sizeof(char *));
 	size_t		length = 0;
 	const char *control = ctl_primary_read(primary, CTL_CONTROL_FILE, &length);
@@ -367,7 +372,8 @@ ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const 
 	{
 		int			row = 0;
 
-		while (row < PQntuples(rows) && strcmp(ctl_path("/", PQgetvalue(rows, row, 1)), mapping_part(cell->val, false)) != 0)
+		while (row < PQntuples(rows) &&
+			   strcmp(ctl_path("/", PQgetvalue(rows, row, 1)), mapping_part(cell->val, false)) != 0)
 			row++;
 		if (row == PQntuples(rows))
 			pg_fatal("server %s has no tablespace in \"%s\"", primary->name, mapping_part(cell->val, false));
@@ -465,7 +471,8 @@ static void
 run_statements(const CtlLocal *local, const char *directory, const char *const *statements)
 {
 	const char *const arguments[] = {
-		ctl_installation_program(local, "postgres"), "--single", "-D", directory, "-c", "exit_on_error=on", "postgres", NULL
+		ctl_installation_program(local, "postgres"), "--single", "-D", directory, "-c", "exit_on_error=on", "postgres",
+		NULL
 	};
 	const char *path = ctl_local_data_file(local, STATEMENTS);
 	PQExpBuffer text = createPQExpBuffer();
@@ -520,10 +527,12 @@ make_conninfo(const CtlNewData *data, const CtlPrimary *primary, const char *tls
 		ctl_program_set_variable("PGSERVICEFILE", ctl_local_data_file(local, SERVICE));
 		conninfo = connstr_add(conninfo, "service", "clone");
 	}
-	conninfo = connstr_add(connstr_add(conninfo, "host", primary->host), "passfile", ctl_local_node_file(local, NODE_PASSWORD_FILE));
+	conninfo = connstr_add(connstr_add(conninfo, "host", primary->host), "passfile",
+						   ctl_local_node_file(local, NODE_PASSWORD_FILE));
 	conninfo = connstr_add(conninfo, "options", PQserverVersion(primary->connection) < CTL_TRANSACTION_TIMEOUT_VERSION ?
 						   CTL_SESSION_OPTIONS : CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
-	return data->former ? ctl_tls_resolve(conninfo, local->data_directory, ctl_former_data_path(data->former)) : conninfo;
+	return data->former ?
+		ctl_tls_resolve(conninfo, local->data_directory, ctl_former_data_path(data->former)) : conninfo;
 }
 
 void
@@ -539,7 +548,8 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 	const char *const fixed[] = {
 		ctl_installation_program(local, "pg_basebackup"), psprintf("--pgdata=%s", directory),
 		psprintf("--dbname=%s", make_conninfo(data, primary, tls)), "--wal-method=stream", "--checkpoint=fast",
-		("--label=" ARCHIVE_CLONE_LABEL), "--no-manifest", "--no-password", ctl_say_is_quiet() ? NULL : "--progress", NULL
+		("--label=" ARCHIVE_CLONE_LABEL), "--no-manifest", "--no-password", ctl_say_is_quiet() ? NULL : "--progress",
+		NULL
 	};
 	SimpleStringList arguments = {0};
 	PQExpBuffer list = createPQExpBuffer();

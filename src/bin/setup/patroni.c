@@ -110,12 +110,15 @@ ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
 {
 	bool		runs = connection &&
 	PQntuples(ctl_sql(connection,
-					  "SELECT FROM pg_stat_activity WHERE application_name ~ '^Patroni( heartbeat| restapi)?$'", NULL)) > 0;
+					  "SELECT FROM pg_stat_activity WHERE application_name ~ '^Patroni( heartbeat| restapi)?$'",
+					  NULL)) > 0;
 
 	for (char **process = ctl_directory_list("/proc"); *process && !runs; process++)
 		runs = isdigit((unsigned char) **process) && is_patroni_of(local, *process);
 	if (runs)
-		ctl_fail("Patroni still manages this server", NULL, "Run \"patronictl pause --wait\", then stop and disable Patroni on all hosts.  PostgreSQL keeps running.");
+		ctl_fail("Patroni still manages this server", NULL,
+				 "Run \"patronictl pause --wait\", then stop and disable Patroni on all hosts.  "
+				 "PostgreSQL keeps running.");
 }
 
 /* A slot that the configuration names is an operator's. */

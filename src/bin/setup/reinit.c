@@ -77,7 +77,9 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 		if ((primary = ctl_primary_find_for_standby(ctl, local, own, &problems)) != NULL)
 			return primary;
 		if (ctl_clock_now_us() >= end_us)
-			ctl_fail("could not find a primary to clone", psprintf("This node may have the only copy of acknowledged commits.\n%s", problems), "If there is one, name it with -h and -p.");
+			ctl_fail("could not find a primary to clone",
+					 psprintf("This node may have the only copy of acknowledged commits.\n%s", problems),
+					 "If there is one, name it with -h and -p.");
 		ctl_steps_pause();
 	}
 }
@@ -129,7 +131,9 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 		if (may_go)
 			return primary;
 		if (!await_others(ctl, local, primary, queue))
-			ctl_fail("the primary needs this node", "Too few other nodes run, so writes would stop until the clone is complete.", "Start the other nodes, or add --yes.");
+			ctl_fail("the primary needs this node",
+					 "Too few other nodes run, so writes would stop until the clone is complete.",
+					 "Start the other nodes, or add --yes.");
 	}
 }
 
@@ -146,7 +150,8 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 		if (!await_others(ctl, local, primary, queue))
 		{
 			if (is_refused)
-				ctl_fail("the primary needs this node", ctl_answer_error(own), "Run the command again when the other nodes are ready, or add --yes.");
+				ctl_fail("the primary needs this node", ctl_answer_error(own),
+						 "Run the command again when the other nodes are ready, or add --yes.");
 			break;
 		}
 		PQfinish(own);
@@ -181,7 +186,8 @@ await_clone(const CtlLocal *local, const CtlPrimary *primary)
 	if ((failure = ctl_file_read(ctl_local_data_file(local, REINIT_FAILURE_FILE), NULL)) == NULL)
 		return;
 	ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
-	ctl_fail("could not clone the primary", failure, psprintf("The server keeps its data.  See \"%s\".", local->log_file));
+	ctl_fail("could not clone the primary", failure,
+			 psprintf("The server keeps its data.  See \"%s\".", local->log_file));
 }
 
 static bool
@@ -223,8 +229,10 @@ ctl_commands_reinit(Ctl *ctl)
 	const CtlPrimary *primary = NULL;
 	CloneQueue	queue = {.last_end_us = ctl->timeout_us >= 0 ? ctl_clock_now_us() + ctl->timeout_us : PG_INT64_MAX};
 
-	if (ctl_identity_node_id(local) < 0 || !ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
-		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL, "To make a new node, use \"pg_leaderctl join\".");
+	if (ctl_identity_node_id(local) < 0 ||
+		!ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
+		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL,
+				 "To make a new node, use \"pg_leaderctl join\".");
 	ctl_installation_find(local, local->version);
 	ctl_changes_prepare(local, ctl->dry_run);
 	local->start_options = local->former_options;
@@ -239,7 +247,8 @@ ctl_commands_reinit(Ctl *ctl)
 	if (ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would %s",
-				primary ? psprintf("replace the data by a clone of server %s", primary->name) : "finish an interrupted clone");
+				primary ?
+				psprintf("replace the data by a clone of server %s", primary->name) : "finish an interrupted clone");
 		return CTL_YES;
 	}
 

@@ -53,11 +53,13 @@ check_lost_inclusion(const CtlLocal *local)
 	const char *own = ctl_file_read(ctl_path(local->config_directory, OWN_CONFIG_FILE), NULL);
 	int			fd;
 
-	if (!own || !strstr(own, "pg_leader.node_id") || ctl_identity_node_id(local) >= 0 || ctl_editor_has_own_file(ctl_local_editor(local)) ||
+	if (!own || !strstr(own, "pg_leader.node_id") || ctl_identity_node_id(local) >= 0 ||
+		ctl_editor_has_own_file(ctl_local_editor(local)) ||
 		(fd = open(ctl_local_node_file(local, NODE_STATE "/" STATE_LOCK_NAME), O_RDONLY | O_CLOEXEC)) < 0)
 		return;
 	if (flock(fd, LOCK_SH | LOCK_NB) != 0)
-		ctl_fail("this server runs as a node, but its postgresql.conf has lost pg_leader", NULL, "Put the line \"include '" OWN_CONFIG_FILE "'\" back at its end, and reload.");
+		ctl_fail("this server runs as a node, but its postgresql.conf has lost pg_leader", NULL,
+				 "Put the line \"include '" OWN_CONFIG_FILE "'\" back at its end, and reload.");
 	close(fd);
 }
 
@@ -73,7 +75,8 @@ ctl_setup_begin(const Ctl *ctl)
 	if (ctl_new_data_is_interrupted(local))
 	{
 		if (ctl->dry_run)
-			ctl_fail(psprintf("an interrupted run has left \"%s\" half replaced", local->data_directory), NULL, "Run the command without --dry-run.");
+			ctl_fail(psprintf("an interrupted run has left \"%s\" half replaced", local->data_directory), NULL,
+					 "Run the command without --dry-run.");
 		ctl_changes_lock(local);
 		ctl_new_data_resume(local);
 		ctl_local_examine(local, ctl->local);
@@ -111,9 +114,12 @@ ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
 	if (!name)
 		return;
 	if (!cluster_name_is_valid(name))
-		ctl_fail(psprintf("invalid value \"%s\" for pg_leader.cluster_name", name), "It must have " CLUSTER_NAME_RULE ".", NULL);
+		ctl_fail(psprintf("invalid value \"%s\" for pg_leader.cluster_name", name),
+				 "It must have " CLUSTER_NAME_RULE ".", NULL);
 	if (settled && strcmp(name, settled) != 0)
-		ctl_fail(psprintf("cannot change pg_leader.cluster_name from \"%s\" to \"%s\"", settled, name), "Nodes with different names cannot reach each other.", "For another name, run \"pg_leaderctl leave\" on all nodes, and set the cluster up again.");
+		ctl_fail(psprintf("cannot change pg_leader.cluster_name from \"%s\" to \"%s\"", settled, name),
+				 "Nodes with different names cannot reach each other.",
+				 "For another name, run \"pg_leaderctl leave\" on all nodes, and set the cluster up again.");
 }
 
 void
@@ -124,7 +130,8 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 	int			present_port = ctl_postmaster_port(setup->local);
 
 	setup->host = ctl_address_split(options->address ? options->address : default_host, &setup->udp_port);
-	setup->pg_port = options->pg_port ? options->pg_port : given_port ? (int) strtol(given_port, NULL, 10) : present_port;
+	setup->pg_port = options->pg_port ? options->pg_port : given_port ?
+		(int) strtol(given_port, NULL, 10) : present_port;
 	if (options->address && options->udp_port && setup->udp_port != 0 && setup->udp_port != options->udp_port)
 		pg_fatal("options --address and --udp-port name different ports");
 	if (options->udp_port)
@@ -137,7 +144,8 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 	/* Behind address translation, a node listens at another address. */
 	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
-		ctl_fail(psprintf("\"%s\" is not an address of this host", setup->host), NULL, "Name an address of this host with --address.");
+		ctl_fail(psprintf("\"%s\" is not an address of this host", setup->host), NULL,
+				 "Name an address of this host with --address.");
 	if (setup->pg_port != present_port || !ctl_postmaster_is_running(setup->local))
 		close(ctl_address_bind(setup->host, setup->pg_port, false));
 }
@@ -148,7 +156,8 @@ ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster)
 	const char *given = ctl_setup_given(setup, "primary_conninfo");
 	const char *own = ctl_editor_get(ctl_local_editor(setup->local), "primary_conninfo", "");
 
-	setup->file->tls = ctl_tls_override(ctl_tls_override(ctl_tls_merge(of_cluster ? of_cluster : "", own), given ? given : ""),
+	setup->file->tls = ctl_tls_override(ctl_tls_override(ctl_tls_merge(of_cluster ? of_cluster : "", own),
+														 given ? given : ""),
 										setup->options->tls);
 }
 
@@ -206,7 +215,8 @@ configure_listening(const CtlSetup *setup, CtlEditor *editor)
 	if (ctl_address_is_covered(listening, setup->host))
 		return;
 	if (ctl_address_is_loopback(setup->host))
-		ctl_editor_set(editor, "listen_addresses", listening[0] == '\0' ? setup->host : psprintf("%s,%s", listening, setup->host));
+		ctl_editor_set(editor, "listen_addresses",
+					   listening[0] == '\0' ? setup->host : psprintf("%s,%s", listening, setup->host));
 	else if (!ctl_setup_given(setup, "listen_addresses"))
 	{
 		/*
@@ -214,7 +224,8 @@ configure_listening(const CtlSetup *setup, CtlEditor *editor)
 		 * there.
 		 */
 		ctl_editor_set(editor, "listen_addresses", "*");
-		pg_log_warning("listen_addresses becomes '*', which opens port %d on all addresses of this host", setup->pg_port);
+		pg_log_warning("listen_addresses becomes '*', which opens port %d on all addresses of this host",
+					   setup->pg_port);
 		pg_log_warning_hint("To open only some, list them with --set=listen_addresses=...");
 	}
 	else if (ctl_address_is_reached(setup->host))
@@ -225,7 +236,8 @@ configure_listening(const CtlSetup *setup, CtlEditor *editor)
 const char *
 ctl_setup_socket_directory(void)
 {
-	return access(DEFAULT_PGSOCKET_DIR, W_OK) == 0 ? DEFAULT_PGSOCKET_DIR : access("/tmp", W_OK) == 0 ? "/tmp" : "/dev/shm";
+	return access(DEFAULT_PGSOCKET_DIR, W_OK) == 0 ? DEFAULT_PGSOCKET_DIR : access("/tmp", W_OK) == 0 ?
+		"/tmp" : "/dev/shm";
 }
 
 static void
@@ -260,10 +272,14 @@ make_conninfo(const CtlSetup *setup, const char *former)
 	 * Without the empty password, a PGPASSWORD of whoever starts the server
 	 * would be used.
 	 */
-	const char *login = connstr_add("user=" NODE_ROLE " password=''", "passfile", ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
+	const char *login = connstr_add("user=" NODE_ROLE " password=''", "passfile",
+									ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
 
-	if (given && strcmp(ctl_conninfo_select(psprintf("%s %s", login, ctl_conninfo_select(given, replaced, true)), replaced, true), login) != 0)
-		ctl_fail("option --set cannot give primary_conninfo a server or a login", "The nodes log in at the leader as role \"" NODE_ROLE "\".", NULL);
+	if (given &&
+		strcmp(ctl_conninfo_select(psprintf("%s %s", login, ctl_conninfo_select(given, replaced, true)), replaced,
+								   true), login) != 0)
+		ctl_fail("option --set cannot give primary_conninfo a server or a login",
+				 "The nodes log in at the leader as role \"" NODE_ROLE "\".", NULL);
 	return with_tls(setup, psprintf("%s %s", login, ctl_conninfo_select(former, replaced, false)));
 }
 
@@ -339,15 +355,19 @@ has_given_value(const CtlSetup *setup, const CtlEditor *editor, const char *name
 static void
 check_given_settings(const CtlSetup *setup, const CtlEditor *editor)
 {
-	static const char *const extended[] = {"shared_preload_libraries", "primary_conninfo", "listen_addresses", HTTP_SETTING, NULL};
+	static const char *const extended[] = {
+		"shared_preload_libraries", "primary_conninfo", "listen_addresses", HTTP_SETTING, NULL
+	};
 	static const char *const of_files[] = {"data_directory", "config_file", "include*", NULL};
 
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
 	{
 		const char *name = name_of(cell);
 
-		if (ctl_word_list_contains(name, of_files) || (!ctl_word_list_contains(name, extended) && !has_given_value(setup, editor, name)))
-			ctl_fail(psprintf("option --set cannot change %s", name), "The cluster depends on that setting, or another option gives it.", NULL);
+		if (ctl_word_list_contains(name, of_files) ||
+			(!ctl_word_list_contains(name, extended) && !has_given_value(setup, editor, name)))
+			ctl_fail(psprintf("option --set cannot change %s", name),
+					 "The cluster depends on that setting, or another option gives it.", NULL);
 	}
 }
 
@@ -438,7 +458,9 @@ ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *ed
 static void
 refuse_change(const char *what)
 {
-	ctl_fail(psprintf("cannot change the %s of a node that is set up", what), NULL, "Change its configuration, and restart it.  \"pg_leaderctl alter\" tells the cluster of a new UDP address.");
+	ctl_fail(psprintf("cannot change the %s of a node that is set up", what), NULL,
+			 "Change its configuration, and restart it.  "
+			 "\"pg_leaderctl alter\" tells the cluster of a new UDP address.");
 }
 
 static bool
@@ -490,7 +512,8 @@ ctl_setup_update(CtlSetup *setup)
 		ctl_editor_set(editor, "shared_preload_libraries", ctl_editor_libraries(editor, true));
 	if (has_given_tls(setup) || setup->is_witness)
 		ctl_editor_set(editor, "primary_conninfo",
-					   (ctl_setup_given(setup, "primary_conninfo") || setup->is_witness ? make_conninfo : with_tls) (setup, ctl_editor_get(editor, "primary_conninfo", "")));
+					   (ctl_setup_given(setup, "primary_conninfo") || setup->is_witness ?
+						make_conninfo : with_tls) (setup, ctl_editor_get(editor, "primary_conninfo", "")));
 	configure_http(setup, editor);
 	ctl_editor_prepare_backups(editor);
 	check_given_settings(setup, editor);
@@ -522,14 +545,17 @@ ctl_setup_fill_gaps(const CtlSetup *setup, bool lacks_workers)
 void
 ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection)
 {
-	const PGresult *others = ctl_sql(connection, "SELECT node_id, address FROM pg_leader_nodes WHERE wanted_role <> 'witness'", NULL);
+	const PGresult *others = ctl_sql(connection,
+									 "SELECT node_id, address FROM pg_leader_nodes WHERE wanted_role <> 'witness'",
+									 NULL);
 	int			port;
 
 	for (int row = 0; row < PQntuples(others); row++)
 	{
 		if (strtol(PQgetvalue(others, row, 0), NULL, 10) != setup->node_id &&
 			!ctl_access_may_admit(&setup->options->networks, ctl_address_split(PQgetvalue(others, row, 1), &port)))
-			pg_fatal("option --allow would lock out node %s at %s", PQgetvalue(others, row, 0), PQgetvalue(others, row, 1));
+			pg_fatal("option --allow would lock out node %s at %s", PQgetvalue(others, row, 0),
+					 PQgetvalue(others, row, 1));
 	}
 }
 
@@ -627,7 +653,8 @@ check_given_places(const CtlSetup *setup)
 	const char *ident_file = ctl_setup_given(setup, "ident_file");
 	int			port;
 
-	if (listening && listening[0] != '\0' && strcmp(listening, "*") != 0 && !ctl_address_is_local(ctl_address_split(listening, &port)))
+	if (listening && listening[0] != '\0' && strcmp(listening, "*") != 0 &&
+		!ctl_address_is_local(ctl_address_split(listening, &port)))
 		pg_fatal("\"%s\" of pg_leader.listen_addresses is not an address of this host", listening);
 	if (ident_file && !ctl_plan_exists(ident_file))
 		pg_fatal("ident_file \"%s\" does not exist", ident_file);
@@ -645,14 +672,21 @@ void
 ctl_setup_verify(CtlSetup *setup, const char *control)
 {
 	const CtlLocal *local = setup->local;
-	bool		checks_tls = !setup->is_witness && (!setup->is_update || has_given_tls(setup) || setup->options->settings.head);
+	bool		checks_tls = !setup->is_witness &&
+	(!setup->is_update || has_given_tls(setup) || setup->options->settings.head);
 
 	if (!ctl_access_may_admit(&setup->options->networks, setup->host))
-		ctl_fail(psprintf("option --allow does not include %s, the address of this node", setup->host), "It could not log in at the other nodes after a failover.", NULL);
-	if (checks_tls && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
-		ctl_fail("the nodes demand TLS of each other, but ssl is off on this server", NULL, "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and --set=ssl_key_file.");
-	if (setup->is_witness && ctl_tls_demands(setup->file->tls, "require") && !ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
-		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it has a certificate");
+		ctl_fail(psprintf("option --allow does not include %s, the address of this node", setup->host),
+				 "It could not log in at the other nodes after a failover.", NULL);
+	if (checks_tls && ctl_tls_demands(setup->file->tls, "require") &&
+		!ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
+		ctl_fail("the nodes demand TLS of each other, but ssl is off on this server", NULL,
+				 "Give this host a certificate and a key, and name them with --set=ssl=on, --set=ssl_cert_file and "
+				 "--set=ssl_key_file.");
+	if (setup->is_witness && ctl_tls_demands(setup->file->tls, "require") &&
+		!ctl_editor_get_boolean(ctl_local_editor(local), "ssl", false))
+		pg_log_warning("the nodes demand TLS, so pg_leaderctl on their hosts cannot log in at this witness until it "
+					   "has a certificate");
 	check_given_places(setup);
 	setup->admission = ctl_access_plan(local, setup->file, setup->options);
 	plan_auto_restart(setup);

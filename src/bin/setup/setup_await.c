@@ -131,7 +131,9 @@ check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 
 	/* The finding may be newer than that note. */
 	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
-	ctl_fail("this server has acknowledged commits that the cluster lacks", status ? ctl_sql_text(status, "note") : note, "Save what you need of them.  Then run the command with --set for that setting, or with --replace-data.");
+	ctl_fail("this server has acknowledged commits that the cluster lacks",
+			 status ? ctl_sql_text(status, "note") : note,
+			 "Save what you need of them.  Then run the command with --set for that setting, or with --replace-data.");
 }
 
 PGconn *
@@ -148,7 +150,8 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 
 		if (!connection && !(connection = try_to_connect(setup, as_node, &progress.note)) &&
 			is_refused_for_good(setup, ctl_sql_login_failure()))
-			ctl_login_error_report(ctl_address_join(setup->host, setup->pg_port), ctl_sql_login_failure(), progress.note);
+			ctl_login_error_report(ctl_address_join(setup->host, setup->pg_port), ctl_sql_login_failure(),
+								   progress.note);
 		if (connection)
 			status = ctl_sql_try(connection, "SELECT *, " CTL_IS_PRIMARY " FROM pg_leader_status s", NULL);
 		if (status && reached(status, about))
@@ -169,7 +172,8 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 		PQclear(status);
 
 		if (ctl_clock_now_us() - progress.at_us >= limit_us)
-			ctl_fail(psprintf("the node does not %s", goal), progress.note, psprintf("See \"%s\".", setup->local->log_file));
+			ctl_fail(psprintf("the node does not %s", goal), progress.note,
+					 psprintf("See \"%s\".", setup->local->log_file));
 		if (ctl_clock_now_us() - progress.noted_us >= NOTE_INTERVAL_US && strcmp(progress.note, progress.shown) != 0)
 		{
 			ctl_say("waiting for the node to %s.  %s", goal, progress.note);
@@ -185,7 +189,8 @@ static bool
 is_about_to_be_ready(PGconn *connection)
 {
 	return PQntuples(ctl_sql_try(connection, "SELECT FROM pg_leader_findings WHERE code = $1 OR code = $2",
-								 finding_kinds[FINDING_NOT_VOTING_YET].name, finding_kinds[FINDING_DATA_BEHIND].name, NULL)) > 0;
+								 finding_kinds[FINDING_NOT_VOTING_YET].name, finding_kinds[FINDING_DATA_BEHIND].name,
+								 NULL)) > 0;
 }
 
 /* Each message tells of its sender's state, but standbys speak to each other only once a second. */
@@ -197,18 +202,23 @@ ctl_setup_await_peers(PGconn *connection)
 
 	while (is_about_to_be_ready(connection) && ctl_clock_now_us() < end_us)
 		ctl_steps_pause();
-	before = ctl_sql_try(connection, "SELECT node_id, coalesce(messages_sent, 0), coalesce(messages_received, 0) FROM pg_leader_peers"
+	before = ctl_sql_try(connection,
+						 "SELECT node_id, coalesce(messages_sent, 0), coalesce(messages_received, 0)"
+						 " FROM pg_leader_peers"
 						 " WHERE NOT is_self", NULL);
 	for (int row = 0; row < PQntuples(before); row++)
 	{
 		while (PQntuples(ctl_sql_try(connection, "SELECT FROM pg_leader_peers WHERE node_id = $1::integer"
 									 " AND (reachable OR pg_postmaster_start_time() > now() - interval '2s')"
-									 " AND (reachable AND messages_sent > $2::bigint AND messages_received > $3::bigint) IS NOT TRUE",
-									 PQgetvalue(before, row, 0), PQgetvalue(before, row, 1), PQgetvalue(before, row, 2), NULL)) > 0 &&
+									 " AND (reachable AND messages_sent > $2::bigint"
+									 " AND messages_received > $3::bigint) IS NOT TRUE",
+									 PQgetvalue(before, row, 0), PQgetvalue(before, row, 1), PQgetvalue(before, row, 2),
+									 NULL)) > 0 &&
 			   ctl_clock_now_us() < end_us)
 			ctl_steps_pause();
 	}
 
 	/* Their views may show that only with the next heartbeat. */
-	(void) ctl_sql_try(connection, "SELECT pg_sleep_for(2 * current_setting('pg_leader.heartbeat_interval')::interval)", NULL);
+	(void) ctl_sql_try(connection, "SELECT pg_sleep_for(2 * current_setting('pg_leader.heartbeat_interval')::interval)",
+					   NULL);
 }

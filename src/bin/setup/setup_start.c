@@ -127,7 +127,9 @@ ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local)
 static void
 undo_first_start(void *argument)
 {
-	static const char *const of_data[] = {"standby.signal", PROMOTION_FILE, TIMELINE_FILE, OWNER_FILE, ARCHIVED_FILE, NULL};
+	static const char *const of_data[] = {
+		"standby.signal", PROMOTION_FILE, TIMELINE_FILE, OWNER_FILE, ARCHIVED_FILE, NULL
+	};
 	static const char *const any[] = {"*", NULL};
 	const FirstStart *start = argument;
 	const CtlLocal *local = start->local;
@@ -176,7 +178,9 @@ ctl_setup_end(const CtlSetup *setup, PGconn *connection)
 	ctl_steps_set_unfinished(NULL);
 	for (const SimpleStringListCell *cell = setup->changed.head; cell; cell = cell->next)
 	{
-		const PGresult *row = ctl_sql_try(connection, "SELECT context = 'postmaster' AS needs_restart, source = 'command line' AS is_overridden"
+		const PGresult *row = ctl_sql_try(connection,
+										  "SELECT context = 'postmaster' AS needs_restart,"
+										  " source = 'command line' AS is_overridden"
 										  " FROM pg_settings WHERE lower(name) = lower($1)", cell->val, NULL);
 
 		/* The role of the nodes does not see all settings. */

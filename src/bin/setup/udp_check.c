@@ -27,20 +27,24 @@
 static int64
 datagram_deadline(const CtlSetup *setup)
 {
-	return ctl_clock_now_us() + (setup->ctl->timeout_us >= 0 ? Min(setup->ctl->timeout_us, DATAGRAM_LIMIT_US) : DATAGRAM_LIMIT_US);
+	return ctl_clock_now_us() +
+		(setup->ctl->timeout_us >= 0 ? Min(setup->ctl->timeout_us, DATAGRAM_LIMIT_US) : DATAGRAM_LIMIT_US);
 }
 
 void
 ctl_udp_check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
 {
-	const char *address = ctl_sql_text(ctl_sql(primary->connection, "SELECT address FROM pg_leader_nodes WHERE is_self", NULL), "address");
+	const char *address = ctl_sql_text(ctl_sql(primary->connection, "SELECT address FROM pg_leader_nodes WHERE is_self",
+											   NULL), "address");
 	const char *before = ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped");
 	int64		end_us = datagram_deadline(setup);
 
 	do
 	{
 		if (ctl_clock_now_us() >= end_us)
-			ctl_fail(psprintf("UDP port %s of the primary is closed", address), "Datagrams from this host do not arrive there.", "Open the UDP ports of all nodes in the firewalls between them.");
+			ctl_fail(psprintf("UDP port %s of the primary is closed", address),
+					 "Datagrams from this host do not arrive there.",
+					 "Open the UDP ports of all nodes in the firewalls between them.");
 		ctl_address_send(fd, address, PROBE);
 		ctl_steps_pause();
 	} while (strcmp(before, ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped")) == 0);
@@ -52,5 +56,8 @@ ctl_udp_check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd
 	struct pollfd awaited = {.fd = fd,.events = POLLIN};
 
 	if (poll(&awaited, 1, (int) ((datagram_deadline(setup) - ctl_clock_now_us()) / 1000) + 1) == 0)
-		ctl_fail(psprintf("UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port)), psprintf("No datagram of server %s arrives here.", primary->name), "Open the UDP ports of all nodes in the firewalls between them, or name another address with --address.");
+		ctl_fail(psprintf("UDP port %s of this host is closed", ctl_address_join(setup->host, setup->udp_port)),
+				 psprintf("No datagram of server %s arrives here.", primary->name),
+				 "Open the UDP ports of all nodes in the firewalls between them, or name another address with "
+				 "--address.");
 }

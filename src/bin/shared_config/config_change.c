@@ -171,7 +171,8 @@ warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
 	{
 		for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 		{
-			if (ctl_word_list_contains(name->val, timing) && node->state == CTL_ANSWERED && !ctl_survey_is(node, "has_data"))
+			if (ctl_word_list_contains(name->val, timing) && node->state == CTL_ANSWERED &&
+				!ctl_survey_is(node, "has_data"))
 				pg_log_warning("witness %s has its own configuration, so change %s there too",
 							   ctl_survey_name(ctl, node), name->val);
 		}

@@ -61,7 +61,8 @@ value_of(const CtlNode *answer, const char *name)
 {
 	int			row = find_row(answer, name);
 
-	return row < 0 || PQgetisnull(answer->result, row, STATES_VALUE) ? NULL : PQgetvalue(answer->result, row, STATES_VALUE);
+	return row < 0 || PQgetisnull(answer->result, row, STATES_VALUE) ?
+		NULL : PQgetvalue(answer->result, row, STATES_VALUE);
 }
 
 /* The same, but a bare number gets the unit in which the server takes it.  0 and -1 often mean "off". */
@@ -106,7 +107,8 @@ state_of(const Ctl *ctl, const CtlNode *node, const CtlNode *answer, const CtlNo
 		state.detail = answer->message;
 	}
 	else if ((value && own ? strcmp(value, own) != 0 : value != own) ||
-			 (strcmp(name, SHARED_HBA_NAME) == 0 && Max(ctl_survey_number(node, "version"), ctl_survey_number(node, "node_version")) < version))
+			 (strcmp(name, SHARED_HBA_NAME) == 0 &&
+			  Max(ctl_survey_number(node, "version"), ctl_survey_number(node, "node_version")) < version))
 	{
 		state.state = ctl_survey_number(node, "node_version") == version ? CONFIG_REFUSED : CONFIG_WAITING;
 		state.detail = ctl_view_text(node, "note");
@@ -137,7 +139,8 @@ add_to_table(CtlTable *table, const char *name, const char *value, const Setting
 {
 	for (int i = 0; i < count; i++)
 	{
-		const char *separator = states[i].detail[0] == '\0' ? "" : strcmp(states[i].state, CONFIG_OVERRIDDEN) == 0 ? " " : ": ";
+		const char *separator = states[i].detail[0] == '\0' ? "" : strcmp(states[i].state, CONFIG_OVERRIDDEN) == 0 ?
+		" " : ": ";
 		const char *nodes = states[i].node;
 		bool		is_first = true;
 
@@ -261,7 +264,8 @@ ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool must_be_s
 			if (!answers[i])
 				continue;
 			states[count] = state_of(ctl, &ctl->nodes[i], answers[i], of_primary, name->val);
-			add_name(&seen, strcmp(name->val, SHARED_HBA_NAME) == 0 && strcmp(states[count].state, CONFIG_OVERRIDDEN) == 0 ?
+			add_name(&seen, strcmp(name->val, SHARED_HBA_NAME) == 0 &&
+					 strcmp(states[count].state, CONFIG_OVERRIDDEN) == 0 ?
 					 OWN_RULES : states[count].state);
 			count++;
 		}
@@ -284,5 +288,6 @@ ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool must_be_s
 		print_advice(&seen);
 	}
 	return simple_string_list_member(&seen, CONFIG_REFUSED) ? CTL_NO :
-		simple_string_list_member(&seen, CONFIG_WAITING) || simple_string_list_member(&seen, "unknown") ? CTL_CANNOT_TELL : CTL_YES;
+		simple_string_list_member(&seen, CONFIG_WAITING) || simple_string_list_member(&seen, "unknown") ?
+		CTL_CANNOT_TELL : CTL_YES;
 }

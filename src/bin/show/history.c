@@ -54,7 +54,8 @@ typedef enum HistoryColumn
 
 static const char *const primaries_query =
 "WITH c AS (SELECT * FROM pg_leader_primary_changes)"
-" SELECT term, (extract(epoch FROM changed_at) * 1000000)::bigint, " NODE_TEXT("old_primary") ", " NODE_TEXT("primary") ","
+" SELECT term, (extract(epoch FROM changed_at) * 1000000)::bigint, " NODE_TEXT("old_primary") ", " NODE_TEXT("primary")
+","
 " round(extract(epoch FROM writes_stopped), 2) || ' s', concat_ws('; asked by ', reason, requested_by),"
 " to_jsonb(c) || jsonb_build_object('writes_stopped', extract(epoch FROM writes_stopped)::float8)"
 " FROM c ORDER BY term";
@@ -122,7 +123,8 @@ find_next(const CtlNode *nodes, int count, const int *next_rows, int order_colum
 	{
 		Change		next = {&nodes[i], next_rows[i]};
 
-		if (next.row < 0 || next.row >= PQntuples(nodes[i].result) || PQgetisnull(nodes[i].result, next.row, order_column))
+		if (next.row < 0 || next.row >= PQntuples(nodes[i].result) ||
+			PQgetisnull(nodes[i].result, next.row, order_column))
 			continue;
 		next.order = strtoll(field_of(&next, order_column), NULL, 10);
 		if (!found || next.order < oldest->order)
@@ -174,7 +176,8 @@ ask_for_primaries(const Ctl *ctl, bool are_wanted)
 	for (int i = 0; i < ctl->count; i++)
 	{
 		nodes[i].server = ctl->nodes[i].server;
-		chosen[i] = are_wanted && is_shown(ctl, &ctl->nodes[i]) && ctl_view_field(&ctl->nodes[i], HISTORY_PRIMARIES_VIEW);
+		chosen[i] = are_wanted && is_shown(ctl, &ctl->nodes[i]) &&
+			ctl_view_field(&ctl->nodes[i], HISTORY_PRIMARIES_VIEW);
 	}
 	ctl_query_ask_some(ctl->servers, nodes, ctl->count, chosen, primaries_query, ctl_clock_now_us() + ctl->limit_us);
 
@@ -182,7 +185,8 @@ ask_for_primaries(const Ctl *ctl, bool are_wanted)
 	for (int i = 0; i < ctl->count; i++)
 	{
 		if (chosen[i] && nodes[i].state != CTL_ANSWERED)
-			pg_log_warning("could not read the changes of primary from server %s: %s", nodes[i].server->name, nodes[i].message);
+			pg_log_warning("could not read the changes of primary from server %s: %s", nodes[i].server->name,
+						   nodes[i].message);
 	}
 	pg_free(chosen);
 	return nodes;

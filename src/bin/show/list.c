@@ -28,7 +28,8 @@
 #define ADDRESS_WIDTH	((int) strlen("255.255.255.255:65535"))
 
 /* Further columns of the status. */
-#define LIST_QUERY		"SELECT *, EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART "), " TAGS_SETTING " FROM (%s) AS status"
+#define LIST_QUERY \
+"SELECT *, EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART "), " TAGS_SETTING " FROM (%s) AS status"
 #define PENDING_RESTART	(CTL_STATUS_JSON + 1)
 #define TAGS			(CTL_STATUS_JSON + 2)
 
@@ -179,7 +180,8 @@ complete(ListedNode *listed, const CtlCheck *check)
 		psprintf(strchr(member->host, ':') ? "[%s]:%d" : "%s:%d", member->host, member->port);
 	listed->cells[CELL_ROLE] = pg_strdup(role_of(check, id));
 	if (!listed->has_answered)
-		listed->cells[CELL_STATE] = pg_strdup(id >= 0 && id < check->membership.count && check->nodes[id].is_down ? "down" : "no answer");
+		listed->cells[CELL_STATE] = pg_strdup(id >= 0 && id < check->membership.count && check->nodes[id].is_down ?
+											  "down" : "no answer");
 	listed->cells[CELL_LAG] = listed->lag < 0 ? pg_strdup("") : format_size(listed->lag);
 	listed->cells[CELL_RESTART] = pg_strdup(listed->is_pending > 0 ? "pending" : "");
 	listed->cells[CELL_TAGS] = format_tags(&listed->tags);

@@ -89,7 +89,8 @@ append_rivalry(PQExpBuffer text, const CtlNode *nodes, int count)
 		case CTL_PRIMARIES_UNKNOWN:
 			appendPQExpBufferStr(text, "\nPERHAPS MORE THAN ONE PRIMARY: these servers all take writes: ");
 			append_primaries(text, nodes, count, CTL_PRIMARIES_UNKNOWN);
-			appendPQExpBufferStr(text, ".\nWhether they belong to one database is unknown: GRANT EXECUTE ON FUNCTION pg_control_system() TO pg_monitor.");
+			appendPQExpBufferStr(text, ".\nWhether they belong to one database is unknown: GRANT EXECUTE ON FUNCTION "
+								 "pg_control_system() TO pg_monitor.");
 			break;
 		case CTL_PRIMARIES_SINGLE:
 			break;

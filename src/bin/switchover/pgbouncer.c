@@ -235,7 +235,8 @@ static char *
 file_write(const CtlPoolerFile *file, const char *text)
 {
 	/* Whoever could read the old file has to be able to read the new one. */
-	const char *failed = atomic_file_write(file->path, text, strlen(text), ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_READERS);
+	const char *failed = atomic_file_write(file->path, text, strlen(text),
+										   ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_READERS);
 
 	if (failed && strcmp(failed, "create") == 0)
 		return psprintf("could not create a file in the directory of \"%s\": %m", file->path);

@@ -101,7 +101,8 @@ change_primary(Switchover *run)
 static bool
 fail_at_move(Switchover *run, const CtlZoneMove *move)
 {
-	return ctl_switchover_fail(run, move->status, pg_strdup(move->message), move->detail[0] != '\0' ? move->detail : NULL, move->hint);
+	return ctl_switchover_fail(run, move->status, pg_strdup(move->message),
+							   move->detail[0] != '\0' ? move->detail : NULL, move->hint);
 }
 
 /* While both zones vote, each is needed.  So the votes end up where the primary is, if that can be done. */
@@ -136,14 +137,16 @@ change_zone(Switchover *run)
 		change_primary(run);
 	has_arrived = run->primary.node_id >= 0 && move.after[run->primary.node_id % RAFT_MAX_NODES] == RAFT_NODE_VOTER;
 	if (has_arrived)
-		is_settled = ctl_zone_move_lower(&move, ctl_switchover_deadline(ctl, SWITCH_LIMIT_US)) || fail_at_move(run, &move);
+		is_settled = ctl_zone_move_lower(&move, ctl_switchover_deadline(ctl, SWITCH_LIMIT_US)) ||
+			fail_at_move(run, &move);
 	else
 		is_settled = ctl_zone_move_undo(&move, ctl_clock_now_us() + SWITCH_LIMIT_US);
 	if (is_settled && (has_arrived || !move.is_resumed))
 		ctl_zone_move_forget(&move);
 	if (!is_settled)
 		(void) ctl_switchover_fail(run, CTL_NO, pg_strdup("the move of the voters is not finished"),
-								   "While nodes of both zones vote, commits may wait for both, and the loss of either may stop the cluster.",
+								   "While nodes of both zones vote, commits may wait for both, and the loss of either "
+								   "may stop the cluster.",
 								   move.can_note ? "Run the command again, with the same zone or the former one." :
 								   "Run the command again with --yes, and with the same zone or the former one.");
 }
@@ -151,7 +154,8 @@ change_zone(Switchover *run)
 static void
 switch_over(Switchover *run)
 {
-	run->turn = ctl_turn_take(run->ctl, "switchover", ctl_switchover_deadline(run->ctl, PREPARE_LIMIT_US) - ctl_clock_now_us(),
+	run->turn = ctl_turn_take(run->ctl, "switchover",
+							  ctl_switchover_deadline(run->ctl, PREPARE_LIMIT_US) - ctl_clock_now_us(),
 							  ctl_supervisor_is_interrupted);
 	if (run->ctl->zones.head)
 		change_zone(run);

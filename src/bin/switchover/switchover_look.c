@@ -68,7 +68,8 @@ is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 	char	   *message;
 
 	if (rival)
-		return ctl_switchover_fail(run, CTL_NO, pg_strdup("more than one server accepts writes"), NULL, CTL_ONE_CLUSTER_HINT);
+		return ctl_switchover_fail(run, CTL_NO, pg_strdup("more than one server accepts writes"), NULL,
+								   CTL_ONE_CLUSTER_HINT);
 	if ((message = ctl_view_find_second_cluster(ctl, primary)) != NULL)
 		return ctl_switchover_fail(run, CTL_NO, message, NULL, CTL_ONE_CLUSTER_HINT);
 	ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_switchover_cluster_id(run));
@@ -128,7 +129,8 @@ ctl_switchover_find_primary(Switchover *run)
 		run->former = ctl_switchover_target_of(primary);
 		run->former_index = (int) (primary - ctl->nodes);
 		run->former_started_at = strtoll(ctl_view_text(primary, "started_at"), NULL, 10);
-		strlcpy(ctl_switchover_cluster_id(run), ctl_view_text(primary, "cluster_id"), sizeof(run->progress->cluster_id));
+		strlcpy(ctl_switchover_cluster_id(run), ctl_view_text(primary, "cluster_id"),
+				sizeof(run->progress->cluster_id));
 		return is_one_cluster(run, primary, rival);
 	}
 

@@ -65,8 +65,9 @@ ctl_switchover_judge(Switchover *run)
 
 	if (run->canceled && unchanged)
 	{
-		(void) ctl_switchover_fail(run, CTL_NO, psprintf("%s: the switchover was withdrawn, and node %d is still the primary",
-														 run->canceled, primary_id), NULL, NULL);
+		(void) ctl_switchover_fail(run, CTL_NO,
+								   psprintf("%s: the switchover was withdrawn, and node %d is still the primary",
+											run->canceled, primary_id), NULL, NULL);
 		return;
 	}
 	if (run->canceled && primary_id >= 0 && !run->ctl->quiet)

@@ -121,7 +121,8 @@ ctl_switchover_prepare(Switchover *run)
 
 	/* A server that has just restarted streams before it accepts sessions. */
 	end_us = ctl_switchover_deadline(ctl, SETTLE_LIMIT_US);
-	while (!has_answered(ctl, run->successor_id) && failure_of(ctl, run->successor_id) && ctl_switchover_look_again(run, end_us))
+	while (!has_answered(ctl, run->successor_id) && failure_of(ctl, run->successor_id) &&
+		   ctl_switchover_look_again(run, end_us))
 		;
 	return has_answered(ctl, run->successor_id) ||
 		ctl_switchover_fail(run, CTL_NO,

@@ -36,8 +36,10 @@ static const char *const look_query =
 "  WHEN s.server_state <> 'streaming' OR NOT pg_is_in_recovery() THEN 'it does not stream from the primary'"
 "  WHEN pg_is_wal_replay_paused() THEN 'its replay is paused' END,"
 " s.min_copies, (s.membership_version > 0 AND current_setting('pg_leader.failover')::boolean)::integer,"
-" (" MAY_CALL("pg_leader_alter_node") " AND " MAY_CALL("pg_leader_transfer") " AND " MAY_CALL("pg_leader_prepare_switchover") ")::integer,"
-" (SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query ~ ('pg_leader_' || '(transfer|alter_node|prepare_switchover)[(]')),"
+" (" MAY_CALL("pg_leader_alter_node") " AND " MAY_CALL("pg_leader_transfer") " AND "
+MAY_CALL("pg_leader_prepare_switchover") ")::integer,"
+" (SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query ~ ('pg_leader_' ||"
+" '(transfer|alter_node|prepare_switchover)[(]')),"
 CTL_SINCE("0.5", " 1,", " 0,") " extract(epoch FROM now())::bigint,"
 " (SELECT option_value FROM pg_foreign_server, pg_options_to_table(srvoptions)"
 "  WHERE srvname = 'pg_leader' AND option_name = 'zone_move'),"
@@ -70,7 +72,8 @@ static ZoneNode nodes[RAFT_MAX_NODES];
 /* Waiting would not end the last refusal. */
 static bool is_final;
 
-static bool refuse(CtlZoneMove *move, const char *detail, const char *hint, const char *format,...) pg_attribute_printf(4, 5);
+static bool refuse(CtlZoneMove *move, const char *detail, const char *hint,
+				   const char *format,...) pg_attribute_printf(4, 5);
 
 /* Always returns false. */
 static bool
@@ -174,7 +177,8 @@ look(CtlZoneMove *move, CtlSettled settled)
 	}
 	if (!primary)
 	{
-		(void) refuse(move, failure, "\"status\" shows whether there is a primary.", "no server has reported that it accepts writes");
+		(void) refuse(move, failure, "\"status\" shows whether there is a primary.",
+					  "no server has reported that it accepts writes");
 		move->status = failure ? CTL_CANNOT_TELL : CTL_NO;
 		return false;
 	}
@@ -312,8 +316,10 @@ choose_role(Ctl *ctl, int id)
 	if (wanted == RAFT_NODE_NONE || !nodes[id].answer)
 		return wanted;
 	if (simple_string_list_member(&ctl->zones, nodes[id].zone))
-		return wanted == RAFT_NODE_WITNESS || ctl_view_number(nodes[id].answer, OWN_IS_WITNESS, 0) ? RAFT_NODE_WITNESS : RAFT_NODE_VOTER;
-	return wanted == RAFT_NODE_WITNESS && !zone_has(nodes[id].zone, RAFT_NODE_VOTER) ? RAFT_NODE_WITNESS : RAFT_NODE_REPLICA;
+		return wanted == RAFT_NODE_WITNESS || ctl_view_number(nodes[id].answer, OWN_IS_WITNESS, 0) ?
+			RAFT_NODE_WITNESS : RAFT_NODE_VOTER;
+	return wanted == RAFT_NODE_WITNESS && !zone_has(nodes[id].zone, RAFT_NODE_VOTER) ?
+		RAFT_NODE_WITNESS : RAFT_NODE_REPLICA;
 }
 
 static bool
@@ -359,10 +365,13 @@ check_nodes(CtlZoneMove *move)
 		if (move->after[id] < RAFT_NODE_WITNESS)
 			continue;
 		if (!nodes[id].answer)
-			return refuse(move, NULL, "Start it, and see that this user can log in there.  To go on without it, make it a replica with \"pg_leaderctl alter\".",
+			return refuse(move, NULL,
+						  "Start it, and see that this user can log in there.  "
+						  "To go on without it, make it a replica with \"pg_leaderctl alter\".",
 						  "the zone of node %d is not known, as it does not answer", id);
 		if (ctl_view_field(nodes[id].answer, OWN_OBSTACLE))
-			return refuse(move, NULL, NULL, "node %d is not ready: %s", id, ctl_view_field(nodes[id].answer, OWN_OBSTACLE));
+			return refuse(move, NULL, NULL, "node %d is not ready: %s", id,
+						  ctl_view_field(nodes[id].answer, OWN_OBSTACLE));
 		move->has_new_voters |= move->after[id] == RAFT_NODE_VOTER && membership.members[id].role != RAFT_NODE_VOTER;
 	}
 	return true;
@@ -396,7 +405,8 @@ plan_successor(CtlZoneMove *move)
 	}
 	move->successor_id = move->ctl->node_id >= 0 ? move->ctl->node_id : best;
 	if (priority_of(move, best) == 0)
-		return refuse(move, "That takes data, and a pg_leader.priority above 0.", NULL, "no node of the zone can become the primary");
+		return refuse(move, "That takes data, and a pg_leader.priority above 0.", NULL,
+					  "no node of the zone can become the primary");
 	return priority_of(move, move->successor_id) > 0 ||
 		refuse(move, "It has to be in the zone, with data, and a pg_leader.priority above 0.", NULL,
 			   "node %d cannot become the primary", move->successor_id);
@@ -508,12 +518,14 @@ try_plan(CtlZoneMove *move)
 	if (!ctl_view_number(primary, OWN_HAS_ROLES, 0))
 		return refuse(move, NULL, NULL, "--zone needs pg_leader.failover, and a stored membership");
 	if (!ctl_view_number(primary, OWN_MAY_CALL, 0))
-		return refuse(move, "It takes EXECUTE on pg_leader_alter_node, pg_leader_prepare_switchover and pg_leader_transfer.", NULL,
+		return refuse(move, "It takes EXECUTE on pg_leader_alter_node, pg_leader_prepare_switchover and "
+					  "pg_leader_transfer.", NULL,
 					  "permission denied to switch over to a zone");
 	for (const SimpleStringListCell *cell = move->ctl->zones.head; cell; cell = cell->next)
 	{
 		if (!zone_has(cell->val, RAFT_NODE_REPLICA))
-			return refuse(move, NULL, "\"pg_leaderctl list\" shows the tags.", "no node that answers is in zone \"%s\"", cell->val);
+			return refuse(move, NULL, "\"pg_leaderctl list\" shows the tags.", "no node that answers is in zone \"%s\"",
+						  cell->val);
 	}
 	return plan_successor(move) && (!move->moves_votes || (check_numbers(move) && check_strength(move)));
 }
@@ -569,7 +581,8 @@ try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
 		return false;
 	if (membership.members[id].wanted == role)
 		return true;
-	snprintf(statement, sizeof(statement), "SELECT pg_leader_alter_node(%d, NULL::text, '%s'::text)", id, membership_role_name(role));
+	snprintf(statement, sizeof(statement), "SELECT pg_leader_alter_node(%d, NULL::text, '%s'::text)", id,
+			 membership_role_name(role));
 	ctl_query_act(move->ctl->servers, primary, statement, end_us + move->ctl->limit_us);
 	is_final = id == primary_id;
 	if (primary->state != CTL_ANSWERED)
@@ -580,7 +593,8 @@ try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
 
 /* Gives the role "new" to the nodes that are replicas in "low", and have that role in "high". */
 static bool
-set_roles(CtlZoneMove *move, const RaftNodeRole *low, const RaftNodeRole *high, RaftNodeRole role, RaftNodeRole new, int64 end_us)
+set_roles(CtlZoneMove *move, const RaftNodeRole *low, const RaftNodeRole *high, RaftNodeRole role, RaftNodeRole new,
+		  int64 end_us)
 {
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
@@ -600,7 +614,8 @@ have_votes(CtlZoneMove *move)
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
 		if (membership.members[id].role < move->after[id] && move->after[id] >= RAFT_NODE_WITNESS)
-			return refuse(move, NULL, NULL, "node %d has not become a %s in time: %s", id, membership_role_name(move->after[id]),
+			return refuse(move, NULL, NULL, "node %d has not become a %s in time: %s", id,
+						  membership_role_name(move->after[id]),
 						  nodes[id].note ? nodes[id].note : "it was removed");
 	}
 	return true;
@@ -643,7 +658,8 @@ ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 	return look(move, has_primary) && move->before[primary_id] == RAFT_NODE_VOTER &&
 		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA, end_us) &&
 		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_REPLICA, end_us) &&
-		(move->before[move->successor_id] != RAFT_NODE_VOTER || memcmp(move->before, move->after, sizeof(move->after)) == 0);
+		(move->before[move->successor_id] != RAFT_NODE_VOTER ||
+		 memcmp(move->before, move->after, sizeof(move->after)) == 0);
 }
 
 /* A note that stays does no harm while the roles are at one of its ends. */

@@ -37,7 +37,8 @@ static CtlArguments parsed = {
 void
 ctl_arguments_refuse(void)
 {
-	pg_log_error_hint("Try \"pg_leaderctl %s--help\" for more information.", parsed.command ? psprintf("%s ", parsed.command->name) : "");
+	pg_log_error_hint("Try \"pg_leaderctl %s--help\" for more information.",
+					  parsed.command ? psprintf("%s ", parsed.command->name) : "");
 	exit(CTL_USAGE);
 }
 
@@ -129,7 +130,8 @@ read_goal(const char *text, Ctl *ctl)
 	{
 		pg_log_error("invalid value \"%s\" for option --for", text);
 		pg_log_error_detail("It must be leader, no-leader, writable, or node= followed by a node ID or name.");
-		pg_log_error_hint("To wait for a leader, omit --for.  To wait for a server that accepts writes, use --for=writable.");
+		pg_log_error_hint("To wait for a leader, omit --for.  "
+						  "To wait for a server that accepts writes, use --for=writable.");
 		exit(CTL_USAGE);
 	}
 }
@@ -199,11 +201,13 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 			local->tls = connstr_add(local->tls, "sslmode", value);
 			return ctl_tls_strictness(value) >= 0 ? NULL : "disable, allow, prefer, require, verify-ca or verify-full";
 		case OPTION_SSLROOTCERT:
-			local->tls = connstr_add(local->tls, "sslrootcert", strcmp(value, "system") == 0 ? value : make_absolute_path(value));
+			local->tls = connstr_add(local->tls, "sslrootcert",
+									 strcmp(value, "system") == 0 ? value : make_absolute_path(value));
 			break;
 		case OPTION_SSLCERT:
 		case OPTION_SSLKEY:
-			local->tls = connstr_add(local->tls, code == OPTION_SSLCERT ? "sslcert" : "sslkey", make_absolute_path(value));
+			local->tls = connstr_add(local->tls, code == OPTION_SSLCERT ? "sslcert" : "sslkey",
+									 make_absolute_path(value));
 			break;
 		case OPTION_AUTO_RESTART:
 			local->auto_restart = value;
@@ -373,7 +377,8 @@ refuse_option(const char *word)
 {
 	ctl_json_error_note(PG_LOG_ERROR, PG_LOG_PRIMARY,
 						psprintf("option \"%s\" is unknown or ambiguous, or has a missing or unexpected value",
-								 optopt > 0 && optopt <= CHAR_MAX && !ctl_syntax_find_option(optopt) ? psprintf("-%c", optopt) : word));
+								 optopt > 0 && optopt <= CHAR_MAX && !ctl_syntax_find_option(optopt) ?
+								 psprintf("-%c", optopt) : word));
 	ctl_arguments_refuse();
 }
 
@@ -425,7 +430,8 @@ check_options(const CtlArguments *arguments, SimpleStringList *given)
 		if (option->code == 'h' || option->code == 'p')
 			pg_log_error("command \"%s\" has no option -h or -p", command->name);
 		else
-			pg_log_error("command \"%s\" has no option %s--%s", command->name, option->code == 'q' ? "-q/" : "", option->name);
+			pg_log_error("command \"%s\" has no option %s--%s", command->name, option->code == 'q' ? "-q/" : "",
+						 option->name);
 		ctl_arguments_refuse();
 	}
 	if (arguments->command->run == ctl_commands_forget_state && !arguments->ctl.is_confirmed)

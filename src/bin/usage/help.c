@@ -80,7 +80,8 @@ describe_command(const CtlCommand *command)
 
 	printf("%c%s.\n\nUsage:\n", pg_ascii_toupper(command->summary[0]), command->summary + 1);
 	while (forms)
-		printf("  pg_leaderctl %s [OPTION]...%s%s%s\n", command->name, command->forms[0] != '\0' ? " " : "", strsep(&forms, "\n"),
+		printf("  pg_leaderctl %s [OPTION]...%s%s%s\n", command->name, command->forms[0] != '\0' ? " " : "",
+			   strsep(&forms, "\n"),
 			   asks_servers(command) && command->operand != CTL_OPERAND_WORDS ? " [CONNECTION-STRING]" : "");
 	if (strstr(command->forms, "NODE"))
 		print_paragraph("NODE is the name or the ID of a node.");
@@ -101,12 +102,14 @@ ctl_help_print(const CtlCommand *command)
 		int			letter = option->code == OPTION_HELP ? '?' : option->code;
 
 		if (!command || ctl_syntax_takes(command, option))
-			print_entry(psprintf("  %3s --%s%s", letter <= CHAR_MAX ? psprintf("-%c,", letter) : "", option->name, option->value),
+			print_entry(psprintf("  %3s --%s%s", letter <= CHAR_MAX ? psprintf("-%c,", letter) : "", option->name,
+								 option->value),
 						OPTION_WIDTH, option->help);
 	}
 	if (asks_servers(command))
 		print_paragraph("On a node's host, root and the server's owner need no connection options.  "
-						"Other parameters come from PGHOST, PGPORT, PGSERVICE and the other environment variables of libpq.  "
+						"Other parameters come from PGHOST, PGPORT, PGSERVICE and the other environment variables of "
+						"libpq.  "
 						"There is no password prompt: use a password file.");
 	if (!command)
 		printf("\nExit status:\n"

@@ -46,10 +46,12 @@ const CtlCommand ctl_syntax_commands[] = {
 	{
 		"history", ctl_commands_history, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "node limit verbose",
 		"show when and why the primary has changed",
-		"With --verbose, or without failover, it shows each node's changes of leader and role since its start; with --node, those of one node."
+		"With --verbose, or without failover, it shows each node's changes of leader and role since its start; with "
+		"--node, those of one node."
 	},
 	{
-		"switchover", ctl_commands_switchover, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS " zone yes",
+		"switchover", ctl_commands_switchover, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]",
+		OF_SWITCHOVERS " zone yes",
 		"make a standby the primary, and wait until it accepts writes",
 		"With --zone, a voter of that zone becomes the primary.  "
 		"If it has none, its nodes become the voters, and the other voters become replicas.  "
@@ -59,11 +61,13 @@ const CtlCommand ctl_syntax_commands[] = {
 		"config", ctl_commands_config, CTL_SCOPE_CLUSTER, CTL_OPERAND_WORDS,
 		"set NAME=VALUE...\nreset NAME...\nshow [NAME]...\nhba [FILE]", OF_CHANGES " dry-run yes",
 		"change or show the settings and pg_hba.conf of all nodes",
-		"\"hba\" replaces all rules by those of FILE, or of the standard input if that is \"-\".  Without FILE, it prints them.  "
+		"\"hba\" replaces all rules by those of FILE, or of the standard input if that is \"-\".  "
+		"Without FILE, it prints them.  "
 		"The first time, it needs --yes if a node would lose or reorder rules, or does not answer."
 	},
 	{
-		"restart", ctl_commands_restart, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]", OF_SWITCHOVERS " pending",
+		"restart", ctl_commands_restart, CTL_SCOPE_CLUSTER, CTL_OPERAND_OPTIONAL_NODE, "[NODE]",
+		OF_SWITCHOVERS " pending",
 		"restart the standbys one at a time, then switch over",
 		"It stops at the first node that does not return."
 	},
@@ -83,7 +87,8 @@ const CtlCommand ctl_syntax_commands[] = {
 	{
 		"secret", ctl_commands_secret, CTL_SCOPE_FILE, CTL_OPERAND_WORDS, "add FILE\nuse FILE\ndrop FILE", "",
 		"change a file of secrets",
-		"The steps add a new secret, use the newest, and drop all but the first.  Take each step on all nodes before the next."
+		"The steps add a new secret, use the newest, and drop all but the first.  "
+		"Take each step on all nodes before the next."
 	},
 	{
 		"init", ctl_commands_init, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", OF_SETUP " discard-unlogged force yes",
@@ -94,7 +99,8 @@ const CtlCommand ctl_syntax_commands[] = {
 		"join", ctl_commands_join, CTL_SCOPE_HOST, CTL_OPERAND_JOIN_FILE, "FILE",
 		OF_SETUP " role replace replace-data tablespace-mapping waldir host port",
 		"make a server of this host a further node",
-		"FILE is the join file that \"init\" has written.  If its servers do not answer, name another node with -h and -p."
+		"FILE is the join file that \"init\" has written.  "
+		"If its servers do not answer, name another node with -h and -p."
 	},
 	{
 		"run", ctl_commands_run, CTL_SCOPE_CONTAINER, CTL_OPERAND_NONE, "",
@@ -181,19 +187,23 @@ const CtlCommand ctl_syntax_commands[] = {
 /* In the order of the help. */
 const CtlOption ctl_syntax_options[] = {
 	{"watch", OPTION_WATCH, "[=SECS]", "repeat the output (default: every " CppAsString2(WATCH_DEFAULT_S) " seconds)"},
-	{"for", OPTION_FOR, "=GOAL", "wait for leader (default), no-leader, node=NODE, or writable (a server that accepts writes)"},
+	{"for", OPTION_FOR, "=GOAL",
+	"wait for leader (default), no-leader, node=NODE, or writable (a server that accepts writes)"},
 	{"node", OPTION_NODE, "=NODE", "consider only this node"},
 	{"limit", OPTION_LIMIT, "=ROWS", "show only the newest rows"},
 	{"pending", OPTION_PENDING, "", "restart only the nodes whose settings need it"},
 	{"zone", OPTION_ZONE, "=NAME", "move the primary to this zone, with the voters if it has none; can be repeated"},
 	{"pgbouncer", OPTION_PGBOUNCER, "=CONNSTR",
-	"pause, repoint and resume the PgBouncer with this admin console; can be repeated, each followed by one of the next two"},
+		"pause, repoint and resume the PgBouncer with this admin console; can be repeated, each followed by one of the "
+	"next two"},
 	{"pgbouncer-file", OPTION_PGBOUNCER_FILE, "=FILE", "file of database entries that it includes"},
 	{"pgbouncer-command", OPTION_PGBOUNCER_COMMAND, "=COMMAND", "shell command that rewrites such a file"},
-	{"pause-timeout", OPTION_PAUSE_TIMEOUT, "=SECS", "time limit for PAUSE (default: " CppAsString2(PAUSE_DEFAULT_S) ")"},
+	{"pause-timeout", OPTION_PAUSE_TIMEOUT, "=SECS",
+	"time limit for PAUSE (default: " CppAsString2(PAUSE_DEFAULT_S) ")"},
 	{"name", OPTION_NAME, "=NAME", "name of the node (default for a new one: that of its host)"},
 	{"role", OPTION_ROLE, "=voter|witness|replica", "role of the node (default for a new one: voter)"},
-	{"address", OPTION_ADDRESS, "=HOST[:PORT]", "where the other nodes reach the node (default for a new one: its IP address)"},
+	{"address", OPTION_ADDRESS, "=HOST[:PORT]",
+	"where the other nodes reach the node (default for a new one: its IP address)"},
 	{"pg-port", OPTION_PG_PORT, "=PORT", "PostgreSQL's port (default: unchanged)"},
 	{"udp-port", OPTION_UDP_PORT, "=PORT", "pg_leader's port (default: PostgreSQL's plus 1)"},
 	{"http-address", OPTION_HTTP_ADDRESS, "=[HOST:]PORT",
@@ -240,7 +250,8 @@ static const struct
 	const char *name;
 	int			code;
 }			abbreviations[] = {
-	{"c", OPTION_CONFIG}, {"d", 'd'}, {"f", OPTION_FOR}, {"fo", OPTION_FOR}, {"node-", 't'}, {"p", 'p'}, {"s", OPTION_SET},
+	{"c", OPTION_CONFIG}, {"d", 'd'}, {"f", OPTION_FOR}, {"fo", OPTION_FOR}, {"node-", 't'}, {"p", 'p'},
+	{"s", OPTION_SET},
 	{"t", OPTION_TIMEOUT}, {"u", 'U'}, {"v", 'V'}, {"ve", 'V'}, {"ver", 'V'}, {"w", OPTION_WATCH}, {"wa", OPTION_WATCH}
 };
 
@@ -269,14 +280,16 @@ ctl_syntax_find_option(int code)
 bool
 ctl_syntax_takes(const CtlCommand *command, const CtlOption *option)
 {
-	return strstr(psprintf(" %s %s version help ", command->options, of_scope[command->scope]), psprintf(" %s ", option->name)) != NULL;
+	return strstr(psprintf(" %s %s version help ", command->options, of_scope[command->scope]),
+				  psprintf(" %s ", option->name)) != NULL;
 }
 
 static struct option
 long_option(const char *name, int code)
 {
 	char		first = ctl_syntax_find_option(code)->value[0];
-	struct option option = {name, first == '=' ? required_argument : first == '[' ? optional_argument : no_argument, NULL, code};
+	struct option option = {name, first == '=' ? required_argument : first == '[' ? optional_argument : no_argument,
+	NULL, code};
 
 	return option;
 }
