@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * archive_fetch.c
- *		A standby fetches from the archive the WAL that its leader has removed.
+ *		Lets a standby fetch from the archive the WAL that its leader has removed.
  *
  * Runs in the walreceiver; archive_fetch_prepare(), in the postmaster.
  *
@@ -33,11 +33,18 @@
 #include "storage/fd.h"
 #include "storage/latch.h"
 
-/* The name that recovery itself uses, and removes at its end. */
+/*
+ * A segment is restored to this file first.  Recovery itself uses the same name, and so removes a leftover
+ * file when it ends.
+ */
 #define FETCHED_FILE		XLOGDIR "/RECOVERYXLOG"
 
 #define LOOK_INTERVAL_MS	1000
 
+/*
+ * Runs restore_command for one file, and waits for it while handling the walreceiver's interrupts.  Returns
+ * RESTORE_RUNNING if the command was canceled because it took longer than wal_receiver_timeout.
+ */
 static RestoreResult
 restore(const char *name, const char *path)
 {
@@ -72,8 +79,9 @@ restore(const char *name, const char *path)
 }
 
 /*
- * The fetched file will be preferred to the local one, so it must have all that was
- * replayed from that, which may have been confirmed.
+ * Returns whether the fetched file begins with the same bytes that this server has already replayed of that
+ * segment, if any.  Recovery will prefer the fetched file to the local one, so it must have all of that WAL,
+ * which this node may have confirmed.
  */
 static bool
 has_replayed_part(TimeLineID timeline, XLogSegNo segment)
@@ -92,6 +100,10 @@ has_replayed_part(TimeLineID timeline, XLogSegNo segment)
 		wal_files_match(FETCHED_FILE, path, length);
 }
 
+/*
+ * Restores one segment from the archive, verifies it, and durably installs it in pg_wal.  Returns false if the
+ * archive lacks the segment, or if the file does not fit.  "checked" is as for wal_fetch_from_archive().
+ */
 static bool
 fetch_segment(TimeLineID *checked, TimeLineID timeline, XLogSegNo segment)
 {
@@ -110,7 +122,10 @@ fetch_segment(TimeLineID *checked, TimeLineID timeline, XLogSegNo segment)
 		return false;
 	}
 
-	/* The checkpointer must not recycle a file to this name meanwhile. */
+	/*
+	 * Sync the file, and rename it while the checkpointer cannot recycle
+	 * another file to the same name.
+	 */
 	fsync_fname(FETCHED_FILE, false);
 	wal_locks_block_new_segments();
 	(void) durable_rename(FETCHED_FILE, path, ERROR);
@@ -118,7 +133,11 @@ fetch_segment(TimeLineID *checked, TimeLineID timeline, XLogSegNo segment)
 	XLogArchiveForceDone(name);
 	WalSndRqstFileReload();
 
-	/* As for a stream: all that precedes the fork is on disk now. */
+	/*
+	 * All WAL that precedes the fork of this timeline is on disk now, so
+	 * record that the data has joined the timeline, as the streaming code
+	 * does.
+	 */
 	timelines_join(timeline);
 	ereport(LOG, (errmsg("restored log file \"%s\" from archive", name)));
 	return true;
@@ -139,7 +158,11 @@ archive_fetch_wal(TimeLineID timeline)
 	failover_note_set(NOTE_STANDBY, "It fetches WAL from the archive, as its leader has removed it.");
 	wanted = wal_receiver_status().requested_lsn;
 
-	/* A restored backup replays nothing before it has read its checkpoint. */
+	/*
+	 * Fetch up to max_wal_size beyond the requested position, or beyond the
+	 * checkpoint record if that is later: a restored backup replays nothing
+	 * before it has read its checkpoint.
+	 */
 	end = Max(wanted, get_controlfile(DataDir, &is_sound)->checkPoint) +
 		(uint64) max_wal_size_mb * 1024 * 1024;
 	history = readTimeLineHistory(timeline);
@@ -152,6 +175,7 @@ archive_fetch_wal(TimeLineID timeline)
 	(void) unlink(FETCHED_FILE);
 }
 
+/* Returns whether the data directory has a backup label that pg_rewind has written. */
 static bool
 is_rewound(void)
 {
@@ -175,8 +199,8 @@ archive_fetch_prepare(void)
 	bool		is_sound;
 
 	/*
-	 * Also without restore_command, which may have been set during the
-	 * rewind.
+	 * This is done even without a restore_command, because one may have been
+	 * set while the rewind ran, and removed since.
 	 */
 	if (!is_rewound())
 		return;

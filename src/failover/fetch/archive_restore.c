@@ -19,7 +19,10 @@
 #include "internals/setting_hook.h"
 #include "port/clock.h"
 
-/* For %r: no file may be removed from the archive. */
+/*
+ * The value of %r in the command.  This lowest possible name means that no file may be removed from the
+ * archive.
+ */
 #define NO_RESTART_POINT	"000000000000000000000000"
 
 typedef struct Request
@@ -29,7 +32,10 @@ typedef struct Request
 	const char *path;
 } Request;
 
-/* The value of restore_command. */
+/*
+ * The user's value of restore_command, which the setting stores here instead of in the variable that recovery
+ * reads.
+ */
 static char *user_command;
 
 void
@@ -44,7 +50,11 @@ archive_restore_is_configured(void)
 	return user_command != NULL && user_command[0] != '\0';
 }
 
-/* The child.  A tool may leave a process that goes on with the next files. */
+/*
+ * Runs the command in the child process, and sends the parent whether it has succeeded and has produced the
+ * file.  The command may leave processes behind, since some backup tools start one that prefetches the next
+ * files.
+ */
 static void
 run_command(int socket, const void *argument)
 {
@@ -58,6 +68,7 @@ run_command(int socket, const void *argument)
 	(void) child_process_send(socket, &is_found, sizeof(is_found));
 }
 
+/* Starts the child process that runs a command.  Logs a failure to start it, and returns false. */
 static bool
 begin_command(Job *call, const char *command, const char *name, const char *path)
 {
@@ -97,7 +108,10 @@ archive_restore_poll(Job *call)
 void
 archive_restore_cancel(Job *call)
 {
-	/* The command may be stuck in the kernel, so do not wait. */
+	/*
+	 * Do not wait for the command to exit, as it may be blocked in the
+	 * kernel.
+	 */
 	job_end(call, 0);
 }
 

@@ -4,8 +4,8 @@
  *		Takes restore_command away from recovery, and runs it in a child process.
  *
  * Recovery prefers the archive to pg_wal, follows any timeline that it finds there,
- * and cannot be interrupted while the command runs.  A member can afford none of
- * that, so its recovery sees an empty restore_command.  The setting itself keeps the
+ * and cannot be interrupted while the command runs.  None of that is acceptable
+ * for a member, so its recovery sees an empty restore_command.  The setting itself keeps the
  * user's value.
  *
  *-------------------------------------------------------------------------
@@ -22,27 +22,37 @@ typedef enum RestoreResult
 	RESTORE_FAILED				/* the file is missing, or the archive is down */
 } RestoreResult;
 
-/* Postmaster, in _PG_init(). */
+/* Hides the value of restore_command from recovery.  For the postmaster, in _PG_init(). */
 extern void archive_restore_install(void);
 
+/* Returns whether the user has set restore_command. */
 extern bool archive_restore_is_configured(void);
 
 /*
- * Start to restore the file "name" to "path"; logs and returns false if it cannot.
- * The command is killed when the calling process exits.
+ * Starts restore_command, to restore the archive's file "name" to "path".  Logs a failure to start it, and
+ * returns false.  The command is killed when the calling process exits.
  */
 extern bool archive_restore_begin(Job *call, const char *name, const char *path);
 
-/* Does not wait for the command.  Any result but RESTORE_RUNNING ends the call. */
+/*
+ * Returns the state of a started command, without waiting for it.  After any result but RESTORE_RUNNING,
+ * "call" is finished.
+ */
 extern RestoreResult archive_restore_poll(Job *call);
 
-/* End a call that is still running. */
+/* Kills a command that is still running, without waiting for it. */
 extern void archive_restore_cancel(Job *call);
 
-/* A worker's child: run the command to its end.  The worker limits this wait. */
+/*
+ * Runs restore_command, and waits for its end without a time limit.  This is for a child of a worker, which
+ * ends the child if it takes too long.
+ */
 extern RestoreResult archive_restore_run(const char *name, const char *path);
 
-/* Likewise another command with %f and %p. */
+/*
+ * Like archive_restore_run(), for another shell command that has %f and %p.  Returns whether it has succeeded
+ * and the file exists.
+ */
 extern bool archive_restore_run_other(const char *command, const char *name, const char *path);
 
 #endif							/* PG_LEADER_ARCHIVE_RESTORE_H */

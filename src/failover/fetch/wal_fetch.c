@@ -20,7 +20,10 @@
 #include "shared/members.h"
 #include "storage/fd.h"
 
-/* Messages of the streaming protocol: WAL, a keepalive, and the reply to one. */
+/*
+ * Sizes in the streaming replication protocol: the header of a message with WAL, a keepalive message, and a
+ * standby's status reply.
+ */
 #define WAL_HEADER_SIZE		25
 #define KEEPALIVE_SIZE		18
 #define REPLY_SIZE			34
@@ -32,7 +35,10 @@ typedef struct WalDownload
 	TimeLineID	timeline;
 	XLogRecPtr	position;		/* of the next byte that is to be written */
 
-	/* A message may reach into the next segment. */
+	/*
+	 * The last message received, its length, and how much of it has been
+	 * consumed.  It is kept because its WAL may reach into the next segment.
+	 */
 	char	   *message;
 	int			length;
 	int			used;
@@ -58,13 +64,18 @@ wal_fetch_close(void)
 	memset(&stream, 0, sizeof(stream));
 }
 
+/* Returns a short reason why a result is not the expected stream of WAL, and frees the result. */
 static const char *
 describe(PGresult *result)
 {
 	const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
 	const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
 
-	/* "note" has little room, and the caller names the segment. */
+	/*
+	 * Shorten the server's message about a removed segment to one word, since
+	 * the text goes into the node's note, which has little room, and the
+	 * caller names the segment anyway.
+	 */
 	if (state != NULL && strcmp(state, "58P01") == 0)
 		message = "removed";
 	else if (message == NULL)
@@ -75,10 +86,18 @@ describe(PGresult *result)
 	return message;
 }
 
+/*
+ * Connects to the source, and starts physical replication at the given position, in place of any open stream.
+ * Returns why that has failed, or NULL.
+ */
 static const char *
 open_stream(const WalSource *source, TimeLineID timeline, XLogRecPtr position)
 {
-	const ConnstrItem items[] = {{"hostaddr", source->probe.address}, {"application_name", source->application_name}, {NULL}};
+	const ConnstrItem items[] = {
+		{"hostaddr", source->probe.address},
+		{"application_name", source->application_name},
+		{NULL}
+	};
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, source->host, source->probe.port, true, NULL);
 	PGresult   *result;
 
@@ -97,7 +116,11 @@ open_stream(const WalSource *source, TimeLineID timeline, XLogRecPtr position)
 	return NULL;
 }
 
-/* Wait for a message with WAL.  A reply confirms nothing, but averts wal_sender_timeout. */
+/*
+ * Waits until stream.message has WAL that is not consumed yet.  Returns why the stream has ended, or NULL.  A
+ * keepalive that asks for a reply gets one with all positions zero, which confirms nothing, but keeps the
+ * source from running into wal_sender_timeout.
+ */
 static const char *
 receive_wal(void)
 {
@@ -127,7 +150,10 @@ wal_fetch_from_node(const WalSource *source, TimeLineID timeline, XLogSegNo segm
 	const char *error = NULL;
 	int			fd;
 
-	/* A walsender would wait for the rest. */
+	/*
+	 * Do not ask a source that lacks part of the segment, because its
+	 * walsender would wait for the rest.
+	 */
 	if (source->end < end)
 		return "has yet to receive it";
 	if (stream.source != source || stream.timeline != timeline || stream.position != begin)
@@ -156,8 +182,9 @@ wal_fetch_from_node(const WalSource *source, TimeLineID timeline, XLogSegNo segm
 }
 
 /*
- * Another server may have archived a timeline of the same number.  It would have
- * archived its history file first, so a missing one is no reason for doubt.
+ * Returns whether the archive's timeline of that number is this cluster's, by comparing its history file with
+ * the local one.  Another server may have archived a different timeline under the same number.  Such a server
+ * would have archived its history file first, so a timeline without a history file in the archive is accepted.
  */
 static bool
 is_own_timeline(RestoreFunction restore, TimeLineID timeline, const char *path)

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * file_obstacles.c
- *		Finds the files that make pg_rewind or pg_basebackup fail.
+ *		Finds the files that would make pg_rewind or pg_basebackup fail.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,17 +22,27 @@
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 
+/* The program, and the side of it, whose access to the files is simulated. */
 typedef enum Reader
 {
-	/* Skips pg_wal, links and special files; see sendDir() in basebackup.c. */
+	/*
+	 * The source of pg_basebackup skips pg_wal, links and special files; see
+	 * sendDir() in basebackup.c.
+	 */
 	CLONE_SOURCE,
 
-	/* Lists all directories, follows links, and reads a socket as a file. */
+	/*
+	 * The source of pg_rewind lists all directories, follows links, and tries
+	 * to read a socket as a file.
+	 */
 	REWIND_SOURCE,
 	REWIND_TARGET
 } Reader;
 
-/* Neither program copies the files in these. */
+/*
+ * Returns whether a name is that of a temporary file, or of a directory whose files neither pg_rewind nor
+ * pg_basebackup copies.
+ */
 static bool
 is_excluded(const char *name)
 {
@@ -49,7 +59,10 @@ is_excluded(const char *name)
 	return strncmp(name, PG_TEMP_FILE_PREFIX, strlen(PG_TEMP_FILE_PREFIX)) == 0;
 }
 
-/* A server removes files all the time. */
+/*
+ * Returns a clause about the error in errno for that path.  Returns NULL if the file does not exist, which is
+ * no obstacle, since a running server removes files all the time.
+ */
 static char *
 describe_error(const char *path, Reader reader)
 {
@@ -61,6 +74,10 @@ describe_error(const char *path, Reader reader)
 
 static char *check_directory(const char *path, Reader reader, bool is_copied);
 
+/*
+ * Checks one entry of a directory, recursively.  Returns a clause about the first obstacle, or NULL.
+ * "is_copied" is false within a directory that the program only lists, without reading its files.
+ */
 static char *
 check_entry(const char *directory, const char *name, Reader reader, bool is_copied)
 {
@@ -78,7 +95,10 @@ check_entry(const char *directory, const char *name, Reader reader, bool is_copi
 	if (S_ISDIR(found.st_mode))
 		return check_directory(path, reader, is_copied);
 
-	/* The link of standby_signal.h leads to a device that reads as empty. */
+	/*
+	 * A file that is not copied is no obstacle.  Nor are the links of
+	 * standby_signal.h, which lead to a device that reads as an empty file.
+	 */
 	if (!is_copied || (S_ISCHR(found.st_mode) &&
 					   (strcmp(path, "./" STANDBY_SIGNAL_FILE) == 0 || strcmp(path, "./recovery.conf") == 0)))
 		return NULL;
@@ -87,7 +107,10 @@ check_entry(const char *directory, const char *name, Reader reader, bool is_copi
 	return access(path, reader == REWIND_TARGET ? R_OK | W_OK : R_OK) == 0 ? NULL : describe_error(path, reader);
 }
 
-/* A loop of links ends with ELOOP. */
+/*
+ * Checks a directory and all that is in it.  Returns a clause about the first obstacle, or NULL.  A loop of
+ * symbolic links does not recurse for ever, as it ends with ELOOP.
+ */
 static char *
 check_directory(const char *path, Reader reader, bool is_copied)
 {
@@ -103,7 +126,10 @@ check_directory(const char *path, Reader reader, bool is_copied)
 	{
 		const char *name = entry->d_name;
 
-		/* A running server can read its relations, and there can be millions. */
+		/*
+		 * On the source, skip the files of relations: a running server can
+		 * evidently read them, and there can be millions.
+		 */
 		if (reader != REWIND_TARGET && entry->d_type == DT_REG && name[strspn(name, "0123456789._fsmv")] == '\0')
 			continue;
 		if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
@@ -137,13 +163,16 @@ file_obstacles_rewind_target(const char *directory)
  */
 
 /*
- * Refuses to be the source of a rewind that would fail or hang.
+ * Runs in a backend before it executes a function.  If the function is the one by which a rejoining node's
+ * pg_rewind reads files, raises an error if some file would make the rewind fail or hang.  Each session checks
+ * that once.
  *
- * pg_rewind reads files by SQL, to which a named pipe looks like an empty file.  A backend
- * that opens one cannot be terminated, and the server can then neither stop nor hand over.
- * Only the source itself can tell the difference.
+ * pg_rewind reads files by SQL, to which a named pipe looks like an empty file.  A backend that opens a named
+ * pipe cannot be terminated, and the server can then neither stop nor hand over.  Only the source itself can
+ * see the type of the file.
  *
- * The privilege to call the function has been checked by now.
+ * PostgreSQL has already checked the privilege to call the function, so the error shows file names to no other
+ * user.
  */
 static void
 check_function(Oid function)

@@ -3,7 +3,7 @@
  * leftovers.c
  *		Removes leftover files that would stop recovery.
  *
- * Runs in the postmaster.
+ * Runs in the postmaster.  Nothing is synced, as each start repeats the removal.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,17 +16,12 @@
 #include "internals/server_slot.h"
 #include "storage/fd.h"
 
-/* ----------
- * What a power failure can leave, and PostgreSQL cannot start with
- *
- * Nothing is synced, as each start does this again.
- * ----------
- */
-
 /*
- * A slot's directory gets its name only with its file "state", and loses it before a
- * drop.  But recovery removes a temporary slot in place, and panics if it finds half
- * of that done.  Every node has such a slot.
+ * Removes the directories of replication slots that have no file "state".
+ *
+ * PostgreSQL normally creates and drops a slot under a temporary name, so that its directory always has that
+ * file.  But recovery removes a temporary slot in place, and after a power failure in the middle of that, the
+ * next recovery panics.  Every node has a temporary slot, by which it keeps WAL.
  */
 static void
 remove_half_removed_slots(const char *slots)

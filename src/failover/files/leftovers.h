@@ -8,7 +8,10 @@
 #ifndef PG_LEADER_LEFTOVERS_H
 #define PG_LEADER_LEFTOVERS_H
 
-/* In the postmaster, before recovery begins in that data directory. */
+/*
+ * Removes from the given data directory what a power failure has left and recovery cannot start with.  For the
+ * postmaster, before recovery begins there.
+ */
 extern void leftovers_remove(const char *directory);
 
 #endif							/* PG_LEADER_LEFTOVERS_H */

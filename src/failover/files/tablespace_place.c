@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * tablespace_place.c
- *		Where on this host a tablespace can be.
+ *		Chooses the directory in which this host keeps a tablespace.
  *
  * Runs in the startup process, and in the postmaster during a rejoin;
  * tablespace_place_watch(), in the failover worker.
@@ -23,7 +23,7 @@
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 
-/* Ends the path of data that is replayed for a rewind: see rejoin/rejoin_files.h. */
+/* The end of DataDir while a single-user server replays old data for a rewind; see rejoin/rejoin_files.h. */
 #define SET_ASIDE	"/pg_leader.former"
 
 /* ----------
@@ -31,7 +31,11 @@
  * ----------
  */
 
-/* Data that is set aside returns, and its folder is removed; but its links stay as they are. */
+/*
+ * Returns the node's real data directory.  That differs from DataDir in the single-user server that replays
+ * data which was set aside in a subdirectory for a rewind.  That data is moved back afterwards and the
+ * subdirectory is removed, but its links are not changed, so they must not lead into the subdirectory.
+ */
 static char *
 home_directory(void)
 {
@@ -58,7 +62,10 @@ tablespace_place_is_stand_in(const char *path)
 	return strstr(path, "/" TABLESPACE_STAND_INS "/") != NULL;
 }
 
-/* Even an empty version directory is taken: its server may be on the same host. */
+/*
+ * Returns why a location is unusable, or NULL.  A location that has the directory of this PostgreSQL version
+ * counts as being in use even if that directory is empty, because another server on the same host may own it.
+ */
 const char *
 tablespace_place_obstacle(const char *location)
 {
@@ -77,7 +84,10 @@ tablespace_place_obstacle(const char *location)
 	return NULL;
 }
 
-/* Returns why that has failed, or NULL. */
+/*
+ * Prepares a location for a new tablespace: sets its permissions, and durably creates the directory of this
+ * PostgreSQL version in it.  Returns why that has failed, or NULL.
+ */
 static const char *
 take_location(const char *location)
 {
@@ -91,6 +101,7 @@ take_location(const char *location)
 	return NULL;
 }
 
+/* Creates a directory unless it exists, and syncs its parent. */
 static void
 make_directory(const char *path, const char *parent)
 {
@@ -102,9 +113,11 @@ make_directory(const char *path, const char *parent)
 }
 
 /*
- * After a restart, a rewind or a clone, recovery can meet the creation again.  If the
- * link leads nowhere by then, nothing is lost by another: all that was ever put into the
- * tablespace is still to be replayed.
+ * Creates a tablespace's directory and link, unless the link already leads to a usable directory.
+ *
+ * After a restart, a rewind or a clone, recovery can replay the same creation again.  If the link leads
+ * nowhere by then, replacing it loses nothing, because all that was ever put into the tablespace is still to
+ * be replayed.
  */
 void
 tablespace_place_create(const char *links, Oid oid, const char *location)
@@ -163,7 +176,11 @@ tablespace_place_install(void)
 	redo_hook_instead(REDO_CREATE_TABLESPACE, redo_tablespace);
 }
 
-/* Only the links are read, so a volume that hangs does not hold up the worker. */
+/*
+ * Returns a sentence about the tablespaces that are kept in the data directory instead of at their locations,
+ * or "" if there are none.  This reads only the links, so that a volume that hangs does not block the failover
+ * worker.
+ */
 static const char *
 describe_stand_ins(void)
 {

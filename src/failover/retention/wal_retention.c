@@ -4,7 +4,7 @@
  *		Decides which WAL this server keeps, for the members and for the archive.
  *
  * Nothing is stored.  A new worker keeps all that pg_wal has, within the limits, until
- * it has heard from every member.  So it does for a node that is added, which may be
+ * it has heard from every member.  It does the same when a node is added, as that node may be
  * taking a base backup.
  *
  *-------------------------------------------------------------------------
@@ -31,33 +31,41 @@
 
 #define LOOK_INTERVAL_MS	1000
 
-/* A restartpoint may follow soon after the start of replay. */
+/* Until replay begins, look this often, so that the slot exists before a first restartpoint can remove WAL. */
 #define HURRY_INTERVAL_MS	50
 
-/* After a start, a member has this long to tell its position. */
+/*
+ * After a start, a member is given this long to report its position, before a warning says that WAL which it
+ * may need is not kept.
+ */
 #define PATIENCE_NS			(10 * CLOCK_NS_PER_S)
 
 #define BYTES_PER_MB		((uint64) 1024 * 1024)
 #define NO_SEGMENT			PG_UINT64_MAX
 
+/* A checkpoint or restartpoint of this server. */
 typedef struct Checkpoint
 {
-	XLogRecPtr	redo;			/* invalid: not known */
-	XLogRecPtr	seen_at;		/* its record ends here at the latest */
+	XLogRecPtr	redo;			/* its redo point; invalid if unknown */
+	XLogRecPtr	seen_at;		/* its record ends at or before this position */
 } Checkpoint;
 
+/* What this worker knows about the WAL that another member needs. */
 typedef struct Member
 {
-	uint64		since_ns;		/* when this worker first kept WAL for it; 0:
-								 * it needs none */
-	XLogSegNo	oldest;			/* the first segment that there was then */
-	RaftPosition position;		/* the last that it knew */
-	XLogRecPtr	redo;			/* of a checkpoint that it has; or invalid */
-	Checkpoint	next;			/* a later one that it has yet to receive */
-	const char *given_up;		/* why its WAL is not kept; NULL: it is */
+	uint64		since_ns;		/* when this worker first kept WAL for the
+								 * member; 0 if it needs none */
+	XLogSegNo	oldest;			/* the oldest segment in pg_wal at that time */
+	RaftPosition position;		/* the member's last known position */
+	XLogRecPtr	redo;			/* redo point of a checkpoint that the member
+								 * has received; or invalid */
+	Checkpoint	next;			/* a later checkpoint, which the member has
+								 * yet to receive */
+	const char *given_up;		/* why the WAL that it needs is no longer
+								 * kept; NULL if it is kept */
 } Member;
 
-/* This server's WAL at one look. */
+/* A snapshot of this server's WAL, and of the limits on keeping it. */
 typedef struct Wal
 {
 	TimeLineID	timeline;
@@ -66,7 +74,10 @@ typedef struct Wal
 	XLogSegNo	oldest;
 	XLogSegNo	last;
 
-	/* The first segment that each limit allows. */
+	/*
+	 * The oldest segment that may be kept according to the free disk space,
+	 * to max_slot_wal_keep_size, and to pg_leader.member_wal_keep_size.
+	 */
 	XLogSegNo	by_space;
 	XLogSegNo	by_slot_limit;
 	XLogSegNo	by_member_limit;
@@ -82,7 +93,7 @@ segment_of(XLogRecPtr position)
 	return position / wal_segment_size;
 }
 
-/* The first segment that is at most so many bytes behind the last. */
+/* Returns the oldest segment that is at most the given number of bytes behind this server's last segment. */
 static XLogSegNo
 first_within(const Wal *wal, uint64 bytes)
 {
@@ -104,6 +115,10 @@ read_redo_point(void)
 	return redo;
 }
 
+/*
+ * Sets wal->oldest to the oldest segment in pg_wal, and wal->by_space to the oldest segment for which the disk
+ * has room.
+ */
 static void
 measure_disk(Wal *wal)
 {
@@ -127,6 +142,7 @@ measure_disk(Wal *wal)
 	wal->by_space = first_within(wal, wal_files_room(XLOGDIR, used));
 }
 
+/* Returns the present snapshot of this server's WAL. */
 static Wal
 read_wal(bool is_primary)
 {
@@ -148,7 +164,10 @@ read_wal(bool is_primary)
  * ----------
  */
 
-/* Up to where the member's WAL is the same as this server's; invalid: not known. */
+/*
+ * Returns the position up to which a member's WAL is the same as this server's.  Returns InvalidXLogRecPtr if
+ * the member's timeline is unknown, or not in this server's history.
+ */
 static XLogRecPtr
 common_position(const Member *member, const Wal *wal)
 {
@@ -160,6 +179,11 @@ common_position(const Member *member, const Wal *wal)
 	return XLogRecPtrIsInvalid(fork) ? member->position.lsn : Min(member->position.lsn, fork);
 }
 
+/*
+ * Takes over the position that a member has reported.  If the member has now received the checkpoint that was
+ * awaited, its WAL is kept from that checkpoint's redo point on, and this server's latest checkpoint is
+ * awaited next.
+ */
 static void
 update_member(Member *member, const RaftPeerView *peer, const Wal *wal)
 {
@@ -171,7 +195,7 @@ update_member(Member *member, const RaftPeerView *peer, const Wal *wal)
 	member->next = wal->checkpoint;
 }
 
-/* Returns whether any other node needs WAL. */
+/* Updates what is known about each other member that has data.  Returns whether there is any such member. */
 static bool
 update_members(const Wal *wal)
 {
@@ -200,7 +224,10 @@ update_members(const Wal *wal)
 	return any;
 }
 
-/* The first segment that any member needs, within pg_leader.member_wal_keep_size. */
+/*
+ * Returns the oldest segment that any member needs, but none that is older than pg_leader.member_wal_keep_size
+ * allows.
+ */
 static XLogSegNo
 first_for_members(const Wal *wal)
 {
@@ -214,7 +241,11 @@ first_for_members(const Wal *wal)
 	return Max(first, wal->by_member_limit);
 }
 
-/* Without this WAL, a bulk load would stop all commits until a standby is cloned. */
+/*
+ * On a primary, returns the oldest segment that a quorum or a streaming voter has yet to flush, or NO_SEGMENT.
+ * This WAL is kept even beyond pg_leader.member_wal_keep_size.  Otherwise a bulk load could outrun the
+ * standbys, and all commits would stop until one of them was cloned.
+ */
 static XLogSegNo
 first_for_streams(void)
 {
@@ -225,7 +256,10 @@ first_for_streams(void)
 	{
 		XLogRecPtr	flushed = walsenders_flushed_by(id);
 
-		/* No commit waits for a node that is to stay a replica or a witness. */
+		/*
+		 * Only nodes that are meant to be voters count, since no commit waits
+		 * for a replica or a witness.
+		 */
 		if (!XLogRecPtrIsInvalid(flushed) && members_current()->membership.members[id].wanted == RAFT_NODE_VOTER)
 			first = Min(first, segment_of(flushed));
 	}
@@ -237,7 +271,11 @@ first_for_streams(void)
  * ----------
  */
 
-/* A member on another timeline may have to be rewound. */
+/*
+ * Returns the oldest segment that a member needs to catch up.  A member on another timeline may have to be
+ * rewound, and so needs the WAL from its last checkpoint on.  A member whose position is unknown is assumed to
+ * need nothing at first, and after PATIENCE_NS all that pg_wal had.
+ */
 static XLogSegNo
 needed_by(const Member *member, const Wal *wal)
 {
@@ -250,6 +288,7 @@ needed_by(const Member *member, const Wal *wal)
 	return clock_now_ns() - member->since_ns < PATIENCE_NS ? NO_SEGMENT : member->oldest;
 }
 
+/* Returns a clause that names the limit because of which a needed segment is not kept. */
 static const char *
 reason_to_give_up(XLogSegNo needed, const Wal *wal)
 {
@@ -262,13 +301,20 @@ reason_to_give_up(XLogSegNo needed, const Wal *wal)
 	return "that WAL is not on this server";
 }
 
-/* Primary: returns the note.  "first" is what the slot keeps. */
+/*
+ * On a primary, logs a warning once for each member that does not stream and whose WAL is no longer kept.
+ * Returns a sentence about one such member for the node's note, or "".  "first" is the oldest segment that the
+ * slot keeps.
+ */
 static const char *
 report_members(const Wal *wal, XLogSegNo first)
 {
 	const char *note = "";
 
-	/* PostgreSQL keeps some WAL by itself. */
+	/*
+	 * Add what PostgreSQL keeps regardless of the slot: wal_keep_size, and
+	 * all WAL since the last checkpoint.
+	 */
 	first = Min(first, first_within(wal, wal_keep_size_mb * BYTES_PER_MB));
 	first = Max(wal->oldest, Min(first, segment_of(wal->checkpoint.redo)));
 	for (int32 id = members_count() - 1; id >= 0; id--)
@@ -303,7 +349,10 @@ report_members(const Wal *wal, XLogSegNo first)
 static void
 create_slot(void *argument)
 {
-	/* pg_basebackup needs one, also for a clone. */
+	/*
+	 * Never take the last free slot, because pg_basebackup needs one, also
+	 * when another node clones this server.
+	 */
 	if (server_slot_count_free() < 2)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
@@ -319,7 +368,11 @@ drop_slot(void *argument)
 		server_slot_drop(WAL_SLOT_NAME);
 }
 
-/* Neither a full disk nor a lack of slots may end the worker, which failovers need. */
+/*
+ * Runs an action on the slot, catches its error, and returns whether it has succeeded.  Only the first failure
+ * in a row is logged.  Neither a full disk nor a lack of slots may end the failover worker, without which
+ * there is no failover.
+ */
 static bool
 attempt(void (*action) (void *argument), const char *verb)
 {
@@ -336,14 +389,18 @@ attempt(void (*action) (void *argument), const char *verb)
 }
 
 /*
- * Once replay has begun: keep the WAL from this position on, which may be below the
- * last one.  InvalidXLogRecPtr drops the slot.  Returns false if the slot could not be
- * created or dropped; the first failure in a row is logged.
+ * Keeps the WAL from the given position on, which may be lower than the previous one, and creates the slot for
+ * that if need be.  InvalidXLogRecPtr drops the slot.  Returns false if the slot could not be created or
+ * dropped.  Call this only after replay has begun.
  */
 static bool
 set_slot(XLogRecPtr position)
 {
-	/* Without slots, nobody else sets what checkpoints keep for them. */
+	/*
+	 * If max_replication_slots is 0, set directly the position that
+	 * checkpoints keep for slots.  No other process then changes that
+	 * position.
+	 */
 	if (server_slot_capacity() == 0)
 	{
 		XLogSetReplicationSlotMinimumLSN(position);
@@ -360,6 +417,10 @@ set_slot(XLogRecPtr position)
  * ----------
  */
 
+/*
+ * Computes the oldest segment that the archive or any member needs, within the limits, moves the slot there,
+ * and updates the node's note.
+ */
 static void
 keep_wal(bool is_primary)
 {
@@ -376,7 +437,10 @@ keep_wal(bool is_primary)
 		first = Min(first, Min(for_members, for_streams));
 	}
 
-	/* Until a membership comes, any of this WAL may be needed. */
+	/*
+	 * A node that has not learned its membership yet keeps as much as it may,
+	 * since any of its WAL may be needed.
+	 */
 	if (members_count() == 0 && guc_member_wal_keep_mb > 0)
 		first = Min(first, wal.by_member_limit);
 	first_allowed = Max(wal.by_space, wal.by_slot_limit);
@@ -400,11 +464,18 @@ wal_retention_watch(void)
 	uint64		now_ns = clock_now_ns();
 	bool		is_primary = !RecoveryInProgress();
 
-	/* The startup process has yet to load the replication slots. */
+	/*
+	 * Replay has not begun, so the startup process may not have loaded the
+	 * replication slots yet.
+	 */
 	if (XLogRecPtrIsInvalid(GetXLogReplayRecPtr(NULL)))
 		return HURRY_INTERVAL_MS;
 
-	/* A promotion does not wait for this.  The slot stays where it is. */
+	/*
+	 * Do nothing while the server is being promoted or is otherwise between
+	 * two roles, so that this work never delays a promotion.  The slot stays
+	 * where it is.
+	 */
 	if (is_primary ? !lifecycle_has(GATE_OPEN) :
 		lifecycle_has(GATE_POSITION) && !lifecycle_has(GATE_RECEIVE))
 		return LOOK_INTERVAL_MS;

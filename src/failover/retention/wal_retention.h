@@ -23,17 +23,21 @@
 #include "access/xlogdefs.h"
 
 /*
- * The replication slot that keeps the WAL.  Nobody streams through it.  It is temporary,
+ * The name of the replication slot that keeps the WAL.  No client streams through this slot.  It is temporary,
  * so it is gone after a restart, and never outlasts pg_leader.
  */
 #define WAL_SLOT_NAME		"pg_leader"
 
-/* In each turn.  Returns when to call it again, in ms. */
+/*
+ * Once a second, decides from where on WAL is kept, and moves the slot there.  The failover worker calls this
+ * in each iteration of its loop.  Returns the number of milliseconds after which it should be called again.
+ */
 extern long wal_retention_watch(void);
 
 /*
- * Keep this segment and all later ones for the archive; 0: none.  Until the first
- * call, a server with an archive keeps all.  Returns the first that there is room for.
+ * Asks to keep the given segment and all later ones for the archive; 0 means none.  Until the first call, a
+ * server that archives keeps all segments.  Returns the first segment that is really kept, which is a later
+ * one if the limits do not allow more.
  */
 extern XLogSegNo wal_retention_keep_unarchived(XLogSegNo segment);
 

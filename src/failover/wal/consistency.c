@@ -3,8 +3,8 @@
  * consistency.c
  *		Finds out whether recovery has made rewound or copied data consistent.
  *
- * Only pg_control tells other processes.  HotStandbyActive() would not do: it can also
- * wait for the end of a transaction whose commit waits for this standby.
+ * Processes other than the startup process can learn this only from pg_control.  HotStandbyActive() would
+ * not do, because hot standby may also wait for the end of a transaction whose commit waits for this standby.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,7 +22,10 @@ is_consistent(void)
 	return pg_atomic_read_u32(&shared_state->failover.is_consistent) != 0;
 }
 
-/* As CheckRecoveryConsistency() decides. */
+/*
+ * Publishes that the data is consistent once the base backup has ended and replay has reached
+ * minRecoveryPoint.  PostgreSQL's CheckRecoveryConsistency() uses the same conditions.
+ */
 void
 consistency_watch(void)
 {

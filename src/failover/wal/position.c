@@ -1,10 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * position.c
- *		How far this server's data has come, as the core wants to know it.
+ *		Reports where this server's WAL ends, and whether the server is a standby or a primary, for the
+ *		election rules of the Raft core.
  *
- * Runs in the ticker, before each decision that rests on it; position.h names the functions
- * that are for other processes.
+ * Runs in the ticker, before each decision that depends on the position.  position.h says which
+ * functions are for other processes.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,7 +18,10 @@
 #include "miscadmin.h"
 #include "shared/shared_state.h"
 
-/* Together as long as a slow disk may take; most need a fiftieth of it. */
+/*
+ * position_settle() waits for at most 100 times 0.5 ms, which allows for a slow disk.  Most disks need about 1
+ * ms.
+ */
 #define SETTLE_ATTEMPTS			100
 #define SETTLE_INTERVAL_US		500
 
@@ -29,7 +33,11 @@ position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end)
 	if (end <= position_caught_up(replayed))
 		return;
 
-	/* No reader may take the end of one record for that of another. */
+	/*
+	 * If this is another record than before, clear the old end first.  A
+	 * concurrent reader must never combine the new record's beginning with
+	 * the old record's end.
+	 */
 	if (pg_atomic_read_u64(&failover->incomplete_begin) != replayed)
 	{
 		(void) pg_atomic_exchange_u64(&failover->incomplete_end, 0);
@@ -38,6 +46,11 @@ position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end)
 	pg_atomic_write_u64(&failover->incomplete_end, end);
 }
 
+/*
+ * Returns the end of the incomplete record that begins at "replayed", or "replayed" if none was recorded
+ * there.  The two values are read without a lock, so the beginning is read again afterwards to detect a
+ * concurrent change.
+ */
 XLogRecPtr
 position_caught_up(XLogRecPtr replayed)
 {
@@ -53,10 +66,13 @@ position_caught_up(XLogRecPtr replayed)
 }
 
 /*
- * Until something arrives, PostgreSQL reports the point at which it has asked the
- * stream to begin.  After a record torn at the end of a segment, that is beyond the
- * replayed position, on a timeline of which the server may have nothing.  And the
- * archive can take replay to a later timeline than that of the last stream.
+ * Returns the end of a standby's WAL, which raft_standby_position() chooses among the received position, the
+ * replayed one, and the end of an incomplete record.
+ *
+ * The received position is ignored until the stream has delivered something, because until then PostgreSQL
+ * reports the position at which it has asked the stream to begin.  After a record that was torn at the end of
+ * a segment, that position is beyond the replayed one, on a timeline of which the server may have nothing.
+ * Also, WAL from the archive can take replay to a later timeline than that of the last stream.
  */
 XLogRecPtr
 position_received(XLogRecPtr *replayed, TimeLineID *timeline)
@@ -81,13 +97,13 @@ position_received(XLogRecPtr *replayed, TimeLineID *timeline)
 }
 
 /*
- * A standby has what it has replayed, and what it has received and not replayed
- * yet.  Both are needed: the latter is where the stream begins after a restart or
- * a change of timelines, which is the start of a segment.  For the same reason a
- * stream's timeline counts only once it has brought more than was there.
+ * Sets a standby's state and position in *data.  It leaves *data as it is until recovery has reached the end
+ * of the WAL on disk and the data has been checked (data_check.h).
  *
- * There is no position before recovery has reached the end of the WAL on disk and
- * the data has been checked (data_check.h).
+ * The position covers both the replayed WAL and the WAL that was only received.  The received position alone
+ * would not do: after a restart or a change of timelines, it is where the stream begins, which is the start of
+ * a segment.  For the same reason, a stream's timeline counts only once the stream has brought more than the
+ * server had.
  */
 static void
 read_standby(RaftData *data)
@@ -106,12 +122,20 @@ read_standby(RaftData *data)
 	data->position.timeline = timeline;
 	data->position.lsn = end;
 
-	/* This is set before any WAL of that timeline arrives, so read it last. */
+	/*
+	 * The position is provisional on a timeline that the server has not yet
+	 * durably joined.  unjoined_timeline is set before any WAL of that
+	 * timeline arrives, so it must be read after the position.
+	 */
 	pg_read_barrier();
 	unjoined = pg_atomic_read_u32(&shared_state->failover.unjoined_timeline);
 	data->is_provisional = unjoined != 0 && timeline >= unjoined;
 
-	/* Such data could not be promoted, so it must not clear its mark. */
+	/*
+	 * Data that is not consistent yet could not be promoted.  So its position
+	 * is provisional, and does not count as having caught up with the data
+	 * that the node has lost.
+	 */
 	if (pg_atomic_read_u32(&shared_state->failover.is_consistent) == 0)
 		data->is_provisional = true;
 }
@@ -137,7 +161,10 @@ position_read(RaftData *data)
 			return;
 		}
 
-		/* A manual promotion makes a timeline that is no term. */
+		/*
+		 * No promotion was granted, so the server was promoted by hand.  Its
+		 * timeline is not the number of a term, and must not be reported.
+		 */
 		if (granted == 0)
 			return;
 	}
@@ -165,6 +192,7 @@ position_receiver_pid(void)
 	return wal_receiver_status().pid;
 }
 
+/* Returns whether the walreceiver has flushed all WAL that it has received, or has exited. */
 static bool
 is_settled(void)
 {

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * position.h
- *		How far this server's data has come, as the core wants to know it.
+ *		Reports where this server's WAL ends, and whether the server is a standby or a primary, for the
+ *		election rules of the Raft core.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,25 +12,32 @@
 #include "access/xlogdefs.h"
 #include "raft/raft.h"
 
-/* A read-only setting, by which a replication connection can ask for the position. */
+/* The name of a read-only setting, by which a replication connection can ask this server for its WAL position. */
 #define POSITION_SETTING	"pg_leader.wal_position"
 
-/* Where a standby's WAL ends, and on which timeline; at least *replayed. */
+/*
+ * Returns where a standby's WAL ends, whether replayed or only received, and sets *timeline to the timeline of
+ * that position.  *replayed is set to the replay position, which is never greater than the result.
+ */
 extern XLogRecPtr position_received(XLogRecPtr *replayed, TimeLineID *timeline);
 
 /*
- * Failover worker: replay stands at "replayed", and this server has the next record
- * up to "end", on the same timeline, but not all of it.
+ * Records that replay has stopped at "replayed" because the next record is incomplete, and that this server
+ * has that record up to "end", on the same timeline.  For the failover worker.
  */
 extern void position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end);
 
 /*
- * Up to where nothing is left to replay if replay stands there.  A position counts part
- * of a record, too.
+ * Returns the position up to which nothing is left to replay while replay stands at "replayed".  That is the
+ * end of an incomplete record that was recorded there, or else "replayed" itself.  It matters because a node's
+ * position includes the received part of an incomplete record.
  */
 extern XLogRecPtr position_caught_up(XLogRecPtr replayed);
 
-/* From where a lag is measured.  Once more has come, all of that record awaits replay. */
+/*
+ * Returns the position from which a standby's replay lag is measured.  The received part of an incomplete
+ * record is no lag.  But once more WAL has arrived, all of that record is waiting for replay, and so counts.
+ */
 static inline XLogRecPtr
 position_lag_begin(XLogRecPtr replayed, XLogRecPtr received)
 {
@@ -39,21 +47,25 @@ position_lag_begin(XLogRecPtr replayed, XLogRecPtr received)
 }
 
 /*
- * What the data is good for at this moment, and where its WAL ends.  Any process
- * of the server; reads shared memory only, and waits for nothing.
+ * Fills *data with the present state of the server (standby, being promoted, primary, or unknown) and the end
+ * of its WAL.  Any process of the server may call this, as it only reads shared memory and never waits.
  */
 extern void position_read(RaftData *data);
 
-/* The value of POSITION_SETTING: timeline and LSN, in hexadecimal; zeros if unknown. */
+/*
+ * Returns the value of POSITION_SETTING: the timeline and the LSN in hexadecimal, or zeros if they are
+ * unknown.
+ */
 extern const char *position_show(void);
 
-/* The walreceiver's process ID; 0: none runs. */
+/* Returns the process ID of the walreceiver, or 0 if none is running. */
 extern pid_t position_receiver_pid(void);
 
 /*
- * Ticker, when its acknowledgement target has ended and before a vote: wait until the
- * walreceiver has flushed what it has taken from the former leader, or the next one
- * might lack that.  Not for a sick disk, which could take for ever.
+ * Waits until the walreceiver has flushed the WAL that it has received from the previous leader, so that the
+ * position includes that WAL; otherwise the next leader might lack it.  The wait ends after 50 ms, because a
+ * failing disk could take for ever.  The ticker calls this when the node has stopped acknowledging a leader,
+ * before it votes.
  */
 extern void position_settle(void);
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * progress.c
- *		How far this node's WAL has come, recorded apart from the data.
+ *		Records how far this node's WAL has come, in a file outside of the data directory.
  *
  * Written by the walreceiver and the failover worker; also read by the postmaster.
  *
@@ -35,7 +35,7 @@ typedef enum ProgressLine
 
 static const RaftPosition none = {0, 0};
 
-/* What this process has read or written last. */
+/* For each line of the file, the position that this process has last read or written. */
 static RaftPosition recorded[LINE_COUNT];
 static bool is_loaded[LINE_COUNT];
 
@@ -45,6 +45,7 @@ make_path(char *path)
 	snprintf(path, MAXPGPATH, "%s/" STATE_PROGRESS_NAME, guc_state_directory);
 }
 
+/* Writes one line of the file, with its checksum, into "text", which has LINE_LENGTH + 1 bytes. */
 static void
 format_line(char *text, int node_id, const RaftPosition *position)
 {
@@ -57,6 +58,11 @@ format_line(char *text, int node_id, const RaftPosition *position)
 	snprintf(text + length, LINE_LENGTH + 1 - length, "%08X\n", checksum_of(text, length));
 }
 
+/*
+ * Reads the position in one line of the file.  Returns false, with *position zeroed, if the line is missing,
+ * damaged, or not meant for this database and node.  The line is verified by formatting its position again and
+ * comparing the text.
+ */
 static bool
 read_line(ProgressLine line, RaftPosition *position)
 {
@@ -80,7 +86,10 @@ read_line(ProgressLine line, RaftPosition *position)
 	found.timeline = (uint32) strtou64(text + TIMELINE_OFFSET, &rest, 16);
 	found.lsn = strtou64(rest, NULL, 16);
 
-	/* A node that joins a cluster again may get another ID. */
+	/*
+	 * The committed position is valid under any node ID, since a node that
+	 * joins a cluster again may get another ID.
+	 */
 	format_line(expected, line == LINE_COMMITTED ? (uint8) strtou64(text + NODE_OFFSET, NULL, 16) : guc_node_id,
 				&found);
 	if (memcmp(text, expected, LINE_LENGTH) != 0)
@@ -89,6 +98,10 @@ read_line(ProgressLine line, RaftPosition *position)
 	return true;
 }
 
+/*
+ * Overwrites one line of the file, without a sync.  A failure raises no error, and only the first of several
+ * in a row is logged.
+ */
 static void
 write_line(ProgressLine line, const RaftPosition *position)
 {
@@ -105,7 +118,7 @@ write_line(ProgressLine line, const RaftPosition *position)
 	}
 	if (fd >= 0)
 	{
-		errno = ENOSPC;			/* for a short write */
+		errno = ENOSPC;			/* a short write does not set errno */
 		if (pwrite(fd, text, LINE_LENGTH, (off_t) line * LINE_LENGTH) == LINE_LENGTH)
 		{
 			recorded[line] = *position;
@@ -121,6 +134,7 @@ write_line(ProgressLine line, const RaftPosition *position)
 	has_failed = true;
 }
 
+/* Returns the position in one line, for which the file is read only on this process's first call. */
 static const RaftPosition *
 load_line(ProgressLine line)
 {

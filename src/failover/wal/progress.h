@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * progress.h
- *		How far this node's WAL has come, recorded apart from the data.
+ *		Records how far this node's WAL has come, in a file outside of the data directory.
  *
  * The file "progress" in the state directory holds two positions: how far the
  * node has confirmed WAL, or written it as a primary, and how far it knows WAL to
- * be committed.  The first shows at the next start that WAL has been lost.  The
+ * be committed.  By the first, the next start detects a loss of WAL.  The
  * second keeps a rejoin from discarding acknowledged commits.
  *
  * Both are lower bounds, recorded after the WAL was flushed.  So the file need not
@@ -14,8 +14,8 @@
  *
  * The file has two lines of equal length, overwritten in place: format (1), system
  * identifier, node ID, timeline, LSN, and a CRC-32C of these, all hexadecimal.  A
- * line that is damaged, or belongs to another database, counts as missing.  So does
- * what another node has confirmed; what is committed is so for every node.
+ * line that is damaged, or belongs to another database, counts as missing.  So does a
+ * confirmed position with another node's ID, whereas a committed position is valid for every node.
  *
  * No locks: at any time, only one process writes a line.
  *
@@ -27,36 +27,42 @@
 #include "raft/raft.h"
 
 /*
- * False if this node has never followed or led with this database.  *confirmed can
- * be all zero either way, and can point into the middle of a record.
+ * Reads the position up to which this node has confirmed WAL.  Returns false if the node has never been a
+ * standby or a primary with this database.  In either case *confirmed can be all zero, and it can point into
+ * the middle of a record.
  */
 extern bool progress_read_confirmed(RaftPosition *confirmed);
 
 /*
- * The greatest position that this node has had and knows a quorum to have had; all
- * zero if there is none.  Every legitimate leader's history includes it, except
- * for a record that is incomplete there.  The data may have been replaced since.
+ * Returns the greatest position that this node has had, and that it knows a quorum to have had; all zero if
+ * there is none.  Every legitimate leader's history includes that position, except for a record that is
+ * incomplete there.  The node's data may have been replaced since.
  */
 extern RaftPosition progress_read_committed(void);
 
-/* Each raises the recorded position, and never lowers it. */
+/* These record a new confirmed or committed position, unless the recorded one is greater. */
 extern void progress_raise_confirmed(const RaftPosition *position);
 extern void progress_raise_committed(const RaftPosition *position);
 
-/* The node is no member, and may become one with less than it had. */
+/*
+ * Forgets the confirmed position.  This is for a node that is not a member, and so may join with less WAL than
+ * it once had.
+ */
 extern void progress_reset_confirmed(void);
 
 /*
- * Neither the node's cluster nor its data has come beyond that timeline.  So a later
- * position is a former cluster's: it protects nothing, and would hide all that follow.
+ * These forget the confirmed or committed position if it is on a later timeline than the given one, which is
+ * the latest that the node's cluster or its data has reached.  Such a position stems from an earlier cluster.
+ * It protects nothing, and no position of the present cluster could be recorded, as all are lower.
  */
 extern void progress_limit_confirmed(uint64 timeline);
 extern void progress_limit_committed(uint64 timeline);
 
 /*
- * Is all that a standby confirms committed, by its own copy and the primary's?  Then
- * the walreceiver records that, and otherwise the failover worker does.  Never with a
- * stored membership, as the primary may count by one that the standby has yet to learn.
+ * Returns whether all WAL that a standby confirms is thereby committed, because its copy and the primary's
+ * make a quorum.  If so, the walreceiver records the committed position; otherwise the failover worker does.
+ * This is never assumed with a stored membership, as the primary may require the quorum of a newer membership
+ * than the standby knows.
  */
 static inline bool
 progress_is_committed_at_once(const RaftMembership *membership)

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * spare_segment.c
- *		An empty WAL segment that a standby keeps ready for the next timeline.
+ *		Keeps an empty WAL segment ready on a standby, for the next timeline.
  *
- * The failover worker writes it; the worker or the walreceiver installs it.  Its blocks
+ * The failover worker writes the spare; that worker or the walreceiver installs it.  Its blocks
  * are written, not just reserved: a sparse segment would make each commit's sync slower,
  * and a full disk a PANIC.
  *
@@ -25,18 +25,18 @@
 #include "storage/fd.h"
 
 /*
- * No segment is smaller than this.  The spare one is written in such pieces, as the worker must not
- * keep an election waiting.
+ * The spare segment is written in pieces of this size, so that the failover worker never keeps an election
+ * waiting for long.  It is the smallest possible size of a segment.
  */
 #define PIECE_SIZE			(1024 * 1024)
 
-/* pg_rewind does not copy names with this prefix. */
+/* The spare segment.  Its name has the prefix of temporary files, which pg_rewind does not copy. */
 #define SPARE_FILE		XLOGDIR "/" PG_TEMP_FILE_PREFIX ".pg_leader_spare"
 
-/* Its name until all of it is on disk. */
+/* The name of the spare segment until all of it is on disk. */
 #define PARTIAL_FILE	SPARE_FILE ".new"
 
-/* The spare is not worth the last room on a disk. */
+/* No spare is written unless the disk has room for this many segments. */
 #define LEAST_FREE_SEGMENTS	8
 
 #define RETRY_NS		(60 * CLOCK_NS_PER_S)
@@ -58,7 +58,10 @@ has_room(void)
 		(uint64) disk.f_bavail * disk.f_frsize >= (uint64) LEAST_FREE_SEGMENTS * wal_segment_size;
 }
 
-/* The first piece replaces what an earlier worker has left. */
+/*
+ * Writes and syncs one piece of zeros at the given offset of the partial file.  The first piece truncates any
+ * file that an earlier worker has left.  Logs a failure, and returns false.
+ */
 static bool
 write_piece(int offset)
 {
@@ -68,7 +71,7 @@ write_piece(int offset)
 	bool		is_written;
 
 	if (fd >= 0)
-		errno = ENOSPC;			/* for a short write */
+		errno = ENOSPC;			/* a short write does not set errno */
 	is_written = fd >= 0 && pwrite(fd, zeros, PIECE_SIZE, offset) == PIECE_SIZE && pg_fsync(fd) == 0;
 	if (!is_written)
 		ereport(LOG,
@@ -86,7 +89,10 @@ spare_segment_prepare(uint64 now_ns)
 	static int	written = 0;
 	static uint64 due_ns = 0;
 
-	/* Without wal_init_zero, PostgreSQL creates a segment in no time. */
+	/*
+	 * Without wal_init_zero, PostgreSQL does not fill new segments, so a
+	 * spare would save no time.
+	 */
 	if (!wal_init_zero || now_ns < due_ns || has_spare())
 		return false;
 	if (has_room() && write_piece(written))
@@ -117,7 +123,10 @@ spare_segment_install(TimeLineID timeline, XLogSegNo segment)
 	wal_locks_block_new_segments();
 	if (access(path, F_OK) != 0 && errno == ENOENT)
 	{
-		/* WAL must not be written to a file whose name may not be on disk. */
+		/*
+		 * If the rename could not be made durable, remove the file again: WAL
+		 * must not be written to a file whose name may not be on disk.
+		 */
 		if (durable_rename(SPARE_FILE, path, LOG) != 0)
 			(void) unlink(path);
 	}

@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * timelines.c
- *		Timelines that are terms: the numbers that nobody has used, and which
- *		timeline this server's data has joined.
+ *		Keeps the numbers of timelines equal to those of terms, and records which timeline this server's
+ *		data has joined.
  *
  * Runs in the postmaster before recovery, in the walreceiver and in the failover
- * worker; of the latter two only one at a time joins a timeline.
+ * worker; the latter two never call timelines_join() at the same time.
  *
  *-------------------------------------------------------------------------
  */
@@ -38,7 +38,10 @@ timelines_joined(void)
 	return marker_file_read(TIMELINE_FILE, &marker) ? (TimeLineID) marker.number : 0;
 }
 
-/* The rest of the line is origin.c's. */
+/*
+ * Stores the timeline as the number in TIMELINE_FILE.  The rest of that file's line is the record of origin.c,
+ * and is preserved.
+ */
 void
 timelines_join(TimeLineID timeline)
 {
@@ -49,7 +52,10 @@ timelines_join(TimeLineID timeline)
 		marker_file_write(TIMELINE_FILE, timeline, marker.rest);
 }
 
-/* The timeline to which a file of pg_wal belongs; 0: to none. */
+/*
+ * Returns the timeline in the name of a segment, a partial segment or a history file, and 0 for any other
+ * name.
+ */
 static TimeLineID
 timeline_of_file(const char *name)
 {
@@ -60,8 +66,8 @@ timeline_of_file(const char *name)
 }
 
 /*
- * A primary that ended right after its promotion may not have noted it, but its
- * checkpoint shows it.
+ * Returns the greater of the joined timeline and those in pg_control.  A primary that crashed right after its
+ * promotion may not have recorded its new timeline, but its checkpoint shows that timeline.
  */
 TimeLineID
 timelines_of_data(void)
@@ -81,7 +87,10 @@ timelines_clean(void)
 	DIR		   *directory;
 	int			count = 0;
 
-	/* A database that nobody has managed yet has joined what it has. */
+	/*
+	 * No timeline is recorded if pg_leader has never managed this database.
+	 * All of its files then count as its own.
+	 */
 	if (joined == 0)
 		return;
 	joined = timelines_of_data();
@@ -129,7 +138,10 @@ timelines_reserve(TimeLineID present, TimeLineID next)
 	return count;
 }
 
-/* NULL if there is no such file. */
+/*
+ * Returns the content of a timeline's history file, or NULL if there is no such file.  Any other failure is an
+ * error.
+ */
 static char *
 read_history_file(TimeLineID timeline)
 {
@@ -146,8 +158,9 @@ read_history_file(TimeLineID timeline)
 }
 
 /*
- * A history file is its parent's, an empty line, and a line that names the parent.  So
- * the ancestors' files can be made again byte for byte, as an archive requires.
+ * Derives the ancestors' history files from that of the joined timeline, and fills the numbers between them
+ * with comment files.  A history file consists of its parent's file, an empty line, and a line that names the
+ * parent.  So each ancestor's file can be recreated byte for byte, as an archive requires.
  */
 void
 timelines_complete(void)
@@ -162,7 +175,10 @@ timelines_complete(void)
 	{
 		TimeLineID	ancestor = *line == '\n' ? 0 : (TimeLineID) strtoul(line, NULL, 10);
 
-		/* The ancestor's own file may end with an empty line, too. */
+		/*
+		 * The ancestor's file is all that precedes this line, less exactly
+		 * one newline, since that file may itself end with an empty line.
+		 */
 		int			length = (int) (line - text) - 1;
 
 		line += strcspn(line, "\n");

@@ -1,21 +1,19 @@
 /*-------------------------------------------------------------------------
  *
  * timelines.h
- *		Timelines that are terms: the numbers that nobody has used, and which
- *		timeline this server's data has joined.
+ *		Keeps the numbers of timelines equal to those of terms, and records which timeline this server's
+ *		data has joined.
  *
- * A node that is elected in term T is promoted to timeline T.  PostgreSQL takes
- * the first number without a history file.  So each number between gets one that
- * holds a comment and nothing else: it counts, and no server ever follows it.
- * Recovery to the newest timeline looks for the numbers one by one, too, so these
- * files have to be in the archive, where archive.c puts them.
+ * A node that is elected in term T is promoted to timeline T.  PostgreSQL takes the first number that has
+ * no history file.  So each number in between gets a history file that holds only a comment: PostgreSQL
+ * then skips the number, and no server ever follows that timeline.  Recovery to the newest timeline also
+ * probes the numbers one by one, so these files have to be in the archive, where archive.c puts them.
  *
- * A standby that changes its timeline gets the segment of the fork again.  If it
- * ends in the middle of that, recovery would prefer the shorter file, and lose
- * what the standby has confirmed; or it would recover past the fork.  So the
- * server notes durably which timeline its data has joined, before it confirms
- * anything of it, and at its start removes what belongs to later ones.  It then
- * has again what it had, and gets the rest once more.
+ * A standby that changes its timeline receives the segment of the fork again.  If it crashes in the middle
+ * of that, recovery would prefer the new, shorter file, and lose WAL that the standby has confirmed; or it
+ * would recover past the fork.  So before the server confirms anything of a new timeline, it durably
+ * records that its data has *joined* that timeline.  At a start it removes the files of later timelines.
+ * It then has the same WAL as before the change, and receives the rest once more.
  *
  *-------------------------------------------------------------------------
  */
@@ -25,34 +23,39 @@
 #include "access/xlogdefs.h"
 #include "common/server_files.h"
 
-/* The greatest timeline that was joined; 0: none was noted yet. */
+/* Returns the greatest timeline that the data is recorded to have joined, or 0 if none was recorded yet. */
 extern TimeLineID timelines_joined(void);
 
-/* That, or a later one which pg_control shows. */
+/* Returns the timeline of the data: the joined one, or a later one that pg_control shows. */
 extern TimeLineID timelines_of_data(void);
 
-/* Note it durably, unless that or a greater one is; ereport(ERROR)s if it cannot. */
+/*
+ * Durably records that the data has joined a timeline, unless that or a greater one is recorded already.
+ * ereport(ERROR)s if it cannot.
+ */
 extern void timelines_join(TimeLineID timeline);
 
-/* Postmaster, before recovery: remove what belongs to timelines not joined. */
+/*
+ * Removes the files in pg_wal whose timeline is later than that of the data.  For the postmaster, before
+ * recovery.
+ */
 extern void timelines_clean(void);
 
 /*
- * Give each number between the two a history file, so that the next promotion
- * makes "next"; returns how many were missing.
+ * Writes a history file for each number between "present" and "next" that has none, so that the next promotion
+ * creates timeline "next".  Returns how many files it has written.
  */
 extern int	timelines_reserve(TimeLineID present, TimeLineID next);
 
 /*
- * Write the history files below the joined timeline that are missing.  A base backup
- * has only the last, or none, but a standby that has been away asks its leader for
- * every number.
+ * Writes the missing history files of all numbers below the joined timeline.  A base backup has only the last
+ * history file, or none, but a standby that has been down asks its leader for the file of every number.
  */
 extern void timelines_complete(void);
 
 /*
- * Is that position part of what the timeline has grown from?  Its history file
- * must be there.  "begin", unless NULL, is where the timeline itself begins.
+ * Returns whether the history of "timeline" includes "position" on timeline "of_position".  The history file
+ * of "timeline" must exist.  Unless "begin" is NULL, *begin is set to the position at which "timeline" begins.
  */
 extern bool timelines_include(TimeLineID timeline, TimeLineID of_position,
 							  XLogRecPtr position, XLogRecPtr *begin);

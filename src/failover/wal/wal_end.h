@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wal_end.h
- *		Where a primary's WAL ends, flushed or not.
+ *		Finds the end of the last record that a primary has inserted, whether it is flushed or not.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,9 +12,9 @@
 #include "access/xlog_internal.h"
 
 /*
- * Where the last record ends, by an insert position.  If that is the end of a page,
- * PostgreSQL says where the next one would begin, behind a page header that nobody
- * has written.
+ * Converts an insert position to the end of the last record.  The two differ only if that record ends at the
+ * end of a page: PostgreSQL then reports where the next record would begin, which is after a page header that
+ * has not been written yet.
  */
 static inline XLogRecPtr
 wal_end_before(XLogRecPtr next)
@@ -26,6 +26,7 @@ wal_end_before(XLogRecPtr next)
 	return next;
 }
 
+/* Returns the end of the last record that this primary has inserted. */
 static inline XLogRecPtr
 wal_end(void)
 {

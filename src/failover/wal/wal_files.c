@@ -21,19 +21,19 @@
 
 #define COMMENT_BEGIN		"# pg_leader: "
 
-/* pg_rewind does not copy names with this prefix. */
+/* The temporary file of wal_files_complete_forks().  pg_rewind does not copy names with this prefix. */
 #define NEW_FORK_FILE		XLOGDIR "/" PG_TEMP_FILE_PREFIX ".pg_leader_fork"
 
-/* Digits of a timeline at the beginning of a file's name in pg_wal. */
+/* The name of a file in pg_wal begins with this many hexadecimal digits of its timeline. */
 #define TIMELINE_DIGITS		8
 
-/*
- * No segment is smaller than this.  The spare one is written in such pieces, as the worker must not
- * keep an election waiting.
- */
+/* A segment is copied in pieces of this size, which is the smallest possible size of a segment. */
 #define PIECE_SIZE			(1024 * 1024)
 
-/* Returns the size of the file, or -1 if it does not have "length" bytes. */
+/*
+ * Reads the first "length" bytes of a file.  Returns the size of the file, or -1 if those bytes cannot be
+ * read.
+ */
 static off_t
 read_beginning(const char *path, void *bytes, int length)
 {
@@ -78,6 +78,7 @@ wal_files_is_segment(const char *path, XLogSegNo segment)
 	return wal_files_is_segment_of(path, segment, GetSystemIdentifier());
 }
 
+/* Returns whether pg_wal has the complete file of a segment of that history. */
 static bool
 has_segment(List *history, XLogSegNo segment)
 {
@@ -137,8 +138,9 @@ wal_files_match(const char *path, const char *other_path, off_t length)
 }
 
 /*
- * Only a checkpoint frees WAL, and max_wal_size more is written until then.  Of the
- * remaining room, half is left for the tables, which grow along with the WAL.
+ * Returns half of the room that is left after max_wal_size has been subtracted.  Only a checkpoint frees WAL,
+ * and up to max_wal_size more is written until the next one.  The other half is left for the tables, which
+ * grow along with the WAL.
  */
 uint64
 wal_files_room(const char *path, uint64 reusable)
@@ -149,7 +151,10 @@ wal_files_room(const char *path, uint64 reusable)
 	return (room - Min(room, (uint64) max_wal_size_mb * 1024 * 1024)) / 2;
 }
 
-/* False: errno says why. */
+/*
+ * Fills "target" with the first "length" bytes of "source", followed by zeros up to the size of a segment.
+ * Returns false, with errno set, if it cannot.
+ */
 static bool
 copy_beginning(int source, int target, int length)
 {
@@ -161,12 +166,12 @@ copy_beginning(int source, int target, int length)
 		int			valid = Max(0, Min(length - offset, PIECE_SIZE));
 
 		memset(piece, 0, PIECE_SIZE);
-		errno = EIO;			/* for a short read */
+		errno = EIO;			/* a short read does not set errno */
 		if (pread(source, piece, valid, offset) != valid)
 			is_copied = false;
 		else
 		{
-			errno = ENOSPC;		/* for a short write */
+			errno = ENOSPC;		/* nor does a short write */
 			is_copied = pwrite(target, piece, PIECE_SIZE, offset) == PIECE_SIZE;
 		}
 	}
@@ -198,20 +203,26 @@ wal_files_install(const char *path, TimeLineID timeline, XLogSegNo segment, int 
 {
 	char		name[MAXFNAMELEN];
 
-	/* The status comes first, or a checkpoint would have the file archived. */
+	/*
+	 * Mark the segment as archived before it gets its name, or a checkpoint
+	 * could have it archived again.
+	 */
 	XLogFileName(name, timeline, segment, wal_segment_size);
 	XLogArchiveForceDone(name);
 	return durable_rename(path, psprintf(XLOGDIR "/%s", name), elevel) == 0;
 }
 
 /*
- * A walsender reads the end of a timeline from the next timeline's file, even if that
- * timeline ends in the same segment.  A primary may lack this file: a server that
- * archives renames it to ".partial" when it is promoted, and a base backup has only the
- * last timeline's.  A standby or pg_receivewal that has missed two changes of primary
- * would be told that the segment was removed, although a later file has the same WAL.
+ * Recreates the files of the timelines that begin and end within one segment, from that segment's complete
+ * file.
  *
- * A link would not do: files are recycled.
+ * A walsender reads the end of a timeline from the next timeline's file, even if that next timeline ends in
+ * the same segment.  A primary may lack this file: a server that archives renames it to ".partial" when it is
+ * promoted, and a base backup has only the last timeline's file.  A standby or pg_receivewal that has missed
+ * two changes of the primary would then get the error that the segment was removed, although a later file has
+ * the same WAL.
+ *
+ * The file is copied instead of linked, because PostgreSQL recycles files and overwrites them.
  */
 bool
 wal_files_write_forks(List *history, XLogSegNo segment, const char *source, const char *new_file)
@@ -281,7 +292,10 @@ wal_files_start_writeback(void)
 		if (!IsXLogFileName(entry->d_name) || (fd = OpenTransientFile(path, O_RDONLY | PG_BINARY)) < 0)
 			continue;
 
-		/* This does not wait, and so leaves errors for fsync() to report. */
+		/*
+		 * Only start the writes.  As this call does not wait for them, it
+		 * leaves any write error for a later fsync() to report.
+		 */
 		(void) sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 		(void) CloseTransientFile(fd);
 	}

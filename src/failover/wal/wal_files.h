@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * wal_files.h
- *		The WAL that a member keeps, fetches and examines; here, its files.
+ *		The segments in pg_wal: their names, their checks, and the room for them.
  *
  * PostgreSQL keeps the WAL that the server itself needs.  But any member can be the next
  * primary, and then has to supply the other members, the archive and the replication slots.
- * The files of this folder see to that:
+ * These files see to that:
  *
  * wal_retention.h  The failover worker decides once a second from where on WAL is kept, and
  *                  moves a replication slot there.  wal_files_room() limits that, and
@@ -17,13 +17,14 @@
  *                  received but not replayed, to tell an incomplete record from damage.
  * spare_segment.h  The failover worker keeps an empty segment ready, which the walreceiver
  *                  or a promotion takes for the next timeline.
+ * wal_reader.h     Any process reads pages and records; wal_scan.h does so for a server that is down.
  * wal_message.h    A primary writes records of its own into the WAL, which the startup process
  *                  of each standby reads.
  * wal_history.h    Any process compares timeline histories; wal_end.h says where a primary's
  *                  WAL ends.
  *
- * Timelines are terms, so a segment often has files under several of them.  Only the one of its
- * last byte is complete.  A file's name proves nothing, since PostgreSQL recycles files, so its
+ * Timelines are terms, so a segment often has files under several of them.  Only the file of the
+ * timeline that has the segment's last byte is complete.  A file's name proves nothing, since PostgreSQL recycles files, so its
  * header is checked before it is used.
  *
  * Any process may call the functions below.  "history" is a result of readTimeLineHistory().
@@ -36,7 +37,7 @@
 #include "access/xlogdefs.h"
 #include "nodes/pg_list.h"
 
-/* Segments from "begin" up to, but without, "end". */
+/* A range of segments, which includes "begin" and excludes "end". */
 typedef struct SegmentRange
 {
 	XLogSegNo	begin;
@@ -44,60 +45,76 @@ typedef struct SegmentRange
 } SegmentRange;
 
 /*
- * The timeline under whose name a segment is complete: that of its last byte.  A
- * file of that segment under any other timeline is partial, or has diverged.
+ * Returns the timeline under whose name a segment is complete, which is the timeline of its last byte.  A file
+ * of that segment under any other timeline is partial, or has diverged.
  */
 extern TimeLineID wal_files_timeline(List *history, XLogSegNo segment);
 
-/* Returns the name of the file that has a segment under that timeline. */
+/* Returns the name of a segment's file, under the timeline that wal_files_timeline() chooses. */
 extern char *wal_files_name(List *history, XLogSegNo segment);
 
-/* Has the file the size and the header of that segment of this database system? */
+/*
+ * Returns whether a file has the size and the header of the given segment of this database system.  A file
+ * that cannot be read gives false too.
+ */
 extern bool wal_files_is_segment(const char *path, XLogSegNo segment);
 
-/* The same for a process without shared memory. */
+/* Like wal_files_is_segment(), for a process that has no shared memory and so passes the system identifier. */
 extern bool wal_files_is_segment_of(const char *path, XLogSegNo segment, uint64 system_identifier);
 
 /*
- * Narrow the range to the first and the last segment that pg_wal lacks.  Returns
- * false if it lacks none.
+ * Narrows the range so that it begins with the first segment that pg_wal lacks, and ends with the last.
+ * Returns false if pg_wal lacks none.
  */
 extern bool wal_files_find_missing(List *history, SegmentRange *range);
 
-/* Is that file of pg_wal a history file written by timelines_reserve()? */
+/*
+ * Returns whether the named file of pg_wal is a history file that holds only the comment of
+ * timelines_reserve().
+ */
 extern bool wal_files_is_comment(const char *name);
 
-/* Do two files begin with the same "length" bytes?  With -1: are they equal? */
+/* Returns whether two files begin with the same "length" bytes or, if "length" is -1, whether they are equal. */
 extern bool wal_files_match(const char *path, const char *other_path, off_t length);
 
 /*
- * Write a whole segment, without a sync: "length" bytes of the source, and zeros.  Logs and
- * returns false if it cannot.
+ * Writes a whole segment to "path", without a sync: the first "length" bytes of the source file, and then
+ * zeros.  Logs a failure, and returns false.
  */
 extern bool wal_files_copy(const char *source_path, const char *path, int length);
 
 /*
- * How many bytes of WAL may be kept on the file system of that path.  "reusable" counts as
- * free.
+ * Returns how many bytes of WAL may be kept on the file system of the given path.  "reusable" is a number of
+ * used bytes that count as free.
  */
 extern uint64 wal_files_room(const char *path, uint64 reusable);
 
-/* Durably make that file a segment of pg_wal, which this server's archiver is to leave alone. */
+/*
+ * Durably renames a file to a segment of pg_wal, and marks that segment so that this server does not archive
+ * it.  Reports a failure at "elevel", and returns false.
+ */
 extern bool wal_files_install(const char *path, TimeLineID timeline, XLogSegNo segment, int elevel);
 
 /*
- * Write the missing files of the timelines that begin and end in that segment, from its
- * complete file, and by way of "new_file".  Logs and returns false if it cannot.
+ * Writes the missing files of those timelines that both begin and end within the given segment.  Each is
+ * copied from "source", the segment's complete file, by way of the temporary file "new_file".  Logs a failure,
+ * and returns false.
  */
 extern bool wal_files_write_forks(List *history, XLogSegNo segment, const char *source, const char *new_file);
 
-/* After a promotion to that timeline: the same for all segments of pg_wal. */
+/*
+ * Calls wal_files_write_forks() for all segments in pg_wal that need it, after a promotion to the given
+ * timeline.
+ */
 extern void wal_files_complete_forks(TimeLineID timeline);
 
-/* By the name of a segment, a history file, or another file of pg_wal that has a timeline. */
+/* Returns the timeline with which the name of a segment, a history file or a similar file of pg_wal begins. */
 extern TimeLineID wal_files_timeline_of(const char *name);
 
-/* Have the kernel begin to write all segments to disk.  Only a hint: it syncs nothing. */
+/*
+ * Has the kernel begin to write all segments to disk, so that a later sync takes less time.  This itself syncs
+ * nothing.
+ */
 extern void wal_files_start_writeback(void);
 
 #endif							/* PG_LEADER_WAL_FILES_H */

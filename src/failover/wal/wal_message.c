@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wal_message.c
- *		The records by which a primary tells its standbys something.
+ *		Writes and reads the WAL records by which a primary sends information to its standbys.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,8 +27,8 @@ wal_message_insert(const char *prefix, const void *bytes, size_t size)
 	XLogRegisterData(unconstify(void *, bytes), size);
 
 	/*
-	 * Or an idle server would make checkpoints, and switch segments, for
-	 * ever.
+	 * Mark the record as unimportant.  Otherwise these records alone would
+	 * make an idle server write checkpoints and switch segments for ever.
 	 */
 	XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
 	return XLogInsert(RM_LOGICALMSG_ID, XLOG_LOGICAL_MESSAGE);

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * wal_message.h
- *		The records by which a primary tells its standbys something.
+ *		Writes and reads the WAL records by which a primary sends information to its standbys.
  *
- * They are logical messages that belong to no database.  So no user can forge one, no
- * subscriber gets one, and a server that does not know the prefix replays it as nothing.
+ * The records are logical messages that belong to no database.  So no user can forge one, no subscriber
+ * receives one, and a server that does not know the prefix ignores the record.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,10 +13,16 @@
 
 #include "access/xlogreader.h"
 
-/* Returns the end of the record, which is not flushed yet. */
+/*
+ * Inserts a message with the given prefix and content into the WAL.  Returns the end of the record, which is
+ * not flushed yet.
+ */
 extern XLogRecPtr wal_message_insert(const char *prefix, const void *bytes, size_t size);
 
-/* The unaligned bytes in a record of RM_LOGICALMSG_ID; NULL: it is another message. */
+/*
+ * Returns the content of a record of RM_LOGICALMSG_ID, which is not aligned, and sets *size.  Returns NULL if
+ * the record is not a message of wal_message_insert() with that prefix.
+ */
 extern const char *wal_message_payload(XLogReaderState *record, const char *prefix, size_t *size);
 
 #endif							/* PG_LEADER_WAL_MESSAGE_H */

@@ -19,7 +19,7 @@
 #include "failover/wal/wal_scan.h"
 #include "storage/fd.h"
 
-/* Returns whether a record commits or prepares a transaction, either of which a client can be told of. */
+/* Returns whether a record is that of COMMIT, PREPARE TRANSACTION or COMMIT PREPARED. */
 static bool
 is_commit(XLogReaderState *record)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wal_tail.c
- *		Examines the WAL that a standby has received but not replayed.
+ *		Examines the WAL that a standby has received but not replayed, which is called its tail.
  *
  * Runs in the failover worker.
  *
