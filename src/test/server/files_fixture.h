@@ -129,15 +129,16 @@ files_write_control(TimeLineID checkpoint, TimeLineID min_recovery_point)
 }
 
 /* ----------
- * What a power failure would keep: the names that each directory had at its last sync
+ * What a power failure would keep: the names that each directory had at its last sync, and the
+ * content that each file had
  * ----------
  */
 
 static struct
 {
-	ino_t		directory;
-	uint64		names;
-}			synced[256];
+	ino_t		inode;
+	uint64		digest;
+}			synced[1024];
 static int	synced_count;
 
 static uint64
@@ -161,37 +162,57 @@ digest_names(const char *path)
 	return sum;
 }
 
+static uint64
+digest_content(const char *path)
+{
+	FILE	   *file = fopen(path, "r");
+	uint64		digest = 0;
+	int			byte;
+
+	assert_non_null(file);
+	while ((byte = getc_unlocked(file)) != EOF)
+		digest = digest * 1000003 + byte + 1;
+	fclose(file);
+	return digest;
+}
+
+/* Returns where the digest of that file or directory at its last sync is kept; at first it is that of an empty one. */
 static uint64 *
-synced_names(const char *path)
+synced_digest(const char *path)
 {
 	struct stat found;
 	int			i = 0;
 
 	assert_int_equal(stat(path, &found), 0);
-	while (i < synced_count && synced[i].directory != found.st_ino)
+	while (i < synced_count && synced[i].inode != found.st_ino)
 		i++;
 	if (i == synced_count)
 	{
 		assert_true(synced_count++ < lengthof(synced));
-		synced[i].directory = found.st_ino;
-		synced[i].names = 0;
+		synced[i].inode = found.st_ino;
+		synced[i].digest = 0;
 	}
-	return &synced[i].names;
+	return &synced[i].digest;
 }
 
 static int
 note_sync(const char *path, const struct stat *found, int type, struct FTW *place)
 {
-	if (type == FTW_D)
-		*synced_names(path) = digest_names(path);
+	if (type == FTW_D || type == FTW_F)
+		*synced_digest(path) = type == FTW_D ? digest_names(path) : digest_content(path);
 	return 0;
 }
 
 static int
 check_sync(const char *path, const struct stat *found, int type, struct FTW *place)
 {
-	if (type == FTW_D && *synced_names(path) != digest_names(path))
-		fail_msg("directory \"%s\" was not synced after its last change", path);
+	/*
+	 * An empty file has no content to lose, and its inode may have been
+	 * another file's.
+	 */
+	if ((type == FTW_D || (type == FTW_F && found->st_size > 0)) &&
+		*synced_digest(path) != (type == FTW_D ? digest_names(path) : digest_content(path)))
+		fail_msg("\"%s\" was not synced after its last change", path);
 	return 0;
 }
 
@@ -286,14 +307,18 @@ fsync_fname(const char *fname, bool isdir)
 {
 	take_step();
 	assert_true(files_exist(fname));
-	if (isdir)
-		*synced_names(fname) = digest_names(fname);
+	*synced_digest(fname) = isdir ? digest_names(fname) : digest_content(fname);
 }
 
 int
 pg_fsync(int fd)
 {
-	take_step();
+	char		path[64];
+	struct stat found;
+
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	assert_int_equal(fstat(fd, &found), 0);
+	fsync_fname(path, S_ISDIR(found.st_mode));
 	return 0;
 }
 

@@ -48,6 +48,7 @@
 static bool is_in_recovery;
 static int	fetches;
 static TimeLineID joined;
+static time_t calendar_s = 1800000000;
 
 /* ----------
  * The server
@@ -57,6 +58,15 @@ static TimeLineID joined;
 int			wal_segment_size = SEGMENT_SIZE;
 int			max_slot_wal_keep_size_mb = -1;
 int			max_wal_size_mb = 1024;
+
+/* For the whole program. */
+time_t
+time(time_t *result)
+{
+	if (result != NULL)
+		*result = calendar_s;
+	return calendar_s;
+}
 
 bool
 RecoveryInProgress(void)
@@ -329,12 +339,24 @@ test_clone_fetches_unarchived_wal(void **state)
 		assert_true(files_exist(psprintf(XLOGDIR "/%s", name_of(segment))));
 }
 
-/* In a process of its own, as a worker takes over only once. */
-static void
-test_gap_is_noticed_without_a_report(void **state)
+static bool
+warns_of_gap(void)
 {
-	ArchiveProgress report;
 	char		note[SHARED_NOTE_SIZE];
+
+	watch_for_a_minute();
+	failover_note_get(NOTE_ARCHIVE, note);
+	return strstr(note, "from 0/400000 to 0/500000") != NULL;
+}
+
+/*
+ * Promotes a server that lacks a segment, and checks that it warns of the gap.  Returns whether it
+ * still does after so many seconds, and after a backup with that history file, if one is given.
+ * The server has a process of its own, as a worker takes over only once.
+ */
+static bool
+gap_outlasts(int seconds, const char *name, const char *text)
+{
 	int			status;
 
 	assert_int_equal(unlink(ARCHIVED_FILE), 0);
@@ -345,12 +367,57 @@ test_gap_is_noticed_without_a_report(void **state)
 	{
 		is_in_recovery = false;
 		shared_fixture_enter(SERVER_PRIMARY);
-		watch_for_a_minute();
-		failover_note_get(NOTE_ARCHIVE, note);
-		_exit(strstr(note, "from 0/400000 to 0/500000") == NULL);
+		if (!warns_of_gap())
+			_exit(2);
+		calendar_s += seconds;
+		if (name != NULL)
+			files_write(psprintf(XLOGDIR "/%s", name), text);
+		_exit(warns_of_gap() ? 0 : 3);
 	}
 	assert_true(wait(&status) > 0);
-	assert_int_equal(status, 0);
+	assert_true(WIFEXITED(status) && (WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == 3));
+	if (name != NULL)
+		assert_int_equal(unlink(psprintf(XLOGDIR "/%s", name)), 0);
+	return WEXITSTATUS(status) == 0;
+}
+
+#define BACKUP_OF(timeline)	"0000000" #timeline "0000000000000006.00000028.backup"
+#define LABELED(label)		"BACKUP FROM: primary\nLABEL: " label "\nSTART TIMELINE: 2\n"
+
+static void
+test_only_a_users_new_backup_ends_the_warning(void **state)
+{
+	assert_false(gap_outlasts(0, BACKUP_OF(2), LABELED("nightly")));
+	assert_false(gap_outlasts(0, BACKUP_OF(2), LABELED(ARCHIVE_CLONE_LABEL " by hand")));
+
+	/*
+	 * A node's clone, a backup that has yet to end, and one from before the
+	 * gap.
+	 */
+	assert_true(gap_outlasts(0, BACKUP_OF(2), LABELED(ARCHIVE_CLONE_LABEL)));
+	assert_true(gap_outlasts(0, BACKUP_OF(2), ""));
+	assert_true(gap_outlasts(0, BACKUP_OF(1), LABELED("nightly")));
+}
+
+static void
+test_warning_ends_after_a_day(void **state)
+{
+	ArchiveProgress report;
+
+	assert_true(gap_outlasts(SECS_PER_DAY - 1, NULL, NULL));
+	assert_false(gap_outlasts(SECS_PER_DAY, NULL, NULL));
+
+	/* Even then the segment does not count as archived. */
+	report = archive_progress_read(readTimeLineHistory(2));
+	assert_true(archive_progress_lacks(&report, UNARCHIVED + 1));
+}
+
+static void
+test_gap_is_noticed_without_a_report(void **state)
+{
+	ArchiveProgress report;
+
+	assert_true(gap_outlasts(0, NULL, NULL));
 
 	/* Nobody is told that the gap is archived, not even version 0.3. */
 	report = archive_progress_read(readTimeLineHistory(2));
@@ -459,6 +526,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_clone_fetches_unarchived_wal, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_gap_is_noticed_without_a_report, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_only_a_users_new_backup_ends_the_warning, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_warning_ends_after_a_day, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_old_version_confirms_nothing_by_itself, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_old_version_confirms_only_what_it_has_written, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_only_a_plain_primarys_marks_count, set_up, tear_down),

@@ -50,6 +50,13 @@ static const Case cases[] = {
 	{"vvh", 1, "yyn", "dnd"},
 	{"vvvr", 1, "yyyn", "dddd"},
 	{"vvdr", 1, "yynn", "nndd"},
+	{"vvvv", 1, "yyyy", "dddd"},
+	{"vvvd", 1, "yyyn", "nnnd"},	/* half of the nodes are no majority */
+	{"vvwh", 1, "yynn", "dnnd"},
+	{"vvvvvd", 1, "yyyyyn", "dddddd"},
+	{"vvvvdd", 1, "yyyynn", "nnnndd"},
+	{"vvvv", 3, "yyyy", "dddd"},
+	{"vvvv", 4, "yyyy", "nnnn"},
 	{"vvvvs", 1, "yyyyn", "ddddd"},
 	{"vvvss", 1, "yyynn", "nnndd"},
 	{"v", 1, "y", "a"},

@@ -149,6 +149,16 @@ test_wal_beyond_the_fork_is_saved_once(void **state)
 	assert_non_null(strstr(error.detail, "saved WAL: 2.  It starts at 0/300028"));
 }
 
+/* The rewind that follows destroys the original. */
+static void
+test_saved_wal_is_synced(void **state)
+{
+	files_sync_tree(".");
+	save();
+	assert_string_equal(saved_segments(), "34");
+	files_assert_synced();
+}
+
 static void
 test_nothing_beyond_the_fork(void **state)
 {
@@ -231,10 +241,12 @@ static void
 test_each_start_goes_on(void **state)
 {
 	guc_max_saved_wal_mb = 2;
+	files_sync_tree(".");
 	for (int steps = 0; crashes_after(steps, save); steps++, now_s++)
 	{
 		save();
 		assert_string_equal(saved_segments(), "34");
+		files_assert_synced();
 	}
 }
 
@@ -246,6 +258,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_wal_beyond_the_fork_is_saved_once),
+		TEST(test_saved_wal_is_synced),
 		TEST(test_nothing_beyond_the_fork),
 		TEST(test_oldest_make_room),
 		TEST(test_more_than_the_limit),

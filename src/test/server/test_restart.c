@@ -21,6 +21,7 @@
 
 #include <cmocka.h>
 
+#include "common/server_files.h"
 #include "error_fixture.h"
 #include "failover/server/restart.h"
 #include "files_fixture.h"
@@ -39,10 +40,14 @@ __asan_default_options(void)
 #define FOLDER_VARIABLE		"TEST_DATA_DIRECTORY"
 #define CONFIG_VARIABLE		"TEST_CONFIG_FILE"
 #define STOP_VARIABLE		"TEST_IS_STOPPED"
+#define LOCK_VARIABLE		"TEST_INHERITED_FILE"
 #define STARTED_VARIABLE	"TEST_HAS_STARTED"
 
 /* The highest number of a file that the postmaster could have. */
 #define MAX_FD				255
+
+/* The postmaster inherits the file that LOCK_VARIABLE names, if any, with this number. */
+#define INHERITED_FD		100
 
 /* What restart.c needs of the server. */
 char		my_exec_path[MAXPGPATH];
@@ -89,7 +94,8 @@ run_next(int count, char **arguments)
 	sigset_t	blocked;
 
 	for (int fd = STDERR_FILENO + 1; fd <= MAX_FD; fd++)
-		open_files += fcntl(fd, F_GETFD) >= 0;
+		open_files += fcntl(fd, F_GETFD) >= 0 && fd != INHERITED_FD;
+	files_write("inherited", fcntl(INHERITED_FD, F_GETFD) >= 0 ? "open" : "closed");
 	(void) sigprocmask(SIG_SETMASK, NULL, &blocked);
 	file = fopen("found", "w");
 	fprintf(file, "process %d, %d files, %s", (int) getpid(), open_files,
@@ -114,6 +120,7 @@ set_up(void **state)
 	assert_int_equal(setenv(FOLDER_VARIABLE, DataDir, 1), 0);
 	assert_int_equal(unsetenv(CONFIG_VARIABLE), 0);
 	assert_int_equal(unsetenv(STOP_VARIABLE), 0);
+	assert_int_equal(unsetenv(LOCK_VARIABLE), 0);
 	return 0;
 }
 
@@ -138,6 +145,8 @@ restart(char *const *arguments)
 
 		(void) dup2(console, STDOUT_FILENO);
 		(void) dup2(console, STDERR_FILENO);
+		if (getenv(LOCK_VARIABLE) != NULL)
+			(void) dup2(open(getenv(LOCK_VARIABLE), O_RDWR | O_CREAT | O_CLOEXEC, 0600), INHERITED_FD);
 		(void) execv("/proc/self/exe", arguments);
 		_exit(1);
 	}
@@ -207,6 +216,20 @@ test_request_to_stop_is_passed_on(void **state)
 	assert_string_equal(files_read("pending"), "stop");
 }
 
+/* The lock that "pg_leaderctl run" passes to its server keeps other containers out of the volume. */
+static void
+test_only_the_lock_of_the_volume_is_kept(void **state)
+{
+	char	   *arguments[] = {"postgres", "-D", "data", NULL};
+
+	assert_int_equal(setenv(LOCK_VARIABLE, RUN_LOCK_FILE, 1), 0);
+	restart(arguments);
+	assert_string_equal(files_read("inherited"), "open");
+	assert_int_equal(setenv(LOCK_VARIABLE, "other_" RUN_LOCK_FILE, 1), 0);
+	restart(arguments);
+	assert_string_equal(files_read("inherited"), "closed");
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -218,6 +241,7 @@ main(int argc, char **argv)
 		TEST(test_configuration_elsewhere),
 		TEST(test_first_words),
 		TEST(test_request_to_stop_is_passed_on),
+		TEST(test_only_the_lock_of_the_volume_is_kept),
 	};
 
 	if (argc > 1)
