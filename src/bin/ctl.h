@@ -9,7 +9,6 @@
 #define CTL_H
 
 #include "bin/client/query.h"
-#include "bin/switchover/pgbouncer.h"
 #include "fe_utils/simple_list.h"
 
 /* Exit statuses; scripts know them. */
@@ -81,7 +80,7 @@ typedef struct CtlMember
 /* What the command line says, and which servers to ask. */
 typedef struct Ctl
 {
-	CtlServers *servers;		/* NULL for a command of node/ */
+	CtlServers *servers;		/* NULL for a command of setup/ */
 	CtlNode    *nodes;			/* one for each server */
 	int			count;
 	CtlNode    *local_node;		/* the one of this host, if the program has
