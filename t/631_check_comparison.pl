@@ -430,8 +430,9 @@ prepend($one, 'postgresql.auto.conf', $tls, lines_of(%changes));
 $database->start($one);
 
 # A check compares the settings of members, and the server knows its role only when its ticker runs.
+# Its search_path is among the changed settings.
 $database->wait_for_sql($one,
-	'SELECT node_role IS NOT NULL FROM pg_leader_status');
+	'SELECT node_role IS NOT NULL FROM public.pg_leader_status');
 expect_reported('... and so is each of the others', %changes);
 
 done_testing();
