@@ -123,7 +123,8 @@ EXTRA_CLEAN = build tmp_regress $(PRELOADED)
 # commands of the documents hold.
 SCRIPT_TREE = $(sort $(patsubst $(srcdir)/%,%,$(shell find $(srcdir)/script $(srcdir)/config \
 	-path $(srcdir)/script/dev -prune -o -type f ! -name '*~' ! -name '.*' -print)))
-DOCUMENT_TREE = README.md CHANGELOG.md CONTRIBUTING.md LICENSE src/README.md src/failover/README.md $(sort $(patsubst $(srcdir)/%,%,$(wildcard \
+DOCUMENT_TREE = README.md CHANGELOG.md CONTRIBUTING.md LICENSE src/README.md src/failover/README.md \
+	src/internals/README.md t/README.md $(sort $(patsubst $(srcdir)/%,%,$(wildcard \
 	$(srcdir)/docs/*/*.md $(srcdir)/docs/*/*.svg)))
 script_folder = $(datadir)/pg_leader
 document_folder = $(docdir)/pg_leader

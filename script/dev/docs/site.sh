@@ -8,7 +8,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 # The pages keep their places in the tree, so that their links hold.
 rm -rf build/docs
 mkdir -p build/docs/source
-tar -c --exclude=script/dev ./*.md LICENSE docs config script src/README.md src/failover/README.md |
+tar -c --exclude=script/dev ./*.md LICENSE docs config script src/{,failover/,internals/}README.md t/README.md |
 	tar -x -C build/docs/source
 cp "$here/site.css" build/docs/source
 

@@ -288,6 +288,11 @@ check_tests_of_internals()
 	script/dev/test/internals_tests.sh >/dev/null
 }
 
+check_test_map()
+{
+	script/dev/lint/test_map.pl
+}
+
 check_paths()
 {
 	grep -nHE '(^|[^[:alnum:]_.$}-])/(home|root|work|farm|Users)(/|\b)' "${files[@]}" || true
@@ -361,6 +366,7 @@ run "cppcheck" check_cppcheck
 run "banned functions" check_banned
 run "a mutant for each rule, and all apply" check_mutants
 run "a test in CI for each internal of PostgreSQL" check_tests_of_internals
+run "map and subjects of the TAP tests" check_test_map
 run "one version" check_versions
 run "no path of one machine" check_paths
 run "no marks of unfinished work" check_marks
