@@ -13,7 +13,6 @@
 #include "bin/client/answer.h"
 #include "bin/client/query.h"
 #include "bin/lib/clock.h"
-#include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "common/login_failure.h"
 

@@ -10,7 +10,6 @@
 #include "bin/client/extension.h"
 #include "bin/client/session.h"
 #include "bin/client/sql.h"
-#include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "common/connstr.h"
 

@@ -26,7 +26,6 @@
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/restart/commands.h"
-#include "bin/shared_config/commands.h"
 #include "bin/switchover/commands.h"
 #include "common/finding.h"
 #include "common/readiness.h"

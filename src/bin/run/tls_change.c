@@ -20,7 +20,6 @@
 #include <unistd.h>
 
 #include "bin/lib/conninfo.h"
-#include "bin/lib/files.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"

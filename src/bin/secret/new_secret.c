@@ -20,7 +20,6 @@
 #include "bin/secret/commands.h"
 #include "bin/secret/secret.h"
 #include "bin/server/local_node.h"
-#include "bin/setup/commands.h"
 #include "common/logging.h"
 #include "pqexpbuffer.h"
 

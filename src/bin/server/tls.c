@@ -9,7 +9,6 @@
 
 #include "bin/client/sql.h"
 #include "bin/lib/conninfo.h"
-#include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/server/tls.h"
 

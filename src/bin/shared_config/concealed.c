@@ -17,7 +17,6 @@
 #include "bin/cluster/view.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/hex.h"
-#include "bin/server/join_file.h"
 #include "bin/shared_config/concealed.h"
 #include "common/logging.h"
 

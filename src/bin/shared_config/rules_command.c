@@ -17,7 +17,6 @@
 #include "bin/lib/files.h"
 #include "bin/lib/hex.h"
 #include "bin/output/json.h"
-#include "bin/server/join_file.h"
 #include "bin/shared_config/commands.h"
 #include "common/hba_sharing.h"
 #include "common/logging.h"
