@@ -38,11 +38,14 @@ static const RecordType record_types[] = {
 	{REDO_DROP_DATABASE, RM_DBASE_ID, XLR_RMGR_INFO_MASK, XLOG_DBASE_DROP, "DROP"}
 };
 
+typedef CALLBACK_LIST(RedoCallback)
+RedoCallbackList;
+
 typedef struct RedoCallbacks
 {
-	CALLBACK_LIST(RedoCallback) before;
+	RedoCallbackList before;
 	RedoSubstitute substitute;	/* NULL: PostgreSQL replays the record */
-				CALLBACK_LIST(RedoCallback) after;
+	RedoCallbackList after;
 } RedoCallbacks;
 
 static RedoCallbacks callbacks[REDO_KINDS];

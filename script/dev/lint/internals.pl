@@ -43,13 +43,16 @@ sub code_of
 	  s/"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'/""/gr;
 }
 
-# Returns the symbols that nm lists for those options and files.
-sub symbols_of
+# Returns, for each of the files that follow nm's options, the symbols that it needs from others.
+sub undefined_symbols
 {
-	open my $nm, '-|', 'nm', @_ or die "could not run nm: $!\n";
-	my @symbols = map { /^[\s\da-f]+ \w (\S+)$/ } <$nm>;
+	my %symbols;
+
+	open my $nm, '-|', qw(nm --undefined-only --print-file-name), @_
+	  or die "could not run nm: $!\n";
+	/^(.*?):.* (\S+)$/ and push @{ $symbols{$1} }, $2 while <$nm>;
 	close $nm or die "nm has failed; is the tree built?\n";
-	return @symbols;
+	return \%symbols;
 }
 
 memoize($_) for qw(without_comments code_of);
@@ -249,10 +252,9 @@ sub check_calls
 # The object file shows what macros and declarations of its own hide.
 sub check_symbols
 {
-	my ($file, $of_server) = @_;
+	my ($file, @symbols) = @_;
 
-	for my $symbol (grep { $of_server->{$_} }
-		symbols_of('-u', $file =~ s/\.c$/.o/r))
+	for my $symbol (@symbols)
 	{
 		next
 		  if grep { $public{$_}{$symbol} } 'variables',
@@ -266,26 +268,32 @@ sub check_symbols
 
 # --- all files --------------------------------------------------------------
 
+my @outside = grep { !m!^src/internals/! } @ARGV;
+check_version_switches($_) for @outside;
+
+# The others are programs and libraries of their own, or see no header of the server.
+my @in_server = grep { !m!^src/(bin|preload|raft|wire)/! } @outside;
+my $needed_by =
+  undefined_symbols(map { s/\.c$/.o/r } grep { /\.c$/ } @in_server);
+
 # What the library imports without a version is the server's, libpq's or libmicrohttpd's.
-my %of_server =
-  map { $_ => 1 }
-  grep { !/@|^(_|PQ|MHD_)/ } symbols_of('-D', '-u', 'pg_leader.so');
+my $imports =
+  undefined_symbols('--dynamic', 'pg_leader.so')->{'pg_leader.so'};
+my %is_of_server = map { $_ => 1 } grep { !/@|^(_|PQ|MHD_)/ } @$imports;
 
-for my $file (grep { !m!^src/internals/! } @ARGV)
+for my $file (@in_server)
 {
-	check_version_switches($file);
-
-	# These are programs and libraries of their own, or see no header of the server.
-	next if $file =~ m!^src/(bin|preload|raft|wire)/!;
 	check_includes($file);
 	check_assignments($file);
 	check_calls($file);
 	next unless $is_oldest;
 	check_names($file);
-	check_symbols($file, \%of_server) if $file =~ /\.c$/;
+	check_symbols($file,
+		grep { $is_of_server{$_} }
+		  @{ $needed_by->{ $file =~ s/\.c$/.o/r } // [] });
 }
 
-# The README has to keep up with the folder.
+# The README has to keep up with the folder, and with the files that move.
 my $readme = slurp('src/internals/README.md');
 print "src/internals/README.md names src/$_, which does not exist\n"
   for grep { !-f "src/$_" } $readme =~ m!`(\w+/[\w/]+\.[ch])`!g;

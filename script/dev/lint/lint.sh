@@ -216,6 +216,13 @@ check_imports()
 		sed 's/$/ is in src\/imports.txt, but not imported/'
 }
 
+# Only src/internals touches PostgreSQL's internals, or switches by its version.
+check_internals()
+{
+	make -s -j"$(nproc)" all || return
+	PG_CONFIG=$PG_CONFIG script/dev/lint/internals.pl "${product_files[@]}"
+}
+
 # --- static analysis; of C, only what runs in the server --------------------
 
 check_shell()
@@ -361,6 +368,7 @@ run "layers: no circle of includes" check_circles
 run "layers: symbols of core and wire" check_core_symbols
 run "exports of the library" check_exports
 run "imports of the library" check_imports
+run "internals of PostgreSQL only in src/internals" check_internals
 run "shellcheck" check_shell
 run "cppcheck" check_cppcheck
 run "banned functions" check_banned

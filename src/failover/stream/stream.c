@@ -59,7 +59,6 @@
 #include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "port/pg_bswap.h"
-#include "replication/walreceiver.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
