@@ -100,7 +100,7 @@ EXTENSION = pg_leader
 DATA = $(sort $(wildcard sql/pg_leader--*.sql))
 
 CORE_OBJS = $(patsubst %.c,%.o,$(sort $(wildcard src/raft/*.c src/wire/*.c)))
-SERVER_OBJS = $(filter-out $(CORE_OBJS) src/bin/% src/preload/% src/test/%,$(patsubst %.c,%.o,$(sort $(wildcard src/*.c src/*/*.c src/failover/*/*.c))))
+SERVER_OBJS = $(filter-out $(CORE_OBJS) src/bin/% src/test/%,$(patsubst %.c,%.o,$(sort $(wildcard src/*.c src/*/*.c src/failover/*/*.c))))
 OBJS = $(CORE_OBJS) $(SERVER_OBJS)
 
 SHLIB_EXPORTS = src/exports.txt
@@ -115,8 +115,7 @@ REGRESS = $(filter-out pg_leader--%,$(sort $(basename $(notdir $(wildcard sql/*.
 REGRESS_OPTS = --temp-instance=tmp_regress --temp-config=regress.conf
 TAP_TESTS = 1
 
-PRELOADED = pg_leader_lock_file.so pg_leader_user_name.so
-EXTRA_CLEAN = build tmp_regress $(PRELOADED)
+EXTRA_CLEAN = build tmp_regress
 
 # Beside the extension: what users run, and what they read.  Both lie in the
 # order of this tree, so that the scripts find each other, and the links and the
@@ -181,7 +180,7 @@ ifeq ($(with_http),)
 override with_http := no
 all: without-http
 .PHONY: without-http
-without-http: all-lib $(PRELOADED) pg_leaderctl
+without-http: all-lib pg_leaderctl
 	@echo "libmicrohttpd was not found, so pg_leader is built without its HTTP endpoint"
 endif
 endif
@@ -210,19 +209,6 @@ build/with_http: FORCE
 	@mkdir -p build; grep -qsx $(with_http) $@ || echo $(with_http) > $@
 .PHONY: FORCE
 FORCE:
-
-# Libraries of their own, for LD_PRELOAD.
-all: $(PRELOADED)
-install: install-preloaded
-uninstall: uninstall-preloaded
-
-.PHONY: install-preloaded uninstall-preloaded
-$(PRELOADED): pg_leader_%.so: src/preload/%.c $(wildcard src/preload/*.h) build/flags
-	$(CC) $(CFLAGS) $(CPPFLAGS) -fPIC -fvisibility=default -shared -o $@ $< $(LDFLAGS)
-install-preloaded: $(PRELOADED)
-	@$(INSTALL) -D -m 755 -t '$(DESTDIR)$(pkglibdir)' $^
-uninstall-preloaded:
-	@rm -f $(foreach name,$(PRELOADED),'$(DESTDIR)$(pkglibdir)/$(name)')
 
 # pg_leaderctl is a program of its own, with a Makefile of its own.
 all: pg_leaderctl

@@ -79,28 +79,49 @@ is( $database->value(
 #
 # A restart in place has created a lock file, and has yet to write it
 #
-foreach my $file ('postmaster.pid',
-	'.s.PGSQL.' . $database->node($standby)->port . '.lock')
+my $node       = $database->node($standby);
+my @lock_files = (
+	"$data/postmaster.pid", $node->host . '/.s.PGSQL.' . $node->port . '.lock'
+);
+
+# Runs what the drop-in for systemd runs before a start.  Returns the lock files that are left.
+sub clean_up
+{
+	run_command([ 'pg_leaderctl', '--remove-empty-lock-files', $data ]);
+	return join ' ', grep { -e } @lock_files;
+}
+
+foreach my $path (@lock_files)
 {
 	my $postmaster = postmaster();
+	my ($file) = $path =~ m{([^/]+)$};
 
 	symlink "/$file", "$folder/cut" or die "could not create a link: $!";
 	restart_in_place();
 	PgLeader::Process::poll(sub { !kill 0, $postmaster })
 	  or die "waited in vain for the cut";
-	ok(!-l "$folder/cut", "a restart in place ends before it writes $file");
+	ok(-z $path, "a restart in place ends before it writes $file");
+	my ($other) = grep { $_ ne $path } @lock_files;
+	ok( PgLeader::Process::poll(sub { clean_up() eq $other }),
+		'... which is removed, unlike the lock file that has content');
 	starts_and_follows('after that');
 }
 
-my $started = $database->value($standby, 'SELECT pg_postmaster_start_time()');
-restart_in_place();
-$database->wait_for_sql($standby,
-	"SELECT pg_postmaster_start_time() > '$started'");
-$database->ask($standby,
-	"COPY (SELECT WHERE false) TO PROGRAM 'printenv LD_PRELOAD >$folder/preload'"
-);
-is(slurp_file("$folder/preload"),
-	"$library\n", 'programs of a restarted server get its first environment');
+# A postmaster that is stopped with empty files is like one that has yet to write them.
+my $stopped = postmaster();
+kill 'STOP', $stopped;
+my %content = map { $_ => slurp_file($_) } @lock_files;
+truncate $_, 0 or die "could not truncate $_: $!" foreach @lock_files;
+is(clean_up(), "@lock_files", 'the empty files of a server that exists stay');
+append_to_file($_, $content{$_}) foreach @lock_files;
+kill 'CONT', $stopped;
+
+$database->power_off($standby);
+unlink @lock_files;
+append_to_file($_, "\0" x 64) foreach @lock_files;
+ok(PgLeader::Process::poll(sub { clean_up() eq '' }),
+	'files of zeros count as empty');
+starts_and_follows('after that');
 
 #
 # A clone, with pg_wal elsewhere.  Whatever the plan records is on disk before.

@@ -21,8 +21,10 @@ my ($folder, $scripts) = ($nodes->{folder}, $nodes->{scripts});
 my $id = 54321;
 $id++ while getpwuid($id);
 my @nameless = (
-	qw(unshare --user), "--map-user=$id",
-	"--map-group=$id",  qw(env -u HOME -u USER));
+	qw(unshare --user),
+	"--map-user=$id", "--map-group=$id",
+	qw(env -u HOME -u USER),
+	"TMPDIR=" . PostgreSQL::Test::Utils::tempdir_short());
 my $is_nameless =
   eval { IPC::Run::run([ @nameless, 'true' ], '>&', \my $said) };
 $nodes->{prefix} = \@nameless if $is_nameless;
@@ -48,7 +50,7 @@ my $primary = $nodes->await_primary;
 
 SKIP:
 {
-	skip 'an ordinary user cannot make a user namespace here', 2
+	skip 'an ordinary user cannot make a user namespace here', 3
 	  unless $is_nameless;
 	my $standby = ($primary + 1) % 3;
 
@@ -58,6 +60,20 @@ SKIP:
 		0,
 		'without a name, a cluster is created, and commands find the superuser'
 	);
+
+	# The dynamic linker finds this file before the real library, and cannot load it.
+	append_to_file("$folder/libnss_wrapper.so", '');
+	like(
+		(   run_command(
+				[
+					@nameless,
+					"LD_LIBRARY_PATH=$folder:"
+					  . ($ENV{LD_LIBRARY_PATH} // ''),
+					qw(pg_leaderctl init --address=127.0.0.1 --dry-run -D),
+					"$folder/new"
+				]))[1],
+		qr/user ID $id has no name.*Install nss_wrapper/s,
+		'without nss_wrapper, a command says what is missing');
 
 	# pg_rewind needs a server in single-user mode.  The WAL senders stand still, so the message
 	# reaches no other node.

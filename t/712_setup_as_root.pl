@@ -57,6 +57,37 @@ ok( PgLeader::Process::poll(
 		sub { property('ActiveState') =~ /^(inactive|failed)$/ }),
 	'one that was stopped does not');
 
+# The socket's lock file is one that pg_ctlcluster does not remove.
+sub starts_with_empty_files
+{
+	my ($service, $data, $about) = @_;
+
+	as_root('systemctl', 'stop', $service);
+	append_to_file($_, '')
+	  foreach "$data/postmaster.pid", '/run/postgresql/.s.PGSQL.6000.lock';
+	as_root('systemctl', 'start', $service);
+	ok( PgLeader::Process::poll(
+			sub { answers('SELECT takes_writes FROM pg_leader_status') }),
+		"$about starts with empty lock files");
+	return;
+}
+
+starts_with_empty_files(
+	$unit,
+	"/var/lib/postgresql/$version/shop",
+	"Debian's unit");
+
+# As version 0.4 wrote it, and with an edit.
+as_root(qw(sed -i -e /^ExecStartPre=/d -e s/RestartSec=1/RestartSec=2/),
+	$drop_in);
+as_root(qw(systemctl daemon-reload));
+as_root(@init, @cluster);
+like(
+	slurp_file($drop_in),
+	qr/^RestartSec=2\nExecStartPre=.*\n\z/m,
+	'init completes an older drop-in, and keeps its other lines');
+unlike(as_root(@init, @cluster), qr/systemd now/, '... once');
+
 as_root(@init, @cluster, '--auto-restart=off');
 as_root(@init, @cluster);
 is(property('Restart'), 'no', 'an option declines that, also for later runs');
@@ -66,9 +97,34 @@ as_root(qw(pg_leaderctl leave), @cluster);
 ok(property('Restart') eq 'no' && !-e $drop_in, 'leave undoes it');
 as_root('systemctl', 'stop', $unit);
 
+# --- A plain directory, whose name systemd must not expand, and a unit with a Restart= of its own
+
+my $folder     = PostgreSQL::Test::Utils::tempdir_short();
+my $plain      = "$folder/50%n off";
+my ($programs) = run_command([qw(pg_config --bindir)]);
+symlink $plain, "$folder/link" or die "could not create a link: $!";
+append_to_file("$folder/plain.service", <<"END");
+[Service]
+User=postgres
+ExecStart=$programs/postgres -D $folder/link
+KillSignal=SIGINT
+KillMode=mixed
+Restart=on-abort
+END
+as_root('cp', "$folder/plain.service", '/etc/systemd/system');
+system_or_bail(qw(initdb --no-sync -D), $plain);
+append_to_file("$plain/postgresql.conf", "port = 6000\n");
+as_root(qw(systemctl start plain));
+PgLeader::Process::poll(sub { answers('SELECT true') })
+  or die 'the unit does not run the server';
+as_root(@init, '--unit=plain', '-D', $plain);
+is((PgLeader::Systemd::properties('plain', 'Restart'))[1],
+	'on-abort', 'a unit keeps its own Restart=');
+starts_with_empty_files('plain', $plain, '... and');
+as_root(qw(systemctl stop plain));
+
 # --- Without a unit
 
-my $folder = PostgreSQL::Test::Utils::tempdir_short();
 as_root('env', 'TOKEN=private', @init, '--pg-port=6000', '-D',
 	"$folder/data");
 my ($pid) = slurp_file("$folder/data/postmaster.pid") =~ /(\d+)/;

@@ -27,7 +27,7 @@ RUN groupadd --system --gid 999 postgres && \
     mkdir -p /etc/postgresql-common/createcluster.d /docker-entrypoint-initdb.d && \
     echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/none.conf && \
     apt-get update && \
-    apt-get install -y --no-install-recommends postgresql haproxy locales xz-utils zstd && \
+    apt-get install -y --no-install-recommends postgresql haproxy libnss-wrapper locales xz-utils zstd && \
     localedef -i en_US -f UTF-8 en_US.UTF-8 && \
     ln -s /usr/lib/postgresql/* /usr/local/pgsql && \
     install -d -o postgres -g postgres -m 777 /var/lib/postgresql /var/lib/postgresql/data && \

@@ -58,6 +58,7 @@ has_command()	{ PATH=$PATH:/usr/sbin:/sbin command -v "$1"; }
 has_dh_addon()	{ [ -f "/usr/share/perl5/Debian/Debhelper/Sequence/$1.pm" ]; }
 has_fuzzer()	{ echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' | clang -fsanitize=fuzzer -x c -o /dev/null -; }
 has_header()	{ echo "#include <$1>" | gcc -E -; }
+has_library()	{ [ -z "$(LD_PRELOAD=$1 env true 2>&1)" ]; }
 has_perl()		{ perl -M"$1" -e 1; }
 has_profiler()	{ echo 'int main(void) { return 0; }' | clang -fprofile-instr-generate -x c -o /dev/null -; }
 has_python()	{ /usr/bin/python3 -c "import $1"; }
@@ -116,6 +117,7 @@ need_set()
 			need "postgresql-$major" "the server that pg_leader runs in" has_server
 			need procps "looks at processes" has_command ps
 			need util-linux "drops root privileges" has_command setpriv
+			need libnss-wrapper "gives a name to a user ID that has none" has_library libnss_wrapper.so
 			;;
 		check)
 			need_set core

@@ -28,7 +28,7 @@ include $(PGXS)
 
 # What the server was linked with is not needed, and perhaps not installed.
 # PostgreSQL computes an HMAC by OpenSSL, if it has that.
-override LIBS := $(filter -lcrypto,$(LIBS)) -lm
+override LIBS := $(filter -lcrypto,$(LIBS)) -ldl -lm
 
 # As in the Makefile of the source tree: PGXS may know no dependencies.
 $(OBJS): Makefile $(wildcard *.h */*.h ../common/*.h ../raft/*.h) ../../pg_leader.control ../../build/flags

@@ -272,7 +272,7 @@ my @outside = grep { !m!^src/internals/! } @ARGV;
 check_version_switches($_) for @outside;
 
 # The others are programs and libraries of their own, or see no header of the server.
-my @in_server = grep { !m!^src/(bin|preload|raft|wire)/! } @outside;
+my @in_server = grep { !m!^src/(bin|raft|wire)/! } @outside;
 my $needed_by =
   undefined_symbols(map { s/\.c$/.o/r } grep { /\.c$/ } @in_server);
 

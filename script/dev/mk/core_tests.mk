@@ -29,7 +29,7 @@ CORE_TESTS := $(call tests_in,src/test/core) $(call tests_in,src/test/wire) $(ST
 
 CORE_OBJS := $(call objects_of,src/raft src/wire)
 FIXTURE_OBJS := $(filter-out $(CORE_TESTS:%=%.o),$(call objects_of,src/test/core src/test/stories))
-SERVER_OBJS := $(filter-out $(CORE_OBJS) $(BUILD)/bin/% $(BUILD)/preload/%,$(call objects_of,src src/* src/failover/*))
+SERVER_OBJS := $(filter-out $(CORE_OBJS) $(BUILD)/bin/%,$(call objects_of,src src/* src/failover/*))
 
 SERVER_INCLUDE := $(wildcard $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)/postgres.h)
 ifneq ($(SERVER_INCLUDE),)

@@ -7,22 +7,26 @@
  */
 #include "postgres_fe.h"
 
+#include <dlfcn.h>
 #include <grp.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
+#include "bin/lib/steps.h"
 #include "bin/lib/user.h"
 #include "common/string.h"
+#include "pqexpbuffer.h"
 
 #define USUAL_NAME		"postgres"
 #define NO_GROUP		65534
 
-/* Made of preload/user_name.c. */
-#define NAME_LIBRARY	"pg_leader_user_name.so"
+/* With this in LD_PRELOAD, a program looks users up in the file that NSS_WRAPPER_PASSWD names. */
+#define NAME_LIBRARY	"libnss_wrapper.so"
 
 static const char *chosen_role = NULL;
-static const char *name_library = NULL;
+static const char *passwd_file = NULL;	/* NULL: no name is lent */
 static struct passwd nameless = {.pw_name = USUAL_NAME,.pw_gid = NO_GROUP,.pw_dir = "/"};
 
 static bool
@@ -95,16 +99,83 @@ ctl_user_take_groups(const struct passwd *entry)
 	return (entry == &nameless ? setgroups(0, NULL) : initgroups(entry->pw_name, entry->pw_gid)) == 0;
 }
 
-void
-ctl_user_lend_name(const char *postgres)
+/*
+ * Returns a directory for the file of users, which only this user can change, and creates it if need be.
+ * The file has to outlast this command, as a server goes on using it.  A container's root may be read-only,
+ * and /tmp with it, but every container has a /dev/shm of its own.
+ */
+static char *
+make_private_directory(void)
 {
-	const char *resolved = realpath(postgres, NULL);
-	char		directory[MAXPGPATH];
+	const char *const places[] = {variable("TMPDIR"), "/dev/shm", "/tmp"};
 
-	if (has_name())
+	for (size_t i = 0; i < lengthof(places); i++)
+	{
+		char	   *path;
+		struct stat found;
+
+		if (!places[i] || !is_absolute_path(places[i]))
+			continue;
+		path = psprintf("%s/pg_leader.user.%lu", places[i], (unsigned long) geteuid());
+		(void) mkdir(path, S_IRWXU);
+		if (lstat(path, &found) == 0 && S_ISDIR(found.st_mode) && found.st_uid == geteuid() &&
+			(found.st_mode & (S_IWGRP | S_IWOTH)) == 0 && access(path, W_OK | X_OK) == 0)
+			return path;
+	}
+	ctl_fail(psprintf("could not create a file that gives user ID %lu a name", (unsigned long) geteuid()), NULL,
+			 "Set TMPDIR to a directory that this user can write to.");
+}
+
+/* Appends a user's line in the format of /etc/passwd. */
+static void
+append_user(PQExpBuffer text, const char *name, uid_t user, gid_t group, const char *home, const char *shell)
+{
+	appendPQExpBuffer(text, "%s:x:%lu:%lu::%s:%s\n", name, (unsigned long) user, (unsigned long) group,
+					  home && !strpbrk(home, ":\n") ? home : "/", shell);
+}
+
+/*
+ * Writes the file in which nss_wrapper looks up all users, and returns its path.  The file has the users of
+ * /etc/passwd, and then this process's ID with the usual name.  Commands that run at the same time write the
+ * same text, each by way of a file of its own.
+ */
+static char *
+write_passwd_file(void)
+{
+	char	   *path = ctl_path(make_private_directory(), "passwd");
+	char	   *new_path = psprintf("%s.%d", path, (int) getpid());
+	PQExpBuffer text = createPQExpBuffer();
+	FILE	   *system_file = fopen("/etc/passwd", "r");
+	const struct passwd *entry;
+
+	while (system_file && (entry = fgetpwent(system_file)) != NULL)
+		append_user(text, entry->pw_name, entry->pw_uid, entry->pw_gid, entry->pw_dir,
+					entry->pw_shell ? entry->pw_shell : "");
+	if (system_file)
+		fclose(system_file);
+	append_user(text, USUAL_NAME, geteuid(), getegid(), variable("HOME"), "/bin/sh");
+	ctl_file_write_bytes(new_path, text->data, text->len, S_IRUSR | S_IWUSR);
+	ctl_file_rename(new_path, path);
+	return path;
+}
+
+void
+ctl_user_lend_name(void)
+{
+	void	   *library;
+
+	if (has_name() || passwd_file)
 		return;
-	get_pkglib_path(resolved ? resolved : postgres, directory);
-	name_library = ctl_path(directory, NAME_LIBRARY);
+
+	/* The dynamic linker would only warn of a missing library, and go on. */
+	library = dlopen(NAME_LIBRARY, RTLD_LAZY | RTLD_LOCAL);
+	if (!library)
+		ctl_fail(psprintf("user ID %lu has no name", (unsigned long) geteuid()),
+				 psprintf("PostgreSQL needs a name, and the library that would provide one cannot be loaded: %s.",
+						  dlerror()),
+				 "Install nss_wrapper, which is Debian's package libnss-wrapper, or add the ID to /etc/passwd.");
+	(void) dlclose(library);
+	passwd_file = write_passwd_file();
 }
 
 void
@@ -112,6 +183,12 @@ ctl_user_preload_name(void)
 {
 	const char *others = variable("LD_PRELOAD");
 
-	if (name_library && !(others && strstr(others, name_library)))
-		setenv("LD_PRELOAD", others ? psprintf("%s:%s", others, name_library) : name_library, 1);
+	if (!passwd_file)
+		return;
+	setenv("NSS_WRAPPER_PASSWD", passwd_file, 1);
+
+	/* nss_wrapper does nothing unless it has a file of groups too. */
+	setenv("NSS_WRAPPER_GROUP", ctl_file_exists("/etc/group") ? "/etc/group" : DEVNULL, 1);
+	if (!others || !strstr(others, NAME_LIBRARY))
+		setenv("LD_PRELOAD", others ? psprintf("%s:" NAME_LIBRARY, others) : NAME_LIBRARY, 1);
 }

@@ -29,10 +29,14 @@ extern const struct passwd *ctl_user_find(uid_t user);
 /* For root: takes the supplementary groups of such a user.  Sets errno. */
 extern bool ctl_user_take_groups(const struct passwd *entry);
 
-/* If our own ID has no name, it gets one in all programs that are started from now on.  "postgres" is a path. */
-extern void ctl_user_lend_name(const char *postgres);
+/*
+ * If this process's user ID has no name, arranges that the ID is called "postgres" in all programs that are
+ * started from now on, by means of nss_wrapper.  initdb, single-user mode and peer authentication need a name.
+ * Fails if nss_wrapper is not installed.
+ */
+extern void ctl_user_lend_name(void);
 
-/* Before such a program is executed: completes its environment. */
+/* Before such a program is executed: adds the variables of nss_wrapper to the environment, if they are needed. */
 extern void ctl_user_preload_name(void);
 
 #endif							/* CTL_USER_H */

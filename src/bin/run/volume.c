@@ -25,6 +25,7 @@
 #include "bin/run/run.h"
 #include "bin/server/container.h"
 #include "bin/server/identity.h"
+#include "bin/server/lock_files.h"
 #include "bin/server/postmaster.h"
 #include "common/file_perm.h"
 
@@ -85,20 +86,13 @@ is_listened_on(const char *path)
 static void
 clear_socket_directories(const Run *run, const char *list)
 {
-	for (char *rest = list ? pg_strdup(list) : NULL; rest;)
-	{
-		char	   *directory = strsep(&rest, ",");
-		const char *socket_file;
-		const char *lock_file;
+	SimpleStringList sockets = ctl_lock_files_sockets(run->local, list, run->self->port);
 
-		directory += strspn(directory, " \t\"");
-		for (size_t length = strlen(directory); length > 0 && strchr(" \t\"", directory[length - 1]); length--)
-			directory[length - 1] = '\0';
-		if (directory[0] == '\0' || directory[0] == '@')
-			continue;
-		socket_file = psprintf("%s/.s.PGSQL.%d", ctl_local_data_file(run->local, directory), run->self->port);
-		lock_file = psprintf("%s.lock", socket_file);
-		if (!names_server(lock_file) && !is_listened_on(socket_file))
+	for (const SimpleStringListCell *cell = sockets.head; cell; cell = cell->next)
+	{
+		const char *lock_file = psprintf("%s.lock", cell->val);
+
+		if (!names_server(lock_file) && !is_listened_on(cell->val))
 			remove_stale(lock_file);
 	}
 }

@@ -55,7 +55,7 @@ ctl_installation_find(CtlLocal *local, int version)
 	/* It is installed with the library. */
 	if (!ctl_file_exists(ctl_installation_program(local, "pg_leaderctl")))
 		pg_fatal("pg_leader is not installed for the PostgreSQL in \"%s\"", local->bin_directory);
-	ctl_user_lend_name(ctl_installation_program(local, "postgres"));
+	ctl_user_lend_name();
 }
 
 char *

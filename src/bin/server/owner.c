@@ -56,7 +56,7 @@ ctl_owner_become(const char *data_directory, const char *config_directory, const
 		for (const SimpleStringListCell *cell = paths.head; cell; cell = cell->next)
 			check_same_owner(cell->val, found.st_uid);
 		if (unit)
-			ctl_unit_begin(unit);
+			ctl_unit_begin(unit, config_directory);
 	}
 	ctl_program_become_user(found.st_uid);
 	if (geteuid() != found.st_uid)

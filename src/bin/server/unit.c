@@ -18,17 +18,23 @@
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"
+#include "bin/server/lock_files.h"
 #include "bin/server/unit.h"
+#include "pqexpbuffer.h"
 
 #define UNIT_DIRECTORY	"/etc/systemd/system"
+
+/* Debian's link to the pg_leaderctl of the newest PostgreSQL that is installed. */
+#define DEBIAN_LINK		"/usr/bin/pg_leaderctl"
+
+#define DROP_IN_HEAD	"# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n[Service]\n"
 
 /*
  * Debian's unit ignores how the server has ended, and fails in its ExecStop instead.  So it needs
  * the signals by name, and with "on-failure" it would also start a server that pg_ctl has stopped.
  */
-#define DROP_IN_TEXT \
-"# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n" \
-"[Service]\nRestart=on-abnormal\nRestartForceExitStatus=SIGKILL SIGSEGV SIGBUS SIGILL SIGFPE SIGABRT\nRestartSec=1\n"
+#define DROP_IN_RESTART \
+"Restart=on-abnormal\nRestartForceExitStatus=SIGKILL SIGSEGV SIGBUS SIGILL SIGFPE SIGABRT\nRestartSec=1\n"
 
 typedef enum UnitRequest
 {
@@ -37,9 +43,12 @@ typedef enum UnitRequest
 	UNIT_START,
 	UNIT_STOP,
 	UNIT_MAY_CHANGE,
-	UNIT_HAS_DROP_IN,
-	UNIT_ADD_DROP_IN,
-	UNIT_REMOVE_DROP_IN
+	UNIT_READ_DROP_IN,			/* into "previous"; answers whether it exists */
+	UNIT_HAS_CLEANUP,			/* the drop-in has the line of "cleanup" */
+	UNIT_ADD_DROP_IN,			/* with the restart and that line */
+	UNIT_ADD_CLEANUP,			/* only that line, to any existing drop-in */
+	UNIT_REMOVE_DROP_IN,
+	UNIT_RESTORE_DROP_IN		/* make it "previous" again */
 } UnitRequest;
 
 typedef struct UnitAnswer
@@ -50,6 +59,8 @@ typedef struct UnitAnswer
 
 static const char *name;
 static const char *drop_in;
+static const char *cleanup;		/* the line that removes empty lock files */
+static const char *previous;	/* child: text of the drop-in, or NULL */
 static int	child_fd = -1;
 static UnitRequest planned = UNIT_NOTHING;
 
@@ -58,19 +69,97 @@ static UnitRequest planned = UNIT_NOTHING;
  * ----------
  */
 
+/* Appends a word to a command line of a unit file, quoted so that systemd expands nothing in it. */
+static void
+append_word(PQExpBuffer line, const char *word)
+{
+	appendPQExpBufferChar(line, '"');
+	for (; *word != '\0'; word++)
+	{
+		if (*word == '%' || *word == '$')
+			appendPQExpBuffer(line, "%c%c", *word, *word);
+		else if (*word == '"' || *word == '\\' || (unsigned char) *word < ' ' || (unsigned char) *word > '~')
+			appendPQExpBuffer(line, "\\x%02x", (unsigned char) *word);
+		else
+			appendPQExpBufferChar(line, *word);
+	}
+	appendPQExpBufferChar(line, '"');
+}
+
+/*
+ * Returns the line of the drop-in that runs this program to remove empty lock files.  With the prefix "-",
+ * the server also starts if that fails, as it does after pg_leader was downgraded or uninstalled.
+ */
+static char *
+make_cleanup(const char *directory)
+{
+	const char *self = realpath("/proc/self/exe", NULL);
+	const char *linked = realpath(DEBIAN_LINK, NULL);
+	PQExpBuffer line = createPQExpBuffer();
+
+	appendPQExpBufferStr(line, "ExecStartPre=-");
+	append_word(line, !self || (linked && strcmp(self, linked) == 0) ? DEBIAN_LINK : self);
+	appendPQExpBufferStr(line, " " CTL_LOCK_FILES_OPTION " ");
+	append_word(line, directory);
+	appendPQExpBufferChar(line, '\n');
+	return line->data;
+}
+
+/* Returns the text of a drop-in with "cleanup" in place of any older such line.  All other lines are kept. */
+static char *
+add_cleanup(const char *text)
+{
+	PQExpBuffer result = createPQExpBuffer();
+	bool		is_in_service = false;
+
+	for (char *rest = pg_strdup(text); rest && rest[0] != '\0';)
+	{
+		const char *line = strsep(&rest, "\n");
+
+		if (line[0] == '[')
+			is_in_service = strcmp(line, "[Service]") == 0;
+		if (!strstr(line, CTL_LOCK_FILES_OPTION))
+			appendPQExpBuffer(result, "%s\n", line);
+	}
+	appendPQExpBuffer(result, "%s%s", is_in_service ? "" : "[Service]\n", cleanup);
+	return result->data;
+}
+
+/* Writes the drop-in, or removes it if "text" is NULL, and has systemd read it.  Returns whether systemd has. */
+static bool
+set_drop_in(const char *text, char **output)
+{
+	const char *const reload[] = {"systemctl", "daemon-reload", NULL};
+	const char *directory = ctl_path_parent(drop_in);
+
+	if (text)
+	{
+		(void) mkdir(directory, 0755);
+		ctl_directory_make(directory);
+		ctl_file_write_bytes(drop_in, text, strlen(text), 0644);
+	}
+	else
+	{
+		ctl_file_remove(drop_in);
+		(void) rmdir(directory);
+	}
+	return ctl_program_run(reload, 0, output);
+}
+
 static bool
 carry_out(UnitRequest request, char **output)
 {
 	const char *const show[] = {"systemctl", "show", "--property=LoadState,Restart", "--", name, NULL};
 	const char *const control[] = {"systemctl", request == UNIT_START ? "restart" : "stop", "--", name, NULL};
 	const char *const forget[] = {"systemctl", "reset-failed", "--", name, NULL};
-	const char *const reload[] = {"systemctl", "daemon-reload", NULL};
-	const char *directory = ctl_path_parent(drop_in);
 
 	switch (request)
 	{
 		case UNIT_NOTHING:
 			break;
+		case UNIT_READ_DROP_IN:
+			previous = ctl_file_read(drop_in, NULL);
+			return previous != NULL;
 		case UNIT_SHOW:
 			return ctl_program_run(show, 0, output);
 		case UNIT_START:
@@ -84,18 +173,17 @@ carry_out(UnitRequest request, char **output)
 		case UNIT_STOP:
 			return ctl_program_run(control, 0, output);
 		case UNIT_MAY_CHANGE:
-			return ctl_directory_is_writable(directory);
-		case UNIT_HAS_DROP_IN:
-			return ctl_file_exists(drop_in);
+			return ctl_directory_is_writable(ctl_path_parent(drop_in));
+		case UNIT_HAS_CLEANUP:
+			return previous && strstr(previous, cleanup);
 		case UNIT_ADD_DROP_IN:
-			(void) mkdir(directory, 0755);
-			ctl_directory_make(directory);
-			ctl_file_write_bytes(drop_in, DROP_IN_TEXT, strlen(DROP_IN_TEXT), 0644);
-			return ctl_program_run(reload, 0, output);
+			return set_drop_in(add_cleanup(DROP_IN_HEAD DROP_IN_RESTART), output);
+		case UNIT_ADD_CLEANUP:
+			return set_drop_in(add_cleanup(previous ? previous : DROP_IN_HEAD), output);
 		case UNIT_REMOVE_DROP_IN:
-			ctl_file_remove(drop_in);
-			(void) rmdir(directory);
-			return ctl_program_run(reload, 0, output);
+			return set_drop_in(NULL, output);
+		case UNIT_RESTORE_DROP_IN:
+			return set_drop_in(previous, output);
 	}
 	return false;
 }
@@ -126,7 +214,7 @@ serve(int fd)
  */
 
 void
-ctl_unit_begin(const char *unit)
+ctl_unit_begin(const char *unit, const char *directory)
 {
 	const char *suffix = strrchr(unit, '.');
 	int			ends[2];
@@ -136,6 +224,7 @@ ctl_unit_begin(const char *unit)
 		pg_fatal("invalid name \"%s\" for a systemd unit", unit);
 	name = suffix && strcmp(suffix, ".service") == 0 ? unit : psprintf("%s.service", unit);
 	drop_in = psprintf(UNIT_DIRECTORY "/%s.d/pg_leader.conf", name);
+	cleanup = make_cleanup(directory);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0 || (child = ctl_child_fork(0)) < 0)
 		pg_fatal("could not start a process for systemctl: %m");
 	close(ends[child == 0 ? 0 : 1]);
@@ -185,28 +274,50 @@ ctl_unit_stop(void)
 	return ask(UNIT_STOP)->output;
 }
 
+/*
+ * Plans to add the removal of empty lock files to a unit that restarts its server already, by an older drop-in
+ * or by its own setting.  That is no reason to fail where the units are read-only, so it only warns there.
+ */
+static void
+plan_cleanup(void)
+{
+	if (ask(UNIT_HAS_CLEANUP)->is_done)
+		return;
+	if (!ask(UNIT_MAY_CHANGE)->is_done)
+	{
+		pg_log_warning("cannot change file \"%s\"", drop_in);
+		pg_log_warning_hint("To start the server after any power failure, add this line to its unit: %s",
+							pnstrdup(cleanup, strlen(cleanup) - 1));
+		return;
+	}
+	planned = UNIT_ADD_CLEANUP;
+	ctl_say_detail("write \"%s\", by which systemd removes empty lock files before a start", drop_in);
+}
+
 void
 ctl_unit_plan_restart(bool is_wanted)
 {
-	const char *state;
-
 	if (!ctl_unit_is_controlled())
 		return;
-	state = ask(UNIT_SHOW)->output;
-	if (is_wanted ? !strstr(state, "Restart=no") : !ask(UNIT_HAS_DROP_IN)->is_done)
+	if (!ask(UNIT_READ_DROP_IN)->is_done && !is_wanted)
 		return;
+	if (is_wanted && !strstr(ask(UNIT_SHOW)->output, "Restart=no"))
+	{
+		plan_cleanup();
+		return;
+	}
 	if (!ask(UNIT_MAY_CHANGE)->is_done)
 		ctl_fail(psprintf("cannot change file \"%s\"", drop_in), NULL,
 				 is_wanted ? "With --auto-restart=off, the unit is left as it is." : NULL);
 	planned = is_wanted ? UNIT_ADD_DROP_IN : UNIT_REMOVE_DROP_IN;
-	ctl_say_detail("%s \"%s\", by which systemd restarts a server that was killed", is_wanted ? "write" : "remove",
-				   drop_in);
+	ctl_say_detail("%s \"%s\", by which systemd restarts a server that was killed and removes empty lock files",
+				   is_wanted ? "write" : "remove", drop_in);
 }
 
 static void
 undo_drop_in(void *argument)
 {
-	(void) ask(planned == UNIT_ADD_DROP_IN ? UNIT_REMOVE_DROP_IN : UNIT_ADD_DROP_IN);
+	(void) ask(UNIT_RESTORE_DROP_IN);
 }
 
 void
@@ -220,5 +331,12 @@ ctl_unit_apply(void)
 	answer = ask(planned);
 	if (!answer->is_done)
 		ctl_fail(psprintf("could not change systemd unit \"%s\"", name), answer->output, NULL);
-	ctl_say("systemd %s restarts the server if it is killed", planned == UNIT_ADD_DROP_IN ? "now" : "no longer");
+	if (planned == UNIT_ADD_CLEANUP)
+		ctl_say("systemd now removes empty lock files before it starts the server");
+	else if (planned == UNIT_ADD_DROP_IN)
+		ctl_say("systemd now restarts the server if it is killed");
+	else if (strstr(ask(UNIT_SHOW)->output, "Restart=no"))
+		ctl_say("systemd no longer restarts the server if it is killed");
+	else
+		ctl_say("systemd no longer removes empty lock files before it starts the server");
 }

@@ -12,8 +12,11 @@
 #ifndef PG_LEADER_UNIT_H
 #define PG_LEADER_UNIT_H
 
-/* Call it as root.  Without that, the unit cannot be controlled. */
-extern void ctl_unit_begin(const char *unit);
+/*
+ * Starts the child, for a unit that runs the server whose postgresql.conf is in "directory".  The caller must
+ * still be root.  Without this call, the unit cannot be controlled.
+ */
+extern void ctl_unit_begin(const char *unit, const char *directory);
 extern bool ctl_unit_is_controlled(void);
 
 /* Fails if systemd does not know it. */
@@ -24,8 +27,9 @@ extern char *ctl_unit_start(void);
 extern char *ctl_unit_stop(void);
 
 /*
- * Plans to add or remove the drop-in by which the unit restarts a server that was killed, and
- * fails if that could not be done.  A unit with a Restart= of its own is left alone.
+ * Plans to write or remove the unit's drop-in, and fails if that could not be done.  The drop-in removes
+ * empty lock files before each start (lock_files.h), and restarts a server that was killed, unless the unit
+ * has a Restart= of its own.
  */
 extern void ctl_unit_plan_restart(bool is_wanted);
 

@@ -24,7 +24,6 @@
 #include "internals/process_flags.h"
 #include "internals/signal_hook.h"
 #include "miscadmin.h"
-#include "preload/lock_file.h"
 #include "utils/guc.h"
 
 #define COMMAND_LINE_FILE	"/proc/self/cmdline"
@@ -230,22 +229,6 @@ restart_is_reload_pending(void)
 	return is_reload_pending;
 }
 
-/* The new program replaces its lock files, while nobody is there to remove an empty one. */
-static void
-protect_lock_files(void)
-{
-	const char *library = psprintf("%s/" LOCK_FILE_LIBRARY, pkglib_path);
-	const char *others = getenv("LD_PRELOAD");
-
-	/* LD_PRELOAD knows no quoting. */
-	errno = EINVAL;
-	if (strpbrk(library, " :$") != NULL || access(library, R_OK) != 0 ||
-		setenv("LD_PRELOAD", others != NULL ? psprintf("%s:%s", others, library) : library, 1) != 0)
-		ereport(LOG,
-				(errmsg("could not preload library \"%s\": %m", library),
-				 errdetail("A power failure during this restart can leave an empty lock file.")));
-}
-
 void
 restart_server(void)
 {
@@ -263,7 +246,6 @@ restart_server(void)
 	if (ConfigFileName != NULL && !path_is_prefix_of_path(DataDir, ConfigFileName))
 		count = add_option(arguments, count, "-c", psprintf("config_file=%s", ConfigFileName));
 	arguments[count] = NULL;
-	protect_lock_files();
 
 	if (restart_observer != NULL)
 		restart_observer->restarts();

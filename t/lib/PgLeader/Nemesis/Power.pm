@@ -122,7 +122,6 @@ sub start
 	my ($self, $id) = @_;
 
 	$self->{power}->boot($self->{hosts}, $id);
-	$self->{started_at}{$id} = $self->{database}->log_size($id);
 	return $self->SUPER::start($id);
 }
 
@@ -159,19 +158,18 @@ sub _lose_power
 	return;
 }
 
-# The test removes that file, but pg_ctl would refuse one without a process ID.  A first
-# start writes it before pg_leader is loaded, so that is PostgreSQL's own risk.
+# The test removes that file, but pg_ctl would refuse one without a process ID.  So the command
+# that the drop-in for systemd runs has to remove such a file.
 sub _check_lock_file
 {
 	my ($self, $id) = @_;
-	my $database = $self->{database};
-	my $file     = $database->node($id)->data_dir . '/postmaster.pid';
+	my $data = $self->{database}->node($id)->data_dir;
+	my $file = "$data/postmaster.pid";
 
+	return if !-e $file || slurp_file($file) =~ /\A-?\d+\n/;
+	system_log('pg_leaderctl', '--remove-empty-lock-files', $data);
 	$self->report("node $id cannot start with its broken postmaster.pid")
-	  if -e $file
-	  && slurp_file($file) !~ /\A-?\d+\n/
-	  && $database->log_of($id, $self->{started_at}{$id} // 0) =~
-	  /LOG:  starting PostgreSQL /;
+	  if -e $file;
 	return;
 }
 
