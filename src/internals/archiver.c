@@ -30,6 +30,12 @@ archiver_read_counts(void)
 	return counts;
 }
 
+bool
+archiver_has_library(void)
+{
+	return XLogArchiveLibrary[0] != '\0';
+}
+
 /* Calls the functions of archive_library in the order in which the archiver does, but for a single file. */
 bool
 archiver_call_library(const char *name, const char *path)

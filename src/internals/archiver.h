@@ -22,6 +22,9 @@ typedef struct ArchiverCounts
 /* Returns the present statistics.  This discards the snapshot of all statistics that the process may have. */
 extern ArchiverCounts archiver_read_counts(void);
 
+/* Is archive_library set? */
+extern bool archiver_has_library(void);
+
 /*
  * Lets archive_library archive one file, in the calling process, and returns whether it has.  The library is
  * started before and shut down afterwards.  It may raise an error.

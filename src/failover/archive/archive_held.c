@@ -557,7 +557,7 @@ offer(const HeldSegment *segment)
 	MemoryContext context = CurrentMemoryContext;
 	volatile bool is_archived = false;
 
-	if (XLogArchiveLibrary[0] == '\0')
+	if (!archiver_has_library())
 		return XLogArchiveCommand[0] != '\0' &&
 			archive_restore_run_other(XLogArchiveCommand, segment->name, segment->path);
 	PG_TRY();
