@@ -9,7 +9,7 @@
  * 1. Only the leader of term T has written timeline T.  But a server can be promoted by hand,
  *    run without pg_leader, or get another cluster's data directory.  So pg_leader records in
  *    the data directory how it has left it, and the postmaster compares that with PostgreSQL's
- *    own files before recovery destroys the evidence.  Data that fails is "foreign".
+ *    own files before recovery destroys the evidence.  Data that fails this check is "foreign".
  * 2. A node has all WAL that it has confirmed.  But data can be restored from a backup, and
  *    WAL can be damaged.  So the confirmed position is recorded apart from the data, in the
  *    state directory.  A node that has less is "marked" in the core, and catches up before
@@ -24,12 +24,13 @@
  * or that the leader cannot have sent.
  *
  *	failover worker		this file			the verdict
+ *						data_owner.c		whether the data belongs to this state directory
  *						wal_digest.c		digests, for pipeline/bootstrap.c
- *	postmaster and		origin.c			keeps the record of point 1, and judges by it
+ *	postmaster and		origin.c			keeps the record of point 1; origin_rules.c judges by it
  *	failover worker
  *	those two, and		progress.c			the record of point 2
  *	the walreceiver		timelines.c			makes a timeline's number that of its term
- *	ticker, and others	position.c			the position that the core is told
+ *	ticker, and others	position.c			the position that is reported to the core
  *	startup process,	tablespace_place.c	a tablespace whose location this host lacks
  *	postmaster
  *
@@ -55,10 +56,10 @@
 #include "shared/members.h"
 #include "shared/shared_state.h"
 
-/* What one look finds can be a moment of transition; what lasts so long is not. */
+/* A single check can catch a transient state, so a fault counts only when it has lasted this long. */
 #define PERSISTENCE_NS		(2 * CLOCK_NS_PER_S)
 
-/* Where the WAL ended before any had been received. */
+/* Where this server's WAL ended after its start, before it had received any more. */
 static RaftPosition first_position;
 
 /* ----------
@@ -66,6 +67,7 @@ static RaftPosition first_position;
  * ----------
  */
 
+/* Returns the postmaster's verdict on who has written the data, or the one that has replaced it since. */
 static Origin
 present_origin(void)
 {
@@ -83,7 +85,10 @@ replayed_position(void)
 	return position;
 }
 
-/* The startup process asks for a stream when it has read all WAL that is there. */
+/*
+ * Returns whether recovery has replayed all WAL that was on disk at the start.  The startup process asks for a
+ * stream only then, and that request sets the walreceiver's position.
+ */
 static bool
 has_replayed_all(void)
 {
@@ -96,9 +101,9 @@ has_replayed_all(void)
  */
 
 /*
- * A new cluster takes the data that it is given.  That this node says "new" shows
- * nothing, as a restored backup can bring the setting along: a majority has to say
- * so, and nobody otherwise.
+ * Returns whether the cluster is being created, in which case it accepts whatever data it is given.  That this
+ * node alone is not yet a member proves nothing, as a restored backup can bring along the setting that says
+ * so.  A majority of the nodes must report that they are not members yet, and no node that it is one.
  */
 static bool
 is_cluster_new(const PublishedState *published)
@@ -120,7 +125,10 @@ is_cluster_new(const PublishedState *published)
 	return count >= published->raft.quorum;
 }
 
-/* How many other nodes that are wanted in that role are known to have this database. */
+/*
+ * Returns how many other nodes that are meant to have the given role are known to have the same database as
+ * this node.
+ */
 static int
 count_same_database(const PublishedState *published, RaftNodeRole role)
 {
@@ -138,9 +146,11 @@ count_same_database(const PublishedState *published, RaftNodeRole role)
 }
 
 /*
- * Nodes of different databases do not elect each other, but a witness votes for any.
- * So it could elect a voter whose data directory was recreated by initdb.  Left-behind
- * voters count, too: otherwise the only voter would confirm itself.
+ * Returns whether this node's database is evidently the cluster's: either the node has a leader, or a majority
+ * of the intended voters have that database.  Nodes of different databases do not elect each other, but a
+ * witness votes for any node.  So without this check, a witness could elect a voter whose data directory was
+ * recreated by initdb.  The majority is taken of all intended voters, including those that have lost their
+ * vote by falling behind; otherwise the only remaining voter would confirm itself.
  */
 static bool
 is_database_of_cluster(const PublishedState *published)
@@ -149,10 +159,14 @@ is_database_of_cluster(const PublishedState *published)
 	int			own = membership->members[guc_node_id].wanted == RAFT_NODE_VOTER ? 1 : 0;
 
 	return published->raft.leader_id != RAFT_NO_NODE ||
-		own + count_same_database(published, RAFT_NODE_VOTER) >= quorum_size(membership_count_wanted(membership, RAFT_NODE_VOTER));
+		own + count_same_database(published, RAFT_NODE_VOTER) >=
+		quorum_size(membership_count_wanted(membership, RAFT_NODE_VOTER));
 }
 
-/* Shows what the node waits for; "" if it does not. */
+/*
+ * Sets the node's note to "obstacle", a sentence that says what the check is waiting for.  Returns
+ * DATA_UNCHECKED, or DATA_SOUND if the sentence is empty.
+ */
 static DataVerdict
 await_unless_empty(const char *obstacle)
 {
@@ -160,16 +174,23 @@ await_unless_empty(const char *obstacle)
 	return obstacle[0] == '\0' ? DATA_SOUND : DATA_UNCHECKED;
 }
 
+/*
+ * Returns DATA_UNCHECKED, with an explanation in the node's note, until this node's database is evidently the
+ * cluster's.
+ */
 static DataVerdict
 await_same_database(const PublishedState *published)
 {
 	return await_unless_empty(is_database_of_cluster(published) ? "" :
-							  "Its data is new to the cluster, and is used only when most voters have the same database.  Start them, or replace this data by a base backup of the primary.");
+							  "Its data is new to the cluster, and is used only when most voters have the same "
+							  "database.  Start them, or replace this data by a base backup of the primary.");
 }
 
 /*
- * The wrong volume may be mounted, so the data is neither used nor replaced.  Another
- * database is also what pg_upgrade leaves, but then the other nodes get it, too.
+ * Checks that the data directory is the one that this node has had in its cluster.  If not, the wrong volume
+ * may be mounted, so the data is neither used nor replaced: the result is DATA_UNCHECKED, and the note says
+ * why.  pg_upgrade also leaves another database, but then the other nodes get the same one, and so it is
+ * accepted once a majority has it.
  */
 static DataVerdict
 check_owner(const PublishedState *published)
@@ -185,16 +206,20 @@ check_owner(const PublishedState *published)
 	has_waited = true;
 	if (owner == OWNER_OTHER_CLUSTER)
 		return await_unless_empty(is_only_voter ?
-								  "Its data directory belongs to another cluster.  Restore its own, or call pg_leader_init() with force to go on with this data." :
-								  "Its data directory belongs to another cluster.  Restore its own, or replace this data by a base backup of the primary.");
+								  "Its data directory belongs to another cluster.  Restore its own, "
+								  "or call pg_leader_init() with force to go on with this data." :
+								  "Its data directory belongs to another cluster.  Restore its own, "
+								  "or replace this data by a base backup of the primary.");
 	if (is_only_voter && count_same_database(published, RAFT_NODE_REPLICA) == 0)
-		return await_unless_empty("Its data directory has another database than before.  Restore its own, or call pg_leader_init() with force to go on with this data.");
+		return await_unless_empty("Its data directory has another database than before.  Restore its own, "
+								  "or call pg_leader_init() with force to go on with this data.");
 	return await_same_database(published);
 }
 
 /*
- * Data on which pg_leader has never run is also normal for a member that has never
- * had this database: after pg_upgrade, or when failover has just been enabled.
+ * Judges data on which pg_leader has never run.  Such data is normal in a new cluster, and for a member that
+ * has never had this database, as after pg_upgrade or when failover has just been enabled.  In all other cases
+ * it is foreign.
  */
 static DataVerdict
 check_unclaimed(const PublishedState *published)
@@ -205,11 +230,18 @@ check_unclaimed(const PublishedState *published)
 	if (view->standing < RAFT_MEMBER)
 		return is_cluster_new(published) ? DATA_SOUND : DATA_UNCHECKED;
 
-	/* pg_leader_init() has made the cluster from this data. */
+	/*
+	 * The node is the only member, so pg_leader_init() has just made the
+	 * cluster from this data.
+	 */
 	if (view->stamp.version != 0 && !view->data_mark.is_set && members_is_alone(view))
 		return DATA_SOUND;
 
-	/* The operator may yet accept it, by that or pg_leader_forget_state(). */
+	/*
+	 * A node that has lost its state and has no leader waits, since the
+	 * operator may yet accept its data by pg_leader_init() or
+	 * pg_leader_forget_state().
+	 */
 	if (view->standing == RAFT_AMNESIAC && view->leader_id == RAFT_NO_NODE)
 		return DATA_UNCHECKED;
 	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set &&
@@ -220,9 +252,10 @@ check_unclaimed(const PublishedState *published)
 }
 
 /*
- * A node that is alone has no other data to prefer.  A cluster that changes its size
- * by pg_leader.cluster is bootstrapped again, but its data has to be its own.  Only a
- * former member has made a promise.
+ * Decides about data that something other than pg_leader has written.  A node that is the only member accepts
+ * it, as there is no other data to prefer.  Otherwise only a new cluster does.  A cluster whose size is
+ * changed by pg_leader.cluster also looks new, but must keep to its own data; its nodes are recognized by
+ * max_promise_ns, which is set only if a node has been a member before.
  */
 static DataVerdict
 check_foreign(const PublishedState *published)
@@ -234,7 +267,11 @@ check_foreign(const PublishedState *published)
 	return is_cluster_new(published) ? DATA_SOUND : DATA_UNCHECKED;
 }
 
-/* What was confirmed may have ended within a record, which is lost harmlessly. */
+/*
+ * Returns whether the WAL on disk reaches the position that this node had confirmed before its start.  The
+ * confirmed position may lie within an incomplete record, whose loss is harmless.  Otherwise this logs a
+ * warning, and returns true only if the node is the only member, which has no other copy to catch up from.
+ */
 static bool
 has_all_confirmed(bool is_alone)
 {
@@ -254,13 +291,16 @@ has_all_confirmed(bool is_alone)
 					   LSN_FORMAT_ARGS(first_position.lsn), (TimeLineID) first_position.timeline,
 					   LSN_FORMAT_ARGS(confirmed.lsn), (TimeLineID) confirmed.timeline),
 			 is_alone ? 0 :
-			 errhint("The node does not vote until it has heard from a leader, and then catches up.  Unless its data was restored, check its storage.")));
+			 errhint("The node does not vote until it has heard from a leader, and then catches up.  "
+					 "Unless its data was restored, check its storage.")));
 	return is_alone;
 }
 
 /*
- * Then it has every commit of that timeline, whoever has written it.  A node that has
- * lost its state may have the stamp from another, and is marked only later.
+ * Returns whether this node has been elected in the term of that timeline or a later one, which shows in its
+ * being the author of the membership's stamp.  If so, it has every commit of that timeline, whichever node has
+ * written it.  The stamp counts only for a full member that has lost no data: a node that has lost its state
+ * may have got the stamp from another node, and its loss is recorded only later.
  */
 static bool
 was_elected_since(const RaftView *view, uint64 timeline)
@@ -269,6 +309,10 @@ was_elected_since(const RaftView *view, uint64 timeline)
 		view->standing == RAFT_MEMBER && !view->data_mark.is_set;
 }
 
+/*
+ * Checks the data once after a start: that it is this node's, that only pg_leader has written it, and that it
+ * has all WAL that the node has confirmed.  Returns DATA_UNCHECKED for as long as that cannot be decided.
+ */
 static DataVerdict
 check_at_start(const PublishedState *published)
 {
@@ -277,7 +321,10 @@ check_at_start(const PublishedState *published)
 	DataVerdict verdict = DATA_SOUND;
 	bool		is_alone = members_is_alone(view);
 
-	/* The view may show a mark that is not durable. */
+	/*
+	 * After a failed write of the state file, the view may show a record of
+	 * lost data that is not durable, so nothing is decided then.
+	 */
 	if (view->storage_failed || !members_are_of_view(view) || check_owner(published) != DATA_SOUND)
 		return DATA_UNCHECKED;
 	if (origin == ORIGIN_UNCLAIMED)
@@ -289,7 +336,10 @@ check_at_start(const PublishedState *published)
 	if (!has_replayed_all())
 		return DATA_UNCHECKED;
 
-	/* Who is no member compares its data with all others before it votes. */
+	/*
+	 * Only a member must have all that it has confirmed.  A node that is not
+	 * a member yet compares its data with all others before it votes.
+	 */
 	first_position = replayed_position();
 	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set && !has_all_confirmed(is_alone))
 	{
@@ -301,7 +351,11 @@ check_at_start(const PublishedState *published)
 	else if (view->stamp.version != 0)
 		progress_limit_confirmed(Max(view->term, first_position.timeline));
 
-	/* The digests of a new cluster must not cover bytes without a checksum. */
+	/*
+	 * Count the part of an incomplete record in the position, but not in a
+	 * new cluster.  There the nodes compare digests of their WAL up to that
+	 * position, and those bytes are not protected by a checksum.
+	 */
 	if (view->standing >= RAFT_MEMBER)
 		wal_tail_recover(&view->data_mark, was_elected_since(view, first_position.timeline));
 	if (origin == ORIGIN_SHORT)
@@ -318,6 +372,10 @@ check_at_start(const PublishedState *published)
  * ----------
  */
 
+/*
+ * Returns whether the condition "is_so" has been true in every call for at least PERSISTENCE_NS.  *since_ns
+ * keeps the time at which it became true.
+ */
 static bool
 has_lasted(uint64 *since_ns, bool is_so)
 {
@@ -330,7 +388,10 @@ has_lasted(uint64 *since_ns, bool is_so)
 	return is_so && now_ns - *since_ns >= PERSISTENCE_NS;
 }
 
-/* The leader sends only WAL that it has, so somebody else has written the rest. */
+/*
+ * Returns whether this server started with more WAL of the leader's timeline than the leader has, and has been
+ * seen so for some time.  A leader sends only WAL that it has, so another server must have written the rest.
+ */
 static bool
 is_ahead_of_leader(const RaftPeerView *leader)
 {
@@ -342,9 +403,10 @@ is_ahead_of_leader(const RaftPeerView *leader)
 }
 
 /*
- * PostgreSQL reads a damaged record again and again, and fetches a new copy only after
- * a restart.  If the leader's copy cannot be replayed either, it does not continue
- * this node's WAL.
+ * Checks whether replay is stuck at a damaged record.  PostgreSQL reads such a record again and again, and
+ * fetches a new copy only after a restart, so the first time the result is DATA_INCOMPLETE.  If replay is
+ * stuck at the same place again, the leader's copy does not continue this node's WAL either, and the result is
+ * DATA_FOREIGN.
  */
 static DataVerdict
 check_replay(void)
@@ -366,6 +428,10 @@ check_replay(void)
 	return origin_note_damage(replayed) ? DATA_INCOMPLETE : DATA_FOREIGN;
 }
 
+/*
+ * Checks that the WAL of a standby agrees with its leader's, and can be replayed.  Nothing is checked before
+ * the leader has been promoted.
+ */
 static DataVerdict
 check_while_following(const PublishedState *published)
 {
@@ -386,6 +452,7 @@ check_while_following(const PublishedState *published)
  * ----------
  */
 
+/* Says in the node's note, and once in the log, why the data cannot be used and what is to happen with it. */
 static void
 report_foreign(const PublishedState *published)
 {
@@ -425,6 +492,11 @@ data_check(const PublishedState *published)
 	return verdict;
 }
 
+/*
+ * On a primary, records the flushed WAL as confirmed, and the part that a quorum has as committed.  On a
+ * standby, records how much of the replayed WAL its leader has reported as committed, unless the walreceiver
+ * does that.
+ */
 void
 data_check_record_progress(const PublishedState *published)
 {

@@ -14,16 +14,24 @@
 
 typedef enum DataVerdict
 {
-	DATA_UNCHECKED,				/* not known yet */
+	DATA_UNCHECKED,				/* the check has to wait for something */
 	DATA_SOUND,
-	DATA_INCOMPLETE,			/* mark it, and restart to fetch the rest */
-	DATA_FOREIGN				/* clone the leader's */
+	DATA_INCOMPLETE,			/* WAL is lost: record that, and restart to
+								 * fetch it */
+	DATA_FOREIGN				/* not the cluster's data: clone the leader */
 } DataVerdict;
 
-/* Called in each turn.  Tells the log and "note" what it finds. */
+/*
+ * Checks the data, first once after a start, and then continually while the node follows a leader.  Reports
+ * what it finds in the log and in the node's note.  The failover worker calls this in each iteration of its
+ * loop.
+ */
 extern DataVerdict data_check(const PublishedState *published);
 
-/* In each turn, on a primary too: keep the file of progress.h up to date. */
+/*
+ * Records how far WAL is confirmed and committed, in the file of progress.h.  The failover worker calls this
+ * in each iteration of its loop, on a primary too.
+ */
 extern void data_check_record_progress(const PublishedState *published);
 
 #endif							/* PG_LEADER_DATA_CHECK_H */

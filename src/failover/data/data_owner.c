@@ -21,12 +21,14 @@ state_note_path(void)
 	return psprintf("%s/" STATE_DATABASE_NAME, guc_state_directory);
 }
 
+/* Returns the text by which the state directory's marker identifies this database. */
 static char *
 present_database(void)
 {
 	return psprintf(" " UINT64_FORMAT, GetSystemIdentifier());
 }
 
+/* Returns whether this node is a full member of a cluster with a stored membership. */
 static bool
 is_stored_member(const RaftView *view)
 {
@@ -43,21 +45,31 @@ data_owner_judge(const RaftView *view)
 		of_state.number != view->cluster_id)
 		return OWNER_UNDISPUTED;
 
-	/* A backup may be older than the cluster; origin.h deals with copies. */
+	/*
+	 * A marker that is a copy is ignored here, because a backup may be older
+	 * than the cluster.  origin.h deals with copied data.
+	 */
 	if (marker_file_read(OWNER_FILE, &of_data) && !of_data.is_copy && of_data.number != view->cluster_id)
 		return OWNER_OTHER_CLUSTER;
 	return strcmp(of_state.rest, present_database()) == 0 ? OWNER_UNDISPUTED : OWNER_OTHER_DATABASE;
 }
 
+/* Writes a marker file, unless it is the original and has that content already. */
 static void
 renew_note(const char *path, uint64 cluster_id, const char *rest)
 {
 	Marker		marker;
 
-	if (!marker_file_read(path, &marker) || marker.is_copy || marker.number != cluster_id || strcmp(marker.rest, rest) != 0)
+	if (!marker_file_read(path, &marker) || marker.is_copy || marker.number != cluster_id ||
+		strcmp(marker.rest, rest) != 0)
 		marker_file_write(path, cluster_id, rest);
 }
 
+/*
+ * Returns the IDs of the earlier clusters of this data, as the text for its marker: those that the marker
+ * lists, preceded by the marker's own cluster if that is not the given one.  The oldest IDs are dropped if the
+ * list grows too long.
+ */
 static char *
 list_former_clusters(uint64 cluster_id)
 {
@@ -78,12 +90,18 @@ data_owner_record(const RaftView *view)
 	static uint64 recorded_id = 0;
 	MemoryContext context = CurrentMemoryContext;
 
-	/* If a write has failed, the view may show a cluster that is not durable. */
+	/*
+	 * After a failed write of the state file, the view may show a cluster
+	 * whose ID is not durable, so nothing is recorded then.
+	 */
 	if (!is_stored_member(view) || view->data_mark.is_set || view->storage_failed || view->cluster_id == recorded_id)
 		return;
 	recorded_id = view->cluster_id;
 
-	/* A full disk must not end the worker, which failovers need. */
+	/*
+	 * Catch any error, since a full disk must not end the failover worker,
+	 * without which there is no failover.
+	 */
 	PG_TRY();
 	{
 		renew_note(OWNER_FILE, view->cluster_id, list_former_clusters(view->cluster_id));
@@ -98,7 +116,8 @@ data_owner_record(const RaftView *view)
 		FlushErrorState();
 		ereport(LOG,
 				(errmsg_internal("%s", error->message),
-				 errdetail("At its next start, this node might not notice another data directory in place of its own.")));
+				 errdetail("At its next start, "
+						   "this node might not notice another data directory in place of its own.")));
 	}
 	PG_END_TRY();
 }

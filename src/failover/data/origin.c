@@ -31,11 +31,11 @@
 
 #define OPTIONS_FILE	"postmaster.opts"
 
-/* The most WAL that a checkpoint record takes. */
+/* The greatest number of bytes that a checkpoint record takes in the WAL, including a page header within it. */
 #define CHECKPOINT_SPAN	\
 	(SizeOfXLogLongPHD + MAXALIGN(SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort + sizeof(CheckPoint)))
 
-/* Returns whether the file is a copy. */
+/* Reads the record from TIMELINE_FILE.  Returns whether that file is a copy of the one that was written. */
 static bool
 read_record(OriginRecord *record)
 {
@@ -47,7 +47,10 @@ read_record(OriginRecord *record)
 	return marker.is_copy;
 }
 
-/* In place if possible, so that a server with a full disk can still restart. */
+/*
+ * Durably writes the record.  The file is overwritten in place if possible, so that a server with a full disk
+ * can still restart.  A copied file, or one with another timeline, has to be replaced instead.
+ */
 static void
 write_record(const OriginRecord *record)
 {
@@ -61,6 +64,7 @@ write_record(const OriginRecord *record)
 		marker_file_update(TIMELINE_FILE, text);
 }
 
+/* Returns the modification time of a file, or zero if the file does not exist. */
 static struct timespec
 time_written(const char *path)
 {
@@ -86,7 +90,11 @@ read_control(void)
 	return control;
 }
 
-/* It begins early enough to see whether the last known record is a shutdown checkpoint. */
+/*
+ * Scans the WAL of the joined timeline, for what another server may have written after the WAL that pg_leader
+ * is known to have had.  The scan begins early enough to see whether the last known record is a shutdown
+ * checkpoint.  The result's "end" stays 0 unless all of that WAL could be read.
+ */
 static OriginWal
 examine_wal(const ControlFileData *control, TimeLineID joined)
 {
@@ -108,7 +116,10 @@ examine_wal(const ControlFileData *control, TimeLineID joined)
 	return wal;
 }
 
-/* Brings the record up to date with the data directory, but does not write it. */
+/*
+ * Reads the record, judges the data by the evidence in the data directory, and updates *record for the given
+ * phase.  It does not write the record.
+ */
 static void
 examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 {
@@ -129,14 +140,19 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 	if (origin_rules_depends_on_wal(record, &found))
 		found.wal = examine_wal(control, record->joined);
 
-	/* The failover worker may have been down when the shutdown began. */
+	/*
+	 * At a clean stop, assume that the shutdown was announced.  The failover
+	 * worker, which records that, may have been down when the shutdown began.
+	 */
 	if (phase == PHASE_STOPPED && record->phase == PHASE_RUNNING)
 		record->phase = PHASE_STOPPING;
 	record->origin = origin_rules_judge(record, &found);
 
 	/*
-	 * A later timeline does not continue what a foreign primary has written,
-	 * and recovery would refuse to start; timelines_clean() removes it.
+	 * Adopt the timeline of pg_control if it is later than the joined one.
+	 * Also adopt an earlier one if a foreign primary has written to it: the
+	 * later timeline does not continue that WAL, and recovery would refuse to
+	 * start.  timelines_clean() then removes the later timeline's files.
 	 */
 	if (found.timeline > record->joined ||
 		(origin_rules_is_foreign(record->origin) &&
@@ -148,7 +164,10 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 	record->state = found.state;
 }
 
-/* Postmaster: all other processes have ended. */
+/*
+ * Records a clean stop of the server.  This is an exit callback of the postmaster, and runs when all other
+ * processes have ended.
+ */
 static void
 record_stop(int code, Datum argument)
 {
@@ -166,9 +185,10 @@ record_stop(int code, Datum argument)
 }
 
 /*
- * pg_resetwal leaves a wal_level in pg_control with which no standby starts, and a
- * server has to run to find its leader.  After a clean shutdown there is no WAL to
- * which it could apply.
+ * Changes wal_level in pg_control from minimal to replica after a clean shutdown, and returns whether it has.
+ * pg_resetwal leaves the level minimal, with which no standby starts, but a server has to start as a standby
+ * to find its leader.  The change is safe, because after a clean shutdown there is no WAL to replay that was
+ * written at that level.
  */
 static bool
 allow_standby(ControlFileData *control)
@@ -187,9 +207,12 @@ publish(Origin origin)
 }
 
 /*
- * A member is always stopped before it is cloned, whether by its own postmaster or by
- * pg_leaderctl.  So the start of such a backup is not below anything that the primary has sent
- * it, and the node can go on voting.  Recovery removes the label, which thus counts once.
+ * If the data is a base backup that pg_leader has just taken of a primary, publishes the position at which the
+ * backup started, and what this node had confirmed before.
+ *
+ * A member is always stopped before it is cloned, whether by its own postmaster or by pg_leaderctl.  So such a
+ * backup starts no earlier than any WAL that the primary has sent to the node, and the node can go on voting.
+ * Recovery removes the backup label, so each backup is counted only once.
  */
 static void
 publish_start_of_clone(void)
@@ -207,7 +230,8 @@ publish_start_of_clone(void)
 		return;
 	label[fread(label, 1, sizeof(label) - 1, file)] = '\0';
 	FreeFile(file);
-	if (strstr(label, "\nLABEL: " ARCHIVE_CLONE_LABEL "\n") == NULL || strstr(label, "\nBACKUP FROM: primary\n") == NULL ||
+	if (strstr(label, "\nLABEL: " ARCHIVE_CLONE_LABEL "\n") == NULL ||
+		strstr(label, "\nBACKUP FROM: primary\n") == NULL ||
 		(timeline = strstr(label, timeline_key)) == NULL || !history_take_lsn(&location, &start.lsn))
 		return;
 	start.timeline = strtou64(timeline + strlen(timeline_key), NULL, 10);
@@ -227,7 +251,10 @@ origin_begin(void)
 		write_record(&record);
 	publish(record.origin);
 
-	/* It holds for this start only; the record has the verdict now. */
+	/*
+	 * The file by which "pg_leaderctl join" vouches for the data is valid for
+	 * this start only.  Remove it, now that the verdict is recorded.
+	 */
 	if (access(JOIN_VERIFIED_FILE, F_OK) == 0)
 		(void) durable_unlink(JOIN_VERIFIED_FILE, ERROR);
 	if (record.origin == ORIGIN_COPY || record.origin == ORIGIN_SHORT)
@@ -245,7 +272,10 @@ origin_enter_single_user_mode(void)
 {
 	OriginRecord record;
 
-	/* With that file, the server is about to refuse to start. */
+	/*
+	 * With standby.signal, a single-user server is about to refuse to start,
+	 * and so will write nothing.
+	 */
 	if (standby_signal_is_set())
 		return;
 	(void) read_record(&record);
@@ -260,7 +290,10 @@ origin_accept(TimeLineID timeline)
 {
 	OriginRecord record;
 
-	/* Its time is evidence, which a power failure must not change. */
+	/*
+	 * The modification time of postmaster.opts is recorded as evidence, so
+	 * sync the file, or a power failure could change that time.
+	 */
 	fsync_fname(OPTIONS_FILE, false);
 	(void) read_record(&record);
 	record.joined = Max(record.joined, timeline);

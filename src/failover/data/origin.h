@@ -3,8 +3,8 @@
  * origin.h
  *		Keeps the record of who has written the data directory.
  *
- * The record is the rest of the line in TIMELINE_FILE.  The verdict is in
- * FailoverState.origin; data_check.h acts on it.
+ * The record (OriginRecord) is the rest of the line in TIMELINE_FILE.  The verdict, which is called
+ * the data's *origin*, is published in Lifecycle.origin, and data_check.h acts on it.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,30 +14,48 @@
 #include "failover/data/origin_rules.h"
 
 /*
- * Postmaster, before anything in the data directory changes: judge the data, and
- * record that, as recovery destroys the evidence.  A clean stop is recorded, too.
- * True: pg_control was changed, and the server has to restart.
+ * Judges who has written the data, and records the verdict, because recovery will destroy the evidence.  Also
+ * arranges that a clean stop is recorded.  Returns true if it has changed pg_control, in which case the server
+ * has to restart.  For the postmaster, before anything in the data directory changes.
  */
 extern bool origin_begin(void);
 
-/* A single-user server that is killed leaves no other evidence. */
+/*
+ * Records that a server without pg_leader has run on the data.  A single-user server does so at its start, as
+ * it would leave no other evidence if it were killed.
+ */
 extern void origin_enter_single_user_mode(void);
 
-/* The rest is for the failover worker, and durable when it returns. */
+/* The remaining functions are for the failover worker.  What they record is durable when they return. */
 
-/* Recovery has reached the end of WAL, on this timeline: the data is the node's. */
+/*
+ * Records that the data is accepted as this node's own, after recovery has reached the end of its WAL on the
+ * given timeline.
+ */
 extern void origin_accept(TimeLineID timeline);
 
-/* The data is not what it seemed to be at the start. */
+/*
+ * Records and publishes a new verdict, if a later check shows that the data is not what it seemed to be at the
+ * start.
+ */
 extern void origin_reject(Origin origin);
 
-/* Before the server is asked for promotion. */
+/*
+ * Records that this server is about to be promoted to the given timeline by pg_leader, so that the next start
+ * does not take that for a manual promotion.
+ */
 extern void origin_grant(TimeLineID timeline);
 
-/* Before a primary's shutdown checkpoint, as the postmaster may be killed after it. */
+/*
+ * Records that a primary's shutdown has begun.  This must precede the shutdown checkpoint, since the
+ * postmaster may be killed after that checkpoint, before it can record a clean stop.
+ */
 extern void origin_note_shutdown(void);
 
-/* Replay has met a damaged record.  False: it has before, at the same place. */
+/*
+ * Records that replay has met a damaged record at the given position.  Returns false if the same position was
+ * recorded before.
+ */
 extern bool origin_note_damage(XLogRecPtr position);
 
 #endif							/* PG_LEADER_ORIGIN_H */

@@ -13,7 +13,10 @@
 
 #define ORIGIN_FORMAT	1
 
-/* In any other state the server has been able to write WAL. */
+/*
+ * Returns whether the state in pg_control is one of recovery.  In any other state, the server has been able to
+ * write WAL of its own.
+ */
 static bool
 is_in_recovery(DBState state)
 {
@@ -21,7 +24,11 @@ is_in_recovery(DBState state)
 		state == DB_IN_CRASH_RECOVERY;
 }
 
-/* Some archivers keep whole seconds only. */
+/*
+ * Returns whether a postmaster has started since the recorded run, which shows in the modification time of
+ * postmaster.opts.  A time without nanoseconds is compared by its seconds only, because some backup programs
+ * keep only whole seconds.
+ */
 static bool
 has_other_postmaster_run(const OriginRecord *record, const OriginEvidence *found)
 {
@@ -30,6 +37,10 @@ has_other_postmaster_run(const OriginRecord *record, const OriginEvidence *found
 		 found->options_written.tv_nsec != 0);
 }
 
+/*
+ * Returns whether the recorded run has ended without a clean stop.  A base backup also has the record of a
+ * running server, but is not such a case.
+ */
 static bool
 was_interrupted(const OriginRecord *record, const OriginEvidence *found)
 {
@@ -37,8 +48,10 @@ was_interrupted(const OriginRecord *record, const OriginEvidence *found)
 }
 
 /*
- * No server accepts writes while it has standby.signal.  One that somebody has put back is
- * younger than the start that was recorded; a guard has a text instead, as it is renewed.
+ * Returns whether standby.signal has stayed in place since the recorded run, in which case no server can have
+ * accepted writes.  A file that was removed and put back is younger than the recorded start.  pg_leader's
+ * guard against a start without it is a standby.signal that pg_leader rewrites, so it is recognized by its
+ * content instead of its age.
  */
 static bool
 has_kept_signal(const OriginRecord *record, const OriginEvidence *found)
@@ -51,7 +64,12 @@ has_kept_signal(const OriginRecord *record, const OriginEvidence *found)
 	return made->tv_sec < started->tv_sec || (made->tv_sec == started->tv_sec && made->tv_nsec <= started->tv_nsec);
 }
 
-/* A copy has its source's signal, and what this node has confirmed says nothing of it. */
+/*
+ * Returns whether the WAL has to decide: the recorded run has crashed, and another postmaster has run since,
+ * but apparently as a standby on the same timeline.  This never applies to a copy of the data, because its
+ * standby.signal is that of its source, and the position that this node has confirmed says nothing about the
+ * copy's WAL.
+ */
 bool
 origin_rules_depends_on_wal(const OriginRecord *record, const OriginEvidence *found)
 {
@@ -60,10 +78,13 @@ origin_rules_depends_on_wal(const OriginRecord *record, const OriginEvidence *fo
 }
 
 /*
- * The signal may have been put aside for a while, and a standby may have received another
- * server's WAL.  But a server that accepts writes without a new timeline does so after a
- * shutdown checkpoint: one that it has found, or that which ends its crash recovery.  A
- * leader writes one only as the last record of its timeline.
+ * Returns whether all of the scanned WAL can have been written by the timeline's leader.
+ *
+ * An intact standby.signal does not prove that: the file may have been moved away for a while, and a standby
+ * may have received another server's WAL.  But a server that accepts writes without a new timeline does so
+ * after a shutdown checkpoint: either one that it has found, or the one that ends its crash recovery.  A
+ * leader writes a shutdown checkpoint only as the last record of its timeline.  So there must be none, or just
+ * one at the very end, which pg_leader already had.
  */
 static bool
 is_wal_of_leader(const OriginWal *wal)
@@ -73,14 +94,21 @@ is_wal_of_leader(const OriginWal *wal)
 }
 
 /*
- * No other postmaster has written, so only a manual promotion can have begun a timeline.
- * A standby can replay a little of its leader's timeline before it has recorded it.
- * A promotion removes standby.signal before pg_control shows anything.
+ * Returns the verdict on data whose recorded run has crashed, and to which no other postmaster has written
+ * since.
+ *
+ * A timeline that pg_leader has not granted can then stem only from a manual promotion, or from the leader: a
+ * standby can replay a little of its leader's new timeline before it has recorded it.  The two differ in
+ * standby.signal, which a promotion removes before pg_control shows anything.
  */
 static Origin
 judge_interrupted_run(const OriginRecord *record, const OriginEvidence *found)
 {
-	/* Single-user mode leaves that, and does not touch postmaster.opts. */
+	/*
+	 * The server was a primary by pg_leader's promotion.  If it is shut down
+	 * although no shutdown was recorded, a single-user server has run, which
+	 * does not touch postmaster.opts.
+	 */
 	if (found->timeline == record->granted)
 		return found->state == DB_SHUTDOWNED && record->phase != PHASE_STOPPING ?
 			ORIGIN_UNMANAGED : ORIGIN_OWN;
@@ -91,15 +119,19 @@ judge_interrupted_run(const OriginRecord *record, const OriginEvidence *found)
 }
 
 /*
- * A server that has run as a primary shows that by its state, or, once it has
- * stopped or recovered from a crash, by a new checkpoint.
+ * Returns whether a server may have run as a primary since the record was written.  Such a server shows in the
+ * state in pg_control or, once it has stopped or has recovered from a crash, in a new checkpoint.
  */
 static bool
 has_been_written(const OriginRecord *record, const OriginEvidence *found)
 {
 	bool		is_same_checkpoint = found->checkpoint == record->checkpoint;
 
-	/* A backup has its source's record, and no postmaster.opts. */
+	/*
+	 * A base backup has the record of its source, which is normally running,
+	 * and has no postmaster.opts.  If the record says "stopped" instead, and
+	 * the checkpoint has changed since, the source ran without pg_leader.
+	 */
 	if (found->has_backup_label)
 		return record->phase == PHASE_STOPPED && !is_same_checkpoint;
 
@@ -120,6 +152,7 @@ has_been_written(const OriginRecord *record, const OriginEvidence *found)
 	return false;
 }
 
+/* Returns ORIGIN_OWN if only pg_leader has written the data since the record was made, and otherwise what has. */
 static Origin
 judge_writer(const OriginRecord *record, const OriginEvidence *found)
 {
@@ -141,7 +174,11 @@ origin_rules_judge(const OriginRecord *record, const OriginEvidence *found)
 	if (record->joined != 0 && origin_rules_is_foreign(record->origin))
 		return record->origin;
 
-	/* That it was a standby of the cluster says nothing of a later promotion. */
+	/*
+	 * "pg_leaderctl join" has verified that the data was that of a standby of
+	 * the cluster.  That counts only while the data is still a backup or in
+	 * recovery, as it may have been promoted since.
+	 */
 	if (found->has_join_file && !found->is_wal_minimal &&
 		(found->has_backup_label || found->state == DB_IN_ARCHIVE_RECOVERY ||
 		 found->state == DB_SHUTDOWNED_IN_RECOVERY))
@@ -171,7 +208,8 @@ origin_rules_describe(Origin origin)
 		case ORIGIN_PROMOTED:
 			return "It was promoted manually.";
 		case ORIGIN_TIMELINE:
-			return "Its data is on a timeline that no elected leader began, as after archive recovery or a manual promotion.";
+			return "Its data is on a timeline that no elected leader began, "
+				"as after archive recovery or a manual promotion.";
 		case ORIGIN_RESET:
 			return "Its WAL was reset by pg_resetwal, or written with wal_level = minimal.";
 		case ORIGIN_UNMANAGED:
@@ -193,6 +231,7 @@ origin_rules_format(const OriginRecord *record, char text[ORIGIN_TEXT_SIZE])
 			 (unsigned long long) record->damaged_at);
 }
 
+/* Parses a hexadecimal number, and advances *text past it. */
 static uint64
 next_number(const char **text)
 {
@@ -203,6 +242,10 @@ next_number(const char **text)
 	return number;
 }
 
+/*
+ * Parses the text of origin_rules_format().  The text is accepted only if formatting the parsed record gives
+ * the same text again.
+ */
 void
 origin_rules_parse(const char *text, OriginRecord *record)
 {

@@ -4,7 +4,7 @@
  *		Decides whether anything but pg_leader has written a data directory.
  *
  * The election rules assume that only the leader of term T writes timeline T.  So
- * pg_leader records in the data directory how it has left it, and compares that at
+ * pg_leader records in the data directory in which state it has left the data, and compares that at
  * the next start with what PostgreSQL's own files say.  The record goes wherever a
  * copy of the data goes.  These functions are pure; origin.h does the I/O.
  *
@@ -17,19 +17,29 @@
 
 #include "catalog/pg_control.h"
 
-/* What is known against the data.  The values are stored. */
+/* The verdict on who has written the data.  These values are stored on disk. */
 typedef enum Origin
 {
+	/* Only pg_leader has written the data, and nothing is lost. */
 	ORIGIN_OWN = 0,
 
-	/* The cluster's WAL, but perhaps less than this node has confirmed. */
+	/*
+	 * The data has only the cluster's WAL, but perhaps less than this node
+	 * has confirmed: it is a copy, or its WAL is short.
+	 */
 	ORIGIN_COPY,
 	ORIGIN_SHORT,
 
-	/* pg_leader has never run on it: that is normal only in a new cluster. */
+	/*
+	 * pg_leader has never run on the data, which is normal only in a new
+	 * cluster.
+	 */
 	ORIGIN_UNCLAIMED,
 
-	/* Foreign data, which has to be replaced. */
+	/*
+	 * The remaining values mean foreign data, which has to be replaced.
+	 * origin_rules_describe() explains each.
+	 */
 	ORIGIN_PREDATES,
 	ORIGIN_PROMOTED,
 	ORIGIN_TIMELINE,
@@ -39,86 +49,112 @@ typedef enum Origin
 	ORIGIN_LAST = ORIGIN_MISMATCH
 } Origin;
 
-/* How far pg_leader's last run on the data came.  The values are stored. */
+/* How far the last run of a server with pg_leader on the data has come.  These values are stored on disk. */
 typedef enum OriginPhase
 {
 	PHASE_UNRECORDED = 0,		/* pg_leader 0.2 recorded the timeline only */
 	PHASE_STARTING,				/* recovery has not reached the end of WAL */
 	PHASE_RUNNING,
 	PHASE_STOPPING,				/* a primary's shutdown has begun */
-	PHASE_STOPPED,				/* cleanly */
+	PHASE_STOPPED,				/* the server has stopped cleanly */
 	PHASE_LAST = PHASE_STOPPED
 } OriginPhase;
 
+/* What pg_leader has recorded in the data directory about its last run there. */
 typedef struct OriginRecord
 {
-	TimeLineID	joined;			/* see timelines.h; 0: there is no record */
-	TimeLineID	granted;		/* the promotion of that run; 0: none */
+	TimeLineID	joined;			/* the timeline that the data has joined
+								 * (timelines.h); 0: there is no record */
+	TimeLineID	granted;		/* the timeline to which pg_leader has
+								 * promoted the server in that run; 0: none */
 	OriginPhase phase;
-	Origin		origin;			/* stays until it has been dealt with */
+	Origin		origin;			/* the last verdict, which stays until it has
+								 * been dealt with */
 
-	/* From pg_control, when the phase began. */
+	/* The checkpoint and the state in pg_control when the phase began. */
 	XLogRecPtr	checkpoint;
 	DBState		state;
 
-	/* Each start of a postmaster rewrites postmaster.opts. */
+	/*
+	 * The modification time of postmaster.opts.  Each start of a postmaster
+	 * rewrites that file, so another time shows that another postmaster has
+	 * run.
+	 */
 	struct timespec options_written;
 
 	/* Where replay has met a damaged record; 0: nowhere. */
 	XLogRecPtr	damaged_at;
 } OriginRecord;
 
-/* The WAL of the joined timeline, from before "own_end" to its end. */
+/* What a scan of the joined timeline's WAL has found, from shortly before "own_end" to its end. */
 typedef struct OriginWal
 {
-	XLogRecPtr	own_end;		/* pg_leader has had it up to here */
-	XLogRecPtr	shutdown_end;	/* of the first shutdown checkpoint; 0: none */
-	XLogRecPtr	end;			/* 0: not all of it could be read */
+	XLogRecPtr	own_end;		/* the end of the WAL that the server is known
+								 * to have had under pg_leader */
+	XLogRecPtr	shutdown_end;	/* the end of the first shutdown checkpoint;
+								 * 0: none */
+	XLogRecPtr	end;			/* the end of the WAL; 0: not all of the WAL
+								 * could be read */
 } OriginWal;
 
 /* What the data directory shows before recovery. */
 typedef struct OriginEvidence
 {
-	TimeLineID	timeline;		/* the latest in pg_control */
+	TimeLineID	timeline;		/* the latest timeline in pg_control */
 	XLogRecPtr	checkpoint;
 	DBState		state;
-	bool		is_wal_minimal; /* as pg_resetwal leaves it */
+	bool		is_wal_minimal; /* wal_level is minimal, as pg_resetwal leaves
+								 * it */
 	bool		has_backup_label;
 	bool		has_standby_signal;
-	bool		has_join_file;	/* "pg_leaderctl join" has verified it */
-	bool		is_copy;		/* the record is not the file that was written */
+	bool		has_join_file;	/* "pg_leaderctl join" has verified the data */
+	bool		is_copy;		/* the record's file is a copy of the one that
+								 * was written */
 	struct timespec options_written;
 
-	/* Is standby.signal a guard?  If not, when was it written? */
+	/*
+	 * Whether standby.signal is pg_leader's guard, which keeps a primary from
+	 * starting without pg_leader (standby_signal.h), and otherwise when that
+	 * file was written.
+	 */
 	bool		has_guard;
 	struct timespec signal_written;
 
-	OriginWal	wal;			/* only if origin_rules_depends_on_wal() */
+	OriginWal	wal;			/* set only if origin_rules_depends_on_wal() */
 } OriginEvidence;
 
-/* Has another server run after a crash, and only the WAL can tell what it has done? */
+/*
+ * Returns whether another postmaster has run on the data after a crash, in such a way that only the WAL can
+ * show whether it has written anything.  If so, the caller must fill found->wal before it asks for the
+ * verdict.
+ */
 extern bool origin_rules_depends_on_wal(const OriginRecord *record, const OriginEvidence *found);
 
+/* Returns the verdict on the data, from the record of the last run and the evidence found now. */
 extern Origin origin_rules_judge(const OriginRecord *record, const OriginEvidence *found);
 
+/* Returns whether a verdict means that something other than pg_leader has written the data. */
 static inline bool
 origin_rules_is_foreign(Origin origin)
 {
 	return origin > ORIGIN_UNCLAIMED;
 }
 
-/* The cause, as a sentence for the log and for "note". */
+/* Returns the meaning of a verdict, as a sentence for the log and for the node's note. */
 extern const char *origin_rules_describe(Origin origin);
 
 /*
- * All of the record but "joined", as text of constant length: format (1), phase,
- * origin, granted, checkpoint, state, seconds and nanoseconds of options_written,
- * and damaged_at, each in hexadecimal after a space.
+ * origin_rules_format() writes all of the record but "joined", as a text of this constant size: the format
+ * (1), phase, origin, granted, checkpoint, state, the seconds and nanoseconds of options_written, and
+ * damaged_at, each in hexadecimal after a space.
  */
 #define ORIGIN_TEXT_SIZE	78
 extern void origin_rules_format(const OriginRecord *record, char text[ORIGIN_TEXT_SIZE]);
 
-/* Anything but that text gives PHASE_UNRECORDED. */
+/*
+ * Sets all of the record but "joined" from such a text.  Any other text gives an empty record, with
+ * PHASE_UNRECORDED.
+ */
 extern void origin_rules_parse(const char *text, OriginRecord *record);
 
 #endif							/* PG_LEADER_ORIGIN_RULES_H */

@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wal_digest.c
- *		Digests of this server's WAL, by which the nodes of a new cluster compare
- *		their data.
+ *		Computes digests of this server's WAL, by which the nodes of a new cluster compare their data.
  *
  * The digest of a position covers the segment that holds the byte before it, up
  * to the position.  The last record alone would not do: that is usually a shutdown
@@ -65,9 +64,10 @@ digest_segment(TimeLineID timeline, XLogSegNo segment, XLogRecPtr end)
 }
 
 /*
- * The first segment of a timeline begins with a copy of its parent's WAL, and the
- * parent's own file may be gone or renamed.  So try the newest timeline first, as
- * recovery does.
+ * Returns the digest of the WAL up to a position, or 0 if pg_wal does not have that WAL.
+ *
+ * The first segment of a timeline begins with a copy of its parent's WAL, and the parent's own file may have
+ * been removed or renamed.  So the newest timeline's file is tried first, as in recovery.
  */
 static uint32
 digest_position(TimeLineID own_timeline, const RaftPosition *position)
@@ -92,9 +92,9 @@ digest_position(TimeLineID own_timeline, const RaftPosition *position)
 }
 
 /*
- * Is the latest checkpoint still the one at which a base backup began?  A server
- * that ends recovery makes another one, or at least begins a new timeline.  So does
- * a restartpoint, and then the answer errs on the safe side.
+ * Returns whether the data is an unchanged base backup: its latest checkpoint is still the one at which the
+ * backup began.  A server that ends recovery makes another checkpoint, or at least begins a new timeline.  A
+ * restartpoint also changes the checkpoint, and then the result is false, which is the safe side.
  */
 static bool
 is_base_backup(TimeLineID own_timeline)
@@ -118,6 +118,10 @@ is_base_backup(TimeLineID own_timeline)
 	return has_start && redo == ((uint64) high << 32 | low) && timeline == own_timeline;
 }
 
+/*
+ * Fills in the answer to one request: whether the position is on this server's history, its digest, and
+ * whether the data is an unchanged base backup.
+ */
 static void
 answer(WalProbe *probe)
 {

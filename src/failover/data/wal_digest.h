@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wal_digest.h
- *		Digests of this server's WAL, by which the nodes of a new cluster compare
- *		their data.
+ *		Computes digests of this server's WAL, by which the nodes of a new cluster compare their data.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,8 +9,8 @@
 #define PG_LEADER_WAL_DIGEST_H
 
 /*
- * Failover worker: answer the ticker's open questions (WalProbe).  Each
- * reads one WAL segment at most.  ereport(ERROR)s if a file cannot be read.
+ * Answers the ticker's pending requests for a digest (WalProbe).  Each request reads at most one WAL segment.
+ * ereport(ERROR)s if a file cannot be read.  For the failover worker.
  */
 extern void wal_digest_serve(void);
 

@@ -18,7 +18,10 @@
 #include "guc_values.h"
 #include "storage/fd.h"
 
-/* False if there is none.  A wrong number only makes the search for a source fail. */
+/*
+ * Reads the primary's ID, term and port from the request into the plan.  Returns false if there is no request.
+ * The numbers are not validated, since a wrong one only makes the search for a source fail.
+ */
 static bool
 read_request(RejoinPlan *plan)
 {
@@ -38,6 +41,10 @@ read_request(RejoinPlan *plan)
 	return true;
 }
 
+/*
+ * Writes the plan of a clone if there is a request.  If an earlier rejoin is still under way, that one goes on
+ * first.
+ */
 void
 reinit_request_take(void)
 {
@@ -52,8 +59,8 @@ reinit_request_take(void)
 			return;
 
 		/*
-		 * Rewound data may not be consistent yet, so there is no way back to
-		 * it.
+		 * If the last rejoin was a rewind, its data may not be consistent
+		 * yet, and so cannot be fallen back on if the clone fails.
 		 */
 		plan.is_lost = former.step == STEP_DONE && former.is_lost;
 		plan.is_foreign = former.step == STEP_FAILED && former.is_foreign;
@@ -64,6 +71,7 @@ reinit_request_take(void)
 	rejoin_plan_write(&plan);
 }
 
+/* Returns the sentence by which "pg_leaderctl reinit" explains why the old data was kept. */
 static const char *
 describe_failure(const RejoinPlan *plan)
 {
@@ -88,7 +96,10 @@ write_failure(const RejoinPlan *plan)
 				 errmsg("could not write file \"%s\": %m", REINIT_FAILURE_FILE)));
 }
 
-/* After a rewind that was under way, the request stays for the next start. */
+/*
+ * Removes the request, after writing the reason of a failure.  If the plan was a rewind that had been under
+ * way before the request, the request stays for the next start.
+ */
 void
 reinit_request_answer(void)
 {

@@ -3,25 +3,27 @@
  * reinit_request.h
  *		Plans a clone when "pg_leaderctl reinit" has asked for one, and reports the result.
  *
+ * While the server is stopped, the command writes the file "pg_leader.reinit" into the data directory, with
+ * the primary's node ID, timeline and TCP port, separated by spaces.  The server removes that file when the
+ * clone has ended.  If the server has kept its old data, it first writes the reason into
+ * "pg_leader.reinit_failed".
+ *
+ * No ticker runs at that time that could record the loss of the old data in the Raft state.  The next
+ * ticker does so before the node votes again, and takes the start of the clone as the position that the
+ * node has to reach (raft_mark_of_replaced()).
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_REINIT_REQUEST_H
 #define PG_LEADER_REINIT_REQUEST_H
 
-/*
- * Before rejoin_carry_out(): plan a clone if "pg_leaderctl reinit" has asked for one.
- *
- * While the server is stopped, the command writes the file "pg_leader.reinit" into the data
- * directory: the primary's node ID, timeline and TCP port, separated by spaces.  The server
- * removes it when the clone has ended.  If it has kept its data, it first writes the reason
- * into "pg_leader.reinit_failed".
- *
- * No ticker runs that could mark the data.  The next one does, before the node votes again, with
- * the start of the clone as the bound (raft_mark_of_replaced()).
- */
+/* Writes the plan of a clone if the command has asked for one.  Call this before rejoin_carry_out(). */
 extern void reinit_request_take(void);
 
-/* After a plan was carried out: end the request if that has settled it. */
+/*
+ * After a plan has been carried out, removes the request if it is settled, and reports a failure to the
+ * command.
+ */
 extern void reinit_request_answer(void);
 
 #endif							/* PG_LEADER_REINIT_REQUEST_H */

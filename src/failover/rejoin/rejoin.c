@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin.c
- *		A server whose data cannot follow the leader gets data that can.
+ *		Replaces the data of a server that cannot follow the leader, by a rewind or a clone.
  *
  * Runs in the postmaster, before recovery.
  *
@@ -31,39 +31,47 @@
 #include "postmaster/postmaster.h"
 #include "process/program.h"
 
-/* Each means may fail so often while its source is there; then the next one is taken. */
+/*
+ * A rewind or a clone may fail this many times while its source is available.  Then a clone replaces the
+ * rewind, or the rejoin fails.
+ */
 #define ATTEMPTS			2
 
 /*
- * An error that passes, such as a lack of connections, is no reason to copy a whole database.
- * A server that can start with its old data does so, for this many rounds of its plan.  Any
- * other tries again each second, this many times.  Either takes about ten minutes.
+ * A transient error of the source, such as a lack of connections, is no reason to clone a whole database
+ * instead of rewinding.  A server that can still start with its old data does so and retries later, for up to
+ * BUSY_ROUNDS rounds of its plan.  Any other server retries each second, up to BUSY_ATTEMPTS times.  Either
+ * takes about ten minutes.
  */
 #define BUSY_ROUNDS			15
 #define BUSY_ATTEMPTS		600
 
 /*
- * So long a primary is awaited before the node does without one.  It is longer where that
- * would turn a rewind into a clone.
+ * How long a node waits for a primary before it does without one.  The wait is longer once a rewind has begun,
+ * because giving up then turns the rewind into a clone.
  */
 #define PATIENCE_NS			(2 * CLOCK_NS_PER_S)
 #define REWIND_PATIENCE_NS	(10 * CLOCK_NS_PER_S)
 
-/* A wait for a source is logged so often. */
+/* A continuing wait for a source is logged at this interval. */
 #define REPORT_INTERVAL_NS	(60 * CLOCK_NS_PER_S)
 
-/* Without data to go back to, failed clones are repeated after 1 s up to this. */
+/*
+ * If the node has no usable data, a failed clone is repeated after a pause that doubles from 1 s up to this
+ * limit.
+ */
 #define PAUSE_MAX_S			30
 
-/* Where the data can come from. */
+/* The members of the cluster, among which the source is sought. */
 static const MemberList *nodes;
 
-/* Since when no primary has answered; 0: one did at the last attempt. */
+/* The time since which no primary has answered; 0 if one answered at the last attempt. */
 static uint64 no_primary_since_ns;
 
-/* The sum of all pauses. */
+/* The total of all pauses of this rejoin, in seconds. */
 static int	paused_s;
 
+/* Durably records the next step in the plan. */
 static void
 go_on_with(RejoinPlan *plan, RejoinStep step)
 {
@@ -73,7 +81,10 @@ go_on_with(RejoinPlan *plan, RejoinStep step)
 	rejoin_plan_write(plan);
 }
 
-/* Keeps the error for "note".  Returns whether there is one. */
+/*
+ * Returns whether "error" is not NULL, and if so stores it in the plan, from where the node's note will show
+ * it.
+ */
 static bool
 has_failed(RejoinPlan *plan, const char *error)
 {
@@ -83,8 +94,9 @@ has_failed(RejoinPlan *plan, const char *error)
 }
 
 /*
- * The remedy may be in the configuration, which only a restart reads here.  That also
- * frees what the attempts have allocated.
+ * Sleeps before the next attempt.  If a reload was requested, or the pauses add up to an hour, it restarts the
+ * server in place instead, which resumes the rejoin.  The operator's remedy may be in the configuration, which
+ * at this stage only a restart reads.  A restart also frees the memory that the attempts have allocated.
  */
 static void
 pause_for(int seconds)
@@ -103,8 +115,8 @@ pause_for(int seconds)
  */
 
 /*
- * Has that server all that this node has confirmed, and knows to be committed?  This is
- * the test by which the node would vote for it.
+ * Returns whether the source has all WAL that this node has confirmed, and all that it knows to be committed.
+ * This is the same test by which the node would vote for that server.
  */
 static bool
 is_far_enough(const RejoinPlan *plan, const RejoinSource *source)
@@ -115,7 +127,10 @@ is_far_enough(const RejoinPlan *plan, const RejoinSource *source)
 		raft_compare_positions(&source->position, &committed) >= 0;
 }
 
-/* A primary of an earlier term is about to become a standby. */
+/*
+ * Returns whether the source is a primary of the planned leader's term or a later one.  A primary of an
+ * earlier term does not count, as it is about to become a standby.
+ */
 static bool
 is_primary(const RejoinPlan *plan, const RejoinSource *source)
 {
@@ -123,9 +138,9 @@ is_primary(const RejoinPlan *plan, const RejoinSource *source)
 }
 
 /*
- * Finds a primary, whether or not it can commit without this node; or else the standby
- * that is furthest.  False: nobody answers.  A node that has not told its port most
- * likely has the leader's, or this node's.
+ * Asks the other nodes, the leader first, and sets *best to a primary, or else to the standby that has the
+ * most WAL.  A primary counts even if it cannot commit without this node.  Returns false if no node answers.
+ * For a node whose port is unknown, the leader's port is assumed, or else this node's.
  */
 static bool
 find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
@@ -167,9 +182,10 @@ find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 }
 
 /*
- * Waits for a primary.  The others may be unable to elect one without this node.  So after
- * that time it gives up if it can start with its old data, and returns false.  Otherwise a
- * standby will do.
+ * Waits for a primary, and returns true with *source set to it.  The other nodes may be unable to elect a
+ * primary without this node's vote, so the wait changes after "patience_ns".  If this node can still start
+ * with its old data, the function then returns false.  Otherwise it goes on waiting, but also accepts a
+ * standby that has enough WAL.
  */
 static bool
 await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
@@ -208,13 +224,17 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 			ereport(LOG,
 					(errmsg("node %d waits for a primary to take its data from", guc_node_id),
 					 !plan->is_lost ? 0 :
-					 errdetail("It has no usable data.  A standby can be cloned if it has all WAL that this node has confirmed.")));
+					 errdetail("It has no usable data.  "
+							   "A standby can be cloned if it has all WAL that this node has confirmed.")));
 		}
 		pause_for(1);
 	}
 }
 
-/* If not, an error says nothing about what the next source can do. */
+/*
+ * Returns whether the source still answers, in the same role and on the same timeline.  If it does not, a
+ * failed attempt is not counted, since the failure says nothing about what the next source can do.
+ */
 static bool
 is_still_there(const RejoinSource *source)
 {
@@ -225,8 +245,10 @@ is_still_there(const RejoinSource *source)
 }
 
 /*
- * May data of that history replace the old data?  If not, the plan says why.  With
- * "is_final" the old data is about to change, so what it loses is saved.
+ * Returns whether data with the given history may replace the old data, which is so unless acknowledged
+ * commits would be lost without the operator's consent.  If not, plan->obstacle says why.  With "is_final",
+ * the old data is about to change, so this also saves the WAL that will be discarded, and returns false if it
+ * cannot.
  */
 static bool
 may_replace(RejoinPlan *plan, List *history, bool is_final)
@@ -245,9 +267,11 @@ may_replace(RejoinPlan *plan, List *history, bool is_final)
 		ereport(WARNING,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("node %d refuses to discard %s", guc_node_id, rejoin_plan_describe_commits(plan)),
-				 errdetail("The leader's timeline %u forks from this server's timeline %u at %X/%X, but a majority of the nodes had WAL beyond that position.",
+				 errdetail("The leader's timeline %u forks from this server's timeline %u at %X/%X, "
+						   "but a majority of the nodes had WAL beyond that position.",
 						   wal_history_timeline(history), plan->timeline, LSN_FORMAT_ARGS(loss.fork)),
-				 errhint("Make a new cluster from this node's data, or set pg_leader.allow_discard = '%s' on this node to accept the loss.",
+				 errhint("Make a new cluster from this node's data, "
+						 "or set pg_leader.allow_discard = '%s' on this node to accept the loss.",
 						 rejoin_plan_name_fork(plan))));
 		return false;
 	}
@@ -270,6 +294,10 @@ may_replace(RejoinPlan *plan, List *history, bool is_final)
  * ----------
  */
 
+/*
+ * Returns whether "error" is not NULL, and if so logs it as an obstacle to the rewind and stores it in the
+ * plan.
+ */
 static bool
 is_rewind_ruled_out(RejoinPlan *plan, const char *error)
 {
@@ -280,7 +308,11 @@ is_rewind_ruled_out(RejoinPlan *plan, const char *error)
 	return has_failed(plan, error);
 }
 
-/* Checks all that it can while the server could still start with its old data. */
+/*
+ * Checks all that can be checked for a rewind while the server could still start with its old data, and saves
+ * the WAL that the rewind will discard.  Returns the next step: the rewind, a clone instead, or failure, which
+ * keeps the old data.
+ */
 static RejoinStep
 prepare_rewind(RejoinPlan *plan)
 {
@@ -311,8 +343,9 @@ prepare_rewind(RejoinPlan *plan)
 }
 
 /*
- * Without the source's segment of the fork, recovery would replay this server's own
- * records again, on top of the source's pages.  With an archive it fetches that
+ * After pg_rewind has succeeded, checks that the source's WAL after the fork has arrived.  Returns the next
+ * step, which is a clone if it has not.  Without the source's segment of the fork, recovery would replay this
+ * server's own records again, on top of the source's pages.  If there is an archive, recovery fetches that
  * segment instead; see archive_fetch_prepare().
  */
 static RejoinStep
@@ -331,11 +364,12 @@ finish_rewind(RejoinPlan *plan, const RejoinSource *source)
 }
 
 /*
- * pg_rewind changes the data once at most, and the plan says before that a copy comes
- * next.  What a run leaves that fails or is interrupted may look sound, but is not known
- * to be on disk; and to recover it for a second run would write records of this server's
- * own into the leader's timeline, behind which it would confirm WAL that it can never
- * replay.
+ * Sets the old data aside, and rewinds it.  Returns the next step, which is a clone if the rewind fails.
+ *
+ * pg_rewind is allowed to change the data only once.  Before it runs, the plan already names a clone as the
+ * next step, in case of a crash.  Data that a failed or interrupted run leaves may look sound, but is not
+ * known to be on disk.  And recovering it for a second run would write this server's own records into the
+ * leader's timeline, after which the node would confirm WAL that it can never replay.
  */
 static RejoinStep
 rewind_data(RejoinPlan *plan)
@@ -354,7 +388,10 @@ rewind_data(RejoinPlan *plan)
 			!may_replace(plan, source.history, true))
 			break;
 
-		/* The check can wait for long, and meanwhile the history can change. */
+		/*
+		 * Ask the source again after the check, because the check can wait
+		 * for long, and the source's history can change meanwhile.
+		 */
 		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)) &&
 			is_still_there(&source))
 		{
@@ -380,6 +417,10 @@ rewind_data(RejoinPlan *plan)
  * ----------
  */
 
+/*
+ * Returns whether "error" is not NULL, and if so logs it as an obstacle to the clone and stores it in the
+ * plan.
+ */
 static bool
 is_clone_ruled_out(RejoinPlan *plan, const char *error)
 {
@@ -390,7 +431,11 @@ is_clone_ruled_out(RejoinPlan *plan, const char *error)
 	return has_failed(plan, error);
 }
 
-/* The copy's own history decides; the first check only spares a copy in vain. */
+/*
+ * Takes a base backup of the source, beside the old data, and returns whether that copy may replace the old
+ * data.  If not, the copy is removed.  The copy's own history decides; the source's history is checked
+ * beforehand only to avoid a useless copy.
+ */
 static bool
 take_copy(RejoinPlan *plan, const RejoinSource *source)
 {
@@ -416,8 +461,9 @@ take_copy(RejoinPlan *plan, const RejoinSource *source)
 }
 
 /*
- * A server that has its old data starts with it, and can tell in "note" what has failed.
- * One that has not can only go on trying.
+ * Takes a base backup, with retries, and returns the next step.  A server that still has its old data gives up
+ * after a few failures, so that it starts with that data and can show the failure in its note.  A server
+ * without usable data can only go on trying.
  */
 static RejoinStep
 clone_data(RejoinPlan *plan)
@@ -459,6 +505,10 @@ clone_data(RejoinPlan *plan)
  * ----------
  */
 
+/*
+ * Carries out the plan's present step, and durably records the next one.  While the old data is still intact,
+ * it first puts aside the segments that are not archived yet.
+ */
 static void
 carry_out_step(RejoinPlan *plan)
 {
@@ -523,7 +573,10 @@ rejoin_carry_out(const MemberList *members)
 	while (plan.step != STEP_DONE && plan.step != STEP_FAILED)
 		carry_out_step(&plan);
 
-	/* A clone brings data that can be used at once; a rewind does not. */
+	/*
+	 * is_lost is still set after a rewind, whose data is not consistent yet,
+	 * but not after a clone.  So it tells which of the two has taken place.
+	 */
 	rejoin_counts_add(plan.step == STEP_FAILED ? OUTCOME_FAILED :
 					  plan.is_lost ? OUTCOME_REWOUND : OUTCOME_CLONED);
 	(void) transition_make(SET_OF(ON_REJOIN_END));

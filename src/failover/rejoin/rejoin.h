@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin.h
- *		A server whose data cannot follow the leader gets data that can.
+ *		Replaces the data of a server that cannot follow the leader, by a rewind or a clone.
  *
  * A former primary may have WAL that the new one lacks, and a standby may need WAL that
  * the leader has removed.  The first is rewound by pg_rewind.  The second is cloned by
@@ -12,17 +12,17 @@
  * Where it is decided
  *
  * 1. Whether anything is needed.  The walreceiver finds that its data has diverged or is
- *	  too old (stream/stream_source.c), or the failover worker that something other than
- *	  pg_leader has written it (data/data_check.c).
+ * 	  too old (stream/stream_source.c), or the failover worker that something other than
+ * 	  pg_leader has written it (data/data_check.c).
  *
  * 2. Rewind, clone, or nothing yet: the failover worker, in rejoin_plan.c.
- *	  rejoin_plan_may_begin() says whether a rejoin may begin, and rejoin_plan_make() chooses: a
- *	  rewind for diverged data, unless an earlier rewind has left it inconsistent, and a
- *	  clone for all else.  "pg_leaderctl reinit" also plans one (reinit_request.h).
+ * 	  rejoin_plan_may_begin() says whether a rejoin may begin, and rejoin_plan_make() chooses: a
+ * 	  rewind for diverged data, unless an earlier rewind has left it inconsistent, and a
+ * 	  clone for all else.  "pg_leaderctl reinit" also plans one (reinit_request.h).
  *
  * 3. Whether the rewind really takes place: the postmaster, in prepare_rewind() of
- *	  rejoin.c.  It goes on to pg_rewind, falls back to a clone if the files or the source
- *	  rule that out, or keeps the old data.
+ * 	  rejoin.c.  It goes on to pg_rewind, falls back to a clone if the files or the source
+ * 	  rule that out, or keeps the old data.
  *
  * What the postmaster does
  *
@@ -34,8 +34,8 @@
  * child answers HTTP (http/rejoin_responder.h).  The outcome is counted for monitoring
  * (rejoin_counts.h).
  *
- * The plan is a file, rewritten before each step, and each step can begin again,
- * but for pg_rewind, in whose place a base backup comes.  So whatever ends the process,
+ * The plan is a file, rewritten before each step, and each step can be repeated,
+ * except pg_rewind, which a base backup then replaces.  So whatever ends the process,
  * the next start of the server goes on.  The failover worker removes the plan when the
  * node streams and confirms again.
  *
@@ -46,8 +46,8 @@
  *
  * Why the vote is safe
  *
- * The node has noted durably (RAFT_INPUT_MARK_DATA) how far its data had come before the
- * first byte of it changes.  It has no vote during a rejoin, so it does not wait for a
+ * Before the first byte of its data changes, the node has durably recorded how far that data
+ * had come (RAFT_INPUT_MARK_DATA).  It has no vote during a rejoin, so it does not wait for a
  * primary that may need this vote: it starts with its old data, or else with a copy of a
  * standby.
  *
@@ -67,8 +67,9 @@
 #include "failover/rejoin/rejoin_plan.h"
 
 /*
- * Postmaster, before recovery: carry out what was planned.  True: something was,
- * and the server has to restart, as the data is not that with which it began.
+ * Carries out the planned rejoin, if there is one, with one of "members" as the source.  Returns true if there
+ * was one.  The server then has to restart, as the data is no longer that with which the postmaster began.
+ * For the postmaster, before recovery.
  */
 extern bool rejoin_carry_out(const MemberList *members);
 

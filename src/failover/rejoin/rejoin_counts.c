@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_counts.c
- *		How often this node has rejoined, or failed to.
+ *		Counts how often this node has been rewound or cloned, and how often that has failed.
  *
  *-------------------------------------------------------------------------
  */

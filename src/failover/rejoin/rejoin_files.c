@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_files.c
- *		Which files of a data directory are the database, and how others take
- *		their place.
+ *		Moves the files of the database within the data directory, so that a rewound or cloned database can
+ *		take the old one's place.
  *
  * Runs in the postmaster.
  *
@@ -30,15 +30,22 @@
 #define CONTROL_FILE		XLOG_CONTROL_FILE	/* global/pg_control */
 #define TABLESPACES			TABLESPACE_LINKS
 
-/* All else in the data directory is the node's own. */
+/*
+ * The names in the data directory that make up the database, besides "global" and pg_wal.  All others belong
+ * to the node, and stay.
+ */
 static const char *const database[] = {DATABASE_FILES};
 
-/* Nothing in these outlasts a restart, so they stay, and can be mount points. */
+/*
+ * Directories whose contents PostgreSQL discards at each start.  They need not be moved, and so may be mount
+ * points.
+ */
 static const char *const emptied[] = {EMPTIED_DIRECTORIES};
 
-/* Of what could not be removed.  Base backups skip such names. */
+/* A file or directory that cannot be removed is renamed with this prefix.  Base backups skip such names. */
 #define LEFT_PREFIX			PG_TEMP_FILE_PREFIX ".left."
 
+/* Ends the postmaster with the error in errno, for an action on that path. */
 static void
 fail(const char *action, const char *path)
 {
@@ -47,6 +54,7 @@ fail(const char *action, const char *path)
 			 errmsg("could not %s \"%s\": %m", action, path)));
 }
 
+/* Returns whether a name exists, without following a symbolic link. */
 static bool
 exists(const char *path)
 {
@@ -74,8 +82,9 @@ is_directory(const char *path)
 }
 
 /*
- * Until then, a power failure may undo any change of its names, and keep a later one
- * elsewhere.  A former life may have made the change, so this is never skipped.
+ * Syncs a directory, if it exists.  Until then, a power failure may undo any change of the names in it, while
+ * keeping a later change elsewhere.  An earlier, interrupted run may have made such a change, so callers sync
+ * even if they have changed nothing themselves.
  */
 static void
 sync_directory(const char *path)
@@ -84,7 +93,10 @@ sync_directory(const char *path)
 		fsync_fname(path, true);
 }
 
-/* What holds another user's files gets out of the way by another name. */
+/*
+ * Removes a file or a whole directory, if it exists.  What cannot be removed, such as a directory with another
+ * user's files, is renamed out of the way, with a warning.
+ */
 static void
 remove_path(const char *path)
 {
@@ -112,7 +124,7 @@ make_directory(const char *path)
 		fail("create directory", path);
 }
 
-/* "to" does not exist, or is a file or an empty directory. */
+/* Renames a file or directory.  "to" must not exist, or must be a file or an empty directory. */
 static void
 move(const char *from, const char *to)
 {
@@ -120,7 +132,10 @@ move(const char *from, const char *to)
 		fail("move", from);
 }
 
-/* Names in a directory, as it will change while they are dealt with. */
+/*
+ * Returns the names in a directory as a list, so that the caller can change the directory while going through
+ * them.
+ */
 static List *
 list_names(const char *directory)
 {
@@ -137,7 +152,10 @@ list_names(const char *directory)
 	return names;
 }
 
-/* All that lies in one directory, but for that name, into another one. */
+/*
+ * Durably moves all entries of one directory into another one, except the entry named "spared" and those that
+ * an earlier removal has renamed out of the way.
+ */
 static void
 move_content(const char *from, const char *to, const char *spared)
 {
@@ -154,6 +172,10 @@ move_content(const char *from, const char *to, const char *spared)
 	sync_directory(from);
 }
 
+/*
+ * Durably removes those entries of a directory for which "is_wanted" is true, or all if it is NULL.  The entry
+ * named "spared" stays, and so do those that an earlier removal has renamed out of the way.
+ */
 static void
 remove_content(const char *directory, bool (*is_wanted) (const char *name), const char *spared)
 {
@@ -170,6 +192,7 @@ remove_content(const char *directory, bool (*is_wanted) (const char *name), cons
 	sync_directory(directory);
 }
 
+/* Durably removes one entry of a directory, if it exists. */
 static void
 remove_from(const char *directory, const char *name)
 {
@@ -177,7 +200,7 @@ remove_from(const char *directory, const char *name)
 	sync_directory(directory);
 }
 
-/* Does PostgreSQL or pg_leader make that in pg_wal? */
+/* Returns whether a name is one that PostgreSQL or pg_leader creates in pg_wal. */
 static bool
 belongs_to_wal(const char *name)
 {
@@ -195,7 +218,10 @@ belongs_to_wal(const char *name)
 		IsBackupHistoryFileName(name);
 }
 
-/* Held segments are the node's own. */
+/*
+ * Returns whether an entry of pg_wal is removed together with the old database.  The directory of segments
+ * that are held for the archive is not, as it belongs to the node.
+ */
 static bool
 goes_with_wal(const char *name)
 {
@@ -219,7 +245,10 @@ file_name(const char *path)
  * ----------
  */
 
-/* Where a link of pg_tblspc leads; NULL: it is a directory, in its place. */
+/*
+ * Returns the target of a symbolic link, or NULL if the path is no link, as for a tablespace that is a
+ * directory in pg_tblspc itself.
+ */
 static char *
 link_target(const char *path)
 {
@@ -231,13 +260,14 @@ link_target(const char *path)
 	return pnstrdup(target, length);
 }
 
+/* Returns the path of the old database's pg_tblspc, which may have been set aside. */
 static const char *
 old_tablespaces(void)
 {
 	return exists(REJOIN_FORMER "/" TABLESPACES) ? REJOIN_FORMER "/" TABLESPACES : TABLESPACES;
 }
 
-/* Paths of all that are outside of the data directory. */
+/* Returns the targets of all links in the given pg_tblspc, which are the locations of the tablespaces. */
 static List *
 list_places(const char *tablespaces)
 {
@@ -256,7 +286,11 @@ list_places(const char *tablespaces)
 	return places;
 }
 
-/* Where this server has that tablespace, unless in a stand-in or out of reach; or NULL. */
+/*
+ * Returns the location at which the old database has a tablespace.  Returns NULL if it has no such tablespace,
+ * if that is kept in a substitute folder of the data directory (a stand-in), or if the location is not
+ * accessible.
+ */
 static char *
 own_place(Oid oid)
 {
@@ -281,8 +315,10 @@ is_in_list(List *places, const char *place)
 }
 
 /*
- * A tablespace stays where this server has it, whatever the leader's path is.  Otherwise it
- * takes that path if it can, so a clone is also a way out of a stand-in.
+ * Chooses the location for one of the leader's tablespaces in a clone.  A tablespace that this server already
+ * has stays at its location, whatever the leader's path is.  Otherwise it gets the leader's path if that is
+ * usable here and not needed for another tablespace, and else a substitute folder in the data directory (a
+ * stand-in).  So a clone also moves a tablespace out of a stand-in once the path exists.
  */
 static char *
 place_of_copy(const TablespacePlace *wanted, List *leaders_places)
@@ -299,14 +335,20 @@ place_of_copy(const TablespacePlace *wanted, List *leaders_places)
 			return tablespace_place_stand_in(wanted->oid);
 	}
 
-	/* A tablespace that the leader no longer has may still occupy it. */
+	/*
+	 * The leader's path is usable if it is free, or if it is only occupied by
+	 * an old tablespace of this server that the leader no longer has.
+	 */
 	if (tablespace_place_obstacle(wanted->path) == NULL ||
 		(is_in_list(list_places(old_tablespaces()), wanted->path) && access(wanted->path, R_OK | W_OK | X_OK) == 0))
 		return wanted->path;
 	return tablespace_place_stand_in(wanted->oid);
 }
 
-/* As pg_basebackup wants it: the first bare equals sign parts the two. */
+/*
+ * Returns a path with a backslash before each equals sign.  In the argument of pg_basebackup's option -T, an
+ * unescaped equals sign separates the two paths.
+ */
 static char *
 escape_place(const char *place)
 {
@@ -329,7 +371,11 @@ make_mapping(const char *leaders_place, const char *place)
 	return psprintf("%s=%s/" REJOIN_COPY, escape_place(leaders_place), escape_place(place));
 }
 
-/* The own places follow for a leader that could not be asked; the first match counts. */
+/*
+ * Returns a mapping for each of the leader's tablespaces.  Mappings of this server's own locations to
+ * themselves follow, for the case that the leader could not be asked for its tablespaces.  pg_basebackup uses
+ * the first mapping that matches.
+ */
 List *
 rejoin_files_tablespaces(List *leaders_places)
 {
@@ -363,7 +409,10 @@ rejoin_files_add_tablespaces(List *leaders_places)
 	}
 }
 
-/* The copies that lie in the tablespaces' places take these. */
+/*
+ * For each link in the given pg_tblspc that leads to a copy, which lies in the subdirectory REJOIN_COPY of a
+ * location, moves the copy up into the location itself, and changes the link to that.
+ */
 static void
 settle_tablespaces(const char *tablespaces)
 {
@@ -386,7 +435,11 @@ settle_tablespaces(const char *tablespaces)
 		if (exists(copy))
 			move_content(copy, place, "");
 
-		/* It is on another disk than the link, which must not be ahead. */
+		/*
+		 * The location may be on another disk than the link.  So the move is
+		 * made durable first, lest a power failure keep the new link without
+		 * the moved files.
+		 */
 		remove_from(place, REJOIN_COPY);
 		remove_path(new_link);
 		if (symlink(place, new_link) != 0)
@@ -401,7 +454,11 @@ settle_tablespaces(const char *tablespaces)
  * ----------
  */
 
-/* The control file is moved into "global" from another directory. */
+/*
+ * Returns a clause if an entry of the data directory is on another file system, so that rename() cannot move
+ * it; otherwise NULL.  "global" is itself never moved, but files are moved into it, so for that name a
+ * symbolic link is followed.
+ */
 static char *
 check_movable(const char *path)
 {
@@ -412,7 +469,10 @@ check_movable(const char *path)
 		(strcmp(path, "global") == 0 ? stat(path, &found) : lstat(path, &found)) != 0)
 		return NULL;
 
-	/* On an overlay file system, a plain file has the device of its layer. */
+	/*
+	 * Only directories are compared, because on an overlay file system a
+	 * plain file shows the device of its layer.
+	 */
 	if (S_ISDIR(found.st_mode) && found.st_dev != top.st_dev)
 		return psprintf("\"%s\" is on another file system than the data directory", path);
 	return NULL;
@@ -428,7 +488,10 @@ rejoin_files_check_replace(void)
 	return problem;
 }
 
-/* pg_rewind works on all that it finds in pg_wal, and in a tablespace's place. */
+/*
+ * Checks pg_wal or a tablespace's location for pg_rewind, which works on all that it finds there.  Returns a
+ * clause about the first entry that is not writable, or for which "belongs" is false; otherwise NULL.
+ */
 static char *
 check_place(const char *place, bool (*belongs) (const char *name))
 {
@@ -470,7 +533,10 @@ rejoin_files_check_rewind(void)
  * ----------
  */
 
-/* Under another name first, as half of a file would be taken for the whole. */
+/*
+ * Copies a file into REJOIN_FORMER, unless it is there already.  The copy is made under another name first,
+ * because after a crash half of a file would be taken for the whole.
+ */
 static void
 copy_aside(const char *path)
 {
@@ -499,7 +565,10 @@ rejoin_files_set_aside(void)
 	{
 		char	   *aside = psprintf(REJOIN_FORMER "/%s", database[i]);
 
-		/* What has appeared since is no part of it. */
+		/*
+		 * If an interrupted run has moved this entry already, anything of
+		 * that name that has appeared since is not part of the database.
+		 */
 		if (exists(aside))
 			remove_path(database[i]);
 		else if (exists(database[i]))
@@ -510,7 +579,10 @@ rejoin_files_set_aside(void)
 	copy_aside(CONTROL_FILE);
 	copy_aside("PG_VERSION");
 
-	/* It may be on a file system of its own, and pg_rewind follows this link. */
+	/*
+	 * pg_wal is not moved, as it may be a file system of its own.  A link
+	 * takes its place, which pg_rewind follows.
+	 */
 	if (!exists(link_to_wal) &&
 		symlink(psprintf("%s/" XLOGDIR, DataDir), link_to_wal) != 0)
 		fail("create symbolic link", link_to_wal);
@@ -542,7 +614,10 @@ rejoin_files_prepare_copy(List *leaders_places)
 	}
 }
 
-/* pg_basebackup makes each directory on the way to a tablespace that is missing. */
+/*
+ * Syncs the directories in which pg_basebackup has created its own.  For a tablespace these are all parents of
+ * its location, because pg_basebackup creates each of them that is missing.
+ */
 void
 rejoin_files_sync_copy(void)
 {
@@ -608,7 +683,10 @@ rejoin_files_return(const char *directory)
 		move_content(XLOGDIR "/" REJOIN_COPY, XLOGDIR, "");
 	remove_from(XLOGDIR, REJOIN_COPY);
 
-	/* An older version may have set it aside. */
+	/*
+	 * Make sure that pg_stat_tmp exists.  An older version of pg_leader may
+	 * have begun this rejoin, and have moved that directory aside.
+	 */
 	make_directory("pg_stat_tmp");
 	remove_from(".", directory);
 }

@@ -1,17 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_files.h
- *		Which files of a data directory are the database, and how others take
- *		their place.
+ *		Moves the files of the database within the data directory, so that a rewound or cloned database can
+ *		take the old one's place.
  *
- * pg_rewind and pg_basebackup treat a data directory as one, and would replace the
- * node's configuration, logs and vote as well.  So they work on directories of their
- * own inside of it.  What the postmaster needs to start stays behind: PG_VERSION,
- * global/pg_control, its PID file.
+ * pg_rewind and pg_basebackup treat a data directory as a whole, and would also replace the node's
+ * configuration, logs and vote.  So they work on subdirectories of their own.  What the postmaster needs in
+ * order to start stays in place: PG_VERSION, global/pg_control, and its PID file.
  *
- * Postmaster only, in the data directory.  Each function can be called again after
- * it was interrupted, and ereport(FATAL)s if a file cannot be moved.  When it returns,
- * what it has done is on disk, so that the plan can record it.
+ * Postmaster only, in the data directory.  Each function can be called again after it was interrupted, and
+ * ereport(FATAL)s if a file cannot be moved.  When a function returns, its changes are on disk, so that the
+ * plan can record the step.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,48 +19,58 @@
 
 #include "nodes/pg_list.h"
 
-#define REJOIN_FORMER		"pg_leader.former"	/* the old data, being rewound */
-#define REJOIN_COPY			"pg_leader.copy"	/* a base backup */
+#define REJOIN_FORMER		"pg_leader.former"	/* has the old data while it
+												 * is rewound */
+#define REJOIN_COPY			"pg_leader.copy"	/* receives a base backup */
 
 /*
- * Why no other database can take this one's place, and why pg_rewind would fail on it or
- * would remove files that are not the database's: a clause, or NULL.
+ * These return a clause that names an obstacle, or NULL.  The first finds what keeps any other database from
+ * taking this one's place.  The second finds files on which pg_rewind would fail, or which it would remove
+ * although they are not part of the database.
  */
 extern char *rejoin_files_check_replace(void);
 extern char *rejoin_files_check_rewind(void);
 
-/* Set the database aside, for pg_rewind. */
+/* Moves the database into REJOIN_FORMER, where pg_rewind can work on it. */
 extern void rejoin_files_set_aside(void);
 
 /*
- * Give it the leader's tablespaces that it lacks.  pg_rewind would insist on the leader's
- * paths, and fail halfway.
+ * Creates, in the database that was set aside, those of the leader's tablespaces that it lacks.  Otherwise
+ * pg_rewind would insist on the leader's paths, and could fail halfway.
  */
 extern void rejoin_files_add_tablespaces(List *leaders_places);
 
 /*
- * Make room for a base backup: remove what an interrupted one has left.  The list has
- * a TablespacePlace for each of the leader's tablespaces, as far as they are known.
+ * Prepares for a base backup, by removing what an interrupted one has left.  The list has a TablespacePlace
+ * for each of the leader's tablespaces, as far as they are known.
  */
 extern void rejoin_files_prepare_copy(List *leaders_places);
 
 /*
- * Where the tablespaces are, as "leader's=own/pg_leader.copy" for pg_basebackup, and
- * where it is to write WAL.
+ * Returns the arguments of pg_basebackup's option -T, each of the form "leader's path=own
+ * path/pg_leader.copy".
  */
 extern List *rejoin_files_tablespaces(List *leaders_places);
+
+/* Returns the directory into which pg_basebackup is to write its WAL. */
 extern char *rejoin_files_copy_of_wal(void);
 
-/* pg_basebackup syncs what is in its directories, but not their own names. */
+/*
+ * Syncs the parents of the directories that pg_basebackup has created.  It syncs their contents itself, but
+ * not their own names.
+ */
 extern void rejoin_files_sync_copy(void);
 
 /*
- * Remove the old database; a copy is there, whole.  Other files in pg_wal and in the
- * tablespaces' places stay.
+ * Removes the old database, once a complete copy is there.  Other files in pg_wal and in the tablespaces'
+ * locations stay.
  */
 extern void rejoin_files_clear(void);
 
-/* The database that lies in one of the two directories becomes the server's. */
+/*
+ * Moves the database that lies in REJOIN_FORMER or REJOIN_COPY into the data directory, and removes that
+ * subdirectory.
+ */
 extern void rejoin_files_return(const char *directory);
 
 #endif							/* PG_LEADER_REJOIN_FILES_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_loss.c
- *		What this server would lose if it took another server's data.
+ *		Finds out what this server would lose if it took another server's data.
  *
  * Runs in the postmaster.
  *
@@ -17,7 +17,7 @@
 #include "failover/wal/wal_scan.h"
 #include "miscadmin.h"
 
-/* The postmaster has verified its checksum already. */
+/* Returns the control file.  Its checksum is not checked here, as the postmaster has done that at its start. */
 static ControlFileData *
 read_control_file(void)
 {
@@ -44,7 +44,10 @@ has_passed(List *history, XLogRecPtr fork)
 	return scan.end > fork || scan.has_failed;
 }
 
-/* Up to where this server's WAL is known to be committed. */
+/*
+ * Returns the position up to which this server's own WAL is known to be committed, or InvalidXLogRecPtr if the
+ * recorded committed position does not refer to that WAL.
+ */
 static XLogRecPtr
 committed_end(List *own, bool is_foreign, List *other,
 			  const WalFork *fork)
@@ -52,11 +55,19 @@ committed_end(List *own, bool is_foreign, List *other,
 	RaftPosition committed = progress_read_committed();
 	const TimeLineHistoryEntry *entry = wal_history_find(own, (TimeLineID) committed.timeline);
 
-	/* The position can outlive the data, if that is restored from a backup. */
+	/*
+	 * The recorded timeline is not in this server's history.  That happens if
+	 * the data was restored from a backup, as the position is stored apart
+	 * from it.
+	 */
 	if (entry == NULL)
 		return InvalidXLogRecPtr;
 
-	/* Of two timelines with that number, the foreign one is this server's. */
+	/*
+	 * Foreign data can have a timeline of its own with the same number as one
+	 * of the cluster's.  The recorded position then refers to the cluster's
+	 * timeline, and not to this server's.
+	 */
 	if (is_foreign && entry->tli > fork->timeline && wal_history_find(other, entry->tli) != NULL)
 		return InvalidXLogRecPtr;
 	return Min(committed.lsn, wal_history_end(own, entry));
@@ -83,8 +94,10 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 	loss->has_own_wal = true;
 
 	/*
-	 * The position alone does not decide.  A quorum may have had the first
-	 * part of a record, and the next timeline then begins before that record.
+	 * Look for commits between the fork and the committed position.  That
+	 * this position is beyond the fork is no loss by itself: a quorum may
+	 * have had only the first part of a record, and the next timeline then
+	 * begins before that record.
 	 */
 	committed = committed_end(loss->history, is_foreign, other, &fork);
 	if (committed <= fork.lsn)

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_loss.h
- *		What this server would lose if it took another server's data.
+ *		Finds out what this server would lose if it took another server's data.
  *
  * The election rules give every leader all acknowledged commits, if their assumptions
  * hold.  This check does not rely on them: it compares the other server's history with
@@ -16,25 +16,38 @@
 
 #include "failover/wal/wal_history.h"
 
+/* The result of rejoin_loss_assess(). */
 typedef struct RejoinLoss
 {
-	List	   *history;		/* this server's */
-	XLogRecPtr	fork;
+	List	   *history;		/* this server's timeline history */
+	XLogRecPtr	fork;			/* where the other history diverges from it */
 
-	/* Has it written or replayed anything that the other server may lack? */
+	/* This server has, or may have, WAL that the other server lacks. */
 	bool		has_own_wal;
 
-	/* Both may have written to one timeline, since an unknown position. */
+	/*
+	 * Both servers may have written to the same timeline, from an unknown
+	 * position on, so "fork" cannot be relied on.
+	 */
 	bool		is_fork_unknown;
 
-	/* Acknowledged commits beyond the fork, as far as the WAL can be read. */
+	/*
+	 * The number of acknowledged commits beyond the fork, as far as the WAL
+	 * can be read.
+	 */
 	uint64		acknowledged;
 
-	/* There are some, or there may be, in WAL that cannot be read. */
+	/*
+	 * There are acknowledged commits beyond the fork, or there may be some in
+	 * WAL that cannot be read.
+	 */
 	bool		is_acknowledged;
 } RejoinLoss;
 
-/* "is_foreign": see REJOIN_FOREIGN. */
+/*
+ * Compares this server's data, which is on "own_timeline", with the history of another server, and fills in
+ * *loss.  "is_foreign" says that something other than pg_leader has written the data.
+ */
 extern void rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign,
 							   List *other, RejoinLoss *loss);
 

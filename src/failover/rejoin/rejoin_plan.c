@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_plan.c
- *		The file in which a server records how its data is to be replaced.
+ *		Plans how a server's data is to be replaced, and keeps that plan in a file.
  *
  * Runs in the failover worker, the walreceiver and the postmaster.
  *
@@ -27,8 +27,8 @@
 #define PLAN_MAX_LENGTH		(MARKER_MAX_LENGTH - 128)
 
 /*
- * Each round restarts the server, and may cost the primary checkpoints.  So the pause
- * after a failed one grows by so much with each, up to a limit.
+ * The pause after a failed rejoin grows by PAUSE_STEP_S with each round, up to PAUSE_MAX_S, because each round
+ * restarts this server, and may make the primary write checkpoints.
  */
 #define PAUSE_STEP_S		5
 #define PAUSE_MAX_S			60
@@ -106,8 +106,9 @@ rejoin_plan_write(const RejoinPlan *plan)
  */
 
 /*
- * The name has the old data's timeline, as the same backup may be restored twice, and
- * then the fork is the same.
+ * Returns the old data's timeline and the position of the fork, as the value for pg_leader.allow_discard.  The
+ * position alone would not do: if the same backup is restored twice, the fork is the same, and the first
+ * permission must not cover the second loss.
  */
 char *
 rejoin_plan_name_fork(const RejoinPlan *plan)
@@ -131,10 +132,12 @@ rejoin_plan_describe_commits(const RejoinPlan *plan)
 }
 
 /*
- * Does the last rejoin's failure hold for the leader of that term?  Nodes that refuse
- * may be the majority, and their leader is then elected again and again.  So a refusal
- * holds until the walreceiver has fetched a history with another fork.  Foreign data
- * has no walreceiver.
+ * Returns whether the last rejoin has failed, and that failure still applies to the leader of the given term.
+ *
+ * A new term normally allows a new attempt.  But the nodes that refuse to discard commits may be the majority,
+ * and the same leader is then elected again and again.  So a refusal continues to apply until the walreceiver
+ * has fetched a history with another fork.  With foreign data no walreceiver runs, so there a new term always
+ * allows a new attempt.
  */
 static bool
 has_failed(const RejoinPlan *plan, uint64 leader_term)
@@ -166,7 +169,8 @@ rejoin_plan_obstacle(uint64 leader_term)
 	if (!rejoin_plan_read(&plan) || !has_failed(&plan, leader_term))
 	{
 		if (guc_rejoin && is_paused())
-			note.text = "It cannot follow the leader, and is not rewound or cloned until the paused cluster is resumed.";
+			note.text = "It cannot follow the leader, "
+				"and is not rewound or cloned until the paused cluster is resumed.";
 	}
 	else if (plan.obstacle == OBSTACLE_NOT_SAVED)
 	{
@@ -184,7 +188,8 @@ rejoin_plan_obstacle(uint64 leader_term)
 	{
 		note.code = FINDING_REJOIN_REFUSED;
 		note.text = psprintf("It keeps its data because the leader lacks %s", rejoin_plan_describe_commits(&plan));
-		note.detail = psprintf("make a new cluster from this node, or set pg_leader.allow_discard = '%s' to accept the loss.",
+		note.detail = psprintf("make a new cluster from this node, "
+							   "or set pg_leader.allow_discard = '%s' to accept the loss.",
 							   rejoin_plan_name_fork(&plan));
 	}
 	return note;
@@ -195,7 +200,10 @@ rejoin_plan_obstacle(uint64 leader_term)
  * ----------
  */
 
-/* A clock that was set back does not prolong the pause. */
+/*
+ * Returns whether the pause after a failed rejoin is over.  If the clock was set back to before the failure,
+ * the pause counts as over.
+ */
 static bool
 has_paused(const RejoinPlan *plan)
 {
@@ -220,8 +228,8 @@ rejoin_plan_may_begin(uint64 leader_term)
 }
 
 /*
- * Rewound data may hold pages of any age until recovery has made it consistent on its
- * source's timeline.  Before that it can neither be rewound again nor be kept.
+ * Returns whether the plan is that of a rewind whose data recovery has not yet made consistent on the source's
+ * timeline.  Until then the data may have pages of any age, and can neither be rewound again nor be kept.
  */
 static bool
 is_rewind_unfinished(const RejoinPlan *plan)
@@ -287,7 +295,11 @@ rejoin_plan_finish(void)
 	if (!rejoin_plan_read(&plan) || plan.step != STEP_DONE)
 		return;
 
-	/* If it came back, data that is being recovered would be taken for lost. */
+	/*
+	 * Remove the plan durably.  If it came back after a power failure, the
+	 * next start would take data that is merely being recovered for the
+	 * result of an unfinished rewind.
+	 */
 	(void) durable_unlink(REJOIN_PLAN_FILE, ERROR);
 	ereport(LOG,
 			(errmsg("node %d can follow its leader again", guc_node_id),

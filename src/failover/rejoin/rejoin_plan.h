@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_plan.h
- *		The file in which a server records how its data is to be replaced.
+ *		Plans how a server's data is to be replaced, and keeps that plan in a file.
  *
  * A standby that cannot follow writes a plan and restarts in place.  The postmaster
  * carries the plan out (rejoin/rejoin.h), and writes it again before each step.  The
@@ -18,30 +18,35 @@
 #include "access/xlogdefs.h"
 #include "shared/lifecycle.h"
 
-/* The values are stored. */
+/* The step that the postmaster has to carry out next.  These values are stored on disk. */
 typedef enum RejoinStep
 {
-	STEP_REWIND = 1,			/* not begun, so the old data is as it was */
-	STEP_REWINDING,				/* the old data is set aside, and recovered */
-	STEP_COPY,					/* also while pg_rewind runs */
-	STEP_CLEAR,					/* a copy is whole, and the old data goes */
-	STEP_RETURN_FORMER,
-	STEP_RETURN_COPY,
-	STEP_DONE,					/* until the node streams and confirms */
-	STEP_FAILED					/* the old data is as it was */
+	STEP_REWIND = 1,			/* prepare a rewind; the old data is still
+								 * unchanged */
+	STEP_REWINDING,				/* set the old data aside, recover it, and
+								 * rewind it */
+	STEP_COPY,					/* take a base backup; also recorded while
+								 * pg_rewind runs, in case of a crash */
+	STEP_CLEAR,					/* the base backup is complete: remove the old
+								 * data */
+	STEP_RETURN_FORMER,			/* move the rewound data into place */
+	STEP_RETURN_COPY,			/* move the base backup into place */
+	STEP_DONE,					/* finished; kept until the node streams and
+								 * confirms WAL */
+	STEP_FAILED					/* given up; the old data is unchanged */
 } RejoinStep;
 
-/* Why the old data has to stay, although the source is there; stored, too. */
+/* Why the old data has to be kept, although a source is available.  These values are stored on disk too. */
 typedef enum RejoinObstacle
 {
 	OBSTACLE_NONE = 0,
 	OBSTACLE_ACKNOWLEDGED,		/* the source lacks acknowledged commits */
-	OBSTACLE_NOT_SAVED			/* its other commits could not be saved */
+	OBSTACLE_NOT_SAVED			/* the WAL to be discarded could not be saved */
 } RejoinObstacle;
 
 #define REJOIN_FAILURE_SIZE		190
 
-/* In place of a port: that node has no data, or is no member. */
+/* In RejoinPlan.ports: that node cannot be a source, as it has no data or is not a member. */
 #define REJOIN_NO_SOURCE		(-1)
 
 typedef struct RejoinPlan
@@ -50,56 +55,75 @@ typedef struct RejoinPlan
 	bool		is_lost;		/* the old data cannot be used any more */
 	int32		leader_id;
 	uint64		leader_term;
-	int			round;			/* from 1 */
-	int64		since_s;		/* when this round was planned, by the
-								 * calendar */
-	int			ports[RAFT_MAX_NODES];	/* of PostgreSQL; 0: not known */
+	int			round;			/* counts the plans for that term, from 1 */
+	int64		since_s;		/* when this round was planned, as a Unix time */
+	int			ports[RAFT_MAX_NODES];	/* each node's TCP port; 0: unknown */
 
-	/* The plan of an older version ends here, and the rest reads as zero. */
-	bool		is_foreign;
-	bool		is_overwritten; /* pg_rewind has begun: nothing is left to
-								 * protect */
-	TimeLineID	timeline;		/* of the old data; 0: not read yet */
+	/*
+	 * The plan of an older version of pg_leader ends here, and the remaining
+	 * fields then read as zero.
+	 */
+	bool		is_foreign;		/* not only pg_leader has written the old data */
+	bool		is_overwritten; /* pg_rewind has begun to change the old data,
+								 * so no commits are left to protect */
+	TimeLineID	timeline;		/* the old data's timeline; 0: not read yet */
 	RejoinObstacle obstacle;
-	XLogRecPtr	fork;			/* of the old data from the source's */
-	uint64		acknowledged;	/* with OBSTACLE_ACKNOWLEDGED; 0: the WAL
-								 * cannot be read */
-	RaftPosition bound;			/* of the node's mark */
-	int64		failed_s;		/* with STEP_FAILED: when */
-	int			timeouts;		/* programs that were ended for their silence */
+	XLogRecPtr	fork;			/* where the old data's history diverges from
+								 * the source's */
+	uint64		acknowledged;	/* with OBSTACLE_ACKNOWLEDGED, the number of
+								 * commits; 0: their WAL cannot be read */
+	RaftPosition bound;			/* how far the node's data had come, which a
+								 * standby must have reached to be cloned */
+	int64		failed_s;		/* with STEP_FAILED, the Unix time of the
+								 * failure */
+	int			timeouts;		/* how many programs were terminated for lack
+								 * of progress */
 	char		failure[REJOIN_FAILURE_SIZE];	/* the last error */
 } RejoinPlan;
 
 /*
- * Any process: may a rejoin begin now?  Not if pg_leader.rejoin is off, if the cluster is
- * paused, if one has failed a moment ago, or if it would discard acknowledged commits
- * and no operator has allowed that.
+ * Returns whether a rejoin to the leader of that term may begin now.  It may not if pg_leader.rejoin is off,
+ * if the cluster is paused, if a rejoin has failed a moment ago, or if it would discard acknowledged commits
+ * and the operator has not allowed that.  For any process.
  */
 extern bool rejoin_plan_may_begin(uint64 leader_term);
 
 /*
- * Any process: why the data was kept rather than replaced by that leader's.
- * No text: no rejoin has failed, and no pause holds it up.
+ * Returns the finding that says why the data was kept instead of being replaced by that of the leader of that
+ * term.  Its text is NULL if no rejoin has failed, and no pause of the cluster prevents one.  For any process.
  */
 extern PostedNote rejoin_plan_obstacle(uint64 leader_term);
 
-/* Failover worker, once the data is marked: record durably what the postmaster does. */
+/*
+ * Chooses between a rewind and a clone, and durably writes the plan for the postmaster.  The failover worker
+ * calls this once the Raft state records that the data is about to be replaced.
+ */
 extern void rejoin_plan_make(RejoinNeed need, int32 leader_id, uint64 leader_term);
 
-/* Failover worker, when the node streams and confirms: end the rejoin. */
+/*
+ * Removes the plan of a completed rejoin, and logs its success.  The failover worker calls this when the node
+ * streams and confirms WAL again.
+ */
 extern void rejoin_plan_finish(void);
 
-/* The rest is for the postmaster. */
+/* The remaining functions are for the postmaster. */
 
-/* False: there is none, or that of another server, whose data this is a copy of. */
+/*
+ * Reads the plan.  Returns false if there is none, or if the file is another server's, which came with a copy
+ * of that server's data.
+ */
 extern bool rejoin_plan_read(RejoinPlan *plan);
+
+/* Durably replaces the plan. */
 extern void rejoin_plan_write(const RejoinPlan *plan);
 
-/* The value of pg_leader.allow_discard that applies, and whether it is set. */
+/* Returns the value that pg_leader.allow_discard must have to allow the loss of this plan's commits. */
 extern char *rejoin_plan_name_fork(const RejoinPlan *plan);
+
+/* Returns whether pg_leader.allow_discard has that value. */
 extern bool rejoin_plan_may_discard(const RejoinPlan *plan);
 
-/* What OBSTACLE_ACKNOWLEDGED protects, as the object of a sentence. */
+/* Returns words for what OBSTACLE_ACKNOWLEDGED protects, such as "3 acknowledged commits". */
 extern char *rejoin_plan_describe_commits(const RejoinPlan *plan);
 
 #endif							/* PG_LEADER_REJOIN_PLAN_H */

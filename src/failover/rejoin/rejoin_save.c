@@ -27,12 +27,15 @@
 #include "storage/fd.h"
 
 /*
- * Base backups skip names with this prefix, so the copies stay on this
- * node.  PostgreSQL removes such files only from its own temporary directories.
+ * Each directory of saved WAL has a name with this prefix.  Base backups skip such names, so the copies stay
+ * on this node.  PostgreSQL removes files with that prefix only from its own temporary directories.
  */
 #define NAME_PREFIX			PG_TEMP_FILE_PREFIX "."
 
-/* A directory has this name while it is filled or emptied. */
+/*
+ * A directory of saved WAL has this name while it is being filled or removed, so that a crash leaves no
+ * partial one under a real name.
+ */
 #define INCOMPLETE			REJOIN_SAVED "/" PG_TEMP_FILE_PREFIX "_incomplete"
 
 #define COPY_BUFFER_SIZE	(64 * 1024)
@@ -42,6 +45,7 @@
  * ----------
  */
 
+/* Logs the error in errno for an action on that path, and returns false. */
 static bool
 fail(const char *action, const char *path)
 {
@@ -70,7 +74,10 @@ count_segments(const char *path)
 	return count;
 }
 
-/* Remove the oldest directories until at most so many segments are left. */
+/*
+ * Removes the oldest directories of saved WAL until at most "allowed" segments are left.  Returns false if it
+ * cannot.
+ */
 static bool
 make_room(int64 allowed)
 {
@@ -109,6 +116,7 @@ make_room(int64 allowed)
  * ----------
  */
 
+/* Copies the rest of one open file to another, and syncs that.  Returns false, with errno set, if it cannot. */
 static bool
 copy_content(int from, int to)
 {
@@ -117,7 +125,7 @@ copy_content(int from, int to)
 
 	while ((length = read(from, buffer, sizeof(buffer))) > 0)
 	{
-		/* A short write sets no errno. */
+		/* A short write does not set errno. */
 		errno = ENOSPC;
 		if (write(to, buffer, length) != length)
 			return false;
@@ -125,7 +133,10 @@ copy_content(int from, int to)
 	return length == 0 && pg_fsync(to) == 0;
 }
 
-/* A history file may be missing. */
+/*
+ * Copies a file of pg_wal into the directory INCOMPLETE.  Logs a failure, and returns false.  A history file
+ * that does not exist is skipped.
+ */
 static bool
 copy_wal_file(const char *name)
 {
@@ -144,6 +155,10 @@ copy_wal_file(const char *name)
 	return is_copied;
 }
 
+/*
+ * Copies the history files and the listed segments into a new directory, which gets the name "path" only when
+ * it is complete.  Logs a failure, and returns false.
+ */
 static bool
 copy_wal(List *history, const XLogSegNo *segments, int count, const char *path)
 {
@@ -166,6 +181,10 @@ copy_wal(List *history, const XLogSegNo *segments, int count, const char *path)
 	return rename(INCOMPLETE, path) == 0 || fail("rename directory", INCOMPLETE);
 }
 
+/*
+ * Durably saves the listed segments in the directory "path", unless that exists already.  It first removes
+ * older saved WAL, so that at most "limit" segments are kept in all.  Returns false if it cannot.
+ */
 static bool
 store(List *history, const XLogSegNo *segments, int count, int64 limit,
 	  const char *path)
@@ -189,7 +208,10 @@ store(List *history, const XLogSegNo *segments, int count, int64 limit,
  * ----------
  */
 
-/* Names sort by age. */
+/*
+ * Returns the path of the directory for the WAL of one rejoin.  Its name begins with the time of the plan, so
+ * that the names sort by age.
+ */
 static char *
 directory_path(int64 planned_at_s, XLogRecPtr from)
 {
@@ -228,6 +250,10 @@ count_commits(List *history, XLogRecPtr from, const XLogSegNo *segments, int cou
 	return commits;
 }
 
+/*
+ * Saves the WAL from the given position on in the directory "path", as far as pg_leader.max_saved_wal_size
+ * allows, and logs the result.  Returns false if a copy that has or may have commits could not be written.
+ */
 static bool
 save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 {
@@ -248,7 +274,11 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 	}
 	commits = all_commits = count_commits(history, from, segments, total, &has_unread_wal);
 
-	/* WAL is of most use if it continues what the new data has. */
+	/*
+	 * If not all segments fit, those next to the fork are saved, as they
+	 * continue what the new data has.  If the fork is unknown, the newest
+	 * segments are saved instead.
+	 */
 	if (loss->is_fork_unknown)
 		segments += total - count;
 	if (count < total)
@@ -272,7 +302,8 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 						guc_node_id, DataDir, path),
 				 errdetail("Commits in the saved WAL: " UINT64_FORMAT ".  It starts at %X/%X in segment %s.%s",
 						   commits, LSN_FORMAT_ARGS(from), wal_files_name(history, segments[0]),
-						   loss->is_fork_unknown ? "  The fork is not known, so the leader may have some of these commits." : "")));
+						   loss->is_fork_unknown ?
+						   "  The fork is not known, so the leader may have some of these commits." : "")));
 	}
 	if (count < total)
 		ereport(WARNING,

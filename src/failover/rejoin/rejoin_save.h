@@ -18,8 +18,8 @@
 #define REJOIN_SAVED		"pg_leader.saved"
 
 /*
- * Save it durably, and log what it holds.  A second call for the same time and fork
- * copies nothing.  False: it holds commits, and could not be written.
+ * Durably saves the WAL beyond the fork, and logs how many commits it has.  A second call for the same time
+ * and fork copies nothing.  Returns false if WAL that has or may have commits could not be saved.
  */
 extern bool rejoin_save_wal(const RejoinLoss *loss, int64 planned_at_s);
 

@@ -27,18 +27,21 @@
 #include "process/client.h"
 #include "utils/builtins.h"
 
-/* A replication command reads no more than one small file. */
+/* The time limit for a simple command, such as a replication command, which reads at most one small file. */
 #define COMMAND_TIMEOUT_S	10
+
+/* How long a rewind waits for the source's first checkpoint after its promotion. */
 #define CHECKPOINT_WAIT_S	600
 
-/* Where wal_receiver_timeout is off. */
+/* The first time limit for a silent source if wal_receiver_timeout is disabled. */
 #define DEFAULT_TIMEOUT_S	60
 
 #define DOUBLINGS_MAX		8
 
 /*
- * Lists the files as pg_rewind does, and opens all that it copies, except for those of
- * relations.  This takes the same privileges.
+ * A query that fails if pg_rewind would fail to read the source's files.  It lists the files as pg_rewind
+ * does, and opens all that pg_rewind copies, except those of relations.  It needs the same privileges as
+ * pg_rewind.
  */
 #define FILES_QUERY \
 	"WITH RECURSIVE files (path, isdir) AS (" \
@@ -57,8 +60,8 @@
 	"SELECT encode(pg_read_binary_file('" XLOG_CONTROL_FILE "'), 'hex')"
 
 /*
- * A source is silent during its checkpoint, too.  So the limit doubles until that fits
- * in.
+ * Returns wal_receiver_timeout in seconds, doubled for each timeout so far.  A healthy source is also silent
+ * during the checkpoint that begins a base backup, so the limit has to grow until that checkpoint fits in.
  */
 int
 rejoin_source_timeout_s(const RejoinSource *source)
@@ -80,6 +83,10 @@ ignore_notice(void *argument, const char *message)
 {
 }
 
+/*
+ * Runs a query on the source with a time limit.  Returns false, with session->error set, if this or an earlier
+ * step of the session has failed.
+ */
 static bool
 ask(Client *session, const char *query, int timeout_s)
 {
@@ -95,6 +102,7 @@ make_conninfo(const RejoinSource *source, bool is_replication, char **password)
 							   source->port, is_replication, password);
 }
 
+/* Connects to the source.  A failure is left in the session's "error", and makes later queries fail. */
 static Client
 open_session(const RejoinSource *source, bool is_replication)
 {
@@ -106,8 +114,10 @@ open_session(const RejoinSource *source, bool is_replication)
 }
 
 /*
- * After a restart PostgreSQL tells the last whole record, but a bound can lie within the
- * next one.  A node of an older version does not know the setting.
+ * Raises *position to the end of a standby's WAL as its pg_leader reports it, which includes the part of an
+ * incomplete record.  After a restart, PostgreSQL itself reports only the last whole record, but the position
+ * that this node needs can lie within the next one.  An error is ignored, since a node of an older version
+ * does not have the setting.
  */
 static void
 ask_position(Client *session, RaftPosition *position)
@@ -120,7 +130,10 @@ ask_position(Client *session, RaftPosition *position)
 	session->error = NULL;
 }
 
-/* Replication commands need no privilege that a standby does not need anyway. */
+/*
+ * Gets the source's identity, position and history by replication commands, which need no privilege beyond
+ * those that a standby has anyway.
+ */
 char *
 rejoin_source_identify(RejoinSource *source)
 {
@@ -152,7 +165,10 @@ rejoin_source_identify(RejoinSource *source)
 	return client_close(&session);
 }
 
-/* pg_rewind of PostgreSQL 15 takes the source's timeline from its last checkpoint. */
+/*
+ * Waits until the source has completed a checkpoint on its present timeline, and sets the session's error if
+ * that takes too long.  pg_rewind of PostgreSQL 15 takes the source's timeline from its last checkpoint.
+ */
 static void
 await_checkpoint(Client *session, const RejoinSource *source)
 {
@@ -195,6 +211,10 @@ compare_data_format(Client *session, const RejoinSource *source)
 		session->error = psprintf("the source differs from this server in %s", difference);
 }
 
+/*
+ * Returns a TablespacePlace for each of the source's tablespaces that has an absolute location, or NIL if the
+ * query fails.
+ */
 static List *
 ask_places(Client *session)
 {
@@ -214,7 +234,10 @@ ask_places(Client *session)
 	return places;
 }
 
-/* A broken connection, a conflict, a lock, a lack of resources, or a cancellation. */
+/*
+ * Returns whether an SQLSTATE is that of a transient error: a broken connection, a conflict, a lock that is
+ * not available, a lack of resources, or a cancellation.
+ */
 static bool
 is_passing_sqlstate(const char *sqlstate)
 {
@@ -228,6 +251,7 @@ is_passing_sqlstate(const char *sqlstate)
 	return false;
 }
 
+/* Returns whether the error of a query, or of the attempt to connect, is transient. */
 static bool
 has_passing_error(const Client *session)
 {
@@ -248,7 +272,11 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 	(void) ask(&session, FILES_QUERY, rejoin_source_timeout_s(source));
 	await_checkpoint(&session, source);
 
-	/* pg_rewind succeeds without the WAL that follows the fork. */
+	/*
+	 * Check that the source still has the segment of the fork, unless the
+	 * archive can supply it.  pg_rewind would succeed without that WAL, but
+	 * leave data that cannot be recovered.
+	 */
 	if (!archive_restore_is_configured() &&
 		ask(&session, psprintf("SELECT size FROM pg_stat_file('" XLOGDIR "/%s', true)", segment),
 			rejoin_source_timeout_s(source)) && client_value(&session, 0)[0] == '\0')

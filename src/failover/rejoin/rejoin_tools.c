@@ -29,27 +29,35 @@
 #include "process/program.h"
 #include "utils/guc.h"
 
-/* The programs report each second, which is too much for the log. */
+/*
+ * The programs report their progress each second, which is too much for the log.  So only one such line is
+ * logged in this interval.
+ */
 #define PROGRESS_INTERVAL_NS	(10 * CLOCK_NS_PER_S)
 
-/* What pg_rewind --progress says before it changes the first file. */
+/* The line that pg_rewind --progress prints before it changes the first file. */
 #define REWIND_BEGINS			"pg_rewind: need to copy"
 
-/* These are the words of libpq, which runs in the C locale.  What follows may be in the server's language. */
+/*
+ * The beginning of pg_rewind's message about a failed connection.  These words are in English, because the
+ * program runs in the C locale.  What follows them may be in the server's language.
+ */
 #define REWIND_LOGIN_FAILS		"pg_rewind: error: connection to server"
 
 /*
- * What recovery needs and notes in the control file, besides standby_limit_names.  In
- * another directory it does not find what ALTER SYSTEM or the command line have set.
+ * The settings that recovery depends on or records in the control file, besides standby_limit_names.  They are
+ * passed to the single-user server explicitly, because it runs in another directory, and would not find the
+ * values from ALTER SYSTEM or from the command line.
  */
 static const char *const recovery_settings[] = {
 	COMPAT_SLOT_AND_ORIGIN_LIMITS, "track_commit_timestamp", "wal_level", "wal_log_hints"
 };
 
+/* What is remembered of a program's output. */
 typedef struct Output
 {
-	char	   *error;			/* its first, or NULL */
-	uint64		progress_logged_ns; /* 0: never */
+	char	   *error;			/* the first error message, or NULL */
+	uint64		progress_logged_ns; /* when progress was last logged; 0: never */
 	bool		has_rewind_begun;
 } Output;
 
@@ -59,6 +67,10 @@ rejoin_tools_pause(int seconds)
 	pg_usleep(seconds * USECS_PER_SEC);
 }
 
+/*
+ * Takes one line of a program's output: logs it, except for too frequent reports of progress, and remembers
+ * the first error and whether pg_rewind has begun to change files.
+ */
 static void
 log_line(Program *program, const char *line)
 {
@@ -67,7 +79,11 @@ log_line(Program *program, const char *line)
 
 	line += strspn(line, " \t");
 
-	/* pg_rewind copies mostly WAL, and syncs nothing before its end. */
+	/*
+	 * At each report of pg_rewind's progress, start writing the WAL to disk.
+	 * pg_rewind copies mostly WAL, and syncs nothing before its end, so this
+	 * shortens its final sync.
+	 */
 	if (output->has_rewind_begun && strstr(line, " kB (") != NULL)
 		wal_files_start_writeback();
 	if (strstr(line, " kB (") != NULL && strstr(line, "(100%)") == NULL)
@@ -80,7 +96,10 @@ log_line(Program *program, const char *line)
 	if (strncmp(line, REWIND_BEGINS, strlen(REWIND_BEGINS)) == 0)
 		output->has_rewind_begun = true;
 
-	/* Errors begin with that name already. */
+	/*
+	 * Put the program's name before the line, unless the line begins with it,
+	 * as error messages do.
+	 */
 	if (strncmp(line, program->name, name_length) == 0 && line[name_length] == ':')
 		ereport(LOG, (errmsg_internal("%s", line)));
 	else
@@ -89,7 +108,10 @@ log_line(Program *program, const char *line)
 		output->error = pstrdup(line);
 }
 
-/* Only a program that has a source has a timeout. */
+/*
+ * Runs a program to its end, and returns NULL or a message about its failure.  "source" is NULL for a program
+ * that connects to no server; only the others have a time limit.
+ */
 static char *
 run(Program *program, const RejoinSource *source, Output *output)
 {
@@ -108,6 +130,10 @@ run(Program *program, const RejoinSource *source, Output *output)
 	return psprintf("%s has made no progress for %d s", program->name, program->timeout_s);
 }
 
+/*
+ * Prepares the command line of a program that connects to the source, with the password and a time limit on
+ * its silence.
+ */
 static void
 begin_client(Program *program, const char *name, const RejoinSource *source)
 {
@@ -117,6 +143,7 @@ begin_client(Program *program, const char *name, const RejoinSource *source)
 	program_add(program, "--progress");
 }
 
+/* Adds this server's present value of a setting to the command line of a single-user server. */
 static void
 pass_setting(Program *postgres, const char *name)
 {
@@ -124,13 +151,14 @@ pass_setting(Program *postgres, const char *name)
 }
 
 /*
- * pg_rewind insists on a clean shutdown only to learn where the target's WAL ends.  The
- * data files need not be up to date: it copies each page that has changed since the last
- * common checkpoint, and recovery then begins at that checkpoint.  So they have to have
- * all that precedes it, which is certain if the control file names the last checkpoint
- * in the WAL.  That holds for a former primary; a standby's restartpoint is often older.
+ * Returns the end of the database's WAL if pg_rewind can work on the database without a replay of that WAL.
+ * Returns InvalidXLogRecPtr if the database has to be recovered first.
  *
- * Returns the end of WAL, or InvalidXLogRecPtr if the database has to be recovered.
+ * pg_rewind insists on a clean shutdown only to learn where the target's WAL ends.  The data files need not be
+ * up to date: it copies each page that has changed since the last common checkpoint, and recovery then begins
+ * at that checkpoint.  So the files only need all changes before that checkpoint, which is certain if the
+ * control file names the last checkpoint in the WAL.  That holds for a former primary, whereas a standby's
+ * restartpoint is often older.
  */
 static XLogRecPtr
 find_end_without_replay(const char *directory, const ControlFileData *control, TimeLineID timeline)
@@ -138,19 +166,28 @@ find_end_without_replay(const char *directory, const ControlFileData *control, T
 	List	   *history;
 	WalScan		scan;
 
-	/* pg_rewind of PostgreSQL 15 takes the timeline from the checkpoint. */
+	/*
+	 * The last checkpoint must be on the database's timeline, because
+	 * pg_rewind of PostgreSQL 15 takes the target's timeline from there.
+	 */
 	if (control->state != DB_IN_ARCHIVE_RECOVERY ||
 		control->checkPointCopy.ThisTimeLineID != timeline || control->minRecoveryPointTLI > timeline)
 		return InvalidXLogRecPtr;
 
-	/* An inconsistent backup has pages that its WAL does not cover. */
+	/*
+	 * A backup that is not consistent yet has pages that are newer than its
+	 * WAL, so it has to be recovered.
+	 */
 	if (!XLogRecPtrIsInvalid(control->backupStartPoint) || control->backupEndRequired ||
 		access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) == 0)
 		return InvalidXLogRecPtr;
 	if ((history = wal_history_read(XLOGDIR, timeline)) == NIL)
 		return InvalidXLogRecPtr;
 
-	/* WAL that ends before minRecoveryPoint is damaged. */
+	/*
+	 * The end of WAL is unknown if a file cannot be read.  WAL that ends
+	 * before minRecoveryPoint is damaged.
+	 */
 	scan = wal_scan_records(history, control->checkPoint, HISTORY_NO_END);
 	if (scan.has_failed || scan.end < control->minRecoveryPoint)
 		return InvalidXLogRecPtr;
@@ -158,8 +195,9 @@ find_end_without_replay(const char *directory, const ControlFileData *control, T
 }
 
 /*
- * Records the end of WAL as a standby's shutdown does.  If that is not beyond the fork,
- * pg_rewind would do nothing; recovery adds a checkpoint there.
+ * Tries to mark the database as shut down without replaying its WAL, by recording the end of WAL in the
+ * control file as a standby's shutdown does.  Returns whether it has.  It does not if the WAL ends at or
+ * before the fork: pg_rewind would then do nothing, whereas recovery adds a checkpoint record beyond the fork.
  */
 static bool
 close_without_replay(const char *directory, ControlFileData *control, TimeLineID timeline,
@@ -177,9 +215,10 @@ close_without_replay(const char *directory, ControlFileData *control, TimeLineID
 }
 
 /*
- * As pg_rewind would, but that one lets the configuration's data_directory lead it
- * astray.  Recovery must not remove WAL that pg_rewind needs to find the fork.  And it
- * syncs what it writes, as the next start believes a control file that says "shut down".
+ * Recovers the database in single-user mode, unless it is shut down or can be marked so.  pg_rewind could run
+ * that recovery itself, but its server would follow data_directory in the configuration to the wrong
+ * directory.  The recovery here also keeps all WAL, which pg_rewind needs to find the fork.  And unlike
+ * pg_rewind's, it runs with fsync, because the next start trusts a control file that says "shut down".
  */
 char *
 rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork)
@@ -199,9 +238,10 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 	leftovers_remove(directory);
 
 	/*
-	 * The lock file of an interrupted recovery may be empty, or name what is
-	 * now another process.  That recovery has ended with its postmaster, and
-	 * PostgreSQL would also find it by its shared memory.
+	 * Remove the lock file of an interrupted earlier recovery, which may be
+	 * empty, or name what is now another process.  That is safe: the earlier
+	 * recovery has ended together with its postmaster, and PostgreSQL would
+	 * also detect a surviving one by its shared memory.
 	 */
 	(void) unlink(psprintf("%s/postmaster.pid", directory));
 	program_begin(&postgres, "postgres");
@@ -223,8 +263,9 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 }
 
 /*
- * pg_rewind has recovery wait for the source's insert position.  Behind a page header,
- * replay reaches that only with a further record, which an idle primary never writes.
+ * Lowers minRecoveryPoint of rewound data to the end of the source's last record.  pg_rewind sets it to the
+ * source's insert position.  If the last record ends at the end of a page, that position is after the next
+ * page's header, and replay would reach it only with a further record, which an idle primary never writes.
  */
 static void
 await_last_record_only(const char *directory)
@@ -256,15 +297,17 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 	*is_untouched = error != NULL && !output.has_rewind_begun;
 
 	/*
-	 * The same login has just worked.  If it no longer does, the next check
-	 * tells.
+	 * A failure to connect counts as transient, since the same login has just
+	 * worked.  If the failure persists, the next check of the source will
+	 * show that.
 	 */
 	source->is_busy = error != NULL && strncmp(error, REWIND_LOGIN_FAILS, strlen(REWIND_LOGIN_FAILS)) == 0;
 
 	/*
-	 * It leaves no label if it finds nothing to do, as with a later leader
-	 * that has more of this server's timeline.  But recovery has written
-	 * records there which that one does not have.
+	 * pg_rewind leaves no backup label if it finds nothing to do, as with a
+	 * later leader that has more of this server's timeline.  That counts as a
+	 * failure, because the recovery before the rewind has written records to
+	 * that timeline which the leader does not have.
 	 */
 	if (error == NULL && access(psprintf("%s/" BACKUP_LABEL_FILE, directory), F_OK) != 0)
 		return pstrdup("pg_rewind has found nothing to do");
@@ -273,7 +316,10 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 	return error;
 }
 
-/* An address can lead to another database, and pg_basebackup copies any. */
+/*
+ * Returns whether the base backup in the given directory has this server's system identifier, and logs if not.
+ * A node's address can lead to another database, and pg_basebackup copies whichever it finds.
+ */
 static bool
 is_same_database(const char *directory)
 {
@@ -327,7 +373,11 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 		return psprintf("could not change the permissions of the base backup: %m");
 	rejoin_files_sync_copy();
 
-	/* A standby's last restartpoint can be on an earlier timeline. */
+	/*
+	 * Read the history of the backup's latest timeline.  If the source is a
+	 * standby, its last restartpoint can be on an earlier timeline than
+	 * minRecoveryPoint.
+	 */
 	control = get_controlfile(directory, &is_sound);
 	*history = wal_history_read(wal_directory,
 								Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI));

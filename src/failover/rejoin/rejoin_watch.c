@@ -26,29 +26,31 @@
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
 
-/* A server that has just started or been promoted has more urgent work. */
+/* The first checks are delayed, because a server that has just started or been promoted has more urgent work. */
 #define FIRST_DELAY_NS		(5 * CLOCK_NS_PER_S)
 
 /* A check starts three programs, which is a tenth of all that an idle server does. */
 #define INTERVAL_NS			(60 * CLOCK_NS_PER_S)
 
-/* Asking for privileges takes a connection, which the server may log. */
+/* The role's privileges are checked less often, because that takes a connection, which the server may log. */
 #define PRIVILEGES_INTERVAL_NS	(600 * CLOCK_NS_PER_S)
 
 #define ANSWER_LIMIT_NS		(30 * CLOCK_NS_PER_S)
 
-/* Those that are wanted besides the one of the configuration. */
+/* Which checks the child is to make, besides that of the configuration, which it always makes. */
 typedef struct Checks
 {
-	bool		of_source;
-	bool		of_role;
+	bool		of_source;		/* can this primary be rewound from or cloned? */
+	bool		of_role;		/* can the nodes' role log in and run
+								 * pg_rewind? */
 } Checks;
 
+/* What the child sends to the worker. */
 typedef struct Outcome
 {
-	/* The privileges were checked, and none is missing, or nobody can tell. */
+	/* The privileges were checked, and none was found to be missing. */
 	bool		are_privileges_settled;
-	char		sentence[SHARED_NOTE_SIZE];
+	char		sentence[SHARED_NOTE_SIZE]; /* the obstacle, or empty */
 } Outcome;
 
 static Job	job;
@@ -61,7 +63,11 @@ static TimestampTz reload_time;
  * ----------
  */
 
-/* Other nodes are taken to use the same role.  Returns a sentence, or NULL. */
+/*
+ * Logs in to this server with the role of its own primary_conninfo, which the other nodes are assumed to use
+ * too.  Returns a sentence if that role cannot log in, or lacks a privilege that pg_rewind needs; otherwise
+ * NULL.
+ */
 static char *
 check_role(void)
 {
@@ -71,22 +77,28 @@ check_role(void)
 	char	   *problem = NULL;
 
 	/*
-	 * pg_hba.conf need not admit the role from this host, so most errors show
-	 * nothing.
+	 * Only a rejected role or password counts as a problem.  Other failures
+	 * to connect prove nothing, since pg_hba.conf need not admit the role
+	 * from this host.
 	 */
 	if (!client_connect(&client, psprintf("%s application_name='pg_leader check'", conninfo)) &&
 		(client.failure == LOGIN_FAILURE_ROLE ||
 		 (client.failure == LOGIN_FAILURE_PASSWORD && !PQconnectionNeedsPassword(client.connection))))
-		problem = psprintf("No standby could connect after a failover, as role \"%s\" cannot log in: the server log says why.",
+		problem = psprintf("No standby could connect after a failover, as role \"%s\" cannot log in: "
+						   "the server log says why.",
 						   PQuser(client.connection));
 	if (client_ask(&client, MISSING_PRIVILEGE_QUERY) && PQntuples(client.result) > 0)
-		problem = psprintf("A diverged node would need a base backup instead of a rewind, as role \"%s\" may not execute %s.",
+		problem = psprintf("A diverged node would need a base backup instead of a rewind, "
+						   "as role \"%s\" may not execute %s.",
 						   PQuser(client.connection), client_value(&client, 0));
 	(void) client_close(&client);
 	return problem;
 }
 
-/* Tells of the first obstacle, beginning with the worst. */
+/*
+ * Makes the checks, the most serious first, and returns a sentence about the first obstacle, or "" if there is
+ * none.
+ */
 static char *
 find_obstacle(const Checks *checks, Outcome *outcome)
 {
@@ -110,6 +122,7 @@ find_obstacle(const Checks *checks, Outcome *outcome)
 	return "";
 }
 
+/* The main function of the child: makes the checks, and sends their outcome to the worker. */
 static void
 run_checks(int socket, const void *argument)
 {
@@ -125,6 +138,10 @@ run_checks(int socket, const void *argument)
  * ----------
  */
 
+/*
+ * Puts the sentence about an obstacle, which is empty if there is none, into the node's note, and logs it if
+ * it has changed.
+ */
 static void
 report(const char *sentence)
 {
@@ -143,6 +160,7 @@ report(const char *sentence)
 				 errdetail_internal("%s", sentence)));
 }
 
+/* Takes the child's outcome, if it has arrived, reports it, and schedules the next checks. */
 static void
 take_findings(uint64 now_ns)
 {
@@ -160,6 +178,10 @@ take_findings(uint64 now_ns)
 	report(outcome.sentence);
 }
 
+/*
+ * Starts the child.  Only a primary that has other members, and has pg_leader.rejoin on, is checked as a
+ * source.
+ */
 static void
 start_checks(uint64 now_ns)
 {
@@ -185,7 +207,10 @@ rejoin_watch(void)
 	static bool was_open = false;
 	uint64		now_ns = clock_now_ns();
 
-	/* Also after a promotion. */
+	/*
+	 * Schedule the first checks after the worker's start, and again when the
+	 * server has become a primary or has ceased to be one.
+	 */
 	if (due_ns == 0 || was_open != lifecycle_has(GATE_OPEN))
 	{
 		was_open = lifecycle_has(GATE_OPEN);
@@ -197,7 +222,10 @@ rejoin_watch(void)
 	if (!job_is_idle(&job))
 		return;
 
-	/* So an operator need not wait to see that a fix has worked. */
+	/*
+	 * After a reload, make all checks at once, so that the operator need not
+	 * wait to see that a fix has worked.
+	 */
 	if (reload_time != PgReloadTime)
 	{
 		reload_time = PgReloadTime;

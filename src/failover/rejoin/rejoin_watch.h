@@ -12,7 +12,10 @@
 #ifndef PG_LEADER_REJOIN_WATCH_H
 #define PG_LEADER_REJOIN_WATCH_H
 
-/* In each turn while the server is a primary, or streams. */
+/*
+ * Starts the checks every 30 seconds and after a reload, and reports their result.  The failover worker calls
+ * this in each iteration of its loop while the server is a primary or streams.
+ */
 extern void rejoin_watch(void);
 
 #endif							/* PG_LEADER_REJOIN_WATCH_H */

@@ -335,7 +335,8 @@ report_members(const Wal *wal, XLogSegNo first)
 					(errmsg("no longer keeping WAL for node %d because %s", id, member->given_up),
 					 errdetail("That node may have to catch up from the archive, or be cloned.")));
 		}
-		note = psprintf("It no longer keeps WAL for node %d because %s: node %d may have to catch up from the archive, or be cloned.",
+		note = psprintf("It no longer keeps WAL for node %d because %s: "
+						"node %d may have to catch up from the archive, or be cloned.",
 						id, member->given_up, id);
 	}
 	return note;
@@ -450,7 +451,8 @@ keep_wal(bool is_primary)
 	{
 		first = Max(Min(first, wal.last), Max(first_allowed, wal.oldest));
 		if (!set_slot(first * wal_segment_size))
-			note = "It keeps no WAL for other nodes beyond wal_keep_size, because it has no replication slot: the server log says why.";
+			note = "It keeps no WAL for other nodes beyond wal_keep_size, because it has no replication slot: "
+				"the server log says why.";
 		else if (is_for_members && is_primary)
 			note = report_members(&wal, first);
 	}

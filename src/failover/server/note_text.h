@@ -8,7 +8,10 @@
 #ifndef PG_LEADER_NOTE_TEXT_H
 #define PG_LEADER_NOTE_TEXT_H
 
-/* Makes a text fit for a line of the plan, and for "note" in any encoding. */
+/*
+ * Copies a text into a buffer of the given size, with "?" in place of each byte that is not ASCII, and a space
+ * in place of each control character.  The result is one line, and is valid in any encoding.
+ */
 extern void note_text_copy(char *target, const char *text, size_t size);
 
 #endif							/* PG_LEADER_NOTE_TEXT_H */

@@ -24,8 +24,8 @@
  *                  WAL ends.
  *
  * Timelines are terms, so a segment often has files under several of them.  Only the file of the
- * timeline that has the segment's last byte is complete.  A file's name proves nothing, since PostgreSQL recycles files, so its
- * header is checked before it is used.
+ * timeline that has the segment's last byte is complete.  A file's name proves nothing, since
+ * PostgreSQL recycles files, so its header is checked before it is used.
  *
  * Any process may call the functions below.  "history" is a result of readTimeLineHistory().
  *
