@@ -239,7 +239,7 @@ ask_places(Client *session)
  * not available, a lack of resources, or a cancellation.
  */
 static bool
-is_passing_sqlstate(const char *sqlstate)
+is_transient_sqlstate(const char *sqlstate)
 {
 	static const char *const prefixes[] = {"08", "40", "55P03", "53", "57"};
 
@@ -253,12 +253,12 @@ is_passing_sqlstate(const char *sqlstate)
 
 /* Returns whether the error of a query, or of the attempt to connect, is transient. */
 static bool
-has_passing_error(const Client *session)
+has_transient_error(const Client *session)
 {
 	const char *sqlstate = PQresultErrorField(session->result, PG_DIAG_SQLSTATE);
 
 	if (sqlstate != NULL || PQstatus(session->connection) == CONNECTION_OK)
-		return sqlstate != NULL && is_passing_sqlstate(sqlstate);
+		return sqlstate != NULL && is_transient_sqlstate(sqlstate);
 	return !LOGIN_FAILURE_IS_LASTING(session->failure);
 }
 
@@ -282,7 +282,7 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 			rejoin_source_timeout_s(source)) && client_value(&session, 0)[0] == '\0')
 		session.error = psprintf("it has removed WAL segment %s, which follows the fork", segment);
 	source->places = ask_places(&session);
-	source->is_busy = session.error != NULL && has_passing_error(&session);
+	source->is_busy = session.error != NULL && has_transient_error(&session);
 	return client_close(&session);
 }
 

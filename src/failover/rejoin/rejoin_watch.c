@@ -162,7 +162,7 @@ report(const char *sentence)
 
 /* Takes the child's outcome, if it has arrived, reports it, and schedules the next checks. */
 static void
-take_findings(uint64 now_ns)
+take_outcome(uint64 now_ns)
 {
 	Outcome		outcome;
 	JobNews		news = job_receive(&job, &outcome, sizeof(outcome));
@@ -218,7 +218,7 @@ rejoin_watch(void)
 		reload_time = PgReloadTime;
 	}
 	if (job.is_running)
-		take_findings(now_ns);
+		take_outcome(now_ns);
 	if (!job_is_idle(&job))
 		return;
 
