@@ -429,10 +429,9 @@ $database->stop('fast', $one);
 prepend($one, 'postgresql.auto.conf', $tls, lines_of(%changes));
 $database->start($one);
 
-# A check compares the settings of members, and the server knows its role only when its ticker runs.
-# Its search_path is among the changed settings.
-$database->wait_for_sql($one,
-	'SELECT node_role IS NOT NULL FROM public.pg_leader_status');
+# A check compares a server only when its ticker runs.  The library's session cannot ask a server with
+# such settings, but the primary reports the new limits once it has heard that node again.
+$database->wait_for_note($primary, qr/max_connections is/);
 expect_reported('... and so is each of the others', %changes);
 
 done_testing();
