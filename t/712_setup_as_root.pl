@@ -105,6 +105,7 @@ my ($programs) = run_command([qw(pg_config --bindir)]);
 symlink $plain, "$folder/link" or die "could not create a link: $!";
 append_to_file("$folder/plain.service", <<"END");
 [Service]
+Type=notify
 User=postgres
 ExecStart=$programs/postgres -D $folder/link
 KillSignal=SIGINT
@@ -117,7 +118,8 @@ append_to_file("$plain/postgresql.conf", "port = 6000\n");
 as_root(qw(systemctl start plain));
 PgLeader::Process::poll(sub { answers('SELECT true') })
   or die 'the unit does not run the server';
-as_root(@init, '--unit=plain', '-D', $plain);
+eval { as_root(@init, '--unit=plain', '-D', $plain) };
+is($@, '', 'init works with a unit for a plain directory');
 is((PgLeader::Systemd::properties('plain', 'Restart'))[1],
 	'on-abort', 'a unit keeps its own Restart=');
 starts_with_empty_files('plain', $plain, '... and');

@@ -30,6 +30,7 @@
 #include "bin/server/local_node.h"
 #include "bin/server/lock_files.h"
 #include "bin/server/trial.h"
+#include "bin/server/unit.h"
 #include "bin/show/commands.h"
 #include "bin/usage/arguments.h"
 #include "common/logging.h"
@@ -207,7 +208,7 @@ main(int argc, char **argv)
 	setlocale(LC_CTYPE, "");
 	if (argc == 2 + TRY_CONFIG_ARGUMENTS && strcmp(argv[1], TRY_CONFIG_OPTION) == 0)
 		return ctl_trial_for_server(argv[0], argv + 2);
-	if (argc == 3 && strcmp(argv[1], CTL_LOCK_FILES_OPTION) == 0)
+	if (argc == 3 && strcmp(argv[1], CTL_UNIT_CLEANUP_OPTION) == 0)
 		return ctl_lock_files_remove_empty(argv[2]);
 	arguments = ctl_arguments_read(argc, argv);
 	ctl_user_choose_role();

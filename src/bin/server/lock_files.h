@@ -16,12 +16,9 @@
 
 #include "bin/server/local.h"
 
-/* Drop-ins that are installed name this option, so it must not change. */
-#define CTL_LOCK_FILES_OPTION	"--remove-empty-lock-files"
-
 /*
- * The whole program, if it is run with that option.  "directory" is as for option -D.  Removes the server's
- * empty lock files, unless a server process exists in its data directory.  Returns the exit status.
+ * The whole program, if it is run with CTL_UNIT_CLEANUP_OPTION.  "directory" is as for option -D.  Removes
+ * the server's empty lock files, unless a server process exists in its data directory.  Returns the exit status.
  */
 extern int	ctl_lock_files_remove_empty(const char *directory);
 

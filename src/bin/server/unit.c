@@ -18,7 +18,6 @@
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/process/child.h"
-#include "bin/server/lock_files.h"
 #include "bin/server/unit.h"
 #include "pqexpbuffer.h"
 
@@ -99,7 +98,7 @@ make_cleanup(const char *directory)
 
 	appendPQExpBufferStr(line, "ExecStartPre=-");
 	append_word(line, !self || (linked && strcmp(self, linked) == 0) ? DEBIAN_LINK : self);
-	appendPQExpBufferStr(line, " " CTL_LOCK_FILES_OPTION " ");
+	appendPQExpBufferStr(line, " " CTL_UNIT_CLEANUP_OPTION " ");
 	append_word(line, directory);
 	appendPQExpBufferChar(line, '\n');
 	return line->data;
@@ -118,7 +117,7 @@ add_cleanup(const char *text)
 
 		if (line[0] == '[')
 			is_in_service = strcmp(line, "[Service]") == 0;
-		if (!strstr(line, CTL_LOCK_FILES_OPTION))
+		if (!strstr(line, CTL_UNIT_CLEANUP_OPTION))
 			appendPQExpBuffer(result, "%s\n", line);
 	}
 	appendPQExpBuffer(result, "%s%s", is_in_service ? "" : "[Service]\n", cleanup);

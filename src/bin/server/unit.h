@@ -12,6 +12,9 @@
 #ifndef PG_LEADER_UNIT_H
 #define PG_LEADER_UNIT_H
 
+/* The option by which the drop-in runs this program (lock_files.h).  Installed units name it, so it must not change. */
+#define CTL_UNIT_CLEANUP_OPTION	"--remove-empty-lock-files"
+
 /*
  * Starts the child, for a unit that runs the server whose postgresql.conf is in "directory".  The caller must
  * still be root.  Without this call, the unit cannot be controlled.
