@@ -16,6 +16,7 @@
 #include "failover/commit/standby_auth.h"
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
+#include "failover/consumers/consumer_stream.h"
 #include "failover/peer/member_name.h"
 #include "failover/server/walsenders.h"
 #include "guc_values.h"
@@ -105,7 +106,7 @@ static void
 act_on_last_report(int code, Datum argument)
 {
 	act_on_report();
-	consumer_shutdown_keep_report();
+	consumer_gate_keep_report();
 }
 
 /* Once, when the walsender has been admitted for that node. */

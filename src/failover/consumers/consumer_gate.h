@@ -19,6 +19,9 @@ typedef struct ConsumerWait
 	uint64		since_ns;
 } ConsumerWait;
 
+/* Are consumers held at the commit position at all? */
+extern bool consumer_gate_is_on(void);
+
 /* The timeline that this server writes or replays. */
 extern TimeLineID consumer_gate_timeline(void);
 
@@ -43,67 +46,11 @@ extern bool consumer_gate_is_holding(void);
 /* The error for WAL beyond a final limit. */
 pg_noreturn extern void consumer_gate_refuse(TimeLineID timeline);
 
-/* Once, in a walsender that serves no member. */
-extern void consumer_shutdown_install(void);
-
-/*
- * Before each wait: ends such a walsender if its time is over, or else has its latch set
- * when it is.  Does nothing in other processes.
- */
-extern void consumer_shutdown_check(void);
-
 /*
  * A member's walsender, at its exit.  A report counts only while its walsender lives, and in
  * a shutdown each one leaves when it has the last.  So if a commit takes several reports, this
  * waits for the others, or consumers would never get the shutdown checkpoint.
  */
-extern void consumer_shutdown_keep_report(void);
-
-/* ----------
- * Where a piece of a WAL stream can be cut.  Pure.
- * ----------
- */
-
-/*
- * "wal" has the bytes from "start" to "end".  Returns up to where they belong to records
- * that end at or before "limit"; such a record may go on after "end".
- *
- * Each of the three positions has to be the end of a record or of a page, as all are that
- * PostgreSQL flushes, sends or reports.  If not, the result is still between start and end.
- */
-extern XLogRecPtr whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr limit,
-									int segment_size);
-
-/* ----------
- * What the walsender of a consumer sends
- *
- * A physical stream gets whole records that are committed.  Half a record is not safe even
- * if a majority has it, as the next timeline would begin before it.  And nobody gets the
- * history of a timeline before its first record is committed: a client that has turned to a
- * timeline never turns back.
- *
- * Base backups and pg_leader's own tools are exempt, as a primary may need them to get its
- * quorum back.  They are known by name.  A client that takes such a name gives up its own
- * protection, and gains nothing else.
- * ----------
- */
-
-/* Once, in a walsender that serves no member. */
-extern void consumer_stream_install(void);
-
-/* ----------
- * Logical decoding waits until each record is committed
- *
- * Every use of a logical slot passes here, whatever its plugin: a walsender, the SQL
- * functions, advancing the slot, and its creation.  So the snapshot of a new slot shows only
- * what is committed, too.
- *
- * To hold back only commits would not do.  A keepalive tells how far decoding has come, and
- * a client that resumed beyond the fork would skip the next primary's first transactions.
- * ----------
- */
-
-/* Postmaster, once, when all libraries have registered their resource managers. */
-extern void consumer_decoding_install(void);
+extern void consumer_gate_keep_report(void);
 
 #endif							/* PG_LEADER_CONSUMER_GATE_H */

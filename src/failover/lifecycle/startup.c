@@ -21,7 +21,7 @@
 #include "failover/archive/archive.h"
 #include "failover/commit/server_settings.h"
 #include "failover/commit/write_gate.h"
-#include "failover/consumers/consumer_gate.h"
+#include "failover/consumers/consumer_decoding.h"
 #include "failover/data/origin.h"
 #include "failover/fetch/archive_fetch.h"
 #include "failover/files/file_obstacles.h"

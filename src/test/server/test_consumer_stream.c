@@ -24,6 +24,9 @@
 #include "error_fixture.h"
 #include "failover/server/dismissal.h"
 #include "failover/consumers/consumer_gate.h"
+#include "failover/consumers/consumer_shutdown.h"
+#include "failover/consumers/consumer_stream.h"
+#include "failover/consumers/whole_records.h"
 #include "failover/guard/standby_signal.h"
 #include "libpq/libpq.h"
 #include "replication/slot.h"
@@ -36,7 +39,7 @@
 static XLogRecPtr committed;
 static int	data_messages;
 
-/* What consumer_gate.c needs of the server, and of its neighbours. */
+/* What consumer_stream.c needs of the server, and of its neighbours. */
 const PQcommMethods *PqCommMethods;
 ReplicationSlot *MyReplicationSlot;
 MemoryContext CurrentMemoryContext;

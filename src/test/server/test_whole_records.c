@@ -17,7 +17,7 @@
 #include <cmocka.h>
 
 #include "access/xlog_internal.h"
-#include "failover/consumers/consumer_gate.h"
+#include "failover/consumers/whole_records.h"
 
 #define SEGMENT_SIZE	(4 * XLOG_BLCKSZ)
 #define WAL_SIZE		(4 * SEGMENT_SIZE)
