@@ -19,6 +19,7 @@
 #include "failover/data/origin.h"
 #include "failover/files/tablespace_place.h"
 #include "failover/guard/standby_signal.h"
+#include "failover/guard/start_check.h"
 #include "failover/guard/start_guard.h"
 #include "failover/health/connection_probe.h"
 #include "failover/health/session_probe.h"
@@ -112,7 +113,7 @@ _PG_init(void)
 	if (guc_failover || guc_witness)
 		node_names_install();
 	guc_definitions_check_at_start();
-	start_guard_check_trial();
+	start_check_trial();
 	config_check_trial();
 	if (!guc_enabled())
 		return;

@@ -9,7 +9,7 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/setting_status.h"
 #include "failover/peer/member_name.h"
 #include "failover/room/room_watch.h"
 #include "failover/wal/position.h"
@@ -33,7 +33,7 @@ node_status_set_version(const char *version)
 void
 node_status_note_settings(void)
 {
-	pending_restart = start_guard_list_pending() != NIL;
+	pending_restart = setting_status_list_pending() != NIL;
 }
 
 void

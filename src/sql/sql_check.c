@@ -14,7 +14,7 @@
 #include "common/finding.h"
 #include "executor/spi.h"
 #include "failover/files/file_obstacles.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/essentials.h"
 #include "failover/peer/peer_probe.h"
 #include "failover/server/note_text.h"
 #include "failover/slots/slot_table.h"
@@ -135,7 +135,7 @@ find_file_error(void)
 static void
 check_configuration(Findings *findings, const PublishedState *state)
 {
-	const char *lost = guc_failover || guc_witness ? start_guard_find_loss() : NULL;
+	const char *lost = guc_failover || guc_witness ? essentials_find_loss() : NULL;
 	char	   *place;
 
 	if (lost != NULL)

@@ -20,7 +20,7 @@
 #include "commands/dbcommands.h"
 #include "common/refusal.h"
 #include "executor/spi.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/setting_status.h"
 #include "failover/server/walsenders.h"
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/config_rules.h"
@@ -39,6 +39,7 @@
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
 #include "utils/builtins.h"
+#include "utils/guc.h"
 #include "utils/inval.h"
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
@@ -705,11 +706,11 @@ add_settings(SqlRow *row, const char *wanted, const char *present)
 
 		if (own == NULL || strcmp(own, setting->value) != 0)
 			add_missing(row, setting->name, setting->value);
-		else if ((source = start_guard_find_override(setting->name, setting->value)) != NULL)
+		else if ((source = setting_status_find_override(setting->name, setting->value)) != NULL)
 			add_row(row, setting->name, setting->value, CONFIG_OVERRIDDEN, source);
 		else
 			add_row(row, setting->name, setting->value,
-					start_guard_awaits_restart(setting->name) ? CONFIG_PENDING_RESTART : CONFIG_APPLIED, "");
+					setting_status_awaits_restart(setting->name) ? CONFIG_PENDING_RESTART : CONFIG_APPLIED, "");
 	}
 }
 
@@ -726,7 +727,7 @@ add_other_settings(SqlRow *row, const char *wanted, const char *present)
 		if (config_files_get(wanted, setting->name) == NULL)
 			add_missing(row, setting->name, NULL);
 	}
-	foreach(cell, start_guard_list_pending())
+	foreach(cell, setting_status_list_pending())
 	{
 		const char *name = lfirst(cell);
 

@@ -25,7 +25,7 @@
 
 #include "access/xlog_internal.h"
 #include "common/server_files.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/config_lines.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"
 #include "sql/sql_row.h"
@@ -104,7 +104,7 @@ add_file(const char *path, bool is_directory, void *context)
 static bool
 is_own(const ConfigVariable *item)
 {
-	return item->name != NULL && !start_guard_is_shared(item);
+	return item->name != NULL && !config_lines_is_shared(item);
 }
 
 static void

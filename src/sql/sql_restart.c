@@ -10,7 +10,7 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/setting_status.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/restart/restart_grant.h"
 #include "fmgr.h"
@@ -31,7 +31,7 @@ Datum
 pg_leader_awaits_restart(PG_FUNCTION_ARGS)
 {
 	sql_functions_check_running();
-	PG_RETURN_BOOL(start_guard_awaits_restart(text_to_cstring(PG_GETARG_TEXT_PP(0))));
+	PG_RETURN_BOOL(setting_status_awaits_restart(text_to_cstring(PG_GETARG_TEXT_PP(0))));
 }
 
 static void

@@ -26,9 +26,10 @@
 #include "failover/fetch/archive_fetch.h"
 #include "failover/files/file_obstacles.h"
 #include "failover/files/leftovers.h"
+#include "failover/guard/essentials.h"
 #include "failover/guard/standby_limits.h"
 #include "failover/guard/standby_signal.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/start_check.h"
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/startup.h"
@@ -85,7 +86,7 @@ request_memory(void)
 static bool
 make_valid(bool may_fall_back)
 {
-	while (!start_guard_is_valid())
+	while (!start_check_is_valid())
 	{
 		if (!may_fall_back || !config_files_fall_back())
 			return false;
@@ -99,7 +100,7 @@ await_valid_configuration(void)
 {
 	/* First, or clients that look for the new primary would wait here. */
 	restart_suspend_service();
-	for (int seconds = 0; !make_valid(seconds % SECS_PER_MINUTE == 0) || start_guard_find_loss() != NULL; seconds++)
+	for (int seconds = 0; !make_valid(seconds % SECS_PER_MINUTE == 0) || essentials_find_loss() != NULL; seconds++)
 	{
 		restart_tell_state(SERVER_STARTING);
 		if (seconds % SECS_PER_MINUTE == 0)

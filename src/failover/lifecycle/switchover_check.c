@@ -10,7 +10,7 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/start_check.h"
 #include "failover/lifecycle/checkpoint.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover_check.h"
@@ -471,7 +471,7 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 	stage_ns = turn->now_ns;
 	if (stage == STAGE_LOGIN)
 	{
-		const char *risk = start_guard_find_risk();
+		const char *risk = start_check_find_risk();
 
 		strlcpy(restart_risk, risk != NULL ? risk : "", sizeof(restart_risk));
 	}

@@ -12,7 +12,7 @@
 
 #include "access/xlogrecovery.h"
 #include "failover/files/file_obstacles.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/start_check.h"
 #include "failover/rejoin/rejoin_watch.h"
 #include "failover/server/conninfo.h"
 #include "failover/server/note_text.h"
@@ -104,7 +104,7 @@ find_obstacle(const Checks *checks, Outcome *outcome)
 {
 	char	   *problem;
 
-	if (!start_guard_is_valid())
+	if (!start_check_is_valid())
 		return "It could not restart as a standby, as its configuration contains errors: see pg_file_settings.";
 	if (!checks->of_source)
 		return "";

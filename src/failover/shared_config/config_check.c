@@ -19,7 +19,8 @@
 #include "common/hba_rules.h"
 #include "common/server_files.h"
 #include "executor/spi.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/config_lines.h"
+#include "failover/guard/essentials.h"
 #include "failover/shared_config/config_check.h"
 #include "failover/shared_config/config_rules.h"
 #include "guc_values.h"
@@ -197,12 +198,12 @@ order_libraries(const char *value)
 	ListCell   *cell;
 
 	if (!SplitDirectoriesString(pstrdup(value), ',', &paths))
-		refuse(START_GUARD_LIBRARIES, value, "List syntax is invalid.");
+		refuse(ESSENTIALS_LIBRARIES, value, "List syntax is invalid.");
 	foreach(cell, paths)
 	{
 		const char *path = psprintf(strchr(lfirst(cell), ',') != NULL ? "\"%s\"" : "%s", (const char *) lfirst(cell));
 
-		if (start_guard_has_library(path))
+		if (essentials_has_library(path))
 			own = path;
 		else if (strcmp(path, "citus") == 0)
 			before = "citus,";
@@ -210,7 +211,7 @@ order_libraries(const char *value)
 			after = psprintf("%s,%s", after, path);
 	}
 	if (own == NULL)
-		refuse(START_GUARD_LIBRARIES, value, "The list must include pg_leader.");
+		refuse(ESSENTIALS_LIBRARIES, value, "The list must include pg_leader.");
 	return psprintf("%s%s%s", before, own, after);
 }
 
@@ -232,14 +233,14 @@ config_check_setting(const char *name, const char *value)
 		check_floor(name, value, number);
 	if ((shortage = find_shortage(name, value)) != NULL)
 		refuse(name, value, shortage);
-	return strcmp(name, START_GUARD_LIBRARIES) == 0 ? order_libraries(value) : value;
+	return strcmp(name, ESSENTIALS_LIBRARIES) == 0 ? order_libraries(value) : value;
 }
 
 void
 config_check_reset(const char *name)
 {
 	SettingInfo setting = setting_info_find(name);
-	const char *value = start_guard_own_value(name);
+	const char *value = config_lines_own_value(name);
 	const char *shortage;
 
 	if (value == NULL)
@@ -306,7 +307,7 @@ config_check_files(const ConfigFiles *files, bool includes)
 	int			fds[2];
 	bool		works = false;
 
-	if (start_guard_find_loss() != NULL)
+	if (essentials_find_loss() != NULL)
 		return "its configuration files have lost pg_leader";
 	program_begin(&program, "pg_leaderctl");
 	program_add(&program, TRY_CONFIG_OPTION);
@@ -346,7 +347,7 @@ config_check_overridden(const ConfigFiles *files, List *names)
 	{
 		const char *name = lfirst(cell);
 
-		if (config_files_get(files->settings, name) != NULL && start_guard_own_value(name) != NULL)
+		if (config_files_get(files->settings, name) != NULL && config_lines_own_value(name) != NULL)
 			winners = psprintf("%s%s ", winners, name);
 	}
 	if (winners[0] == '\0')

@@ -48,7 +48,7 @@
 
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/config_lines.h"
 #include "failover/server/conninfo.h"
 #include "failover/server/note_text.h"
 #include "failover/shared_config/config_check.h"
@@ -405,7 +405,7 @@ is_installed(const ConfigFiles *wanted)
 	ConfigFiles present = config_files_read();
 
 	return strcmp(present.settings, wanted->settings) == 0 && strcmp(present.hba, wanted->hba) == 0 &&
-		(config_files_parse(present.settings) == NIL || start_guard_includes_shared());
+		(config_files_parse(present.settings) == NIL || config_lines_include_shared());
 }
 
 /* Ends the probation of a proposal, unless that is still open.  Only a version that was confirmed has a successor. */

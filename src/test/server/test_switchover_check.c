@@ -18,7 +18,7 @@
 
 #include "access/xlog.h"
 #include "error_fixture.h"
-#include "failover/guard/start_guard.h"
+#include "failover/guard/start_check.h"
 #include "failover/server/walsenders.h"
 #include "failover/lifecycle/checkpoint.h"
 #include "failover/peer/peer_login.h"
@@ -101,7 +101,7 @@ peer_login_result(int32 node_id)
 }
 
 const char *
-start_guard_find_risk(void)
+start_check_find_risk(void)
 {
 	return NULL;
 }

@@ -1,0 +1,195 @@
+/*-------------------------------------------------------------------------
+ *
+ * essentials.c
+ *		Finds out whether the configuration files have lost a setting without which the server is no member.
+ *
+ * Runs in any process.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "failover/guard/config_lines.h"
+#include "failover/guard/essentials.h"
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/memutils.h"
+#include "utils/timestamp.h"
+#include "utils/varlena.h"
+
+/* Names the essentials that were in order at the last start; outlasts a restart in place. */
+#define ESSENTIALS_VARIABLE	"PG_LEADER_ESSENTIALS"
+
+/* A library may be named with a directory, and with its suffix. */
+bool
+essentials_has_library(const char *value)
+{
+	List	   *paths;
+	ListCell   *cell;
+
+	if (!SplitDirectoriesString(pstrdup(value), ',', &paths))
+		return false;
+	foreach(cell, paths)
+	{
+		const char *slash = last_dir_separator(lfirst(cell));
+		const char *name = slash != NULL ? slash + 1 : lfirst(cell);
+
+		if (strcmp(name, "pg_leader") == 0 || strcmp(name, "pg_leader" DLSUFFIX) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A value that cannot be parsed is an error of another kind, which stops a start. */
+static bool
+is_node_id(const char *value)
+{
+	int			id;
+
+	return !parse_int(value, &id, 0, NULL) || id >= 0;
+}
+
+static bool
+is_not_off(const char *value)
+{
+	bool		is_on;
+
+	return !parse_bool(value, &is_on) || is_on;
+}
+
+static bool
+is_not_empty(const char *value)
+{
+	return value[0] != '\0';
+}
+
+/* In the default one, the node would look for its vote in vain. */
+static bool
+is_own_directory(const char *value)
+{
+	return strcmp(value, "pg_leader") != 0;
+}
+
+/* Each is needed if it is in order in the running server.  Its default is not. */
+static const struct
+{
+	const char *name;
+	bool		(*is_in_order) (const char *value);
+}			essentials[] = {
+	{ESSENTIALS_LIBRARIES, essentials_has_library},
+	{"pg_leader.node_id", is_node_id},
+	{"pg_leader.failover", is_not_off},
+	{"pg_leader.witness", is_not_off},
+	{"pg_leader.secret_file", is_not_empty},
+	{"pg_leader.state_directory", is_own_directory}
+};
+
+/* The last one before "end"; NULL: there is none. */
+static const char *
+find_value(const ConfigVariable *first, const ConfigVariable *end, const char *name)
+{
+	const char *value = NULL;
+
+	for (const ConfigVariable *item = first; item != end; item = item->next)
+	{
+		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0)
+			value = item->value;
+	}
+	return value;
+}
+
+static bool
+is_in_force(int essential)
+{
+	return essentials[essential].is_in_order(GetConfigOption(essentials[essential].name, false, false));
+}
+
+void
+essentials_remember(void)
+{
+	const char *names = "";
+
+	for (int i = 0; i < lengthof(essentials); i++)
+	{
+		if (is_in_force(i))
+			names = psprintf("%s %s", names, essentials[i].name);
+	}
+	(void) setenv(ESSENTIALS_VARIABLE, names, 1);
+}
+
+/*
+ * A restart in place that has failed has the values for which it has failed.  Whoever
+ * takes one of these back corrects the configuration.
+ */
+static bool
+is_needed(int essential)
+{
+	const char *former = PgStartTime == 0 ? getenv(ESSENTIALS_VARIABLE) : NULL;
+
+	return is_in_force(essential) && (former == NULL || strstr(former, essentials[essential].name) != NULL);
+}
+
+static bool
+is_lost(int essential, const char *value)
+{
+	return is_needed(essential) && !config_lines_are_outranked(essentials[essential].name) &&
+		(value == NULL || !essentials[essential].is_in_order(value));
+}
+
+/* The parser goes on after a file that it cannot open, but stops at a syntax error. */
+static bool
+is_read_to_end(const ConfigVariable *first)
+{
+	static const char missing[] = "could not open ";
+
+	for (const ConfigVariable *item = first; item != NULL; item = item->next)
+	{
+		if (item->errmsg != NULL && strncmp(item->errmsg, missing, strlen(missing)) != 0)
+			return false;
+	}
+	return true;
+}
+
+const char *
+essentials_find_loss(void)
+{
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "pg_leader configuration check",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext previous = MemoryContextSwitchTo(context);
+	ConfigVariable *first;
+	const char *lost = NULL;
+	bool		is_read = config_lines_read(&first, NULL) || is_read_to_end(first);
+
+	for (int i = 0; is_read && lost == NULL && i < lengthof(essentials); i++)
+	{
+		if (is_lost(i, find_value(first, NULL, essentials[i].name)))
+			lost = essentials[i].name;
+	}
+	MemoryContextSwitchTo(previous);
+	MemoryContextDelete(context);
+	return lost;
+}
+
+/*
+ * Like essentials_find_loss(), for what ALTER SYSTEM would change.  No value: RESET;
+ * no name: RESET ALL.
+ */
+const char *
+essentials_find_loss_by(const char *name, const char *value)
+{
+	ConfigVariable *first;
+	ConfigVariable *automatic;
+
+	(void) config_lines_read(&first, &automatic);
+	for (int i = 0; i < lengthof(essentials); i++)
+	{
+		const char *essential = essentials[i].name;
+
+		if ((name != NULL && pg_strcasecmp(name, essential) != 0) ||
+			(value == NULL && find_value(automatic, NULL, essential) == NULL))
+			continue;
+		if (is_lost(i, value != NULL ? value : find_value(first, automatic, essential)))
+			return essential;
+	}
+	return NULL;
+}
