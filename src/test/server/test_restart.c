@@ -51,7 +51,6 @@ __asan_default_options(void)
 
 /* What restart.c needs of the server. */
 char		my_exec_path[MAXPGPATH];
-char		pkglib_path[MAXPGPATH];
 char	   *ConfigFileName;
 
 /* As that of PostgreSQL 16 and later. */
