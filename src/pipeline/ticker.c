@@ -46,6 +46,8 @@
 #include "postmaster/postmaster.h"
 #include "process/worker.h"
 #include "report/diagnosis.h"
+#include "report/lost_peers.h"
+#include "report/member_changes.h"
 #include "report/server_log.h"
 #include "shared/published_state.h"
 #include "shared/shared_state.h"
@@ -369,7 +371,7 @@ take_message(void *context, RaftMessage *message)
 	switch (queue_receive(ticker.inbox, message))
 	{
 		case QUEUE_OK:
-			contact_heard(&ticker.contact, message->from);
+			lost_peers_heard(&ticker.contact, message->from);
 			server_log_message(&ticker.lines, message);
 			if (guc_failover)
 			{
@@ -510,7 +512,7 @@ publish_members(void)
 	/* What was wrong with the state at the start is over. */
 	if (!membership_is_stored(&former->membership))
 		ticker.publication.next.state_note[0] = '\0';
-	ticker.member_changes = member_changes(former, members_current(), guc_node_id);
+	ticker.member_changes = member_changes_describe(former, members_current(), guc_node_id);
 	foreach(cell, ticker.member_changes)
 		history_membership(&ticker.history, ticker.drive.view.term, ((MemberChange *) lfirst(cell))->message);
 }
@@ -800,7 +802,7 @@ start_node(uint64 session)
 						state_process_path())));
 	raft_view(ticker.node, &view);
 	history_begin(&ticker.history, &shared_state->history, &view);
-	contact_begin(&ticker.contact, guc_node_id, now_ns);
+	lost_peers_begin(&ticker.contact, guc_node_id, now_ns);
 	server_log_begin(&ticker.lines, ticker.node, guc_node_id, now_ns);
 	carry_out();
 }
@@ -829,7 +831,7 @@ check_contact(uint64 now_ns)
 {
 	ContactChange change;
 
-	while (contact_next_change(&ticker.contact, ticker.node, now_ns, &change))
+	while (lost_peers_next_change(&ticker.contact, ticker.node, now_ns, &change))
 	{
 		if (change.event != CONTACT_STILL_LOST)
 			event_log_peer(change.peer_id, change.event == CONTACT_LOST,

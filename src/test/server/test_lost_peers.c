@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * test_contact.c
+ * test_lost_peers.c
  *		Unit tests of who is lost and who is back.
  *
  * If this broke, the log would not tell that a peer has fallen silent, or
@@ -18,8 +18,8 @@
 
 #include "port/clock.h"
 #include "test/core/raft_inputs.h"
-#include "report/server_log.h"
 #include "report/diagnosis.h"
+#include "report/lost_peers.h"
 
 #define SELF		0
 #define PEER		1
@@ -76,7 +76,7 @@ set_up(void **state)
 	assert_int_equal(raft_init(node, &config, &durable, true, now_ns, 0),
 					 RAFT_OK);
 	drain();
-	contact_begin(&contact, SELF, now_ns);
+	lost_peers_begin(&contact, SELF, now_ns);
 	return 0;
 }
 
@@ -108,7 +108,7 @@ hear(void)
 		.priority = 100
 	};
 
-	contact_heard(&contact, PEER);
+	lost_peers_heard(&contact, PEER);
 	assert_int_equal(raft_receive(node, &message, now_ns, 0), RAFT_OK);
 	drain();
 }
@@ -120,7 +120,7 @@ next_change(int32 peer_id, ContactChange *change)
 	bool		found = false;
 	ContactChange next;
 
-	while (contact_next_change(&contact, node, now_ns, &next))
+	while (lost_peers_next_change(&contact, node, now_ns, &next))
 	{
 		if (next.peer_id != peer_id)
 			continue;
