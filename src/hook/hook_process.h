@@ -32,63 +32,7 @@
 #ifndef PG_LEADER_HOOK_PROCESS_H
 #define PG_LEADER_HOOK_PROCESS_H
 
-#include <stdbool.h>
-#include <sys/types.h>
-
-#include "lib/stringinfo.h"
-
-/* ----------
- * Signals for a process's descendants, wherever in the tree they are, and what there is to
- * know of those that do not end
- *
- * A process group ends where a program leaves it (setsid); the chain of
- * parents does not, as long as the root adopts orphans
- * (PR_SET_CHILD_SUBREAPER).
- * ----------
- */
-
-/* Of the kernel's, with the zero at the end. */
-#define PROCESS_NAME_SIZE	16
-
-/* Why a process lives that was told to end, the worst last. */
-typedef enum ProcessHold
-{
-	PROCESS_FREE,				/* no reason to be seen */
-	PROCESS_WAITS_FOR_DEVICE,	/* the kernel lets no signal end it */
-	PROCESS_NOT_OURS			/* the kernel lets this user send it none */
-} ProcessHold;
-
-typedef struct ProcessSurvivor
-{
-	pid_t		pid;
-	char		name[PROCESS_NAME_SIZE];	/* printable ASCII */
-	ProcessHold hold;
-} ProcessSurvivor;
-
-/*
- * Send a signal to every descendant of "root" that there is at this moment,
- * but not to root itself.  One that is forked meanwhile may be missed: call
- * again until none is left.  False: the processes cannot be listed, or memory
- * ran out, and no signal was sent.
- */
-extern bool process_tree_signal(pid_t root, int signal_number);
-
-/*
- * Of the descendants that live, the one that is held worst.  False: there is
- * none, or they cannot be listed.
- */
-extern bool process_tree_survivor(pid_t root, ProcessSurvivor *survivor);
-
-/*
- * A living process of that name, of this user's, that works in that directory;
- * 0: there is none to be seen.
- */
-extern pid_t process_tree_find(const char *name, const char *directory);
-
-/* ----------
- * The command and its supervisor
- * ----------
- */
+#include "hook/process_tree.h"
 
 /* How to end a command. */
 typedef enum HookEnd
@@ -139,58 +83,5 @@ extern bool hook_process_survivor(ProcessSurvivor *survivor);
  * while there is no command of this one.
  */
 extern bool hook_process_former(ProcessSurvivor *survivor);
-
-/* ----------
- * What a hook writes, line by line into the server log
- * ----------
- */
-
-/* Longest part of a line that is logged as one, in bytes. */
-#define HOOK_LINE_MAX		1024
-
-/* Of one run, as much as this is logged; the rest is counted. */
-#define HOOK_LOGGED_LINES	500
-#define HOOK_LOGGED_BYTES	(64 * 1024)
-
-typedef struct HookOutput
-{
-	uint64		sequence;		/* of the change that the run tells of */
-	char		line[HOOK_LINE_MAX + 1];	/* what was not logged yet */
-	int			length;
-	uint64		logged_lines;
-	uint64		logged_bytes;
-	uint64		dropped_bytes;
-	uint64		digest;			/* of all lines, logged or not */
-	uint64		digest_before;	/* that of the repetition before; 0: there was
-								 * none, or it said nothing */
-	bool		is_repetition;
-	bool		is_held;		/* nothing is logged yet: held_lines has it */
-	StringInfoData held_lines;	/* each with its end; data is NULL before the
-								 * first run that holds them */
-} HookOutput;
-
-/*
- * A run begins.  Of a repetition nothing is logged before
- * hook_output_release(), and nothing at all unless that comes, or it says
- * something else than the repetition before.
- */
-extern void hook_output_begin(HookOutput *output, uint64 sequence,
-							  bool is_repetition);
-
-/* Log what was held back, and hold back no more. */
-extern void hook_output_release(HookOutput *output);
-
-typedef enum HookOutputResult
-{
-	HOOK_OUTPUT_SOME,			/* something was taken, there may be more */
-	HOOK_OUTPUT_NONE,			/* there is nothing at the moment */
-	HOOK_OUTPUT_END				/* nor will there be: no writer is left */
-} HookOutputResult;
-
-/* Take what the pipe has at the moment, a limited amount. */
-extern HookOutputResult hook_output_read(HookOutput *output, int fd);
-
-/* The run is over: log what is left, and how much was not logged. */
-extern void hook_output_finish(HookOutput *output);
 
 #endif							/* PG_LEADER_HOOK_PROCESS_H */

@@ -25,6 +25,7 @@
 
 #include "guc_values.h"
 #include "hook/hook_command.h"
+#include "hook/hook_output.h"
 #include "hook/hook_process.h"
 #include "miscadmin.h"
 #include "pgstat.h"

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "fuzz.h"
-#include "hook/hook_process.h"
+#include "hook/hook_output.h"
 #include "mb/pg_wchar.h"
 #include "utils/memutils.h"
 

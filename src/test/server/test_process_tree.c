@@ -24,7 +24,7 @@
 
 #include <cmocka.h>
 
-#include "hook/hook_process.h"
+#include "hook/process_tree.h"
 
 #define NAME	"some \002name)"
 
