@@ -27,6 +27,7 @@
 #include "report/shortage.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
+#include "shared/statistics.h"
 #include "sql/sql_findings.h"
 #include "sql/sql_readiness.h"
 #include "utils/guc.h"

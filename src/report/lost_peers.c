@@ -110,7 +110,7 @@ look_at_peer(ContactPeer *peer, const RaftView *view,
 
 bool
 lost_peers_next_change(Contact *contact, const RaftNode *node, uint64 now_ns,
-					ContactChange *change)
+					   ContactChange *change)
 {
 	const RaftMembership *membership = raft_membership(node);
 	RaftView	view;

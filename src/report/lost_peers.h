@@ -74,6 +74,6 @@ extern void lost_peers_heard(Contact *contact, int32 peer_id);
 
 /* The next change; false: there are no more now. */
 extern bool lost_peers_next_change(Contact *contact, const RaftNode *node,
-								uint64 now_ns, ContactChange *change);
+								   uint64 now_ns, ContactChange *change);
 
 #endif							/* PG_LEADER_LOST_PEERS_H */

@@ -4,7 +4,7 @@
  *		The state of this server's life cycle, and what its processes tell each other
  *		about it.
  *
- * Guarded by SharedState.lock, and reached through the functions of shared_state.h.
+ * Guarded by SharedState.lock, and reached through the functions below.
  * Only failover/server/transition.h changes the state.  All of
  * it belongs to one life of the server, as shared memory is new after each start.
  *
@@ -13,7 +13,6 @@
 #ifndef PG_LEADER_LIFECYCLE_H
 #define PG_LEADER_LIFECYCLE_H
 
-#include "common/finding.h"
 #include "datatype/timestamp.h"
 #include "shared/lifecycle_rules.h"
 #include "shared/published_state.h"
@@ -176,55 +175,6 @@ typedef struct Lifecycle
 	ReceiverReport receiver;
 } Lifecycle;
 
-/*
- * The findings that only one process can know, in the order of "note".  Each topic has room
- * for one; code_of_topic() has its usual code.
- */
-typedef enum NoteTopic
-{
-	NOTE_STANDBY = 0,			/* why this standby does not follow */
-	NOTE_CONFIGURATION,			/* what its configuration files have lost */
-	NOTE_SHARED_CONFIG,			/* why it lacks the shared configuration */
-	NOTE_PROPOSAL,				/* a change of it that is not confirmed */
-	NOTE_SERVICE,				/* why this server cannot serve */
-	NOTE_LOGIN,					/* why it cannot log in at another node */
-	NOTE_DIFFERENCE,			/* a setting that differs between nodes */
-	NOTE_SWITCHOVER,			/* what a switchover waits for */
-	NOTE_RESTART,				/* what a restart waits for, or who restarts */
-	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
-	NOTE_SLOT_COPIES,			/* why a replication slot does not fail over */
-	NOTE_SLOT_WAL,				/* what a copy of one lacks */
-	NOTE_UNUSED_SLOTS,			/* one that was left here, or forgotten */
-	NOTE_TABLESPACES,			/* those that are not at their locations */
-	NOTE_REJOIN,				/* what would make a rejoin fail */
-	NOTE_HTTP,					/* why it does not listen; also without
-								 * failover */
-	NOTE_HELD_WAL,
-	NOTE_ARCHIVE
-} NoteTopic;
-
-#define NOTE_TOPICS			(NOTE_ARCHIVE + 1)
-
-/* A sentence as a process posts it: "text", or "text: detail".  See Finding for the detail. */
-typedef struct PostedNote
-{
-	FindingCode code;
-	const char *text;
-	const char *detail;
-	int			login_failure;	/* a LoginFailure, for the remedy; 0: none */
-} PostedNote;
-
-/* The same in shared memory. */
-typedef struct StoredNote
-{
-	FindingCode code;
-	int			login_failure;
-	int			text_length;	/* the rest is for those who have logged in */
-	char		sentence[SHARED_NOTE_SIZE];
-} StoredNote;
-
-#define NOTE_SEPARATOR		": "
-
 typedef enum WriteStatus
 {
 	WRITES_REFUSED,
@@ -232,5 +182,23 @@ typedef enum WriteStatus
 	WRITES_ENDING,				/* only of transactions that are running */
 	WRITES_TAKEN
 } WriteStatus;
+
+/* Returns a copy. */
+extern Lifecycle lifecycle_read(void);
+
+/* Acquire the lock to change fields; shared_state_unlock() releases it. */
+extern Lifecycle *lifecycle_lock(void);
+
+#define LIFECYCLE_SET(field, value) \
+	do { \
+		lifecycle_lock()->field = (value); \
+		shared_state_unlock(); \
+	} while (0)
+
+/* Is that gate open in the present state?  Lock-free, and async-signal-safe. */
+extern bool lifecycle_has(uint32 gate);
+
+/* The definition of "accepts writes", for commits, SQL and pg_leaderctl.  Lock-free. */
+extern WriteStatus lifecycle_write_status(void);
 
 #endif							/* PG_LEADER_LIFECYCLE_H */

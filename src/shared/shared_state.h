@@ -19,7 +19,7 @@
  *	receiver, ticker, sender	each worker its own, atomics; maxima are set to 0
  *						by whoever resets the statistics
  *	hook				hook runner		counters: atomics; the rest is its own
- *	baseline			backends		its lock, exclusive; shared (see the end)
+ *	baseline			backends		its lock, exclusive; shared (statistics.h)
  *	history				ticker; see history.h
  *	logger				ticker			atomics			atomics; untold: the ticker
  *	control				see control_slot.h
@@ -41,6 +41,7 @@
 #include "common/named_text.h"
 #include "shared/control_slot.h"
 #include "shared/counters.h"
+#include "shared/failover_note.h"
 #include "shared/failover_state.h"
 #include "shared/fit_state.h"
 #include "shared/history.h"
@@ -208,66 +209,5 @@ extern void shared_state_wake_ticker(void);
  * returns whether they have.
  */
 extern bool shared_state_read_addresses(uint64 *changes, KnownAddresses *copy);
-
-/* ----------
- * The life cycle (lifecycle.h)
- * ----------
- */
-
-/* Returns a copy. */
-extern Lifecycle lifecycle_read(void);
-
-/* Acquire the lock to change fields; shared_state_unlock() releases it. */
-extern Lifecycle *lifecycle_lock(void);
-
-#define LIFECYCLE_SET(field, value) \
-	do { \
-		lifecycle_lock()->field = (value); \
-		shared_state_unlock(); \
-	} while (0)
-
-/* Is that gate open in the present state?  Lock-free, and async-signal-safe. */
-extern bool lifecycle_has(uint32 gate);
-
-/* The definition of "accepts writes", for commits, SQL and pg_leaderctl.  Lock-free. */
-extern WriteStatus lifecycle_write_status(void);
-
-/* Replaces the topic's finding. */
-extern void failover_note_post(NoteTopic topic, PostedNote note);
-extern StoredNote failover_note_read(NoteTopic topic);
-
-/*
- * The same with the topic's usual code, and no detail: HTTP shows the whole sentence to
- * anybody.  An empty one ends the finding.
- */
-extern void failover_note_set(NoteTopic topic, const char *sentence);
-extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
-
-/* ----------
- * What the workers have counted, since the statistics were last reset
- *
- * The workers' counters only grow while the server runs, and no worker ever
- * waits for those who read or reset them: a reset keeps what they were at that
- * moment, and a reader subtracts it, so that no increment is lost.  Maxima
- * are set to 0.  Any backend.
- *
- * Locks: the baseline's, shared to read and exclusive to reset; inside it,
- * SharedState.lock.
- * ----------
- */
-
-typedef struct Statistics
-{
-	Totals		totals;			/* since reset_at */
-	uint64		inbox_max;		/* messages; likewise */
-	uint64		outbox_max;
-	uint64		state_write_max_ns;
-	uint64		late_max_ns;
-	uint64		hook_run_max_ns;
-	TimestampTz reset_at;		/* or the server's start */
-} Statistics;
-
-extern void statistics_read(Statistics *statistics);
-extern void statistics_reset(void);
 
 #endif							/* PG_LEADER_SHARED_STATE_H */

@@ -18,6 +18,7 @@
 #include "postmaster/postmaster.h"
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
+#include "shared/statistics.h"
 #include "sql/sql_address.h"
 #include "sql/sql_findings.h"
 #include "sql/sql_functions.h"

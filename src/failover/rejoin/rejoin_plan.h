@@ -16,6 +16,7 @@
 #define PG_LEADER_REJOIN_PLAN_H
 
 #include "access/xlogdefs.h"
+#include "shared/failover_note.h"
 #include "shared/lifecycle.h"
 
 /* The step that the postmaster has to carry out next.  These values are stored on disk. */
