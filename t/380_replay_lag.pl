@@ -2,7 +2,7 @@
 #
 # If this broke, a failover would take longer than was estimated, or than
 # pg_leader.max_replay_lag allows; or that limit would cancel the wrong queries, or stop
-# commits.  src/test/server/test_replay_rules.c has the decisions in detail.
+# commits.  src/test/server/test_replay_plan.c has the decisions in detail.
 
 use strict;
 use warnings;

@@ -2,7 +2,7 @@
 #
 # If this broke, a standby with a thin link or a slow disk would delay a failover far beyond
 # the estimate and pg_leader.max_replay_lag, and no finding would say so.
-# src/test/server/test_replay_rules.c has the decisions in detail.
+# src/test/server/test_replay_plan.c has the decisions in detail.
 
 use strict;
 use warnings;

@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * test_replay_rules.c
+ * test_replay_plan.c
  *		Unit tests of the measurement of receipt and replay, and of the decisions that limit their lag.
  *
  * If this broke, a failover would take longer than pg_leader.max_replay_lag allows, or queries
