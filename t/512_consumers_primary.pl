@@ -100,14 +100,18 @@ sub deliver
 }
 
 deliver(1);
+$database->ask($primary,
+	q{BEGIN; INSERT INTO written VALUES (7); PREPARE TRANSACTION 'seven'});
+deliver(8);
 
-# The quorum is lost for a while.
+# The quorum is lost for a while.  The very first record that it lacks is a commit.
 hold_wal($database, $primary);
 my $committed = flushed();
 my $decoded   = $consumers->decoded;
 my @steady    = qw(subscription pg_recvlogical pg_receivewal);
 my @pids      = map { of_stream($_, 'pid') } @steady;
 my @commits   = map { start_commit($database, $primary, $_) } (
+	q{COMMIT PREPARED 'seven'},
 	'INSERT INTO written VALUES (2)',
 	'INSERT INTO written SELECT generate_series(1000, 6000)',
 	q{BEGIN; INSERT INTO written VALUES (3); PREPARE TRANSACTION 'three'});
@@ -136,7 +140,11 @@ ok( $outsider->poll_query_until(
 		"SELECT last_msg_receipt_time > '$now' AND latest_end_lsn <= '$committed'"
 		  . " AND flushed_lsn <= '$committed' FROM pg_stat_wal_receiver"),
 	'a standby outside gets keepalives, which tell of nothing more');
-ok(!subscriber_has(2), 'the subscriber lacks the row');
+unlike(
+	$consumers->decoded,
+	qr/COMMIT PREPARED/,
+	'the first record beyond the commit position is not decoded');
+ok(!subscriber_has(7) && !subscriber_has(2), 'the subscriber lacks the rows');
 unlike(
 	substr($consumers->decoded, length $decoded),
 	qr/:[23]$|streaming change|PREPARE/m,
@@ -181,10 +189,11 @@ like(
 	'with the quorum, the function returns');
 $database->ask($primary, q{COMMIT PREPARED 'three'});
 deliver(4);
-ok(subscriber_has(2) && subscriber_has(3), 'the subscriber gets the rows');
+ok(subscriber_has(7) && subscriber_has(2) && subscriber_has(3),
+	'the subscriber gets the rows');
 like(
 	$consumers->decoded,
-	qr/streaming change.*PREPARE TRANSACTION 'three'/s,
+	qr/COMMIT PREPARED 'seven'.*streaming change.*PREPARE TRANSACTION 'three'/s,
 	'and all is decoded');
 is_deeply([ map { of_stream($_, 'pid') } @steady ],
 	\@pids, 'through the same connections');

@@ -466,6 +466,31 @@ foreach my $id ($cluster->ids)
 		: qr/^\S+: node $id does not lead$/,
 		'... in words');
 }
+
+# Returns the exit status of is-leader for the leader, if it is asked of one follower, and of so many
+# servers that do not run.
+sub is_leader_by_hearsay
+{
+	my ($absent) = @_;
+	my ($id)     = $cluster->wait_for_leader;
+	my $asked    = $cluster->node(($cluster->others($id))[0]);
+	my @hosts = map { PostgreSQL::Test::Utils::tempdir_short() } 1 .. $absent;
+
+	return (
+		ctl('is-leader',
+			"--node=$id",
+			'dbname=postgres port='
+			  . $asked->port
+			  . ' host='
+			  . join(',', $asked->host, @hosts)))[0];
+}
+ok( $cluster->wait_for(
+		sub { is_leader_by_hearsay(2) == 0 },
+		'the word of a follower to count'),
+	'is-leader: a follower and the leader that it names are a majority of three'
+);
+is(is_leader_by_hearsay(3), 2, '... but not of four');
+
 ($leader, $term) = with_leader(
 	sub {
 		($status, $out) = ctl('is-leader', $all);

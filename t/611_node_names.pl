@@ -9,6 +9,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::HeldWal;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -19,6 +20,21 @@ my $witness   = 2;
 my @servers   = ('-t', 60, '-d', $cluster->connstr($primary));
 my @names;
 @names[ $primary, $standby, $witness ] = qw(anna bert carl);
+
+# A second session asks for the same name before the first one commits.
+my $open = $cluster->open_session($primary,
+	"BEGIN; SELECT pg_leader_rename_node($primary, 'anna')");
+my $rival = start_client($cluster, $primary, 'rival',
+	"SELECT pg_leader_rename_node($standby, 'anna')");
+$cluster->wait_for_sql($primary,
+	q{SELECT count(*) > 0 FROM pg_locks WHERE NOT granted});
+$open->query('COMMIT') // die $open->error;
+$open->close;
+$rival->{run}->finish;
+like(
+	$rival->{output},
+	qr/is named "anna" already/,
+	'of two sessions that take a name at once, only the first gets it');
 
 $cluster->ask($primary, "SELECT pg_leader_rename_node($_, '$names[$_]')")
   foreach $cluster->ids;

@@ -49,13 +49,41 @@ $first->safe_psql('postgres',
 # Other data
 $second->init;
 $second->start;
-$second->safe_psql('postgres', 'CREATE TABLE precious ()');
-set_up_fails(
-	$second,
-	[ 'join', $file ],
-	qr/^1 .*holds another database/,
-	'another database is not replaced');
-$second->safe_psql('postgres', 'DROP TABLE precious');
+
+sub refuses_other_data
+{
+	my ($name) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	return set_up_fails(
+		$second,
+		[ 'join', $file ],
+		qr/^1 .*holds another database/, $name);
+}
+
+# Each of these objects is in another catalog, or in another database.
+mkdir "$folder/own";
+foreach my $case (
+	[ postgres  => 'CREATE TABLE precious ()', 'DROP TABLE precious' ],
+	[ template1 => 'CREATE TABLE precious ()', 'DROP TABLE precious' ],
+	[ postgres  => 'CREATE DATABASE shop',     'DROP DATABASE shop' ],
+	[ postgres  => 'CREATE ROLE clerk',        'DROP ROLE clerk' ],
+	[ postgres  => 'CREATE SCHEMA sales',      'DROP SCHEMA sales' ],
+	[
+		postgres => "CREATE TABLESPACE own LOCATION '$folder/own'",
+		'DROP TABLESPACE own'
+	],
+	[ postgres => 'SELECT lo_create(1)', 'SELECT lo_unlink(1)' ])
+{
+	my ($database, $create, $drop) = @$case;
+
+	$second->safe_psql($database, $create);
+	refuses_other_data("a server is not replaced after $create in $database");
+	$second->safe_psql($database, $drop);
+}
+halt($second);
+refuses_other_data('nor is one that has crashed, and so cannot be asked');
+$second->start;
 set_up_fails(
 	$second,
 	[ 'join', $file ],

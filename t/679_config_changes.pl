@@ -12,6 +12,7 @@ use IPC::Run;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
 use PgLeader::Ctl;
+use PgLeader::HeldWal;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -94,6 +95,21 @@ is( $cluster->value(
 is( $cluster->value($_, 'SELECT on_probation FROM pg_leader_get_proposal()'),
 	'f',
 	"and node $_ knows that they are final") foreach $cluster->ids;
+
+# A second change begins before the first one commits.
+my $open = $cluster->open_session($primary,
+	q{BEGIN; SELECT pg_leader_set_config('deadlock_timeout', '3s')});
+my $rival = start_client($cluster, $primary, 'rival',
+	q{SELECT pg_leader_set_config('maintenance_work_mem', '71MB')});
+$cluster->wait_for_sql($primary,
+	q{SELECT count(*) > 0 FROM pg_locks WHERE NOT granted});
+$open->query('COMMIT') // die $open->error;
+$open->close;
+$rival->{run}->finish;
+like(stored('settings'), qr/(?=.*'3s')(?=.*'71MB')/s,
+	'a change that has waited for another transaction builds on it')
+  or diag $rival->{output};
+await_version(stored('version'));
 
 # Values
 typed_ok(

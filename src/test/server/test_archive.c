@@ -385,7 +385,7 @@ gap_outlasts(int seconds, const char *name, const char *text)
 #define LABELED(label)		"BACKUP FROM: primary\nLABEL: " label "\nSTART TIMELINE: 2\n"
 
 static void
-test_only_a_users_new_backup_ends_the_warning(void **state)
+test_which_backup_ends_the_warning(void **state)
 {
 	assert_false(gap_outlasts(0, BACKUP_OF(2), LABELED("nightly")));
 	assert_false(gap_outlasts(0, BACKUP_OF(2), LABELED(ARCHIVE_CLONE_LABEL " by hand")));
@@ -474,8 +474,9 @@ test_old_version_confirms_only_what_it_has_written(void **state)
 static XLogSegNo
 start_from(DBState state)
 {
-	ControlFileData control = {.state = state,.checkPoint = UNARCHIVED * SEGMENT_SIZE,.checkPointCopy.ThisTimeLineID = 1};
+	ControlFileData control = {.state = state,.checkPoint = UNARCHIVED * SEGMENT_SIZE};
 
+	control.checkPointCopy.ThisTimeLineID = 1;
 	control.pg_control_version = PG_CONTROL_VERSION;
 	files_write(XLOG_CONTROL_FILE, "");
 	update_controlfile(DataDir, &control, false);
@@ -526,7 +527,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_clone_fetches_unarchived_wal, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_gap_is_noticed_without_a_report, set_up, tear_down),
-		cmocka_unit_test_setup_teardown(test_only_a_users_new_backup_ends_the_warning, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_which_backup_ends_the_warning, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_warning_ends_after_a_day, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_old_version_confirms_nothing_by_itself, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_old_version_confirms_only_what_it_has_written, set_up, tear_down),
