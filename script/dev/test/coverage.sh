@@ -56,8 +56,10 @@ unit_tests()
 
 	# The stub of a function must not count for the function, which has the same name.
 	printf '%s\n' '[clang]' '!src:src/test/*' 'src:*' >build/instrumented
+
+	# Two programs can have the same signature ("%m"), so the name has the process ID too.
 	local arguments=(-s -f script/dev/mk/core_tests.mk "SANITIZE=$flags -fprofile-list=build/instrumented"
-		"CC=$compiler -fprofile-instr-generate=$counters/unit/%p%c.profraw")
+		"CC=$compiler -fprofile-instr-generate=$counters/unit/%p-%m%c.profraw")
 
 	heading "unit tests"
 	make "${arguments[@]}" -j"$(nproc)" all
