@@ -8,8 +8,10 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use IO::Socket::INET;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use Test::More;
 
 my $cluster =
@@ -68,5 +70,58 @@ unlike(
 	'... but not the original cluster');
 is($cluster->status($primary)->{term}, $term, '... which has no election');
 ok($cluster->takes_writes($primary), '... and accepts writes');
+
+$cluster->stop_all;
+
+# --- With their memory: the replicas run on, and the cluster has them on another host
+
+$cluster = PgLeader::Cluster->new(roles => [qw(voter replica replica)]);
+@copies  = (1, 2);
+$cluster->start_database;
+$cluster->wait_for_standbys(0);
+$term = $cluster->status(0)->{term};
+
+# While a receiver stands still with a full socket, it misses all datagrams.
+my @receivers = map { $cluster->status($_)->{receiver_pid} } @copies;
+PgLeader::Process::suspend(@receivers);
+foreach my $id (@copies)
+{
+	my $socket = IO::Socket::INET->new(
+		Proto    => 'udp',
+		PeerAddr => '127.0.0.1:' . $cluster->udp_port($id)
+	) or die "could not open a socket: $!";
+
+	$socket->send('x' x $_) foreach (60_000) x 500, (1) x 500;
+}
+$cluster->ask(0,
+	"SELECT pg_leader_alter_node($_, '127.0.0.2:"
+	  . PgLeader::Cluster::Servers::free_udp_port() . "')")
+  foreach @copies;
+kill 'CONT', @receivers;
+
+$cluster->wait_for_sql($_,
+	'SELECT count(*) = 2 FROM pg_leader_peers WHERE reachable OR is_self')
+  foreach @copies;
+$cluster->wait_for(
+	sub {
+		foreach my $id (@copies)
+		{
+			my $address = $cluster->address($id);
+
+			return 1
+			  if defined $cluster->session($id)
+			  ->query("SELECT pg_leader_init('$address', force => true)");
+		}
+		return 0;
+	},
+	'the force of the copy that has the most WAL');
+$cluster->wait_for_log(0,
+	qr/ignoring the membership that a server at "127\.0\.0\.1|was given up/);
+unlike(
+	$cluster->log_of(0),
+	qr/was given up/,
+	'copies that know its session do not give up the original cluster');
+is($cluster->status(0)->{term}, $term, '... which has no election');
+ok($cluster->takes_writes(0), '... and accepts writes');
 
 done_testing();

@@ -22,7 +22,7 @@
  * * Its present cluster has a leader, so that what is left of an abandoned force stops nothing.
  *
  * A copy of a member's disk may have such a file too.  But the original cluster sends it no list,
- * and takes only an answer to its own offer (wire/offers.h).
+ * and takes only an answer to a recent offer of its own (wire/offers.h).
  *
  * The file is in the state directory, and has the former cluster's ID in its name.  Its one line
  * has the ID of the forced node, that node's former incarnation, and the term of the force.

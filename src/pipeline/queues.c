@@ -57,6 +57,7 @@ typedef struct PipelineHeader
 {
 	uint64		session;
 	pg_atomic_uint32 is_hearing;	/* set once, by the receiver */
+	pg_atomic_uint32 offer_token;	/* the receiver sets it before is_hearing */
 	QueueCounts counts[QUEUES];
 } PipelineHeader;
 
@@ -125,6 +126,7 @@ queues_create(void)
 	header = shm_toc_allocate(toc, sizeof(PipelineHeader));
 	header->session = draw_session();
 	pg_atomic_init_u32(&header->is_hearing, false);
+	pg_atomic_init_u32(&header->offer_token, 0);
 	shm_toc_insert(toc, QUEUES_KEY_HEADER, header);
 
 	for (int name = 0; name < QUEUES; name++)
@@ -195,6 +197,23 @@ queues_is_hearing(dsm_segment *segment)
 	PipelineHeader *header = look_up(segment, QUEUES_KEY_HEADER);
 
 	return pg_atomic_read_u32(&header->is_hearing);
+}
+
+void
+queues_set_offer_token(dsm_segment *segment, uint16 token)
+{
+	PipelineHeader *header = look_up(segment, QUEUES_KEY_HEADER);
+
+	(void) pg_atomic_exchange_u32(&header->offer_token, token);
+}
+
+uint16
+queues_offer_token(dsm_segment *segment)
+{
+	PipelineHeader *header = look_up(segment, QUEUES_KEY_HEADER);
+
+	pg_read_barrier();
+	return (uint16) pg_atomic_read_u32(&header->offer_token);
 }
 
 static Queue *

@@ -63,6 +63,10 @@ extern uint64 queues_session(dsm_segment *segment);
 extern void queues_begin_hearing(dsm_segment *segment);
 extern bool queues_is_hearing(dsm_segment *segment);
 
+/* The receiver sets the token (wire/offers.h) that the sender puts into the pieces of member lists. */
+extern void queues_set_offer_token(dsm_segment *segment, uint16 token);
+extern uint16 queues_offer_token(dsm_segment *segment);
+
 /* Worker: take one end of one queue; the segment's end detaches it. */
 extern Queue *queue_attach_reader(dsm_segment *segment, QueueName name);
 extern Queue *queue_attach_writer(dsm_segment *segment, QueueName name);

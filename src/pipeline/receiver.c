@@ -10,7 +10,7 @@
  * failover/server/dismissal.c, which has to work when a disk hangs.
  *
  * Every message passes the same gates, in this order: header, source
- * address, tag and ranges (wire.h), cluster ID, session and sequence number
+ * address, tag and ranges (wire.h), cluster ID, session, socket and sequence number
  * (session.h).  A member list (pieces.h) may come from any address, as it is how
  * a node learns of its peers, but waits for a member to confirm it (offers.h).
  * Nothing that comes in can make the receiver fail.
@@ -83,6 +83,7 @@ typedef struct Datagram
 } Datagram;
 
 static int	udp_socket;
+static dsm_segment *segment;
 static Queue *inbox;
 static Queue *lists;
 static PieceTable pieces;
@@ -93,7 +94,7 @@ static size_t held_length;
 static uint64 quiet_until_ns;	/* see LIST_GRACE_NS */
 static RaftMembership membership;	/* as published */
 static WireConfig wire_config;
-static uint64 own_session;
+static uint64 opening_end_ns;	/* see SESSION_OPENING_NS */
 static SessionTable sessions;
 static KnownAddresses addresses;
 static uint64 addresses_changes = 0;
@@ -308,37 +309,45 @@ count_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 	report_drop(drop, datagram, header, now_ns);
 }
 
-/* Which challenge goes with a PROBE of this peer's. */
-static void
-set_challenge(RaftMessage *probe)
+/* Returns the challenge for a stranger with that node ID.  In a contest it is renewed now and then. */
+static uint64
+next_challenge(int32 id)
 {
 	uint64		now_ns = clock_now_ns();
-	int32		id = probe->from;
 
 	if (now_ns - contest_ns[id] >= CONTEST_INTERVAL_NS &&
 		session_renew_challenge(&sessions, id, draw_number()))
 		contest_ns[id] = now_ns;
-	probe->stranger = true;
-	probe->challenge = session_challenge(&sessions, id);
+	return session_challenge(&sessions, id);
 }
 
 /*
- * Of two nodes with one id, one may be so content with what it hears of this
- * node that it never probes.  What it sends is made a PROBE of a stranger, so
- * that it can prove to be the only one.
+ * Makes the core send that challenge to the node that a dropped message claims to come from.  The
+ * sender may believe this node, and then has no reason to send a PROBE by itself.
  */
+static void
+send_challenge(const RaftMessage *dropped, uint64 challenge)
+{
+	RaftMessage probe = session_make_probe(dropped, challenge);
+
+	if (session_admit_stranger(&sessions, &probe, clock_now_ns()) && queue_send(inbox, &probe) == QUEUE_DETACHED)
+		proc_exit(0);
+}
+
+/* Gives one of two servers with the same node ID the chance to prove that it is the only one left. */
 static void
 challenge_clone(const RaftMessage *dropped)
 {
-	RaftMessage probe = *dropped;
+	uint64		challenge = next_challenge(dropped->from);
 
-	probe.type = RAFT_MESSAGE_PROBE;
-	probe.nonce = 0;
-	set_challenge(&probe);
-	if (session_awaits_proof(&sessions, probe.from) &&
-		session_admit_stranger(&sessions, &probe, clock_now_ns()) &&
-		queue_send(inbox, &probe) == QUEUE_DETACHED)
-		proc_exit(0);
+	if (session_awaits_proof(&sessions, dropped->from))
+		send_challenge(dropped, challenge);
+}
+
+static uint64
+digest_source(const Datagram *datagram)
+{
+	return session_digest_source(&datagram->source.address, datagram->source.length);
 }
 
 static void
@@ -373,8 +382,9 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 	message->stranger = false;
 	message->challenge = 0;
 	was_contested = session_is_contested(&sessions, message->from);
-	switch (session_check(&sessions, message, header->sequence,
-						  draw_number()))
+	if (clock_now_ns() >= opening_end_ns)
+		session_require_proofs(&sessions);
+	switch (session_check(&sessions, message, digest_source(datagram), header->sequence, draw_number()))
 	{
 		case SESSION_ACCEPTED:
 			offers_note_peer(&offers, &membership, message, clock_now_ns());
@@ -384,8 +394,12 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 		case SESSION_STRANGER:
 			if (!session_admit_stranger(&sessions, message, clock_now_ns()))
 				return was_contested ? WIRE_DROP_CLONE : WIRE_DROP_SESSION;
-			set_challenge(message);
+			message->stranger = true;
+			message->challenge = next_challenge(message->from);
 			return WIRE_OK;
+		case SESSION_UNPROVEN:
+			send_challenge(message, next_challenge(message->from));
+			return WIRE_DROP_SESSION;
 		case SESSION_DROP_SESSION:
 			return WIRE_DROP_SESSION;
 		case SESSION_DROP_REPLAY:
@@ -402,15 +416,6 @@ static bool
 needs_loopback(void)
 {
 	return !auth_enabled() && !guc_allow_unauthenticated;
-}
-
-/* Tells the sockets apart from which datagrams come. */
-static uint64
-digest_source(const Datagram *datagram)
-{
-	char		text[NI_MAXHOST];
-
-	return wire_fingerprint(0, peers_format_address(&datagram->source, text, sizeof(text)));
 }
 
 static WireDrop
@@ -431,24 +436,25 @@ hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 }
 
 /*
- * Version 0.4 sends no tokens.  But only its answers leave by the socket on which it listens, and
- * that has the address and the port of a member.
+ * Returns true if the piece is a 0.4 node's answer to an offer.  Version 0.4 sends no tokens.  But
+ * only its answers leave by the socket on which it listens, which has a member's address and port.
  */
-static uint16
-find_token(const Datagram *datagram, const WireHeader *header, const Piece *piece)
+static bool
+is_answer_without_token(const Datagram *datagram, const WireHeader *header, const Piece *piece)
 {
 	const PeerAddress *member = &addresses.nodes[header->from];
 
-	if (piece->token == 0 && peers_same_host(&datagram->source, member) &&
-		peers_port(&datagram->source) == peers_port(member))
-		return offers_answer_token(offers_token(own_session));
-	return piece->token;
+	return piece->token == 0 && peers_same_host(&datagram->source, member) &&
+		peers_port(&datagram->source) == peers_port(member);
 }
 
+/* Hands the list that this piece has completed to the ticker, or holds it, or ignores it. */
 static WireDrop
-judge_list(const Datagram *datagram, const uint8 *bytes, size_t length, uint16 token)
+judge_list(const Datagram *datagram, const WireHeader *header, const Piece *piece, const uint8 *bytes)
 {
 	static MemberList list;
+	size_t		length = piece->length;
+	OfferVerdict verdict;
 
 	if (!member_list_decode(bytes, length, &list))
 		return WIRE_DROP_MALFORMED;
@@ -457,13 +463,18 @@ judge_list(const Datagram *datagram, const uint8 *bytes, size_t length, uint16 t
 		if (list.membership.members[i].role != RAFT_NODE_NONE && !peers_is_loopback(&list.addresses[i]))
 			return WIRE_DROP_TAG;
 	}
-	switch (offers_judge(&offers, &membership, &list.membership, token, digest_source(datagram)))
+	verdict = offers_judge(&offers, &membership, &list.membership, piece->token, digest_source(datagram),
+						   clock_now_ns(), draw_number());
+	queues_set_offer_token(segment, offers_token(&offers));
+	switch (verdict)
 	{
 		case OFFER_TAKEN:
 			return hand_over_list(bytes, length, list.membership.cluster_id);
 		case OFFER_HELD:
 			memcpy(held_list, bytes, length);
 			held_length = length;
+			if (is_answer_without_token(datagram, header, piece))
+				return hand_over_list(bytes, length, list.membership.cluster_id);
 			break;
 		case OFFER_IGNORED:
 			break;
@@ -493,12 +504,17 @@ report_unconfirmed(const Datagram *datagram, const RaftMessage *message, uint64 
 						 "remove it from the cluster, and let it join again.")));
 }
 
-/* Whatever its address and session are, a message may confirm the list that is held. */
+/*
+ * Hands the list that is held to the ticker if this message confirms it, which a message from any
+ * address may do.  "is_accepted" says that the message has passed all gates, and is no stranger's.
+ */
 static void
-confirm_list(const Datagram *datagram)
+confirm_list(const Datagram *datagram, bool is_accepted)
 {
 	static PublishedState published;
 	uint64		now_ns = clock_now_ns();
+	uint64		source = digest_source(datagram);
+	uint64		challenge;
 	WireHeader	header;
 	RaftMessage message;
 
@@ -512,10 +528,19 @@ confirm_list(const Datagram *datagram)
 		return;
 
 	/* A list that finds the queue full is offered again. */
-	if (offers_confirm(&offers, &membership, &published.raft, &message, digest_source(datagram), now_ns))
+	if (offers_confirm(&offers, &membership, &published.raft, &message, is_accepted, source, now_ns))
+	{
 		(void) hand_over_list(held_list, held_length, membership.cluster_id);
-	else if (message.to_session != own_session)
-		report_unconfirmed(datagram, &message, now_ns);
+		return;
+	}
+	if (is_accepted)
+		return;
+	report_unconfirmed(datagram, &message, now_ns);
+
+	/* A sender on the member's own host is challenged by check_datagram(). */
+	if (!peers_same_host(&datagram->source, &addresses.nodes[message.from]) &&
+		(challenge = offers_challenge(&offers, &message, source, now_ns, draw_number())) != 0)
+		send_challenge(&message, challenge);
 }
 
 static void
@@ -531,7 +556,7 @@ handle_piece(const Datagram *datagram)
 	if (drop == WIRE_OK && needs_loopback() && !peers_on_loopback(&datagram->source))
 		drop = WIRE_DROP_TAG;
 	if (drop == WIRE_OK && (bytes = pieces_add(&pieces, &piece)) != NULL)
-		drop = judge_list(datagram, bytes, piece.length, find_token(datagram, &header, &piece));
+		drop = judge_list(datagram, &header, &piece, bytes);
 	if (drop != WIRE_OK)
 		count_drop(drop, datagram, &header);
 }
@@ -544,9 +569,11 @@ handle_message(const Datagram *datagram)
 	RaftMessage message;
 	WireDrop	drop;
 
-	if (offers_is_holding(&offers, &membership))
-		confirm_list(datagram);
 	drop = check_datagram(datagram, &header, &message);
+
+	/* The ticker has to get the list before the message that follows it. */
+	if (offers_is_holding(&offers, &membership))
+		confirm_list(datagram, drop == WIRE_OK && !message.stranger);
 	if (drop == WIRE_OK)
 	{
 		switch (queue_send(inbox, &message))
@@ -656,14 +683,15 @@ create_wait_set(void)
 }
 
 static void
-set_up(dsm_segment *segment)
+set_up(void)
 {
 	worker_set_up_wire(&wire_config);
 	if (!session_table_init(&sessions, queues_session(segment),
 							RAFT_MAX_NODES, draw_number()))
 		elog(ERROR, "could not set up table of sessions");
-	own_session = queues_session(segment);
-	offers_init(&offers, guc_node_id, own_session, clock_now_ns());
+	opening_end_ns = clock_now_ns() + SESSION_OPENING_NS;
+	offers_init(&offers, guc_node_id, queues_session(segment), clock_now_ns());
+	queues_set_offer_token(segment, offers_token(&offers));
 
 	inbox = queue_attach_writer(segment, QUEUE_INBOX);
 	lists = queue_attach_writer(segment, QUEUE_LISTS);
@@ -682,7 +710,8 @@ pg_leader_receiver_main(Datum main_arg)
 	worker_begin(WORKER_RECEIVER);
 	if (guc_failover)
 		dismissal_watch();
-	set_up(queues_attach(DatumGetUInt32(main_arg)));
+	segment = queues_attach(DatumGetUInt32(main_arg));
+	set_up();
 	set = create_wait_set();
 
 	while (!ShutdownRequestPending || !shutdown_may_exit())

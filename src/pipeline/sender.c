@@ -45,7 +45,6 @@
 #include "storage/pmsignal.h"
 #include "utils/guc.h"
 #include "utils/wait_event.h"
-#include "wire/offers.h"
 #include "wire/pieces.h"
 
 /* Signals and postmaster are looked at after at most this many messages. */
@@ -68,6 +67,7 @@ typedef struct Postponed
 static Postponed postponed[RAFT_MAX_NODES];
 static int	udp_socket = -1;
 static PeerAddress source;		/* to which that is bound */
+static dsm_segment *segment;
 static Queue *outbox;
 static WireConfig wire_config;
 static KnownAddresses addresses;
@@ -265,6 +265,7 @@ send_member_list(int32 to)
 	if (!membership_is_stored(&list->membership))
 		return;
 	length = member_list_encode(list, bytes);
+	wire_config.piece_token = queues_offer_token(segment);
 	for (int i = 0; i < pieces_count(length) && !exit_resignation.is_sent; i++)
 	{
 		uint8_t		datagram[PIECE_MAX_SIZE];
@@ -414,10 +415,9 @@ drain_outbox(void)
 }
 
 static void
-set_up(dsm_segment *segment)
+set_up(void)
 {
 	worker_set_up_wire(&wire_config);
-	wire_config.piece_token = offers_token(queues_session(segment));
 	outbox = queue_attach_reader(segment, QUEUE_OUTBOX);
 	follow_addresses();
 }
@@ -425,7 +425,6 @@ set_up(dsm_segment *segment)
 void
 pg_leader_sender_main(Datum main_arg)
 {
-	dsm_segment *segment;
 	bool		is_hearing = false;
 
 	worker_begin(WORKER_SENDER);
@@ -435,7 +434,7 @@ pg_leader_sender_main(Datum main_arg)
 	pqsignal(SIGQUIT, handle_sigquit);
 	signal_hook_filter_postmaster_death(handle_postmaster_death);
 	segment = queues_attach(DatumGetUInt32(main_arg));
-	set_up(segment);
+	set_up();
 
 	while (!ShutdownRequestPending || !shutdown_may_exit())
 	{

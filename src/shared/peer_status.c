@@ -45,6 +45,7 @@ peer_status_init(PeerStatusTable *status_table)
 	pg_atomic_init_u64(&status_table->refused_term, 0);
 	pg_atomic_init_u64(&status_table->first_refused_ns, 0);
 	pg_atomic_init_u64(&status_table->last_refused_ns, 0);
+	pg_atomic_init_u64(&status_table->connected_term, 0);
 }
 
 static uint32

@@ -82,6 +82,9 @@ typedef struct PeerStatusTable
 	pg_atomic_uint64 refused_term;
 	pg_atomic_uint64 first_refused_ns;
 	pg_atomic_uint64 last_refused_ns;
+
+	/* The term of the last leader to which the walreceiver has connected. */
+	pg_atomic_uint64 connected_term;
 } PeerStatusTable;
 
 extern void peer_status_init(PeerStatusTable *status_table);

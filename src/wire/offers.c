@@ -12,6 +12,9 @@
 /* An offer that one node passes on to another never has this bit in its token. */
 #define ANSWER_BIT		0x8000
 
+/* The token of an offer is 1 ... TOKEN_COUNT. */
+#define TOKEN_COUNT		(ANSWER_BIT - 1)
+
 /* The sender of a list may lack the latest changes, whose versions must not be used again. */
 #define VERSION_JUMP	1000
 
@@ -21,13 +24,25 @@ offers_init(OfferTable *table, int32_t node_id, uint64_t session, uint64_t now_n
 	memset(table, 0, sizeof(*table));
 	table->node_id = node_id;
 	table->session = session;
-	table->start_ns = now_ns;
+	table->start_ns = table->token_ns = now_ns;
+	table->token = (uint16_t) (1 + session % TOKEN_COUNT);
 }
 
 uint16_t
-offers_token(uint64_t session)
+offers_token(const OfferTable *table)
 {
-	return (uint16_t) (1 + session % (ANSWER_BIT - 1));
+	return table->token;
+}
+
+/*
+ * Replaces the token by a different one.  A copy of this node's memory has the same random numbers,
+ * but not the same clock, so both go into the token.
+ */
+static void
+renew_token(OfferTable *table, uint64_t now_ns, uint64_t draw)
+{
+	table->token = (uint16_t) (1 + (table->token + (draw ^ now_ns) % (TOKEN_COUNT - 1)) % TOKEN_COUNT);
+	table->token_ns = now_ns;
 }
 
 uint16_t
@@ -43,16 +58,22 @@ is_newer(const RaftMembership *list, const RaftMembership *own)
 }
 
 OfferVerdict
-offers_judge(OfferTable *table, const RaftMembership *own, const RaftMembership *list, uint16_t token, uint64_t source)
+offers_judge(OfferTable *table, const RaftMembership *own, const RaftMembership *list, uint16_t token, uint64_t source,
+			 uint64_t now_ns, uint64_t draw)
 {
 	if (own->count == 0 || list->cluster_id != own->cluster_id)
 		return membership_is_given_up(list) ? OFFER_IGNORED : OFFER_TAKEN;
 	if (!is_newer(list, own))
 		return OFFER_IGNORED;
-	if (token == offers_answer_token(offers_token(table->session)))
-		return OFFER_TAKEN;
+	if (token == offers_answer_token(table->token))
+	{
+		if (now_ns - table->token_ns < OFFERS_FRESH_NS)
+			return OFFER_TAKEN;
+		renew_token(table, now_ns, draw);
+	}
 	table->held = *list;
 	table->held_source = source;
+	table->held_ns = now_ns;
 	return OFFER_HELD;
 }
 
@@ -106,30 +127,64 @@ has_seen_last_records(const OfferTable *table, const RaftMembership *own, const 
 		view->generation <= message->generation_seen + OFFERS_GENERATION_SLACK;
 }
 
+/* Returns true if the message has the stamp of the list that is held. */
+static bool
+has_held_stamp(const OfferTable *table, const RaftMessage *message)
+{
+	return table->held.count != 0 && message->cluster_id == table->held.cluster_id &&
+		membership_compare_stamps(&message->stamp, &table->held.stamp) == 0;
+}
+
+static bool
+has_fresh_challenge(const OfferTable *table, uint64_t now_ns)
+{
+	return table->challenge != 0 && now_ns - table->challenge_ns < OFFERS_FRESH_NS;
+}
+
 bool
 offers_confirm(OfferTable *table, const RaftMembership *own, const RaftView *view, const RaftMessage *message,
-			   uint64_t source, uint64_t now_ns)
+			   bool is_accepted, uint64_t source, uint64_t now_ns)
 {
 	const RaftMembership *list = &table->held;
+	bool		is_proven;
 	bool		is_confirmed;
 
-	if (!offers_is_holding(table, own) || message->cluster_id != own->cluster_id ||
-		membership_compare_stamps(&message->stamp, &list->stamp) != 0)
+	if (!offers_is_holding(table, own) || !has_held_stamp(table, message))
 		return false;
+	is_proven = is_accepted ||
+		(message->type == RAFT_MESSAGE_PROBE_REPLY && message->nonce == table->challenge &&
+		 has_fresh_challenge(table, now_ns));
 
 	/*
-	 * Copies count terms and versions as the cluster does, so their lists may
-	 * have the same stamp.
+	 * Copies count terms and versions as the cluster does, so a member's
+	 * message may have the stamp of a copy's list.
 	 */
-	if (message->to_session == table->session)
+	if (is_proven)
 		is_confirmed = source == table->held_source;
 	else
-		is_confirmed = !membership_is_given_up(list) &&
+		is_confirmed = !membership_is_given_up(list) && now_ns - table->held_ns < OFFERS_FRESH_NS &&
 			!(is_known_there(own, list, message->from) && is_known_there(own, list, table->node_id)) &&
 			has_seen_last_records(table, own, view, message) && is_cut_off(table, own, now_ns);
 	if (is_confirmed)
 		table->held.count = 0;
 	return is_confirmed;
+}
+
+/*
+ * A sender that does not even echo this node's session receives nothing from it, and is not asked.
+ * The clock goes into the challenge for the same reason as in renew_token().
+ */
+uint64_t
+offers_challenge(OfferTable *table, const RaftMessage *message, uint64_t source, uint64_t now_ns, uint64_t draw)
+{
+	if (!has_held_stamp(table, message) || source != table->held_source || message->to_session != table->session)
+		return 0;
+	if (!has_fresh_challenge(table, now_ns))
+	{
+		table->challenge = draw ^ now_ns;
+		table->challenge_ns = now_ns;
+	}
+	return table->challenge;
 }
 
 /*

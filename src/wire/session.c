@@ -10,9 +10,9 @@
  *	1. bits of "seen" tell of the numbers highest - SESSION_WINDOW + 1 ...
  *	   highest of the accepted session; the words of numbers above "highest"
  *	   are cleared before "highest" reaches them;
- *	2. "challenge" is redrawn whenever "accepted" changes, and else only in
- *	   a contest when it has been answered, so that an answer under way is not
- *	   made worthless;
+ *	2. "challenge" is redrawn whenever "accepted" or "source" changes, and else
+ *	   only in a contest when it has been answered, so that an answer under way
+ *	   is not made worthless;
  *	3. no session is accepted in a contest;
  *	4. a session that was accepted and is no longer is the first of "former",
  *	   unless others have come after it.
@@ -22,6 +22,8 @@
 #include "wire/session.h"
 
 #include <string.h>
+
+#include "wire/wire_bytes.h"
 
 _Static_assert(SESSION_WINDOW % 64 == 0, "the window must fill its words");
 
@@ -69,13 +71,22 @@ find_word(SessionPeer *peer, uint64_t sequence)
 	return &peer->seen[(sequence / 64) % SESSION_WINDOW_WORDS];
 }
 
+/* Returns false if that sequence number has been seen, or is too old to tell. */
+static bool
+is_new_sequence(SessionPeer *peer, uint64_t sequence)
+{
+	uint64_t	bit = UINT64_C(1) << (sequence % 64);
+
+	return sequence > peer->highest ||
+		(sequence != 0 && peer->highest - sequence < SESSION_WINDOW && (*find_word(peer, sequence) & bit) == 0);
+}
+
 /* Mark a sequence number as seen; false if it is used or too old. */
 static bool
 take_sequence(SessionPeer *peer, uint64_t sequence)
 {
-	uint64_t	bit = UINT64_C(1) << (sequence % 64);
-	uint64_t   *word = find_word(peer, sequence);
-
+	if (!is_new_sequence(peer, sequence))
+		return false;
 	if (sequence > peer->highest)
 	{
 		uint64_t	steps = sequence / 64 - peer->highest / 64;
@@ -87,11 +98,7 @@ take_sequence(SessionPeer *peer, uint64_t sequence)
 			*find_word(peer, sequence - (steps - 1) * 64) = 0;
 		peer->highest = sequence;
 	}
-	else if (sequence == 0 || peer->highest - sequence >= SESSION_WINDOW ||
-			 (*word & bit) != 0)
-		return false;
-
-	*word |= bit;
+	*find_word(peer, sequence) |= UINT64_C(1) << (sequence % 64);
 	return true;
 }
 
@@ -134,8 +141,17 @@ remember_former(SessionPeer *peer, uint64_t session, uint64_t highest)
 	peer->former[0].highest = highest;
 }
 
+/* Believes the accepted session from that socket from now on, and draws the next challenge. */
 static void
-accept_session(SessionPeer *peer, const RaftMessage *message,
+accept_source(SessionPeer *peer, int32_t peer_id, uint64_t source, uint64_t draw)
+{
+	peer->source = source;
+	peer->has_other_source = false;
+	renew_challenge(peer, peer_id, draw);
+}
+
+static void
+accept_session(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 			   uint64_t sequence, uint64_t draw)
 {
 	if (peer->accepted != 0)
@@ -144,7 +160,7 @@ accept_session(SessionPeer *peer, const RaftMessage *message,
 	peer->highest = 0;
 	memset(peer->seen, 0, sizeof(peer->seen));
 	(void) take_sequence(peer, sequence);
-	renew_challenge(peer, message->from, draw);
+	accept_source(peer, message->from, source, draw);
 }
 
 /* A former session lives, and the accepted one did so after it. */
@@ -164,13 +180,13 @@ begin_contest(SessionPeer *peer, const RaftMessage *message,
 
 /* One session is left. */
 static void
-end_contest(SessionPeer *peer, const RaftMessage *message, uint64_t sequence,
-			uint64_t draw)
+end_contest(SessionPeer *peer, const RaftMessage *message, uint64_t source,
+			uint64_t sequence, uint64_t draw)
 {
 	peer->contested = false;
 	peer->accepted = message->from_session;
 	begin_window_above(peer, sequence);
-	renew_challenge(peer, message->from, draw);
+	accept_source(peer, message->from, source, draw);
 }
 
 /*
@@ -206,7 +222,7 @@ note_sign_of_life(SessionPeer *peer, uint64_t session, uint64_t sequence)
 }
 
 static SessionResult
-check_contested(SessionPeer *peer, const RaftMessage *message,
+check_contested(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 				uint64_t sequence, bool is_proof, uint64_t draw)
 {
 	note_sign_of_life(peer, message->from_session, sequence);
@@ -216,12 +232,34 @@ check_contested(SessionPeer *peer, const RaftMessage *message,
 		take_answer(peer, message->from_session);
 		if (peer->answers == SESSION_CONTEST_ANSWERS)
 		{
-			end_contest(peer, message, sequence, draw);
+			end_contest(peer, message, source, sequence, draw);
 			return SESSION_ACCEPTED;
 		}
 	}
 	return message->type == RAFT_MESSAGE_PROBE ?
 		SESSION_STRANGER : SESSION_DROP_CLONE;
+}
+
+/*
+ * Judges a message of the accepted session that comes from another socket, by rule 5 of session.h.
+ * A message that is not believed does not use up its sequence number, which a copy shares with its
+ * original.
+ */
+static SessionResult
+check_other_source(SessionPeer *peer, const RaftMessage *message, uint64_t source,
+				   uint64_t sequence, bool is_proof, uint64_t draw)
+{
+	bool		is_exit_resignation = message->type == RAFT_MESSAGE_RESIGN && !peer->has_other_source;
+
+	peer->has_other_source = true;
+	if (!is_new_sequence(peer, sequence))
+		return SESSION_DROP_REPLAY;
+	if (!is_proof && !is_exit_resignation)
+		return message->type == RAFT_MESSAGE_PROBE ? SESSION_STRANGER : SESSION_UNPROVEN;
+	if (is_proof)
+		accept_source(peer, message->from, source, draw);
+	(void) take_sequence(peer, sequence);
+	return SESSION_ACCEPTED;
 }
 
 bool
@@ -241,8 +279,20 @@ session_table_init(SessionTable *table, uint64_t own_session,
 	return true;
 }
 
+void
+session_require_proofs(SessionTable *table)
+{
+	table->requires_proofs = true;
+}
+
+uint64_t
+session_digest_source(const void *socket_address, size_t length)
+{
+	return add_to_hash(HASH_BASIS, socket_address, length);
+}
+
 SessionResult
-session_check(SessionTable *table, const RaftMessage *message,
+session_check(SessionTable *table, const RaftMessage *message, uint64_t source,
 			  uint64_t sequence, uint64_t draw)
 {
 	SessionPeer *peer;
@@ -262,6 +312,8 @@ session_check(SessionTable *table, const RaftMessage *message,
 		/* a PROBE from before it heard of us is of no harm, others may be */
 		if (!echoes_us && !is_probe)
 			return SESSION_DROP_SESSION;
+		if (source != peer->source)
+			return check_other_source(peer, message, source, sequence, is_proof, draw);
 		if (!take_sequence(peer, sequence))
 			return SESSION_DROP_REPLAY;
 		return echoes_us ? SESSION_ACCEPTED : SESSION_STRANGER;
@@ -272,7 +324,7 @@ session_check(SessionTable *table, const RaftMessage *message,
 		return SESSION_DROP_REPLAY;
 
 	if (peer->contested)
-		return check_contested(peer, message, sequence, is_proof, draw);
+		return check_contested(peer, message, source, sequence, is_proof, draw);
 
 	if (is_proof && find_former(peer, message->from_session) != NULL)
 	{
@@ -280,13 +332,30 @@ session_check(SessionTable *table, const RaftMessage *message,
 		return SESSION_DROP_CLONE;
 	}
 
-	if (is_proof || (echoes_us && peer->accepted == 0))
+	if (is_proof || (echoes_us && peer->accepted == 0 && !table->requires_proofs))
 	{
-		accept_session(peer, message, sequence, draw);
+		accept_session(peer, message, source, sequence, draw);
 		return SESSION_ACCEPTED;
 	}
 
-	return is_probe ? SESSION_STRANGER : SESSION_DROP_SESSION;
+	if (is_probe)
+		return SESSION_STRANGER;
+	return echoes_us && peer->accepted == 0 ? SESSION_UNPROVEN : SESSION_DROP_SESSION;
+}
+
+RaftMessage
+session_make_probe(const RaftMessage *message, uint64_t challenge)
+{
+	RaftMessage probe = {.type = RAFT_MESSAGE_PROBE,.stranger = true,.challenge = challenge};
+
+	probe.from = message->from;
+	probe.to = message->to;
+	probe.from_session = message->from_session;
+	probe.to_session = message->to_session;
+	probe.cluster_id = message->cluster_id;
+	probe.rank = RAFT_NO_RANK;
+	probe.token_leader = probe.successor = probe.known_leader = RAFT_NO_NODE;
+	return probe;
 }
 
 bool

@@ -11,13 +11,15 @@
  * A session is one life of a node's pipeline.  Its number is random and goes
  * with each datagram, together with an echo of the addressee's session as far
  * as the sender knows it.  A datagram is believed only if its sender's session
- * is the accepted one, it echoes our own, and its sequence number is new.
+ * is the accepted one, it comes from the socket from which that session was
+ * accepted, it echoes our own session, and its sequence number is new.
  *
  * How a session is accepted:
  *
  *	1.	None is accepted of that peer yet: any datagram that echoes ours opens
  *		its session.  Our number is drawn at our start, so the datagram was
- *		made since.
+ *		made since.  This holds only for the first seconds of our session (see
+ *		rule 6); after that, rule 2 applies.
  *	2.	Another one is accepted: the echo is not enough, for captured datagrams
  *		of the peer's former sessions echo ours, too.  Only a PROBE_REPLY that
  *		carries the peer's present challenge as its nonce replaces it.  A
@@ -95,12 +97,29 @@
  * then it has no reason to probe.  So whatever else it sends is to be taken
  * for a stranger's PROBE while session_awaits_proof().
  *
+ * A virtual machine that is copied with its memory is one session twice.  The
+ * copy knows our session, and goes on counting the sequence numbers, so it can
+ * overtake its original.  If it runs behind the host of its original, it even
+ * has the right source address.  It differs in its source port, and in that it
+ * does not receive what we send to the peer's address.  So:
+ *
+ *	5.	When the accepted session speaks from another socket, it is believed
+ *		there only after it has sent back the present challenge from there.  A
+ *		peer whose socket has really changed loses one round trip.  The one
+ *		exception is a RESIGN, because a server that has shut down sends it
+ *		from a new socket, and can answer no challenge.  That RESIGN is
+ *		believed unless another socket has spoken for the session before.
+ *	6.	An echo of our session proves that the sender has received from us only
+ *		while the session is too young to have been copied.  Later, the sender
+ *		may have it from a copy of this node.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef SESSION_H
 #define SESSION_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "raft/raft.h"
@@ -130,6 +149,9 @@
 #define SESSION_STRANGER_INTERVAL_NS	UINT64_C(10000000)
 #define SESSION_STRANGER_BURST			16
 
+/* For so long after the start of this node's session, an echo is enough to accept a peer's first session. */
+#define SESSION_OPENING_NS		UINT64_C(3000000000)
+
 typedef enum SessionResult
 {
 	SESSION_ACCEPTED = 0,		/* believe it: feed it to the core */
@@ -137,6 +159,9 @@ typedef enum SessionResult
 								 * nothing else is believed: feed it to the
 								 * core with "stranger" set and "challenge"
 								 * from session_challenge() */
+	SESSION_UNPROVEN,			/* not believed until a challenge is answered
+								 * (rules 5 and 6): drop it, and feed
+								 * session_make_probe() to the core */
 	SESSION_DROP_SESSION,		/* session not accepted, or wrong echo */
 	SESSION_DROP_REPLAY,		/* sequence number 0, used or too old */
 	SESSION_DROP_CLONE			/* two nodes with that id are alive: neither
@@ -154,6 +179,8 @@ typedef struct SessionFormer
 typedef struct SessionPeer
 {
 	uint64_t	accepted;		/* accepted session; 0: none */
+	uint64_t	source;			/* the socket from which it is believed */
+	bool		has_other_source;	/* another socket has spoken for it since */
 	uint64_t	challenge;		/* that a new session must send back, not 0 */
 	uint64_t	challenge_count;	/* challenges made since the start */
 	uint64_t	highest;		/* greatest sequence number seen of it */
@@ -178,6 +205,7 @@ typedef struct SessionTable
 {
 	uint64_t	own_session;
 	int32_t		node_count;
+	bool		requires_proofs;	/* rule 1 has ended */
 	SessionPeer peers[RAFT_MAX_NODES];	/* by node id */
 } SessionTable;
 
@@ -191,13 +219,27 @@ extern bool session_table_init(SessionTable *table, uint64_t own_session,
 							   int32_t node_count, uint64_t draw);
 
 /*
- * Judge one datagram that was decoded and verified, and take note of it.
- * "draw" is a fresh random number that nobody else can foretell; it becomes
- * the next challenge if this datagram opens a session or makes a contest.
+ * Ends rule 1, so that every session has to answer a challenge from now on.  To be called once
+ * this node's own session is SESSION_OPENING_NS old.
  */
-extern SessionResult session_check(SessionTable *table,
-								   const RaftMessage *message,
+extern void session_require_proofs(SessionTable *table);
+
+/* Returns a digest of a datagram's source address and port, which tells the senders' sockets apart. */
+extern uint64_t session_digest_source(const void *socket_address, size_t length);
+
+/*
+ * Judge one datagram that was decoded and verified, and take note of it.  "source" is from
+ * session_digest_source().  "draw" is a fresh random number that nobody else can foretell; it
+ * becomes the next challenge if this datagram opens a session, moves it, or makes a contest.
+ */
+extern SessionResult session_check(SessionTable *table, const RaftMessage *message, uint64_t source,
 								   uint64_t sequence, uint64_t draw);
+
+/*
+ * Returns a stranger's PROBE, which makes the core send that challenge to the known address of the
+ * node that "message" claims to come from.  The PROBE has nothing else of what the message says.
+ */
+extern RaftMessage session_make_probe(const RaftMessage *message, uint64_t challenge);
 
 /*
  * May the core be asked to answer that stranger's PROBE?  Takes note of it.

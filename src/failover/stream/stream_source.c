@@ -38,6 +38,9 @@
  */
 #define RETRY_NS			CLOCK_NS_PER_S
 
+/* No event reports a heartbeat, so a wait for one looks this often. */
+#define HEARTBEAT_LOOK_MS	20
+
 /* What the node knew at the last look for a leader. */
 static PublishedState published;
 
@@ -127,15 +130,28 @@ stream_source_note_attempt(const StreamSource *source, bool has_connected)
 	if (pg_atomic_exchange_u64(&status_table->refused_term, term) != term)
 		pg_atomic_write_u64(&status_table->first_refused_ns, now_ns);
 	pg_atomic_write_u64(&status_table->last_refused_ns, now_ns);
+	if (has_connected)
+		pg_atomic_write_u64(&status_table->connected_term, source->term);
 }
 
-/* The milliseconds until the next attempt to connect there. */
+/*
+ * Returns the milliseconds until the next attempt to connect to that source.  "began_ns" is when the
+ * walreceiver began to wait.
+ *
+ * A second connection to the same leader waits until this node has heard that leader again.  A copy
+ * of this machine that is resumed with its memory loses its connection, and could make a valid proof
+ * for a new one.  It would displace the real standby, and confirm commits in its name.  But the
+ * leader's messages do not reach such a copy.
+ */
 static long
-retry_delay_ms(const StreamSource *source)
+retry_delay_ms(const StreamSource *source, uint64 began_ns)
 {
 	PeerStatusTable *status_table = &shared_state->failover.status_table;
 	uint64		last_ns = pg_atomic_read_u64(&status_table->last_refused_ns);
 
+	if (pg_atomic_read_u64(&status_table->connected_term) == source->term &&
+		published.peers[source->node_id].last_heard_ns < began_ns)
+		return HEARTBEAT_LOOK_MS;
 	if (pg_atomic_read_u64(&status_table->refused_term) != source->term ||
 		last_ns - pg_atomic_read_u64(&status_table->first_refused_ns) < RETRY_NS)
 		return 0;
@@ -145,12 +161,14 @@ retry_delay_ms(const StreamSource *source)
 void
 stream_source_await(StreamSource *source, bool is_idle)
 {
+	uint64		began_ns = clock_now_ns();
+
 	for (;;)
 	{
 		long		delay_ms = 0;
 
 		ConditionVariablePrepareToSleep(&shared_state->changed);
-		if (find_source(source) && (delay_ms = retry_delay_ms(source)) == 0 && choose(source))
+		if (find_source(source) && (delay_ms = retry_delay_ms(source, began_ns)) == 0 && choose(source))
 			break;
 		if (is_idle)
 			become_idle();

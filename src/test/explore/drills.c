@@ -7,7 +7,7 @@
  * which nothing is blocked.  Datagrams pass the receiver's gates: source address, session
  * (wire/session.h) and offers (wire/offers.h).  The search takes every combination of:
  *
- * * the nodes that are copied, as snapshots with all their state, or as files;
+ * * the nodes that are copied: as files, as snapshots of their disks, or with their memory;
  * * one of these whose name still leads to production in the drill, or none;
  * * copies that reach production from addresses of their own, or from those of their originals;
  * * what the drill does: nothing, a force on any copy, or a change of its membership;
@@ -15,7 +15,8 @@
  *
  * Production has to commit at the end with the membership that it had, and without a fault it must
  * not even change its term.  A rule that refused every list would pass that.  So the search also
- * forces each real member, and moves the voters away from a replica, and those lists have to be taken.
+ * forces each real member, and moves real members with and without a restart, and those lists have to
+ * be taken.
  *
  *-------------------------------------------------------------------------
  */
@@ -37,6 +38,7 @@
 
 /* A drill begins when what its copies have seen is out of date; see rule 3 of offers.h. */
 #define COPYING_MS		((OFFERS_GENERATION_SLACK + 1) * 1000)
+#define RESUMING_MS		300		/* but a copy with memory may run much sooner */
 #define PHASE_MS		6000
 #define RECOVERY_MS		20000
 
@@ -46,6 +48,16 @@ typedef enum Side
 	DRILL,
 	SIDES
 } Side;
+
+typedef enum DrillCopy
+{
+	COPY_DISK = 0,
+	COPY_FILES,					/* such a copy knows that it is one */
+	COPY_MEMORY_AT_ONCE,		/* its clock has stood still for RESUMING_MS */
+	COPY_MEMORY_LATER,			/* likewise, for COPYING_MS */
+	COPY_MEMORY_ON_TIME,		/* its clock is set right when it is resumed */
+	COPY_KINDS
+} DrillCopy;
 
 typedef enum DrillAct
 {
@@ -68,7 +80,8 @@ typedef enum DrillFault
 typedef struct DrillReceiver
 {
 	uint64_t	session;		/* of the tables */
-	uint64_t	sequence;
+	uint64_t	start_ns;
+	uint64_t	sequences[SMALL_NODES]; /* the last one sent to each peer */
 	SessionTable sessions;
 	OfferTable	offers;
 	uint64_t	former_id;		/* of the cluster that it has left; 0: none */
@@ -82,9 +95,12 @@ typedef struct Network
 	unsigned	copied;
 	unsigned	misled;			/* copied, but the name leads to the original */
 	bool		shares_hosts;
-	bool		has_files;		/* the copies know that they are such */
+	DrillCopy	kind;
+	uint64_t	lag_ns;			/* of the drill's clock */
 	unsigned	renumbered;		/* real nodes whose names lead to other hosts
 								 * now */
+	bool		old_hosts_are_gone; /* a node that has moved does not receive
+									 * at its old address */
 	uint64_t	steps;
 } Network;
 
@@ -134,6 +150,7 @@ receiver_of(Network *network, Side side, int32_t id)
 	if (receiver->session != cluster->nodes[id].config.session)
 	{
 		receiver->session = cluster->nodes[id].config.session;
+		receiver->start_ns = cluster->now_ns;
 		(void) session_table_init(&receiver->sessions, receiver->session, SMALL_NODES, ++network->steps);
 		offers_init(&receiver->offers, id, receiver->session, cluster->now_ns);
 	}
@@ -154,10 +171,20 @@ receive_list(Network *network, Side side, int32_t id, const RaftMembership *list
 	SmallCluster *cluster = network->sides[side];
 
 	if (offers_judge(&receiver_of(network, side, id)->offers, &cluster->nodes[id].disk.membership, list,
-					 token, socket) == OFFER_TAKEN)
+					 token, socket, cluster->now_ns, ++network->steps) == OFFER_TAKEN)
 		take_list(cluster, id, list);
 }
 
+static void
+send_challenge(SmallCluster *cluster, const RaftMessage *dropped, uint64_t challenge)
+{
+	RaftInput	input = {.type = RAFT_INPUT_MESSAGE,.of.message = session_make_probe(dropped, challenge)};
+
+	if (challenge != 0)
+		(void) small_feed(cluster, dropped->to, &input);
+}
+
+/* Lets a message pass the same gates as pipeline/receiver.c does, and feeds it to the core if it has. */
 static void
 receive_message(Network *network, Side side, RaftMessage *message, uint64_t sequence, uint64_t host, uint64_t socket)
 {
@@ -165,22 +192,30 @@ receive_message(Network *network, Side side, RaftMessage *message, uint64_t sequ
 	SmallNode  *node = &cluster->nodes[message->to];
 	DrillReceiver *receiver = receiver_of(network, side, message->to);
 	const RaftMembership *own = &node->disk.membership;
+	bool		is_at_home = host == resolve(network, side, own->members[message->from].address);
 	RaftInput	input = {.type = RAFT_INPUT_MESSAGE};
-	SessionResult verdict;
+	SessionResult verdict = SESSION_DROP_SESSION;
 
+	if (cluster->now_ns - receiver->start_ns >= SESSION_OPENING_NS)
+		session_require_proofs(&receiver->sessions);
+	if (is_at_home && message->cluster_id == own->cluster_id)
+		verdict = session_check(&receiver->sessions, message, socket, sequence, ++network->steps);
+	if (verdict == SESSION_ACCEPTED)
+		offers_note_peer(&receiver->offers, own, message, cluster->now_ns);
+	if (verdict == SESSION_UNPROVEN)
+		send_challenge(cluster, message, session_challenge(&receiver->sessions, message->from));
 	if (offers_is_holding(&receiver->offers, own))
 	{
 		RaftMembership held = receiver->offers.held;
 
-		if (offers_confirm(&receiver->offers, own, &node->view, message, socket, cluster->now_ns))
+		if (offers_confirm(&receiver->offers, own, &node->view, message, verdict == SESSION_ACCEPTED, socket,
+						   cluster->now_ns))
 			take_list(cluster, message->to, &held);
+		else if (!is_at_home)
+			send_challenge(cluster, message,
+						   offers_challenge(&receiver->offers, message, socket, cluster->now_ns, ++network->steps));
 	}
-	if (host != resolve(network, side, own->members[message->from].address) || message->cluster_id != own->cluster_id)
-		return;
-	verdict = session_check(&receiver->sessions, message, sequence, ++network->steps);
-	if (verdict == SESSION_ACCEPTED)
-		offers_note_peer(&receiver->offers, own, message, cluster->now_ns);
-	else if (verdict != SESSION_STRANGER)
+	if (verdict != SESSION_ACCEPTED && verdict != SESSION_STRANGER)
 		return;
 	message->stranger = verdict == SESSION_STRANGER;
 	message->challenge = message->stranger ? session_challenge(&receiver->sessions, message->from) : 0;
@@ -198,15 +233,19 @@ deliver(Network *network, Side from)
 	const RaftMembership *list = &cluster->nodes[message.from].disk.membership;
 	uint64_t	host = resolve(network, from, list->members[message.to].address);
 	Side		to = side_of(host);
-	uint64_t	socket = (uint64_t) from * SMALL_NODES + (uint64_t) message.from;
+	uint64_t	source = source_host(network, from, message.from, to);
+
+	/* A copy that sends from the host of its original has another port. */
+	uint64_t	socket = source * SIDES + from;
 
 	if (!network->sides[to]->nodes[message.to].is_up ||
+		(network->old_hosts_are_gone && host != source_host(network, to, message.to, to)) ||
 		(from == to && (cluster->deaf_to[message.to] & SMALL_BIT(message.from)) != 0))
 		return;
 	if (message.offers_membership)
 	{
 		const DrillReceiver *receiver = receiver_of(network, to, message.to);
-		uint16_t	token = offers_token(message.from_session);
+		uint16_t	token = offers_token(&receiver_of(network, from, message.from)->offers);
 		RaftMembership answer = *list;
 
 		receive_list(network, to, message.to, list, token, socket);
@@ -224,15 +263,16 @@ deliver(Network *network, Side from)
 			}
 		}
 	}
-	receive_message(network, to, &message, ++receiver_of(network, from, message.from)->sequence,
-					source_host(network, from, message.from, to), socket);
+	receive_message(network, to, &message, ++receiver_of(network, from, message.from)->sequences[message.to],
+					source, socket);
 }
 
 /* The side whose clock is behind takes the step. */
 static void
 step(Network *network)
 {
-	Side		side = network->sides[DRILL]->now_ns < network->sides[PRODUCTION]->now_ns ? DRILL : PRODUCTION;
+	uint64_t	drill_ns = network->sides[DRILL]->now_ns + network->lag_ns;
+	Side		side = drill_ns < network->sides[PRODUCTION]->now_ns ? DRILL : PRODUCTION;
 	SmallCluster *cluster = network->sides[side];
 
 	result->transitions++;
@@ -435,38 +475,77 @@ find_harm(Network *network, const RaftMembership *before, int fault)
 static void
 try_faults(const Network *network, const RaftMembership *before, int what)
 {
+	static const char *const kinds[COPY_KINDS] = {
+		"disks", "files", "memory, resumed at once,", "memory, resumed later,", "memory, with the clock set right,"
+	};
 	int			faults = bounds->faults > 0 ? MISHAP_LOST_STATE + bounds->node_count : 1;
 
 	for (int fault = MISHAP_NONE; fault < faults && result->broken == NULL; fault++)
 	{
 		Network    *copy = copy_network(network);
 
+		/* See the last paragraph of offers.h for an outage that comes sooner. */
+		if (network->kind == COPY_MEMORY_AT_ONCE && fault != MISHAP_NONE)
+			run(copy, COPYING_MS);
 		suffer(copy, fault);
 		result->states++;
 		if ((result->broken = find_harm(copy, before, fault)) != NULL)
 			printf("broken: %s\n%s 0x%x, misled 0x%x, from %s hosts, act %d, fault %d\n", result->broken,
-				   network->has_files ? "files" : "snapshots", network->copied, network->misled,
+				   kinds[network->kind], network->copied, network->misled,
 				   network->shares_hosts ? "production's" : "their own", what, fault);
 		free_network(copy);
 	}
 }
 
+/* Copies all nodes of that production, and lets it run on until the drill begins.  The copies stand still. */
+static Network *
+take_copies(const Network *production, DrillCopy kind)
+{
+	Network    *network = copy_network(production);
+	SmallCluster *drill = small_copy(production->sides[PRODUCTION]);
+
+	run(network, kind == COPY_MEMORY_AT_ONCE ? RESUMING_MS : COPYING_MS);
+	small_free(network->sides[DRILL]);
+	network->sides[DRILL] = drill;
+	network->kind = kind;
+	drill->delivered = drill->sent;
+	if (kind == COPY_MEMORY_AT_ONCE || kind == COPY_MEMORY_LATER)
+		network->lag_ns = network->sides[PRODUCTION]->now_ns - drill->now_ns;
+	else
+		drill->now_ns = drill->write_ns = network->sides[PRODUCTION]->now_ns;
+
+	/*
+	 * Memory has the sessions, the tokens, and the state of the random
+	 * numbers.
+	 */
+	if (kind >= COPY_MEMORY_AT_ONCE)
+		memcpy(network->receivers[DRILL], production->receivers[PRODUCTION], sizeof(network->receivers[DRILL]));
+	else
+		drill->draws += UINT32_MAX;
+	return network;
+}
+
 static void
-try_drills(const Network *start, unsigned copied, unsigned misled, bool shares_hosts, bool has_files)
+try_drills(const Network *start, unsigned copied, unsigned misled, bool shares_hosts)
 {
 	Network    *network = copy_network(start);
+	SmallCluster *drill = network->sides[DRILL];
 
 	network->copied = copied;
 	network->misled = misled;
 	network->shares_hosts = shares_hosts;
-	network->has_files = has_files;
-	for (int32_t id = 0; id < bounds->node_count; id++)
+	for (int32_t id = 0; id < SMALL_NODES; id++)
 	{
-		if ((copied & SMALL_BIT(id)) == 0)
+		bool		is_copied = (copied & SMALL_BIT(id)) != 0;
+
+		if (is_copied && network->kind >= COPY_MEMORY_AT_ONCE)
 			continue;
-		if (has_files)
-			small_copy_state(network->sides[DRILL], id);
-		small_start(network->sides[DRILL], id);
+		small_crash(drill, id);
+		drill->nodes[id].config.session += 500;
+		if (is_copied && network->kind == COPY_FILES)
+			small_copy_state(drill, id);
+		if (is_copied)
+			small_start(drill, id);
 	}
 	run(network, PHASE_MS);
 	for (int what = ACT_NONE; what < ACT_FORCE + bounds->node_count && result->broken == NULL; what++)
@@ -481,6 +560,26 @@ try_drills(const Network *start, unsigned copied, unsigned misled, bool shares_h
 }
 
 static void
+try_kind(const Network *production, DrillCopy kind)
+{
+	Network    *start = take_copies(production, kind);
+
+	for (unsigned copied = 1; copied < SMALL_BIT(bounds->node_count); copied++)
+	{
+		for (int32_t id = -1; id < bounds->node_count && result->broken == NULL; id++)
+		{
+			unsigned	misled = id < 0 ? 0 : SMALL_BIT(id);
+
+			if ((misled & ~copied) != 0)
+				continue;
+			try_drills(start, copied, misled, false);
+			try_drills(start, copied, misled, true);
+		}
+	}
+	free_network(start);
+}
+
+static void
 demand(bool holds, const char *broken, int32_t id)
 {
 	result->states++;
@@ -492,7 +591,7 @@ demand(bool holds, const char *broken, int32_t id)
 
 /* A real member is forced while the others are cut off, or down.  They may return on other hosts. */
 static void
-try_real_force(const Network *start, int32_t forced, bool restarts)
+try_real_force(const Network *start, int32_t forced, bool moves, bool restarts)
 {
 	Network    *network = copy_network(start);
 	SmallCluster *production = network->sides[PRODUCTION];
@@ -503,10 +602,11 @@ try_real_force(const Network *start, int32_t forced, bool restarts)
 	is_given_up = force(network, PRODUCTION, forced);
 	run(network, PHASE_MS);
 	small_heal(production);
-	for (int32_t id = 0; id < bounds->node_count && restarts; id++)
+	for (int32_t id = 0; id < bounds->node_count && moves; id++)
 	{
 		network->renumbered |= SMALL_BIT(id);
-		small_start(production, id);
+		if (restarts)
+			small_start(production, id);
 	}
 	run(network, PHASE_MS);
 	for (int32_t id = 0; id < bounds->node_count; id++)
@@ -555,50 +655,69 @@ try_real_move(const char *roles)
 	free_network(network);
 }
 
+/* All nodes go on running while their names come to lead to other hosts, as after a live migration. */
+static void
+try_live_migration(const Network *start)
+{
+	Network    *network = copy_network(start);
+	const RaftDurable *disk = &network->sides[PRODUCTION]->nodes[0].disk;
+	uint64_t	term = disk->term;
+
+	network->renumbered = SMALL_ALL;
+	run(network, PHASE_MS);
+	demand(commits(network) && disk->term == term, "members are not believed at their new addresses", 0);
+	free_network(network);
+}
+
+/*
+ * The only voter gets a new name and host while it runs.  If its old address still reaches it, the
+ * replica has to follow at once, and otherwise after it has heard nothing for some seconds.
+ */
+static void
+try_live_rename(bool old_hosts_are_gone)
+{
+	Network    *network = create_network("vl");
+	const SmallNode *replica = &network->sides[PRODUCTION]->nodes[1];
+	bool		has_moved;
+
+	network->old_hosts_are_gone = old_hosts_are_gone;
+	has_moved = rename_node(network, PRODUCTION, 0, MOVED_NAMES);
+	if (old_hosts_are_gone)
+		run(network, PHASE_MS);
+	demand(has_moved && replica->disk.membership.members[0].address > MOVED_NAMES && replica->view.leader_id == 0,
+		   "a node does not follow a member that has moved while it ran", 1);
+	free_network(network);
+}
+
 void
 drills_search(const ExploreBounds *of_run, ExploreResult *outcome)
 {
 	Network    *start;
-	SmallCluster *drill;
 	clock_t		began = clock();
 
 	bounds = of_run;
 	result = memset(outcome, 0, sizeof(*outcome));
 	start = create_network(bounds->roles);
 
-	/* The snapshots. */
-	small_free(start->sides[DRILL]);
-	start->sides[DRILL] = drill = small_copy(start->sides[PRODUCTION]);
-	drill->delivered = drill->sent;
-	drill->draws += UINT32_MAX;
-	for (int32_t id = 0; id < SMALL_NODES; id++)
-	{
-		small_crash(drill, id);
-		drill->nodes[id].config.session += 500;
-	}
-	run(start, COPYING_MS);
-
-	for (unsigned copied = 1; copied < SMALL_BIT(bounds->node_count); copied++)
-	{
-		for (int32_t id = -1; id < bounds->node_count && result->broken == NULL; id++)
-		{
-			unsigned	misled = id < 0 ? 0 : SMALL_BIT(id);
-
-			if ((misled & ~copied) != 0)
-				continue;
-			for (int kind = 0; kind < 4; kind++)
-				try_drills(start, copied, misled, (kind & 1) != 0, (kind & 2) != 0);
-		}
-	}
+	/*
+	 * The later a copy with memory is resumed, the less it can do, unless a
+	 * fault helps it.
+	 */
+	for (DrillCopy kind = COPY_DISK; kind < (bounds->faults > 0 ? COPY_KINDS : COPY_MEMORY_LATER); kind++)
+		try_kind(start, kind);
 	for (int32_t id = 0; id < bounds->node_count; id++)
 	{
 		if (bounds->roles[id] == 'w')
 			continue;
-		try_real_force(start, id, false);
-		try_real_force(start, id, true);
+		try_real_force(start, id, false, false);
+		try_real_force(start, id, true, false);
+		try_real_force(start, id, true, true);
 	}
 	try_real_move("vl");
 	try_real_move("vvvl");
+	try_live_migration(start);
+	try_live_rename(false);
+	try_live_rename(true);
 	free_network(start);
 	result->depth = (uint32_t) bounds->faults;
 	result->closed = result->broken == NULL;

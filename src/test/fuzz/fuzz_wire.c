@@ -88,7 +88,7 @@ check_round_trip(const WireConfig *config, const uint8_t *datagram,
 static void
 check_session(const RaftMessage *message, uint64_t number)
 {
-	SessionResult result = session_check(&table, message, number, ++draw);
+	SessionResult result = session_check(&table, message, 0, number, ++draw);
 
 	if (result == SESSION_STRANGER)
 	{

@@ -334,6 +334,15 @@ load_file(const char *filename, bool restricted)
  * ----------
  */
 
+static void
+hear_leader(void)
+{
+	int32		leader = shared_state->published.raft.leader_id;
+
+	if (leader != RAFT_NO_NODE)
+		shared_state->published.peers[leader].last_heard_ns = now_ns;
+}
+
 static WalReceiverConn *
 try_to_connect(const char *conninfo)
 {
@@ -348,6 +357,7 @@ try_to_connect(const char *conninfo)
 	bool		replication = true;
 #endif
 
+	hear_leader();
 	return (WalReceiverFunctions->walrcv_connect) (COMPAT_CONNECT_ARGUMENTS(conninfo));
 }
 
@@ -497,6 +507,7 @@ static void
 elect_other(void)
 {
 	shared_fixture_publish(OTHER, TERM + 2, 0);
+	hear_leader();
 }
 
 #define TEST(function) \

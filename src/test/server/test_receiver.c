@@ -31,6 +31,7 @@
 #include "shared/members.h"
 #include "shared_fixture.h"
 #include "utils/memutils.h"
+#include "wire/offers.h"
 #include "wire/pieces.h"
 #include "wire/session.h"
 #include "worker_fixture.h"
@@ -63,6 +64,7 @@ static int	inbox_count;
 static bool inbox_is_full;
 static int	inbox_flushes;
 static int	list_count;
+static uint16 offer_token;		/* that the sender would use */
 
 static MemberList own_list;
 static RaftMembership peer_membership;	/* of which node 1 tells in its
@@ -214,6 +216,12 @@ queues_begin_hearing(dsm_segment *segment)
 {
 }
 
+void
+queues_set_offer_token(dsm_segment *segment, uint16 token)
+{
+	offer_token = token;
+}
+
 Queue *
 queue_attach_writer(dsm_segment *segment, QueueName name)
 {
@@ -338,6 +346,7 @@ set_up(void **state)
 	wire.node_id = SELF;
 	wire.node_count = NODE_COUNT;
 
+	wire.piece_token = 0;
 	guc_allow_unauthenticated = false;
 	for (int id = 0; id < NODE_COUNT; id++)
 	{
@@ -434,6 +443,66 @@ static void
 test_moved_peer(void **state)
 {
 	static const Step steps[] = {move_peer, send_from_both_hosts, expect_new_host, NULL};
+
+	run(steps);
+}
+
+/* ----- a session speaks from another port ----- */
+
+static void
+say_from_other_port(RaftMessageType type, uint64 nonce)
+{
+	say(&former, type, nonce);
+	peers_set_port(&network[network_count - 1].source, 40000);
+}
+
+static void
+send_from_first_port(void)
+{
+	say(&former, RAFT_MESSAGE_HEARTBEAT, 0);
+}
+
+static void
+send_from_other_port(void)
+{
+	expect_messages(1);
+	say_from_other_port(RAFT_MESSAGE_HEARTBEAT, 0);
+}
+
+static void
+prove_other_port(void)
+{
+	assert_int_equal(dropped(WIRE_DROP_SESSION), 1);
+	say_from_other_port(RAFT_MESSAGE_PROBE_REPLY, expect_challenge());
+	say_from_other_port(RAFT_MESSAGE_HEARTBEAT, 0);
+}
+
+static void
+expect_other_port(void)
+{
+	assert_int_equal(inbox[1].type, RAFT_MESSAGE_HEARTBEAT);
+	expect_messages(2);
+}
+
+static void
+test_other_port(void **state)
+{
+	static const Step steps[] = {send_from_first_port, send_from_other_port, prove_other_port, expect_other_port, NULL};
+
+	run(steps);
+}
+
+static void
+send_late(void)
+{
+	now_ns += SESSION_OPENING_NS;
+	say(&former, RAFT_MESSAGE_HEARTBEAT, 0);
+}
+
+static void
+test_late_peer(void **state)
+{
+	static const Step steps[] = {send_late, prove_other_port, expect_other_port, NULL};
 
 	run(steps);
 }
@@ -737,28 +806,44 @@ offer(uint32 source, uint32 version, const char *host_name)
 	((struct sockaddr_in *) &incoming->source.address)->sin_addr.s_addr = htonl(source);
 }
 
-/* The message that follows the last offer. */
+/* The message that follows the last offer, from the same socket. */
 static void
-confirm(uint32 version)
+follow_offer(RaftMessageType type, uint32 version, uint64 nonce)
 {
 	peer_membership.stamp.version = version;
-	say(&former, RAFT_MESSAGE_PROBE, 0);
+	say(&former, type, nonce);
 	network[network_count - 1].source = network[network_count - 2].source;
+}
+
+/* An echo of this node's session makes it send a challenge, and does not confirm the list. */
+static void
+offer_from_other_host(void)
+{
+	store_version(5);
+	shared_state->published.valid = true;
+	offer(INADDR_LOOPBACK, 6, "localhost");
+	follow_offer(RAFT_MESSAGE_PROBE_REPLY, 6, 0);
 }
 
 static void
 offer_lists(void)
 {
-	store_version(5);
-	shared_state->published.valid = true;
 	offer(INADDR_LOOPBACK, 5, "localhost");
-	confirm(5);
+	follow_offer(RAFT_MESSAGE_PROBE_REPLY, 5, last_challenge);
 	offer(INADDR_LOOPBACK, 6, "localhost");
-	confirm(6);
+	follow_offer(RAFT_MESSAGE_PROBE_REPLY, 6, last_challenge);
 	offer(INADDR_LOOPBACK, 6, "elsewhere");
-	confirm(6);
+	follow_offer(RAFT_MESSAGE_PROBE_REPLY, 6, last_challenge);
 	offer(0x0a000063, 6, "localhost");
-	confirm(6);
+	follow_offer(RAFT_MESSAGE_PROBE_REPLY, 6, last_challenge);
+}
+
+static void
+answer_challenge(void)
+{
+	assert_int_equal(list_count, 0);
+	last_challenge = expect_challenge();
+	offer_lists();
 }
 
 static void
@@ -779,7 +864,7 @@ expect_newer_lists(void)
 static void
 test_lists_without_secret(void **state)
 {
-	static const Step steps[] = {offer_lists, expect_local_list, expect_newer_lists, NULL};
+	static const Step steps[] = {offer_from_other_host, answer_challenge, expect_local_list, expect_newer_lists, NULL};
 
 	run(steps);
 }
@@ -816,6 +901,52 @@ test_answer_of_version_0_4(void **state)
 	run(steps);
 }
 
+/* A member at its own address needs no challenge. */
+static void
+offer_as_member(void)
+{
+	guc_allow_unauthenticated = true;
+	store_version(5);
+	shared_state->published.valid = true;
+	wire.piece_token = 1;
+	offer(0x0a000001, 6, "localhost");
+	follow_offer(RAFT_MESSAGE_HEARTBEAT, 6, 0);
+}
+
+static void
+test_list_of_a_member(void **state)
+{
+	static const Step steps[] = {offer_as_member, expect_one_list, NULL};
+
+	run(steps);
+}
+
+static void
+answer_with_old_token(void)
+{
+	guc_allow_unauthenticated = true;
+	store_version(5);
+	now_ns += OFFERS_FRESH_NS;
+	wire.piece_token = offers_answer_token(offer_token);
+	offer(0x0a000063, 6, "localhost");
+}
+
+static void
+answer_with_new_token(void)
+{
+	assert_int_equal(list_count, 0);
+	wire.piece_token = offers_answer_token(offer_token);
+	offer(0x0a000063, 6, "localhost");
+}
+
+static void
+test_answer_needs_a_fresh_token(void **state)
+{
+	static const Step steps[] = {answer_with_old_token, answer_with_new_token, expect_one_list, NULL};
+
+	run(steps);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -825,6 +956,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_gates),
 		TEST(test_moved_peer),
+		TEST(test_other_port),
+		TEST(test_late_peer),
 		TEST(test_full_inbox),
 		TEST(test_half_sent_message),
 		TEST(test_failing_socket),
@@ -834,6 +967,8 @@ main(void)
 		TEST(test_id_returns_to_running_server),
 		TEST(test_lists_without_secret),
 		TEST(test_answer_of_version_0_4),
+		TEST(test_list_of_a_member),
+		TEST(test_answer_needs_a_fresh_token),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

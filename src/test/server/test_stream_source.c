@@ -237,6 +237,25 @@ test_retries_slow_down_after_a_second(void **state)
 	assert_int_equal(waits, 1);
 }
 
+/* A copy of this node's memory knows the leader too, but never hears it again. */
+static void
+test_second_connection_waits_for_a_heartbeat(void **state)
+{
+	StreamSource source;
+
+	connect_with("");
+	now_ns++;
+	meanwhile = hear_leader;
+	stream_source_await(&source, true);
+	assert_int_equal(waits, 1);
+
+	/* A new leader is known only from its own messages. */
+	elect_other();
+	now_ns++;
+	stream_source_await(&source, true);
+	assert_int_equal(waits, 1);
+}
+
 int
 main(void)
 {
@@ -255,6 +274,7 @@ main(void)
 		TEST(test_nobody_to_follow),
 		TEST(test_held_back),
 		TEST(test_retries_slow_down_after_a_second),
+		TEST(test_second_connection_waits_for_a_heartbeat),
 		TEST(test_unchecked_data_receives_nothing),
 	};
 

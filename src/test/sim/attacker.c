@@ -390,7 +390,7 @@ would_be_believed(const Host *host, const Packet *packet)
 	table.own_session = host->sessions.own_session;
 	table.node_count = host->sessions.node_count;
 	table.peers[message.from] = host->sessions.peers[message.from];
-	return session_check(&table, &message, header.sequence, 0) == SESSION_ACCEPTED;
+	return session_check(&table, &message, 0, header.sequence, 0) == SESSION_ACCEPTED;
 }
 
 void
@@ -453,6 +453,7 @@ attacker_note_result(World *world, SessionResult result, bool is_admitted)
 			world_cover(world, is_admitted ? COVER_ATTACK_ANSWERED :
 						COVER_ATTACK_STOPPED_LIMIT);
 			break;
+		case SESSION_UNPROVEN:
 		case SESSION_DROP_SESSION:
 			world_cover(world, COVER_ATTACK_STOPPED_SESSION);
 			break;

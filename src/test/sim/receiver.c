@@ -65,7 +65,7 @@ check_session(World *world, Host *host, const Packet *packet,
 
 	message->stranger = false;
 	message->challenge = 0;
-	result = session_check(&host->sessions, message, sequence,
+	result = session_check(&host->sessions, message, 0, sequence,
 						   sim_random(&world->session_random));
 	if (message->from == world->clone_of)
 		twins_note_result(world, host, message, sequence, result, was_contested);
@@ -92,6 +92,7 @@ check_session(World *world, Host *host, const Packet *packet,
 			if (message->from != world->clone_of || world->clone_number == 0)
 				invariants_fail(world, 14, host, "a node that restarts is taken for two");
 			return challenge_clone(world, host, message);
+		case SESSION_UNPROVEN:
 		case SESSION_DROP_SESSION:
 			world_cover(world, COVER_DROP_SESSION);
 			return false;

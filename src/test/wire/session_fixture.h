@@ -29,7 +29,7 @@ ask(SessionTable *table, RaftMessageType type, uint64_t from_session,
 	m.from_session = from_session;
 	m.to_session = to_session;
 	m.nonce = nonce;
-	return session_check(table, &m, sequence, draw_random());
+	return session_check(table, &m, PEER_SOURCE, sequence, draw_random());
 }
 
 /* A heartbeat of the peer's accepted session. */

@@ -42,7 +42,7 @@ tell_again(RaftMessageType type, uint64_t session, uint64_t nonce,
 	m.from_session = session;
 	m.to_session = OWN_SESSION;
 	m.nonce = nonce;
-	return session_check(&table, &m, sequence, draw_random());
+	return session_check(&table, &m, PEER_SOURCE, sequence, draw_random());
 }
 
 static SessionResult
@@ -461,7 +461,7 @@ static bool
 deliver_to_node(int index)
 {
 	Datagram   *d = &captured[index];
-	SessionResult result = session_check(&table, &d->message, d->sequence,
+	SessionResult result = session_check(&table, &d->message, PEER_SOURCE, d->sequence,
 										 draw_random());
 
 	if (result == SESSION_ACCEPTED)
@@ -704,7 +704,7 @@ deliver_to_side(const RaftMessage *m, uint64_t sequence, uint64_t now_ns)
 {
 	int			here = m->to;
 	Side	   *side = &sides[here];
-	SessionResult result = session_check(&side->table, m, sequence, draw_random());
+	SessionResult result = session_check(&side->table, m, PEER_SOURCE, sequence, draw_random());
 
 	if (result == SESSION_ACCEPTED)
 		side->peer_session = m->from_session;
@@ -774,7 +774,7 @@ test_strangers_to_each_other(void **state)
 		m.to = round;
 		m.from_session = sides[round].peer_session;
 		m.to_session = sides[round].session;
-		assert_int_equal(session_check(&sides[round].table, &m, 1, draw_random()),
+		assert_int_equal(session_check(&sides[round].table, &m, PEER_SOURCE, 1, draw_random()),
 						 SESSION_ACCEPTED);
 	}
 
@@ -819,11 +819,11 @@ test_replays_keep_no_stranger_out(void **state)
 	{
 		for (i = 0; i < SESSION_STRANGER_BURST - 1; i++)
 		{
-			assert_int_equal(session_check(&table, &captured, 7, draw_random()),
+			assert_int_equal(session_check(&table, &captured, PEER_SOURCE, 7, draw_random()),
 							 SESSION_STRANGER);
 			(void) session_admit_stranger(&table, &captured, second * PROBE_NS);
 		}
-		assert_int_equal(session_check(&table, &probe, second, draw_random()),
+		assert_int_equal(session_check(&table, &probe, PEER_SOURCE, second, draw_random()),
 						 SESSION_STRANGER);
 		assert_true(session_admit_stranger(&table, &probe, second * PROBE_NS));
 	}

@@ -21,6 +21,7 @@
 #define SENDER		1
 #define SESSION		4711
 #define SOURCE		7
+#define DRAW		123456789
 #define GENERATION	100
 #define START_NS	UINT64_C(1000)
 
@@ -29,6 +30,7 @@ static RaftMembership own;
 static RaftMembership list;
 static RaftView view;
 static RaftMessage message;
+static bool is_accepted;		/* by session_check() */
 static uint64_t now_ns;
 
 /* A node that hears nobody is offered a list by a sender that has moved, and has seen its last record. */
@@ -50,16 +52,29 @@ set_up(void **state)
 		.from = SENDER,.cluster_id = own.cluster_id,.stamp = list.stamp,.to_incarnation = view.incarnation,
 			.generation_seen = GENERATION
 	};
+	is_accepted = false;
 	offers_init(&table, SELF, SESSION, START_NS);
 	now_ns = START_NS + RAFT_LISTENING_NS;
 	return 0;
 }
 
+static OfferVerdict
+judge(uint16_t token)
+{
+	return offers_judge(&table, &own, &list, token, SOURCE, now_ns, DRAW);
+}
+
+static bool
+confirms(uint64_t source)
+{
+	return offers_confirm(&table, &own, &view, &message, is_accepted, source, now_ns);
+}
+
 static bool
 is_taken(uint64_t source)
 {
-	assert_int_equal(offers_judge(&table, &own, &list, offers_token(SESSION), SOURCE), OFFER_HELD);
-	return offers_confirm(&table, &own, &view, &message, source, now_ns);
+	assert_int_equal(judge(1), OFFER_HELD);
+	return confirms(source);
 }
 
 static void
@@ -69,11 +84,11 @@ give_up(void)
 }
 
 static void
-test_echo(void **state)
+test_accepted_message(void **state)
 {
 	give_up();
 	assert_false(is_taken(SOURCE));
-	message.to_session = SESSION;
+	is_accepted = true;
 	assert_false(is_taken(SOURCE + 1));
 	assert_true(is_taken(SOURCE));
 	assert_false(offers_is_holding(&table, &own));
@@ -84,14 +99,74 @@ test_echo(void **state)
 	assert_false(is_taken(SOURCE));
 }
 
+/* A copy with the sender's memory echoes this node's session, but only the member gets the challenge. */
+static void
+test_challenge(void **state)
+{
+	uint64_t	challenge;
+
+	give_up();
+	assert_false(is_taken(SOURCE));
+	assert_int_equal(offers_challenge(&table, &message, SOURCE, now_ns, DRAW), 0);
+	message.to_session = SESSION;
+	message.type = RAFT_MESSAGE_PROBE_REPLY;
+	assert_false(is_taken(SOURCE));
+	assert_int_equal(offers_challenge(&table, &message, SOURCE + 1, now_ns, DRAW), 0);
+	challenge = offers_challenge(&table, &message, SOURCE, now_ns, DRAW);
+	assert_false(is_taken(SOURCE));
+
+	message.nonce = challenge;
+	now_ns += OFFERS_FRESH_NS - 1;
+	assert_int_equal(offers_challenge(&table, &message, SOURCE, now_ns, DRAW), challenge);
+	assert_false(is_taken(SOURCE + 1));
+	assert_true(is_taken(SOURCE));
+	now_ns++;
+	assert_false(is_taken(SOURCE));
+
+	/* A copy of this node would draw the same number, but at another time. */
+	assert_int_not_equal(offers_challenge(&table, &message, SOURCE, now_ns, DRAW), challenge);
+}
+
+/* A copy with this node's memory makes offers with the same token, and their answers may come here. */
 static void
 test_answer(void **state)
 {
+	uint16_t	old_answer = offers_answer_token(offers_token(&table));
+
 	give_up();
-	assert_int_equal(offers_judge(&table, &own, &list, offers_answer_token(offers_token(SESSION)), SOURCE),
-					 OFFER_TAKEN);
-	assert_int_equal(offers_judge(&table, &own, &list, offers_answer_token(offers_token(SESSION + 1)), SOURCE),
-					 OFFER_HELD);
+	now_ns = START_NS + OFFERS_FRESH_NS - 1;
+	assert_int_equal(judge(old_answer ^ 1), OFFER_HELD);
+	assert_int_equal(judge(offers_token(&table)), OFFER_HELD);
+	assert_int_equal(judge(old_answer), OFFER_TAKEN);
+	now_ns++;
+	assert_int_equal(judge(old_answer), OFFER_HELD);
+	assert_int_equal(judge(old_answer), OFFER_HELD);
+	assert_int_equal(judge(offers_answer_token(offers_token(&table))), OFFER_TAKEN);
+}
+
+static void
+test_each_token_differs_from_the_last(void **state)
+{
+	for (uint64_t draw = 0; draw < UINT16_MAX; draw++)
+	{
+		uint16_t	last = offers_token(&table);
+
+		now_ns += OFFERS_FRESH_NS;
+		(void) offers_judge(&table, &own, &list, offers_answer_token(last), SOURCE, now_ns, draw ^ now_ns);
+		assert_int_not_equal(offers_token(&table), last);
+		assert_in_range(offers_token(&table), 1, INT16_MAX);
+	}
+}
+
+static void
+test_list_that_is_no_longer_offered(void **state)
+{
+	assert_int_equal(judge(1), OFFER_HELD);
+	now_ns += OFFERS_FRESH_NS;
+	assert_false(confirms(SOURCE));
+	assert_int_equal(judge(1), OFFER_HELD);
+	now_ns += OFFERS_FRESH_NS - 1;
+	assert_true(confirms(SOURCE));
 }
 
 static void
@@ -140,11 +215,11 @@ test_majority_is_heard(void **state)
 static void
 test_lists_that_are_not_held(void **state)
 {
-	assert_int_equal(offers_judge(&table, &own, &own, 0, SOURCE), OFFER_IGNORED);
+	assert_int_equal(offers_judge(&table, &own, &own, 0, SOURCE, now_ns, DRAW), OFFER_IGNORED);
 	list.cluster_id++;
-	assert_int_equal(offers_judge(&table, &own, &list, 0, SOURCE), OFFER_TAKEN);
+	assert_int_equal(judge(0), OFFER_TAKEN);
 	give_up();
-	assert_int_equal(offers_judge(&table, &own, &list, 0, SOURCE), OFFER_IGNORED);
+	assert_int_equal(judge(0), OFFER_IGNORED);
 }
 
 #define TEST(function)	cmocka_unit_test_setup(function, set_up)
@@ -153,8 +228,11 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(test_echo),
+		TEST(test_accepted_message),
+		TEST(test_challenge),
 		TEST(test_answer),
+		TEST(test_each_token_differs_from_the_last),
+		TEST(test_list_that_is_no_longer_offered),
 		TEST(test_generation),
 		TEST(test_sender_that_can_be_asked),
 		TEST(test_majority_is_heard),

@@ -60,14 +60,14 @@ test_impossible_senders(void **state)
 	m.from_session = PEER_SESSION;
 	assert_true(session_table_init(&table, OWN_SESSION, 3, 1));
 	m.from = 3;
-	assert_int_equal(session_check(&table, &m, 1, 1), SESSION_DROP_SESSION);
+	assert_int_equal(session_check(&table, &m, PEER_SOURCE, 1, 1), SESSION_DROP_SESSION);
 	m.from = -1;
-	assert_int_equal(session_check(&table, &m, 1, 1), SESSION_DROP_SESSION);
+	assert_int_equal(session_check(&table, &m, PEER_SOURCE, 1, 1), SESSION_DROP_SESSION);
 
 	/* session 0 is "none accepted", not an accepted one */
 	m.from = 1;
 	m.from_session = 0;
-	assert_int_equal(session_check(&table, &m, 1, 1), SESSION_DROP_SESSION);
+	assert_int_equal(session_check(&table, &m, PEER_SOURCE, 1, 1), SESSION_DROP_SESSION);
 }
 
 /*
@@ -96,16 +96,16 @@ test_challenge_renewal(void **state)
 		m.from = 1;
 		m.from_session = (uint64_t) i + 1;
 		m.type = RAFT_MESSAGE_PROBE;
-		assert_int_equal(session_check(&table, &m, 1, 9), SESSION_STRANGER);
+		assert_int_equal(session_check(&table, &m, PEER_SOURCE, 1, 9), SESSION_STRANGER);
 		assert_true(session_challenge(&table, 1) == former[i]);
 
 		m.type = RAFT_MESSAGE_PROBE_REPLY;
 		m.to_session = OWN_SESSION;
 		m.nonce = former[i];
-		assert_int_equal(session_check(&table, &m, 2, 9), SESSION_ACCEPTED);
+		assert_int_equal(session_check(&table, &m, PEER_SOURCE, 2, 9), SESSION_ACCEPTED);
 		m.type = RAFT_MESSAGE_HEARTBEAT;
 		j = (int) draw_below(100) + 3;
-		assert_int_equal(session_check(&table, &m, (uint64_t) j, 9),
+		assert_int_equal(session_check(&table, &m, PEER_SOURCE, (uint64_t) j, 9),
 						 SESSION_ACCEPTED);
 		assert_true(session_challenge(&table, 1) != former[i]);
 	}
@@ -312,7 +312,7 @@ receive_datagram(int index)
 	SessionResult result;
 
 	d->is_pending = false;
-	result = session_check(&node->table, &m, d->sequence, draw_random());
+	result = session_check(&node->table, &m, PEER_SOURCE, d->sequence, draw_random());
 	if (result == SESSION_ACCEPTED)
 	{
 		assert_false(d->was_believed);

@@ -37,20 +37,20 @@ test_window_restarts(void **state)
 		m.from_session = 0x3000;
 		m.to_session = OWN_SESSION;
 		m.nonce = session_challenge(&table, 1);
-		assert_int_equal(session_check(&table, &m, 2, 1), SESSION_ACCEPTED);
+		assert_int_equal(session_check(&table, &m, PEER_SOURCE, 2, 1), SESSION_ACCEPTED);
 
 		/* nothing of the former session's numbers is left, low or high */
 		m.type = RAFT_MESSAGE_VOTE;
-		assert_int_equal(session_check(&table, &m, 2, 1),
+		assert_int_equal(session_check(&table, &m, PEER_SOURCE, 2, 1),
 						 SESSION_DROP_REPLAY);
-		assert_int_equal(session_check(&table, &m, 1, 1), SESSION_ACCEPTED);
-		assert_int_equal(session_check(&table, &m, 3, 1), SESSION_ACCEPTED);
+		assert_int_equal(session_check(&table, &m, PEER_SOURCE, 1, 1), SESSION_ACCEPTED);
+		assert_int_equal(session_check(&table, &m, PEER_SOURCE, 3, 1), SESSION_ACCEPTED);
 		assert_int_equal(ask_sequence(&table, former[i] + 1),
 						 SESSION_DROP_SESSION);
 
 		/* one peer's numbers are nothing to another's */
 		m.from = 2;
-		assert_int_equal(session_check(&table, &m, 3, 1), SESSION_ACCEPTED);
+		assert_int_equal(session_check(&table, &m, PEER_SOURCE, 3, 1), SESSION_ACCEPTED);
 	}
 }
 

@@ -148,4 +148,7 @@ begin_tests(void)
 	cmocka_set_message_output(CM_OUTPUT_TAP);
 }
 
+/* The socket from which all peers send, unless a test is about that. */
+#define PEER_SOURCE		UINT64_C(0x3001)
+
 #endif							/* WIRE_FIXTURE_H */
