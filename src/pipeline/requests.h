@@ -23,20 +23,4 @@ extern void requests_serve(Drive *drive, DatabaseCarryOut carry_out,
 /* Within carry_out: the request that has caused what the core does; or NULL. */
 extern const ControlCall *requests_current(void);
 
-/* ----------
- * Brings an operator's change of the membership to the core, and tells its outcome
- *
- * For the ticker alone.  sql/sql_members.c makes the requests, and has checked what a
- * backend can know.
- * ----------
- */
-
-/*
- * Until the membership is stored, each acknowledgement tells the leader whether its
- * sender is ready for that.  For each message that is sent, and each that the core
- * has accepted.
- */
-extern void member_request_tell(RaftMessage *message);
-extern void member_request_learn(const RaftMessage *message);
-
 #endif							/* PG_LEADER_REQUESTS_H */

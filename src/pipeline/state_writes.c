@@ -9,16 +9,14 @@
 
 #include "guc_values.h"
 #include "pipeline/former_cluster.h"
+#include "pipeline/membership_addresses.h"
 #include "pipeline/state_writes.h"
 #include "port/clock.h"
 #include "process/worker.h"
 #include "report/diagnosis.h"
-#include "shared/members.h"
 #include "shared/shared_state.h"
 #include "state/slow_syncs.h"
 #include "state/state_process.h"
-
-static const MemberList *membership_addresses_complete(const RaftMembership *membership);
 
 /*
  * How often to look whether the state file is still in its place; and how much later
@@ -197,78 +195,4 @@ state_writes_next_deadline(void)
 	uint64		check_ns = writes.storage_checked_ns + STORAGE_CHECK_NS + STORAGE_SLACK_NS;
 
 	return writes.mirror_at_ns != 0 ? Min(check_ns, writes.mirror_at_ns) : check_ns;
-}
-
-/* ----------
- * The addresses that the core's memberships name by their digests
- * ----------
- */
-
-static MemberList durable;
-static MemberList offered;
-static PeerName proposed;
-
-void
-membership_addresses_begin(const MemberList *list)
-{
-	durable = *list;
-	members_publish(&durable);
-	worker_wake(WORKER_LAUNCHER);
-}
-
-uint64
-membership_addresses_propose(const PeerName *address)
-{
-	proposed = *address;
-	return member_list_digest(address);
-}
-
-RaftResult
-membership_addresses_offer(Drive *drive, const MemberList *list)
-{
-	RaftInput	input = {RAFT_INPUT_MEMBERSHIP};
-
-	offered = *list;
-	input.of.membership = &offered.membership;
-	return drive_feed(drive, &input);
-}
-
-/* That membership with its addresses; valid until the next call. */
-static const MemberList *
-membership_addresses_complete(const RaftMembership *membership)
-{
-	static MemberList list;
-
-	memset(&list, 0, sizeof(list));
-	list.membership = *membership;
-	for (int i = 0; i < membership->count; i++)
-	{
-		uint64		digest = membership->members[i].address;
-
-		if (digest == 0)
-			continue;
-		if (digest == durable.membership.members[i].address)
-			list.addresses[i] = durable.addresses[i];
-		else if (digest == offered.membership.members[i].address)
-			list.addresses[i] = offered.addresses[i];
-		else if (digest == member_list_digest(&proposed))
-			list.addresses[i] = proposed;
-		else
-			elog(ERROR, "address of node %d is not known", i);
-	}
-	return &list;
-}
-
-const MemberList *
-membership_addresses_publish(const RaftNode *node)
-{
-	static MemberList former;
-	const RaftMembership *membership = raft_membership(node);
-
-	if (membership->cluster_id == durable.membership.cluster_id &&
-		membership_compare_stamps(&membership->stamp, &durable.membership.stamp) == 0)
-		return NULL;
-	former = durable;
-	membership_addresses_begin(membership_addresses_complete(membership));
-	return &former;
 }

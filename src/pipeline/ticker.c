@@ -9,7 +9,7 @@
  * It sleeps until the next message or the core's own next deadline; there is no
  * fixed rate, but for a look at the state file's place each second.
  *
- * Takes SharedState.lock to publish; the first section below says when it waits for it.
+ * Takes SharedState.lock to publish; publication.c says when it waits for that lock.
  *
  * What must stay true: however this process ends, its lease ends before it.
  *
@@ -37,7 +37,10 @@
 #include "pipeline/database.h"
 #include "pipeline/drive.h"
 #include "pipeline/health_watch.h"
+#include "pipeline/member_request.h"
+#include "pipeline/membership_addresses.h"
 #include "pipeline/promotion_watch.h"
+#include "pipeline/publication.h"
 #include "pipeline/queues.h"
 #include "pipeline/requests.h"
 #include "pipeline/state_writes.h"
@@ -55,191 +58,8 @@
 #include "state/state_recovery.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
-#include "storage/pmsignal.h"
 #include "utils/guc.h"
 #include "utils/memutils.h"
-#include "utils/timestamp.h"
-
-/* ----------
- * What the ticker publishes in shared memory
- *
- * The ticker alone uses this, where drive.h says DRIVE_PUBLISH.
- * ----------
- */
-
-/* All zero before publication_begin().  Others write into "next" only. */
-typedef struct Publication
-{
-	const RaftNode *node;
-	int			node_count;		/* the greatest that was published, so that no
-								 * entry of a former cluster stays */
-	RaftCounters earlier_counters;	/* of this process's predecessors */
-	bool		is_postponed;	/* the lock was busy: publish again soon */
-	PublishedState next;		/* as published last (published_ns 0: nothing
-								 * yet), but for settings, notes and the
-								 * commit position, which the ticker fills in
-								 * for the next time */
-} Publication;
-
-/*
- * Start of the ticker, once it is the only one.  Reads what the last one has
- * published.  "node" need not be initialised yet.
- */
-static void
-publication_begin(Publication *publication, const RaftNode *node)
-{
-	publication->node = node;
-	publication->node_count = shared_state->published.raft.node_count;
-	publication->earlier_counters = shared_state->published.counters;
-	publication->next.committed = shared_state->published.committed;
-}
-
-/* All that the cores of this server have counted. */
-static void
-count_up(const Publication *publication, RaftCounters *totals)
-{
-	const uint64 *earlier = (const uint64 *) &publication->earlier_counters;
-	const uint64 *present = (const uint64 *) raft_counters(publication->node);
-
-	for (size_t i = 0; i < sizeof(RaftCounters) / sizeof(uint64); i++)
-		((uint64 *) totals)[i] = earlier[i] + present[i];
-}
-
-/* Does the view differ in what one would wait for? */
-static bool
-is_change(const RaftView *old, const RaftView *new)
-{
-	return old->role != new->role ||
-		old->leader_id != new->leader_id ||
-		old->term != new->term ||
-		old->standing != new->standing ||
-		old->lease_term != new->lease_term ||
-		old->promote_to != new->promote_to ||
-		old->must_stop != new->must_stop ||
-		old->hand_over_to != new->hand_over_to ||
-		old->data.state != new->data.state ||
-		old->cluster_id != new->cluster_id ||
-		membership_compare_stamps(&old->stamp, &new->stamp) != 0 ||
-		old->incarnation != new->incarnation ||
-		old->node_role != new->node_role ||
-		old->is_paused != new->is_paused ||
-		old->change != new->change ||
-		old->outcome != new->outcome;
-}
-
-/* Does it differ in anything but times that move with every heartbeat? */
-static bool
-is_visible_change(const RaftView *old, const RaftView *new)
-{
-	return is_change(old, new) ||
-		old->since_ns != new->since_ns ||
-		old->vote != new->vote ||
-		old->max_promise_ns != new->max_promise_ns ||
-		old->data_mark.is_set != new->data_mark.is_set ||
-		old->amnesia != new->amnesia ||
-		old->leader_term != new->leader_term ||
-		old->reported_leader_id != new->reported_leader_id ||
-		old->abstains != new->abstains ||
-		old->awaits_successor != new->awaits_successor ||
-		old->storage_failed != new->storage_failed ||
-		old->forget_at_ns != new->forget_at_ns ||
-		old->granted_count != new->granted_count ||
-		old->recover_at_ns != new->recover_at_ns ||
-		old->rank != new->rank ||
-		old->successor != new->successor;
-}
-
-/*
- * Publish the view if something in it is new, or if it is half a heartbeat
- * old, or if "force" says so, and wake those who wait for a change.
- *
- * A change waits for the lock: the failover worker and the next ticker rely on
- * finding whatever the peers have been told.  A mere refresh is postponed if the
- * lock is busy, so that a reader that has lost its processor delays no heartbeat.
- * Once the published state is so old that the node counts as down, a refresh
- * waits too; then the lease expires and another node takes over.
- */
-static void
-publication_publish(Publication *publication, const RaftView *view, bool force)
-{
-	uint64		now_ns = clock_now_ns();
-	PublishedState *next = &publication->next;
-	PublishedState *shared = &shared_state->published;
-	bool		must_wait;
-	bool		changed;
-	bool		has_committed_more;
-	int			id;
-
-	has_committed_more = raft_compare_positions(&next->committed, &shared->committed) > 0;
-	must_wait = force || next->published_ns == 0 || is_visible_change(&next->raft, view);
-	if (!must_wait && !has_committed_more && !publication->is_postponed &&
-		now_ns - next->published_ns < view->timings.heartbeat_interval_ns / 2)
-		return;
-
-	changed = next->published_ns == 0 || is_change(&next->raft, view);
-
-	/* The wall clock may be set: convert once for each change. */
-	if (next->published_ns == 0 || next->raft.since_ns != view->since_ns)
-		next->since = GetCurrentTimestamp() -
-			(TimestampTz) (clock_elapsed_ns(view->since_ns, now_ns) / CLOCK_NS_PER_US);
-	next->valid = true;
-	next->ticker_pid = MyProcPid;
-	next->raft = *view;
-	count_up(publication, &next->counters);
-	next->published_ns = now_ns;
-	publication->node_count = Max(publication->node_count, view->node_count);
-	for (id = 0; id < publication->node_count; id++)
-	{
-		uint64		session = next->peers[id].session;
-
-		if (!raft_peer_view(publication->node, id, &next->peers[id]))
-			memset(&next->peers[id], 0, sizeof(next->peers[id]));
-		if (next->peers[id].session != session)
-			next->session_starts[id] = GetCurrentTimestamp();
-	}
-
-	/* Of a former ticker's view, too. */
-	next->leader_changes = published_leader_changes(shared, view);
-
-	must_wait = must_wait || next->leader_changes != shared->leader_changes ||
-		!shared_state_is_live(shared);
-	publication->is_postponed = !shared_state_lock_exclusive(WORKER_TICKER, must_wait);
-	if (publication->is_postponed)
-		return;
-	memcpy(shared, next, offsetof(PublishedState, peers) +
-		   publication->node_count * sizeof(RaftPeerView));
-	shared_state_unlock();
-	shared_state->ticker_latch = MyLatch;
-
-	if (changed)
-		ConditionVariableBroadcast(&shared_state->changed);
-	if (has_committed_more)
-		ConditionVariableBroadcast(&shared_state->failover.committed_changed);
-}
-
-/*
- * End of the ticker: nobody is to wake it any more, and what its core has
- * counted since is added.
- */
-static void
-publication_end(Publication *publication)
-{
-	/* Who has published nothing may not be the only ticker. */
-	if (publication->next.published_ns == 0)
-		return;
-	shared_state->ticker_latch = NULL;
-
-	/* Without a postmaster, nothing would end a wait for a killed holder. */
-	if (!shared_state_lock_exclusive(WORKER_TICKER, PostmasterIsAlive()))
-		return;
-	count_up(publication, &shared_state->published.counters);
-	shared_state_unlock();
-}
-
-/* ----------
- * Running the core
- * ----------
- */
 
 /* No event tells that another process has released its flock(). */
 #define LOCK_RETRY_MS			100

@@ -45,7 +45,7 @@
  *	any process		shutdown.c			how far a shutdown has come; the resignation that
  *										the postmaster sends last
  *
- * The ticker's side is in pipeline/database.c and pipeline/requests.c.
+ * The ticker's side is in pipeline/database.c and pipeline/switchover_request.c.
  *
  *-------------------------------------------------------------------------
  */

@@ -1,0 +1,249 @@
+/*-------------------------------------------------------------------------
+ *
+ * switchover_request.c
+ *		The ticker's part in a planned change of primary.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "failover/wal/position.h"
+#include "guc_values.h"
+#include "pipeline/switchover_request.h"
+#include "port/clock.h"
+#include "report/diagnosis.h"
+#include "shared/members.h"
+#include "shared/shared_state.h"
+
+/* The longest wait for a successor to become eligible. */
+#define ELIGIBLE_NS		(10 * CLOCK_NS_PER_S)
+
+/* Between the attempts of a node with priority 0. */
+#define RETRY_NS		(10 * CLOCK_NS_PER_S)
+
+static bool
+is_primary(const RaftView *view)
+{
+	return view->role == RAFT_LEADER && view->data.state == RAFT_DATA_PRIMARY;
+}
+
+static bool
+means_any(const ControlCall *call)
+{
+	return call->request == CONTROL_STEP_DOWN || call->argument == CONTROL_ANY_NODE;
+}
+
+/* "call" is NULL if nobody has asked. */
+static void
+ask(SwitchoverGoal goal, int32 successor, const ControlCall *call)
+{
+	Switchover *switchover = &lifecycle_lock()->switchover;
+
+	*switchover = (Switchover)
+	{
+		.number = switchover->number + 1,
+			.call_number = call != NULL ? call->number : 0,
+			.goal = goal,
+			.successor = successor,
+			.may_change = call != NULL && means_any(call),
+			.requester = call != NULL ? call->requester_pid : 0
+	};
+	shared_state_unlock();
+	ConditionVariableBroadcast(&shared_state->changed);
+}
+
+/* The WAL is complete.  True: the node has resigned, which is still to be carried out. */
+static bool
+resign(Drive *drive, int32 successor, RaftReason reason, DatabaseCarryOut carry_out)
+{
+	static uint64 polled_for_ns = 0;
+	uint64		since_ns = lifecycle_read().since_ns;
+	RaftInput	data = {RAFT_INPUT_DATA};
+	RaftInput	input = {.type = RAFT_INPUT_SWITCHOVER,.of.switchover = {successor, reason}};
+	RaftPeerView peer;
+
+	position_read(&data.of.data);
+	(void) drive_feed(drive, &data);
+	carry_out();
+
+	/* One extra heartbeat is enough, as the successor has all WAL by now. */
+	if (polled_for_ns == since_ns &&
+		(!raft_peer_view(drive->node, successor, &peer) ||
+		 raft_compare_positions(&peer.position, &data.of.data.position) < 0))
+		return false;
+	polled_for_ns = since_ns;
+	if (drive_feed(drive, &input) == RAFT_OK)
+		return true;
+	carry_out();
+	return false;
+}
+
+static SwitchoverGoal
+goal_of(const ControlCall *call)
+{
+	switch (call->request)
+	{
+		case CONTROL_CHECK_SWITCHOVER:
+			return SWITCHOVER_CHECK;
+		case CONTROL_PREPARE_SWITCHOVER:
+			return SWITCHOVER_PREPARE;
+		case CONTROL_STEP_DOWN:
+		case CONTROL_TRANSFER:
+			return SWITCHOVER_RESIGN;
+		case CONTROL_FORGET_STATE:
+		case CONTROL_CHANGE:
+		case CONTROL_NONE:
+			break;
+	}
+	return SWITCHOVER_NONE;
+}
+
+bool
+switchover_request_applies(const Drive *drive, const ControlCall *call)
+{
+	/*
+	 * A primary without a lease accepts no writes that a check could
+	 * preserve.
+	 */
+	if (call->request == CONTROL_STEP_DOWN && drive->view.lease_term == 0 &&
+		lifecycle_read().switchover.call_number != call->number)
+		return false;
+	return is_primary(&drive->view) && goal_of(call) != SWITCHOVER_NONE;
+}
+
+static bool
+means(const ControlCall *call, int32 id)
+{
+	return means_any(call) || call->argument == id;
+}
+
+/* A standby that has just restarted, or missed a few heartbeats, is eligible again soon. */
+static bool
+may_become_eligible(const Drive *drive, const ControlCall *call)
+{
+	static uint64 call_number = 0;
+	static uint64 asked_ns;
+	uint64		limit_ns = 2 * drive->view.timings.election_timeout_max_ns;
+	uint64		now_ns = clock_now_ns();
+
+	if (call_number != call->number)
+		asked_ns = now_ns;
+	call_number = call->number;
+	if (drive->view.is_paused && means_any(call))
+		return false;
+	for (int32 id = 0; id < members_count() && now_ns - asked_ns < Min(limit_ns, ELIGIBLE_NS); id++)
+	{
+		RaftPeerView peer;
+
+		if (id != guc_node_id && means(call, id) && raft_peer_view(drive->node, id, &peer) &&
+			members_current()->membership.members[id].wanted == RAFT_NODE_VOTER &&
+			peer.priority > 0 && clock_elapsed_ns(peer.last_heard_ns, now_ns) < limit_ns)
+			return true;
+	}
+	return false;
+}
+
+/* RAFT_NO_NODE, and why, if the node that is meant cannot be elected. */
+static int32
+choose_successor(const Drive *drive, const ControlCall *call, char detail[SHARED_NOTE_SIZE])
+{
+	int32		successor = means(call, drive->view.successor) ? drive->view.successor : call->argument;
+	RaftPeerView peer;
+	StringInfoData text;
+
+	initStringInfo(&text);
+	if (drive->view.is_paused && means_any(call))
+		appendStringInfoString(&text, "The cluster is paused, so the successor must be named.");
+	else if (successor == RAFT_NO_NODE || !raft_peer_view(drive->node, successor, &peer))
+		appendStringInfoString(&text, "No standby can be elected.");
+	else if (!peer.is_eligible)
+		diagnosis_ineligible(&text, &drive->view, &peer, clock_now_ns());
+	else
+		return successor;
+	strlcpy(detail, text.data, SHARED_NOTE_SIZE);
+	return RAFT_NO_NODE;
+}
+
+static bool
+has_slow_sessions(int32 id)
+{
+	return (peer_status_misfit(&shared_state->failover.status_table, id) & RAFT_MISFIT_SESSIONS) != 0;
+}
+
+/* The caller has left the choice to this node, whose first choice has just gone, or has failed its trial session. */
+static bool
+has_better_successor(const Drive *drive, const ControlCall *call, const Lifecycle *life)
+{
+	RaftPeerView peer;
+
+	return life->state == SERVER_PRIMARY && life->switchover.verdict == SWITCHOVER_PENDING &&
+		drive->view.successor != RAFT_NO_NODE && drive->view.successor != life->switchover.successor &&
+		means(call, drive->view.successor) &&
+		raft_peer_view(drive->node, life->switchover.successor, &peer) &&
+		(!peer.is_eligible ||
+		 (has_slow_sessions(life->switchover.successor) && !has_slow_sessions(drive->view.successor)));
+}
+
+bool
+switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry_out,
+						 int32 *successor, char detail[SHARED_NOTE_SIZE])
+{
+	Lifecycle	life = lifecycle_read();
+	const Switchover *switchover = &life.switchover;
+
+	call->result = RAFT_NOT_ELIGIBLE;
+	if (switchover->goal == SWITCHOVER_NONE || switchover->call_number != call->number ||
+		has_better_successor(drive, call, &life))
+	{
+		/* Chosen once, as ranks change with every few records. */
+		*successor = choose_successor(drive, call, detail);
+		if (*successor == RAFT_NO_NODE)
+			return !may_become_eligible(drive, call);
+		ask(goal_of(call), *successor, call);
+		return false;
+	}
+	*successor = switchover->successor;
+	if (switchover->verdict == SWITCHOVER_PENDING)
+		return false;
+	if (switchover->verdict == SWITCHOVER_REFUSED)
+	{
+		failover_note_get(NOTE_SWITCHOVER, detail);
+		return true;
+	}
+	call->result = RAFT_OK;
+	return switchover->goal != SWITCHOVER_RESIGN ||
+		(life.state == SERVER_HANDED_OVER &&
+		 resign(drive, *successor, call->request == CONTROL_STEP_DOWN ? RAFT_REASON_STEP_DOWN : RAFT_REASON_TRANSFER, carry_out));
+}
+
+void
+switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out)
+{
+	static uint64 retry_ns = 0;
+	const RaftView *view = &drive->view;
+	Lifecycle	life;
+	const Switchover *switchover = &life.switchover;
+	bool		is_asked;
+
+	if (!is_primary(view))
+		return;
+	life = lifecycle_read();
+	is_asked = switchover->goal != SWITCHOVER_NONE;
+	if (life.stop_successor != 0)
+	{
+		if (resign(drive, life.stop_successor - 1, RAFT_REASON_SHUTDOWN, carry_out))
+			carry_out();
+	}
+	else if (is_asked && (switchover->call_number != 0 || view->timings.priority != 0))
+		ask(SWITCHOVER_NONE, RAFT_NO_NODE, NULL);
+	else if (!is_asked || (switchover->verdict == SWITCHOVER_REFUSED && clock_now_ns() > retry_ns))
+	{
+		if (view->hand_over_to != RAFT_NO_NODE)
+			ask(SWITCHOVER_RESIGN, view->hand_over_to, NULL);
+	}
+	else if (switchover->verdict == SWITCHOVER_PENDING)
+		retry_ns = clock_now_ns() + RETRY_NS;
+	else if (switchover->verdict == SWITCHOVER_READY && life.state == SERVER_HANDED_OVER &&
+			 resign(drive, switchover->successor, RAFT_REASON_TRANSFER, carry_out))
+		carry_out();
+}
