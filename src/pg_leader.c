@@ -41,7 +41,7 @@
 #include "report/node_names.h"
 #include "shared/shared_state.h"
 #include "sql/sql_config_store.h"
-#include "state/state_recovery.h"
+#include "state/state_preload.h"
 #include "utils/builtins.h"
 
 /* The version of the sources, as in pg_leader.control. */

@@ -15,7 +15,7 @@
 #include "http/node_status.h"
 #include "http/server.h"
 #include "miscadmin.h"
-#include "net/host_names.h"
+#include "net/resolver.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"

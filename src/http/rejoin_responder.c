@@ -15,7 +15,7 @@
 #include "http/node_status.h"
 #include "http/rejoin_responder.h"
 #include "http/server.h"
-#include "net/host_names.h"
+#include "net/resolver.h"
 #include "port/clock.h"
 #include "process/child_process.h"
 

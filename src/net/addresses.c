@@ -29,6 +29,7 @@
 #include "members/peers.h"
 #include "net/addresses.h"
 #include "net/host_names.h"
+#include "net/resolver.h"
 #include "net/udp.h"
 #include "port/clock.h"
 #include "process/worker.h"

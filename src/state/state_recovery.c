@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "guc_values.h"
-#include "internals/shmem_hook.h"
 #include "miscadmin.h"
 #include "report/server_log.h"
 #include "shared/members.h"
@@ -17,12 +16,6 @@
 #include "state/state_past.h"
 #include "state/state_process.h"
 #include "state/state_recovery.h"
-#include "storage/ipc.h"
-
-/* ----------
- * In the ticker
- * ----------
- */
 
 /* What this server's memory still knows goes into the record, too. */
 static void
@@ -184,34 +177,4 @@ state_recovery_compare_setting(const MemberList *stored, char *note, size_t note
 		strlcpy(note, "pg_leader.cluster is ignored because it differs from the stored membership.", note_size);
 		return;
 	}
-}
-
-/* ----------
- * In the postmaster: the stored membership
- *
- * The postmaster checks settings, rewinds and clones before any ticker runs.
- * ----------
- */
-
-/* If anything is wrong with the files, the ticker reports it. */
-const MemberList *
-state_preload_read(void)
-{
-	static MemberList list;
-
-	if (!state_file_peek(guc_state_directory, guc_node_id, &list))
-		member_list_from_setting(&list, &guc_peers, guc_fingerprint);
-	return &list;
-}
-
-static void
-preload_at_startup(void)
-{
-	members_publish(state_preload_read());
-}
-
-void
-state_preload_install_hook(void)
-{
-	shmem_hook_on_startup(preload_at_startup);
 }

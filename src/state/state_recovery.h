@@ -26,10 +26,4 @@ extern StateFileStatus state_recovery_load(RaftDurable *durable, MemberList *lis
 /* Warn, and write the same into "note", if pg_leader.cluster lists other nodes. */
 extern void state_recovery_compare_setting(const MemberList *stored, char *note, size_t note_size);
 
-/* The stored membership, or else the setting's; valid until the next call. */
-extern const MemberList *state_preload_read(void);
-
-/* In _PG_init(): after shared_state_install_hooks(), before hooks that read members.h. */
-extern void state_preload_install_hook(void);
-
 #endif							/* PG_LEADER_STATE_RECOVERY_H */

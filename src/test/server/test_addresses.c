@@ -24,6 +24,7 @@
 #include "error_fixture.h"
 #include "net/addresses.h"
 #include "net/host_names.h"
+#include "net/resolver.h"
 #include "net/udp.h"
 #include "process/worker.h"
 #include "shared/members.h"

@@ -1,0 +1,37 @@
+/*-------------------------------------------------------------------------
+ *
+ * state_preload.c
+ *		Reads the stored membership in the postmaster.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include "guc_values.h"
+#include "internals/shmem_hook.h"
+#include "shared/members.h"
+#include "state/state_file.h"
+#include "state/state_preload.h"
+
+/* If anything is wrong with the files, the ticker reports it. */
+const MemberList *
+state_preload_read(void)
+{
+	static MemberList list;
+
+	if (!state_file_peek(guc_state_directory, guc_node_id, &list))
+		member_list_from_setting(&list, &guc_peers, guc_fingerprint);
+	return &list;
+}
+
+static void
+preload_at_startup(void)
+{
+	members_publish(state_preload_read());
+}
+
+void
+state_preload_install_hook(void)
+{
+	shmem_hook_on_startup(preload_at_startup);
+}
