@@ -109,7 +109,7 @@ note_trouble(Trouble *trouble, const char *phrase, uint64 now_ns)
 static void
 address_notes_loopback(int outside, uint64 now_ns)
 {
-	const char *host = host_name(guc_node_id)->name.host;
+	const char *host = host_names_get(guc_node_id)->name.host;
 	char		text[NI_MAXHOST];
 
 	if (!note_trouble(&address_trouble,
@@ -121,7 +121,7 @@ address_notes_loopback(int outside, uint64 now_ns)
 			 errmsg("other hosts cannot reach this node's address \"%s\"", host),
 			 errdetail("It is a loopback address, and node %d is at \"%s\".",
 					   outside,
-					   peers_format_address(&host_name(outside)->found, text,
+					   peers_format_address(&host_names_get(outside)->found, text,
 											sizeof(text))),
 			 host_names_are_stored() ? errhint("Use pg_leader_alter_node() to set the address by which other hosts reach this node.") :
 			 errhint("In pg_leader.cluster, write the address by which other hosts reach this node.")));
@@ -131,10 +131,10 @@ address_notes_loopback(int outside, uint64 now_ns)
 static void
 address_notes_no_way(uint64 now_ns)
 {
-	const char *host = host_name(guc_node_id)->name.host;
+	const char *host = host_names_get(guc_node_id)->name.host;
 	char		text[NI_MAXHOST];
 
-	peers_format_address(&host_name(guc_node_id)->found, text, sizeof(text));
+	peers_format_address(&host_names_get(guc_node_id)->found, text, sizeof(text));
 	if (!note_trouble(&address_trouble,
 					  psprintf("this node's host name \"%s\" resolves to loopback, and there is no route to its peers",
 							   host), now_ns))
@@ -162,11 +162,11 @@ address_notes_learnt(const PeerAddress *own)
 					peers_format_address(own, own_text,
 										 sizeof(own_text))),
 			 errdetail("On this host, its name \"%s\" resolves to \"%s\", which other hosts cannot reach.",
-					   host_name(guc_node_id)->name.host,
-					   peers_format_address(&host_name(guc_node_id)->found, found_text,
+					   host_names_get(guc_node_id)->name.host,
+					   peers_format_address(&host_names_get(guc_node_id)->found, found_text,
 											sizeof(found_text))),
 			 errhint("If other nodes use another address for it, give \"%s\" that address in this host's /etc/hosts.",
-					 host_name(guc_node_id)->name.host)));
+					 host_names_get(guc_node_id)->name.host)));
 }
 
 static void
@@ -243,19 +243,19 @@ address_notes_look_for_misled(uint64 now_ns)
 		char		text[NI_MAXHOST];
 		bool		was_misled = is_misled[id];
 
-		is_misled[id] = id != guc_node_id && host_name(id)->is_name && !host_name(id)->is_removed &&
-			host_name(id)->found.length > 0 && peers_on_loopback(&host_name(id)->found) &&
-			!peers_is_loopback(&host_name(id)->name) &&
-			pg_strcasecmp(host_name(id)->name.host, host_name(guc_node_id)->name.host) != 0 &&
+		is_misled[id] = id != guc_node_id && host_names_get(id)->is_name && !host_names_get(id)->is_removed &&
+			host_names_get(id)->found.length > 0 && peers_on_loopback(&host_names_get(id)->found) &&
+			!peers_is_loopback(&host_names_get(id)->name) &&
+			pg_strcasecmp(host_names_get(id)->name.host, host_names_get(guc_node_id)->name.host) != 0 &&
 			now_ns - begin_ns >= SILENT_INTERVAL_NS &&
 			(!is_published || published.peers[id].last_heard_ns == 0);
 		if (is_misled[id] && !was_misled)
 			ereport(WARNING,
 					(errcode(ERRCODE_CONNECTION_EXCEPTION),
 					 errmsg("host name \"%s\" of node %d resolves to this host, and no message has arrived from that node",
-							host_name(id)->name.host, id),
+							host_names_get(id)->name.host, id),
 					 errdetail("On this host, the name has address \"%s\".",
-							   peers_format_address(&host_name(id)->found, text,
+							   peers_format_address(&host_names_get(id)->found, text,
 													sizeof(text))),
 					 errhint("If node %d runs on another host, correct this host's /etc/hosts.",
 							 id)));
@@ -278,22 +278,22 @@ address_notes_describe(const PeerAddress *own)
 	int			self = guc_node_id;
 
 	initStringInfo(&text);
-	if (host_names_own_is_unknown() || (host_name(LISTEN_KEY)->is_name && host_name(LISTEN_KEY)->found.length == 0))
+	if (host_names_own_is_unknown() || (host_names_get(LISTEN_KEY)->is_name && host_names_get(LISTEN_KEY)->found.length == 0))
 	{
 		int			key = host_names_own_is_unknown() ? self : LISTEN_KEY;
 
-		appendStringInfo(&text, host_name(key)->is_reported ?
+		appendStringInfo(&text, host_names_get(key)->is_reported ?
 						 "this node's host name \"%s\" cannot be resolved" :
 						 "this node's host name \"%s\" is being resolved",
-						 host_name(key)->name.host);
+						 host_names_get(key)->name.host);
 	}
-	else if (host_name(self)->is_wanted && own->length == 0 && address_trouble.since_ns == 0)
+	else if (host_names_get(self)->is_wanted && own->length == 0 && address_trouble.since_ns == 0)
 		appendStringInfoString(&text, "the host names of this node's peers are being resolved");
-	if (guc_port != 0 && host_name(self)->is_wanted && host_name(self)->name.port != guc_port)
+	if (guc_port != 0 && host_names_get(self)->is_wanted && host_names_get(self)->name.port != guc_port)
 	{
 		diagnosis_separate(&text, 0);
 		appendStringInfo(&text, "this node's address in the cluster has port %d, but pg_leader.port is %d",
-						 host_name(self)->name.port, guc_port);
+						 host_names_get(self)->name.port, guc_port);
 	}
 	if (address_trouble.since_ns != 0)
 	{
@@ -311,7 +311,7 @@ address_notes_describe(const PeerAddress *own)
 			continue;
 		diagnosis_separate(&text, 0);
 		appendStringInfo(&text, "host name \"%s\" of node %d resolves to this host",
-						 host_name(id)->name.host, id);
+						 host_names_get(id)->name.host, id);
 	}
 	return text.data;
 }
@@ -336,13 +336,13 @@ look_around(Surroundings *around)
 		PeerAddress source;
 		int			i = 0;
 
-		if (id == guc_node_id || host_name(id)->found.length == 0 || host_name(id)->is_removed ||
-			peers_on_loopback(&host_name(id)->found))
+		if (id == guc_node_id || host_names_get(id)->found.length == 0 || host_names_get(id)->is_removed ||
+			peers_on_loopback(&host_names_get(id)->found))
 			continue;
 
 		/* To what is its own, a host sends from that same address. */
-		if (udp_find_source(&host_name(id)->found, &source) &&
-			peers_same_host(&source, &host_name(id)->found))
+		if (udp_find_source(&host_names_get(id)->found, &source) &&
+			peers_same_host(&source, &host_names_get(id)->found))
 			continue;
 		if (around->outside == RAFT_NO_NODE)
 			around->outside = id;
@@ -368,12 +368,12 @@ look_around(Surroundings *around)
 static int
 choose_family(const Surroundings *around)
 {
-	const PeerAddress *own = &host_name(guc_node_id)->found;
+	const PeerAddress *own = &host_names_get(guc_node_id)->found;
 
 	if (own->length > 0 && !peers_on_loopback(own))
 		return own->address.ss_family;
 	if (around->outside != RAFT_NO_NODE)
-		return host_name(around->outside)->found.address.ss_family;
+		return host_names_get(around->outside)->found.address.ss_family;
 	return AF_UNSPEC;
 }
 
@@ -391,7 +391,7 @@ is_still_good(const PeerAddress *address, uint64 now_ns)
 		return false;
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
-		if (id != guc_node_id && host_name(id)->is_wanted && !host_name(id)->is_removed &&
+		if (id != guc_node_id && host_names_get(id)->is_wanted && !host_names_get(id)->is_removed &&
 			!host_names_is_silent(id, &published, now_ns))
 			return true;
 	}
@@ -402,14 +402,14 @@ is_still_good(const PeerAddress *address, uint64 now_ns)
 static PeerAddress
 choose_own(const Surroundings *around, uint64 now_ns)
 {
-	PeerAddress own = host_name(guc_node_id)->found;
+	PeerAddress own = host_names_get(guc_node_id)->found;
 	const PeerAddress *former = &addresses[guc_node_id];
 
 	if (own.length == 0)
 		return own;
 	if (!peers_on_loopback(&own))
 	{
-		if (host_name(guc_node_id)->is_name && around->source.length > 0 &&
+		if (host_names_get(guc_node_id)->is_name && around->source.length > 0 &&
 			!peers_same_host(&around->source, &own) &&
 			!host_names_is_preferred(&around->source) &&
 			!is_still_good(former, now_ns))
@@ -420,11 +420,11 @@ choose_own(const Surroundings *around, uint64 now_ns)
 	if (around->outside == RAFT_NO_NODE)
 	{
 		/* All nodes are on this host, unless a name tells otherwise. */
-		if (host_name(guc_node_id)->is_name && host_names_any_unasked())
+		if (host_names_get(guc_node_id)->is_name && host_names_any_unasked())
 			own.length = 0;
 		return own;
 	}
-	if (!host_name(guc_node_id)->is_name)
+	if (!host_names_get(guc_node_id)->is_name)
 	{
 		address_notes_loopback(around->outside, now_ns);
 		return own;
@@ -438,7 +438,7 @@ choose_own(const Surroundings *around, uint64 now_ns)
 		return *former;
 	}
 	own = around->source;
-	peers_set_port(&own, host_name(guc_node_id)->name.port);
+	peers_set_port(&own, host_names_get(guc_node_id)->name.port);
 	return own;
 }
 
@@ -450,17 +450,17 @@ choose_own(const Surroundings *around, uint64 now_ns)
 static PeerAddress
 choose_other(int key, const Surroundings *around, const PeerAddress *own)
 {
-	PeerAddress address = host_name(key)->found;
+	PeerAddress address = host_names_get(key)->found;
 
-	if (key == LISTEN_KEY && !host_name(key)->is_wanted)
+	if (key == LISTEN_KEY && !host_names_get(key)->is_wanted)
 		return *own;
-	if (host_name(key)->is_name && address.length > 0 && peers_on_loopback(&address) &&
+	if (host_names_get(key)->is_name && address.length > 0 && peers_on_loopback(&address) &&
 		around->outside != RAFT_NO_NODE &&
 		own->length > 0 && !peers_on_loopback(own) &&
-		!(key == LISTEN_KEY && peers_is_loopback(&host_name(key)->name)))
+		!(key == LISTEN_KEY && peers_is_loopback(&host_names_get(key)->name)))
 	{
 		address = *own;
-		peers_set_port(&address, host_name(key)->name.port);
+		peers_set_port(&address, host_names_get(key)->name.port);
 	}
 	return address;
 }
@@ -501,7 +501,7 @@ settle(uint64 now_ns)
 	own = choose_own(&around, now_ns);
 	has_moved = use_address(guc_node_id, &own);
 	if (own.length > 0 && !peers_on_loopback(&own) &&
-		peers_on_loopback(&host_name(guc_node_id)->found) &&
+		peers_on_loopback(&host_names_get(guc_node_id)->found) &&
 		!peers_same_host(&own, &former))
 		address_notes_learnt(&own);
 
@@ -654,7 +654,7 @@ addresses_advance(uint64 now_ns, bool is_running)
 		if (is_running && !has_moved)
 			has_moved = watch_sockets(now_ns);
 		address_notes_look_for_misled(now_ns);
-		look_at_ns = now_ns + (addresses[guc_node_id].length > 0 || !host_name(guc_node_id)->is_wanted ?
+		look_at_ns = now_ns + (addresses[guc_node_id].length > 0 || !host_names_get(guc_node_id)->is_wanted ?
 							   LOOK_INTERVAL_NS : LOST_INTERVAL_NS);
 	}
 

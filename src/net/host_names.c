@@ -41,7 +41,7 @@ static bool is_asked_again;		/* all names are to be resolved once more */
 static LogLimit resolver_limit; /* messages that no resolver starts */
 
 const HostName *
-host_name(int key)
+host_names_get(int key)
 {
 	return &hosts[key];
 }

@@ -41,7 +41,7 @@ typedef enum NamesChange
 } NamesChange;
 
 /* By node ID, or LISTEN_KEY. */
-extern const HostName *host_name(int key);
+extern const HostName *host_names_get(int key);
 
 /* Are they of a stored membership?  And where does the operator find them? */
 extern bool host_names_are_stored(void);

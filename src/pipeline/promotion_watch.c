@@ -67,7 +67,7 @@ typedef struct FitterWait
 } FitterWait;
 
 uint64
-promotion_timeout_ns(void)
+promotion_watch_timeout_ns(void)
 {
 	const char *text = getenv(TEST_TIMEOUT_VARIABLE);
 	long		seconds = text != NULL ? strtol(text, NULL, 10) : 0;
@@ -212,11 +212,11 @@ is_worth_waiting(FitterWait *wait, const Drive *drive, int32 successor)
 		wait->began_ns = wait->advanced_ns = now_ns;
 	if (raft_peer_view(drive->node, successor, &peer) && advances(&wait->received, peer.position.lsn))
 		wait->advanced_ns = now_ns;
-	return now_ns - wait->advanced_ns < patience_ns && now_ns - wait->began_ns < promotion_timeout_ns() / 2;
+	return now_ns - wait->advanced_ns < patience_ns && now_ns - wait->began_ns < promotion_watch_timeout_ns() / 2;
 }
 
 bool
-promotion_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
+promotion_watch_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
 {
 	static FitterWait wait;
 	RaftMisfit	misfit = availability_facts_own_misfit(&drive->view);

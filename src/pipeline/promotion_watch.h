@@ -18,13 +18,13 @@
 #include "pipeline/database.h"
 
 /* For RaftConfig.promotion_timeout_ns. */
-extern uint64 promotion_timeout_ns(void);
+extern uint64 promotion_watch_timeout_ns(void);
 
 /*
  * Each turn of the ticker, before it grants a promotion.  An elected node hands over here if
  * another one fits better.  True: it waits for that node, and is not to be promoted yet.
  */
-extern bool promotion_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out);
+extern bool promotion_watch_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out);
 
 /* Each turn of the ticker. */
 extern void promotion_watch(Drive *drive, DatabaseCarryOut carry_out);

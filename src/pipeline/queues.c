@@ -231,7 +231,7 @@ attach_end(dsm_segment *segment, QueueName name, shm_mq *mq)
 }
 
 Queue *
-queue_attach_reader(dsm_segment *segment, QueueName name)
+queues_attach_reader(dsm_segment *segment, QueueName name)
 {
 	shm_mq	   *mq = look_up(segment, QUEUES_KEY_FIRST + name);
 
@@ -248,7 +248,7 @@ end_writing(dsm_segment *segment, Datum argument)
 }
 
 Queue *
-queue_attach_writer(dsm_segment *segment, QueueName name)
+queues_attach_writer(dsm_segment *segment, QueueName name)
 {
 	shm_mq	   *mq = look_up(segment, QUEUES_KEY_FIRST + name);
 	Queue	   *queue;
@@ -262,7 +262,7 @@ queue_attach_writer(dsm_segment *segment, QueueName name)
 }
 
 QueueResult
-queue_flush(Queue *queue)
+queues_flush(Queue *queue)
 {
 	shm_mq_result result;
 
@@ -286,7 +286,7 @@ count_one(pg_atomic_uint64 *counter)
 }
 
 uint64
-queue_depth(const Queue *queue)
+queues_depth(const Queue *queue)
 {
 	/* In this order: what is taken was written before. */
 	uint64		taken = pg_atomic_read_u64(&queue->counts->taken);
@@ -298,7 +298,7 @@ queue_depth(const Queue *queue)
 static QueueResult
 send_bytes(Queue *queue, const void *bytes, Size length)
 {
-	QueueResult result = queue_flush(queue);
+	QueueResult result = queues_flush(queue);
 
 	if (result != QUEUE_OK)
 		return result;
@@ -306,23 +306,23 @@ send_bytes(Queue *queue, const void *bytes, Size length)
 	memcpy(queue->pending, bytes, length);
 	queue->pending_length = length;
 	count_one(&queue->counts->written);
-	result = queue_flush(queue);
+	result = queues_flush(queue);
 
 	/* A part may be in the ring already: now it is bound to follow. */
 	return result == QUEUE_FULL ? QUEUE_OK : result;
 }
 
 QueueResult
-queue_send(Queue *queue, const RaftMessage *message)
+queues_send(Queue *queue, const RaftMessage *message)
 {
 	return send_bytes(queue, message, sizeof(*message));
 }
 
 QueueResult
-queue_send_list(Queue *queue, const uint8 *bytes, size_t length)
+queues_send_list(Queue *queue, const uint8 *bytes, size_t length)
 {
 	Assert(length <= MEMBER_LIST_MAX_SIZE);
-	return queue_depth(queue) < QUEUE_MAX_LISTS ? send_bytes(queue, bytes, length) : QUEUE_FULL;
+	return queues_depth(queue) < QUEUE_MAX_LISTS ? send_bytes(queue, bytes, length) : QUEUE_FULL;
 }
 
 static QueueResult
@@ -334,7 +334,7 @@ receive_bytes(Queue *queue, Size *length, void **data)
 	 * A queue that is asked for more than it has returns its room, and wakes
 	 * the writer for that: after each message, if there is one at a time.
 	 */
-	if (queue_depth(queue) == 0 && !pg_atomic_read_u32(&queue->counts->is_final))
+	if (queues_depth(queue) == 0 && !pg_atomic_read_u32(&queue->counts->is_final))
 		return QUEUE_EMPTY;
 
 	result = shm_mq_receive(queue->handle, length, data, true);
@@ -347,7 +347,7 @@ receive_bytes(Queue *queue, Size *length, void **data)
 }
 
 QueueResult
-queue_receive(Queue *queue, RaftMessage *message)
+queues_receive(Queue *queue, RaftMessage *message)
 {
 	Size		length;
 	void	   *data;
@@ -363,7 +363,7 @@ queue_receive(Queue *queue, RaftMessage *message)
 }
 
 QueueResult
-queue_receive_list(Queue *queue, MemberList *list)
+queues_receive_list(Queue *queue, MemberList *list)
 {
 	Size		length;
 	void	   *data;

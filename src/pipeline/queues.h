@@ -68,30 +68,30 @@ extern void queues_set_offer_token(dsm_segment *segment, uint16 token);
 extern uint16 queues_offer_token(dsm_segment *segment);
 
 /* Worker: take one end of one queue; the segment's end detaches it. */
-extern Queue *queue_attach_reader(dsm_segment *segment, QueueName name);
-extern Queue *queue_attach_writer(dsm_segment *segment, QueueName name);
+extern Queue *queues_attach_reader(dsm_segment *segment, QueueName name);
+extern Queue *queues_attach_writer(dsm_segment *segment, QueueName name);
 
 /*
  * Offer a message; never blocks, and the reader need not be there yet.
  * QUEUE_OK: the reader will get it, but perhaps only after the next call of
- * queue_send() or queue_flush().
+ * queues_send() or queues_flush().
  */
-extern QueueResult queue_send(Queue *queue, const RaftMessage *message);
+extern QueueResult queues_send(Queue *queue, const RaftMessage *message);
 
 /*
  * Writer, when its latch was set: the reader may have made room for what was
  * left of the last message.  QUEUE_FULL: not yet.
  */
-extern QueueResult queue_flush(Queue *queue);
+extern QueueResult queues_flush(Queue *queue);
 
 /* Messages that are in the queue now, as the one end sees the other. */
-extern uint64 queue_depth(const Queue *queue);
+extern uint64 queues_depth(const Queue *queue);
 
 /* Take the oldest message; never blocks; the writer sets our latch. */
-extern QueueResult queue_receive(Queue *queue, RaftMessage *message);
+extern QueueResult queues_receive(Queue *queue, RaftMessage *message);
 
 /* Likewise for QUEUE_LISTS.  The bytes must have passed member_list_decode(). */
-extern QueueResult queue_send_list(Queue *queue, const uint8 *bytes, size_t length);
-extern QueueResult queue_receive_list(Queue *queue, MemberList *list);
+extern QueueResult queues_send_list(Queue *queue, const uint8 *bytes, size_t length);
+extern QueueResult queues_receive_list(Queue *queue, MemberList *list);
 
 #endif							/* PG_LEADER_QUEUES_H */

@@ -330,7 +330,7 @@ send_challenge(const RaftMessage *dropped, uint64 challenge)
 {
 	RaftMessage probe = session_make_probe(dropped, challenge);
 
-	if (session_admit_stranger(&sessions, &probe, clock_now_ns()) && queue_send(inbox, &probe) == QUEUE_DETACHED)
+	if (session_admit_stranger(&sessions, &probe, clock_now_ns()) && queues_send(inbox, &probe) == QUEUE_DETACHED)
 		proc_exit(0);
 }
 
@@ -421,7 +421,7 @@ needs_loopback(void)
 static WireDrop
 hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 {
-	QueueResult result = queue_send_list(lists, bytes, length);
+	QueueResult result = queues_send_list(lists, bytes, length);
 
 	if (result == QUEUE_DETACHED)
 		proc_exit(0);
@@ -576,7 +576,7 @@ handle_message(const Datagram *datagram)
 		confirm_list(datagram, drop == WIRE_OK && !message.stranger);
 	if (drop == WIRE_OK)
 	{
-		switch (queue_send(inbox, &message))
+		switch (queues_send(inbox, &message))
 		{
 			case QUEUE_FULL:
 				drop = WIRE_DROP_QUEUE_FULL;
@@ -595,7 +595,7 @@ handle_message(const Datagram *datagram)
 	}
 	pg_atomic_fetch_add_u64(&counters->by_type[message.type], 1);
 	pg_atomic_fetch_add_u64(&counters->by_peer[message.from], 1);
-	counters_raise(&counters->inbox_max, queue_depth(inbox));
+	counters_raise(&counters->inbox_max, queues_depth(inbox));
 	if (!message.stranger &&
 		pg_atomic_read_u32(&counters->peer_drop[header.from]) != WIRE_OK)
 		pg_atomic_write_u32(&counters->peer_drop[header.from], WIRE_OK);
@@ -693,8 +693,8 @@ set_up(void)
 	offers_init(&offers, guc_node_id, queues_session(segment), clock_now_ns());
 	queues_set_offer_token(segment, offers_token(&offers));
 
-	inbox = queue_attach_writer(segment, QUEUE_INBOX);
-	lists = queue_attach_writer(segment, QUEUE_LISTS);
+	inbox = queues_attach_writer(segment, QUEUE_INBOX);
+	lists = queues_attach_writer(segment, QUEUE_LISTS);
 	membership = members_current()->membership;
 	wire_config.cluster_id = membership_is_stored(&membership) ? membership.cluster_id : 0;
 	(void) shared_state_read_addresses(&addresses_changes, &addresses);
@@ -727,7 +727,7 @@ pg_leader_receiver_main(Datum main_arg)
 			ProcessConfigFile(PGC_SIGHUP);
 			auth_reload(guc_secret_file, LOG);
 		}
-		if (queue_flush(inbox) == QUEUE_DETACHED || queue_flush(lists) == QUEUE_DETACHED)
+		if (queues_flush(inbox) == QUEUE_DETACHED || queues_flush(lists) == QUEUE_DETACHED)
 			proc_exit(0);
 		receive_batch();
 	}

@@ -400,7 +400,7 @@ drain_outbox(void)
 	{
 		RaftMessage message;
 
-		switch (queue_receive(outbox, &message))
+		switch (queues_receive(outbox, &message))
 		{
 			case QUEUE_OK:
 				send_message(&message);
@@ -418,7 +418,7 @@ static void
 set_up(void)
 {
 	worker_set_up_wire(&wire_config);
-	outbox = queue_attach_reader(segment, QUEUE_OUTBOX);
+	outbox = queues_attach_reader(segment, QUEUE_OUTBOX);
 	follow_addresses();
 }
 

@@ -188,7 +188,7 @@ leave_broken_pipeline(void)
 static bool
 take_message(void *context, RaftMessage *message)
 {
-	switch (queue_receive(ticker.inbox, message))
+	switch (queues_receive(ticker.inbox, message))
 	{
 		case QUEUE_OK:
 			lost_peers_heard(&ticker.contact, message->from);
@@ -301,7 +301,7 @@ send_message(const RaftMessage *message)
 		contact_tell(&completed);
 		restart_grant_tell(&completed);
 	}
-	switch (queue_send(ticker.outbox, &completed))
+	switch (queues_send(ticker.outbox, &completed))
 	{
 		case QUEUE_FULL:
 			pg_atomic_fetch_add_u64(&shared_state->ticker.outbox_full, 1);
@@ -312,7 +312,7 @@ send_message(const RaftMessage *message)
 			break;
 		case QUEUE_OK:
 			counters_raise(&shared_state->ticker.outbox_max,
-						   queue_depth(ticker.outbox));
+						   queues_depth(ticker.outbox));
 			break;
 		case QUEUE_EMPTY:
 			break;
@@ -442,7 +442,7 @@ take_member_lists(void)
 {
 	static MemberList list;
 
-	for (int i = 0; i < QUEUE_MAX_LISTS && queue_receive_list(ticker.lists, &list) == QUEUE_OK; i++)
+	for (int i = 0; i < QUEUE_MAX_LISTS && queues_receive_list(ticker.lists, &list) == QUEUE_OK; i++)
 	{
 		(void) membership_addresses_offer(&ticker.drive, &list);
 		carry_out();
@@ -604,7 +604,7 @@ start_node(uint64 session)
 
 	/* Also without data or failover, or anybody could stream under its name. */
 	config.proves_streams = auth_enabled() ? PROOFS_FOR_ONE_USE : PROOFS_NONE;
-	config.promotion_timeout_ns = promotion_timeout_ns();
+	config.promotion_timeout_ns = promotion_watch_timeout_ns();
 	if (guc_failover)
 	{
 		config.database = GetSystemIdentifier();
@@ -741,9 +741,9 @@ pg_leader_ticker_main(Datum main_arg)
 
 	state_process_start(shutdown_may_exit);
 	segment = queues_attach(DatumGetUInt32(main_arg));
-	ticker.inbox = queue_attach_reader(segment, QUEUE_INBOX);
-	ticker.lists = queue_attach_reader(segment, QUEUE_LISTS);
-	ticker.outbox = queue_attach_writer(segment, QUEUE_OUTBOX);
+	ticker.inbox = queues_attach_reader(segment, QUEUE_INBOX);
+	ticker.lists = queues_attach_reader(segment, QUEUE_LISTS);
+	ticker.outbox = queues_attach_writer(segment, QUEUE_OUTBOX);
 	ticker.turn_context = AllocSetContextCreate(TopMemoryContext,
 												"pg_leader ticker's turn",
 												ALLOCSET_DEFAULT_SIZES);
@@ -780,7 +780,7 @@ pg_leader_ticker_main(Datum main_arg)
 		{
 			primary_changes_observe(&ticker.drive.view);
 			database_tell_state(&ticker.drive, carry_out);
-			if (!promotion_awaits_fitter(&ticker.drive, carry_out))
+			if (!promotion_watch_awaits_fitter(&ticker.drive, carry_out))
 				database_serve_promotion(&ticker.drive, carry_out);
 			database_mark_data(&ticker.drive, carry_out);
 			database_end_stall(&ticker.drive, carry_out);
@@ -810,7 +810,7 @@ pg_leader_ticker_main(Datum main_arg)
 		if (!more)
 			state_writes_mirror(now_ns);
 
-		if (queue_flush(ticker.outbox) == QUEUE_DETACHED)
+		if (queues_flush(ticker.outbox) == QUEUE_DETACHED)
 			leave_broken_pipeline();
 		event_log_flush();
 		pg_atomic_write_u32(&shared_state->failover.ticker_has_led, ticker.drive.view.role == RAFT_LEADER);

@@ -234,8 +234,8 @@ set_up(void **state)
 	ring_count = 0;
 	latches_set = 0;
 	(void) queues_create();
-	writer = queue_attach_writer(NULL, QUEUE_OUTBOX);
-	reader = queue_attach_reader(NULL, QUEUE_OUTBOX);
+	writer = queues_attach_writer(NULL, QUEUE_OUTBOX);
+	reader = queues_attach_reader(NULL, QUEUE_OUTBOX);
 	return 0;
 }
 
@@ -256,7 +256,7 @@ send_term(uint64 term)
 
 	memset(&message, (int) term, sizeof(message));
 	message.term = term;
-	return queue_send(writer, &message);
+	return queues_send(writer, &message);
 }
 
 static void
@@ -267,7 +267,7 @@ expect_term(uint64 term)
 
 	memset(&expected, (int) term, sizeof(expected));
 	expected.term = term;
-	assert_int_equal(queue_receive(reader, &message), QUEUE_OK);
+	assert_int_equal(queues_receive(reader, &message), QUEUE_OK);
 	assert_memory_equal(&message, &expected, sizeof(message));
 }
 
@@ -276,7 +276,7 @@ expect_nothing(void)
 {
 	RaftMessage message;
 
-	assert_int_equal(queue_receive(reader, &message), QUEUE_EMPTY);
+	assert_int_equal(queues_receive(reader, &message), QUEUE_EMPTY);
 }
 
 static void
@@ -286,9 +286,9 @@ test_order(void **state)
 	expect_nothing();
 	assert_int_equal(send_term(1), QUEUE_OK);
 	assert_int_equal(send_term(2), QUEUE_OK);
-	assert_int_equal(queue_depth(reader), 2);
+	assert_int_equal(queues_depth(reader), 2);
 	expect_term(1);
-	assert_int_equal(queue_depth(writer), 1);
+	assert_int_equal(queues_depth(writer), 1);
 	expect_term(2);
 	expect_nothing();
 }
@@ -322,31 +322,31 @@ test_full_ring(void **state)
 	assert_int_equal(send_term(1), QUEUE_OK);
 	assert_int_equal(send_term(2), QUEUE_OK);
 	assert_int_equal(send_term(3), QUEUE_FULL);
-	assert_int_equal(queue_flush(writer), QUEUE_FULL);
+	assert_int_equal(queues_flush(writer), QUEUE_FULL);
 	expect_term(1);
 	expect_nothing();
 
 	ring->room = sizeof(RaftMessage);
-	assert_int_equal(queue_flush(writer), QUEUE_OK);
+	assert_int_equal(queues_flush(writer), QUEUE_OK);
 	expect_term(2);
 	ring->room = sizeof(RaftMessage);
 	assert_int_equal(send_term(4), QUEUE_OK);
 	expect_term(4);
 	expect_nothing();
-	assert_int_equal(queue_depth(writer), 0);
+	assert_int_equal(queues_depth(writer), 0);
 }
 
 /* However many lists come, the ticker has few to read before its timers. */
 static void
 test_few_lists_wait(void **state)
 {
-	Queue	   *lists = queue_attach_writer(NULL, QUEUE_LISTS);
+	Queue	   *lists = queues_attach_writer(NULL, QUEUE_LISTS);
 	const uint8 bytes[8] = {0};
 
 	rings[QUEUE_LISTS].room = RING_SIZE;
 	for (int i = 0; i < QUEUE_MAX_LISTS; i++)
-		assert_int_equal(queue_send_list(lists, bytes, sizeof(bytes)), QUEUE_OK);
-	assert_int_equal(queue_send_list(lists, bytes, sizeof(bytes)), QUEUE_FULL);
+		assert_int_equal(queues_send_list(lists, bytes, sizeof(bytes)), QUEUE_OK);
+	assert_int_equal(queues_send_list(lists, bytes, sizeof(bytes)), QUEUE_FULL);
 	pfree(lists);
 }
 
@@ -367,7 +367,7 @@ test_writer_has_gone(void **state)
 	at_writers_end(NULL, its_argument);
 	rings[QUEUE_OUTBOX].is_detached = true;
 	expect_term(1);
-	assert_int_equal(queue_receive(reader, &message), QUEUE_DETACHED);
+	assert_int_equal(queues_receive(reader, &message), QUEUE_DETACHED);
 }
 
 /* The sender waits for that, and is woken when it is so. */

@@ -223,26 +223,26 @@ queues_set_offer_token(dsm_segment *segment, uint16 token)
 }
 
 Queue *
-queue_attach_writer(dsm_segment *segment, QueueName name)
+queues_attach_writer(dsm_segment *segment, QueueName name)
 {
 	return name == QUEUE_INBOX ? (Queue *) inbox : NULL;
 }
 
 QueueResult
-queue_flush(Queue *queue)
+queues_flush(Queue *queue)
 {
 	inbox_flushes += queue == (Queue *) inbox;
 	return QUEUE_OK;
 }
 
 uint64
-queue_depth(const Queue *queue)
+queues_depth(const Queue *queue)
 {
 	return (uint64) inbox_count;
 }
 
 QueueResult
-queue_send(Queue *queue, const RaftMessage *message)
+queues_send(Queue *queue, const RaftMessage *message)
 {
 	if (inbox_is_full)
 		return QUEUE_FULL;
@@ -252,7 +252,7 @@ queue_send(Queue *queue, const RaftMessage *message)
 }
 
 QueueResult
-queue_send_list(Queue *queue, const uint8 *bytes, size_t length)
+queues_send_list(Queue *queue, const uint8 *bytes, size_t length)
 {
 	list_count++;
 	return QUEUE_OK;
