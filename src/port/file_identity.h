@@ -13,12 +13,14 @@
 #define PG_LEADER_FILE_IDENTITY_H
 
 #include <fcntl.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <sys/stat.h>
 
 typedef struct FileIdentity
 {
-	uint64		inode;
-	uint64		birth_ns;		/* 0: not known */
+	uint64_t		inode;
+	uint64_t		birth_ns;		/* 0: not known */
 } FileIdentity;
 
 /* Of an open file; false and errno if that failed. */
@@ -32,7 +34,7 @@ file_identity_read(int fd, FileIdentity *identity)
 	identity->inode = found.stx_ino;
 	identity->birth_ns = 0;
 	if (found.stx_mask & STATX_BTIME)
-		identity->birth_ns = (uint64) found.stx_btime.tv_sec * UINT64CONST(1000000000) +
+		identity->birth_ns = (uint64_t) found.stx_btime.tv_sec * UINT64_C(1000000000) +
 			found.stx_btime.tv_nsec;
 	return true;
 }

@@ -82,13 +82,9 @@ struct StateFile
 	bool		replace;		/* the next record goes to a new file: there
 								 * is none, or it is not to be relied on */
 
-	/* Set by state_file_load(); the last two are the setting's. */
-	int32		node_id;
-	int32		node_count;
-	uint64		fingerprint;
+	StateOwner	owner;			/* set by state_file_load() */
 
 	/* The rest is of use only while "replace" is false. */
-	FileIdentity identity;
 	int			newest_slot;	/* holds the newest confirmed record */
 	uint64		newest_generation;
 	uint8		newest[STATE_RECORD_SIZE];	/* its bytes */
@@ -325,159 +321,6 @@ confirm_existing(StateFile *file)
 	state_file_mirror(file);
 }
 
-/*
- * What the node had seen of the others' records holds whatever became of its
- * own state, if only these were of the same cluster: ids may have moved in
- * another one.
- */
-static void
-keep_peer_generations(const StateFile *file, const StateRecord *record,
-					  RaftDurable *durable)
-{
-	int			id;
-
-	if (membership_is_stored(&record->durable.membership) ||
-		record->node_id != file->node_id ||
-		record->node_count != file->node_count ||
-		record->fingerprint != file->fingerprint)
-		return;
-	for (id = 0; id < RAFT_MAX_NODES; id++)
-		durable->peer_generation[id] = Max(durable->peer_generation[id],
-										   record->durable.peer_generation[id]);
-}
-
-/*
- * The first record of a node that has lost its state.  The term is the
- * greatest that can still be found and that was this cluster's or this
- * node's: a lower bound, from which an operator's order to forget the state
- * jumps.  The promise is the longest that anybody can have made.
- */
-static void
-make_amnesiac(const StateFile *file, const StateSlot *slots,
-			  RaftDurable *durable)
-{
-	int			i;
-
-	durable->standing = RAFT_AMNESIAC;
-	durable->term = 0;
-	durable->vote = RAFT_VOTE_SPOILED;
-	durable->max_promise_ns = RAFT_MAX_PROMISE_NS;
-	durable->generation = 1;
-
-	for (i = 0; i < STATE_SLOT_COUNT; i++)
-	{
-		const StateRecord *record = &slots[i].record;
-
-		if (slots[i].status != STATE_RECORD_OK)
-			continue;
-		if (record->node_id == file->node_id ||
-			record->fingerprint == file->fingerprint)
-			durable->term = Max(durable->term, record->durable.term);
-		durable->generation = Max(durable->generation,
-								  record->durable.generation + 1);
-		keep_peer_generations(file, record, durable);
-	}
-}
-
-static void
-make_new(RaftDurable *durable)
-{
-	durable->standing = RAFT_NEW;
-	durable->vote = RAFT_VOTE_NONE;
-	durable->generation = 1;
-}
-
-/* Judge an existing file; if it has a readable record, which slot. */
-static StateFileStatus
-judge(const StateFile *file, const StateSlot *slots, size_t length,
-	  int *newest_slot, char *note, size_t note_size)
-{
-	StateChoice choice = state_record_choose(&slots[0], &slots[1]);
-	const StateRecord *record;
-	FileIdentity noted;
-
-	if (choice == STATE_CHOICE_NEWER)
-	{
-		snprintf(note, note_size,
-				 "State file \"%s\" was written by a newer version of pg_leader.",
-				 file->path);
-		return STATE_DAMAGED;
-	}
-
-	/* Our own files are never shorter, so something has cut this one. */
-	if (length < STATE_FILE_SIZE)
-	{
-		snprintf(note, note_size,
-				 "State file \"%s\" has %zu bytes instead of %d.",
-				 file->path, length, STATE_FILE_SIZE);
-		return STATE_DAMAGED;
-	}
-	if (choice == STATE_CHOICE_UNREADABLE)
-	{
-		snprintf(note, note_size,
-				 "State file \"%s\" has no readable record (first: %s; second: %s).",
-				 file->path, state_record_status_name(slots[0].status),
-				 state_record_status_name(slots[1].status));
-		return STATE_DAMAGED;
-	}
-	if (choice == STATE_CHOICE_CONTRADICTION)
-	{
-		snprintf(note, note_size,
-				 "State file \"%s\" has two records that contradict each other.",
-				 file->path);
-		return STATE_DAMAGED;
-	}
-
-	*newest_slot = choice == STATE_CHOICE_FIRST ? 0 : 1;
-	record = &slots[*newest_slot].record;
-	if (record->node_id != file->node_id)
-	{
-		snprintf(note, note_size,
-				 "State file \"%s\" belongs to node %d, but this is node %d.",
-				 file->path, record->node_id, file->node_id);
-		return STATE_FOREIGN;
-	}
-	noted.inode = record->inode;
-	noted.birth_ns = record->birth_ns;
-	if (file_identity_differs(&noted, &file->identity))
-	{
-		snprintf(note, note_size,
-				 "State file \"%s\" is a copy: its inode number or birth time is not the one in its record.",
-				 file->path);
-		return STATE_COPIED;
-	}
-
-	/* A stored membership wins over the setting. */
-	if (membership_is_stored(&record->durable.membership))
-		return STATE_VALID;
-	if (file->node_count == 0)
-	{
-		snprintf(note, note_size,
-				 "State file \"%s\" was written with a pg_leader.cluster of %d nodes, and holds no membership.",
-				 file->path, record->node_count);
-		return STATE_FOREIGN;
-	}
-	if (record->node_count != file->node_count)
-	{
-		snprintf(note, note_size,
-				 "State file \"%s\" belongs to a cluster with %d nodes, but this one has %d.",
-				 file->path, record->node_count, file->node_count);
-
-		/* A larger cluster that never formed has no commits of its own. */
-		if (2 * file->node_count < record->node_count && record->durable.standing >= RAFT_MEMBER)
-			return STATE_SHRUNK;
-		return STATE_REBORN;
-	}
-	if (record->fingerprint != file->fingerprint)
-	{
-		snprintf(note, note_size,
-				 "State file \"%s\" belongs to a cluster with another name.",
-				 file->path);
-		return STATE_REBORN;
-	}
-	return STATE_VALID;
-}
-
 /* Without its list, a record is of no use. */
 static StateFileStatus
 load_list(StateFile *file, StateRecord *record, char *note, size_t note_size)
@@ -509,7 +352,7 @@ keep_copied_list(StateFile *file, StateRecord *record, RaftDurable *durable)
 {
 	char		ignored[1];
 
-	if (file->node_count == 0 && membership_is_stored(&record->durable.membership) &&
+	if (file->owner.node_count == 0 && membership_is_stored(&record->durable.membership) &&
 		load_list(file, record, ignored, sizeof(ignored)) == STATE_VALID)
 		durable->membership = record->durable.membership;
 }
@@ -534,9 +377,10 @@ state_file_load(StateFile *file, int node_id, int node_count,
 
 	close_fd(&file->fd);
 	file->replace = true;
-	file->node_id = node_id;
-	file->node_count = node_count;
-	file->fingerprint = fingerprint;
+	file->owner.path = file->path;
+	file->owner.node_id = node_id;
+	file->owner.node_count = node_count;
+	file->owner.fingerprint = fingerprint;
 	memset(&file->list, 0, sizeof(file->list));
 	memset(&file->place, 0, sizeof(file->place));
 
@@ -559,17 +403,17 @@ state_file_load(StateFile *file, int node_id, int node_count,
 					 "State file \"%s\" does not exist." :
 					 "State file \"%s\" does not exist, and pg_leader.initial_state is not \"new\".",
 					 file->path);
-			make_amnesiac(file, slots, durable);
+			state_verdict_make_amnesiac(&file->owner, slots, durable);
 			return STATE_MISSING;
 		}
 		snprintf(note, note_size,
 				 "State file \"%s\" does not exist, and the node is declared new.",
 				 file->path);
-		make_new(durable);
+		state_verdict_make_new(durable);
 		return STATE_BORN;
 	}
 
-	if (!file_identity_read(file->fd, &file->identity))
+	if (!file_identity_read(file->fd, &file->owner.identity))
 		ereport(ERROR,
 				(errcode_for_file_access(),
 				 errmsg("could not stat state file \"%s\": %m", file->path)));
@@ -579,7 +423,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 				(errcode_for_file_access(),
 				 errmsg("could not read state file \"%s\": %m", file->path)));
 
-	status = judge(file, slots, length, &file->newest_slot, note, note_size);
+	status = state_verdict_judge(&file->owner, slots, length, &file->newest_slot, note, note_size);
 	newest = &slots[file->newest_slot].record;
 	if (status == STATE_VALID && membership_is_stored(&newest->durable.membership))
 		status = load_list(file, newest, note, note_size);
@@ -591,7 +435,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 	if (status == STATE_FOREIGN && declared_new && node_count > 0 &&
 		!membership_is_stored(&newest->durable.membership) && newest->node_count <= node_id)
 	{
-		make_new(durable);
+		state_verdict_make_new(durable);
 		return STATE_BORN;
 	}
 	switch (status)
@@ -624,7 +468,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 			break;
 
 		default:
-			make_amnesiac(file, slots, durable);
+			state_verdict_make_amnesiac(&file->owner, slots, durable);
 			if (status == STATE_COPIED)
 				keep_copied_list(file, newest, durable);
 			break;
@@ -649,7 +493,8 @@ state_file_peek(const char *directory, int node_id, MemberList *list)
 	int			slot = 0;
 	bool		is_found = false;
 
-	file.node_id = node_id;
+	file.owner.path = file.path;
+	file.owner.node_id = node_id;
 	file.fd = -1;
 	file.directory_fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (file.directory_fd < 0)
@@ -658,13 +503,13 @@ state_file_peek(const char *directory, int node_id, MemberList *list)
 		fstatat(file.directory_fd, STATE_FILE_NAME, &found, AT_SYMLINK_NOFOLLOW) == 0 &&
 		S_ISREG(found.st_mode))
 		file.fd = openat(file.directory_fd, STATE_FILE_NAME, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	if (file.fd >= 0 && file_identity_read(file.fd, &file.identity))
+	if (file.fd >= 0 && file_identity_read(file.fd, &file.owner.identity))
 	{
 		ssize_t		length = read_slots(&file, image, slots);
 
 		/* With a node count of 0, only a record with a membership is valid. */
 		is_found = length >= 0 &&
-			judge(&file, slots, length, &slot, note, sizeof(note)) == STATE_VALID &&
+			state_verdict_judge(&file.owner, slots, length, &slot, note, sizeof(note)) == STATE_VALID &&
 			member_file_read(file.directory_fd, &slots[slot].record, list) == MEMBER_FILE_OK;
 	}
 	close_fd(&file.fd);
@@ -703,13 +548,13 @@ fill_record(const StateFile *file, const RaftDurable *durable,
 	bool		is_stored = membership_is_stored(&durable->membership);
 
 	memset(record, 0, sizeof(*record));
-	record->node_id = file->node_id;
-	record->node_count = is_stored ? durable->membership.count : file->node_count;
-	record->fingerprint = is_stored ? durable->membership.cluster_id : file->fingerprint;
+	record->node_id = file->owner.node_id;
+	record->node_count = is_stored ? durable->membership.count : file->owner.node_count;
+	record->fingerprint = is_stored ? durable->membership.cluster_id : file->owner.fingerprint;
 	if (is_stored)
 		record->list = file->place;
-	record->inode = file->identity.inode;
-	record->birth_ns = file->identity.birth_ns;
+	record->inode = file->owner.identity.inode;
+	record->birth_ns = file->owner.identity.birth_ns;
 	record->durable = *durable;
 }
 
@@ -730,13 +575,13 @@ replace_file(StateFile *file, StateRecord *record)
 	if (atomic_file_begin_at(&next, file->directory_fd, STATE_FILE_NAME, STATE_TEMPORARY_NAME,
 							 ATOMIC_FILE_ALWAYS_SYNC) != NULL)
 		return false;
-	if (!file_identity_read(next.fd, &file->identity))
+	if (!file_identity_read(next.fd, &file->owner.identity))
 	{
 		atomic_file_cancel(&next);
 		return false;
 	}
-	record->inode = file->identity.inode;
-	record->birth_ns = file->identity.birth_ns;
+	record->inode = file->owner.identity.inode;
+	record->birth_ns = file->owner.identity.birth_ns;
 	memset(image, 0, sizeof(image));
 	for (i = 0; i < STATE_SLOT_COUNT; i++)
 		state_record_encode(record, image + i * STATE_SLOT_SPACING);
@@ -829,7 +674,7 @@ state_file_write(StateFile *file, const RaftDurable *durable, const PeerName *ad
 	StateRecord record;
 
 	/* Nothing rests on the state of a node that knows no cluster. */
-	if (file->node_count == 0 && !membership_is_stored(membership))
+	if (file->owner.node_count == 0 && !membership_is_stored(membership))
 		return true;
 
 	/* A record that the next start would not choose is not durable. */

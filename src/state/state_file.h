@@ -26,25 +26,7 @@
 #include "members/member_list.h"
 #include "raft/raft.h"
 #include "state/state_record.h"
-
-/* What state_file_load() found. */
-typedef enum StateFileStatus
-{
-	STATE_VALID = 0,			/* this node's own record */
-	STATE_BORN,					/* declared new; no file, or one from before
-								 * the node was added */
-	STATE_REBORN,				/* valid, but for another number of nodes or
-								 * cluster name: a birth that keeps the term */
-	STATE_SHRUNK,				/* likewise, but less than half of the nodes
-								 * are left */
-	STATE_MISSING,				/* no file, and not declared new */
-	STATE_DAMAGED,				/* no slot holds a readable record, or its
-								 * member list is missing or damaged */
-	STATE_FOREIGN,				/* the record of another node id, or of a
-								 * setting that is now empty */
-	STATE_COPIED				/* the file is a copy: its identity (inode and
-								 * birth time) is not the recorded one */
-} StateFileStatus;
+#include "state/state_verdict.h"
 
 typedef struct StateFile StateFile; /* private to the disk process */
 

@@ -6,9 +6,15 @@
  *
  *-------------------------------------------------------------------------
  */
-#include "postgres.h"
-
 #include "state/state_past.h"
+
+#include <stddef.h>
+
+static uint64_t
+larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
 
 /*
  * The last ticker knew that the node's state is lost, and the record does not
@@ -36,14 +42,14 @@ has_same_members(const RaftView *past, const RaftMembership *membership)
 StateObjection
 state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 {
-	uint64		term = past->revoked_term;
-	uint64		generation = 0;
-	uint64		promise_ns = 0;
+	uint64_t		term = past->revoked_term;
+	uint64_t		generation = 0;
+	uint64_t		promise_ns = 0;
 	StateObjection objection = STATE_NO_OBJECTION;
 
 	if (past->published != NULL)
 	{
-		term = Max(term, past->published->term);
+		term = larger(term, past->published->term);
 		generation = past->published->generation;
 		promise_ns = past->published->max_promise_ns;
 		if (durable->generation < generation)
@@ -55,7 +61,7 @@ state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 		if (has_same_members(past->published, &durable->membership))
 		{
 			for (int id = 0; id < RAFT_MAX_NODES; id++)
-				durable->peer_generation[id] = Max(durable->peer_generation[id],
+				durable->peer_generation[id] = larger(durable->peer_generation[id],
 												   past->peer_generation[id]);
 		}
 
@@ -72,8 +78,8 @@ state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 		return STATE_NO_OBJECTION;
 	if (is_valid)
 		durable->standing = RAFT_AMNESIAC;
-	durable->generation = Max(durable->generation, generation + 1);
-	durable->max_promise_ns = Max(durable->max_promise_ns, promise_ns);
+	durable->generation = larger(durable->generation, generation + 1);
+	durable->max_promise_ns = larger(durable->max_promise_ns, promise_ns);
 	if (term > durable->term)
 	{
 		durable->term = term;

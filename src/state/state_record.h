@@ -65,6 +65,10 @@
 #ifndef PG_LEADER_STATE_RECORD_H
 #define PG_LEADER_STATE_RECORD_H
 
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
 #include "common/server_files.h"
 #include "raft/raft.h"
 
@@ -81,19 +85,19 @@
 /* Where the member list is. */
 typedef struct StateListPlace
 {
-	int32		number;			/* of the file, 0 or 1 */
-	uint32		checksum;
+	int32_t		number;			/* of the file, 0 or 1 */
+	uint32_t		checksum;
 } StateListPlace;
 
 /* Of durable.membership, a record holds only the stamp's term, version and author. */
 typedef struct StateRecord
 {
-	int32		node_id;		/* below node_count, unless the membership is
+	int32_t		node_id;		/* below node_count, unless the membership is
 								 * stored */
-	int32		node_count;		/* 1 ... RAFT_MAX_NODES */
-	uint64		fingerprint;	/* of the setting, or the cluster ID */
-	uint64		inode;			/* of the file */
-	uint64		birth_ns;		/* of the file; 0: not known */
+	int32_t		node_count;		/* 1 ... RAFT_MAX_NODES */
+	uint64_t		fingerprint;	/* of the setting, or the cluster ID */
+	uint64_t		inode;			/* of the file */
+	uint64_t		birth_ns;		/* of the file; 0: not known */
 	StateListPlace list;		/* all zero unless the membership is stored */
 	RaftDurable durable;
 } StateRecord;
@@ -132,13 +136,13 @@ typedef enum StateChoice
 extern bool state_record_is_valid(const StateRecord *record);
 
 /* Lay out a record as STATE_RECORD_SIZE bytes. */
-extern void state_record_encode(const StateRecord *record, uint8 *bytes);
+extern void state_record_encode(const StateRecord *record, uint8_t *bytes);
 
 /*
  * Read a record from the first of "length" bytes.  Whatever they are, *slot
  * is filled in wholly, and a record that is handed out is valid.
  */
-extern void state_record_decode(const uint8 *bytes, size_t length,
+extern void state_record_decode(const uint8_t *bytes, size_t length,
 								StateSlot *slot);
 
 /* Which of the file's two slots holds the newest record, if any. */

@@ -1,6 +1,6 @@
 /*-------------------------------------------------------------------------
  *
- * test_state_file_load.c
+ * test_state_verdict.c
  *		Tests of what is made of a state file that is found: whose it is, and
  *		whether it is whole.
  *
