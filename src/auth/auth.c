@@ -114,7 +114,8 @@ read_file(const char *path, int elevel, uint8_t *buffer, size_t size)
 				(errcode_for_file_access(),
 				 errmsg("could not open secret file \"%s\": %m", path),
 				 is_forbidden ?
-				 errhint("The user that runs the server must be able to read the file, and to enter the directories above it.") :
+				 errhint("The user that runs the server must be able to read the file, "
+						 "and to enter the directories above it.") :
 				 errhint("Set pg_leader.secret_file to a file with at least %d bytes, the same on all nodes.",
 						 AUTH_SECRET_MIN_BYTES)));
 		return -1;

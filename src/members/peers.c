@@ -101,7 +101,8 @@ find_host_fault(const char *host, bool bracketed)
 		for (const char *c = scope; c != NULL && *c != '\0'; c++)
 		{
 			if (!is_alphanumeric(*c) && strchr("%.-_", *c) == NULL)
-				return "the scope of the IPv6 address has a character other than letters, digits, \".\", \"-\" and \"_\"";
+				return "the scope of the IPv6 address has a character "
+					"other than letters, digits, \".\", \"-\" and \"_\"";
 		}
 		return NULL;
 	}

@@ -63,7 +63,8 @@ extern bool peers_parse_host(const char *value, char *host, char **detail);
 /*
  * Resolve one peer.  Of several addresses it takes the one that *address has
  * before the call (length 0: none), else the first that is not on loopback,
- * else the first.  family AF_UNSPEC takes either kind; PEER_HOST_ANY is then IPv6's wildcard if the system has IPv6, which
+ * else the first.  family AF_UNSPEC takes either kind; PEER_HOST_ANY is then IPv6's
+ * wildcard if the system has IPv6, which
  * takes IPv4 as well.  Unless family is AF_INET6, a v4-mapped address becomes
  * the IPv4 address that it is.  On failure returns false and stores in *problem what
  * the resolver said (valid until the next call of strerror()).  May block,

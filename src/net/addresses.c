@@ -123,7 +123,8 @@ address_notes_loopback(int outside, uint64 now_ns)
 					   outside,
 					   peers_format_address(&host_names_get(outside)->found, text,
 											sizeof(text))),
-			 host_names_are_stored() ? errhint("Use pg_leader_alter_node() to set the address by which other hosts reach this node.") :
+			 host_names_are_stored() ? errhint("Use pg_leader_alter_node() to set the address by which other hosts "
+											   "reach this node.") :
 			 errhint("In pg_leader.cluster, write the address by which other hosts reach this node.")));
 }
 
@@ -143,9 +144,11 @@ address_notes_no_way(uint64 now_ns)
 			(errcode(ERRCODE_CONNECTION_EXCEPTION),
 			 errmsg("could not find the address by which other hosts know node %d",
 					guc_node_id),
-			 errdetail("On this host, its name \"%s\" resolves to \"%s\", which other hosts cannot reach, and there is no route to its peers.",
+			 errdetail("On this host, its name \"%s\" resolves to \"%s\", which other hosts cannot reach, "
+					   "and there is no route to its peers.",
 					   host, text),
-			 errhint("Check this host's network.  In /etc/hosts, give \"%s\" the address by which other hosts reach it.",
+			 errhint("Check this host's network.  In /etc/hosts, "
+					 "give \"%s\" the address by which other hosts reach it.",
 					 host)));
 }
 
@@ -204,7 +207,8 @@ address_notes_socket(const PeerAddress *address, uint64 now_ns)
 			 bind_errno == EADDRINUSE ?
 			 errhint("Is another server with the same pg_leader.node_id running on this host?") :
 			 bind_errno == EADDRNOTAVAIL ?
-			 errhint("The address does not belong to this host.  Check pg_leader.node_id and %s, or set pg_leader.listen_addresses to an address of this host.",
+			 errhint("The address does not belong to this host.  Check pg_leader.node_id and %s, "
+					 "or set pg_leader.listen_addresses to an address of this host.",
 					 host_names_list()) :
 			 0));
 }
@@ -252,7 +256,8 @@ address_notes_look_for_misled(uint64 now_ns)
 		if (is_misled[id] && !was_misled)
 			ereport(WARNING,
 					(errcode(ERRCODE_CONNECTION_EXCEPTION),
-					 errmsg("host name \"%s\" of node %d resolves to this host, and no message has arrived from that node",
+					 errmsg("host name \"%s\" of node %d resolves to this host, "
+							"and no message has arrived from that node",
 							host_names_get(id)->name.host, id),
 					 errdetail("On this host, the name has address \"%s\".",
 							   peers_format_address(&host_names_get(id)->found, text,
@@ -278,7 +283,8 @@ address_notes_describe(const PeerAddress *own)
 	int			self = guc_node_id;
 
 	initStringInfo(&text);
-	if (host_names_own_is_unknown() || (host_names_get(LISTEN_KEY)->is_name && host_names_get(LISTEN_KEY)->found.length == 0))
+	if (host_names_own_is_unknown() ||
+		(host_names_get(LISTEN_KEY)->is_name && host_names_get(LISTEN_KEY)->found.length == 0))
 	{
 		int			key = host_names_own_is_unknown() ? self : LISTEN_KEY;
 

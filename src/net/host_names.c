@@ -162,7 +162,10 @@ host_names_follow_members(uint64 now_ns)
 	{
 		name_count += hosts[key].is_name;
 
-		/* All have one kind (guc_definitions.c), but IPv6's wildcard takes IPv4 too. */
+		/*
+		 * All have one kind (guc_definitions.c), but IPv6's wildcard takes
+		 * IPv4 too.
+		 */
 		if (literal_family == AF_UNSPEC && !hosts[key].is_removed && strcmp(hosts[key].name.host, "::") != 0)
 			literal_family = peers_literal_family(&hosts[key].name);
 	}

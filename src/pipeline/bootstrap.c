@@ -250,7 +250,8 @@ describe_conflicts(const RaftView *view, StringInfo out)
 				appendStringInfo(out, "%snodes %d and %d have written independently of each other",
 								 separator, one, other);
 			else
-				appendStringInfo(out, "%snode %d may have written independently of node %d, which no longer has the WAL to compare",
+				appendStringInfo(out, "%snode %d may have written independently of node %d, "
+								 "which no longer has the WAL to compare",
 								 separator, by_one != WAL_CONFLICT_NONE ? other : one,
 								 by_one != WAL_CONFLICT_NONE ? one : other);
 		}
@@ -294,5 +295,8 @@ bootstrap_report(const RaftView *view, char note[CONFLICT_NOTE_SIZE])
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("new cluster cannot form: %s", conflicts.data),
 				 errdetail("Whichever node were elected, commits of the other could be lost."),
-				 errhint("Decide which node's data to keep.  Stop the other node, replace its data with a base backup of the first, and start it again.  It must keep its own settings and its own state directory: move that (mv), as a copy does not work.")));
+				 errhint("Decide which node's data to keep.  Stop the other node, "
+						 "replace its data with a base backup of the first, and start it again.  "
+						 "It must keep its own settings and its own state directory: move that (mv), "
+						 "as a copy does not work.")));
 }

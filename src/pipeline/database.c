@@ -147,7 +147,8 @@ database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 	if (drive_feed(drive, &input) == RAFT_OK)
 		ereport(LOG,
 				(errmsg("node %d resigns because its standbys receive no WAL", guc_node_id),
-				 errdetail("A majority of the nodes answers, but has received nothing for longer than pg_leader.stall_timeout."),
+				 errdetail("A majority of the nodes answers, "
+						   "but has received nothing for longer than pg_leader.stall_timeout."),
 				 errhint("The logs of the standbys say why.  Check that they can connect to this server.")));
 	carry_out();
 }
@@ -156,7 +157,8 @@ bool
 database_is_replaced(const RaftDurable *durable)
 {
 	/* A node that is alone would have nobody to catch up with. */
-	if (membership_is_stored(&durable->membership) ? membership_is_only(&durable->membership, guc_node_id) : guc_peers.count == 1)
+	if (membership_is_stored(&durable->membership) ?
+		membership_is_only(&durable->membership, guc_node_id) : guc_peers.count == 1)
 		return false;
 	return durable->standing == RAFT_MEMBER && !durable->data_mark.is_set &&
 		lifecycle_read().is_copy;

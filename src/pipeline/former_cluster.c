@@ -41,7 +41,8 @@ former_cluster_remember(const RaftMembership *next)
 		(next->cluster_id == present->cluster_id ? !membership_is_given_up(next) :
 		 author != guc_node_id || next->stamp.version != 1))
 		return;
-	line = psprintf("%d " UINT64_FORMAT " " UINT64_FORMAT "\n", author, present->members[author].incarnation, next->stamp.term);
+	line = psprintf("%d " UINT64_FORMAT " " UINT64_FORMAT "\n",
+					author, present->members[author].incarnation, next->stamp.term);
 	failed = atomic_file_write(path_of(present->cluster_id), line, strlen(line), ATOMIC_FILE_ALWAYS_SYNC);
 	if (failed != NULL)
 		ereport(WARNING,
@@ -83,7 +84,8 @@ send_list(const WireConfig *wire, int udp_socket, PeerAddress address, int32 to,
 		size_t		size = pieces_encode(wire, to, bytes, length, i, datagram);
 
 		if (size != 0)
-			(void) sendto(udp_socket, datagram, size, MSG_DONTWAIT, (const struct sockaddr *) &address.address, address.length);
+			(void) sendto(udp_socket, datagram, size, MSG_DONTWAIT,
+						  (const struct sockaddr *) &address.address, address.length);
 	}
 }
 
@@ -108,7 +110,8 @@ former_cluster_answer(const WireConfig *own, int udp_socket, const PeerAddress *
 		wire.node_id = header.to;
 		drop = pieces_decode(&wire, datagram, length, &header, &piece);
 	}
-	if (drop != WIRE_OK || (bytes = pieces_add(&pieces, &piece)) == NULL || !member_list_decode(bytes, piece.length, &list))
+	if (drop != WIRE_OK || (bytes = pieces_add(&pieces, &piece)) == NULL ||
+		!member_list_decode(bytes, piece.length, &list))
 		return;
 	if (list.membership.cluster_id == own->cluster_id || shared_state_acting_leader(0) == RAFT_NO_NODE ||
 		!recall(list.membership.cluster_id, &former) || !offers_make_answer(&list.membership, &former))

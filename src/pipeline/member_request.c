@@ -200,7 +200,8 @@ check_force(const Drive *drive, const RaftRequest *request)
 				"If no leader is elected, the column \"note\" of pg_leader_status says why.";
 			break;
 		case RAFT_FORCE_UNKNOWN_DATA:
-			hint = psprintf("If node %d is replaying its WAL, wait for that.  If its data is foreign or incomplete, as its note would say, waiting does not help.  To go on without its data, stop it.", id);
+			hint = psprintf("If node %d is replaying its WAL, wait for that.  If its data is foreign or incomplete, "
+							"as its note would say, waiting does not help.  To go on without its data, stop it.", id);
 			break;
 		case RAFT_FORCE_OTHER_DATABASE:
 			hint = psprintf("Force node %d instead.  To go on without its data, stop it.", id);

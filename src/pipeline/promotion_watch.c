@@ -157,7 +157,8 @@ alone_refuses_standbys(const Drive *drive, uint64 now_ns)
 		if ((status.conditions & CONDITION_LOGS_IN) != 0)
 			admitted_elsewhere++;
 	}
-	return refused > 0 && refused + witnesses >= drive->view.quorum && admitted_elsewhere >= members_confirmations_needed();
+	return refused > 0 && refused + witnesses >= drive->view.quorum &&
+		admitted_elsewhere >= members_confirmations_needed();
 }
 
 /* It has acknowledged no commit yet, so a successor needs nothing of its timeline. */
@@ -185,7 +186,8 @@ give_way(Drive *drive, DatabaseCarryOut carry_out)
 	if (drive_feed(drive, &input) == RAFT_OK)
 		ereport(LOG,
 				(errmsg("node %d resigns because its standbys cannot log in", guc_node_id),
-				 errdetail("A majority of the nodes has failed to connect to it for longer than pg_leader.stall_timeout."),
+				 errdetail("A majority of the nodes has failed to connect to it for longer than "
+						   "pg_leader.stall_timeout."),
 				 errhint("Check pg_hba.conf on this server.  The logs of the standbys have the error.")));
 	carry_out();
 }

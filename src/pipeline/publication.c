@@ -146,7 +146,10 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 void
 publication_end(Publication *publication)
 {
-	/* A ticker that has published nothing may still be waiting for another to exit. */
+	/*
+	 * A ticker that has published nothing may still be waiting for another to
+	 * exit.
+	 */
 	if (publication->next.published_ns == 0)
 		return;
 	shared_state->ticker_latch = NULL;

@@ -190,7 +190,8 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 			return pstrdup("Its sender has another number of nodes or another cluster name.");
 		case WIRE_DROP_ADDRESSEE:
 			*hint = is_stored ? "Check that pg_leader.node_id is the ID that pg_leader_nodes shows for this address." :
-				"Check that pg_leader.cluster is the same on all nodes, and that pg_leader.node_id is each node's position in it.";
+				"Check that pg_leader.cluster is the same on all nodes, "
+				"and that pg_leader.node_id is each node's position in it.";
 			return psprintf("It is addressed to node %d, but this is node %d.",
 							header->to, guc_node_id);
 		case WIRE_DROP_SENDER:
@@ -198,7 +199,8 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 			return pstrdup("It claims to come from this node, or from one that is not in the cluster.");
 		case WIRE_DROP_ADDRESS:
 			*hint = is_stored ? "Check that nodes send from the addresses that pg_leader_nodes shows." :
-				"Check that pg_leader.cluster is the same on all nodes, and that nodes send from the address that it gives them.";
+				"Check that pg_leader.cluster is the same on all nodes, "
+				"and that nodes send from the address that it gives them.";
 			if (addresses.nodes[header->from].length == 0)
 				return psprintf("It claims to come from node %d, whose address is not known yet.",
 								header->from);
@@ -209,7 +211,8 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 		case WIRE_DROP_TAG:
 			*hint = "Check that pg_leader.secret_file holds the same secret on all nodes.";
 			if (!auth_enabled() && is_piece)
-				return pstrdup("This node has no secret, so it accepts only a membership that is not signed, and only among loopback addresses unless pg_leader.allow_unauthenticated is on.");
+				return pstrdup("This node has no secret, so it accepts only a membership that is not signed, "
+							   "and only among loopback addresses unless pg_leader.allow_unauthenticated is on.");
 			if (!auth_enabled())
 				return pstrdup("It is signed, but this node has no secret.");
 			return pstrdup("It is not signed with this node's secret.");
@@ -220,7 +223,8 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 		case WIRE_DROP_REPLAY:
 			return pstrdup("It is a duplicate, or is too old.");
 		case WIRE_DROP_CLONE:
-			*hint = "Stop one of them, or give it another pg_leader.node_id.  Messages from the other one are accepted again a few seconds later.";
+			*hint = "Stop one of them, or give it another pg_leader.node_id.  "
+				"Messages from the other one are accepted again a few seconds later.";
 			return psprintf("Two servers use node ID %d in this cluster, and messages from both are dropped.",
 							header->from);
 		case WIRE_DROP_QUEUE_FULL:

@@ -62,7 +62,8 @@ ask_core(Drive *drive, ControlCall *call, ServerLog *lines, HistoryWriter *histo
 		case CONTROL_CHECK_SWITCHOVER:
 		case CONTROL_PREPARE_SWITCHOVER:
 			call->result = drive->view.role == RAFT_LEADER ? RAFT_NOT_ELIGIBLE : RAFT_NOT_LEADER;
-			strlcpy(shared_state->control.detail, "A switchover needs pg_leader.failover, and a primary that accepts writes.",
+			strlcpy(shared_state->control.detail, "A switchover needs pg_leader.failover, "
+					"and a primary that accepts writes.",
 					SHARED_NOTE_SIZE);
 			return;
 		case CONTROL_FORGET_STATE:

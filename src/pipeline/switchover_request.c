@@ -213,7 +213,8 @@ switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry
 	call->result = RAFT_OK;
 	return switchover->goal != SWITCHOVER_RESIGN ||
 		(life.state == SERVER_HANDED_OVER &&
-		 resign(drive, *successor, call->request == CONTROL_STEP_DOWN ? RAFT_REASON_STEP_DOWN : RAFT_REASON_TRANSFER, carry_out));
+		 resign(drive, *successor,
+				call->request == CONTROL_STEP_DOWN ? RAFT_REASON_STEP_DOWN : RAFT_REASON_TRANSFER, carry_out));
 }
 
 void

@@ -19,8 +19,8 @@
 
 typedef struct FileIdentity
 {
-	uint64_t		inode;
-	uint64_t		birth_ns;		/* 0: not known */
+	uint64_t	inode;
+	uint64_t	birth_ns;		/* 0: not known */
 } FileIdentity;
 
 /* Of an open file; false and errno if that failed. */

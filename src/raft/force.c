@@ -164,7 +164,8 @@ force_objection(const RaftNode *node)
 		[RAFT_FORCE_FREE] = NULL,
 		[RAFT_FORCE_LEADER] = "The cluster has a leader.",
 		[RAFT_FORCE_MAJORITY] = "A majority of the nodes is running, and can elect a leader.",
-		[RAFT_FORCE_UNKNOWN_DATA] = "Another node that is running has no final WAL position, so it may have newer data.",
+		[RAFT_FORCE_UNKNOWN_DATA] = "Another node that is running has no final WAL position, "
+		"so it may have newer data.",
 		[RAFT_FORCE_OTHER_DATABASE] = "Another node that is running has a different database.",
 		[RAFT_FORCE_NEWER_DATA] = "Another node that is running has newer data.",
 		[RAFT_FORCE_OTHER_FORCE] = "Another node that is running is being forced.",

@@ -93,7 +93,8 @@ raft_check(const RaftNode *node)
 	if (wanted->membership.cluster_id == durable->membership.cluster_id &&
 		membership_compare_stamps(&wanted->membership.stamp, &durable->membership.stamp) < 0)
 		return "23: the membership goes back";
-	if (node->role == RAFT_LEADER && membership_is_stored(&wanted->membership) && wanted->membership.stamp.term != wanted->term)
+	if (node->role == RAFT_LEADER && membership_is_stored(&wanted->membership) &&
+		wanted->membership.stamp.term != wanted->term)
 		return "24: a leader has not stamped its membership";
 	if (node->role != RAFT_LEADER && node->change.phase != RAFT_CHANGE_NONE)
 		return "25: a node changes the membership without leading";

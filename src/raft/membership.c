@@ -42,7 +42,8 @@ membership_is_given_up(const RaftMembership *membership)
 bool
 membership_is_forced_by(const RaftMembership *membership, int32_t node_id, uint64_t incarnation)
 {
-	return membership_is_given_up(membership) && membership->stamp.author == node_id && incarnation == MEMBERSHIP_FORCING_INCARNATION;
+	return membership_is_given_up(membership) && membership->stamp.author == node_id &&
+		incarnation == MEMBERSHIP_FORCING_INCARNATION;
 }
 
 static bool

@@ -195,7 +195,8 @@ count_following(const RaftNode *node, const RaftMembership *next)
 {
 	int32_t		following = 0;
 
-	if (membership_count_role(next, RAFT_NODE_VOTER) <= membership_count_role(&node->wanted.membership, RAFT_NODE_VOTER))
+	if (membership_count_role(next, RAFT_NODE_VOTER) <=
+		membership_count_role(&node->wanted.membership, RAFT_NODE_VOTER))
 		return 0;
 	for (int32_t i = 0; i < next->count; i++)
 		following += next->members[i].role != RAFT_NODE_VOTER && next->members[i].wanted == RAFT_NODE_VOTER &&

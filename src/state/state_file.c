@@ -212,7 +212,8 @@ state_file_open(const char *directory)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("state directory \"%s\" has invalid ownership or permissions",
 						directory),
-				 errdetail("It must belong to the user that runs the server, and its permissions should be u=rwx (0700) or u=rwx,g=rx (0750).")));
+				 errdetail("It must belong to the user that runs the server, "
+						   "and its permissions should be u=rwx (0700) or u=rwx,g=rx (0750).")));
 	}
 
 	if (!take_lock(file->directory_fd) || !lock_for_other_hosts(file))

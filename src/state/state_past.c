@@ -42,9 +42,9 @@ has_same_members(const RaftView *past, const RaftMembership *membership)
 StateObjection
 state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 {
-	uint64_t		term = past->revoked_term;
-	uint64_t		generation = 0;
-	uint64_t		promise_ns = 0;
+	uint64_t	term = past->revoked_term;
+	uint64_t	generation = 0;
+	uint64_t	promise_ns = 0;
 	StateObjection objection = STATE_NO_OBJECTION;
 
 	if (past->published != NULL)
@@ -62,7 +62,7 @@ state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 		{
 			for (int id = 0; id < RAFT_MAX_NODES; id++)
 				durable->peer_generation[id] = larger(durable->peer_generation[id],
-												   past->peer_generation[id]);
+													  past->peer_generation[id]);
 		}
 
 		/* No setting makes a node new that has had a stored membership. */

@@ -86,7 +86,7 @@
 typedef struct StateListPlace
 {
 	int32_t		number;			/* of the file, 0 or 1 */
-	uint32_t		checksum;
+	uint32_t	checksum;
 } StateListPlace;
 
 /* Of durable.membership, a record holds only the stamp's term, version and author. */
@@ -95,9 +95,9 @@ typedef struct StateRecord
 	int32_t		node_id;		/* below node_count, unless the membership is
 								 * stored */
 	int32_t		node_count;		/* 1 ... RAFT_MAX_NODES */
-	uint64_t		fingerprint;	/* of the setting, or the cluster ID */
-	uint64_t		inode;			/* of the file */
-	uint64_t		birth_ns;		/* of the file; 0: not known */
+	uint64_t	fingerprint;	/* of the setting, or the cluster ID */
+	uint64_t	inode;			/* of the file */
+	uint64_t	birth_ns;		/* of the file; 0: not known */
 	StateListPlace list;		/* all zero unless the membership is stored */
 	RaftDurable durable;
 } StateRecord;

@@ -60,7 +60,9 @@ way_to_original(StateFileStatus on_disk)
 		return "";
 	if (!is_absolute_path(directory))
 		directory = psprintf("%s/%s", DataDir, directory);
-	return psprintf("If this data directory is new, as after pg_upgrade, or restored, and the old one still exists: stop the server, remove \"%s\", and move (mv) the old state directory there.  A copy does not work.  ",
+	return psprintf("If this data directory is new, as after pg_upgrade, or restored, and the old one still exists: "
+					"stop the server, remove \"%s\", and move (mv) the old state directory there.  "
+					"A copy does not work.  ",
 					directory);
 }
 
@@ -76,7 +78,9 @@ log_unattached(StateFileStatus on_disk, const char *note)
 			(errmsg("node %d belongs to no cluster, and waits for a leader to contact it",
 					guc_node_id),
 			 errdetail("%s", note),
-			 errhint("%sA former member is readmitted automatically.  To add a new node, call pg_leader_add_node() on the leader.  To create a cluster, call pg_leader_init() on its first node only.",
+			 errhint("%sA former member is readmitted automatically.  To add a new node, "
+					 "call pg_leader_add_node() on the leader.  To create a cluster, "
+					 "call pg_leader_init() on its first node only.",
 					 on_disk == STATE_COPIED || !(guc_failover || guc_witness) ?
 					 way_to_original(on_disk) : "")));
 }
@@ -103,7 +107,8 @@ log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *d
 		ereport(WARNING,
 				(errcode(ERRCODE_DATA_CORRUPTED),
 				 errmsg("state file of node %d is lost", guc_node_id),
-				 errdetail("%s The node neither votes nor leads, because it does not know its former votes and promises.",
+				 errdetail("%s The node neither votes nor leads, "
+						   "because it does not know its former votes and promises.",
 						   status == STATE_VALID ?
 						   "This was detected at an earlier start." : note),
 				 server_log_recovery_hint(way_to_original(on_disk),
@@ -151,7 +156,9 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot remove more than half of the nodes at once"),
 				 errdetail("%s  The removed nodes may hold the only copies of acknowledged commits.", note),
-				 errhint("Keep at least half of the nodes in pg_leader.cluster, and let that cluster elect a primary before you remove more.  If the others are lost, make a new cluster from the node with the newest data.")));
+				 errhint("Keep at least half of the nodes in pg_leader.cluster, "
+						 "and let that cluster elect a primary before you remove more.  If the others are lost, "
+						 "make a new cluster from the node with the newest data.")));
 	if (on_disk == STATE_SHRUNK)
 		on_disk = STATE_REBORN;
 	status = on_disk;
@@ -173,7 +180,8 @@ state_recovery_compare_setting(const MemberList *stored, char *note, size_t note
 		ereport(WARNING,
 				(errmsg("ignoring pg_leader.cluster because it differs from the stored membership"),
 				 errdetail("The first difference is at node %d.", id),
-				 errhint("Set pg_leader.port and remove pg_leader.cluster.  To change the membership, use pg_leader_add_node(), pg_leader_alter_node() or pg_leader_remove_node().")));
+				 errhint("Set pg_leader.port and remove pg_leader.cluster.  To change the membership, "
+						 "use pg_leader_add_node(), pg_leader_alter_node() or pg_leader_remove_node().")));
 		strlcpy(note, "pg_leader.cluster is ignored because it differs from the stored membership.", note_size);
 		return;
 	}
