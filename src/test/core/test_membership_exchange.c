@@ -1,0 +1,290 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_membership_exchange.c
+ *		How memberships travel, and which nodes they let count.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "membership_fixture.h"
+
+/* ----------
+ * How memberships travel
+ * ----------
+ */
+
+/* Otherwise the witness would refuse the only voter that is left for ever. */
+static void
+test_membership_is_taken_from_anybody(void **state)
+{
+	cluster = small_create_stored("vvw");
+	cluster->loses_memberships = SMALL_BIT(B);
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_REPLICA);
+	small_crash(cluster, A);
+	cluster->loses_memberships = 0;
+	RUN_WHILE(small_primary(cluster) != B);
+	assert_roles(B, "wvwl");
+}
+
+static void
+test_membership_brings_its_term_and_ends_a_candidacy(void **state)
+{
+	RaftMembership membership;
+	RaftInput	input = {.type = RAFT_INPUT_MEMBERSHIP,.of.membership = &membership};
+
+	cluster = small_create_stored("vvv");
+	small_partition(cluster, SMALL_BIT(B));
+	RUN_WHILE(VIEW(B).role != RAFT_PRE_CANDIDATE);
+	membership = cluster->nodes[A].disk.membership;
+	membership.stamp.version++;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_OK);
+	assert_int_equal(VIEW(B).role, RAFT_FOLLOWER);
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_DROPPED);
+
+	membership.stamp.term += 3;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_OK);
+	assert_int_equal(cluster->nodes[B].disk.term, membership.stamp.term);
+
+	/* A primary cannot enter it. */
+	assert_int_equal(small_feed(cluster, A, &input), RAFT_DROPPED);
+	assert_true(VIEW(A).must_stop);
+
+	membership.stamp.term++;
+	membership.cluster_id++;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_DROPPED);
+	membership.members[A].role = RAFT_NODE_WITNESS;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_INVALID);
+}
+
+static void
+test_votes_need_the_same_stamp(void **state)
+{
+	RaftStamp	stamp;
+
+	cluster = small_create_stored("vvvl");
+	small_partition(cluster, SMALL_BIT(B));
+	small_run(cluster, 1000);
+	stamp = VIEW(B).stamp;
+	assert_int_equal(hand_over(RAFT_MESSAGE_VOTE, D, B, 9, &stamp)->refusal, RAFT_REFUSAL_MEMBERSHIP);
+	stamp.version++;
+	assert_int_equal(hand_over(RAFT_MESSAGE_VOTE, C, B, 9, &stamp)->refusal, RAFT_REFUSAL_MEMBERSHIP);
+	stamp.version -= 2;
+	assert_int_equal(hand_over(RAFT_MESSAGE_VOTE, C, B, 9, &stamp)->refusal, RAFT_REFUSAL_MEMBERSHIP);
+	assert_int_not_equal(VIEW(B).term, 9);
+	(void) hand_over(RAFT_MESSAGE_VOTE, C, B, 9, &VIEW(B).stamp);
+	assert_int_equal(VIEW(B).vote, C);
+}
+
+static void
+test_stale_data_node_is_never_elected(void **state)
+{
+	cluster = small_create_stored("vvw");
+	small_crash(cluster, B);
+	assert_no_commits(800);
+	assert_true(small_commits(cluster, 500));
+	assert_roles(A, "vww");
+
+	small_crash(cluster, A);
+	small_start(cluster, B);
+	assert_no_commits(8000);
+	assert_roles(B, "vww");
+	assert_int_equal(VIEW(B).term, VIEW(A).term);
+
+	small_start(cluster, A);
+	RUN_WHILE(strcmp(small_roles(cluster, A), "vvw") != 0);
+	assert_true(small_commits(cluster, 500));
+}
+
+/* What it has beyond the only voter was never committed. */
+static void
+test_witness_does_not_compare_positions(void **state)
+{
+	cluster = small_create_stored("vvw");
+	cluster->cut_from[B] = SMALL_ALL;
+	RUN_WHILE(VIEW(B).node_role != RAFT_NODE_WITNESS);
+	small_crash(cluster, C);
+	small_crash(cluster, A);
+	cluster->nodes[B].wal.length = 0;
+	while (cluster->nodes[B].wal.length <= cluster->nodes[A].wal.length)
+		cluster->nodes[B].wal.records[cluster->nodes[B].wal.length++] = (uint8_t) VIEW(A).term;
+	small_start(cluster, A);
+	RUN_WHILE(small_primary(cluster) != A);
+}
+
+static void
+test_removed_node_is_told_and_stays_out(void **state)
+{
+	uint64_t	term;
+
+	cluster = small_create_stored("vvvv");
+	small_crash(cluster, D);
+	change(RAFT_REQUEST_ALTER, D, RAFT_NODE_NONE);
+	term = VIEW(A).term;
+	small_run(cluster, 3000);
+	small_start(cluster, D);
+	small_run(cluster, 5000);
+	assert_roles(D, "vvv-");
+	assert_int_equal(VIEW(D).leader_id, RAFT_NO_NODE);
+	assert_int_equal(VIEW(A).term, term);
+
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_VOTER);
+	RUN_WHILE(VIEW(D).node_role != RAFT_NODE_VOTER);
+}
+
+static void
+test_setting_is_stored_without_a_gap(void **state)
+{
+	cluster = small_create(3, 0);
+	ask(A, RAFT_REQUEST_ADD, D, RAFT_NODE_VOTER, RAFT_REFUSED);
+	small_crash(cluster, C);
+	change(RAFT_REQUEST_STORE, A, RAFT_NODE_VOTER);
+	assert_true(small_commits(cluster, 110));
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(C).stamp.version != 1);
+	assert_int_equal(VIEW(C).node_role, RAFT_NODE_VOTER);
+	small_crash(cluster, A);
+	assert_true(small_commits(cluster, 3000));
+}
+
+/* ----------
+ * Who counts
+ * ----------
+ */
+
+static void
+test_only_voters_count_for_commits(void **state)
+{
+	cluster = small_create_stored("vvvl");
+	change(RAFT_REQUEST_ALTER, C, RAFT_NODE_WITNESS);
+	cluster->cut_from[B] = SMALL_ALL;
+	assert_no_commits(800);
+}
+
+static void
+test_replicas_give_neither_lease_nor_vote(void **state)
+{
+	cluster = small_create_stored("vvvll");
+	small_partition(cluster, SMALL_BIT(B) | SMALL_BIT(C));
+	small_crash(cluster, C);
+	small_run(cluster, 1000);
+	assert_int_equal(small_primary(cluster), RAFT_NO_NODE);
+	small_start(cluster, A);
+	assert_no_commits(5000);
+	assert_int_not_equal(VIEW(A).role, RAFT_LEADER);
+}
+
+static void
+test_new_leader_settles_its_stamp_before_it_commits(void **state)
+{
+	cluster = small_create_stored("vvv");
+	small_crash(cluster, A);
+	RUN_WHILE(VIEW(B).role != RAFT_LEADER);
+	assert_int_equal(cluster->nodes[B].disk.membership.stamp.term, VIEW(B).term);
+	assert_int_equal(cluster->nodes[B].rule.quorum_count, 0);
+
+	/* Nor does it count that C has the stamp, unless C says so in this term. */
+	(void) hand_over(RAFT_MESSAGE_HEARTBEAT_ACK, C, B, VIEW(B).term, &VIEW(C).stamp);
+	(void) hand_over(RAFT_MESSAGE_PROBE, C, B, VIEW(B).term + 1, &VIEW(B).stamp);
+	assert_int_equal(VIEW(B).change, RAFT_CHANGE_SETTLES);
+	assert_true(small_commits(cluster, 200));
+	assert_int_equal(VIEW(C).stamp.term, VIEW(B).term);
+}
+
+static void
+test_new_incarnation_begins_as_a_replica(void **state)
+{
+	uint64_t	former;
+
+	cluster = small_create_stored("vvv");
+	former = VIEW(C).incarnation;
+	small_crash(cluster, C);
+	small_lose_state(cluster, C);
+	small_start(cluster, C);
+	cluster->cut_from[C] = SMALL_ALL;
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_REPLICA);
+	assert_int_not_equal(VIEW(C).incarnation, former);
+	small_run(cluster, 3000);
+	assert_roles(A, "vvl");
+	small_heal(cluster);
+	RUN_WHILE(VIEW(C).node_role != RAFT_NODE_VOTER);
+}
+
+static void
+test_new_incarnation_does_not_count_for_the_former(void **state)
+{
+	RaftReport	report = {C, 1, 1000, 0};
+
+	cluster = small_create_stored("vvv");
+	small_crash(cluster, B);
+	small_crash(cluster, C);
+	small_lose_state(cluster, C);
+	small_start(cluster, C);
+	small_run(cluster, 4000);
+	assert_int_equal(VIEW(C).standing, RAFT_MEMBER);
+	assert_int_equal(small_primary(cluster), RAFT_NO_NODE);
+	report.incarnation = VIEW(C).incarnation;
+	assert_int_equal(raft_committed_lsn(&report, 1, &cluster->nodes[A].rule, 1, 1000), 0);
+
+	small_start(cluster, A);
+	small_run(cluster, 5000);
+	assert_int_equal(VIEW(A).term, VIEW(B).term);
+}
+
+/* It has a setting, but must not recover by asking the others. */
+static void
+test_only_voter_that_lost_its_state_does_not_lead(void **state)
+{
+	cluster = small_create(3, 0);
+	change(RAFT_REQUEST_STORE, A, RAFT_NODE_VOTER);
+	change(RAFT_REQUEST_ALTER, B, RAFT_NODE_WITNESS);
+	change(RAFT_REQUEST_ALTER, C, RAFT_NODE_WITNESS);
+	small_crash(cluster, A);
+	small_lose_state(cluster, A);
+	cluster->nodes[A].wal.length = 1;
+	cluster->loses_memberships = SMALL_BIT(A);
+	small_start(cluster, A);
+	small_run(cluster, 65000);
+	assert_int_equal(VIEW(A).standing, RAFT_AMNESIAC);
+	small_heal(cluster);
+	assert_no_commits(5000);
+	assert_int_equal(VIEW(A).standing, RAFT_MEMBER);
+	assert_int_equal(VIEW(A).node_role, RAFT_NODE_NONE);
+}
+
+static void
+test_restored_snapshot_is_a_new_incarnation(void **state)
+{
+	RaftDurable snapshot;
+
+	cluster = small_create_stored("vvv");
+	snapshot = cluster->nodes[C].disk;
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_REPLICA);
+	change(RAFT_REQUEST_ALTER, D, RAFT_NODE_NONE);
+	small_run(cluster, 500);
+	cluster->nodes[C].disk = snapshot;
+	small_start(cluster, C);
+	RUN_WHILE(VIEW(C).incarnation == snapshot.incarnation || VIEW(C).node_role != RAFT_NODE_VOTER);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_membership_is_taken_from_anybody),
+		TEST(test_membership_brings_its_term_and_ends_a_candidacy),
+		TEST(test_votes_need_the_same_stamp),
+		TEST(test_stale_data_node_is_never_elected),
+		TEST(test_witness_does_not_compare_positions),
+		TEST(test_removed_node_is_told_and_stays_out),
+		TEST(test_setting_is_stored_without_a_gap),
+		TEST(test_only_voters_count_for_commits),
+		TEST(test_replicas_give_neither_lease_nor_vote),
+		TEST(test_new_leader_settles_its_stamp_before_it_commits),
+		TEST(test_new_incarnation_begins_as_a_replica),
+		TEST(test_new_incarnation_does_not_count_for_the_former),
+		TEST(test_only_voter_that_lost_its_state_does_not_lead),
+		TEST(test_restored_snapshot_is_a_new_incarnation),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
