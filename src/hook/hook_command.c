@@ -1,15 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * hook_command.c
- *		The command of pg_leader.on_leader_change: its placeholders and its
+ *		Expands the placeholders of pg_leader.on_leader_change, and builds the command's
  *		environment.
  *
- * hook_command_fault() runs wherever PostgreSQL reads the configuration, the
- * others in the hook runner.  No locks.
+ * hook_command_fault() runs in any process that reads the configuration, and the other functions
+ * run in the hook runner.  They take no locks.
  *
- * Values reach a shell.  Numbers and the four words for a role are safe as
- * they are; so is a host, of which peers.c and member_list.c have let
- * pass nothing else, and which is filtered here once more.
+ * The values of placeholders are read by a shell.  Numbers and the four words for a role contain no
+ * special characters.  Neither does a host name, because peers.c and member_list.c reject such
+ * names, but it is filtered here once more.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,10 +27,10 @@
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
 
-/* Room for the variables below, and the NULL behind them. */
+/* The size of the command's environment array, including the final NULL. */
 #define VARIABLES_MAX	32
 
-/* What an argument is that has no value: an empty one would be no argument. */
+/* The value of %h when no leader is known.  The shell would drop an empty argument. */
 #define NO_HOST			"-"
 
 static const char safe_characters[] =
@@ -50,6 +50,7 @@ hook_command_fault(const char *command)
 	return NULL;
 }
 
+/* Returns the host of the leader that the change names, or "" if it names none. */
 static const char *
 leader_host(const LeaderChange *change)
 {
@@ -57,6 +58,7 @@ leader_host(const LeaderChange *change)
 		members_address(change->leader_id)->host;
 }
 
+/* Appends a value, leaving out every character that could be special to a shell. */
 static void
 append_safe(StringInfo out, const char *value)
 {
@@ -67,6 +69,7 @@ append_safe(StringInfo out, const char *value)
 	}
 }
 
+/* Appends the value of a placeholder, which is given as the character after "%". */
 static void
 append_placeholder(StringInfo out, char placeholder, const LeaderChange *change)
 {
@@ -118,7 +121,10 @@ hook_command_expand(const char *command, const LeaderChange *change)
 	return out.data;
 }
 
-/* The first of unix_socket_directories, or a host that reaches the server. */
+/*
+ * Returns the PGHOST by which the command reaches this server: the first of
+ * unix_socket_directories, or "localhost" if there is none.
+ */
 static char *
 own_host(void)
 {
@@ -133,7 +139,7 @@ own_host(void)
 	return first[0] == '\0' ? pstrdup("localhost") : first;
 }
 
-/* The directory of the server's own programs, pg_ctl and psql among them. */
+/* Returns the directory of the server's own programs, such as pg_ctl and psql. */
 static char *
 program_directory(void)
 {
@@ -145,6 +151,7 @@ program_directory(void)
 	return directory;
 }
 
+/* Converts a timestamp to microseconds since 1970. */
 static int64
 unix_microseconds(TimestampTz time)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * hook_command.h
- *		The command of pg_leader.on_leader_change: its placeholders and its
+ *		Expands the placeholders of pg_leader.on_leader_change, and builds the command's
  *		environment.
  *
  *-------------------------------------------------------------------------
@@ -12,21 +12,22 @@
 #include "hook/leader_change.h"
 
 /*
- * Where in the command a "%" begins that is no placeholder; NULL: nowhere.
+ * Returns the position of the first "%" in the command that does not begin a known placeholder, or
+ * NULL if there is none.
  */
 extern const char *hook_command_fault(const char *command);
 
 /*
- * The command with its placeholders replaced; palloc'd.  What is put in place
- * of them consists of letters, digits, ".", ":", "-", "_" and, in the scope of
- * an IPv6 address, "%".
+ * Returns a palloc'd copy of the command with its placeholders replaced.  The values that replace
+ * them consist only of letters, digits, ".", ":", "-", "_" and, in the scope of an IPv6 address,
+ * "%".
  */
 extern char *hook_command_expand(const char *command, const LeaderChange *change);
 
 /*
- * The whole environment of the command, nothing of the server's own: strings
- * "NAME=value", then NULL; palloc'd.  The attempt, from 1, counts the runs for
- * one change.
+ * Returns the whole environment of the command, as a palloc'd array of strings "NAME=value" that
+ * ends with NULL.  No variable is inherited from the server.  "attempt" counts the runs for one
+ * change, from 1.
  */
 extern char **hook_command_environment(const LeaderChange *change, int attempt);
 

@@ -3,8 +3,9 @@
  * hook_output.c
  *		Writes the output of a hook to the server log, line by line.
  *
- * Runs in the hook runner only.  No locks.  The log is the server's, which
- * also elections wait for: so little is written to it, whatever a hook says.
+ * Runs in the hook runner only, and takes no locks.  The ticker writes to the server log too, so a
+ * flooded log could delay an election.  Therefore the amount that is logged for each run is
+ * limited.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,7 +18,7 @@
 #include "mb/pg_wchar.h"
 #include "utils/memutils.h"
 
-/* Taken from the pipe at a time. */
+/* The most bytes that one call reads from the pipe. */
 #define READ_BYTES		(64 * 1024)
 
 void
@@ -45,10 +46,7 @@ hook_output_begin(HookOutput *output, uint64 sequence,
 	resetStringInfo(&output->held_lines);
 }
 
-/*
- * Replace what would garble a log: control characters, and bytes that are not
- * UTF-8.
- */
+/* Replaces with "?"  the bytes that would garble the log: control characters, and invalid UTF-8. */
 static void
 make_printable(char *text, int length)
 {
@@ -80,6 +78,10 @@ write_line(const HookOutput *output, const char *line, int length)
 					length, line)));
 }
 
+/*
+ * Logs the first "length" bytes of output->line, or holds them back if the run's output is held.
+ * Beyond the limits for one run, the bytes are only counted.  They enter the digest in any case.
+ */
 static void
 log_line(HookOutput *output, int length)
 {
@@ -122,14 +124,17 @@ hook_output_release(HookOutput *output)
 	}
 }
 
-/* The line is longer than there is room: log what is there of it. */
+/*
+ * Logs the contents of the full line buffer as a piece of an overlong line.  The bytes of a final
+ * multibyte character may stay in the buffer, to begin the next piece.
+ */
 static void
 log_full_line(HookOutput *output)
 {
 	int			length = output->length;
 	int			rest;
 
-	/* Not in the middle of a character, if it is one. */
+	/* Move the cut so that it does not fall inside a UTF-8 character. */
 	while (length > HOOK_LINE_MAX - 4 &&
 		   ((unsigned char) output->line[length - 1] & 0xc0) == 0x80)
 		length--;
@@ -145,6 +150,7 @@ log_full_line(HookOutput *output)
 	output->length = rest;
 }
 
+/* Adds bytes of the command's output to the line buffer, and logs each line that they complete. */
 static void
 take_bytes(HookOutput *output, const char *bytes, int count)
 {

@@ -10,52 +10,62 @@
 
 #include "lib/stringinfo.h"
 
-/* Longest part of a line that is logged as one, in bytes. */
+/* Longer lines of output are logged in pieces of at most this many bytes. */
 #define HOOK_LINE_MAX		1024
 
-/* Of one run, as much as this is logged; the rest is counted. */
+/* At most this much output of one run is logged.  The rest is only counted. */
 #define HOOK_LOGGED_LINES	500
 #define HOOK_LOGGED_BYTES	(64 * 1024)
 
 typedef struct HookOutput
 {
-	uint64		sequence;		/* of the change that the run tells of */
-	char		line[HOOK_LINE_MAX + 1];	/* what was not logged yet */
+	uint64		sequence;		/* number of the leader change of this run */
+	char		line[HOOK_LINE_MAX + 1];	/* the line being assembled */
 	int			length;
 	uint64		logged_lines;
 	uint64		logged_bytes;
 	uint64		dropped_bytes;
-	uint64		digest;			/* of all lines, logged or not */
-	uint64		digest_before;	/* that of the repetition before; 0: there was
-								 * none, or it said nothing */
+	uint64		digest;			/* hash of all lines of this run, logged or
+								 * not */
+
+	/*
+	 * The digest of the previous run if that was a repetition; 0 if it was
+	 * none, or printed nothing.
+	 */
+	uint64		digest_before;
 	bool		is_repetition;
-	bool		is_held;		/* nothing is logged yet: held_lines has it */
-	StringInfoData held_lines;	/* each with its end; data is NULL before the
-								 * first run that holds them */
+	bool		is_held;		/* lines go to held_lines, not to the log */
+
+	/*
+	 * The lines that are held back, each ending with a newline; "data" is
+	 * NULL until a run first holds lines back.
+	 */
+	StringInfoData held_lines;
 } HookOutput;
 
 /*
- * A run begins.  Of a repetition nothing is logged before
- * hook_output_release(), and nothing at all unless that comes, or it says
- * something else than the repetition before.
+ * Prepares for the output of a new run.  A repetition is a periodic run of a command that has
+ * already succeeded.  Its output is held back, and is logged only if hook_output_release() is
+ * called, or if it differs from the output of the previous repetition.
  */
 extern void hook_output_begin(HookOutput *output, uint64 sequence,
 							  bool is_repetition);
 
-/* Log what was held back, and hold back no more. */
+/* Logs the lines that were held back, and lets further lines of this run go straight to the log. */
 extern void hook_output_release(HookOutput *output);
 
 typedef enum HookOutputResult
 {
-	HOOK_OUTPUT_SOME,			/* something was taken, there may be more */
-	HOOK_OUTPUT_NONE,			/* there is nothing at the moment */
-	HOOK_OUTPUT_END				/* nor will there be: no writer is left */
+	HOOK_OUTPUT_SOME,			/* some bytes were read, and more may be
+								 * waiting */
+	HOOK_OUTPUT_NONE,			/* the pipe is empty at the moment */
+	HOOK_OUTPUT_END				/* end of file: no writer is left */
 } HookOutputResult;
 
-/* Take what the pipe has at the moment, a limited amount. */
+/* Reads a limited amount of the command's output from the pipe, and logs the complete lines. */
 extern HookOutputResult hook_output_read(HookOutput *output, int fd);
 
-/* The run is over: log what is left, and how much was not logged. */
+/* At the end of a run, logs the last incomplete line, and how many bytes exceeded the limits. */
 extern void hook_output_finish(HookOutput *output);
 
 #endif							/* PG_LEADER_HOOK_OUTPUT_H */

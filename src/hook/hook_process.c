@@ -3,14 +3,14 @@
  * hook_process.c
  *		Runs a shell command below a supervisor, so that nothing of it outlives the hook runner.
  *
- * The public functions run in the hook runner, run_supervisor() in its child,
- * run_command() in the child of that.  No locks.
+ * The exported functions run in the hook runner, run_supervisor() in its child, and run_command()
+ * in the supervisor's child.  They take no locks.
  *
  * What must stay true:
- *	1. signals stay blocked in the supervisor: it fetches them one by one, and but
- *	   for SIGKILL none ends it;
- *	2. the supervisor ends with status 0, and after all of its descendants;
- *	3. the hook runner has no other children, and waits for every one.
+ *	1. Signals stay blocked in the supervisor.  It fetches them one by one, so only SIGKILL can
+ *	   kill it.
+ *	2. The supervisor exits with status 0, and only after all of its descendants.
+ *	3. The hook runner has no other children, and reaps every child.
  *
  *-------------------------------------------------------------------------
  */
@@ -32,18 +32,19 @@
 #include "process/child_process.h"
 #include "storage/latch.h"
 
-/* What the supervisor is told by signals. */
+/* The signals by which the supervisor is asked to terminate the command. */
 #define SIGNAL_END_POLITELY		SIGTERM
-#define SIGNAL_END_NOW			SIGUSR1 /* also by the runner's death */
+#define SIGNAL_END_NOW			SIGUSR1 /* also sent when the runner dies */
 
 /*
- * After SIGKILL, look again for what was forked meanwhile: at first after the
- * shorter time, then less and less often, as what still lives cannot be killed.
+ * After SIGKILL, the supervisor repeats the signal, to catch processes that were forked meanwhile.
+ * The interval doubles from the minimum to the maximum, because a process that survives so long
+ * probably cannot be killed.
  */
 #define KILL_AGAIN_MIN_NS		(50 * CLOCK_NS_PER_MS)
 #define KILL_AGAIN_MAX_NS		(1 * CLOCK_NS_PER_S)
 
-/* By this name the next hook runner finds a supervisor. */
+/* The supervisor's process name, by which the next hook runner finds it. */
 #define SUPERVISOR_TITLE			"hook"
 #define SUPERVISOR_NAME			CHILD_PROCESS_NAME(SUPERVISOR_TITLE)
 
@@ -52,15 +53,15 @@ StaticAssertDecl(sizeof(SUPERVISOR_NAME) <= PROCESS_NAME_SIZE,
 
 #define NEVER					UINT64_MAX
 
-/* As a shell does for a command that cannot be started. */
+/* The exit status for a command that cannot be started, as a shell would report it. */
 #define STATUS_NOT_STARTED		126
 
-/* And for one that was killed: then nobody has told its status. */
+/* The exit status for a command whose supervisor was killed before it could report one. */
 #define STATUS_KILLED			(128 + SIGKILL)
 
 #define STATUS_UNKNOWN			(-1)
 
-/* What the supervisor is to do. */
+/* The command that the supervisor is to run. */
 typedef struct HookWork
 {
 	const char *command;
@@ -69,16 +70,19 @@ typedef struct HookWork
 
 pg_noreturn static void run_command(const HookWork *work, pid_t supervisor);
 
-/* The hook runner's command. */
-static pid_t supervisor_pid;	/* 0: none, or it has ended */
-static int	status_read_fd = -1;	/* where the supervisor tells the status */
+/* The hook runner's state of the current command. */
+static pid_t supervisor_pid;	/* 0 if there is none, or it has exited */
+static int	status_read_fd = -1;	/* socket from the supervisor */
 static int	command_status;
 
 /*
  * The supervisor and its child
  */
 
-/* The hook runner may have gone: then nobody wants to know. */
+/*
+ * Sends the command's exit status to the hook runner.  An error is ignored, because it means that
+ * the hook runner has exited.
+ */
 static void
 tell_status(int status_fd, int status)
 {
@@ -89,6 +93,7 @@ tell_status(int status_fd, int status)
 	while (written < 0 && errno == EINTR);
 }
 
+/* Prints why the shell cannot be started, as output of the command, and exits. */
 static void
 fail_in_command(const char *what)
 {
@@ -97,8 +102,8 @@ fail_in_command(const char *what)
 }
 
 /*
- * The shell's life before it is one.  Its process group is not the supervisor's,
- * so that "kill 0" in a script does not mean that one.
+ * Prepares the supervisor's child, and replaces it with the shell that runs the command.  The shell
+ * gets a process group of its own, so that "kill 0" in a script does not signal the supervisor.
  */
 static void
 run_command(const HookWork *work, pid_t supervisor)
@@ -106,7 +111,10 @@ run_command(const HookWork *work, pid_t supervisor)
 	char	   *arguments[] = {"sh", "-c", unconstify(char *, work->command), NULL};
 	sigset_t	none;
 
-	/* Without the supervisor this may be the postmaster's child. */
+	/*
+	 * Die with the supervisor.  If that is gone already, exit with status 0,
+	 * because the postmaster may have adopted this process.
+	 */
 	if (!child_process_ends_with(supervisor, SIGKILL))
 		_exit(0);
 	if (setpgid(0, 0) < 0)
@@ -124,8 +132,10 @@ run_command(const HookWork *work, pid_t supervisor)
 }
 
 /*
- * To all descendants; or, if they cannot be found, to the shell's process
- * group, as long as the shell, not yet waited for, keeps the group's id.
+ * Sends a signal to all descendants of the supervisor.  If they cannot be listed, signals the
+ * shell's process group instead, but only while the shell is not reaped (shell != 0), since the
+ * group's ID could be reused after that.  SIGTERM is followed by SIGCONT, so that stopped processes
+ * can act on it.
  */
 static void
 signal_descendants(int signal_number, pid_t shell)
@@ -136,13 +146,17 @@ signal_descendants(int signal_number, pid_t shell)
 		(void) process_tree_signal(getpid(), SIGCONT);
 }
 
+/* Converts a result of waitpid() to an exit status as a shell would report it. */
 static int
 shell_status(int status)
 {
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
-/* Wait for one of these signals; 0: the time is over. */
+/*
+ * Waits for one of the given blocked signals, and returns its number.  Returns 0 if the deadline
+ * passes first, or the wait is interrupted.
+ */
 static int
 fetch_signal(const sigset_t *signals, uint64 deadline_ns)
 {
@@ -162,7 +176,11 @@ fetch_signal(const sigset_t *signals, uint64 deadline_ns)
 	return result < 0 ? 0 : result;
 }
 
-/* Until no descendant is left.  Tells the status of the shell when that ends. */
+/*
+ * The supervisor's main loop, which returns when no descendant is left.  Reaps children, and sends
+ * the shell's exit status to the hook runner.  When the shell exits, or on request, terminates the
+ * remaining descendants.
+ */
 static void
 supervise(pid_t shell, int status_fd)
 {
@@ -188,7 +206,7 @@ supervise(pid_t shell, int status_fd)
 				continue;
 			tell_status(status_fd, shell_status(status));
 			shell = 0;
-			end_politely = true;	/* processes that are left */
+			end_politely = true;	/* terminate the leftover processes */
 		}
 		if (ended < 0)
 			return;
@@ -222,7 +240,9 @@ supervise(pid_t shell, int status_fd)
 	}
 }
 
-/* The supervisor's whole life. */
+/*
+ * Main function of the supervisor: forks the shell, and waits until all its descendants are gone.
+ */
 static void
 run_supervisor(int status_fd, const void *work)
 {
@@ -240,7 +260,10 @@ run_supervisor(int status_fd, const void *work)
 		return;
 	}
 
-	/* The pipe is at its end when the command's processes are. */
+	/*
+	 * Give up the supervisor's ends of the output pipe, so that the hook
+	 * runner sees end of file once the command's processes have exited.
+	 */
 	(void) dup2(STDIN_FILENO, STDOUT_FILENO);
 	(void) dup2(STDIN_FILENO, STDERR_FILENO);
 	supervise(shell, status_fd);
@@ -250,7 +273,7 @@ run_supervisor(int status_fd, const void *work)
  * The hook runner
  */
 
-/* SIGCHLD */
+/* Handles SIGCHLD by waking the hook runner. */
 static void
 handle_child_end(SIGNAL_ARGS)
 {
@@ -299,6 +322,7 @@ hook_process_start(const char *command, char *const *environment,
 	return true;
 }
 
+/* Asks a supervisor to terminate its command, and resumes the supervisor in case it was stopped. */
 static void
 tell_supervisor(pid_t supervisor, HookEnd how)
 {
@@ -307,7 +331,10 @@ tell_supervisor(pid_t supervisor, HookEnd how)
 	(void) kill(supervisor, SIGCONT);
 }
 
-/* What a killed supervisor has left behind, hook_process_look() kills. */
+/*
+ * Forwards the request to the supervisor.  If that was killed, there is nothing to do here, because
+ * hook_process_look() kills the processes that it has left behind.
+ */
 void
 hook_process_end(HookEnd how)
 {
@@ -315,7 +342,7 @@ hook_process_end(HookEnd how)
 		tell_supervisor(supervisor_pid, how);
 }
 
-/* Has the supervisor told the status? */
+/* Sets command_status if the supervisor has sent the shell's exit status.  Does not block. */
 static void
 read_status(void)
 {
@@ -342,7 +369,10 @@ hook_process_look(int *status)
 			supervisor_pid = 0;
 	}
 
-	/* After that, as the supervisor tells it before it ends. */
+	/*
+	 * Read the status after reaping, so that it is not missed if the
+	 * supervisor has just sent it and exited.
+	 */
 	read_status();
 	if (ended < 0)
 	{
@@ -355,7 +385,10 @@ hook_process_look(int *status)
 	if (supervisor_pid != 0)
 		return command_status == STATUS_UNKNOWN ? HOOK_AT_WORK : HOOK_ENDING;
 
-	/* It was killed, and this process has adopted its descendants. */
+	/*
+	 * The supervisor was killed.  Kill its descendants, which this process
+	 * has adopted.
+	 */
 	(void) process_tree_signal(getpid(), SIGKILL);
 	return HOOK_ENDING;
 }

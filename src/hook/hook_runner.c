@@ -3,19 +3,18 @@
  * hook_runner.c
  *		Runs pg_leader.on_leader_change at every change of the known leader.
  *
- * Runs in the hook runner only, a worker of its own that nobody waits for:
- * whatever a command does, elections do not notice.  It learns of changes by
- * the condition variable that the ticker broadcasts; leader_change.h says what is
- * a change, and what is told again.
+ * Runs in the hook runner only.  That is a worker of its own for which no other process waits, so a
+ * command cannot delay an election.  It learns of changes through the condition variable that the
+ * ticker broadcasts.  leader_change.h defines what a change is, and when one is delivered again.
  *
  * What must stay true:
- *	1. One command at a time, and in the order of the changes.  A command is over
- *	   when none of its processes lives.
- *	2. The newest change has a run that was begun after it became known, and was
- *	   not broken off by this process's end.
- *	3. No run begins that tells what is doubtful by then.
- *	4. However this process ends, nothing of the command outlives it, as far as
- *	   hook_process.h says.
+ *	1. Commands run one at a time, in the order of the changes.  A command is over when all of
+ *	   its processes have exited.
+ *	2. The newest change gets a run that begins after the change became known, and that is not
+ *	   cut short by the exit of this process.
+ *	3. No run begins for a change that may already be out of date.
+ *	4. However this process exits, no process of the command outlives it, within the limits that
+ *	   hook_process.h describes.
  *
  *-------------------------------------------------------------------------
  */
@@ -41,81 +40,92 @@
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
 
-/* A process could not be started: try again. */
+/* How long to wait before another attempt if the command's process could not be started. */
 #define START_RETRY_NS		(1 * CLOCK_NS_PER_S)
 
 /*
- * A command is to end.  After the first time, say what keeps it from that, if
- * it has not; then again, each time after twice as long.
+ * If a command is still there STUCK_FIRST_NS after it should have ended, a warning names the
+ * process that remains.  The warning is repeated at intervals that double from the minimum to the
+ * maximum.
  */
 #define STUCK_FIRST_NS		(2 * HOOK_GRACE_NS)
 #define STUCK_AGAIN_MIN_NS	(60 * CLOCK_NS_PER_S)
 #define STUCK_AGAIN_MAX_NS	(3600 * CLOCK_NS_PER_S)
 
 /*
- * Meanwhile look whether it has ended: after a part of the time that it takes
- * already.
+ * While a command is being terminated, the hook runner polls for its end.  The interval is an
+ * eighth of the time that the termination has taken so far, within these bounds.
  */
 #define ENDING_LOOK_PART	8
 #define ENDING_LOOK_MIN_NS	(10 * CLOCK_NS_PER_MS)
 #define ENDING_LOOK_MAX_NS	(1 * CLOCK_NS_PER_S)
 
-/* At this process's own end: how long a command has after each signal. */
+/*
+ * When the hook runner exits, how long it waits for the command after each signal, and how often it
+ * polls.
+ */
 #define OWN_END_WAIT_MS		500
 #define OWN_END_STEP_MS		10
 
 #define NEVER				UINT64_MAX
 
-/* A command that is to end, but has not. */
+/* Tracks a command that should end, but still has processes. */
 typedef struct Ending
 {
-	uint64		since_ns;		/* 0: there is none */
-	uint64		note_at_ns;		/* when to say what keeps it */
-	uint64		note_again_ns;	/* how long until it is said again; 0: it was
-								 * not yet */
+	uint64		since_ns;		/* when the wait began; 0: no command is
+								 * ending */
+	uint64		note_at_ns;		/* when to log the next warning */
+	uint64		note_again_ns;	/* interval between warnings; 0: none was
+								 * logged yet */
 } Ending;
 
 typedef enum RunCause
 {
-	RUN_FOR_CHANGE,				/* or for a new command */
+	RUN_FOR_CHANGE,				/* a new change, or a changed command */
 	RUN_AFTER_FAILURE,
-	RUN_AFTER_SUCCESS			/* to put right what others have changed.
-								 * While that succeeds, it is not counted, and
-								 * says no word in the log */
+
+	/*
+	 * A periodic repetition, which repairs what other programs have changed.
+	 * As long as it succeeds, it is neither counted nor logged.
+	 */
+	RUN_AFTER_SUCCESS
 } RunCause;
 
-/* The last run that this process has begun, or goes on with. */
+/*
+ * The last run of the command that this hook runner has begun, or has taken over from its
+ * predecessor.
+ */
 typedef struct Run
 {
-	bool		is_active;		/* some of its processes live */
-	int			output_fd;		/* -1: at its end, or none */
+	bool		is_active;		/* some of its processes still exist */
+	int			output_fd;		/* output pipe; -1 if closed */
 	HookOutput	output;
-	LeaderChange change;		/* what it tells of */
-	int			attempt;		/* from 1; more: repetitions of failed ones */
+	LeaderChange change;		/* the change that the run is for */
+	int			attempt;		/* counts the runs for this change, from 1 */
 	RunCause	cause;
-	char	   *command;		/* as configured when it began; NULL: a former
-								 * hook runner's */
+	char	   *command;		/* the setting when the run began; NULL for a
+								 * previous hook runner's run */
 	uint64		started_ns;
 	bool		has_timed_out;
 	Ending		ending;
-	uint64		ended_ns;		/* not active: since when */
-	bool		has_failed;		/* not active: did it? */
+	uint64		ended_ns;		/* when the run ended, unless it is active */
+	bool		has_failed;		/* the result, unless the run is active */
 } Run;
 
 static Run	run = {.output_fd = -1};
 static LeaderWatch watch;
-static uint64 start_at_ns;		/* not to start a command before */
-static bool is_former_gone;		/* no command of a former hook runner lives */
-static Ending former;			/* until then */
-static MemoryContext run_context;	/* for one run */
-static MemoryContext turn_context;	/* for one turn of the main loop */
+static uint64 start_at_ns;		/* no command is started before this time */
+static bool is_former_gone;		/* no previous runner's command is left */
+static Ending former;			/* the wait for such a command */
+static MemoryContext run_context;	/* reset after each start of a command */
+static MemoryContext turn_context;	/* reset in each pass of the main loop */
 
 /*-------------------------------------------------------------------------
  * Runs
  *-------------------------------------------------------------------------
  */
 
-/* To be over; or, if it is not, for a word on what keeps it. */
+/* Notes that a command should end now, and schedules the first warning in case it does not. */
 static void
 begin_ending(Ending *ending, uint64 now_ns)
 {
@@ -124,6 +134,7 @@ begin_ending(Ending *ending, uint64 now_ns)
 	ending->note_again_ns = 0;
 }
 
+/* Returns when to check next whether a command that is being terminated has ended. */
 static uint64
 next_ending_look_ns(const Ending *ending, uint64 now_ns)
 {
@@ -132,6 +143,7 @@ next_ending_look_ns(const Ending *ending, uint64 now_ns)
 	return now_ns + Min(Max(wait_ns, ENDING_LOOK_MIN_NS), ENDING_LOOK_MAX_NS);
 }
 
+/* Returns a sentence that explains why a process has not exited. */
 static const char *
 describe_hold(ProcessHold hold)
 {
@@ -147,7 +159,10 @@ describe_hold(ProcessHold hold)
 	return "It has been killed, but has not exited yet.";
 }
 
-/* Say what keeps a command from being over, now and then. */
+/*
+ * Warns that a process of a command has not exited, and schedules the next such warning.  "whose"
+ * names the command in the message.
+ */
 static void
 note_survivor(Ending *ending, uint64 now_ns, const ProcessSurvivor *survivor,
 			  const char *whose)
@@ -162,12 +177,14 @@ note_survivor(Ending *ending, uint64 now_ns, const ProcessSurvivor *survivor,
 			 errdetail("%s  The next hook waits until it has ended.",
 					   describe_hold(survivor->hold)),
 			 survivor->hold == PROCESS_NOT_OURS ?
-			 errhint("End the process as root.  To limit the time of a command that uses sudo, run it by \"sudo timeout\".") : 0));
+			 errhint("End the process as root.  To limit the time of a command that uses sudo, "
+					 "run it by \"sudo timeout\".") : 0));
 }
 
 /*
- * What a former hook runner has finished may have to be run again: but nobody
- * knows by which command it was.
+ * Begins to listen for changes where the previous hook runner has stopped.  If that runner had
+ * finished the newest change, records the change as this runner's last run, so that it is repeated
+ * periodically.  The command that the previous runner used is not known, so run.command stays NULL.
  */
 static void
 take_over(uint64 now_ns)
@@ -182,6 +199,10 @@ take_over(uint64 now_ns)
 	run.ended_ns = now_ns;
 }
 
+/*
+ * Handles a failure to start the command: counts it, schedules another attempt, and logs a warning
+ * unless one was logged recently.
+ */
 static void
 report_not_started(uint64 now_ns, int start_errno)
 {
@@ -201,6 +222,7 @@ report_not_started(uint64 now_ns, int start_errno)
 			 errdetail("It is retried every second.")));
 }
 
+/* Counts the current run in the statistics. */
 static void
 count_start(void)
 {
@@ -211,6 +233,7 @@ count_start(void)
 		pg_atomic_fetch_add_u64(&hook->retries, 1);
 }
 
+/* Saves the current value of pg_leader.on_leader_change as the command of this run. */
 static void
 remember_command(void)
 {
@@ -220,7 +243,7 @@ remember_command(void)
 									  guc_on_leader_change);
 }
 
-/* Start the configured command for run.change. */
+/* Starts the configured command for run.change. */
 static void
 start_run(uint64 now_ns)
 {
@@ -258,6 +281,7 @@ start_run(uint64 now_ns)
 							 leader_change_describe(&run.change))));
 }
 
+/* Returns whether the last run used the command that is configured now. */
 static bool
 is_command_known(void)
 {
@@ -265,21 +289,25 @@ is_command_known(void)
 		strcmp(run.command, guc_on_leader_change) == 0;
 }
 
-/* The change has no need of a run any more, nor has a next hook runner. */
+/* Records the end of a run, and marks its change as handled. */
 static void
 finish_change(uint64 now_ns, bool has_failed)
 {
 	run.ended_ns = now_ns;
 	run.has_failed = has_failed;
 
-	/* Unless it is to be repeated: then, a next one begins it again. */
+	/*
+	 * If a failed run is to be retried, leave the change unfinished in shared
+	 * memory, so that a next hook runner would run it again.
+	 */
 	leader_change_finish(&watch,
 						 !has_failed || guc_hook_retry_interval_ms == 0);
 }
 
 /*
- * When to run the command again for the same change.  By the settings as they
- * are: so these take effect at once.
+ * Returns when to run the command again for the same change, as a retry or a periodic repetition,
+ * or NEVER.  The time is computed from the current settings, so that a new interval takes effect at
+ * once.
  */
 static uint64
 again_at_ns(void)
@@ -295,7 +323,10 @@ again_at_ns(void)
 		run.ended_ns + interval_ms * CLOCK_NS_PER_MS;
 }
 
-/* No command runs: when to start one.  A doubt ends by a look at the leader. */
+/*
+ * Returns when to start the next run, given that none is active.  While the newest change may be
+ * out of date, the result is NEVER; a later leader_change_look() settles that question.
+ */
 static uint64
 next_start_ns(void)
 {
@@ -306,7 +337,10 @@ next_start_ns(void)
 	return Max(start_at_ns, again_at_ns());
 }
 
-/* Has what a former hook runner may have left behind ended? */
+/*
+ * Returns whether no command of a previous hook runner is left.  Otherwise schedules the next
+ * check, and now and then warns of the remaining process.
+ */
 static bool
 await_former(uint64 now_ns)
 {
@@ -327,6 +361,7 @@ await_former(uint64 now_ns)
 	return false;
 }
 
+/* Starts the first run for the newest change, which this hook runner has not handled yet. */
 static void
 begin_untold_change(uint64 now_ns)
 {
@@ -336,7 +371,7 @@ begin_untold_change(uint64 now_ns)
 	run.cause = RUN_FOR_CHANGE;
 	if (guc_on_leader_change[0] == '\0')
 	{
-		/* Nobody wants to know. */
+		/* No command is configured, so the change is handled already. */
 		remember_command();
 		finish_change(now_ns, false);
 		return;
@@ -346,7 +381,7 @@ begin_untold_change(uint64 now_ns)
 	start_run(now_ns);
 }
 
-/* No command runs: is there one to be started? */
+/* Starts a run for a new change, a retry or a repetition, if one is due.  No run may be active. */
 static void
 start_if_due(uint64 now_ns)
 {
@@ -364,7 +399,10 @@ start_if_due(uint64 now_ns)
 	start_run(now_ns);
 }
 
-/* A run that was not counted when it began is, if it has failed. */
+/*
+ * Adds the result of the finished run to the statistics.  A periodic repetition was not counted at
+ * its start, and is counted here only if it has failed.
+ */
 static void
 count_end(uint64 took_ns, int status)
 {
@@ -384,22 +422,33 @@ count_end(uint64 took_ns, int status)
 	pg_atomic_write_u64(&hook->last_run_ns, took_ns);
 	pg_atomic_write_u32(&hook->last_status, (uint32) status);
 
-	/* Last: a reader that sees it sees the others. */
+	/*
+	 * Write the sequence number last, so that a reader that sees it also sees
+	 * the other results.
+	 */
 	pg_write_barrier();
 	pg_atomic_write_u64(&hook->last_sequence, run.change.sequence);
 }
 
+/* Returns how the run has failed, as words for the log. */
 static const char *
 describe_failure(void)
 {
 	if (!run.has_timed_out)
 		return "failed";
 
-	/* If it could not be ended, it has by itself. */
+	/*
+	 * If there was a warning that the command could not be killed, it has
+	 * ended by itself.
+	 */
 	return run.ending.note_again_ns == 0 ? "took too long and was ended" :
 		"took too long and has ended";
 }
 
+/*
+ * Logs the result of a run.  A successful periodic repetition is not logged, unless there was a
+ * warning that it would not end.
+ */
 static void
 log_end(uint64 now_ns, int status)
 {
@@ -432,6 +481,7 @@ close_output(void)
 	run.output_fd = -1;
 }
 
+/* Logs the output that the command has written so far, and closes the pipe at end of file. */
 static void
 read_output(void)
 {
@@ -440,13 +490,17 @@ read_output(void)
 		close_output();
 }
 
+/*
+ * Completes a run whose processes have all exited: logs its remaining output and its result, and
+ * counts it.
+ */
 static void
 finish_run(uint64 now_ns, int status)
 {
 	run.is_active = false;
 	finish_change(now_ns, status != 0 || run.has_timed_out);
 
-	/* No process is left that could write: until the pipe is empty. */
+	/* No process is left that could write more, so drain the pipe. */
 	while (run.output_fd >= 0 &&
 		   hook_output_read(&run.output, run.output_fd) == HOOK_OUTPUT_SOME)
 		;
@@ -458,7 +512,7 @@ finish_run(uint64 now_ns, int status)
 	log_end(now_ns, status);
 }
 
-/* When a command that runs has to be ended. */
+/* Returns when the active run exceeds pg_leader.hook_timeout, or NEVER if there is no limit. */
 static uint64
 timeout_at_ns(void)
 {
@@ -466,7 +520,7 @@ timeout_at_ns(void)
 		run.started_ns + guc_hook_timeout_ms * CLOCK_NS_PER_MS;
 }
 
-/* The command takes longer than it may: its supervisor ends it. */
+/* Has the supervisor terminate a command that has exceeded its time limit. */
 static void
 time_out(uint64 now_ns)
 {
@@ -476,7 +530,10 @@ time_out(uint64 now_ns)
 	hook_process_end(HOOK_END_POLITELY);
 }
 
-/* It should be over by now: say why it is not. */
+/*
+ * Handles a command that should have ended by now: asks again for it to be killed, and warns of the
+ * process that remains.
+ */
 static void
 note_stuck_run(uint64 now_ns)
 {
@@ -485,7 +542,7 @@ note_stuck_run(uint64 now_ns)
 								 leader_change_describe(&run.change));
 	ProcessSurvivor survivor;
 
-	/* Perhaps somebody has stopped the supervisor. */
+	/* Signal the supervisor again, which also resumes it if it was stopped. */
 	hook_process_end(HOOK_END_NOW);
 	if (hook_process_survivor(&survivor))
 		note_survivor(&run.ending, now_ns, &survivor, whose);
@@ -493,6 +550,10 @@ note_stuck_run(uint64 now_ns)
 		run.ending.note_at_ns = now_ns + HOOK_GRACE_NS;
 }
 
+/*
+ * Attends to the active run: reads its output, enforces the timeout, and finishes it when it is
+ * over.
+ */
 static void
 watch_run(uint64 now_ns)
 {
@@ -522,7 +583,7 @@ watch_run(uint64 now_ns)
  *-------------------------------------------------------------------------
  */
 
-/* Wait for the end of the command; false: it does not come. */
+/* Waits up to OWN_END_WAIT_MS for the command to end.  Returns whether it has. */
 static bool
 await_end(void)
 {
@@ -543,8 +604,9 @@ await_end(void)
 }
 
 /*
- * At exit, whatever the reason: no command outlives this process.  What it
- * told of is not finished.  The server's stop is not delayed for long.
+ * Exit callback that terminates the active command, so that it does not outlive the hook runner.
+ * The command's change stays unfinished, for the next hook runner.  The waits are short, so as not
+ * to delay a shutdown of the server.
  */
 static void
 end_run_at_exit(int code, Datum argument)
@@ -552,7 +614,9 @@ end_run_at_exit(int code, Datum argument)
 	uint64		sequence = run.change.sequence;
 	ProcessSurvivor survivor;
 
-	/* An error may have come in the middle of anything. */
+	/*
+	 * The exit may be due to an error that was raised while a lock was held.
+	 */
 	LWLockReleaseAll();
 	ConditionVariableCancelSleep();
 	if (!run.is_active)
@@ -570,14 +634,19 @@ end_run_at_exit(int code, Datum argument)
 		}
 	}
 
-	/* If that takes longer, the supervisor sees to it. */
+	/*
+	 * Kill the command.  If it outlasts the wait, the supervisor goes on
+	 * killing it.
+	 */
 	hook_process_end(HOOK_END_NOW);
 	if (!await_end() && hook_process_survivor(&survivor))
 		ereport(LOG,
-				(errmsg("process %d (\"%s\") of pg_leader hook " UINT64_FORMAT " is still running while the hook runner stops",
+				(errmsg("process %d (\"%s\") of pg_leader hook " UINT64_FORMAT " is still running while the "
+						"hook runner stops",
 						survivor.pid, survivor.name, sequence)));
 }
 
+/* Returns the time at which the main loop has to wake even if no event occurs. */
 static uint64
 next_deadline(uint64 now_ns)
 {
@@ -590,6 +659,10 @@ next_deadline(uint64 now_ns)
 	return Min(deadline_ns, next_ending_look_ns(&run.ending, now_ns));
 }
 
+/*
+ * Sleeps until the latch is set, the command writes output, or the next deadline passes.  Exits if
+ * the postmaster dies.
+ */
 static void
 wait_for_something(void)
 {
@@ -609,6 +682,7 @@ wait_for_something(void)
 	ResetLatch(MyLatch);
 }
 
+/* Entry point of the hook runner, a background worker. */
 void
 pg_leader_hook_runner_main(Datum main_arg)
 {
@@ -635,9 +709,10 @@ pg_leader_hook_runner_main(Datum main_arg)
 		}
 
 		/*
-		 * Before the look, or a change between look and sleep would be
-		 * missed. This process waits for more than the condition variable, so
-		 * it does its own waiting: a broadcast sets its latch.
+		 * Join the condition variable's wait list before looking at the
+		 * leader, or a change between the look and the sleep would be missed.
+		 * This process also waits for other events, so it sleeps on its
+		 * latch, which a broadcast sets.
 		 */
 		ConditionVariablePrepareToSleep(&shared_state->changed);
 		now_ns = clock_now_ns();
@@ -651,6 +726,9 @@ pg_leader_hook_runner_main(Datum main_arg)
 		wait_for_something();
 	}
 
-	/* Status 0, as with 1 the server would log an end that is no fault. */
+	/*
+	 * Exit with status 0, because the server would log status 1 although
+	 * nothing has failed.
+	 */
 	proc_exit(0);
 }

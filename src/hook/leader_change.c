@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * leader_change.c
- *		Tells a worker who leads: each change at least once, the newest only,
- *		and never backwards.
+ *		Delivers changes of the leader to a worker: only the newest change, at least once, and never
+ *		out of order.
  *
- * It looks at the state that was published; so it tells of states, not of
- * events, and what came and went between two looks is counted but not told.
+ * Changes are found by comparing snapshots of the published state, not from events.  A change that
+ * is superseded between two snapshots is counted, but not delivered.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,16 +18,17 @@
 #include "shared/shared_state.h"
 
 /*
- * The ticker tells of every end of a leadership, unless it hangs or has died.
- * Then this process finds out, and believes it after this time.  While the
- * server stops, or the workers restart, that lasts no longer.
+ * The ticker publishes the end of every leadership, unless it hangs or has died.  In that case the
+ * listener notices by itself that the lease has expired, or that the ticker is down, and treats
+ * that as a change after these grace periods.  They are long enough for a shutdown of the server,
+ * or a restart of the workers, not to cause a change.
  */
 #define LEASE_GRACE_NS		(250 * CLOCK_NS_PER_MS)
 #define DOWN_GRACE_NS		(1 * CLOCK_NS_PER_S)
 
 /*
- * While a leader is known, look this often whether the ticker lives; and while
- * it does not, whether it does again, which is no change that it tells of.
+ * How often to check that the ticker is alive while a leader is known.  The same interval serves to
+ * notice that a silent ticker is back, because the ticker does not broadcast that.
  */
 #define CHECK_INTERVAL_NS	(1 * CLOCK_NS_PER_S)
 
@@ -39,13 +40,17 @@ typedef struct Known
 	int32		leader_id;
 	int32		leader_port;
 	uint64		term;
-	uint64		leader_changes; /* as published */
+	uint64		leader_changes; /* as in PublishedState */
 	const char *role;
 	const char *reason;
-	uint64		believe_after_ns;	/* not before this has lasted so long; 0:
-									 * the ticker says so itself */
-	bool		is_shutdown;	/* the leadership ended as the server, or its
-								 * ticker, stops */
+
+	/*
+	 * How long this state has to last before it counts as a change; 0 if the
+	 * ticker itself has published it.
+	 */
+	uint64		believe_after_ns;
+	bool		is_shutdown;	/* the leadership ended because the server or
+								 * its ticker is stopping */
 } Known;
 
 void
@@ -56,17 +61,21 @@ leader_change_listen(LeaderWatch *watch, LeaderListener *listener)
 	watch->told_sequence = listener->finished_sequence;
 }
 
+/* Returns this node's role as the word that the hook gets. */
 static const char *
 role_word(const RaftView *view)
 {
 	if (view->acting_leader == guc_node_id)
 		return history_role_word(HISTORY_LEADER);
 
-	/* A leader without a lease is still a candidate. */
+	/* A leader that does not hold the lease is reported as a candidate. */
 	return history_role_word(view->role == RAFT_FOLLOWER ? HISTORY_FOLLOWER : HISTORY_CANDIDATE);
 }
 
-/* Copy what is published; false: nothing is. */
+/*
+ * Fills *known from the published state, but names no leader if the ticker is down or this node's
+ * lease has expired.  Returns false if nothing has been published yet.
+ */
 static bool
 look(Known *known)
 {
@@ -114,8 +123,9 @@ look(Known *known)
 }
 
 /*
- * A leader of a term before the last one told is past, whoever may still hear
- * it (a node that has lost its state may): the term never goes back.
+ * Keeps the delivered term from decreasing.  If the known term is below that of the last change,
+ * its leader is outdated, and is replaced by "no leader".  A node that has lost its state file may
+ * still follow such a leader.
  */
 static void
 keep_term(Known *known, const LeaderChange *change)
@@ -127,6 +137,10 @@ keep_term(Known *known, const LeaderChange *change)
 	known->leader_port = 0;
 }
 
+/*
+ * Records *known as the listener's newest change.  "changes" is how many changes the ticker has
+ * counted since the previous one was recorded.
+ */
 static void
 set_change(LeaderListener *listener, const Known *known, uint64 changes)
 {
@@ -174,11 +188,14 @@ leader_change_look(LeaderWatch *watch, uint64 now_ns)
 
 	if (known.leader_id == RAFT_NO_NODE)
 	{
-		/* The server's own end is not told; if it goes on, more will come. */
+		/*
+		 * A shutdown of this server is not delivered.  If the server keeps
+		 * running, another change will follow.
+		 */
 		if (known.is_shutdown && known.believe_after_ns == 0)
 			return false;
 
-		/* The first change names a leader. */
+		/* "No leader" is not delivered before the first leader is known. */
 		if (change->sequence == 0)
 			return false;
 	}

@@ -1,25 +1,25 @@
 /*-------------------------------------------------------------------------
  *
  * leader_change.h
- *		Tells a worker who leads: each change at least once, the newest only,
- *		and never backwards.
+ *		Delivers changes of the leader to a worker: only the newest change, at least once, and never
+ *		out of order.
  *
- * For workers that act on the acting leader (raft.h), each with a LeaderListener
- * of its own in shared memory.  What a listener may rely on:
+ * A listener is a worker that acts on the acting leader (raft.h).  Each has a LeaderListener of its
+ * own in shared memory.  A listener may rely on the following:
  *
- *	1. It is told of the newest state of things.  What came and went before it
- *	   could be told is left out, and counted.
- *	2. The term that it is told never goes back, nor does the sequence number.
- *	3. A change that it has begun to act on and has not finished, it is told again;
- *	   after its own end, its successor is.
- *	4. While there is reason to doubt the newest change, leader_change_is_true() says
- *	   so: then it should begin nothing.
+ *	1. It gets the newest state.  Changes that were superseded before they could be delivered are
+ *	   left out, and counted.
+ *	2. Neither the term nor the sequence number of the changes ever decreases.
+ *	3. A change that it has begun and not finished is delivered again, to its successor if it has
+ *	   exited.
+ *	4. While the newest change may be out of date, leader_change_is_true() returns false, and the
+ *	   listener should begin nothing.
  *
- * The first change names a leader.  That the server stops is not told.
+ * The first change always names a leader.  A shutdown of the server is not a change.
  *
- * A worker calls leader_change_look() whenever shared_state->changed is
- * broadcast, and at leader_change_next_look_ns(); and while a change is untold,
- * leader_change_begin(), acts, leader_change_finish().
+ * A worker calls leader_change_look() whenever shared_state->changed is broadcast, and at
+ * leader_change_next_look_ns().  While leader_change_is_untold() is true, it calls
+ * leader_change_begin(), acts on the change, and calls leader_change_finish().
  *
  *-------------------------------------------------------------------------
  */
@@ -28,51 +28,64 @@
 
 #include "shared/counters.h"
 
-/* What it keeps in its own memory; fields are for leader_change.c. */
+/* A listener's state in its local memory.  Only leader_change.c uses the fields. */
 typedef struct LeaderWatch
 {
 	LeaderListener *listener;
-	uint64		told_sequence;	/* up to this, nothing is untold */
-	bool		is_ticker_silent;	/* what was published last is history, or
-									 * cannot be read */
-	uint64		suspect_since_ns;	/* 0: what is known can be believed */
-	bool		is_true;		/* the newest change, at the last look */
+	uint64		told_sequence;	/* this process has finished all changes up to
+								 * this number */
+	bool		is_ticker_silent;	/* the published state is stale, or there
+									 * is none yet */
+
+	/*
+	 * Since when the published state has been stale; 0 if it is current, or
+	 * that has become a change.
+	 */
+	uint64		suspect_since_ns;
+	bool		is_true;		/* the newest change was current at the last
+								 * look */
 } LeaderWatch;
 
-/* A worker begins to listen. */
+/*
+ * Initializes a worker's watch, so that it continues where the listener's previous process stopped.
+ */
 extern void leader_change_listen(LeaderWatch *watch, LeaderListener *listener);
 
 /*
- * Look at what is published; if it tells of another leader, that becomes the
- * newest change.  Returns whether it has.
+ * Reads the published state.  If the leader or its term has changed, records that as the newest
+ * change.  Returns whether there is a new change.
  */
 extern bool leader_change_look(LeaderWatch *watch, uint64 now_ns);
 
 /*
- * Was the newest change true at that look?  It is not while there is reason to
- * doubt it that is too fresh to be a change itself.
+ * Returns whether the newest change was still current at the last leader_change_look().  The result
+ * is false while the ticker's silence or an expired lease casts doubt on it, but has not yet lasted
+ * long enough to count as a change itself.
  */
 extern bool leader_change_is_true(const LeaderWatch *watch);
 
-/* When to look again, if nobody tells of a change; UINT64_MAX: never. */
+/*
+ * Returns when to call leader_change_look() again if there is no broadcast, or UINT64_MAX for
+ * never.
+ */
 extern uint64 leader_change_next_look_ns(const LeaderWatch *watch, uint64 now_ns);
 
-/* Is there a change that was not finished? */
+/* Returns whether there is a change that this process has not finished. */
 extern bool leader_change_is_untold(const LeaderWatch *watch);
 
 /*
- * The listener acts on the newest change now, which is copied.  Returns whether
- * nobody has begun that before.
+ * Copies the newest change to *change, and records that the listener begins to act on it.  Returns
+ * whether this is the first time that any process begins this change.
  */
 extern bool leader_change_begin(LeaderWatch *watch, LeaderChange *change);
 
 /*
- * It has done so, and this process need not be told again.  Nor need the next
- * one, if "is_final".
+ * Records that the listener has acted on the change that it began last, so that this process does
+ * not get it again.  If "is_final" is set, the listener's next process does not get it either.
  */
 extern void leader_change_finish(LeaderWatch *watch, bool is_final);
 
-/* For the log: the leader that the change names; palloc'd. */
+/* Returns the leader and term of a change as a palloc'd string for the log. */
 extern const char *leader_change_describe(const LeaderChange *change);
 
 #endif							/* PG_LEADER_LEADER_CHANGE_H */

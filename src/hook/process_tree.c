@@ -3,13 +3,12 @@
  * process_tree.c
  *		Finds and signals the descendants of a process, as /proc shows them.
  *
- * Runs in the hook runner and in its child, the hook's supervisor, which has
- * nothing of the server's: so this uses the C library alone.  No locks.
+ * Runs in the hook runner and in its child, the hook's supervisor.  The supervisor has detached
+ * from the server, so this file uses only the C library, and takes no locks.
  *
- * A process may end, and its id be given to another one, between the look and
- * the signal.  For a child of the caller that cannot happen, as its id stays
- * its own until the caller has waited for it; for others it takes as many
- * forks as there are process ids, in a few microseconds.
+ * A process may exit, and its ID be reused, between the listing and the signal.  That cannot happen
+ * to a child of the caller, whose ID is reserved until the caller has reaped it.  For other
+ * processes it would take as many forks as there are process IDs, within a few microseconds.
  *
  *-------------------------------------------------------------------------
  */
@@ -26,13 +25,17 @@
 typedef struct Process
 {
 	pid_t		pid;
-	pid_t		parent;			/* 0: it has gone, or is the system's */
+	pid_t		parent;			/* 0 if the process is gone, or the kernel
+								 * started it */
 	char		name[PROCESS_NAME_SIZE];
 	char		state;			/* 'R', 'S', 'D', 'Z' ..., as ps shows it */
 	bool		is_descendant;
 } Process;
 
-/* What users may call their processes is no text for a log. */
+/*
+ * Copies a process name, and replaces all but printable ASCII with "?".  Users can give their
+ * processes any name, and this one may be written to the log.
+ */
 static void
 copy_name(char *name, const char *begin, const char *end)
 {
@@ -43,6 +46,7 @@ copy_name(char *name, const char *begin, const char *end)
 	name[length] = '\0';
 }
 
+/* Fills *process from /proc/PID/stat.  If the process is gone, only its ID is set. */
 static void
 read_process(const char *pid_text, Process *process)
 {
@@ -65,7 +69,10 @@ read_process(const char *pid_text, Process *process)
 		return;
 	stat[length] = '\0';
 
-	/* "pid (name) state parent ..."; the name may hold anything. */
+	/*
+	 * The format is "pid (name) state parent ...".  The name may itself
+	 * contain parentheses, so look for the last one.
+	 */
 	begin = strchr(stat, '(');
 	end = strrchr(stat, ')');
 	if (begin == NULL || end == NULL || strlen(end) < 5)
@@ -75,7 +82,10 @@ read_process(const char *pid_text, Process *process)
 	process->parent = (pid_t) strtol(end + 4, NULL, 10);
 }
 
-/* All processes, malloc'd; NULL: they cannot be listed. */
+/*
+ * Returns a malloc'd array of all processes, and sets *count.  Returns NULL if they cannot be
+ * listed.
+ */
 static Process *
 list_processes(int *count)
 {
@@ -113,6 +123,7 @@ list_processes(int *count)
 	return processes;
 }
 
+/* Returns whether "parent" is the root, or a process that is already marked as its descendant. */
 static bool
 is_below(const Process *processes, int count, pid_t parent, pid_t root)
 {
@@ -126,14 +137,17 @@ is_below(const Process *processes, int count, pid_t parent, pid_t root)
 	return false;
 }
 
-/* The same, with the descendants of "root" marked. */
+/* Returns all processes as list_processes() does, with the descendants of "root" marked. */
 static Process *
 list_descendants(pid_t root, int *count)
 {
 	Process    *processes = list_processes(count);
 	bool		is_any_new = (processes != NULL);
 
-	/* A child may be listed before its parent: until nothing is new. */
+	/*
+	 * A child may be listed before its parent, so repeat until a pass marks
+	 * no more processes.
+	 */
 	while (is_any_new)
 	{
 		is_any_new = false;
@@ -166,13 +180,14 @@ process_tree_signal(pid_t root, int signal_number)
 	return true;
 }
 
-/* A zombie has ended, and waits for its parent only. */
+/* Returns whether a process is still running.  A zombie has exited, and only waits to be reaped. */
 static bool
 is_alive(const Process *process)
 {
 	return process->state != '\0' && strchr("ZX", process->state) == NULL;
 }
 
+/* Returns what would keep a signal from ending the process. */
 static ProcessHold
 hold_of(const Process *process)
 {
@@ -205,7 +220,10 @@ process_tree_survivor(pid_t root, ProcessSurvivor *survivor)
 	return survivor->pid != 0;
 }
 
-/* The kernel tells that of this user's processes only. */
+/*
+ * Returns whether a process has the given working directory.  The kernel shows that only for this
+ * user's processes, so the result is false for all others.
+ */
 static bool
 works_in(pid_t pid, const struct stat *directory)
 {

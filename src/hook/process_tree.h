@@ -3,8 +3,8 @@
  * process_tree.h
  *		Finds and signals the descendants of a process, as /proc shows them.
  *
- * A process group ends where a program leaves it (setsid); the chain of
- * parents does not, as long as the root adopts orphans
+ * Descendants are found by their chain of parents, not by their process group.  A program can leave
+ * its process group (setsid), but it stays a descendant as long as the root adopts orphans
  * (PR_SET_CHILD_SUBREAPER).
  *
  *-------------------------------------------------------------------------
@@ -15,15 +15,15 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-/* Of the kernel's, with the zero at the end. */
+/* The size of a process name in the kernel, including the terminating zero. */
 #define PROCESS_NAME_SIZE	16
 
-/* Why a process lives that was told to end, the worst last. */
+/* Why a process still exists after it was signaled to exit.  Later values are worse. */
 typedef enum ProcessHold
 {
-	PROCESS_FREE,				/* no reason to be seen */
-	PROCESS_WAITS_FOR_DEVICE,	/* the kernel lets no signal end it */
-	PROCESS_NOT_OURS			/* the kernel lets this user send it none */
+	PROCESS_FREE,				/* no reason is visible */
+	PROCESS_WAITS_FOR_DEVICE,	/* in uninterruptible sleep */
+	PROCESS_NOT_OURS			/* this user may not signal it */
 } ProcessHold;
 
 typedef struct ProcessSurvivor
@@ -34,22 +34,21 @@ typedef struct ProcessSurvivor
 } ProcessSurvivor;
 
 /*
- * Send a signal to every descendant of "root" that there is at this moment,
- * but not to root itself.  One that is forked meanwhile may be missed: call
- * again until none is left.  False: the processes cannot be listed, or memory
- * ran out, and no signal was sent.
+ * Sends a signal to every current descendant of "root", but not to root itself.  A process that is
+ * forked meanwhile may be missed, so call again until none is left.  Returns false, having sent no
+ * signal, if the processes cannot be listed or memory runs out.
  */
 extern bool process_tree_signal(pid_t root, int signal_number);
 
 /*
- * Of the descendants that live, the one that is held worst.  False: there is
- * none, or they cannot be listed.
+ * Finds the living descendant of "root" that has the worst ProcessHold.  Returns false if there is
+ * none, or if the processes cannot be listed.
  */
 extern bool process_tree_survivor(pid_t root, ProcessSurvivor *survivor);
 
 /*
- * A living process of that name, of this user's, that works in that directory;
- * 0: there is none to be seen.
+ * Returns the ID of a living process of this user that has the given name and working directory, or
+ * 0 if none is found.
  */
 extern pid_t process_tree_find(const char *name, const char *directory);
 
