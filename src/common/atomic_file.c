@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * atomic_file.c
- *		Creates or replaces a small file, so that it is never there in part.
+ *		Creates or replaces a small file atomically, so that no reader ever sees a part of it.
  *
- * durable_rename() will not do: it reports errors itself, and in a program it exits.
+ * PostgreSQL's durable_rename() cannot be used here: it reports errors itself, and in a client program
+ * it exits.
  *
  *-------------------------------------------------------------------------
  */
@@ -54,6 +55,10 @@ rename_temporary(const AtomicFile *file)
 	return renameat(file->directory_fd, file->temporary, file->directory_fd, file->path) == 0;
 }
 
+/*
+ * Writes all bytes, and continues after a short or interrupted write.  Returns false, with errno set, on
+ * failure.
+ */
 static bool
 write_all(int fd, const char *bytes, size_t size)
 {
@@ -73,6 +78,10 @@ write_all(int fd, const char *bytes, size_t size)
 	return true;
 }
 
+/*
+ * Syncs a descriptor, and returns whether that succeeded.  With fsync = off, only ATOMIC_FILE_ALWAYS_SYNC does
+ * so.
+ */
 static bool
 sync_as_asked(int fd, int flags)
 {
@@ -84,6 +93,10 @@ sync_as_asked(int fd, int flags)
 	return result == 0;
 }
 
+/*
+ * Gives the temporary file the owner, group and mode of the file that it will replace, if that exists.  Returns
+ * false, with errno set, if less can be kept than the flags demand.
+ */
 static bool
 keep_access(const AtomicFile *file)
 {
@@ -104,7 +117,10 @@ keep_access(const AtomicFile *file)
 	return fchmod(file->fd, old.st_mode & ACCESSPERMS) == 0;
 }
 
-/* As PostgreSQL does, this accepts a directory that cannot be read, or synced at all. */
+/*
+ * Syncs the directory that contains the file, and returns whether that succeeded.  As in PostgreSQL, it is no
+ * failure if the directory cannot be read, or if its file system cannot sync directories.
+ */
 static bool
 sync_directory_of(const AtomicFile *file)
 {
@@ -148,8 +164,8 @@ atomic_file_begin_at(AtomicFile *file, int directory_fd, const char *path, const
 		snprintf(file->temporary, sizeof(file->temporary), "%s%s", file->path, suffix);
 
 	/*
-	 * Either way the file is new: no link is followed, and nobody has it
-	 * open.
+	 * Both branches create a new file, so no symbolic link is followed, and
+	 * no other process has the file open.
 	 */
 	if (flags & ATOMIC_FILE_CONCURRENT)
 		file->fd = mkostemp(file->temporary, O_CLOEXEC);
@@ -190,7 +206,10 @@ atomic_file_finish(AtomicFile *file, const void *bytes, size_t size)
 	if (failed != NULL)
 		return failed;
 
-	/* The file once more, as in durable_rename(). */
+	/*
+	 * Sync the file again under its new name, as durable_rename() does, and
+	 * then its directory.
+	 */
 	if ((file->flags & ATOMIC_FILE_NO_SYNC) == 0 && !(sync_as_asked(file->fd, file->flags) && sync_directory_of(file)))
 		failed = "fsync";
 	close_keeping_errno(file->fd);

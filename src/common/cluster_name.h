@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * cluster_name.h
- *		What pg_leader.cluster_name may be, for the server and for pg_leaderctl.
+ *		The rule for valid values of pg_leader.cluster_name, for the server and for pg_leaderctl.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,7 +10,7 @@
 
 #define CLUSTER_NAME_MAX	63
 
-/* For messages, after "has" or "must have". */
+/* The rule in words, to follow "has" or "must have" in a message. */
 #define CLUSTER_NAME_RULE \
 	"1 to " CppAsString2(CLUSTER_NAME_MAX) " characters, each an ASCII letter, a digit, \"_\", \"-\" or \".\""
 

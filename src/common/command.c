@@ -16,12 +16,16 @@
 
 #include "common/command.h"
 
+/* Executes the command in the newly forked child, with all signals reset to their defaults.  Does not return. */
 static void
 become_command(const Command *command, pid_t supervisor)
 {
 	sigset_t	none;
 
-	/* It must not go on with the data when nobody keeps others out. */
+	/*
+	 * Have the command killed if its supervisor dies.  It must not go on
+	 * changing the data directory when no process is left to keep others out.
+	 */
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != supervisor)
 		_exit(1);
 	if (command->prepare != NULL)
@@ -35,7 +39,10 @@ become_command(const Command *command, pid_t supervisor)
 	_exit(1);
 }
 
-/* False: the caller has closed the socket first. */
+/*
+ * Waits until the child exits, sets *status, and returns true.  Returns false if the socket becomes readable
+ * first, which means that the command's caller has closed it.
+ */
 static bool
 await_end(pid_t child, int child_signals, int socket, int *status)
 {
@@ -69,7 +76,10 @@ command_supervise(const Command *command, int socket)
 		return false;
 	if ((child = fork()) >= 0)
 	{
-		/* Both set the group, as either may run first. */
+		/*
+		 * Parent and child both set the process group, since either may run
+		 * first.
+		 */
 		(void) setpgid(child, child);
 		if (child == 0)
 			become_command(command, self);

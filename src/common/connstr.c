@@ -65,6 +65,7 @@ connstr_value(const char *connstr, const char *keyword)
 	return value;
 }
 
+/* Returns whether a value has to be quoted in the given style.  An empty value always has to be. */
 static bool
 needs_quotes(const char *value, ConnstrQuoting quoting)
 {
@@ -106,6 +107,7 @@ connstr_add(const char *connstr, const char *keyword, const char *value)
 	return string.data;
 }
 
+/* Returns whether the keyword matches any of the shell patterns in a NULL-terminated list. */
 static bool
 is_listed(const char *keyword, const char *const *patterns)
 {

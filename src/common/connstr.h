@@ -30,7 +30,8 @@ typedef struct ConnstrItem
 {
 	const char *keyword;
 	const char *value;			/* NULL removes the parameter */
-	bool		is_default;		/* a value that the string has is kept */
+	bool		is_default;		/* apply only if the string lacks the
+								 * parameter */
 } ConnstrItem;
 
 /* Returns whether libpq can parse the string. */

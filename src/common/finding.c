@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * finding.c
- *		Lists of findings, and the note that is made of one.
+ *		Builds lists of findings, and renders them as the text of the column "note".
  *
  *-------------------------------------------------------------------------
  */
@@ -52,6 +52,7 @@ findings_add(Findings *findings, FindingCode code, int node_id, const char *text
 	return &findings->items[findings->count - 1];
 }
 
+/* Returns the texts of all findings except the notices, separated by "; ", with or without their details. */
 static char *
 render(const Findings *findings, bool with_details)
 {

@@ -33,7 +33,8 @@ FINDING(FINDING_CONFIG_REFUSED, "config_refused", "note", SEVERITY_WARNING,
 FINDING(FINDING_CONFIG_NOT_FETCHED, "config_not_fetched", "note", SEVERITY_WARNING,
 		"Correct what the error names; the node tries again by itself.")
 FINDING(FINDING_CONFIG_UNCONFIRMED, "config_unconfirmed", "note", SEVERITY_WARNING,
-		"None if its command is still running.  Otherwise, wait until the change is undone, and make it again if you want it.")
+		"None if its command is still running.  "
+		"Otherwise, wait until the change is undone, and make it again if you want it.")
 FINDING(FINDING_SSLMODE_PENDING, "sslmode_pending", "note", SEVERITY_WARNING,
 		"Give all nodes the same options for TLS.  If they have them, see this node's log.")
 
@@ -78,11 +79,13 @@ FINDING(FINDING_ISOLATED, "isolated", "note", SEVERITY_WARNING,
 FINDING(FINDING_NO_MAJORITY, "no_majority", "note", SEVERITY_WARNING,
 		"Start the nodes that are down.  If they are permanently lost, force a new cluster.")
 FINDING(FINDING_NODES_RESTORED, "nodes_restored", "note", SEVERITY_WARNING,
-		"Start all nodes that you have.  If no leader is elected then, make sure that the originals cannot run, and run \"pg_leaderctl init --force --yes\" on any node.")
+		"Start all nodes that you have.  If no leader is elected then, make sure that the originals cannot run, "
+		"and run \"pg_leaderctl init --force --yes\" on any node.")
 FINDING(FINDING_PAUSED, "paused", "pause", SEVERITY_CRITICAL,
 		"Run \"pg_leaderctl resume\".")
 FINDING(FINDING_CLUSTER_GIVEN_UP, "cluster_given_up", "note", SEVERITY_WARNING,
-		"Run \"pg_leaderctl join FILE\" with the new cluster's join file.  If this node has commits that are missing there, save them first, and add --replace-data.")
+		"Run \"pg_leaderctl join FILE\" with the new cluster's join file.  "
+		"If this node has commits that are missing there, save them first, and add --replace-data.")
 FINDING(FINDING_FORCE_WAITING, "force_waiting", "note", SEVERITY_WARNING,
 		"Stop the named node if it cannot write its state file.")
 
@@ -100,7 +103,8 @@ FINDING(FINDING_TOO_FEW_NODES, "too_few_nodes", "quorum", SEVERITY_CRITICAL,
 FINDING(FINDING_ONLY_VOTER, "only_voter", "note", SEVERITY_CRITICAL,
 		"Bring back the other voters with \"pg_ctl start\", or add one with \"pg_leaderctl join FILE\".")
 FINDING(FINDING_TOO_FEW_STANDBYS, "too_few_standbys", "quorum", SEVERITY_CRITICAL,
-		"Bring back the nodes that are down with \"pg_ctl start\".  \"pg_leaderctl check\" shows why others are not ready.")
+		"Bring back the nodes that are down with \"pg_ctl start\".  "
+		"\"pg_leaderctl check\" shows why others are not ready.")
 FINDING(FINDING_STANDBYS_PRIORITY_0, "standbys_priority_0", "note", SEVERITY_WARNING,
 		"Raise pg_leader.priority on one of them, as a failover would promote one nevertheless.")
 FINDING(FINDING_ONE_COPY, "one_copy", "copies", SEVERITY_CRITICAL,
@@ -141,7 +145,8 @@ FINDING(FINDING_DISK_SPACE_UNKNOWN, "disk_space_unknown", "note", SEVERITY_WARNI
 FINDING(FINDING_WRAPAROUND_NEAR, "wraparound_near", "note", SEVERITY_WARNING,
 		"Remove what holds back VACUUM, and vacuum the oldest databases on the primary.")
 FINDING(FINDING_WRAPAROUND_STOP, "wraparound_stop", "note", SEVERITY_CRITICAL,
-		"Remove what holds back VACUUM, and run \"vacuumdb --all --no-truncate\" on the primary.  Do not use single-user mode.")
+		"Remove what holds back VACUUM, and run \"vacuumdb --all --no-truncate\" on the primary.  "
+		"Do not use single-user mode.")
 
 /* The duration of a failover */
 FINDING(FINDING_REPLAY_HALTED, "replay_halted", "note", SEVERITY_WARNING,
@@ -202,7 +207,8 @@ FINDING(FINDING_NO_SLOT_FOR_CLONE, "no_slot_for_clone", "clone", SEVERITY_WARNIN
 
 /* What this host lacks */
 FINDING(FINDING_LOCALE_MISSING, "locale_missing", "locale", SEVERITY_CRITICAL,
-		"Install that locale on this host, as with \"localedef -i de_DE -f UTF-8 de_DE.UTF-8\", and restart the server.")
+		"Install that locale on this host, as with \"localedef -i de_DE -f UTF-8 de_DE.UTF-8\", "
+		"and restart the server.")
 FINDING(FINDING_COLLATION_VERSION, "collation_version", "locale", SEVERITY_CRITICAL,
 		"Give all hosts the same version of the C library and of ICU.  If they have it, rebuild the affected indexes "
 		"with \"reindexdb --all\", and refresh the collation version with \"ALTER COLLATION NAME REFRESH VERSION\" "
@@ -250,7 +256,8 @@ FINDING(FINDING_SERVER_REMOVED, "server_removed", "node", SEVERITY_WARNING,
 FINDING(FINDING_OTHER_CLUSTER, "other_cluster", "node", SEVERITY_WARNING,
 		"Name the servers of one cluster.  If it is a member, correct pg_leader.cluster and pg_leader.cluster_name.")
 FINDING(FINDING_LEADER_MISSING, "leader_missing", "leader", SEVERITY_CRITICAL,
-		"If this lasts more than a few seconds, start the nodes that are down with \"pg_ctl start\", and see the notes.")
+		"If this lasts more than a few seconds, start the nodes that are down with \"pg_ctl start\", "
+		"and see the notes.")
 FINDING(FINDING_SEVERAL_PRIMARIES, "several_primaries", "leader", SEVERITY_CRITICAL,
 		"\"pg_leaderctl status\" names them.  Stop all but one with \"pg_ctl stop\", and rebuild the others from it.")
 FINDING(FINDING_NO_SUCCESSOR, "no_successor", "quorum", SEVERITY_CRITICAL,
@@ -267,7 +274,8 @@ FINDING(FINDING_UDP_BLOCKED, "udp_blocked", "udp", SEVERITY_CRITICAL,
 		"Open the UDP ports of both nodes in the firewall, as with "
 		"\"iptables -I INPUT -p udp -s OTHER_HOST --dport PORT -j ACCEPT\".")
 FINDING(FINDING_UDP_REJECTED, "udp_rejected", "udp", SEVERITY_CRITICAL,
-		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name, and run \"SELECT pg_reload_conf()\".")
+		"Give both nodes the same secret, pg_leader.cluster and pg_leader.cluster_name, "
+		"and run \"SELECT pg_reload_conf()\".")
 FINDING(FINDING_NOT_LISTENING, "not_listening", "login", SEVERITY_CRITICAL,
 		"That server is not running, or not listening on that address and TCP port.  Start it with \"pg_ctl start\".  "
 		"If it runs, run \"ALTER SYSTEM SET listen_addresses = '*'\" there, and then \"pg_leaderctl restart NODE\".")
@@ -285,7 +293,8 @@ FINDING(FINDING_NO_WALSENDER_FOR_CLONE, "no_walsender_for_clone", "clone", SEVER
 
 /* Configuration */
 FINDING(FINDING_SETTING_DIFFERS, "setting_differs", "settings", SEVERITY_WARNING,
-		"Set the same value on all nodes, as with \"pg_leaderctl config set\".  If a node overrides it, run ALTER SYSTEM RESET there.")
+		"Set the same value on all nodes, as with \"pg_leaderctl config set\".  "
+		"If a node overrides it, run ALTER SYSTEM RESET there.")
 FINDING(FINDING_RESTART_PENDING, "restart_pending", "settings", SEVERITY_WARNING,
 		"Restart the server, or undo the change.  Otherwise it takes effect unattended, at the next restart.")
 FINDING(FINDING_PARAMETER_LOST, "parameter_lost", "configuration", SEVERITY_CRITICAL,
@@ -313,7 +322,9 @@ FINDING(FINDING_SLOT_STAYS_BEHIND, "slot_stays_behind", "slot", SEVERITY_NOTICE,
 
 /* What applications need */
 FINDING(FINDING_HBA_DIFFERS, "hba_differs", "hba", SEVERITY_WARNING,
-		"Give all nodes the same rules with \"pg_leaderctl config hba FILE\".  A rule outside the marks of the shared rules is a node's own, and stays: remove it from that file, or add it to the others, and reload.")
+		"Give all nodes the same rules with \"pg_leaderctl config hba FILE\".  "
+		"A rule outside the marks of the shared rules is a node's own, and stays: remove it from that file, "
+		"or add it to the others, and reload.")
 FINDING(FINDING_IDENT_DIFFERS, "ident_differs", "hba", SEVERITY_WARNING,
 		"Give all nodes the same pg_ident.conf, and reload.")
 FINDING(FINDING_HBA_ERROR, "hba_error", "hba", SEVERITY_WARNING,

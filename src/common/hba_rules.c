@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * hba_rules.c
- *		The lines of a pg_hba.conf: which are equal, whose order matters, and what may be shown of them.
+ *		Parses the lines of a pg_hba.conf, compares them, and hides the passwords in them.
  *
  * PostgreSQL's own parser cannot serve here.  It is not available to pg_leaderctl, it reads only files, and it
  * drops the comments and expands the included files, both of which have to be written back as they are.
@@ -35,13 +35,14 @@ begins_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
+/* Returns the rest of a list after its first item.  Each item of a list ends with a newline. */
 static const char *
 next_item(const char *item)
 {
 	return strchr(item, '\n') + 1;
 }
 
-/* The first item of "wanted" is looked for. */
+/* Returns whether a list contains the first item of the list "wanted".  Each item ends with a newline. */
 static bool
 has_item(const char *list, const char *wanted)
 {
@@ -53,14 +54,18 @@ has_item(const char *list, const char *wanted)
 	return false;
 }
 
-/* In a list of databases or users, such a word is a plain name only if it is quoted. */
+/* Returns whether a word has a special meaning in a list of databases or users, unless it is quoted. */
 static bool
 is_keyword(const char *word)
 {
 	return word[0] == '+' || word[0] == '@' || has_item("all\nreplication\n" SAME_WORDS, psprintf("%s\n", word));
 }
 
-/* Each item ends with a newline, and a quoted keyword begins with a quote.  Empty at the end of the rule. */
+/*
+ * Reads the next field of a rule, and advances *place.  Returns the field as a list in which each item ends
+ * with a newline; the list is empty at the end of the rule.  A keyword that was quoted, and so is a plain name,
+ * keeps a leading quote.
+ */
 static char *
 next_field(const char **place)
 {
@@ -77,7 +82,10 @@ next_field(const char **place)
 	return field;
 }
 
-/* Returns the spelling for the key.  A mask may follow as a field of its own. */
+/*
+ * Reads the address of a "host" rule, and its mask if that follows as a separate field.  A numeric address is
+ * stored in the rule.  Returns a normalized spelling of the address for the rule's key.
+ */
 static char *
 parse_address(HbaRule *rule, const char **place)
 {
@@ -104,7 +112,11 @@ parse_address(HbaRule *rule, const char **place)
 					inet_ntop(family, rule->mask, mask, sizeof(mask)));
 }
 
-/* An option may stand too early in a malformed rule, and a line may be the rest of the one before. */
+/*
+ * Returns the length of the beginning of the rule's text that cannot contain a password.  That part ends at
+ * "limit", or before the first option, which a malformed rule may have too early.  It is empty if the line has
+ * no known type, since such a line may be the rest of the previous one.
+ */
 static int
 find_public_end(const HbaRule *rule, const char *limit)
 {
@@ -119,6 +131,7 @@ find_public_end(const HbaRule *rule, const char *limit)
 	return (int) (end - rule->text);
 }
 
+/* Fills in the fields of a rule from rule->text.  The key stays NULL if the line is empty or only a comment. */
 static void
 parse_fields(HbaRule *rule)
 {
@@ -146,7 +159,10 @@ parse_fields(HbaRule *rule)
 	rule->key = psprintf("%s %s %s %s %s", rule->type, rule->databases, rule->users, address, method);
 }
 
-/* As in the server, a backslash continues even a comment. */
+/*
+ * Returns the line at *place joined with its continuation lines, and advances *place and the line counter
+ * *number.  As in the server, a final backslash continues even a comment.
+ */
 static char *
 join_lines(const char **place, int *number)
 {
@@ -166,7 +182,10 @@ join_lines(const char **place, int *number)
 		text = psprintf("%s%.*s", text, length - goes_on, line);
 	}
 
-	/* Written as one line, it must not swallow the next. */
+	/*
+	 * If the result still ends with a backslash, add a space, or it would be
+	 * continued by the next line when it is written back.
+	 */
 	return text[0] != '\0' && text[strlen(text) - 1] == '\\' ? psprintf("%s ", text) : text;
 }
 
@@ -247,7 +266,11 @@ hba_rules_narrow(const HbaRule *rule, const char *role)
 					rule->users_begin, rule->text, role, rule->text + rule->users_end);
 }
 
-/* Among databases, only "replication" and what a file lists can match a physical standby. */
+/*
+ * Returns whether an item of "list" could match a name that the list "others" matches too.  Both are lists of
+ * databases, or both of users.  Patterns such as "all" do not cover the database "replication", since only that
+ * keyword, or a file that lists it, matches a physical standby.
+ */
 static bool
 may_cover(const char *list, const char *others, bool of_databases)
 {
@@ -263,6 +286,10 @@ may_cover(const char *list, const char *others, bool of_databases)
 	return false;
 }
 
+/*
+ * Returns whether two connection types exclude each other, as "local" and "host" do, or "hostnossl" and
+ * "hostssl".  Only one order of the arguments is tested.
+ */
 static bool
 are_opposites(const char *one, const char *other)
 {
@@ -271,6 +298,7 @@ are_opposites(const char *one, const char *other)
 		 strcmp(one + strlen("hostno"), other + strlen("host")) == 0);
 }
 
+/* Returns whether one client address could match both rules.  It could unless both have numeric addresses. */
 static bool
 may_share_address(const HbaRule *one, const HbaRule *other)
 {
@@ -341,7 +369,10 @@ hba_rules_has_password(const char *text)
 	return hba_rules_find_password(text) >= 0;
 }
 
-/* Only where it is a whole word, or a short password would garble the message. */
+/*
+ * Returns the message with "word" masked.  Only whole words are replaced, since a short password would
+ * otherwise garble the message.
+ */
 static char *
 without_word(char *message, const char *word)
 {
@@ -361,7 +392,10 @@ without_word(char *message, const char *word)
 	return message;
 }
 
-/* Without quotes, a space or a comma splits a password.  So all up to the next option counts as a part of it. */
+/*
+ * Returns the message with all passwords masked that occur in the line at "place".  A password that lacks its
+ * quotes is split at spaces and commas, so every word up to the next option counts as a part of it.
+ */
 static char *
 without_passwords(char *message, const char *place)
 {

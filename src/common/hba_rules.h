@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * hba_rules.h
- *		The lines of a pg_hba.conf: which are equal, whose order matters, and what may be shown of them.
+ *		Parses the lines of a pg_hba.conf, compares them, and hides the passwords in them.
  *
  * These functions are pure, and accept any text.  Only the server judges whether a rule is valid.
  *
@@ -12,30 +12,31 @@
 
 #define HBA_ADDRESS_SIZE	16
 
-/* A line, with the lines that continue it. */
+/* One line of the file, together with its continuation lines.  It may be a rule, a comment or empty. */
 typedef struct HbaRule
 {
-	int			number;			/* of its first line */
+	int			number;			/* the number of its first line in the file */
 	const char *source;			/* as in the file, with the line ends */
-	const char *text;			/* as one line, without its end */
-	const char *comment;		/* within "text"; may be empty */
-	const char *key;			/* equal for equal rules; NULL: no rule */
+	const char *text;			/* joined into one line, without a line end */
+	const char *comment;		/* points into "text"; empty if there is none */
+	const char *key;			/* a normalized form, equal for equal rules;
+								 * NULL if the line has no rule */
 
-	/* The rest is for hba_rules.c alone. */
+	/* The remaining fields are private to hba_rules.c. */
 	const char *type;
-	const char *databases;		/* each item ends with a newline */
-	const char *users;			/* likewise */
-	const char *method;			/* with the options; NULL for a directive, or
+	const char *databases;		/* a list; each item ends with a newline */
+	const char *users;			/* a list of the same form */
+	const char *method;			/* with its options; NULL for a directive, or
 								 * a malformed rule */
 	int			family;			/* 0 unless the address is numeric */
 	uint8		address[HBA_ADDRESS_SIZE];
 	uint8		mask[HBA_ADDRESS_SIZE];
-	int			users_begin;	/* offsets in "text" */
+	int			users_begin;	/* where the list of users lies in "text" */
 	int			users_end;
-	int			public_end;		/* no password comes before it */
+	int			public_end;		/* up to this offset, "text" has no password */
 } HbaRule;
 
-/* A file, or a part of one. */
+/* The lines of a file, or of a part of one. */
 typedef struct HbaRules
 {
 	const HbaRule *lines;
@@ -44,32 +45,48 @@ typedef struct HbaRules
 
 extern HbaRules hba_rules_parse(const char *text);
 
-/* The index of the first equal rule, or -1; and the number of equal rules.  Spacing and comments do not count. */
+/*
+ * hba_rules_find() returns the index of the first line that has a rule equal to "rule", or -1.
+ * hba_rules_count() returns the number of such lines.  Spacing and comments are ignored.
+ */
 extern int	hba_rules_find(HbaRules rules, const HbaRule *rule);
 extern int	hba_rules_count(HbaRules rules, const HbaRule *rule);
 
+/* Returns whether the rule's method is "reject". */
 extern bool hba_rules_is_rejection(const HbaRule *rule);
 
-/* Is that role the rule's only user? */
+/* Returns whether the given role is the only user that the rule names. */
 extern bool hba_rules_is_only_for(const HbaRule *rule, const char *role);
 
-/* The rule for that role alone; NULL unless it is certain that the rule covers the role. */
+/*
+ * Returns the rule's text with the role as its only user, or NULL unless the rule certainly applies to that
+ * role.
+ */
 extern char *hba_rules_narrow(const HbaRule *rule, const char *role);
 
-/* Could one login match both rules?  True if that depends on a name, a group or another file. */
+/*
+ * Returns whether one login could match both rules.  If that depends on a host name, a group or another file,
+ * the answer is true.
+ */
 extern bool hba_rules_overlap(const HbaRule *one, const HbaRule *other);
 
-/* Could their order decide what happens to a login? */
+/* Returns whether the order of two rules could decide what happens to a login: they overlap, with other methods. */
 extern bool hba_rules_conflict(const HbaRule *one, const HbaRule *other);
 
-/* The rule without its options and comment, which may hold a password. */
+/* Returns the rule's text for a message, without its options and its comment, which may contain a password. */
 extern char *hba_rules_show(const HbaRule *rule);
 
-/* The offset of the first option with a password, or -1.  A comment counts too, as it is stored with the rules. */
+/*
+ * hba_rules_find_password() returns the offset of the first option in the text that has a password, or -1.  An
+ * option in a comment counts too, since comments are stored with the shared rules.
+ */
 extern int	hba_rules_find_password(const char *text);
 extern bool hba_rules_has_password(const char *text);
 
-/* A message of PostgreSQL's about that file, without the passwords that it may quote from a malformed rule. */
+/*
+ * Returns a copy of PostgreSQL's message about the pg_hba.conf in "text", with that file's passwords masked.  A
+ * message about a malformed rule may quote them.
+ */
 extern char *hba_rules_redact(const char *message, const char *text);
 
 #endif							/* PG_LEADER_HBA_RULES_H */

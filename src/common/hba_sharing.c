@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * hba_sharing.c
- *		What a node's pg_hba.conf becomes with the shared rules, and what that changes.
+ *		Merges the cluster's shared rules into a node's pg_hba.conf, and finds out what that
+ *		changes.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,7 +16,10 @@
 #include "common/shared_config.h"
 #include "lib/stringinfo.h"
 
-/* Where a line of a rearranged file goes. */
+/*
+ * The part to which a line goes when a rearranged file is put back in order.  PLACE_OPEN means that this is not
+ * decided yet, and PLACE_NONE that the line is dropped.
+ */
 typedef enum Place
 {
 	PLACE_OPEN,
@@ -26,11 +30,11 @@ typedef enum Place
 } Place;
 
 /* ----------
- * The marks
+ * The marks, which are the comment lines around the shared rules
  * ----------
  */
 
-/* Without the spaces at its end. */
+/* Returns the length of a line's comment, without trailing white space. */
 static size_t
 comment_length(const HbaRule *line)
 {
@@ -41,7 +45,7 @@ comment_length(const HbaRule *line)
 	return length;
 }
 
-/* Is the line a comment that equals one of those lines? */
+/* Returns whether "line" is only a comment, and equals one of the lines in the text "lines". */
 static bool
 is_comment_of(const HbaRule *line, const char *lines)
 {
@@ -55,6 +59,7 @@ is_comment_of(const HbaRule *line, const char *lines)
 	return false;
 }
 
+/* Returns whether a line is one of the comments that pg_leader writes around the shared rules. */
 static bool
 is_mark(const HbaRule *line)
 {
@@ -95,7 +100,10 @@ hba_sharing_split(const char *text)
 	return parts;
 }
 
-/* "as_saved" keeps the line ends and the continuation lines. */
+/*
+ * Returns the lines as one text, without the marks.  With "as_saved", each line is copied exactly, with its
+ * line end and continuation lines; otherwise each is joined into one line.
+ */
 static char *
 without_marks(HbaRules rules, bool as_saved)
 {
@@ -130,6 +138,7 @@ hba_sharing_enclosed(const char *text)
 	return parts.has_pair ? without_marks(parts.shared, false) : NULL;
 }
 
+/* Returns a whole file: the text "before", the shared rules between their marks, and the text "after". */
 static char *
 assemble(const char *before, const char *shared, const char *after)
 {
@@ -137,6 +146,7 @@ assemble(const char *before, const char *shared, const char *after)
 					before, without_marks(hba_rules_parse(shared), false), after);
 }
 
+/* Returns whether a line is a rule for the nodes' role alone, or the heading of such rules. */
 static bool
 is_of_nodes(const HbaRule *line, const char *role)
 {
@@ -159,18 +169,21 @@ hba_sharing_select(const char *text, const char *role, bool of_nodes)
 }
 
 /* ----------
- * The first sharing
+ * The first time that a node gets shared rules
  * ----------
  */
 
-/* What a node keeps of a line at the first sharing. */
+/* What remains of a line among the node's own rules, when the node first gets shared rules. */
 typedef struct Kept
 {
-	const char *text;			/* NULL: nothing */
+	const char *text;			/* NULL if the line is dropped */
 	bool		is_whole;
 } Kept;
 
-/* Would the line pass an earlier one that it must not pass, if it stayed at the top? */
+/*
+ * Returns whether keeping the line at "index" above the shared rules would put it ahead of an earlier line that
+ * conflicts with it.  An earlier line that is kept whole stays ahead, and so does not count.
+ */
 static bool
 would_overtake(HbaRules rules, const Kept *kept, int index)
 {
@@ -182,7 +195,10 @@ would_overtake(HbaRules rules, const Kept *kept, int index)
 	return false;
 }
 
-/* Does the line decide about a login of the nodes that a later, kept line would decide otherwise? */
+/*
+ * Returns whether the line at "index" is needed for the nodes' own logins.  It is if a later line that is kept
+ * for their role could match the same login, and only one of the two rejects it.
+ */
 static bool
 is_needed_for_nodes(HbaRules rules, const Kept *kept, int index, const char *role)
 {
@@ -200,9 +216,12 @@ is_needed_for_nodes(HbaRules rules, const Kept *kept, int index, const char *rol
 }
 
 /*
- * The lines for the nodes move to the top, and a rejection that came before them has to stay before them.  But as a
- * whole, it would also pass the admissions that came before it, and outlast its removal from the shared rules.  In
- * these cases a copy stays that holds for the role of the nodes alone.
+ * Returns the lines that stay above the shared rules when a node first gets such rules.  These are the lines
+ * for the nodes' own logins, and the rejections that preceded them, which must go on preceding them.
+ *
+ * A rejection is not kept whole if it would then overtake an earlier rule that admits the same login, or if it
+ * is among the shared rules, since it would outlast its removal from those.  Where the nodes' logins depend on
+ * such a line, a copy is kept that applies to their role alone.
  */
 static char *
 keep_at_first_sharing(const HbaNode *node, HbaRules shared)
@@ -241,12 +260,14 @@ keep_at_first_sharing(const HbaNode *node, HbaRules shared)
  * ----------
  */
 
+/* Returns how often a rule occurs outside the marks, that is, among the node's own rules. */
 static int
 count_outside(const HbaParts *parts, const HbaRule *rule)
 {
 	return hba_rules_count(parts->before, rule) + hba_rules_count(parts->after, rule);
 }
 
+/* Returns whether any of the lines is a rule, rather than a comment or empty. */
 static bool
 has_any_rule(HbaRules rules)
 {
@@ -255,7 +276,11 @@ has_any_rule(HbaRules rules)
 	return rules.count > 0;
 }
 
-/* Has a rule crossed a mark, in either direction?  A copy is no sign of that, as the original is still in place. */
+/*
+ * Returns whether the present file has no pair of marks, or a rule has moved across a mark, in either
+ * direction, since the file "last" was written.  A rule that was only copied across does not count, as its
+ * original is still in place.
+ */
 static bool
 is_rearranged(const HbaParts *present, const HbaParts *last)
 {
@@ -285,7 +310,11 @@ hba_sharing_is_rearranged(const HbaNode *node)
 	return last.has_pair && is_rearranged(&present, &last);
 }
 
-/* Tools make a line of the comment at the end of a rule too. */
+/*
+ * Returns where a comment line of a rearranged file goes.  Empty lines, pg_leader's own comments and the
+ * comments of the shared rules are dropped; others stay at the top.  A comment at the end of a shared rule
+ * counts too, since tools move it to a line of its own.
+ */
 static Place
 place_comment(const HbaRule *line, const HbaParts *last)
 {
@@ -303,6 +332,10 @@ place_comment(const HbaRule *line, const HbaParts *last)
 	return PLACE_BEFORE;
 }
 
+/*
+ * Returns where a line of a rearranged file goes, which for a rule is the part that had it in the file "last".
+ * A new rule goes to the top if it is for the nodes' role, and otherwise gets PLACE_OPEN.
+ */
 static Place
 place_known_line(const HbaRule *line, const HbaParts *last, const char *role)
 {
@@ -318,8 +351,9 @@ place_known_line(const HbaRule *line, const HbaParts *last, const char *role)
 }
 
 /*
- * A new rule becomes the node's own, on the side to which it can move with the same meaning.  If there is none, or if
- * it stands in for a shared rule, it is an edit of the shared rules.
+ * Returns where a rule goes that was added to a rearranged file.  It becomes one of the node's own, after or
+ * before the shared rules, wherever it passes no rule that conflicts with it.  If neither side will do, or if
+ * it has replaced a shared rule, it counts as an edit of the shared rules, and is dropped.
  */
 static Place
 place_new_rule(HbaRules rules, const Place *places, int index, HbaRules shared)
@@ -343,7 +377,10 @@ place_new_rule(HbaRules rules, const Place *places, int index, HbaRules shared)
 	return can_go_last ? PLACE_AFTER : can_go_first ? PLACE_BEFORE : PLACE_NONE;
 }
 
-/* "init" recognizes its lines by their heading and their spelling, so both are restored. */
+/*
+ * Returns the text of the lines that go to "place", without duplicate rules.  The rules for the nodes' role get
+ * back their heading, and the spelling that they have in "known", because "init" recognizes its lines by both.
+ */
 static char *
 collect(HbaRules rules, const Place *places, Place place, HbaRules known, const char *role)
 {
@@ -376,7 +413,12 @@ has_rule_of_nodes(const char *text, const char *role)
 	return has_any_rule(hba_rules_parse(hba_sharing_select(text, role, true)));
 }
 
-/* A file without any mark comes from a template, which knows nothing of the sharing.  It admits nobody new. */
+/*
+ * Returns the node's file put back in order after a tool has rearranged it, with the given shared rules.  If
+ * the file has lost the rules for the nodes' own logins, all of the node's own rules are taken from "last".  A
+ * file without any mark is assumed to come from a template that is unaware of the sharing, so of its new rules
+ * only rejections are kept.
+ */
 static char *
 restore(const HbaNode *node, HbaRules rules, const HbaParts *last, const char *shared)
 {
@@ -411,7 +453,11 @@ hba_sharing_compose(const HbaNode *node, const char *shared)
 	if (!last.has_pair && !hba_sharing_is_marked(node->present))
 		return assemble(keep_at_first_sharing(node, hba_rules_parse(shared)), shared, "");
 
-	/* A node that has just joined has a copy of the primary's file. */
+	/*
+	 * A node that has just joined has written no file yet, but has a copy of
+	 * the primary's.  If that has no rules between marks, recognize the
+	 * shared rules by comparing with the cluster's.
+	 */
 	if (!last.has_pair && !has_any_rule(present.shared))
 		last.shared = hba_rules_parse(shared);
 	if (is_rearranged(&present, &last))
@@ -419,7 +465,10 @@ hba_sharing_compose(const HbaNode *node, const char *shared)
 	return assemble(without_marks(present.before, true), shared, without_marks(present.after, true));
 }
 
-/* "init" may have changed the lines for the nodes meanwhile. */
+/*
+ * Returns the saved file, but with the present lines for the nodes' own logins, since "init" may have changed
+ * these while rules were shared.  Without a saved file, the present rules simply become the node's own.
+ */
 char *
 hba_sharing_end(const HbaNode *node, const char *saved)
 {
@@ -433,10 +482,11 @@ hba_sharing_end(const HbaNode *node, const char *saved)
 }
 
 /* ----------
- * What that changes
+ * What a new file changes for a node
  * ----------
  */
 
+/* Appends a change at "end", the last link of a list, and returns the new last link. */
 static HbaChange **
 add_change(HbaChange **end, HbaChangeKind kind, const HbaRule *rule, const HbaRule *other)
 {
@@ -446,6 +496,7 @@ add_change(HbaChange **end, HbaChangeKind kind, const HbaRule *rule, const HbaRu
 	return &(*end)->next;
 }
 
+/* Returns whether "rules" has both rules, with "first" before "second". */
 static bool
 is_in_order(HbaRules rules, const HbaRule *first, const HbaRule *second)
 {
@@ -454,7 +505,11 @@ is_in_order(HbaRules rules, const HbaRule *first, const HbaRule *second)
 	return index >= 0 && index < hba_rules_find(rules, second);
 }
 
-/* A line for the nodes overtakes nothing if a copy for their role stays before it. */
+/*
+ * Returns whether "later" is a rule for the nodes' role alone, and the future file has before it a copy of
+ * "earlier" that is narrowed to that role.  If so, the nodes' logins are decided as before, even if "later"
+ * moves ahead of "earlier" itself.
+ */
 static bool
 has_copy_before(HbaRules future, const HbaRule *earlier, const HbaRule *later, const char *role)
 {
@@ -473,7 +528,11 @@ hba_sharing_compare(const HbaNode *node, const char *future, const char *former)
 	HbaChange  *changes = NULL;
 	HbaChange **end = &changes;
 
-	/* Of equal rules, only the first can match. */
+	/*
+	 * Find the new position of each rule, and the rules that are lost.  Of
+	 * several equal rules only the first counts, as the others can never
+	 * match.
+	 */
 	for (int i = 0; i < now.count; i++)
 	{
 		const HbaRule *rule = &now.lines[i];

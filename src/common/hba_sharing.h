@@ -1,15 +1,19 @@
 /*-------------------------------------------------------------------------
  *
  * hba_sharing.h
- *		What a node's pg_hba.conf becomes with the shared rules, and what that changes.
+ *		Merges the cluster's shared rules into a node's pg_hba.conf, and finds out what that
+ *		changes.
  *
- * The file that a node writes has three parts: its own rules that come first, among them those for the role of the
- * nodes; the shared rules, between two marks; and its own rules that come last.
+ * The file that a node writes has three parts: its own rules that come first, among them those for the
+ * role as which the nodes log in at each other; the shared rules, between two comment lines that are
+ * called the marks; and its own rules that come last.
  *
- * The marks are comments, which tools move or drop.  So the node remembers the last file that it has written, and
- * recognizes the rules themselves.  The marks count only while they still enclose the shared rules.
+ * Configuration tools may move or drop comments.  So the node remembers the last file that it has
+ * written, and recognizes the rules themselves.  The marks count only while they still enclose the
+ * shared rules.
  *
- * These functions are pure.  The server writes what they return, and pg_leaderctl uses them to foresee that.
+ * These functions are pure.  The server writes what they return, and pg_leaderctl uses them to predict
+ * that.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,10 +23,16 @@
 #include "common/hba_rules.h"
 #include "common/shared_config.h"
 
-/* With a number, in the state directory: the copies of pg_hba.conf in which a node has reverted an edit. */
+/*
+ * When a node reverts an edit of the shared rules, it saves the edited pg_hba.conf in its state directory,
+ * under this name followed by a number.
+ */
 #define STATE_EDITED_PREFIX		STATE_CONFIG_PREFIX "edited."
 
-/* It follows the first mark, whose own words cannot change, as version 0.4 looks for them. */
+/*
+ * The warning that follows the BEGIN mark in pg_hba.conf.  It is separate from the mark, whose words cannot
+ * change because version 0.4 looks for them.
+ */
 #define SHARED_HBA_NOTICE \
 "# Do not edit the lines from here to END: pg_leader reverts any edit, and logs that.\n" \
 "# It keeps the edited file as " STATE_EDITED_PREFIX "N in pg_leader.state_directory.\n"
@@ -31,34 +41,45 @@
 #define SHARED_HBA_PASSWORD_WARNING \
 "the rules contain a password, which members of pg_read_all_data can read once the rules are shared"
 
+/* What has to be known of a node to compute its pg_hba.conf. */
 typedef struct HbaNode
 {
-	const char *present;		/* its pg_hba.conf */
-	const char *last;			/* the last one that it has written with
-								 * shared rules; empty: none */
-	const char *role;			/* of the nodes */
-	bool		is_of_0_4;		/* foresee the first sharing by that version */
+	const char *present;		/* the present text of its pg_hba.conf */
+	const char *last;			/* the last text that it has written with
+								 * shared rules; empty if none */
+	const char *role;			/* the role as which the nodes log in */
+	bool		is_of_0_4;		/* predict what version 0.4 would write when
+								 * rules are first shared */
 } HbaNode;
 
-/* The node's file with those shared rules. */
+/* Returns the text that the node's pg_hba.conf is to have with the given shared rules. */
 extern char *hba_sharing_compose(const HbaNode *node, const char *shared);
 
-/* The node's file at the end of the sharing.  "saved" is its file from before, or empty. */
+/*
+ * Returns the text that the node's pg_hba.conf is to have when rules are no longer shared.  "saved" is the
+ * node's file from before the sharing began, or empty.
+ */
 extern char *hba_sharing_end(const HbaNode *node, const char *saved);
 
-/* The lines for the nodes' own logins, or else those that can be shared.  Neither has the marks. */
+/*
+ * Returns the lines of a file that are for the nodes' logins at each other or, if "of_nodes" is false, all
+ * other lines, which are the ones that can be shared.  The marks are left out.
+ */
 extern char *hba_sharing_select(const char *text, const char *role, bool of_nodes);
 
-/* Is a mark anywhere in it? */
+/* Returns whether the text contains a BEGIN or END mark of the shared rules, or a line of SHARED_HBA_NOTICE. */
 extern bool hba_sharing_is_marked(const char *text);
 
-/* The text without the marks, so that the shared rules become the node's own. */
+/* Returns the text without the marks, so that the shared rules become the node's own. */
 extern char *hba_sharing_unmark(const char *text);
 
-/* The lines between the marks; NULL if there is no such pair. */
+/* Returns the lines between the BEGIN and END marks, or NULL if the text has no such pair. */
 extern char *hba_sharing_enclosed(const char *text);
 
-/* The parts of a file.  Without one pair of marks in the right order, all of it is "before". */
+/*
+ * A file, split at the marks around the shared rules.  Unless the file has exactly one pair of marks, in the
+ * right order, all of its lines are in "before".
+ */
 typedef struct HbaParts
 {
 	HbaRules	all;
@@ -70,31 +91,37 @@ typedef struct HbaParts
 
 extern HbaParts hba_sharing_split(const char *text);
 
-/* Have the rules lost their marks, or moved out from between them? */
+/* Returns whether, since the node last wrote its file, the marks have been lost or a rule has moved across one. */
 extern bool hba_sharing_is_rearranged(const HbaNode *node);
 
 typedef enum HbaChangeKind
 {
 	HBA_LOST,
 	HBA_GAINED,
-	HBA_OVERTAKEN				/* by a rule that can match the same login */
+	HBA_OVERTAKEN				/* a later rule that can match the same login
+								 * moves before it */
 } HbaChangeKind;
 
+/* One effect that a new pg_hba.conf has on a rule, as an entry of a list. */
 typedef struct HbaChange
 {
 	HbaChangeKind kind;
-	const HbaRule *rule;		/* of the present file, unless it is gained */
-	const HbaRule *other;		/* that overtakes it */
+	const HbaRule *rule;		/* in the present file, unless it is gained */
+	const HbaRule *other;		/* the rule that overtakes it, or NULL */
 	struct HbaChange *next;
 } HbaChange;
 
 /*
- * What a step from the present file to the future one changes, apart from what the author of the shared rules has asked
- * for.  "former" has the rules from which the author has started.
+ * Returns a list of the rules that the node would lose, gain or reorder if its present file became "future".
+ * Changes that the author of the shared rules has made on purpose are left out; to tell these, "former" has the
+ * rules from which the author started.
  */
 extern HbaChange *hba_sharing_compare(const HbaNode *node, const char *future, const char *former);
 
-/* A phrase without a password, whose subject is the node: "loses line 3: ...". */
+/*
+ * Describes a change in a phrase that follows the node's name, such as "loses line 3, ...".  It shows no
+ * password.
+ */
 extern char *hba_sharing_describe(const HbaChange *change);
 
 #endif							/* PG_LEADER_HBA_SHARING_H */

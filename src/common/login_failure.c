@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * login_failure.c
- *		Tells why a connection to a server has failed, in whatever language the server speaks.
+ *		Finds out why a connection to a server has failed, whatever the language of its messages.
  *
  * With PQERRORS_VERBOSE, each error of a server has these lines in libpq's message:
  *
@@ -27,11 +27,11 @@
 #define AFTER_SQLSTATE	": "
 #define DIGITS			"0123456789"
 
-/* The first that fits counts. */
+/* Maps the errors of a server to failures.  The first entry that matches counts. */
 static const struct
 {
-	const char *sqlstate;		/* or its class */
-	const char *name;			/* that the error has to contain */
+	const char *sqlstate;		/* an SQLSTATE, or a prefix of one */
+	const char *name;			/* a text that the error has to contain */
 	LoginFailure failure;
 }			causes[] = {
 
@@ -45,7 +45,10 @@ static const struct
 	{"53200", "", LOGIN_FAILURE_EXHAUSTED},
 	{"25P04", "", LOGIN_FAILURE_TRANSACTION_TIMEOUT},
 
-	/* Poolers have one code for everything, but speak only English. */
+	/*
+	 * Poolers use one SQLSTATE for all errors, but do not translate their
+	 * messages, so English words can be matched.
+	 */
 	{"08P01", "authentication failed", LOGIN_FAILURE_PASSWORD},
 	{"08", "startup parameter", LOGIN_FAILURE_OPTIONS},
 	{"0", "options", LOGIN_FAILURE_OPTIONS},
@@ -71,8 +74,9 @@ login_end(PGconn *connection)
 }
 
 /*
- * PQconnectPoll() knows no connect_timeout, by which libpq goes on to a host's next address.
- * PQreset() does.  The attempt that it abandons has sent nothing yet.
+ * Restarts the connection with PQreset(), and waits for it.  A loop around PQconnectPoll() would ignore
+ * connect_timeout, after which libpq tries a host's next address; PQreset() observes it.  The attempt that
+ * PQreset() abandons has sent nothing yet.
  */
 PGconn *
 login_connect(PGconn *connection)
@@ -90,7 +94,7 @@ next_line(const char *line)
 	return line + (*line == '\n');
 }
 
-/* NULL unless an error of a server begins in that line. */
+/* If a server's error begins in this line of a message, returns a pointer to its SQLSTATE; otherwise NULL. */
 static const char *
 find_sqlstate(const char *line)
 {
@@ -103,7 +107,10 @@ find_sqlstate(const char *line)
 		strncmp(code + SQLSTATE_LENGTH, AFTER_SQLSTATE, strlen(AFTER_SQLSTATE)) == 0 ? code : NULL;
 }
 
-/* Does the line end like "auth.c:335"?  In French and Greek, libpq puts blanks beside the colon. */
+/*
+ * Returns whether the line is the LOCATION of a server's error, by testing that it ends like "auth.c:335".  In
+ * French and Greek, libpq puts spaces beside the colon.
+ */
 static bool
 is_location(const char *line)
 {
@@ -120,7 +127,10 @@ is_location(const char *line)
 		strncmp(file_end - strlen(".c"), ".c", strlen(".c")) == 0 && find_sqlstate(line) == NULL;
 }
 
-/* The end of the error that begins in that line.  A pooler tells no location. */
+/*
+ * Returns the end of the server's error that begins at the line "first", which is just after its LOCATION line.
+ * A pooler sends no location, and then the error is taken to be that one line.
+ */
 static const char *
 end_of_error(const char *first)
 {
@@ -132,6 +142,7 @@ end_of_error(const char *first)
 	return next_line(first);
 }
 
+/* Returns the failure that a server's error stands for.  "error" begins with the SQLSTATE. */
 static LoginFailure
 judge_server(const char *error, bool has_sent_password)
 {
@@ -141,7 +152,10 @@ judge_server(const char *error, bool has_sent_password)
 			strstr(error, causes[i].name) == NULL)
 			continue;
 
-		/* LDAP, PAM and RADIUS check a password, too. */
+		/*
+		 * If a password was sent, the method that failed is one that checks
+		 * passwords externally, such as LDAP, PAM or RADIUS.
+		 */
 		if (causes[i].failure == LOGIN_FAILURE_IDENTITY && has_sent_password)
 			return LOGIN_FAILURE_PASSWORD;
 		return causes[i].failure;
@@ -150,8 +164,10 @@ judge_server(const char *error, bool has_sent_password)
 }
 
 /*
- * What libpq finds itself has no code.  strerror() speaks the language of libpq in the same
- * process.  Only pg_leaderctl asks about TLS, and it never translates its libraries' messages.
+ * Returns the failure that a line written by libpq itself stands for.  Such a line has no SQLSTATE, so its
+ * words are matched.  System errors are recognized in any language, because strerror() gives libpq the same
+ * text in this process.  TLS errors are recognized in English only.  That suffices, as only pg_leaderctl needs
+ * them, and it never has libpq's messages translated.
  */
 static LoginFailure
 judge_libpq(const char *line)

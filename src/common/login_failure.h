@@ -1,16 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * login_failure.h
- *		Tells why a connection to a server has failed, in whatever language the server speaks.
+ *		Finds out why a connection to a server has failed, whatever the language of its messages.
  *
- * No other code may look into the message of a connection.  libpq has no function for the
+ * No other code may parse a connection's error message.  libpq has no function for the
  * SQLSTATE of a login, but it puts the code into its message if it is asked to beforehand.
  * So a connection is made by login_connect(), or else like this:
  *
  *		connection = login_begin(PQconnectStart(...));
  *		... PQconnectPoll() until it succeeds, and then login_end(connection) ...
  *
- * For the server and for pg_leaderctl.
+ * Both the server and pg_leaderctl use this.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,52 +19,73 @@
 
 #include "libpq-fe.h"
 
-/* libpq may try several addresses, each with and without TLS.  Of their failures, the last in this list counts. */
+/*
+ * Why a login has failed.  libpq may try several addresses, each with and without TLS.  If these attempts fail
+ * for different reasons, the reason that comes last in this list counts.
+ */
 typedef enum LoginFailure
 {
 	LOGIN_FAILURE_NONE,
-	LOGIN_FAILURE_NETWORK,		/* no server has said anything */
+	LOGIN_FAILURE_NETWORK,		/* no server has answered */
 	LOGIN_FAILURE_NOT_LISTENING,	/* nothing listens at that port or socket */
-	LOGIN_FAILURE_TIMEOUT,		/* only a caller with a deadline can tell */
-	LOGIN_FAILURE_SLOW,			/* likewise, but the connection was made */
-	LOGIN_FAILURE_NOT_READY,	/* it starts or stops, or lacks a resource */
-	LOGIN_FAILURE_EXHAUSTED,	/* it is out of memory, or its lock table is
-								 * full */
+	LOGIN_FAILURE_TIMEOUT,		/* the caller's deadline has passed; only the
+								 * caller can set this */
+	LOGIN_FAILURE_SLOW,			/* the same, but after the connection was made */
+	LOGIN_FAILURE_NOT_READY,	/* the server is starting or stopping, or
+								 * lacks a resource */
+	LOGIN_FAILURE_EXHAUSTED,	/* the server is out of memory, or its lock
+								 * table is full */
 	LOGIN_FAILURE_FULL,			/* too many connections */
-	LOGIN_FAILURE_NO_WAL_SENDER,	/* too many for max_wal_senders */
-	LOGIN_FAILURE_TRANSACTION_TIMEOUT,	/* that setting has ended the login */
-	LOGIN_FAILURE_OPTIONS,		/* a pooler takes no settings with the login */
+	LOGIN_FAILURE_NO_WAL_SENDER,	/* max_wal_senders is reached */
+	LOGIN_FAILURE_TRANSACTION_TIMEOUT,	/* transaction_timeout has ended the
+										 * login */
+	LOGIN_FAILURE_OPTIONS,		/* a pooler refuses settings that are sent
+								 * with the login */
 
-	/* From here on, another attempt would fail likewise. */
+	/* The following failures are permanent: another attempt would fail too. */
 	LOGIN_FAILURE_REFUSED,		/* for a reason that is not listed here */
 	LOGIN_FAILURE_NO_RULE,		/* pg_hba.conf does not admit the client */
 	LOGIN_FAILURE_IDENTITY,		/* a method without a password, such as "peer"
-								 * or "cert", has rejected it */
-	LOGIN_FAILURE_ROLE,			/* it does not exist, or may not log in */
-	LOGIN_FAILURE_PASSWORD,		/* wrong or missing */
-	LOGIN_FAILURE_CERTIFICATE,	/* the server demands one of the client */
+								 * or "cert", has rejected the client */
+	LOGIN_FAILURE_ROLE,			/* the role does not exist, or may not log in */
+	LOGIN_FAILURE_PASSWORD,		/* the password is wrong or missing */
+	LOGIN_FAILURE_CERTIFICATE,	/* the server demands a client certificate */
 
-	/* The handshake has failed, for good or not.  Only pg_leaderctl can tell. */
+	/*
+	 * The TLS handshake has failed, which may be transient or permanent. This
+	 * is detected reliably only in pg_leaderctl, where libpq's messages are
+	 * not translated.
+	 */
 	LOGIN_FAILURE_TLS
 } LoginFailure;
 
 #define LOGIN_FAILURE_IS_LASTING(failure)	((failure) >= LOGIN_FAILURE_REFUSED && (failure) != LOGIN_FAILURE_TLS)
 
-/* Returns its argument, which may be NULL. */
+/* Makes libpq include the SQLSTATE in the errors of a login.  Returns its argument, which may be NULL. */
 extern PGconn *login_begin(PGconn *connection);
 
-/* The errors of statements have their usual form again. */
+/* Undoes login_begin() after the login, so that the errors of statements have their usual form. */
 extern void login_end(PGconn *connection);
 
-/* Takes the result of PQconnectStart(), and waits as PQconnectdb() does, for connect_timeout at most. */
+/*
+ * Completes a connection that PQconnectStart() has begun, and returns it.  Like PQconnectdb(), this blocks, and
+ * observes connect_timeout.
+ */
 extern PGconn *login_connect(PGconn *connection);
 
+/* Returns why the connection has failed, or LOGIN_FAILURE_NONE if it is established. */
 extern LoginFailure login_failure_of(const PGconn *connection);
 
-/* The same for libpq's message; "has_sent_password" as from PQconnectionUsedPassword(). */
+/*
+ * Returns the failure that an error message of libpq describes.  "has_sent_password" is the result of
+ * PQconnectionUsedPassword().
+ */
 extern LoginFailure login_failure_in(const char *message, bool has_sent_password);
 
-/* An allocated copy of such a message as users know it, without codes and without a final newline. */
+/*
+ * Returns a palloc'd copy of a login's error message in the form that users know: without SQLSTATEs and source
+ * locations, and without a final newline.
+ */
 extern char *login_failure_text(const char *message);
 
 #endif							/* PG_LEADER_LOGIN_FAILURE_H */

@@ -1,7 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * member_layout.h
- *		Where a stored member list has its addresses; member_list.h has the whole layout.
+ *		The offsets at which a stored member list has the addresses of the members.
+ *
+ * members/member_list.h describes the whole layout.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,7 +13,7 @@
 #define MEMBER_LIST_AT_COUNT	9
 #define MEMBER_LIST_HEADER_SIZE	41
 
-/* Within a member.  Its host follows the fixed part. */
+/* Offsets within one member's entry.  The member's host name follows the fixed part of the entry. */
 #define MEMBER_AT_ROLE			8
 #define MEMBER_AT_PORT			10
 #define MEMBER_AT_HOST_LENGTH	12

@@ -16,12 +16,12 @@
 #include "common/named_text.h"
 #include "lib/stringinfo.h"
 
-/* The words that an ID follows. */
+/* The words after which a number is taken as a node's ID. */
 static const struct
 {
 	const char *word;
 	bool		begins_list;
-	bool		is_replaced;	/* by a name that stands alone */
+	bool		is_replaced;	/* NAME_ALONE drops the word with the ID */
 }			leads[] = {
 
 	{"node ", false, true}, {"Node ", false, true}, {"nodes ", true, false}, {"Nodes ", true, false},
@@ -40,7 +40,10 @@ is_in_word(char letter)
 	return isalnum((unsigned char) letter) || letter == '_' || letter == '-';
 }
 
-/* The length of the ID at the start of the text; 0 for anything else, such as "10.0.0.1" or "4 more". */
+/*
+ * Returns the length of the node ID at the start of the text, or 0 if the text begins with anything else, such
+ * as "10.0.0.1" or "4 more".
+ */
 static size_t
 id_length(const char *text)
 {
@@ -53,7 +56,7 @@ id_length(const char *text)
 	return length;
 }
 
-/* NULL if the node with the ID at the start of the text has none. */
+/* Returns the name of the node whose ID is at the start of the text, or NULL if that node has no valid name. */
 static const char *
 name_at(const char *text, const NodeNames *names)
 {
@@ -63,7 +66,7 @@ name_at(const char *text, const NodeNames *names)
 		node_name_is_valid(names->of[id]) ? names->of[id] : NULL;
 }
 
-/* Appends the node whose ID is at "place", and returns where the text goes on. */
+/* Appends the node whose ID is at "place" in the given style, and returns the rest of the text. */
 static const char *
 append_node(StringInfo out, const char *place, const NodeNames *names, NameStyle style)
 {
@@ -85,7 +88,10 @@ append_node(StringInfo out, const char *place, const NodeNames *names, NameStyle
 	return begins_with(place, beside) ? place + strlen(beside) : place;
 }
 
-/* If nodes are mentioned at "place", appends them.  Returns where the text goes on. */
+/*
+ * If a mention such as "node 2" or "nodes 0 and 1" begins at "place", appends it with the nodes' names.
+ * Returns the text after the mention, or "place" if there is none.
+ */
 static const char *
 append_mention(StringInfo out, const char *place, const NodeNames *names, NameStyle style)
 {

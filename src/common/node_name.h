@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * node_name.h
- *		What the name of a node may be, for the server and for pg_leaderctl.
+ *		The rule for valid names of nodes, for the server and for pg_leaderctl.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,11 +10,15 @@
 
 #include "common/cluster_name.h"
 
-/* For messages, after "must be". */
+/* The rule in words, to follow "must be" in a message. */
 #define NODE_NAME_RULE \
-	"up to " CppAsString2(CLUSTER_NAME_MAX) " ASCII letters, digits, \"_\", \"-\" or \".\", begin with a letter or digit, and not be a number"
+	"up to " CppAsString2(CLUSTER_NAME_MAX) " ASCII letters, digits, \"_\", \"-\" or \".\", " \
+	"begin with a letter or digit, and not be a number"
 
-/* It can be taken neither for an ID nor for an option. */
+/*
+ * Returns whether a node may have this name.  A valid name cannot be mistaken for a node ID or a command-line
+ * option.
+ */
 static inline bool
 node_name_is_valid(const char *name)
 {

@@ -61,8 +61,9 @@ readiness_misfit_phrase(RaftMisfit kind)
 }
 
 /*
- * The next primary needs a majority for its election, and enough voters for its commits
- * once it has left the silent ones behind.
+ * Counts the nodes that would be ready without the leader, and finds what they would lack.  The next primary
+ * needs a majority for its election.  It also needs enough voters for its commits, after it has taken the vote
+ * from the nodes that do not answer.
  */
 Readiness
 readiness_judge(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database)
@@ -96,7 +97,7 @@ readiness_judge(const RaftMembership *membership, int leader_id, const Readiness
 	return readiness;
 }
 
-/* Why that node cannot be elected at all; NULL: it can. */
+/* Returns a phrase that says why the node cannot be elected at all, or NULL if it can be. */
 static const char *
 find_bar(const RaftMember *member, const ReadinessFacts *node)
 {
@@ -110,8 +111,8 @@ find_bar(const RaftMember *member, const ReadinessFacts *node)
 }
 
 /*
- * The worst kind of fault that counts against that node, or RAFT_MISFIT_NONE.  One that the leader has too
- * does not count, unless another node could do better.
+ * Returns the worst kind of fault that counts against the node as a successor, or RAFT_MISFIT_NONE.  A fault
+ * that the leader has too does not count, unless another electable node is free of it.
  */
 static RaftMisfit
 find_fault(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, int node_id)
@@ -129,7 +130,11 @@ find_fault(const RaftMembership *membership, int leader_id, const ReadinessFacts
 	return fault;
 }
 
-/* With a database, a node of priority 0 takes over if no other can. */
+/*
+ * Returns whether the node could take over as the leader, and sets *reason unless the answer is TAKEOVER_YES.
+ * In a cluster with a database, a node of priority 0 takes over if no other can; without a database, it never
+ * does.
+ */
 static Takeover
 judge_takeover(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database,
 			   int node_id, const char **reason)
@@ -150,14 +155,17 @@ judge_takeover(const RaftMembership *membership, int leader_id, const ReadinessF
 	return *reason != NULL ? TAKEOVER_LAST_RESORT : TAKEOVER_YES;
 }
 
-/* Does that node count for the present leader's lease? */
+/* Returns whether the node helps to renew the present leader's lease. */
 static bool
 supports(const ReadinessFacts *node)
 {
 	return node->votes && !node->is_deaf;
 }
 
-/* The stream of a host that has died can last for a minute, so the node must also be heard. */
+/*
+ * Returns whether the node can be counted on to confirm commits.  It must be in contact as well as streaming,
+ * because the stream to a host that has died can appear to be alive for a minute.
+ */
 static bool
 keeps_copies(const ReadinessFacts *node)
 {
@@ -165,8 +173,9 @@ keeps_copies(const ReadinessFacts *node)
 }
 
 /*
- * What the present leader would lack without that follower.  The quorum of votes is not that of
- * commits: a node may vote although it does not stream, and min_copies may ask for more.
+ * Returns what the present leader would lack without the given follower.  Votes and copies of commits are
+ * counted separately: a node may vote although it does not stream, and min_copies may ask for more than a
+ * majority.
  */
 static ReadinessLack
 find_lack_without(const RaftMembership *membership, const ReadinessFacts *facts, bool has_database, int node_id)
@@ -183,7 +192,10 @@ find_lack_without(const RaftMembership *membership, const ReadinessFacts *facts,
 		copies += id != node_id && role == RAFT_NODE_VOTER && keeps_copies(&facts[id]);
 	}
 
-	/* What a node does not give now, its absence cannot take away. */
+	/*
+	 * The node is needed only for what it provides now; stopping a node that
+	 * neither votes nor confirms takes nothing away.
+	 */
 	if (own_role >= RAFT_NODE_WITNESS && supports(&facts[node_id]) && votes < membership_majority(membership).needed)
 		return READINESS_LACKS_MAJORITY;
 	if (has_database && own_role == RAFT_NODE_VOTER && facts[node_id].confirms &&
@@ -192,7 +204,10 @@ find_lack_without(const RaftMembership *membership, const ReadinessFacts *facts,
 	return READINESS_COMPLETE;
 }
 
-/* Has the cluster fewer than three voting nodes, of which all but that one do their part? */
+/*
+ * Returns whether the cluster has fewer than three voting nodes, of which all but the given node are healthy.
+ * If so, no repair of another node could make the given node dispensable.
+ */
 static bool
 is_too_small(const RaftMembership *membership, const ReadinessFacts *facts, bool has_database, int node_id)
 {

@@ -1,10 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * refusal.h
- *		Why a change of the membership has failed, for pg_leaderctl.
+ *		The codes by which the server tells pg_leaderctl why it has refused a change of the
+ *		membership.
  *
- * Most of these errors have one SQLSTATE, which is released.  So since version 0.4, the field for
- * the name of a constraint has one of these words.  They must not change.
+ * Most of these errors share one SQLSTATE, which cannot change since it has been released.  So from
+ * version 0.4 on, the error's field for the name of a constraint carries one of these words.  They
+ * must not change either.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,7 +22,7 @@
 #define REFUSAL_HAS_LEADER		"cluster_has_leader"
 #define REFUSAL_OTHER			"other"
 
-/* The same for a change of the shared configuration, since version 0.5. */
+/* The codes for a refused change of the shared configuration, from version 0.5 on. */
 #define REFUSAL_OVERRIDDEN		"overridden_value_fails"
 #define REFUSAL_UNDONE			"change_undone"
 

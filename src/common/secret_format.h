@@ -1,10 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * secret_format.h
- *		What a file with several secrets looks like.
+ *		The format of a file with several secrets.
  *
- * For the server (auth.c) and for "pg_leaderctl secret", so it uses neither's
- * environment.
+ * Both the server (auth.c) and "pg_leaderctl secret" include this, so it uses only the C library.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,23 +14,23 @@
 #include <stddef.h>
 #include <string.h>
 
-/* Of each secret; what has fewer bytes or more is refused. */
+/* The limits on the length of each secret.  A shorter or longer secret is refused. */
 #define AUTH_SECRET_MIN_BYTES	32
 #define AUTH_SECRET_MAX_BYTES	1024
 
-/* So many a file may hold. */
+/* The most secrets that a file may contain. */
 #define AUTH_SECRETS_MAX		8
 
-/* Bytes for a newline of either kind, which does not belong to the secret. */
+/* The length of the longest line end, CR LF.  A line end is not part of the secret. */
 #define NEWLINE_MAX_BYTES	2
 
 #define SECRET_FILE_MAX_BYTES	(AUTH_SECRETS_MAX * (AUTH_SECRET_MAX_BYTES + NEWLINE_MAX_BYTES))
 
-/* Where openssl and base64 begin a new line. */
+/* The line lengths at which the programs openssl and base64 wrap their output. */
 #define PEM_LINE_BYTES		64
 #define MIME_LINE_BYTES		76
 
-/* Can this be one secret of several? */
+/* Returns whether a line is valid as one of several secrets in a file: printable ASCII, of a valid length. */
 static inline bool
 secret_is_line(const char *line, size_t length)
 {
@@ -44,8 +43,9 @@ secret_is_line(const char *line, size_t length)
 }
 
 /*
- * Are these strings one text in base64, of which all lines but the last are full?
- * Hexadecimal secrets may be as long, but no such text has hexadecimal digits only.
+ * Returns whether the lines look like a single base64 text that was wrapped, so that all but the last have the
+ * full length.  Separate hexadecimal secrets may have the same lengths.  They are told apart by their
+ * characters, as a line of base64 practically never has only hexadecimal digits.
  */
 static inline bool
 secret_is_wrapped(char *const *lines, int count)

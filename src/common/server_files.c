@@ -25,7 +25,11 @@
 
 #define OPEN_DIRECTORIES	8
 
-/* A directory passes its group on if it has S_ISGID.  A volume may have a lost+found of root's. */
+/*
+ * A callback of nftw() that gives a file or directory the server's mode.  A directory keeps S_ISGID, by which
+ * it passes its group on.  An unreadable directory is skipped, since a volume may have a lost+found that
+ * belongs to root.
+ */
 static int
 adjust(const char *path, const struct stat *found, int kind, struct FTW *place)
 {
@@ -41,7 +45,8 @@ file_modes_adjust(const char *directory)
 
 	if (stat(directory, &found) != 0)
 		return false;
-	return (found.st_mode & ACCESSPERMS) == (mode_t) pg_dir_create_mode || nftw(directory, adjust, OPEN_DIRECTORIES, 0) == 0;
+	return (found.st_mode & ACCESSPERMS) == (mode_t) pg_dir_create_mode ||
+		nftw(directory, adjust, OPEN_DIRECTORIES, 0) == 0;
 }
 
 mode_t
@@ -72,7 +77,7 @@ file_modes_effective(const char *path, mode_t mode)
  * ----------
  */
 
-/* As in the server. */
+/* The deepest nesting of included files that PostgreSQL allows. */
 #define INCLUDE_DEPTH_MAX	10
 
 char *
@@ -110,6 +115,10 @@ hba_files_has_word(const char *line, const char *wanted)
 	return word != NULL;
 }
 
+/*
+ * Returns the path of the file that the file at "path" refers to as "name", which may be relative to its
+ * directory.
+ */
 static char *
 beside(const char *path, const char *name)
 {
@@ -119,6 +128,10 @@ beside(const char *path, const char *name)
 	return joined;
 }
 
+/*
+ * Does the work of hba_files_walk() for one file or directory.  "depth" counts half levels of nesting, so that
+ * include_dir, which takes one step to the directory and one to each file, counts like a plain include.
+ */
 static void
 walk(const char *path, bool is_directory, int depth, HbaVisitor visit, void *context)
 {

@@ -11,57 +11,67 @@
 #ifndef PG_LEADER_SERVER_FILES_H
 #define PG_LEADER_SERVER_FILES_H
 
-/* In the data directory.  They belong to the data, and go where a copy of it goes. */
-#define TIMELINE_FILE			"pg_leader.timeline"	/* the timeline that it
-														 * has joined */
+/* Files in the data directory.  They describe the data, and so are part of every copy of it. */
+#define TIMELINE_FILE			"pg_leader.timeline"	/* the timeline that the
+														 * data has joined */
 #define OWNER_FILE				"pg_leader.owner"
 #define REJOIN_PLAN_FILE		"pg_leader.rejoin"
 #define ARCHIVED_FILE			"pg_leader.archived"
 #define SLOT_LIST_FILE			"pg_logical/pg_leader_slots"
 #define PRIMARY_CHANGES_FILE	"pg_logical/pg_leader_primaries"
 
-/* What a clone replaces besides "global" and pg_wal, and the directories that each start empties. */
+/*
+ * DATABASE_FILES lists what a clone replaces in the data directory, besides "global" and pg_wal.
+ * EMPTIED_DIRECTORIES lists the directories that PostgreSQL empties at each start.
+ */
 #define DATABASE_FILES \
 	"base", "pg_commit_ts", "pg_logical", "pg_multixact", "pg_replslot", "pg_serial", "pg_snapshots", "pg_stat", \
 	"pg_subtrans", "pg_tblspc", "pg_twophase", "pg_xact", "backup_label", "tablespace_map", TIMELINE_FILE, OWNER_FILE
 #define EMPTIED_DIRECTORIES		"pg_dynshmem", "pg_notify", "pg_stat_tmp"
 
-/* The tablespaces whose locations this host lacks. */
+/* A directory in the data directory that holds the tablespaces whose real locations this host lacks. */
 #define TABLESPACE_STAND_INS	"pg_leader.tablespaces"
 
 /*
- * WAL that is held for the archive: a directory in pg_wal, and one in the data directory.
- * pg_rewind skips names that begin with "pgsql_tmp", but only below the top.
+ * The directories for WAL that is set aside until it has been archived: one in pg_wal, and one in the data
+ * directory.  Their names begin with "pgsql_tmp" so that pg_rewind skips them.  It does not skip such a name at
+ * the top of the data directory, so the second has a parent.
  */
 #define HELD_DIRECTORY_NAME		"pgsql_tmp.unarchived"
 #define HELD_IN_DATA_PARENT		"pg_leader.unarchived"
 #define HELD_IN_DATA			HELD_IN_DATA_PARENT "/pgsql_tmp.wal"
 
-/* The label of a base backup that becomes a member's data, and that nobody keeps. */
+/* The label of a base backup that becomes a member's data.  Such a backup is not kept for restoring. */
 #define ARCHIVE_CLONE_LABEL		"pg_leader clone"
 
-/* "pg_leaderctl join" has verified the data.  The server removes the file when it starts. */
+/* This file shows that "pg_leaderctl join" has verified the data.  The server removes it when it starts. */
 #define JOIN_VERIFIED_FILE		"pg_leader.join"
 
-/* The request of "pg_leaderctl reinit", and why the server has not carried it out. */
+/*
+ * By the first file, "pg_leaderctl reinit" requests a new clone.  In the second, the server says why it made
+ * none.
+ */
 #define REINIT_REQUEST_FILE		"pg_leader.reinit"
 #define REINIT_FAILURE_FILE		"pg_leader.reinit_failed"
 
-/* In any directory whose disk is probed.  Removed as soon as it is open. */
+/* A file that is created in a directory to test its disk.  It is removed as soon as it is open. */
 #define PROBE_FILE_NAME			"pg_leader.probe"
 
-/* In the directory of a replication slot, and its text if the slot is a standby's copy. */
+/* A file in the directory of a replication slot, and its text if the slot is a standby's copy of the primary's. */
 #define SLOT_MARK_FILE			"pg_leader"
 #define SLOT_COPY_MARK			"copy\n"
 
 /*
- * The first line of a standby.signal that only guards against a start without pg_leader,
- * and the name of such a file during a promotion.
+ * GUARD_MARK is the first line of a standby.signal whose only purpose is to keep the server from accepting
+ * writes if it is started without pg_leader.  During a promotion, that file is named PROMOTION_FILE.
  */
 #define GUARD_MARK				"# pg_leader\n"
 #define PROMOTION_FILE			"recovery.conf"
 
-/* In the node directory, which pg_leaderctl makes.  The first names the data directory. */
+/*
+ * Entries of the node directory, in which pg_leaderctl keeps a node's secrets and state.  NODE_OWNER_FILE
+ * contains the path of the data directory that the node directory belongs to.
+ */
 #define NODE_OWNER_FILE			"data_directory"
 #define NODE_JOIN_FILE			"cluster.join"
 #define NODE_PASSWORD_FILE		"pgpass"
@@ -69,30 +79,39 @@
 #define NODE_STATE				"state"
 
 /*
- * In the environment of a server that pg_leaderctl runs only to try a configuration.  It lists
- * settings that have to exist, separated by spaces.
+ * An environment variable of a server that pg_leaderctl runs only to test a configuration.  It lists settings
+ * that have to exist, separated by spaces.
  */
 #define TRIAL_VARIABLE			"PG_LEADER_TRIAL"
 
-/* In a session of pg_leaderctl: the user and host that have run it, as its role is the same for all. */
+/*
+ * A setting in the sessions of pg_leaderctl: the operating system user and the host that run the command.  The
+ * session's role would not identify them, since it may be the same for all.
+ */
 #define INVOKER_SETTING			"pg_leaderctl.invoker"
 
-/* In pg_leader.conf, while the --sslmode of "run" waits for the other nodes (bin/run/tls_change.c). */
+/*
+ * A setting in pg_leader.conf that holds the --sslmode of "run" while the other nodes are not ready for that
+ * mode yet (bin/run/tls_change.c).
+ */
 #define AWAITED_SSLMODE_SETTING	"pg_leaderctl.awaited_sslmode"
 
-/* It ends a line of postgresql.auto.conf by which pg_leaderctl overrides a shared setting. */
+/* This comment ends each line of postgresql.auto.conf by which pg_leaderctl overrides a shared setting. */
 #define SET_OPTION_MARK			"\t# from option --set of pg_leaderctl"
 
-/* Likewise, its version.  pg_leaderctl 0.4 sets only the former. */
+/*
+ * A setting in the sessions of pg_leaderctl: the program's version.  Version 0.4 sets INVOKER_SETTING, but not
+ * this.
+ */
 #define CLIENT_VERSION_SETTING	"pg_leaderctl.version"
 
-/* Where the state file says whose it is; state/state_record.h has the layout. */
+/* Offsets of the fields that say which node and cluster a state file belongs to; see state/state_record.h. */
 #define STATE_SLOT_SPACING		4096
 #define STATE_AT_NODE_ID		12
 #define STATE_AT_CLUSTER_ID		24
 #define STATE_AT_GENERATION		48
 
-/* In the state directory. */
+/* Files in the state directory. */
 #define STATE_FILE_NAME			"state"
 #define STATE_LOCK_NAME			"lock"
 #define STATE_NAMES_NAME		"names"
@@ -102,7 +121,7 @@
 #define STATE_DATABASE_NAME		"database"
 #define STATE_REJOINS_NAME		"rejoins"
 
-/* In the node directory of a container, locked by "pg_leaderctl run" and its server. */
+/* A file in the node directory of a container, which "pg_leaderctl run" and its server keep locked. */
 #define RUN_LOCK_FILE			"run.lock"
 
 /* ----------
@@ -111,31 +130,43 @@
  */
 
 /*
- * pg_basebackup takes group access from its source.  If the directory does not have
- * pg_dir_create_mode, this sets that, or pg_file_create_mode, on all that is in it, and in
- * the directories that it links to.  False, with errno: it could not.
+ * Makes the permissions of a copied directory match this server's, since pg_basebackup takes group access from
+ * its source.  Unless the directory has pg_dir_create_mode already, this sets that mode, or
+ * pg_file_create_mode, on all that is in it, following symbolic links.  Returns false, with errno set, on
+ * failure.
  */
 extern bool file_modes_adjust(const char *directory);
 
-/* The mode of a file at that absolute path, without the rights that a directory above it denies. */
+/*
+ * Returns "mode", the mode of a file at the absolute "path", without the rights of those who cannot reach the
+ * file because a directory above it keeps them out.
+ */
 extern mode_t file_modes_effective(const char *path, mode_t mode);
 
 /* ----------
- * Finds the files that pg_hba.conf or pg_ident.conf consists of
+ * The files that pg_hba.conf or pg_ident.conf consists of
  * ----------
  */
 
-/* Returns the text of the file, or NULL if there is none, or it is not to be followed. */
+/*
+ * A callback of hba_files_walk().  It returns the file's text, or NULL if the file is missing or is to be
+ * skipped.
+ */
 typedef const char *(*HbaVisitor) (const char *path, bool is_directory, void *context);
 
 /*
- * Visits that file, and each that it names by an include directive or by "@".  For a directory
- * of include_dir, the visitor returns the names of its files, a line for each.
+ * Calls "visit" for the file, and for each file that it names by an include directive or by "@", recursively.
+ * For a directory of include_dir, the visitor returns the names of its files, one on each line.
  */
 extern void hba_files_walk(const char *path, HbaVisitor visit, void *context);
 
-/* The next word of a line, or item of a list, without its quotes; NULL at the end, or at a comment. */
+/*
+ * Returns the next word of a line, or item of a list, without its quotes, and advances *line.  Returns NULL at
+ * the end of the line, or at a comment.
+ */
 extern char *hba_files_next_word(const char **line);
+
+/* Returns whether any word or list item of the line, outside its comment, equals "wanted". */
 extern bool hba_files_has_word(const char *line, const char *wanted);
 
 #endif							/* PG_LEADER_SERVER_FILES_H */

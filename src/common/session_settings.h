@@ -1,18 +1,19 @@
 /*-------------------------------------------------------------------------
  *
  * session_settings.h
- *		The settings that every session of the server and of pg_leaderctl overrides.
+ *		The settings that pg_leader overrides in every session that the server or pg_leaderctl
+ *		opens.
  *
- * By these, the owner of a database could refuse, end or delay such a session, or have it
- * run as another role.  So could transaction_timeout, which each side adds by itself, as
- * only newer servers accept it.
+ * By setting these for a database, its owner could refuse, end or delay such a session, or have it run
+ * as another role.  The same is true of transaction_timeout, which the server and pg_leaderctl each
+ * add separately, as only newer versions of PostgreSQL accept it.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_SESSION_SETTINGS_H
 #define PG_LEADER_SESSION_SETTINGS_H
 
-/* Expands SETTING(name, value) for each.  "space" is how a value spells a space. */
+/* Expands SETTING(name, value) for each setting.  "space" is the spelling of a space within a value. */
 #define SESSION_SETTINGS(SETTING, space) \
 	SETTING("role", "none") \
 	SETTING("local_preload_libraries", "") \

@@ -1,30 +1,41 @@
 /*-------------------------------------------------------------------------
  *
  * shared_config.h
- *		What the server and pg_leaderctl both know of the shared configuration.
+ *		The names and constants of the shared configuration that both the server and pg_leaderctl
+ *		use.
  *
- * failover/shared_config/config_sync.c explains the design.  Names and marks are stored, so none may change.
+ * failover/shared_config/config_sync.c explains the design.  The names and marks are stored, so none
+ * may change.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_SHARED_CONFIG_H
 #define PG_LEADER_SHARED_CONFIG_H
 
-/* In the data directory, which is private and is in every backup.  pg_leader.conf includes it last. */
+/*
+ * The file with a node's copy of the shared settings, which pg_leader.conf includes last.  It is in the data
+ * directory, because that is private and is part of every backup.
+ */
 #define SHARED_CONFIG_FILE		"pg_leader.shared.conf"
 
-/* The files that a node keeps about it in its state directory begin with this. */
+/* The prefix of the files about the shared configuration that a node keeps in its state directory. */
 #define STATE_CONFIG_PREFIX		"config."
 
-/* In a change, and in pg_leader_config, the rules for logins appear as a setting of this name. */
+/* In a change, and in the view pg_leader_config, the shared rules for logins appear as a setting of this name. */
 #define SHARED_HBA_NAME			"pg_hba.conf"
 
-/* Lines of pg_hba.conf.  "init" and "join" write the first. */
+/*
+ * Comment lines of pg_hba.conf: the heading that "init" and "join" write above the rules for the nodes' own
+ * logins, and the marks around the shared rules.
+ */
 #define NODE_RULES_HEADING		"# The nodes of pg_leader log in at each other.\n"
 #define SHARED_HBA_BEGIN		"# BEGIN of the shared rules.  Change them with \"pg_leaderctl config hba\".\n"
 #define SHARED_HBA_END			"# END of the shared rules.\n"
 
-/* Removes it from the database.  The nodes keep the files that they have. */
+/*
+ * The statement that removes the shared configuration from the database.  The nodes keep the files that they
+ * have.
+ */
 #define SHARED_CONFIG_DROP		"DROP USER MAPPING IF EXISTS FOR PUBLIC SERVER pg_leader"
 
 /* In place of the changes, pg_leader_sign_config() takes this JSON to sign the confirmation of a version. */
@@ -38,9 +49,9 @@
 #define CONFIG_WAITING			"waiting"
 
 /*
- * A server runs "pg_leaderctl --try-config MODE DATA_DIRECTORY CONFIG_FILE HBA_FILE SETTINGS HBA",
- * of which the last two are files with the future contents.  Between an update of the package
- * and the next restart, the program is newer than the server.
+ * To test a change, a server runs "pg_leaderctl --try-config MODE DATA_DIRECTORY CONFIG_FILE HBA_FILE SETTINGS
+ * HBA".  The last two arguments are files with the future contents.  This interface has to stay compatible,
+ * because between an update of the package and the next restart, the program is newer than the server.
  */
 #define TRY_CONFIG_OPTION		"--try-config"
 #define TRY_CONFIG_ARGUMENTS	6
@@ -48,15 +59,18 @@
 #define TRY_CONFIG_AND_INCLUDE	"include"
 
 /*
- * In the environment of such a trial: the running server's shared memory in megabytes, its
- * max_worker_processes, and a mark of config_check.c.
+ * An environment variable for a test by --try-config.  It has the running server's shared memory in megabytes,
+ * its max_worker_processes, and possibly HAS_DEAD_RULES of config_check.c.
  */
 #define SHARED_TRIAL_VARIABLE	"PG_LEADER_SHARED_TRIAL"
 
-/* Likewise, for a second trial: the names of settings whose shared values are to win, each followed by a space. */
+/*
+ * An environment variable for a second test by --try-config, in which the shared values of some settings
+ * override the node's own.  It lists the names of those settings, each followed by a space.
+ */
 #define SHARED_WINNERS_VARIABLE	"PG_LEADER_SHARED_WINNERS"
 
-/* These describe one node, so they are neither shared nor copied by "join". */
+/* The settings that describe a single node.  They cannot be shared, and "join" does not copy them. */
 #define PER_NODE_SETTINGS \
 	"data_directory", "config_file", "hba_file", "ident_file", "external_pid_file", "cluster_name", "port", \
 	"listen_addresses", "primary_slot_name", "recovery_target*", "recovery_min_apply_delay", \

@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * tags.h
- *		The value of pg_leader.tags, for the server and for pg_leaderctl.
+ *		Parses the value of pg_leader.tags, for the server and for pg_leaderctl.
  *
- * Tags are a setting of each node, such as "zone=b, noloadbalance=true".  Nothing in an election
- * or a commit depends on them, so they are in no datagram, and only a node that answers can
- * tell its own.  Names and values need no quoting in a URL, in JSON or on a terminal.
+ * Tags are a setting of each node, such as "zone=b, noloadbalance=true".  No election or commit
+ * depends on them, so no datagram carries them, and a node's tags are known only if its own server
+ * answers.  Names and values need no quoting in a URL, in JSON or on a terminal.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,7 +19,7 @@
 #define TAG_ZONE			"zone"
 #define TAG_NOLOADBALANCE	"noloadbalance"
 
-/* In SQL; NULL on a server of an older version. */
+/* An SQL expression for a server's tags.  It yields NULL on a version that has no such setting. */
 #define TAGS_SETTING		"current_setting('pg_leader.tags', true)"
 
 typedef struct Tags
@@ -29,10 +29,13 @@ typedef struct Tags
 	char		values[TAGS_MAX][CLUSTER_NAME_MAX + 1];
 } Tags;
 
-/* Returns NULL, or the rule that the text breaks, and then there are no tags.  The text may be NULL. */
+/*
+ * Parses "text", which may be NULL, into *tags.  Returns NULL on success.  Otherwise it leaves *tags empty, and
+ * returns a sentence that states the rule which the text breaks.
+ */
 extern const char *tags_parse(const char *text, Tags *tags);
 
-/* The value of a tag; empty if there is none of that name. */
+/* Returns the value of a tag, or an empty string if there is no tag of that name. */
 extern const char *tags_get(const Tags *tags, const char *name);
 
 #endif							/* PG_LEADER_TAGS_H */

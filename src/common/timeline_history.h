@@ -10,13 +10,15 @@
 #ifndef PG_LEADER_TIMELINE_HISTORY_H
 #define PG_LEADER_TIMELINE_HISTORY_H
 
+/* One line of a history file.  If is_valid is false, the line has a syntax error. */
 typedef struct HistoryLine
 {
 	bool		is_valid;
-	uint32		timeline;		/* an ancestor */
-	uint64		end;			/* where it ends */
+	uint32		timeline;		/* an ancestor of the file's timeline */
+	uint64		end;			/* the WAL position at which the ancestor ends */
 } HistoryLine;
 
+/* Parses a number in the given base, and advances *text.  Returns false if there is none, or it exceeds 32 bits. */
 static inline bool
 history_take_number(const char **text, int base, uint32 *number)
 {
@@ -29,7 +31,7 @@ history_take_number(const char **text, int base, uint32 *number)
 	return is_valid;
 }
 
-/* A WAL position, such as 0/3000148.  Advances *text. */
+/* Parses a WAL position, such as 0/3000148, and advances *text.  Returns false if there is none. */
 static inline bool
 history_take_lsn(const char **text, uint64 *lsn)
 {
@@ -45,7 +47,10 @@ history_take_lsn(const char **text, uint64 *lsn)
 	return true;
 }
 
-/* Takes the next line that is neither empty nor a comment.  False: there is none. */
+/*
+ * Parses the next line that is neither empty nor a comment, and advances *text.  Returns false if no such line
+ * is left.
+ */
 static inline bool
 history_next_line(const char **text, HistoryLine *line)
 {
