@@ -21,7 +21,7 @@
 
 #define ADMISSION		"%s  replication,postgres  " NODE_ROLE "  %s  scram-sha-256\n"
 
-/* Or a later line for all users might admit the role without TLS. */
+/* The rule that enforces TLS.  Without it, a later rule for all users might admit the role without TLS. */
 #define REJECTION		"hostnossl  replication,all  " NODE_ROLE "  all  reject\n"
 
 #define CREATE_ROLE \
@@ -31,7 +31,10 @@
 "GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean)," \
 " pg_read_binary_file(text), pg_read_binary_file(text, bigint, bigint, boolean) TO " NODE_ROLE
 
-/* What pg_leaderctl calls and reads.  A view's functions run with the reader's rights. */
+/*
+ * Grants the role the functions that pg_leaderctl calls and the views that it reads.  The functions behind
+ * those views are granted too, because they run with the rights of the view's reader.
+ */
 #define GRANT_JOIN \
 "DO $$DECLARE what text; BEGIN FOR what IN" \
 " WITH e AS (SELECT extnamespace FROM pg_extension WHERE extname = 'pg_leader')," \
@@ -51,12 +54,12 @@
 "    refclassid = 'pg_proc'::regclass AND objid = r.oid AND ev_class = v.oid))" \
 " LOOP EXECUTE 'GRANT ' || what || ' TO " NODE_ROLE "'; END LOOP; END$$"
 
-/* What pg_hba.conf says, with the files that it includes. */
+/* What pg_hba.conf and the files that it includes say about the nodes' role and about TLS. */
 typedef struct HbaSummary
 {
 	int			role_lines;
 	bool		admits_role_without_tls;
-	bool		demands_tls;	/* of any other client */
+	bool		demands_tls;	/* a line demands TLS of some other client */
 } HbaSummary;
 
 const char **
@@ -64,7 +67,10 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 {
 	const char *verifier = password ? PQencryptPasswordConn(connection, password, NODE_ROLE, "scram-sha-256") : NULL;
 	const char *const statements[] = {
-		/* The server sees only the verifier, and need not log that either. */
+		/*
+		 * Turn off the logging of statements first.  The server gets only the
+		 * password's verifier, but that should not appear in its log either.
+		 */
 		"SET log_statement = none", "SET log_min_duration_statement = -1",
 		"SET log_min_duration_sample = -1", "SET log_min_error_statement = panic",
 		CREATE_ROLE,
@@ -78,6 +84,7 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 	return memcpy(pg_malloc(sizeof(statements)), statements, sizeof(statements));
 }
 
+/* Adds what the lines of one file say to *summary.  The text is destroyed. */
 static void
 summarize(char *text, HbaSummary *summary)
 {
@@ -94,6 +101,7 @@ summarize(char *text, HbaSummary *summary)
 	}
 }
 
+/* If *text begins with "expected", advances *text past that and returns true. */
 static bool
 skip(const char **text, const char *expected)
 {
@@ -104,7 +112,11 @@ skip(const char **text, const char *expected)
 	return is_there;
 }
 
-/* Skips the lines that an earlier run has written, as far as nobody has edited them.  Returns their number. */
+/*
+ * Advances *text past the lines that an earlier run has written, and stops at the first line that is different
+ * or has been edited.  Adds the networks of the skipped lines to "networks", and returns the number of those
+ * lines.
+ */
 static int
 skip_own_lines(const char **text, SimpleStringList *networks)
 {
@@ -121,6 +133,7 @@ skip_own_lines(const char **text, SimpleStringList *networks)
 	}
 }
 
+/* Returns the lines that admit the role from the networks, and appends a description of them to "sentence". */
 static char *
 make_lines(const SimpleStringList *networks, bool demands_tls, PQExpBuffer sentence)
 {
@@ -137,7 +150,10 @@ make_lines(const SimpleStringList *networks, bool demands_tls, PQExpBuffer sente
 	return lines->data;
 }
 
-/* The first line that matches counts, so ours come first. */
+/*
+ * Plans the role's lines; see access.h.  They replace those of an earlier run, or else go to the top of the
+ * file, because the first line that matches a login decides.
+ */
 char *
 ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOptions *options)
 {

@@ -20,7 +20,7 @@
 #include "bin/server/start_options.h"
 #include "bin/server/unit.h"
 
-/* pg_ctl gives paths to a shell, in double quotes. */
+/* Characters that a path must not contain, because pg_ctl passes paths to a shell, in double quotes. */
 #define SHELL_CHARACTERS	"$\"`\n"
 
 void
@@ -32,7 +32,10 @@ ctl_changes_lock(CtlLocal *local)
 	local->is_locked = true;
 }
 
-/* It stays if it has the server's log. */
+/*
+ * Undoes the creation of the node directory.  The directory stays if it has other files, such as the server's
+ * log.
+ */
 static void
 remove_node_directory(void *argument)
 {
@@ -58,6 +61,7 @@ ctl_changes_begin(CtlLocal *local, const char *command)
 	ctl_file_write(ctl_local_node_file(local, NODE_OWNER_FILE), local->data_directory);
 }
 
+/* Fails if the server is started by pg_ctl, and the path has characters that pg_ctl's shell would interpret. */
 static void
 check_path(const CtlLocal *local, const char *path)
 {
@@ -66,7 +70,10 @@ check_path(const CtlLocal *local, const char *path)
 				 "Use a path without dollar signs, double quotes, backquotes and double backslashes.");
 }
 
-/* The next start continues the log of a server that runs. */
+/*
+ * If the server is running with its standard error in a regular file, makes that file local->log_file, so that
+ * the next start continues the same log.
+ */
 static void
 find_log_file(CtlLocal *local)
 {

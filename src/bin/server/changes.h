@@ -10,16 +10,22 @@
 
 #include "bin/server/local.h"
 
-/* Keeps other commands away until this one ends, if the node directory exists. */
+/*
+ * Locks the node directory against other commands until this one exits.  Does nothing if the directory is
+ * missing.
+ */
 extern void ctl_changes_lock(CtlLocal *local);
 
 /*
- * Fails unless the caller could stop the server, and start it with the files that it has now.
- * Takes the lock.
+ * Fails unless this command could stop the server, and start it again with its present files.  Also takes the
+ * lock of ctl_changes_lock().
  */
 extern void ctl_changes_prepare(CtlLocal *local, bool dry_run);
 
-/* The first change of every command: makes the node directory. */
+/*
+ * Creates and locks the node directory, which is the first change that any command makes.  "command" is named
+ * in the message that tells the user to run it again after an interruption.
+ */
 extern void ctl_changes_begin(CtlLocal *local, const char *command);
 
 #endif							/* CTL_CHANGES_H */

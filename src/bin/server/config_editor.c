@@ -20,7 +20,7 @@
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
-/* As in the server. */
+/* The deepest nesting of included files that PostgreSQL allows. */
 #define INCLUDE_DEPTH_MAX	10
 
 #define BLANKS				" \t\r"
@@ -34,17 +34,17 @@
 typedef struct Line
 {
 	struct Line *next;
-	char	   *text;			/* NULL: removed */
-	char	   *name;			/* NULL: it sets nothing */
+	char	   *text;			/* NULL if the line has been removed */
+	char	   *name;			/* the setting or directive; NULL if none */
 	char	   *value;
-	struct File *included;		/* the first file that it includes */
-	const char *change;			/* for --verbose; NULL: none */
+	struct File *included;		/* the first file that this line includes */
+	const char *change;			/* describes an edit, for --verbose; or NULL */
 } Line;
 
 typedef struct File
 {
-	struct File *next;			/* in the order of reading */
-	struct File *sibling;		/* included by the same line */
+	struct File *next;			/* next file, in the order of reading */
+	struct File *sibling;		/* next file that the same line includes */
 	char	   *path;
 	Line	   *lines;
 	bool		is_changed;
@@ -55,14 +55,17 @@ struct CtlEditor
 	File	   *files;
 	File	   *main;
 	File	   *automatic;
-	File	   *own;			/* NULL: not included */
+	File	   *own;			/* pg_leader.conf; NULL if it is not included */
 	char	   *own_path;
-	File	   *shared;			/* likewise; only the server edits it */
+	File	   *shared;			/* the shared settings, which only the server
+								 * edits; NULL if they are not included */
 	char	   *shared_path;
-	bool		is_outside_data;	/* so backups lack the files, as on Debian */
+	bool		is_outside_data;	/* the files are outside the data
+									 * directory, as on Debian, so backups
+									 * lack them */
 };
 
-/* These must not be lower in recovery than on the primary. */
+/* The settings that must not be lower on a server in recovery than they were on the primary. */
 static const char *const limits[] = {
 	"max_connections", "max_worker_processes", "max_wal_senders", "max_prepared_transactions",
 	"max_locks_per_transaction", NULL
@@ -102,6 +105,7 @@ ctl_editor_parse_value(const char *text)
 	return value;
 }
 
+/* Sets the name and value of a line from its text, unless the line is empty or a comment. */
 static void
 parse_line(Line *line)
 {
@@ -117,6 +121,7 @@ parse_line(Line *line)
 
 static File *read_file(CtlEditor *editor, const char *path, int depth);
 
+/* If the line is an include directive, reads the files that it names, and attaches them to the line. */
 static void
 read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 {
@@ -129,7 +134,11 @@ read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 		pg_fatal("configuration file \"%s\" is nested too deeply", file->path);
 	path = ctl_path(ctl_path_parent(file->path), line->value);
 
-	/* The data directory may be named by a link, or have been moved. */
+	/*
+	 * Recognize the file of shared settings by its name alone.  The directive
+	 * may spell the data directory differently, through a link or because it
+	 * has been moved.
+	 */
 	if (pg_str_endswith(path, "/" SHARED_CONFIG_FILE))
 		path = editor->shared_path;
 	if (pg_strcasecmp(line->name, "include_dir") != 0)
@@ -148,6 +157,7 @@ read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 	}
 }
 
+/* Appends an empty file to the editor's list, and returns it. */
 static File *
 add_file(CtlEditor *editor, const char *path)
 {
@@ -165,6 +175,7 @@ add_file(CtlEditor *editor, const char *path)
 	return file;
 }
 
+/* Adds a file with the given text, which may be NULL, to the editor, and reads the files that it includes. */
 static File *
 parse_file(CtlEditor *editor, const char *path, char *text, int depth)
 {
@@ -230,6 +241,7 @@ ctl_editor_is_directive(const char *name)
 	return ctl_word_list_contains(name, directives);
 }
 
+/* Returns whether the line sets the parameter "name", which may end with a wildcard "*". */
 static bool
 sets(const Line *line, const char *name)
 {
@@ -238,7 +250,10 @@ sets(const Line *line, const char *name)
 	return line->name && ctl_word_list_contains(line->name, names);
 }
 
-/* The last line that sets it, and its file; both stay as they are if there is none. */
+/*
+ * Finds the last line that sets a parameter in "file", its siblings and the files that they include, except
+ * "skipped".  Sets *found to the line and *found_file to its file, and leaves both unchanged if there is none.
+ */
 static void
 find_in(File *file, const File *skipped, const char *name, File **found_file, Line **found)
 {
@@ -256,6 +271,10 @@ find_in(File *file, const File *skipped, const char *name, File **found_file, Li
 	}
 }
 
+/*
+ * Returns the line that decides a parameter's value if the file "skipped" is ignored, or NULL.  Sets *file to
+ * its file.
+ */
 static Line *
 find_without(const CtlEditor *editor, const File *skipped, const char *name, File **file)
 {
@@ -266,13 +285,17 @@ find_without(const CtlEditor *editor, const File *skipped, const char *name, Fil
 	return line;
 }
 
-/* Among the node's own lines. */
+/*
+ * Returns the line that decides a parameter's value if the shared settings are ignored, or NULL.  Sets *file
+ * too.
+ */
 static Line *
 find(const CtlEditor *editor, const char *name, File **file)
 {
 	return find_without(editor, editor->shared, name, file);
 }
 
+/* Returns the last line that sets a parameter in one file and those that it includes, except "skipped"; or NULL. */
 static Line *
 find_only_in(File *file, const File *skipped, const char *name)
 {
@@ -314,7 +337,10 @@ ctl_editor_has_own_file(const CtlEditor *editor)
 	return editor->own && editor->own->lines;
 }
 
-/* The other libraries as they are written.  Returns whether pg_leader is in the list. */
+/*
+ * Appends to "others" the entries of the node's own shared_preload_libraries other than pg_leader, as they are
+ * spelled.  Returns whether pg_leader is in that setting.
+ */
 static bool
 list_other_libraries(const CtlEditor *editor, PQExpBuffer others)
 {
@@ -362,7 +388,10 @@ ctl_editor_libraries(const CtlEditor *editor, bool with_pg_leader)
  * ----------
  */
 
-/* At the end of the file, but before a line that includes pg_leader.conf or the shared settings. */
+/*
+ * Adds an empty line to a file, and returns it.  The line goes at the end, but before any line that includes
+ * pg_leader.conf or the shared settings, since those have to come last.
+ */
 static Line *
 add_line(const CtlEditor *editor, File *file)
 {
@@ -378,7 +407,11 @@ add_line(const CtlEditor *editor, File *file)
 	return line;
 }
 
-/* Nothing is known of the settings of other extensions. */
+/*
+ * Returns whether a setting's value may contain a secret.  That is assumed of a connection string with a
+ * password or in URI form, of any shell command, and of all settings of other extensions, about which nothing
+ * is known.
+ */
 static bool
 may_be_secret(const char *name, const char *value)
 {
@@ -397,6 +430,7 @@ may_be_secret(const char *name, const char *value)
 		(strchr(name, '.') && !ctl_word_list_contains(name, own));
 }
 
+/* Makes a line set "name" to "value", quoted for a configuration file, and marks its file as changed. */
 static void
 fill_line(File *file, Line *line, const char *name, const char *value)
 {
@@ -420,6 +454,7 @@ fill_line(File *file, Line *line, const char *name, const char *value)
 	file->is_changed = true;
 }
 
+/* Removes a line if it is in pg_leader.conf, and comments it out if it is in any other file. */
 static void
 disable_line(const CtlEditor *editor, File *file, Line *line)
 {
@@ -430,8 +465,11 @@ disable_line(const CtlEditor *editor, File *file, Line *line)
 }
 
 /*
- * A file that is not included is left over from an interrupted run, and is replaced.  Of the
- * files outside the data directory, Barman saves postgresql.conf, but not those that it includes.
+ * Makes postgresql.conf include pg_leader.conf, unless it is included already.  An existing pg_leader.conf that
+ * is not included is left over from an interrupted run, and is replaced.
+ *
+ * Outside the data directory, include_if_exists is used.  Barman saves such a postgresql.conf, but not the
+ * files that it includes, and a restored server has to start without them.
  */
 static void
 include_own_file(CtlEditor *editor)
@@ -448,7 +486,10 @@ include_own_file(CtlEditor *editor)
 		add_line(editor, editor->own)->text = OWN_FILE_HEADING;
 }
 
-/* Debian's tools read the configuration as any user, so a new pg_leader.conf is like postgresql.conf. */
+/*
+ * Returns the mode with which a file is to be written.  An existing file keeps its mode.  A new pg_leader.conf
+ * gets that of postgresql.conf, because Debian's tools read the configuration as any user.
+ */
 static mode_t
 mode_of(const CtlEditor *editor, const File *file)
 {
@@ -456,13 +497,17 @@ mode_of(const CtlEditor *editor, const File *file)
 						 editor->main->path : file->path) & DEFFILEMODE;
 }
 
+/* Returns the bits S_IRGRP and S_IROTH for those who can actually read the file, given the directories above it. */
 static mode_t
 readers_of(const CtlEditor *editor, const File *file)
 {
 	return file_modes_effective(file->path, mode_of(editor, file)) & (S_IRGRP | S_IROTH);
 }
 
-/* "source" is the mode of the file that the value comes from. */
+/*
+ * Returns whether writing a value to "file" would show a possible secret to more users than can read either the
+ * file that it comes from, whose mode is "source", or postgresql.auto.conf.
+ */
 static bool
 would_disclose(const CtlEditor *editor, const File *file, const char *name, const char *value, mode_t source)
 {
@@ -470,6 +515,7 @@ would_disclose(const CtlEditor *editor, const File *file, const char *name, cons
 		(readers_of(editor, file) & ~source & ~readers_of(editor, editor->automatic)) != 0;
 }
 
+/* Sets a parameter in one file, by changing its last line for that parameter or adding one.  Returns the line. */
 static Line *
 put_line(const CtlEditor *editor, File *file, const char *name, const char *value)
 {
@@ -488,8 +534,9 @@ put_line(const CtlEditor *editor, File *file, const char *name, const char *valu
 }
 
 /*
- * A backup cannot be recovered with lower limits than the server had.  Of all configuration
- * files, only postgresql.auto.conf is certain to be in it.
+ * Repeats a line of pg_leader.conf in postgresql.auto.conf, marks the original with a comment, and returns the
+ * copy.  This is for the settings in "limits": a backup cannot be recovered with lower values than the server
+ * had, and postgresql.auto.conf is the only configuration file that is certain to be in the backup.
  */
 static Line *
 repeat_for_backups(const CtlEditor *editor, Line *line)
@@ -526,7 +573,11 @@ ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const c
 		disable_line(editor, file, last);
 }
 
-/* The node needs its own list of libraries for when the shared one is reset. */
+/*
+ * Sets a parameter in pg_leader.conf or, if the value has to override a different shared value, in
+ * postgresql.auto.conf with SET_OPTION_MARK.  shared_preload_libraries always goes to pg_leader.conf, where it
+ * does not override: the node needs its own list only for when the shared one is reset.
+ */
 void
 ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
 {
@@ -605,6 +656,7 @@ ctl_editor_unset(CtlEditor *editor, const char *name)
  * ----------
  */
 
+/* Disables the lines that include the file of shared settings, and drops that file from the editor. */
 static void
 exclude_shared(CtlEditor *editor)
 {
@@ -625,7 +677,11 @@ exclude_shared(CtlEditor *editor)
 	editor->shared = NULL;
 }
 
-/* A line that is only repeated for backups would override the shared value. */
+/*
+ * Removes from postgresql.auto.conf the copy of a setting that repeat_for_backups() has made, since the copy
+ * would override the shared value.  If the copy has been changed or removed since, only the comment on the
+ * original is dropped.
+ */
 static void
 end_repetition(CtlEditor *editor, const char *name)
 {
@@ -640,7 +696,10 @@ end_repetition(CtlEditor *editor, const char *name)
 		fill_line(editor->own, own, own->name, own->value);
 }
 
-/* A relative path holds in a copy of the data directory too. */
+/*
+ * Includes the shared settings at the end of pg_leader.conf.  If that file is in the data directory, the path
+ * is relative, so that it is also right in a copy of the data directory.
+ */
 void
 ctl_editor_share(CtlEditor *editor, const char *text)
 {
@@ -680,6 +739,7 @@ ctl_editor_unshare(CtlEditor *editor)
  * ----------
  */
 
+/* Plans to write a file if it has been changed, and lists the changes for --verbose.  "file" may be NULL. */
 static void
 save_file(const CtlEditor *editor, File *file)
 {
@@ -702,7 +762,10 @@ save_file(const CtlEditor *editor, File *file)
 	file->is_changed = false;
 }
 
-/* A value is in pg_leader.conf, and that is included, before its former line is disabled. */
+/*
+ * Plans to write all changed files.  pg_leader.conf comes first, and postgresql.conf next, so that a value is
+ * in an included pg_leader.conf before its old line in another file is disabled.
+ */
 void
 ctl_editor_save(CtlEditor *editor)
 {
@@ -711,7 +774,11 @@ ctl_editor_save(CtlEditor *editor)
 		save_file(editor, file);
 }
 
-/* What would be disclosed in that file goes to postgresql.auto.conf instead. */
+/*
+ * Returns the lines of pg_leader.conf that are to move into "target", without any for the setting "dropped".  A
+ * value that "target" would disclose to more users is set in postgresql.auto.conf instead, and in such a target
+ * the comments are left out.
+ */
 static char *
 lines_to_keep(CtlEditor *editor, const File *target, const char *dropped)
 {

@@ -7,7 +7,7 @@
  * in its last line.  The editor reads the files as they are planned (plan.h), and
  * ctl_editor_save() adds its changes to the plan.
  *
- * A value that may hold a secret, such as a command, never moves to a file that more users can
+ * A value that may contain a secret, such as a command, never moves to a file that more users can
  * read.  It goes to postgresql.auto.conf instead, which is as private as the data.
  *
  *-------------------------------------------------------------------------
@@ -21,70 +21,86 @@
 
 typedef struct CtlEditor CtlEditor;
 
-/* Reads postgresql.conf, all that it includes, and postgresql.auto.conf.  Any may be missing. */
+/* Returns an editor for postgresql.conf, all that it includes, and postgresql.auto.conf.  Any may be missing. */
 extern CtlEditor *ctl_editor_open(const char *config_directory, const char *data_directory);
 
-/* Those that exist, and the directories of include_dir, each with a slash at its end. */
+/*
+ * Returns the paths of the configuration files that exist, and of the directories of include_dir.  The path of
+ * a directory ends with a slash.
+ */
 extern SimpleStringList ctl_editor_paths(const CtlEditor *editor);
 
-/* The value that a start would use, or "otherwise" if no file has one. */
+/* Each of these returns the value of a setting that a start would use, or "otherwise" if no file sets it. */
 extern const char *ctl_editor_get(const CtlEditor *editor, const char *name, const char *otherwise);
 extern int	ctl_editor_get_integer(const CtlEditor *editor, const char *name, int otherwise);
 extern bool ctl_editor_get_boolean(const CtlEditor *editor, const char *name, bool otherwise);
 
-/* The value at the beginning of that text, as the server would read it in a file. */
+/* Returns the value at the beginning of the text, unquoted as the server would read it in a configuration file. */
 extern char *ctl_editor_parse_value(const char *text);
 
-/* Does the configuration include pg_leader.conf? */
+/* Returns whether the configuration includes pg_leader.conf, and that file has any lines. */
 extern bool ctl_editor_has_own_file(const CtlEditor *editor);
 
 /*
- * Sets it in pg_leader.conf, and comments out lines that would override that.  To override a shared
- * setting, it uses postgresql.auto.conf.
+ * Sets a parameter in pg_leader.conf, and comments out the lines of other files that would override it.  A
+ * value that has to override a shared setting goes to postgresql.auto.conf instead.
  */
 extern void ctl_editor_set(CtlEditor *editor, const char *name, const char *value);
 
 /*
- * The same in that file, or in postgresql.conf if the configuration has no such file.  "source" is
- * the mode of the file that the value comes from.
+ * Like ctl_editor_set(), but sets the parameter in the file at "path", or in postgresql.conf if the
+ * configuration does not include that file.  "source" is the mode of the file that the value comes from, which
+ * shows who could read the value so far.
  */
 extern void ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const char *value, mode_t source);
 
 /* Adds a directive such as include_dir to postgresql.conf. */
 extern void ctl_editor_include(CtlEditor *editor, const char *directive, const char *path);
 
-/* Lets a backup do without a pg_leader.conf that version 0.3 has written outside the data directory. */
+/*
+ * Updates a pg_leader.conf that version 0.3 has set up outside the data directory, so that a backup which lacks
+ * that file can still be restored and started.
+ */
 extern void ctl_editor_prepare_backups(CtlEditor *editor);
 
-/* Removes it from pg_leader.conf, and comments it out elsewhere.  The name may end with "*". */
+/*
+ * Removes a parameter from pg_leader.conf, and comments it out in other files.  The name may end with a
+ * wildcard "*".
+ */
 extern void ctl_editor_unset(CtlEditor *editor, const char *name);
 
 /*
- * The first includes SHARED_CONFIG_FILE, and takes it to have that text, but does not write it.  The
- * second makes its values the node's own.
+ * ctl_editor_share() makes pg_leader.conf include SHARED_CONFIG_FILE, and assumes that the latter has the given
+ * text, but does not write it.  ctl_editor_unshare() copies the shared values into the node's own files, and
+ * removes the inclusion.
  */
 extern void ctl_editor_share(CtlEditor *editor, const char *text);
 extern void ctl_editor_unshare(CtlEditor *editor);
 
-/* The node's own shared_preload_libraries: is pg_leader among them, and the list with or without it. */
+/*
+ * These look at shared_preload_libraries in the node's own files, and ignore a shared value.  The first returns
+ * whether pg_leader is in the list.  The second returns the list, with pg_leader added or removed.
+ */
 extern bool ctl_editor_is_preloaded(const CtlEditor *editor);
 extern char *ctl_editor_libraries(const CtlEditor *editor, bool with_pg_leader);
 
-/* If applying the plan is interrupted, no value is lost. */
+/* Adds the edited files to the plan, in such an order that no value is lost if applying the plan is interrupted. */
 extern void ctl_editor_save(CtlEditor *editor);
 
 /*
- * Plans to put the lines of pg_leader.conf, but for that setting, in the place where the file is
- * included.  The file can then be removed.
+ * Plans to replace the line that includes pg_leader.conf with that file's lines, except any for the setting
+ * "dropped".  pg_leader.conf can then be removed.
  */
 extern void ctl_editor_dissolve(CtlEditor *editor, const char *dropped);
 
 /*
- * Copies the text of one file.  For each setting and each directive, the function returns the
- * value that it is to have, or NULL to comment it out.
+ * ctl_editor_rewrite() returns an edited copy of one file's text.  It calls the CtlRewriter for each setting
+ * and each directive, which returns the value that the line is to have, or NULL to comment the line out.
  */
 typedef const char *(*CtlRewriter) (const char *name, const char *value, void *context);
 extern char *ctl_editor_rewrite(const char *text, CtlRewriter rewrite, void *context);
+
+/* Returns whether the name is include, include_if_exists or include_dir. */
 extern bool ctl_editor_is_directive(const char *name);
 
 #endif							/* CTL_CONFIG_EDITOR_H */

@@ -36,7 +36,10 @@ ctl_container_lock_volume(const char *node_directory, const char *data_directory
 	return fd;
 }
 
-/* Linux converts the lock in one step, so nobody gets it in between. */
+/*
+ * Turns the exclusive lock into a shared one.  Linux does that in one step, so no other process gets it in
+ * between.
+ */
 void
 ctl_container_begin_service(int lock)
 {
@@ -44,7 +47,7 @@ ctl_container_begin_service(int lock)
 		pg_fatal("lost the lock on the volume");
 }
 
-/* Would that kind of lock have to wait? */
+/* Returns whether another process holds a lock on the file that conflicts with "kind", LOCK_SH or LOCK_EX. */
 static bool
 conflicts(const char *path, int kind)
 {
@@ -56,6 +59,7 @@ conflicts(const char *path, int kind)
 	return is_refused;
 }
 
+/* Returns whether RUN_LOCK_FILE has a shared lock, which shows that "run" has started a server that still runs. */
 static bool
 is_served_by_run(const char *node_directory)
 {
@@ -76,7 +80,10 @@ ctl_container_has_server(const char *node_directory, const char *state_directory
  * ----------
  */
 
-/* The value in a line of the process's status; NULL if that cannot be read.  The process may end at any moment. */
+/*
+ * Returns the value after "label" in /proc/PID/status, or NULL if it cannot be read.  That is no error, since
+ * the process may exit at any moment.
+ */
 static char *
 read_status(pid_t process, const char *label)
 {
@@ -108,9 +115,9 @@ ctl_container_may_be_server(pid_t process)
 }
 
 /*
- * An image without "run" has postgres itself as its command.  Its parent is then the runtime,
- * which is outside the container, or an init process of the same session.  pg_ctl and systemd
- * give a server a session of its own.
+ * Returns whether the postmaster is itself the main command of a container, as in an image that does not use
+ * "run".  Its parent is then either the runtime, which is outside the container and shows as process 0, or an
+ * init process in the same session.  A server started by pg_ctl or systemd has a session of its own.
  */
 static bool
 is_command_of_container(pid_t postmaster)

@@ -1,34 +1,46 @@
 /*-------------------------------------------------------------------------
  *
  * container.h
- *		What the commands have to know of a server in a container.
+ *		Detects whether a server runs in a container, and locks a container's volume.
  *
- * A process ID tells little there.  The container may have an init process, or share its
- * process IDs with others, and another container with the same volume sees none of them.
- * Locks on the volume's files mean the same to all.
+ * A process ID proves little in a container.  The container may have an init process, or share its
+ * process IDs with others, and another container with the same volume sees none of them.  Locks on the
+ * volume's files, however, are visible to all.
  *
- * "run" locks RUN_LOCK_FILE exclusively, and turns that into a shared lock when it starts the
- * server.  Both keep a second "run" out.  The shared one tells all other commands that the
- * container lasts only as long as its server.
+ * "run" locks RUN_LOCK_FILE exclusively, and turns that into a shared lock when it starts the server.
+ * Either lock keeps a second "run" out.  The shared lock tells all other commands that the container
+ * lasts only as long as its server.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_CONTAINER_H
 #define CTL_CONTAINER_H
 
-/* For "run".  Returns the lock's descriptor, or fails if another has the volume. */
+/*
+ * Locks the volume exclusively for "run", and returns the lock's descriptor.  Fails if another process has the
+ * lock.
+ */
 extern int	ctl_container_lock_volume(const char *node_directory, const char *data_directory);
 
-/* For "run", before it starts the server. */
+/*
+ * Turns the lock of ctl_container_lock_volume() into a shared one.  "run" calls this before it starts the
+ * server.
+ */
 extern void ctl_container_begin_service(int lock);
 
-/* Would a stop of the server end a container?  "postmaster" is 0 if the caller sees none. */
+/*
+ * Returns whether stopping the server would end its container.  "postmaster" is the server's process ID, or 0
+ * if the caller sees no such process.
+ */
 extern bool ctl_container_ends_with_server(const char *node_directory, pid_t postmaster);
 
-/* Does the server of a "run" hold the volume, or any node that state directory?  The latter may be NULL. */
+/*
+ * Returns whether locks show that a server is running: either a server started by "run" holds the volume, or
+ * some node holds the state directory.  "state_directory" may be NULL.
+ */
 extern bool ctl_container_has_server(const char *node_directory, const char *state_directory);
 
-/* False if that process is known not to be a PostgreSQL server, or does not run. */
+/* Returns false if the process is not running, or is known not to be a PostgreSQL server. */
 extern bool ctl_container_may_be_server(pid_t process);
 
 #endif							/* CTL_CONTAINER_H */

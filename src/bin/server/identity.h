@@ -10,10 +10,13 @@
 
 #include "bin/server/local.h"
 
-/* The ID that the server is configured with; -1 if it does not run pg_leader. */
+/*
+ * Returns the node ID in the server's configuration.  Returns -1 if the server does not load pg_leader, or if
+ * its configuration is a copy of another node's.
+ */
 extern int	ctl_identity_node_id(const CtlLocal *local);
 
-/* Its UDP port by the configuration; 0: none. */
+/* Returns the UDP port of the node, from pg_leader.port or its entry in pg_leader.cluster; 0 if it has none. */
 extern int	ctl_identity_udp_port(const CtlLocal *local);
 
 #endif							/* CTL_IDENTITY_H */

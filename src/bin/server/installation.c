@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * installation.c
- *		Finds the programs of PostgreSQL that belong to a server of this host, and reads its control file by
- *		them.
+ *		Finds the PostgreSQL programs that belong to a server of this host, and reads the server's
+ *		control file with them.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,7 +22,7 @@
 
 #define DEBIAN_PROGRAMS		"/usr/lib/postgresql/%d/bin"
 
-/* 0 if it has none. */
+/* Returns the major version of the program "postgres" in a directory, or 0 if it has no such program that works. */
 static int
 version_of_programs(const char *directory)
 {
@@ -52,7 +52,10 @@ ctl_installation_find(CtlLocal *local, int version)
 		local->version = version_of_programs(local->bin_directory);
 	} while (local->version == 0 || (version != 0 && local->version != version));
 
-	/* It is installed with the library. */
+	/*
+	 * pg_leaderctl is installed together with the library, so its presence
+	 * shows that the library is there too.
+	 */
 	if (!ctl_file_exists(ctl_installation_program(local, "pg_leaderctl")))
 		pg_fatal("pg_leader is not installed for the PostgreSQL in \"%s\"", local->bin_directory);
 	ctl_user_lend_name();

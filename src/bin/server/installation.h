@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * installation.h
- *		Finds the programs of PostgreSQL that belong to a server of this host, and reads its control file by
- *		them.
+ *		Finds the PostgreSQL programs that belong to a server of this host, and reads the server's
+ *		control file with them.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,12 +11,16 @@
 
 #include "bin/server/local.h"
 
-/* Finds PostgreSQL's programs of that major version, or with 0 of any, beside pg_leader. */
+/*
+ * Finds the programs of the given major version of PostgreSQL, or of any version if it is 0, and sets
+ * local->bin_directory and local->version.  Fails if there are none, or if pg_leader is not installed for them.
+ */
 extern void ctl_installation_find(CtlLocal *local, int version);
 
+/* Returns the path of one of the programs that ctl_installation_find() has found. */
 extern char *ctl_installation_program(const CtlLocal *local, const char *name);
 
-/* The value in a line of pg_controldata's output, such as "Database cluster state". */
+/* Returns the value that pg_controldata shows for a label, such as "Database cluster state", or fails. */
 extern char *ctl_installation_read_control(const CtlLocal *local, const char *label);
 
 #endif							/* CTL_INSTALLATION_H */

@@ -31,7 +31,7 @@ ctl_join_file_checksum(const CtlJoinFile *file)
 	return psprintf("%d", (int32) hash_bytes((const unsigned char *) text, (int) strlen(text)));
 }
 
-/* Returns whether the value is valid. */
+/* Stores the value of one line in *file, and returns whether the value is valid.  An unknown key is ignored. */
 static bool
 take_value(CtlJoinFile *file, const char *key, const char *value)
 {
@@ -68,7 +68,10 @@ take_value(CtlJoinFile *file, const char *key, const char *value)
 	return true;
 }
 
-/* Editors, mail and terminals add blanks. */
+/*
+ * Removes white space from both ends of a text, in place.  Editors, mail programs and terminals may have added
+ * it.
+ */
 static char *
 trim(char *text)
 {

@@ -14,7 +14,10 @@
 
 #include "fe_utils/simple_list.h"
 
-/* As which the nodes log in at each other.  Names that begin with "pg_" are reserved. */
+/*
+ * The role as which the nodes log in at each other.  It is not "pg_leader", as names that begin with "pg_" are
+ * reserved.
+ */
 #define NODE_ROLE	"pgleader"
 
 typedef struct CtlJoinFile
@@ -24,18 +27,23 @@ typedef struct CtlJoinFile
 	size_t		secret_length;
 	const char *password;
 	const char *tls;			/* may be NULL */
-	SimpleStringList networks;	/* for pg_hba.conf; none: all */
+	SimpleStringList networks;	/* for pg_hba.conf; empty means all */
 	SimpleStringList servers;
 } CtlJoinFile;
 
-/* Fills in a zeroed structure, which then points into the text.  False: it is not valid. */
+/*
+ * Parses the text of a join file into *file, which must be zeroed, and will point into the modified text.
+ * Returns false if the text is not a valid join file.
+ */
 extern bool ctl_join_file_parse(char *text, CtlJoinFile *file);
 
-/* "-" is the standard input. */
+/* Reads a join file, or the standard input if "path" is "-".  Fails if the file is missing or invalid. */
 extern CtlJoinFile *ctl_join_file_read(const char *path);
+
+/* Returns the text of a join file with the given contents. */
 extern char *ctl_join_file_format(const CtlJoinFile *file);
 
-/* Of the secret, as pg_leader_get_configuration() computes it. */
+/* Returns the checksum of the file's secret, as pg_leader_get_configuration() computes it for a server's secret. */
 extern char *ctl_join_file_checksum(const CtlJoinFile *file);
 
 #endif							/* CTL_JOIN_FILE_H */

@@ -34,6 +34,7 @@ debian_root(void)
 	return root ? root : DEBIAN_CONFIG_ROOT;
 }
 
+/* Returns whether a Debian cluster of that name, such as "15/main", exists. */
 static bool
 is_debian_cluster(const char *name)
 {
@@ -67,7 +68,10 @@ ctl_local_list_debian(void)
 	return directories;
 }
 
-/* The Debian cluster with that directory, or with NULL the only one. */
+/*
+ * Returns the name of the Debian cluster that has "directory" as its configuration or data directory, or with
+ * NULL, of the only Debian cluster.  Returns NULL unless exactly one cluster matches.
+ */
 static char *
 find_debian_cluster(const char *directory)
 {
@@ -86,6 +90,7 @@ find_debian_cluster(const char *directory)
 	return found;
 }
 
+/* Reports that the options do not identify a server, and exits with CTL_USAGE. */
 static void
 refuse_choice(const char *message)
 {
@@ -95,6 +100,10 @@ refuse_choice(const char *message)
 	exit(CTL_USAGE);
 }
 
+/*
+ * Sets the server's configuration directory, data directory and Debian cluster, from -D, --cluster or PGDATA.
+ * Without any of these, the host's only Debian cluster is meant.
+ */
 static void
 find_directories(CtlLocal *local, const CtlLocalOptions *options)
 {
@@ -111,7 +120,10 @@ find_directories(CtlLocal *local, const CtlLocalOptions *options)
 	{
 		size_t		digits = strspn(cluster, "0123456789");
 
-		/* As in the name of its unit, too. */
+		/*
+		 * Also accept "15-main", the spelling in the name of the cluster's
+		 * unit.
+		 */
 		local->cluster = pg_strdup(cluster);
 		if (cluster[digits] == '-')
 			local->cluster[digits] = '/';
@@ -128,7 +140,11 @@ find_directories(CtlLocal *local, const CtlLocalOptions *options)
 	local->data_directory = ctl_local_data_directory_of(local->config_directory);
 }
 
-/* NULL if the configuration names none. */
+/*
+ * Returns the node directory that the configuration uses, which is the directory of its secret file.  Returns
+ * NULL if there is none, or if it belongs to another server; in that case local->has_copied_configuration is
+ * set.
+ */
 static char *
 configured_node_directory(CtlLocal *local)
 {
@@ -137,12 +153,20 @@ configured_node_directory(CtlLocal *local)
 	const char *owner = is_absolute_path(secret_file) ?
 	ctl_file_read(ctl_path(directory, NODE_OWNER_FILE), NULL) : NULL;
 
-	/* The data directory may have been moved. */
+	/*
+	 * The node directory belongs to another server only if the data directory
+	 * that it names still exists.  Otherwise this server's data directory has
+	 * been moved.
+	 */
 	local->has_copied_configuration = owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner);
 	return owner && !local->has_copied_configuration ? directory : NULL;
 }
 
-/* What lies beside a mount point may not last, as in a container. */
+/*
+ * Returns the default node directory: one that exists already, or else DATA_DIRECTORY.pg_leader.  It goes
+ * inside the data directory if the parent is not writable, or if the data directory is a mount point, since
+ * files beside a mount point may not persist, as in a container.
+ */
 static char *
 choose_node_directory(const CtlLocal *local)
 {
@@ -161,7 +185,7 @@ choose_node_directory(const CtlLocal *local)
  * ----------
  */
 
-/* As in the names of its unit and its log. */
+/* Returns the name of the Debian cluster in the form "15-main", as used in the names of its unit and its log. */
 static char *
 debian_instance(const CtlLocal *local)
 {
@@ -174,7 +198,10 @@ debian_instance(const CtlLocal *local)
 CtlLocal *
 ctl_local_find(const CtlLocalOptions *options)
 {
-	/* They would send a connection elsewhere, also one of the server's. */
+	/*
+	 * These variables would redirect or change the connections of this
+	 * command, and of a server that it starts.
+	 */
 	static const char *const unwanted[] = {"PGHOSTADDR", "PGSERVICE", "PGTARGETSESSIONATTRS", "PGOPTIONS"};
 	CtlLocal   *local = pg_malloc0(sizeof(CtlLocal));
 
@@ -227,10 +254,11 @@ ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 }
 
 /* ----------
- * Its files
+ * The server's files
  * ----------
  */
 
+/* Returns whether the file is one of pg_leader's guards against a start without it, not a real signal file. */
 static bool
 is_guard(const char *path)
 {

@@ -13,65 +13,87 @@
 #include "bin/server/config_editor.h"
 #include "common/server_files.h"
 
-/* The node directory, if it has to be in the data directory. */
+/*
+ * The name of the node directory, which holds a node's secrets and state, if it has to be inside the data
+ * directory.
+ */
 #define INNER_NODE_DIRECTORY	"pg_leader.node"
 
-/* A private server leaves no trace outside its host, not even in an archive, so its data can be discarded. */
+/*
+ * Options that start a server "privately": without TCP, archiving, HTTP or the hook.  Such a server leaves no
+ * trace outside its host, so its data can still be discarded.
+ */
 #define CTL_NO_TCP_OPTION		"--listen_addresses="
 #define CTL_PRIVATE_OPTIONS \
 CTL_NO_TCP_OPTION " --archive_command= --archive_library= --pg_leader.http_address= --pg_leader.on_leader_change="
 
-/* All paths are absolute, and none need exist. */
+/* A server of this host.  All paths are absolute, and none of them need exist. */
 typedef struct CtlLocal
 {
 	char	   *data_directory;
 	char	   *config_directory;
-	char	   *node_directory; /* secrets and state */
-	char	   *configured_node_directory;	/* NULL: none */
+	char	   *node_directory; /* holds the node's secrets and state */
+	char	   *configured_node_directory;	/* the node directory that the
+											 * configuration uses; NULL if
+											 * none */
 	char	   *log_file;
-	char	   *cluster;		/* Debian's "15/main"; NULL: none */
-	char	   *unit;			/* NULL: systemd does not run it */
-	const char *superuser;		/* NULL: libpq's default */
-	SimpleStringList former_options;	/* of the server that was found
-										 * running */
-	SimpleStringList start_options; /* for its starts, unless systemd makes
-									 * them */
+	char	   *cluster;		/* Debian's name, such as "15/main"; or NULL */
+	char	   *unit;			/* the systemd unit that runs it, or NULL */
+	const char *superuser;		/* role to connect as; NULL for libpq's
+								 * default */
+	SimpleStringList former_options;	/* the options that the server was
+										 * found running with */
+	SimpleStringList start_options; /* the options to start it with, unless
+									 * systemd starts it */
 	bool		is_private;
 	bool		is_locked;
-	bool		has_copied_configuration;	/* of another node of this host */
-	int			version;		/* major; 0: not known yet */
+	bool		has_copied_configuration;	/* its configuration was copied
+											 * from another node of this host */
+	int			version;		/* PostgreSQL's major version; 0 if not known
+								 * yet */
 	char	   *bin_directory;	/* see ctl_installation_find() */
 } CtlLocal;
 
 /*
- * From here on the program runs as the server's owner, in the root directory.  Fails if
- * the caller could not change the server's files.
+ * Finds the server that the options name.  From here on, the program runs as the server's owner, with "/" as
+ * its working directory.  Fails if the caller is neither that owner nor root.
  */
 extern CtlLocal *ctl_local_find(const CtlLocalOptions *options);
 
-/* The same for a caller that neither starts nor stops the server. */
+/*
+ * Like ctl_local_find(), but for a command that neither starts nor stops the server, and so needs no systemd
+ * unit.
+ */
 extern CtlLocal *ctl_local_find_to_read(const CtlLocalOptions *options);
 
-/* The configuration directories of all Debian clusters. */
+/* Returns the configuration directories of all Debian clusters. */
 extern SimpleStringList ctl_local_list_debian(void);
 
-/* Part of finding it, and to be repeated if the data directory has been exchanged. */
+/*
+ * Determines the server's version, node directory and log file from its files.  ctl_local_find() calls this,
+ * and a command has to call it again after it has replaced the data directory.
+ */
 extern void ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options);
 
-/* A file of the data directory, and of the node directory. */
+/* These return the path of a file in the data directory, and in the node directory. */
 extern char *ctl_local_data_file(const CtlLocal *local, const char *name);
 extern char *ctl_local_node_file(const CtlLocal *local, const char *name);
 
 /*
- * A primary or witness has a standby.signal too, which only counts without pg_leader (see
- * failover/guard/standby_signal.h).  The first ignores such a guard, and the second removes it.
+ * A primary or witness has a standby.signal too, as a guard that takes effect only in a start without pg_leader
+ * (see failover/guard/standby_signal.h).  ctl_local_is_standby() returns whether the server has a
+ * standby.signal other than such a guard.  ctl_local_remove_guard() removes the guard.
  */
 extern bool ctl_local_is_standby(const CtlLocal *local);
 extern void ctl_local_remove_guard(const CtlLocal *local);
 
+/* Reads the server's configuration files, with any planned changes, and returns a new editor for them. */
 extern CtlEditor *ctl_local_editor(const CtlLocal *local);
 
-/* The file that a setting such as hba_file names, or else that one beside postgresql.conf. */
+/*
+ * Returns the path of the file that a setting such as hba_file names, or by default of "name" beside
+ * postgresql.conf.
+ */
 extern char *ctl_local_config_file(const CtlLocal *local, const char *setting, const char *name);
 
 /*

@@ -34,29 +34,32 @@
 #include "common/member_layout.h"
 #include "utils/pidfile.h"
 
-/* For the child, at least. */
+/* The least time to wait for the child process that reads a node's files. */
 #define PATIENCE_MS		3000
 
-/* What the child reports. */
+/* The description of a local node, which the child process that has read its files sends to the parent. */
 typedef struct HostNode
 {
 	uid_t		owner;
-	int			node_id;		/* -1: the server runs without pg_leader */
+	int			node_id;		/* -1 if the server runs without pg_leader */
 	int			port;
 	bool		is_running;
 	char		data_directory[MAXPGPATH];
 	char		secret_file[MAXPGPATH];
-	char		host[MAXPGPATH];	/* usually a socket directory */
-	char		address[MAXPGPATH]; /* the host, for other nodes */
+	char		host[MAXPGPATH];	/* where to connect; usually a socket
+									 * directory */
+	char		address[MAXPGPATH]; /* the host at which other nodes reach it */
 	char		login[8 * MAXPGPATH];
-	char		servers[8 * MAXPGPATH]; /* each followed by a blank */
+	char		servers[8 * MAXPGPATH]; /* HOST:PORT of other servers, each
+										 * followed by a space */
 } HostNode;
 
 /* ----------
- * The child
+ * The child process that reads a node's files
  * ----------
  */
 
+/* Adds HOST:PORT to the node's list of other servers, if there is room for it. */
 static void
 note_server(HostNode *node, const char *server)
 {
@@ -64,7 +67,10 @@ note_server(HostNode *node, const char *server)
 		strlcat(node->servers, psprintf("%s ", server), sizeof(node->servers));
 }
 
-/* The list may be outdated or damaged, but it only says whom to ask. */
+/*
+ * Adds the other members to node->servers, from the stored member list numbered "file", which is 0 or 1.  The
+ * list is not verified.  It may be outdated or damaged, but it only suggests which servers to ask.
+ */
 static void
 note_members(HostNode *node, const CtlLocal *local, int file)
 {
@@ -88,6 +94,11 @@ note_members(HostNode *node, const CtlLocal *local, int file)
 	}
 }
 
+/*
+ * Fills in *node from the files of the server that "options" selects.  This runs in the child process, which
+ * becomes the server's owner, and exits with an error if "init" or "join" has not set up the server.  If the
+ * user has not named the server and it does not load pg_leader, only its port and a node ID of -1 are set.
+ */
 static void
 describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 {
@@ -108,7 +119,10 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 		pg_fatal("the server in \"%s\" has not been set up by \"init\" or \"join\"", local->data_directory);
 	tls = ctl_tls_resolve(ctl_tls_override("", tls ? tls : ""), local->data_directory, local->data_directory);
 
-	/* That names a library, which root must not load for another user. */
+	/*
+	 * An sslkey with a colon names an OpenSSL engine.  That is a library,
+	 * which root must not load on another user's word.
+	 */
 	if (is_root && strchr(ctl_conninfo_get(tls, "sslkey"), ':'))
 		pg_fatal("only the server's owner can use the OpenSSL engine of its sslkey");
 	node->owner = geteuid();
@@ -134,7 +148,11 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 	note_members(node, local, 1);
 }
 
-/* NULL if the caller cannot use it.  A disk that hangs does not hold the command up. */
+/*
+ * Returns the description of a local server, or NULL if the caller cannot use that server.  A child process
+ * reads the files, with a time limit, so that a hanging disk does not hold up the command.  The child's errors
+ * are shown only if the user has named the server.
+ */
 static HostNode *
 examine(const Ctl *ctl, const CtlLocalOptions *options, bool is_named)
 {
@@ -170,11 +188,14 @@ examine(const Ctl *ctl, const CtlLocalOptions *options, bool is_named)
 }
 
 /* ----------
- * Which node
+ * Choosing the node
  * ----------
  */
 
-/* Its port and socket must be those that the user has chosen, if any. */
+/*
+ * Returns the node in a directory, which may be NULL.  Returns NULL if there is no usable node, or if the user
+ * has chosen a port or socket directory other than the node's.
+ */
 static HostNode *
 try_directory(const Ctl *ctl, const char *directory)
 {
@@ -188,7 +209,7 @@ try_directory(const Ctl *ctl, const char *directory)
 	return !servers->has_host || strcmp(node->host, servers->list->host) == 0 ? node : NULL;
 }
 
-/* The data directory that the lock file of a socket names; or NULL. */
+/* Returns the data directory that the lock file of a socket names, or NULL if the file cannot be read. */
 static char *
 read_socket_lock(const char *path)
 {
@@ -207,7 +228,10 @@ read_socket_lock(const char *path)
 	return line;
 }
 
-/* The data directories of Debian's clusters, and of the servers with a socket in that directory. */
+/*
+ * Returns the directories of Debian's clusters, and of the servers that have a socket in the directory
+ * "sockets".
+ */
 static SimpleStringList
 list_directories(const char *sockets)
 {
@@ -224,6 +248,10 @@ list_directories(const char *sockets)
 	return directories;
 }
 
+/*
+ * Returns the only usable node of this host.  Returns NULL if there is none, or with a warning if there are
+ * several.
+ */
 static HostNode *
 find_only_node(const Ctl *ctl)
 {
@@ -245,7 +273,10 @@ find_only_node(const Ctl *ctl)
 	return found;
 }
 
-/* By a server that was killed.  One that only hangs is still the one that the user means. */
+/*
+ * Returns whether no process listens at the server's socket, so that its lock file was left by a server that
+ * was killed.  A server that merely hangs does not count, as it is still the one that the user means.
+ */
 static bool
 is_left_over(const CtlServer *server)
 {
@@ -262,6 +293,7 @@ is_left_over(const CtlServer *server)
 	return is_refused;
 }
 
+/* Returns the local node that the command is to use, or NULL if it is to connect as any client does. */
 static HostNode *
 find_node(const Ctl *ctl)
 {
@@ -280,8 +312,9 @@ find_node(const Ctl *ctl)
 	lock = psprintf("%s/.s.PGSQL.%s.lock", server->host, server->port);
 
 	/*
-	 * Debian creates a server at the default port, which may have been left
-	 * beside the node.
+	 * Prefer the server at libpq's socket, if it is a node.  If it runs
+	 * without pg_leader, look further: Debian creates a server at the default
+	 * port, which may have been left running beside the node.
 	 */
 	if (access(lock, F_OK) == 0)
 	{
@@ -303,6 +336,7 @@ find_node(const Ctl *ctl)
 	return node ? node : find_only_node(ctl);
 }
 
+/* Returns a way to connect to the node at "host", with a login, as a system user.  If it fails, "next" is tried. */
 static CtlServer *
 make_route(const char *host, const HostNode *node, const char *login, uid_t user, const CtlServer *next)
 {
@@ -330,8 +364,9 @@ ctl_local_node_find(Ctl *ctl)
 	ctl->node_user = geteuid() == 0 ? node->owner : 0;
 
 	/*
-	 * The last to be tried comes first.  A superuser may need a password that
-	 * nobody has stored.
+	 * Build the list of ways to connect, from the last one to be tried to the
+	 * first.  The last resort is the nodes' role over TCP, since a superuser
+	 * may need a password that is not stored anywhere.
 	 */
 	if (!servers->has_user && !servers->has_database)
 	{
@@ -340,8 +375,9 @@ ctl_local_node_find(Ctl *ctl)
 	}
 
 	/*
-	 * Data from elsewhere, or a witness of version 0.4, has a superuser with
-	 * the owner's name.
+	 * Also try the role with the name of the server's owner.  That is the
+	 * superuser of data that was created elsewhere, and of a witness made by
+	 * version 0.4.
 	 */
 	if (!servers->has_user && ctl_user_chosen_role())
 		routes = make_route(node->host, node,
@@ -398,7 +434,8 @@ ctl_local_node_find_user_of(const Ctl *ctl, const char *secret_file)
 	char	   *beside = make_absolute_path(secret_file);
 
 	/*
-	 * By default, a node directory has the name of its data directory and a
+	 * Also try the data directory that the secret file's path suggests.  By
+	 * default, a node directory has the name of its data directory plus a
 	 * suffix.
 	 */
 	if (beside)

@@ -3,13 +3,14 @@
  * local_node.h
  *		Lets a command that is given no server use the node of this host.
  *
- * It is the node that -D or --cluster names.  Otherwise it is the server at the socket that libpq
- * would use; or if there is none, that of PGDATA, or the only node among Debian's clusters and
- * the servers with a socket in that directory.  It must have been made by "init" or "join", and
- * the caller must be its owner or root.  If not, the command connects as any client does.
+ * That is the node which -D or --cluster names.  Otherwise it is the server at the socket that libpq
+ * would use.  If there is none, it is the server of PGDATA, or else the only node among Debian's
+ * clusters and the servers with a socket in libpq's directory.  The node must have been made by "init"
+ * or "join", and the caller must be its owner or root.  If not, the command connects as any client
+ * does.
  *
- * Its own server is asked by socket, as its owner.  The others are asked as the role of the
- * nodes, with the password and the TLS options that the node uses itself.
+ * The local server is asked through its socket, as its owner.  The other servers are asked as the
+ * nodes' role, with the password and the TLS options that the local node uses itself.
  *
  * A child process reads the node's files, as their owner.  So root reads no secret on the owner's
  * behalf, and a damaged file does not end a command that can do without it.
@@ -22,15 +23,19 @@
 #include "bin/ctl.h"
 
 /*
- * Sets ctl->local_node and its logins, if there is such a node.  Returns HOST:PORT of other
- * servers that it knows, for when its own does not answer.
+ * If this host has a node that the command can use, makes it the server to ask, and sets ctl->local_node and
+ * the logins.  Returns HOST:PORT of the other servers that the node's files name, for use if the local server
+ * does not answer.
  */
 extern SimpleStringList ctl_local_node_find(Ctl *ctl);
 
-/* As ctl_members_find().  "others" are asked if the server of this host cannot tell. */
+/*
+ * Finds the members like ctl_members_find().  If the local server does not answer, the servers in "others" are
+ * asked.
+ */
 extern void ctl_local_node_find_members(Ctl *ctl, SimpleStringList others);
 
-/* The data directory of the node of this host whose pg_leader.secret_file is that file; or NULL. */
+/* Returns the data directory of the node of this host whose pg_leader.secret_file is the given file, or NULL. */
 extern const char *ctl_local_node_find_user_of(const Ctl *ctl, const char *secret_file);
 
 #endif							/* CTL_LOCAL_NODE_H */

@@ -17,8 +17,9 @@
 #include "bin/server/local.h"
 
 /*
- * The whole program, if it is run with CTL_UNIT_CLEANUP_OPTION.  "directory" is as for option -D.  Removes
- * the server's empty lock files, unless a server process exists in its data directory.  Returns the exit status.
+ * The main function of the program when it is run with CTL_UNIT_CLEANUP_OPTION.  Removes the server's empty
+ * lock files, unless a server process exists in its data directory, and returns the exit status.  "directory"
+ * is as for option -D.
  */
 extern int	ctl_lock_files_remove_empty(const char *directory);
 

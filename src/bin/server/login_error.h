@@ -10,7 +10,7 @@
 
 #include "common/login_failure.h"
 
-/* Reports why a login of NODE_ROLE has failed with that message of libpq's. */
+/* Reports why a login as NODE_ROLE has failed, with a hint, and exits.  "error" is libpq's message. */
 extern void ctl_login_error_report(const char *server, LoginFailure failure, const char *error);
 
 #endif							/* CTL_LOGIN_ERROR_H */

@@ -14,6 +14,7 @@
 #include "bin/server/node_secrets.h"
 #include "pqexpbuffer.h"
 
+/* Returns the password of the nodes' role from the node's password file, or NULL if it has none. */
 static char *
 read_password(const CtlLocal *local)
 {

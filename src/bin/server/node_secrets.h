@@ -11,10 +11,13 @@
 #include "bin/server/join_file.h"
 #include "bin/server/local.h"
 
-/* In the password file of a node, what precedes the password. */
+/* The text that precedes the password in a node's password file. */
 #define PASSWORD_LINE_START	"*:*:*:" NODE_ROLE ":"
 
-/* The join file for what the node uses now.  Secret and password are NULL if it has none. */
+/*
+ * Returns the node's join file, updated with the cluster name, secret and password that the node uses now.  The
+ * secret and the password are NULL if the node has none.
+ */
 extern CtlJoinFile *ctl_node_secrets_read(const CtlLocal *local);
 
 #endif							/* CTL_NODE_SECRETS_H */

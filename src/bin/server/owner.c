@@ -19,7 +19,10 @@
 #include "bin/server/owner.h"
 #include "bin/server/unit.h"
 
-/* Whoever can write the configuration can run any command as the server's user. */
+/*
+ * Fails if a configuration file or directory belongs neither to "owner" nor to root.  The user who owns it
+ * could otherwise have root start a server that runs any command as "owner".
+ */
 static void
 check_same_owner(const char *path, uid_t owner)
 {

@@ -9,8 +9,9 @@
 #define CTL_OWNER_H
 
 /*
- * Gives up root for the owner of the data directory, after preparing the control of the systemd unit, if there
- * is one.  Fails if the caller is another user, or if the configuration belongs to one.
+ * If the program runs as root, switches to the owner of the data directory.  Before that, it starts the process
+ * that controls the systemd unit, unless "unit" is NULL.  Fails if the caller is neither root nor the owner, or
+ * if root finds that the configuration belongs to a third user.
  */
 extern void ctl_owner_become(const char *data_directory, const char *config_directory, const char *unit);
 

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * plan.c
- *		The changes of small files that a command intends: settings, rules and secrets.
+ *		Collects the changes that a command intends to make to small files: settings, rules and
+ *		secrets.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,7 +21,7 @@
 
 typedef struct FileContents
 {
-	char	   *bytes;			/* NULL: there is no such file */
+	char	   *bytes;			/* NULL if the file does not exist */
 	size_t		length;
 	mode_t		mode;
 } FileContents;
@@ -31,13 +32,14 @@ typedef struct FileChange
 	const char *path;
 	int			stage;
 	bool		is_directory;
-	const char *link;			/* it becomes a link to this, or NULL */
-	const char *former_link;	/* it is one, and is not to stay that; or NULL */
+	const char *link;			/* target of the link to be made, or NULL */
+	const char *former_link;	/* target of a link that is to become a file,
+								 * or NULL */
 	FileContents wanted;
 	FileContents former;
 } FileChange;
 
-/* Those that are not made yet. */
+/* The planned changes that have not been made yet, in order. */
 static FileChange *changes = NULL;
 static int	stage = 0;
 static const char *emptied = NULL;
@@ -47,6 +49,7 @@ static const char *emptied = NULL;
  * ----------
  */
 
+/* Returns the last planned change of a path, or NULL if there is none. */
 static FileChange *
 find_change(const char *path)
 {
@@ -60,12 +63,14 @@ find_change(const char *path)
 	return last;
 }
 
+/* Returns whether the path lies in the directory that ctl_plan_empty() has declared as replaced. */
 static bool
 is_emptied(const char *path)
 {
 	return emptied && ctl_path_below(emptied, path);
 }
 
+/* Returns the contents of a file without the planned changes.  In a directory to be replaced, no file exists. */
 static FileContents
 read_present(const char *path)
 {
@@ -78,6 +83,7 @@ read_present(const char *path)
 	return contents;
 }
 
+/* Returns the contents that a file will have after the planned changes. */
 static FileContents
 read_planned(const char *path)
 {
@@ -113,7 +119,7 @@ ctl_plan_exists(const char *path)
 	return !is_emptied(path) && ctl_file_exists(path);
 }
 
-/* In the order in which the server reads a directory of files. */
+/* Returns the names of the files that a directory will have, sorted as the server sorts those of include_dir. */
 char	  **
 ctl_plan_list(const char *directory)
 {
@@ -166,6 +172,7 @@ has_same_bytes(FileContents one, FileContents other)
 	return one.length == other.length && memcmp(one.bytes, other.bytes, one.length) == 0;
 }
 
+/* Returns the change of a path in the current stage, and appends a new one if there is none to reuse. */
 static FileChange *
 add_change(const char *path)
 {
@@ -243,7 +250,10 @@ ctl_plan_empty(const char *directory)
 	emptied = directory;
 }
 
-/* A file is replaced, which its mode would not prevent.  But somebody has meant it to. */
+/*
+ * Fails unless both the file and its directory are writable.  The file is replaced by a rename, which its own
+ * mode would not prevent, but a read-only mode shows that the administrator wants it left alone.
+ */
 void
 ctl_plan_check_writable(const char *path)
 {
@@ -256,7 +266,10 @@ ctl_plan_check_writable(const char *path)
 				 "The server's user must be able to write the file and its directory.");
 }
 
-/* A new data directory keeps the links to files and directories that are managed elsewhere. */
+/*
+ * Returns whether symbolic links lead "path" out of "directory".  A new data directory keeps such links, since
+ * they point to files and directories that are managed elsewhere.
+ */
 static bool
 leads_out(const char *directory, const char *path)
 {
@@ -265,6 +278,10 @@ leads_out(const char *directory, const char *path)
 	return realpath(path, resolved) != NULL && !ctl_path_below(directory, resolved);
 }
 
+/*
+ * Returns whether the file at "path" has the planned contents already.  A planned link or directory always
+ * counts.
+ */
 static bool
 is_there(const FileChange *change, const char *path)
 {
@@ -291,13 +308,18 @@ ctl_plan_verify(void)
  * ----------
  */
 
+/* Carries out one change at "path", and creates its parent directory if that is missing. */
 static void
 make_change(const FileChange *change, const char *path)
 {
 	const char *directory = change->is_directory ? path : ctl_path_parent(path);
 	struct stat of_parent;
 
-	/* Whoever can read the files beside it has to get in. */
+	/*
+	 * Give a new directory the mode of its parent, without write access for
+	 * others, so that users who can read the files beside it can enter it
+	 * too.
+	 */
 	if (!ctl_file_exists(directory))
 	{
 		ctl_directory_make(directory);
@@ -312,7 +334,10 @@ make_change(const FileChange *change, const char *path)
 		ctl_file_write_bytes(path, change->wanted.bytes, change->wanted.length, change->wanted.mode);
 }
 
-/* The change may have failed for lack of space, and then this must need none. */
+/*
+ * Restores a path to its state before a change.  The file is rewritten only if it differs, because the change
+ * may have failed for lack of disk space, and then undoing it must not need any.
+ */
 static void
 undo_change(void *argument)
 {
@@ -336,6 +361,7 @@ undo_change(void *argument)
 		ctl_file_write_bytes(change->path, change->former.bytes, change->former.length, change->former.mode);
 }
 
+/* Removes from the plan, and returns, its first change below "directory", or anywhere if that is NULL. */
 static FileChange *
 take_change(const char *directory)
 {

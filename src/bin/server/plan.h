@@ -1,54 +1,67 @@
 /*-------------------------------------------------------------------------
  *
  * plan.h
- *		The changes of small files that a command intends: settings, rules and secrets.
+ *		Collects the changes that a command intends to make to small files: settings, rules and
+ *		secrets.
  *
- * They are collected in memory, and whatever reads through this module sees the files as they
- * will be.  So the whole result can be verified (trial.h) before the first file changes.  The
- * changes are then made in their order, and each is undone if the command fails (steps.h).
+ * The changes are kept in memory, and code that reads through this module sees the files as they will
+ * be.  So the whole result can be verified (trial.h) before the first file changes.  The changes are
+ * then made in order, and each is undone if the command fails (steps.h).
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_PLAN_H
 #define PG_LEADER_PLAN_H
 
-/* As ctl_file_read(), ctl_file_exists() and ctl_directory_list(), but with the changes.  The list has only files. */
+/*
+ * These are like ctl_file_read(), ctl_file_exists() and ctl_directory_list(), but take the planned changes into
+ * account.  ctl_plan_list() lists only files, not directories.
+ */
 extern char *ctl_plan_read(const char *path, size_t *length);
 extern bool ctl_plan_exists(const char *path);
 extern char **ctl_plan_list(const char *directory);
 
-/* The mode that the file will have, if it is written with mode 0. */
+/* Returns the mode that the file will have if it is written with a mode of 0. */
 extern mode_t ctl_plan_mode(const char *path);
 
-/* Will that file be written? */
+/* Returns whether a change of the file is planned. */
 extern bool ctl_plan_changes(const char *path);
 
-/* As ctl_file_write_bytes() and its relatives.  Missing directories are made. */
+/*
+ * These plan to write a file, to make a symbolic link, and to make a directory.  The arguments are as in
+ * files.h.  Missing parent directories will be created.
+ */
 extern void ctl_plan_write_bytes(const char *path, const char *bytes, size_t length, mode_t mode);
 extern void ctl_plan_write(const char *path, const char *text);
 extern void ctl_plan_link(const char *path, const char *target);
 extern void ctl_plan_directory(const char *path);
 
-/* A link becomes a private file with the same contents. */
+/* Plans to replace a symbolic link with a file of the same contents, which only its owner can read. */
 extern void ctl_plan_unlink(const char *path);
 
-/* A later change of a file replaces an earlier one, unless this was called in between. */
+/*
+ * Begins a new stage of the plan.  Within a stage, a later change of a file replaces an earlier one.  Changes
+ * in different stages are all made, in order.
+ */
 extern void ctl_plan_next_stage(void);
 
-/* Forgets the changes that are not made yet. */
+/* Discards the planned changes that have not been made yet. */
 extern void ctl_plan_discard(void);
 
-/* The directory will be replaced, so it holds only what is planned from now on. */
+/* Declares that a directory will be replaced, so that from now on it appears to contain only the planned files. */
 extern void ctl_plan_empty(const char *directory);
 
-/* Fails unless each file can be written, or that one. */
+/* ctl_plan_verify() fails unless all planned files can be written.  ctl_plan_check_writable() checks one file. */
 extern void ctl_plan_verify(void);
 extern void ctl_plan_check_writable(const char *path);
 
-/* Makes the changes below that directory, or with NULL all. */
+/* Makes the planned changes that lie below "directory", or all of them if it is NULL. */
 extern void ctl_plan_apply(const char *directory);
 
-/* The same, but in another directory, which is about to take the place of the first. */
+/*
+ * Makes the changes that were planned below "directory" in the directory "copy" instead, which is about to
+ * replace it.  These changes are not undone on failure.
+ */
 extern void ctl_plan_apply_to_copy(const char *directory, const char *copy);
 
 #endif							/* PG_LEADER_PLAN_H */

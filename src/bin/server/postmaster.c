@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * postmaster.c
- *		Tells whether a server of this host runs, and starts and stops it by the means that usually do.
+ *		Finds out whether a server of this host is running, and starts and stops it with its usual
+ *		tool: systemd, pg_ctlcluster or pg_ctl.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,15 +28,18 @@
 #include "pqexpbuffer.h"
 #include "utils/pidfile.h"
 
-/* For the checkpoint at a stop. */
+/* How long to wait for the server to stop.  Its shutdown checkpoint may take very long. */
 #define PATIENCE_S		3600
 
-/* The processes of a server that was killed just now need a moment to end. */
+/*
+ * How often to pause for a server's locks to go.  The processes of a server that was just killed need a moment
+ * to exit.
+ */
 #define HIDDEN_SERVER_PAUSES	60
 
 #define LOG_TAIL_BYTES	1500
 
-/* A line of postmaster.pid; empty if it is missing. */
+/* Returns the line of postmaster.pid with the given number, counted from 1; an empty string if it is missing. */
 static char *
 read_lock_line(const CtlLocal *local, int number)
 {
@@ -87,7 +91,10 @@ ctl_postmaster_port(const CtlLocal *local)
 	return port && port[0] != '\0' ? (int) strtol(port, NULL, 10) : DEF_PGPORT;
 }
 
-/* A copy of a node may name the state directory of its source, so only one within its own directories counts. */
+/*
+ * Fails if the volume or the state directory stays locked by a server.  The state directory counts only if it
+ * lies in this server's data or node directory, because a copy of a node may still name that of its source.
+ */
 void
 ctl_postmaster_refuse_hidden_server(const CtlLocal *local)
 {
@@ -106,6 +113,7 @@ ctl_postmaster_refuse_hidden_server(const CtlLocal *local)
 	}
 }
 
+/* Returns the last lines of the server's log, as the detail of an error; an empty string if there is no log. */
 static char *
 read_log_tail(const CtlLocal *local)
 {
@@ -129,7 +137,7 @@ ctl_postmaster_check_running(const CtlLocal *local)
 		ctl_fail("the server has ended", read_log_tail(local), "Correct the cause, and run the command again.");
 }
 
-/* For the option -o of pg_ctl; NULL if there are none. */
+/* Returns the server's start options, quoted for option -o of pg_ctl; NULL if there are none. */
 static char *
 quote_options(const CtlLocal *local)
 {
@@ -145,7 +153,10 @@ quote_options(const CtlLocal *local)
 	return text->len > 0 ? text->data : NULL;
 }
 
-/* The tools also report a failure if recovery takes long, so only the process counts. */
+/*
+ * Starts the server with its usual tool.  Success is judged by whether the postmaster is running afterwards,
+ * because the tools also report a failure if recovery merely takes long.
+ */
 void
 ctl_postmaster_start(const CtlLocal *local)
 {
@@ -157,7 +168,10 @@ ctl_postmaster_start(const CtlLocal *local)
 	};
 	char	   *output;
 
-	/* An interrupted run may have asked it to stop. */
+	/*
+	 * If the server is shutting down, as an interrupted run may have asked it
+	 * to, finish that first.
+	 */
 	if (ctl_postmaster_is_running(local) &&
 		strcmp(read_lock_line(local, LOCK_FILE_LINE_PM_STATUS), PM_STATUS_STOPPING) == 0)
 		ctl_postmaster_stop(local);
@@ -209,8 +223,9 @@ ctl_postmaster_stop(const CtlLocal *local)
 		ctl_say("stopping the server");
 
 	/*
-	 * The unit may be about to restart it, or something else may have started
-	 * it.
+	 * Stop the unit even if no server is running, since it may be about to
+	 * restart one.  Then use pg_ctl if a server remains, as one that was not
+	 * started by the unit does.
 	 */
 	if (local->unit)
 		(void) ctl_unit_stop();
@@ -227,6 +242,7 @@ ctl_postmaster_reload(const CtlLocal *local)
 		(void) kill(postmaster, SIGHUP);
 }
 
+/* Undoes the steps on a server that was running: reloads it, or starts it with the options that it had. */
 static void
 run_as_before(void *argument)
 {

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * postmaster.h
- *		Tells whether a server of this host runs, and starts and stops it by the means that usually do.
+ *		Finds out whether a server of this host is running, and starts and stops it with its usual
+ *		tool: systemd, pg_ctlcluster or pg_ctl.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,44 +13,55 @@
 
 extern bool ctl_postmaster_is_running(const CtlLocal *local);
 
-/* For a caller that sees no postmaster.  Fails if locks show that a server runs nevertheless. */
+/*
+ * Fails if locks show that a server is using the data, as one in another container may.  This is for a caller
+ * that has found no postmaster.
+ */
 extern void ctl_postmaster_refuse_hidden_server(const CtlLocal *local);
 
-/* Does it run, but not accept connections yet? */
+/* Returns whether the server is running, but has not reported itself as ready in postmaster.pid. */
 extern bool ctl_postmaster_is_starting(const CtlLocal *local);
 
-/* Its port: the one in use if it runs, else the one that a start would use. */
+/* Returns the server's TCP port: the one in use if it is running, or else the one that a start would use. */
 extern int	ctl_postmaster_port(const CtlLocal *local);
 
-/* Its socket directory, or else an address, if it runs. */
+/* Returns the socket directory of the running server, or an address at which it listens if it has no socket. */
 extern const char *ctl_postmaster_host(const CtlLocal *local);
 
-/* Unless it runs already.  It may not accept connections yet. */
+/* Starts the server unless it is running, or fails.  The server may not accept connections yet on return. */
 extern void ctl_postmaster_start(const CtlLocal *local);
 
 /*
- * The same for a node that has to tell what it is, before there is a plan.  It keeps running
- * after a failure, as it may have been elected.  A dry run fails instead.
+ * Like ctl_postmaster_start(), for a member that has to be asked about its cluster before the command can plan
+ * anything.  The server keeps running if the command fails, since it may have been elected meanwhile.  A dry
+ * run fails instead of starting the server.
  */
 extern void ctl_postmaster_start_member(const CtlLocal *local, bool dry_run);
 
-/* Fails if a stop would end a container.  A command that needs a stop asks before its first change. */
+/*
+ * Fails if stopping the server would end its container.  A command that needs a stop calls this before any
+ * change.
+ */
 extern void ctl_postmaster_check_stop(const CtlLocal *local);
 
-/* In fast mode, if it runs. */
+/* Stops the server in fast mode if it is running, or fails. */
 extern void ctl_postmaster_stop(const CtlLocal *local);
 
-/* If the command fails, the server runs or not as it does now, once all later steps are undone. */
+/*
+ * Arranges that, if the command fails, the server is returned to its present state, running or stopped.  That
+ * happens after all later steps have been undone.
+ */
 extern void ctl_postmaster_restore_on_failure(CtlLocal *local);
 
+/* Makes the server reload its configuration files, if it is running. */
 extern void ctl_postmaster_reload(const CtlLocal *local);
 
-/* Fails, with the end of its log, unless the server runs. */
+/* Fails, and shows the end of the server's log, unless the server is running. */
 extern void ctl_postmaster_check_running(const CtlLocal *local);
 
 /*
- * Returns the process ID of the postmaster, or 0 if there is none.  After a crash, the ID in postmaster.pid may
- * belong to another process, or to a zombie.
+ * Returns the process ID of the postmaster, or 0 if there is none.  The ID in postmaster.pid is verified, since
+ * after a crash it may belong to another process, or to a zombie.
  */
 extern pid_t ctl_postmaster_pid(const CtlLocal *local);
 

@@ -3,16 +3,16 @@
  * primary.c
  *		Finds the primary for a server of this host.
  *
- * The search lists candidates, first those of -h and -p, and asks each.  How it asks depends
- * on the login that this host has:
+ * The search lists candidate servers, first those of -h and -p, and asks each.  How it asks depends on
+ * the login that this host has.
  *
- * A server that is to join has the role of the join file.  Any node tells it who leads, and
- * the leader has to be promoted, and hold the lease, so there can be no second one.  It need not
- * accept writes: it may be waiting for the very copy that is to be made.
+ * A server that is to join has the role of the join file, which allows SQL.  Any node can name the
+ * leader.  The leader has to be promoted and hold the lease, so there can be no second one.  It need
+ * not accept writes, since it may be waiting for the very standby that is about to be made.
  *
- * A standby has only its primary_conninfo, which may allow nothing but replication.  It may
- * be down or damaged, and the primary may have left the cluster.  So any server is a
- * candidate that some file or view names, and all are asked what they are.
+ * A standby has only its primary_conninfo, which may allow nothing but replication.  The standby may
+ * be down or damaged, and the primary may have left the cluster.  So every server that some file or
+ * view names is a candidate, and all of them are asked whether they are the primary.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,34 +31,35 @@
 #include "bin/server/tls.h"
 #include "pqexpbuffer.h"
 
-/* For an election. */
+/* How long to keep looking for a primary, which allows for an election to finish. */
 #define JOIN_PATIENCE_US	INT64CONST(15000000)
 #define STANDBY_PATIENCE_US	INT64CONST(20000000)
 
-/* Unless primary_conninfo has its own. */
+/* The time limits of a standby's connections to other servers, unless its primary_conninfo sets its own. */
 #define TIME_LIMITS		"connect_timeout=5 " CTL_SQL_KEEPALIVES
 
 #define CONFIGURATION_QUERY	"SELECT kind, name, value FROM pg_leader_get_configuration()"
 
 typedef struct Search
 {
-	SimpleStringList servers;	/* HOST:PORT */
+	SimpleStringList servers;	/* the candidates, as HOST:PORT */
 
 	/*
-	 * Of a server that is to join.  Of all failures, it keeps the one that
-	 * says most.
+	 * Fields for a server that is to join.  Of all failed logins, the most
+	 * informative one is kept.
 	 */
 	const CtlJoinFile *file;
 	const char *tls;
 	const char *failed_server;
 	const char *error;
 	LoginFailure failure;
-	const char *note;			/* of a node that answers, but is no help */
+	const char *note;			/* the note of a node that has answered, but
+								 * has not led to a primary */
 
-	/* Of a standby. */
+	/* Fields for a standby. */
 	const CtlLocal *local;
 	const char *system_identifier;
-	PQExpBuffer problems;		/* a line for each server */
+	PQExpBuffer problems;		/* a line for each server that was rejected */
 } Search;
 
 /* ----------
@@ -66,6 +67,7 @@ typedef struct Search
  * ----------
  */
 
+/* Adds a server to the candidates, unless its address is incomplete or it is listed already. */
 static void
 add_server(Search *search, const char *host, int port)
 {
@@ -75,7 +77,11 @@ add_server(Search *search, const char *host, int port)
 		simple_string_list_append(&search->servers, server);
 }
 
-/* Lists as in -h and -p.  A host may have its own port; the last port counts for the rest. */
+/*
+ * Adds the servers from comma-separated lists as in options -h and -p.  A host may have a port of its own, as
+ * HOST:PORT.  If there are fewer ports than hosts, the last one applies to the rest; if there are none, "port"
+ * does.
+ */
 static void
 add_given(Search *search, const char *host_list, const char *port_list, int port)
 {
@@ -102,7 +108,10 @@ add_from_file(Search *search, const CtlJoinFile *file)
 		simple_string_list_append(&search->servers, cell->val);
 }
 
-/* Guesses the TCP port of the node with that UDP address.  Most have this server's, or the default of "init". */
+/*
+ * Adds the node with the given UDP address to the candidates, by guessing its TCP port.  Most nodes have the
+ * same port as this server, or the one just below their UDP port, which is the default of "init".
+ */
 static void
 add_node(Search *search, const char *address, int own_port)
 {
@@ -113,6 +122,10 @@ add_node(Search *search, const char *address, int own_port)
 	add_server(search, host, udp_port - 1);
 }
 
+/*
+ * Lists the candidates for a standby: the leader that the local server knows, and the servers of -h.  Only if
+ * there are none of these, it lists all servers that the node's files and views name.  "own" may be NULL.
+ */
 static void
 add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 {
@@ -127,7 +140,10 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 	if (rows)
 		add_server(search, ctl_sql_text(rows, "leader_host"), ctl_sql_integer(rows, "leader_port"));
 
-	/* A given server that is not the known leader shows as a second primary. */
+	/*
+	 * The known leader stays a candidate beside the given servers, so that a
+	 * given server which is another primary is noticed.
+	 */
 	if (options->hosts)
 		add_given(search, options->hosts, options->ports, port);
 	if (search->servers.head)
@@ -137,8 +153,8 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 		add_from_file(search, ctl_join_file_read(join_file));
 
 	/*
-	 * Since version 0.4, a node remembers the others' ports, even after they
-	 * have left.
+	 * Since version 0.4, a node remembers the TCP ports of the other nodes,
+	 * even after they have left the cluster.
 	 */
 	rows = own ? ctl_sql_try(own, "SELECT host, port FROM pg_leader_get_servers()"
 							 " WHERE node_id <> pg_leader_node_id() AND port > 0", NULL) : NULL;
@@ -158,7 +174,10 @@ set_server(CtlPrimary *candidate, const char *server)
 	candidate->host = ctl_address_split(server, &candidate->port);
 }
 
-/* On a replication connection.  If that fails, the connection has the message. */
+/*
+ * Runs IDENTIFY_SYSTEM on a replication connection, and stores the system identifier and the timeline in the
+ * candidate.  Returns false on failure, and then the connection has the error message.
+ */
 static bool
 identify_system(PGconn *connection, CtlPrimary *candidate)
 {
@@ -174,7 +193,10 @@ identify_system(PGconn *connection, CtlPrimary *candidate)
  * ----------
  */
 
-/* Returns its status, or NULL. */
+/*
+ * Connects to the candidate, and returns its row of pg_leader_status.  On failure, returns NULL, and records
+ * the error in the search if it is the most informative one so far.
+ */
 static PGresult *
 ask_status(Search *search, CtlPrimary *candidate)
 {
@@ -200,7 +222,10 @@ ask_status(Search *search, CtlPrimary *candidate)
 	return status;
 }
 
-/* The candidate becomes the leader that it names.  Returns whether that is the primary. */
+/*
+ * Asks the candidate for the leader, and points the candidate at that leader.  Returns whether the leader
+ * confirms that it is the primary.  Fails if it belongs to another cluster.
+ */
 static bool
 ask_for_join(Search *search, CtlPrimary *candidate)
 {
@@ -212,7 +237,10 @@ ask_for_join(Search *search, CtlPrimary *candidate)
 	if (ctl_sql_integer(status, "leader_port") == 0)
 		return false;
 
-	/* Also if it is that server: the node will use this address. */
+	/*
+	 * Reconnect even if the candidate is the leader itself, since this is the
+	 * address that the new node will use.
+	 */
 	set_server(candidate,
 			   ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port")));
 	status = ask_status(search, candidate);
@@ -224,6 +252,10 @@ ask_for_join(Search *search, CtlPrimary *candidate)
 	return true;
 }
 
+/*
+ * Reads the primary's system identifier, timeline and timeline history over a replication connection, or fails.
+ * This also proves that the join file's login may replicate.
+ */
 static void
 read_history(const Search *search, CtlPrimary *primary)
 {
@@ -248,7 +280,10 @@ read_history(const Search *search, CtlPrimary *primary)
 	PQfinish(connection);
 }
 
-/* Only checksums are exchanged, as the connection may not be encrypted. */
+/*
+ * Fails unless the join file's secret is among the primary's.  Only checksums are compared, since the
+ * connection may not be encrypted.
+ */
 static void
 check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
 {
@@ -277,7 +312,7 @@ ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name)
 	return NULL;
 }
 
-/* The server may be writing it. */
+/* Reads a file of the primary repeatedly until two reads agree, since the server may be writing it. */
 char *
 ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
 {
@@ -300,7 +335,10 @@ ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
  * ----------
  */
 
-/* The name of a member is for pg_leader to give. */
+/*
+ * Returns the local primary_conninfo, redirected to the given server.  An application_name of the form
+ * "pg_leader_..." is removed, since only pg_leader itself may identify a connection as a member's.
+ */
 char *
 ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
 {
@@ -316,6 +354,7 @@ ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary)
 					ctl_conninfo_select(own, replaced, false));
 }
 
+/* Connects to a server with the local primary_conninfo and further parameters.  The connection may have failed. */
 static PGconn *
 connect_with(const CtlLocal *local, const CtlPrimary *primary, const char *parameters)
 {
@@ -344,7 +383,10 @@ ctl_primary_show(const CtlPrimary *primary, const char *name)
 	return PQntuples(rows) == 1 ? PQgetvalue(rows, 0, 0) : "";
 }
 
-/* Returns NULL, or why that server is not the primary. */
+/*
+ * Connects to the candidate, and returns NULL if it is the primary for this standby, or else a phrase that says
+ * why not.
+ */
 static const char *
 find_problem(const Search *search, CtlPrimary *candidate)
 {
@@ -362,7 +404,8 @@ find_problem(const Search *search, CtlPrimary *candidate)
 	has_failover = is_primary && strcmp(ctl_primary_show(candidate, "pg_leader.failover"), "on") == 0;
 
 	/*
-	 * A server that has stopped answering must not pass for one without
+	 * Check the connection before using the values.  A lost connection makes
+	 * them empty, and the server must not then pass for one without
 	 * pg_leader.
 	 */
 	if (PQstatus(connection) != CONNECTION_OK)
@@ -371,13 +414,18 @@ find_problem(const Search *search, CtlPrimary *candidate)
 		return "it is a standby";
 	candidate->node_id = has_failover ? (int) strtol(node_id, NULL, 10) : -1;
 
-	/* Unless it is the host that has replaced this one. */
+	/*
+	 * A primary with this node's ID is the local server itself.  But if the
+	 * local server is running as a standby, it is the host that has replaced
+	 * this one.
+	 */
 	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1) &&
 		(!ctl_local_is_standby(search->local) || !ctl_postmaster_is_running(search->local)))
 		return "it has the ID of this node";
 	return NULL;
 }
 
+/* Returns whether the candidate is the primary.  If not, adds a line with the reason to search->problems. */
 static bool
 ask_for_standby(Search *search, CtlPrimary *candidate)
 {
@@ -389,7 +437,11 @@ ask_for_standby(Search *search, CtlPrimary *candidate)
 	return !problem;
 }
 
-/* Under pg_leader, a former primary is about to become a standby. */
+/*
+ * Returns, of two servers that both claim to be the primary, the one with the later timeline, and disconnects
+ * from the other.  That is safe if pg_leader manages both, as the former primary is about to become a standby.
+ * Otherwise it fails, unless the two are the same server.
+ */
 static CtlPrimary *
 choose(CtlPrimary *one, CtlPrimary *other)
 {
@@ -408,6 +460,7 @@ choose(CtlPrimary *one, CtlPrimary *other)
  * ----------
  */
 
+/* Asks the candidates once, and returns the primary or NULL.  The search for a standby always asks all of them. */
 static CtlPrimary *
 search_once(Search *search)
 {
@@ -455,8 +508,8 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	read_history(&search, primary);
 
 	/*
-	 * The extension may be older, and an older "init" has not granted the
-	 * second function.
+	 * pg_leader_get_layout() may fail, if the extension is older or an older
+	 * "init" has not granted it.  Do without it then.
 	 */
 	primary->configuration = ctl_sql_try(primary->connection,
 										 CONFIGURATION_QUERY " UNION ALL SELECT * FROM pg_leader_get_layout()", NULL);

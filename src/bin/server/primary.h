@@ -16,28 +16,37 @@ typedef struct CtlPrimary
 {
 	const char *host;
 	int			port;
-	const char *name;			/* both, for messages */
+	const char *name;			/* HOST:PORT, for messages */
 	const char *system_identifier;
 	uint32		timeline;
-	PGconn	   *connection;		/* for SQL; of a standby, for replication */
+	PGconn	   *connection;		/* an SQL connection if the local server is to
+								 * join; for a standby, a replication
+								 * connection */
 
-	/* Only for a server that is to join. */
+	/* These are set only by ctl_primary_find_for_join(). */
 	const char *history;		/* the timeline's history file */
-	PGresult   *configuration;	/* of pg_leader_get_configuration() and
-								 * pg_leader_get_layout() */
-	const char *owner;			/* its OWNER_FILE */
+	PGresult   *configuration;	/* the rows of pg_leader_get_configuration()
+								 * and pg_leader_get_layout() */
+	const char *owner;			/* the contents of the primary's OWNER_FILE */
 
-	/* Only for a standby. */
-	int			node_id;		/* -1: it does not run pg_leader */
+	/* This is set only by ctl_primary_find_for_standby(). */
+	int			node_id;		/* -1 if pg_leader does not manage its
+								 * failover */
 } CtlPrimary;
 
-/* Waits for a primary, and checks the file's logins there and its secret, or fails. */
+/*
+ * Waits until the join file's cluster has a primary, and returns it.  Fails unless the file's login works
+ * there, for SQL and for replication, and the file has the primary's secret.
+ */
 extern CtlPrimary *ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *tls);
 
-/* A value of its configuration; NULL if there is none. */
+/* Returns the value in the row of primary->configuration with the given kind and name, or NULL if there is none. */
 extern const char *ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name);
 
-/* A small file of its data directory; NULL if that is missing or empty.  "length" may be NULL. */
+/*
+ * Returns a small file of the primary's data directory, or NULL if it is missing or empty.  "length" may be
+ * NULL.
+ */
 extern char *ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length);
 
 /*
@@ -47,19 +56,19 @@ extern char *ctl_primary_read(const CtlPrimary *primary, const char *name, size_
 extern const char *ctl_primary_show(const CtlPrimary *primary, const char *name);
 
 /*
- * Looks once for another server of this database that is not in recovery.  "own" is a
- * connection to the local server, or NULL.  Returns NULL, and in *problems why, if there
- * is none.  Fails if there are several.
+ * Looks once for another server that has the local server's database and is not in recovery.  "own" is a
+ * connection to the local server, or NULL.  If there is no such server, returns NULL, and *problems says why.
+ * Fails if there are several, unless pg_leader manages them all; then the one with the latest timeline counts.
  */
 extern CtlPrimary *ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, char **problems);
 
-/* Until when to look again: as long as an election may take, or for --timeout. */
+/* Returns the time until which to keep looking for a primary: as long as an election may take, or --timeout. */
 extern int64 ctl_primary_deadline(const Ctl *ctl);
 
-/* The local primary_conninfo, pointed at that server. */
+/* Returns the local server's primary_conninfo, with the host and port of the given primary. */
 extern char *ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *primary);
 
-/* With that, to its database "postgres"; NULL if that fails. */
+/* Connects to the primary's database "postgres" with the local primary_conninfo.  Returns NULL if that fails. */
 extern PGconn *ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary);
 
 #endif							/* CTL_PRIMARY_H */

@@ -17,6 +17,7 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/start_options.h"
 
+/* Fails if the file that the server was started with, as "setting", is not the one that the command expects. */
 static void
 refuse_other_file(const char *setting, const char *used, const char *expected)
 {
@@ -29,7 +30,10 @@ refuse_other_file(const char *setting, const char *used, const char *expected)
 				 "without the option." : "Put that setting into postgresql.conf.");
 }
 
-/* Returns whether the setting names one of the files that these commands edit. */
+/*
+ * Returns whether "name" is config_file, hba_file or ident_file.  If it is, fails unless "value" names the file
+ * that the command would edit.
+ */
 static bool
 check_file_setting(const CtlLocal *local, const char *name, const char *value)
 {
@@ -37,7 +41,10 @@ check_file_setting(const CtlLocal *local, const char *name, const char *value)
 	strcmp(name, "hba_file") == 0 ? ctl_local_config_file(local, name, "pg_hba.conf") :
 	strcmp(name, "ident_file") == 0 ? ctl_local_config_file(local, name, "pg_ident.conf") : NULL;
 
-	/* Nobody knows any more what a relative path was relative to. */
+	/*
+	 * The directory that a relative path started from is no longer known, so
+	 * accept such a path if it is a part of the expected one.
+	 */
 	if (expected && (is_absolute_path(value) || !strstr(expected, ctl_path("", value))))
 		refuse_other_file(name, value, expected);
 	return expected != NULL;
@@ -49,7 +56,10 @@ ctl_start_options_check_config_file(const CtlLocal *local, const char *used)
 	(void) check_file_setting(local, "config_file", used);
 }
 
-/* The words of postmaster.opts are in double quotes, with no escapes. */
+/*
+ * Returns the next word of postmaster.opts, or NULL after the last, and advances *rest.  The file has each word
+ * in double quotes, without any escapes.
+ */
 static char *
 next_option(char **rest)
 {
@@ -83,7 +93,10 @@ ctl_start_options_read(CtlLocal *local)
 			if (!is_absolute_path(value) || strcmp(ctl_path_resolve(value), local->data_directory) == 0)
 				continue;
 
-			/* A copy of the data has the file of its source. */
+			/*
+			 * If -D names another server, this data directory is a copy, and
+			 * the file describes a start of its source.  Ignore it.
+			 */
 			if (strcmp(ctl_local_data_directory_of(value), local->data_directory) != 0)
 				return;
 			ctl_start_options_check_config_file(local, ctl_path(value, "postgresql.conf"));

@@ -10,12 +10,12 @@
 
 #include "bin/server/local.h"
 
-/* Fails unless that is the postgresql.conf which the command would edit. */
+/* Fails unless "used", the config_file of a server, is the postgresql.conf that this command would edit. */
 extern void ctl_start_options_check_config_file(const CtlLocal *local, const char *used);
 
 /*
- * Fails if the last start has named other configuration files.  If the server runs, collects its other options
- * in local->former_options.
+ * Fails if the server was last started with other configuration files than this command would edit.  If the
+ * server is running, collects its other options in local->former_options.
  */
 extern void ctl_start_options_read(CtlLocal *local);
 

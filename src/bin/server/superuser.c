@@ -16,7 +16,7 @@
 #include "bin/server/postmaster.h"
 #include "bin/server/superuser.h"
 
-/* For recovery at a start. */
+/* How long to wait for a starting server to accept connections.  Its recovery may take very long. */
 #define PATIENCE_S		3600
 
 PGconn *
@@ -42,7 +42,11 @@ ctl_superuser_connect(const CtlLocal *local)
 			NULL
 		};
 
-		/* It may have become ready just now. */
+		/*
+		 * Give up only after two failures in a row with a server that accepts
+		 * connections.  After the first, the server may have become ready
+		 * just between the login and the ping.
+		 */
 		ctl_postmaster_check_running(local);
 		refusals = PQpingParams(keywords, values, false) == PQPING_OK ? refusals + 1 : 0;
 		if (refusals == 2 || ctl_clock_now_us() >= end_us)

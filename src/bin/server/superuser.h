@@ -10,10 +10,16 @@
 
 #include "bin/server/local.h"
 
-/* As a superuser, by its socket if it has one.  NULL and *error if that fails. */
+/*
+ * Connects to the local server as the superuser, through its socket if it has one.  Returns NULL and sets
+ * *error if that fails.
+ */
 extern PGconn *ctl_superuser_try_connect(const CtlLocal *local, const char *database, char **error);
 
-/* The same for the database "postgres", but waits while the server starts, or else fails. */
+/*
+ * Connects to the local server's database "postgres", and waits while the server is starting.  Fails if the
+ * login is refused, or if the role is not a superuser.
+ */
 extern PGconn *ctl_superuser_connect(const CtlLocal *local);
 
 #endif							/* CTL_SUPERUSER_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * tls.c
- *		How the nodes use TLS between each other.
+ *		Handles the options with which the nodes use TLS between each other.
  *
  *-------------------------------------------------------------------------
  */
@@ -39,7 +39,10 @@ ctl_tls_demands(const char *tls, const char *sslmode)
 	return ctl_tls_strictness(ctl_conninfo_get(tls, "sslmode")) >= ctl_tls_strictness(sslmode);
 }
 
-/* Either may be a URI. */
+/*
+ * Returns the TLS parameters of both strings, of which the second wins.  Each string is first converted on its
+ * own, since either may be a URI, and URIs cannot be concatenated.
+ */
 char *
 ctl_tls_override(const char *first, const char *second)
 {
@@ -70,7 +73,11 @@ ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved)
 		const char *path = ctl_path(data_directory, value);
 		const char *below = ctl_path_below(data_directory, path);
 
-		/* These name the system's authorities, and a key of an engine. */
+		/*
+		 * Two kinds of values are no paths: "system" stands for the system's
+		 * certificate authorities, and a value with a colon for the key of an
+		 * OpenSSL engine.
+		 */
 		if (value[0] != '\0' && strcmp(value, "system") != 0 && !strchr(value, ':'))
 			resolved = connstr_add(resolved, *keyword, below ? ctl_path(moved, below) : path);
 	}

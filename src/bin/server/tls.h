@@ -1,41 +1,56 @@
 /*-------------------------------------------------------------------------
  *
  * tls.h
- *		How the nodes use TLS between each other.
+ *		Handles the options with which the nodes use TLS between each other.
  *
- * That is a connection string with only the parameters of libpq that concern TLS.  They become
- * part of primary_conninfo, and of the join file, and the commands connect with them too.
+ * The options are kept as a connection string that has only the parameters of libpq that concern TLS.
+ * They become part of primary_conninfo and of the join file, and the commands connect with them too.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_TLS_H
 #define PG_LEADER_TLS_H
 
-/* The settings of a server that name its files for TLS, and then NULL. */
+/* The server settings that name files for TLS, followed by NULL. */
 extern const char *const ctl_tls_settings[];
 
-/* The same for the parameters of a client. */
+/* The parameters of libpq that name files for TLS, followed by NULL. */
 extern const char *const ctl_tls_parameters[];
 
-/* All parameters that concern TLS, as a list for ctl_word_list_contains(). */
+/* All parameters of libpq that concern TLS, as a list for ctl_word_list_contains(). */
 extern const char *const ctl_tls_keywords[];
 
-/* From 0 for "disable" up; -1 if it is no value of sslmode. */
+/*
+ * Returns the rank of a value of sslmode, from 0 for "disable" up, or -1 if it is invalid.  Empty means
+ * "prefer".
+ */
 extern int	ctl_tls_strictness(const char *sslmode);
 
-/* Is its sslmode at least that one? */
+/* Returns whether the sslmode in the connection string "tls" is at least as strict as "sslmode". */
 extern bool ctl_tls_demands(const char *tls, const char *sslmode);
 
-/* Those of two connection strings.  The second has the last word, but does not lower sslmode. */
+/*
+ * Returns the TLS parameters of two connection strings.  The second overrides the first, but cannot lower its
+ * sslmode.
+ */
 extern char *ctl_tls_merge(const char *first, const char *second);
 
-/* The same without that exception, for what the user has given. */
+/*
+ * Like ctl_tls_merge(), but the second string may also lower sslmode.  This is for options that the user has
+ * given.
+ */
 extern char *ctl_tls_override(const char *first, const char *second);
 
-/* A server takes paths as relative to its data directory.  That directory may now be at "moved". */
+/*
+ * Returns the connection string with absolute paths for its TLS files, which a server takes as relative to its
+ * data directory.  Paths within the data directory are redirected to "moved", where that directory may now be.
+ */
 extern char *ctl_tls_resolve(const char *tls, const char *data_directory, const char *moved);
 
-/* The file that such a setting names, or its default; NULL if there is none. */
+/*
+ * Returns the path of the file that one of ctl_tls_settings names with "value", or by default if "value" is
+ * NULL.  Returns NULL if the setting names no file.
+ */
 extern char *ctl_tls_path(const char *setting, const char *value, const char *data_directory);
 
 #endif							/* PG_LEADER_TLS_H */

@@ -51,7 +51,10 @@ ctl_trial_end(void)
 	scratch = NULL;
 }
 
-/* TMPDIR may be root's, and a container may have no directory for temporary files but the last. */
+/*
+ * Returns the path of a file in the temporary directory, which is created at the first call.  Several places
+ * are tried, because TMPDIR may be writable only by root, and in a container only /dev/shm may be writable.
+ */
 static char *
 scratch_file(const char *name)
 {
@@ -68,13 +71,17 @@ scratch_file(const char *name)
 	return psprintf("%s/%s", scratch, name);
 }
 
+/* Returns the path that the copy of a file has in the temporary directory. */
 static char *
 mirror_of(const char *path)
 {
 	return psprintf("%s%s", scratch_file("files"), path);
 }
 
-/* Returns the path of the copy.  Without bytes, it only makes the directory above that. */
+/*
+ * Writes the bytes to the temporary copy of "path", and returns the copy's path.  If "bytes" is NULL, only the
+ * copy's parent directory is created.
+ */
 static char *
 mirror(const char *path, const char *bytes, size_t length)
 {
@@ -91,6 +98,10 @@ mirror(const char *path, const char *bytes, size_t length)
 	return copy;
 }
 
+/*
+ * Copies a file, as it is planned, to the temporary directory, and returns the copy's path.  A path that ends
+ * with a slash gives an empty directory.
+ */
 static char *
 mirror_planned(const char *path)
 {
@@ -100,13 +111,17 @@ mirror_planned(const char *path)
 	return mirror(path, bytes, length);
 }
 
-/* A file that does not change is used where it is, so that its permissions are checked too. */
+/*
+ * Returns the path at which the trial is to read a file: a temporary copy if the file is to be changed or is
+ * missing, or else the file itself, so that its permissions are checked too.
+ */
 static const char *
 usable_path(const char *path)
 {
 	return ctl_plan_changes(path) || !ctl_plan_exists(path) ? mirror_planned(path) : path;
 }
 
+/* Removes the temporary directory from all paths in a program's output, in place, and returns the output. */
 static char *
 with_real_paths(char *text)
 {
@@ -136,6 +151,10 @@ ctl_trial_database(const CtlLocal *local)
  * ----------
  */
 
+/*
+ * An HbaVisitor that appends each existing path to the list in "context", and reads the files as they are
+ * planned.
+ */
 static const char *
 collect_path(const char *path, bool is_directory, void *context)
 {
@@ -160,7 +179,10 @@ ctl_trial_hba_paths(const char *path)
 	return paths;
 }
 
-/* The server runs it in its data directory. */
+/*
+ * Returns an ssl_passphrase_command that first changes to the real data directory, where the real server would
+ * run it.  An empty command stays empty.
+ */
 static const char *
 redirect_command(const CtlLocal *local, const char *command)
 {
@@ -173,6 +195,10 @@ redirect_command(const CtlLocal *local, const char *command)
 	return command[0] != '\0' ? psprintf("cd %s 2>/dev/null; %s", text->data, command) : command;
 }
 
+/*
+ * A CtlRewriter for the temporary copies of the configuration files.  It points absolute include directives at
+ * the copies, and has ssl_passphrase_command run in the real data directory.
+ */
 static const char *
 redirect(const char *name, const char *value, void *local)
 {
@@ -183,7 +209,10 @@ redirect(const char *name, const char *value, void *local)
 	return ctl_editor_is_directive(name) && is_absolute_path(value) ? mirror_of(value) : value;
 }
 
-/* A server that runs may be writing it. */
+/*
+ * Returns the contents of pg_control.  The file is read until two reads agree, as a running server may be
+ * writing it.
+ */
 static char *
 read_control(const CtlLocal *local)
 {
@@ -203,6 +232,7 @@ read_control(const CtlLocal *local)
 	}
 }
 
+/* Copies to the temporary directory all that "postgres -C" reads: the configuration, PG_VERSION and pg_control. */
 static void
 mirror_files(const CtlLocal *local, const CtlEditor *editor, const char *hba_file, const char *control)
 {
@@ -227,6 +257,7 @@ add_setting(SimpleStringList *arguments, const char *name, const char *value)
 	simple_string_list_append(arguments, psprintf("--%s=%s", name, value));
 }
 
+/* Adds an option with the absolute path of each of the server's files for TLS, or of its planned copy. */
 static void
 add_tls_files(SimpleStringList *arguments, const CtlLocal *local, const CtlEditor *editor)
 {
@@ -239,7 +270,10 @@ add_tls_files(SimpleStringList *arguments, const CtlLocal *local, const CtlEdito
 	}
 }
 
-/* What a start needs after the point at which "postgres -C" ends. */
+/*
+ * Checks the directories that a real start needs, but that "postgres -C" does not get to: the data directory's
+ * permissions, the log directory and the socket directories.  Fails if one is unusable.
+ */
 static void
 check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_data)
 {
@@ -252,7 +286,10 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 	if (ctl_editor_get_boolean(editor, "logging_collector", false) && !ctl_directory_is_writable(logs))
 		pg_fatal("cannot use log_directory \"%s\": %m", logs);
 
-	/* A unit may create these. */
+	/*
+	 * Check the socket directories, unless there is a systemd unit, which may
+	 * create them at the start.
+	 */
 	for (char *rest = pg_strdup(ctl_editor_get(editor, "unix_socket_directories", "")); rest && !local->unit;)
 	{
 		char	   *path = strsep(&rest, ",");
@@ -264,7 +301,11 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 	}
 }
 
-/* To PostgreSQL, a mistyped name with a dot is a setting of some other extension. */
+/*
+ * Returns the names of pg_leader's own parameters among the settings of --set, each followed by a space.  The
+ * trial checks that these exist, since PostgreSQL takes a mistyped name with a dot for a setting of some other
+ * extension.
+ */
 static char *
 list_own_names(const SimpleStringList *settings)
 {
@@ -305,7 +346,10 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	add_setting(&arguments, "log_line_prefix", "");
 	add_setting(&arguments, "log_destination", "stderr");
 
-	/* Only for pg_hba.conf. */
+	/*
+	 * If the server does not load pg_leader, load it for the trial anyway,
+	 * inactive, only to have pg_hba.conf checked.
+	 */
 	if (!ctl_editor_is_preloaded(editor))
 	{
 		add_setting(&arguments, "shared_preload_libraries", ctl_editor_libraries(editor, true));
@@ -317,6 +361,7 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 				 "Correct that, and run the command again.  Line numbers count the lines that the command would add.");
 }
 
+/* Plans to make pg_leader.conf include the file of shared settings, whose text is to be "settings". */
 static void
 plan_inclusion(const CtlLocal *local, const char *settings)
 {
@@ -326,7 +371,10 @@ plan_inclusion(const CtlLocal *local, const char *settings)
 	ctl_editor_save(editor);
 }
 
-/* Repeats the shared lines of those settings at the end of the file that is read last. */
+/*
+ * Plans to append the shared lines of the settings in "winners" to postgresql.auto.conf.  That file is read
+ * last, so the trial then uses the shared values even where the node overrides them.
+ */
 static void
 plan_winners(const CtlLocal *local, const char *settings, const char *winners)
 {
@@ -343,7 +391,11 @@ plan_winners(const CtlLocal *local, const char *settings, const char *winners)
 	ctl_plan_write(path, text);
 }
 
-/* The server writes the two files itself, as it may have to take them back. */
+/*
+ * Tests the shared settings and the pg_hba.conf that a running server is about to adopt, and fails if it would
+ * not start with them.  With TRY_CONFIG_AND_INCLUDE, it also makes pg_leader.conf include the shared settings.
+ * The two files themselves are left for the server to write, as it may have to revert them.
+ */
 CtlExit
 ctl_trial_for_server(const char *program, char **arguments)
 {
@@ -389,6 +441,7 @@ ctl_trial_for_server(const char *program, char **arguments)
  * ----------
  */
 
+/* Returns a TCP port of the loopback address that is unused at the moment. */
 static int
 free_port(void)
 {
@@ -401,7 +454,10 @@ free_port(void)
 	return ntohs(address.sin_port);
 }
 
-/* It has no socket and no role with a password, so nobody can log in. */
+/*
+ * Starts a temporary server with an empty database and the local server's certificate, and returns its process
+ * ID.  No user can log in to it, as it has no Unix socket and no role with a password.
+ */
 static pid_t
 start_empty_server(const CtlLocal *local, int port, const char *log_file)
 {
@@ -410,7 +466,10 @@ start_empty_server(const CtlLocal *local, int port, const char *log_file)
 	escape_single_quotes_ascii(redirect_command(local, ctl_editor_get(editor, "ssl_passphrase_command", "")));
 	SimpleStringList arguments = {0};
 
-	/* All users could read it on the command line. */
+	/*
+	 * Pass the passphrase command in a file, since all users could read it on
+	 * the command line.
+	 */
 	ctl_file_write(ctl_path(ctl_trial_database(local), "postgresql.auto.conf"),
 				   psprintf("ssl_passphrase_command = '%s'\n", command));
 	simple_string_list_append(&arguments, ctl_installation_program(local, "postgres"));
@@ -425,7 +484,10 @@ start_empty_server(const CtlLocal *local, int port, const char *log_file)
 							 open(log_file, O_WRONLY | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
 }
 
-/* An empty server shows the certificate to libpq, which judges as it will on the other nodes. */
+/*
+ * Starts a temporary server with this server's certificate, and connects to it under the name "host".  libpq
+ * then verifies the certificate exactly as it will on the other nodes.
+ */
 void
 ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls)
 {

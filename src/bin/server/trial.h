@@ -3,11 +3,11 @@
  * trial.h
  *		Verifies that the server would start with the planned files.
  *
- * PostgreSQL is the judge, not a copy of its rules.  The files are written to a private
- * temporary directory, each under its own absolute path, and "postgres -C" is asked there for
- * a value that it has to compute.  For that it reads all settings, loads the certificate and
- * all libraries, and stops short of shared memory.  When pg_leader is loaded, it checks its own
- * rules as at any start, and also pg_hba.conf.  The real server is not touched.
+ * PostgreSQL itself is the judge, rather than a copy of its rules.  The files are written to a private
+ * temporary directory, each under its own absolute path, and "postgres -C" is asked there for a value
+ * that it has to compute.  To do so, it reads all settings, and loads the certificate and all
+ * libraries, but exits before it creates shared memory.  When pg_leader is loaded, it checks its own
+ * settings as at any start, and also pg_hba.conf.  The real server is not touched.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,27 +17,37 @@
 #include "bin/server/local.h"
 
 /*
- * Fails unless the plan can be applied, and the server would start then.  "control" is the
- * pg_control of its data, or NULL if that is the present one.  "settings" are those of --set.
+ * ctl_trial_run() fails unless the plan can be applied, and the server would then start.  "control" is the
+ * contents of the pg_control that the server will have, or NULL if it keeps its present one.  "settings" has
+ * the values of option --set.
  */
 #define CTL_CONTROL_FILE	"global/pg_control"
 #define CTL_CONTROL_SIZE	8192
 extern void ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings);
 
-/* The whole program, if a server runs it with TRY_CONFIG_OPTION (common/shared_config.h). */
+/* The main function of the program when a server runs it with TRY_CONFIG_OPTION (common/shared_config.h). */
 extern CtlExit ctl_trial_for_server(const char *program, char **arguments);
 
-/* Fails unless another node would accept this server's certificate at that host name. */
+/*
+ * Fails unless another node, connecting to "host" with the options "tls", would accept this server's
+ * certificate.
+ */
 extern void ctl_trial_tls(const CtlLocal *local, const char *host, const char *tls);
 
-/* A temporary data directory, as initdb would make the real one. */
+/*
+ * ctl_trial_database() returns a temporary data directory, which initdb makes with these options at the first
+ * call, as it would make the real one.
+ */
 #define CTL_INITDB_OPTIONS	"--data-checksums", "--auth-local=peer", "--auth-host=scram-sha-256"
 extern const char *ctl_trial_database(const CtlLocal *local);
 
-/* Removes the temporary files, as the program's exit would. */
+/* Removes the temporary files at once.  Otherwise they are removed when the program exits. */
 extern void ctl_trial_end(void);
 
-/* Like ctl_editor_paths(), for pg_hba.conf or pg_ident.conf as it is planned. */
+/*
+ * Returns the paths of the planned pg_hba.conf or pg_ident.conf and all that it includes, like
+ * ctl_editor_paths().
+ */
 extern SimpleStringList ctl_trial_hba_paths(const char *path);
 
 #endif							/* PG_LEADER_TRIAL_H */

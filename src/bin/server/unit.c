@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * unit.c
- *		The systemd unit that runs the server.
+ *		Controls the systemd unit that runs the server.
  *
  *-------------------------------------------------------------------------
  */
@@ -29,8 +29,9 @@
 #define DROP_IN_HEAD	"# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n[Service]\n"
 
 /*
- * Debian's unit ignores how the server has ended, and fails in its ExecStop instead.  So it needs
- * the signals by name, and with "on-failure" it would also start a server that pg_ctl has stopped.
+ * The lines of the drop-in that restart a killed server.  Debian's unit ignores how the server has exited, and
+ * fails in its ExecStop instead.  So the signals have to be listed by name, and "on-failure" cannot be used, as
+ * it would also restart a server that pg_ctl has stopped.
  */
 #define DROP_IN_RESTART \
 "Restart=on-abnormal\nRestartForceExitStatus=SIGKILL SIGSEGV SIGBUS SIGILL SIGFPE SIGABRT\nRestartSec=1\n"
@@ -42,12 +43,14 @@ typedef enum UnitRequest
 	UNIT_START,
 	UNIT_STOP,
 	UNIT_MAY_CHANGE,
-	UNIT_READ_DROP_IN,			/* into "previous"; answers whether it exists */
-	UNIT_HAS_CLEANUP,			/* the drop-in has the line of "cleanup" */
-	UNIT_ADD_DROP_IN,			/* with the restart and that line */
-	UNIT_ADD_CLEANUP,			/* only that line, to any existing drop-in */
+	UNIT_READ_DROP_IN,			/* read it into "previous", and answer whether
+								 * it exists */
+	UNIT_HAS_CLEANUP,			/* answer whether "previous" has the line in
+								 * "cleanup" */
+	UNIT_ADD_DROP_IN,			/* write it with DROP_IN_RESTART and "cleanup" */
+	UNIT_ADD_CLEANUP,			/* add only "cleanup", to any existing drop-in */
 	UNIT_REMOVE_DROP_IN,
-	UNIT_RESTORE_DROP_IN		/* make it "previous" again */
+	UNIT_RESTORE_DROP_IN		/* restore it from "previous" */
 } UnitRequest;
 
 typedef struct UnitAnswer
@@ -59,12 +62,13 @@ typedef struct UnitAnswer
 static const char *name;
 static const char *drop_in;
 static const char *cleanup;		/* the line that removes empty lock files */
-static const char *previous;	/* child: text of the drop-in, or NULL */
+static const char *previous;	/* in the child, the drop-in's text before any
+								 * change, or NULL */
 static int	child_fd = -1;
 static UnitRequest planned = UNIT_NOTHING;
 
 /* ----------
- * The child
+ * The child that stays root
  * ----------
  */
 
@@ -124,7 +128,10 @@ add_cleanup(const char *text)
 	return result->data;
 }
 
-/* Writes the drop-in, or removes it if "text" is NULL, and has systemd read it.  Returns whether systemd has. */
+/*
+ * Writes the drop-in, or removes it if "text" is NULL, and makes systemd reload.  Returns whether the reload
+ * succeeded.
+ */
 static bool
 set_drop_in(const char *text, char **output)
 {
@@ -145,6 +152,10 @@ set_drop_in(const char *text, char **output)
 	return ctl_program_run(reload, 0, output);
 }
 
+/*
+ * Carries out one request in the privileged child.  Returns whether it succeeded or, for a question, the
+ * answer.  *output is set to what systemctl has printed, if it was run.
+ */
 static bool
 carry_out(UnitRequest request, char **output)
 {
@@ -164,8 +175,9 @@ carry_out(UnitRequest request, char **output)
 		case UNIT_START:
 
 			/*
-			 * Or systemd's limit on starts might refuse the one that undoes a
-			 * failure.
+			 * Reset the unit's failures first.  Otherwise systemd's limit on
+			 * the rate of starts might refuse the start that undoes a failed
+			 * command.
 			 */
 			(void) ctl_program_run(forget, 0, output);
 			return ctl_program_run(control, 0, output);
@@ -187,7 +199,10 @@ carry_out(UnitRequest request, char **output)
 	return false;
 }
 
-/* It ends with the command, and not by a signal that is meant for that. */
+/*
+ * The main loop of the privileged child, which answers requests until the command closes the socket.  The child
+ * has a session of its own, so that a signal from the command's terminal does not reach it.
+ */
 static void
 serve(int fd)
 {
@@ -208,7 +223,7 @@ serve(int fd)
 }
 
 /* ----------
- * The command
+ * The command's side
  * ----------
  */
 
@@ -239,6 +254,10 @@ ctl_unit_is_controlled(void)
 	return child_fd >= 0;
 }
 
+/*
+ * Sends a request to the privileged child, and returns its answer.  If the child has exited, the answer is a
+ * failure.
+ */
 static UnitAnswer *
 ask(UnitRequest request)
 {

@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * unit.h
- *		The systemd unit that runs the server.
+ *		Controls the systemd unit that runs the server.
  *
- * Only root can control it.  So a child stays root when the command gives that up.  The child
- * knows the unit from the start, and a request is one byte: nothing that the server's user can
- * write, or another server can send, ever reaches a privileged process.
+ * Only root can control a unit.  So a child process stays root when the command switches to the server's
+ * user.  The child knows the unit from the start, and each request to it is a single byte.  Thus nothing
+ * that the server's user can write, or that another server can send, ever reaches a privileged process.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,10 +22,10 @@
 extern void ctl_unit_begin(const char *unit, const char *directory);
 extern bool ctl_unit_is_controlled(void);
 
-/* Fails if systemd does not know it. */
+/* Fails if systemd does not know the unit. */
 extern void ctl_unit_check(void);
 
-/* Each returns what systemctl has printed. */
+/* These start and stop the unit, and return what systemctl has printed. */
 extern char *ctl_unit_start(void);
 extern char *ctl_unit_stop(void);
 
@@ -36,7 +36,7 @@ extern char *ctl_unit_stop(void);
  */
 extern void ctl_unit_plan_restart(bool is_wanted);
 
-/* It is undone if the command fails. */
+/* Makes the change that ctl_unit_plan_restart() has planned, if any.  It is undone if the command fails. */
 extern void ctl_unit_apply(void);
 
 #endif							/* PG_LEADER_UNIT_H */
