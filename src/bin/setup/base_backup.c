@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * base_backup.c
- *		Runs pg_basebackup, and ends it if it makes no progress.
+ *		Runs pg_basebackup, and terminates it if it makes no progress.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,8 +15,9 @@
 #include "bin/setup/base_backup.h"
 
 /*
- * Of the walsenders for this host that serve no node.  The one for WAL goes on whenever the source
- * writes, so it counts only after the files.
+ * Asks the source for the progress of the walsenders that serve this host and are not a node's.  The walsender
+ * that streams WAL advances whenever the source writes, so its position counts only after the files have been
+ * sent.
  */
 #define PROGRESS_QUERY \
 "SELECT bool_or(b.phase = 'streaming database files') AS sends_files," \
@@ -26,17 +27,21 @@
 
 #define LOOKS_PER_LIMIT		4
 
-/* For a checkpoint, and for the final sync, neither of which shows progress. */
+/* The time allowed for the initial checkpoint and for the final sync, neither of which shows any progress. */
 #define WORK_LIMIT_US		(3600 * INT64CONST(1000000))
 
 typedef struct Watch
 {
 	PGconn	   *source;
-	char	   *mark;			/* changes with any progress */
+	char	   *mark;			/* a value that changes with any progress */
 	int64		marked_us;
-	const char *stall;			/* why the program was ended; NULL: it was not */
+	const char *stall;			/* why pg_basebackup was terminated, or NULL */
 } Watch;
 
+/*
+ * The callback of ctl_program_watch().  Asks the source for the backup's progress, and returns false, with
+ * watch->stall set, if the source does not answer or has sent nothing for too long.
+ */
 static bool
 goes_on(void *argument)
 {
@@ -51,7 +56,10 @@ goes_on(void *argument)
 		watch->stall = psprintf("The source has not answered for %g s.", limit_us / 1e6);
 	else if (!row || strcmp(ctl_sql_text(row, "mark"), watch->mark) != 0)
 	{
-		/* If the source is gone, pg_basebackup notices that itself. */
+		/*
+		 * Reconnect if the connection is lost.  That is no stall: if the
+		 * source is really gone, pg_basebackup notices it by itself.
+		 */
 		if (PQstatus(watch->source) == CONNECTION_BAD)
 			PQreset(watch->source);
 		pg_free(watch->mark);

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * base_backup.h
- *		Runs pg_basebackup, and ends it if it makes no progress.
+ *		Runs pg_basebackup, and terminates it if it makes no progress.
  *
- * pg_basebackup has no time limit, and is also silent while it waits for a checkpoint or for
- * its own disk.  So the source is asked how far it has come.
+ * pg_basebackup has no time limit, and its silence proves nothing, as it is also silent while it waits
+ * for a checkpoint or for its own disk.  So the source server is asked how far the backup has come.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,7 +13,10 @@
 
 #include "libpq-fe.h"
 
-/* "source" is an ordinary connection to the server that is copied.  A failure ends the program. */
+/*
+ * Runs pg_basebackup with the given arguments, and fails if it fails or stalls.  "source" is an ordinary
+ * connection to the server that is being copied.
+ */
 extern void ctl_base_backup_run(const char *const *arguments, PGconn *source);
 
 #endif							/* CTL_BASE_BACKUP_H */

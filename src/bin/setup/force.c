@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * force.c
- *		What "init --force" would do, and what it must not; the server decides.
+ *		Checks whether "init --force" is safe, and explains what it would do.  The server has the
+ *		last word.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,7 +20,7 @@
 #include "common/server_files.h"
 #include "common/shared_config.h"
 
-/* In seconds. */
+/* How long to wait for another server's answer to a ping, in seconds. */
 #define PING_TIMEOUT	"5"
 
 static const CtlForceRefusal *
@@ -40,7 +41,10 @@ ctl_force_fail_if(const CtlForceRefusal *refusal)
 		ctl_fail(refusal->message, refusal->detail, refusal->hint);
 }
 
-/* "reached" has the columns node_id and host, and may be NULL. */
+/*
+ * Returns whether any row of "reached" has the value in the given column.  "reached" lists the nodes that the
+ * forced server reaches, with the columns node_id and host, and may be NULL.
+ */
 static bool
 is_among(const PGresult *reached, int column, const char *value)
 {
@@ -52,7 +56,10 @@ is_among(const PGresult *reached, int column, const char *value)
 	return false;
 }
 
-/* A server that replays its WAL may take no connections yet, and run no workers. */
+/*
+ * Returns whether a server is running at HOST:PORT that is not among the nodes in "reached".  A server that
+ * rejects connections counts as running, since it may be replaying its WAL, and have no pg_leader workers yet.
+ */
 static bool
 runs_unreached(const CtlSetup *setup, const char *server, const PGresult *reached)
 {
@@ -71,8 +78,8 @@ runs_unreached(const CtlSetup *setup, const char *server, const PGresult *reache
 								 ctl_setup_tls(setup), &error);
 
 	/*
-	 * It may be a primary without a free connection, or with a newer
-	 * password.
+	 * A server that refuses the login counts as running too.  It may be a
+	 * primary that has no free connection, or a newer password.
 	 */
 	if (connection == NULL)
 		return !is_among(reached, 1, host) && !(port == setup->pg_port && ctl_address_is_local(host));
@@ -81,7 +88,11 @@ runs_unreached(const CtlSetup *setup, const char *server, const PGresult *reache
 	return PQntuples(status) > 0 && !is_among(reached, 0, ctl_sql_text(status, "node_id"));
 }
 
-/* The server judges only by the nodes that it reaches, and a closed UDP port hides them. */
+/*
+ * Returns a refusal if any server in "servers" or in the join file is running, but is not in "reached";
+ * otherwise NULL.  The forced server cannot check this itself: it knows only the nodes that it reaches by UDP,
+ * and a closed UDP port hides them.
+ */
 static const CtlForceRefusal *
 check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PGresult *reached)
 {
@@ -103,6 +114,10 @@ check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PG
 	return NULL;
 }
 
+/*
+ * Asks the server whether it would accept a force, by calling pg_leader_init() without an address, which
+ * changes nothing.  Returns NULL if it would, or else a refusal.
+ */
 static const CtlForceRefusal *
 ask_server(PGconn *connection)
 {
@@ -142,7 +157,11 @@ ctl_force_check(const CtlSetup *setup, PGconn *connection)
 				ctl_sql_text(own, "lsn"), ctl_sql_text(own, "timeline"));
 	peers = ctl_sql(connection, "SELECT node_id, host, reachable FROM pg_leader_peers WHERE NOT is_self", NULL);
 
-	/* Another command may have forced it meanwhile, and then all are silent. */
+	/*
+	 * Check again that the server does not lead.  Another command may have
+	 * forced it meanwhile, after which all other nodes would appear to be
+	 * silent.
+	 */
 	if (ctl_sql_is(ctl_sql(connection, "SELECT is_leader FROM pg_leader_status", NULL), "is_leader"))
 		return refuse(NULL, NULL, "the cluster has a leader");
 	for (int row = 0; row < PQntuples(peers); row++)
@@ -157,7 +176,10 @@ ctl_force_check(const CtlSetup *setup, PGconn *connection)
 			simple_string_list_append(&servers, ctl_address_join(PQgetvalue(peers, row, 1), setup->pg_port));
 	}
 
-	/* This server may be named by another of its addresses. */
+	/*
+	 * Count the forced server itself as reached, since the join file may name
+	 * it by another of its addresses.
+	 */
 	return check_all_are_reached(setup, &servers,
 								 ctl_sql(connection, "SELECT node_id, host FROM pg_leader_peers"
 										 " WHERE reachable AND NOT is_self"
@@ -187,7 +209,10 @@ ctl_force_shared_settings(const CtlLocal *local)
 		ctl_file_read(ctl_local_data_file(local, SHARED_CONFIG_FILE), NULL);
 }
 
-/* A restored backup brings them back, perhaps with the archive of a cluster that still runs. */
+/*
+ * Warns that the new cluster keeps the shared settings in this data, if there are any.  A restored backup
+ * brings them back, and they may name the archive of a cluster that is still running.
+ */
 static void
 show_shared_settings(const CtlLocal *local)
 {

@@ -1,7 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * force.h
- *		What "init --force" adds to "init".
+ *		The checks and steps that "init --force" adds to "init".
+ *
+ * A force makes a new cluster from one node's data, without the consent of a majority of the old
+ * cluster.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,29 +18,40 @@
 typedef struct CtlForceRefusal
 {
 	const char *message;
-	const char *detail;			/* may be NULL; likewise the hint */
+	const char *detail;			/* may be NULL, and so may the hint */
 	const char *hint;
 } CtlForceRefusal;
 
-/* NULL, unless that server would refuse, or another one runs that it cannot reach. */
+/*
+ * Checks whether the server of "connection" may be forced, and prints what is known of the other nodes.
+ * Returns NULL if it may.  Returns a refusal if that server itself would refuse, or if another server is
+ * running that it cannot reach.
+ */
 extern const CtlForceRefusal *ctl_force_check(const CtlSetup *setup, PGconn *connection);
 
 extern void ctl_force_fail_if(const CtlForceRefusal *refusal);
 
-/* For a server that runs no node, and so reaches none: fails if one of the join file runs. */
+/*
+ * Fails if any other server named in the join file is running.  This replaces ctl_force_check() for a server
+ * that does not run pg_leader, and so can reach no node.
+ */
 extern void ctl_force_check_alone(const CtlSetup *setup);
 
-/* Says what may be lost, and ends the program unless --yes or --dry-run was given. */
+/* Warns of what a force may lose, and exits with CTL_USAGE unless --yes or --dry-run was given. */
 extern void ctl_force_confirm(const CtlSetup *setup);
 
-/* The file is as old as the backup that it has come from, so a server that runs knows better.  NULL: none. */
+/*
+ * Returns the text of the shared settings in the server's data, or NULL if there are none.  They are read from
+ * the database if the server is running, since their file is only as recent as the backup that it came from.
+ */
 extern const char *ctl_force_shared_settings(const CtlLocal *local);
 
 /* setup/force_restored.c */
 
 /*
- * For a node that is set up.  If it is among restored nodes, forces the one with the newest data,
- * waits for the others to follow, and returns true.  False: only this node can be forced.
+ * Carries out "init --force" on a node that is set up, if it is one of several restored nodes: forces the node
+ * with the newest data, waits for the others to follow, and returns true.  Returns false if that does not
+ * apply, and then the caller can force only the local node.
  */
 extern bool ctl_force_restored(CtlSetup *setup);
 

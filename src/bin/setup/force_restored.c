@@ -1,12 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * force_restored.c
- *		"init --force" among nodes that were restored or moved.
+ *		Carries out "init --force" among nodes that were restored from backups, or moved.
  *
- * The servers compare their data, and the finding "nodes_restored" names the node that has the
- * newest (raft/restore.c).  The command calls pg_leader_init() on that node, wherever it runs
- * itself.  That call is its only change: the others then follow by themselves, also if the command
- * is killed.  Commands on several hosts choose the same node, and the servers accept one force.
+ * The servers compare their data, and the finding "nodes_restored" names the node that has the newest
+ * (raft/restore.c).  The command calls pg_leader_init() on that node, whichever host the command runs
+ * on.  That call is its only change to the cluster: the other nodes then follow by themselves, even if
+ * the command is killed.  Commands on several hosts choose the same node, and the servers accept only
+ * one force.
  *
  *-------------------------------------------------------------------------
  */
@@ -24,14 +25,20 @@
 #include "bin/server/superuser.h"
 #include "bin/setup/force.h"
 
-/* In the node directory, until the command has ended.  By it, a repeated one takes a leader for its success. */
+/*
+ * A file in the node directory that exists from the force until the command has finished.  If a repeated
+ * command finds it and the cluster has a leader, it takes that as success instead of refusing.
+ */
 #define RESTORING_FILE		"restoring"
 
 #define US_PER_S			INT64CONST(1000000)
 #define DEFAULT_LIMIT_US	(120 * US_PER_S)
 #define HEARING_LIMIT_US	(10 * US_PER_S)
 
-/* Nodes are started together, so one that is silent for so long after this server's start is missing. */
+/*
+ * Nodes are started together, so a node that is still silent this long after the local server's start is
+ * missing.
+ */
 #define START_INTERVAL		"30s"
 
 #define STATE_QUERY \
@@ -53,11 +60,14 @@ typedef struct Restore
 {
 	CtlSetup   *setup;
 	PGconn	   *connection;		/* to the local server */
-	int64		end_us;			/* of the present wait */
+	int64		end_us;			/* the deadline of the present wait */
 	char	   *said;
 } Restore;
 
-/* The server restarts if it was a primary, or has to be rewound. */
+/*
+ * Runs a query on the local server, and returns its result or fails.  If the connection is lost, it reconnects
+ * and tries again, since the server restarts if it was a primary or has to be rewound.
+ */
 static PGresult *
 ask_local(Restore *restore, const char *query)
 {
@@ -82,7 +92,10 @@ begin_wait(Restore *restore)
 	restore->end_us = ctl_clock_now_us() + (given_us >= 0 ? given_us : DEFAULT_LIMIT_US);
 }
 
-/* False: the time is over. */
+/*
+ * Pauses before the next poll, and prints what is awaited if that has changed.  Returns false once the deadline
+ * passes.
+ */
 static bool
 wait_for(Restore *restore, const char *what)
 {
@@ -108,8 +121,9 @@ connect_as_node(const CtlSetup *setup, const char *host, int port, char **error)
  */
 
 /*
- * A server that has just started does not know yet whether the others were restored.  The check of
- * a force waits until it has heard them; its verdict does not matter here.
+ * Waits until the local server has had time to hear from the other nodes.  A server that has just started does
+ * not know yet whether they were restored too.  The check-only form of pg_leader_init() waits for that, so it
+ * is called here, and its result is ignored.
  */
 static void
 await_listening(Restore *restore)
@@ -118,14 +132,17 @@ await_listening(Restore *restore)
 	(void) ctl_sql_try(restore->connection, "SELECT pg_leader_init(NULL::text, true)", NULL);
 }
 
-/* Has another node begun a force that takes this one along? */
+/* Returns whether, by a row of STATE_QUERY, another node has begun a force that the local node is to follow. */
 static bool
 is_follower(const PGresult *state)
 {
 	return ctl_sql_is(state, "is_forcing") && ctl_sql_is(state, "is_unadmitted");
 }
 
-/* False: that node has made no cluster in time, and may be lost. */
+/*
+ * Waits until another node has finished its force.  Returns false if it has not in time, as that node may be
+ * lost.
+ */
 static bool
 await_other_force(Restore *restore)
 {
@@ -138,7 +155,7 @@ await_other_force(Restore *restore)
 	return true;
 }
 
-/* Returns the row of STATE_QUERY, once all nodes have been compared that can be. */
+/* Waits until all nodes that can be compared have been, or the time is up, and returns the row of STATE_QUERY. */
 static PGresult *
 await_comparison(Restore *restore)
 {
@@ -160,8 +177,9 @@ await_comparison(Restore *restore)
 }
 
 /*
- * On a host of copies, a name may lead to an original.  So the server has to be the node that is
- * heard here, which also waits for a force, and hears this one.  Returns NULL if it does not.
+ * Connects to node "id", which has the newest data, or fails.  Where the nodes are copies, a host name may lead
+ * to the original server instead.  So the server must also be waiting for a force, and be in contact with the
+ * local node; if it is not, the result is NULL.
  */
 static PGconn *
 connect_to_newest(Restore *restore, int id)
@@ -193,7 +211,10 @@ connect_to_newest(Restore *restore, int id)
 	return NULL;
 }
 
-/* It hears a node that has just started a moment later than that node hears it. */
+/*
+ * Like connect_to_newest(), but tries again for a while.  If the local node has just started, the other node
+ * may hear from it a moment later than it hears from the other.
+ */
 static PGconn *
 await_newest(Restore *restore, int id)
 {
@@ -209,7 +230,10 @@ await_newest(Restore *restore, int id)
 	return connection;
 }
 
-/* Has another command been quicker?  The news of that takes a moment. */
+/*
+ * Returns whether another command has made the force first.  This waits a few seconds for the local server to
+ * learn so.
+ */
 static bool
 is_overtaken(Restore *restore)
 {
@@ -224,6 +248,10 @@ is_overtaken(Restore *restore)
 	return true;
 }
 
+/*
+ * Checks and forces node "id", which has the newest data.  Also returns if another command has made the force
+ * first, and otherwise fails.  A dry run exits here.
+ */
 static void
 force_newest(Restore *restore, int id)
 {
@@ -264,7 +292,10 @@ force_newest(Restore *restore, int id)
  * ----------
  */
 
-/* Only the primary's own answer tells that. */
+/*
+ * Returns whether the leader that "progress" names accepts writes.  It is asked directly, as no other node
+ * knows that.
+ */
 static bool
 takes_writes(const CtlSetup *setup, const PGresult *progress)
 {
@@ -279,6 +310,10 @@ takes_writes(const CtlSetup *setup, const PGresult *progress)
 	return does;
 }
 
+/*
+ * Waits until the new cluster accepts writes and all nodes have their roles.  When the time is up, it fails if
+ * there is no primary, and only warns of missing roles.
+ */
 static void
 await_cluster(Restore *restore)
 {
@@ -310,7 +345,10 @@ await_cluster(Restore *restore)
  * ----------
  */
 
-/* Do the options change this node?  Another that is forced would lack that, such as a copy's own archive_command. */
+/*
+ * Returns whether the options would change the local node's settings or addresses.  Then only this node may be
+ * forced, as any other would run without those changes, such as a copy's own archive_command.
+ */
 static bool
 changes_this_node(const CtlSetup *setup, const PGresult *self)
 {
@@ -370,8 +408,9 @@ ctl_force_restored(CtlSetup *setup)
 	setup->pg_port = ctl_postmaster_port(setup->local);
 
 	/*
-	 * A run that finds the force made, by an earlier one or on another host,
-	 * only waits.
+	 * Decide whether this is a force among restored nodes.  It also is if an
+	 * earlier run, or one on another host, has made the force already; then
+	 * this run only waits for the result.
 	 */
 	if (ctl_sql_is(state, "needs_force"))
 		applies = ctl_sql_is(state, "hears_others");
@@ -388,7 +427,10 @@ ctl_force_restored(CtlSetup *setup)
 		return false;
 	}
 
-	/* Without a choice, this server refuses, and says why. */
+	/*
+	 * If no node has been found to be the newest, try the local one.  Its
+	 * server will refuse, and say why.
+	 */
 	if (ctl_sql_is(state, "needs_force"))
 		force_newest(&restore, ctl_sql_text(state, "newest")[0] != '\0' ?
 					 ctl_sql_integer(state, "newest") : setup->node_id);

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * former_data.c
- *		Sets the data aside that "join" replaces, and puts it back if no new data arrives.
+ *		Sets aside the old data that "join" replaces, and puts it back if no new data arrives.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,10 +22,16 @@
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
 
-/* It has a line for the suffix, one for the name that is kept, and three for each volume. */
+/*
+ * Added to the data directory's path, this names the file that records the moves.  The file has a line for
+ * CtlFormerData.suffix, one for CtlFormerData.kept, and three for each volume.
+ */
 #define RECORD_SUFFIX	".replacing"
 
-/* All else in a data directory belongs to the host, as in a rejoin. */
+/*
+ * The entries of a data directory that belong to the database server.  All others belong to the host, as in a
+ * rejoin.
+ */
 static const char *const of_server[] = {
 	DATABASE_FILES, EMPTIED_DIRECTORIES, "global", "pg_wal", "PG_VERSION", "backup_*", "tablespace_map*",
 	"postmaster.pid",
@@ -52,6 +58,10 @@ is_mount_point(const char *path)
 		own.st_dev != of_parent.st_dev;
 }
 
+/*
+ * Returns whether a directory could be renamed in place: it is no mount point or link, and its parent is
+ * writable.
+ */
 static bool
 has_room_beside(const char *path)
 {
@@ -96,6 +106,7 @@ is_tablespace(const char *name)
 	return strncmp(name, "PG_", strlen("PG_")) == 0;
 }
 
+/* Returns whether "name", in the directory that "link" points to, is a part of the WAL or of the tablespace. */
 static bool
 belongs_to(const char *link, const char *name)
 {
@@ -112,7 +123,10 @@ is_same_file(const char *one, const char *other)
 		of_one.st_ino == of_other.st_ino;
 }
 
-/* A copy of a data directory has the links of its source, whose server may run on this host. */
+/*
+ * Returns whether another running server of this host uses the directory that "link" points to.  That happens
+ * if this data directory is a copy, which has the links of its source.
+ */
 static bool
 is_shared(const CtlLocal *local, const char *link)
 {
@@ -128,7 +142,10 @@ is_shared(const CtlLocal *local, const char *link)
 	return false;
 }
 
-/* pg_basebackup needs an empty directory.  Where that cannot be had, the clone gets a subdirectory. */
+/*
+ * Plans to make room for the clone on one volume; see former_data.h.  pg_basebackup needs an empty directory.
+ * If the link's target has other files, or cannot be set aside, the clone gets a subdirectory of it.
+ */
 const char *
 ctl_former_data_vacate(CtlFormerData *former, const char *link)
 {
@@ -202,14 +219,20 @@ ctl_former_data_read(const CtlLocal *local)
 	return former;
 }
 
-/* "link" is the first of a volume's three entries.  The directory exists as long as the data is set aside. */
+/*
+ * Returns the directory in which a volume's old files are kept for as long as the data is set aside.  "link" is
+ * the first of the volume's three entries in former->volumes.
+ */
 static char *
 aside_of(const CtlFormerData *former, const SimpleStringListCell *link)
 {
 	return psprintf("%s%s", link->next->next->val, former->suffix);
 }
 
-/* A volume that is not mounted looks empty, as if there were nothing to move back. */
+/*
+ * Fails if the directory with a volume's old files is missing.  A volume that is not mounted looks empty, and
+ * would otherwise be taken to have nothing to move back.
+ */
 void
 ctl_former_data_check_volumes(const CtlFormerData *former)
 {
@@ -222,7 +245,7 @@ ctl_former_data_check_volumes(const CtlFormerData *former)
 	}
 }
 
-/* These are empty if the former data is in its place. */
+/* Removes the directories that were made on the volumes, which are empty once the old data is back in its place. */
 static void
 remove_directories(const CtlFormerData *former)
 {
@@ -234,6 +257,7 @@ remove_directories(const CtlFormerData *former)
 	}
 }
 
+/* Moves the old WAL and tablespaces aside on their volumes, or back, and points the old data's links at them. */
 static void
 move_volumes(const CtlFormerData *former, bool is_back)
 {
@@ -258,7 +282,10 @@ ctl_former_data_set_aside(const CtlFormerData *former)
 {
 	PQExpBuffer text = createPQExpBuffer();
 
-	/* The server may have come to hold some while it ran. */
+	/*
+	 * Check again for WAL that is held for the archive, as the server may
+	 * have set some aside since the plan was made.
+	 */
 	ctl_held_wal_check(former->local);
 	appendPQExpBuffer(text, "%s\n%s\n", former->suffix, former->kept);
 	for (const SimpleStringListCell *cell = former->volumes.head; cell; cell = cell->next)
@@ -270,7 +297,10 @@ ctl_former_data_set_aside(const CtlFormerData *former)
 	move_volumes(former, false);
 }
 
-/* Somebody may have deleted it meanwhile, or have put other data in its place. */
+/*
+ * Moves the old data back, and removes the record of the moves.  The data is not moved if the user has deleted
+ * it meanwhile, or has put other data in its place.
+ */
 void
 ctl_former_data_put_back(const CtlFormerData *former)
 {
@@ -287,7 +317,10 @@ ctl_former_data_put_back(const CtlFormerData *former)
 	ctl_file_remove(record_path(former->local));
 }
 
-/* Hard links cost no space, and leave the former data whole. */
+/*
+ * Copies a file or a directory tree by hard links, which take no space and leave the old data intact.  A
+ * failure is only a warning.
+ */
 static void
 link_tree(const char *from, const char *to)
 {

@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * former_data.h
- *		Sets the data aside that "join" replaces, and puts it back if no new data arrives.
+ *		Sets aside the old data that "join" replaces, and puts it back if no new data arrives.
  *
- * The data directory is renamed.  WAL and tablespaces that lie elsewhere stay on their volumes,
- * but make room there, so that the clone can have the same places.  A file beside the data
- * directory records these moves beforehand, for a later run to finish or to take back.
+ * The data directory is renamed.  WAL and tablespaces that lie elsewhere stay on their volumes, but
+ * are moved out of the way there, so that the clone can have the same locations.  A file beside the
+ * data directory records these moves beforehand, so that a later run can finish or undo them.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,41 +17,54 @@
 typedef struct CtlFormerData
 {
 	const CtlLocal *local;
-	const char *suffix;			/* of each directory that is set aside */
-	const char *kept;			/* a name that moves on to the new data, or "" */
+	const char *suffix;			/* added to each directory that is set aside */
+	const char *kept;			/* an entry of the data directory that moves
+								 * on to the new data, or "" */
 
 	/*
-	 * For each volume: its link in the data directory, its target, and the
-	 * clone's place.
+	 * Three entries for each volume with WAL or a tablespace: the name of its
+	 * link in the data directory, the link's target, and the directory that
+	 * the clone will use.
 	 */
 	SimpleStringList volumes;
 } CtlFormerData;
 
-/* Fails if the directory cannot be set aside.  "state_directory" is to be kept, or NULL. */
+/*
+ * Plans to set the data directory aside, or fails if that cannot be done.  "state_directory" is to move on to
+ * the new data if it lies within the old; it may be NULL.
+ */
 extern CtlFormerData *ctl_former_data_plan(const CtlLocal *local, const char *state_directory);
 
 /*
- * If that name in the data directory is a link to another directory, plans to make room there,
- * and returns the place for the clone.  Otherwise NULL.
+ * If "link", a name in the data directory, is a link to a directory elsewhere, plans to move the old files
+ * there out of the way, and returns the directory that the clone is to use.  Otherwise returns NULL.
  */
 extern const char *ctl_former_data_vacate(CtlFormerData *former, const char *link);
 
-/* Removes all that belongs to WAL or to a tablespace from that directory. */
+/* Removes from a directory all entries that belong to WAL or to a tablespace. */
 extern void ctl_former_data_clear(const char *directory);
 
-/* Where the data directory goes. */
+/* Returns the path to which the old data directory is renamed. */
 extern char *ctl_former_data_path(const CtlFormerData *former);
 
-/* The record of an interrupted run, or NULL. */
+/* Returns the moves that an interrupted run has recorded, or NULL if there is no such record. */
 extern CtlFormerData *ctl_former_data_read(const CtlLocal *local);
 
-/* Fails if a part of the data that was set aside is out of reach. */
+/* Fails if a part of the data that was set aside is missing, as it is when its volume is not mounted. */
 extern void ctl_former_data_check_volumes(const CtlFormerData *former);
 
-/* Gives new data the host's files.  With "are_all", it keeps none of the source's besides. */
+/*
+ * Gives the new data in "copy" the old data directory's files that belong to the host rather than to the
+ * database, such as configuration and logs.  With "are_all", the source's files of that kind are all removed
+ * from the copy; otherwise only those of the same names are.
+ */
 extern void ctl_former_data_keep_files(const CtlFormerData *former, const char *copy, bool are_all);
 
-/* For a stopped server.  One of the other two has to follow, and each can be repeated. */
+/*
+ * ctl_former_data_set_aside() moves the data of a stopped server away.  It has to be followed by
+ * ctl_former_data_put_back(), which undoes that, or by ctl_former_data_give_up(), which makes it final but
+ * deletes no data.  Either of these can be repeated after an interruption.
+ */
 extern void ctl_former_data_set_aside(const CtlFormerData *former);
 extern void ctl_former_data_put_back(const CtlFormerData *former);
 extern void ctl_former_data_give_up(const CtlFormerData *former);

@@ -22,7 +22,7 @@
 #include "common/timeline_history.h"
 
 /* ----------
- * Whether it was used, and whether it can follow the primary
+ * Whether the data has been used, and whether it can follow the primary
  * ----------
  */
 
@@ -35,6 +35,7 @@
 " UNION SELECT FROM pg_tablespace WHERE oid" IS_NEW_OID " UNION SELECT FROM pg_namespace WHERE oid" IS_NEW_OID \
 " UNION SELECT FROM pg_depend WHERE objid" IS_NEW_OID " UNION SELECT FROM pg_largeobject_metadata"
 
+/* Returns whether the running server certainly has no objects created by users, globally or in that database. */
 static bool
 has_no_objects(const CtlLocal *local, const char *database)
 {
@@ -46,7 +47,10 @@ has_no_objects(const CtlLocal *local, const char *database)
 	return rows && PQntuples(rows) == 0;
 }
 
-/* As initdb has left it.  Anything that a user creates takes an OID, but a standby may have yet to replay that. */
+/*
+ * Returns whether the data is as initdb has left it, judging by OIDs, since anything that a user creates takes
+ * one.  A server in recovery never counts as unused, as it may have yet to replay such objects.
+ */
 static bool
 is_unused(const CtlLocal *local)
 {
@@ -67,7 +71,7 @@ parse_lsn(const char *text)
 	return history_take_lsn(&text, &lsn) ? lsn : 0;
 }
 
-/* Where a timeline ends by a history file; 0 if it is no ancestor there. */
+/* Returns the position at which a timeline ends according to a history file, or 0 if the file does not list it. */
 static uint64
 switch_point(const char *history, uint32 timeline)
 {
@@ -81,7 +85,7 @@ switch_point(const char *history, uint32 timeline)
 	return 0;
 }
 
-/* Empty if there is no such file. */
+/* Returns the local history file of a timeline, or an empty string if there is none. */
 static const char *
 read_history(const CtlLocal *local, uint32 timeline)
 {
@@ -90,7 +94,11 @@ read_history(const CtlLocal *local, uint32 timeline)
 	return text ? text : "";
 }
 
-/* The same ID may have been given to another timeline, which then began elsewhere. */
+/*
+ * Returns whether each ancestor of the local timeline ends at the same position in the primary's history.
+ * Equal timeline IDs do not prove that, as the same ID may have been given to another timeline that began
+ * elsewhere.
+ */
 static bool
 has_same_ancestors(const CtlLocal *local, const CtlPrimary *primary, uint32 timeline)
 {
@@ -105,7 +113,11 @@ has_same_ancestors(const CtlLocal *local, const CtlPrimary *primary, uint32 time
 	return true;
 }
 
-/* The control file lags behind replay.  If only the rest has diverged, the server is rewound. */
+/*
+ * Returns whether the WAL that the local standby has replayed, according to its control file, is part of the
+ * primary's history.  The control file lags behind replay.  If only later WAL has diverged, the server is
+ * rewound after it has joined.
+ */
 static bool
 is_ancestor(const CtlLocal *local, const CtlPrimary *primary)
 {
@@ -121,6 +133,7 @@ is_ancestor(const CtlLocal *local, const CtlPrimary *primary)
 		(timeline == primary->timeline || Max(end, checkpoint + 1) <= switch_point(primary->history, timeline));
 }
 
+/* Fails unless the local data is a standby that can follow the primary, and that replays without a delay. */
 static void
 check_standby(const CtlLocal *local, const CtlPrimary *primary)
 {
@@ -140,11 +153,14 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
 }
 
 /* ----------
- * Whose it is
+ * Which cluster the data and the state belong to
  * ----------
  */
 
-/* The identifier is the first bytes of pg_control in every version, also if the rest is damaged. */
+/*
+ * Compares the system identifiers.  The local one is read directly from the first bytes of pg_control, where it
+ * is in every version of PostgreSQL, so that this also works if the rest of the file is damaged.
+ */
 bool
 ctl_found_same_database(const CtlLocal *local, const CtlPrimary *primary)
 {
@@ -181,8 +197,9 @@ ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id)
 }
 
 /*
- * OWNER_FILE has the ID of the cluster, two numbers that identify the file, and the IDs of the
- * clusters that a force has replaced.  A node of a fixed list has no such file.
+ * Returns whether the local data belongs to the primary's cluster, or to one that this cluster has replaced by
+ * a force.  OWNER_FILE has the ID of the cluster, two numbers that identify the file, and the IDs of the
+ * replaced clusters.  A node of a cluster with a fixed pg_leader.cluster has no such file, and is accepted.
  */
 static bool
 is_of_cluster(const CtlLocal *local, const CtlPrimary *primary)
@@ -199,9 +216,9 @@ is_of_cluster(const CtlLocal *local, const CtlPrimary *primary)
 }
 
 /*
- * Two survivors that were each forced can get the same timeline, from the same position
- * on.  Neither the server nor pg_rewind could tell their WAL apart.  And a cluster that
- * was given up may have gone on.
+ * Fails if the data of a former node may contain WAL of another cluster.  Two surviving nodes that were each
+ * forced can get the same timeline from the same position on, and then neither the server nor pg_rewind could
+ * tell their WAL apart.  Also, a cluster that a force has replaced may have gone on running.
  */
 static void
 check_former_node(const CtlLocal *local, const CtlPrimary *primary)
@@ -220,9 +237,10 @@ check_former_node(const CtlLocal *local, const CtlPrimary *primary)
 }
 
 /*
- * A cluster that was made from a backup also records its source as replaced, but has another
- * secret.  Without its secret, only a place in the membership shows that a former primary
- * belongs here.
+ * Fails unless the data of a node that is not a member comes from this very cluster, as its secret shows.  The
+ * cluster IDs do not suffice: a cluster that was made from a backup also records its source as replaced, but
+ * has another secret.  If the secret is lost, the data must be a standby's, or the node must take a member's
+ * place.
  */
 static void
 check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
@@ -261,7 +279,10 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 	if (setup->options->replace_data)
 		return DATA_REPLACED;
 
-	/* Hosts from one image even have the same system identifier. */
+	/*
+	 * Unused data can be replaced whatever its system identifier is.  Hosts
+	 * made from one image even have the same one.
+	 */
 	if (is_unused(local))
 		return DATA_UNUSED;
 	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
@@ -271,8 +292,8 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 						  "\"%s\" holds another database", local->data_directory), NULL, REPLACE_HINT);
 
 	/*
-	 * An ordinary clone of a node has its configuration too, but has never
-	 * run as one.
+	 * Check whether this data has run as a node.  The configuration alone
+	 * does not show that, since an ordinary base backup of a node has it too.
 	 */
 	if (ctl_identity_node_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))

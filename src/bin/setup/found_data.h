@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * found_data.h
- *		Whose data and state a host has, and whether a node may keep them.
+ *		Finds out which cluster the data and the state on a host belong to, and whether a joining
+ *		node may keep them.
  *
  * These functions only read, so "join" calls them before its first change.
  *
@@ -13,30 +14,38 @@
 #include "bin/server/primary.h"
 #include "bin/setup/setup.h"
 
+/* What "join" has found in the data directory. */
 typedef enum FoundData
 {
 	DATA_NONE,
-	DATA_FRESH,					/* made by an interrupted run */
-	DATA_UNUSED,				/* as initdb has left it */
-	DATA_REPLACED,				/* any, as --replace-data was given */
-	DATA_STANDBY,				/* of this cluster, and can follow it */
-	DATA_NODE					/* pg_leader has run on it */
+	DATA_FRESH,					/* new data that an interrupted run has made */
+	DATA_UNUSED,				/* a database as initdb has left it */
+	DATA_REPLACED,				/* any data, as --replace-data was given */
+	DATA_STANDBY,				/* a standby of this cluster that can follow
+								 * it */
+	DATA_NODE					/* data on which pg_leader has run */
 } FoundData;
 
 typedef enum FoundState
 {
 	FOUND_NO_STATE,
-	FOUND_OWN_STATE,			/* of that node, in the primary's cluster */
+	FOUND_OWN_STATE,			/* the given node's, in the primary's cluster */
 	FOUND_OTHER_STATE
 } FoundState;
 
-/* Fails for any other data.  "is_member": the membership has this very server. */
+/*
+ * Classifies the local data directory, and fails if it holds data that may be neither kept nor replaced.
+ * "is_member" says that the cluster's membership lists this very server.
+ */
 extern FoundData ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member);
 
-/* Whether the file is sound and current, only the server can tell; it does not trust one that is not. */
+/*
+ * Returns whose state file is in the state directory.  This does not verify the file.  Only the server can tell
+ * whether it is sound and current, and the server does not trust one that is not.
+ */
 extern FoundState ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id);
 
-/* By the system identifier. */
+/* Returns whether the local data has the primary's system identifier. */
 extern bool ctl_found_same_database(const CtlLocal *local, const CtlPrimary *primary);
 
 #endif							/* PG_LEADER_FOUND_DATA_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * held_wal.c
- *		Keeps commands from stranding WAL that the archive may lack.
+ *		Keeps commands from abandoning WAL that the archive may lack.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,7 +15,7 @@
 #include "bin/lib/steps.h"
 #include "bin/setup/held_wal.h"
 
-/* The first of the directory's files that is named like a segment and that suffix, or NULL. */
+/* Returns the first WAL segment for which the directory has a file of that name plus "suffix", or NULL. */
 static char *
 first_segment(const char *directory, const char *suffix)
 {
@@ -27,6 +27,7 @@ first_segment(const char *directory, const char *suffix)
 	return NULL;
 }
 
+/* Returns the directory in which the node has set aside unarchived segments, or NULL if it has none. */
 static const char *
 find_directory(const CtlLocal *local)
 {

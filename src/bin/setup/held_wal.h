@@ -1,11 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * held_wal.h
- *		Keeps commands from stranding WAL that the archive may lack.
+ *		Keeps commands from abandoning WAL that the archive may lack.
  *
- * Only pg_leader archives the segments that a node holds (failover/archive/archive_held.h), and
- * there may be no other copy.  No option overrides the refusal, since a script would always
- * give it.  The operator gives the segments up by moving them away.
+ * A node sets aside, or "holds", the segments that it cannot yet be sure are archived
+ * (failover/archive/archive_held.h).  Only pg_leader archives those, and there may be no other copy.
+ * No option overrides the refusal, since a script would always give it.  To give the segments up, the
+ * operator moves them away.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,14 +15,15 @@
 
 #include "bin/server/local.h"
 
+/* Returns whether the node has set aside any WAL segments that the archive may lack. */
 extern bool ctl_held_wal_exists(const CtlLocal *local);
 
-/* Fails if there is any. */
+/* Fails if the node has set aside any WAL segments that the archive may lack. */
 extern void ctl_held_wal_check(const CtlLocal *local);
 
 /*
- * Warns of the segments that wait for this server's archiver.  A primary that has not started
- * since its crash holds none yet, but its successor usually has them.
+ * Warns if segments are waiting for this server's archiver.  A primary that has not been started since its
+ * crash has not set these aside yet.  This is only a warning, because its successor usually has them too.
  */
 extern void ctl_held_wal_warn_of_queue(const CtlLocal *local);
 

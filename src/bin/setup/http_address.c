@@ -15,7 +15,7 @@
 
 #define ANY_HOST		"*"
 
-/* How far from the primary's port another node on its host looks for one. */
+/* How many ports above the primary's HTTP port are tried for another node on the same host. */
 #define NEARBY_PORTS	100
 
 #ifdef WITHOUT_HTTP
@@ -24,7 +24,7 @@
 #define HAS_HTTP		true
 #endif
 
-/* "HOST:PORT" or "PORT".  Returns the host, or NULL for none; *port is 0 if it is invalid. */
+/* Splits "HOST:PORT" or "PORT".  Returns the host, or NULL if there is none.  Sets *port, to 0 if it is invalid. */
 static const char *
 split_http_address(const char *text, int *port)
 {
@@ -55,7 +55,10 @@ is_wildcard(const char *host)
 	return strcmp(host, ANY_HOST) == 0 || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
 }
 
-/* A server that runs may hold the port itself. */
+/*
+ * Returns whether the node could listen for HTTP at that host and port; if not, sets errno.  The port that the
+ * running local server uses for HTTP already counts as usable.
+ */
 static bool
 is_http_port_usable(const CtlSetup *setup, const char *host, int port)
 {
@@ -68,7 +71,10 @@ is_http_port_usable(const CtlSetup *setup, const char *host, int port)
 	return port != setup->pg_port && ctl_address_can_listen(host, port);
 }
 
-/* The primary's own address stands for this node's; a wildcard or loopback means the same here. */
+/*
+ * Returns the host at which this node is to listen for HTTP, given the primary's.  A wildcard or loopback
+ * address is kept.  Any other is the primary's own address, and is replaced by this node's.
+ */
 static const char *
 inherit_http_host(const CtlSetup *setup, const char *host)
 {
@@ -77,7 +83,11 @@ inherit_http_host(const CtlSetup *setup, const char *host)
 	return ctl_address_is_reached(setup->host) ? setup->host : ANY_HOST;
 }
 
-/* Nodes on one host keep the distance of their PostgreSQL ports, if that is small. */
+/*
+ * Returns this node's HTTP port, given the primary's.  That is the same port, unless it is taken and the
+ * primary is on this host.  Then the next free one is chosen, beginning at the distance between the two nodes'
+ * PostgreSQL ports if that is small.
+ */
 static int
 inherit_http_port(const CtlSetup *setup, const CtlPrimary *primary, const char *host, int port)
 {
@@ -106,7 +116,11 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 	if (given && ctl_setup_given(setup, HTTP_SETTING) && strcmp(given, ctl_setup_given(setup, HTTP_SETTING)) != 0)
 		pg_fatal("options --http-address and --set=%s differ", HTTP_SETTING);
 
-	/* A copy of the primary's files has the primary's address. */
+	/*
+	 * Use the configured address, unless a joining server is not a node of
+	 * its own yet.  Its files may then be a copy of the primary's, with the
+	 * primary's address.
+	 */
 	if (!value && (!primary || ctl_identity_node_id(setup->local) >= 0))
 		value = ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, NULL);
 	is_inherited = !value && primary;
@@ -128,7 +142,10 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 		port = inherit_http_port(setup, primary, host, port);
 	}
 
-	/* As for PostgreSQL's own listen_addresses. */
+	/*
+	 * If only a port was given, choose the host in the same way as for
+	 * PostgreSQL's listen_addresses.
+	 */
 	if (!host)
 		host = ctl_address_is_loopback(setup->host) ? setup->host : ANY_HOST;
 	if (!is_wildcard(host) && !ctl_address_is_local(host))

@@ -10,12 +10,12 @@
 
 #include "bin/setup/setup.h"
 
-/* Can it be the value of --http-address? */
+/* Returns whether the text is valid as the value of --http-address. */
 extern bool ctl_http_is_address(const char *text);
 
 /*
- * Sets setup->http_address, once host and ports are chosen.  Fails if the server could not
- * listen there.  "primary" is NULL unless the node is to follow the primary's example.
+ * Sets setup->http_address, after the node's host and ports have been chosen.  Fails if the server could not
+ * listen there.  If "primary" is not NULL, a node without an address of its own derives one from the primary's.
  */
 extern void ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary);
 

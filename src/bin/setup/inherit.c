@@ -26,8 +26,8 @@
 static const char *const per_node[] = {PER_NODE_SETTINGS, NULL};
 
 /*
- * These are changed for the time of a repair, on one node.  A copy would outlast that, out
- * of the reach of ALTER SYSTEM RESET.
+ * Settings that are usually changed only temporarily, on one node, for a repair, with their usual values.  They
+ * are not copied, since the copy would outlast the repair, and ALTER SYSTEM RESET would not remove it.
  */
 static const struct
 {
@@ -39,25 +39,27 @@ static const struct
 	{"ignore_system_indexes", "off"}, {"zero_damaged_pages", "off"}
 };
 
-/* These belong in pg_leader.conf, as they are changed for pg_leader's sake. */
+/* Settings that always go to pg_leader.conf, since they are changed for pg_leader's sake. */
 static const char *const of_own_file[] = {
 	"shared_preload_libraries", "max_worker_processes", "primary_conninfo", "wal_log_hints", NULL
 };
 
-/* A server does not start if what they name is missing. */
+/* Settings that name directories without which a server does not start. */
 static const char *const directories[] = {"ssl_crl_dir", "log_directory", "unix_socket_directories", NULL};
 
 static const char *const of_cluster[] = {"pg_leader.*", NULL};
 
+/* The state of copying the primary's configuration to this host. */
 typedef struct Heir
 {
 	const CtlSetup *setup;
 	const CtlLocal *local;
 	const CtlPrimary *primary;
 	SimpleStringList declined;	/* settings that do not suit this host */
-	const char *path;			/* of the file that is being copied, here */
+	const char *path;			/* local path of the file that is being copied */
 } Heir;
 
+/* Returns whether the setting is one of those that are changed only temporarily, for a repair. */
 static bool
 is_passing(const char *name)
 {
@@ -74,7 +76,10 @@ is_passing(const char *name)
  * ----------
  */
 
-/* A primary of version 0.3 does not tell its paths. */
+/*
+ * Returns the primary's data directory.  A primary of version 0.3 does not report it, and then the local path
+ * is used.
+ */
 static const char *
 data_directory_of(const CtlLocal *local, const CtlPrimary *primary)
 {
@@ -83,7 +88,11 @@ data_directory_of(const CtlLocal *local, const CtlPrimary *primary)
 	return directory ? directory : local->data_directory;
 }
 
-/* The path here for a part of the primary's file of that setting; NULL if it is not beside that file. */
+/*
+ * Maps a path on the primary to this host.  "setting" names one of the primary's files, such as hba_file, and
+ * "own" is the local file for that setting.  Returns NULL unless "path" is that file, or lies in or below its
+ * directory.
+ */
 static char *
 counterpart(const CtlPrimary *primary, const char *setting, const char *own, const char *path)
 {
@@ -93,6 +102,7 @@ counterpart(const CtlPrimary *primary, const char *setting, const char *own, con
 	return !below ? NULL : strcmp(path, whole) == 0 ? pg_strdup(own) : ctl_path(ctl_path_parent(own), below);
 }
 
+/* Returns the local path for one of the primary's files of settings, or NULL if it has no counterpart here. */
 static char *
 settings_counterpart(const CtlLocal *local, const CtlPrimary *primary, const char *path)
 {
@@ -101,7 +111,10 @@ settings_counterpart(const CtlLocal *local, const CtlPrimary *primary, const cha
 	return counterpart(primary, "config_file", ctl_path(local->config_directory, "postgresql.conf"), path);
 }
 
-/* What is not known counts as private. */
+/*
+ * Returns the mode of a file on the primary, without any write access for others.  An unknown file counts as
+ * private.
+ */
 static mode_t
 mode_on_primary(const CtlPrimary *primary, const char *path)
 {
@@ -110,7 +123,11 @@ mode_on_primary(const CtlPrimary *primary, const char *path)
 	return (mode ? strtol(mode, NULL, 8) & (S_IRGRP | S_IROTH) : 0) | S_IRUSR | S_IWUSR;
 }
 
-/* A file gains no readers, unless this host opens its whole data directory to a group, and the primary does not. */
+/*
+ * Returns the mode for "path", the local copy of the primary's file "source"; 0 stands for the server's
+ * default.  The copy gets no more readers than the original, except in a data directory that this host opens to
+ * a group while the primary does not.
+ */
 static mode_t
 mode_of_copy(const Heir *heir, const char *source, const char *path)
 {
@@ -123,6 +140,7 @@ mode_of_copy(const Heir *heir, const char *source, const char *path)
 						   source) & (is_in_data || ctl_plan_exists(path) ? ctl_plan_mode(path) : DEFFILEMODE);
 }
 
+/* Returns whether a row of primary->configuration is of the given kind, such as "setting" or "mode". */
 static bool
 is_of_kind(const CtlPrimary *primary, int row, const char *kind)
 {
@@ -140,6 +158,7 @@ decode(const char *encoded)
 	return text;
 }
 
+/* If "path" lies below "directory", appends it to "names" as a relative path.  "path" may be NULL. */
 static void
 add_if_below(SimpleStringList *names, const char *directory, const char *path)
 {
@@ -175,7 +194,11 @@ ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
  * ----------
  */
 
-/* A copy of a shared value would outlast its reset.  But a witness gets no other. */
+/*
+ * Returns the value of the primary's setting that this node is to copy, or NULL.  That is the value in the
+ * primary's own files, since a copy of a shared value would outlast its reset.  A witness gets no shared
+ * settings, so it copies the value in force, as does any node if the primary is too old to report both.
+ */
 static const char *
 inherited_value(const CtlSetup *setup, const CtlPrimary *primary, const char *name)
 {
@@ -184,6 +207,7 @@ inherited_value(const CtlSetup *setup, const CtlPrimary *primary, const char *na
 						   name);
 }
 
+/* Copies one of the primary's settings, into the local counterpart of the file that has it on the primary. */
 static void
 set_like_primary(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor, const char *name)
 {
@@ -196,7 +220,10 @@ set_like_primary(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *ed
 					  mode_on_primary(primary, source));
 }
 
-/* NULL if the row is not to be taken. */
+/*
+ * Returns the name of the setting in a row of primary->configuration if it has to be copied.  Returns NULL if
+ * the row is no setting, if the setting is specific to one node or temporary, or if the local value is equal.
+ */
 static const char *
 differing_name(const CtlSetup *setup, const CtlPrimary *primary, int row, const CtlEditor *editor)
 {
@@ -209,7 +236,10 @@ differing_name(const CtlSetup *setup, const CtlPrimary *primary, int row, const 
 	return present && strcmp(present, value) == 0 ? NULL : name;
 }
 
-/* The server would fetch them by itself, but then need a restart, and the trial would not cover them. */
+/*
+ * Plans to copy the primary's file of shared settings, and to include it.  The server would fetch it by itself,
+ * but would then need another restart, and the trial start would not have covered those settings.
+ */
 static void
 take_shared_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
 {
@@ -244,6 +274,7 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 	}
 }
 
+/* Marks a setting as not to be copied, since it needs files that this host lacks.  Warns unless --set gives it. */
 static void
 decline_with_warning(Heir *heir, const char *name)
 {
@@ -253,7 +284,10 @@ decline_with_warning(Heir *heir, const char *name)
 					   name, ctl_primary_get(heir->primary, "setting", name));
 }
 
-/* What is relative to the data directory comes with the base backup, or is created. */
+/*
+ * Declines the primary's settings that name a directory which this host lacks.  Relative paths are not checked,
+ * since such a directory comes with the base backup or is created by the server.
+ */
 static void
 check_directories(Heir *heir)
 {
@@ -267,8 +301,9 @@ check_directories(Heir *heir)
 }
 
 /*
- * Returns whether this host will have a file for that setting.  Its own comes first, then one at
- * the primary's path, then a copy of the primary's.  Debian's self-signed default comes last.
+ * Chooses the file for one of the server's TLS settings, and returns whether this host will have one.  The
+ * host's own file is preferred, then a local file at the primary's path, then a copy of the primary's file.
+ * Debian's self-signed default comes last.
  */
 static bool
 choose_tls_file(Heir *heir, const char *name, bool uses_tls)
@@ -308,6 +343,7 @@ choose_tls_file(Heir *heir, const char *name, bool uses_tls)
 	return given || (own && ctl_plan_exists(own));
 }
 
+/* Chooses all files for TLS.  If this host will have no key, the primary's "ssl = on" is not copied. */
 static void
 choose_tls_files(Heir *heir)
 {
@@ -322,8 +358,10 @@ choose_tls_files(Heir *heir)
 }
 
 /*
- * An included file that has no settings is not among the primary's.  What is included from
- * elsewhere belongs to the host, if it has that.
+ * Returns the path for an include directive in the copy of a primary's file, or NULL to comment the directive
+ * out.  A path outside the configuration directory belongs to the host, and is kept only if this host has it.
+ * A missing file or directory inside is created empty, since the primary does not send files that have no
+ * settings.
  */
 static const char *
 copy_directive(const Heir *heir, const char *name, const char *value)
@@ -340,6 +378,7 @@ copy_directive(const Heir *heir, const char *name, const char *value)
 	return moved ? moved : value;
 }
 
+/* A CtlRewriter that comments out the settings which are specific to the primary, temporary or declined. */
 static const char *
 copy_line(const char *name, const char *value, void *context)
 {
@@ -351,7 +390,11 @@ copy_line(const char *name, const char *value, void *context)
 		simple_string_list_member(&heir->declined, name) ? NULL : value;
 }
 
-/* Patroni's base file is the primary's former postgresql.conf, which a host with its own does not need. */
+/*
+ * Returns whether one of the primary's files of settings is to be copied to "path", which may be NULL.  It is
+ * not if the file exists here, or is pg_leader.conf.  Patroni's postgresql.base.conf is the primary's old
+ * postgresql.conf, so a host with a postgresql.conf of its own does not get that either.
+ */
 static bool
 is_wanted(const CtlLocal *local, const char *path)
 {
@@ -363,8 +406,9 @@ is_wanted(const CtlLocal *local, const char *path)
 }
 
 /*
- * Debian's tools have to read all of the configuration as any user.  So a private file is not
- * copied into such a directory, and its settings are placed one by one.
+ * Plans to copy the primary's files of settings that this host lacks, and returns an editor in which they are
+ * all included.  Debian's tools have to read all of the configuration as any user.  So in a Debian cluster, a
+ * private file is created empty, and the caller places its settings one by one.
  */
 static CtlEditor *
 copy_settings_files(Heir *heir)
@@ -422,7 +466,10 @@ copy_settings_files(Heir *heir)
  * ----------
  */
 
-/* For a host that had rules of its own, joining is its first sharing. */
+/*
+ * Warns of the rules that this host's pg_hba.conf loses or has reordered when the primary's file, which has
+ * shared rules, replaces it.  The same warnings are given when rules are first shared in a running cluster.
+ */
 static void
 warn_of_lost_rules(const char *path, const char *former, const char *text)
 {
@@ -440,6 +487,10 @@ warn_of_lost_rules(const char *path, const char *former, const char *text)
 		pg_log_warning_hint("The former file is kept as \"%s.orig\".", path);
 }
 
+/*
+ * Plans to write one of the primary's files for authentication to "path".  A local file is first saved as
+ * ".orig".
+ */
 static void
 copy_rules(const Heir *heir, const char *source, const char *path, const char *text)
 {
@@ -456,6 +507,7 @@ copy_rules(const Heir *heir, const char *source, const char *path, const char *t
 	ctl_plan_write_bytes(path, text, strlen(text), mode_of_copy(heir, source, path));
 }
 
+/* Plans to copy the primary's pg_hba.conf or pg_ident.conf, with the files that it includes. */
 static void
 copy_authentication(const Heir *heir, const char *setting, const char *name)
 {
@@ -466,8 +518,8 @@ copy_authentication(const Heir *heir, const char *setting, const char *name)
 		copy_rules(heir, name, own, decode(ctl_primary_get(primary, "file", name)));
 
 	/*
-	 * The parts come first, so that no interruption leaves the file without
-	 * them.
+	 * Go backward, so that the included files are written first, and no
+	 * interruption leaves the main file without them.
 	 */
 	for (int row = PQntuples(primary->configuration) - 1; row >= 0; row--)
 	{

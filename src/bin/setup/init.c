@@ -3,7 +3,7 @@
  * init.c
  *		"pg_leaderctl init": makes a server the first node of a cluster.
  *
- * commands.h describes the course.
+ * commands.h describes the steps of the command.
  *
  *-------------------------------------------------------------------------
  */
@@ -39,7 +39,10 @@
 #include "bin/setup/setup.h"
 #include "common/shared_config.h"
 
-/* In the node directory: the slots to drop once nothing can be undone any more. */
+/*
+ * A file in the node directory that lists Patroni's unused slots, which are dropped after the point of no
+ * return.
+ */
 #define UNUSED_SLOTS_FILE	"unused_slots"
 
 #define UNLOGGED_DETAIL	"Unlogged tables and sequences are emptied now, and whenever the primary restarts or changes."
@@ -61,8 +64,9 @@ has_member_list(const char *directory)
 }
 
 /*
- * Missing data does not make a host new: its volume may not be mounted.  The state directory
- * may be on that volume too, but the join file outlasts it.
+ * Fails if the node directory or state directory shows that this host has been a member, unless its data is
+ * being forced.  Missing data does not make a host new, since its volume may not be mounted.  The state
+ * directory may be on that volume too, so the join file also counts as a sign.
  */
 static void
 check_host(const CtlSetup *setup, bool has_data)
@@ -86,6 +90,7 @@ check_host(const CtlSetup *setup, bool has_data)
 				 "If that cluster is permanently lost, remove the node directory and the state directory.");
 }
 
+/* Fails if any database of the running server has unlogged relations, unless --discard-unlogged was given. */
 static void
 check_unlogged(const CtlSetup *setup, PGconn *connection)
 {
@@ -112,7 +117,10 @@ check_unlogged(const CtlSetup *setup, PGconn *connection)
 	}
 }
 
-/* For a server that does not run.  "depth" is how far below the directory the databases are. */
+/*
+ * Fails if a stopped server has unlogged relations, which it recognizes by their init forks.  "depth" is the
+ * number of directory levels between "directory" and the files of the databases.
+ */
 static void
 check_unlogged_files(const char *directory, int depth)
 {
@@ -126,7 +134,11 @@ check_unlogged_files(const char *directory, int depth)
 	}
 }
 
-/* Slots that PostgreSQL has kept on the standbys go on failing over. */
+/*
+ * Plans what happens to the server's replication slots.  Patroni's unused slots are to be dropped.  If any slot
+ * uses PostgreSQL's own failover of slots, pg_leader.failover_slots is turned on, so that it goes on failing
+ * over.  Otherwise the remaining slots get a warning.
+ */
 static void
 plan_slots(const CtlSetup *setup, PGconn *connection)
 {
@@ -155,7 +167,7 @@ plan_slots(const CtlSetup *setup, PGconn *connection)
 	}
 }
 
-/* What only a server that runs can tell. */
+/* Makes the checks, and the part of the plan, that need a connection to the running server. */
 static void
 examine_server(const CtlSetup *setup, PGconn *connection)
 {
@@ -171,7 +183,10 @@ examine_server(const CtlSetup *setup, PGconn *connection)
 	}
 }
 
-/* Returns a connection, or NULL if the server does not run. */
+/*
+ * Fails unless the existing server can become the first node.  Returns a connection to it, or NULL if it is
+ * stopped.
+ */
 static PGconn *
 check_server(const CtlSetup *setup)
 {
@@ -197,12 +212,16 @@ check_server(const CtlSetup *setup)
 	return NULL;
 }
 
+/* Fills in the password, the secret and the cluster name of the new cluster's join file. */
 static void
 choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool keeps_secret)
 {
 	CtlJoinFile *file = setup->file;
 
-	/* Standbys of a former cluster may still use the password. */
+	/*
+	 * Keep an existing password, as the standbys of a previous cluster may
+	 * still use it.
+	 */
 	if (!file->password)
 		file->password = ctl_hex_random();
 	if (!keeps_secret || !file->secret)
@@ -214,7 +233,11 @@ choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool keeps_secret)
 	file->cluster_name = ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader");
 }
 
-/* "is_plain": it has data of a user's, and does not run pg_leader.  Returns a connection to it, or NULL. */
+/*
+ * Plans and verifies all changes for a server that is not a node yet.  "is_plain" says that it has a user's
+ * data, and does not run pg_leader.  Returns a connection to such a server if it is running, and otherwise
+ * NULL.
+ */
 static PGconn *
 plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, bool is_plain)
 {
@@ -258,7 +281,11 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 	return connection;
 }
 
-/* The port and the socket directory of its files may not be available. */
+/*
+ * Starts a stopped server without pg_leader, examines it, and returns a connection.  Outside Debian's clusters,
+ * the planned port and socket directory are given as options, since those in its present files may be
+ * unavailable.
+ */
 static PGconn *
 start_plain_server(const CtlSetup *setup)
 {
@@ -289,7 +316,11 @@ drop_extension(void *local)
 	PQfinish(connection);
 }
 
-/* A node without a cluster accepts no writes, so this comes first.  A synchronous standby may be down. */
+/*
+ * Creates or updates the extension, unless the server is a standby.  This has to precede the restart as a node,
+ * because a node without a cluster accepts no writes.  The commit is local, as a synchronous standby may be
+ * down.
+ */
 static void
 create_extension(const CtlSetup *setup, PGconn *connection)
 {
@@ -301,8 +332,9 @@ create_extension(const CtlSetup *setup, PGconn *connection)
 		ctl_sql(connection, "ALTER EXTENSION pg_leader UPDATE", NULL);
 
 		/*
-		 * "leave" has moved it into the files, which may have been edited
-		 * since.
+		 * Unless this is a force, drop the shared configuration of an earlier
+		 * cluster.  "leave" has copied it into the files, which may have been
+		 * edited since.
 		 */
 		ctl_sql(connection, "SET client_min_messages = warning", NULL);
 		if (!setup->options->force)
@@ -316,7 +348,10 @@ create_extension(const CtlSetup *setup, PGconn *connection)
 	}
 }
 
-/* Leaves the server running as a node without a cluster, unless it has created one already. */
+/*
+ * Applies the plan, runs initdb if there is no data, and restarts the server as a node.  The node has no
+ * cluster yet, unless an interrupted run has created one.
+ */
 static void
 make_node(const CtlSetup *setup, CtlNewData *new_data, bool is_configured)
 {
@@ -339,7 +374,10 @@ make_node(const CtlSetup *setup, CtlNewData *new_data, bool is_configured)
  * ----------
  */
 
-/* A primary restarts for it, which may end the session first. */
+/*
+ * Calls pg_leader_init(), and closes the connection.  A lost connection is no failure, since a primary restarts
+ * in order to create the cluster, which may end the session before it has answered.
+ */
 static void
 create_cluster(const CtlSetup *setup, PGconn *connection)
 {
@@ -353,7 +391,10 @@ create_cluster(const CtlSetup *setup, PGconn *connection)
 	PQfinish(connection);
 }
 
-/* On the primary.  A password that other nodes may use is not replaced. */
+/*
+ * Prepares the primary for nodes that join: stores the membership if it comes from pg_leader.cluster, and
+ * creates or renews the nodes' role.  A password that other nodes may be using is not replaced.
+ */
 static void
 prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 {
@@ -373,6 +414,7 @@ prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_passwo
 		ctl_sql(connection, *statement, NULL);
 }
 
+/* Takes the last steps once the node runs: prepares for joins, drops unused slots, names the node, and reports. */
 static void
 finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 {
@@ -401,7 +443,10 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 			ctl_local_node_file(local, NODE_JOIN_FILE));
 }
 
-/* A cluster of pg_leader.cluster may not have it, or not in this version. */
+/*
+ * Fails unless the database "postgres" has a recent version of the extension.  A cluster that was set up by
+ * hand with pg_leader.cluster may have an older one, or none.
+ */
 static void
 check_extension(const CtlLocal *local)
 {
@@ -420,7 +465,10 @@ check_extension(const CtlLocal *local)
 " n.address IS NOT NULL AND s.node_role IS NOT NULL AND s.node_count = 1 AND s.membership_version > 0 AS is_alone" \
 " FROM pg_leader_status s LEFT JOIN pg_leader_nodes n ON n.is_self"
 
-/* A standby would stop streaming at the reload. */
+/*
+ * If the options change how this standby logs in at the primary, fails unless the new login works.  The standby
+ * would otherwise stop streaming at the reload.
+ */
 static void
 check_login(const CtlSetup *setup, const PGresult *self)
 {
@@ -439,8 +487,9 @@ check_login(const CtlSetup *setup, const PGresult *self)
 }
 
 /*
- * For a node that was set up before, which has to run to tell what it is.  Returns whether it is to
- * create a cluster.
+ * Plans and verifies the changes for a node that is set up already.  The node is started if it is down, since
+ * it has to be asked for its state, and *connection is set.  Returns whether a new cluster is to be created
+ * from it.
  */
 static bool
 plan_node(CtlSetup *setup, PGconn **connection)
@@ -462,13 +511,19 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	if ((address[0] == '\0' || ctl_sql_is(self, "is_lost")) && !setup->options->force)
 		ctl_fail("this node has lost its state file, or was removed from its cluster", NULL, FORCE_HINT);
 
-	/* A copy on another host has the address of its original. */
+	/*
+	 * If the stored address is not this host's, the node is a copy that still
+	 * has its original's address.  Choose a new one.
+	 */
 	if (ctl_sql_is(self, "is_lost") && !ctl_address_is_local(ctl_address_split(address, &port)) &&
 		!ctl_editor_get(editor, "pg_leader.listen_addresses", NULL))
 		address = "";
 	ctl_setup_choose_address(setup, address[0] != '\0' ? address : ctl_address_of_host());
 
-	/* It is alone in its cluster if an earlier run has come that far. */
+	/*
+	 * A node that is alone in its cluster needs no force.  An interrupted run
+	 * may have forced it already.
+	 */
 	creates = setup->options->force && !ctl_sql_is(self, "is_alone");
 	if (creates)
 	{
@@ -493,6 +548,7 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	return creates;
 }
 
+/* Does the work of "init".  "secrets" is NULL, except for "run", which supplies them and wants a private server. */
 static CtlExit
 init(const Ctl *ctl, const CtlJoinFile *secrets)
 {
@@ -523,7 +579,10 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 		setup->file->networks = setup->options->networks;
 	ctl_setup_choose_tls(setup, NULL);
 
-	/* A restored backup has a node's configuration, but not its secrets. */
+	/*
+	 * A node's configuration without its secrets does not count as set up for
+	 * a force.  That is what a restored backup has.
+	 */
 	is_set_up = is_configured && !is_resumed && (setup->file->secret || !setup->options->force);
 	ctl_setup_check_cluster_name(setup, is_set_up ? setup->file->cluster_name : NULL);
 	if (is_set_up && setup->options->force && ctl_force_restored(setup))
@@ -550,8 +609,9 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 		ctl_setup_apply_update(setup);
 
 		/*
-		 * A setting with which no session starts could not be corrected by
-		 * another run.
+		 * Verify that a session still starts after the reload.  If a new
+		 * setting prevented that, it must be undone now, as another run could
+		 * not connect to correct it.
 		 */
 		PQfinish(ctl_superuser_connect(local));
 	}

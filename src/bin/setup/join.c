@@ -3,7 +3,8 @@
  * join.c
  *		"pg_leaderctl join": makes a server a node of an existing cluster.
  *
- * commands.h describes the course.  plan() changes nothing, and the first change is in apply().
+ * commands.h describes the steps of the command.  plan() changes nothing, and the first change is in
+ * apply().
  *
  *-------------------------------------------------------------------------
  */
@@ -45,7 +46,10 @@
  * ----------
  */
 
-/* In the node directory, while an adopted standby may have slots left: its primary_slot_name. */
+/*
+ * A file in the node directory with the old primary_slot_name of a standby that has joined with its own data.
+ * It exists until the slots of that standby have been dropped.
+ */
 #define FORMER_SLOT_FILE	"former_slot"
 
 #define NODES_QUERY \
@@ -57,15 +61,19 @@ typedef struct Join
 {
 	CtlSetup   *setup;
 	CtlPrimary *primary;
-	const char *role;			/* the wanted one */
-	bool		keeps_role;		/* of a member, whatever the options say */
-	int			replaced_id;	/* -1: none */
+	const char *role;			/* the role that the node is to have */
+	bool		keeps_role;		/* a member keeps its role, whatever --role
+								 * says */
+	int			replaced_id;	/* the node to replace, or -1 */
 	FoundData	data;
 	CtlNewData	new_data;
-	const PGresult *node;		/* its row of NODES_QUERY; none if it is new */
-	bool		keeps_state;	/* and so its vote */
-	int			udp_socket;		/* -1 while the server has the port */
-	PGconn	   *superuser;		/* at the local server; may be NULL */
+	const PGresult *node;		/* this node's row of NODES_QUERY; it has no
+								 * rows if the node is new */
+	bool		keeps_state;	/* the node keeps its state file, and so its
+								 * vote */
+	int			udp_socket;		/* holds the node's UDP port; -1 while the
+								 * server has that */
+	PGconn	   *superuser;		/* a connection to the local server, or NULL */
 	bool		awaits_third;
 } Join;
 
@@ -75,6 +83,10 @@ needs_new_data(const Join *join)
 	return join->data == DATA_NONE || join->data == DATA_UNUSED || join->data == DATA_REPLACED;
 }
 
+/*
+ * Returns whether the node's data is a clone of the primary, to be made by this run or made by an interrupted
+ * one.
+ */
 static bool
 is_clone(const Join *join)
 {
@@ -94,8 +106,9 @@ find_node(const Join *join, int node_id)
  */
 
 /*
- * A node counts as reachable for some seconds after its last message, so only a further
- * one shows that it runs.  Without one, those seconds end the wait.
+ * Returns whether the node in a row of NODES_QUERY is running now.  A node counts as reachable for some seconds
+ * after its last message, so this waits until the primary either gets a further message from it, or no longer
+ * counts it as reachable.
  */
 static bool
 is_running(const Join *join, const PGresult *node)
@@ -118,6 +131,7 @@ is_running(const Join *join, const PGresult *node)
 	return false;
 }
 
+/* A CtlNodeRuns that returns whether a member is the leader or is running. */
 static bool
 node_runs(int node_id, const void *join)
 {
@@ -138,7 +152,10 @@ is_configured_as_witness(const CtlLocal *local)
 	return ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false);
 }
 
-/* The row of the node that the local server is configured as, if the cluster has it. */
+/*
+ * Returns the row of NODES_QUERY for the member that the local server is, or NULL if it is no member of this
+ * cluster.  Its configured ID and address have to match, and so do its state and its database.
+ */
 static PGresult *
 find_self(const Join *join)
 {
@@ -153,14 +170,21 @@ find_self(const Join *join)
 		!ctl_file_exists(ctl_local_data_file(local, secret_file)))
 		return NULL;
 
-	/* Another cluster may list the same ID and address. */
+	/*
+	 * Check the state and the database too, since another cluster may list
+	 * the same ID and address.
+	 */
 	if (ctl_found_state(ctl_local_data_file(local, configured_state_directory(local)), join->primary,
 						ctl_identity_node_id(local)) == FOUND_OTHER_STATE ||
 		(!is_configured_as_witness(local) && !join->setup->options->replace_data &&
 		 !ctl_found_same_database(local, join->primary)))
 		return NULL;
 
-	/* On one host, an ordinary clone of a node has all that. */
+	/*
+	 * An ordinary base backup of a node on the same host passes all those
+	 * checks.  It is not that node if the node is running while this server
+	 * is not.
+	 */
 	if (!ctl_postmaster_is_running(local) && ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && is_running(join, node))
 		return NULL;
@@ -168,7 +192,10 @@ find_self(const Join *join)
 		node : NULL;
 }
 
-/* The node is down meanwhile.  If it loses its state, only a leader can give it a vote again. */
+/*
+ * Fails if the other nodes would be no majority without this member.  The member is down during the command,
+ * and if it loses its state, only a leader can give it a vote again.
+ */
 static void
 check_majority_without(const Join *join, int node_id)
 {
@@ -178,7 +205,12 @@ check_majority_without(const Join *join, int node_id)
 				 "First start, replace or remove the nodes that are down.");
 }
 
-/* A silent node at this very address can only be this one, with its data or state lost. */
+/*
+ * Chooses the member that this server becomes, and its role.  That is the one of --replace, or "self", or one
+ * at the same address; otherwise the server is a new node, and its ID stays -1.  A stopped member at this very
+ * address can only be this server, after it has lost its data or state.  Fails if the member is the primary, or
+ * is another server that is still running.
+ */
 static void
 choose_node(Join *join, const PGresult *self)
 {
@@ -211,6 +243,7 @@ choose_node(Join *join, const PGresult *self)
 	setup->is_witness = strcmp(join->role, "witness") == 0;
 }
 
+/* Connects to the local server if it is running.  Fails if Patroni manages it, or it is in another live cluster. */
 static void
 check_local_server(Join *join, bool is_member)
 {
@@ -229,7 +262,7 @@ check_local_server(Join *join, bool is_member)
 				 "Stop that cluster, or remove this node from it.");
 }
 
-/* Has the leader this node already, at this address and in this role? */
+/* Returns whether the membership lists this node already, at this address and with this role. */
 static bool
 is_entered(const Join *join)
 {
@@ -239,8 +272,9 @@ is_entered(const Join *join)
 }
 
 /*
- * A member keeps its state, whatever becomes of its data.  As after any clone, its server then
- * marks the data with a bound, and votes by that (raft_mark_of_replaced()).
+ * Decides whether the node keeps its state file, and chooses the state directory.  A member keeps its state
+ * even if its data is replaced.  As after any clone, its server then records how far its old data may have
+ * reached, and takes that position into account when it votes (raft_mark_of_replaced()).
  */
 static void
 check_state(Join *join)
@@ -256,7 +290,10 @@ check_state(Join *join)
 		setup->state_directory = directory;
 }
 
-/* The primary's logical slots would wait for that slot for ever. */
+/*
+ * Fails if the primary's synchronized_standby_slots names this standby's slot.  A node uses no slot, so the
+ * primary's logical slots would wait for that one forever.
+ */
 static void
 check_former_slot(const Join *join, const char *name)
 {
@@ -269,6 +306,7 @@ check_former_slot(const Join *join, const char *name)
 				 "Take the slot out of that setting, and reload.");
 }
 
+/* Classifies the local data, and finds the programs of the PostgreSQL version that the node needs, or fails. */
 static void
 check_data(Join *join, bool is_member)
 {
@@ -290,7 +328,7 @@ check_data(Join *join, bool is_member)
  * ----------
  */
 
-/* Returns the future pg_control. */
+/* Plans to set any old data aside, and to clone the primary or run initdb.  Returns the future pg_control. */
 static const char *
 plan_new_data(Join *join)
 {
@@ -298,7 +336,10 @@ plan_new_data(Join *join)
 	const CtlLocal *local = setup->local;
 	CtlNewData *data = &join->new_data;
 
-	/* A host that was in use has chosen its modes. */
+	/*
+	 * Give a clone group access if the primary has it, unless it replaces
+	 * data that was in use, whose modes are kept.
+	 */
 	if (is_clone(join) && join->data != DATA_REPLACED &&
 		strtol(ctl_primary_show(join->primary, "data_directory_mode"), NULL, 8) == PG_DIR_MODE_GROUP)
 		SetDataDirectoryCreatePerm(PG_DIR_MODE_GROUP);
@@ -318,7 +359,10 @@ plan_new_data(Join *join)
 	return ctl_new_data_plan_clone(data, setup->options, join->primary);
 }
 
-/* Has the user put another node's backup here?  It comes with that node's settings. */
+/*
+ * Returns whether the user has put a backup of another node here.  Such data comes with that node's own
+ * settings.
+ */
 static bool
 is_copy_of_other(const Join *join)
 {
@@ -329,6 +373,10 @@ is_copy_of_other(const Join *join)
 		(PQntuples(join->node) == 0 || ctl_identity_node_id(local) != join->setup->node_id);
 }
 
+/*
+ * Plans the node's configuration.  With "inherits_all", it gets all of the primary's, and otherwise only the
+ * settings of pg_leader.
+ */
 static void
 plan_settings(const Join *join, bool inherits_all)
 {
@@ -352,7 +400,11 @@ plan_settings(const Join *join, bool inherits_all)
 	before = ctl_editor_get_integer(editor, "max_worker_processes", 0);
 	ctl_setup_configure(setup, editor);
 
-	/* The primary's number includes the workers of pg_leader already. */
+	/*
+	 * Use the primary's max_worker_processes if this node started from that
+	 * number, which includes pg_leader's workers already, or would end up
+	 * with less.
+	 */
 	if (workers && !setup->is_witness && !ctl_setup_given(setup, "max_worker_processes") &&
 		(before == of_primary || ctl_editor_get_integer(editor, "max_worker_processes", 0) < of_primary))
 		ctl_editor_set_in(editor, ctl_path(setup->local->config_directory, OWN_CONFIG_FILE), "max_worker_processes",
@@ -360,6 +412,7 @@ plan_settings(const Join *join, bool inherits_all)
 	ctl_editor_save(editor);
 }
 
+/* Plans to record the slot of a standby that joins with its own data, so that the slot is dropped in the end. */
 static void
 plan_adoption(const Join *join)
 {
@@ -371,7 +424,10 @@ plan_adoption(const Join *join)
 		ctl_plan_write(ctl_local_node_file(local, FORMER_SLOT_FILE), slot);
 }
 
-/* The configuration of data from elsewhere describes another server. */
+/*
+ * Returns whether the configuration in the old data directory is this server's own, and so is worth keeping.
+ * It is not if the data came from elsewhere, or if the node changes between witness and a role with data.
+ */
 static bool
 has_own_configuration(const Join *join)
 {
@@ -383,6 +439,7 @@ has_own_configuration(const Join *join)
 		(local->configured_node_directory && ctl_found_same_database(local, join->primary));
 }
 
+/* Plans and verifies all changes for a server that joins.  "self" is its row if it is a member already, or NULL. */
 static void
 plan(Join *join, const PGresult *self)
 {
@@ -399,13 +456,19 @@ plan(Join *join, const PGresult *self)
 	if (!holds_port)
 		ctl_udp_check_sending(join->primary, setup, join->udp_socket);
 
-	/* The leader has the last word on a new ID. */
+	/*
+	 * Guess the ID of a new node for the trial start.  The leader assigns the
+	 * real one later.
+	 */
 	if (setup->node_id < 0)
 		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection,
 												 "SELECT least(max(node_id) + 1, 127) AS id FROM pg_leader_nodes",
 												 NULL), "id");
 
-	/* A member's files stay as they are, as in any other clone. */
+	/*
+	 * A member that keeps its state and its configuration gets none of the
+	 * primary's files, as in any other clone.
+	 */
 	join->new_data.keeps_files = has_own_configuration(join);
 	join->new_data.takes_files = !(self && join->new_data.keeps_files && join->keeps_state);
 	ctl_plan_write(ctl_local_node_file(local, JOINING_FILE), "");
@@ -420,7 +483,10 @@ plan(Join *join, const PGresult *self)
 		ctl_plan_write(ctl_local_data_file(local, JOIN_VERIFIED_FILE), "");
 	plan_settings(join, is_clone(join) && join->new_data.takes_files);
 
-	/* Over a lost connection, the primary's settings have read as empty. */
+	/*
+	 * Fail if the connection was lost, since the primary's settings have then
+	 * been read as empty.
+	 */
 	if (PQstatus(join->primary->connection) != CONNECTION_OK)
 		ctl_fail(psprintf("lost the connection to the primary, %s", join->primary->name),
 				 ctl_answer_error(join->primary->connection), "Run the command again.");
@@ -433,6 +499,7 @@ plan(Join *join, const PGresult *self)
  * ----------
  */
 
+/* Returns the lines that tell the user of a node which an unfinished run leaves in the membership. */
 static char *
 describe_membership(int node_id)
 {
@@ -449,7 +516,10 @@ alter_node(const Join *join, const char *address, const char *role, bool may_fai
 											   psprintf("%d", join->setup->node_id), address, role, NULL);
 }
 
-/* The primary may be gone, which must not keep this server from running as before. */
+/*
+ * Undoes enter_membership(): removes a new node, or restores a member's address and role.  A failure is only
+ * reported, because the primary may be gone, and that must not keep the local server from being restored.
+ */
 static void
 leave_membership(void *argument)
 {
@@ -463,6 +533,7 @@ leave_membership(void *argument)
 	ctl_steps_set_unfinished("Run \"pg_leaderctl join\" again to finish.\n");
 }
 
+/* Adds the node to the membership and records its new ID, or updates the address and role of an existing member. */
 static void
 enter_membership(Join *join)
 {
@@ -488,6 +559,7 @@ enter_membership(Join *join)
 	ctl_say("this server is node %d, at %s", setup->node_id, address);
 }
 
+/* Creates the node's data: a clone of the primary or, for a witness, an empty database. */
 static void
 make_data(Join *join)
 {
@@ -500,7 +572,10 @@ make_data(Join *join)
 		return;
 	}
 
-	/* Once it runs, a witness refuses writes. */
+	/*
+	 * Create the extension and the role along with the database, since a
+	 * witness refuses writes once it runs.
+	 */
 	simple_string_list_append(&statements, "CREATE EXTENSION pg_leader");
 	for (const char **statement = ctl_access_role_statements(join->primary->connection, setup->file->password);
 		 *statement; statement++)
@@ -518,7 +593,11 @@ release_port(void *argument)
 	join->udp_socket = -1;
 }
 
-/* "init" has raised max_worker_processes.  With less, a standby only pauses while it runs, but does not start. */
+/*
+ * An undo step for a standby that has been stopped: raises its limits to those in its WAL, so that it can start
+ * again.  "init" has raised max_worker_processes on the primary.  With a lower value, a running standby only
+ * pauses its replay, but a stopped one does not start.
+ */
 static void
 keep_standby_startable(void *argument)
 {
@@ -535,7 +614,10 @@ keep_standby_startable(void *argument)
 	ctl_plan_apply(NULL);
 }
 
-/* A standby that is adopted goes on until the last moment. */
+/*
+ * Makes all planned changes, up to the restart as a node.  A standby that joins with its own data is left
+ * running until that restart, unless it holds the node's UDP port.
+ */
 static void
 apply(Join *join)
 {
@@ -568,8 +650,8 @@ apply(Join *join)
 	ctl_plan_apply(NULL);
 
 	/*
-	 * A node that has run with a new state must never return to its former
-	 * one.
+	 * For a former node, this is the point of no return.  Once it may have
+	 * run with its new state, it must never get its old state back.
 	 */
 	if (join->data == DATA_NODE)
 		ctl_steps_keep();
@@ -580,14 +662,21 @@ apply(Join *join)
  * ----------
  */
 
-/* The other nodes that are reachable, and are about to count for majorities. */
+/*
+ * Counts the nodes that count for majorities, and the other reachable nodes that are about to.  $1 is this
+ * node's ID.
+ */
 #define RISING_QUERY \
 "SELECT count(*) FILTER (WHERE role <> 'replica') AS counting," \
 " count(*) FILTER (WHERE role = 'replica' AND wanted_role <> 'replica' AND reachable" \
 " AND node_id <> $1::integer) AS rising" \
 " FROM (" NODES_QUERY ") AS nodes"
 
-/* The third node also waits for the second, so that the cluster can fail over afterwards. */
+/*
+ * A CtlReached that returns whether the node follows the leader and has its role.  The third node also waits
+ * until the second has its role, so that the cluster can fail over when the command ends.  The second node
+ * stays a replica until there is a third; that counts as success, and sets join->awaits_third.
+ */
 static bool
 has_role(const PGresult *status, void *about)
 {
@@ -607,6 +696,7 @@ has_role(const PGresult *status, void *about)
 	return join->awaits_third;
 }
 
+/* After a standby has joined with its own data, drops Patroni's slots on it, and its old slot on the primary. */
 static void
 drop_former_slots(const Join *join, PGconn *connection)
 {
@@ -633,7 +723,11 @@ drop_former_slots(const Join *join, PGconn *connection)
  * ----------
  */
 
-/* TLS may have been turned on since the join file was written.  Then nothing counts that was learned without it. */
+/*
+ * Finds the primary, and chooses the options for TLS.  If the primary uses other options than the join file, as
+ * when TLS was turned on since the file was written, it connects again with those, and discards all that it had
+ * learned without them.
+ */
 static void
 find_primary(Join *join)
 {
@@ -659,6 +753,7 @@ find_primary(Join *join)
 	simple_string_list_append(&setup->file->servers, join->primary->name);
 }
 
+/* Returns whether an earlier "join" was interrupted before the server ran as a node. */
 static bool
 is_unfinished(const CtlLocal *local)
 {
@@ -666,7 +761,11 @@ is_unfinished(const CtlLocal *local)
 		ctl_file_exists(ctl_local_data_file(local, JOIN_VERIFIED_FILE));
 }
 
-/* After an interruption, the server may have been started, and have become a node that others count on. */
+/*
+ * Returns whether the server is the wanted member already, so that only its options and secrets need renewing.
+ * After an interrupted run, that is so only if it is running as that member: it may have been started since,
+ * and other nodes may count on it.
+ */
 static bool
 is_set_up(const Join *join, const PGresult *self)
 {
@@ -678,6 +777,7 @@ is_set_up(const Join *join, const PGresult *self)
 		(!is_unfinished(setup->local) || (ctl_postmaster_is_running(setup->local) && is_running(join, self)));
 }
 
+/* Plans and verifies the changes for a server that is a member already: its options, and its secrets. */
 static void
 plan_update(Join *join, const PGresult *self)
 {
@@ -707,7 +807,10 @@ plan_update(Join *join, const PGresult *self)
 CtlExit
 ctl_commands_join(Ctl *ctl)
 {
-	/* Before the change of user and directory. */
+	/*
+	 * Read the join file first, before the program changes its user and its
+	 * working directory.
+	 */
 	CtlJoinFile *file = ctl_join_file_read(ctl->local->join_file);
 	CtlSetup   *setup = ctl_setup_begin(ctl);
 	CtlLocal   *local = setup->local;
@@ -759,7 +862,10 @@ ctl_commands_join(Ctl *ctl)
 		ctl_setup_restart(setup);
 	}
 
-	/* The node may vote and confirm commits at any moment. */
+	/*
+	 * This is the point of no return, as the node may now vote and confirm
+	 * commits at any moment.
+	 */
 	ctl_steps_keep();
 	ctl_new_data_end(local);
 	ctl_file_remove(ctl_local_node_file(local, JOINING_FILE));
@@ -778,7 +884,11 @@ ctl_commands_join(Ctl *ctl)
 	return CTL_YES;
 }
 
-/* The node cannot have voted before JOINING_FILE is gone, so the cluster never needs one that needs a primary. */
+/*
+ * Joins for "run", without starting the server.  The server is started only after JOINING_FILE is gone.  So a
+ * node that still needs a primary to finish joining has never voted, and the cluster cannot need it to elect
+ * one.
+ */
 void
 ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument)
 {

@@ -3,17 +3,18 @@
  * leave.c
  *		"pg_leaderctl leave": returns a node to plain streaming replication.
  *
- * The first run, on any host, makes the primary the only voter.  After that the
- * order does not matter.  A server leaves as the primary only if it holds the lease as the
- * only voter, and then shuts down as the primary.  Any other gets standby.signal first.
+ * The first run, on any host, makes the primary the only voter.  After that, the nodes can leave in
+ * any order.  A server leaves as the primary only if it holds the lease as the only voter, and then
+ * shuts down as the primary.  Any other server with data gets standby.signal first.
  *
  * The command may run on all hosts at once, so the primary may restart, or leave, between any two
  * statements of a standby's run.  A statement that fails for that reason says nothing about the
- * cluster.  Before the first change, the run then looks for the primary again and starts over.
+ * cluster.  If that happens before the first change, the run looks for the primary again and starts
+ * over.
  *
- * One write takes pg_leader out of the configuration.  If a run is interrupted before that,
- * another starts from the beginning, and trusts nothing that this one has found.  The node's
- * state is removed last, so a failure can be undone until the server runs without pg_leader.
+ * A single write takes pg_leader out of the configuration.  If a run is interrupted before that, the
+ * next one starts from the beginning, and trusts nothing that the first has found.  The node's state
+ * is removed last, so a failure can be undone until the server runs without pg_leader.
  *
  *-------------------------------------------------------------------------
  */
@@ -48,10 +49,16 @@
 #include "common/server_files.h"
 #include "common/shared_config.h"
 
-/* A setting, so that it is written together with the libraries.  Its value is Leave.role. */
+/*
+ * A setting that records Leave.role for a repeated run.  Being a setting, it is written atomically with the
+ * removal of pg_leader from shared_preload_libraries.
+ */
 #define LEAVING			"pg_leaderctl.leaving"
 
-/* Likewise, as the settings of pg_leader go before its state. */
+/*
+ * Settings that record the state directory and the node directory for a repeated run, because pg_leader's own
+ * settings, which name them, are removed before the state is.
+ */
 #define FORMER_STATE	"pg_leaderctl.state_directory"
 #define FORMER_NODE		"pg_leaderctl.node_directory"
 
@@ -66,7 +73,11 @@ is_role(const Leave *leave, const char *role)
  * ----------
  */
 
-/* Without pg_leader, the settings that it has overridden or suggested count again. */
+/*
+ * Edits the settings that plain replication needs.  Those that pg_leader has been overriding would take effect
+ * again, and are removed; wal_keep_size gets a default, since pg_leader no longer keeps WAL for the standbys.
+ * A witness is only made read-only.
+ */
 static void
 plan_settings(const Leave *leave)
 {
@@ -88,7 +99,7 @@ plan_settings(const Leave *leave)
 		ctl_editor_set(editor, "primary_conninfo", ctl_primary_conninfo(leave->local, leave->primary));
 }
 
-/* The shared settings and rules become this server's own. */
+/* Plans to turn the shared settings and the shared rules of pg_hba.conf into this server's own. */
 static void
 plan_unsharing(const CtlLocal *local, CtlEditor *editor)
 {
@@ -100,7 +111,10 @@ plan_unsharing(const CtlLocal *local, CtlEditor *editor)
 		ctl_plan_write(path, hba_sharing_unmark(rules));
 }
 
-/* "is_node": the configuration still runs pg_leader. */
+/*
+ * Plans all changes of the configuration, in stages that are each safe if the run is interrupted.  "is_node"
+ * says that the configuration still runs pg_leader, which it may not after an interrupted run.
+ */
 static void
 plan_files(const Leave *leave, bool is_node)
 {
@@ -113,12 +127,19 @@ plan_files(const Leave *leave, bool is_node)
 		ctl_editor_set(editor, FORMER_STATE, ctl_editor_get(editor, "pg_leader.state_directory", "pg_leader"));
 	if (is_node)
 	{
-		/* These may be in several files, and do no harm while pg_leader runs. */
+		/*
+		 * Change the other settings first.  They may be in several files, and
+		 * the changes do no harm while pg_leader still runs.
+		 */
 		plan_settings(leave);
 		ctl_editor_save(editor);
 		ctl_plan_next_stage();
 
-		/* The line that "init" has overridden is the user's, and stays. */
+		/*
+		 * Remove the old line for shared_preload_libraries only if the node
+		 * was set up by hand.  Otherwise that line is the user's own, which
+		 * "init" has merely overridden.
+		 */
 		if (is_set_up_by_hand)
 			ctl_editor_unset(editor, "shared_preload_libraries");
 		ctl_editor_set(editor, "shared_preload_libraries", libraries);
@@ -129,12 +150,18 @@ plan_files(const Leave *leave, bool is_node)
 	ctl_editor_unset(editor, "pg_leader.*");
 	ctl_editor_save(editor);
 
-	/* It takes over the rest of pg_leader.conf in the end. */
+	/*
+	 * postgresql.conf has to be writable too, since it takes over the
+	 * remaining lines of pg_leader.conf in the end.
+	 */
 	ctl_plan_check_writable(ctl_path(leave->local->config_directory, "postgresql.conf"));
 	ctl_unit_plan_restart(false);
 }
 
-/* A primary that has handed over, was demoted or has restarted stops as a standby. */
+/*
+ * Fails unless the server has shut down cleanly as the primary.  One that has meanwhile handed over, been
+ * demoted or restarted stops as a standby instead, and must not be started as a plain primary.
+ */
 static void
 check_stopped_primary(const CtlLocal *local)
 {
@@ -143,6 +170,10 @@ check_stopped_primary(const CtlLocal *local)
 		ctl_fail("the server did not stop as the primary, so it still runs pg_leader", NULL, NULL);
 }
 
+/*
+ * Stops the server, applies the plan, and starts it without pg_leader, unless it is a witness.  The end of this
+ * function is the point of no return.
+ */
 static void
 switch_off(const Leave *leave, bool is_node)
 {
@@ -169,7 +200,10 @@ switch_off(const Leave *leave, bool is_node)
  * ----------
  */
 
-/* The directory may hold other files too, or, after a copy, belong to another server. */
+/*
+ * Removes a node's state files, and their directory if that leaves it empty.  It may hold other files too.  A
+ * directory that is locked is left alone, since it belongs to another server of which this one is a copy.
+ */
 static void
 remove_state(const char *directory)
 {
@@ -192,7 +226,10 @@ remove_state(const char *directory)
 		close(fd);
 }
 
-/* Replication still needs the password file.  WAL that a rejoin has saved stays too. */
+/*
+ * Removes pg_leader's files from the state, data and node directories.  The password file stays, since
+ * replication still needs it, and so does any WAL that a rejoin has saved.
+ */
 static void
 remove_files(const Leave *leave)
 {
@@ -210,6 +247,7 @@ remove_files(const Leave *leave)
 	ctl_directory_remove_listed(local->node_directory, of_node);
 }
 
+/* Drops the extension on the primary, if that is possible.  Fails if the server turns out to be a standby. */
 static void
 drop_extension(PGconn *own)
 {
@@ -218,8 +256,9 @@ drop_extension(PGconn *own)
 				 "If no other server was made the primary, promote this one.");
 
 	/*
-	 * pg_upgrade refuses a slot that has not consumed that change, and its
-	 * consumer may be stopped by now.
+	 * Keep the extension if the database has logical slots.  pg_upgrade
+	 * refuses a slot that has not consumed all changes, such as this one, and
+	 * the slot's consumer may be stopped by now.
 	 */
 	if (PQserverVersion(own) >= 170000 &&
 		PQntuples(ctl_sql(own, "SELECT FROM pg_replication_slots WHERE database = current_database()", NULL)) > 0)
@@ -230,7 +269,10 @@ drop_extension(PGconn *own)
 		pg_log_warning("could not drop the extension: %s", ctl_answer_error(own));
 }
 
-/* It first replays the WAL that it has. */
+/*
+ * Waits until the plain standby streams from the primary, or fails.  The standby first replays the WAL that it
+ * has, so the deadline is extended for as long as replay advances.
+ */
 static void
 await_stream(const Leave *leave, PGconn *own)
 {
@@ -256,6 +298,7 @@ await_stream(const Leave *leave, PGconn *own)
 	}
 }
 
+/* Removes what remains of pg_leader after the point of no return, and waits until a standby streams. */
 static void
 finish(const Leave *leave)
 {
@@ -315,7 +358,10 @@ ctl_commands_leave(Ctl *ctl)
 			ctl_fail("this data has been part of a cluster, but the configuration does not run pg_leader", NULL,
 					 "Restore its settings, and run the command again.");
 
-		/* A run may have been interrupted before its last step. */
+		/*
+		 * Remove a pg_leader.conf that is no longer included, if a run was
+		 * interrupted just before it would have done so.
+		 */
 		if (!ctl->dry_run && !ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL &&
 			strstr(left, LEAVING))
 			ctl_file_remove(own_file);

@@ -10,12 +10,12 @@
 
 #include "bin/server/primary.h"
 
-/* What the server stays as. */
+/* The values of Leave.role: what the server remains after it has left the cluster. */
 #define AS_PRIMARY		"primary"
 #define AS_STANDBY		"standby"
 #define AS_WITNESS		"witness"
 
-/* For what the same command is doing on another host. */
+/* How long to wait for a step that the same command may be taking on another host. */
 #define OTHER_HOST_US	INT64CONST(10000000)
 
 typedef struct Leave
@@ -23,12 +23,13 @@ typedef struct Leave
 	const Ctl  *ctl;
 	CtlLocal   *local;
 	const char *role;
-	CtlPrimary *primary;		/* of a standby */
+	CtlPrimary *primary;		/* set only if the server is a standby */
 	CtlEditor  *editor;
 
 	/*
-	 * If failover is yet to be ended: the leader's pg_leader_status, and its
-	 * answer to OTHERS_QUERY of leave_failover.c.
+	 * If this run has to end failover: the leader's row of pg_leader_status,
+	 * and its answer to OTHERS_QUERY of leave_failover.c.  Otherwise both are
+	 * NULL.
 	 */
 	const PGresult *cluster;
 	const PGresult *others;
@@ -37,23 +38,24 @@ typedef struct Leave
 /* setup/leave_role.c */
 
 /*
- * Sets leave->role, and plans the end of failover if that is due.  Starts the server first: a stopped one does
- * not show whether it has been replaced as the primary.
+ * Sets leave->role, and plans to end failover if that is still to be done.  This starts the server first, since
+ * a stopped server does not show whether it has been replaced as the primary.
  */
 extern void ctl_leave_choose_role(Leave *leave);
 
 /* setup/leave_failover.c */
 
-/* Is there one voter, and are all other nodes to be replicas, as that server knows the membership? */
+/* Returns whether, by the membership that this server knows, all nodes but one voter are to be replicas. */
 extern bool ctl_leave_has_only_one_voter(PGconn *connection);
 
 /*
- * Is the server of that session a primary that runs pg_leader?  It may have handed over, or left, since
- * it was found.  Either ends all its sessions, so the answer holds as long as this session does.
+ * Returns whether the connection's server is a primary that runs pg_leader.  It may have handed over, or left
+ * the cluster, since it was found.  Either of these ends all its sessions, so the answer stays true for as long
+ * as the connection lasts.
  */
 extern bool ctl_leave_is_primary_node(PGconn *connection);
 
-/* May the role of that session make the changes that end failover? */
+/* Returns whether the connection's role has the privileges for all the changes that end failover. */
 extern bool ctl_leave_may_end_failover(PGconn *leader);
 
 /*
@@ -63,8 +65,9 @@ extern bool ctl_leave_may_end_failover(PGconn *leader);
 extern bool ctl_leave_plan_end_of_failover(Leave *leave, PGconn *leader);
 
 /*
- * After the primary has failed to answer a standby: is that because another run has ended failover?  That
- * counts only if the primary is still the one that this standby is planned to follow.
+ * Returns whether another run of "leave" has ended failover, and waits a little for that.  A standby's run asks
+ * this after the primary has failed to answer.  The result is true only if the primary is still the server that
+ * this standby is planned to follow.
  */
 extern bool ctl_leave_has_ended_elsewhere(const Leave *leave);
 

@@ -3,9 +3,9 @@
  * leave_failover.c
  *		How "leave" ends failover for the whole cluster.
  *
- * Only voters campaign, and a membership that is replaced elects nobody.  So once the
- * primary is the only voter, no other node takes over, whichever were down meanwhile, and
- * whatever they believe.  A pause would not do: any voter can be told to resume.
+ * Only voters campaign, and a membership that has been replaced can elect no leader.  So once the
+ * primary is the only voter, no other node takes over, even one that was down meanwhile and still
+ * takes itself for a voter.  Pausing the cluster would not do, since any voter can be told to resume.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,7 +22,10 @@
 #include "bin/setup/leave.h"
 #include "bin/setup/setup.h"
 
-/* Those that are down come first, as each change needs a majority of the rest. */
+/*
+ * The nodes that have to become replicas.  Those that are down come first, because each change needs a majority
+ * of the remaining nodes.
+ */
 #define OTHERS_QUERY \
 "SELECT node_id, reachable, wanted_role FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
 " WHERE NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable, n.role = 'voter', node_id"
@@ -182,7 +185,7 @@ ctl_leave_has_ended_elsewhere(const Leave *leave)
 	return has_ended;
 }
 
-/* Returns false at the first change that fails. */
+/* Makes all other nodes replicas, after lowering min_copies to 1.  Returns false at the first change that fails. */
 static bool
 demote_others(const Leave *leave, PGconn *leader)
 {

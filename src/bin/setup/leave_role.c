@@ -22,14 +22,21 @@
 #include "common/server_files.h"
 #include "common/timeline_history.h"
 
-/* What is not replayed may be part of a record, before which the primary's timeline forks. */
+/*
+ * The local server's state.  The position is limited to what has been replayed, since received WAL beyond that
+ * may be an incomplete record, before which the primary's timeline forks.
+ */
 #define STATUS_QUERY	"SELECT server_state, node_role, leader_id, timeline," \
 	" least(lsn, pg_last_wal_replay_lsn()) AS lsn, note FROM pg_leader_status"
 
 #define EXTENSION_HINT \
 "Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
 
-/* A witness has no login at the primary. */
+/*
+ * Decides that the server stays a witness, and fails if the cluster may still need its vote.  A witness has no
+ * login at the primary to end failover with, so with --yes it waits a little for a run on another host to do
+ * that.
+ */
 static void
 prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 {
@@ -52,8 +59,9 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 }
 
 /*
- * NULL if the primary can stream from that position on, or else its error.  A byte before
- * the position is there if the rest is, and arrives at once.
+ * Tests whether the primary can stream WAL from the given position on.  Returns NULL if so, or else the first
+ * line of its error.  The stream is requested from one byte earlier: the primary has that byte if it has the
+ * rest, and sends it at once even if there is no newer WAL.
  */
 static char *
 check_stream(PGconn *replication, int timeline, const char *lsn)
@@ -83,7 +91,10 @@ check_stream(PGconn *replication, int timeline, const char *lsn)
 	return strsep(&error, "\n");
 }
 
-/* Nobody tells a node that another host has taken its place, so only the leader knows. */
+/*
+ * Returns whether the leader's membership lacks the local node's ID at its address.  Only the leader can tell,
+ * since a node is not informed when another host takes its place.
+ */
 static bool
 is_outside(PGconn *own, PGconn *leader)
 {
@@ -96,9 +107,10 @@ is_outside(PGconn *own, PGconn *leader)
 }
 
 /*
- * A copy of a node's disk has that node's ID, address and password, and finds the original primary.
- * But the primary's datagrams do not reach it.  Fails unless they do, or nothing is left to change.
- * Returns false if either connection is lost before that is known.
+ * Waits until the local node knows the primary as its leader, or failover has ended already; otherwise fails.
+ * Returns false if either connection is lost first.  This exposes a copy of a node's disk, which has that
+ * node's ID, address and password and so can log in at the original primary, but does not get the primary's
+ * datagrams.
  */
 static bool
 check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
@@ -190,7 +202,7 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
 	return has_answered;
 }
 
-/* Returns whether it is decided; if not, "problems" says why. */
+/* Makes one attempt to decide leave->role.  Returns whether it has succeeded; if not, *problems says why. */
 static bool
 try_to_prepare(Leave *leave, PGconn *own, char **problems)
 {
@@ -221,7 +233,7 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 		return false;
 	}
 
-	/* Until then it does not know where its WAL ends. */
+	/* Try again later if the server does not know yet where its WAL ends. */
 	if (ctl_sql_equals(status, "server_state", "starting") ||
 		(ctl_sql_equals(status, "server_state", "recovering") && ctl_sql_equals(status, "lsn", "")))
 		return false;
@@ -229,7 +241,10 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	return leave->primary && prepare_standby(leave, own, status, problems);
 }
 
-/* Each start of a former primary holds WAL, usually only until it hears from its successor. */
+/*
+ * Waits until the node has no unarchived WAL set aside, or fails.  A former primary sets WAL aside at each
+ * start, usually only until it hears from its successor.
+ */
 static void
 await_release(const Leave *leave)
 {

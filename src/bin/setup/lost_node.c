@@ -1,12 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * lost_node.c
- *		Recognizes a member that the joining host was before it was rebuilt.
+ *		Recognizes the member that a joining host used to be, before the host was rebuilt.
  *
- * A member at this host's address and UDP port can be no other server.  One that only has this
- * host's name, or another port, may be a second server of this host, or be in another domain.
- * So that stops a new node only as long as nothing says otherwise: neither --name, nor a running
- * member that shows that nodes share this host, or its name.
+ * A member at this host's address and UDP port can be no other server.  A member that only has this
+ * host's name, or has another port, may be a second server of this host, or be in another domain.
+ * Such a member keeps a new node from joining only if nothing suggests that they are different:
+ * neither --name, nor a running member which shows that several nodes share this host or its name.
  *
  *-------------------------------------------------------------------------
  */
@@ -38,13 +38,20 @@ is_same_name(const char *one, const char *other)
 	return one && other && pg_strcasecmp(one, other) == 0;
 }
 
+/*
+ * Returns whether "name" is the node name that follows from this host's name, or from the joining node's
+ * address.
+ */
 static bool
 is_own_name(const CtlSetup *setup, const char *name)
 {
 	return is_same_name(name, own_host_name()) || is_same_name(name, ctl_members_name_of_host(setup->host));
 }
 
-/* A host's own name often resolves to a loopback address there. */
+/*
+ * Returns whether a member's address is one of this host's.  That includes this host's own name where it
+ * resolves to a loopback address, as it often does.
+ */
 static bool
 has_own_address(const CtlSetup *setup, const CtlMember *member)
 {
@@ -53,6 +60,7 @@ has_own_address(const CtlSetup *setup, const CtlMember *member)
 		 ctl_address_is_local(member->host) && !ctl_address_is_reached(member->host));
 }
 
+/* Returns whether a member has this host's name or address. */
 static bool
 resembles(const CtlSetup *setup, const CtlMember *member)
 {
@@ -60,7 +68,10 @@ resembles(const CtlSetup *setup, const CtlMember *member)
 		has_own_address(setup, member);
 }
 
-/* The second node of a host "db" is named "db-1". */
+/*
+ * Returns whether a member's name is this host's with the member's ID appended, such as "db-1" on host "db".
+ * That is the default name of a second node on one host.
+ */
 static bool
 has_numbered_name(const CtlSetup *setup, const CtlMember *member)
 {
@@ -71,6 +82,7 @@ has_numbered_name(const CtlSetup *setup, const CtlMember *member)
 		is_own_name(setup, pnstrdup(member->name, length));
 }
 
+/* Returns whether a running member has this host's name or address, which shows that several nodes share them. */
 static bool
 is_host_shared(const CtlSetup *setup, const Ctl *cluster, CtlNodeRuns runs, const void *about)
 {

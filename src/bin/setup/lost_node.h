@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * lost_node.h
- *		Recognizes a member that the joining host was before it was rebuilt.
+ *		Recognizes the member that a joining host used to be, before the host was rebuilt.
  *
- * Such a host must take that member's place.  As a further node it would add a voter that
- * never returns, and the cluster would survive one failure less than it seems to.
+ * Such a host must take that member's place.  If it joined as a further node, the cluster would keep a
+ * voter that never returns, and would survive one failure less than it seems to.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,7 +13,10 @@
 
 #include "bin/setup/setup.h"
 
-/* Does that member run?  It is asked only about those that resemble this host, as that may take a while. */
+/*
+ * A callback that returns whether a member is running.  As the answer may take a while, it is called only for
+ * the members that resemble this host.
+ */
 typedef bool (*CtlNodeRuns) (int node_id, const void *about);
 
 /* Fails if a member other than setup->node_id is down, and has this host's address or name. */

@@ -18,11 +18,11 @@
 #include "bin/output/say.h"
 #include "bin/setup/name.h"
 
-/* Has a row if so.  An older "init" has not granted it. */
+/* A query that returns a row if the session may rename nodes.  An older "init" has not granted that privilege. */
 #define MAY_RENAME \
 "SELECT WHERE " CTL_MAY_CALL("pg_leader_rename_node(integer, text)")
 
-/* Nodes of one host that join at the same time choose the same name at first. */
+/* How often to try to store a name.  Nodes of one host that join at the same time choose the same name at first. */
 #define ATTEMPTS	3
 
 static Ctl *
@@ -56,7 +56,7 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 		pg_fatal("node %d is named \"%s\" already", holder, name);
 }
 
-/* NULL if it keeps the one that it has. */
+/* Returns the name that the node is to get, or NULL if it is to keep its present one. */
 static const char *
 choose(const CtlSetup *setup, PGconn *primary, bool has_moved)
 {
@@ -76,7 +76,10 @@ choose(const CtlSetup *setup, PGconn *primary, bool has_moved)
 	return name ? ctl_members_free_name(read_members(primary), name, setup->node_id) : NULL;
 }
 
-/* Returns why that has failed, or NULL. */
+/*
+ * Chooses the node's name, and stores it on the primary.  Returns NULL on success, or else the reason for the
+ * failure.
+ */
 static char *
 store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 {

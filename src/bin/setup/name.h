@@ -10,15 +10,16 @@
 
 #include "bin/setup/setup.h"
 
-/* The ID of the node with that name, or -1.  The connection is to a node with data. */
+/* Returns the ID of the node with the given name, or -1.  The connection must be to a node with data. */
 extern int	ctl_name_lookup(PGconn *connection, const char *name);
 
-/* Fails if --name cannot be given to this node. */
+/* Fails if the name of --name cannot be given to this node, because it is taken or the extension is too old. */
 extern void ctl_name_check(const CtlSetup *setup, PGconn *connection);
 
 /*
- * Gives it the name of --name, or its host's if it has none or has moved.  That is a commit,
- * so it comes last.  The connection is to this node.
+ * Gives the node the name of --name, or else its host's name if it has no name yet or "has_moved" is set.
+ * Storing the name takes a commit on the primary, so this is the command's last step.  The connection is to the
+ * local node.
  */
 extern void ctl_name_store(const CtlSetup *setup, PGconn *connection, bool has_moved);
 

@@ -39,7 +39,10 @@
 
 static const char *const configuration[] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf", NULL};
 
-/* What a running server writes anew after its data directory was emptied.  It means nothing without the data. */
+/*
+ * The files that a running server writes again after its data directory has been emptied.  Without the data
+ * they mean nothing, so they do not count as contents.
+ */
 static const char *const leftovers[] = {
 	"standby.signal", TIMELINE_FILE "*", OWNER_FILE "*", ARCHIVED_FILE "*", PROBE_FILE_NAME, "current_logfiles", NULL
 };
@@ -64,7 +67,10 @@ ctl_new_data_has_room(const CtlLocal *local)
  * ----------
  */
 
-/* The directories that were empty when an unfinished base backup began to fill them. */
+/*
+ * Returns the directories for WAL and tablespaces that an unfinished base backup has begun to fill.  They were
+ * empty before, so their contents may be removed.
+ */
 static SimpleStringList
 read_own_places(const CtlLocal *local)
 {
@@ -79,12 +85,15 @@ read_own_places(const CtlLocal *local)
 static void
 remove_work(const CtlLocal *local)
 {
-	/* First, as without COMPLETE it would stand for an unfinished backup. */
+	/*
+	 * Remove PLACES first.  If it outlasted COMPLETE, the next run would take
+	 * it for the record of an unfinished backup, and clear those directories.
+	 */
 	ctl_file_remove(ctl_local_data_file(local, PLACES));
 	ctl_file_remove(ctl_local_data_file(local, WORK));
 }
 
-/* Removes what an unfinished run has left. */
+/* Removes what an unfinished initdb or base backup has left.  Does nothing if the directory has complete data. */
 static void
 clean(const CtlLocal *local)
 {
@@ -106,7 +115,10 @@ ctl_new_data_is_fresh(const CtlLocal *local)
 	return ctl_file_exists(ctl_local_data_file(local, COMPLETE));
 }
 
-/* A server that clones itself uses a directory of the same name. */
+/*
+ * Removes the working directory, but only if this module has completed data in it.  A server that clones itself
+ * uses a directory of the same name.
+ */
 void
 ctl_new_data_end(const CtlLocal *local)
 {
@@ -114,6 +126,7 @@ ctl_new_data_end(const CtlLocal *local)
 		remove_work(local);
 }
 
+/* Returns whether the working directory has complete data that has not been moved into place entirely. */
 static bool
 is_complete(const CtlLocal *local)
 {
@@ -134,7 +147,10 @@ ctl_new_data_is_interrupted(const CtlLocal *local)
 	return is_complete(local) || ctl_former_data_read(local);
 }
 
-/* PG_VERSION comes last, as a server needs it. */
+/*
+ * Moves complete data into place, or else restores the old data.  PG_VERSION is moved last, so that no server
+ * can start before all other files are there.
+ */
 void
 ctl_new_data_resume(const CtlLocal *local)
 {
@@ -165,6 +181,7 @@ ctl_new_data_resume(const CtlLocal *local)
  * ----------
  */
 
+/* Returns whether the new data directory will allow group access, while the present one does not. */
 static bool
 gains_group_access(const CtlLocal *local)
 {
@@ -174,7 +191,11 @@ gains_group_access(const CtlLocal *local)
 		(found.st_mode & S_IXGRP) == 0;
 }
 
-/* A certificate is often a link to one that gets renewed.  A key must not gain group access. */
+/*
+ * Plans to recreate in the new data directory a file or directory that lies in the old one.  "path" may be
+ * NULL.  A file for TLS that is a link to the outside stays a link, since a certificate is often renewed there.
+ * Such a file also never gains group access with the directory, as it may be a key.
+ */
 static void
 carry_over(const CtlLocal *local, const char *path, bool is_of_tls)
 {
@@ -249,7 +270,10 @@ ctl_new_data_plan_initdb(const CtlNewData *data)
  * ----------
  */
 
-/* For pg_basebackup, the first bare equals sign parts a mapping. */
+/*
+ * Returns a directory escaped for --tablespace-mapping of pg_basebackup, which splits at an unescaped equals
+ * sign.
+ */
 static char *
 escape_place(const char *place)
 {
@@ -264,7 +288,7 @@ escape_place(const char *place)
 	return escaped;
 }
 
-/* The old directory of a mapping, or with "is_new" the new one. */
+/* Returns the old directory of a mapping OLD=NEW, or with "is_new" the new one, without escapes. */
 static char *
 mapping_part(const char *mapping, bool is_new)
 {
@@ -285,7 +309,7 @@ mapping_part(const char *mapping, bool is_new)
 	return part;
 }
 
-/* NULL if a base backup can fill that directory; otherwise why not. */
+/* Returns NULL if a base backup can fill the directory, or else a phrase that says why not. */
 static const char *
 find_obstacle(CtlNewData *data, const char *place)
 {
@@ -300,7 +324,10 @@ find_obstacle(CtlNewData *data, const char *place)
 	return ctl_directory_list(place)[0] && !simple_string_list_member(&own, place) ? "is not empty" : NULL;
 }
 
-/* Where the former data has it, unless the user has named another place. */
+/*
+ * Returns the directory in which the old data has its WAL or a tablespace, and plans to make room there.
+ * Returns NULL if the old data has no such link, or if the user has named another directory in "given".
+ */
 static const char *
 own_place(const CtlNewData *data, const char *link, const char *given)
 {
@@ -309,7 +336,11 @@ own_place(const CtlNewData *data, const char *link, const char *given)
 	return target && (!given || strcmp(given, target) == 0) ? ctl_former_data_vacate(data->former, link) : NULL;
 }
 
-/* The primary's place is not made with its parents, as their volume may just not be mounted. */
+/*
+ * Chooses the directory for the clone's WAL: "given", or that of the old data, or the primary's.  If the
+ * primary's is unusable here, the WAL stays in the data directory, with a warning.  Missing parents of the
+ * primary's directory are not created, since their volume may just not be mounted.
+ */
 static void
 place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 {
@@ -334,6 +365,7 @@ place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 	}
 }
 
+/* Chooses the directory for the clone's copy of the tablespace that the primary has at "path", or fails. */
 static void
 place_tablespace(CtlNewData *data, const char *oid, const char *path, const char *given)
 {
@@ -342,8 +374,9 @@ place_tablespace(CtlNewData *data, const char *oid, const char *path, const char
 	const char *obstacle;
 
 	/*
-	 * The source's stand-in is part of its data directory, so this node gets
-	 * its own.
+	 * If the primary keeps this tablespace inside its data directory, for
+	 * lack of the real location, put it inside this node's data directory
+	 * too.
 	 */
 	if (!place && !given && stand_in)
 		place = ctl_local_data_file(data->local, stand_in + 1);
@@ -429,7 +462,10 @@ remove_if_empty(void *directory)
 	(void) rmdir(directory);
 }
 
-/* The directory keeps its group, which may be that of a backup program. */
+/*
+ * Sets any old data aside, prepares an empty data directory, and returns the path in which to make the new
+ * data.  The directory keeps its group, which may be that of a backup program.
+ */
 static char *
 begin(CtlNewData *data)
 {
@@ -450,6 +486,7 @@ begin(CtlNewData *data)
 	return ctl_local_data_file(local, UNFINISHED);
 }
 
+/* Gives the new data its configuration, passes the point of no return, and moves the data into place. */
 static void
 finish(const CtlNewData *data)
 {
@@ -467,6 +504,7 @@ finish(const CtlNewData *data)
 	ctl_new_data_resume(local);
 }
 
+/* Runs SQL statements on the new data in "directory", in single-user mode, or fails. */
 static void
 run_statements(const CtlLocal *local, const char *directory, const char *const *statements)
 {
@@ -493,8 +531,9 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 	const char *role = ctl_user_is_in_container() ? ctl_user_chosen_role() : NULL;
 
 	/*
-	 * In a container the logins are as on the other nodes, so that they
-	 * outlast a change of the user ID.
+	 * In a container, use the same superuser and local trust authentication
+	 * as on the other nodes, so that logins still work after a change of the
+	 * user ID.
 	 */
 	const char *const arguments[] = {
 		ctl_installation_program(local, "initdb"), CTL_INITDB_OPTIONS, "-D", directory,
@@ -509,7 +548,10 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 	finish(data);
 }
 
-/* Secrets stay out of the command line, which all users can read. */
+/*
+ * Returns the connection string for pg_basebackup.  Passwords are passed in files, since all users can read its
+ * command line.
+ */
 static char *
 make_conninfo(const CtlNewData *data, const CtlPrimary *primary, const char *tls)
 {
@@ -538,7 +580,10 @@ make_conninfo(const CtlNewData *data, const CtlPrimary *primary, const char *tls
 void
 ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 {
-	/* What describes the source as a node, or as a server of Patroni's. */
+	/*
+	 * The files that describe the source as a node, or as a server of
+	 * Patroni's.  They are removed from the clone.
+	 */
 	static const char *const of_source[] = {
 		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", TABLESPACE_STAND_INS, "postgresql.auto.conf",
 		"postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
@@ -554,7 +599,11 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 	SimpleStringList arguments = {0};
 	PQExpBuffer list = createPQExpBuffer();
 
-	/* Whatever is in a recorded directory will be taken for ours. */
+	/*
+	 * Record the directories for WAL and tablespaces, and check again that
+	 * they are empty.  After an interruption, their contents will be removed
+	 * as part of this backup.
+	 */
 	for (const SimpleStringListCell *cell = data->places.head; cell; cell = cell->next)
 	{
 		if (ctl_directory_list(cell->val)[0])
@@ -571,8 +620,8 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 	ctl_base_backup_run(ctl_program_arguments(&arguments), primary->connection);
 
 	/*
-	 * pg_basebackup syncs what is in the directories that it makes, but not
-	 * their own names.
+	 * Sync the parents of those directories.  pg_basebackup syncs what is in
+	 * the directories that it creates, but not their own entries.
 	 */
 	for (const SimpleStringListCell *cell = data->places.head; cell; cell = cell->next)
 	{

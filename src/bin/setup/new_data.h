@@ -4,8 +4,9 @@
  *		Fills an empty data directory, by initdb or by a base backup.
  *
  * The files are made in a subdirectory, and moved up when they are complete and have the planned
- * configuration.  So what an interruption leaves behind is known to be ours, and no server can
- * start on it.  Complete data is the point of no return: it may have taken hours.
+ * configuration.  So whatever an interruption leaves behind is known to come from this command, and no
+ * server can start on it.  Complete data is the point of no return, since making it may have taken
+ * hours.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,51 +19,68 @@
 typedef struct CtlNewData
 {
 	const CtlLocal *local;
-	CtlFormerData *former;		/* NULL: the directory is empty */
-	bool		keeps_files;	/* all of the former data that are no database */
-	bool		takes_files;	/* the primary's other such files */
+	CtlFormerData *former;		/* the old data to set aside; NULL if the
+								 * directory is empty */
+	bool		keeps_files;	/* keep the old data directory's files that
+								 * are not part of the database */
+	bool		takes_files;	/* also take the primary's files of that kind,
+								 * where this host has none */
 
-	/* Of a clone. */
-	SimpleStringList options;	/* of pg_basebackup */
-	SimpleStringList places;	/* of WAL and tablespaces */
-	SimpleStringList of_source; /* files that belong to the primary's host */
+	/* These are used only for a clone. */
+	SimpleStringList options;	/* further options of pg_basebackup */
+	SimpleStringList places;	/* the directories for WAL and tablespaces */
+	SimpleStringList of_source; /* files of the primary's host, which are
+								 * removed from the clone */
 } CtlNewData;
 
-/* Does the directory hold nothing but what an interrupted run may have left? */
+/* Returns whether the data directory is empty, apart from what an interrupted run may have left. */
 extern bool ctl_new_data_has_room(const CtlLocal *local);
 
-/* Plans to take the certificates and keys over from the former data, and perhaps its configuration. */
+/*
+ * Plans to carry the certificates and keys over from the old data directory to the new one, and its
+ * configuration too if data->keeps_files is set.  "tls" has the node's options for TLS, which may name further
+ * files.
+ */
 extern void ctl_new_data_plan_host_files(const CtlNewData *data, const char *tls);
 
-/* The same for another such file, if the former data has it.  The path may be NULL. */
+/* Plans to carry one more file for TLS over from the old data directory, if it is there.  "path" may be NULL. */
 extern void ctl_new_data_keep_tls_file(const CtlLocal *local, const char *path);
 
-/* Plans the configuration files that the host lacks.  Returns the future pg_control. */
+/* Plans to write initdb's configuration files, as far as the host lacks them.  Returns the future pg_control. */
 extern const char *ctl_new_data_plan_initdb(const CtlNewData *data);
 
 /*
- * Chooses the places of WAL and tablespaces: as the options say, else where the former data has
- * them, else as on the primary.  Returns the future pg_control.
+ * Chooses the directories of a clone's WAL and tablespaces: as the options say, or else where the old data has
+ * them, or else as on the primary.  Returns the future pg_control.
  */
 extern const char *ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlPrimary *primary);
 
-/* If there is to be no clone: fails unless the data is where the options would have put it. */
+/*
+ * For a run that makes no clone: fails unless WAL and tablespaces are where --waldir and --tablespace-mapping
+ * say.
+ */
 extern void ctl_new_data_check_places(const CtlLocal *local, const CtlLocalOptions *options);
 
-/* The statements are run in the database "postgres", and have one line each. */
+/* Creates the data by initdb, and runs the statements in its database "postgres".  Each must be a single line. */
 extern void ctl_new_data_initdb(CtlNewData *data, const char *const *statements);
 
-/* Clones the primary, as a standby. */
+/* Creates the data as a base backup of the primary, set up as a standby. */
 extern void ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls);
 
-/* Has one of these two made the data, and ctl_new_data_end() was not called yet? */
+/*
+ * ctl_new_data_is_fresh() returns whether ctl_new_data_initdb() or ctl_new_data_clone() has made the data, in
+ * this run or an interrupted one.  That stays true until ctl_new_data_end() is called.
+ */
 extern bool ctl_new_data_is_fresh(const CtlLocal *local);
 extern void ctl_new_data_end(const CtlLocal *local);
 
-/* Is that the directory into which this node clones? */
+/* Returns whether "directory" is, or lies in, the working directory into which this node makes a clone. */
 extern bool ctl_new_data_is_clone(const CtlLocal *local, const char *directory);
 
-/* After an interruption: moves complete data into place, or else puts the former data back. */
+/*
+ * ctl_new_data_is_interrupted() returns whether a run has left the data directory half replaced.
+ * ctl_new_data_resume() then moves the new data into place if it is complete, or else puts the old data back.
+ */
 extern bool ctl_new_data_is_interrupted(const CtlLocal *local);
 extern void ctl_new_data_resume(const CtlLocal *local);
 

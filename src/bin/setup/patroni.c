@@ -29,7 +29,10 @@ ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor)
 		ctl_editor_unset(editor, "wal_keep_size");
 }
 
-/* Debian's Patroni makes its clusters "manual".  In any other, that is an operator's choice. */
+/*
+ * Plans to write "auto" into start.conf if the cluster is "manual" because Debian's Patroni has made it so.  In
+ * a cluster that Patroni has not managed, "manual" is the operator's choice, and only gets a warning.
+ */
 void
 ctl_patroni_start_at_boot(const CtlLocal *local)
 {
@@ -55,7 +58,10 @@ ctl_patroni_start_at_boot(const CtlLocal *local)
 	}
 }
 
-/* A process may end meanwhile, or be another user's.  Two zero bytes follow the text. */
+/*
+ * Returns the first 64 kB of a file, followed by two zero bytes.  A file that cannot be read counts as empty,
+ * since it belongs to a process that may have exited, or may be another user's.
+ */
 static char *
 read_start_of(const char *path)
 {
@@ -71,6 +77,7 @@ read_start_of(const char *path)
 	return text;
 }
 
+/* Returns whether the text contains the directory's path, and not just as the beginning of a longer one. */
 static bool
 names_directory(const char *text, const char *directory)
 {
@@ -84,7 +91,10 @@ names_directory(const char *text, const char *directory)
 	return false;
 }
 
-/* Its command line is "[python] patroni FILE". */
+/*
+ * Returns whether the process with that ID is a Patroni for this server: its command line is "[python] patroni
+ * FILE", and FILE names the server's data directory.
+ */
 static bool
 is_patroni_of(const CtlLocal *local, const char *process)
 {
@@ -104,7 +114,10 @@ is_patroni_of(const CtlLocal *local, const char *process)
 	return is_found;
 }
 
-/* Even when it is paused, Patroni rewrites the configuration. */
+/*
+ * Fails if Patroni has a session at the server, or a process for it on this host.  Pausing Patroni is not
+ * enough, since it rewrites the configuration even then.
+ */
 void
 ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
 {
@@ -121,7 +134,10 @@ ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
 				 "PostgreSQL keeps running.");
 }
 
-/* A slot that the configuration names is an operator's. */
+/*
+ * Lists the inactive physical slots, except those that Patroni's configuration names, which an operator has
+ * asked for.
+ */
 char *
 ctl_patroni_find_slots(const CtlLocal *local, PGconn *connection)
 {

@@ -3,9 +3,9 @@
  * reinit.c
  *		"pg_leaderctl reinit": clones a standby again.
  *
- * The server clones itself, before recovery, so its data need not be sound.  It keeps what
- * is the node's own, refuses to discard acknowledged commits, and continues after an
- * interruption.  failover/rejoin/rejoin_plan.h has the files between the two.
+ * The server clones itself at its start, before recovery, so its data need not be sound.  It keeps the
+ * node's own files, refuses to discard acknowledged commits, and continues after an interruption.
+ * failover/rejoin/rejoin_plan.h describes the files by which the command and the server communicate.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,7 +31,10 @@
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
 #define QUEUE_INTERVAL_US	500000
 
-/* A node whose clone is complete has yet to sync it and to catch up. */
+/*
+ * How long to go on waiting for another node after its last visible progress.  When its clone is complete, it
+ * still has to sync the files and to catch up.
+ */
 #define QUEUE_PATIENCE_US	INT64CONST(300000000)
 
 #define GRANT_QUERY "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", "")
@@ -41,22 +44,28 @@
 " FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
 " WHERE application_name = 'pg_leader rejoin' AND client_addr = inet_client_addr()"
 
-/* At the primary: changes as long as another node restarts by a grant, or its clone advances.  Else it is empty. */
+/*
+ * A query for the primary, whose result keeps changing as long as another node restarts with the primary's
+ * permission, or its clone advances.  If neither is the case, the result is empty.
+ */
 #define OTHERS_QUERY \
 "SELECT concat((SELECT sum(backup_streamed) FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
 "  WHERE application_name = 'pg_leader rejoin')" \
 CTL_IF_MAY_CALL("pg_leader_get_findings()", \
 				", (SELECT max(now()) FROM pg_leader_findings WHERE code = 'restart_in_progress')", "") ") AS progress"
 
-/* The wait for a node that the same command has taken away on another host. */
+/* The state of the wait for another node, which the same command on another host has taken out of service. */
 typedef struct CloneQueue
 {
-	char	   *progress;		/* of OTHERS_QUERY; NULL: none was seen */
-	int64		end_us;			/* unless that changes */
-	int64		last_end_us;	/* in any case */
+	char	   *progress;		/* last result of OTHERS_QUERY, or NULL */
+	int64		end_us;			/* the deadline, unless that result changes */
+	int64		last_end_us;	/* the deadline of --timeout, in any case */
 } CloneQueue;
 
-/* Each start of a member is that of a standby. */
+/*
+ * Fails if the server is running as the primary.  A stopped server is accepted, as a member always starts as a
+ * standby.
+ */
 static void
 refuse_primary(const CtlLocal *local)
 {
@@ -64,6 +73,7 @@ refuse_primary(const CtlLocal *local)
 		ctl_fail("this server is the primary", NULL, "Run \"pg_leaderctl switchover\" first.");
 }
 
+/* Waits until there is a primary to clone, and returns it, or fails.  "own" is a local connection, or NULL. */
 static CtlPrimary *
 find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 {
@@ -84,7 +94,10 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 	}
 }
 
-/* Pauses and returns true if it is worth asking again, as another node is on its way back. */
+/*
+ * Pauses and returns true if another node is on its way back, so that it is worth asking again whether the
+ * cluster can do without this one.  Returns false otherwise.
+ */
 static bool
 await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
 {
@@ -116,7 +129,11 @@ connect_to_own(const CtlLocal *local)
 	return ctl_postmaster_is_running(local) ? ctl_superuser_try_connect(local, "postgres", &error) : NULL;
 }
 
-/* A grant is also given to a node that is needed anyway, but a clone takes much longer than a restart. */
+/*
+ * Returns the primary once the cluster can do without this node, or --yes was given; otherwise fails.  The
+ * permission of await_grant() would not suffice.  It is also given to a node that is needed in any case, which
+ * is acceptable for a restart, but a clone takes much longer.
+ */
 static CtlPrimary *
 check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 {
@@ -137,7 +154,11 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 	}
 }
 
-/* The same command may run on the other hosts, each of which has found that the primary can do without it. */
+/*
+ * Waits for the primary's permission to stop this node, or fails.  The primary serializes such stops, which
+ * matters if the command runs on several hosts at once, and each has found that the cluster can do without its
+ * node.
+ */
 static void
 await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
 {
@@ -159,7 +180,10 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 	PQfinish(own);
 }
 
-/* "primary" is NULL if an earlier run has chosen it. */
+/*
+ * Waits until the server has cloned itself, prints the progress, and fails if the clone has failed.  "primary"
+ * is NULL if an earlier run has made the request, and then no progress is shown.
+ */
 static void
 await_clone(const CtlLocal *local, const CtlPrimary *primary)
 {
@@ -197,7 +221,10 @@ is_streaming(const PGresult *status, void *about)
 		strcmp(ctl_sql_text(status, "node_role"), "removed") == 0;
 }
 
-/* The clone is complete, so a missing view is no failure. */
+/*
+ * Waits until the cloned node streams from the primary.  If pg_leader_status cannot be read, it does not wait;
+ * that is no failure, since the clone is complete.
+ */
 static void
 await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 {
@@ -214,7 +241,10 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 	ctl_say("this node is cloned");
 }
 
-/* A server that dies in its clone looks like one that could not start. */
+/*
+ * An undo step that stops the undoing if the server has begun its clone.  A server that dies during the clone
+ * looks like one that could not start, but it has to finish the clone.
+ */
 static void
 undo_start(void *local)
 {
@@ -259,8 +289,8 @@ ctl_commands_reinit(Ctl *ctl)
 	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
 
 	/*
-	 * A server that runs would carry the request out at any restart,
-	 * unattended.
+	 * Stop the server before writing the request.  A running server would
+	 * carry out a leftover request at any later restart, unattended.
 	 */
 	if (primary)
 	{
@@ -273,8 +303,8 @@ ctl_commands_reinit(Ctl *ctl)
 	ctl_postmaster_start(local);
 
 	/*
-	 * From here on it is the server that returns to its old data after a
-	 * failure.
+	 * This is the command's point of no return.  From here on, the server
+	 * itself returns to its old data after a failure.
 	 */
 	ctl_steps_keep();
 	await_clone(local, primary);

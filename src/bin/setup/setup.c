@@ -34,19 +34,25 @@
 #include "common/cluster_name.h"
 #include "pqexpbuffer.h"
 
-/* pg_leader's without that for HTTP, and the launcher of logical replication. */
+/*
+ * The background workers that a node needs: pg_leader's own, without the one for HTTP; and PostgreSQL's
+ * launcher of logical replication.
+ */
 #define OWN_WORKERS			6
 #define OTHER_WORKERS		1
 
-/* PostgreSQL's defaults. */
+/* PostgreSQL's defaults for max_worker_processes, max_wal_senders and max_replication_slots. */
 #define DEFAULT_WORKERS		8
 #define DEFAULT_SENDERS		10
 #define DEFAULT_SLOTS		10
 
-/* In the node directory, after --auto-restart=off, so that a later run need not repeat that. */
+/* A file in the node directory that records the value of --auto-restart, so that a later run need not repeat it. */
 #define AUTO_RESTART_FILE	"auto_restart"
 
-/* The files would pass for those of a plain server, and the running node for a stranger. */
+/*
+ * Fails if the server is running as a node although its postgresql.conf no longer includes pg_leader.conf.  The
+ * command would otherwise take the files for those of a plain server, and the running node for another one.
+ */
 static void
 check_lost_inclusion(const CtlLocal *local)
 {
@@ -105,7 +111,10 @@ ctl_setup_given(const CtlSetup *setup, const char *name)
 	return value;
 }
 
-/* Either mistake would show only when the server is restarted. */
+/*
+ * Checks the cluster name that --set gives.  An invalid or changed name would otherwise show only at the next
+ * restart.
+ */
 void
 ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled)
 {
@@ -141,7 +150,11 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 	if (setup->udp_port == 0)
 		setup->udp_port = setup->pg_port % PG_UINT16_MAX + 1;
 
-	/* Behind address translation, a node listens at another address. */
+	/*
+	 * The address has to be this host's, unless pg_leader.listen_addresses is
+	 * set.  Behind address translation, a node listens at another address
+	 * than the one at which it is reached.
+	 */
 	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
 		ctl_fail(psprintf("\"%s\" is not an address of this host", setup->host), NULL,
@@ -172,7 +185,10 @@ ctl_setup_tls(const CtlSetup *setup)
  * ----------
  */
 
-/* Without a superuser, only those can be told that were given by name. */
+/*
+ * Copies the running server's command-line settings into the configuration.  Without a superuser's connection,
+ * only those are found that were given by name, and not by a short option such as -p.
+ */
 void
 ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor, PGconn *connection)
 {
@@ -200,6 +216,7 @@ set_number(CtlEditor *editor, const char *name, int value)
 	ctl_editor_set(editor, name, psprintf("%d", value));
 }
 
+/* Raises a setting to "by_default" if it is lower, unless --set gives it. */
 static void
 raise_to_default(const CtlSetup *setup, CtlEditor *editor, const char *name, int by_default)
 {
@@ -207,6 +224,7 @@ raise_to_default(const CtlSetup *setup, CtlEditor *editor, const char *name, int
 		set_number(editor, name, by_default);
 }
 
+/* Makes listen_addresses cover the node's address.  Fails if --set gives a value that cannot. */
 static void
 configure_listening(const CtlSetup *setup, CtlEditor *editor)
 {
@@ -220,8 +238,8 @@ configure_listening(const CtlSetup *setup, CtlEditor *editor)
 	else if (!ctl_setup_given(setup, "listen_addresses"))
 	{
 		/*
-		 * A server that does not find a listed address at boot stays deaf
-		 * there.
+		 * Use "*" rather than the address itself.  If a listed address is not
+		 * up yet when the host boots, the server never listens there.
 		 */
 		ctl_editor_set(editor, "listen_addresses", "*");
 		pg_log_warning("listen_addresses becomes '*', which opens port %d on all addresses of this host",
@@ -232,7 +250,10 @@ configure_listening(const CtlSetup *setup, CtlEditor *editor)
 		pg_fatal("listen_addresses does not include \"%s\", the address of this node", setup->host);
 }
 
-/* Debian's default is not for every user, and the root of a container may be read-only. */
+/*
+ * Returns the default socket directory if this user can write to it, which on Debian not all users can.
+ * Otherwise it returns /tmp, or /dev/shm in a container whose root file system is read-only.
+ */
 const char *
 ctl_setup_socket_directory(void)
 {
@@ -250,6 +271,7 @@ configure_network(const CtlSetup *setup, CtlEditor *editor)
 		ctl_editor_set(editor, "unix_socket_directories", ctl_setup_socket_directory());
 }
 
+/* Returns the connection string with its parameters for TLS replaced by the node's. */
 static char *
 with_tls(const CtlSetup *setup, const char *conninfo)
 {
@@ -258,7 +280,11 @@ with_tls(const CtlSetup *setup, const char *conninfo)
 	return psprintf("%s%s%s", ctl_conninfo_select(conninfo, ctl_tls_keywords, false), tls[0] != '\0' ? " " : "", tls);
 }
 
-/* Timeouts and the like are kept. */
+/*
+ * Returns the node's primary_conninfo: the login of the nodes' role and the options for TLS, without any
+ * server.  Other parameters of the old value, such as timeouts, are kept.  Fails if --set gives a server or
+ * another login.
+ */
 static char *
 make_conninfo(const CtlSetup *setup, const char *former)
 {
@@ -269,8 +295,8 @@ make_conninfo(const CtlSetup *setup, const char *former)
 	const char *given = ctl_setup_given(setup, "primary_conninfo");
 
 	/*
-	 * Without the empty password, a PGPASSWORD of whoever starts the server
-	 * would be used.
+	 * The empty password is needed, or the server would use a PGPASSWORD from
+	 * the environment in which it is started.
 	 */
 	const char *login = connstr_add("user=" NODE_ROLE " password=''", "passfile",
 									ctl_local_node_file(setup->local, NODE_PASSWORD_FILE));
@@ -283,7 +309,10 @@ make_conninfo(const CtlSetup *setup, const char *former)
 	return with_tls(setup, psprintf("%s %s", login, ctl_conninfo_select(former, replaced, false)));
 }
 
-/* The members use no slots, so decoding would wait for ever.  It waits for a majority instead. */
+/*
+ * Removes synchronized_standby_slots, unless --set gives it.  Members use no slots, so logical decoding would
+ * wait for those forever.  Under pg_leader it waits for a majority of the nodes instead.
+ */
 static void
 configure_slots(const CtlSetup *setup, CtlEditor *editor)
 {
@@ -296,15 +325,19 @@ configure_slots(const CtlSetup *setup, CtlEditor *editor)
 	ctl_editor_unset(editor, "synchronized_standby_slots");
 }
 
-/* What a server with pg_leader.failover would refuse to start with. */
+/*
+ * Changes the settings with which a server under pg_leader.failover would refuse to start, or could not
+ * replicate.
+ */
 static void
 configure_replication(const CtlSetup *setup, CtlEditor *editor)
 {
 	static const char *const needed[] = {"fsync", "full_page_writes", "hot_standby"};
 
 	/*
-	 * pg_leader overrides the last, which would hold up commits once it is
-	 * gone.
+	 * Settings to remove.  pg_leader overrides synchronous_standby_names
+	 * anyway, but the old value would hold up commits if the server ever ran
+	 * without pg_leader.
 	 */
 	static const char *const unwanted[] = {
 		"primary_slot_name", "recovery_target*", "recovery_min_apply_delay", "sync_replication_slots",
@@ -339,6 +372,7 @@ name_of(const SimpleStringListCell *setting)
 	return pnstrdup(setting->val, strcspn(setting->val, "="));
 }
 
+/* Returns whether a setting still has the value that --set gives it, allowing for other spellings of on and off. */
 static bool
 has_given_value(const CtlSetup *setup, const CtlEditor *editor, const char *name)
 {
@@ -351,7 +385,10 @@ has_given_value(const CtlSetup *setup, const CtlEditor *editor, const char *name
 		(value[0] == '\0' && ctl_word_list_contains(given, off));
 }
 
-/* The settings that the command adds to have taken effect all the same. */
+/*
+ * Fails if a value of --set has not taken effect, because the command had to override it.  The settings that
+ * the command only extends, such as shared_preload_libraries, are exempt.
+ */
 static void
 check_given_settings(const CtlSetup *setup, const CtlEditor *editor)
 {
@@ -371,7 +408,10 @@ check_given_settings(const CtlSetup *setup, const CtlEditor *editor)
 	}
 }
 
-/* "present" is max_worker_processes without pg_leader. */
+/*
+ * Returns how many background workers to allow besides pg_leader's: "present", the old max_worker_processes, or
+ * enough for parallel queries and logical replication if that is more.
+ */
 static int
 count_other_workers(const CtlEditor *editor, int present)
 {
@@ -384,7 +424,10 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	bool		has_workers = ctl_editor_is_preloaded(editor) || ctl_editor_get(editor, "pg_leader.port", NULL);
 	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
 
-	/* A node that joins has to agree with the primary. */
+	/*
+	 * Count the worker for HTTP only in "init".  A node that joins has to
+	 * arrive at the primary's number.
+	 */
 	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->options->join_file);
 
 	for (const SimpleStringListCell *cell = setup->options->settings.head; cell; cell = cell->next)
@@ -396,7 +439,10 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	if (!setup->is_witness)
 		configure_replication(setup, editor);
 
-	/* A witness logs in, too, to fetch the names of the nodes. */
+	/*
+	 * A witness needs primary_conninfo too, since it logs in to fetch the
+	 * names of the nodes.
+	 */
 	ctl_editor_set(editor, "primary_conninfo", make_conninfo(setup, ctl_editor_get(editor, "primary_conninfo", "")));
 
 	ctl_editor_unset(editor, "pg_leader.cluster");
@@ -418,7 +464,7 @@ ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *ed
 	static const struct
 	{
 		const char *name;
-		const char *label;		/* of pg_controldata */
+		const char *label;		/* its label in pg_controldata's output */
 		int			by_default;
 	}			limits[] = {
 		{"max_connections", "max_connections setting", 100},
@@ -440,8 +486,9 @@ ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *ed
 		ctl_editor_set_in(editor, path, limits[i].name, needed, 0);
 
 		/*
-		 * Patroni gives them on the command line too, where the last value
-		 * counts.
+		 * Also add the value to the server's start options, if it has any.
+		 * Patroni gives these limits on the command line, which overrides the
+		 * files, and there the last value counts.
 		 */
 		if (local->former_options.head)
 			simple_string_list_append(&local->former_options, psprintf("--%s=%s", limits[i].name, needed));
@@ -469,6 +516,7 @@ has_given_tls(const CtlSetup *setup)
 	return setup->options->tls[0] != '\0' || ctl_setup_given(setup, "primary_conninfo");
 }
 
+/* Adds a setting to setup->changed if the editor changes its value and the server is running. */
 static void
 note_change(CtlSetup *setup, const CtlEditor *editor, const char *name)
 {
@@ -564,6 +612,10 @@ ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection)
  * ----------
  */
 
+/*
+ * Plans to write a file in the node directory.  A new file is readable only by its owner; an old one keeps its
+ * mode.
+ */
 static void
 plan_private(const CtlLocal *local, const char *name, const char *bytes, size_t length)
 {
@@ -573,8 +625,9 @@ plan_private(const CtlLocal *local, const char *name, const char *bytes, size_t 
 }
 
 /*
- * A node that was set up by hand has its secret elsewhere, and only a restart could change
- * that.  With a copy in the node directory, somebody would rotate the wrong file.
+ * Plans to write the secret file.  A node that was set up by hand has its secret outside the node directory,
+ * and only a restart could change that.  It gets a link there instead of a copy, since with a copy an operator
+ * might rotate the wrong file.
  */
 static void
 plan_secret(const CtlSetup *setup)
@@ -611,8 +664,8 @@ ctl_setup_plan_secrets(const CtlSetup *setup)
 	plan_secret(setup);
 
 	/*
-	 * Whoever can fetch the file from this host can probably reach its
-	 * server.
+	 * List this server first in the node's copy of the join file.  A host
+	 * that can fetch the file from here can probably reach this server too.
 	 */
 	copy.servers.head = copy.servers.tail = NULL;
 	simple_string_list_append(&copy.servers, ctl_address_join(setup->host, setup->pg_port));
@@ -631,6 +684,7 @@ ctl_setup_plan_secrets(const CtlSetup *setup)
  * ----------
  */
 
+/* Plans the unit's drop-in, according to --auto-restart or the value that an earlier run has recorded. */
 static void
 plan_auto_restart(const CtlSetup *setup)
 {
@@ -645,7 +699,10 @@ plan_auto_restart(const CtlSetup *setup)
 	ctl_unit_plan_restart(!value || strcmp(value, "off") != 0);
 }
 
-/* With these mistakes the server would start all the same. */
+/*
+ * Fails if an option names an address or a file that this host lacks.  The trial start would not find these
+ * mistakes, as the server starts in spite of them.
+ */
 static void
 check_given_places(const CtlSetup *setup)
 {
@@ -662,7 +719,7 @@ check_given_places(const CtlSetup *setup)
 	{
 		const char *path = ctl_conninfo_get(setup->options->tls, *keyword);
 
-		/* libpq would do without. */
+		/* libpq would silently go on without a file that is missing. */
 		if (is_absolute_path(path) && access(path, R_OK) != 0)
 			pg_fatal("cannot read file \"%s\" of option --%s: %m", path, *keyword);
 	}

@@ -15,16 +15,17 @@
 #include "bin/server/primary.h"
 
 /*
- * In the node directory, from when "init" configures the server until the cluster exists.
- * Without it, a node that knows no cluster has lost its state, and must not create a second one.
+ * A file in the node directory that exists from when "init" configures the server until the cluster exists.
+ * Without this file, a node that knows no cluster has lost its state, and must not create a second cluster.
  */
 #define CREATING_FILE	"founding"
 
-/* In the node directory, from the first change of "join" until the server runs as a node. */
+/* A file in the node directory that exists from the first change of "join" until the server runs as a node. */
 #define JOINING_FILE		"joining"
 
 #define HTTP_SETTING	"pg_leader.http_address"
 
+/* What "init" and "join" have found out and chosen about the node that they set up. */
 typedef struct CtlSetup
 {
 	const Ctl  *ctl;
@@ -34,108 +35,143 @@ typedef struct CtlSetup
 	const char *host;
 	int			pg_port;
 	int			udp_port;
-	const char *http_address;	/* empty: none */
+	const char *http_address;	/* empty if there is no HTTP endpoint */
 	int			node_id;
 	bool		is_witness;
-	const char *state_directory;	/* as in the setting */
-	const char *admission;		/* of ctl_access_plan() */
+	const char *state_directory;	/* the value of pg_leader.state_directory */
+	const char *admission;		/* the sentence from ctl_access_plan(), or
+								 * NULL */
 
-	/* Of a node that is set up already. */
+	/* These are set for a node that is set up already. */
 	bool		is_update;
-	SimpleStringList changed;	/* settings */
+	SimpleStringList changed;	/* names of the settings that this run changes */
 } CtlSetup;
 
 /* setup/setup.c */
 
 /*
- * Finds the server, and checks that the caller can change it.  If an interrupted run has left
- * the data directory half replaced, that is settled first.
+ * Finds the server, checks that the caller can change it, and returns a new CtlSetup.  If an interrupted run
+ * has left the data directory half replaced, the replacement is first finished or undone.
  */
 extern CtlSetup *ctl_setup_begin(const Ctl *ctl);
 
-/* The value that --set gives it, or NULL. */
+/* Returns the value that option --set gives to a setting, or NULL. */
 extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
 
 /*
- * Fails if --set gives pg_leader.cluster_name a value that the server would refuse, or
- * another than "settled", the name of the node's cluster.  NULL: there is none yet.
+ * Fails if --set gives pg_leader.cluster_name a value that the server would refuse, or one other than
+ * "settled".  That is the name of the node's cluster, or NULL if it has no cluster yet.
  */
 extern void ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled);
 
-/* Chooses host and ports by the options.  The TCP port is checked, the UDP port is not. */
+/*
+ * Chooses the node's host and ports, from the options or their defaults.  Fails if the TCP port cannot be used;
+ * the UDP port is not checked.
+ */
 extern void ctl_setup_choose_address(CtlSetup *setup, const char *default_host);
 
-/* Sets file->tls, from that connection string, the server's own, and the options. */
+/*
+ * Sets setup->file->tls by merging the cluster's options for TLS, which may be NULL, with those of the server's
+ * own primary_conninfo and of the command line.
+ */
 extern void ctl_setup_choose_tls(CtlSetup *setup, const char *of_cluster);
 
-/* That, for the connections of this program. */
+/* Returns setup->file->tls with absolute paths, for the connections that this program makes. */
 extern char *ctl_setup_tls(const CtlSetup *setup);
 
-/* Keeps what a running server was given on its command line, which a restart would lose.  "connection" may be NULL. */
+/*
+ * Writes to the configuration the settings that the running server has from its command line, which a restart
+ * would lose.  "connection" is a superuser's, or NULL.
+ */
 extern void ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor, PGconn *connection);
 
-/* Where a server of this user can have its socket. */
+/* Returns a directory in which a server of this user can create its socket. */
 extern const char *ctl_setup_socket_directory(void);
 
 /* Edits the configuration so that the server can run as this node. */
 extern void ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor);
 
-/* In its place for a node that is set up already: plans what the options change, and the secrets. */
+/*
+ * Takes the place of ctl_setup_configure() for a node that is set up already.  Plans only the changes that the
+ * options ask for, and renews the secrets.
+ */
 extern void ctl_setup_update(CtlSetup *setup);
 
-/* After that, if settings have been removed: plans the values that the node needs in their place. */
+/*
+ * Plans the values that the node needs in place of settings that have been removed.  Call this after
+ * ctl_setup_update().  With "lacks_workers", max_worker_processes is raised too if it is too low.
+ */
 extern void ctl_setup_fill_gaps(const CtlSetup *setup, bool lacks_workers);
 
-/* Fails if --allow would lock out a node that this server knows. */
+/* Fails if --allow would lock out any node with data that the connection's server knows. */
 extern void ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection);
 
 /* Plans the secret file, the password file, and the node's copy of the join file. */
 extern void ctl_setup_plan_secrets(const CtlSetup *setup);
 
-/* Completes the plan by pg_hba.conf and the unit, and verifies it.  "control": see ctl_trial_run(). */
+/*
+ * Adds pg_hba.conf and the systemd unit to the plan, and verifies the whole plan.  "control" is as for
+ * ctl_trial_run().
+ */
 extern void ctl_setup_verify(CtlSetup *setup, const char *control);
 
 /*
- * pg_leader lets a standby have lower limits than its WAL says, or than the primary has (which may
- * be NULL); PostgreSQL does not.  Raises them in that file, and returns whether any was lower.
+ * Raises limits such as max_connections, in the file at "path", to the values in the standby's control file and
+ * on "primary", which may be NULL.  Returns whether any was lower.  pg_leader lets a standby start with lower
+ * limits, but plain PostgreSQL does not.
  */
 extern bool ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path);
 
 /* setup/setup_start.c */
 
-/* Both apply the plan.  The first reloads, and the second starts the server as a node. */
+/* Both apply the plan.  The first then reloads the server, and the second restarts it as a node. */
 extern void ctl_setup_apply_update(const CtlSetup *setup);
 extern void ctl_setup_restart(const CtlSetup *setup);
 
-/* The command has succeeded: tells what it has opened, and what waits for a restart. */
+/*
+ * Ends a command that has succeeded.  Warns of the settings that need a restart, and prints from where the
+ * nodes' role can now log in.
+ */
 extern void ctl_setup_end(const CtlSetup *setup, PGconn *connection);
 
-/* For a stopped server that is to run without pg_leader. */
+/*
+ * Prepares the replication slots of a stopped server for running without pg_leader: removes pg_leader's marks
+ * and, on a standby, its copies of the primary's slots.
+ */
 extern void ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby);
 
-/* Lets a stopped server forget its cluster.  It still knows which commits it must not discard. */
+/*
+ * Makes a stopped server forget its cluster, by setting its state file and member lists aside.  The node still
+ * knows which commits it must not discard.
+ */
 extern void ctl_setup_forget_cluster(const CtlSetup *setup);
 
-/* For a step that undoes: fails once the server has begun a rewind or a clone, which it must finish. */
+/*
+ * Fails if the server has begun a rewind or a clone, which it has to finish.  Undo steps call this to stop the
+ * undoing.
+ */
 extern void ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local);
 
 /* setup/setup_await.c */
 
-/* "status" is the row of pg_leader_status. */
+/* A callback that returns whether the node has reached a goal.  "status" is the node's row of pg_leader_status. */
 typedef bool (*CtlReached) (const PGresult *status, void *about);
 extern bool ctl_setup_is_primary(const PGresult *status, void *about);
 
 /*
- * Asks as the role of the nodes, or else as a superuser; also across restarts.  Fails if
- * the server ends, or makes no progress for --timeout.  "goal" completes "the node does not".
- * Returns the connection.
+ * Polls the local node, also across restarts, until "reached" returns true, and returns the connection.  It
+ * logs in as the nodes' role if "as_node" is set, and otherwise as a superuser.  Fails if the server exits, or
+ * makes no progress for --timeout.  "goal" completes the message "the node does not ...".
  */
 extern PGconn *ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reached, void *about);
 
-/* The same, until the workers of pg_leader run. */
+/*
+ * Waits as ctl_setup_await() does until the workers of pg_leader are running, and returns a superuser's
+ * connection.
+ */
 extern PGconn *ctl_setup_await_node(const CtlSetup *setup);
 
-/* For a node that has its role: waits a little until the others that run know it to be ready. */
+/* Waits a few seconds at most until the other running nodes know that this node, which has its role, is ready. */
 extern void ctl_setup_await_peers(PGconn *connection);
 
 #endif							/* CTL_SETUP_H */

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * setup_await.c
- *		Waits until the server of this host has become what a command needs, and shows its progress.
+ *		Waits until the server of this host has reached the state that a command needs, and shows
+ *		its progress.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,13 +24,19 @@
 #define US_PER_S			INT64CONST(1000000)
 #define DEFAULT_LIMIT_US	(120 * US_PER_S)
 
-/* A server that replays WAL, or is rewound, cannot be asked for its progress. */
+/*
+ * How long to wait for a server that accepts no connections yet.  It may be replaying WAL or being rewound, and
+ * cannot be asked for its progress.
+ */
 #define SILENCE_LIMIT_US	(3600 * US_PER_S)
 
-/* For the other nodes to learn that this one is ready, which takes about a second. */
+/* How long to wait for the other nodes to learn that this one is ready, which usually takes about a second. */
 #define NEWS_LIMIT_US		(10 * US_PER_S)
 
-/* Notes of the first seconds tell nothing. */
+/*
+ * The least time before the node's note is printed, and between two notes.  Those of the first seconds are
+ * transient.
+ */
 #define NOTE_INTERVAL_US	(5 * US_PER_S)
 
 static bool
@@ -50,6 +57,7 @@ ctl_setup_await_node(const CtlSetup *setup)
 	return ctl_setup_await(setup, false, "run", is_up, NULL);
 }
 
+/* What ctl_setup_await() has last seen of the node's progress, and what it has last printed. */
 typedef struct Progress
 {
 	int64		at_us;
@@ -60,6 +68,10 @@ typedef struct Progress
 	char	   *shown;
 } Progress;
 
+/*
+ * Connects to the local server.  As the nodes' role, it tries once, and returns NULL and sets *error on
+ * failure.  As the superuser, it waits for the server, or fails.
+ */
 static PGconn *
 try_to_connect(const CtlSetup *setup, bool as_node, char **error)
 {
@@ -72,14 +84,20 @@ try_to_connect(const CtlSetup *setup, bool as_node, char **error)
 						   setup->is_witness || host != setup->host ? "" : ctl_setup_tls(setup), error);
 }
 
-/* A standby may have yet to replay the role, or its password. */
+/*
+ * Returns whether a failed login of the nodes' role is permanent.  On a standby, only a missing rule in
+ * pg_hba.conf is, since the standby may have yet to replay the role or its password.
+ */
 static bool
 is_refused_for_good(const CtlSetup *setup, LoginFailure failure)
 {
 	return failure == LOGIN_FAILURE_NO_RULE || (setup->is_witness && LOGIN_FAILURE_IS_LASTING(failure));
 }
 
-/* A standby that streams receives WAL for ever, so there only a smaller lag counts. */
+/*
+ * Updates *progress from a row of pg_leader_status.  An advancing WAL position counts as progress, except on a
+ * standby that streams.  That receives WAL forever, so there only a smaller lag counts.
+ */
 static void
 observe(Progress *progress, const PGresult *status)
 {
@@ -99,8 +117,9 @@ observe(Progress *progress, const PGresult *status)
 }
 
 /*
- * A database whose extension is older than 0.4 has no findings, and a role that an older
- * "init" has made may not read them.  There, only the note tells.
+ * Returns whether the node refuses to rejoin because that would discard acknowledged commits.  This uses the
+ * findings if they can be read, and otherwise the note.  An extension older than 0.4 has no findings, and a
+ * role that an older "init" has made may not read them.
  */
 static bool
 refuses_to_rejoin(PGconn *connection, const char *note)
@@ -119,7 +138,10 @@ refuses_to_rejoin(PGconn *connection, const char *note)
 	return refuses;
 }
 
-/* Only an operator can end that wait.  The finding outlasts the permission for a moment. */
+/*
+ * Fails if the node refuses to rejoin, since only an operator can end that wait.  It does not fail if
+ * pg_leader.allow_discard is set, because the finding stays for a moment after that permission is given.
+ */
 static void
 check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 {
@@ -129,7 +151,10 @@ check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 		ctl_editor_get(ctl_local_editor(local), "pg_leader.allow_discard", "")[0] != '\0')
 		return;
 
-	/* The finding may be newer than that note. */
+	/*
+	 * Read the note again for the message, as the finding may be newer than
+	 * the caller's note.
+	 */
 	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
 	ctl_fail("this server has acknowledged commits that the cluster lacks",
 			 status ? ctl_sql_text(status, "note") : note,
@@ -184,7 +209,10 @@ ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReache
 	}
 }
 
-/* After a restart, a node first waits out the promises that it may have made. */
+/*
+ * Returns whether the node is not ready for a transient reason.  It may still be catching up, or not vote yet:
+ * after a restart, a node first waits until any promise has expired that it may have made to a leader.
+ */
 static bool
 is_about_to_be_ready(PGconn *connection)
 {
@@ -193,7 +221,10 @@ is_about_to_be_ready(PGconn *connection)
 								 NULL)) > 0;
 }
 
-/* Each message tells of its sender's state, but standbys speak to each other only once a second. */
+/*
+ * Waits until this node is ready, and then until it has exchanged a further message with each reachable node.
+ * Every message carries its sender's state, but standbys send to each other only once a second.
+ */
 void
 ctl_setup_await_peers(PGconn *connection)
 {
@@ -218,7 +249,10 @@ ctl_setup_await_peers(PGconn *connection)
 			ctl_steps_pause();
 	}
 
-	/* Their views may show that only with the next heartbeat. */
+	/*
+	 * Wait two more heartbeats, as the other nodes' views may show the new
+	 * state only after the next one.
+	 */
 	(void) ctl_sql_try(connection, "SELECT pg_sleep_for(2 * current_setting('pg_leader.heartbeat_interval')::interval)",
 					   NULL);
 }

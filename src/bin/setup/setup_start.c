@@ -22,7 +22,7 @@
 #include "bin/setup/new_data.h"
 #include "bin/setup/setup.h"
 
-/* In the state directory: the former state, until the command has succeeded. */
+/* A subdirectory of the state directory that keeps the node's old state until the command has succeeded. */
 #define FORGOTTEN			"forgotten"
 
 void
@@ -32,10 +32,14 @@ ctl_setup_apply_update(const CtlSetup *setup)
 	ctl_plan_apply(NULL);
 	ctl_unit_apply();
 
-	/* Also without changes, which an interrupted run may have made. */
+	/*
+	 * Reload even if this run has changed nothing, since an interrupted run
+	 * may have changed the files.
+	 */
 	ctl_postmaster_reload(setup->local);
 }
 
+/* Moves the state file and the member lists from one directory to another. */
 static void
 move_state(const char *from, const char *to)
 {
@@ -50,6 +54,7 @@ move_state(const char *from, const char *to)
 	}
 }
 
+/* Undoes ctl_setup_forget_cluster(), by moving the old state back into the state directory. */
 static void
 remember_cluster(void *directory)
 {
@@ -57,7 +62,10 @@ remember_cluster(void *directory)
 	ctl_file_remove(ctl_path(directory, FORGOTTEN));
 }
 
-/* The files are only renamed, as a node does not trust a copy of its state. */
+/*
+ * Moves the state files into the subdirectory FORGOTTEN.  They are renamed rather than copied, because the undo
+ * has to restore the very same files: a node does not trust a copy of its state.
+ */
 void
 ctl_setup_forget_cluster(const CtlSetup *setup)
 {
@@ -68,7 +76,10 @@ ctl_setup_forget_cluster(const CtlSetup *setup)
 	move_state(directory, ctl_path(directory, FORGOTTEN));
 }
 
-/* Nothing would advance a standby's copies of the primary's slots any more. */
+/*
+ * Removes a standby's copies of the primary's slots, which nothing would advance without pg_leader.  Any other
+ * slot only loses pg_leader's mark.
+ */
 void
 ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
 {
@@ -84,8 +95,8 @@ ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
 		if (is_standby && strcmp(mark, SLOT_COPY_MARK) == 0)
 		{
 			/*
-			 * The server would not start with half of a slot, but removes
-			 * this.
+			 * Rename the slot first.  The server would not start with a
+			 * partly removed slot, but it removes a ".tmp" directory.
 			 */
 			const char *dropped = psprintf("%s.tmp", slot);
 
@@ -97,7 +108,7 @@ ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
 	}
 }
 
-/* What a server had before its first start as a node. */
+/* The entries that the data directory and the state directory had before the server's first start as a node. */
 typedef struct FirstStart
 {
 	const CtlLocal *local;
@@ -106,6 +117,7 @@ typedef struct FirstStart
 	char	  **of_state;
 } FirstStart;
 
+/* Removes the directory's entries that match "names" and are not in "former", its earlier listing. */
 static void
 remove_new_files(const char *directory, char **former, const char *const *names)
 {
@@ -123,7 +135,10 @@ ctl_setup_refuse_undo_in_rejoin(const CtlLocal *local)
 		pg_fatal("cannot undo the changes, as the server has begun to replace its data");
 }
 
-/* Each start of a node is that of a standby, which a former primary must not remain. */
+/*
+ * Undoes the first start as a node: stops the server, and removes the files that pg_leader has created.  That
+ * includes standby.signal, since a node always starts as a standby, and a former primary must not remain one.
+ */
 static void
 undo_first_start(void *argument)
 {
@@ -165,7 +180,10 @@ ctl_setup_restart(const CtlSetup *setup)
 	start->of_state = ctl_directory_list(start->state_directory);
 	ctl_steps_on_failure(undo_first_start, start);
 
-	/* They are in the configuration now. */
+	/*
+	 * Start without the old command-line options, which have been written to
+	 * the configuration.
+	 */
 	local->start_options.head = local->start_options.tail = NULL;
 	ctl_postmaster_start(local);
 }
@@ -183,7 +201,10 @@ ctl_setup_end(const CtlSetup *setup, PGconn *connection)
 										  " source = 'command line' AS is_overridden"
 										  " FROM pg_settings WHERE lower(name) = lower($1)", cell->val, NULL);
 
-		/* The role of the nodes does not see all settings. */
+		/*
+		 * A setting without a row gets a vaguer warning, since the nodes'
+		 * role cannot see all settings.
+		 */
 		if (PQntuples(row) == 0 || ctl_sql_is(row, "needs_restart") || ctl_sql_is(row, "is_overridden"))
 			pg_log_warning("the new value of %s %s when the server is restarted%s", cell->val,
 						   PQntuples(row) == 0 ? "may take effect only" : "takes effect",

@@ -19,7 +19,7 @@
 #define DROPS_QUERY \
 "SELECT sum(dropped) AS dropped FROM pg_stat_leader_drops WHERE reason IN ('length', 'magic')"
 
-/* A node drops this datagram, and counts it. */
+/* The text of the test datagram.  The primary drops it as invalid, and its arrival shows in the count of drops. */
 #define PROBE				"pg_leaderctl join"
 
 #define DATAGRAM_LIMIT_US	INT64CONST(15000000)

@@ -10,10 +10,13 @@
 
 #include "bin/setup/setup.h"
 
-/* Fails unless datagrams of that socket reach the primary. */
+/* Fails unless datagrams that are sent from the socket "fd" reach the primary. */
 extern void ctl_udp_check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd);
 
-/* Fails unless a datagram arrives at that socket.  The node has to be a member, as the leader calls only those. */
+/*
+ * Fails unless a datagram arrives at the socket "fd".  The node must be a member already, since the leader
+ * sends only to members.
+ */
 extern void ctl_udp_check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd);
 
 #endif							/* CTL_UDP_CHECK_H */
