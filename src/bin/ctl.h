@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * ctl.h
- *		What every command of pg_leaderctl gets, and what it returns.
+ *		The context that every command of pg_leaderctl receives, and the exit statuses that it
+ *		returns.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,110 +12,120 @@
 #include "bin/client/query.h"
 #include "fe_utils/simple_list.h"
 
-/* Exit statuses; scripts know them. */
+/* The exit statuses of the program.  Scripts depend on these numbers. */
 typedef enum CtlExit
 {
-	CTL_YES = 0,				/* yes, or done */
-	CTL_NO = 1,					/* no, or refused, or not all is well */
-	CTL_CANNOT_TELL = 2,		/* who would have to tell has not */
-	CTL_USAGE = 3				/* nothing was tried */
+	CTL_YES = 0,				/* the answer is yes, or the action succeeded */
+	CTL_NO = 1,					/* the answer is no, the action was refused,
+								 * or a problem was found */
+	CTL_CANNOT_TELL = 2,		/* the answer is unknown, as a server that is
+								 * needed for it did not reply */
+	CTL_USAGE = 3				/* wrong usage; nothing was tried */
 } CtlExit;
 
-/* What "wait" waits for. */
+/* The condition that the command "wait" waits for. */
 typedef enum CtlGoal
 {
 	CTL_GOAL_LEADER,
 	CTL_GOAL_NO_LEADER,
 	CTL_GOAL_WRITABLE,			/* a server accepts writes */
-	CTL_GOAL_NODE				/* node_id leads */
+	CTL_GOAL_NODE				/* the node in Ctl.node_id leads */
 } CtlGoal;
 
-/* The options of init, join, reinit and leave; other commands share a few. */
+/* The options of init, join, reinit and leave.  Other commands accept a few of them too. */
 typedef struct CtlLocalOptions
 {
-	/* Which server; NULL: not given */
+	/* Options that select the local server; NULL if not given. */
 	const char *directory;
-	const char *cluster;		/* Debian's, such as 15/main */
-	const char *unit;			/* of systemd */
+	const char *cluster;		/* a Debian cluster, such as 15/main */
+	const char *unit;			/* the systemd unit that runs the server */
 	const char *superuser;
 
-	/* Where its primary is: -h and -p */
+	/* Options -h and -p, which say where to look for the primary. */
 	const char *hosts;
 	const char *ports;
 
-	/* Of init and join; NULL or 0: not given */
+	/* Options of init and join; NULL or 0 if not given. */
 	const char *name;
 	const char *address;
 	int			pg_port;
 	int			udp_port;
 	const char *http_address;
 	const char *node_directory;
-	SimpleStringList settings;	/* NAME=VALUE */
+	SimpleStringList settings;	/* each --set, as NAME=VALUE */
 	SimpleStringList networks;
-	const char *tls;			/* a connection string; never NULL */
+	const char *tls;			/* the options for TLS, as a connection
+								 * string; never NULL */
 	const char *auto_restart;	/* "on" or "off" */
 
-	/* Of init */
+	/* Options of init only. */
 	bool		force;
 	bool		discard_unlogged;
 
-	/* Of join */
+	/* Options of join only. */
 	const char *join_file;
 	const char *role;
-	int			replaced_id;	/* -1: not given */
-	const char *replaced_name;	/* given in its place; or NULL */
+	int			replaced_id;	/* the node to replace; -1 if not given */
+	const char *replaced_name;	/* the same by name, or NULL */
 	bool		replace_data;
 	const char *wal_directory;
 	SimpleStringList tablespace_mappings;
 } CtlLocalOptions;
 
-/* A node of the membership. */
+/* A node, as the cluster's membership lists it. */
 typedef struct CtlMember
 {
 	int			node_id;
 	char	   *name;
 	char	   *host;
-	int			port;			/* PostgreSQL's; 0: not known */
+	int			port;			/* PostgreSQL's TCP port; 0 if not known */
 } CtlMember;
 
-/* What the command line says, and which servers to ask. */
+/* The parsed command line, and the servers that the command asks. */
 typedef struct Ctl
 {
-	CtlServers *servers;		/* NULL for a command of setup/ */
+	CtlServers *servers;		/* NULL for the commands in setup/ */
 	CtlNode    *nodes;			/* one for each server */
 	int			count;
-	CtlNode    *local_node;		/* the one of this host, if the program has
+	CtlNode    *local_node;		/* the node of this host, if the program has
 								 * found it by itself; or NULL */
-	const char *node_login;		/* with it: how the nodes log in at each other */
-	uid_t		node_user;		/* and CtlServer.user for that */
+	const char *node_login;		/* if local_node is set, the connection string
+								 * by which the nodes log in */
+	uid_t		node_user;		/* as which user root uses that login; see
+								 * CtlServer.user */
 	CtlMember  *members;		/* in the order of IDs; see cluster/members.h */
 	int			member_count;
-	const char *command;		/* its name */
-	int64		began_us;		/* the start of the program */
-	int64		limit_us;		/* for each node */
-	int64		timeout_us;		/* of waiting and acting; -1: not given */
-	int64		watch_us;		/* between two looks; 0: look once */
+	const char *command;		/* the name of the command */
+	int64		began_us;		/* when the program started */
+	int64		limit_us;		/* time limit for each node's answer */
+	int64		timeout_us;		/* time limit of the whole wait or action; -1
+								 * if not given */
+	int64		watch_us;		/* interval at which the output is repeated; 0
+								 * prints it once */
 	bool		json;
 	bool		quiet;			/* only the exit status matters */
 	bool		verbose;
 	CtlGoal		goal;
-	int			node_id;		/* argument of a command, or of the goal; -1:
-								 * none */
-	const char *node_name;		/* given in its place; or NULL */
+	int			node_id;		/* the node that the command or its goal
+								 * names; -1 if none */
+	const char *node_name;		/* the same by name, or NULL */
 	const char *address;		/* argument of "add" */
 	int			min_copies;		/* argument of "min-copies" */
 	char	  **words;			/* arguments of "config" and "secret" */
 	int			word_count;
-	bool		only_pending;	/* of "restart" */
-	int			row_limit;		/* of the history; 0: none */
+	bool		only_pending;	/* option of "restart" */
+	int			row_limit;		/* most rows that "history" shows; 0 means no
+								 * limit */
 	const CtlLocalOptions *local;
 	bool		is_confirmed;	/* --yes */
 	bool		dry_run;
-	int64		pause_timeout_us;	/* this and the rest: of a switchover */
+	int64		pause_timeout_us;	/* this and the following fields are for a
+									 * switchover */
 	struct CtlPooler *poolers;
 	int			pooler_count;
-	int			replaced_primary_id;	/* nothing is to do unless that is
-										 * still the primary; -1: any */
+	int			replaced_primary_id;	/* switch over only if this node is
+										 * still the primary; -1 for any
+										 * primary */
 	SimpleStringList zones;
 } Ctl;
 

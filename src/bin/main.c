@@ -3,12 +3,13 @@
  * main.c
  *		pg_leaderctl: reads the command line, and runs a command.
  *
- * A program of libpq's.  Of the extension's sources it has only src/common; what it goes by
- * are the extension's views and functions, of whichever version.  src/README.md describes the
- * folders.  Each folder of commands declares them in its commands.h, which also says where their design is.
+ * This is a client program that uses libpq.  It shares only src/common with the extension, and
+ * otherwise relies on the extension's views and functions, of whichever version is installed.
+ * src/README.md describes the folders.  Each folder of commands declares them in its commands.h, which
+ * also says where their design is explained.
  *
- * usage/ defines and reads the command line.  Wrong usage ends the program with CTL_USAGE
- * before anything is tried.
+ * usage/ defines and reads the command line.  Wrong usage ends the program with CTL_USAGE before
+ * anything is tried.
  *
  *-------------------------------------------------------------------------
  */
@@ -38,7 +39,10 @@
 
 #define LOGIN_INTERVAL_US	500000
 
-/* A full disk must not look like an answer. */
+/*
+ * Flushes the standard output, and returns the exit status.  That is "status", or CTL_CANNOT_TELL if the output
+ * could not be written, so that output cut short by a full disk is not taken for a complete answer.
+ */
 static CtlExit
 end_output(CtlExit status)
 {
@@ -52,13 +56,20 @@ end_output(CtlExit status)
 	return status;
 }
 
+/*
+ * Sets ctl->node_id to the ID of the node that the user has given by name.  Returns CTL_YES, or else reports an
+ * error and returns the exit status.
+ */
 static CtlExit
 resolve_name(Ctl *ctl, const CtlCommand *command)
 {
 	if ((ctl->node_id = ctl_members_lookup(ctl, ctl->node_name)) >= 0)
 		return CTL_YES;
 
-	/* The same command on another host may have been faster. */
+	/*
+	 * The name may be unknown because the same command on another host has
+	 * already removed or renamed the node.
+	 */
 	if (ctl->member_count > 0 && command->run == ctl_commands_remove)
 		ctl->node_id = ctl_members_find_removed(ctl, -1, ctl->node_name);
 	if (command->run == ctl_commands_alter && ctl->local->name)
@@ -79,8 +90,9 @@ resolve_name(Ctl *ctl, const CtlCommand *command)
 }
 
 /*
- * In a container, whoever names no server waits for the cluster, as any node may become its primary.  A single
- * test is a health check, which is about this server.
+ * Returns whether the command waits until any node of the cluster is writable, rather than only the local
+ * server.  That is so in a container if the user names no server, since any node may become the primary.  With
+ * a timeout of 0 the command is a health check, which concerns the local server alone.
  */
 static bool
 waits_for_any_primary(const Ctl *ctl, const CtlCommand *command)
@@ -90,7 +102,11 @@ waits_for_any_primary(const Ctl *ctl, const CtlCommand *command)
 		!ctl->local->directory;
 }
 
-/* A node that has yet to join has no login for the others.  The time counts towards --timeout. */
+/*
+ * Calls ctl_local_node_find() until it finds the node of this host, and returns its last result.  A node that
+ * has yet to join its cluster is not found, as it has no login for the other nodes.  The time spent here is
+ * deducted from --timeout.
+ */
 static SimpleStringList
 await_login(Ctl *ctl)
 {
@@ -107,7 +123,10 @@ await_login(Ctl *ctl)
 	return others;
 }
 
-/* Completes the servers, and finds the node that is named. */
+/*
+ * Finds the node of this host and, if the command needs them, the other members of its cluster.  Also resolves
+ * a node that was given by name.  Returns CTL_YES, or the exit status of a failure.
+ */
 static CtlExit
 prepare(Ctl *ctl, const CtlCommand *command)
 {
@@ -125,6 +144,10 @@ prepare(Ctl *ctl, const CtlCommand *command)
 	return status;
 }
 
+/*
+ * Runs a command that asks servers, after completing its context from the connection options.  Returns the exit
+ * status.
+ */
 static CtlExit
 run_with_servers(const CtlArguments *arguments)
 {
@@ -168,9 +191,8 @@ run_with_servers(const CtlArguments *arguments)
 }
 
 /*
- * Standard streams that are closed get a file that cannot be written, or the
- * first connections would take their place, and what is printed or complained
- * of would go to a server.
+ * Opens /dev/null, read-only, in place of each standard stream that is closed.  Otherwise the first connections
+ * would get those descriptors, and the program's output and errors would be sent to a server.
  */
 static void
 occupy_standard_streams(void)
@@ -184,7 +206,10 @@ occupy_standard_streams(void)
 		close(fd);
 }
 
-/* Each server takes a socket, and more while its name is looked up. */
+/*
+ * Raises the limit on open files as far as is allowed.  Each server takes a socket, and more descriptors while
+ * its host name is looked up.
+ */
 static void
 allow_open_files(void)
 {

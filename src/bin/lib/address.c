@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * address.c
- *		The addresses and ports of this host.
+ *		Parses, compares and tests the network addresses and ports of this host.
  *
  *-------------------------------------------------------------------------
  */
@@ -43,7 +43,10 @@ ctl_address_split(const char *address, int *port)
 	return pnstrdup(host, length);
 }
 
-/* A bare IP address would need a mask in the next column. */
+/*
+ * Returns whether the text is a host name, a keyword or a network in CIDR notation.  An IP address without a
+ * prefix length is refused, since pg_hba.conf would need a mask in the next column for it.
+ */
 bool
 ctl_address_is_network(const char *text)
 {
@@ -62,6 +65,7 @@ ctl_address_is_network(const char *text)
 		strtoul(mask + 1, &end, 10) <= (is_ipv6 ? 128 : 32) && *end == '\0';
 }
 
+/* Resolves a host and port with getaddrinfo().  Returns the list of addresses, or NULL on failure. */
 static struct addrinfo *
 look_up(const char *host, int port, int family, int flags)
 {
@@ -71,6 +75,7 @@ look_up(const char *host, int port, int family, int flags)
 	return getaddrinfo(host, psprintf("%d", port), &hints, &found) == 0 ? found : NULL;
 }
 
+/* Returns the IP address in a socket address as text. */
 static char *
 to_text(const struct sockaddr *address)
 {
@@ -82,6 +87,7 @@ to_text(const struct sockaddr *address)
 	return pg_strdup(text);
 }
 
+/* Returns whether "host" resolves to the IP address that "number" spells. */
 static bool
 resolves_to(const char *host, const char *number)
 {
@@ -93,7 +99,7 @@ resolves_to(const char *host, const char *number)
 	return false;
 }
 
-/* An IPv4 address can also be written as one of IPv6. */
+/* Returns an IP address as text, with an IPv4-mapped IPv6 address reduced to its IPv4 form for comparisons. */
 static const char *
 plain_number(const struct sockaddr *address)
 {
@@ -102,6 +108,7 @@ plain_number(const struct sockaddr *address)
 	return strchr(number, '.') && strchr(number, ':') ? strrchr(number, ':') + 1 : number;
 }
 
+/* Returns whether the list contains the IP address of "address".  Ports are ignored. */
 static bool
 has_number(const struct addrinfo *list, const struct sockaddr *address)
 {
@@ -126,7 +133,10 @@ ctl_address_is_same(const char *one, const char *other)
 	return pg_strcasecmp(one, other) == 0;
 }
 
-/* Not by bind(), which ip_nonlocal_bind lets succeed for any address. */
+/*
+ * Compares the host's addresses with those of the network interfaces.  A trial bind() would not do, since it
+ * succeeds for any address if the kernel's ip_nonlocal_bind is on.
+ */
 bool
 ctl_address_is_of_interface(const char *host)
 {
@@ -156,6 +166,7 @@ ctl_address_is_loopback(const char *host)
 		(is_loopback_number(host) && look_up(host, 0, AF_UNSPEC, AI_NUMERICHOST));
 }
 
+/* Returns the bytes of an IPv4 or IPv6 address, in network order. */
 static const unsigned char *
 bytes_of(const struct addrinfo *address)
 {
@@ -184,14 +195,21 @@ ctl_address_may_be_in(const char *network, const char *host)
 		while (same < bits && ((bytes_of(base)[same / 8] ^ bytes_of(each)[same / 8]) & (0x80 >> (same % 8))) == 0)
 			same++;
 
-		/* A host's own name may be loopback only here. */
+		/*
+		 * A name that resolves to loopback here is probably this host's own,
+		 * and other hosts may resolve it to an address in the network.
+		 */
 		if (same == bits || (is_loopback_number(to_text(each->ai_addr)) && !ctl_address_is_loopback(host)))
 			return true;
 	}
 	return false;
 }
 
-/* A name is not the default, as other hosts may not know it. */
+/*
+ * Chooses among the addresses of the interfaces that are up.  It prefers one that the host's name resolves to,
+ * then IPv4, then the interface of the default route.  The result is never the name itself, as other hosts may
+ * be unable to resolve that.
+ */
 char *
 ctl_address_of_host(void)
 {
@@ -216,7 +234,7 @@ ctl_address_of_host(void)
 		score += each->ifa_addr->sa_family == AF_INET ? 2 : 0;
 		score += routes && strstr(routes, psprintf("\n%s\t00000000\t", each->ifa_name)) ? 1 : 0;
 
-		/* An address with a scope means nothing to other hosts. */
+		/* Skip an address with a scope, which other hosts cannot use. */
 		if (score > best_score && !strchr(number, '%'))
 		{
 			best = number;
@@ -237,6 +255,7 @@ ctl_address_of_socket(int fd)
 	return to_text((struct sockaddr *) &address);
 }
 
+/* Returns a socket of the given type that is bound to the address, or -1 with errno set. */
 static int
 try_to_bind(const struct addrinfo *address, int type)
 {
@@ -286,7 +305,10 @@ ctl_address_is_covered(const char *listen_addresses, const char *host)
 	return false;
 }
 
-/* As the server does, which prefers IPv4. */
+/*
+ * Resolves the address that this host's node will bind.  Like the server, it prefers IPv4.  Returns NULL on
+ * failure.
+ */
 static const struct addrinfo *
 look_up_own(const char *host, int port)
 {
@@ -316,7 +338,10 @@ ctl_address_can_listen(const char *host, int port)
 		return false;
 	close(fd);
 
-	/* The host may have no IPv6. */
+	/*
+	 * "*" covers IPv6 too.  Only a port in use counts as a failure there,
+	 * since the host may have no IPv6.
+	 */
 	return !is_any || ctl_address_can_listen("::", port) || errno != EADDRINUSE;
 }
 

@@ -1,55 +1,62 @@
 /*-------------------------------------------------------------------------
  *
  * address.h
- *		The addresses and ports of this host.
+ *		Parses, compares and tests the network addresses and ports of this host.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_ADDRESS_H
 #define CTL_ADDRESS_H
 
-/* HOST:PORT, with brackets around an IPv6 address. */
+/* Returns HOST:PORT, with brackets around an IPv6 address. */
 extern char *ctl_address_join(const char *host, int port);
 
-/* Returns the host.  *port is 0 if there is none, or it is invalid. */
+/* Splits HOST:PORT, and returns the host.  *port is set to 0 if the port is missing or invalid. */
 extern char *ctl_address_split(const char *address, int *port);
 
-/* Can it stand for the address in a line of pg_hba.conf? */
+/* Returns whether the text is valid as the address column of a line in pg_hba.conf. */
 extern bool ctl_address_is_network(const char *text);
 
-/* False if such an address certainly does not match that host. */
+/* Returns false if "network", an address as in pg_hba.conf, certainly does not match the host. */
 extern bool ctl_address_may_be_in(const char *network, const char *host);
 
-/* The address at which other hosts most likely reach this one. */
+/* Returns the IP address at which other hosts most likely reach this one. */
 extern char *ctl_address_of_host(void);
 
-/* The local address of a connection. */
+/* Returns the IP address of this host's end of a connection. */
 extern char *ctl_address_of_socket(int fd);
 
+/* Returns whether a socket can be bound to any of the addresses that "host" resolves to. */
 extern bool ctl_address_is_local(const char *host);
 
-/* Do the two resolve to a common address, or are they one name? */
+/* Returns whether two hosts have the same name, or resolve to a common address. */
 extern bool ctl_address_is_same(const char *one, const char *other);
 
-/* Does it resolve to the address of one of this host's interfaces, other than loopback? */
+/* Returns whether "host" resolves to the address of one of this host's interfaces, other than loopback. */
 extern bool ctl_address_is_of_interface(const char *host);
 
-/* A host's own name does not count, although it often resolves to loopback there. */
+/*
+ * Returns whether "host" is "localhost" or a numeric loopback address.  This host's own name does not count,
+ * although it often resolves to a loopback address here.
+ */
 extern bool ctl_address_is_loopback(const char *host);
 
-/* Would other hosts reach a socket that is bound to it?  A host's own name may be loopback here. */
+/*
+ * Returns whether a socket that is bound to "host" would get what other nodes send to that host.  It would not
+ * if the address is not local, or if it is this host's own name and resolves to loopback only here.
+ */
 extern bool ctl_address_is_reached(const char *host);
 
-/* Could a server listen at that TCP port?  The host may be "*".  If not, errno says why. */
+/* Returns whether a server could listen at that host and TCP port; if not, sets errno.  The host may be "*". */
 extern bool ctl_address_can_listen(const char *host, int port);
 
-/* Does a server with these listen_addresses accept connections at that host? */
+/* Returns whether a server with the given listen_addresses accepts connections that are made to "host". */
 extern bool ctl_address_is_covered(const char *listen_addresses, const char *host);
 
-/* A socket that is bound as the server's will be.  Fails if the port is in use. */
+/* Returns a socket that is bound in the way that the server will bind its own.  Fails if the port is in use. */
 extern int	ctl_address_bind(const char *host, int port, bool is_udp);
 
-/* Sends a datagram to each address of HOST:PORT. */
+/* Sends "text" as a datagram to each IP address that "address", given as HOST:PORT, resolves to. */
 extern void ctl_address_send(int fd, const char *address, const char *text);
 
 #endif							/* CTL_ADDRESS_H */

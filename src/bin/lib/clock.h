@@ -8,7 +8,7 @@
 #ifndef CTL_CLOCK_H
 #define CTL_CLOCK_H
 
-/* A clock that only goes forward, in microseconds. */
+/* Returns the time of a monotonic clock, in microseconds. */
 extern int64 ctl_clock_now_us(void);
 
 #endif							/* CTL_CLOCK_H */

@@ -26,7 +26,11 @@ ctl_directory_exists(const char *path)
 	return ctl_file_exists(psprintf("%s/.", path));
 }
 
-/* The volumes of a container are often directories of one file system. */
+/*
+ * Returns whether something is mounted at "path".  The kernel is asked by statx() if possible.  Comparing the
+ * device with that of the parent misses the volumes of a container, which are often bind mounts from one file
+ * system.
+ */
 bool
 ctl_directory_is_mount_point(const char *path)
 {
@@ -58,7 +62,10 @@ ctl_directory_make(const char *path)
 	if (pg_mkdir_p(copy, pg_dir_create_mode) != 0)
 		pg_fatal("could not create directory \"%s\": %m", path);
 
-	/* Any directory on the way may be new, also from an interrupted run. */
+	/*
+	 * Sync every writable directory above the new one, since any of them may
+	 * have a new entry, if only from an interrupted run.
+	 */
 	for (char *slash; (slash = strrchr(copy, '/')) != NULL;)
 	{
 		slash[1] = '\0';

@@ -11,16 +11,19 @@
 extern bool ctl_directory_exists(const char *path);
 extern bool ctl_directory_is_mount_point(const char *path);
 
-/* Could a file be created there, together with the directories that it lacks?  Sets errno. */
+/*
+ * Returns whether a file could be created in "path", after creating any missing directories.  If not, sets
+ * errno.
+ */
 extern bool ctl_directory_is_writable(const char *path);
 
-/* With its parents, unless it exists.  It gets the mode of the server's directories. */
+/* Creates a directory and its missing parents, with the mode of the server's directories.  It may exist already. */
 extern void ctl_directory_make(const char *path);
 
-/* Sorted, with NULL after the last; none if the directory cannot be read. */
+/* Returns the sorted names in a directory, followed by NULL.  The list is empty if the directory cannot be read. */
 extern char **ctl_directory_list(const char *path);
 
-/* Removes what is in the directory and in such a list. */
+/* Removes the directory's entries that match "names", which is a list as for ctl_word_list_contains(). */
 extern void ctl_directory_remove_listed(const char *directory, const char *const *names);
 
 #endif							/* CTL_DIRECTORY_H */

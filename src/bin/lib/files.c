@@ -19,10 +19,10 @@
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
 
-/* A configuration file may be generated, and long. */
+/* The largest file that ctl_file_read() accepts.  It is generous, as a generated configuration file may be long. */
 #define FILE_MAX_BYTES	(16 * CTL_INPUT_MAX_BYTES)
 
-/* The children of a command that was killed hold its lock for a moment longer. */
+/* How often a lock is tried.  The children of a command that was just killed hold its lock for a moment longer. */
 #define LOCK_ATTEMPTS	40
 
 bool
@@ -52,6 +52,10 @@ ctl_file_write_link(const char *path, const char *target)
 	ctl_file_rename(temporary, path);
 }
 
+/*
+ * Reads a whole file, or the standard input for "-", like ctl_file_read().  Fails if it has more than "limit"
+ * bytes.
+ */
 static char *
 read_at_most(const char *path, int limit, size_t *length)
 {
@@ -91,7 +95,10 @@ ctl_file_read_input(const char *path)
 	return read_at_most(path, CTL_INPUT_MAX_BYTES, NULL);
 }
 
-/* The temporary file is not the usual one: ALTER SYSTEM may be writing postgresql.auto.conf.tmp. */
+/*
+ * Replaces a file atomically.  The temporary file ends in ".new" rather than the usual ".tmp", because ALTER
+ * SYSTEM may be writing postgresql.auto.conf.tmp at the same time.
+ */
 void
 ctl_file_write_bytes(const char *path, const char *bytes, size_t length, mode_t mode)
 {

@@ -10,30 +10,45 @@
 
 extern bool ctl_file_exists(const char *path);
 
-/* The absolute path to which a symbolic link leads, whether that exists or not; otherwise NULL. */
+/*
+ * Returns the absolute path to which a symbolic link points, whether that exists or not; NULL if "path" is no
+ * link.
+ */
 extern char *ctl_file_read_link(const char *path);
 
-/* Replaces what is there at once. */
+/* Creates a symbolic link at "path", and atomically replaces any file or link that is there. */
 extern void ctl_file_write_link(const char *path, const char *target);
 
-/* With a zero byte after it; NULL if there is no such file.  "length" may be NULL. */
+/*
+ * Returns the contents of a file with a zero byte after them, or NULL if the file does not exist.  Sets
+ * *length, unless "length" is NULL.
+ */
 extern char *ctl_file_read(const char *path, size_t *length);
 
-/* The same for a file that the user has named, which may be any.  "-" is the standard input. */
+/*
+ * ctl_file_read_input() is like ctl_file_read(), but for a file that the user has named.  As that could be
+ * anything, it has this lower limit on the size.  "-" stands for the standard input.
+ */
 #define CTL_INPUT_MAX_BYTES		(1024 * 1024)
 extern char *ctl_file_read_input(const char *path);
 
-/* Replaces the file at once.  With mode 0 it keeps its own, or gets that of the server's files. */
+/*
+ * Both create or replace a file atomically.  With a mode of 0, which the second always uses, an existing file
+ * keeps its mode, and a new file gets the mode of the server's files.
+ */
 extern void ctl_file_write_bytes(const char *path, const char *bytes, size_t length, mode_t mode);
 extern void ctl_file_write(const char *path, const char *text);
 
-/* Keeps other commands away from an existing file or directory until this one ends. */
+/*
+ * Both lock an existing file or directory against other commands until this program exits, and fail if another
+ * command holds the lock.  The second takes an open descriptor, and uses "path" only in its message.
+ */
 extern void ctl_file_lock(const char *path);
 extern void ctl_file_lock_open(int fd, const char *path);
 
 extern void ctl_file_rename(const char *from, const char *to);
 
-/* A file or a whole directory, if it exists. */
+/* Removes a file, or a directory with all its contents.  Does nothing if the path does not exist. */
 extern void ctl_file_remove(const char *path);
 
 #endif							/* CTL_FILES_H */

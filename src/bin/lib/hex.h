@@ -9,12 +9,17 @@
 #define CTL_HEX_H
 
 extern char *ctl_hex_encode(const char *bytes, size_t length);
+
+/* Returns 32 random bytes, fit for a secret, in hexadecimal. */
 extern char *ctl_hex_random(void);
 
-/* HMAC-SHA256, in hexadecimal. */
+/* Returns the HMAC-SHA256 of "text" under the key, in hexadecimal. */
 extern char *ctl_hex_sign(const char *key, size_t key_length, const char *text);
 
-/* With a zero byte after it; NULL if the text is not hexadecimal. */
+/*
+ * Returns the bytes that a text in lowercase hexadecimal stands for, with a zero byte after them, and sets
+ * *length.  Returns NULL if the text has another form.
+ */
 extern char *ctl_hex_decode(const char *text, size_t *length);
 
 #endif							/* CTL_HEX_H */

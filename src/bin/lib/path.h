@@ -8,13 +8,17 @@
 #ifndef CTL_PATH_H
 #define CTL_PATH_H
 
+/* Returns the canonical path of "name" relative to "directory".  An absolute name is taken as it is. */
 extern char *ctl_path(const char *directory, const char *name);
 extern char *ctl_path_parent(const char *path);
 
-/* The rest of a path that lies below that directory; otherwise NULL. */
+/* Returns "path" relative to "directory" if it lies below that directory, and otherwise NULL. */
 extern const char *ctl_path_below(const char *directory, const char *path);
 
-/* Returns the absolute path without symbolic links.  It need not exist, and is the same once it does. */
+/*
+ * Returns the absolute form of a path, with symbolic links resolved.  The path need not exist, and the result
+ * will be the same after it has been created.
+ */
 extern char *ctl_path_resolve(const char *path);
 
 #endif							/* CTL_PATH_H */

@@ -23,10 +23,10 @@
 #include "common/string.h"
 #include "pqexpbuffer.h"
 
-/* Beside the flags of program.h: see ctl_program_run_shell(). */
+/* A private flag beside those of program.h: the program is a user's command, as for ctl_program_run_shell(). */
 #define PROGRAM_OF_USER		0x100
 
-/* Likewise: a postmaster, which ends its children if it is asked to quit. */
+/* Another private flag: the program is a postmaster, which terminates its own children on SIGQUIT. */
 #define PROGRAM_IS_SERVER	0x200
 
 #define LOOK_INTERVAL_US	2000
@@ -59,10 +59,16 @@ ctl_program_set_variable(const char *name, const char *value)
 	simple_string_list_append(&next_variables, psprintf("%s=%s", name, value));
 }
 
+/*
+ * Removes from this process's environment what another program should not inherit.  After root has become
+ * another user, that is all but a few harmless variables.
+ */
 static void
 reduce_environment(void)
 {
-	/* A server would use these for its replication connections. */
+	/*
+	 * A server would use these variables for its own replication connections.
+	 */
 	static const char *const unwanted[] = {"PGPASSWORD=*", "PGUSER=*", "PGDATABASE=*", "PGAPPNAME=*", NULL};
 	static const char *const harmless[] = {
 		"HOME=*", "USER=*", "LOGNAME=*", "PATH=*", "LD_LIBRARY_PATH=*", "LANG=*", "LC_*", "TZ=*", "PGPORT=*",
@@ -94,7 +100,11 @@ ctl_program_execute(const char *const *arguments)
 	pg_fatal("could not execute \"%s\": %m", arguments[0]);
 }
 
-/* In the child, which stays as the supervisor, and learns of our end by a signal. */
+/*
+ * Runs the program under command_supervise(), and exits with its result.  This is called in the forked child,
+ * which stays alive as the supervisor, and kills the program's process group when it gets SIGTERM from
+ * pg_leaderctl or by pg_leaderctl's exit.
+ */
 static void
 supervise(const char *const *arguments)
 {
@@ -110,6 +120,7 @@ supervise(const char *const *arguments)
 	_exit(command_supervise(&command, ended) ? 0 : 1);
 }
 
+/* Returns the signal that terminates a program with the given flags, or 0 if it is not to be terminated. */
 static int
 end_signal_of(int flags)
 {
@@ -120,13 +131,19 @@ end_signal_of(int flags)
 	return (flags & PROGRAM_IS_SERVER) != 0 ? SIGQUIT : SIGKILL;
 }
 
-/* Returns -1, with errno, if there is no process for it. */
+/*
+ * Starts a program, and returns its process ID, or -1 with errno set if fork() fails.  The program reads the
+ * file "input", and writes to "output_fd" unless that is -1.
+ */
 static pid_t
 try_begin(const char *const *arguments, int flags, const char *input, int output_fd)
 {
 	pid_t		child = ctl_child_fork(end_signal_of(flags));
 
-	/* Both set the group, as either may run first. */
+	/*
+	 * Parent and child both set the process group, since either may run
+	 * first.
+	 */
 	if (child >= 0 && (flags & PROGRAM_OF_USER) != 0)
 		(void) setpgid(child, child);
 	if (child != 0)
@@ -157,6 +174,7 @@ try_begin(const char *const *arguments, int flags, const char *input, int output
 	_exit(127);
 }
 
+/* Like try_begin(), but fails if the process cannot be created. */
 static pid_t
 begin(const char *const *arguments, int flags, const char *input, int output_fd)
 {
@@ -167,6 +185,7 @@ begin(const char *const *arguments, int flags, const char *input, int output_fd)
 	return child;
 }
 
+/* Does the work of ctl_program_run(), with the file "input" as the program's standard input. */
 static bool
 run(const char *const *arguments, int flags, const char *input, char **output)
 {
@@ -243,7 +262,10 @@ ctl_program_run_shell(const char *command, int64 deadline_us)
 		return psprintf("could not start the command: %m");
 	while (waitpid(child, &status, WNOHANG) == 0)
 	{
-		/* It is not waited for now: under sudo it may survive. */
+		/*
+		 * At the deadline, kill the command, but do not wait for it: if it
+		 * runs under sudo, it may survive the signal.
+		 */
 		if (ctl_clock_now_us() >= deadline_us)
 		{
 			ctl_child_kill_group(child);

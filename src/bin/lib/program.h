@@ -10,55 +10,58 @@
 
 #include "fe_utils/simple_list.h"
 
-/* Its output is to be parsed. */
+/* Flag: run the program in the C locale, because its output is to be parsed. */
 #define PROGRAM_C_LOCALE		0x01
 
-/* It has children, which have to end with it.  It must be named by its path. */
+/* Flag: the program starts children, which have to be killed with it.  Such a program must be named by its path. */
 #define PROGRAM_HAS_CHILDREN	0x02
 
 /*
- * If we are root, continue as that user, with no way back.  From then on, programs get only
- * a few harmless variables of our environment, as they would from pg_ctlcluster.
+ * If this process runs as root, switches to the given user irrevocably.  Programs that are started afterwards
+ * get only a few harmless variables of the environment, as they would from pg_ctlcluster.
  */
 extern void ctl_program_become_user(uid_t user);
 
-/* After that: they get all after all.  The environment of a container is meant for its server. */
+/*
+ * Lets programs inherit the environment even after ctl_program_become_user().  This is for a container, whose
+ * environment is meant for its server.
+ */
 extern void ctl_program_keep_environment(void);
 
-/* Becomes that program, which is named by its path. */
+/* Replaces this process with another program, which arguments[0] names by its path.  Does not return. */
 extern void ctl_program_execute(const char *const *arguments);
 
 /*
- * The arguments end with NULL; the first is looked for in PATH.  Returns whether the
- * program succeeded.  All that it prints goes to *output, or to our own streams if
- * "output" is NULL.  It is ended if we are.
+ * Runs a program, waits for it, and returns whether it succeeded.  "arguments" ends with NULL, and its first
+ * entry is looked up in PATH.  All that the program prints is returned in *output, or goes to this process's
+ * own streams if "output" is NULL.  The program is terminated if this process exits.
  */
 extern bool ctl_program_run(const char *const *arguments, int flags, char **output);
 
 /*
- * The same for a program with children whose output is ours.  "goes_on" is called at that
- * interval, and the program is ended if it returns false.
+ * Like ctl_program_run() with PROGRAM_HAS_CHILDREN and without capturing the output.  While the program runs,
+ * "goes_on" is called at the given interval; if it returns false, the program is terminated.
  */
 extern bool ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_on) (void *),
 							  void *argument);
 
-/* ctl_program_run() with a file as its standard input. */
+/* Like ctl_program_run(), but the program reads the file "input" as its standard input. */
 extern bool ctl_program_feed(const char *const *arguments, const char *input, char **output);
 
-/* Starts a temporary postmaster, and does not wait for it.  Its output goes to that descriptor. */
+/* Starts a temporary postmaster, and returns its process ID without waiting.  Its output goes to "output_fd". */
 extern pid_t ctl_program_begin(const char *const *arguments, int output_fd);
 
 /*
- * A shell command of the user's.  It gets our whole environment, and is not ended if we are,
- * but at the deadline.  It prints to standard error, as our own output may be JSON.  Returns
- * NULL, or why it has failed.
+ * Runs a shell command that the user has given.  Returns NULL if it succeeded, or else the reason for its
+ * failure.  The command gets the whole environment.  It is killed at the deadline, but not when this process
+ * exits.  Its output goes to the standard error, because the standard output may be JSON.
  */
 extern char *ctl_program_run_shell(const char *command, int64 deadline_us);
 
-/* For the environment of the next program only. */
+/* Sets an environment variable for the next program that is started, and for no other. */
 extern void ctl_program_set_variable(const char *name, const char *value);
 
-/* A list, as the arguments of these. */
+/* Converts a list of strings to the NULL-terminated array that the functions above take as "arguments". */
 extern const char **ctl_program_arguments(const SimpleStringList *list);
 
 #endif							/* PG_LEADER_PROGRAM_H */

@@ -37,6 +37,7 @@ ctl_steps_fail(const char *detail, const char *hint)
 	exit(EXIT_FAILURE);
 }
 
+/* Prints the lines that ctl_steps_set_unfinished() has set, if any.  This is safe in a signal handler. */
 static void
 print_unfinished(void)
 {
@@ -46,6 +47,7 @@ print_unfinished(void)
 		return;
 }
 
+/* Handler for SIGINT and SIGTERM: terminates the children, and exits without undoing any step. */
 static void
 handle_interrupt(int number)
 {
@@ -55,8 +57,9 @@ handle_interrupt(int number)
 }
 
 /*
- * This runs at exit, as PostgreSQL's own functions exit on errors too.  If it fails in turn,
- * glibc goes on with the remaining handlers.
+ * Undoes the registered steps, the last one first, unless the point of no return has been passed.  This is an
+ * exit handler, because PostgreSQL's own functions also call exit() on errors.  If the undoing itself calls
+ * exit(), glibc continues with the remaining handlers.
  */
 static void
 undo_steps(void)
@@ -69,7 +72,10 @@ undo_steps(void)
 	unfinished = "The changes of this run were undone.\n";
 }
 
-/* A lost terminal, or a reader of the output that has had enough, must not leave a server down. */
+/*
+ * Handler for SIGHUP and SIGPIPE, which does nothing.  The command has to go on if its terminal is lost or the
+ * reader of its output exits, or it might leave a server stopped.
+ */
 static void
 handle_lost_output(int number)
 {

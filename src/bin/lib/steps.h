@@ -3,10 +3,10 @@
  * steps.h
  *		How a command that works on a local server fails, and undoes its steps.
  *
- * An error ends the program.  On its way out, the program undoes the steps that it has taken,
- * the last one first.  A signal undoes nothing: like a power failure, it leaves a state from
- * which the same command goes on.  So does an error in undoing, as that goes back through the
- * same states.
+ * An error ends the program.  At its exit, the program undoes the steps that it has taken, the last
+ * one first.  A signal undoes nothing: like a power failure, it leaves a state from which the same
+ * command can continue when it is run again.  The same is true of an error during the undoing, which
+ * passes backward through the same states.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,17 +27,23 @@
 	} while (0)
 extern void ctl_steps_fail(const char *detail, const char *hint);
 
-/* Call this before the step, as that may fail halfway. */
+/*
+ * ctl_steps_on_failure() registers a function that undoes a step if the command fails.  Register it before
+ * taking the step, since the step itself may fail halfway.
+ */
 typedef void (*CtlUndo) (void *argument);
 extern void ctl_steps_on_failure(CtlUndo undo, void *argument);
 
-/* The point of no return: from here on, a failure undoes nothing. */
+/* Marks the point of no return: from here on, a failure undoes nothing. */
 extern void ctl_steps_keep(void);
 
-/* Lines to print if the program ends with its work neither done nor undone.  NULL: it is done. */
+/*
+ * Sets the lines that are printed if the program exits with its work neither finished nor undone.  NULL
+ * declares that the work is finished, so that nothing will be printed or undone.
+ */
 extern void ctl_steps_set_unfinished(const char *lines);
 
-/* Waits before the next look at a server. */
+/* Sleeps for a moment, between two polls of a server or a lock. */
 extern void ctl_steps_pause(void);
 
 #endif							/* CTL_STEPS_H */

@@ -26,7 +26,7 @@
 #define NAME_LIBRARY	"libnss_wrapper.so"
 
 static const char *chosen_role = NULL;
-static const char *passwd_file = NULL;	/* NULL: no name is lent */
+static const char *passwd_file = NULL;	/* file for nss_wrapper, or NULL */
 static struct passwd nameless = {.pw_name = USUAL_NAME,.pw_gid = NO_GROUP,.pw_dir = "/"};
 
 static bool
@@ -35,6 +35,7 @@ has_name(void)
 	return getpwuid(geteuid()) != NULL;
 }
 
+/* Returns the value of an environment variable, or NULL if it is unset or empty. */
 static const char *
 variable(const char *name)
 {
@@ -49,6 +50,7 @@ ctl_user_is_in_container(void)
 	return variable("PG_LEADER_NODES") != NULL;
 }
 
+/* Returns the name of the database superuser, from the variables of the official PostgreSQL image. */
 static const char *
 name_of_superuser(void)
 {
@@ -60,7 +62,11 @@ name_of_superuser(void)
 	return text && pg_strip_crlf(text) > 0 ? text : USUAL_NAME;
 }
 
-/* The image sets PGUSER to the usual name for the sake of psql, so that value is not the user's choice. */
+/*
+ * Sets PGUSER to the superuser's name in a container, or for a user ID without a name, unless the user has
+ * chosen a role.  In a container, PGUSER=postgres does not count as a choice, since the image sets that for the
+ * sake of psql.
+ */
 void
 ctl_user_choose_role(void)
 {
@@ -69,7 +75,10 @@ ctl_user_choose_role(void)
 	if (!ctl_user_is_in_container() && has_name())
 		return;
 
-	/* libpq refuses TLS if it may not look for a certificate in the home. */
+	/*
+	 * Replace a home directory that this user cannot enter.  libpq refuses
+	 * TLS if it is not allowed to look for a certificate there.
+	 */
 	if (variable("HOME") && access(variable("HOME"), X_OK) != 0 && errno == EACCES)
 		setenv("HOME", "/", 1);
 	if (variable("PGSERVICE") || (given && (!ctl_user_is_in_container() || strcmp(given, USUAL_NAME) != 0)))

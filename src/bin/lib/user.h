@@ -13,20 +13,27 @@
 
 #include <pwd.h>
 
-/* Has this process the environment of "run"? */
+/* Returns whether this process has the environment of a container that uses "pg_leaderctl run". */
 extern bool ctl_user_is_in_container(void);
 
 /*
- * At the program's start.  In a container, and for an ID without a name, it makes the superuser libpq's
- * default role.  The second function returns that role, or NULL if libpq's default was left alone.
+ * ctl_user_choose_role() is called at the program's start.  In a container, or if the user ID has no name, it
+ * makes the database superuser the default role of libpq.  ctl_user_chosen_role() returns that role, or NULL if
+ * the default was left alone.
  */
 extern void ctl_user_choose_role(void);
 extern const char *ctl_user_chosen_role(void);
 
-/* Never NULL.  An ID without an entry gets the name "postgres", and a group that has no rights. */
+/*
+ * Returns the passwd entry of a user ID, and never NULL.  For an ID that has none, it makes up an entry with
+ * the name "postgres" and a group that has no rights.
+ */
 extern const struct passwd *ctl_user_find(uid_t user);
 
-/* For root: takes the supplementary groups of such a user.  Sets errno. */
+/*
+ * Sets this process's supplementary groups to those of an entry from ctl_user_find(), which only root can do.
+ * Returns false, with errno set, on failure.
+ */
 extern bool ctl_user_take_groups(const struct passwd *entry);
 
 /*
@@ -36,7 +43,10 @@ extern bool ctl_user_take_groups(const struct passwd *entry);
  */
 extern void ctl_user_lend_name(void);
 
-/* Before such a program is executed: adds the variables of nss_wrapper to the environment, if they are needed. */
+/*
+ * Adds the variables that nss_wrapper needs to the environment, if ctl_user_lend_name() has arranged for a
+ * name.  Called just before another program is executed.
+ */
 extern void ctl_user_preload_name(void);
 
 #endif							/* CTL_USER_H */

@@ -8,7 +8,10 @@
 #ifndef CTL_WORD_LIST_H
 #define CTL_WORD_LIST_H
 
-/* Is the word in the list, which ends with NULL?  A final "*" there stands for any text. */
+/*
+ * Returns whether the word is in a NULL-terminated list, ignoring case.  An entry that ends with "*" matches
+ * any word that begins with the rest of the entry.
+ */
 extern bool ctl_word_list_contains(const char *word, const char *const *list);
 
 #endif							/* CTL_WORD_LIST_H */

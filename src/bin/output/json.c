@@ -3,8 +3,8 @@
  * json.c
  *		Writes JSON: always valid, always UTF-8, on one line.
  *
- * Texts come from servers and from the C library, whose encodings may be
- * others: a byte that is no UTF-8 is replaced by U+FFFD.
+ * Texts come from servers and from the C library, which may use other encodings.  Each byte that is
+ * not valid UTF-8 is replaced by U+FFFD.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,6 +15,7 @@
 
 #define REPLACEMENT_CHARACTER "\xEF\xBF\xBD"
 
+/* Appends a comma, unless the next item is the first of its array or object, or the value of a key. */
 static void
 separate(PQExpBuffer json)
 {
@@ -22,7 +23,7 @@ separate(PQExpBuffer json)
 		appendPQExpBufferChar(json, ',');
 }
 
-/* One character; returns the next. */
+/* Appends the first character of "text", or U+FFFD if it is invalid.  Returns the rest of the text. */
 static const char *
 append_character(PQExpBuffer json, const char *text)
 {
@@ -38,6 +39,7 @@ append_character(PQExpBuffer json, const char *text)
 	return text + length;
 }
 
+/* Appends a text as a JSON string, with quotes and escapes. */
 static void
 append_quoted(PQExpBuffer json, const char *text)
 {

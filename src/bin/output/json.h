@@ -3,7 +3,7 @@
  * json.h
  *		Writes JSON: always valid, always UTF-8, on one line.
  *
- * The caller opens and closes brackets; commas come by themselves.
+ * These functions insert the commas.  The caller appends the closing brackets itself.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,22 +12,22 @@
 
 #include "pqexpbuffer.h"
 
-/* A bracket or brace that opens, as an element of a list. */
+/* Appends an opening bracket or brace, with a comma before it if one is needed. */
 extern void ctl_json_open(PQExpBuffer json, char bracket);
 
-/* A key; its value has to follow. */
+/* Appends a key of an object.  The caller has to append its value next. */
 extern void ctl_json_key(PQExpBuffer json, const char *key);
 
-/* Values of a key; NULL is written as null. */
+/* Each of these appends the value of a key.  A NULL text is written as null. */
 extern void ctl_json_text(PQExpBuffer json, const char *text);
 extern void ctl_json_number(PQExpBuffer json, int64 number);
 extern void ctl_json_bool(PQExpBuffer json, bool value);
 extern void ctl_json_null(PQExpBuffer json);
 
-/* A key with its value; a negative ID is written as null. */
+/* Appends a key with a node's ID as its value.  A negative ID is written as null. */
 extern void ctl_json_node_id(PQExpBuffer json, const char *key, int node_id);
 
-/* What is JSON already, as an element of a list or as a value. */
+/* Appends a text that is JSON already, as an element of an array or as the value of a key. */
 extern void ctl_json_made(PQExpBuffer json, const char *made);
 
 #endif							/* CTL_JSON_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * json_error.c
- *		Gives a script that has asked for JSON an object also if the command fails.
+ *		Prints an error as a JSON object, if a command that was run with --json fails.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,10 +13,13 @@
 #include "bin/output/json_error.h"
 #include "fe_utils/simple_list.h"
 
-/* The process that is to print, rather than a child of it; 0: none. */
+/* The ID of the process that prints the object at its exit, so that its children do not; 0 if none is to print. */
 static pid_t printer = 0;
 
-/* The last error is the command's conclusion, and those before it have led there. */
+/*
+ * "parts" has the text, detail and hint of the last error, which is taken as the reason why the command failed.
+ * "causes" has the texts of the earlier errors.
+ */
 static char *parts[PG_LOG_HINT + 1];
 static SimpleStringList causes;
 
@@ -40,6 +43,7 @@ ctl_json_error_append(PQExpBuffer json)
 	appendPQExpBufferChar(json, ']');
 }
 
+/* Exit handler that prints the recorded error as a JSON object, unless that has been disabled. */
 static void
 print_error(void)
 {

@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * json_error.h
- *		Gives a script that has asked for JSON an object also if the command fails.
+ *		Prints an error as a JSON object, if a command that was run with --json fails.
  *
- * A command may end anywhere, by pg_fatal() too.  So the errors are noted as they go to the
- * standard error, and are printed at the program's exit unless the command has succeeded, or has
- * printed a result.
+ * A command may exit anywhere, also by pg_fatal().  So each error is recorded as it is written to the
+ * standard error, and the object is printed at the program's exit, unless the command has succeeded or
+ * has printed a result.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,16 +15,16 @@
 #include "common/logging.h"
 #include "pqexpbuffer.h"
 
-/* --json was given. */
+/* Starts to record errors, and arranges for printing them at exit.  Called if --json was given. */
 extern void ctl_json_error_enable(void);
 
-/* Takes each part of each message. */
+/* Records one part of a message: its primary text, detail or hint.  Messages other than errors are ignored. */
 extern void ctl_json_error_note(enum pg_log_level level, enum pg_log_part part, const char *text);
 
-/* Adds the keys of the error to an open object. */
+/* Appends the recorded error to an open JSON object, as the keys "error", "detail", "hint" and "causes". */
 extern void ctl_json_error_append(PQExpBuffer json);
 
-/* The command has succeeded, or has printed an object of its own. */
+/* Cancels the printing at exit, because the command has succeeded or has printed an object of its own. */
 extern void ctl_json_error_disable(void);
 
 #endif							/* CTL_JSON_ERROR_H */

@@ -33,7 +33,10 @@ ctl_message_server(const char *address, int node_id)
 	return psprintf("%s (%s)", address, names.of[node_id]);
 }
 
-/* The caller frees it.  The format may have "%m". */
+/*
+ * Formats a message, and adds the names of the nodes that it mentions.  The format may contain "%m".  The
+ * caller frees the result.
+ */
 static char *
 format_named(const char *format, va_list arguments)
 {
@@ -73,6 +76,7 @@ ctl_message_print(const char *format,...)
 	va_end(arguments);
 }
 
+/* Logs a message through PostgreSQL's own function, without adding names. */
 static void
 log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,...)
 {
@@ -83,7 +87,10 @@ log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,.
 	va_end(arguments);
 }
 
-/* Under this name, common/logging.h declares pg_log_generic(). */
+/*
+ * Logs a message with the names of its nodes added, and records it for --json.  The Makefile renames
+ * pg_log_generic() to this function, so common/logging.h declares it, and all of that header's macros call it.
+ */
 void
 ctl_message_log(enum pg_log_level level, enum pg_log_part part, const char *pg_restrict format,...)
 {

@@ -11,8 +11,10 @@
 /* Prints a line of progress, unless -q was given. */
 extern void ctl_say(const char *format,...) pg_attribute_printf(1, 2);
 
-/* The same, but only with --verbose or --dry-run. */
+/* Like ctl_say(), but prints only with --verbose or --dry-run. */
 extern void ctl_say_detail(const char *format,...) pg_attribute_printf(1, 2);
+
+/* Chooses what is printed: nothing if "quiet" is set, and otherwise the details too if "verbose" is. */
 extern void ctl_say_set_output(bool quiet, bool verbose);
 extern bool ctl_say_is_quiet(void);
 

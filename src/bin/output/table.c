@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * table.c
- *		Tables like psql's, whose last column may be folded.
+ *		Prints tables like psql's, and wraps the text of their last column to fit the terminal.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,7 +14,7 @@
 #include "fe_utils/print.h"
 #include "mb/pg_wchar.h"
 
-/* Texts are not folded to less than this. */
+/* The last column is never wrapped to less than this width, however narrow the terminal is. */
 #define FOLDED_WIDTH_MIN 24
 
 int
@@ -55,21 +55,24 @@ ctl_table_add_copy(CtlTable *table, const char *text)
 	ctl_table_add(table, pg_strdup(text ? text : ""));
 }
 
-/* Bytes of a character, which may be cut off. */
+/* Returns the length in bytes of the first character of "text", but at most "limit", as it may be truncated. */
 static int
 length_of(const char *text, size_t limit)
 {
 	return (int) Min((size_t) pg_utf_mblen((const unsigned char *) text), limit);
 }
 
-/* Control characters are shown otherwise, and longer. */
+/*
+ * Returns the display width of the first character of "text".  The result is at least 1, also for a control
+ * character, although a table shows that as a longer escape sequence.
+ */
 static int
 width_of_character(const char *text)
 {
 	size_t		length = pg_utf_mblen((const unsigned char *) text);
 
 	if (strnlen(text, length) < length)
-		return 1;				/* cut off */
+		return 1;				/* the character is truncated */
 	return Max(1, pg_encoding_dsplen(PG_UTF8, text));
 }
 
@@ -87,7 +90,7 @@ ctl_table_width(const char *text, size_t length)
 	return width;
 }
 
-/* All columns but the last, with the lines between them. */
+/* Returns the display width of all columns but the last, including the separators after them. */
 static int
 width_before_last(const CtlTable *table)
 {
@@ -110,7 +113,7 @@ width_before_last(const CtlTable *table)
 	return total;
 }
 
-/* Breaks lines between words, where that can be done. */
+/* Wraps a text in place at "width", by turning spaces into newlines.  A longer word is left whole. */
 static void
 fold(char *text, int width)
 {
@@ -162,7 +165,7 @@ ctl_table_end(CtlTable *table, FILE *file, int width, const char *footer)
 	pg_free(table->cells);
 }
 
-/* Size of the terminal; zeros: there is none, or it does not tell. */
+/* Returns the size of the terminal; all zeros if the output is not a terminal, or its size is unknown. */
 static struct winsize
 terminal_size(void)
 {
@@ -180,8 +183,8 @@ ctl_table_terminal_width(void)
 }
 
 /*
- * Over what is on the terminal, line by line: nothing flickers.  What does not
- * fit is left out, as the terminal would scroll.
+ * Overwrites the screen line by line instead of clearing it first, to avoid flicker.  Lines that do not fit on
+ * the screen are left out, since they would make the terminal scroll.
  */
 void
 ctl_table_redraw(const char *text)

@@ -1,14 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * table.h
- *		Tables like psql's, whose last column may be folded.
+ *		Prints tables like psql's, and wraps the text of their last column to fit the terminal.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_TABLE_H
 #define CTL_TABLE_H
 
-/* Which tables a column belongs to. */
+/* Whether a column is shown always, only for a cluster with failover, or only for one without. */
 typedef enum CtlTableKind
 {
 	CTL_TABLE_ANY,
@@ -19,21 +19,23 @@ typedef enum CtlTableKind
 typedef struct CtlColumn
 {
 	const char *header;
-	char		align;			/* l or r */
-	int			source;			/* column of the answer; or: not from there */
+	char		align;			/* 'l' for left or 'r' for right */
+	int			source;			/* column of the query's result that is shown,
+								 * or CTL_TABLE_OWN */
 	CtlTableKind kind;
 } CtlColumn;
 
+/* As a column's source: the program computes the cells itself. */
 #define CTL_TABLE_OWN (-1)
 
 /*
- * Copies the columns that belong to a table of that kind, in their order, and
- * returns how many these are.
+ * Copies to "chosen" the columns that belong to a table of the given kind, in their order.  Returns their
+ * number.
  */
 extern int	ctl_table_choose(CtlColumn *chosen, const CtlColumn *columns,
 							 int count, CtlTableKind kind);
 
-/* Columns of the screen that so many bytes of text in UTF-8 take. */
+/* Returns how many columns of the screen the first "length" bytes of a UTF-8 text take. */
 extern int	ctl_table_width(const char *text, size_t length);
 
 /* A table under construction, filled row by row. */
@@ -41,36 +43,38 @@ typedef struct CtlTable
 {
 	const CtlColumn *columns;
 	int			column_count;
-	int			row_count;		/* at most */
-	int			filled;			/* cells so far */
+	int			row_count;		/* number of rows that there is room for */
+	int			filled;			/* number of cells added so far */
 	char	  **cells;
 } CtlTable;
 
-/* There is room for as many rows; the table has those that are filled. */
+/* Begins a table with room for "row_count" rows.  Only the rows that are then filled will be printed. */
 extern void ctl_table_begin(CtlTable *table, const CtlColumn *columns,
 							int column_count, int row_count);
 
-/* The next cell; the table takes the text, and frees it. */
+/* Adds the next cell.  The table takes ownership of the text, and frees it. */
 extern void ctl_table_add(CtlTable *table, char *text);
 
-/* The same with a copy of the text, which may be NULL. */
+/* Adds a copy of the text as the next cell.  NULL gives an empty cell. */
 extern void ctl_table_add_copy(CtlTable *table, const char *text);
 
 /*
- * Prints and frees the table.  Its last column is folded so that lines have at
- * most width characters, if that can be done; 0: no limit.  The footer may be
- * NULL.
+ * Prints and frees the table.  If possible, the last column is wrapped so that no line has more than "width"
+ * characters; 0 means no limit.  The footer may be NULL.
  */
 extern void ctl_table_end(CtlTable *table, FILE *file, int width,
 						  const char *footer);
 
-/* Prints a paragraph that begins in that column; its further lines are indented. */
+/*
+ * Prints a paragraph, wrapped at "width".  The cursor is at "column" when the function is called, and each
+ * further line is indented by "indent" spaces.
+ */
 extern void ctl_table_print_folded(FILE *file, const char *text, int column, int indent, int width);
 
-/* Characters on a line of the terminal; 0: there is none, or it is not told. */
+/* Returns the width of the terminal, or 0 if the output is not a terminal or its width is unknown. */
 extern int	ctl_table_terminal_width(void);
 
-/* Prints the text in place of what the terminal shows. */
+/* Replaces the contents of the terminal's screen with the text. */
 extern void ctl_table_redraw(const char *text);
 
 #endif							/* CTL_TABLE_H */

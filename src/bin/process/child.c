@@ -17,21 +17,25 @@
 
 #include "bin/process/child.h"
 
-/* After the first limit the remaining children are killed, and after the second they are left. */
+/*
+ * Children that remain POLITE_LIMIT_MS after the request to exit are killed, if they have an end signal.  After
+ * END_LIMIT_MS, the program stops waiting for them.
+ */
 #define POLITE_LIMIT_MS		1000
 #define END_LIMIT_MS		2000
 
 typedef struct Child
 {
-	pid_t		process;		/* negative: all children in that group */
-	int			end_signal;		/* 0: none */
-	int			socket;			/* -1: none */
+	pid_t		process;		/* if negative, all children in that group */
+	int			end_signal;		/* asks the child to exit; 0 if none does */
+	int			socket;			/* shut down to make it exit; -1 if none */
 	bool		is_given_up;
 } Child;
 
 static Child *children = NULL;
 static int	child_count = 0;
 
+/* Blocks all signals, and returns the previous signal mask. */
 static sigset_t
 block_signals(void)
 {
@@ -43,7 +47,10 @@ block_signals(void)
 	return former;
 }
 
-/* After it has been reaped, its ID may be that of any process. */
+/*
+ * Returns whether the child is still running or is a zombie.  Only then may it be sent a signal: once it has
+ * been reaped, its ID may belong to any other process.
+ */
 static bool
 is_unreaped(const Child *child)
 {
@@ -53,6 +60,7 @@ is_unreaped(const Child *child)
 	return waitid(kind, (id_t) abs(child->process), &found, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
+/* Reaps the children that were asked to exit and have done so, and removes all reaped children from the list. */
 static void
 forget_reaped(void)
 {
@@ -68,6 +76,7 @@ forget_reaped(void)
 	child_count = kept;
 }
 
+/* Asks a child to exit, by shutting down its socket and sending its end signal, as far as it has these. */
 static void
 tell_to_end(Child *child)
 {
@@ -91,7 +100,10 @@ ctl_child_give_up(pid_t child)
 	(void) sigprocmask(SIG_SETMASK, &former, NULL);
 }
 
-/* As a subreaper, the program adopts the members whose parents die with them. */
+/*
+ * Kills a child's whole process group.  The program first makes itself a subreaper, so that it adopts, and can
+ * reap, the members of the group whose parents are killed with them.
+ */
 void
 ctl_child_kill_group(pid_t leader)
 {
@@ -138,11 +150,14 @@ ctl_child_die(int signal_number)
 	(void) sigprocmask(SIG_UNBLOCK, &only, NULL);
 	(void) raise(signal_number);
 
-	/* Process 1 survives its own signals. */
+	/* Process 1 is not killed by a signal that it sends itself. */
 	_exit(128 + signal_number);
 }
 
-/* A signal that is ignored, as under nohup, stays so.  A command may set handlers of its own later. */
+/*
+ * Installs the handlers that terminate the children.  A signal that is being ignored, as under nohup, stays
+ * ignored.  A command may replace these signal handlers with its own later.
+ */
 void
 ctl_child_prepare(void)
 {

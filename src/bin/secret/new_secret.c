@@ -3,12 +3,13 @@
  * new_secret.c
  *		The command "secret", and how its runs on all hosts come to the same new secret.
  *
- * The old secrets may have leaked, so the new one cannot follow from them alone.  The first run draws
- * a random number, and leaves it in its note at the servers (cluster/run_note.h).  Each run whose
- * file has the same secrets signs that number with them.  So nobody learns the new secret who has
- * only the old ones, or only a login.  The next step of the rotation replaces the note.
+ * The old secrets may have leaked, so the new one must not follow from them alone.  The first run
+ * draws a random number, and stores it in the note that it leaves at the servers (cluster/run_note.h).
+ * Each run whose file has the same secrets signs that number with them, and the signature is the new
+ * secret.  So learning it takes both the old secrets and a login at a server.  The next step of the
+ * rotation replaces the note.
  *
- * A run at a terminal, or on a file that no node of this host uses, draws the secret itself.
+ * A run at a terminal, or on a file that no node of this host uses, simply draws a random secret.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,11 +24,15 @@
 #include "common/logging.h"
 #include "pqexpbuffer.h"
 
-/* For each server to answer, and for the runs of the other hosts. */
+/* How long to wait for each server's answer, and for the runs of this command on other hosts to finish. */
 #define ANSWER_LIMIT_US	INT64CONST(5000000)
 #define TURN_LIMIT_US	INT64CONST(60000000)
 
-/* Takes a turn among the members of the node that uses the file.  NULL if this host has no such node. */
+/*
+ * Fills in *ctl for the cluster whose node on this host uses the secret file, and waits until earlier runs on
+ * other hosts have finished (cluster/turn.h).  Returns the turn, or NULL if no node of this host uses the file.
+ * Only runs with the same "purpose" share the memo of their turns.
+ */
 static CtlTurn *
 take_turn(Ctl *ctl, const char *path, const char *purpose)
 {
@@ -50,7 +55,10 @@ take_turn(Ctl *ctl, const char *path, const char *purpose)
 	return ctl_turn_take(ctl, "secret", TURN_LIMIT_US, NULL);
 }
 
-/* A CtlNewSecret. */
+/*
+ * Returns the secret that is to be added to a file which has "secrets" so far; this is a CtlNewSecret.  Runs on
+ * several hosts get the same result, as they sign the same random number with the same old secrets.
+ */
 static char *
 make_secret(const char *path, char *const *secrets, int count)
 {
@@ -69,7 +77,10 @@ make_secret(const char *path, char *const *secrets, int count)
 		strlcpy(turn->memo, ctl_hex_random(), sizeof(turn->memo));
 	secret = ctl_hex_sign(key->data, key->len, psprintf("new secret %s", turn->memo));
 
-	/* Any two majorities have a server in common. */
+	/*
+	 * The number has to be stored at a majority of the servers.  Only then is
+	 * a later run that reaches a majority certain to find it.
+	 */
 	if (2 * ctl_turn_end(turn) <= ctl.member_count)
 	{
 		pg_log_warning("too few servers could be told of the new secret, so other hosts may add another one");
@@ -78,6 +89,10 @@ make_secret(const char *path, char *const *secrets, int count)
 	return secret;
 }
 
+/*
+ * Runs "secret STEP FILE".  After the steps "use" and "drop", it takes an empty turn only to replace the note
+ * at the servers, which still has the random number of "add".
+ */
 CtlExit
 ctl_commands_secret(Ctl *ctl)
 {

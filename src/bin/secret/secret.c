@@ -3,7 +3,7 @@
  * secret.c
  *		Changes the file of pg_leader.secret_file, for "pg_leaderctl secret".
  *
- * The rules are those of src/auth/auth.h.  Where a new secret comes from is in new_secret.c.
+ * src/auth/auth.h has the rules for the file's contents.  new_secret.c makes the new secrets.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,20 +19,27 @@
 
 typedef struct SecretFile
 {
-	char		path[PATH_MAX]; /* not that of a link */
+	char		path[PATH_MAX]; /* with symbolic links resolved */
 	bool		is_new;
 	char		text[SECRET_FILE_MAX_BYTES + 2];
 	char	   *lines[AUTH_SECRETS_MAX];
 	int			count;
 } SecretFile;
 
-/* Secrets that are no lines have to be replaced as a whole. */
+/*
+ * Prints the hint for a file that does not have one secret on each line.  Such a file cannot be rotated step by
+ * step, and has to be replaced as a whole.
+ */
 static void
 hint_at_replacing(void)
 {
 	pg_log_error_hint("Create the new secret in another file, replace this file on every node, and restart the nodes.");
 }
 
+/*
+ * Adds a line to the file's secrets, unless it is empty.  Reports an error and returns false if the line is not
+ * a valid secret, or if there are too many.
+ */
 static bool
 take_line(SecretFile *file, char *line)
 {
@@ -53,6 +60,10 @@ take_line(SecretFile *file, char *line)
 	return true;
 }
 
+/*
+ * Reads the secrets at "path" into *file.  A missing file is no error, but sets file->is_new.  Reports an error
+ * and returns false if the file cannot be read, or does not have one secret on each line.
+ */
 static bool
 read_secrets(SecretFile *file, const char *path)
 {
@@ -83,7 +94,10 @@ read_secrets(SecretFile *file, const char *path)
 	}
 	fclose(stream);
 
-	/* What is cut off, or has a zero in it, is no line of text. */
+	/*
+	 * If the file is too long or contains a zero byte, put a control
+	 * character in its first line, so that take_line() refuses it.
+	 */
 	if (length > SECRET_FILE_MAX_BYTES || memchr(file->text, '\0', length) != NULL)
 		file->text[0] = '\1';
 	pg_strip_crlf(file->text);
@@ -98,7 +112,10 @@ read_secrets(SecretFile *file, const char *path)
 		line = next;
 	}
 
-	/* Empty lines before a lone secret are part of it. */
+	/*
+	 * Refuse a single secret that spans several lines.  That includes a lone
+	 * secret after empty lines, which the server takes as a part of it.
+	 */
 	if (secret_is_wrapped(file->lines, file->count) || (file->count == 1 && file->lines[0] != file->text))
 	{
 		pg_log_error("secret file \"%s\" contains a single secret that spans several lines", file->path);
@@ -108,7 +125,10 @@ read_secrets(SecretFile *file, const char *path)
 	return true;
 }
 
-/* The file is never there in part, nor for others to read. */
+/*
+ * Writes the secrets back, and returns false after reporting an error.  The file is replaced atomically, and
+ * its contents are at no time readable by more users than before.
+ */
 static bool
 write_secrets(const SecretFile *file)
 {
@@ -124,6 +144,7 @@ write_secrets(const SecretFile *file)
 	return !failed;
 }
 
+/* Step "add": appends a secret from "make_secret".  Reports an error and returns false if the file is full. */
 static bool
 add_secret(SecretFile *file, const char *given_path, CtlNewSecret make_secret)
 {
@@ -139,6 +160,7 @@ add_secret(SecretFile *file, const char *given_path, CtlNewSecret make_secret)
 	return true;
 }
 
+/* Step "use": moves the last secret to the top.  Reports an error and returns false if that cannot be done. */
 static bool
 use_newest(SecretFile *file)
 {

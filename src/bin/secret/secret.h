@@ -10,17 +10,18 @@
 
 #include "bin/ctl.h"
 
-/* Returns the secret that is to be added to that file, which has these. */
+/* A callback that returns the secret to be added to the file at "path", which has "secrets" so far. */
 typedef char *(*CtlNewSecret) (const char *path, char *const *secrets, int count);
 
 /*
- * The steps of a change that no node notices, each to be taken on all nodes before the next one:
+ * Applies one step of a rotation to the secret file, and returns the exit status.  The nodes stay in contact
+ * if each step is taken on all of them before the next one:
  *
  *	add		append a new secret; without a file, make one
- *	use		put the last one first, by which nodes then sign
- *	drop	leave only the first
+ *	use		move the last secret to the top, so that the node signs with it
+ *	drop	remove all secrets but the first
  *
- * The file keeps owner and permissions, and is replaced at once.
+ * The file keeps its owner and permissions, and is replaced atomically.
  */
 extern CtlExit ctl_secret_change(const char *step, const char *path, CtlNewSecret make_secret);
 
