@@ -48,14 +48,11 @@ static const char *const of_wal[] = {
  * ----------
  */
 
+/* Returns whether something is mounted at "path" itself.  A link to a mount point can be moved like any file. */
 static bool
 is_mount_point(const char *path)
 {
-	struct stat own;
-	struct stat of_parent;
-
-	return lstat(path, &own) == 0 && S_ISDIR(own.st_mode) && stat(ctl_path_parent(path), &of_parent) == 0 &&
-		own.st_dev != of_parent.st_dev;
+	return !ctl_file_read_link(path) && ctl_directory_is_mount_point(path);
 }
 
 /*
