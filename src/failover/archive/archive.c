@@ -193,7 +193,7 @@ survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is
 			continue;
 		else if (segment == 0)
 			inherit(name);
-		else if (wal_files_is_segment(psprintf(XLOGDIR "/%s", name), segment))
+		else if (wal_files_may_be_segment(psprintf(XLOGDIR "/%s", name), segment, GetSystemIdentifier()))
 		{
 			inherit(name);
 			first = first == 0 ? segment : Min(first, segment);

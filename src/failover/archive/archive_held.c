@@ -323,7 +323,7 @@ hold_unarchived(HeldOccasion occasion)
 
 		if (is_due && !has_status(segment, ".done") && is_on_history(segment, history) &&
 			(!is_foreign || is_committed(segment)) &&
-			wal_files_is_segment_of(segment->path, segment->number, control->system_identifier))
+			wal_files_may_be_segment(segment->path, segment->number, control->system_identifier))
 			unarchived = lappend(unarchived, segment);
 	}
 	return hold(unarchived);
@@ -377,7 +377,7 @@ archive_held_adopt(const ArchiveProgress *former, const ArchiveProgress *report)
 		HeldSegment *segment = lfirst(cell);
 
 		if (segment->number >= former->segment && is_orphan(segment, report) && is_on_history(segment, history) &&
-			wal_files_is_segment(segment->path, segment->number))
+			wal_files_may_be_segment(segment->path, segment->number, GetSystemIdentifier()))
 			orphans = lappend(orphans, segment);
 	}
 	(void) hold(orphans);
@@ -451,7 +451,7 @@ part_from_wal(const HeldSegment *segment, bool is_urgent)
 {
 	char	   *copy = psprintf("%s/" NEW_FILE, segment->directory);
 
-	if (!wal_files_is_segment(segment->path, segment->number))
+	if (!wal_files_may_be_segment(segment->path, segment->number, GetSystemIdentifier()))
 		return false;
 	if (segment->is_linked && segment->number < first_needed() && access(path_in_wal(segment->name), F_OK) == 0 &&
 		durable_unlink(path_in_wal(segment->name), WARNING) == 0)

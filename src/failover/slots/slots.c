@@ -243,14 +243,14 @@ look_later(uint32 wait_event)
 }
 
 static bool
-has_segment_at(XLogRecPtr position)
+may_have_segment_at(XLogRecPtr position)
 {
 	XLogSegNo	segment = position / wal_segment_size;
 	TimeLineID	timeline = wal_files_timeline(readTimeLineHistory(GetWALInsertionTimeLine()), segment);
 	char		path[MAXPGPATH];
 
 	XLogFilePath(path, timeline, segment, wal_segment_size);
-	return wal_files_is_segment(path, segment);
+	return wal_files_may_be_segment(path, segment, GetSystemIdentifier());
 }
 
 /*
@@ -263,7 +263,7 @@ await_mappings(const char *name, XLogRecPtr begin)
 {
 	uint64		deadline_ns = clock_now_ns() + CHECK_WAIT_NS;
 
-	if (begin >= pg_atomic_read_u64(&slot_store->mapped_from) || !has_segment_at(begin))
+	if (begin >= pg_atomic_read_u64(&slot_store->mapped_from) || !may_have_segment_at(begin))
 		return;
 	while (begin < pg_atomic_read_u64(&slot_store->mapped_from))
 	{

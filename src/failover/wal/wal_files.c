@@ -31,18 +31,20 @@
 #define PIECE_SIZE			(1024 * 1024)
 
 /*
- * Reads the first "length" bytes of a file.  Returns the size of the file, or -1 if those bytes cannot be
- * read.
+ * Reads the first "length" bytes of a file.  Returns the size of the file, 0 if it does not exist or is shorter
+ * than that, or -1 if it cannot be read.
  */
 static off_t
 read_beginning(const char *path, void *bytes, int length)
 {
 	int			fd = OpenTransientFile(path, O_RDONLY | PG_BINARY);
+	ssize_t		count;
 	off_t		size;
 
 	if (fd < 0)
-		return -1;
-	size = read(fd, bytes, length) == length ? lseek(fd, 0, SEEK_END) : -1;
+		return errno == ENOENT ? 0 : -1;
+	count = read(fd, bytes, length);
+	size = count == length ? lseek(fd, 0, SEEK_END) : Min(count, 0);
 	CloseTransientFile(fd);
 	return size;
 }
@@ -62,14 +64,30 @@ wal_files_name(List *history, XLogSegNo segment)
 	return name;
 }
 
+/* Returns whether a file has the size and the header of that segment, or "if_unreadable" if it cannot be read. */
+static bool
+check_segment(const char *path, XLogSegNo segment, uint64 system_identifier, bool if_unreadable)
+{
+	XLogLongPageHeaderData header;
+	off_t		size = read_beginning(path, &header, sizeof(header));
+
+	if (size < 0)
+		return if_unreadable;
+	return size == wal_segment_size &&
+		header.std.xlp_pageaddr == segment * wal_segment_size &&
+		header.xlp_sysid == system_identifier;
+}
+
+bool
+wal_files_may_be_segment(const char *path, XLogSegNo segment, uint64 system_identifier)
+{
+	return check_segment(path, segment, system_identifier, true);
+}
+
 bool
 wal_files_is_segment_of(const char *path, XLogSegNo segment, uint64 system_identifier)
 {
-	XLogLongPageHeaderData header;
-
-	return read_beginning(path, &header, sizeof(header)) == wal_segment_size &&
-		header.std.xlp_pageaddr == segment * wal_segment_size &&
-		header.xlp_sysid == system_identifier;
+	return check_segment(path, segment, system_identifier, false);
 }
 
 bool
@@ -105,7 +123,7 @@ wal_files_is_comment(const char *name)
 	char		text[sizeof(COMMENT_BEGIN)] = "";
 
 	snprintf(path, sizeof(path), XLOGDIR "/%s", name);
-	return IsTLHistoryFileName(name) && read_beginning(path, text, sizeof(text) - 1) >= 0 &&
+	return IsTLHistoryFileName(name) && read_beginning(path, text, sizeof(text) - 1) > 0 &&
 		strcmp(text, COMMENT_BEGIN) == 0;
 }
 

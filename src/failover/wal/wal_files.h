@@ -63,6 +63,12 @@ extern bool wal_files_is_segment(const char *path, XLogSegNo segment);
 extern bool wal_files_is_segment_of(const char *path, XLogSegNo segment, uint64 system_identifier);
 
 /*
+ * Like wal_files_is_segment_of(), but a file that exists and cannot be read gives true.  This is for a caller that
+ * would give up a file, or skip a precaution, if the file were not that segment.
+ */
+extern bool wal_files_may_be_segment(const char *path, XLogSegNo segment, uint64 system_identifier);
+
+/*
  * Narrows the range so that it begins with the first segment that pg_wal lacks, and ends with the last.
  * Returns false if pg_wal lacks none.
  */

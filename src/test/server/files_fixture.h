@@ -271,9 +271,17 @@ unlink(const char *path)
 	return (int) syscall(SYS_unlinkat, AT_FDCWD, path, 0);
 }
 
+/* The path of a file that cannot be opened, even by root; NULL: there is none. */
+static const char *files_unreadable = NULL;
+
 int
 OpenTransientFile(const char *fileName, int fileFlags)
 {
+	if (files_unreadable != NULL && strcmp(fileName, files_unreadable) == 0)
+	{
+		errno = ENFILE;
+		return -1;
+	}
 	if ((fileFlags & O_CREAT) != 0)
 		take_step();
 	return open(fileName, fileFlags, 0600);

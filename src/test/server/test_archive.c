@@ -509,7 +509,11 @@ test_new_primary_archives_inherited_wal(void **state)
 	files_write_history(2, "1\t0/600100\tpromoted\n");
 	is_in_recovery = false;
 	shared_fixture_enter(SERVER_PRIMARY);
+
+	/* A segment that cannot be read at the moment is inherited too. */
+	files_unreadable = psprintf(XLOGDIR "/%s", name_of(UNARCHIVED + 1));
 	watch_for_a_minute();
+	files_unreadable = NULL;
 	for (XLogSegNo segment = UNARCHIVED; segment < CURRENT; segment++)
 	{
 		assert_true(XLogArchiveIsReady(name_of(segment)));

@@ -255,6 +255,28 @@ test_failure_to_hold_is_told(void **state)
 	assert_non_null(archive_held_collect(HELD_AT_REJOIN));
 }
 
+static void
+test_unreadable_segment_is_held(void **state)
+{
+	files_unreadable = path_in_wal(OLD);
+	assert_null(archive_held_collect(HELD_AT_START));
+	assert_int_equal(names_of_held(OLD), 2);
+
+	/* The file cannot be copied, but it loses the name that is recycled. */
+	files_unreadable = IN_WAL "/" OLD;
+	archive_held_settle(&lacks_both, true, true);
+	files_unreadable = NULL;
+	assert_int_equal(names_of_held(OLD), 1);
+}
+
+static void
+test_file_without_its_segment_is_not_held(void **state)
+{
+	files_write(path_in_wal(OLD), "short");
+	assert_null(archive_held_collect(HELD_AT_START));
+	assert_false(files_exist(IN_WAL "/" OLD));
+}
+
 int
 main(void)
 {
@@ -263,6 +285,8 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_file_that_an_earlier_start_has_recycled_is_copied, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_last_room_is_taken_only_before_a_restartpoint, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_failure_to_hold_is_told, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_unreadable_segment_is_held, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_file_without_its_segment_is_not_held, set_up, tear_down),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
