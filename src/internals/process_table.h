@@ -14,7 +14,10 @@
 #ifndef PG_LEADER_PROCESS_TABLE_H
 #define PG_LEADER_PROCESS_TABLE_H
 
-/* A copy of the fields that pg_leader reads.  All are zero for a free place. */
+/*
+ * A copy of the fields that pg_leader reads.  All are zero if "pid" is.  In older versions of PostgreSQL, the place of
+ * a backend that has exited keeps its process ID and its database; process_table_find_backend() tells the difference.
+ */
 typedef struct ServerProcess
 {
 	pid_t		pid;
