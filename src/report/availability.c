@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * availability.c
- *		In words: why a replicated database accepts no writes, or might not survive
- *		the loss of its primary.
+ *		Describes why a replicated database accepts no writes, or might not survive the loss of its
+ *		primary.
  *
  * A busy cluster must look as healthy as an idle one, so nothing here depends on
  * how far a standby lags, only on whether it advances.
@@ -15,14 +15,16 @@
 #include "report/availability.h"
 #include "report/diagnosis.h"
 
-/* Nodes whose problems one note names at most. */
+/* The most nodes whose problems are listed one by one. */
 #define PROBLEMS_MAX		10
 
-/* All members but the leader. */
+/* The result of survey_standbys(): the state of all members other than the leader. */
 typedef struct Standbys
 {
-	int			confirming;		/* voters, as the leader knows */
-	ReadinessFacts nodes[RAFT_MAX_NODES];	/* with the leader */
+	int			confirming;		/* voters that confirm WAL; counted only on
+								 * the leader */
+	ReadinessFacts nodes[RAFT_MAX_NODES];	/* by node ID, including the
+											 * leader */
 	Readiness	readiness;
 	int			problem_count;
 	Findings	problems;
@@ -34,7 +36,10 @@ leads(const AvailabilityFacts *facts)
 	return facts->view->leader_id == facts->node_id;
 }
 
-/* Before that, no standby can stream the leader's timeline. */
+/*
+ * Returns whether there is a leader, and it has been promoted to the timeline of its term.  Before
+ * that, no standby can stream that timeline.
+ */
 static bool
 is_leader_promoted(const RaftView *view, const RaftPeerView *peers, int node_id)
 {
@@ -44,6 +49,7 @@ is_leader_promoted(const RaftView *view, const RaftPeerView *peers, int node_id)
 								 peers[view->leader_id].position.timeline);
 }
 
+/* Returns whether more time has passed since "then_ns" than a brief interruption would explain. */
 static bool
 is_long_ago(const AvailabilityFacts *facts, uint64 then_ns)
 {
@@ -56,14 +62,20 @@ has_condition(const AvailabilityFacts *facts, int id, uint8 condition)
 	return (facts->statuses[id].conditions & condition) != 0;
 }
 
-/* Whatever has taken the room, such a standby can neither store WAL nor be promoted. */
+/*
+ * Returns whether a node's disk is known to be full.  Whatever has filled it, such a standby can
+ * neither store WAL nor be promoted.
+ */
 static bool
 lacks_room(const AvailabilityFacts *facts, int id)
 {
 	return (id == facts->node_id || leads(facts)) && facts->rooms[id] >= RAFT_ROOM_TAKEN;
 }
 
-/* A voter at which that node cannot log in, or RAFT_NO_NODE.  No other node can be elected. */
+/*
+ * Returns a voter at which node "id" cannot log in for replication, or RAFT_NO_NODE.  A failed
+ * login at any other node is ignored, because only a voter can be elected.
+ */
 static int
 refusing_node(const AvailabilityFacts *facts, int id)
 {
@@ -72,7 +84,10 @@ refusing_node(const AvailabilityFacts *facts, int id)
 	return membership_role(facts->membership, refusing) == RAFT_NODE_VOTER ? refusing : RAFT_NO_NODE;
 }
 
-/* Could that standby follow whichever other standby is elected? */
+/*
+ * Returns whether a standby can log in at all other standbys that could be elected, so that it
+ * could follow any of them.
+ */
 static bool
 logs_in_at_standbys(const AvailabilityFacts *facts, int id)
 {
@@ -86,6 +101,7 @@ logs_in_at_standbys(const AvailabilityFacts *facts, int id)
 
 #define SHUTTING_DOWN		"is shutting down and accepts no connections"
 
+/* Returns a phrase that names the voter at which a node cannot log in, or NULL if there is none. */
 static const char *
 login_problem(const AvailabilityFacts *facts, int id)
 {
@@ -94,7 +110,10 @@ login_problem(const AvailabilityFacts *facts, int id)
 	return psprintf("cannot log in at node %d for replication", refusing_node(facts, id));
 }
 
-/* What the leader knows of a standby's stream; NULL: it confirms WAL. */
+/*
+ * On the leader, returns a phrase for what is wrong with a standby's WAL stream, or NULL if the
+ * standby confirms WAL.
+ */
 static const char *
 stream_problem(const AvailabilityFacts *facts, int id)
 {
@@ -113,18 +132,26 @@ stream_problem(const AvailabilityFacts *facts, int id)
 	return NULL;
 }
 
-/* A marked node reports the position that it has to reach. */
+/*
+ * Returns a phrase for why a peer's server is not a working standby, or NULL if it is one.  A peer
+ * whose data state is unknown but that reports a position has marked its data as incomplete, and
+ * that position is the one it has to reach.
+ */
 static const char *
 data_problem(const AvailabilityFacts *facts, const RaftPeerView *peer)
 {
 	if (peer->data_state == RAFT_DATA_STANDBY)
 		return NULL;
 
-	/* A primary that was killed has had no time to report anything else. */
+	/*
+	 * A primary that was killed could not report another state, so do not
+	 * claim that a silent peer still runs.
+	 */
 	if (peer->data_state != RAFT_DATA_UNKNOWN &&
 		clock_elapsed_ns(peer->last_heard_ns, facts->now_ns) >
 		RAFT_FRESH_HEARTBEATS * facts->view->timings.heartbeat_interval_ns)
-		return psprintf("was the primary when it was last heard, %s ago", diagnosis_duration(peer->last_heard_ns, facts->now_ns));
+		return psprintf("was the primary when it was last heard, %s ago",
+						diagnosis_duration(peer->last_heard_ns, facts->now_ns));
 	if (peer->data_state != RAFT_DATA_UNKNOWN)
 		return "still runs as a primary";
 	if (peer->position.timeline != 0)
@@ -132,7 +159,7 @@ data_problem(const AvailabilityFacts *facts, const RaftPeerView *peer)
 	return "is not a standby yet, as during recovery or a rejoin";
 }
 
-/* Why that node is no help in a failover; NULL: it is. */
+/* Returns a phrase for why a peer would be of no help in a failover, or NULL if it would help. */
 static const char *
 peer_problem(const AvailabilityFacts *facts, int id)
 {
@@ -140,7 +167,10 @@ peer_problem(const AvailabilityFacts *facts, int id)
 	const RaftPeerView *peer = &facts->peers[id];
 	StringInfoData problem;
 
-	/* Without a leader, diagnosis_votes() names these. */
+	/*
+	 * A peer that cannot vote is reported here only while there is a leader.
+	 * Otherwise diagnosis_votes() reports it.
+	 */
 	initStringInfo(&problem);
 	if (diagnosis_peer(&problem, view, peer, facts->now_ns))
 		return view->leader_id != RAFT_NO_NODE ? problem.data : NULL;
@@ -170,7 +200,10 @@ peer_problem(const AvailabilityFacts *facts, int id)
 	return NULL;
 }
 
-/* What keeps this node from taking over, whatever the others do; NULL: nothing does. */
+/*
+ * Returns a phrase for what keeps this node from taking over regardless of the other nodes, or NULL
+ * if nothing does.
+ */
 static const char *
 own_fault(const AvailabilityFacts *facts)
 {
@@ -187,7 +220,10 @@ own_fault(const AvailabilityFacts *facts)
 	return lacks_room(facts, facts->node_id) ? "has a full disk" : NULL;
 }
 
-/* As peer_problem(), for this node.  Other findings tell the details. */
+/*
+ * Returns a phrase for why this node would be of no help in a failover, or NULL.  Other findings
+ * give the details.
+ */
 static const char *
 own_problem(const AvailabilityFacts *facts)
 {
@@ -198,7 +234,11 @@ own_problem(const AvailabilityFacts *facts)
 	return logs_in_at_standbys(facts, facts->node_id) ? NULL : login_problem(facts, facts->node_id);
 }
 
-/* A peer tells that it ranks last, but not always why. */
+/*
+ * Returns a phrase for why a standby ranks last among the successors, or NULL if it does not.  A
+ * peer reports that it ranks last, but not always why, so the phrase may list several possible
+ * reasons.
+ */
 static const char *
 find_handicap(const AvailabilityFacts *facts, int id)
 {
@@ -214,6 +254,10 @@ find_handicap(const AvailabilityFacts *facts, int id)
 	return NULL;
 }
 
+/*
+ * Adds a finding for a node's problem, unless "problem" is NULL.  Beyond PROBLEMS_MAX, problems are
+ * only counted.
+ */
 static void
 add_problem(Standbys *standbys, FindingCode code, int id, const char *problem)
 {
@@ -221,7 +265,10 @@ add_problem(Standbys *standbys, FindingCode code, int id, const char *problem)
 		findings_add(&standbys->problems, code, id, psprintf("node %d %s", id, problem));
 }
 
-/* A witness needs no data for that. */
+/*
+ * Returns whether a node could vote in an election now.  The state of its data does not matter for
+ * that, so a witness can vote too.
+ */
 static bool
 can_vote(const AvailabilityFacts *facts, int id)
 {
@@ -234,7 +281,7 @@ can_vote(const AvailabilityFacts *facts, int id)
 	return !diagnosis_peer(&problem, view, &facts->peers[id], facts->now_ns);
 }
 
-/* All but the obstacle. */
+/* Returns the ReadinessFacts of a member, except for "obstacle", which the caller fills in. */
 static ReadinessFacts
 facts_of(const AvailabilityFacts *facts, int id)
 {
@@ -261,6 +308,10 @@ facts_of(const AvailabilityFacts *facts, int id)
 	return node;
 }
 
+/*
+ * Examines every member, and fills in *standbys: the problems of each, and whether enough are ready
+ * for a failover.
+ */
 static void
 survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 {
@@ -278,7 +329,10 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 		*node = facts_of(facts, id);
 		if (id == facts->view->leader_id)
 		{
-			/* It could not rejoin after a failover. */
+			/*
+			 * Report a leader that cannot log in at a standby, because it
+			 * could not rejoin after a failover.
+			 */
 			add_problem(standbys, FINDING_NODE_NOT_READY, id, is_self ? NULL : login_problem(facts, id));
 			continue;
 		}
@@ -286,11 +340,17 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 		problem = is_self ? NULL : peer_problem(facts, id);
 		node->obstacle = is_self ? own_problem(facts) : problem;
 
-		/* diagnosis.c has named it, with its role. */
+		/*
+		 * If the node has lost its wanted role and cannot vote, diagnosis.c
+		 * has already reported it.
+		 */
 		if (member->role != member->wanted && !is_self && !node->votes)
 			continue;
 
-		/* A login that fails at the leader alone does not hinder a failover. */
+		/*
+		 * Also report a login that fails only at the leader, although that is
+		 * no obstacle to a failover.
+		 */
 		if (problem == NULL && !is_self && facts->view->leader_id != RAFT_NO_NODE)
 			problem = login_problem(facts, id);
 		add_problem(standbys, diagnosis_peer_code(facts->view, &facts->peers[id], facts->now_ns), id, problem);
@@ -306,7 +366,10 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
  * ----------
  */
 
-/* From the life cycle's table, so that no state can be silent. */
+/*
+ * Adds a finding that says what this server is waiting for, unless it is the primary or is
+ * streaming.  The words come from the life cycle's table, so that every state has some.
+ */
 static void
 describe_state(Findings *findings, const AvailabilityFacts *facts)
 {
@@ -323,6 +386,7 @@ describe_state(Findings *findings, const AvailabilityFacts *facts)
 	findings_add(findings, FINDING_SERVER_WAITING, facts->node_id, text);
 }
 
+/* Adds findings for why writes are refused, why commits wait, or why commits could be lost. */
 static void
 describe_writes(Findings *findings, const AvailabilityFacts *facts, const Standbys *standbys)
 {
@@ -358,7 +422,10 @@ describe_writes(Findings *findings, const AvailabilityFacts *facts, const Standb
 							  facts->abandoned_commits, facts->abandoned_commits == 1 ? "" : "s"));
 }
 
-/* A leader's own shutdown is told by health_watch.c. */
+/*
+ * Adds findings for this server or the leader shutting down, and for a leader that is set to
+ * read-only.  If this node is the leader, health_watch.c reports its shutdown instead.
+ */
 static void
 describe_conditions(Findings *findings, const AvailabilityFacts *facts)
 {
@@ -374,10 +441,12 @@ describe_conditions(Findings *findings, const AvailabilityFacts *facts)
 					 psprintf("the leader, node %d, " SHUTTING_DOWN, leader));
 	if (has_condition(facts, leader, CONDITION_READ_ONLY))
 		findings_add(findings, FINDING_READ_ONLY, leader,
-					 psprintf("transactions are read-only because default_transaction_read_only is on at the leader, node %d",
+					 psprintf("transactions are read-only because default_transaction_read_only is on at the "
+							  "leader, node %d",
 							  leader));
 }
 
+/* Adds a finding if no other node could take over when the primary is lost. */
 static void
 describe_redundancy(Findings *findings, const AvailabilityFacts *facts, const Readiness *readiness)
 {
@@ -396,7 +465,8 @@ describe_redundancy(Findings *findings, const AvailabilityFacts *facts, const Re
 					 "all standbys that could take over have priority 0");
 	else if (readiness->lack != READINESS_COMPLETE)
 		findings_add(findings, FINDING_TOO_FEW_STANDBYS, FINDING_NO_NODE,
-					 psprintf("the cluster might not survive the loss of its primary: only %d of %d needed standbys are ready",
+					 psprintf("the cluster might not survive the loss of its primary: "
+							  "only %d of %d needed standbys are ready",
 							  readiness->ready_voters, readiness->needed_voters));
 }
 
@@ -406,8 +476,8 @@ availability_describe(Findings *findings, const AvailabilityFacts *facts)
 	Standbys	standbys;
 
 	/*
-	 * Such a server waits for nothing but an operator; diagnosis_self() says
-	 * so.
+	 * A node that is not a member only waits for an operator, which
+	 * diagnosis_self() reports.
 	 */
 	if (membership_role(facts->membership, facts->node_id) == RAFT_NODE_NONE)
 		return;
@@ -441,9 +511,10 @@ availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts)
 }
 
 /*
- * An update may well change settings or files, and a certificate concerns only some clients.  But
- * without the primary's libraries and collations, queries fail or give wrong results.  So a host has
- * to be assessed first.
+ * Judges this standby as if it and the leader were the only nodes.  An update may well change
+ * settings or files, and a certificate concerns only some clients, so those misfits are ignored.
+ * But without the primary's libraries and collations, queries fail or give wrong results.  So a
+ * host that has not been assessed yet is not sound.
  */
 bool
 availability_is_sound(const AvailabilityFacts *facts)
@@ -460,7 +531,10 @@ availability_is_sound(const AvailabilityFacts *facts)
 	if (facts->membership->members[facts->node_id].wanted != RAFT_NODE_VOTER)
 		return true;
 
-	/* A leader that tells no misfit, or a worse one, may have this one too. */
+	/*
+	 * Hold a missing library or collation against this node only if the
+	 * leader reports a milder misfit.  Otherwise the leader may lack it too.
+	 */
 	if (facts->leader_misfit != RAFT_MISFIT_UNTOLD)
 	{
 		if (misfit == RAFT_MISFIT_UNTOLD)

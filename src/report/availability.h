@@ -1,10 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * availability.h
- *		In words: why a replicated database accepts no writes, or might not survive
- *		the loss of its primary.
+ *		Describes why a replicated database accepts no writes, or might not survive the loss of its
+ *		primary.
  *
- * A function of the facts alone.  Phrases are as those of diagnosis.h.
+ * The results depend only on the facts that the caller passes.  Phrases have the same form as those
+ * of diagnosis.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,14 +18,16 @@
 #include "shared/lifecycle.h"
 #include "shared/peer_status.h"
 
-/* What a member's WAL stream is worth to commits. */
+/* The state of a member's WAL stream, as far as it matters for commits. */
 typedef enum FollowerStatus
 {
-	FOLLOWER_ABSENT = 0,		/* it has no stream, or confirms nothing */
+	FOLLOWER_ABSENT = 0,		/* the member has no stream, or confirms
+								 * nothing */
 	FOLLOWER_CATCHING_UP,
 	FOLLOWER_STREAMING
 } FollowerStatus;
 
+/* All that is known about this node and the others.  The arrays are indexed by node ID. */
 typedef struct AvailabilityFacts
 {
 	uint64		now_ns;
@@ -34,39 +37,51 @@ typedef struct AvailabilityFacts
 	const RaftPeerView *peers;
 	Lifecycle	life;
 	bool		has_failover_worker;
-	PeerStatus	statuses[RAFT_MAX_NODES];	/* this node's too */
-	RaftRoom	rooms[RAFT_MAX_NODES];	/* of others, only on a leader */
-	RaftMisfit	misfits[RAFT_MAX_NODES];	/* likewise */
-	uint8		lacks[RAFT_MAX_NODES];	/* likewise: the LACKS_ bits */
-	RaftMisfit	leader_misfit;	/* on a follower */
+	PeerStatus	statuses[RAFT_MAX_NODES];	/* includes this node's status */
+	RaftRoom	rooms[RAFT_MAX_NODES];	/* free space; that of other nodes is
+										 * known only on a leader */
+	RaftMisfit	misfits[RAFT_MAX_NODES];	/* what each host lacks to be the
+											 * primary; known like "rooms" */
+	uint8		lacks[RAFT_MAX_NODES];	/* the LACKS_ bits; known like "rooms" */
+	RaftMisfit	leader_misfit;	/* the leader's misfit, as a follower knows it */
 
-	/* These matter on a primary only. */
+	/* The remaining fields matter only on a primary. */
 	bool		has_lease;
 	bool		commit_quorum;
 	uint32		abandoned_commits;
 	FollowerStatus followers[RAFT_MAX_NODES];
-	bool		admits_slow_streams;	/* the caller judges their progress */
+	bool		admits_slow_streams;	/* do not count a slow stream as a
+										 * problem; the caller judges its
+										 * progress */
 } AvailabilityFacts;
 
-/* A healthy cluster adds no finding. */
+/*
+ * Adds findings for whatever prevents writes or endangers a failover.  Adds none in a healthy
+ * cluster.
+ */
 extern void availability_describe(Findings *findings, const AvailabilityFacts *facts);
 
-/* How many standbys could take part in a failover now, and how many it needs. */
+/* Returns how many standbys could take part in a failover now, and how many a failover needs. */
 extern Readiness availability_readiness(const AvailabilityFacts *facts);
 
-/* The verdicts on all members, by node ID.  Only the leader knows enough for those on others. */
+/*
+ * Fills "verdicts", by node ID, with whether each member could take over, and whether the cluster
+ * can do without it.  Only the leader knows enough to judge other nodes.
+ */
 extern void availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts);
 
 /*
- * May a rolling update go on past this standby?  This is its own verdict, without all that depends
- * on other nodes, and without the misfits that such an update brings about on purpose.
+ * Returns whether this standby is healthy enough for a rolling update to proceed to the next node.
+ * That is whether it could take over, leaving aside all that depends on other nodes, and the
+ * differences between hosts that such an update causes on purpose.
  */
 extern bool availability_is_sound(const AvailabilityFacts *facts);
 
 /*
- * How much of the leader's WAL a standby at that position lacks, if that is known:
- * positions on different timelines, or of nodes that are silent, tell nothing.
- * "is_following": its stream shows that the position is on the leader's history.
+ * Computes in *bytes how much of the leader's WAL a standby at "position" lacks.  Returns false if
+ * that is not known, as when the leader is silent, or the positions are on different timelines.
+ * "is_following" says that the standby's stream shows its position to be on the leader's history,
+ * which makes different timelines comparable.
  */
 extern bool availability_lag(const RaftView *view, const RaftPeerView *peers, int node_id,
 							 uint64 now_ns, RaftPosition position, bool is_following,

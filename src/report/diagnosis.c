@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * diagnosis.c
- *		In words: what keeps a node from being counted, or the cluster from being as its
- *		membership wants it.
+ *		Describes what keeps a node from counting in elections, and how the cluster differs from
+ *		what its membership asks for.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,24 +13,25 @@
 #include "report/diagnosis.h"
 
 /* ----------
- * What keeps this node, or a peer, from being counted
+ * What keeps this node, or a peer, from counting in elections
  *
- * Runs in the ticker and in backends, on snapshots that the caller owns.
- * Takes no lock, keeps no state.
+ * These functions run in the ticker and in backends, on snapshots that the caller owns.  They take
+ * no locks, and keep no state.
  * ----------
  */
 
-/* Nodes that one phrase names at most. */
+/* The most nodes that one phrase lists. */
 #define NAMED_NODES_MAX		10
 
 /*
- * A quiet peer is probed about every second (docs/internals/architecture.md), and one
- * probe or two may get lost.
+ * A peer counts as reachable for the longer of these two times after it was last heard.  A quiet
+ * peer is probed about every second (docs/internals/architecture.md), and a probe or two may get
+ * lost.
  */
 #define REACHABLE_MIN_NS	(3 * CLOCK_NS_PER_S)
 #define REACHABLE_HEARTBEATS	3
 
-/* Peers that one line tells of at most. */
+/* The most peers whose problems diagnosis_votes() lists one by one. */
 #define PEERS_PER_LINE_MAX	10
 
 const char *
@@ -96,7 +97,10 @@ diagnosis_peer(StringInfo out, const RaftView *view, const RaftPeerView *peer,
 	else if (view->leader_id == RAFT_NO_NODE &&
 			 peer->refusal != RAFT_REFUSAL_NONE)
 	{
-		/* A refusal concerns the latest candidacy, which a leader ended. */
+		/*
+		 * A peer's refusal to vote concerns the latest candidacy, so it is
+		 * shown only while there is no leader.
+		 */
 		appendStringInfo(out, "refuses: %s", raft_refusal_name(peer->refusal));
 	}
 	else if (peer->abstains)
@@ -162,7 +166,7 @@ diagnosis_nodes(StringInfo out, const int *ids, int count)
 		appendStringInfo(out, " and %d more", count - NAMED_NODES_MAX);
 }
 
-/* The ids of the peers whose report this node waits for; returns how many. */
+/* Stores in "ids" the peers whose reports this node is waiting for, and returns their number. */
 static int
 list_awaited(const RaftPeerView *peers, int node_count, int *ids)
 {
@@ -177,7 +181,7 @@ list_awaited(const RaftPeerView *peers, int node_count, int *ids)
 	return count;
 }
 
-/* Append which nodes a new cluster waits for: "nodes 1, 2 and 4 more". */
+/* Appends a phrase that names the nodes for which a new cluster is still waiting. */
 static void
 append_birth(StringInfo out, const RaftPeerView *peers, int node_count)
 {
@@ -210,7 +214,7 @@ diagnosis_blocks_bootstrap(const RaftView *view, const RaftPeerView *peers, int 
 }
 
 /*
- * Append what a node that has lost its state waits for: "waiting for the terms
+ * Appends what a node that has lost its state file is waiting for, such as "waiting for the terms
  * of node 0, node 1 (silent for 12.3 s), and for at least 43.2 s".
  */
 static void
@@ -231,7 +235,9 @@ append_recovery(StringInfo out, const RaftView *view,
 	}
 	if (diagnosis_blocks_bootstrap(view, peers, node_count))
 	{
-		appendStringInfoString(out, "the other nodes form a new cluster, which cannot include it: stop all nodes, remove their state directories, and start them with pg_leader.initial_state = 'new'");
+		appendStringInfoString(out,
+							   "the other nodes form a new cluster, which cannot include it: stop all nodes, "
+							   "remove their state directories, and start them with pg_leader.initial_state = 'new'");
 		return;
 	}
 	if (view->recover_at_ns == 0)
@@ -266,10 +272,12 @@ append_recovery(StringInfo out, const RaftView *view,
 		appendStringInfo(out, ", and for at least %s",
 						 diagnosis_duration(now_ns, view->recover_at_ns));
 	if (is_deadlock)
-		appendStringInfoString(out, "; nodes that have lost their state files wait for each other: call pg_leader_forget_state() on one of these");
+		appendStringInfoString(out,
+							   "; nodes that have lost their state files wait for each other: "
+							   "call pg_leader_forget_state() on one of these");
 }
 
-/* Is there nobody among the peers that are heard who may lead? */
+/* Returns whether at least one voter is reachable, and all reachable voters have priority 0. */
 static bool
 hears_only_witnesses(const RaftView *view, const RaftPeerView *peers,
 					 int node_count, uint64 now_ns)
@@ -289,7 +297,11 @@ hears_only_witnesses(const RaftView *view, const RaftPeerView *peers,
 	return hears_one;
 }
 
-/* Also while somebody leads, as there are fewer nodes for it than it seems. */
+/*
+ * Adds a finding for the members whose pg_leader.failover differs from this node's.  This is
+ * reported even while there is a leader, because fewer nodes could take part in an election than it
+ * seems.
+ */
 static void
 describe_differing(Findings *findings, const RaftPeerView *peers, const RaftMembership *membership)
 {
@@ -307,9 +319,14 @@ describe_differing(Findings *findings, const RaftPeerView *peers, const RaftMemb
 	initStringInfo(&nodes);
 	diagnosis_nodes(&nodes, ids, count);
 	findings_add(findings, FINDING_FAILOVER_DIFFERS, count == 1 ? ids[0] : FINDING_NO_NODE,
-				 psprintf("this node does not take part in elections with %s: pg_leader.failover is not the same", nodes.data));
+				 psprintf("this node does not take part in elections with %s: pg_leader.failover is not the same",
+						  nodes.data));
 }
 
+/*
+ * Adds a finding if this node is not a full member: it awaits admission, has lost its state file,
+ * or waits for a new cluster to form.
+ */
 static void
 describe_standing(Findings *findings, const RaftView *view, const RaftPeerView *peers,
 				  int node_id, const RaftMembership *membership, uint64 now_ns)
@@ -321,7 +338,8 @@ describe_standing(Findings *findings, const RaftView *view, const RaftPeerView *
 		findings_add(findings, FINDING_NOT_ADMITTED, node_id,
 					 "this node has a new state file, and neither votes nor leads until a leader has admitted it");
 	else if (membership_is_stored(membership) && view->standing != RAFT_MEMBER)
-		findings_add(findings, FINDING_STATE_LOST, node_id, "this node has lost its state file, and will be readmitted as a replica");
+		findings_add(findings, FINDING_STATE_LOST, node_id,
+					 "this node has lost its state file, and will be readmitted as a replica");
 	else if (view->standing == RAFT_AMNESIAC)
 	{
 		appendStringInfo(&text, "this node neither votes nor leads: %s; ", raft_amnesia_name(view->amnesia));
@@ -342,8 +360,10 @@ diagnosis_self(Findings *findings, const RaftView *view, const RaftPeerView *pee
 	if (membership_role(membership, node_id) == RAFT_NODE_NONE)
 	{
 		findings_add(findings, FINDING_NOT_A_MEMBER, node_id, membership->count == 0 ?
-					 "this node belongs to no cluster: call pg_leader_add_node() on a leader, or pg_leader_init() here to create one" :
-					 "this node was removed from the cluster: stop it, or call pg_leader_add_node() on the leader to add it again");
+					 "this node belongs to no cluster: call pg_leader_add_node() on a leader, "
+					 "or pg_leader_init() here to create one" :
+					 "this node was removed from the cluster: stop it, or call pg_leader_add_node() on the leader "
+					 "to add it again");
 		return;
 	}
 
@@ -373,10 +393,11 @@ diagnosis_self(Findings *findings, const RaftView *view, const RaftPeerView *pee
 					 psprintf("other nodes follow leader %d, which this node does not hear", view->reported_leader_id));
 	describe_differing(findings, peers, membership);
 	if (view->data_mark.is_set)
-		findings_add(findings, FINDING_DATA_BEHIND, node_id, "this node cannot be promoted before its data has caught up");
+		findings_add(findings, FINDING_DATA_BEHIND, node_id,
+					 "this node cannot be promoted before its data has caught up");
 }
 
-/* Could this node vote for itself, were it to campaign now? */
+/* Returns whether this node could vote for itself if it campaigned now. */
 static bool
 can_vote_for_itself(const RaftView *view)
 {
@@ -384,6 +405,7 @@ can_vote_for_itself(const RaftView *view)
 		!view->storage_failed && view->timings.priority > 0;
 }
 
+/* Returns whether this node could vote for itself, and its data, if any, allows it to lead. */
 static bool
 can_be_elected(const RaftView *view)
 {
@@ -430,7 +452,8 @@ diagnosis_votes(Findings *findings, const RaftView *view,
 	if (votes < view->quorum)
 		text = psprintf("%d of %d needed votes", votes, view->quorum);
 	else if (membership->is_paused && (membership->stamp.author != node_id || !can_be_elected(view)))
-		text = psprintf("the cluster is paused, and elects no other than node %d until it is resumed", membership->stamp.author);
+		text = psprintf("the cluster is paused, and elects no other than node %d until it is resumed",
+						membership->stamp.author);
 	else if (can_be_elected(view) && (!is_stored || view->node_role == RAFT_NODE_VOTER))
 		text = "enough nodes can vote";
 	else
@@ -441,11 +464,11 @@ diagnosis_votes(Findings *findings, const RaftView *view,
 }
 
 /* ----------
- * Where the cluster is not as its membership wants it
+ * How the cluster differs from what its membership asks for
  * ----------
  */
 
-/* Nodes whose roles one note tells of at most. */
+/* The most nodes that are listed one by one as lacking their wanted roles. */
 #define ROLES_MAX		10
 
 #define NOT_ADMITTED	"has a new state file, and is not yet admitted by a leader"
@@ -456,13 +479,17 @@ is_heard(const MemberFacts *facts, int id)
 	return id == facts->node_id || diagnosis_reachable(facts->view, &facts->peers[id], facts->now_ns);
 }
 
-/* As it counts: NONE if the node has another state than the membership names. */
+/*
+ * Returns the role with which a node counts in elections.  That is RAFT_NODE_NONE if the node's
+ * state file is not the one that the membership names.
+ */
 static RaftNodeRole
 counted_role(const MemberFacts *facts, int id)
 {
 	return id == facts->node_id ? facts->view->node_role : facts->peers[id].node_role;
 }
 
+/* Counts the reachable nodes, including this one, that count with at least the given role. */
 static int
 count_heard(const MemberFacts *facts, RaftNodeRole least)
 {
@@ -478,7 +505,7 @@ count_heard(const MemberFacts *facts, RaftNodeRole least)
  * ----------
  */
 
-/* Why that node is not ready for a higher role; NULL: nothing is known against it. */
+/* Returns a phrase for why a node is not ready for a higher role, or NULL if no reason is known. */
 static const char *
 obstacle(const MemberFacts *facts, int id)
 {
@@ -499,7 +526,10 @@ obstacle(const MemberFacts *facts, int id)
 	return NULL;
 }
 
-/* See raise_roles() in raft/membership_plan.c. */
+/*
+ * Returns whether the leader of a one-node cluster is postponing a second node's vote until a third
+ * node is ready.  This mirrors raise_roles() in raft/membership_plan.c.
+ */
 static bool
 waits_for_third(const MemberFacts *facts)
 {
@@ -511,6 +541,7 @@ waits_for_third(const MemberFacts *facts)
 	return membership_majority(membership).needed == 1 && membership->min_copies == 1 && ready < 2;
 }
 
+/* Returns a finding that says why a node does not have its wanted role yet. */
 static Finding
 why_not_raised(const MemberFacts *facts, int id)
 {
@@ -539,6 +570,7 @@ member_notes_node(StringInfo text, const MemberFacts *facts, int id)
 		appendStringInfoString(text, NOT_ADMITTED);
 }
 
+/* Adds a finding for each member that does not have its wanted role. */
 static void
 describe_roles(Findings *findings, const MemberFacts *facts)
 {
@@ -566,6 +598,10 @@ describe_roles(Findings *findings, const MemberFacts *facts)
  * ----------
  */
 
+/*
+ * Adds a finding if there are fewer voters than min_copies, or if commits are guaranteed on fewer
+ * nodes than intended.
+ */
 static void
 describe_copies(Findings *findings, const RaftMembership *membership)
 {
@@ -574,7 +610,8 @@ describe_copies(Findings *findings, const RaftMembership *membership)
 
 	if (voters < membership->min_copies)
 		findings_add(findings, FINDING_TOO_FEW_VOTERS, FINDING_NO_NODE,
-					 psprintf("commits wait because min_copies is %d, but only %d %s; pg_leader_alter_cluster() can lower it",
+					 psprintf("commits wait because min_copies is %d, but only %d %s; "
+							  "pg_leader_alter_cluster() can lower it",
 							  membership->min_copies, voters,
 							  voters == 1 ? "node is a voter" : "nodes are voters"));
 	else if (copies == 1)
@@ -592,7 +629,10 @@ is_restored(const MemberFacts *facts, int id)
 	return id == facts->node_id ? facts->view->is_restored : facts->peers[id].is_restored;
 }
 
-/* If the running nodes that are not restored can elect nobody.  The finding's node has the newest data. */
+/*
+ * Adds a finding about the nodes that were restored or moved, if the running nodes that were not
+ * restored cannot elect a leader.  The finding's node ID is that of the node with the newest data.
+ */
 static void
 describe_restored(Findings *findings, const MemberFacts *facts)
 {
@@ -624,7 +664,10 @@ describe_restored(Findings *findings, const MemberFacts *facts)
 	findings_add(findings, FINDING_NODES_RESTORED, newest != RAFT_NO_NODE ? newest : FINDING_NO_NODE, text.data);
 }
 
-/* Only a leader can take a node back, so what is lost here needs an operator. */
+/*
+ * Adds findings for why the running nodes cannot elect a leader, with the remedy.  Only a leader
+ * can readmit a node, so if too many nodes or state files are lost, an operator has to act.
+ */
 static void
 describe_leaderless(Findings *findings, const MemberFacts *facts)
 {
@@ -643,13 +686,15 @@ describe_leaderless(Findings *findings, const MemberFacts *facts)
 	describe_restored(findings, facts);
 
 	/*
-	 * The others send nothing to a node's former address, so it is never
-	 * told.
+	 * A node that hears no other may have been replaced.  It cannot learn
+	 * that, because the others no longer send to its address.
 	 */
-	if (count_heard(facts, RAFT_NODE_NONE) == 1 && count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed &&
+	if (count_heard(facts, RAFT_NODE_NONE) == 1 &&
+		count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed &&
 		!membership_is_only(membership, facts->node_id))
 		findings_add(findings, FINDING_ISOLATED, facts->node_id,
-					 "this node cannot reach any other: if they have a leader, it is cut off or was replaced, and force would make a second cluster");
+					 "this node cannot reach any other: if they have a leader, it is cut off or was replaced, "
+					 "and force would make a second cluster");
 	if (count == 1 && count_heard(facts, RAFT_NODE_VOTER) == 0)
 		findings_add(findings, FINDING_NO_MAJORITY, voters[0],
 					 psprintf("no leader can be elected because the only voter, node %d, %s, %s", voters[0],
@@ -657,14 +702,17 @@ describe_leaderless(Findings *findings, const MemberFacts *facts)
 							  "is down: start it, or if it is permanently lost", force));
 	else if (count_heard(facts, RAFT_NODE_WITNESS) < membership_majority(membership).needed)
 		findings_add(findings, FINDING_NO_MAJORITY, FINDING_NO_NODE,
-					 psprintf("no majority is available: start the other nodes, or if they or their state files are permanently lost, %s",
+					 psprintf("no majority is available: start the other nodes, or if they or their state files "
+							  "are permanently lost, %s",
 							  force));
 	else if (count_heard(facts, RAFT_NODE_VOTER) == 0)
 		findings_add(findings, FINDING_NO_MAJORITY, FINDING_NO_NODE,
-					 psprintf("no leader can be elected because all voters are down: start one, or if they are permanently lost, %s",
+					 psprintf("no leader can be elected because all voters are down: start one, "
+							  "or if they are permanently lost, %s",
 							  force));
 }
 
+/* Adds the finding that the cluster is paused, and without a leader also how to get one. */
 static void
 describe_pause(Findings *findings, const MemberFacts *facts, bool has_leader)
 {
@@ -675,10 +723,16 @@ describe_pause(Findings *findings, const MemberFacts *facts, bool has_leader)
 					 "the cluster is paused, so no other node takes over if the leader fails");
 	else
 		findings_add(findings, FINDING_PAUSED, FINDING_NO_NODE,
-					 psprintf("the cluster is paused, so only node %d can be elected: %s call pg_leader_alter_cluster(paused => false) on a voter",
-							  last, is_heard(facts, last) ? "it runs, and if it is not elected soon," : "start it, or"));
+					 psprintf("the cluster is paused, so only node %d can be elected: "
+							  "%s call pg_leader_alter_cluster(paused => false) on a voter",
+							  last, is_heard(facts, last) ? "it runs, and if it is not elected soon," :
+							  "start it, or"));
 }
 
+/*
+ * Adds findings for a cluster that was given up because a node has forced a new one.  They depend
+ * on whether this node forces the new cluster, will follow it, or is left out.
+ */
 static void
 describe_given_up(Findings *findings, const MemberFacts *facts)
 {
@@ -692,7 +746,8 @@ describe_given_up(Findings *findings, const MemberFacts *facts)
 	if (!membership_is_forced_by(facts->membership, facts->node_id, facts->view->incarnation))
 	{
 		findings_add(findings, FINDING_CLUSTER_GIVEN_UP, FINDING_NO_NODE,
-					 psprintf("this cluster was given up when node %d forced a new one: join that one with \"pg_leaderctl join\"",
+					 psprintf("this cluster was given up when node %d forced a new one: "
+							  "join that one with \"pg_leaderctl join\"",
 							  facts->membership->stamp.author));
 		return;
 	}
@@ -713,8 +768,9 @@ member_notes_cluster(Findings *findings, const MemberFacts *facts)
 	const RaftView *view = facts->view;
 	bool		has_leader = view->leader_id != RAFT_NO_NODE || view->reported_leader_id != RAFT_NO_NODE;
 
-	/* diagnosis_self() says all there is to say of a removed node. */
-	if (!membership_is_stored(facts->membership) || membership_role(facts->membership, facts->node_id) == RAFT_NODE_NONE)
+	/* For a removed node, diagnosis_self() reports all that matters. */
+	if (!membership_is_stored(facts->membership) ||
+		membership_role(facts->membership, facts->node_id) == RAFT_NODE_NONE)
 		return;
 	if (membership_is_given_up(facts->membership))
 	{
@@ -724,7 +780,10 @@ member_notes_cluster(Findings *findings, const MemberFacts *facts)
 	if (facts->membership->is_paused)
 		describe_pause(findings, facts, has_leader);
 
-	/* A primary without a majority leads on, but has no lease. */
+	/*
+	 * A primary that has lost its majority remains the leader, but has no
+	 * lease, so treat it like having no leader.
+	 */
 	if (!has_leader || (view->role == RAFT_LEADER && view->acting_leader == RAFT_NO_NODE))
 		describe_leaderless(findings, facts);
 	if (facts->has_database && facts->commit_quorum)

@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * diagnosis.h
- *		In words: what keeps a node from being counted, or the cluster from being as its
- *		membership wants it.
+ *		Describes what keeps a node from counting in elections, and how the cluster differs from
+ *		what its membership asks for.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,83 +14,91 @@
 #include "raft/raft.h"
 
 /* ----------
- * In words: what keeps this node, or a peer, from being counted
+ * What keeps this node, or a peer, from counting in elections
  *
- * Used by the server log (ticker) and by the views (any backend), so that
- * both say the same.  Works on snapshots; no locks, no state.  Phrases have
- * no subject and no full stop; several are separated by "; ".
+ * Both the server log (in the ticker) and the views (in any backend) use these functions, so that
+ * they say the same.  The functions work on snapshots, take no locks, and keep no state.  Phrases
+ * have no subject and no full stop, and several are separated by "; ".
  * ----------
  */
 
-/* How long a silence has to last before it is worth a word. */
+/* Returns how long a silence or a lack of progress has to last before it is reported. */
 extern uint64 diagnosis_patience_ns(const RaftView *view);
 
 /*
- * Has the peer been heard of lately: within three heartbeats, and never less
- * than three of the seconds after which a node probes a quiet peer?  false
- * for a peer that was never heard.
+ * Returns whether the peer has been heard recently: within three heartbeat intervals, or within
+ * three seconds if that is longer, since a quiet peer is probed once a second.  Returns false for a
+ * peer that was never heard.
  */
 extern bool diagnosis_reachable(const RaftView *view,
 								const RaftPeerView *peer, uint64 now_ns);
 
 /*
- * Append why the peer counts in no majority, "silent for 12.3 s" for
- * example; returns whether there was anything to say.
+ * Appends why the peer does not count toward a majority, such as "silent for 12.3 s".  Returns
+ * whether it appended anything.
  */
 extern bool diagnosis_peer(StringInfo out, const RaftView *view,
 						   const RaftPeerView *peer, uint64 now_ns);
 
-/* For a finding about that peer. */
+/*
+ * Returns the code for a finding about a problem of the peer, which depends on whether the peer is
+ * reachable.
+ */
 extern FindingCode diagnosis_peer_code(const RaftView *view, const RaftPeerView *peer, uint64 now_ns);
 
 /*
- * Append why the leader, which has this view, cannot hand leadership over to
- * the peer: a whole sentence, "It has been silent for 12.3 s." for example.
+ * Appends a whole sentence that says why the leader cannot hand over to the peer, such as "It has
+ * been silent for 12.3 s."  The view must be the leader's.
  */
 extern void diagnosis_ineligible(StringInfo out, const RaftView *view,
 								 const RaftPeerView *peer, uint64 now_ns);
 
-/* Append "node 2", or "nodes 0, 1, 2" with at most ten of them by name. */
+/*
+ * Appends a list of nodes, such as "node 2" or "nodes 0, 1, 2".  Nodes beyond the tenth are only
+ * counted.
+ */
 extern void diagnosis_nodes(StringInfo out, const int *ids, int count);
 
 /*
- * With failover: has this node lost its state, while those that it has heard form a
- * new cluster?  If it became a member by itself, they would all lose theirs.
+ * Returns whether, in a cluster with failover, this node has lost its state file while the nodes
+ * that it has heard are forming a new cluster.  If it became a member by itself then, they would
+ * all lose their state files.
  */
 extern bool diagnosis_blocks_bootstrap(const RaftView *view, const RaftPeerView *peers,
 									   int node_count);
 
 /*
- * Add what keeps this node from voting or from leading.  peers has
- * membership->count entries.
+ * Adds findings for what keeps this node from voting or from leading.  "peers" has
+ * membership->count elements.
  */
 extern void diagnosis_self(Findings *findings, const RaftView *view,
 						   const RaftPeerView *peers, int node_id,
 						   const RaftMembership *membership, uint64 now_ns);
 
 /*
- * Add what is missing for a majority, "1 of 2 needed votes; node 2 silent
- * for 12.3 s" for example, for a MEMBER that knows of no leader.  A candidate
- * counts the votes that it has, another node those that nothing stands in the
- * way of.  If these are enough, no count is given.  peers has membership->count entries.
+ * Adds findings for why no leader is elected, such as "1 of 2 needed votes; node 2 silent for 12.3
+ * s".  Call this for a member that knows no leader.  A candidate counts the votes that it has
+ * received, and any other node counts the nodes that could vote.  If those are enough, no count is
+ * given.  "peers" has membership->count elements.
  */
 extern void diagnosis_votes(Findings *findings, const RaftView *view,
 							const RaftPeerView *peers, int node_id,
 							const RaftMembership *membership, uint64 now_ns);
 
-/* Append "; " if something was appended since "start". */
+/* Appends "; " if the buffer has grown beyond the length "start". */
 extern void diagnosis_separate(StringInfo out, int start);
 
-/* Add a phrase to a note. */
+/* Appends a phrase to a note, after "; " unless the note is empty. */
 extern void diagnosis_append(StringInfo note, const char *phrase);
 
-/* The time between the two, "7 ms" or "12.3 s"; palloc'd. */
+/* Returns the time between two clock readings as a palloc'd string, such as "7 ms" or "12.3 s". */
 extern const char *diagnosis_duration(uint64 from_ns, uint64 to_ns);
 
 /* ----------
- * In words: where the cluster is not as its membership wants it, and what to do
+ * How the cluster differs from what its membership asks for, and what to do about that
  *
- * A function of the facts alone.  Phrases are as those above.
+ * The results depend only on the facts that the caller passes.  Phrases have the same form as those
+ * above.
  * ----------
  */
 
@@ -98,17 +106,21 @@ typedef struct MemberFacts
 {
 	uint64		now_ns;
 	int			node_id;
-	bool		has_database;	/* the cluster has, even if this node has none */
+	bool		has_database;	/* the cluster replicates a database, even if
+								 * this node is a witness */
 	bool		commit_quorum;
 	const RaftMembership *membership;
 	const RaftView *view;
 	const RaftPeerView *peers;
 } MemberFacts;
 
-/* Only a stored membership adds any finding. */
+/*
+ * Adds findings about the cluster as a whole: a pause, a missing majority, too few copies, and
+ * nodes that lack their wanted roles.  Adds none unless the membership is stored.
+ */
 extern void member_notes_cluster(Findings *findings, const MemberFacts *facts);
 
-/* Append to a member's note in pg_leader_nodes. */
+/* Appends a member's note for pg_leader_nodes: why it lacks its wanted role, or cannot vote. */
 extern void member_notes_node(StringInfo text, const MemberFacts *facts, int id);
 
 #endif							/* PG_LEADER_DIAGNOSIS_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * login_advice.c
- *		In words: what to do if this node cannot log in at another for replication.
+ *		Advises what to do if this node cannot log in at another for replication.
  *
  *-------------------------------------------------------------------------
  */
@@ -39,7 +39,8 @@ login_advice(LoginFailure failure, int port)
 						   "\"pg_leaderctl config set max_wal_senders=N\" and \"pg_leaderctl restart --pending\".");
 		case LOGIN_FAILURE_NO_RULE:
 		case LOGIN_FAILURE_IDENTITY:
-			return pstrdup("Admit this node for replication in pg_hba.conf of that node, and run \"SELECT pg_reload_conf()\" there.");
+			return pstrdup("Admit this node for replication in pg_hba.conf of that node, "
+						   "and run \"SELECT pg_reload_conf()\" there.");
 		case LOGIN_FAILURE_ROLE:
 			return pstrdup("On the primary, let the role of primary_conninfo log in: run \"ALTER ROLE NAME LOGIN\".");
 		case LOGIN_FAILURE_PASSWORD:
@@ -47,7 +48,8 @@ login_advice(LoginFailure failure, int port)
 						   "join file.  If the role's password has expired, renew it on the primary.");
 		case LOGIN_FAILURE_CERTIFICATE:
 		case LOGIN_FAILURE_TLS:
-			return pstrdup("Check the certificates of both nodes, and the TLS parameters in primary_conninfo on this node.");
+			return pstrdup("Check the certificates of both nodes, and the TLS parameters in "
+						   "primary_conninfo on this node.");
 		default:
 			return pstrdup("Correct what the error names.  This node logs in with its primary_conninfo.");
 	}

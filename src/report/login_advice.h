@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * login_advice.h
- *		In words: what to do if this node cannot log in at another for replication.
+ *		Advises what to do if this node cannot log in at another for replication.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,7 +10,10 @@
 
 #include "common/login_failure.h"
 
-/* Whole sentences, palloc'd, in which "that node" is the other one.  Its port is 0 if that is not known. */
+/*
+ * Returns the remedy for a failed login, as palloc'd sentences in which "that node" is the node
+ * that was contacted.  "port" is that node's TCP port, or 0 if it is not known.
+ */
 extern char *login_advice(LoginFailure failure, int port);
 
 #endif							/* PG_LEADER_LOGIN_ADVICE_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * lost_peers.c
- *		Tracks which peers this node hears: when it loses one, and when that is back.
+ *		Tracks when this node loses contact with a peer, and when it hears that peer again.
  *
  * Runs in the ticker only.  No locks.
  *
@@ -32,7 +32,10 @@ lost_peers_heard(Contact *contact, int32 peer_id)
 		contact->next_look_ns = 0;
 }
 
-/* May the log tell of one more loss?  If so, it does. */
+/*
+ * Returns whether the rate limit allows logging another loss of this peer now.  If so, counts that
+ * line against the limit.
+ */
 static bool
 take_line(ContactPeer *peer, uint64 now_ns)
 {
@@ -46,7 +49,10 @@ take_line(ContactPeer *peer, uint64 now_ns)
 	return true;
 }
 
-/* Tell of the loss, now or when there may be a line again. */
+/*
+ * Decides whether a peer's loss is logged now, and fills in *change accordingly.  If the rate limit
+ * forbids it, a later call for the same loss tries again.
+ */
 static void
 tell_loss(ContactPeer *peer, ContactChange *change, uint64 now_ns)
 {
@@ -57,7 +63,10 @@ tell_loss(ContactPeer *peer, ContactChange *change, uint64 now_ns)
 		peer->untold = 0;
 }
 
-/* Has anything changed about this peer? */
+/*
+ * Updates the state of the contact with one peer.  Returns true, with *change filled in, if the
+ * peer was lost or is back, or if its postponed loss may be logged now.
+ */
 static bool
 look_at_peer(ContactPeer *peer, const RaftView *view,
 			 const RaftPeerView *seen, uint64 now_ns,
@@ -66,7 +75,10 @@ look_at_peer(ContactPeer *peer, const RaftView *view,
 	uint64		last_ns = seen->last_heard_ns;
 	bool		is_reachable = diagnosis_reachable(view, seen, now_ns);
 
-	/* One that was never heard is not lost before it could have been. */
+	/*
+	 * For a peer that has not been heard since tracking began, count the
+	 * silence from then, so that it is not reported as lost at once.
+	 */
 	if (last_ns < peer->start_ns)
 	{
 		RaftPeerView since_start = *seen;
@@ -125,7 +137,10 @@ lost_peers_next_change(Contact *contact, const RaftNode *node, uint64 now_ns,
 
 		change->peer_id = contact->next_peer++;
 
-		/* A removed node calls nobody, and nobody calls it. */
+		/*
+		 * Removed nodes neither send nor get messages, so do not track a peer
+		 * if it or this node is not a member.
+		 */
 		if (membership_role(membership, change->peer_id) == RAFT_NODE_NONE ||
 			membership_role(membership, contact->node_id) == RAFT_NODE_NONE)
 		{

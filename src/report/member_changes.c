@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * member_changes.c
- *		The differences between two memberships, in words for the server log and the history.
+ *		Describes the differences between two memberships, for the server log and the history.
  *
- * A node that was away learns of several changes at once, so the words describe the
- * result and not the steps.
+ * A node that was away learns of several changes at once, so the messages describe the result
+ * and not the steps.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,6 +23,10 @@ add(List **changes, const char *message, const char *detail)
 	*changes = lappend(*changes, change);
 }
 
+/*
+ * Returns a sentence that lists all members with their addresses and roles, and another if the
+ * cluster is paused.
+ */
 static const char *
 describe_members(const MemberList *list)
 {
@@ -35,13 +39,14 @@ describe_members(const MemberList *list)
 
 		if (role != RAFT_NODE_NONE)
 			appendStringInfo(&text, "%s %d at %s is a %s", text.len == 0 ? "Node" : ", node",
-							 id, peers_format_name(&list->addresses[id]), membership_role_in_words(&list->membership.members[id]));
+							 id, peers_format_name(&list->addresses[id]),
+							 membership_role_in_words(&list->membership.members[id]));
 	}
 	appendStringInfoString(&text, list->membership.is_paused ? ".  Automatic failover is paused." : ".");
 	return text.data;
 }
 
-/* What follows from a node's new role. */
+/* Returns sentences that explain what a node's new role means for elections and commits. */
 static const char *
 describe_role(const RaftMembership *membership, int32 id)
 {
@@ -60,6 +65,7 @@ describe_role(const RaftMembership *membership, int32 id)
 					psprintf("The cluster has %d voters.", voters));
 }
 
+/* Appends a MemberChange for each way in which node "id" differs between the two memberships. */
 static void
 compare_member(List **changes, const MemberList *before, const MemberList *after, int32 id, int32 self)
 {
@@ -69,21 +75,27 @@ compare_member(List **changes, const MemberList *before, const MemberList *after
 	if (is->role == RAFT_NODE_NONE)
 	{
 		if (was->role != RAFT_NODE_NONE)
-			add(changes, psprintf("node %d at %s was removed from the cluster", id, peers_format_name(&before->addresses[id])),
+			add(changes, psprintf("node %d at %s was removed from the cluster", id,
+								  peers_format_name(&before->addresses[id])),
 				id == self ? "This node takes no part in elections unless it is added again." : NULL);
 		return;
 	}
 	if (was->role == RAFT_NODE_NONE)
 	{
-		add(changes, psprintf("node %d at %s was added as a %s", id, peers_format_name(&after->addresses[id]), membership_role_name(is->role)),
+		add(changes, psprintf("node %d at %s was added as a %s", id, peers_format_name(&after->addresses[id]),
+							  membership_role_name(is->role)),
 			describe_role(&after->membership, id));
 		return;
 	}
 
 	if (was->address != is->address)
-		add(changes, psprintf("node %d was moved from %s to %s", id, peers_format_name(&before->addresses[id]), peers_format_name(&after->addresses[id])), NULL);
+		add(changes, psprintf("node %d was moved from %s to %s", id, peers_format_name(&before->addresses[id]),
+							  peers_format_name(&after->addresses[id])), NULL);
 
-	/* A node is added before its incarnation is known. */
+	/*
+	 * A node is added before its incarnation is known, so a replica's first
+	 * incarnation means that it has joined.
+	 */
 	if (was->incarnation != is->incarnation && was->incarnation == 0 && was->role == RAFT_NODE_REPLICA)
 		add(changes, psprintf("node %d has joined the cluster", id), NULL);
 	else if (was->incarnation != is->incarnation)
@@ -91,7 +103,8 @@ compare_member(List **changes, const MemberList *before, const MemberList *after
 			"The node has lost its state file, was restored from a snapshot, or is a new server.");
 
 	if (was->role != is->role)
-		add(changes, psprintf("node %d was a %s, and is now a %s", id, membership_role_in_words(was), membership_role_in_words(is)),
+		add(changes, psprintf("node %d was a %s, and is now a %s", id, membership_role_in_words(was),
+							  membership_role_in_words(is)),
 			describe_role(&after->membership, id));
 	else if (was->wanted != is->wanted)
 		add(changes, psprintf("node %d is to %s a %s", id, is->wanted == is->role ? "remain" : "become",
@@ -125,7 +138,8 @@ member_changes_describe(const MemberList *before, const MemberList *after, int32
 			add(&changes, psprintf("this cluster was given up when node %d at %s forced a new one",
 								   is->stamp.author, peers_format_name(&after->addresses[is->stamp.author])),
 				is->members[self].incarnation == MEMBERSHIP_FOLLOWING_INCARNATION ? "This node will follow it." :
-				"It accepts no more writes, and elects no leader.  Its nodes keep their data until they join the new cluster.");
+				"It accepts no more writes, and elects no leader.  "
+				"Its nodes keep their data until they join the new cluster.");
 		return changes;
 	}
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * member_changes.h
- *		The differences between two memberships, in words for the server log and the history.
+ *		Describes the differences between two memberships, for the server log and the history.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,15 +14,16 @@
 typedef struct MemberChange
 {
 	const char *message;
-	const char *detail;			/* NULL: none */
+	const char *detail;			/* NULL if there is no detail */
 } MemberChange;
 
 /*
- * A list of MemberChange, in the current memory context; NIL if only the stamp is new.
- * "self" is this node's ID.
+ * Returns the differences between two memberships as a List of MemberChange, allocated in the
+ * current memory context.  The list is NIL if only the stamp differs.  "self" is this node's ID.
  */
 extern List *member_changes_describe(const MemberList *before, const MemberList *after, int32 self);
 
+/* Writes each MemberChange of the list to the server log. */
 extern void member_changes_log(const List *changes);
 
 #endif							/* PG_LEADER_MEMBER_CHANGES_H */

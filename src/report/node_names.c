@@ -21,7 +21,7 @@
 #define LINE_START		"node_"
 #define LINE_SIZE		(sizeof(LINE_START "999=\n") + CLUSTER_NAME_MAX)
 
-/* This process's copy.  The postmaster keeps what it has read at its start. */
+/* This process's copy of the names.  The postmaster keeps those that it has read at its start. */
 static NodeNames known;
 
 void
@@ -75,7 +75,11 @@ node_names_publish(const NodeNames *names)
 	change_end(&shared_state->names.changes);
 }
 
-/* The logging collector has detached from shared memory, and the postmaster must not trust it. */
+/*
+ * Returns this process's copy of the names, after updating it from shared memory where that is
+ * possible.  The logging collector has detached from shared memory, and the postmaster must not
+ * trust its contents.
+ */
 static const NodeNames *
 current_names(void)
 {
@@ -94,7 +98,11 @@ node_names_add(const char *text)
 	return text != NULL ? named_text(text, current_names(), NAME_BESIDE_ID) : NULL;
 }
 
-/* A message of PostgreSQL's or of an application's may speak of other nodes. */
+/*
+ * Returns whether pg_leader's own code has raised the message, judging by the shared object that
+ * holds its file name.  A message of PostgreSQL or of an application may use the word "node" for
+ * something else.
+ */
 static bool
 is_of_this_library(const ErrorData *message)
 {
@@ -105,18 +113,26 @@ is_of_this_library(const ErrorData *message)
 		of_message.dli_fbase == own.dli_fbase;
 }
 
-/* The client gets the changed text, too.  PostgreSQL frees it. */
+/*
+ * Replaces one text of a message of this library with a copy that has the nodes' names.  The client
+ * gets the changed text too, and PostgreSQL frees it.
+ */
 static void
 add_to(char **text, const ErrorData *message)
 {
 	char	   *former = *text;
 
-	if (former == NULL || (strstr(former, "ode") == NULL && strstr(former, "leader ") == NULL) || !is_of_this_library(message))
+	if (former == NULL || (strstr(former, "ode") == NULL && strstr(former, "leader ") == NULL) ||
+		!is_of_this_library(message))
 		return;
 	*text = node_names_add(former);
 	pfree(former);
 }
 
+/*
+ * Log filter that adds the nodes' names to a message, its detail and its hint.  It suppresses no
+ * message.
+ */
 static bool
 name_nodes(ErrorData *message)
 {

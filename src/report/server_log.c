@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * server_log.c
- *		The server log's lines about elections and peers.
+ *		Writes the server log's messages about elections and peers.
  *
- * Runs in the ticker only, after the messages of an event have left, so that
- * a slow log does not slow an election.  No locks.
+ * Runs in the ticker, after the datagrams that an event causes have been sent, so that a slow log
+ * does not delay an election.  Takes no locks.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,14 +15,23 @@
 #include "report/diagnosis.h"
 #include "report/server_log.h"
 
-/* How often to say what is missing for a leader, and for an amnesiac. */
+/*
+ * How often to log why there is no leader, and why a node that has lost its state file is not
+ * readmitted yet.
+ */
 #define LEADERLESS_NOTE_NS	(5 * CLOCK_NS_PER_S)
 #define AMNESIA_NOTE_NS		(60 * CLOCK_NS_PER_S)
 
-/* Two leaders of one term are heard of with every heartbeat. */
+/*
+ * The minimum time between warnings of two leaders in one term.  That event recurs with every
+ * heartbeat.
+ */
 #define RIVALS_NOTE_NS		(60 * CLOCK_NS_PER_S)
 
-/* When to say next what is missing, as things stand. */
+/*
+ * Schedules the next periodic message of server_log_note().  None is needed while a leader is known
+ * and this node has its state file.
+ */
 static void
 schedule_note(ServerLog *lines, const RaftView *view, uint64 now_ns)
 {
@@ -57,7 +66,7 @@ server_log_forget_requested(ServerLog *lines)
 	lines->forget_requested = lines->amnesiac;
 }
 
-/* What was asked for: "node 0 was asked ...". */
+/* Returns the words for a request that complete "node 0 was asked ...". */
 static const char *
 describe_call(const ControlCall *call)
 {
@@ -81,7 +90,10 @@ describe_call(const ControlCall *call)
 	return "to step down as leader";
 }
 
-/* Why it was refused, a part of ereport(); nothing if it was not. */
+/*
+ * Adds an errdetail() to the enclosing ereport() that says why a request was refused.  Adds nothing
+ * if it succeeded.
+ */
 static int
 detail_of_call(const ControlCall *call)
 {
@@ -124,10 +136,13 @@ server_log_recovery_hint(const char *first, int node_id, const RaftMembership *m
 	int			id;
 
 	if (membership_is_stored(membership))
-		return errhint("%sThe leader readmits the node automatically, first as a replica.  If no leader can be elected without its vote, call pg_leader_init() with force on the node that has the newest data.",
+		return errhint("%sThe leader readmits the node automatically, first as a replica.  "
+					   "If no leader can be elected without its vote, call pg_leader_init() with force on the node "
+					   "that has the newest data.",
 					   first);
 	if (node_count == 1)
-		return errhint("%sFind out how the state file was lost.  If its contents do not matter, call pg_leader_forget_state().",
+		return errhint("%sFind out how the state file was lost.  "
+					   "If its contents do not matter, call pg_leader_forget_state().",
 					   first);
 
 	for (id = 0; id < node_count; id++)
@@ -137,7 +152,9 @@ server_log_recovery_hint(const char *first, int node_id, const RaftMembership *m
 	}
 	initStringInfo(&others);
 	diagnosis_nodes(&others, ids, count);
-	return errhint("%sThe node is readmitted automatically when %s %s, but not earlier than %d seconds after its start.  If a node is permanently gone or has lost its state file as well, call pg_leader_forget_state() on this node.",
+	return errhint("%sThe node is readmitted automatically when %s %s, but not earlier than %d seconds after its "
+				   "start.  If a node is permanently gone or has lost its state file as well, "
+				   "call pg_leader_forget_state() on this node.",
 				   first, others.data,
 				   count == 1 ? "has reported its term" : "have reported their terms",
 				   (int) (RAFT_MAX_PROMISE_NS / CLOCK_NS_PER_S));
@@ -149,7 +166,10 @@ server_log_next_deadline(const ServerLog *lines)
 	return lines->next_note_ns;
 }
 
-/* " after 3.2 s without a leader", and end that time. */
+/*
+ * Ends the time without a leader, and returns a suffix for the log such as " after 3.2 s without a
+ * leader".  Returns "" if a leader was known already.
+ */
 static const char *
 end_leaderless_time(ServerLog *lines, uint64 now_ns)
 {
@@ -163,8 +183,8 @@ end_leaderless_time(ServerLog *lines, uint64 now_ns)
 }
 
 /*
- * When the peers of a leader that has lost its majority were last heard; a
- * part of ereport(), nothing for other reasons.
+ * If this node has stepped down for lack of a majority, adds an errdetail() to the enclosing
+ * ereport() that says when each peer was last heard.
  */
 static int
 detail_of_lost_quorum(const ServerLog *lines, const RaftNode *node,
@@ -194,6 +214,10 @@ detail_of_lost_quorum(const ServerLog *lines, const RaftNode *node,
 	return heard.len == 0 ? 0 : errdetail("Last heard: %s.", heard.data);
 }
 
+/*
+ * Logs a change of this node's role: at LOG if it gains or loses leadership, and otherwise at
+ * DEBUG1.
+ */
 static void
 log_role(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 {
@@ -237,7 +261,7 @@ server_log_message(ServerLog *lines, const RaftMessage *message)
 	lines->resigned_to = message->successor;
 }
 
-/* Why the leader that this node has followed is its leader no more. */
+/* Returns a phrase for why this node no longer follows its previous leader. */
 static const char *
 explain_loss(const ServerLog *lines, const RaftNode *node,
 			 const RaftEvent *event)
@@ -269,6 +293,7 @@ explain_loss(const ServerLog *lines, const RaftNode *node,
 	}
 }
 
+/* Logs that this node has lost its leader, or follows a new one. */
 static void
 log_leader(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 {
@@ -281,7 +306,7 @@ log_leader(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 				lines->next_note_ns = event->at_ns + LEADERLESS_NOTE_NS;
 		}
 
-		/* Of this node's own leadership, log_role() tells. */
+		/* If this node was the leader itself, log_role() reports the loss. */
 		if (event->old_leader != RAFT_NO_NODE &&
 			event->old_leader != lines->node_id)
 			ereport(LOG,
@@ -295,7 +320,10 @@ log_leader(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 		const char *after = end_leaderless_time(lines, event->at_ns);
 		RaftView	view;
 
-		/* A former primary stays in its own term until it has restarted. */
+		/*
+		 * Take the leader's term from the view, because a former primary
+		 * stays in its own term until it has restarted.
+		 */
 		raft_view(node, &view);
 		lines->followed_term = view.leader_id == event->leader ? view.leader_term : event->term;
 		if (event->standing == RAFT_MEMBER)
@@ -310,7 +338,10 @@ log_leader(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 	}
 }
 
-/* The node is a member now: it was born, or is back with a term. */
+/*
+ * Logs that this node has become a member of a cluster with a fixed list of nodes, either for the
+ * first time or by readmission after the loss of its state file.
+ */
 static void
 log_membership(const ServerLog *lines, const RaftEvent *event)
 {
@@ -329,7 +360,10 @@ log_membership(const ServerLog *lines, const RaftEvent *event)
 						"all other nodes have reported their terms")));
 }
 
-/* The node has started over with a stored membership.  The first node waits for nobody. */
+/*
+ * Logs that this node, which has a stored membership, has created a new state file and waits to be
+ * admitted.  Nothing is logged if it needs no admission, like the first node of a cluster.
+ */
 static void
 log_incarnation(const ServerLog *lines, const RaftNode *node)
 {
@@ -341,6 +375,10 @@ log_incarnation(const ServerLog *lines, const RaftNode *node)
 				(errmsg("node %d has created a new state file, and waits for the leader to admit it", lines->node_id)));
 }
 
+/*
+ * Logs a change of this node's standing: it has become a member, has lost its state file, or has
+ * taken a step in forming a new cluster.
+ */
 static void
 log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 {
@@ -368,14 +406,19 @@ log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 		lines->amnesiac = true;
 		lines->next_note_ns = event->at_ns + AMNESIA_NOTE_NS;
 
-		/* The ticker has told already what it found on disk. */
+		/*
+		 * If the loss was found in the state file, the ticker has reported it
+		 * already.
+		 */
 		if (event->amnesia != RAFT_AMNESIA_RECORD)
 			ereport(WARNING,
 					(errmsg("state file of node %d is lost: %s", lines->node_id,
 							raft_amnesia_name(event->amnesia)),
-					 errdetail("The node neither votes nor leads, because it does not know its former votes and promises.%s",
+					 errdetail("The node neither votes nor leads, because it does not know its former votes "
+							   "and promises.%s",
 							   membership_is_stored(raft_membership(node)) ? "" :
-							   "  This also happens after a node has run with another pg_leader.cluster or pg_leader.cluster_name."),
+							   "  This also happens after a node has run with another pg_leader.cluster or "
+							   "pg_leader.cluster_name."),
 					 server_log_recovery_hint("", lines->node_id, raft_membership(node))));
 	}
 }
@@ -448,10 +491,14 @@ server_log_event(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 							   lines->node_id) :
 					 errdetail("Node %d still follows node %d.",
 							   lines->node_id, event->leader),
-					 errhint("This risks split brain.  Look for two servers with the same pg_leader.node_id, or for a state directory that was restored from a copy.")));
+					 errhint("This risks split brain.  Look for two servers with the same pg_leader.node_id, "
+							 "or for a state directory that was restored from a copy.")));
 			break;
 		case RAFT_EVENT_STORAGE_FAILED:
-			/* The ticker has told why. */
+
+			/*
+			 * The ticker has already logged the error, so only note the time.
+			 */
 			if (lines->storage_failed_since_ns == 0)
 				lines->storage_failed_since_ns = event->at_ns;
 			break;
@@ -466,7 +513,8 @@ server_log_event(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 			ereport(LOG,
 					(errmsg("node %d has lost its lease, but remains the leader in term " UINT64_FORMAT,
 							lines->node_id, event->term),
-					 errdetail("Too few nodes respond.  The lease is renewed when a majority does, unless another node was elected.")));
+					 errdetail("Too few nodes respond.  The lease is renewed when a majority does, "
+							   "unless another node was elected.")));
 			break;
 	}
 }
@@ -487,7 +535,10 @@ server_log_note(ServerLog *lines, const RaftNode *node, uint64 now_ns)
 	if (view.standing != RAFT_AMNESIAC && view.leader_id != RAFT_NO_NODE)
 		return;
 
-	/* It was said once that the node is outside any cluster. */
+	/*
+	 * That this node belongs to no cluster was logged once, and is not
+	 * repeated.
+	 */
 	if (membership_role(raft_membership(node), lines->node_id) == RAFT_NODE_NONE)
 		return;
 

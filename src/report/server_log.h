@@ -1,12 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * server_log.h
- *		The server log's lines about elections and peers.
+ *		Writes the server log's messages about elections and peers.
  *
- * The ticker alone uses this: it feeds the core's events as they come and
- * asks from time to time for the line that says what is missing.  Roles and
- * health go to LOG, dangers to WARNING, the steps of an election to DEBUG1;
- * while nothing changes, nothing is logged.
+ * The ticker passes the core's events to these functions as they occur, and periodically has them
+ * log why there is no leader.  Changes of role and health are logged at LOG, dangers at WARNING,
+ * and the steps of an election at DEBUG1.  A healthy cluster in which nothing changes logs nothing.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,71 +17,81 @@
 #include "report/lost_peers.h"
 #include "shared/control_slot.h"
 
-/* What must be remembered from line to line; fields are for server_log.c. */
+/* The state that is kept between log messages.  Only server_log.c uses the fields. */
 typedef struct ServerLog
 {
 	int			node_id;
 	uint64		start_ns;
 	uint64		leaderless_since_ns;	/* 0: a leader is known */
 	uint64		led_since_ns;	/* 0: this node does not lead */
-	uint64		led_term;		/* in which it leads */
-	uint64		followed_term;	/* of the leader that it follows, if it does */
-	int32		resigned_leader;	/* whose resignation came last, or
+	uint64		led_term;		/* the term in which this node leads */
+	uint64		followed_term;	/* the term of the leader that this node
+								 * follows */
+	int32		resigned_leader;	/* sender of the last resignation, or
 									 * RAFT_NO_NODE */
-	uint64		resigned_term;	/* that it ended */
-	int32		resigned_to;	/* its successor, or RAFT_NO_NODE */
-	uint64		outside_since_ns;	/* not a MEMBER since; 0: is one */
+	uint64		resigned_term;	/* the term that this resignation ended */
+	int32		resigned_to;	/* the successor that it named, or
+								 * RAFT_NO_NODE */
+	uint64		outside_since_ns;	/* since when this node is not a member;
+									 * 0: it is one */
 	bool		amnesiac;
-	bool		forget_requested;	/* an operator has asked an amnesiac to
-									 * forget its state */
-	uint64		storage_failed_since_ns;	/* 0: state can be written */
-	uint64		next_note_ns;	/* when to say next what is missing */
-	uint64		next_rivals_ns; /* when to say next that two nodes lead */
+	bool		forget_requested;	/* an operator has asked this node to
+									 * forget its lost state */
+	uint64		storage_failed_since_ns;	/* 0: the state file can be
+											 * written */
+	uint64		next_note_ns;	/* when to log next why there is no leader or
+								 * no vote */
+	uint64		next_rivals_ns; /* earliest time for the next warning of two
+								 * leaders */
 } ServerLog;
 
-/* Start of the ticker, right after raft_init(). */
+/* Initializes the state.  The ticker calls this right after raft_init(). */
 extern void server_log_begin(ServerLog *lines, const RaftNode *node,
 							 int node_id, uint64 now_ns);
 
 /*
- * A message that is about to be fed to the core: what it says of its sender's
- * reasons, the core's events do not tell.
+ * Notes the successor that a leader's resignation names, for the log line about the loss of that
+ * leader.  The core's events do not carry it, so call this with each message before the core gets
+ * it.
  */
 extern void server_log_message(ServerLog *lines, const RaftMessage *message);
 
-/* Log one event, if it is worth a line. */
+/* Logs an event of the core, at a level that depends on its kind. */
 extern void server_log_event(ServerLog *lines, const RaftNode *node,
 							 const RaftEvent *event);
 
-/* A peer is lost or back. */
+/* Logs that a peer was lost or is back, unless the rate limit has suppressed that line. */
 extern void server_log_contact(const ServerLog *lines,
 							   const ContactChange *change);
 
 /*
- * What an SQL function asked for, and who; right before the events that come
- * of it.
+ * Logs a request of an SQL function, with its requester and any reason for a refusal.  Call this
+ * right before logging the events that the request has caused.
  */
 extern void server_log_call(const ServerLog *lines, const ControlCall *call);
 
-/* An operator has asked this node, an amnesiac, to forget its state. */
+/*
+ * Notes that an operator has asked this node to forget its lost state, for the log line about its
+ * readmission.
+ */
 extern void server_log_forget_requested(ServerLog *lines);
 
 /*
- * How a node that has lost its state comes back; a part of ereport(), an
- * errhint().  What is better goes first: sentences with two blanks behind
- * each, or nothing.
+ * Adds an errhint() to the enclosing ereport() that says how a node that has lost its state file is
+ * readmitted.  "first" is put in front, for a better remedy.  It is empty, or consists of sentences
+ * that are each followed by two spaces.
  */
 extern int	server_log_recovery_hint(const char *first, int node_id,
 									 const RaftMembership *membership);
 
 /*
- * Say what is missing, if something is and it is time to.  Allocates in the
- * current memory context.
+ * If it is time to, logs why there is no leader, or why this node, which has lost its state file,
+ * takes no part in elections.  Allocates in the current memory context.
  */
 extern void server_log_note(ServerLog *lines, const RaftNode *node,
 							uint64 now_ns);
 
-/* When server_log_note() has to be called next; UINT64_MAX: not by itself. */
+/* Returns when server_log_note() has to be called next, or UINT64_MAX if no call is scheduled. */
 extern uint64 server_log_next_deadline(const ServerLog *lines);
 
 #endif							/* PG_LEADER_SERVER_LOG_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * shortage.c
- *		In words: which volume of this node is short of room, and which IDs run out.
+ *		Describes which volumes of this node are short of space, and which IDs are running out.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,7 +10,10 @@
 #include "report/diagnosis.h"
 #include "report/shortage.h"
 
-/* PostgreSQL begins to warn in its log when this many IDs are left before it stops. */
+/*
+ * A wraparound is reported as near when this many IDs are left before PostgreSQL refuses writes.
+ * PostgreSQL's own warnings begin at the same point.
+ */
 #define FEW_IDS		37000000
 
 static const char *const session_files_in_words[SESSION_FILE_KINDS] = {
@@ -31,6 +34,7 @@ shortage_volume_label(const Volume *volume)
 	return (volume->uses & VOLUME_TABLESPACE) ? psprintf("tablespace_%u", volume->tablespace) : "state";
 }
 
+/* Returns the words that name a volume in a finding, after its most important use. */
 static const char *
 volume_in_words(const Volume *volume)
 {
@@ -41,6 +45,7 @@ volume_in_words(const Volume *volume)
 	return (volume->uses & VOLUME_TABLESPACE) ? psprintf("tablespace %u", volume->tablespace) : "the state directory";
 }
 
+/* Formats a number of inodes, or a number of bytes with a suitable unit. */
 static const char *
 amount_in_words(uint64 amount, bool is_inodes)
 {
@@ -52,6 +57,7 @@ amount_in_words(uint64 amount, bool is_inodes)
 	return psprintf(UINT64_FORMAT " %s", amount, is_inodes ? "inodes" : units[unit]);
 }
 
+/* Returns the kind of sessions' files that uses the most of a volume's bytes or inodes. */
 static SessionFileKind
 largest_kind(const Supply *supply)
 {
@@ -65,6 +71,7 @@ largest_kind(const Supply *supply)
 	return largest;
 }
 
+/* Adds a finding if a volume is short of bytes or of inodes, for whichever is scarcer. */
 static void
 describe_volume(Findings *findings, const Volume *volume, int node_id)
 {
@@ -77,8 +84,9 @@ describe_volume(Findings *findings, const Volume *volume, int node_id)
 		return;
 
 	/*
-	 * Of the state directory, only a missing reserve is critical, which has
-	 * its own finding.
+	 * A full volume that holds only the state directory is not critical as
+	 * long as the space reserved there exists.  A missing reserve has a
+	 * finding of its own.
 	 */
 	if (supply->level > RAFT_ROOM_LOW && volume->uses != VOLUME_STATE)
 		code = FINDING_DISK_FULL;
@@ -103,6 +111,10 @@ shortage_describe_volumes(Findings *findings, const VolumeList *volumes, int nod
 		describe_volume(findings, &volumes->items[i], node_id);
 }
 
+/*
+ * Adds a finding if few or no IDs of one kind are left.  "writes" names the operations that need
+ * them.
+ */
 static void
 describe_ids(Findings *findings, uint32 left, const char *kind, const char *writes, int node_id)
 {

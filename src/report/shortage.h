@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * shortage.h
- *		In words: which volume of this node is short of room, and which IDs run out.
+ *		Describes which volumes of this node are short of space, and which IDs are running out.
  *
- * Functions of their arguments alone.  Phrases are as those of diagnosis.h.
+ * The results depend only on the arguments.  Phrases have the same form as those of diagnosis.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,13 +13,16 @@
 #include "common/finding.h"
 #include "shared/room_report.h"
 
-/* A node that has enough of everything adds no finding. */
+/*
+ * Adds findings for low disk space, and for a near wraparound of transaction or multixact IDs.
+ * Adds none if the node has enough of everything.
+ */
 extern void shortage_describe(Findings *findings, const RoomReport *room, int node_id, uint64 now_ns);
 
-/* The part of that which concerns volumes: one finding at most for each. */
+/* Adds a finding for each volume that is short of bytes or inodes. */
 extern void shortage_describe_volumes(Findings *findings, const VolumeList *volumes, int node_id);
 
-/* The volume's name in the metrics. */
+/* Returns the label of a volume in the metrics, such as "data" or "wal". */
 extern const char *shortage_volume_label(const Volume *volume);
 
 #endif							/* PG_LEADER_SHORTAGE_H */
