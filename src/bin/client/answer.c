@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * answer.c
- *		Waits for the answer of one server, but not for ever.
+ *		Waits for the answer of one server, with a time limit.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,10 +18,16 @@
 
 #define US_PER_S		INT64CONST(1000000)
 
-/* More than statement_timeout in these sessions, so that a server that works can give its own reason. */
+/*
+ * The default limit.  It exceeds the statement_timeout of these sessions, so
+ * that a working server reports its own error first.
+ */
 #define LONGEST_US		(130 * US_PER_S)
 
-/* A short --timeout is meant for what is awaited, not for a busy host's single answer. */
+/*
+ * The lower bound of the limit.  A user who gives a short --timeout means the
+ * event that the command waits for, and not a single answer of a busy host.
+ */
 #define SHORTEST_US		(10 * US_PER_S)
 
 #define NOTICE_AFTER_US	(15 * US_PER_S)
@@ -29,7 +35,7 @@
 
 static int64 given_us = -1;
 
-/* The last connection that was given up. */
+/* The last connection that was abandoned after a timeout, and the limit that it exceeded. */
 static const PGconn *overdue = NULL;
 static int64 overdue_limit_us;
 
@@ -39,7 +45,11 @@ ctl_answer_set_timeout(int64 timeout_us)
 	given_us = timeout_us;
 }
 
-/* As a superuser, the commands make the server of this host do work that may take long. */
+/*
+ * Returns the time limit for one answer: --timeout, but not less than a lower
+ * bound.  The bound is higher for a superuser's session, in which the commands
+ * make the local server do work that may take long.
+ */
 int64
 ctl_answer_limit_us(const PGconn *connection)
 {
@@ -74,7 +84,10 @@ ctl_answer_await(PGconn *connection)
 			overdue = connection;
 			overdue_limit_us = limit_us;
 
-			/* libpq now reads the end of the connection. */
+			/*
+			 * Shut the socket down, so that libpq sees the connection as
+			 * closed.
+			 */
 			(void) shutdown(awaited.fd, SHUT_RDWR);
 			break;
 		}
@@ -99,7 +112,11 @@ ctl_answer_take(PGconn *connection)
 		while (PQisBusy(connection) && ctl_answer_await(connection))
 			;
 
-		/* The server's farewell says more than the loss that follows it. */
+		/*
+		 * If the server sent an error before it closed the connection, return
+		 * that error.  It is more informative than libpq's report of the lost
+		 * connection, which would be the next result.
+		 */
 		if ((last && PQstatus(connection) == CONNECTION_BAD && PQresultStatus(last) == PGRES_FATAL_ERROR) ||
 			(next = PQgetResult(connection)) == NULL)
 			break;

@@ -1,11 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * answer.h
- *		Waits for the answer of one server, but not for ever.
+ *		Waits for the answer of one server, with a time limit.
  *
- * Keepalives do not end such a wait: the kernel of a frozen server answers them, and they pass
- * where larger packets are lost.  So a connection is given up when its server has sent nothing
- * for too long.  It then behaves like one that was lost, and ctl_answer_error() tells why.
+ * TCP keepalives do not end such a wait: the kernel of a frozen server still
+ * answers them, and they get through on a path that loses larger packets.  So
+ * a connection is abandoned when its server has sent nothing for too long.
+ * The connection then behaves like one that was lost, and ctl_answer_error()
+ * reports the timeout.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,25 +19,37 @@
 #define CTL_SILENCE_HINT \
 "The server may hang, or the network may lose large packets.  Check the MTU of the path to that host."
 
-/* Takes the value of --timeout, which is negative if it was not given. */
+/*
+ * Sets the time limit from the value of --timeout, which is negative if the
+ * option was not given.
+ */
 extern void ctl_answer_set_timeout(int64 timeout_us);
 
-/* How long a server may be silent on that connection. */
+/*
+ * Returns how long the server on this connection may send nothing before the
+ * connection is abandoned.
+ */
 extern int64 ctl_answer_limit_us(const PGconn *connection);
 
-/* To be called for each new connection. */
+/* Must be called for each new connection, which may have the address of one that has timed out. */
 extern void ctl_answer_begin(const PGconn *connection);
 
-/* Waits until the server has sent more, and reads that.  False: the connection is lost, or given up. */
+/*
+ * Waits until the server has sent more data, and reads the data.  Returns
+ * false if the connection is lost, or was abandoned after the time limit.
+ */
 extern bool ctl_answer_await(PGconn *connection);
 
-/* The last result of what was sent, as PQexec() would return it. */
+/* Waits for the results of the query that was sent, and returns the last one, as PQexec() would. */
 extern PGresult *ctl_answer_take(PGconn *connection);
 
-/* Was it given up? */
+/* Was the connection abandoned because its server exceeded the time limit? */
 extern bool ctl_answer_is_overdue(const PGconn *connection);
 
-/* Instead of PQerrorMessage(); allocated. */
+/*
+ * Returns the connection's error message, allocated.  Unlike PQerrorMessage(),
+ * this also explains a timeout.
+ */
 extern char *ctl_answer_error(const PGconn *connection);
 
 #endif							/* CTL_ANSWER_H */

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * connection.c
- *		Logs in at one server without blocking, by each of its routes in turn.
+ *		Logs in at one server without blocking, trying each of its routes in
+ *		turn.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,8 +20,10 @@
 #define CANCEL_INTERVAL_US	100000
 
 /*
- * PQcancel() can block without a limit, so a child calls it.  It does so again and
- * again, as a server ignores a cancel request that overtakes the query.
+ * Starts a child process that cancels the node's query, since PQcancel() can
+ * block without a time limit.  The child repeats the request until it is
+ * killed, because a server ignores a cancel request that arrives before the
+ * query.
  */
 void
 ctl_connection_cancel(CtlNode *node)
@@ -65,7 +68,12 @@ ctl_connection_end(CtlNode *node)
 	node->reused = false;
 }
 
-/* The node of this host is shown with its TCP address, but reached by its socket. */
+/*
+ * Is this the error of a Unix socket at which no server listens, for a server
+ * that is displayed with a TCP address?  The local node is displayed that way,
+ * although it is reached through its socket, so its error message has to keep
+ * the socket's path.
+ */
 static bool
 is_of_unshown_socket(const CtlNode *node, const char *message)
 {
@@ -80,7 +88,10 @@ ctl_connection_give_up(CtlNode *node, const char *message)
 	const char *told = message;
 	const char *reason;
 
-	/* Where it tried to connect to is known already. */
+	/*
+	 * Strip libpq's prefix "connection to server ... failed: ", since our
+	 * messages name the server already.
+	 */
 	if (!is_of_unshown_socket(node, message) &&
 		strncmp(message, "connection to server ", strlen("connection to server ")) == 0 &&
 		(reason = strstr(message, "failed: ")) != NULL &&
@@ -94,6 +105,13 @@ ctl_connection_give_up(CtlNode *node, const char *message)
 
 static void take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route);
 
+/*
+ * Decides what to try after a failed login.  The same route is retried without
+ * startup options if the server is a pooler, or with transaction_timeout
+ * turned off if that setting ended the login.  Otherwise the next route is
+ * tried.  If none is left, the node becomes unreachable with the error of the
+ * first route.
+ */
 static void
 handle_failed_login(const CtlServers *servers, CtlNode *node)
 {
@@ -129,6 +147,7 @@ handle_failed_login(const CtlServers *servers, CtlNode *node)
 	}
 }
 
+/* Starts the connection by the node's current route.  hostaddr is the resolved host, or NULL. */
 static void
 connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 {
@@ -143,12 +162,16 @@ connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 	{
 		(void) login_begin(node->connection);
 
-		/* As if PQconnectPoll() had just asked for that. */
+		/* libpq requires that we first wait until the socket is writable. */
 		node->state = CTL_CONNECTING;
 		node->awaited = POLLOUT;
 	}
 }
 
+/*
+ * Closes any connection of the node, and starts a new one by this route,
+ * resolving its host name first.
+ */
 static void
 take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route)
 {
@@ -170,6 +193,7 @@ ctl_connection_begin(const CtlServers *servers, CtlNode *node)
 	take_route(servers, node, node->server->route ? node->server->route : node->server);
 }
 
+/* Advances the login by one step.  Returns true if the login is complete. */
 static bool
 continue_to_connect(const CtlServers *servers, CtlNode *node)
 {

@@ -1,10 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * connection.h
- *		Logs in at one server without blocking, by each of its routes in turn.
+ *		Logs in at one server without blocking, trying each of its routes in
+ *		turn.
  *
- * The functions are for query.c, which polls the socket.  Names are resolved by child processes, and
- * a connection does not block even to be closed.
+ * A route is one way to reach a server, such as its Unix socket or its TCP
+ * address (see CtlServer.route).  These functions are for query.c, which polls
+ * the socket.  Host names are resolved by child processes, and not even the
+ * closing of a connection blocks.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,72 +20,95 @@
 
 typedef enum CtlState
 {
-	CTL_IDLE,					/* not asked, or its answer was not awaited */
-	CTL_RESOLVING,				/* these three: under way */
+	CTL_IDLE,					/* not queried, or its answer was not awaited */
+	CTL_RESOLVING,				/* this and the next two: query in progress */
 	CTL_CONNECTING,
 	CTL_ASKING,
-	CTL_ANSWERED,				/* result has rows */
+	CTL_ANSWERED,				/* CtlNode.result has the rows */
 	CTL_REFUSED,				/* the server answered with an error */
 	CTL_UNREACHABLE				/* no connection, or no answer in time */
 } CtlState;
 
-/* A server that is asked, and what came of the last question. */
+/* A server that is queried, and the outcome of the last query. */
 typedef struct CtlNode
 {
 	const CtlServer *server;
 	CtlState	state;
 	PGresult   *result;			/* the rows, if CTL_ANSWERED */
-	char	   *message;		/* why there are none: one line */
-	char	   *detail;			/* the server's, or NULL */
-	char	   *hint;			/* the server's, or NULL */
+	char	   *message;		/* one line that says why there are no rows */
+	char	   *detail;			/* detail of the server's error, or NULL */
+	char	   *hint;			/* hint of the server's error, or NULL */
 	char		sqlstate[6];	/* of the server's error; empty: none */
-	char	   *warning;		/* what the server said besides, or NULL */
-	bool		sent;			/* the server may have been told the question */
-	bool		has_timed_out;	/* if CTL_UNREACHABLE: that is the reason */
-	LoginFailure failure;		/* if CTL_UNREACHABLE: why, or else NONE */
-	PGresult   *plain;			/* if CTL_REFUSED: see ctl_view_ask_status() */
-	char	   *reason;			/* of the error (common/refusal.h), or NULL */
-	char	   *known_failure;	/* if set, it is unreachable without a try */
-	bool		changes_session;	/* set by a caller whose question must not
-									 * reach a pooler */
+	char	   *warning;		/* the server's last warning, or NULL */
+	bool		sent;			/* the query may have reached the server */
+	bool		has_timed_out;	/* CTL_UNREACHABLE because of the time limit */
+	LoginFailure failure;		/* why it is CTL_UNREACHABLE; otherwise NONE */
+	PGresult   *plain;			/* if CTL_REFUSED: the answer to the fallback
+								 * query of ctl_view_ask_status(), or NULL */
+	char	   *reason;			/* the error's reason code (common/refusal.h),
+								 * or NULL */
+	char	   *known_failure;	/* if set, queries fail with this message, and
+								 * no connection is tried */
+	bool		changes_session;	/* set by a caller whose query changes the
+									 * session, and so must not reach a pooler */
 
-	/* For client/query.c and connection.c alone. */
-	const CtlServer *route;		/* by which it is connected */
-	char	   *first_failure;	/* of an earlier route */
-	LoginFailure first_cause;	/* of that failure */
-	int			version;		/* of PostgreSQL */
-	bool		is_pooler;		/* it takes no settings with the login */
-	bool		limits_transactions;	/* it has a transaction_timeout */
-	const char *query;			/* the question */
-	PGconn	   *connection;		/* kept from question to question */
+	/* The remaining fields are private to query.c and connection.c. */
+	const CtlServer *route;		/* the route that is in use */
+	char	   *first_failure;	/* error message of the first route that
+								 * failed */
+	LoginFailure first_cause;	/* the kind of that failure */
+	int			version;		/* the server's PostgreSQL version number */
+	bool		is_pooler;		/* the server rejects startup options, as a
+								 * connection pooler does */
+	bool		limits_transactions;	/* the server has a
+										 * transaction_timeout, which the
+										 * login must turn off */
+	const char *query;			/* the current query */
+	PGconn	   *connection;		/* kept open from one query to the next */
 	CtlResolver resolver;
 	short		awaited;		/* POLLIN or POLLOUT, while connecting */
-	bool		reused;			/* of an earlier question: may be replaced */
-	PGresult   *extension;		/* of this connection; NULL: not told yet */
-	bool		looks_up;		/* the last message asks for that alone */
-	int			results;		/* with rows, to the last message */
+	bool		reused;			/* the connection is from an earlier query; if
+								 * it proves lost, reconnect and retry */
+	PGresult   *extension;		/* result of ctl_extension_query() on this
+								 * connection; NULL: not looked up yet */
+	bool		looks_up;		/* the last message only looks up the
+								 * extension */
+	int			results;		/* number of results with rows that the last
+								 * message has produced */
 	bool		lost;			/* the server has ended the connection */
-	int64		deadline_us;	/* if it is asked repeatedly: for the answer */
-	int64		turn_us;		/* ... not asked again before; 0: first time */
-	pid_t		canceler;		/* sends cancel requests; not positive: none */
+	int64		deadline_us;	/* ctl_query_repeat(): when the answer is due */
+	int64		turn_us;		/* ctl_query_repeat(): earliest time of the
+								 * next query; 0 before the first */
+	pid_t		canceler;		/* the child that sends cancel requests; not
+								 * positive: none */
 } CtlNode;
 
-/* Afterwards the node is CTL_RESOLVING, CTL_CONNECTING or CTL_UNREACHABLE. */
+/*
+ * Begins to connect by the server's first route.  Afterwards the node is
+ * CTL_RESOLVING, CTL_CONNECTING or CTL_UNREACHABLE.
+ */
 extern void ctl_connection_begin(const CtlServers *servers, CtlNode *node);
 
-/* Goes on when the socket is ready.  Returns true if the login is complete, and a question can be sent. */
+/*
+ * Continues the lookup or the login when its socket is ready.  Returns true if
+ * the login is complete, so that a query can be sent.
+ */
 extern bool ctl_connection_continue(const CtlServers *servers, CtlNode *node);
 
-/* Cancels the question until the next function is called, or the connection ends. */
+/*
+ * Sends cancel requests for the node's query until
+ * ctl_connection_stop_canceling() is called, or the connection ends.
+ */
 extern void ctl_connection_cancel(CtlNode *node);
 extern void ctl_connection_stop_canceling(CtlNode *node);
 
-/* The next question looks the extension up again. */
+/* Drops what is cached about the extension, so that the next query looks it up again. */
 extern void ctl_connection_forget_extension(CtlNode *node);
 
+/* Closes the node's connection, and ends the child processes that work for it. */
 extern void ctl_connection_end(CtlNode *node);
 
-/* Ends the connection, and makes the node CTL_UNREACHABLE for that reason. */
+/* Closes the connection, and marks the node CTL_UNREACHABLE with the given message. */
 extern void ctl_connection_give_up(CtlNode *node, const char *message);
 
 #endif							/* CTL_CONNECTION_H */

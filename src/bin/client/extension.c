@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * extension.c
- *		Fits a statement to the extension as it is installed: its schema, version and privileges.
+ *		Adapts a statement to the installed extension: its schema, its version
+ *		and the user's privileges.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,15 +14,19 @@
 
 #define WORD_CHARACTERS	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_."
 
-/* The functions and views, as the Makefile finds them in the scripts. */
+/* The extension's functions and views.  The Makefile extracts this list from the SQL scripts. */
 static const struct
 {
 	const char *name;
-	int			major;			/* of the version that has brought it */
+	int			major;			/* the version that introduced the object */
 	int			minor;
 }			members[] = {PG_LEADER_MEMBERS};
 
-/* Short, so that pg_stat_activity still shows the statement that follows an assertion. */
+/*
+ * An SQL expression for CTL_EXTENSION_IDENTITY.  It is kept short because it
+ * precedes each statement, and pg_stat_activity shows only the beginning of a
+ * long query.
+ */
 #define IDENTITY \
 "concat((SELECT (oid, extversion, extnamespace::regnamespace, has_schema_privilege(extnamespace, 'USAGE'))" \
 " FROM pg_extension WHERE extname = 'pg_leader'))"
@@ -30,7 +35,10 @@ static const struct
 
 #define CATALOG_PREFIX	"pg_catalog."
 
-/* The signatures by which this program's statements have chosen so far. */
+/*
+ * The signatures of all functions that this program's statements have tested
+ * with CTL_IF_MAY_CALL() so far.
+ */
 static char **functions;
 static int	function_count;
 
@@ -40,7 +48,11 @@ begins_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* A primary without a quorum lets these two catalogs be read, but not pg_depend or pg_proc. */
+/*
+ * Builds the query that describes the extension.  It reads only pg_extension
+ * and pg_namespace, because a primary without a quorum lets those catalogs be
+ * read, but not pg_depend or pg_proc.
+ */
 char *
 ctl_extension_query(void)
 {
@@ -68,7 +80,10 @@ ctl_extension_may_be_named(const char *statement)
 	return strstr(statement, "pg_leader_") || strstr(statement, "pg_stat_leader") || strstr(statement, CTL_IF_MARK);
 }
 
-/* "0.10" comes after "0.9", and an extension that is not installed before all. */
+/*
+ * Converts a version to a number that sorts correctly: "0.10" comes after
+ * "0.9".  The empty version of an extension that is not installed gives 0.
+ */
 static long
 version_number(const char *version)
 {
@@ -84,6 +99,7 @@ installed_version(const PGresult *extension)
 	return version_number(PQgetvalue(extension, 0, CTL_EXTENSION_VERSION));
 }
 
+/* Is the word the name of a function or view that the installed version of the extension has? */
 static bool
 is_member(const PGresult *extension, const char *word, size_t length)
 {
@@ -96,7 +112,11 @@ is_member(const PGresult *extension, const char *word, size_t length)
 	return false;
 }
 
-/* libpq knows the session's encoding, and needs no standard_conforming_strings. */
+/*
+ * Appends the text as an SQL literal.  libpq does the quoting, because it
+ * knows the session's encoding, and its result does not depend on
+ * standard_conforming_strings.
+ */
 static void
 append_literal(PQExpBuffer out, PGconn *connection, const char *text)
 {
@@ -108,7 +128,11 @@ append_literal(PQExpBuffer out, PGconn *connection, const char *text)
 	PQfreemem(literal);
 }
 
-/* Of the word, comment, quoted text or single character at "text".  A doubled quote begins the next. */
+/*
+ * Returns the length of the token at "text": a word, a comment, a quoted text
+ * or a single character.  A doubled quote needs no special care: it ends one
+ * token and begins the next.
+ */
 static size_t
 token_length(const char *text)
 {
@@ -122,7 +146,10 @@ token_length(const char *text)
 	return end ? end + strlen(quote) - text : strlen(text);
 }
 
-/* The place in "functions" of the one that the mark of a choice names; -1 if it names a version. */
+/*
+ * Returns the index in "functions" of the function that a CTL_IF_MARK tests,
+ * and adds the function if it is new.  Returns -1 if the mark tests a version.
+ */
 static int
 note_function(const char *mark)
 {
@@ -154,6 +181,7 @@ ctl_extension_prepare(const PGresult *extension, const char *statement)
 	return tells_all;
 }
 
+/* Evaluates the condition of a CTL_IF_MARK: a minimum version, or the right to call a function. */
 static bool
 condition_holds(const PGresult *extension, const char *mark)
 {
@@ -163,12 +191,19 @@ condition_holds(const PGresult *extension, const char *mark)
 	if (function < 0)
 		return installed_version(extension) >= version_number(condition);
 
-	/* A function that the installed version lacks is somebody else's. */
+	/*
+	 * If the installed version lacks the function, then one of that name was
+	 * created by another role, and must not be used.
+	 */
 	return (begins_with(condition, CATALOG_PREFIX) || is_member(extension, condition, strcspn(condition, "("))) &&
 		PQgetvalue(extension, 0, CTL_EXTENSION_FUNCTIONS + function)[0] == 't';
 }
 
-/* From the mark that begins a piece of a choice to the end of the mark that ends it. */
+/*
+ * Returns the length of one branch of a choice, from the start of the mark
+ * that opens it to the end of the mark that closes it.  Nested choices are
+ * skipped.
+ */
 static size_t
 piece_length(const char *mark)
 {

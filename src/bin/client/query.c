@@ -1,12 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * query.c
- *		Asks several servers the same at once, with a time limit for all.
+ *		Sends one query to several servers at once, under a common time limit.
  *
- * Nothing here waits for a server but the one poll() for all of them: logins
- * (connection.c) and questions use libpq's asynchronous functions.  A server
- * that has not answered in time loses its connection, so that a late answer
- * is not taken for one to the next question.
+ * The only wait for servers is one poll() for all of them: logins
+ * (connection.c) and queries use libpq's asynchronous functions.  The
+ * connection to a server that has not answered in time is closed, so that a
+ * late answer is not mistaken for the answer to the next query.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,17 +27,20 @@
 #include "pqexpbuffer.h"
 
 /*
- * What precedes each question, in one message with it.  The server makes one
- * transaction of that, and what is set here ends with it, however it ends: a
- * pooler such as PgBouncer gives the session to somebody else then.
+ * The statements that precede each query, in the same message.  The server
+ * runs the whole message as one transaction, so these settings end with it,
+ * whether it succeeds or fails.  That matters because a pooler such as
+ * PgBouncer then gives the session to another client.
  *
- * A pooler does not pass on CTL_SESSION_OPTIONS, so some are repeated here.
- * The time limits are this program's own, as those of a role or a database may
- * be shorter than what the server is to wait for.  Not each version has the
- * second.  The last statement gives the first result with rows.
+ * A pooler does not pass on CTL_SESSION_OPTIONS, so some of them are repeated
+ * here.  The server's timeouts are turned off, and this program applies its
+ * own, since those of a role or a database may be shorter than the wait that a
+ * query asks for.  transaction_timeout does not exist in all versions.  The
+ * last statement produces the first result with rows.
  */
 static const char *const preamble =
-"SET TRANSACTION ISOLATION LEVEL READ COMMITTED;"	/* a standby has no other */
+"SET TRANSACTION ISOLATION LEVEL READ COMMITTED;"	/* a standby rejects
+													 * SERIALIZABLE */
 "SET LOCAL search_path = " CTL_SEARCH_PATH ";"
 "SET LOCAL statement_timeout = 0;"
 "SET LOCAL client_min_messages = warning;"
@@ -48,32 +51,39 @@ static const char *const preamble =
 " THEN set_config('transaction_timeout', '0', true) END, " CTL_ALLOW_VIEWS("true") ";";
 
 /*
- * A connection's first message asks for the extension, whose schema the questions need.
- * Each later one asserts that the answer still holds, and then has the question.
+ * The numbers of the results with rows in the answer to one message; the first
+ * is the preamble's.  A connection's first message only looks up the
+ * extension, whose schema the queries need.  Each later message asserts that
+ * the lookup is still valid, and then runs the query.
  */
 #define EXTENSION_RESULT	2
 #define QUESTION_RESULT		3
 
-/* A further column of that assertion, and its error. */
+/*
+ * An additional column of the assertion about the extension, which checks
+ * CtlServer.identity, and the SQLSTATE with which it fails at another node.
+ */
 #define IDENTITY_ASSERTION	", (CASE WHEN %s THEN 't' ELSE 'another node' END)::boolean"
 #define WRONG_IDENTITY		"22P02"
 
 #define INSUFFICIENT_PRIVILEGE	"42501"
 
 /*
- * At the start of a session, the name would stay in it: PgBouncer does not
- * take it back from a session whose next user has none.
+ * Sets application_name for one transaction.  As a startup parameter, the name
+ * would stay in a pooled session, since PgBouncer does not reset it for a next
+ * client that has none.
  */
 static const char *const own_name =
 "SET LOCAL application_name = pg_leaderctl;";
 
 /*
- * When enough is known, those that are about to answer are given so long: if
- * the client goes first, their servers note that in their logs.
+ * How long we still wait for outstanding answers once we know enough.  A
+ * server logs a message if its client disconnects in the middle of a query,
+ * and this avoids most of those.
  */
 #define PARTING_US	INT64CONST(100000)
 
-/* Between two calls of CtlRepetition.is_interrupted. */
+/* The longest time between two calls of CtlRepetition.is_interrupted. */
 #define CHECK_INTERVAL_US	100000
 
 static bool
@@ -83,6 +93,7 @@ is_under_way(const CtlNode *node)
 		node->state == CTL_ASKING;
 }
 
+/* Frees the node's result or error, and makes the node CTL_IDLE.  The connection stays open. */
 static void
 forget_answer(CtlNode *node)
 {
@@ -98,7 +109,7 @@ forget_answer(CtlNode *node)
 	node->sqlstate[0] = '\0';
 	node->state = CTL_IDLE;
 
-	/* A failure that is known keeps its reason. */
+	/* An excluded node (known_failure) keeps the kind of its failure. */
 	if (!node->known_failure)
 	{
 		node->has_timed_out = false;
@@ -106,7 +117,10 @@ forget_answer(CtlNode *node)
 	}
 }
 
-/* Could transaction_timeout end this new session before the preamble has turned it off? */
+/*
+ * Could the server's transaction_timeout end this new session before the
+ * preamble has turned the setting off?
+ */
 static bool
 may_time_out(const CtlNode *node)
 {
@@ -114,7 +128,12 @@ may_time_out(const CtlNode *node)
 		node->version >= CTL_TRANSACTION_TIMEOUT_VERSION;
 }
 
-/* The server may have been restarted since the last time: then once more. */
+/*
+ * Handles a connection that was lost during a query.  Connects again if the
+ * connection was a reused one, since the server may merely have been restarted
+ * in between, or if transaction_timeout may have ended the session.  Otherwise
+ * the node becomes unreachable with the given message.
+ */
 static void
 handle_disconnect(const CtlServers *servers, CtlNode *node, const char *message)
 {
@@ -136,7 +155,11 @@ handle_disconnect(const CtlServers *servers, CtlNode *node, const char *message)
 	}
 }
 
-/* Who runs this program, for the server's log and history.  It needs no escaping in any encoding. */
+/*
+ * Returns "user@host" for the user who runs this program, for the server's log
+ * and history.  Characters that would need escaping in an SQL literal, in any
+ * encoding, are replaced by "?".
+ */
 static const char *
 invoker(void)
 {
@@ -160,6 +183,11 @@ invoker(void)
 	return text;
 }
 
+/*
+ * Sends the next message on the node's connection: the preamble, and then
+ * either the lookup of the extension, if that is still needed, or the
+ * assertions and the query itself.
+ */
 static void
 send_query(const CtlServers *servers, CtlNode *node)
 {
@@ -207,6 +235,10 @@ send_query(const CtlServers *servers, CtlNode *node)
 		handle_disconnect(servers, node, PQerrorMessage(node->connection));
 }
 
+/*
+ * Returns an allocated copy of the first line of an error field, or NULL if
+ * the field is missing.
+ */
 static char *
 error_field(const PGresult *result, int field)
 {
@@ -216,8 +248,9 @@ error_field(const PGresult *result, int field)
 }
 
 /*
- * The last warning is kept; whatever else a server remarks is dropped.  So is the farewell
- * of a primary that restarts after it has handed over.
+ * libpq's notice receiver.  Keeps the last warning in the node, and drops all
+ * other notices.  It also drops the shutdown warnings (SQLSTATE 57P..), which
+ * a primary sends when it restarts after a handover.
  */
 static void
 receive_notice(void *arg, const PGresult *notice)
@@ -233,6 +266,10 @@ receive_notice(void *arg, const PGresult *notice)
 	}
 }
 
+/*
+ * Copies the server's error into the node.  Any severity other than ERROR
+ * means that the session has ended.
+ */
 static void
 take_error(CtlNode *node, const PGresult *result)
 {
@@ -249,7 +286,11 @@ take_error(CtlNode *node, const PGresult *result)
 		node->message = pg_strdup("the server answered in an unexpected way");
 }
 
-/* The next of the results has come, or that of an error. */
+/*
+ * Processes one result of the current message.  Keeps the description of the
+ * extension, the rows of the query, or the first error, and frees any other
+ * result.
+ */
 static void
 take_result(CtlNode *node, PGresult *result)
 {
@@ -258,7 +299,11 @@ take_result(CtlNode *node, PGresult *result)
 
 	node->results += rows;
 
-	/* The preamble has met a transaction_timeout, and was only just in time. */
+	/*
+	 * The preamble found transaction_timeout set, and may only just have
+	 * beaten it.  Treat the connection as lost, so that we log in again with
+	 * the setting turned off.
+	 */
 	if (rows && node->results == 1 && may_time_out(node) && !PQgetisnull(result, 0, 0))
 		node->lost = true;
 	if (!node->message && rows && node->looks_up && node->results == EXTENSION_RESULT)
@@ -277,8 +322,10 @@ take_result(CtlNode *node, PGresult *result)
 }
 
 /*
- * Who does not get at the extension is told by the server that a function or a
- * view does not exist.  That is not the reason.
+ * Replaces the node's error message if the real cause is that the extension is
+ * not installed, or that the user may not use its schema.  The server's own
+ * message would be misleading then, such as that a function or a view does not
+ * exist.
  */
 static void
 explain_error(CtlNode *node)
@@ -311,7 +358,11 @@ explain_error(CtlNode *node)
 	}
 }
 
-/* All results have come. */
+/*
+ * Called when all results of a message have arrived.  Sends the next message
+ * if this one was only a lookup, or found the extension changed.  Otherwise
+ * sets the node's final state.
+ */
 static void
 conclude(const CtlServers *servers, CtlNode *node)
 {
@@ -335,12 +386,16 @@ conclude(const CtlServers *servers, CtlNode *node)
 								   "primary to renew the grants of the nodes' role.");
 		node->state = CTL_REFUSED;
 
-		/* The question may have been chosen by a privilege that is gone. */
+		/*
+		 * The text of the query may have been chosen for a privilege that has
+		 * since been revoked, so look up the privileges again next time.
+		 */
 		if (strcmp(node->sqlstate, INSUFFICIENT_PRIVILEGE) == 0)
 			ctl_connection_forget_extension(node);
 	}
 }
 
+/* Reads what the server has sent, and processes each result that is complete. */
 static void
 continue_to_ask(const CtlServers *servers, CtlNode *node)
 {
@@ -365,6 +420,11 @@ continue_to_ask(const CtlServers *servers, CtlNode *node)
 					  node->lost ? node->message : PQerrorMessage(node->connection));
 }
 
+/*
+ * Begins a query of one node, on its open connection if it has one.
+ * is_repeatable allows the query to be sent again if that connection turns out
+ * to be lost.
+ */
 static void
 start(const CtlServers *servers, CtlNode *node, const char *query,
 	  bool is_repeatable)
@@ -376,7 +436,9 @@ start(const CtlServers *servers, CtlNode *node, const char *query,
 		ctl_connection_give_up(node, node->known_failure);
 	else if (node->connection && PQstatus(node->connection) == CONNECTION_OK)
 	{
-		/* The node may have been moved in its array. */
+		/*
+		 * Register the node again, since its array may have been reallocated.
+		 */
 		(void) PQsetNoticeReceiver(node->connection, receive_notice, node);
 		node->reused = is_repeatable;
 		send_query(servers, node);
@@ -385,6 +447,10 @@ start(const CtlServers *servers, CtlNode *node, const char *query,
 		ctl_connection_begin(servers, node);
 }
 
+/*
+ * Returns the descriptor and the events that the node waits for.  The
+ * descriptor is -1 if there are none.
+ */
 static struct pollfd
 awaited_of(const CtlNode *node)
 {
@@ -412,6 +478,7 @@ awaited_of(const CtlNode *node)
 	return await;
 }
 
+/* Advances the node's lookup, login or query after poll() has found its descriptor ready. */
 static void
 go_on(const CtlServers *servers, CtlNode *node)
 {
@@ -423,7 +490,10 @@ go_on(const CtlServers *servers, CtlNode *node)
 		send_query(servers, node);
 }
 
-/* Waits until one of those under way can go on, or for the moment given. */
+/*
+ * Waits until a descriptor of some node is ready, but not beyond until_us, and
+ * advances the nodes that are ready.
+ */
 static void
 wait_and_go_on(const CtlServers *servers, CtlNode *nodes, int count, int64 until_us)
 {
@@ -433,7 +503,10 @@ wait_and_go_on(const CtlServers *servers, CtlNode *nodes, int count, int64 until
 	int64		left_us;
 	int			i;
 
-	/* poll() refuses more entries than there may be open files */
+	/*
+	 * Leave out idle nodes: poll() rejects more entries than the limit on
+	 * open files.
+	 */
 	for (i = 0; i < count; i++)
 	{
 		awaited[awaited_count] = awaited_of(&nodes[i]);
@@ -465,7 +538,11 @@ is_any_under_way(const CtlNode *nodes, int count)
 	return false;
 }
 
-/* Enough is known.  What is answered now is known as well. */
+/*
+ * Waits briefly for the outstanding answers after the caller has learned
+ * enough; see PARTING_US.  Answers that arrive in this time are recorded as
+ * usual.
+ */
 static void
 drain_pending(const CtlServers *servers, CtlNode *nodes, int count)
 {
@@ -475,6 +552,10 @@ drain_pending(const CtlServers *servers, CtlNode *nodes, int count)
 		wait_and_go_on(servers, nodes, count, until_us);
 }
 
+/*
+ * Marks a node whose query has exceeded limit_us as unreachable, with a
+ * message that names the missing step.
+ */
 static void
 end_question(CtlNode *node, int64 limit_us)
 {
@@ -494,6 +575,10 @@ end_question(CtlNode *node, int64 limit_us)
 	pg_free(message);
 }
 
+/*
+ * The common code of ctl_query_ask(), ctl_query_ask_some() and
+ * ctl_query_act().  If "chosen" is NULL, all nodes are queried.
+ */
 static void
 ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
 	const char *query, bool is_repeatable, int64 deadline_us, CtlSettled settled,
@@ -556,7 +641,10 @@ ctl_query_act(const CtlServers *servers, CtlNode *node, const char *statement,
 	ask(servers, node, 1, NULL, statement, false, deadline_us, NULL, NULL);
 }
 
-/* If a node has answered, that becomes what is known of it. */
+/*
+ * If the query of "asked" has finished, moves its result or error into
+ * "known", the caller's node, and returns true.  "asked" is then idle.
+ */
 static bool
 take_answer(CtlNode *known, CtlNode *asked)
 {
@@ -583,9 +671,11 @@ take_answer(CtlNode *known, CtlNode *asked)
 }
 
 /*
- * Takes the answer of a node, ends what it was asked or begins to ask it again;
- * true: it has answered.  The answer comes first, or one that took longer than
- * the interval would be lost.
+ * One step of ctl_query_repeat() for one node: ends a query that is overdue,
+ * moves a finished answer from "asked" to "known", and starts the next query
+ * if that is due.  Returns true if "known" has a new answer or failure.  The
+ * answer is collected before the next query starts, or else an answer that
+ * took longer than the interval would be lost.
  */
 static bool
 take_turn(const CtlServers *servers, CtlNode *known, CtlNode *asked,
@@ -605,10 +695,14 @@ take_turn(const CtlServers *servers, CtlNode *known, CtlNode *asked,
 		  true);
 	asked->deadline_us = now_us + repetition->limit_us;
 	asked->turn_us = now_us + repetition->interval_us;
-	return take_answer(known, asked) || news;	/* it may fail at once */
+	return take_answer(known, asked) || news;	/* the new query may fail at
+												 * once */
 }
 
-/* Cancels the first query, or replaces it if it has not been sent yet. */
+/*
+ * Cancels the node's first_query if that is running, or replaces it by the
+ * regular query if it is still unsent.
+ */
 static void
 withdraw(CtlNode *asked, const CtlRepetition *repetition)
 {
@@ -649,7 +743,10 @@ ctl_query_repeat(const CtlServers *servers, CtlNode *nodes, int count,
 		if (now_us >= end_us)
 			break;
 
-		/* A signal that comes just before poll() does not end it. */
+		/*
+		 * Wake up regularly, because poll() is not interrupted by a signal
+		 * that arrives just before the call.
+		 */
 		until_us = repetition->is_interrupted ? Min(end_us, now_us + CHECK_INTERVAL_US) : end_us;
 		for (i = 0; i < count; i++)
 		{
@@ -667,7 +764,10 @@ ctl_query_repeat(const CtlServers *servers, CtlNode *nodes, int count,
 	if (enough)
 		drain_pending(servers, asked, count);
 
-	/* At least say why nothing is known of it. */
+	/*
+	 * Record a timeout for each node that has never answered, so that the
+	 * caller can report why.
+	 */
 	for (i = 0; i < count && !enough; i++)
 	{
 		if (nodes[i].state == CTL_IDLE && is_under_way(&asked[i]))

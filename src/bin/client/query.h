@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * query.h
- *		Asks several servers the same at once, with a time limit for all.
+ *		Sends one query to several servers at once, under a common time limit.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,63 +10,74 @@
 
 #include "bin/client/connection.h"
 
-/* Is what has come so far enough? */
+/*
+ * A callback that returns true if the answers so far are enough, so that the
+ * rest need not be awaited.
+ */
 typedef bool (*CtlSettled) (const CtlNode *nodes, int count, const void *about);
 
 /*
- * Asks each of the nodes a query of one statement, in which the extension's
- * functions and views need no schema (client/extension.h).  Returns when each has
- * answered, or has failed, or at the deadline, or when settled says so (if it is not NULL);
- * those that have said nothing until the deadline are unreachable then.
+ * Sends a query of one statement to each of the nodes.  The extension's
+ * functions and views need no schema in it (client/extension.h).  Returns when
+ * each node has answered or failed, at the deadline, or as soon as settled(),
+ * which may be NULL, returns true.  Nodes that have not answered by the
+ * deadline become CTL_UNREACHABLE.
  */
 extern void ctl_query_ask(const CtlServers *servers, CtlNode *nodes, int count,
 						  const char *query, int64 deadline_us,
 						  CtlSettled settled, const void *about);
 
-/* The same for the nodes whose element of "chosen" is true; the others are idle. */
+/*
+ * Like ctl_query_ask(), but only for the nodes whose element of "chosen" is
+ * true.  The others become CTL_IDLE.
+ */
 extern void ctl_query_ask_some(const CtlServers *servers, CtlNode *nodes, int count,
 							   const bool *chosen, const char *query,
 							   int64 deadline_us);
 
 /*
- * Asks one node to do something.  Unlike a question, that is not sent again if
- * the connection turns out to be lost.
+ * Sends a statement with side effects to one node.  Unlike a query of
+ * ctl_query_ask(), the statement is not sent again if the connection turns out
+ * to be lost.
  */
 extern void ctl_query_act(const CtlServers *servers, CtlNode *node,
 						  const char *statement, int64 deadline_us);
 
-/* How to ask again and again; times in microseconds. */
+/* The parameters of ctl_query_repeat().  Times are in microseconds. */
 typedef struct CtlRepetition
 {
-	const char *first_query;	/* of each node */
-	const char *query;			/* its later ones; may be answered late by
-								 * intent */
-	int64		limit_us;		/* for each answer */
-	int64		interval_us;	/* between two questions at least */
-	int64		end_us;			/* by ctl_clock_now_us() */
+	const char *first_query;	/* the first query that each node gets */
+	const char *query;			/* all later queries; may wait in the server */
+	int64		limit_us;		/* time limit for each answer */
+	int64		interval_us;	/* minimum time between two queries of a node */
+	int64		end_us;			/* when to stop, by ctl_clock_now_us() */
 
 	/*
-	 * If this is not NULL, first_query is canceled when it returns true, or
-	 * at end_us.  From then on, the asking lasts for grace_us.
+	 * If this callback is not NULL, first_query is canceled when the callback
+	 * returns true, or at end_us.  The polling then continues for another
+	 * grace_us.
 	 */
 	bool		(*is_interrupted) (void);
 	int64		grace_us;
 } CtlRepetition;
 
 /*
- * Asks each of the nodes again and again, at its own pace: one that hangs does
- * not delay what another has to say.  The nodes hold what was last said, also
- * while they are asked again.  Returns true as soon as settled says so, which
- * is called at each answer or failure; false at the end of the time.
+ * Queries each of the nodes repeatedly and independently, so that a node that
+ * hangs does not delay the others.  Each node keeps its last answer while its
+ * next query is in progress.  settled() is called after each answer or failure.
+ * Returns true as soon as settled() does, and false when the time is up.
  */
 extern bool ctl_query_repeat(const CtlServers *servers, CtlNode *nodes,
 							 int count, const CtlRepetition *repetition,
 							 CtlSettled settled, const void *about);
 
-/* Drops its answer, and makes that its known_failure. */
+/*
+ * Drops the node's answer, and makes this and all later queries of the node
+ * fail with the given reason.
+ */
 extern void ctl_query_exclude(CtlNode *node, const char *reason);
 
-/* Ends connections, and frees what belongs to the nodes. */
+/* Closes the nodes' connections, and frees their answers. */
 extern void ctl_query_end(CtlNode *nodes, int count);
 
 #endif							/* CTL_QUERY_H */

@@ -3,8 +3,8 @@
  * resolver.c
  *		Looks up a host name without blocking.
  *
- * The child's answer is one write to a pipe: a plus and addresses with commas between them,
- * or a minus and the reason why there are none.
+ * The child answers with one write to a pipe: either "+" and a comma-separated
+ * list of addresses, or "-" and an error message.
  *
  *-------------------------------------------------------------------------
  */
@@ -33,7 +33,10 @@ ctl_resolver_is_host_name(const char *host)
 	return false;
 }
 
-/* In the child: writes the answer, as much of it as fits. */
+/*
+ * Runs in the child: resolves the host, writes as many addresses as fit into
+ * one answer to fd, and exits.
+ */
 static void
 look_up(const char *host, int fd)
 {
@@ -108,7 +111,7 @@ ctl_resolver_continue(CtlResolver *resolver, const char **text)
 		return CTL_RESOLVE_PENDING;
 	}
 
-	/* It has closed its end, so it ends. */
+	/* The child has closed the pipe and is exiting, so this wait is short. */
 	(void) waitpid(resolver->process, NULL, 0);
 	close(resolver->fd);
 	resolver->process = 0;

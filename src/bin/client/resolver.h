@@ -3,23 +3,24 @@
  * resolver.h
  *		Looks up a host name without blocking.
  *
- * libpq waits for the resolver even when it connects asynchronously.  So a child process
- * asks it, and is killed if it takes too long.
+ * libpq blocks on the resolver even when it connects asynchronously.  So a
+ * child process does the lookup, and is killed if it takes too long.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_RESOLVER_H
 #define CTL_RESOLVER_H
 
-/* What a write to a pipe is sure to hold together. */
+/* The maximum size of the child's answer, which is what one write to a pipe delivers atomically. */
 #define CTL_RESOLVE_ANSWER_SIZE 4096
 
-/* The lookup of a host name; all zeros: none. */
+/* The state of one lookup of a host name.  All zeros means that no lookup is in progress. */
 typedef struct CtlResolver
 {
-	pid_t		process;		/* 0: none */
-	int			fd;				/* readable when there is something to do */
-	size_t		length;			/* of the answer so far */
+	pid_t		process;		/* the child; 0: none */
+	int			fd;				/* when this is readable, call
+								 * ctl_resolver_continue() */
+	size_t		length;			/* bytes of the answer that have been read */
 	char		answer[CTL_RESOLVE_ANSWER_SIZE + 1];
 } CtlResolver;
 
@@ -30,20 +31,20 @@ typedef enum CtlResolveResult
 	CTL_RESOLVE_FAILED
 } CtlResolveResult;
 
-/* Is it a name, rather than an address or a directory? */
+/* Is "host" a name that needs a lookup, rather than a numeric address or a socket directory? */
 extern bool ctl_resolver_is_host_name(const char *host);
 
-/* False, with errno set, if there can be no child process. */
+/* Starts the lookup.  Returns false, with errno set, if the child process cannot be started. */
 extern bool ctl_resolver_start(CtlResolver *resolver, const char *host);
 
 /*
- * Reads what there is.  When it is done, *text are the addresses with commas
- * between them; when that failed, the reason.  *text lives as long as the
- * resolver is not started again.
+ * Reads the child's answer as far as it has arrived.  After CTL_RESOLVE_DONE,
+ * *text is a comma-separated list of addresses; after CTL_RESOLVE_FAILED, it
+ * is the error message.  *text stays valid until the resolver is started again.
  */
 extern CtlResolveResult ctl_resolver_continue(CtlResolver *resolver, const char **text);
 
-/* Gives up on a question, or does nothing. */
+/* Abandons the lookup, if one is in progress. */
 extern void ctl_resolver_end(CtlResolver *resolver);
 
 #endif							/* CTL_RESOLVER_H */

@@ -1,12 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * scripts_file.c
- *		The servers that the scripts' configuration file, config/pg_leader.config, names.
+ *		Reads the list of servers from the scripts' configuration file,
+ *		config/pg_leader.config.
  *
- * The rules are those of script/lib/config.sh, and so are the words: the file is data, never
- * run, and what is not understood is an error.  All settings are checked, those too that say
- * nothing about servers, and in the same order: a file is right or wrong for the scripts and
- * for this program alike, and for the same reason.
+ * The rules and the error messages are those of script/lib/config.sh: the file
+ * is data and is never executed, and anything that is not understood is an
+ * error.  All settings are checked in the same order as there, including those
+ * that do not concern servers, so that the scripts and this program accept the
+ * same files, and reject the others with the same message.
  *
  *-------------------------------------------------------------------------
  */
@@ -43,9 +45,11 @@ typedef enum CtlSetting
 typedef struct CtlConfigFile
 {
 	const char *path;
-	char	   *error;			/* NULL: none yet */
-	char	   *values[CTL_SETTING_COUNT];	/* NULL: the default */
-	int			lines[CTL_SETTING_COUNT];	/* where they are; 0: nowhere */
+	char	   *error;			/* the first error; NULL: none yet */
+	char	   *values[CTL_SETTING_COUNT];	/* NULL: not set, so the default
+											 * applies */
+	int			lines[CTL_SETTING_COUNT];	/* line of each setting; 0: not
+											 * set */
 } CtlConfigFile;
 
 #define NODES_MAX		128
@@ -53,7 +57,7 @@ typedef struct CtlConfigFile
 #define PORT_MAX		49151
 #define STAND_PORT_MIN	7400
 
-/* Of a Unix socket's path, without the zero at its end */
+/* The maximum length of a Unix socket's path, without the terminating zero. */
 #define SOCKET_PATH_MAX	107
 
 static const struct
@@ -87,7 +91,7 @@ setting_name(CtlSetting setting)
 	return settings[setting].name;
 }
 
-/* In the file, or else its default. */
+/* Returns the setting's value in the file, or else its default. */
 static const char *
 setting_value(const CtlConfigFile *file, CtlSetting setting)
 {
@@ -99,7 +103,10 @@ setting_value(const CtlConfigFile *file, CtlSetting setting)
 
 static void fail_at(CtlConfigFile *file, CtlSetting setting, const char *format,...) pg_attribute_printf(3, 4);
 
-/* Line 0 is the file as a whole. */
+/*
+ * Records an error, unless the file has one already.  Line 0 means that the
+ * error concerns the file as a whole.
+ */
 static void
 fail(CtlConfigFile *file, int line, const char *reason)
 {
@@ -113,7 +120,7 @@ fail(CtlConfigFile *file, int line, const char *reason)
 						   reason);
 }
 
-/* Notes an error about a setting; the first error is kept. */
+/* Records an error at the line of a setting, unless the file has an error already. */
 static void
 fail_at(CtlConfigFile *file, CtlSetting setting,
 		const char *format,...)
@@ -129,13 +136,13 @@ fail_at(CtlConfigFile *file, CtlSetting setting,
 
 /* --- text ----------------------------------------------------------------- */
 
-/* UTF-16 as UTF-8; false: it is none. */
+/* Converts the buffer from UTF-16 to UTF-8.  Returns false if it is not valid UTF-16. */
 static bool
 decode_utf16(PQExpBuffer text, bool big_endian)
 {
 	PQExpBuffer decoded = createPQExpBuffer();
 	const unsigned char *bytes = (const unsigned char *) text->data;
-	pg_wchar	first = 0;		/* of a surrogate pair */
+	pg_wchar	first = 0;		/* pending first half of a surrogate pair */
 	bool		valid = text->len % 2 == 0;
 	size_t		i;
 
@@ -166,9 +173,11 @@ decode_utf16(PQExpBuffer text, bool big_endian)
 }
 
 /*
- * What editors make of a file, Windows' Notepad for one: UTF-16, told by its
- * mark or by the zeros of its first letter.  All that matters is ASCII, so any
- * other encoding will do as it is.  The text without a mark; NULL: it is none.
+ * Returns the text of the buffer without a byte order mark, or NULL if the
+ * buffer does not contain text.  Some editors, such as Windows Notepad, save
+ * in UTF-16.  That encoding is recognized by its byte order mark or by a zero
+ * byte in the first character, and is converted.  Any other encoding can stay
+ * as it is, since the syntax uses only ASCII.
  */
 static const char *
 decode(PQExpBuffer text)
@@ -189,7 +198,10 @@ decode(PQExpBuffer text)
 	return strncmp(start, "\xEF\xBB\xBF", 3) == 0 ? start + 3 : start;
 }
 
-/* The whole file; NULL with an error if that cannot be read. */
+/*
+ * Returns the whole file as allocated text.  Returns NULL, and records an
+ * error, if the file cannot be read.
+ */
 static char *
 read_text(CtlConfigFile *file)
 {
@@ -239,6 +251,10 @@ is_word(char c)
 		(c >= '0' && c <= '9') || c == '_';
 }
 
+/*
+ * Stores the value of the named setting, replacing any earlier one.  An
+ * unknown name is an error.
+ */
 static void
 keep(CtlConfigFile *file, int line, const char *name, const char *value)
 {
@@ -260,7 +276,11 @@ keep(CtlConfigFile *file, int line, const char *name, const char *value)
 	pg_free(reason);
 }
 
-/* Finds name and value in a line; false: there are none, or not only these. */
+/*
+ * Parses a line of the form NAME=value, and sets *quote to the value's quote
+ * character or zero.  Returns false if the line has another form, or has more
+ * than a comment after the value.
+ */
 static bool
 take_apart(const char *line, char **name, char **value, char *quote)
 {
@@ -318,8 +338,8 @@ read_line(CtlConfigFile *file, int number, const char *line)
 }
 
 /*
- * Reads the file, whose path is set and all else zero.  False, with an error,
- * if it cannot be read or understood.
+ * Reads the settings into *file, in which only the path must be set.  Returns
+ * false, and records an error, if the file cannot be read or parsed.
  */
 static bool
 read_file(CtlConfigFile *file)
@@ -352,14 +372,17 @@ free_file(CtlConfigFile *file)
 
 /* --- values --------------------------------------------------------------- */
 
-/* Where a node is. */
+/* The address of a node. */
 typedef struct Place
 {
 	char	   *address;
-	int			port;			/* for datagrams */
+	int			port;			/* the UDP port */
 } Place;
 
-/* A number of at most nine digits, leading zeros too; -1: it is none. */
+/*
+ * Parses a number of at most nine digits; leading zeros are allowed.  Returns
+ * -1 if it is malformed or out of range.
+ */
 static int
 read_number(const char *text, int minimum, int maximum)
 {
@@ -372,7 +395,10 @@ read_number(const char *text, int minimum, int maximum)
 	return number >= minimum && number <= maximum ? number : -1;
 }
 
-/* The same for a setting, with an error. */
+/*
+ * Returns the value of a numeric setting.  If the value is invalid, records an
+ * error and returns -1.
+ */
 static int
 number_of(CtlConfigFile *file, CtlSetting setting, int minimum, int maximum)
 {
@@ -388,7 +414,7 @@ number_of(CtlConfigFile *file, CtlSetting setting, int minimum, int maximum)
 
 /* --- addresses ------------------------------------------------------------ */
 
-/* Is it as many numbers with dots between them? */
+/* Does the text consist of exactly "count" parts of an IPv4 address, separated by dots? */
 static bool
 is_ipv4(const char *text, int count)
 {
@@ -408,8 +434,8 @@ is_ipv4(const char *text, int count)
 }
 
 /*
- * May a host have an address that begins so?  Not so this network (0),
- * multicast and what lies above (224 to 255).
+ * Can a host have this address, judging by its first number?  That excludes 0
+ * ("this network"), and 224 to 255 (multicast and reserved).
  */
 static bool
 is_unicast(const char *address)
@@ -434,7 +460,10 @@ check_network(CtlConfigFile *file)
 				network);
 }
 
-/* One "address:port" of the list; the address remains to be freed. */
+/*
+ * Parses one "address:port" of IPv4_CLUSTER into places[id], and checks it.
+ * The caller frees the address.
+ */
 static void
 read_place(CtlConfigFile *file, Place *places, int id, const char *item)
 {
@@ -470,7 +499,11 @@ read_place(CtlConfigFile *file, Place *places, int id, const char *item)
 	}
 }
 
-/* Finds each node's place; without a list, those on the test stand. */
+/*
+ * Fills in each node's place from IPv4_CLUSTER.  If that is empty, the nodes
+ * get the addresses of the test stand, the local cluster that the scripts set
+ * up in network namespaces.
+ */
 static void
 read_cluster(CtlConfigFile *file, Place *places, int count)
 {
@@ -553,6 +586,7 @@ check_paths(CtlConfigFile *file, int count, int first_port)
 	pg_free(socket);
 }
 
+/* Checks the settings for failover, logging, the heartbeat and the election timeouts. */
 static void
 check_algorithm(CtlConfigFile *file)
 {
@@ -579,6 +613,7 @@ is_letter(char c)
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 }
 
+/* Checks the names of the test stand's bridge and network interfaces. */
 static void
 check_names(CtlConfigFile *file)
 {
@@ -609,7 +644,10 @@ check_names(CtlConfigFile *file)
 
 /* --- servers -------------------------------------------------------------- */
 
-/* The test stand's addresses are those of NETWORK, in turn. */
+/*
+ * Do the nodes have the addresses of the scripts' test stand, which are
+ * NETWORK.10, NETWORK.11 and so on?
+ */
 static bool
 is_stand(const CtlConfigFile *file, const Place *places, int count)
 {
@@ -628,8 +666,9 @@ is_stand(const CtlConfigFile *file, const Place *places, int count)
 }
 
 /*
- * A node on this host is asked by its Unix socket, for which nobody needs a
- * password.  Nothing else leads to a node of the test stand.
+ * Appends the host of one node to the list.  A node on this host is reached
+ * through its Unix socket, which needs no password.  For a node of the
+ * scripts' test stand, the socket is the only way in.
  */
 static void
 append_host(PQExpBuffer hosts, const char *prefix, int id, const char *address,
@@ -644,7 +683,7 @@ append_host(PQExpBuffer hosts, const char *prefix, int id, const char *address,
 	pg_free(directory);
 }
 
-/* Checks what the file says, and finds the servers. */
+/* Validates all settings, and appends each node's host and port to the two lists. */
 static void
 list_servers(CtlConfigFile *file, PQExpBuffer hosts, PQExpBuffer ports)
 {

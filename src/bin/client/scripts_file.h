@@ -1,14 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * scripts_file.h
- *		The servers that the scripts' configuration file, config/pg_leader.config, names.
+ *		Reads the list of servers from the scripts' configuration file,
+ *		config/pg_leader.config.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_SCRIPTS_FILE_H
 #define CTL_SCRIPTS_FILE_H
 
-/* Lists with commas, of one length, to be freed by the caller. */
+/* Two comma-separated lists of equal length, which the caller frees. */
 typedef struct CtlScriptsServers
 {
 	char	   *hosts;
@@ -16,10 +17,11 @@ typedef struct CtlScriptsServers
 } CtlScriptsServers;
 
 /*
- * Reads the file.  False, with a message (to be freed by the caller), if it
- * cannot be read or understood, or does not tell where the servers are.
+ * Reads the file, and fills in *servers.  Returns false, with a message in
+ * *error that the caller frees, if the file cannot be read, is invalid, or
+ * does not say where the servers are.
  */
 extern bool ctl_scripts_file_read(const char *path, CtlScriptsServers *servers,
-							char **error);
+								  char **error);
 
 #endif							/* CTL_SCRIPTS_FILE_H */

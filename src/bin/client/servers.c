@@ -3,9 +3,10 @@
  * servers.c
  *		The servers that a connection string names.
  *
- * The rules are libpq's: what the string says comes first, then the service
- * file, then the environment.  Only host, hostaddr and port have to be known
- * here, to be taken apart; libpq itself finds the rest when it connects.
+ * The precedence is libpq's: first the string, then the service file, then the
+ * environment.  Only host, hostaddr and port have to be determined here, so
+ * that their lists can be split.  libpq itself finds the other parameters when
+ * it connects.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,7 +22,10 @@
 #include "common/logging.h"
 #include "pqexpbuffer.h"
 
-/* The parameters that mean something else for one server than for a list of servers. */
+/*
+ * The parameters that describe the list of servers as a whole, and so are not
+ * copied to a single server.
+ */
 #define PER_SERVER	"host", "hostaddr", "port", "target_session_attrs", "load_balance_hosts"
 
 static const char *const per_server[] = {PER_SERVER, NULL};
@@ -45,19 +49,22 @@ ctl_servers_is_connection_string(const char *text)
 		strchr(text, '=') != NULL;
 }
 
-/* The connection string has the last word, as with psql. */
+/*
+ * Sets an option unless it has a value already.  So a connection string
+ * overrides the command line's options, as in psql.
+ */
 static void
 set_unless_given(PQconninfoOption *options, const char *keyword, const char *value)
 {
 	for (PQconninfoOption *option = options; value && option->keyword; option++)
 	{
-		/* PQconninfoFree() passes the copy to free(). */
+		/* PQconninfoFree() will free the copy. */
 		if (!option->val && strcmp(option->keyword, keyword) == 0)
 			option->val = pg_strdup(value);
 	}
 }
 
-/* The items of a list with commas, each of which may be empty. */
+/* Splits a comma-separated list into an allocated array, and sets *count.  Items may be empty. */
 static char **
 split(const char *list, int *count)
 {
@@ -90,7 +97,10 @@ free_items(char **items, int count)
 	pg_free(items);
 }
 
-/* The item for server i; a list of one item is for all; NULL: none, or empty. */
+/*
+ * Returns the item for server i, or NULL if it is missing or empty.  A list of
+ * one item applies to all servers.
+ */
 static const char *
 item_for(char **items, int count, int i)
 {
@@ -102,11 +112,15 @@ item_for(char **items, int count, int i)
 static char *
 make_name(const char *host, const char *port)
 {
-	/* only an IPv6 address has colons */
+	/* A host with colons is an IPv6 address, and gets brackets. */
 	return strchr(host, ':') && host[0] != '/' ?
 		psprintf("[%s]:%s", host, port) : psprintf("%s:%s", host, port);
 }
 
+/*
+ * Initializes a server from copies of the arguments, with libpq's defaults for
+ * a missing host or port.
+ */
 static void
 fill(CtlServer *server, const char *host, const char *hostaddr, const char *port)
 {
@@ -147,7 +161,11 @@ ctl_servers_free(CtlServer *server)
 	pg_free(server);
 }
 
-/* Takes the lists apart; false with a message if their lengths do not match. */
+/*
+ * Makes one server for each entry of the lists of hosts, addresses and ports.
+ * Returns false, with a message in *error, if the lengths of the lists do not
+ * match.
+ */
 static bool
 make_list(CtlServers *servers, const char *host, const char *hostaddr,
 		  const char *port, char **error)
@@ -184,7 +202,10 @@ make_list(CtlServers *servers, const char *host, const char *hostaddr,
 	return servers->list != NULL;
 }
 
-/* The servers of a configuration file; false with a message if that fails. */
+/*
+ * Sets the hosts and ports in "options" from the scripts' configuration file.
+ * Returns false, with a message in *error, if that fails.
+ */
 static bool
 add_config(PQconninfoOption *options, const char *path, char **error)
 {
@@ -201,7 +222,10 @@ add_config(PQconninfoOption *options, const char *path, char **error)
 	set_unless_given(options, "host", servers.hosts);
 	set_unless_given(options, "port", servers.ports);
 
-	/* The scripts' superuser, and where they create the extension. */
+	/*
+	 * Default to the scripts' superuser, and to the database in which they
+	 * create the extension.
+	 */
 	if (!connstr_option(options, "service") && !getenv("PGSERVICE"))
 	{
 		if (!getenv("PGDATABASE"))
@@ -214,7 +238,10 @@ add_config(PQconninfoOption *options, const char *path, char **error)
 	return true;
 }
 
-/* What was said explicitly; NULL with a message if it cannot be understood. */
+/*
+ * Returns the connection parameters that the command line gives, or NULL, with
+ * a message in *error, if they are invalid.
+ */
 static PQconninfoOption *
 read_explicit(const CtlConnectionArguments *arguments, char **error)
 {
@@ -250,8 +277,9 @@ read_explicit(const CtlConnectionArguments *arguments, char **error)
 }
 
 /*
- * libpq does not tell of a service that it cannot find before it connects.  So
- * it is made to, with an option that ends the attempt before it begins.
+ * Returns libpq's error message if it cannot find the service, or NULL.  libpq
+ * reports that only when it connects, so we start a connection with an invalid
+ * sslmode, which fails before any server is contacted.
  */
 static char *
 find_service_error(const char *service)
@@ -284,7 +312,10 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 	}
 	servers->options = options;
 
-	/* libpq looks into the service file if this names one. */
+	/*
+	 * PQconndefaults() reads the service file only if PGSERVICE names the
+	 * service.
+	 */
 	service = connstr_option(options, "service");
 	if (service && setenv("PGSERVICE", service, 1) != 0)
 		*error = psprintf("could not set an environment variable: %m");
@@ -317,7 +348,10 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 						 VALUE("port"), error);
 #undef VALUE
 
-		/* libpq would take it for a server of which none is given */
+		/*
+		 * libpq would otherwise apply PGHOSTADDR to each server that has no
+		 * hostaddr of its own.
+		 */
 		(void) unsetenv("PGHOSTADDR");
 		PQconninfoFree(defaults);
 	}
@@ -331,8 +365,10 @@ ctl_servers_read(const CtlConnectionArguments *arguments, char **error)
 }
 
 /*
- * Root is a server's owner only while libpq connects, for peer authentication and the
- * owner's files.  The files and commands of the command line stay root's.
+ * Root's home directory and groups, which are saved while root acts as the
+ * owner of a server.  Root does so only while libpq connects, for peer
+ * authentication and to read the owner's files.  Files and commands that the
+ * command line names are still used as root.
  */
 #define ROOT_GROUPS_MAX		1024
 
@@ -343,6 +379,7 @@ static struct
 	int			group_count;
 }			of_root;
 
+/* Takes on the effective IDs, the groups and the HOME of server->user, unless that is 0. */
 static void
 begin_as_user(const CtlServer *server)
 {
@@ -358,6 +395,7 @@ begin_as_user(const CtlServer *server)
 		pg_fatal("could not become the user with ID %ld: %m", (long) server->user);
 }
 
+/* Undoes begin_as_user(). */
 static void
 end_as_user(const CtlServer *server)
 {
@@ -405,9 +443,10 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 	(keywords[count] = (keyword), values[count] = (value), count++)
 
 	/*
-	 * The list of a service file is not for one server.  In an array libpq
-	 * takes what is empty for not given, but not so in a string, which the
-	 * first "dbname" may be.
+	 * Override the hostaddr list of the service file, which does not apply to
+	 * a single server.  libpq ignores an empty value in the array of
+	 * parameters, but honors one in a connection string, and the first
+	 * "dbname" may be such a string.
 	 */
 	if (hostaddr_hidden)
 		ADD("dbname", "hostaddr=''");
@@ -422,7 +461,7 @@ ctl_servers_connect(const CtlServers *servers, const CtlServer *server,
 
 	if (hostaddr && server->host)
 	{
-		/* a name for each of the addresses */
+		/* libpq needs one host name for each address, so repeat the name. */
 		PQExpBuffer list = createPQExpBuffer();
 		const char *comma = hostaddr;
 

@@ -3,9 +3,10 @@
  * servers.h
  *		The servers that a connection string names.
  *
- * libpq takes several hosts for alternatives, and connects to the first that
- * will do.  Here they are all of a cluster's nodes, each to be asked: so the
- * lists are taken apart, and what else the string says holds for all of them.
+ * libpq treats several hosts as alternatives, and connects to the first
+ * suitable one.  Here they are the nodes of a cluster, and each is to be
+ * queried.  So the lists of hosts and ports are split, and the other
+ * parameters of the string apply to all servers.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,85 +15,96 @@
 
 #include "libpq-fe.h"
 
-/* One place to connect to. */
+/* The address of one server, and how to log in there. */
 typedef struct CtlServer
 {
 	char	   *host;			/* name, address or socket directory; NULL:
 								 * only hostaddr is given */
 	char	   *hostaddr;		/* NULL: not given */
 	char	   *port;			/* never NULL */
-	char	   *name;			/* "host:port", to be shown */
+	char	   *name;			/* "host:port", for display */
 	int			node_id;		/* -1: not known */
-	bool		is_found;		/* the user has not named it */
-	char	   *identity;		/* a condition in SQL that it has to meet; or
-								 * NULL */
+	bool		is_found;		/* found by this program, not named by the
+								 * user */
+	char	   *identity;		/* an SQL condition which proves that this is
+								 * the expected node; or NULL */
 	const char *login;			/* a connection string that overrides the
-								 * user's; or NULL */
-	uid_t		user;			/* as whom root connects; 0: as itself */
+								 * user's parameters; or NULL */
+	uid_t		user;			/* the OS user as whom root connects; 0: root */
 
-	/* Tried in its place, each of which names the next; or NULL. */
+	/*
+	 * If this is not NULL, it is the first of a chain of addresses ("routes")
+	 * that are tried in turn instead of this server's own.
+	 */
 	const struct CtlServer *route;
 } CtlServer;
 
-/* What the user has said of connections. */
+/* The servers and the connection parameters that the user has specified. */
 typedef struct CtlServers
 {
-	PQconninfoOption *options;	/* all that was said explicitly */
+	PQconninfoOption *options;	/* the parameters that were given explicitly */
 	CtlServer  *list;
 	int			count;			/* at least 1 */
 	int			connect_timeout_s;	/* 0: not given */
-	bool		hostaddr_elsewhere; /* environment or service file have one */
-	bool		has_application_name;	/* the user has given one */
-	char	   *session_options;	/* the user's "options" */
+	bool		hostaddr_elsewhere; /* the environment or the service file
+									 * sets hostaddr */
+	bool		has_application_name;	/* the user has set application_name */
+	char	   *session_options;	/* the user's parameter "options" */
 
-	/* What the user has chosen, also by the environment. */
+	/* Which parameters the user has set, explicitly or in the environment. */
 	bool		has_host;
 	bool		has_port;
 	bool		has_user;
 	bool		has_database;
 } CtlServers;
 
-/* Options of the command line; each may be NULL. */
+/* The connection options of the command line.  Each string may be NULL. */
 typedef struct CtlConnectionArguments
 {
 	const char *dbname;			/* a connection string, or a database's name */
-	const char *host;			/* may be a list, as port */
+	const char *host;			/* may be a list, and so may port */
 	const char *port;
 	const char *user;
-	const char *config;			/* a file of the scripts that names the
-								 * servers */
+	const char *config;			/* the scripts' configuration file, which
+								 * names the servers */
 	bool		is_local;		/* -D or --cluster names the server */
 } CtlConnectionArguments;
 
+/* Is the text a connection string or a URI, rather than the name of a database? */
 extern bool ctl_servers_is_connection_string(const char *text);
 
 /*
- * Puts together what command line, environment and service file say.  Returns
- * NULL and a message (to be freed by the caller) if that contradicts itself.
+ * Combines the connection parameters of the command line, the environment and
+ * the service file.  Returns NULL, with a message in *error that the caller
+ * frees, if they are invalid or contradict each other.
  */
 extern CtlServers *ctl_servers_read(const CtlConnectionArguments *arguments,
 									char **error);
 
 /*
- * Begins to connect to one server.  hostaddr is what its host was resolved to,
- * perhaps a list; NULL if there was nothing to resolve.  "options" precede the
- * user's; they may be NULL.
+ * Starts a non-blocking connection to one server.  hostaddr is the
+ * comma-separated list of addresses that its host was resolved to, or NULL if
+ * there was nothing to resolve.  "options", which may be NULL, are put before
+ * the user's startup options.
  */
 extern PGconn *ctl_servers_connect(const CtlServers *servers,
 								   const CtlServer *server,
 								   const char *hostaddr, const char *options);
 
-/* PQconnectPoll() for such a connection. */
+/*
+ * Calls PQconnectPoll() for a connection of ctl_servers_connect(), as the OS
+ * user that the server requires.
+ */
 extern PostgresPollingStatusType ctl_servers_poll(const CtlServer *server, PGconn *connection);
 
 /*
- * A connection string of one server, with what was said explicitly, except
- * for passwords.  The caller frees it.
+ * Returns an allocated connection string for one server, with the parameters
+ * that were given explicitly, except for passwords.
  */
 extern char *ctl_servers_connection_string(const CtlServers *servers,
 										   const CtlServer *server);
 
-/* A server that was not in the connection string; copies its arguments. */
+/* Allocates a server that the user has not named.  The arguments are copied. */
 extern CtlServer *ctl_servers_make(const char *host, const char *port);
 extern void ctl_servers_free(CtlServer *server);
 

@@ -3,8 +3,9 @@
  * session.h
  *		The settings with which each session of this program begins.
  *
- * They override those of the server, the database and the role.  They are sent with the login,
- * as some of those would end the session before its first statement.
+ * These settings override those of the server, the database and the role.
+ * They are sent as startup options, because some values that they override
+ * would end the session before its first statement.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,18 +16,30 @@
 
 #define CTL_SESSION_OPTION(name, value) "-c " name "=" value " "
 
-/* Unlike the server's sessions, these go on after an error, write, and quote and parse values. */
+/*
+ * The startup options: the SESSION_SETTINGS that the extension's own sessions
+ * use, and some more.  The additions are needed because this program's
+ * sessions also continue after an error, write, and quote and parse values.
+ */
 #define CTL_SESSION_OPTIONS \
 SESSION_SETTINGS(CTL_SESSION_OPTION, "\\ ") \
 "-c exit_on_error=off -c default_transaction_read_only=off " \
 "-c standard_conforming_strings=on -c array_nulls=on -c transform_null_equals=off -c quote_all_identifiers=off " \
 "-c DateStyle=ISO,MDY -c IntervalStyle=postgres -c extra_float_digits=1 -c bytea_output=hex"
 
-/* A server before this version would refuse the setting, so it takes a second connection. */
+/*
+ * The first version with transaction_timeout.  An older server would reject
+ * that startup option, so it is only sent with a second connection, once the
+ * server is known to need it.
+ */
 #define CTL_TRANSACTION_TIMEOUT_VERSION	170000
 #define CTL_NO_TRANSACTION_TIMEOUT		" -c transaction_timeout=0"
 
-/* An expression, as early minor versions lack the setting. */
+/*
+ * An SQL expression that clears restrict_nonsystem_relation_kind, which could
+ * forbid the extension's views.  It is not a startup option or a SET, because
+ * early minor versions lack the setting.
+ */
 #define CTL_ALLOW_VIEWS(is_local) \
 "(SELECT set_config(n, '', " is_local ") FROM lower('restrict_nonsystem_relation_kind') AS n" \
 " WHERE current_setting(n, true) <> '')"

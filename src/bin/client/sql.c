@@ -20,7 +20,10 @@
 static PGresult *last_error;
 static LoginFailure last_login_failure;
 
-/* A server that restarts says goodbye with a warning. */
+/*
+ * A notice processor that discards everything, such as the warning that a
+ * server sends when it restarts.
+ */
 static void
 ignore_notice(void *argument, const char *message)
 {
@@ -32,6 +35,7 @@ ctl_sql_command(PGconn *connection, const char *command)
 	return PQsendQuery(connection, command) ? ctl_answer_take(connection) : NULL;
 }
 
+/* Is transaction_timeout set in this session, or did that setting make the login fail? */
 static bool
 limits_transactions(PGconn *connection)
 {
@@ -47,8 +51,10 @@ limits_transactions(PGconn *connection)
 }
 
 /*
- * A primary without a quorum knows this program by its application_name, and does not make it
- * wait.  Paths and the contents of files are bytes, so nothing is converted.
+ * Connects with the given startup options.  The application_name is fixed,
+ * because a primary without a quorum recognizes this program by it, and does
+ * not make the session wait.  The client encoding is SQL_ASCII, so that paths
+ * and the contents of files are not converted.
  */
 static PGconn *
 open_with(const char *conninfo, const char *options)
@@ -82,7 +88,7 @@ ctl_sql_login_failure(void)
 	return last_login_failure;
 }
 
-/* libpq takes 0 for no limit. */
+/* Does PGCONNECT_TIMEOUT set a limit?  Zero does not count, since libpq would then wait forever. */
 static bool
 has_given_connect_timeout(void)
 {
@@ -117,6 +123,7 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 	return connection;
 }
 
+/* Adapts the statement to the installed extension, runs it, and returns its result or error. */
 static PGresult *
 execute(PGconn *connection, const char *statement, va_list arguments)
 {
@@ -129,8 +136,8 @@ execute(PGconn *connection, const char *statement, va_list arguments)
 		count++;
 
 	/*
-	 * The extension may have been created, updated or moved since the last
-	 * statement.
+	 * Look up the extension each time, since it may have been created,
+	 * updated or moved after the last statement.
 	 */
 	if (ctl_extension_may_be_named(statement))
 	{

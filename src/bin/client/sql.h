@@ -13,36 +13,50 @@
 
 #define CTL_SQL_KEEPALIVES	"keepalives_idle=5 keepalives_interval=2 tcp_user_timeout=20000"
 
-/* PQconnectdb(), for a session that no setting of a database or role disturbs. */
+/*
+ * Like PQconnectdb(), but overrides the settings of the database and the role
+ * that could disturb the session.
+ */
 extern PGconn *ctl_sql_open(const char *conninfo);
 
 /*
- * "user" and "password" may be NULL.  Without a database, it is a replication connection.
- * "tls" is a connection string with further parameters, and may be empty.
- * Returns NULL, and libpq's message in *error, if there is no connection.
+ * Connects to one server.  "user" and "password" may be NULL.  If "database"
+ * is NULL, this makes a replication connection.  "tls" is a connection string
+ * with further parameters, and may be empty.  On failure, returns NULL and
+ * sets *error to the message.
  */
 extern PGconn *ctl_sql_connect(const char *host, int port, const char *database, const char *user,
 							   const char *password, const char *tls, char **error);
 
-/* Why the last of these calls has failed. */
+/* Returns why the last call of ctl_sql_open() or ctl_sql_connect() failed. */
 extern LoginFailure ctl_sql_login_failure(void);
 
 /*
- * The extension's objects need no schema (client/extension.h).  The parameters are strings, and
- * end with NULL.  Any error ends the program.
+ * Runs a statement and returns its result; any error ends the program.  The
+ * extension's objects need no schema (client/extension.h).  The statement's
+ * parameters are strings, and a NULL ends their list.
  */
 extern PGresult *ctl_sql(PGconn *connection, const char *statement,...);
 
-/* The same, but returns NULL after an error, whose message ctl_answer_error() has. */
+/* Like ctl_sql(), but returns NULL after an error.  ctl_answer_error() then has the message. */
 extern PGresult *ctl_sql_try(PGconn *connection, const char *statement,...);
 
-/* Instead of PQexec(), for a text that is sent as it is, such as a replication command. */
+/*
+ * Like PQexec(), but with a time limit.  The text is sent unchanged, as a
+ * replication command has to be.
+ */
 extern PGresult *ctl_sql_command(PGconn *connection, const char *command);
 
-/* A field of the last such error, as for PQresultErrorField(); empty if it had none. */
+/*
+ * Returns a field of the last error of ctl_sql_try(), as PQresultErrorField()
+ * does, but "" instead of NULL.
+ */
 extern const char *ctl_sql_error_field(int field);
 
-/* A column of the first row; empty for NULL, or if there is no row. */
+/*
+ * These read the named column of the first row.  Its text is empty if the
+ * value is NULL, or if there is no row.
+ */
 extern const char *ctl_sql_text(const PGresult *rows, const char *column);
 extern int	ctl_sql_integer(const PGresult *rows, const char *column);
 extern bool ctl_sql_is(const PGresult *rows, const char *column);

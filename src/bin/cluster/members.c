@@ -14,12 +14,18 @@
 #include "bin/output/message.h"
 #include "common/node_name.h"
 
-/* Not "node%d": a host that is called node1 is likely to have another ID. */
+/*
+ * The name of a node that has no other.  "node%d" would mislead, since a host
+ * called node1 is likely to have an ID other than 1.
+ */
 #define NAME_BY_ID		"id%d"
 
 #define SERVERS "SELECT node_id, host, udp_port, port, cluster_id, name FROM pg_leader_get_servers()"
 
-/* Before version 0.4, only the leader's port is told. */
+/*
+ * The substitute for SERVERS before version 0.4, where a server knows only its
+ * own PostgreSQL port and the leader's.
+ */
 #define PEERS \
 "SELECT p.node_id, host, port, CASE WHEN is_self THEN current_setting('port')::integer" \
 " WHEN p.node_id = leader_id THEN leader_port END, NULL, NULL FROM pg_leader_get_peers() AS p, pg_leader_get_status()"
@@ -31,7 +37,10 @@
 #define HAS_NODE_ID		"current_setting('pg_leader.node_id', true) = '%d' AND " CLUSTER_NAME " = '%s'"
 #define HAS_CLUSTER_ID	" AND (" CTL_CLUSTER_ID " = '%llu') IS NOT FALSE"
 
-/* Has a row for each member, and at least one. */
+/*
+ * Returns one row for each member, or a single row whose member columns are
+ * NULL.  The first columns (TELLER_*) describe the server that answers.
+ */
 const char *const ctl_members_query =
 "SELECT pg_leader_node_id(), pg_leader_leader_id(), current_setting('pg_leader.witness', true), " CLUSTER_NAME ","
 " member.* FROM (SELECT) AS one LEFT JOIN ("
@@ -46,7 +55,11 @@ enum
 	MEMBER_ID, MEMBER_HOST, MEMBER_UDP_PORT, MEMBER_PORT, MEMBER_CLUSTER_ID, MEMBER_NAME
 };
 
-/* What an answer is worth. */
+/*
+ * How reliable a server's list of the members is, in ascending order.
+ * OF_NOBODY means that there is no list, and OF_LOST_NODE that the node knows
+ * no leader.
+ */
 enum
 {
 	OF_NOBODY, OF_WITNESS, OF_LOST_NODE, OF_FOLLOWER, OF_LEADER
@@ -88,8 +101,10 @@ ctl_members_lookup(const Ctl *ctl, const char *name)
 }
 
 /*
- * Among the stored names of that kind (sql/sql_names.c), finds one of a member or of a removed node.
- * A node_id of -1 and a name of NULL match any.
+ * Searches the names of the given kind that the servers have stored
+ * (sql/sql_names.c), and returns the ID of a matching node, or -1. of_member
+ * selects whether that node must be a member, or must have been removed.  A
+ * node_id of -1 and a name of NULL match any node.
  */
 static int
 find_stored_name(const Ctl *ctl, const char *kind, bool of_member, int node_id, const char *name)
@@ -170,13 +185,21 @@ number_in(const PGresult *rows, int row, int column)
 	return (int) strtol(PQgetvalue(rows, row, column), NULL, 10);
 }
 
-/* Either all hosts are alike, or the nodes have the default of "init". */
+/*
+ * Guesses a node's PostgreSQL port.  Either both nodes have the same UDP port,
+ * and so probably the same PostgreSQL port, or they follow the default of
+ * "init", by which the UDP port is the PostgreSQL port plus one.
+ */
 int
 ctl_members_infer_port(int udp_port, int other_udp_port, int other_port)
 {
 	return udp_port == other_udp_port ? other_port : other_udp_port == other_port + 1 ? udp_port - 1 : 0;
 }
 
+/*
+ * Returns the PostgreSQL port of the member in this row, guessing it from the
+ * other rows if necessary, or 0.
+ */
 static int
 port_in(const PGresult *rows, int row)
 {
@@ -227,6 +250,10 @@ text_of(const CtlNode *node, int column)
 	return ctl_view_field(node, column) ? ctl_view_field(node, column) : "";
 }
 
+/*
+ * Rates the node's answer to ctl_members_query, from OF_NOBODY (useless) to
+ * OF_LEADER (most reliable).
+ */
 static int
 worth_of(const CtlNode *node)
 {
@@ -239,6 +266,7 @@ worth_of(const CtlNode *node)
 	return strcmp(text_of(node, TELLER_ID), text_of(node, TELLER_LEADER_ID)) == 0 ? OF_LEADER : OF_FOLLOWER;
 }
 
+/* Returns the node with the most reliable list of the members. */
 static const CtlNode *
 find_teller(const CtlNode *nodes, int count)
 {
@@ -276,6 +304,10 @@ ctl_members_add_server(Ctl *ctl, const char *host, int port)
 	return server;
 }
 
+/*
+ * Does the server have the member's host, and its port if that is known?  The
+ * member may be NULL.
+ */
 static bool
 is_at(const CtlMember *member, const CtlServer *server)
 {
@@ -283,6 +315,7 @@ is_at(const CtlMember *member, const CtlServer *server)
 		(member->port == 0 || member->port == strtol(server->port, NULL, 10));
 }
 
+/* Is one of the first "count" servers known to be this node? */
 static bool
 has_server(const Ctl *ctl, int count, int node_id)
 {
@@ -294,7 +327,11 @@ has_server(const Ctl *ctl, int count, int node_id)
 	return false;
 }
 
-/* Tells which nodes the given servers are.  Returns whether they are all of one cluster. */
+/*
+ * Sets the node ID of each server that the user has named, from its answer or
+ * else from its address.  Returns false if one of these servers belongs to
+ * another cluster than "teller", the node that has reported the members.
+ */
 static bool
 identify_given(const Ctl *ctl, const CtlNode *teller)
 {
@@ -320,7 +357,10 @@ identify_given(const Ctl *ctl, const CtlNode *teller)
 	return is_one_cluster;
 }
 
-/* To others, such as PgBouncer, the socket of this host's node means nothing. */
+/*
+ * Makes the local node's server appear under its member address instead of its
+ * Unix socket, which would be useless to others such as PgBouncer.
+ */
 static void
 show_local_address(const Ctl *ctl)
 {
@@ -337,6 +377,10 @@ show_local_address(const Ctl *ctl)
 	}
 }
 
+/*
+ * Removes each added server that is not at a member's address, or that
+ * duplicates another server.
+ */
 static void
 drop_outdated(Ctl *ctl)
 {
@@ -357,7 +401,10 @@ drop_outdated(Ctl *ctl)
 	ctl->count = kept;
 }
 
-/* Returns whether it has added one. */
+/*
+ * Adds a server to ctl->nodes for each member that has none and whose port is
+ * known.  Returns true if it added any.
+ */
 static bool
 add_missing(Ctl *ctl, const CtlNode *teller)
 {
@@ -382,7 +429,11 @@ add_missing(Ctl *ctl, const CtlNode *teller)
 	return has_added;
 }
 
-/* How many nodes the servers can be.  Two are one if they have the same name, or answer as the same node. */
+/*
+ * Returns an upper bound for the number of distinct nodes among the servers.
+ * Two servers count as one if they have the same host and port, or answer with
+ * the same node ID.
+ */
 static int
 count_distinct(const CtlNode *nodes, int count)
 {
@@ -400,7 +451,11 @@ count_distinct(const CtlNode *nodes, int count)
 	return distinct;
 }
 
-/* A name that is to be acted on has to be the latest. */
+/*
+ * Is this node's list of the members reliable enough for the command?  If the
+ * command line has a node's name, the names must be current, which only the
+ * leader can guarantee.
+ */
 static bool
 is_good_enough(const Ctl *ctl, const CtlNode *teller)
 {
@@ -408,8 +463,11 @@ is_good_enough(const Ctl *ctl, const CtlNode *teller)
 }
 
 /*
- * A CtlSettled about the Ctl.  Servers are only added when it is known which nodes the given
- * ones are.  A role that one server does not tell is not told by the others either.
+ * The CtlSettled callback of ctl_members_find(); "about" is the Ctl.  If
+ * members have to be added, we wait for all given servers, since we must first
+ * know which nodes those are.  If a server knows a leader but shows no
+ * members, the user's role lacks the privilege, and there is no point in
+ * waiting for the other servers.
  */
 static bool
 is_settled(const CtlNode *nodes, int count, const void *about)

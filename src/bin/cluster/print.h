@@ -12,27 +12,33 @@
 #include "bin/ctl.h"
 #include "pqexpbuffer.h"
 
-/* A key whose value is true, false or null, by the exit status. */
+/* Appends a key whose value is true, false or null, for CTL_YES, CTL_NO or CTL_CANNOT_TELL. */
 extern void ctl_print_verdict_json(PQExpBuffer json, const char *key, CtlExit status);
 
-/* The value of a key "leader": an object, or null. */
+/* Appends the value of the key "leader": an object, or null if there is no leader. */
 extern void ctl_print_leader_json(PQExpBuffer json, const CtlSummary *summary);
 
-/* Who leads, in a sentence without full stop; the caller frees it. */
+/* Returns an allocated sentence, without a period, that says which node leads. */
 extern char *ctl_print_leader_text(const CtlSummary *summary);
 
-/* Why a node has not answered; the second is for a table.  The caller frees it. */
+/*
+ * These return an allocated text that says why a node has not answered.  The
+ * second is for a table, and begins with "ERROR" or "UNREACHABLE".
+ */
 extern char *ctl_print_reason(const CtlNode *node);
 extern char *ctl_print_marked_failure(const CtlNode *node);
 
-/* Keys of an object: which server that is, and why it has not answered. */
+/*
+ * These append keys to a JSON object: the address of the node's server, and
+ * the reason why it has not answered.
+ */
 extern void ctl_print_server_json(PQExpBuffer json, const CtlNode *node);
 extern void ctl_print_message_json(PQExpBuffer json, const CtlNode *node);
 
-/* Why a node has not answered, as an error message, if it was asked. */
+/* Prints the error of a node whose query has failed.  Does nothing for any other node. */
 extern void ctl_print_failure(const CtlNode *node);
 
-/* How a message refers to that server. */
+/* Returns the text by which messages refer to the node's server. */
 extern const char *ctl_print_server(const CtlNode *node);
 
 /* Prints a line of JSON, and destroys the buffer. */

@@ -1,11 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * run_note.c
- *		What a run of a command leaves at the servers for the same command on other hosts.
+ *		The note that a run of a command leaves at the servers, for runs of
+ *		the same command on other hosts.
  *
- * A note is "ENDED BEGAN PURPOSE LEADER :MEMO HOSTS".  The times are in milliseconds by the clock of
- * the server that has the note, so the clocks of the hosts need not agree.  HOSTS has a digest of
- * each host followed by a comma, or is ALL_HOSTS.
+ * A note has the form "ENDED BEGAN PURPOSE LEADER :MEMO HOSTS".  The times are
+ * in milliseconds by the clock of the server that holds the note, so the
+ * clocks of the hosts need not agree.  HOSTS has a digest of each host
+ * followed by a comma, or is ALL_HOSTS.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,23 +21,38 @@
 #include "bin/lib/clock.h"
 #include "common/hashfn.h"
 
-/* Enough for a slow login, and too short for the maintenance of a host between two commands. */
+/*
+ * How long after the end of a run another run can still count as part of it.
+ * This is long enough for a slow login, and too short for the maintenance of a
+ * host between two commands.
+ */
 #define LATE_LIMIT_MS	15000
 
-/* No run can be late for such a note. */
+/*
+ * In the hosts of a note, this matches every host, so no later run counts as
+ * part of the noted ones.
+ */
 #define ALL_HOSTS		"*"
 
 #define DIGITS			"0123456789"
 #define MEMO_CHARACTERS	DIGITS "abcdefghijklmnopqrstuvwxyz"
 
-/* Ansible gives a terminal to its own program on the host, but not to the output of the command. */
+/*
+ * Tests whether the output goes to a terminal.  Standard input is not tested,
+ * since Ansible gives a terminal to its own program on the host, and only
+ * redirects the output of the command.
+ */
 bool
 ctl_run_note_is_attended(void)
 {
 	return isatty(STDOUT_FILENO) || isatty(STDERR_FILENO);
 }
 
-/* Containers share a kernel, and clones of a virtual machine may share a name. */
+/*
+ * Returns a digest that identifies this host, followed by a comma.  It covers
+ * both the host name and the kernel's boot ID, because containers share a
+ * kernel, and clones of a virtual machine may share a name.
+ */
 static char *
 own_host(void)
 {
@@ -53,7 +70,11 @@ own_host(void)
 	return psprintf("%08x,", hash_bytes((const unsigned char *) identity, (int) strlen(identity)));
 }
 
-/* Copies a word of these characters, which are safe in an SQL string.  Returns its end, or NULL if it is too long. */
+/*
+ * Copies the longest prefix of "text" that consists of the given characters
+ * into "word".  Callers allow only characters that are safe in an SQL string.
+ * Returns the end of that prefix, or NULL if it does not fit.
+ */
 static const char *
 take_word(const char *text, const char *characters, char *word, size_t size)
 {

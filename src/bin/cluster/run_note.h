@@ -1,22 +1,27 @@
 /*-------------------------------------------------------------------------
  *
  * run_note.h
- *		What a run of a command leaves at the servers for the same command on other hosts.
+ *		The note that a run of a command leaves at the servers, for runs of
+ *		the same command on other hosts.
  *
- * A tool that runs a command "on all hosts at once" does not start it everywhere at the same moment.
- * Ansible has five runs at a time, and each takes a login.  So a run may begin when the others
- * have ended.  It must not do their work again, but somebody who repeats a command means it.
+ * A tool that runs a command "on all hosts at once" does not start it
+ * everywhere at the same moment.  Ansible, for example, handles five hosts at
+ * a time, and has to log in at each.  So a run may begin when the others have
+ * ended.  Such a run must not repeat their work, but a user who repeats a
+ * command does want it done again.
  *
- * Such a tool runs the command once on each host, and without a terminal.  So a run is *late*, and
- * belongs to the runs before it, if all of this holds:
+ * Such a tool runs the command once on each host, and without a terminal.  So
+ * a run is called *late*, and counts as part of the runs before it, if all of
+ * the following hold:
  *
  * - The last run that took a turn (turn.h) had the same command and arguments.
  * - That run ended at most LATE_LIMIT_MS before this one began.
  * - None of the runs that belong together was on this host.
- * - Neither they nor this run had a terminal.
+ * - Neither those runs nor this one had a terminal.
  *
- * A server keeps one note in memory (sql/sql_run_note.c), and each run writes it to all servers.
- * Without a note, as before version 0.5 of the extension, a run is a new command.
+ * A server keeps one note in memory (sql/sql_run_note.c), and each run writes
+ * its note to all servers.  Without a note, as before version 0.5 of the
+ * extension, every run counts as a new command.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,31 +32,48 @@
 
 #define CTL_MEMO_SIZE	65
 
-/* The note as a column.  An argument that is not NULL replaces it. */
+/*
+ * An SQL expression that returns the server's note.  An argument other than
+ * NULL replaces the note.
+ */
 #define CTL_RUN_NOTE(argument) \
 CTL_IF_MAY_CALL("pg_leader_run_note(text)", "pg_leader_run_note(" argument ")", "NULL")
 
-/* Times are by ctl_clock_now_us(). */
+/*
+ * A parsed note, which describes a group of runs that belong together.  Times
+ * are by ctl_clock_now_us().
+ */
 typedef struct CtlRunNote
 {
-	int64		ended_us;		/* of the last run */
-	int64		began_us;		/* of the first run */
+	int64		ended_us;		/* end of the last run */
+	int64		began_us;		/* start of the first run */
 	uint32		purpose;		/* a digest of command and arguments */
-	int			leader_id;		/* when the first run began; -1: not known */
-	char		memo[CTL_MEMO_SIZE];	/* letters and digits, or empty */
-	char		hosts[1500];	/* of all those runs */
+	int			leader_id;		/* the leader when the first run began; -1:
+								 * not known */
+	char		memo[CTL_MEMO_SIZE];	/* the command's own data for its next
+										 * run: letters and digits, or empty */
+	char		hosts[1500];	/* digests of the hosts of these runs */
 } CtlRunNote;
 
-/* Does somebody watch this run at a terminal? */
+/* Does this run write to a terminal, so that a user is probably watching it? */
 extern bool ctl_run_note_is_attended(void);
 
-/* "now_ms" is the time of that server's answer, by its clock.  Returns false if the text is no note. */
+/*
+ * Parses a server's note into *note.  now_ms is the time of that server's
+ * answer, by its own clock.  Returns false if the text is not a valid note.
+ */
 extern bool ctl_run_note_read(const char *text, int64 now_ms, CtlRunNote *note);
 
-/* Is this run, which has the note's purpose and began at that time, late? */
+/*
+ * Is this run, which began at began_us, a late member of the runs that left
+ * the note?  The caller has checked that the purposes match.
+ */
 extern bool ctl_run_note_is_late(const CtlRunNote *note, int64 began_us);
 
-/* An expression in SQL for the note of a run that ends now, on this host.  It uses the column "now_ms". */
+/*
+ * Returns an SQL expression for the note of a run that ends now, on this host.
+ * The query has to provide the server's time in a column "now_ms".
+ */
 extern char *ctl_run_note_compose(const CtlRunNote *note);
 
 #endif							/* CTL_RUN_NOTE_H */

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * survey.c
- *		What "config" and "restart" know of each node.
+ *		Collects the state of each node for the commands "config" and
+ *		"restart".
  *
  *-------------------------------------------------------------------------
  */
@@ -15,10 +16,14 @@
 
 #define PAUSE_US		100000
 
-/* For a failover that is under way. */
+/* How many seconds we wait for a primary by default, in case a failover is in progress. */
 #define ELECTION_S		5
 
-/* The last columns count on the primary.  They list nodes, with a space on both sides of each ID. */
+/*
+ * The query that each node gets.  Its last five columns are only used in the
+ * primary's answer.  They are lists of nodes, with a space on both sides of
+ * each ID.
+ */
 #define SURVEY_QUERY \
 "SELECT s.node_id, s.node_role, s.server_state, " CTL_IS_PRIMARY "," \
 " s.paused, s.note, c.version, c.node_version, c.refusal," \
@@ -38,7 +43,10 @@
 " (SELECT string_agg(format(' %s ', node_id), '') FROM pg_leader_nodes WHERE wanted_role = 'witness') AS witnesses" \
 " FROM pg_leader_status AS s, pg_leader_fetch_config() AS c"
 
-/* That of the primary at the beginning. */
+/*
+ * The cluster ID of the primary that ctl_survey_begin() found.  Servers of
+ * other clusters are excluded.
+ */
 static const char *cluster_id = "";
 
 static int64 asked_us = 0;
@@ -180,6 +188,10 @@ ctl_survey_begin(Ctl *ctl)
 	exit(status);
 }
 
+/*
+ * Is there a primary, and has each node with data applied or refused its
+ * version of the shared configuration?
+ */
 static bool
 have_verdicts(const Ctl *ctl)
 {
@@ -194,7 +206,11 @@ have_verdicts(const Ctl *ctl)
 	return primary != NULL;
 }
 
-/* The answers of one round are not of one moment: the primary's may be older than an undoing. */
+/*
+ * Waits until two consecutive surveys show that all nodes have dealt with the
+ * primary's configuration.  One survey is not enough, because its answers are
+ * not simultaneous: the primary may have undone the change after it answered.
+ */
 bool
 ctl_survey_await_verdicts(Ctl *ctl, int64 end_us)
 {

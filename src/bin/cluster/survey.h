@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * survey.h
- *		What "config" and "restart" know of each node.
+ *		Collects the state of each node for the commands "config" and
+ *		"restart".
  *
  *-------------------------------------------------------------------------
  */
@@ -10,48 +11,67 @@
 
 #include "bin/cluster/view.h"
 
-/* Asks all nodes.  Each that answers has the columns of SURVEY_QUERY in survey.c. */
+/* Queries all nodes.  Each node that answers then has the columns of SURVEY_QUERY in survey.c. */
 extern void ctl_survey_ask(Ctl *ctl);
 
-/* When the nodes were last asked; no answer is older. */
+/* Returns when the nodes were last queried.  No answer is older than that. */
 extern int64 ctl_survey_asked_us(void);
 
-/* A column of that answer, as by ctl_view_text(); 0 or false if there is none. */
+/* These return the named column of a node's answer, or 0 or false if there is no such value. */
 extern int64 ctl_survey_number(const CtlNode *node, const char *column);
 extern bool ctl_survey_is(const CtlNode *node, const char *column);
 
-/* Also for a node that has not answered. */
+/*
+ * These return a node's ID and name, and also work for a node that has not
+ * answered.  The ID is -1 if it is unknown.
+ */
 extern int	ctl_survey_node_id(const CtlNode *node);
 extern const char *ctl_survey_name(const Ctl *ctl, const CtlNode *node);
 
-/* Has it answered as a node with data?  A server that is named twice counts once. */
+/*
+ * Has the node answered as a member that has data?  If a server is named
+ * twice, only its first entry counts.
+ */
 extern bool ctl_survey_has_data(const Ctl *ctl, const CtlNode *node);
 
-/* Has it failed to answer, and is no witness? */
+/* Has the node failed to answer?  A witness never counts as missing. */
 extern bool ctl_survey_is_missing(const Ctl *ctl, const CtlNode *node);
 
-/* Is that node in one of the primary's lists? */
+/* Is node_id in the list that the primary has returned in the named column, such as "voters"? */
 extern bool ctl_survey_lists(const Ctl *ctl, const char *column, int node_id);
 
-/* The one that accepts writes, or NULL. */
+/* Returns the node whose server is the primary, or NULL. */
 extern CtlNode *ctl_survey_primary(const Ctl *ctl);
 
-/* Asks, and returns the primary.  If there is none, or the servers are of several clusters, it says so and exits. */
+/*
+ * Makes the first survey, and returns the primary.  If there is none, or if
+ * the servers belong to several clusters, prints an error and exits.
+ */
 extern CtlNode *ctl_survey_begin(Ctl *ctl);
 
-/* Asks until all that answer have applied or refused the primary's configuration; false at the deadline. */
+/*
+ * Repeats the survey until each node that answers has applied or refused the
+ * primary's version of the shared configuration.  Returns false if the
+ * deadline comes first.
+ */
 extern bool ctl_survey_await_verdicts(Ctl *ctl, int64 end_us);
 
-/* Asks again after a pause; false at the deadline. */
+/* Pauses, and repeats the survey.  Returns false instead if the deadline has passed. */
 extern bool ctl_survey_again(Ctl *ctl, int64 end_us);
 
-/* By --timeout, or else after that many seconds. */
+/*
+ * Returns the deadline for a wait that begins now: after --timeout if that was
+ * given, or else after default_s.
+ */
 extern int64 ctl_survey_deadline(const Ctl *ctl, int default_s);
 
-/* Has the node's server run a statement, in a session of its own.  The result is like a node's. */
+/*
+ * Runs a statement on the node's server, in a separate session.  Returns a new
+ * CtlNode with the result or the error.
+ */
 extern CtlNode *ctl_survey_call(const Ctl *ctl, const CtlNode *node, const char *statement, int64 end_us);
 
-/* Prints why it has failed, and returns the exit status for that. */
+/* Prints the error of the node's last query, and returns the corresponding exit status. */
 extern CtlExit ctl_survey_fail(const Ctl *ctl, const CtlNode *node);
 
 #endif							/* CTL_SURVEY_H */

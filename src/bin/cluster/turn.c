@@ -3,9 +3,10 @@
  * turn.c
  *		Lets runs of a command that began on several hosts at once take turns.
  *
- * An announcement is "pg_leaderctl QUEUE TICKET ID PURPOSE LEADER BEGAN", of which the ticket is 0
- * while the run chooses one.  BEGAN is in milliseconds by the clock of that server, so the clocks
- * of the hosts need not agree.
+ * An announcement has the form "pg_leaderctl QUEUE TICKET ID PURPOSE LEADER
+ * BEGAN".  The ticket is the run's position in the queue, and is 0 while the
+ * run chooses one.  BEGAN is in milliseconds by the clock of the server that
+ * shows the announcement, so the clocks of the hosts need not agree.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,14 +21,20 @@
 
 #define PAUSE_US		50000
 
-/* A hung server may be the reason for the command, so it is soon left out. */
+/*
+ * The time limit for a server's first answer.  It is short, because a hung
+ * server may be the very reason for the command, and should not delay it.
+ */
 #define ANSWER_LIMIT_US	INT64CONST(1000000)
 
 #define NOW_MS			"(1000 * extract(epoch FROM clock_timestamp()))::bigint"
 
 /*
- * Any role can choose its application_name, so only those count that could run the command anyway.
- * A session that has been silent for long may be that of a host that is lost.
+ * The query that sets this run's announcement, and returns those of the other
+ * runs.  Since any role can choose its application_name, it counts only
+ * sessions of roles that could run the command anyway.  It also ignores
+ * sessions that have been idle for long, which may belong to a host that is
+ * lost.
  */
 #define ANNOUNCE \
 "SELECT pg_leader_leader_id(), pg_leader_term(), to_hex(now_ms)," \
@@ -39,7 +46,11 @@
 " FROM (SELECT (1000 * extract(epoch FROM now()))::bigint, 'pg_leaderctl %s ') AS given(now_ms, prefix)," \
 " set_config('application_name', prefix || '%x %08x %04x %d ' || to_hex(now_ms - " INT64_FORMAT "), false) AS own"
 
-/* The note comes first here and last above, so a run that finds the announcement gone finds the note. */
+/*
+ * The query that writes the run's note and withdraws its announcement.  The
+ * note is written first here, and read last in ANNOUNCE, so a run that finds
+ * the announcement gone is sure to find the note.
+ */
 #define FAREWELL \
 "SELECT " CTL_RUN_NOTE("%s") ", set_config('application_name', 'pg_leaderctl', false)" \
 " FROM (SELECT " NOW_MS ") AS given(now_ms)"
@@ -49,7 +60,10 @@ enum
 	OWN_LEADER_ID, OWN_TERM, OWN_NOW, OTHERS, NOTE, NOTE_READ_AT
 };
 
-/* What the other runs in the queue have announced. */
+/*
+ * A summary of the other runs in the queue: their highest ticket, and whether
+ * one is ahead of this run.
+ */
 typedef struct Others
 {
 	uint32		last_ticket;
@@ -58,7 +72,10 @@ typedef struct Others
 
 static CtlTurn *turns = NULL;
 
-/* The leader as the node with the latest term knows it. */
+/*
+ * Returns the leader's ID as reported by the node with the highest term among
+ * those that know a leader, or -1.
+ */
 static int
 find_leader(const CtlTurn *turn)
 {
@@ -75,8 +92,11 @@ find_leader(const CtlTurn *turn)
 }
 
 /*
- * Each run adopts the beginning of the runs that are ahead of it.  An age is taken to be of the
- * moment of the answer, so it never grows by being passed on.
+ * Parses the other runs' announcements in one server's answer, and updates
+ * *others.  From runs with the same purpose that are ahead, this run adopts
+ * the earliest start and the leader at that time.  Another run's age is
+ * counted back from the present instead of from the server's answer, so that
+ * an age never grows by being passed from run to run.
  */
 static void
 read_others(CtlTurn *turn, const CtlNode *node, Others *others)
@@ -112,7 +132,10 @@ read_others(CtlTurn *turn, const CtlNode *node, Others *others)
 	pg_free(list);
 }
 
-/* Tells the servers of this run, and reads what the others have told.  Returns how many have answered. */
+/*
+ * Announces this run at the servers, and summarizes the announcements of the
+ * other runs in *others.  Returns the number of servers that have answered.
+ */
 static int
 announce(CtlTurn *turn, int64 limit_us, Others *others)
 {
@@ -127,7 +150,11 @@ announce(CtlTurn *turn, int64 limit_us, Others *others)
 	{
 		CtlNode    *node = &turn->nodes[i];
 
-		/* A pooler would give the session to another client, name and all. */
+		/*
+		 * Stop using a server that has timed out or refused.  Do not use a
+		 * pooler either, which would give the session, with our announcement,
+		 * to another client.
+		 */
 		turn->is_asked[i] &= !node->is_pooler && !node->has_timed_out && node->state != CTL_REFUSED;
 		answered += node->state == CTL_ANSWERED;
 		if (ctl_view_field(node, OTHERS))
@@ -136,7 +163,10 @@ announce(CtlTurn *turn, int64 limit_us, Others *others)
 	return answered;
 }
 
-/* Runs with the same command and arguments have the same purpose. */
+/*
+ * Returns the run's "purpose": a digest that is the same for runs with the
+ * same command and arguments.
+ */
 static uint32
 digest_purpose(const Ctl *ctl)
 {
@@ -151,6 +181,7 @@ digest_purpose(const Ctl *ctl)
 	return digest;
 }
 
+/* The atexit() handler, which ends all turns of this run. */
 static void
 end_all(void)
 {
@@ -158,6 +189,10 @@ end_all(void)
 		(void) ctl_turn_end(turn);
 }
 
+/*
+ * Allocates a turn, which has its own connections to the servers, and arranges
+ * for it to end at exit.
+ */
 static CtlTurn *
 make_turn(const Ctl *ctl, const char *queue)
 {
@@ -184,7 +219,10 @@ make_turn(const Ctl *ctl, const char *queue)
 			ctl_query_exclude(&turn->nodes[i], ctl->nodes[i].known_failure);
 	}
 
-	/* Otherwise each question would replace the announcement for a moment. */
+	/*
+	 * Keep query.c from setting application_name in each query, which would
+	 * hide the announcement for a moment.
+	 */
 	turn->servers = *ctl->servers;
 	turn->servers.has_application_name = true;
 	if (getentropy(&turn->id, sizeof(turn->id)) != 0)
@@ -195,7 +233,11 @@ make_turn(const Ctl *ctl, const char *queue)
 	return turns = turn;
 }
 
-/* Takes over what the runs ahead have announced, and what the newest note in the last answers says. */
+/*
+ * Sets the turn's public fields from what the runs ahead have announced, and
+ * from the newest note in the servers' last answers.  The note's start and
+ * leader are used only if this run is late (run_note.h).
+ */
 static void
 adopt(CtlTurn *turn)
 {
@@ -238,7 +280,10 @@ ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_inter
 	if (turn->count == 0)
 		return turn;
 
-	/* If most servers are that slow, it is no reason to leave them out. */
+	/*
+	 * If no majority of the servers answers within the short limit, they may
+	 * all be slow rather than hung.  Try again with the normal limit.
+	 */
 	if (2 * announce(turn, answer_us, &others) <= turn->count)
 	{
 		for (int i = 0; i < turn->count; i++)
@@ -295,7 +340,12 @@ ctl_turn_renew(CtlTurn *turn)
 		(void) announce(turn, ANSWER_LIMIT_US, &others);
 }
 
-/* A session outlasts its connection by a moment, in which the next command might join this run. */
+/*
+ * Writes the run's note, withdraws its announcement, and closes the
+ * connections.  Closing alone would not do: a session outlives its connection
+ * by a moment, in which the next command could mistake itself for part of this
+ * run.
+ */
 int
 ctl_turn_end(CtlTurn *turn)
 {

@@ -3,16 +3,20 @@
  * turn.h
  *		Lets runs of a command that began on several hosts at once take turns.
  *
- * The first run does the work.  Each later one waits for it, learns when the first of them began
- * and who led then, and does only what is still missing.  So together they have the result of one
- * run, and a run that is killed is continued by the next.
+ * A run is one invocation of pg_leaderctl.  The first run does the work.  Each
+ * later run waits for it, learns when the first run began and which node led
+ * at that time, and does only what is still missing.  So together they have
+ * the result of one run, and a run that is killed is continued by the next.
  *
- * A run announces itself in the application_name of an idle session at each server, so a run that
- * is killed holds nobody up.  The order is that of Lamport's bakery algorithm, which needs any two
- * runs to reach one server in common.  If they do not, or a wait is over, they go on side by side.
- * That is safe, as the servers check each step: turns only save work.
+ * A run announces itself in the application_name of an idle session at each
+ * server, so the announcement of a killed run disappears and blocks no other
+ * run.  The order is that of Lamport's bakery algorithm, which requires that
+ * any two runs reach one server in common.  If they do not, or if a wait times
+ * out, the runs proceed concurrently.  That is safe, because the servers check
+ * each step: turns only save work.
  *
- * A run that begins just after the others have ended learns the same from their note (run_note.h).
+ * A run that begins just after the others have ended gets the same information
+ * from their note (run_note.h).
  *
  *-------------------------------------------------------------------------
  */
@@ -24,18 +28,22 @@
 
 typedef struct CtlTurn
 {
-	/* Of the earliest run with the same arguments, which may be this one. */
-	int64		began_us;		/* by ctl_clock_now_us() */
-	int			leader_id;		/* at that time; -1: not known */
-	bool		is_shared;		/* there was another such run */
+	/*
+	 * These describe the earliest run with the same arguments, which may be
+	 * this run.
+	 */
+	int64		began_us;		/* its start, by ctl_clock_now_us() */
+	int			leader_id;		/* the leader at that time; -1: not known */
+	bool		is_shared;		/* there was another run with these arguments */
 
 	/*
-	 * What the last run has left if it had the same arguments, and what this
-	 * one leaves.
+	 * The command's own data: what the previous run has left, if it had the
+	 * same arguments.  The caller may change it, and ctl_turn_end() leaves it
+	 * for the next run.
 	 */
 	char		memo[CTL_MEMO_SIZE];
 
-	/* For turn.c alone. */
+	/* The remaining fields are private to turn.c. */
 	struct CtlTurn *next;
 	CtlServers	servers;
 	CtlNode    *nodes;
@@ -45,7 +53,8 @@ typedef struct CtlTurn
 	uint32		purpose;
 	uint32		id;
 	uint32		ticket;
-	uint32		adopted_ticket; /* of the run that has told leader_id */
+	uint32		adopted_ticket; /* ticket of the run from which told_leader_id
+								 * was taken */
 	pid_t		owner;
 	int64		own_began_us;
 	int64		answer_us;
@@ -53,33 +62,44 @@ typedef struct CtlTurn
 	bool		is_late;
 
 	/*
-	 * As announced.  What a late run has from a note is not true of the
-	 * others.
+	 * The start and the leader that this run announces.  They exclude what a
+	 * late run has read from a note, since that does not apply to the other
+	 * runs.
 	 */
 	int64		told_began_us;
 	int			told_leader_id;
 
-	CtlRunNote	note;			/* the one that it continues, or empty */
+	CtlRunNote	note;			/* the note that this run continues, or an
+								 * empty one */
 } CtlTurn;
 
 /*
- * Returns when no earlier run is in that queue, after limit_us, or when is_interrupted() says so,
- * unless that is NULL.  The queue is named after the command.  A dry run takes no turn.
+ * Joins the named queue, which is usually named after the command, and waits
+ * until no earlier run is left in it.  Also returns after limit_us, or when
+ * is_interrupted(), which may be NULL, returns true.  A dry run does not join
+ * the queue.
  */
 extern CtlTurn *ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_interrupted) (void));
 
-/* Goes to the end of the queue, and waits as above. */
+/* Moves this run to the end of its queue, and waits as ctl_turn_take() does. */
 extern void ctl_turn_yield(CtlTurn *turn, int64 limit_us);
 
-/* For a run that leaves something out.  If that is because it is late, tells the user how to repeat the command. */
+/*
+ * To be called by a run that skips some work.  If the reason is that the run
+ * is late (run_note.h), tells the user how to repeat the command.
+ */
 extern void ctl_turn_explain(const CtlTurn *turn);
 
-/* Announces the run again, as servers that have restarted have forgotten it. */
+/*
+ * Announces the run again at all servers, since a server that has restarted
+ * has lost the announcement.
+ */
 extern void ctl_turn_renew(CtlTurn *turn);
 
 /*
- * The next run may go on.  This also happens when the program ends.  Returns how many servers
- * have taken the note.
+ * Leaves the queue, so that the next run can proceed, and writes the run's
+ * note.  This also happens when the program exits.  Returns the number of
+ * servers that have stored the note.
  */
 extern int	ctl_turn_end(CtlTurn *turn);
 

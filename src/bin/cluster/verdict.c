@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * verdict.c
- *		Whether the cluster can do without a node, by what one server knows.
+ *		Judges from one server's knowledge whether the cluster can do without
+ *		a node.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,7 +11,7 @@
 #include "bin/client/sql.h"
 #include "bin/cluster/verdict.h"
 
-/* What the server knows of each member. */
+/* Returns each member's roles, and whether the queried server hears from it. */
 #define MEMBERS_QUERY \
 "SELECT node_id, n.role, wanted_role, n.is_self, n.is_self OR reachable, min_copies" \
 " FROM (SELECT min_copies FROM pg_leader_status) AS s, pg_leader_nodes AS n JOIN pg_leader_peers USING (node_id)"
@@ -20,7 +21,10 @@ enum
 	MEMBER_ID, MEMBER_ROLE, MEMBER_WANTED_ROLE, MEMBER_IS_SELF, MEMBER_RUNS
 };
 
-/* A suspended voter counts as a witness. */
+/*
+ * Converts the name of a role.  Any role but "voter" and "replica", such as a
+ * suspended voter, counts as a witness.
+ */
 static RaftNodeRole
 read_role(const char *name)
 {

@@ -1,9 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * verdict.h
- *		Whether the cluster can do without a node, by what one server knows.
+ *		Judges from one server's knowledge whether the cluster can do without
+ *		a node.
  *
- * Not every primary gives verdicts or grants restarts, so this uses only views of version 0.3.
+ * A primary of an older version neither gives such verdicts nor grants
+ * restarts, so this uses only the views of version 0.3.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,7 +15,11 @@
 #include "common/readiness.h"
 #include "libpq-fe.h"
 
-/* RAFT_NO_NODE stands for that server's own node.  If the server cannot tell, the node is dispensable. */
+/*
+ * Queries the server, and returns the verdict on node_id; RAFT_NO_NODE stands
+ * for that server's own node.  If the query fails, the node counts as
+ * dispensable.
+ */
 extern Verdict ctl_verdict_ask(PGconn *connection, int node_id);
 
 #endif							/* CTL_VERDICT_H */

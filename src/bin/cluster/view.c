@@ -3,9 +3,9 @@
  * view.c
  *		What the nodes answer about the cluster, and what follows from it.
  *
- * The answers are not of the same moment.  Two nodes may say that they lead,
- * one after the other, while leadership changes hands: then that of the
- * greater term is the later one.
+ * The answers are not simultaneous.  While the leadership changes hands, two
+ * nodes may each say that they lead.  The answer with the higher term is then
+ * the current one.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,8 +20,9 @@
 #define MILLISECONDS(column) "trim_scale(round(1000 * extract(epoch FROM " column "), 1)) || ' ms'"
 
 /*
- * Columns that a database lacks whose extension was not updated: a query cannot
- * name them, but what "data" has of the row can be looked up.
+ * Reads a column that an older version of the extension lacks.  Naming the
+ * column would fail there, so it is looked up in "data", the row as JSON,
+ * which yields NULL instead.
  */
 #define LATER(column) "data ->> '" column "'"
 #define LATER_INTERVAL(column) "extract(epoch FROM (" LATER(column) ")::interval)"
@@ -34,25 +35,33 @@ CTL_IF_MAY_CALL("pg_catalog.pg_control_system()", \
 				"NULL::bigint")
 
 /*
- * What pg_leader_transfer() waits for at most.  The setting in force may be an
- * older one; then the limit is a little wrong.
+ * An SQL expression for the longest time, in seconds, that
+ * pg_leader_transfer() waits.  The node may still be using an earlier value of
+ * the setting; then this limit is slightly off.
  */
 #define TRANSFER_LIMIT \
 "(SELECT ceil(greatest(3 * setting::numeric / 1000, 10)) FROM pg_settings" \
 " WHERE name = 'pg_leader.election_timeout_max')"
 
-/* Older libraries do not have these. */
+/* Tests a Boolean setting, which counts as off if an older library does not have it. */
 #define IS_ON(setting) "(current_setting('" setting "', true) IS NOT DISTINCT FROM 'on')"
 #define IS_WITNESS		IS_ON("pg_leader.witness")
 #define HAS_FAILOVER	"(" IS_ON("pg_leader.failover") " OR " IS_WITNESS ")"
 
-/* Whether it leads, and in which term, is one answer to one call. */
+/*
+ * The columns of ctl_view_leader_query.  Whether the node leads, and in which
+ * term, both come from one call of pg_leader_fencing_token(), so that they are
+ * consistent.
+ */
 #define LEADER_COLUMNS \
 "pg_leader_node_id(), coalesce(token, pg_leader_term())," \
 " CASE WHEN token IS NULL THEN pg_leader_leader_id() ELSE pg_leader_node_id() END," \
 " token IS NOT NULL, " TRANSFER_LIMIT ", " OWN_ROLE ", " HAS_FAILOVER
 
-/* NULL if the function is missing, or forbidden. */
+/*
+ * An SQL expression for one column of a function's result, as text.  It is
+ * NULL if the function is missing, or the user may not call it.
+ */
 #define WORD_OF(column, function, signature, arguments) \
 CTL_IF_MAY_CALL(function signature, "(SELECT " column "::text FROM " function arguments ")", "NULL::text")
 
@@ -66,8 +75,9 @@ const char *const ctl_view_leader_query =
 "SELECT " LEADER_COLUMNS " FROM pg_leader_fencing_token() AS token";
 
 /*
- * Before version 0.3 it is inferred: from lease and role, or in 0.1 from the lease
- * alone, which a new primary has some moments before it lets anybody write.
+ * Before version 0.3, a server does not report takes_writes, so this query
+ * infers it from the lease and the database role.  Version 0.1 has only the
+ * lease, which a new primary holds some moments before it accepts writes.
  */
 const char *const ctl_view_writable_query =
 "SELECT " LEADER_COLUMNS ", takes_writes, takes_writes OR CASE WHEN token IS NOT NULL AND " HAS_FAILOVER
@@ -96,7 +106,11 @@ SECONDS("heartbeat_interval") ", " SECONDS("election_timeout_min") ", "
 SECONDS("election_timeout_max") ")"
 " FROM pg_leader_status AS s, to_jsonb(s) AS data";
 
-/* Has a row only if the server does not run pg_leader, whose settings are then unknown to it. */
+/*
+ * Asks a server without pg_leader whether it is a primary, and of which
+ * database.  The query returns no row if the server runs pg_leader, which is
+ * recognized by the setting pg_leader.node_id.
+ */
 static const char *const plain_query =
 "SELECT NOT in_recovery, " SYSTEM_IDENTIFIER ", " CTL_STARTED_AT " FROM pg_is_in_recovery() AS in_recovery"
 " WHERE NOT EXISTS (SELECT FROM pg_settings WHERE name = 'pg_leader.node_id' AND setting <> '-1')";
@@ -122,14 +136,21 @@ SECONDS("last_round_trip") ", " SECONDS("last_measured") ")"
 "SELECT node_id, address, role, wanted_role, CASE WHEN is_leader THEN 'yes' END," \
 " membership_version, note, to_jsonb(n) - 'is_self' FROM " source " AS n ORDER BY node_id"
 
-/* Before version 0.3, the nodes of pg_leader.cluster are all voters. */
+/*
+ * The substitute for pg_leader_nodes before version 0.3, where all nodes of
+ * pg_leader.cluster are voters.
+ */
 #define FROM_PEERS \
 "(SELECT node_id, concat(CASE WHEN strpos(host, ':') > 0 THEN '[' || host || ']' ELSE host END, ':'," \
 " port) AS address," \
 " 'voter' AS role, 'voter' AS wanted_role, coalesce(node_id = pg_leader_leader_id(), false) AS is_leader," \
 " 0 AS membership_version, note FROM pg_leader_peers)"
 
-/* The token refers to what is waited for, so it is asked for afterwards. */
+/*
+ * Builds the query that waits for a leader.  The subquery refers to the result
+ * of pg_leader_wait() only to ensure that the fencing token is read after the
+ * wait.
+ */
 char *
 ctl_view_wait_query(int64 limit_us)
 {
@@ -273,7 +294,7 @@ ctl_view_is_foreign(const CtlNode *node, const char *cluster_id)
 	return own[0] != '\0' && cluster_id[0] != '\0' && strcmp(own, cluster_id) != 0;
 }
 
-/* Does another node of its cluster name the same leader? */
+/* Does a second node of the reporter's cluster name the same leader as the reporter? */
 static bool
 is_seconded(const CtlNode *nodes, int count, const CtlNode *reporter)
 {
@@ -288,8 +309,10 @@ is_seconded(const CtlNode *nodes, int count, const CtlNode *reporter)
 }
 
 /*
- * Was the node's cluster given up, and did it have the reporter as a member?  Connections of
- * their own leave the answers of the two as they are.
+ * Has the node's cluster been replaced by the reporter's?  That is so if the
+ * node reports that its cluster was given up, and lists the reporter as a
+ * member, at the same address.  This uses separate connections, so that both
+ * nodes keep their current answers.
  */
 static bool
 is_replaced_by(const Ctl *ctl, const CtlNode *node, const CtlNode *reporter)
@@ -359,7 +382,10 @@ ctl_view_same_cluster(const CtlNode *node, const CtlSummary *summary)
 		return false;
 	told = ctl_view_field(summary->told_by, CTL_STATUS_CLUSTER_NAME);
 
-	/* A node may not have heard of a change of the membership yet. */
+	/*
+	 * The numbers of nodes must match only at the same membership version,
+	 * since a node may not have heard of a change yet.
+	 */
 	return strcmp(name ? name : "", told ? told : "") == 0 &&
 		(ctl_view_number(node, CTL_STATUS_NODE_COUNT, 0) == summary->cluster_size ||
 		 ctl_view_number(node, CTL_STATUS_MEMBERSHIP_VERSION, 0) !=
@@ -375,7 +401,11 @@ ctl_view_agrees(const CtlNode *node, const CtlSummary *summary)
 		(summary->leader_id < 0 || term_of(node) == summary->term);
 }
 
-/* Whose word counts for more? */
+/*
+ * Is the answer of "node" more authoritative than that of "than", which may be
+ * NULL?  What counts, in this order, is holding the lease, knowing a leader,
+ * the term, and the membership version.
+ */
 static bool
 is_better_reporter(const CtlNode *node, const CtlNode *than)
 {
@@ -440,9 +470,11 @@ ctl_view_has_failover(const CtlNode *node)
 }
 
 /*
- * Before version 0.3 it is inferred.  With failover, a former primary refuses writes until it
- * is a standby, and a new one until it has that role.  What PostgreSQL itself refuses does not
- * count, as in CTL_IS_PRIMARY.
+ * Returns whether the node's server is an open primary.  A server before
+ * version 0.3 does not report this, so it is inferred: with failover, a former
+ * primary refuses writes until it is a standby, and a new one until it has the
+ * database role "primary".  Writes that PostgreSQL itself refuses, as for lack
+ * of space, do not count, as in CTL_IS_PRIMARY.
  */
 bool
 ctl_view_is_open_primary(const CtlNode *node)
@@ -460,7 +492,10 @@ ctl_view_is_open_primary(const CtlNode *node)
 		(!ctl_view_has_failover(node) || ctl_view_is_leader(node));
 }
 
-/* From whichever question the server has answered. */
+/*
+ * Returns a field from the node's answer to plain_query if it has one, and
+ * otherwise from its status.
+ */
 static const char *
 either_field(const CtlNode *node, CtlStatusColumn column, PlainColumn plain_column)
 {
@@ -475,7 +510,10 @@ ctl_view_compare_primaries(const CtlNode *one, const CtlNode *other)
 	const char *identifier = either_field(one, CTL_STATUS_SYSTEM_IDENTIFIER, PLAIN_SYSTEM_IDENTIFIER);
 	const char *compared = either_field(other, CTL_STATUS_SYSTEM_IDENTIFIER, PLAIN_SYSTEM_IDENTIFIER);
 
-	/* To the microsecond: then it is one server with two names. */
+	/*
+	 * If the start times agree to the microsecond, this is one server with
+	 * two addresses.
+	 */
 	if (!ctl_view_is_open_primary(one) || !ctl_view_is_open_primary(other) ||
 		strcmp(either_field(one, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT),
 			   either_field(other, CTL_STATUS_STARTED_AT, PLAIN_STARTED_AT)) == 0)
