@@ -27,12 +27,15 @@ typedef enum PeerColumn
 	PEER_REACHABLE,				/* empty while the ticker does not run */
 	PEER_PRIORITY,
 	PEER_STANDING,
-	PEER_DROP_REASON,			/* for servers without records */
-	PEER_DEBIAN_CLUSTER			/* of the server that is asked, as "15-main" */
+	PEER_DROP_REASON,			/* used for servers that report findings only
+								 * in their note */
+	PEER_DEBIAN_CLUSTER			/* Debian's name of the queried server, such
+								 * as "15-main" */
 } PeerColumn;
 
 /* --- each server's own status --------------------------------------------- */
 
+/* Returns a field of the server's answer to the status query, or "" if there is none. */
 static const char *
 status_of(const CtlCheck *check, int server, CtlStatusColumn column)
 {
@@ -41,7 +44,11 @@ status_of(const CtlCheck *check, int server, CtlStatusColumn column)
 	return text ? text : "";
 }
 
-/* Decides whether a server that has answered stands for a node of the cluster. */
+/*
+ * Determines which node of the cluster an answering server represents.  Adds a
+ * finding instead if the server was removed, belongs to another cluster, or
+ * shares its node ID with another server.
+ */
 static void
 identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 {
@@ -81,6 +88,10 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 									 check->ctl->nodes[other].server->name, node->server->name), NULL);
 }
 
+/*
+ * Adds a finding if there is no leader, if the leader lacks the lease, or if
+ * its server is not an open primary.
+ */
 static void
 check_leader(CtlCheck *check, const CtlSummary *summary)
 {
@@ -101,7 +112,11 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 					  "it leads, but accepts no writes", NULL);
 }
 
-/* False: the membership could not be read. */
+/*
+ * Reads the status and the findings of all servers, matches servers with
+ * nodes, and checks the leader.  Returns false if the membership could not be
+ * read.
+ */
 static bool
 check_status(CtlCheck *check)
 {
@@ -145,7 +160,10 @@ check_status(CtlCheck *check)
 
 /* --- what the nodes know of each other ------------------------------------ */
 
-/* Of the answer to peers_query; empty if there is none. */
+/*
+ * Returns what a server says of node "id" in its answer to peers_query, or ""
+ * if there is no such row.
+ */
 static const char *
 peer_field(const CtlCheck *check, int server, int id, PeerColumn column)
 {
@@ -159,7 +177,10 @@ peer_field(const CtlCheck *check, int server, int id, PeerColumn column)
 	return "";
 }
 
-/* The first server that says so of that node, or CTL_NONE. */
+/*
+ * Returns the first server that reports node "id" with this value of
+ * "reachable" ("t" or "f"), or CTL_NONE.
+ */
 static int
 find_reporter(const CtlCheck *check, int id, const char *reachable)
 {
@@ -171,7 +192,7 @@ find_reporter(const CtlCheck *check, int id, const char *reachable)
 	return CTL_NONE;
 }
 
-/* Empty if that server does not drop the peer's datagrams. */
+/* Returns the reason why the server drops the peer's datagrams, or "" if it does not drop them. */
 static const char *
 drop_reason(const CtlCheck *check, int server, int peer)
 {
@@ -182,7 +203,11 @@ drop_reason(const CtlCheck *check, int server, int peer)
 	return drop && drop->detail ? drop->detail : "";
 }
 
-/* Each node sends to each other one about once a second, also between standbys. */
+/*
+ * Adds a finding if the server does not hear the peer, or drops its datagrams.
+ * This can be checked for any pair, as each node sends to each other node
+ * about once a second, even between standbys.
+ */
 static void
 check_udp(CtlCheck *check, int server, int peer)
 {
@@ -208,7 +233,11 @@ check_udp(CtlCheck *check, int server, int peer)
 									 peer_field(check, server, peer, PEER_PORT)));
 }
 
-/* A server that is down cannot tell how it is started, but its host is probably like the others. */
+/*
+ * Returns the command to suggest for starting a server.  A server that is down
+ * cannot say how it is started, so we assume that its host is set up like
+ * those of the servers that answer.
+ */
 static const char *
 find_start_command(CtlCheck *check)
 {
@@ -222,7 +251,11 @@ find_start_command(CtlCheck *check)
 	return "pg_ctl start";
 }
 
-/* A node for which no given server answers. */
+/*
+ * Adds the finding for a node for which no given server answers.  The node is
+ * reported as down if other nodes say that they do not hear it and none does
+ * hear it, and otherwise as not checked.
+ */
 static void
 check_absent(CtlCheck *check, int id)
 {
@@ -259,6 +292,10 @@ check_absent(CtlCheck *check, int id)
 		finding->severity = SEVERITY_NOTICE;
 }
 
+/*
+ * Checks one node: whether it is there, whether the others hear it, its
+ * standing, and its priority.
+ */
 static void
 check_node(CtlCheck *check, int id)
 {
@@ -282,8 +319,9 @@ check_node(CtlCheck *check, int id)
 /* --- one finding for a node that is down ---------------------------------- */
 
 /*
- * The user may have named it by another address, but if only one server and one node are
- * missing, they belong together.
+ * Guesses the node of an unreachable server.  The user may have named the
+ * server by another address than the membership has, but if only one server
+ * and one node are missing, they belong together.
  */
 int
 ctl_check_guess_node(const CtlCheck *check, int server)
@@ -304,7 +342,11 @@ ctl_check_guess_node(const CtlCheck *check, int server)
 	return absent == 1 && check->silent_count == 1 ? found : CTL_NONE;
 }
 
-/* Why its server gives no answer is kept, as a detail. */
+/*
+ * Returns true if the finding is redundant, because it concerns a node that is
+ * already reported as down.  If the finding is the connection error of that
+ * node's server, the error becomes the detail of the "down" finding.
+ */
 static bool
 merge_into_node_down(CtlCheck *check, const CtlFinding *finding)
 {
@@ -320,6 +362,7 @@ merge_into_node_down(CtlCheck *check, const CtlFinding *finding)
 	return true;
 }
 
+/* Removes the findings that a more basic finding makes redundant, and sorts the rest. */
 static void
 merge_findings(CtlCheck *check)
 {
@@ -329,7 +372,11 @@ merge_findings(CtlCheck *check)
 			memmove(&check->findings[i], &check->findings[i + 1], (--check->finding_count - i) * sizeof(CtlFinding));
 	}
 
-	/* All else follows from this, and has remedies that would mislead. */
+	/*
+	 * If the cluster was given up (replaced by "init --force") and has no
+	 * leader, keep only that finding.  All others follow from it, and their
+	 * remedies would mislead.
+	 */
 	for (int i = 0; check->leader_id == CTL_NONE && i < check->finding_count; i++)
 	{
 		if (check->findings[i].record.code != FINDING_CLUSTER_GIVEN_UP)
@@ -351,6 +398,10 @@ ctl_check_leader_server(const CtlCheck *check)
 		check->nodes[check->leader_id].server : CTL_NONE;
 }
 
+/*
+ * Allocates a check, and makes the checks that "list" and "check" share.
+ * is_probing says that the caller will go on to the remaining checks.
+ */
 static CtlCheck *
 make_overview(Ctl *ctl, bool is_probing)
 {
@@ -374,7 +425,10 @@ make_overview(Ctl *ctl, bool is_probing)
 	if (check->is_stored && check->has_failover)
 		ctl_check_copies(check);
 
-	/* Some things only one server knows, above all the primary. */
+	/*
+	 * Add each server's own findings, since some things are known to one
+	 * server only, above all to the primary.
+	 */
 	for (int id = 0; id < check->membership.count; id++)
 	{
 		if (check->nodes[id].server != CTL_NONE)
@@ -422,8 +476,9 @@ ctl_commands_check(Ctl *ctl)
 	ctl_check_find_probes(check);
 
 	/*
-	 * First, as a session that has read pg_file_settings takes that for a
-	 * reload.
+	 * Check the access rules first.  Reading pg_file_settings, as later
+	 * checks do, counts as a reload in that session, and would hide that a
+	 * file of rules has changed since it was loaded.
 	 */
 	if (check->has_failover)
 		ctl_check_access(check);

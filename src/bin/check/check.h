@@ -17,11 +17,12 @@
  *	check_access.c		the rules for logins that differ, and the certificates
  *	check_cause.c		which findings are causes, and whether the database takes writes
  *
- * The first four, without the zones, make the *overview*, which probes nothing, and is all that "list" shows.
+ * The checks of the first four files, without the zones, are the *overview*.  It only reads what
+ * the servers know already, and is all that "list" shows.
  *
- * A fault is reported once, and before what follows from it.  So a finding that several
- * servers have is taken from the first, and that of a node that is down takes in the others
- * that concern the node.  The text leaves out what follows from another finding.
+ * A fault is reported once, and before its consequences.  So a finding that several servers
+ * have is taken from the first of them, and the finding that a node is down absorbs the other
+ * findings about that node.  The text output omits a finding that follows from another.
  *
  *-------------------------------------------------------------------------
  */
@@ -33,53 +34,61 @@
 #include "common/readiness.h"
 #include "pqexpbuffer.h"
 
-/* In place of a node ID or of a server's index. */
+/* Stands for "none" in place of a node ID or of a server's index. */
 #define CTL_NONE		FINDING_NO_NODE
 
 typedef struct CtlFinding
 {
-	Finding		record;			/* its node is another than the server's */
-	int			server;			/* where it was found */
-	int			cause;			/* the index of the finding that it follows
+	Finding		record;			/* its node_id, if any, is a node other than
+								 * the server's own */
+	int			server;			/* index of the server where it was found, or
+								 * CTL_NONE */
+	int			cause;			/* index of the finding that this one follows
 								 * from, or CTL_NONE */
-	bool		is_outage;		/* it tells why no leader can be elected */
+	bool		is_outage;		/* this finding explains why no leader can be
+								 * elected */
 } CtlFinding;
 
-/* What becomes of a client's write. */
+/* What would happen to a client's write now. */
 typedef enum CtlWrites
 {
-	CTL_WRITES_TAKEN,			/* or nothing is known against it */
+	CTL_WRITES_TAKEN,			/* writes succeed, as far as is known */
 	CTL_WRITES_REFUSED,
-	CTL_WRITES_REFUSED_HERE,	/* by the servers that answer, a minority */
-	CTL_WRITES_WAIT,			/* for standbys */
-	CTL_WRITES_NO_SESSION,		/* the primary can start none */
-	CTL_WRITES_READ_ONLY,		/* unless a session overrides the default */
-	CTL_WRITES_NO_ANSWER		/* from any server */
+	CTL_WRITES_REFUSED_HERE,	/* refused by the servers that answer, which
+								 * are a minority */
+	CTL_WRITES_WAIT,			/* commits wait for standbys */
+	CTL_WRITES_NO_SESSION,		/* the primary cannot start a session */
+	CTL_WRITES_READ_ONLY,		/* transactions are read-only by default */
+	CTL_WRITES_NO_ANSWER		/* no server answers */
 } CtlWrites;
 
-/* What is known of a given server. */
+/* What the check knows of one of the servers in ctl->nodes. */
 typedef struct CtlCheckedServer
 {
-	int			node_id;		/* CTL_NONE: it has not told */
-	bool		is_member;		/* it answers, and is the only one to count
-								 * for its node */
-	bool		is_witness;		/* it has no data */
-	bool		is_unreachable; /* from the start */
-	LoginFailure failure;		/* and why */
+	int			node_id;		/* CTL_NONE: the server has not reported it */
+	bool		is_member;		/* the server answers, and is the one that
+								 * represents its node */
+	bool		is_witness;		/* the server has no data */
+	bool		is_unreachable; /* the very first query could not reach it */
+	LoginFailure failure;		/* why it is unreachable */
 	bool		has_check;		/* pg_leader_check() can be called */
-	bool		has_probes;		/* and so can the functions of version 0.4 */
-	Findings	findings;		/* its own */
-	bool		has_records;	/* these are not taken from its note */
+	bool		has_probes;		/* the functions of version 0.4 can be called
+								 * too */
+	Findings	findings;		/* the findings that the server itself reports */
+	bool		has_records;	/* they were read as rows, and not parsed from
+								 * its note */
 } CtlCheckedServer;
 
-/* What is known of a node of the cluster. */
+/* What the check knows of one node of the cluster. */
 typedef struct CtlCheckedNode
 {
-	int			server;			/* CTL_NONE: no given server answers for it */
-	bool		is_down;		/* and no node hears it */
+	int			server;			/* index of its server; CTL_NONE: no given
+								 * server answers for it */
+	bool		is_down;		/* no server answers for it, and no node hears
+								 * it */
 	bool		lacks_vote;
 	const char *obstacle;		/* why it could not vote for a new leader, or
-								 * follow it; NULL: it could */
+								 * follow one; NULL: it could */
 	bool		never_leads;	/* its priority is 0 */
 	bool		has_verdict;
 	Verdict		verdict;
@@ -90,89 +99,133 @@ typedef struct CtlCheck
 	Ctl		   *ctl;
 	CtlCheckedServer *servers;	/* in the order of ctl->nodes */
 	CtlCheckedNode *nodes;		/* by node ID */
-	RaftMembership membership;	/* only count, roles and min_copies; a count
-								 * of 0: no server has answered */
+	RaftMembership membership;	/* only count, roles, min_copies and is_paused
+								 * are set; count 0: no server has answered */
 	int			member_count;
-	bool		is_stored;		/* the membership */
-	int			silent_count;	/* of the given servers that do not answer */
+	bool		is_stored;		/* the cluster has stored its membership */
+	int			silent_count;	/* number of given servers that do not answer */
 	int			leader_id;
 	bool		has_failover;
-	bool		is_probing;		/* more than the overview will be made */
-	bool		leader_refuses_writes;	/* as its own status says */
-	bool		lacks_quorum;	/* and that is reported */
-	int64		after_crash_ms; /* the leader's estimates; 0: not known */
+	bool		is_probing;		/* the full "check", and not only the overview */
+	bool		leader_refuses_writes;	/* according to the leader's own
+										 * status */
+	bool		lacks_quorum;	/* too few nodes are ready for a failover, and
+								 * a finding says so */
+	int64		after_crash_ms; /* this and the next: the leader's estimates
+								 * of a failover; 0: not known */
 	int64		after_host_loss_ms;
-	const char *start_command;	/* for a server like those that answer */
+	const char *start_command;	/* the command that probably starts a server,
+								 * for remedies */
 	CtlWrites	writes;
 	CtlFinding *findings;
 	int			finding_count;
-	SimplePtrList texts;		/* of ctl_check_text() */
+	SimplePtrList texts;		/* the results of ctl_check_text(), to be
+								 * freed */
 } CtlCheck;
 
 /* check/check.c */
 
-/* This replaces the answers in ctl->nodes. */
+/*
+ * Makes the checks that "list" shows, and returns their findings.  This
+ * replaces the answers in ctl->nodes.
+ */
 extern CtlCheck *ctl_check_overview(Ctl *ctl);
 extern void ctl_check_free(CtlCheck *check);
 
-/* The leader's server; CTL_NONE if it does not answer. */
+/* Returns the index of the leader's server, or CTL_NONE if that does not answer. */
 extern int	ctl_check_leader_server(const CtlCheck *check);
 
-/* The node of a server that cannot be reached, or CTL_NONE. */
+/* Returns the probable node ID of a server that cannot be reached, or CTL_NONE. */
 extern int	ctl_check_guess_node(const CtlCheck *check, int server);
 
 /* check/check_cause.c */
 
-/* When all findings are there and ranked: sets their causes, and check->writes. */
+/*
+ * Sets the cause of each finding, and check->writes.  Call this when all
+ * findings have been added and ranked.
+ */
 extern void ctl_check_find_causes(CtlCheck *check);
 
 /* check/check_findings.c */
 
-/* Fills in the findings of each server that has answered with its status. */
+/* Reads the own findings of each server that has answered the status query, into check->servers. */
 extern void ctl_check_read_findings(CtlCheck *check);
 
-/* Among that server's own findings; NULL: it has no such one. */
+/* Returns the server's own finding with this code and node, or NULL. */
 extern const Finding *ctl_check_find(const CtlCheck *check, int server, FindingCode code, int node_id);
 
-/* Reports those of a member that no other check covers. */
+/* Adds a member's own findings to the check, except for those that another check covers. */
 extern void ctl_check_note(CtlCheck *check, int server);
 
-/* Fills in the duration of a failover, if the leader can tell it.  This replaces the answers in ctl->nodes. */
+/*
+ * Reads the leader's estimates of a failover's duration, if it has any.  This
+ * replaces the answers in ctl->nodes.
+ */
 extern void ctl_check_read_estimate(CtlCheck *check);
 
-/* FINDING_CODES if that is a code of a later version. */
+/*
+ * Returns the code with this name, or FINDING_CODES if it is unknown, as a
+ * code of a later version would be.
+ */
 extern FindingCode ctl_check_code(const char *name);
 
-/* The code of a row of pg_leader_check() in version 0.3, as far as it makes a difference. */
+/*
+ * Guesses the code of a row of pg_leader_check() in version 0.3, which returns
+ * no codes.  Only the codes that "check" treats specially are recognized;
+ * otherwise returns FINDING_CODES.
+ */
 extern FindingCode ctl_check_old_code(const Finding *finding);
 
 /* check/check_verdicts.c */
 
-/* Take in what a member's status says of it, and the standing of a node as others know it. */
+/*
+ * These record what keeps a node from helping in a failover: the first from
+ * the status of the node's own server, the second from its standing in
+ * pg_leader_peers.
+ */
 extern void ctl_check_own_answer(CtlCheck *check, int server);
 extern void ctl_check_standing(CtlCheck *check, int id, const char *standing);
 
-/* After those: fills in the verdicts.  This replaces the answers in ctl->nodes. */
+/*
+ * Fills in the verdict on each node, after the two functions above.  This
+ * replaces the answers in ctl->nodes.
+ */
 extern void ctl_check_verdicts(CtlCheck *check);
 
-/* For the functions of common/readiness.h, by node ID. */
+/*
+ * Fills in "facts", which is indexed by node ID, as input for the functions of
+ * common/readiness.h.
+ */
 extern void ctl_check_facts(const CtlCheck *check, ReadinessFacts *facts);
 
-/* The key "readiness", and its value. */
+/* Appends the key "readiness" and its value. */
 extern void ctl_check_add_verdicts_json(const CtlCheck *check, PQExpBuffer json);
 
 /* check/check_members.c */
 
-/* Makes check->nodes from what that server knows, and checks the roles and a pause.  False: it has not told. */
+/*
+ * Makes check->nodes from the membership that the server "told_by" knows, and
+ * adds findings about roles and a pause.  Returns false if the membership
+ * could not be read.
+ */
 extern bool ctl_check_members(CtlCheck *check, const CtlNode *told_by);
 
-/* A sentence on what to do if that node does not return.  It takes a leader. */
+/*
+ * Returns a sentence on what to do if this node is permanently lost.  That
+ * remedy works only while there is a leader.
+ */
 extern const char *ctl_check_loss_remedy(CtlCheck *check, int id);
 
-/* Is it a node that is not meant to vote?  The ID may be CTL_NONE. */
+/*
+ * Is this node's wanted role "replica", so that it is not meant to vote?  The
+ * ID may be CTL_NONE.
+ */
 extern bool ctl_check_is_replica(const CtlCheck *check, int id);
 
-/* Checks on how many nodes the commits are, and who could go on without the leader. */
+/*
+ * These check on how many nodes new commits are stored, and whether enough
+ * nodes could go on without the leader.
+ */
 extern void ctl_check_copies(CtlCheck *check);
 extern void ctl_check_quorum(CtlCheck *check);
 
@@ -181,52 +234,65 @@ extern void ctl_check_zones(CtlCheck *check);
 
 /* check/check_report.c */
 
-/* As psprintf(), but the result is freed with the check. */
+/* Like psprintf(), but the result is freed together with the check. */
 extern const char *ctl_check_text(CtlCheck *check, const char *format,...) pg_attribute_printf(2, 3);
 
-/* Texts are not copied.  The result can be changed until the next finding is added. */
+/*
+ * Adds a finding, without copying its texts.  The caller can modify it through
+ * the result, which is valid until the next finding is added.
+ */
 extern Finding *ctl_check_append(CtlCheck *check, int server, Finding record);
 
-/* The same with the severity and check of its kind, and also its remedy if none is given. */
+/*
+ * Like ctl_check_append(), but takes the severity and the name of the check
+ * from the kind of finding, and also the remedy if that is NULL.
+ */
 extern Finding *ctl_check_add(CtlCheck *check, FindingCode code, int server, int peer,
 							  const char *text, const char *remedy);
 
-/* The first finding with that code about that node, whichever server has it; or NULL. */
+/* Returns the first finding with this code about the node "peer", found at any server, or NULL. */
 extern Finding *ctl_check_reported(CtlCheck *check, FindingCode code, int peer);
 
-/* Puts the findings in order.  What concerns a replica becomes a warning at worst. */
+/* Sorts the findings for display, and lowers critical findings about a replica to warnings. */
 extern void ctl_check_rank(CtlCheck *check);
 
-/* The finding that this check was not made, as that server has not answered. */
+/* Adds a finding that the named check could not be made, because the server's query has failed. */
 extern void ctl_check_add_failure(CtlCheck *check, const char *name, int server);
 
-/* A name that this program does not know counts as a warning. */
+/* Converts the name of a severity.  A name that this program does not know counts as a warning. */
 extern Severity ctl_check_severity(const char *name);
 
 extern void ctl_check_report(const CtlCheck *check);
 extern CtlExit ctl_check_exit_status(const CtlCheck *check);
 
-/* What follows the table of "list": the findings within 80 columns, and a line on writes or failover. */
+/*
+ * Prints what follows the table of "list": the findings, wrapped at 80
+ * columns, and a line on writes or failover.
+ */
 extern void ctl_check_print_brief(const CtlCheck *check, FILE *file);
 
-/* The keys "failover_estimate" and "findings", and their values. */
+/* Appends the keys "failover_estimate", "readiness" and "findings", and their values. */
 extern void ctl_check_add_json(const CtlCheck *check, PQExpBuffer json);
 
 /* check/check_queries.c */
 
 /*
- * Asks all members; the answers are in ctl->nodes.  A failure becomes a finding, and a
- * server that has not answered in time is not asked again.
+ * Sends the query to all members, whose answers are then in ctl->nodes.  A
+ * failure becomes a finding of the check "name", and a server that was
+ * unreachable gets no further queries.
  */
 extern void ctl_check_ask(CtlCheck *check, const char *name, const char *query);
 
-/* Sets has_check and has_probes, and reports what cannot be checked without. */
+/*
+ * Sets has_check and has_probes of each server, and reports what cannot be
+ * checked where a function is unavailable.
+ */
 extern void ctl_check_find_probes(CtlCheck *check);
 
-/* As ctl_check_ask(), for the members with data and has_probes. */
+/* Like ctl_check_ask(), but only for the members that have data and has_probes. */
 extern void ctl_check_ask_probed(CtlCheck *check, const char *name, const char *query);
 
-/* The checks that each server makes by itself. */
+/* Runs the checks that each server makes by itself, and adds their findings. */
 extern void ctl_check_servers(CtlCheck *check);
 
 /* check/check_settings.c */
@@ -237,7 +303,7 @@ extern void ctl_check_settings(CtlCheck *check);
 
 extern void ctl_check_access(CtlCheck *check);
 
-/* Is that server a member that is meant to vote? */
+/* Does this server represent a member whose wanted role is "voter"? */
 extern bool ctl_check_may_become_primary(const CtlCheck *check, int server);
 
 #endif							/* CTL_CHECK_H */

@@ -13,7 +13,11 @@
 #include "bin/check/check.h"
 #include "bin/client/extension.h"
 
-/* Until the extension is updated, the command warns of no more than its version 0.4 did. */
+/*
+ * The query for a server's rules and certificates.  Until the extension is
+ * updated to 0.5, it leaves out the newer kinds of rows, so that the command
+ * warns of no more than version 0.4 did.
+ */
 static const char *const access_query =
 "SELECT kind, place, value FROM pg_leader_get_access()"
 CTL_SINCE("0.5", "", " WHERE kind NOT IN ('unloaded', 'trust')");
@@ -31,7 +35,11 @@ field(const CtlCheck *check, int server, int row, AccessColumn column)
 	return PQgetvalue(check->ctl->nodes[server].result, row, column);
 }
 
-/* The first row of that kind from this one on, with that value unless it is NULL; or CTL_NONE. */
+/*
+ * Returns the first row of the server's answer, starting at "row", that has
+ * this kind and, unless "value" is NULL, this value.  Returns CTL_NONE if
+ * there is none.
+ */
 static int
 find_row(const CtlCheck *check, int server, int row, const char *kind, const char *value)
 {
@@ -58,7 +66,10 @@ ctl_check_may_become_primary(const CtlCheck *check, int server)
  * ----------
  */
 
-/* A rule that repeats an earlier one has no effect. */
+/*
+ * Returns the server's next rule of this kind after "row", or CTL_NONE.
+ * Duplicates of an earlier rule are skipped, since they have no effect.
+ */
 static int
 next_rule(const CtlCheck *check, int server, int row, const char *kind)
 {
@@ -68,7 +79,10 @@ next_rule(const CtlCheck *check, int server, int row, const char *kind)
 	return row;
 }
 
-/* Describes the first difference; NULL: there is none. */
+/*
+ * Describes the first difference between the rules of "server" and those of
+ * "model".  Returns NULL if there is none.
+ */
 static const char *
 find_difference(CtlCheck *check, int server, int model, const char *kind)
 {
@@ -92,6 +106,10 @@ find_difference(CtlCheck *check, int server, int model, const char *kind)
 	}
 }
 
+/*
+ * Adds a finding if the server's rules of this kind ("hba" or "ident") differ
+ * from those of the server "model".
+ */
 static void
 compare_rules(CtlCheck *check, int server, int model, const char *kind, FindingCode code)
 {
@@ -116,7 +134,11 @@ add_unloaded(CtlCheck *check, FindingCode code, int server, int row)
 				  ctl_check_text(check, "%s has changed since it was loaded", files), NULL);
 }
 
-/* In each case, the server goes by other rules than those that are compared. */
+/*
+ * Adds a finding if one of the server's files of rules has an error, or has
+ * changed since it was loaded.  In each case, the rules that the server
+ * applies are not the ones that we compare.
+ */
 static void
 check_files(CtlCheck *check, int server)
 {
@@ -139,6 +161,7 @@ check_files(CtlCheck *check, int server)
  * ----------
  */
 
+/* Does the certificate of some voter have this verdict, such as "own"? */
 static bool
 does_voter_have(const CtlCheck *check, const char *verdict)
 {
@@ -152,8 +175,11 @@ does_voter_have(const CtlCheck *check, const char *verdict)
 }
 
 /*
- * What clients verify is not known.  If no node has a certificate for its own name, they use
- * a common name, or verify none.  So a warning needs a voter with a better certificate.
+ * Adds a finding about the server's certificate, by the verdict that the
+ * server has returned.  We do not know what clients verify.  If no node has a
+ * certificate for its own name, they probably use a shared name, or verify
+ * none.  So a wrong name is a warning only if some voter has a better
+ * certificate.
  */
 static void
 check_certificate(CtlCheck *check, int server, const char *path, const char *verdict)
@@ -182,7 +208,11 @@ check_certificate(CtlCheck *check, int server, const char *path, const char *ver
 					  "It must be linked dynamically with OpenSSL 1.1.1 or later.")->check = "certificate";
 }
 
-/* The certificate that is served has been judged by itself, so a newer file is only a notice. */
+/*
+ * Adds findings if the server's certificate or its trusted authorities have
+ * changed on disk since they were loaded.  A newer certificate file is only a
+ * notice, since the certificate that is being served is checked separately.
+ */
 static void
 check_unloaded_files(CtlCheck *check, int server)
 {
@@ -198,7 +228,11 @@ check_unloaded_files(CtlCheck *check, int server)
 									 field(check, server, row, ACCESS_PLACE)), NULL)->severity = SEVERITY_NOTICE;
 }
 
-/* A server has no such rows or all of them, in the same order. */
+/*
+ * Adds a finding for each of the server's "trust" rows, which describe how it
+ * verifies client certificates, that differs from the model's.  The rows can
+ * be compared in pairs, as a server has either none or all, in a fixed order.
+ */
 static void
 compare_trust(CtlCheck *check, int server, int model)
 {
@@ -221,7 +255,11 @@ compare_trust(CtlCheck *check, int server, int model)
 	}
 }
 
-/* If the leader does not answer, the first server that does is the model. */
+/*
+ * Checks the rules for logins and the certificates of all servers.  They are
+ * compared with those of a model: the leader, or if that does not answer, the
+ * first server that does.
+ */
 void
 ctl_check_access(CtlCheck *check)
 {

@@ -1,18 +1,21 @@
 /*-------------------------------------------------------------------------
  *
  * check_cause.c
- *		Tells the causes among the findings from their consequences.
+ *		Distinguishes the causes among the findings from their consequences.
  *
- * One fault gives many findings, as each node reports its own view of it.  The remedies of the
- * consequences are useless at best, so the text of "list" and "check" has only the causes.  No
- * finding is dropped, and no severity changes: JSON and exit status have them all.
+ * One fault gives many findings, as each node reports its own view of it.  The
+ * remedies of the consequences are useless at best, so the text output of
+ * "list" and "check" shows only the causes.  No finding is dropped, and no
+ * severity changes: the JSON output and the exit status cover them all.
  *
- * The kinds of finding that take part have a *depth*, which says how far down a chain of
- * consequences they are.  A finding follows from one of a lesser depth that involves its node,
- * and one about the whole cluster follows from any such finding.  Other kinds, such as a setting
- * that differs, are always shown.
+ * The kinds of finding that take part have a *depth*, which says how far down
+ * a chain of consequences they are.  A finding follows from one of a lesser
+ * depth that involves its node, and a finding about the whole cluster follows
+ * from any such finding.  Other kinds, such as a setting that differs, are
+ * always shown.
  *
- * A cluster without a leader is judged first, because hardly any command works there.
+ * The lack of a leader is explained first, because hardly any command that a
+ * remedy names works without one.
  *
  *-------------------------------------------------------------------------
  */
@@ -26,17 +29,17 @@ typedef enum Depth
 {
 	DEPTH_NONE,					/* neither a cause nor a consequence */
 	DEPTH_DOWN,					/* a node is gone */
-	DEPTH_FAULT,				/* of one server; always a cause */
+	DEPTH_FAULT,				/* a fault of one server; always a cause */
 	DEPTH_DATAGRAMS,			/* two nodes do not hear each other */
-	DEPTH_TRIAL,				/* a trial login has failed */
-	DEPTH_LOGIN,				/* so has another */
+	DEPTH_TRIAL,				/* a login that the check tried has failed */
+	DEPTH_LOGIN,				/* a login that a server needed has failed */
 	DEPTH_DATA,					/* a server does not get the primary's WAL */
 	DEPTH_WAIT,					/* a server waits for something */
 	DEPTH_UNFIT,				/* a node is no help in a failover */
-	DEPTH_REPORTED,				/* another node says so */
+	DEPTH_REPORTED,				/* one node reports trouble of another */
 	DEPTH_LEADER,				/* there is no primary */
-	DEPTH_CLUSTER,				/* what the cluster lacks */
-	DEPTH_REMARK				/* about a node; never a cause */
+	DEPTH_CLUSTER,				/* the cluster as a whole lacks something */
+	DEPTH_REMARK				/* a remark about a node; never a cause */
 } Depth;
 
 static const Depth depths[FINDING_CODES + 1] = {
@@ -112,7 +115,10 @@ static const Depth depths[FINDING_CODES + 1] = {
 	[FINDING_ZONE_UNKNOWN] = DEPTH_REMARK
 };
 
-/* What a server has found itself, and a check has found on it again. */
+/*
+ * Pairs of codes for the same problem: first as a server reports it itself,
+ * and then as a check finds it on that server again.
+ */
 static const FindingCode twins[][2] = {
 	{FINDING_PARAMETER_LOST, FINDING_CONFIGURATION_LOST},
 	{FINDING_COMMITS_UNPROTECTED, FINDING_COMMIT_QUORUM_OFF}
@@ -123,19 +129,29 @@ static const FindingCode twins[][2] = {
  * ----------
  */
 
+/*
+ * Returns the finding's depth in the chain of consequences.  A notice is
+ * neither a cause nor a consequence.
+ */
 static Depth
 depth_of(const CtlFinding *finding)
 {
 	const Finding *record = &finding->record;
 
-	/* A cluster that is too small as it was planned has a remedy of its own. */
+	/*
+	 * A shortage of the cluster that has a special remedy is due to how the
+	 * cluster was planned, and not to a fault, so it is always shown.
+	 */
 	if (depths[record->code] == DEPTH_CLUSTER && record->code != FINDING_TOO_FEW_VOTERS &&
 		finding->server == CTL_NONE && record->remedy != finding_kinds[record->code].remedy)
 		return DEPTH_NONE;
 	return record->severity == SEVERITY_NOTICE ? DEPTH_NONE : depths[record->code];
 }
 
-/* The node at whose server it was found, even if that server does not answer; or CTL_NONE. */
+/*
+ * Returns the node at whose server the finding was made, even if that server
+ * does not answer, or CTL_NONE.
+ */
 static int
 place_of(const CtlCheck *check, const CtlFinding *finding)
 {
@@ -146,13 +162,21 @@ place_of(const CtlCheck *check, const CtlFinding *finding)
 	return check->servers[finding->server].node_id;
 }
 
+/*
+ * Returns the node that the finding is about: the one that it names, or else
+ * the one where it was made.
+ */
 static int
 subject_of(const CtlCheck *check, const CtlFinding *finding)
 {
 	return finding->record.node_id != CTL_NONE ? finding->record.node_id : place_of(check, finding);
 }
 
-/* A server's own findings about a login have the other node only in their words. */
+/*
+ * Returns the other node that the finding concerns, or CTL_NONE.  A server's
+ * own finding about a failed login names that node only in its text, so the ID
+ * is parsed from there.
+ */
 static int
 other_end_of(const CtlFinding *finding)
 {
@@ -164,7 +188,11 @@ other_end_of(const CtlFinding *finding)
 	return isdigit((unsigned char) mention[0]) ? (int) strtol(mention, NULL, 10) : CTL_NONE;
 }
 
-/* A node that reports another's trouble has no part in it, but one that fails to reach it has. */
+/*
+ * Does the finding involve node "id"?  A failure of datagrams or of a login
+ * involves both ends.  Any other finding involves only the node that it is
+ * about, and not a node that merely reports it.
+ */
 static bool
 involves(const CtlCheck *check, const CtlFinding *finding, int id)
 {
@@ -186,6 +214,11 @@ is_same(int id, int other)
  * ----------
  */
 
+/*
+ * Records that "consequence" follows from "cause".  Chains are flattened: the
+ * consequence, and all findings that follow from it, then point to the root
+ * cause.
+ */
 static void
 attach(CtlCheck *check, const CtlFinding *consequence, const CtlFinding *cause)
 {
@@ -201,6 +234,7 @@ attach(CtlCheck *check, const CtlFinding *consequence, const CtlFinding *cause)
 	}
 }
 
+/* Are the two findings the same problem of one server, as listed in "twins"? */
 static bool
 is_twin(const CtlFinding *cause, const CtlFinding *finding)
 {
@@ -213,14 +247,17 @@ is_twin(const CtlFinding *cause, const CtlFinding *finding)
 	return false;
 }
 
-/* Why its server has let this client not log in; LOGIN_FAILURE_NONE if it has. */
+/*
+ * Returns why this client could not log in at the finding's server, or
+ * LOGIN_FAILURE_NONE if it could.
+ */
 static LoginFailure
 failure_of(const CtlCheck *check, const CtlFinding *finding)
 {
 	return finding->server != CTL_NONE ? check->servers[finding->server].failure : LOGIN_FAILURE_NONE;
 }
 
-/* Is it the same trouble, as seen from another node? */
+/* Does "finding" describe the same problem as "first", only as seen from another node? */
 static bool
 is_echo(const CtlCheck *check, const CtlFinding *first, const CtlFinding *finding)
 {
@@ -247,6 +284,7 @@ is_echo(const CtlCheck *check, const CtlFinding *first, const CtlFinding *findin
 		is_same(subject_of(check, first), subject_of(check, finding));
 }
 
+/* Is "finding" a consequence of "cause"? */
 static bool
 follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding *cause)
 {
@@ -255,7 +293,10 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 	if (is_twin(cause, finding))
 		return true;
 
-	/* The server that gives no answer is the node that was not asked. */
+	/*
+	 * That a node was not checked follows from an unidentified server that
+	 * gives no answer, if this may be its server.
+	 */
 	if (finding->record.code == FINDING_NODE_NOT_ASKED && cause->record.code == FINDING_NOT_CHECKED)
 		return cause->server != CTL_NONE && check->servers[cause->server].node_id == CTL_NONE &&
 			(place_of(check, cause) == CTL_NONE || place_of(check, cause) == finding->record.node_id);
@@ -265,20 +306,26 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 		return !ctl_check_is_replica(check, subject_of(check, cause)) &&
 			(depth == DEPTH_CLUSTER || depth_of(cause) < DEPTH_WAIT);
 
-	/* An error of a connection tells more than that a node is not ready. */
+	/*
+	 * A connection error is more informative than a finding that the node is
+	 * not ready, so do not hide it behind one.
+	 */
 	if (finding->record.code == FINDING_NOT_CHECKED && depth_of(cause) > DEPTH_TRIAL)
 		return false;
 
 	/*
-	 * A full disk, say, keeps no datagram from arriving, and no login from
-	 * working.
+	 * Only a few faults of a server can make datagrams or logins fail.  A
+	 * full disk, for example, cannot.
 	 */
 	if (depth <= DEPTH_LOGIN && depth_of(cause) == DEPTH_FAULT && cause->record.code != FINDING_TICKER_DOWN &&
 		cause->record.code != FINDING_ADDRESS_UNUSABLE && cause->record.code != FINDING_SHUTTING_DOWN &&
 		cause->record.code != FINDING_RESOURCE_EXHAUSTED && cause->record.code != FINDING_NODE_ID_SHARED)
 		return false;
 
-	/* Both ends of a link that works otherwise may have faults of their own. */
+	/*
+	 * One failed link explains another only if it involves both ends of the
+	 * other.  Otherwise each may have its own fault.
+	 */
 	if (depth <= DEPTH_LOGIN && depth_of(cause) >= DEPTH_DATAGRAMS)
 		return involves(check, cause, place_of(check, finding)) &&
 			(other_end_of(finding) == CTL_NONE || involves(check, cause, other_end_of(finding)));
@@ -287,7 +334,11 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 		 (involves(check, cause, other_end_of(finding)) || involves(check, cause, place_of(check, finding))));
 }
 
-/* The findings of a depth are attached before those of the next, each to the cause of the least depth. */
+/*
+ * Finds the cause of each finding that has none yet.  The findings are
+ * processed in the order of their depths, and each is attached to the possible
+ * cause with the least depth.
+ */
 static void
 attach_consequences(CtlCheck *check)
 {
@@ -313,7 +364,11 @@ attach_consequences(CtlCheck *check)
 	}
 }
 
-/* Only before any finding is attached. */
+/*
+ * Moves a finding to the front of the list, and returns its new address.  This
+ * changes the indexes of the findings, so it must be done before any finding
+ * is attached to a cause.
+ */
 static CtlFinding *
 move_to_front(CtlCheck *check, const CtlFinding *finding)
 {
@@ -340,7 +395,11 @@ find_first(const CtlCheck *check, FindingCode code)
  * ----------
  */
 
-/* If a node hears none of the others, the fault is at that node, whatever they say of it. */
+/*
+ * If one node receives no datagrams from any other, moves that finding to the
+ * front and rewords it.  The fault is then at that node, whatever the other
+ * nodes report.
+ */
 static void
 single_out_deaf_node(CtlCheck *check)
 {
@@ -371,7 +430,10 @@ single_out_deaf_node(CtlCheck *check)
  * ----------
  */
 
-/* "node 1 is", or "node 1 and node 2 are"; NULL if no node with a vote is down. */
+/*
+ * Returns a phrase for the voting nodes that are down, such as "node 1 is" or
+ * "node 1 and node 2 are", or NULL.
+ */
 static const char *
 describe_down(CtlCheck *check)
 {
@@ -393,6 +455,7 @@ describe_down(CtlCheck *check)
 		ctl_check_text(check, "%s and node %d are", others, last) : ctl_check_text(check, "node %d is", last);
 }
 
+/* Counts the nodes that are not down, and whose role is "least" or higher. */
 static int
 count_up(const CtlCheck *check, RaftNodeRole least)
 {
@@ -403,7 +466,11 @@ count_up(const CtlCheck *check, RaftNodeRole least)
 	return count;
 }
 
-/* How the lost nodes can be given up.  "init --force" itself refuses a node that is not the best one. */
+/*
+ * Returns a sentence on how to go on without nodes that are permanently lost,
+ * or "".  It may suggest any node with data, because "init --force" itself
+ * refuses a node that is not the best one.
+ */
 static const char *
 describe_force(CtlCheck *check)
 {
@@ -420,7 +487,7 @@ describe_force(CtlCheck *check)
 	return "  If they are permanently lost, restore a backup.";
 }
 
-/* The errors of the servers that are down. */
+/* Returns the connection errors of the servers that are down, joined by semicolons, or NULL. */
 static const char *
 describe_silence(CtlCheck *check)
 {
@@ -434,7 +501,11 @@ describe_silence(CtlCheck *check)
 	return text;
 }
 
-/* Puts the finding that explains why nobody leads first, and returns it; or NULL. */
+/*
+ * Looks for the reason why no leader can be elected: too few nodes, restored
+ * nodes, or a pause.  Rewords a finding to give that reason, moves it to the
+ * front, and returns it.  Returns NULL if none of these applies.
+ */
 static CtlFinding *
 explain_outage(CtlCheck *check)
 {
@@ -481,7 +552,10 @@ explain_outage(CtlCheck *check)
 	return cause;
 }
 
-/* Is it a server that is gone, rather than one that refuses this client? */
+/*
+ * Was the finding made at a server that seems to be gone, rather than at one
+ * that refuses this client?
+ */
 static bool
 is_silence(const CtlCheck *check, const CtlFinding *finding)
 {
@@ -489,6 +563,10 @@ is_silence(const CtlCheck *check, const CtlFinding *finding)
 		check->servers[finding->server].failure <= LOGIN_FAILURE_TIMEOUT;
 }
 
+/*
+ * Marks "cause" as the reason why no leader can be elected, and attaches the
+ * findings that it explains.
+ */
 static void
 attach_to_outage(CtlCheck *check, CtlFinding *cause)
 {
@@ -504,7 +582,11 @@ attach_to_outage(CtlCheck *check, CtlFinding *cause)
 	}
 }
 
-/* While a node can be elected, the others' waiting is no news. */
+/*
+ * Attaches the findings about nodes that wait or are not ready to "missing",
+ * the finding that there is no leader.  Such states are normal until a leader
+ * is elected.
+ */
 static void
 attach_to_election(CtlCheck *check, CtlFinding *missing)
 {
@@ -520,6 +602,7 @@ attach_to_election(CtlCheck *check, CtlFinding *missing)
  * ----------
  */
 
+/* Concludes from the findings what would happen to a client's write. */
 static CtlWrites
 judge_writes(const CtlCheck *check)
 {
@@ -536,8 +619,9 @@ judge_writes(const CtlCheck *check)
 		return CTL_WRITES_TAKEN;
 
 	/*
-	 * Nodes that answer neither here nor to the others may be the other side
-	 * of a partition.
+	 * Without a leader, writes are refused.  But nodes that answer neither us
+	 * nor the other nodes may be the majority on the other side of a
+	 * partition, and then we can only speak for the servers that answer.
 	 */
 	if (is_gone || find_first(check, FINDING_LEADER_MISSING) ||
 		(leader == CTL_NONE && find_first(check, FINDING_CLUSTER_GIVEN_UP)))
@@ -552,7 +636,10 @@ judge_writes(const CtlCheck *check)
 		return CTL_WRITES_REFUSED;
 	}
 
-	/* A former primary that is cut off also says that its commits wait. */
+	/*
+	 * Trust a finding about waiting commits only from the leader, since a
+	 * former primary that is cut off has it too.
+	 */
 	if (find_first(check, FINDING_TOO_FEW_VOTERS) ||
 		(leader_server != CTL_NONE && ctl_check_find(check, leader_server, FINDING_COMMITS_WAITING, CTL_NONE)))
 		return CTL_WRITES_WAIT;
@@ -565,7 +652,10 @@ judge_writes(const CtlCheck *check)
 			return CTL_WRITES_NO_SESSION;
 	}
 
-	/* A primary without space or transaction IDs still leads. */
+	/*
+	 * A primary that has run out of disk space or transaction IDs still
+	 * leads, but refuses writes.
+	 */
 	if (check->leader_refuses_writes || (leader_server == CTL_NONE && find_first(check, FINDING_NO_PRIMARY_YET)))
 		return CTL_WRITES_REFUSED;
 	return find_first(check, FINDING_READ_ONLY) ? CTL_WRITES_READ_ONLY : CTL_WRITES_TAKEN;

@@ -3,9 +3,9 @@
  * check_findings.c
  *		Reads the servers' own findings, and reports those that no other check covers.
  *
- * A server whose findings cannot be read, as before version 0.4 of the extension, has only
- * its note.  That is taken apart into findings here, so that nothing else in "check" depends
- * on its words.
+ * If a server's findings cannot be read as rows, as before version 0.4 of the
+ * extension, there is only the text of its note.  This file parses that text
+ * into findings, so that nothing else in "check" depends on its wording.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,7 +21,10 @@
  * ----------
  */
 
-/* The phrases that make a difference to "check".  The first one that fits counts. */
+/*
+ * The phrases of an older server's note that "check" treats specially, and
+ * their codes.  The first match counts.
+ */
 static const struct
 {
 	const char *sign;
@@ -47,6 +50,10 @@ static const struct
 "See the server logs of this node and of those that are named, and the manual's page \"Troubleshooting\" " \
 "(troubleshooting.md)."
 
+/*
+ * Converts one phrase of an older server's note into a finding.  An unknown
+ * phrase gets the code FINDING_CODES.
+ */
 static Finding
 recognize(const char *phrase)
 {
@@ -74,7 +81,10 @@ ctl_check_old_code(const Finding *finding)
 	return strstr(finding->remedy, "GRANT ") ? FINDING_REWIND_RIGHTS : FINDING_CODES;
 }
 
-/* A phrase ends at a semicolon outside of parentheses. */
+/*
+ * Returns the length of the first phrase of a note, which ends at a semicolon
+ * outside of parentheses.
+ */
 static size_t
 phrase_length(const char *note)
 {
@@ -85,6 +95,7 @@ phrase_length(const char *note)
 	return length;
 }
 
+/* Splits an older server's note into phrases, and appends them to the server's own findings. */
 static void
 take_note(CtlCheck *check, CtlCheckedServer *server, const char *note)
 {
@@ -126,6 +137,7 @@ ctl_check_code(const char *name)
 	return code;
 }
 
+/* Appends the rows of findings_query to the server's own findings. */
 static void
 take_records(CtlCheck *check, CtlCheckedServer *server, const PGresult *rows)
 {
@@ -154,7 +166,11 @@ has_rows(const CtlNode *node)
 	return node->state == CTL_ANSWERED && PQntuples(node->result) > 0;
 }
 
-/* On connections of its own, as the status in ctl->nodes is still needed. */
+/*
+ * Reads the findings of each server, as rows if possible, and otherwise from
+ * its note.  This uses separate connections, because the status in ctl->nodes
+ * is still needed.
+ */
 void
 ctl_check_read_findings(CtlCheck *check)
 {
@@ -215,7 +231,7 @@ do_all_answer(const CtlCheck *check)
 	return true;
 }
 
-/* Does another check report that, once for the cluster instead of once for each server? */
+/* Does another check report this problem, once for the cluster instead of once for each server? */
 static bool
 is_covered(const CtlCheck *check, const Finding *finding)
 {
@@ -252,8 +268,10 @@ is_covered(const CtlCheck *check, const Finding *finding)
 }
 
 /*
- * Has another server said the same of the cluster, or of a third node?  The words may differ
- * in a duration.  Those of a failed login name the node that refuses it.
+ * Has another server already reported the same finding about the cluster, or
+ * about a third node?  The texts are usually not compared, since they may
+ * differ in a duration.  They are for a failed login, whose text names the
+ * node that refuses it, and for limits that differ.
  */
 static bool
 is_repeated(const CtlCheck *check, int server, const Finding *finding, bool is_about_self)
@@ -292,7 +310,11 @@ ctl_check_note(CtlCheck *check, int server)
 	}
 }
 
-/* A leader that has told its findings as records has the view, too. */
+/*
+ * Reads the leader's estimates from pg_leader_next_failover.  If the leader
+ * has returned its findings as rows, its extension is new enough to have that
+ * view too.
+ */
 void
 ctl_check_read_estimate(CtlCheck *check)
 {

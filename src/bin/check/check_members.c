@@ -24,6 +24,7 @@ read_role(const char *name)
 		strcmp(name, "witness") == 0 ? RAFT_NODE_WITNESS : RAFT_NODE_REPLICA;
 }
 
+/* Allocates check->nodes for the IDs below "count", and gives each of them this role. */
 static void
 make_nodes(CtlCheck *check, int count, RaftNodeRole role)
 {
@@ -36,7 +37,10 @@ make_nodes(CtlCheck *check, int count, RaftNodeRole role)
 	}
 }
 
-/* What a server says must not lead outside the membership. */
+/*
+ * Clamps a number from a server to the range from 0 to "most", so that it
+ * cannot lead outside of our arrays.
+ */
 static int
 within(int64 number, int most)
 {
@@ -49,7 +53,11 @@ id_in(const PGresult *rows, int row)
 	return within(strtol(PQgetvalue(rows, row, CTL_NODES_NODE_ID), NULL, 10), RAFT_MAX_NODES - 1);
 }
 
-/* A removal would leave the cluster smaller, and takes a majority without that node. */
+/*
+ * Returns the remedy for a node that is permanently lost.  With failover we
+ * suggest replacing the node, because a removal would leave the cluster
+ * smaller, and needs a majority without that node.
+ */
 const char *
 ctl_check_loss_remedy(CtlCheck *check, int id)
 {
@@ -59,6 +67,10 @@ ctl_check_loss_remedy(CtlCheck *check, int id)
 						  ctl_members_name(check->ctl, id));
 }
 
+/*
+ * Records the roles of the member in this row, and adds a finding if it does
+ * not have its wanted role.
+ */
 static void
 take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
 {
@@ -100,7 +112,10 @@ ctl_check_members(CtlCheck *check, const CtlNode *told_by)
 		return true;
 	}
 
-	/* Without the roles, any other finding could be wrong. */
+	/*
+	 * Give up if the roles cannot be read, since any other finding could then
+	 * be wrong.
+	 */
 	ctl_view_ask_nodes(check->ctl, told_by, &answer);
 	if (answer.state != CTL_ANSWERED)
 	{
@@ -141,7 +156,11 @@ count_wanted_voting(const RaftMembership *membership)
 
 #define THIRD_NODE		"a third node, which may be a witness"
 
-/* Names enough replicas to have three nodes with a vote, and at least one.  Otherwise a node has to join. */
+/*
+ * Returns the remedy for too few voters.  It suggests promoting enough
+ * replicas to have three nodes with a vote, and at least one replica.  If
+ * there are not enough replicas, it suggests that a new node join.
+ */
 static const char *
 voter_remedy(CtlCheck *check, const char *what_to_add)
 {
@@ -163,8 +182,10 @@ voter_remedy(CtlCheck *check, const char *what_to_add)
 }
 
 /*
- * Without a remedy, it is enough to bring nodes back.  If one of them is down, that is the
- * finding, and this is its consequence.
+ * Reports that the cluster has too few nodes for something.  A remedy of NULL
+ * means that it is enough to bring nodes back.  If a voting node is reported
+ * as down then, the text is appended to that finding, as its consequence,
+ * instead of becoming a finding of its own.
  */
 static void
 add_shortage(CtlCheck *check, FindingCode code, const char *text, const char *remedy)
@@ -207,6 +228,10 @@ ctl_check_copies(CtlCheck *check)
 									wanted), NULL);
 }
 
+/*
+ * Returns whether enough nodes would be ready if the leader failed now, and
+ * what would be lacking.
+ */
 static Readiness
 judge(const CtlCheck *check)
 {
@@ -216,7 +241,11 @@ judge(const CtlCheck *check)
 	return readiness_judge(&check->membership, check->leader_id, facts, check->has_failover);
 }
 
-/* With failover, a node of priority 0 takes over if no other can. */
+/*
+ * Adds a finding if the other nodes could not elect a successor to the leader.
+ * That all successors have priority 0 matters only without failover: with
+ * failover, such a node takes over if no other can.
+ */
 void
 ctl_check_quorum(CtlCheck *check)
 {
@@ -257,7 +286,10 @@ ctl_check_quorum(CtlCheck *check)
  * ----------
  */
 
-/* "zones" is by node ID. */
+/*
+ * Adds a finding if the loss of "zone" would stop the cluster or lose commits.
+ * "zones" has each node's zone, by ID.
+ */
 static void
 check_zone(CtlCheck *check, const char *const *zones, const char *zone)
 {

@@ -3,9 +3,9 @@
  * check_queries.c
  *		The checks that each server makes by itself.
  *
- * Each is a query that returns its findings, all of one kind.  All
- * that the views can tell is asked here rather than in pg_leader_check(), so that it is also
- * checked on servers of older versions.
+ * Each check is a query that returns findings of one kind.  Whatever the views
+ * can show is checked here rather than in pg_leader_check(), so that it is
+ * also checked on servers of older versions.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,8 +20,9 @@ typedef enum FindingColumn
 {
 	COLUMN_PEER,
 	COLUMN_TEXT,
-	COLUMN_REMEDY,				/* NULL: that of its kind */
-	COLUMN_SEVERITY,			/* these only from the functions */
+	COLUMN_REMEDY,				/* NULL: the default remedy of the kind */
+	COLUMN_SEVERITY,			/* from here on: only in rows of
+								 * pg_leader_check() and pg_leader_probe() */
 	COLUMN_CHECK,
 	COLUMN_CODE					/* not in version 0.3 */
 } FindingColumn;
@@ -35,7 +36,10 @@ typedef struct QueryCheck
 	const char *query;
 } QueryCheck;
 
-/* For all calls of pg_leader_probe() together.  That is enough for tens of thousands of databases. */
+/*
+ * The time limit for all calls of pg_leader_probe() together.  It is enough
+ * for tens of thousands of databases.
+ */
 #define PROBES_LIMIT_US	(15 * 60 * INT64CONST(1000000))
 
 #define LAG_LIMIT		"pg_size_bytes('16MB')"
@@ -43,7 +47,12 @@ typedef struct QueryCheck
 
 #define SLOTS_ARE_COPIED "coalesce(current_setting('pg_leader.failover_slots', true)::bool, false)"
 
-/* Nobody streams through pg_leader's own slot, or through a standby's copy. */
+/*
+ * A FROM clause for the replication slots, in which "holds" says that a slot
+ * retains WAL that it should not: more than max_wal_size, or any WAL while
+ * inactive.  Inactivity is normal for pg_leader's own slot and for a standby's
+ * copy of a slot, since no client streams through those.
+ */
 #define FROM_SLOTS \
 " FROM pg_replication_slots," \
 " LATERAL (SELECT temporary AND slot_name = 'pg_leader' AS own, " SLOTS_ARE_COPIED " AS is_copied," \
@@ -55,16 +64,21 @@ typedef struct QueryCheck
 static const char *const functions_query =
 "SELECT " CTL_MAY_CALL("pg_leader_check(interval)") ", " CTL_MAY_CALL("pg_leader_probe(interval, text)");
 
-/* In hexadecimal, as the list goes into another query.  Standbys check the slots that they copy. */
+/*
+ * A query for the output plugins of the primary's slots.  The list is returned
+ * in hexadecimal, because it is inserted into another query.  Slots that
+ * standbys copy are left out, since the standbys check those themselves.
+ */
 static const char *const plugins_query =
 "SELECT encode(convert_to(string_agg(DISTINCT regexp_replace(plugin, '.*/', ''), ','), 'SQL_ASCII'), 'hex')"
 " FROM pg_replication_slots WHERE temporary OR NOT " SLOTS_ARE_COPIED;
 
 static const QueryCheck query_checks[] = {
 	/*
-	 * A restart does not apply what is overridden, which before version 0.4
-	 * only the source can tell.  The manual says to remove initial_state
-	 * without one.
+	 * Settings that await a restart.  A restart does not apply a setting that
+	 * is overridden, which before version 0.4 only its source shows.
+	 * initial_state is left out, as the manual says to remove it without a
+	 * restart.
 	 */
 	{FINDING_RESTART_PENDING, false,
 		"SELECT NULL, 'a restart is pending for ' || string_agg(name, ', ' ORDER BY name), NULL"
@@ -83,8 +97,9 @@ static const QueryCheck query_checks[] = {
 	" FROM pg_leader_peers WHERE NOT pg_is_in_recovery() AND behind_bytes > " LAG_LIMIT},
 
 	/*
-	 * The last replayed transaction is also old when the first one after a
-	 * pause has just arrived.  So replay gets a second to catch up.
+	 * Replay lag.  behind_time is the age of the last replayed transaction,
+	 * which is also high when the first transaction after an idle period has
+	 * just arrived.  So replay gets a second to catch up.
 	 */
 	{FINDING_REPLAY_LAG, true,
 		"WITH s AS MATERIALIZED (SELECT behind_time, pg_last_wal_receive_lsn() AS received,"
@@ -104,7 +119,10 @@ static const QueryCheck query_checks[] = {
 		"  WHEN lag = 0 OR behind_time < '5 s' THEN false"
 	"  WHEN pg_sleep(1)::text = '' THEN pg_last_wal_replay_lsn() < received END"},
 
-	/* What a standby marks as ready is archived only if it is promoted. */
+	/*
+	 * Only the primary's archive backlog counts.  The files that a standby
+	 * marks as ready are archived only if it is promoted.
+	 */
 	{FINDING_ARCHIVE_BACKLOG, true,
 		"SELECT NULL,"
 		" format('the archive backlog is %s WAL file(s), the oldest of %s s ago%s', files,"
@@ -133,7 +151,7 @@ static const QueryCheck query_checks[] = {
  * ----------
  */
 
-/* Which members are asked; flags. */
+/* Flags that restrict which members get a query. */
 #define WITH_DATA		0x01
 #define WITH_PROBES		0x02
 #define WITH_CHECK_ONLY	0x04
@@ -147,7 +165,11 @@ is_chosen(const CtlCheckedServer *server, int flags)
 		(!(flags & WITH_CHECK_ONLY) || (server->has_check && !server->has_probes));
 }
 
-/* The check of replay may take a second by intent. */
+/*
+ * Sends the query to the chosen servers, and turns each failure into a finding
+ * of the check "name".  An unreachable server gets no further queries.  The
+ * limit is extended by a second, for which the check of replay may sleep.
+ */
 static void
 ask_chosen(CtlCheck *check, const bool *chosen, const char *name, const char *query, int64 limit_us)
 {
@@ -164,6 +186,7 @@ ask_chosen(CtlCheck *check, const bool *chosen, const char *name, const char *qu
 	}
 }
 
+/* Returns an allocated array that is true for each member's server that meets the WITH_* flags. */
 static bool *
 choose_members(const CtlCheck *check, int flags)
 {
@@ -195,6 +218,11 @@ ctl_check_ask_probed(CtlCheck *check, const char *name, const char *query)
 	ask_members(check, WITH_DATA | WITH_PROBES, name, query, check->ctl->limit_us);
 }
 
+/*
+ * Reports that "what" could not be checked, because the user may not call the
+ * function or, unless "exists" is true, because the extension is too old to
+ * have it.
+ */
 static void
 add_obstacle(CtlCheck *check, int server, const char *what, bool exists, const char *function, const char *version)
 {
@@ -236,6 +264,10 @@ ctl_check_find_probes(CtlCheck *check)
  * ----------
  */
 
+/*
+ * Converts a row of FindingColumn into a finding.  "code" is used unless the
+ * row comes from a check function.
+ */
 static Finding
 read_finding(CtlCheck *check, FindingCode code, const PGresult *rows, int row)
 {
@@ -255,7 +287,11 @@ read_finding(CtlCheck *check, FindingCode code, const PGresult *rows, int row)
 	return finding;
 }
 
-/* What the primary lacks too, a failover does not make worse. */
+/*
+ * Is this a finding that a host lacks something, such as a library or a
+ * locale?  If the primary has the same finding, a failover makes nothing
+ * worse.
+ */
 static bool
 is_lack_of_host(FindingCode code)
 {
@@ -264,6 +300,7 @@ is_lack_of_host(FindingCode code)
 		code == FINDING_PLUGIN_MISSING || code == FINDING_NO_SLOT_FOR_CLONE || code == FINDING_NO_WALSENDER_FOR_CLONE;
 }
 
+/* Does a finding that was added earlier already report the same problem? */
 static bool
 is_repeated(const CtlCheck *check, const Finding *finding)
 {
@@ -276,7 +313,10 @@ is_repeated(const CtlCheck *check, const Finding *finding)
 		if (finding->code == FINDING_NOT_LISTENING && other->node_id == finding->node_id)
 			return true;
 
-		/* One GRANT on the primary serves all pairs of nodes. */
+		/*
+		 * One GRANT on the primary fixes this for all pairs of nodes, so
+		 * report it once.
+		 */
 		if (finding->code == FINDING_REWIND_RIGHTS && strcmp(other->remedy, finding->remedy) == 0)
 			return true;
 		if (is_lack_of_host(finding->code) && check->findings[i].server == ctl_check_leader_server(check) &&
@@ -286,7 +326,10 @@ is_repeated(const CtlCheck *check, const Finding *finding)
 	return false;
 }
 
-/* "code" is for rows that have none. */
+/*
+ * Adds the findings that one server has returned, except for repetitions.
+ * "code" is for rows that have no code.
+ */
 static void
 take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
 {
@@ -294,7 +337,11 @@ take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
 	{
 		Finding		finding = read_finding(check, code, rows, row);
 
-		/* A consumer's role may have settings by which it finds its plugin. */
+		/*
+		 * What the primary's own host lacks is not critical for a failover. A
+		 * missing plugin is only a notice, since a consumer's role may have
+		 * settings by which it finds the plugin.
+		 */
 		if (server == ctl_check_leader_server(check) && is_lack_of_host(finding.code))
 			finding.severity = finding.code == FINDING_PLUGIN_MISSING ? SEVERITY_NOTICE : SEVERITY_WARNING;
 		if (!is_repeated(check, &finding))
@@ -302,13 +349,18 @@ take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
 	}
 }
 
-/* The leader's findings come first, so that the others can be told from them. */
+/*
+ * Returns the server at position "turn" of an order that begins with the
+ * leader.  The leader's findings are added first, so that the same findings of
+ * other servers can be recognized as repetitions.
+ */
 static int
 server_of_turn(const CtlCheck *check, int turn)
 {
 	return (Max(ctl_check_leader_server(check), 0) + turn) % check->ctl->count;
 }
 
+/* Adds the findings in the current answers of all servers, beginning with the leader. */
 static void
 take_findings(CtlCheck *check, FindingCode code)
 {
@@ -332,7 +384,11 @@ is_still_checking(const PGresult *rows)
 	return false;
 }
 
-/* A server with many databases is asked again for as long as it says that it advances (sql/sql_assessment.c). */
+/*
+ * Runs the query of pg_leader_probe() on the members, and adds the findings.
+ * A server with many databases may not finish in one call, so it is queried
+ * again as long as it reports progress (sql/sql_assessment.c).
+ */
 static void
 call_probes(CtlCheck *check, const char *query, int64 limit_us)
 {
@@ -370,7 +426,10 @@ call_probes(CtlCheck *check, const char *query, int64 limit_us)
 	pg_free(chosen);
 }
 
-/* Returns an expression. */
+/*
+ * Returns an SQL expression for the comma-separated list of the output plugins
+ * that the leader's slots use.
+ */
 static const char *
 find_plugins(CtlCheck *check)
 {
@@ -386,7 +445,11 @@ find_plugins(CtlCheck *check)
 						  (int) strspn(hex, "0123456789abcdef"), hex);
 }
 
-/* A function may take three and a half times its timeout. */
+/*
+ * Calls pg_leader_probe() on each member, or pg_leader_check() where only that
+ * is available.  These functions may take three and a half times their timeout
+ * argument, so our own limit is a little longer than that.
+ */
 static void
 call_functions(CtlCheck *check)
 {

@@ -130,8 +130,8 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	finding->check = name;
 
 	/*
-	 * Such a server cannot be asked for its own finding, so the cause is not
-	 * certain.
+	 * A server that starts no session cannot report its own finding, so we
+	 * infer the probable cause from its error.
 	 */
 	if (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_EXHAUSTED)
 	{
@@ -140,13 +140,17 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	}
 }
 
+/* Returns the node at whose server the finding was made, or CTL_NONE. */
 static int
 node_of(const CtlCheck *check, const CtlFinding *finding)
 {
 	return finding->server == CTL_NONE ? CTL_NONE : check->servers[finding->server].node_id;
 }
 
-/* A node that is still joining is a replica too, and cannot be elected either. */
+/*
+ * Is the node a replica, which a failover does not need?  That includes a node
+ * that is still joining, since it cannot be elected either.
+ */
 static bool
 is_dispensable(const CtlCheck *check, int id)
 {
@@ -154,7 +158,11 @@ is_dispensable(const CtlCheck *check, int id)
 		(id >= 0 && id < check->membership.count && check->membership.members[id].role == RAFT_NODE_REPLICA);
 }
 
-/* Causes, then their consequences, then what is unknown or harmless; each by severity. */
+/*
+ * Returns the finding's sort key.  Nodes that are down come first, then other
+ * problems, and last the shortages that follow from those, and what is unknown
+ * or harmless.  Each group is ordered by severity.
+ */
 static int
 rank_of(const Finding *finding)
 {
@@ -169,7 +177,11 @@ rank_of(const Finding *finding)
 	return group * SEVERITIES + (int) finding->severity;
 }
 
-/* An insertion sort, as findings of one rank keep their order. */
+/*
+ * Lowers critical findings about replicas to warnings, and sorts the findings.
+ * An insertion sort is used, so that findings of the same rank keep their
+ * order.
+ */
 void
 ctl_check_rank(CtlCheck *check)
 {
@@ -187,7 +199,7 @@ ctl_check_rank(CtlCheck *check)
 	}
 }
 
-/* The worst severity that counts; SEVERITY_NOTICE: all is well. */
+/* Returns the worst severity among the findings.  SEVERITY_NOTICE means that all is well. */
 static Severity
 result_of(const CtlCheck *check)
 {
@@ -198,7 +210,7 @@ result_of(const CtlCheck *check)
 	return worst;
 }
 
-/* The caller frees it. */
+/* Returns the finding's text together with its detail, allocated. */
 static char *
 whole_text(const Finding *finding)
 {
@@ -210,7 +222,11 @@ whole_text(const Finding *finding)
 
 /* --- text ----------------------------------------------------------------- */
 
-/* Users' text must neither control the terminal nor begin a line. */
+/*
+ * Appends the text, with control characters and invalid bytes escaped.  A
+ * finding may quote users' text, which must neither control the terminal nor
+ * begin a new line.
+ */
 static void
 append_text(PQExpBuffer line, const char *text)
 {
@@ -230,7 +246,10 @@ append_text(PQExpBuffer line, const char *text)
 	}
 }
 
-/* The same, with names in place of "node 2".  Each member has one here, as in the table of "list". */
+/*
+ * Like append_text(), but replaces each mention such as "node 2" by the node's
+ * name.  Every member has a name here, the same as in the table of "list".
+ */
 static void
 append_named(const CtlCheck *check, PQExpBuffer line, const char *text)
 {
@@ -244,7 +263,11 @@ append_named(const CtlCheck *check, PQExpBuffer line, const char *text)
 	pg_free(named);
 }
 
-/* A cause is as bad as the worst that follows from it. */
+/*
+ * Returns the severity to display for a finding.  Unless --verbose shows the
+ * consequences separately, that is the worst severity of the finding and of
+ * all that follow from it.
+ */
 static Severity
 shown_severity(const CtlCheck *check, const CtlFinding *finding)
 {
@@ -258,7 +281,10 @@ shown_severity(const CtlCheck *check, const CtlFinding *finding)
 	return worst;
 }
 
-/* The caller destroys the result. */
+/*
+ * Formats a finding as one line: severity, check, node, text and code.  The
+ * caller destroys the buffer.
+ */
 static PQExpBuffer
 describe(const CtlCheck *check, const CtlFinding *finding)
 {
@@ -287,7 +313,11 @@ describe(const CtlCheck *check, const CtlFinding *finding)
 	return line;
 }
 
-/* The length of the first word.  A command in quotes is one, so that it can be copied. */
+/*
+ * Returns the length of the first word, for line wrapping.  A command in
+ * quotes counts as one word if it fits on a line, so that the user can copy
+ * it.
+ */
 static int
 word_length(const char *text)
 {
@@ -298,6 +328,7 @@ word_length(const char *text)
 	return (int) (end - text + strcspn(end, " "));
 }
 
+/* Prints the text wrapped at BRIEF_WIDTH columns, with the continuation lines indented. */
 static void
 print_wrapped(FILE *file, const char *text)
 {
@@ -320,7 +351,7 @@ print_wrapped(FILE *file, const char *text)
 	fputc('\n', file);
 }
 
-/* Destroys the line. */
+/* Prints the line, wrapped if is_brief is true, and destroys the buffer. */
 static void
 print_line(FILE *file, PQExpBuffer line, bool is_brief)
 {
@@ -331,6 +362,11 @@ print_line(FILE *file, PQExpBuffer line, bool is_brief)
 	destroyPQExpBuffer(line);
 }
 
+/*
+ * Prints each finding with its remedy.  Consequences are only counted, unless
+ * --verbose was given, and so are notices during an outage.  The brief form
+ * omits most notices altogether.
+ */
 static void
 print_findings(const CtlCheck *check, FILE *file, bool is_brief)
 {
@@ -359,7 +395,10 @@ print_findings(const CtlCheck *check, FILE *file, bool is_brief)
 				left_out == 1 ? "" : "s");
 }
 
-/* Prints the last line if the database takes no writes, and otherwise the duration of a failover. */
+/*
+ * Prints one line: that the database takes no writes, if that is so, and
+ * otherwise how long a failover would take.
+ */
 static void
 print_service(const CtlCheck *check, FILE *file)
 {

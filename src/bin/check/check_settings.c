@@ -3,8 +3,9 @@
  * check_settings.c
  *		Finds the settings that differ between the nodes.
  *
- * Any setting changes with a failover if the nodes differ in it, so all are compared, except
- * for those that describe a host.  Each server lists its own with pg_leader_get_settings(), and
+ * If the nodes differ in a setting, a failover changes its value for the
+ * clients.  So all settings are compared, except for those that describe a
+ * host.  Each server lists its own with pg_leader_get_settings(), and
  * failover/compare/setting_list.c decides what a difference means.
  *
  *-------------------------------------------------------------------------
@@ -18,12 +19,16 @@
 /* ----------
  * The settings as this session sees them
  *
- * That is all there is before version 0.5 of the extension.  It is also enough for a witness, and
- * without failover: only settings of pg_leader count there, and no session can change these.
+ * Before version 0.5 of the extension, pg_settings is the only source.  It is also enough for a
+ * witness, and without failover: only the settings of pg_leader count there, and no session can
+ * change these.
  * ----------
  */
 
-/* Regular expressions for whole names. */
+/*
+ * The settings that may differ between nodes, and are not compared.  This and
+ * the next two macros are regular expressions for whole names.
+ */
 #define PER_NODE \
 "port|cluster_name|listen_addresses|unix_socket_.*|bonjour.*|.*_(file|dir|directory|path)|" \
 "krb_server_keyfile|log_filename|log_line_prefix|syslog_ident|event_source|application_name|" \
@@ -31,14 +36,20 @@
 "transaction_(isolation|read_only|deferrable)|default_transaction_read_only|" \
 "pg_leader[.](node_id|port|priority|tags|listen_addresses|initial_state|allow_discard|enable_log)"
 
-/* A difference in the others is a notice. */
+/*
+ * The settings in which a difference is a warning.  A difference in any other
+ * setting is a notice.
+ */
 #define IMPORTANT \
 "max_(connections|worker_processes|wal_senders|prepared_transactions|locks_per_transaction)|" \
 "max_(replication_slots|logical_replication_workers|slot_wal_keep_size)|" \
 "wal_(level|log_hints)|archive_(mode|command|library)|restore_command|data_checksums|" \
 "(shared_preload|output_plugin)_libraries|track_commit_timestamp|ssl|pg_leader[.](?!on_leader_change).*"
 
-/* Any other string may contain a password, so only its hash leaves the server. */
+/*
+ * The string settings whose values may be shown.  Any other string may contain
+ * a password, so only its hash leaves the server.
+ */
 #define PUBLIC_STRINGS \
 "(shared|session|local)_preload_libraries|output_plugin_libraries|archive_library|server_version|TimeZone|" \
 "pg_leader[.](cluster(_name)?|http_address)"
@@ -46,9 +57,12 @@
 #define IS_ONE_OF(names)	"name ~ '^(" names ")$'"
 
 /*
- * What this session or its role has set is not the server's value, and the settings of TCP
- * show the session's socket.  Each node has its own HTTP address, but a load balancer misses
- * a node that has none.
+ * The query for the settings as this session sees them.  Values that the
+ * client or its role has set are left out, as they are not the server's.  The
+ * tcp_* settings are read from reset_val, since their current values describe
+ * the session's socket.  pg_leader.http_address is compared only as on or off:
+ * each node has its own address, but a load balancer misses a node that has
+ * none.
  */
 #define SESSION_QUERY \
 "SELECT false, name, CASE WHEN " IS_ONE_OF(IMPORTANT) " THEN 'cluster' ELSE 'tuning' END, true, is_public," \
@@ -70,7 +84,11 @@
 
 #define HAS_FAILOVER	"current_setting('pg_leader.failover')::bool"
 
-/* Takes the timeout, in milliseconds. */
+/*
+ * The query for the settings, which uses pg_leader_get_settings() where it
+ * can.  This is a format string, whose argument is the timeout in
+ * milliseconds.
+ */
 #define SETTINGS_QUERY \
 SESSION_QUERY \
 CTL_IF_MAY_CALL("pg_leader_get_settings(integer)", \
@@ -79,7 +97,8 @@ CTL_IF_MAY_CALL("pg_leader_get_settings(integer)", \
 
 typedef enum SettingColumn
 {
-	SETTING_IS_OF_SERVER,		/* and not of the session */
+	SETTING_IS_OF_SERVER,		/* t: from pg_leader_get_settings(); f: as the
+								 * session sees it */
 	SETTING_NAME,
 	SETTING_KIND,
 	SETTING_IS_DEFAULT,
@@ -92,7 +111,8 @@ typedef enum SettingColumn
 typedef struct Comparison
 {
 	CtlCheck   *check;
-	int		   *rows;			/* by server; CTL_NONE: it has none */
+	int		   *rows;			/* each server's row for the setting;
+								 * CTL_NONE: it has none */
 } Comparison;
 
 static const char *
@@ -124,7 +144,7 @@ begins_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-/* Does that server have to agree with the others in this setting? */
+/* Does this server have to agree with the others on the named setting? */
 static bool
 has_to_agree(const CtlCheck *check, int server, const char *name)
 {
@@ -134,11 +154,17 @@ has_to_agree(const CtlCheck *check, int server, const char *name)
 		return begins_with(name, "pg_leader.election_timeout_") || begins_with(name, "pg_leader.heartbeat_interval") ||
 			begins_with(name, "pg_leader.max_clock_drift");
 
-	/* Without failover, the servers need not have more in common. */
+	/*
+	 * Without failover, the servers need to agree only on pg_leader's
+	 * settings.
+	 */
 	return check->has_failover || begins_with(name, "pg_leader.");
 }
 
-/* Of the present setting; empty if that server lacks it. */
+/*
+ * Returns a column of the server's row for the setting that is being compared,
+ * or "" if the server lacks the setting.
+ */
 static const char *
 value_at(const Comparison *comparison, int server, SettingColumn column)
 {
@@ -153,6 +179,11 @@ do_agree(const Comparison *comparison, int one, int other)
 	return strcmp(value_at(comparison, one, SETTING_COMPARAND), value_at(comparison, other, SETTING_COMPARAND)) == 0;
 }
 
+/*
+ * Appends the server's value of the setting, as in: "100" on node 2.  A secret
+ * value is only described as equal to that of the server "first", or as
+ * different.
+ */
 static void
 append_value(PQExpBuffer text, const Comparison *comparison, int server, int first)
 {
@@ -168,8 +199,8 @@ append_value(PQExpBuffer text, const Comparison *comparison, int server, int fir
 	appendPQExpBuffer(text, " on node %d", comparison->check->servers[server].node_id);
 
 	/*
-	 * A time zone is compared by its offsets, which depend on the host's
-	 * version of the rules.
+	 * Time zones are compared by their offsets, so one name can differ
+	 * between hosts with different time zone data.
 	 */
 	if ((strcmp(name, "TimeZone") == 0 || strcmp(name, "log_timezone") == 0) && !do_agree(comparison, server, first) &&
 		strcmp(value_at(comparison, server, SETTING_VALUE), value_at(comparison, first, SETTING_VALUE)) == 0)
@@ -177,8 +208,11 @@ append_value(PQExpBuffer text, const Comparison *comparison, int server, int fir
 }
 
 /*
- * Compares the setting of that row, unless an earlier server has it too.  A server may lack a setting, as
- * it has another version or other libraries.  That is a difference only if another server has changed it.
+ * Compares the setting in this row of the server "first" among all servers,
+ * and adds a finding if it differs.  Does nothing if an earlier server has the
+ * setting too, since it was compared then.  A server may lack a setting
+ * because it has another version or other libraries, which counts as a
+ * difference only if another server has changed the setting from its default.
  */
 static void
 compare_setting(Comparison *comparison, int first, int row)
@@ -219,14 +253,22 @@ compare_setting(Comparison *comparison, int first, int row)
 		Finding    *finding = ctl_check_add(check, FINDING_SETTING_DIFFERS, CTL_NONE, CTL_NONE,
 											ctl_check_text(check, "%s differs: %s", name, text->data), NULL);
 
-		/* A replica may serve other applications. */
+		/*
+		 * Tuning may differ.  So may the settings for applications if only
+		 * replicas deviate, as those may serve other applications.
+		 */
 		if (strcmp(kind, "tuning") == 0 || (strcmp(kind, "applications") == 0 && !do_voters_differ))
 			finding->severity = SEVERITY_NOTICE;
 	}
 	destroyPQExpBuffer(text);
 }
 
-/* The two kinds of lists spell their strings differently.  A standby may lag behind an update of the extension. */
+/*
+ * Have some servers listed their settings by pg_leader_get_settings(), and
+ * others as the session sees them?  That happens while a standby lags behind
+ * an update of the extension.  The two kinds of lists cannot be compared,
+ * because they spell strings differently.
+ */
 static bool
 are_lists_mixed(const CtlCheck *check)
 {
@@ -251,7 +293,10 @@ ctl_check_settings(CtlCheck *check)
 		ctl_check_ask(check, "settings", SESSION_QUERY);
 	for (int server = 0; server < check->ctl->count; server++)
 	{
-		/* pg_settings silently leaves out what the user may not see. */
+		/*
+		 * pg_settings silently omits the settings that the user may not see,
+		 * so test for one of those.
+		 */
 		if (count_rows(check, server) > 0 && find_row(check, server, "shared_preload_libraries") == CTL_NONE)
 			ctl_check_add(check, FINDING_NOT_CHECKED, server, CTL_NONE,
 						  "could not check all settings: permission denied", NULL)->check = "settings";

@@ -3,9 +3,11 @@
  * check_verdicts.c
  *		The verdict on each node: can it take over, and can the cluster do without it?
  *
- * The leader has the verdicts, in pg_leader_readiness.  But there may be no leader, its extension
- * may be older than 0.5, and a server knows its own state a moment before the leader does.  So the
- * servers' own answers are given to the same rule (common/readiness.h), and the worse verdict counts.
+ * The leader publishes its verdicts in pg_leader_readiness.  But there may be
+ * no leader, its extension may be older than 0.5, and a server knows its own
+ * state a moment before the leader does.  So the same rule
+ * (common/readiness.h) is also applied to the servers' own answers, and the
+ * worse verdict counts.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,6 +24,7 @@
  * ----------
  */
 
+/* Returns a field of the server's answer to the status query, or "" if there is none. */
 static const char *
 status_of(const CtlCheck *check, int server, CtlStatusColumn column)
 {
@@ -30,6 +33,7 @@ status_of(const CtlCheck *check, int server, CtlStatusColumn column)
 	return text ? text : "";
 }
 
+/* Does the server report that one of its disks is full? */
 static bool
 lacks_room(const CtlCheck *check, int server)
 {
@@ -40,7 +44,10 @@ lacks_room(const CtlCheck *check, int server)
 		ctl_check_find(check, server, FINDING_STATE_DISK_FULL, id);
 }
 
-/* The first obstacle of a node is its finding. */
+/*
+ * Records a reason why the node is not ready for a failover, and adds a
+ * finding.  Only a node's first reason counts.
+ */
 static void
 add_obstacle(CtlCheck *check, int id, const char *reason)
 {
@@ -90,7 +97,10 @@ ctl_check_facts(const CtlCheck *check, ReadinessFacts *facts)
 	{
 		const CtlCheckedNode *node = &check->nodes[id];
 
-		/* A suspended voter is to count only once it streams again. */
+		/*
+		 * A node that is not a voter, such as a suspended one, counts for
+		 * votes only if it has no obstacle, that is, once it streams again.
+		 */
 		facts[id].votes = !node->lacks_vote &&
 			(!node->obstacle || check->membership.members[id].role == RAFT_NODE_VOTER);
 		facts[id].confirms = !node->obstacle;
@@ -104,7 +114,11 @@ ctl_check_facts(const CtlCheck *check, ReadinessFacts *facts)
  * ----------
  */
 
-/* A leader that has lost its lease hears nobody, though the others may be well. */
+/*
+ * The query for the leader's verdicts.  It returns no rows from a leader that
+ * has lost its lease, since such a leader hears no node, although the others
+ * may be well.
+ */
 static const char *const verdicts_query =
 CTL_IF_MAY_CALL("pg_leader_get_readiness()",
 				"SELECT node_id, can_take_over, take_over_reason, needed_reason"
@@ -125,6 +139,7 @@ reason_in(CtlCheck *check, const PGresult *rows, int row, VerdictColumn column)
 	return PQgetisnull(rows, row, column) ? NULL : ctl_check_text(check, "%s", PQgetvalue(rows, row, column));
 }
 
+/* Stores the leader's verdict in this row of verdicts_query in check->nodes. */
 static void
 take_verdict(CtlCheck *check, const PGresult *rows, int row)
 {
@@ -143,12 +158,16 @@ take_verdict(CtlCheck *check, const PGresult *rows, int row)
 	verdict->takeover_reason = reason_in(check, rows, row, VERDICT_TAKEOVER_REASON);
 	verdict->needed_reason = reason_in(check, rows, row, VERDICT_NEEDED_REASON);
 
-	/* The leader's own findings report this obstacle. */
+	/*
+	 * Record the obstacle without adding a finding, since the leader's own
+	 * findings report it.
+	 */
 	if (verdict->takeover == TAKEOVER_NO && !node->obstacle && id != check->leader_id &&
 		check->membership.members[id].role == RAFT_NODE_VOTER)
 		node->obstacle = verdict->takeover_reason;
 }
 
+/* Queries the leader for its verdicts on all nodes, if it answers and failover is on. */
 static void
 read_verdicts(CtlCheck *check)
 {
@@ -190,7 +209,10 @@ ctl_check_verdicts(CtlCheck *check)
 			verdict->needed_reason = own.needed_reason;
 		verdict->is_dispensable = !verdict->needed_reason;
 
-		/* Priority 0 has a finding of its own. */
+		/*
+		 * Report a node that is only a last resort, unless the reason is
+		 * priority 0, which has its own finding.
+		 */
 		if (verdict->takeover == TAKEOVER_LAST_RESORT && !node->never_leads && id != check->leader_id)
 			ctl_check_add(check, FINDING_NODE_LAST_RESORT, CTL_NONE, id,
 						  ctl_check_text(check, "node %d takes over only as a last resort: it %s", id,
