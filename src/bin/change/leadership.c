@@ -15,7 +15,10 @@
 #include "bin/lib/clock.h"
 #include "common/logging.h"
 
-/* How long a leader may take to hand over, with some time to answer. */
+/*
+ * Returns how long to wait for the leader's handover: --timeout, or else its
+ * own limit plus the time for one answer.
+ */
 static int64
 handover_limit(const Ctl *ctl, const CtlNode *leader)
 {
@@ -26,8 +29,9 @@ handover_limit(const Ctl *ctl, const CtlNode *leader)
 }
 
 /*
- * The node that tells of the latest leader after that term; NULL: none does.
- * Others may name it before it can be asked itself.
+ * Returns the node that names a leader of the highest term after former_term,
+ * or NULL if none does.  Any node counts, since others may know the new leader
+ * before its own server can be queried.
  */
 static const CtlNode *
 find_reporter(const CtlNode *nodes, int count, int64 former_term)
@@ -49,7 +53,10 @@ find_reporter(const CtlNode *nodes, int count, int64 former_term)
 	return reporter;
 }
 
-/* A CtlSettled about a term: does another leader follow that of the term? */
+/*
+ * A CtlSettled: does some node know a leader of a later term than the one that
+ * "about" points to?
+ */
 static bool
 is_followed(const CtlNode *nodes, int count, const void *about)
 {
@@ -57,9 +64,11 @@ is_followed(const CtlNode *nodes, int count, const void *about)
 }
 
 /*
- * A primary that hands over restarts right after, and its answer may be lost
- * with the connection.  Then the nodes know who leads next; -1: they name nobody
- * until that time, perhaps because the former one still leads.
+ * Polls the nodes until one names a leader of a term after former_term, and
+ * returns that leader's ID.  This is needed because a primary restarts right
+ * after a handover, so that its own answer may be lost with the connection.
+ * Returns -1 if no new leader is named by end_us; *still_leads then says
+ * whether a node still holds the lease.
  */
 static int
 ask_for_next_leader(const Ctl *ctl, int64 former_term, int64 end_us, bool *still_leads)
@@ -75,7 +84,10 @@ ask_for_next_leader(const Ctl *ctl, int64 former_term, int64 end_us, bool *still
 	int			leader_id = -1;
 	int			i;
 
-	/* What the leader said last is still to be told if they do not know. */
+	/*
+	 * Use separate nodes, so that the leader's last error can still be
+	 * reported if no new leader appears.
+	 */
 	for (i = 0; i < ctl->count; i++)
 		nodes[i].server = ctl->nodes[i].server;
 	if (ctl_query_repeat(ctl->servers, nodes, ctl->count, &repetition,
@@ -89,9 +101,11 @@ ask_for_next_leader(const Ctl *ctl, int64 former_term, int64 end_us, bool *still
 }
 
 /*
- * Has the leader hand over.  Returns the node that it answers with, or that the
- * others name if its answer is lost; -1: none.  The status changes if it has not
- * done it, or nobody knows.
+ * Runs the statement that makes the leader hand over.  Returns the ID of the
+ * next leader, from the leader's answer or, if that is lost, from the other
+ * nodes; or -1 if there is none.  Sets *status only if the handover has
+ * failed, or its outcome is unknown.  With awaits_election, it also waits for
+ * the next leader if the answer names none.
  */
 static int
 hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
@@ -109,8 +123,9 @@ hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
 	next_id = (int) ctl_view_number(leader, 0, -1);
 
 	/*
-	 * A primary whose vote is needed answers early, and warns that nobody
-	 * leads.
+	 * A primary whose vote is needed for the election answers before it, with
+	 * a warning that no node leads.  Wait for the election, and drop that
+	 * warning if it succeeds.
 	 */
 	if (awaits_election && restarts && leader->state == CTL_ANSWERED && next_id < 0 &&
 		(next_id = ask_for_next_leader(ctl, summary->term, end_us, &still_leads)) >= 0)
@@ -127,7 +142,11 @@ hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
 	if (next_id >= 0)
 		return next_id;
 
-	/* A server withdraws the request of a connection that breaks. */
+	/*
+	 * If the connection broke before the time limit and the node still leads,
+	 * the handover has failed for certain, because a server withdraws the
+	 * request of a broken connection.
+	 */
 	if (still_leads && now_us < end_us)
 	{
 		*status = CTL_NO;
@@ -178,9 +197,14 @@ ctl_commands_transfer(Ctl *ctl)
 }
 
 /*
- * Returns true if the outcome is settled, as the leader has stepped down for another run.  Only the
- * run on the leader's host may have the leader among its servers, and it need not be the first.
- * So the runs of a script on the other hosts give it the time of one answer to begin.
+ * Checks whether the leader has already stepped down for a concurrent run of
+ * "step-down" on another host.  Returns true, with *outcome filled in, if this
+ * run has nothing left to do.
+ *
+ * When a script runs the command on all hosts, perhaps only the run on the
+ * leader's host has the leader among its servers, and that run need not be the
+ * first.  So an unattended run on another host waits for the time limit of one
+ * answer, to let that run begin.
  */
 static bool
 has_stepped_down(Ctl *ctl, CtlTurn *turn, Outcome *outcome)
@@ -217,8 +241,9 @@ ctl_commands_step_down(Ctl *ctl)
 	int			next_id;
 
 	/*
-	 * The runs of the other hosts are found at the other members, but only a
-	 * given server is to step down.
+	 * Find the other members, because the runs on other hosts announce
+	 * themselves there.  They are dropped again below, since only a server
+	 * that was given is to step down.
 	 */
 	if (ctl->local_node)
 		(void) ctl_members_find(ctl);
@@ -229,7 +254,10 @@ ctl_commands_step_down(Ctl *ctl)
 	if ((leader = ctl_request_find_leader(ctl, &summary, &outcome)) == NULL)
 		return ctl_request_report(ctl, NULL, &outcome);
 
-	/* A primary first checks its successor and drains its sessions. */
+	/*
+	 * A primary needs more time, as it first checks its successor and drains
+	 * its sessions.
+	 */
 	if (ctl_view_has_failover(leader))
 		limit_us = handover_limit(ctl, leader);
 	next_id = hand_over(ctl, &summary, "SELECT pg_leader_step_down()", limit_us, false,

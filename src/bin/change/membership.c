@@ -16,17 +16,26 @@
 #include "common/logging.h"
 #include "common/refusal.h"
 
-/* The server gives up a change of the membership within so many times the limit of a transfer. */
+/*
+ * The server abandons a change of the membership after at most this multiple
+ * of the time limit for a transfer.
+ */
 #define TRANSFER_LIMITS			3
 
 #define RESUME					"SELECT pg_leader_alter_cluster(false, NULL::integer)"
 
-/* Has that node been added, and has not started yet? */
+/*
+ * Returns the ID of the node with this address and role, if it has been added
+ * but has never been heard from.
+ */
 #define AWAITED_QUERY \
 "SELECT node_id FROM pg_leader_nodes AS n JOIN pg_leader_peers AS p USING (node_id)" \
 " WHERE lower(n.address) = lower(%s) AND wanted_role = lower(%s) AND last_heard IS NULL AND NOT n.is_self"
 
-/* Before version 0.4, only that phrase in the message or the hint tells the reason. */
+/*
+ * Has the server refused for this reason?  A server before version 0.4 sends
+ * no reason code, so its message and hint are searched for old_phrase instead.
+ */
 static bool
 is_refused_for(const CtlNode *node, const char *reason, const char *old_phrase)
 {
@@ -36,7 +45,11 @@ is_refused_for(const CtlNode *node, const char *reason, const char *old_phrase)
 		(strstr(node->message, old_phrase) || (node->hint && strstr(node->hint, old_phrase)));
 }
 
-/* The server's hints name SQL functions.  NULL: its own will do. */
+/*
+ * Returns a hint for the node's error that names commands of pg_leaderctl,
+ * where the server's own hint names SQL functions.  Returns NULL if the
+ * server's hint will do.
+ */
 static const char *
 hint_for(const Ctl *ctl, const CtlNode *node, bool has_failover)
 {
@@ -56,6 +69,7 @@ hint_for(const Ctl *ctl, const CtlNode *node, bool has_failover)
 	return NULL;
 }
 
+/* Returns the text as an SQL literal, or the word NULL for a null pointer. */
 static char *
 quote(const char *text)
 {
@@ -75,6 +89,10 @@ quote(const char *text)
 	return literal->data;
 }
 
+/*
+ * Returns how long to wait for a change of the membership: --timeout, or else
+ * a little longer than the server does.
+ */
 static int64
 limit_of(const Ctl *ctl, const CtlNode *node)
 {
@@ -83,6 +101,10 @@ limit_of(const Ctl *ctl, const CtlNode *node)
 	return ctl->limit_us + TRANSFER_LIMITS * INT64CONST(1000000) * ctl_view_number(node, CTL_STATUS_TRANSFER_LIMIT, 10);
 }
 
+/*
+ * Prints the node's error, with this program's own hint if there is one, and
+ * records it in *outcome.
+ */
 static void
 fail(const Ctl *ctl, Outcome *outcome, CtlNode *node, bool has_failover)
 {
@@ -95,15 +117,23 @@ fail(const Ctl *ctl, Outcome *outcome, CtlNode *node, bool has_failover)
 	outcome->status = Max(outcome->status, status);
 	outcome->message = node->message;
 
-	/* The one error after which the change may still take effect. */
+	/* After this error, unlike any other, the change may still take effect. */
 	if (strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
 		outcome->status = CTL_CANNOT_TELL;
 }
 
-/* Returns the leader's row if another run has made the change that it has just refused; or NULL. */
+/*
+ * A callback for a change that the leader has just refused.  If another run of
+ * the command has made the same change already, it returns a node whose answer
+ * replaces the leader's.  Otherwise it returns NULL.
+ */
 typedef const CtlNode *(*MadeBefore) (const Ctl *ctl, const CtlNode *leader);
 
-/* Returns the leader with its answer, or NULL if the change has failed.  "made_before" may be NULL. */
+/*
+ * Finds the leader, and runs the statement there.  Returns the node that holds
+ * the answer, or NULL if the change has failed, as *outcome then describes.
+ * "made_before" may be NULL.
+ */
 static const CtlNode *
 ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *outcome)
 {
@@ -139,6 +169,10 @@ ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *out
 	return NULL;
 }
 
+/*
+ * Runs the statement on the leader, prints "sentence" if it succeeds, and
+ * returns the exit status.
+ */
 static CtlExit
 make_change(Ctl *ctl, const char *statement, const char *sentence)
 {
@@ -164,7 +198,10 @@ role_to_add(const Ctl *ctl)
 	return quote(ctl->local->role ? ctl->local->role : "voter");
 }
 
-/* A MadeBefore. */
+/*
+ * The MadeBefore of "add".  Looks for a member with the same address and role
+ * that has not started yet, and returns a node whose answer has its ID.
+ */
 static const CtlNode *
 was_added(const Ctl *ctl, const CtlNode *leader)
 {
@@ -196,8 +233,9 @@ ctl_commands_add(Ctl *ctl)
 }
 
 /*
- * A change of the membership cannot be rolled back, so it follows that of the name, in the same
- * transaction.  If either is refused, nothing has changed.
+ * Changes a node's name, address or role in one statement.  The renaming is
+ * evaluated first, because it can be rolled back, and a change of the
+ * membership cannot.  So if either is refused, nothing has changed.
  */
 CtlExit
 ctl_commands_alter(Ctl *ctl)
@@ -213,7 +251,10 @@ ctl_commands_alter(Ctl *ctl)
 		return CTL_USAGE;
 	}
 
-	/* The server does not know the names that nodes have by default. */
+	/*
+	 * Check for a duplicate name here, since the server does not know the
+	 * default names of unnamed nodes.
+	 */
 	if (holder >= 0 && holder != ctl->node_id)
 	{
 		Outcome		outcome = {CTL_NO, "node_id", psprintf("%d", ctl->node_id)};
@@ -234,13 +275,18 @@ ctl_commands_alter(Ctl *ctl)
 								"; \"nodes\" shows when it has its role" : ""));
 }
 
+/* Was the node that the command names a member when this run began? */
 static bool
 was_member(const Ctl *ctl)
 {
 	return ctl_members_lookup(ctl, ctl_members_name(ctl, ctl->node_id)) == ctl->node_id;
 }
 
-/* A MadeBefore.  The node was a member when this run began, or has left its name behind. */
+/*
+ * The MadeBefore of "remove".  If the leader knows no such node, another run
+ * has removed it, provided that the node was a member when this run began, or
+ * that its name is still stored.
+ */
 static const CtlNode *
 was_removed(const Ctl *ctl, const CtlNode *leader)
 {
@@ -256,8 +302,9 @@ ctl_commands_remove(Ctl *ctl)
 	CtlTurn    *turn = ctl_request_take_turn(ctl, "remove");
 
 	/*
-	 * A node without a stored name leaves no other trace for a run that
-	 * begins after its removal.
+	 * Succeed at once if the previous run's memo says that it has removed the
+	 * node.  For a run that begins after the removal, a node without a stored
+	 * name leaves no other trace.
 	 */
 	if ((turn->is_shared && turn->memo[0] != '\0' && !was_member(ctl)) ||
 		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), was_removed, &outcome))
@@ -282,7 +329,12 @@ ctl_commands_pause(Ctl *ctl)
 					   "the cluster is paused: no other node takes over until \"resume\"");
 }
 
-/* Others name a leader for up to an election timeout after it has failed. */
+/*
+ * Polls the servers until the leader itself answers, or no node names a leader
+ * any more, or a time limit passes.  This is needed because nodes go on naming
+ * a failed leader for up to an election timeout.  Returns false if the servers
+ * belong to several clusters.
+ */
 static bool
 await_verdict(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 {
@@ -298,7 +350,7 @@ await_verdict(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	return false;
 }
 
-/* A CtlSettled. */
+/* A CtlSettled: has some node returned a value, which means that it has ended the pause? */
 static bool
 has_voter_resumed(const CtlNode *nodes, int count, const void *about)
 {
@@ -311,8 +363,10 @@ has_voter_resumed(const CtlNode *nodes, int count, const void *about)
 }
 
 /*
- * Only a voter that is asked campaigns, and only one with the newest data can win.  So
- * all are asked at once.  Returns false if the leader is to be asked instead.
+ * Ends the pause of a cluster that has no leader.  The request goes to all
+ * voters at once, because only a voter that gets it campaigns, and only one
+ * with the newest data can win.  Returns true if *outcome is final, and false
+ * if the leader is to be asked instead.
  */
 static bool
 ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)

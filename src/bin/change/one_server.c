@@ -13,11 +13,17 @@
 #include "bin/lib/clock.h"
 #include "bin/output/json.h"
 
-/* Without --timeout, for the grant of a stop; and for a server that is slow or restarts in place. */
+/*
+ * The default time limit for the permission to stop, and how long we wait for
+ * a server that is slow or is restarting in place.
+ */
 #define STOP_LIMIT_US			INT64CONST(300000000)
 #define RETURN_LIMIT_US			INT64CONST(10000000)
 
-/* The server withdraws the request if this program has gone. */
+/*
+ * The request of "prepare-stop".  With client_connection_check_interval, the
+ * server withdraws it if this program exits.
+ */
 #define PREPARE_STOP \
 "SET LOCAL client_connection_check_interval = 100;" \
 "SELECT pg_leader_prepare_stop('%.3f s'::interval)"
@@ -43,7 +49,10 @@ ctl_commands_forget_state(Ctl *ctl)
 	return ctl_request_report(ctl, node, &outcome);
 }
 
-/* A primary that is deposed while it waits ends its sessions, so the call may have to be made again. */
+/*
+ * Waits until the server may be stopped.  A primary that is deposed during the
+ * wait ends its sessions, so the call is repeated if the connection is lost.
+ */
 CtlExit
 ctl_commands_prepare_stop(Ctl *ctl)
 {
@@ -55,7 +64,10 @@ ctl_commands_prepare_stop(Ctl *ctl)
 
 	for (;;)
 	{
-		/* A server that hangs must not use up the whole time. */
+		/*
+		 * First send a trivial query with a short limit, so that a hung
+		 * server does not use up the whole time.
+		 */
 		(void) ctl_request_send(ctl, node, "SELECT true", Max(ctl->limit_us, RETURN_LIMIT_US));
 		if (node->state == CTL_ANSWERED)
 		{

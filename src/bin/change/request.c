@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * request.c
- *		Asks one node to do something, and prints what came of it.
+ *		Asks one node to do something, and prints the outcome.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,15 +15,21 @@
 #include "bin/output/message.h"
 #include "common/logging.h"
 
-/* Without --timeout, for the other runs. */
+/* How long a run waits for the runs on other hosts, unless --timeout is given. */
 #define TURN_LIMIT_US			INT64CONST(60000000)
 
-/* A fixed list has the ID 0, also on a node that has yet to learn that it was stored. */
+/*
+ * Adds the column "cluster_id" to a query.  The ID 0 counts as unknown, since
+ * that is the ID of a fixed list of nodes, and a node keeps it until it learns
+ * that the membership has been stored.
+ */
 #define WITH_CLUSTER_ID			"SELECT *, nullif(" CTL_CLUSTER_ID ", '0') AS cluster_id FROM (%s) AS leader"
 
 /*
- * A CtlSettled.  A leader alone might be a server that was named by mistake.  But a hung
- * server, which may be the reason for the command, should not delay it.
+ * A CtlSettled: have a leader and a majority of the servers answered?  The
+ * leader's answer alone is not enough, as its server might have been named by
+ * mistake.  We do not wait for all, because a hung server may be the very
+ * reason for the command.
  */
 static bool
 have_leader_and_majority_answered(const CtlNode *nodes, int count, const void *about)
@@ -47,7 +53,10 @@ ctl_request_ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 		return true;
 	if ((message = ctl_view_find_second_cluster(ctl, summary->told_by)) == NULL)
 	{
-		/* A node of a cluster that was given up may have the leader's ID. */
+		/*
+		 * Judge again without the nodes of a cluster that was given up, since
+		 * one of them may have the leader's ID.
+		 */
 		ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_view_text(summary->told_by, "cluster_id"));
 		*summary = ctl_view_judge(ctl->nodes, ctl->count);
 		return true;
@@ -117,7 +126,10 @@ ctl_request_explain_failure(const Ctl *ctl, const CtlNode *node)
 	return CTL_CANNOT_TELL;
 }
 
-/* That a connection was lost matters only if the nodes could not help out. */
+/*
+ * Returns the message for the JSON output, or NULL.  A lost connection is not
+ * reported if the other nodes have supplied the result.
+ */
 static const char *
 message_of(const CtlNode *node, const Outcome *outcome)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * request.h
- *		Asks one node to do something, and prints what came of it.
+ *		Asks one node to do something, and prints the outcome.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,32 +11,34 @@
 #include "bin/cluster/turn.h"
 #include "bin/cluster/view.h"
 
-/* Between two questions to a node for the next leader. */
+/* The interval at which we poll a node, as for the next leader. */
 #define LOOK_INTERVAL_US		INT64CONST(100000)
 
 /* SQLSTATEs. */
 #define COMPLETION_UNKNOWN		"40003"
 #define UNDEFINED_FUNCTION		"42883"
 
-/* What came of it, to be told. */
+/* The outcome of a command, which ctl_request_report() prints. */
 typedef struct Outcome
 {
 	CtlExit		status;
-	const char *key;			/* of the value, in JSON */
-	char	   *value;			/* JSON, or NULL */
-	char	   *sentence;		/* for people, if it went well */
-	const char *message;		/* in JSON, instead of what the node has said */
+	const char *key;			/* the JSON key of "value" */
+	char	   *value;			/* a JSON value, or NULL */
+	char	   *sentence;		/* the text output after a success */
+	const char *message;		/* if set, the message in JSON, instead of the
+								 * node's own */
 } Outcome;
 
 /*
- * Asks all servers who leads, and sets *summary.  Returns false, with a message and a status in *outcome, if it
- * is not clear which cluster is meant.
+ * Asks all servers which node leads, and sets *summary.  Returns false, with a
+ * message and a status in *outcome, if the servers belong to several clusters.
  */
 extern bool ctl_request_ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome);
 
 /*
- * The node that leads, or takes itself for the leader; NULL, with a message
- * and a status, if there is none at hand.
+ * Returns the node that the servers name as the leader, whether or not it
+ * holds the lease.  If there is none, or it does not answer, prints why, sets
+ * the status in *outcome, and returns NULL.
  */
 extern CtlNode *ctl_request_find_leader(Ctl *ctl, CtlSummary *summary, Outcome *outcome);
 
@@ -53,15 +55,18 @@ extern const char *ctl_request_send(Ctl *ctl, CtlNode *node, const char *stateme
 extern CtlExit ctl_request_explain_failure(const Ctl *ctl, const CtlNode *node);
 
 /*
- * Prints the outcome, as text or JSON, and returns the exit status.  Every command ends here.  "node" may be
- * NULL.
+ * Prints the outcome, as text or JSON, and returns the exit status.  Every
+ * command of this folder ends with this call.  "node" may be NULL.
  */
 extern CtlExit ctl_request_report(const Ctl *ctl, const CtlNode *node, Outcome *outcome);
 
-/* How long a run waits for the runs of the same command on other hosts. */
+/* Returns how long a run waits for the runs of the same command on other hosts. */
 extern int64 ctl_request_turn_limit(const Ctl *ctl);
 
-/* Waits that long, at most, for the runs that are ahead in that queue (cluster/turn.h). */
+/*
+ * Joins the queue (cluster/turn.h), and waits for the runs ahead, for at most
+ * ctl_request_turn_limit().
+ */
 extern CtlTurn *ctl_request_take_turn(const Ctl *ctl, const char *queue);
 
 #endif							/* CTL_REQUEST_H */

@@ -3,13 +3,16 @@
  * rolling_restart.c
  *		The command "restart": restarts the nodes with data, one at a time.
  *
- * Each server restarts in place, so the command needs no access to its host.  All nodes try their
- * configuration before the first one restarts.  The standbys come first, and each has to be back
- * in its role before the next goes.  The primary restarts by a switchover, unless no other node may
+ * Each server restarts in place, so the command needs no access to its host.
+ * All nodes test their configuration before the first one restarts.  The
+ * standbys come first, and each has to be back in its role before the next one
+ * restarts.  The primary restarts by a switchover, unless no other node may
  * take over.
  *
- * Each node waits for the primary's grant (failover/restart/restart_grant.c).  Runs of the command
- * take turns (cluster/turn.h), and a node that has started since the first of them began is done.
+ * Each node waits for the primary's permission, its "grant"
+ * (failover/restart/restart_grant.c).  Concurrent runs of the command take
+ * turns (cluster/turn.h), and a node that has started since the first of them
+ * began is not restarted again.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,38 +34,57 @@
 #include "common/readiness.h"
 #include "pqexpbuffer.h"
 
-/* Without --timeout.  A restart includes a checkpoint. */
+/* The default time limit for one restart, which includes a checkpoint. */
 #define RESTART_LIMIT_S		300
 
-/* For a node that has just started, or has yet to fetch the last change. */
+/*
+ * The default wait for a node that has just started, or has yet to fetch the
+ * last change of the configuration.
+ */
 #define SETTLE_LIMIT_S		15
 
-/* For what may never come, whatever --timeout says. */
+/*
+ * The limit for waits whose event may never come, such as the answer of a
+ * missing node.  --timeout does not change it.
+ */
 #define NEWS_LIMIT_US		INT64CONST(8000000)
 
-/* A node may be down for so long before the command learns that its call has ended. */
+/*
+ * How long a node may already have been down when the command learns that its
+ * call for a restart has ended.
+ */
 #define ANSWER_DELAY_US		INT64CONST(100000)
 
-/* The server withdraws the request for a grant if this program has gone.  No second call restarts it again. */
+/*
+ * The request for a restart.  With client_connection_check_interval, the
+ * server withdraws it if this program exits.  The test of the start time keeps
+ * a server that has restarted meanwhile from restarting again.
+ */
 #define RESTART_STATEMENT \
 "SET LOCAL client_connection_check_interval = 100;" \
 "SELECT CASE WHEN " CTL_STARTED_AT " = %s THEN pg_leader_restart(false) END"
 
-/* For how long the primary could not commit. */
+/* Measures how long the primary could not commit. */
 typedef struct Pause
 {
-	int64		committed_us;	/* when it last could */
+	int64		committed_us;	/* the last time at which it could commit */
 	bool		is_open;
 	int64		total_us;
 } Pause;
 
 static CtlTurn *turn;
 
-/* What a signal prints. */
+/*
+ * The texts that the signal handler prints.  They are composed in advance,
+ * since a handler cannot allocate memory.
+ */
 static const char *volatile parting_message = "";
 static const char *volatile parting_json = "";
 
-/* For --json, which is printed however the command ends.  NULL: it is not wanted. */
+/*
+ * The IDs of the restarted nodes, for the output of --json, which is printed
+ * however the command ends.  NULL means that no JSON is to be printed.
+ */
 static PQExpBuffer restarted = NULL;
 static bool is_done = false;
 
@@ -71,7 +93,10 @@ static bool is_done = false;
  * ----------
  */
 
-/* Has it started since the first run began, and with all settings that it is to have? */
+/*
+ * Has the node started since the first concurrent run of the command began,
+ * with no setting still pending?
+ */
 static bool
 has_restarted(const CtlNode *node)
 {
@@ -85,13 +110,17 @@ has_finding(const CtlNode *node, FindingCode code)
 	return strstr(ctl_view_text(node, "findings"), finding_kinds[code].name) != NULL;
 }
 
-/* Does the primary wait for the return of some node? */
+/* Is the primary waiting for some node to return from a restart? */
 static bool
 is_one_restarting(const Ctl *ctl)
 {
 	return has_finding(ctl_survey_primary(ctl), FINDING_RESTART_IN_PROGRESS);
 }
 
+/*
+ * Renews this run's announcement, which a restarted server has lost, and
+ * repeats the survey.  Returns false at end_us.
+ */
 static bool
 ask_again(Ctl *ctl, int64 end_us)
 {
@@ -99,6 +128,7 @@ ask_again(Ctl *ctl, int64 end_us)
 	return ctl_survey_again(ctl, end_us);
 }
 
+/* Does the command line ask for a restart of this node? */
 static bool
 is_wanted(const Ctl *ctl, const CtlNode *node)
 {
@@ -106,6 +136,7 @@ is_wanted(const Ctl *ctl, const CtlNode *node)
 		(!ctl->only_pending || ctl_survey_is(node, "is_pending"));
 }
 
+/* Counts the nodes in one of the primary's lists, such as "voters". */
 static int
 count_listed(const Ctl *ctl, const char *column)
 {
@@ -116,12 +147,20 @@ count_listed(const Ctl *ctl, const char *column)
 	return count;
 }
 
+/*
+ * May another node take over from the primary?  That takes a second voter, and
+ * a cluster that is not paused.
+ */
 static bool
 has_successor(const Ctl *ctl)
 {
 	return count_listed(ctl, "voters") > 1 && !ctl_survey_is(ctl_survey_primary(ctl), "paused");
 }
 
+/*
+ * Does the node stream from the primary?  If the node has not answered, the
+ * primary's list of successors decides.
+ */
 static bool
 streams(const Ctl *ctl, int node_id)
 {
@@ -133,7 +172,11 @@ streams(const Ctl *ctl, int node_id)
 	return ctl_survey_lists(ctl, "successors", node_id);
 }
 
-/* The verdict by the nodes' own answers, as not every primary grants restarts.  NULL: it may restart. */
+/*
+ * Returns the reason why the cluster cannot do without this node now, or NULL
+ * if the node may restart.  This is judged here from the survey, because a
+ * primary of an older version does not grant restarts.
+ */
 static const char *
 find_objection(const Ctl *ctl, const CtlNode *node)
 {
@@ -145,7 +188,10 @@ find_objection(const Ctl *ctl, const CtlNode *node)
 	if (!primary)
 		return "there is no primary";
 
-	/* While a primary restarts as such, writes stop in any case. */
+	/*
+	 * Ignore min_copies for a primary that restarts without a switchover,
+	 * since writes stop in any case.
+	 */
 	membership.min_copies = node == primary && !has_successor(ctl) ? 1 : (int) ctl_survey_number(primary, "min_copies");
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 	{
@@ -170,6 +216,11 @@ find_objection(const Ctl *ctl, const CtlNode *node)
 		"too few standbys would confirm commits";
 }
 
+/*
+ * Has the node restarted and resumed its role?  It must have another start
+ * time than former_start, and the current configuration.  A standby must also
+ * stream, and a voter must be able to vote and take over again.
+ */
 static bool
 is_back(const Ctl *ctl, const CtlNode *node, const char *former_start, bool was_voter)
 {
@@ -193,6 +244,7 @@ is_back(const Ctl *ctl, const CtlNode *node, const char *former_start, bool was_
  * ----------
  */
 
+/* Returns the output of --json for the present progress, or "" if no JSON is to be printed. */
 static char *
 make_json(bool has_failed)
 {
@@ -215,7 +267,10 @@ print_json(void)
 	ctl_json_error_disable();
 }
 
-/* "name" is of the node whose restart begins, or NULL between two nodes. */
+/*
+ * Composes the texts that the signal handler prints.  "name" is the node whose
+ * restart is beginning, or NULL between two restarts.
+ */
 static void
 prepare_parting(const char *name)
 {
@@ -227,7 +282,10 @@ prepare_parting(const char *name)
 							   "After a change of settings, --pending leaves out what is done.\n", detail);
 }
 
-/* The program then ends by that signal. */
+/*
+ * The handler of SIGINT and SIGTERM: prints the prepared texts, and then ends
+ * the program by that signal.
+ */
 static void
 handle_interrupt(int number)
 {
@@ -243,6 +301,11 @@ handle_interrupt(int number)
  * ----------
  */
 
+/*
+ * Waits until the cluster can do without the node.  Ends the program if that
+ * takes too long, or if min_copies rules it out.  The wait is extended while
+ * another node is restarting.
+ */
 static void
 await_dispensable(Ctl *ctl, const CtlNode *node)
 {
@@ -263,19 +326,27 @@ await_dispensable(Ctl *ctl, const CtlNode *node)
 	}
 }
 
+/*
+ * Has the node test whether it could start with its configuration.  Ends the
+ * program if the test fails.
+ */
 static void
 try_start(const Ctl *ctl, const CtlNode *node)
 {
 	const CtlNode *answer = ctl_survey_call(ctl, node, "SELECT pg_leader_restart(true)",
 											ctl_survey_deadline(ctl, RESTART_LIMIT_S));
 
-	/* Somebody else may be restarting it, and has made the same trial. */
+	/*
+	 * Tolerate a missing answer while a restart is in progress: another
+	 * client may be restarting this node, and has then made the same test.
+	 */
 	if (answer->state != CTL_ANSWERED && (answer->state == CTL_REFUSED || !is_one_restarting(ctl)))
 		exit(ctl_survey_fail(ctl, answer));
 	if (answer->warning && !ctl->quiet)
 		pg_log_warning("%s: %s", ctl_survey_name(ctl, node), answer->warning);
 }
 
+/* Has the node, which was not the primary, been elected since? */
 static bool
 has_become_leader(const CtlNode *node, bool was_primary)
 {
@@ -283,7 +354,11 @@ has_become_leader(const CtlNode *node, bool was_primary)
 		ctl_view_text(node, "leader_id")[0] != '\0';
 }
 
-/* The restart may end the session before its answer. */
+/*
+ * Asks the node's server to restart, and ends the program if it refuses.  A
+ * lost connection is no failure, since the restart may end the session before
+ * the answer is sent.
+ */
 static void
 call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_primary)
 {
@@ -303,7 +378,12 @@ call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_pr
 	exit(ctl_survey_fail(ctl, answer));
 }
 
-/* With poolers, the switchover returns in a child process too.  It catches signals. */
+/*
+ * Restarts the primary by a switchover, and ends the program if that fails.
+ * The switchover installs its own signal handlers, so ours are restored
+ * afterwards.  With poolers it also returns in a child process, which exits
+ * here.
+ */
 static void
 switch_over(Ctl *ctl, const CtlNode *primary)
 {
@@ -331,7 +411,10 @@ switch_over(Ctl *ctl, const CtlNode *primary)
 		(void) sigaction(signals[i], &actions[i], NULL);
 }
 
-/* After each survey.  The result is an upper bound, as that of a switchover is. */
+/*
+ * Updates the time without writes from the latest survey.  The result is an
+ * upper bound, as that of a switchover is.
+ */
 static void
 measure_pause(const Ctl *ctl, Pause *pause)
 {
@@ -348,7 +431,11 @@ measure_pause(const Ctl *ctl, Pause *pause)
 	pause->committed_us = ctl_survey_asked_us();
 }
 
-/* Returns false if the node was elected instead, and so has not restarted. */
+/*
+ * Waits until the node is back and the primary can commit, and ends the
+ * program at the time limit.  Returns false if the node was elected instead,
+ * and so has not restarted.
+ */
 static bool
 await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_voter, bool was_primary)
 {
@@ -374,7 +461,11 @@ await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_v
 	return true;
 }
 
-/* Returns false if the node has yet to restart, as the primary. */
+/*
+ * Restarts one node, and waits for its return.  Returns false if the node
+ * became the primary before it could restart, so that it still has to be
+ * restarted.
+ */
 static bool
 restart(Ctl *ctl, const CtlNode *node)
 {
@@ -413,7 +504,11 @@ restart(Ctl *ctl, const CtlNode *node)
  * ----------
  */
 
-/* For each node, whether it is to restart. */
+/*
+ * Returns an array that is true for each of ctl->nodes that is to restart,
+ * after each of these has tested its configuration.  Ends the program if a
+ * node is not fit for a restart.
+ */
 static bool *
 choose_nodes(const Ctl *ctl)
 {
@@ -424,7 +519,10 @@ choose_nodes(const Ctl *ctl)
 	{
 		const CtlNode *node = &ctl->nodes[i];
 
-		/* The others might fail in the same way. */
+		/*
+		 * If one node refuses the shared configuration, restart none, since
+		 * the others might fail in the same way.
+		 */
 		if (ctl->node_id < 0 && ctl_view_text(node, "refuses")[0] != '\0')
 			ctl_fail(psprintf("%s refuses the shared configuration: %s", ctl_survey_name(ctl, node),
 							  ctl_view_text(node, "refuses")), NULL,
@@ -442,7 +540,10 @@ choose_nodes(const Ctl *ctl)
 	return is_due;
 }
 
-/* The primary comes last, whichever node that is by now. */
+/*
+ * Returns the index of the next node to restart, or -1 if none is left.  The
+ * current primary comes last.
+ */
 static int
 choose_next(const Ctl *ctl, const bool *is_due)
 {
@@ -456,7 +557,10 @@ choose_next(const Ctl *ctl, const bool *is_due)
 	return next;
 }
 
-/* An interrupted run may have left one restarting. */
+/*
+ * Waits a while for the nodes that do not answer, since an interrupted run may
+ * have left one restarting.
+ */
 static void
 await_missing(Ctl *ctl)
 {
@@ -470,6 +574,7 @@ await_missing(Ctl *ctl)
 	}
 }
 
+/* Counts the nodes whose status has a note, that is, which report a problem. */
 static int
 count_notes(const Ctl *ctl)
 {
@@ -480,7 +585,12 @@ count_notes(const Ctl *ctl)
 	return count;
 }
 
-/* Standbys learn of each other later than the primary does, and "check" would repeat their old news. */
+/*
+ * Waits briefly until no more nodes report a problem than before the restarts.
+ * Standbys learn of each other's return later than the primary does, and a
+ * "check" right after this command would otherwise show their outdated
+ * findings.
+ */
 static void
 await_news(Ctl *ctl, int former_notes)
 {
@@ -490,7 +600,11 @@ await_news(Ctl *ctl, int former_notes)
 		;
 }
 
-/* The run before this one has ended or was killed, and this one goes on only where that would have. */
+/*
+ * Continues after an earlier run of the command, which has ended or was
+ * killed.  This run goes on only where that one would have: it waits for the
+ * nodes that have restarted, and ends the program if a node is missing.
+ */
 static void
 take_over(Ctl *ctl, const bool *is_due)
 {
@@ -543,7 +657,10 @@ ctl_commands_restart(Ctl *ctl)
 	}
 	for (int next; (next = choose_next(ctl, is_due)) >= 0;)
 	{
-		/* A failover can come between. */
+		/*
+		 * Survey again before each node, since a failover may have changed
+		 * the primary.
+		 */
 		ctl_survey_ask(ctl);
 		await_dispensable(ctl, &ctl->nodes[next]);
 		if (choose_next(ctl, is_due) != next)

@@ -1,14 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * history.c
- *		The command of pg_leaderctl that shows what has happened.
+ *		The command "history", which shows past changes of the primary and of
+ *		the leader.
  *
- * There are two histories.  The changes of primary are replicated, and last.  A node may lag
- * or lack some, so those of all nodes are merged by term.
+ * There are two histories.  The changes of primary are replicated and
+ * permanent.  A node may lag, or lack some of them, so the changes from all
+ * nodes are merged by term.
  *
- * Each node also records its own steps in elections, until it restarts.  They are merged by the time that each
- * node's clock tells; what one node has recorded stays in its order, even if
- * its clock was set back.
+ * Each node also records its own steps in elections, and keeps them until it
+ * restarts.  These are merged by the time on each node's clock.  The steps of
+ * one node stay in their order, even if its clock was set back.
  *
  *-------------------------------------------------------------------------
  */
@@ -24,7 +26,10 @@
 #include "bin/show/commands.h"
 #include "common/logging.h"
 
-/* Rows in the order of their numbers; one of NULLs if there are none. */
+/*
+ * Returns a node's steps in elections, in the order in which it recorded them,
+ * or one row of NULLs if there are none.
+ */
 static const char *const history_query =
 "SELECT n.id, (extract(epoch FROM changed_at) * 1000000)::bigint, term, old_role, new_role,"
 " old_leader_id, leader_id, concat_ws('; asked by ', reason, requested_by),"
@@ -35,19 +40,23 @@ static const char *const history_query =
 
 typedef enum HistoryColumn
 {
-	HISTORY_NODE_ID,			/* who has recorded it */
+	HISTORY_NODE_ID,			/* the node that has recorded the step */
 	HISTORY_CHANGED_AT,			/* microseconds of Unix time; NULL: no row */
 	HISTORY_TERM,
 	HISTORY_OLD_ROLE,
 	HISTORY_NEW_ROLE,
 	HISTORY_OLD_LEADER_ID,
 	HISTORY_LEADER_ID,
-	HISTORY_REASON,				/* and who asked for it, if somebody did */
-	HISTORY_JSON,				/* node_id and the view's row as it is */
-	HISTORY_PRIMARIES_VIEW		/* NULL: the extension is older */
+	HISTORY_REASON,				/* includes the requester, if there was one */
+	HISTORY_JSON,				/* node_id and the view's whole row */
+	HISTORY_PRIMARIES_VIEW		/* NULL: the extension lacks
+								 * pg_leader_primary_changes */
 } HistoryColumn;
 
-/* The ID is added where a name does not tell the nodes apart. */
+/*
+ * An SQL expression for a node in a change of primary: its name, with the ID
+ * added if several nodes have had that name, or else only the ID.
+ */
 #define NODE_TEXT(node) \
 "CASE WHEN EXISTS (SELECT FROM c AS o WHERE o.primary_name = c." node "_name AND o.primary_id <> c." node "_id)" \
 " THEN format('%s (%s)', " node "_name, " node "_id) ELSE coalesce(" node "_name, " node "_id::text) END"
@@ -71,7 +80,10 @@ typedef enum PrimariesColumn
 	PRIMARIES_JSON
 } PrimariesColumn;
 
-/* The first column of each table is the time, and the last the reason. */
+/*
+ * The columns of the two tables.  print_table() requires that the first is the
+ * time, and the last the reason.
+ */
 static const CtlColumn step_columns[] = {
 	{"changed_at", 'l', HISTORY_CHANGED_AT},
 	{"node_id", 'l', HISTORY_NODE_ID},
@@ -96,14 +108,14 @@ typedef struct Change
 {
 	const CtlNode *node;
 	int			row;
-	int64		order;			/* time or term */
+	int64		order;			/* the sort key: time or term */
 } Change;
 
-/* Oldest first. */
+/* A merged history, with the oldest change first. */
 typedef struct Changes
 {
 	Change	   *rows;
-	int			first;			/* within --limit */
+	int			first;			/* the first row to show under --limit */
 	int			count;
 } Changes;
 
@@ -113,7 +125,10 @@ field_of(const Change *change, int column)
 	return PQgetvalue(change->node->result, change->row, column);
 }
 
-/* The oldest change that is not in the list yet; false: all are. */
+/*
+ * Finds the oldest row that has not been merged yet, among the rows that
+ * next_rows[] points to for each node.  Returns false if none is left.
+ */
 static bool
 find_next(const CtlNode *nodes, int count, const int *next_rows, int order_column, Change *oldest)
 {
@@ -134,6 +149,7 @@ find_next(const CtlNode *nodes, int count, const int *next_rows, int order_colum
 	return found;
 }
 
+/* Has the node answered, and does --node, if given, select it? */
 static bool
 is_shown(const Ctl *ctl, const CtlNode *node)
 {
@@ -142,7 +158,11 @@ is_shown(const Ctl *ctl, const CtlNode *node)
 		 ctl_view_number(node, HISTORY_NODE_ID, -1) == ctl->node_id);
 }
 
-/* "is_replicated": rows that are equal in that column are copies of one. */
+/*
+ * Merges the rows of the nodes' answers by order_column.  If is_replicated is
+ * true, rows with the same value in that column are copies, and only one is
+ * kept.
+ */
 static Changes
 merge(const Ctl *ctl, const CtlNode *nodes, int order_column, bool is_replicated)
 {
@@ -166,7 +186,11 @@ merge(const Ctl *ctl, const CtlNode *nodes, int order_column, bool is_replicated
 	return changes;
 }
 
-/* Asks the nodes that have the view.  Returns other nodes, so that the first answers remain. */
+/*
+ * Queries the changes of primary at the servers that have that view, if
+ * are_wanted is true.  Returns a new array of nodes, so that ctl->nodes keep
+ * their answers.
+ */
 static CtlNode *
 ask_for_primaries(const Ctl *ctl, bool are_wanted)
 {
@@ -181,7 +205,10 @@ ask_for_primaries(const Ctl *ctl, bool are_wanted)
 	}
 	ctl_query_ask_some(ctl->servers, nodes, ctl->count, chosen, primaries_query, ctl_clock_now_us() + ctl->limit_us);
 
-	/* No failure, as a role may have been granted only the older view. */
+	/*
+	 * An error is only a warning, as a role may have been granted only the
+	 * older view.
+	 */
 	for (int i = 0; i < ctl->count; i++)
 	{
 		if (chosen[i] && nodes[i].state != CTL_ANSWERED)
@@ -192,7 +219,7 @@ ask_for_primaries(const Ctl *ctl, bool are_wanted)
 	return nodes;
 }
 
-/* As users' clocks show it, wherever the servers are. */
+/* Formats a time in the time zone of this program, whatever zones the servers have. */
 static char *
 time_text(int64 time_us)
 {
@@ -224,7 +251,7 @@ print_table(const Ctl *ctl, const Changes *changes, const CtlColumn *columns, in
 			ctl_table_add_copy(&table, field_of(&changes->rows[i], columns[c].source));
 	}
 
-	/* What is missing comes last, where it is seen. */
+	/* List the servers that did not answer last, where the user sees them. */
 	for (i = 0; i < ctl->count; i++)
 	{
 		if (ctl->nodes[i].state == CTL_ANSWERED || (ctl->node_id >= 0 && changes->count > 0))

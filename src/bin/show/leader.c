@@ -3,8 +3,8 @@
  * leader.c
  *		The commands leader, is-leader and wait.
  *
- * A question is over as soon as its answer is known: a node that hangs delays
- * none that another one has settled.
+ * These commands stop waiting as soon as their result is known, so a node that
+ * hangs does not delay a result that another node can give.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,14 +17,18 @@
 #include "bin/show/commands.h"
 #include "common/logging.h"
 
-/* Between two questions of "wait" to a node, unless the node itself waits. */
+/* The interval at which "wait" polls a node, unless the query itself waits in the server. */
 #define WAIT_INTERVAL_US		INT64CONST(100000)
 
-/* How long a node itself waits for a leader at most. */
+/* The longest time that one query waits for a leader in the server. */
 #define WAIT_IN_SERVER_US		INT64CONST(1000000)
 
 /* --- asking --------------------------------------------------------------- */
 
+/*
+ * Queries all nodes until settled() is satisfied or limit_us is over, and
+ * returns the summary of their answers.
+ */
 static CtlSummary
 ask(Ctl *ctl, const char *query, int64 limit_us, CtlSettled settled)
 {
@@ -33,6 +37,7 @@ ask(Ctl *ctl, const char *query, int64 limit_us, CtlSettled settled)
 	return ctl_view_judge(ctl->nodes, ctl->count);
 }
 
+/* Prints the error of each node that has not answered, unless --quiet was given. */
 static void
 complain_of_all(const Ctl *ctl)
 {
@@ -44,7 +49,11 @@ complain_of_all(const Ctl *ctl)
 
 /* --- who leads ------------------------------------------------------------ */
 
-/* Where the leader can be connected to; NULL: not known. */
+/*
+ * If the leader has not answered itself, returns its server's address as
+ * another node reports it.  Returns NULL in any other case, or if that address
+ * is not known.
+ */
 static CtlServer *
 find_leader(const CtlSummary *summary)
 {
@@ -68,7 +77,10 @@ ctl_commands_leader(Ctl *ctl)
 	char	   *sentence;
 	CtlExit		status = CTL_YES;
 
-	/* It is not among the servers: those who name it also know where it is. */
+	/*
+	 * The leader has not answered, but the nodes that name it also know its
+	 * address, so query their full status.
+	 */
 	if (summary.leadership == CTL_LEADERSHIP_NAMED)
 		summary = ask(ctl, ctl_view_status_query, ctl->limit_us,
 					  ctl_view_some_leads);
@@ -117,7 +129,7 @@ ctl_commands_leader(Ctl *ctl)
 	return status;
 }
 
-/* Does any of the servers named lead? */
+/* Returns the exit status for the question whether one of the given servers is the leader. */
 static CtlExit
 judge_servers(const Ctl *ctl, const CtlSummary *summary)
 {
@@ -126,7 +138,11 @@ judge_servers(const Ctl *ctl, const CtlSummary *summary)
 	return summary->answered_count == ctl->count ? CTL_NO : CTL_CANNOT_TELL;
 }
 
-/* A server that has not answered may have a vote. */
+/*
+ * Do the nodes that name the leader, together with the leader itself, make a
+ * majority of the given servers that may vote?  A server that has not answered
+ * is assumed to have a vote.
+ */
 static bool
 is_named_by_majority(const Ctl *ctl, const CtlSummary *summary)
 {
@@ -144,9 +160,10 @@ is_named_by_majority(const Ctl *ctl, const CtlSummary *summary)
 }
 
 /*
- * Does ctl->node_id lead?  If it cannot be asked, the others' word counts when
- * they are a majority together with the leader that they name: there can be no
- * other one then.
+ * Returns the exit status for the question whether ctl->node_id leads.  If the
+ * leader does not answer, the other nodes are believed when they and the
+ * leader that they name are a majority, since there can be no other leader
+ * then.
  */
 static CtlExit
 judge_node(const Ctl *ctl, const CtlSummary *summary)
@@ -161,7 +178,7 @@ judge_node(const Ctl *ctl, const CtlSummary *summary)
 	return summary->answered_count == ctl->count ? CTL_NO : CTL_CANNOT_TELL;
 }
 
-/* A CtlSettled about the Ctl: is it known whether its node leads? */
+/* A CtlSettled, where "about" is the Ctl: is it known yet whether ctl->node_id leads? */
 static bool
 is_node_judged(const CtlNode *nodes, int count, const void *about)
 {
@@ -223,7 +240,10 @@ ctl_commands_is_leader(Ctl *ctl)
 	return status;
 }
 
-/* Returns the primary, unless it refuses writes for lack of space or IDs. */
+/*
+ * Returns the primary, or NULL if there is none, or if it refuses writes for
+ * lack of disk space or transaction IDs.
+ */
 static const CtlNode *
 find_writable(const CtlNode *nodes, int count)
 {
@@ -234,7 +254,7 @@ find_writable(const CtlNode *nodes, int count)
 
 /* --- waiting -------------------------------------------------------------- */
 
-/* A CtlSettled about the Ctl: is what is waited for true? */
+/* A CtlSettled, where "about" is the Ctl: has the goal of "wait" been reached? */
 static bool
 is_reached(const CtlNode *nodes, int count, const void *about)
 {
@@ -243,8 +263,9 @@ is_reached(const CtlNode *nodes, int count, const void *about)
 	bool		leads = summary.leadership == CTL_LEADERSHIP_HELD;
 
 	/*
-	 * Others name a leader for a while when it has gone already.  Their word
-	 * counts if it cannot be one of those that have not answered.
+	 * Nodes go on naming a leader for a while after it has gone.  So believe
+	 * them only if all servers have answered, which shows that the leader is
+	 * not a given server that is down.
 	 */
 	if (summary.leadership == CTL_LEADERSHIP_NAMED)
 		leads = summary.answered_count == count;
@@ -261,14 +282,20 @@ is_reached(const CtlNode *nodes, int count, const void *about)
 			break;
 	}
 
-	/* Give a server that had no time to answer that it leads another chance. */
+	/*
+	 * Conclude that there is no leader only when every server has answered or
+	 * failed, since one that is still being queried may lead.
+	 */
 	return summary.answered_count > 0 &&
 		summary.leadership == CTL_LEADERSHIP_NONE &&
 		summary.answered_count + summary.refused_count +
 		summary.unreachable_count == count;
 }
 
-/* Asks until the goal is reached or the time over; the nodes hold the answers. */
+/*
+ * Polls the nodes until the goal is reached, and returns true, or until the
+ * time is up.  ctl->nodes then hold the last answers.
+ */
 static bool
 wait_for_goal(Ctl *ctl)
 {
@@ -304,7 +331,7 @@ wait_for_goal(Ctl *ctl)
 	return reached;
 }
 
-/* How things are at the end; the caller frees it. */
+/* Returns an allocated sentence on the state at the end of the wait. */
 static char *
 describe_end(const Ctl *ctl, const CtlSummary *summary, const CtlNode *writable)
 {

@@ -3,8 +3,9 @@
  * list.c
  *		The command "list": a line for each node, and the findings below.
  *
- * The lines are those of the members (members.h), so a node that is down has one.  Each node
- * speaks for itself.  The findings are the part of "check" that probes nothing.
+ * There is a line for each member (cluster/members.h), including one that is
+ * down.  Each node's state comes from its own answer.  The findings are those
+ * of the part of "check" that probes nothing.
  *
  *-------------------------------------------------------------------------
  */
@@ -24,10 +25,14 @@
 #define GAP				2
 #define ELLIPSIS		"..."
 
-/* An address is cut before a name is, which has to be typed; but one of IPv4 is not. */
+/*
+ * The least width to which the addresses are shortened, which any IPv4 address
+ * fits.  Addresses are shortened before names, because users have to type the
+ * names.
+ */
 #define ADDRESS_WIDTH	((int) strlen("255.255.255.255:65535"))
 
-/* Further columns of the status. */
+/* The status query, with two more columns: whether a restart is pending, and the node's tags. */
 #define LIST_QUERY \
 "SELECT *, EXISTS (SELECT FROM pg_settings WHERE " CTL_AWAITS_RESTART "), " TAGS_SETTING " FROM (%s) AS status"
 #define PENDING_RESTART	(CTL_STATUS_JSON + 1)
@@ -40,7 +45,7 @@ enum
 
 static const char *const headers[CELL_COUNT] = {"ID", "Name", "Address", "Role", "State", "Lag", "Restart", "Tags"};
 
-/* What is known of a node, or -1. */
+/* One line of the list.  lag and is_pending are -1 if they are not known. */
 typedef struct ListedNode
 {
 	const CtlMember *member;
@@ -62,6 +67,7 @@ text_of(const CtlNode *node, int column)
 	return ctl_view_field(node, column) ? ctl_view_field(node, column) : "";
 }
 
+/* Returns the word for the column "State" of a node that has answered. */
 static const char *
 state_of(const CtlNode *node)
 {
@@ -85,6 +91,10 @@ take_status(ListedNode *listed, const CtlNode *node)
 		listed->lag = ctl_view_number(node, CTL_STATUS_BEHIND_BYTES, -1);
 }
 
+/*
+ * Queries the status of all servers, and returns an allocated array with one
+ * ListedNode for each member.
+ */
 static ListedNode *
 ask_nodes(Ctl *ctl)
 {
@@ -109,7 +119,10 @@ ask_nodes(Ctl *ctl)
 	return listed;
 }
 
-/* It does not wait again for a server that has just been silent. */
+/*
+ * Makes the checks whose findings "list" shows.  Servers that have just been
+ * unreachable are not tried again, which would double the wait.
+ */
 static CtlCheck *
 make_overview(Ctl *ctl)
 {
@@ -126,7 +139,10 @@ make_overview(Ctl *ctl)
 	return check;
 }
 
-/* What the node is meant to be.  If it counts for less at present, that is a finding. */
+/*
+ * Returns the word for the column "Role", by the node's wanted role.  If the
+ * node has a lesser role at present, a finding says so.
+ */
 static const char *
 role_of(const CtlCheck *check, int id)
 {
@@ -168,6 +184,7 @@ format_tags(const Tags *tags)
 	return text.data;
 }
 
+/* Fills in the remaining cells of a node's line. */
 static void
 complete(ListedNode *listed, const CtlCheck *check)
 {
@@ -192,7 +209,11 @@ complete(ListedNode *listed, const CtlCheck *check)
  * ----------
  */
 
-/* A text is cut in the middle, as names and addresses tend to differ at either end. */
+/*
+ * Prints one line of the table, up to the first column of width 0.  A cell
+ * that is too wide is cut in the middle, since names and addresses tend to
+ * differ at either end.
+ */
 static void
 print_line(FILE *file, const char *const *cells, const int *widths)
 {
@@ -215,6 +236,10 @@ print_line(FILE *file, const char *const *cells, const int *widths)
 	destroyPQExpBuffer(line);
 }
 
+/*
+ * Reduces *width by up to *excess, but not below "least", and deducts the
+ * reduction from *excess.
+ */
 static void
 narrow(int *width, int least, int *excess)
 {
@@ -224,7 +249,10 @@ narrow(int *width, int least, int *excess)
 	*excess -= cut;
 }
 
-/* Tags have a column only if all of them fit.  Otherwise they go below their node. */
+/*
+ * Prints the table within WIDTH columns.  The tags get a column only if
+ * everything fits, and are otherwise printed below their node.
+ */
 static void
 print_table(FILE *file, const ListedNode *listed, int count)
 {
@@ -262,6 +290,7 @@ print_table(FILE *file, const ListedNode *listed, int count)
 	}
 }
 
+/* Appends the number, or null if it is negative. */
 static void
 add_if_known(PQExpBuffer json, int64 number)
 {
@@ -322,6 +351,7 @@ print_json(FILE *file, const ListedNode *listed, int count, const CtlCheck *chec
 	ctl_print_json(file, json);
 }
 
+/* The CtlLook of "list": queries the nodes, and prints the table and the findings once. */
 static CtlExit
 look(Ctl *ctl, FILE *file, int width)
 {

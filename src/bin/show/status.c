@@ -3,8 +3,8 @@
  * status.c
  *		The commands status, peers and nodes: the present state, as tables like psql's or as JSON.
  *
- * What deviates is told by a word in capitals: it is to be found at a glance
- * by a person and by grep, with or without colours.
+ * Anything abnormal is marked by a word in capitals, so that both a person and
+ * grep find it at a glance, without colors.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,7 +20,7 @@
 
 /* --- words ---------------------------------------------------------------- */
 
-/* How a node's view relates to the summary.  Scripts know the words. */
+/* Returns the word for how a node's view relates to the summary.  Scripts rely on these words. */
 static const char *
 view_word(const CtlNode *node, const CtlSummary *summary)
 {
@@ -37,7 +37,7 @@ view_word(const CtlNode *node, const CtlSummary *summary)
 	}
 }
 
-/* The same, with what deviates in capitals. */
+/* Returns an allocated copy of view_word(), in capitals unless the node agrees. */
 static char *
 view_mark(const CtlNode *node, const CtlSummary *summary)
 {
@@ -50,8 +50,8 @@ view_mark(const CtlNode *node, const CtlSummary *summary)
 }
 
 /*
- * Names the servers that accept writes beside another one, as far as they do in
- * this way.
+ * Appends the names of the servers for which ctl_view_compare_primaries()
+ * returns "how" with some other server.
  */
 static void
 append_primaries(PQExpBuffer text, const CtlNode *nodes, int count,
@@ -75,7 +75,7 @@ append_primaries(PQExpBuffer text, const CtlNode *nodes, int count,
 	}
 }
 
-/* A line about servers of one database that accept writes, if there are several. */
+/* Appends a warning if several servers of one database accept writes, or might do so. */
 static void
 append_rivalry(PQExpBuffer text, const CtlNode *nodes, int count)
 {
@@ -97,7 +97,7 @@ append_rivalry(PQExpBuffer text, const CtlNode *nodes, int count)
 	}
 }
 
-/* The sentences below the table of the status. */
+/* Returns the allocated sentences that follow the table of "status". */
 static char *
 summary_footer(const CtlNode *nodes, int count, const CtlSummary *summary)
 {
@@ -139,6 +139,10 @@ summary_footer(const CtlNode *nodes, int count, const CtlSummary *summary)
 
 /* --- tables --------------------------------------------------------------- */
 
+/*
+ * Returns the allocated text of the column "note": the node's error or note,
+ * and its cluster if that is another.
+ */
 static char *
 status_note(const CtlNode *node, const CtlSummary *summary)
 {
@@ -158,8 +162,9 @@ status_note(const CtlNode *node, const CtlSummary *summary)
 }
 
 /*
- * Tables show the database's roles if any node has told one: not without
- * failover, nor if the extension was not updated.
+ * Returns whether a table gets the columns for failover, which it does if any
+ * node has reported a database role.  None does without failover, or if the
+ * extension has not been updated.
  */
 static CtlTableKind
 kind_of(const CtlNode *nodes, int count, int role_column)
@@ -180,7 +185,10 @@ kind_of(const CtlNode *nodes, int count, int role_column)
 	return CTL_TABLE_WITHOUT_FAILOVER;
 }
 
-/* Without a stored membership, all nodes are voters. */
+/*
+ * Removes the column "node_role" unless some node has a stored membership,
+ * since all nodes are voters otherwise.  Returns the new number of columns.
+ */
 static int
 drop_node_role(CtlColumn *columns, int column_count, const CtlNode *nodes, int count)
 {
@@ -249,13 +257,20 @@ print_status(FILE *file, int width, const CtlNode *nodes, int count,
 	pg_free(footer);
 }
 
-/* Does a row of an answer about peers belong into the table? */
+/*
+ * Is this row of an answer to ctl_view_peers_query about another node than the
+ * one that answered?
+ */
 static bool
 is_other(const CtlNode *node, int row)
 {
 	return PQgetvalue(node->result, row, CTL_PEERS_IS_SELF)[0] != 't';
 }
 
+/*
+ * Counts the rows of the table of "peers": one for each peer of each node, and
+ * one for each server that has failed.
+ */
 static int
 peer_rows(const CtlNode *nodes, int count)
 {
@@ -520,7 +535,7 @@ print_nodes(FILE *file, int width, const CtlSummary *summary, const PGresult *ro
 	destroyPQExpBuffer(footer);
 }
 
-/* "rows" is NULL if nobody has answered. */
+/* Prints the membership as JSON.  "rows" is NULL if no server has returned it. */
 static void
 print_nodes_json(FILE *file, const CtlSummary *summary, const PGresult *rows)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * arguments.c
- *		Takes the command line apart.
+ *		Parses the command line.
  *
  *-------------------------------------------------------------------------
  */
@@ -42,7 +42,10 @@ ctl_arguments_refuse(void)
 	exit(CTL_USAGE);
 }
 
-/* A number of seconds, fractions too. */
+/*
+ * Parses a number of seconds, which may have a fraction.  Returns false unless
+ * it is from "minimum" to SECONDS_MAX.
+ */
 static bool
 read_seconds(const char *text, double minimum, double *seconds)
 {
@@ -68,7 +71,7 @@ to_us(double seconds)
 	return (int64) ceil(seconds * 1000000);
 }
 
-/* Returns microseconds. */
+/* Parses an option's value in seconds, and returns it in microseconds.  Exits if it is invalid. */
 static int64
 require_seconds(const char *option, const char *text, double minimum)
 {
@@ -89,14 +92,17 @@ read_in_range(const char *text, int minimum, int maximum, int *number)
 	return *end == '\0' && errno == 0 && *number >= minimum && *number <= maximum;
 }
 
-/* Nothing but digits. */
+/* Parses a non-negative integer that consists only of digits.  Returns false for any other text. */
 static bool
 read_number(const char *text, int *number)
 {
 	return isdigit((unsigned char) text[0]) && read_in_range(text, 0, PG_INT32_MAX, number);
 }
 
-/* An ID or a name. */
+/*
+ * Parses a node's name into *name, or else its ID into *node_id.  Returns
+ * false if the text is neither.
+ */
 static bool
 read_node(const char *text, int *node_id, const char **name)
 {
@@ -153,7 +159,11 @@ add_pooler(const char *string, Ctl *ctl)
 	ctl->poolers[ctl->pooler_count++] = pooler;
 }
 
-/* The pooler that an option with this value says how to repoint. */
+/*
+ * Returns the pooler that a --pgbouncer-file or --pgbouncer-command applies
+ * to, which is that of the last --pgbouncer.  Exits if there is none, if it
+ * has such an option already, or if the value is empty.
+ */
 static CtlPooler *
 require_pooler(const char *option, const char *value,
 			   const Ctl *ctl)
@@ -171,7 +181,10 @@ require_pooler(const char *option, const char *value,
 	return NULL;
 }
 
-/* For the options that go into CtlLocalOptions.  Returns what the value must be, if it is not. */
+/*
+ * Stores an option that belongs in CtlLocalOptions.  Returns NULL, or for an
+ * invalid value a phrase that says what the value must be.
+ */
 static const char *
 take_local_option(int code, const char *value, CtlLocalOptions *local)
 {
@@ -242,7 +255,11 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 	return NULL;
 }
 
-/* Its value may also be the next word, as no command is a number. */
+/*
+ * Returns the interval of --watch in microseconds.  Its optional value may
+ * also be given as the next word, which is unambiguous because no command is a
+ * number.
+ */
 static int64
 read_watch(const char *value, const char *next_word)
 {
@@ -256,7 +273,10 @@ read_watch(const char *value, const char *next_word)
 	return to_us(seconds);
 }
 
-/* Returns what the value must be, if it is not. */
+/*
+ * Stores one option in *arguments.  Returns NULL, or for an invalid value a
+ * phrase that says what the value must be.
+ */
 static const char *
 take_option(int code, const char *value, const char *next_word, CtlArguments *arguments)
 {
@@ -355,7 +375,11 @@ take_option(int code, const char *value, const char *next_word, CtlArguments *ar
 	return NULL;
 }
 
-/* A mistake may come before that option.  getopt_long() reorders the words, so it gets a copy. */
+/*
+ * Is --json among the options?  This is determined in advance, so that an
+ * error in an earlier option is also reported as JSON.  getopt_long() reorders
+ * the words, so it gets a copy.
+ */
 static bool
 asks_for_json(int argc, char **argv, const struct option *long_options)
 {
@@ -371,7 +395,10 @@ asks_for_json(int argc, char **argv, const struct option *long_options)
 	return code == OPTION_JSON;
 }
 
-/* getopt_long() has said why, but only on the standard error. */
+/*
+ * Exits after an invalid option.  getopt_long() has printed the error on the
+ * standard error only, so this also records it for the output of --json.
+ */
 static void
 refuse_option(const char *word)
 {
@@ -382,7 +409,7 @@ refuse_option(const char *word)
 	ctl_arguments_refuse();
 }
 
-/* Returns the names of those that are given. */
+/* Parses all options into *arguments, and returns the long names of those that were given. */
 static SimpleStringList
 read_options(int argc, char **argv, CtlArguments *arguments)
 {
@@ -390,7 +417,10 @@ read_options(int argc, char **argv, CtlArguments *arguments)
 	SimpleStringList given = {0};
 	int			code;
 
-	/* getopt_long() returns a question mark for a mistake. */
+	/*
+	 * Replace -? by --help, since getopt_long() also returns '?' for an
+	 * invalid option.
+	 */
 	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
 	{
 		if (strcmp(argv[i], "-?") == 0)
@@ -413,6 +443,10 @@ read_options(int argc, char **argv, CtlArguments *arguments)
 	return given;
 }
 
+/*
+ * Exits if the command does not accept one of the given options, or lacks a
+ * --yes that it always needs.
+ */
 static void
 check_options(const CtlArguments *arguments, SimpleStringList *given)
 {
@@ -462,7 +496,11 @@ check_poolers(const Ctl *ctl)
 	}
 }
 
-/* "words" ends with NULL.  Returns what the command needs, if they do not begin with that. */
+/*
+ * Takes the command's operand from *words, a NULL-terminated array, and
+ * advances *words.  Returns NULL, or a phrase for what the command needs if
+ * the operand is missing.
+ */
 static const char *
 take_operand(char ***words, CtlArguments *arguments)
 {
@@ -502,7 +540,10 @@ take_operand(char ***words, CtlArguments *arguments)
 	return NULL;
 }
 
-/* Those after the command: its operand, and a connection string. */
+/*
+ * Parses the words after the command's name: its operand, and an optional
+ * connection string.  Exits after an error.
+ */
 static void
 read_words(char **words, CtlArguments *arguments)
 {
@@ -544,7 +585,10 @@ ctl_arguments_read(int argc, char **argv)
 	}
 	read_words(argv + optind + 1, &parsed);
 
-	/* Scripts may rely on it that "secret" ignores all options. */
+	/*
+	 * Do not check the options of "secret", since scripts may rely on its
+	 * ignoring them all.
+	 */
 	if (parsed.command->scope != CTL_SCOPE_FILE)
 		check_options(&parsed, &given);
 	parsed.connection.is_local = parsed.local.directory || parsed.local.cluster;

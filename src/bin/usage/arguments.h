@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * arguments.h
- *		Takes the command line apart.
+ *		Parses the command line.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,13 +15,14 @@ typedef struct CtlArguments
 	const CtlCommand *command;
 	CtlConnectionArguments connection;
 	CtlLocalOptions local;
-	Ctl			ctl;			/* limit_us is 0 unless given */
+	Ctl			ctl;			/* its limit_us is 0 unless --node-timeout was
+								 * given */
 } CtlArguments;
 
-/* Ends the program after --help or --version, and with CTL_USAGE after a mistake. */
+/* Parses the command line.  Exits after --help or --version, and with CTL_USAGE after an error. */
 extern CtlArguments *ctl_arguments_read(int argc, char **argv);
 
-/* Follows the message about a mistake, and ends the program. */
+/* Prints the hint to use --help, and exits with CTL_USAGE.  The caller has printed the error. */
 extern void ctl_arguments_refuse(void) __attribute__((noreturn));
 
 #endif							/* CTL_ARGUMENTS_H */

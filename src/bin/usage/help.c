@@ -13,7 +13,10 @@
 #include "bin/usage/help.h"
 #include "bin/usage/syntax.h"
 
-/* As in the reference.  Each group reaches up to the first command of the next. */
+/*
+ * The headings in the list of commands, as in the reference.  Each group
+ * extends to the first command of the next.
+ */
 static const struct
 {
 	const char *first;
@@ -32,6 +35,10 @@ static const struct
 #define COMMAND_WIDTH	17
 #define OPTION_WIDTH	29
 
+/*
+ * Prints a term, and its description folded at column "indent".  A long term
+ * gets a line of its own.
+ */
 static void
 print_entry(const char *term, int indent, const char *text)
 {
@@ -49,6 +56,10 @@ print_paragraph(const char *text)
 	ctl_table_print_folded(stdout, text, 0, 0, WIDTH);
 }
 
+/*
+ * Does the command take a connection string?  That is also true of NULL, which
+ * stands for the whole program.
+ */
 static bool
 asks_servers(const CtlCommand *command)
 {

@@ -10,7 +10,7 @@
 
 #include "bin/usage/syntax.h"
 
-/* NULL stands for the whole program. */
+/* Prints the help of one command, or of the whole program if "command" is NULL. */
 extern void ctl_help_print(const CtlCommand *command);
 
 #endif							/* CTL_HELP_H */

@@ -184,7 +184,7 @@ const CtlCommand ctl_syntax_commands[] = {
 	{NULL}
 };
 
-/* In the order of the help. */
+/* The options, in the order in which the help lists them. */
 const CtlOption ctl_syntax_options[] = {
 	{"watch", OPTION_WATCH, "[=SECS]", "repeat the output (default: every " CppAsString2(WATCH_DEFAULT_S) " seconds)"},
 	{"for", OPTION_FOR, "=GOAL",
@@ -244,7 +244,11 @@ const CtlOption ctl_syntax_options[] = {
 	{NULL}
 };
 
-/* Any unique abbreviation is accepted.  These were unique in a release, and so have to stay. */
+/*
+ * Abbreviations that were unique in an earlier release, and are ambiguous now.
+ * getopt_long() accepts any unique abbreviation, so scripts may use these, and
+ * they have to keep working.
+ */
 static const struct
 {
 	const char *name;

@@ -3,8 +3,9 @@
  * syntax.h
  *		The commands and options of pg_leaderctl.
  *
- * Two tables define the command line.  arguments.c reads it by them, and help.c prints them.
- * The completion for bash and the manual page are made from the help.
+ * Two tables define the command line.  arguments.c parses it by these tables,
+ * and help.c prints them.  The completion for bash and the manual page are
+ * generated from the help.
  *
  *-------------------------------------------------------------------------
  */
@@ -38,7 +39,8 @@ typedef enum CtlOperand
 	CTL_OPERAND_ADDRESS,
 	CTL_OPERAND_COPIES,
 	CTL_OPERAND_JOIN_FILE,
-	CTL_OPERAND_WORDS			/* any, so none is a connection string */
+	CTL_OPERAND_WORDS			/* any number of words; none is taken for a
+								 * connection string */
 } CtlOperand;
 
 typedef struct CtlCommand
@@ -47,13 +49,16 @@ typedef struct CtlCommand
 	CtlExit		(*run) (Ctl *ctl);
 	CtlScope	scope;
 	CtlOperand	operand;
-	const char *forms;			/* of the operands, a line for each */
-	const char *options;		/* besides those of its scope */
+	const char *forms;			/* the operands for the help, one form in each
+								 * line */
+	const char *options;		/* its options besides those of its scope,
+								 * separated by blanks */
 	const char *summary;
-	const char *details;		/* for its own help; may be NULL */
+	const char *details;		/* a paragraph for the command's own help; may
+								 * be NULL */
 } CtlCommand;
 
-/* Of the options that have no letter. */
+/* The codes of the options that have no single letter. */
 enum
 {
 	OPTION_ADDRESS = 1000, OPTION_ALLOW, OPTION_CLUSTER, OPTION_CONFIG, OPTION_DISCARD_UNLOGGED,
@@ -74,17 +79,21 @@ typedef struct CtlOption
 	const char *help;
 } CtlOption;
 
-/* Both end with a row that has no name. */
+/* The tables of the commands and the options.  Each ends with a row whose name is NULL. */
 extern const CtlCommand ctl_syntax_commands[];
 extern const CtlOption ctl_syntax_options[];
 
-/* These return NULL if there is none. */
+/*
+ * These look up a command by its name, or an option by its code, and return
+ * NULL if there is none.
+ */
 extern const CtlCommand *ctl_syntax_find_command(const char *name);
 extern const CtlOption *ctl_syntax_find_option(int code);
 
+/* Does the command accept this option? */
 extern bool ctl_syntax_takes(const CtlCommand *command, const CtlOption *option);
 
-/* For getopt_long(). */
+/* Returns the table of all long options for getopt_long(), allocated. */
 extern struct option *ctl_syntax_long_options(void);
 
 #endif							/* CTL_SYNTAX_H */
