@@ -1,7 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * draft.c
- *		Makes the first database for "run", by the variables of the official postgres image.
+ *		Makes the first database for "run", from the variables of the official
+ *		postgres image.
+ *
+ * That database is called a draft until the cluster exists (see run.h).
  *
  *-------------------------------------------------------------------------
  */
@@ -25,14 +28,21 @@
 #include "bin/setup/commands.h"
 #include "common/string.h"
 
-/* A directory in the data directory, from before the first file of a draft until the cluster exists. */
+/*
+ * A directory in the data directory that marks the database as a draft.  It is
+ * created before the draft's first file, and removed when the cluster exists.
+ */
 #define DRAFT_MARK		"pg_leader.draft"
 
-/* The arguments are quoted as for a shell. */
+/*
+ * The shell command that runs initdb.  It uses eval, because
+ * POSTGRES_INITDB_ARGS is quoted as for a shell.
+ */
 #define INITDB_COMMAND	"eval \"exec \\\"\\$@\\\" $POSTGRES_INITDB_ARGS\""
 
 static const char *mistake = NULL;
 
+/* Returns the environment variable, or "otherwise" if it is unset or empty. */
 static const char *
 variable(const char *name, const char *otherwise)
 {
@@ -41,6 +51,11 @@ variable(const char *name, const char *otherwise)
 	return value && value[0] != '\0' ? value : otherwise;
 }
 
+/*
+ * Sets the environment variable from the file that NAME_FILE names, or to its
+ * default if it has no value.  An error is kept in "mistake", to be reported
+ * only if a database is created.
+ */
 static void
 read_variable(const char *name, const char *by_default)
 {
@@ -83,7 +98,11 @@ check_variables(void)
 		pg_fatal("POSTGRES_INITDB_WALDIR is not supported");
 }
 
-/* initdb needs an empty directory, but scripts expect the database in its final place. */
+/*
+ * Runs initdb, and admits remote clients in pg_hba.conf.  initdb needs an empty
+ * directory, so it works in a subdirectory.  Its files are then moved up,
+ * because scripts expect the database in its final place.
+ */
 static void
 make_database(const CtlLocal *local)
 {
@@ -115,7 +134,11 @@ make_database(const CtlLocal *local)
 	ctl_file_write(hba_file, psprintf("%s\nhost all all all %s\n", ctl_file_read(hba_file, NULL), method));
 }
 
-/* Before "init", which then verifies and completes whatever the scripts make of the configuration. */
+/*
+ * Starts the draft's server, runs the user's initialization scripts, stops the
+ * server, and syncs the files.  This precedes "init", which then verifies and
+ * completes whatever the scripts have done to the configuration.
+ */
 static void
 fill_database(const Run *run)
 {
@@ -138,7 +161,11 @@ fill_database(const Run *run)
 		ctl_fail("could not sync the new database", output, NULL);
 }
 
-/* Three voters need two copies anyway.  Fewer are meant to go on with one. */
+/*
+ * Adds the other listed nodes to the membership.  With three or more voters it
+ * also sets min_copies to 2, as their commits need two copies anyway.  A
+ * smaller cluster is meant to go on with one copy.
+ */
 static void
 enter_nodes(const Run *run)
 {

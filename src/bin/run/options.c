@@ -3,13 +3,16 @@
  * options.c
  *		Brings the configuration into line with the options of "run", at each start.
  *
- * Only the options that have changed are applied.  So no check stands between a crash and the
- * recovery from it, and what "config" has set since then stays.  What an option has done is taken
- * back when it is no longer given, so that the former options always bring the node back.
+ * Only the options that have changed are applied.  So no check stands between
+ * a crash and the recovery from it, and values that "config" has set since
+ * then stay.  The effect of an option is undone when the option is no longer
+ * given, so that a return to the previous options always brings the node back.
  *
- * RUN_OPTIONS_FILE has a line for each option that is in effect, after an empty one.  Before any other file
- * changes, the lines that are about to come or go get a prefix.  After an interruption, such an option is
- * applied if it is given, and taken back if it is not.  Version 0.4 ignores these lines.
+ * RUN_OPTIONS_FILE, the "record", has an empty line, and then a line for each
+ * option that is in effect.  Before any other file changes, the lines that are
+ * about to be added or removed get the prefix UNSURE_LINE.  After an
+ * interruption, such an option is applied if it is given, and undone if it is
+ * not.  Version 0.4 ignores these lines.
  *
  *-------------------------------------------------------------------------
  */
@@ -29,7 +32,10 @@
 #include "bin/server/trial.h"
 #include "bin/setup/http_address.h"
 
-/* How lines begin.  Any other line is NAME=VALUE. */
+/*
+ * The prefixes of special lines in RUN_OPTIONS_FILE.  Any other line is the
+ * NAME=VALUE of an option --set.
+ */
 #define HTTP_LINE		"--http-address "
 #define TLS_LINE		"--tls "
 #define UNSURE_LINE		"-? "
@@ -41,7 +47,7 @@
  * ----------
  */
 
-/* The rest of a line that begins so; otherwise NULL. */
+/* Returns the rest of the line if it has this beginning, ignoring case, and otherwise NULL. */
 static const char *
 after(const char *line, const char *beginning)
 {
@@ -60,7 +66,10 @@ has_line(const char *text, const char *line)
 	return strstr(text, psprintf("\n%s\n", line)) != NULL;
 }
 
-/* Of several values of a setting, the last counts. */
+/*
+ * Returns the options in the format of RUN_OPTIONS_FILE.  If a setting is
+ * given several times, only its last value is included.
+ */
 static char *
 describe_options(const CtlLocalOptions *options)
 {
@@ -84,6 +93,7 @@ read_record(const Run *run)
 	return text ? text : "\n";
 }
 
+/* Writes RUN_OPTIONS_FILE, unless it has this text already. */
 static void
 write_record(const Run *run, const char *text)
 {
@@ -91,7 +101,10 @@ write_record(const Run *run, const char *text)
 		ctl_file_write_bytes(ctl_local_node_file(run->local, RUN_OPTIONS_FILE), text, strlen(text), S_IRUSR | S_IWUSR);
 }
 
-/* The options that the first record has or may have, unless the second certainly has them. */
+/*
+ * Returns the option lines of "record", including the unsure ones without
+ * their prefix, except for those that "other" has as certain.
+ */
 static SimpleStringList
 subtract(const char *record, const char *other)
 {
@@ -128,15 +141,18 @@ ctl_run_options_announce(const Run *run)
  * ----------
  */
 
-/* The options that are gone, and the file that is being rewritten. */
+/* The context of remove_setting() for one configuration file. */
 typedef struct Removal
 {
-	const CtlSetup *given;		/* with all present options */
+	const CtlSetup *given;		/* a setup with all options that are given now */
 	const SimpleStringList *lines;
 	bool		is_own_file;
 } Removal;
 
-/* The value that one of the lines gives to that setting, or to an option that begins so; otherwise NULL. */
+/*
+ * Returns the rest of the first line that has this beginning and a non-empty
+ * value after it, or NULL.
+ */
 static const char *
 find_value(const SimpleStringList *lines, const char *beginning)
 {
@@ -148,7 +164,10 @@ find_value(const SimpleStringList *lines, const char *beginning)
 	return NULL;
 }
 
-/* The present connection string, without the parameters that those lines have given. */
+/*
+ * Returns conninfo without the parameters that these lines have set through
+ * TLS options or primary_conninfo.  The user and the password are always kept.
+ */
 static const char *
 remove_parameters(const char *conninfo, const SimpleStringList *lines)
 {
@@ -170,7 +189,12 @@ remove_parameters(const char *conninfo, const SimpleStringList *lines)
 	return conninfo;
 }
 
-/* A CtlRewriter.  A value that somebody else has set in the meantime stays. */
+/*
+ * A CtlRewriter that removes a setting whose option is no longer given:
+ * returns NULL to drop the setting, or else the value to keep.  A value that
+ * was changed by other means in the meantime stays, and so do the settings
+ * that identify the node.
+ */
 static const char *
 remove_setting(const char *name, const char *value, void *context)
 {
@@ -180,8 +204,8 @@ remove_setting(const char *name, const char *value, void *context)
 	};
 
 	/*
-	 * The command has added to these, so the file need not have the value
-	 * that was given.
+	 * Setup appends to these settings, so the file need not have exactly the
+	 * value that was given.
 	 */
 	static const char *const extended[] = {"shared_preload_libraries", "listen_addresses", NULL};
 	const Removal *removal = context;
@@ -201,6 +225,10 @@ remove_setting(const char *name, const char *value, void *context)
 	return value;
 }
 
+/*
+ * Plans the removal of the settings in these option lines from the
+ * configuration files.  pg_leader stays preloaded.
+ */
 static void
 remove_settings(const CtlSetup *given, const SimpleStringList *lines)
 {
@@ -242,7 +270,10 @@ ctl_run_options_begin(const Run *run)
 	return setup;
 }
 
-/* Another user ID or image may be unable to use the default. */
+/*
+ * Does unix_socket_directories have to be set?  That is so if it is not set,
+ * and this user ID or image cannot use PostgreSQL's default directory.
+ */
 static bool
 lacks_socket_directory(const Run *run)
 {
@@ -296,7 +327,10 @@ ctl_run_options_apply(Run *run)
 	ctl_setup_check_cluster_name(setup, setup->file->cluster_name);
 	ctl_http_choose_address(setup, NULL);
 
-	/* The copy in the join file would bring back what has been removed. */
+	/*
+	 * Remove the dropped TLS parameters from the join file too, or its copy
+	 * would bring them back.
+	 */
 	setup->file->tls = remove_parameters(setup->file->tls ? setup->file->tls : "", &removed);
 	ctl_setup_update(setup);
 	if (removed.head || lacks_socket_directory(run))

@@ -3,11 +3,13 @@
  * process.c
  *		"run" as the parent of a container's processes: signals, children and orphans.
  *
- * A postmaster takes the failure of any child for the crash of a backend, and process 1
- * adopts every process of the container that loses its parent.  So the server is a child of
- * "run", which behaves the same whether it has ID 1 or not.  It reaps orphans, passes signals
- * on, and ends as the server has ended.  A restart in place, a rejoin and a clone all happen
- * within the postmaster's process, so "run" does not notice them.
+ * A postmaster takes the failure of any child for the crash of a backend, and
+ * process 1 adopts every process of the container that loses its parent.  So
+ * the server must not be process 1, and is a child of "run", which behaves the
+ * same whether it has ID 1 or not.  "run" reaps orphans, passes signals on,
+ * and ends in the same way as the server has ended.  A restart in place, a
+ * rejoin and a clone all happen within the postmaster's process, so "run" does
+ * not notice them.
  *
  *-------------------------------------------------------------------------
  */
@@ -32,12 +34,19 @@
 #include "bin/run/run.h"
 #include "bin/server/installation.h"
 
-/* A logging collector outlives its postmaster, and needs this time for the last lines. */
+/*
+ * How long the remaining children may run before they are killed.  A logging
+ * collector outlives its postmaster, and needs this time to write the last
+ * lines.
+ */
 #define GRACE_US		1000000
 #define KILL_LIMIT_US	5000000
 #define LOOK_US			5000
 
-/* The process of "run" itself, rather than a child of it. */
+/*
+ * The process ID of "run" itself.  Forked children inherit its atexit()
+ * handler, which must do nothing in them.
+ */
 static pid_t reaper = 0;
 
 /* ----------
@@ -45,7 +54,7 @@ static pid_t reaper = 0;
  * ----------
  */
 
-/* Reaps all that have ended.  Does any child still run? */
+/* Reaps all children that have exited, and returns whether any child is still running. */
 static bool
 has_children(void)
 {
@@ -56,7 +65,11 @@ has_children(void)
 	return ended == 0;
 }
 
-/* Only waitpid() decides what is a child, as /proc may belong to another namespace. */
+/*
+ * Sends SIGKILL to all children. /proc only supplies the candidates, and
+ * waitpid() decides which of them are our children, since /proc may belong to
+ * another PID namespace.
+ */
 static void
 kill_children(void)
 {
@@ -69,7 +82,11 @@ kill_children(void)
 	}
 }
 
-/* The kernel would do this for process 1 alone.  What survived would keep the volume locked. */
+/*
+ * Ends all remaining descendants when "run" exits: they get GRACE_US to
+ * finish, and are then killed.  The kernel does this only for process 1, and a
+ * survivor would keep the volume locked.
+ */
 static void
 end_descendants(void)
 {
@@ -92,8 +109,9 @@ end_descendants(void)
  */
 
 /*
- * The signals are those that a postmaster handles or ignores.  Process 1 gets
- * none that it neither blocks nor handles.
+ * Blocks the signals that a postmaster handles or ignores, and opens a
+ * signalfd for them.  They have to be blocked in any case, because process 1
+ * receives no signal that it neither blocks nor handles.
  */
 void
 ctl_run_process_begin(Run *run)
@@ -124,8 +142,9 @@ begin_child(void)
 }
 
 /*
- * Returns the next signal other than SIGCHLD; or 0 when the child has ended, with its status
- * as from waitpid().  Meanwhile it reaps orphans, and takes part in a roll call.
+ * Waits for a signal other than SIGCHLD, and returns its number.  Returns 0
+ * instead when "child" has exited, with *status as from waitpid().  Meanwhile
+ * it reaps orphans, and processes the datagrams of a roll call.
  */
 static int
 await_signal(Run *run, pid_t child, int *status)
@@ -148,6 +167,10 @@ await_signal(Run *run, pid_t child, int *status)
 	}
 }
 
+/*
+ * Forks a child that unblocks all signals, calls work(), and exits.  Returns
+ * the child's process ID.
+ */
 static pid_t
 begin_work(Run *run, void (*work) (Run *run))
 {
@@ -204,8 +227,10 @@ ctl_run_process_serve(Run *run)
 	int			status = 0;
 
 	/*
-	 * The signals stay blocked until the server has its handlers.  All its
-	 * processes hold the volume's lock, as they can outlive a killed "run".
+	 * In the child, the signals stay blocked until the server has installed
+	 * its handlers.  The descriptor of the volume's lock is passed on, so
+	 * that all the server's processes hold the lock, since they can outlive a
+	 * killed "run".
 	 */
 	if (server == 0)
 	{

@@ -1,11 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * roll_call.c
- *		How nodes without a server tell each other what their volumes hold.
+ *		The roll call, in which nodes without a server report to each other
+ *		what their volumes hold.
  *
- * A datagram is text: the fields below, each followed by a blank, and their signature.  Its key
- * depends on the secret and on the list.  An answer repeats the round of its question, and a
- * request for a pledge repeats the token of an answer, so a late or repeated one has no effect.
+ * A datagram is text: the fields below, each followed by a blank, and their
+ * signature.  The key depends on the secret and on the list of nodes.  An
+ * answer repeats the round of its question, and a request for a pledge (see
+ * run.h) repeats the token of an answer, so a late or replayed datagram has no
+ * effect.
  *
  *-------------------------------------------------------------------------
  */
@@ -29,17 +32,21 @@
 #define NOTHING			"-"
 #define DATAGRAM_BYTES	1024
 
-/* As in 15/main, or data/pgdata. */
+/*
+ * How many levels below a mount point we look for a database.  Two cover paths
+ * such as 15/main and data/pgdata.
+ */
 #define VOLUME_DEPTH	2
 
 enum
 {
 	FIELD_MAGIC,
 	FIELD_SENDER,
-	FIELD_WORD,					/* QUESTION, or an answer */
+	FIELD_WORD,					/* QUESTION, or the word of an answer */
 	FIELD_ROUND,
-	FIELD_TOKEN,				/* of the node that answers */
-	FIELD_ABOUT,				/* the creation; in an answer, the role */
+	FIELD_TOKEN,				/* the token of the node that answers */
+	FIELD_ABOUT,				/* in a question, the creation's ID; in an
+								 * answer, the node's role */
 	FIELD_COUNT
 };
 
@@ -56,6 +63,7 @@ static const struct
 	[ANSWER_PLEDGED] = {"pledged", NULL},
 };
 
+/* Writes a signed datagram with these fields into "text", which has DATAGRAM_BYTES. */
 static void
 compose(const Run *run, char *text, const char *word, const char *round, const char *token, const char *about)
 {
@@ -67,7 +75,10 @@ compose(const Run *run, char *text, const char *word, const char *round, const c
 	pg_free(signature);
 }
 
-/* In constant time. */
+/*
+ * Is "signature", the end of "text", valid for the fields before it?  The
+ * comparison takes constant time.
+ */
 static bool
 is_signed(const Run *run, const char *text, const char *signature)
 {
@@ -82,6 +93,10 @@ is_signed(const Run *run, const char *text, const char *signature)
 	return difference == 0;
 }
 
+/*
+ * Is there a database in this directory, or up to "depth" levels below it?
+ * Warns of one that is not our own clone.
+ */
 static bool
 holds_database(const CtlLocal *local, const char *directory, int depth)
 {
@@ -99,7 +114,11 @@ holds_database(const CtlLocal *local, const char *directory, int depth)
 	return false;
 }
 
-/* PGDATA or the mount point may have changed on all nodes at once.  Any mount above PGDATA may be the volume. */
+/*
+ * Is there a database in or near a directory above PGDATA?  If PGDATA or the
+ * mount point was changed on all nodes at once, the volumes only look empty.
+ * Any mount point above PGDATA may be the volume, so each is searched.
+ */
 static bool
 has_data_elsewhere(const Run *run)
 {
@@ -111,7 +130,11 @@ has_data_elsewhere(const Run *run)
 	return false;
 }
 
-/* The node directory outlasts a data directory that is lost, or is not mounted. */
+/*
+ * Classifies the volume, and opens the socket.  A node without data is still
+ * bound to its cluster if its node directory shows that, since that directory
+ * outlasts a data directory that is lost or not mounted.
+ */
 void
 ctl_roll_call_open(Run *run)
 {
@@ -130,7 +153,10 @@ ctl_roll_call_open(Run *run)
 	run->socket = ctl_address_bind(run->self->host, run->self->port + 1, true);
 }
 
-/* The one that this node makes, or awaits. */
+/*
+ * Returns the ID of the creation of a cluster that this node is making, or has
+ * pledged itself to, or else NOTHING.
+ */
 static const char *
 own_creation(const Run *run)
 {
@@ -139,6 +165,11 @@ own_creation(const Run *run)
 	return run->pledge && strcmp(run->pledge, PLEDGE_MEMBER) != 0 ? run->pledge : NOTHING;
 }
 
+/*
+ * Returns this node's answer about its volume, for the given creation.  An
+ * empty node that has made a pledge is ANSWER_PLEDGED for that creation, and
+ * ANSWER_BOUND for any other.
+ */
 static RunAnswer
 judge_volume(const Run *run, const char *creation)
 {
@@ -170,6 +201,11 @@ ctl_roll_call_ask(const Run *run)
 	}
 }
 
+/*
+ * Returns this node's answer to a question.  If the node is empty and the
+ * question carries its current token, the question is a request for a pledge,
+ * which the node then stores durably.
+ */
 static RunAnswer
 answer_question(Run *run, char *const *fields)
 {

@@ -38,7 +38,10 @@
 #define RETRY_MAX_ROUNDS	10
 #define REMINDER_US			INT64CONST(60000000)
 
-/* The exit statuses of the children, beside 0 and 1. */
+/*
+ * The outcomes of a roll call: a server was found, or this node may create the
+ * cluster.  The first is also the exit status of a child.
+ */
 #define FOUND_SERVER		10
 #define MAY_FOUND			11
 
@@ -54,6 +57,10 @@
  * ----------
  */
 
+/*
+ * Parses PG_LEADER_NODES into run->nodes, and mixes the list into run->key.
+ * Exits if the list is invalid.
+ */
 static void
 read_nodes(Run *run)
 {
@@ -86,14 +93,19 @@ read_nodes(Run *run)
 	}
 
 	/*
-	 * A single node could not tell its first start from the loss of its
-	 * volume.
+	 * A single node could not distinguish its first start from the loss of
+	 * its volume.
 	 */
 	if (run->count < 2)
 		refuse(hint, "PG_LEADER_NODES must list at least two nodes");
 }
 
-/* A node that the list lacks would not be asked, and a second cluster could be created beside its data. */
+/*
+ * Finds this node's entry in the list, by PG_LEADER_ADDRESS or the host name,
+ * and exits unless exactly one matches.  A node that the list lacks would not
+ * be asked in a roll call, so a second cluster could be created beside its
+ * data.
+ */
 static void
 find_self(Run *run)
 {
@@ -138,6 +150,10 @@ check_settings(const Run *run)
 	}
 }
 
+/*
+ * Reads PG_LEADER_SECRET_FILE, which is a one-line secret or a join file, into
+ * run->file, and derives run->key.
+ */
 static void
 read_secret(Run *run)
 {
@@ -169,6 +185,7 @@ read_secret(Run *run)
  * ----------
  */
 
+/* Does the volume hold a node whose setup is complete? */
 static bool
 is_set_up(const CtlLocal *local)
 {
@@ -177,7 +194,11 @@ is_set_up(const CtlLocal *local)
 		!ctl_file_exists(ctl_local_node_file(local, JOINING_FILE));
 }
 
-/* A start must not need room on the disk. */
+/*
+ * Records in the pledge file that this node belongs to a cluster.  The file is
+ * written only if it differs, because an ordinary start must not need free
+ * disk space.
+ */
 static void
 note_membership(const Run *run)
 {
@@ -193,6 +214,7 @@ note_membership(const Run *run)
  * ----------
  */
 
+/* Calls work() in a child process, and ends the program if that fails. */
 static void
 require(Run *run, void (*work) (Run *run))
 {
@@ -217,7 +239,13 @@ await_round(Run *run)
 	pg_usleep(ROUND_US);
 }
 
-/* The parent takes the answers meanwhile.  A server would complain of the question. */
+/*
+ * Runs in a child: one round of looking for the cluster.  Exits with
+ * FOUND_SERVER if a server runs on another listed node.  Otherwise it sends
+ * the questions of a roll call, and sleeps while the parent collects the
+ * answers.  The servers are looked for first, because a running server would
+ * complain of such a datagram.
+ */
 static void
 look_around(Run *run)
 {
@@ -235,7 +263,11 @@ look_around(Run *run)
 	await_round(run);
 }
 
-/* Only a login shows that the server is of this cluster: an outdated address may lead to any. */
+/*
+ * The callback of "join" after its first login, which records that this node
+ * belongs to a cluster.  Finding a server is not enough for that, since an
+ * outdated address may lead to a server of any cluster.
+ */
 static void
 note_login(void *run)
 {
@@ -249,6 +281,7 @@ join(Run *run)
 	ctl_commands_join_without_start(run->ctl, run->file, note_login, run);
 }
 
+/* Logs what this node is waiting for, if that has changed or was last logged REMINDER_US ago. */
 static void
 say_obstacles(const Run *run, const char *obstacles)
 {
@@ -266,7 +299,11 @@ say_obstacles(const Run *run, const char *obstacles)
 	said_us = ctl_clock_now_us();
 }
 
-/* Until there is something to do.  Returns FOUND_SERVER or MAY_FOUND. */
+/*
+ * Repeats roll calls until there is something to do.  Returns FOUND_SERVER if
+ * there is a server to join, or MAY_FOUND if this node may take the next step
+ * of creating the cluster.
+ */
 static int
 call_roll(Run *run)
 {
@@ -293,8 +330,10 @@ call_roll(Run *run)
 }
 
 /*
- * Others may be pledged to the creation of an earlier start.  With another list, the pledge may not be this
- * node's own.
+ * Returns the ID under which this node, the first of the list, would create
+ * the cluster.  It reuses the ID in its pledge file, since other nodes may
+ * have pledged themselves to that at an earlier start.  A pledge that names
+ * another creator, as it can after a change of the list, is not reused.
  */
 static const char *
 choose_creation(const Run *run)
@@ -305,6 +344,10 @@ choose_creation(const Run *run)
 	return pledge && strncmp(pledge, own, strlen(own)) == 0 ? pledge : psprintf("%s%s", own, ctl_hex_random());
 }
 
+/*
+ * Creates the first database in a child, and records its creation ID.  If that
+ * fails, cleans up and ends the program.
+ */
 static void
 make_draft(Run *run)
 {
@@ -318,6 +361,7 @@ make_draft(Run *run)
 	run->has_draft = true;
 }
 
+/* Loops until this node has joined a cluster, or has created one.  run.h describes the steps. */
 static void
 set_up(Run *run)
 {
@@ -353,7 +397,11 @@ set_up(Run *run)
  * ----------
  */
 
-/* Under another name, the server would pose as the node whose volume it has, and nobody would reach it. */
+/*
+ * Ends the program if the volume belongs to another entry of the list: the
+ * server would pose as that node, at an address where no other node looks for
+ * it.  Also warns if the volume's secret differs from the given one.
+ */
 static void
 check_identity(const Run *run)
 {
@@ -404,7 +452,11 @@ ctl_commands_run(Ctl *ctl)
 	ctl_installation_find(run.local, run.local->version);
 	require(&run, ctl_run_options_apply);
 
-	/* The server could also read it in /proc, as this process stays. */
+	/*
+	 * Hide the password from the server.  Its memory is overwritten too,
+	 * since the server could read this process's original environment in
+	 * /proc.
+	 */
 	unsetenv("POSTGRES_PASSWORD");
 	if (password)
 		memset(password, 0, strlen(password));

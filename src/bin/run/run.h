@@ -3,26 +3,29 @@
  * run.h
  *		"pg_leaderctl run": the one command of a container, for every node and every start.
  *
- * A node that is set up starts postgres, and asks nobody.  Any other goes round a loop (run.c).
- * If a server runs on a listed node, it tries "join".  If none does, it takes part in a roll
- * call (roll_call.c), in which the nodes tell each other what their volumes hold.
+ * A node that is set up starts postgres without contacting another node.  Any other node goes
+ * through a loop (run.c).  If a server runs on a listed node, it tries "join".  If none does, it
+ * takes part in a roll call (roll_call.c), in which the nodes report what their volumes hold.
  *
  * Only the first node of the list creates the cluster (draft.c), in these steps:
  *
- * 1. Every other node answers, within one roll call, that it is empty.  Silence is no answer.
- * 2. It makes a draft: initdb, the user's scripts, and "init".  The server has no TCP socket
- *    meanwhile, so nobody can depend on the draft, and after an interruption it is thrown away.
- * 3. Every other node durably pledges itself to this creation, which has a random ID.
- * 4. It removes the mark of the draft.  Now the cluster exists.
+ * 1. Every other node answers, within one roll call, that it is empty.  A node that does not
+ *    answer does not count as empty.
+ * 2. The first node makes a *draft* of the database: initdb, the user's scripts, and "init".  The
+ *    server has no TCP socket meanwhile, so no client can rely on the draft, and after an
+ *    interruption it is thrown away.
+ * 3. Every other node makes a *pledge*: it durably records that it agrees to this creation, which
+ *    has a random ID.
+ * 4. The first node removes the file that marks the database as a draft.  Now the cluster exists.
  *
- * A node that has pledged itself, or has once logged in at the cluster, is not empty for any
- * other creation.  So from step 4 on every listed volume knows of the cluster, and a second one
- * takes the loss of them all.  The creator's volume may only seem to be lost, so that holds
- * even if nobody has cloned it yet.  With three voters, min_copies is 2 from the beginning, and
- * no commit is ever on that volume alone.
+ * A node that has made a pledge, or has once logged in at the cluster, is not empty for any
+ * other creation.  So from step 4 on every listed volume knows of the cluster, and a second
+ * cluster can only be created if all volumes are lost.  This holds even if no node has cloned the
+ * creator's volume yet, because that volume may only seem to be lost.  With three voters,
+ * min_copies is 2 from the beginning, and no commit is ever on that volume alone.
  *
  * "run" stays as the parent of the server (process.c), and has the volume to itself (volume.c).
- * It leaves all long work to children, so that it can always reap orphans and take a request to
+ * It leaves all long work to children, so that it can always reap orphans and handle a request to
  * stop.  That also lets it outlive a "join" that fails.
  *
  *-------------------------------------------------------------------------
@@ -33,29 +36,39 @@
 #include "bin/setup/setup.h"
 #include "common/server_files.h"
 
-/* In the node directory.  A pledge is "CREATOR/RANDOM", or else PLEDGE_MEMBER. */
+/*
+ * Files in the node directory.  The pledge file names the creation that this
+ * node has agreed to, as "CREATOR/RANDOM", or contains PLEDGE_MEMBER once the
+ * node belongs to a cluster.
+ */
 #define RUN_OPTIONS_FILE	"run.options"
 #define RUN_PLEDGE_FILE		"run.pledge"
 #define PLEDGE_MEMBER		"member"
 
+/* What a node answers in a roll call about its volume. */
 typedef enum RunAnswer
 {
 	ANSWER_NONE,
-	ANSWER_FOREIGN,				/* signed for another secret or list */
+	ANSWER_FOREIGN,				/* signed with another secret or list of nodes */
 	ANSWER_HAS_DATA,
-	ANSWER_BOUND,				/* to a cluster, or to another creation */
+	ANSWER_BOUND,				/* no data, but bound to a cluster or to
+								 * another creation */
 	ANSWER_EMPTY,
-	ANSWER_PLEDGED				/* to the creation that was asked about */
+	ANSWER_PLEDGED				/* has agreed to the creation that was asked
+								 * about */
 } RunAnswer;
 
+/* One entry of PG_LEADER_NODES. */
 typedef struct RunNode
 {
 	const char *host;
-	int			port;			/* PostgreSQL's; the next is for UDP */
-	const char *name;			/* both */
-	RunAnswer	answer;			/* in the present roll call */
+	int			port;			/* PostgreSQL's port; the UDP port is one
+								 * higher */
+	const char *name;			/* "host:port" */
+	RunAnswer	answer;			/* its answer in the current roll call */
 	char	   *role;
-	char	   *token;			/* random, and new at each of its starts */
+	char	   *token;			/* a random text that the node renews at each
+								 * start */
 } RunNode;
 
 typedef struct Run
@@ -67,66 +80,97 @@ typedef struct Run
 	RunNode    *nodes;
 	int			count;
 	RunNode    *self;
-	int			lock;			/* of the volume */
+	int			lock;			/* descriptor that holds the volume's lock */
 	int			signals;		/* a signalfd */
-	int			socket;			/* -1 outside a roll call */
-	const char *key;			/* from the secret and the list */
-	char	   *round;			/* random, and new in each roll call */
-	const char *creation;		/* its ID, on the creator; or NULL */
-	RunAnswer	volume;			/* its answer, apart from a pledge */
-	const char *pledge;			/* as in its file; or NULL */
-	bool		has_draft;		/* a complete one */
+	int			socket;			/* the UDP socket; -1 outside a roll call */
+	const char *key;			/* signs datagrams; derived from the secret
+								 * and the list of nodes */
+	char	   *round;			/* random ID of the current roll call */
+	const char *creation;		/* on the first node: the ID of its creation;
+								 * otherwise NULL */
+	RunAnswer	volume;			/* this node's answer, disregarding its pledge */
+	const char *pledge;			/* the contents of the pledge file, or NULL */
+	bool		has_draft;		/* this node has a complete first database,
+								 * not yet published */
 } Run;
 
 /* run/options.c */
 
-/* Before any file is changed for the options: records that they may be in effect. */
+/*
+ * Records that the given options may be in effect.  This must precede any
+ * change of a file for them.
+ */
 extern void ctl_run_options_announce(const Run *run);
 
-/* ctl_setup_begin() for a node that is set up. */
+/* Returns the state of ctl_setup_begin(), completed for a node that is set up already. */
 extern CtlSetup *ctl_run_options_begin(const Run *run);
 
-/* It changes run->options, so a child does that. */
+/*
+ * Applies the options that have changed since the last start.  This modifies
+ * run->options, so call it in a child.
+ */
 extern void ctl_run_options_apply(Run *run);
 
 /* run/tls_change.c */
 
 /*
- * Completes the plan for changed options, and verifies it.  "all" has the unchanged options too, and "before" is
- * the former configuration.  "has_changed" is about the options for TLS.
+ * Adds the TLS parameters to the plan for changed options, and verifies the
+ * plan.  "all" includes the unchanged options, and "before" is the previous
+ * configuration.  has_changed says whether an option for TLS has changed.
  */
 extern void ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const CtlEditor *before,
 								bool has_changed);
 
-/* Does --sslmode wait for other nodes?  Then a child calls the second, which returns when it is in effect. */
+/*
+ * The first function returns whether a new --sslmode is still waiting for
+ * other nodes to accept it.  If so, a child calls the second, which returns
+ * when the new mode is in effect.
+ */
 extern bool ctl_tls_change_is_awaited(const Run *run);
 extern void ctl_tls_change_await(Run *run);
 
 /* run/scripts.c */
 
-/* Also creates POSTGRES_DB.  It may write the file that is named. */
+/*
+ * Runs the initialization scripts on the new server, and creates the database
+ * POSTGRES_DB.  scratch_file may be overwritten.
+ */
 extern void ctl_scripts_run(const CtlLocal *local, const char *scratch_file);
 
 /* run/volume_owner.c */
 
-/* Before ctl_local_find(), which refuses the directory of another user. */
+/*
+ * Makes the volume usable by the current user.  This must precede
+ * ctl_local_find(), which refuses the directory of another user.
+ */
 extern void ctl_volume_owner_prepare(const Run *run);
 
 /* run/process.c */
 
-/* From here on signals wait until one of the next two functions takes them. */
+/*
+ * Blocks signals, and makes this process the reaper of orphans.  From here on,
+ * signals stay pending until ctl_run_process_work() or ctl_run_process_serve()
+ * handles them.
+ */
 extern void ctl_run_process_begin(Run *run);
 
 /*
- * Does the work in a child, and returns its exit status.  Any work can be killed, so a request
- * to stop waits for none, and ends the program.
+ * Calls work() in a child process, and returns the child's exit status.  A
+ * request to stop kills the child and ends the program, which is safe because
+ * every such work can be interrupted at any point.
  */
 extern int	ctl_run_process_work(Run *run, void (*work) (Run *run));
 
-/* The same, but it does not wait.  The child ends with the program. */
+/*
+ * Calls work() in a child process, without waiting for it.  The child ends
+ * when the program does.
+ */
 extern void ctl_run_process_accompany(Run *run, void (*work) (Run *run));
 
-/* Runs the server, and ends the program as that has ended. */
+/*
+ * Runs the server as a child, passes signals on to it, and ends the program
+ * with the server's status or signal.
+ */
 extern void ctl_run_process_serve(Run *run);
 
 /* run/volume.c */
@@ -134,38 +178,59 @@ extern void ctl_run_process_serve(Run *run);
 /* Locks the volume, corrects its modes, and removes stale lock files. */
 extern void ctl_run_volume_take(Run *run);
 
-/* The last of these for the data directory again, as a join may have made a node of its database. */
+/*
+ * Removes a stale postmaster.pid.  ctl_run_volume_take() does that too, but it
+ * is repeated after a join, which may have turned an existing database into a
+ * node.
+ */
 extern void ctl_run_volume_clear_data(const Run *run);
 
-/* The last of these for the sockets again, as a join or an option may have named other directories. */
+/*
+ * Removes stale lock files of Unix sockets.  ctl_run_volume_take() does that
+ * too, but it is repeated before the start, since a join or an option may have
+ * named other socket directories.
+ */
 extern void ctl_run_volume_clear_sockets(const Run *run);
 
 /* run/roll_call.c */
 
-/* Looks at the volume, and opens the socket. */
+/* Determines what this node's volume holds, and opens the socket for roll calls. */
 extern void ctl_roll_call_open(Run *run);
 
-/* A new round: forgets all answers. */
+/* Begins a new roll call, and forgets the answers to the previous one. */
 extern void ctl_roll_call_begin(Run *run);
 
-/* Sends the questions.  It waits for the resolver, so a child does that. */
+/*
+ * Sends the question to all other nodes.  This may block on name resolution,
+ * so call it in a child.
+ */
 extern void ctl_roll_call_ask(const Run *run);
 
-/* Takes one datagram: answers a question, or notes an answer. */
+/* Processes one datagram: answers a question, or records an answer. */
 extern void ctl_roll_call_receive(Run *run);
 
-/* The nodes that keep the creation from its next step, and why; empty if none does. */
+/*
+ * Returns an allocated text on the nodes that keep the creation of the cluster
+ * from its next step, and why.  The text is empty if there are none.
+ */
 extern char *ctl_roll_call_obstacles(const Run *run);
 
 /* run/draft.c */
 
-/* While the files of root can still be read.  A mistake counts only in ctl_draft_make(). */
+/*
+ * Reads the POSTGRES_* variables, and the files that their _FILE variants
+ * name.  Call this while root's files can still be read.  An error is only
+ * reported later, by ctl_draft_make().
+ */
 extern void ctl_draft_read_variables(void);
 
+/* Creates the draft, which is the cluster's first database while no other node can reach it yet. */
 extern void ctl_draft_make(Run *run);
+
+/* Removes the file that marks the database as a draft.  From then on, the cluster exists. */
 extern void ctl_draft_publish(const Run *run);
 
-/* Stops the server of a draft, and removes it, if there is one. */
+/* If the volume holds a draft (an unpublished first database), stops its server and removes it. */
 extern void ctl_draft_discard(Run *run);
 
 #endif							/* CTL_RUN_H */

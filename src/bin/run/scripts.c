@@ -1,16 +1,21 @@
 /*-------------------------------------------------------------------------
  *
  * scripts.c
- *		Runs the initialization scripts on the server of a draft.
+ *		Runs the user's initialization scripts on the server of the first
+ *		database.
  *
- * Any error in a script ends the creation.  But a dump expects the server that it has come from: with --clean it
- * drops objects that a new server lacks, and that of pg_dumpall creates roles that every server has.  psql
- * cannot be told to ignore only these errors, and after any other it could take data for commands.  So these
- * statements are taken out of the dump's prologue, which is what precedes the first object, and are run
- * separately.  If one fails although it was needed, a later statement of the dump fails too.
+ * Any error in a script ends the creation.  But a dump expects the server that
+ * it has come from: with --clean it drops objects that a new server lacks, and
+ * a dump of pg_dumpall creates roles that every server has.  psql cannot be
+ * told to ignore only these errors, and after any other error it could take
+ * data for commands.  So these statements are taken out of the dump's
+ * prologue, which is the part before the first object, and are run separately,
+ * ignoring errors.  If one of them fails although it was needed, a later
+ * statement of the dump fails too.
  *
- * No dump has the members, the shared configuration or the secret of its cluster.  That of pg_dumpall has
- * passwords.  The superuser's is set again here, and "init" sets that of the nodes.
+ * No dump contains the members, the shared configuration or the secret of its
+ * cluster.  A dump of pg_dumpall does contain passwords, so the superuser's
+ * password is set again here, and "init" sets that of the nodes' role.
  *
  *-------------------------------------------------------------------------
  */
@@ -34,8 +39,9 @@
 #define SCRIPT_DIRECTORY	"/docker-entrypoint-initdb.d"
 
 /*
- * Commands for bash, with the script's path in $0.  Scripts for the official image may call
- * docker_process_sql.
+ * The beginning of each bash command below, which has the script's path in $0.
+ * It defines docker_process_sql, because scripts that were written for the
+ * official image may call that.
  */
 #define PREAMBLE \
 "set -e -o pipefail\n" \
@@ -52,7 +58,10 @@
 "*) echo 'it is ignored, as its name is not that of a script' ;;\n" \
 "esac"
 
-/* The file $1 takes the place of what precedes byte $2.  The dump starts in database $3. */
+/*
+ * The bash command that restores a dump, starting in database $3.  The file $1
+ * replaces the part of the dump before byte $2.
+ */
 #define DUMP_COMMAND PREAMBLE \
 "{ cat \"$1\"; unpack | tail -c \"+$2\"; } | POSTGRES_DB=$3 docker_process_sql -f -"
 
@@ -63,14 +72,17 @@
 #define CLUSTER_HEADING		"-- PostgreSQL database cluster dump\n"
 #define HEADING_LINES		2
 
+/* The analysis of the prologue of a dump, which is the part before its first object. */
 typedef struct Dump
 {
 	bool		is_of_cluster;
-	const char *created;		/* by --create: what follows CREATE DATABASE */
-	size_t		length;			/* of the prologue */
-	PQExpBuffer kept;			/* the prologue for psql, with as many lines */
-	SimpleStringList optional;	/* the other statements, and the settings that
-								 * they need */
+	const char *created;		/* with --create: the text after CREATE
+								 * DATABASE; otherwise NULL */
+	size_t		length;			/* length of the original prologue in bytes */
+	PQExpBuffer kept;			/* the prologue for psql, in which the
+								 * optional statements are blank lines */
+	SimpleStringList optional;	/* the statements that may fail, and the SET
+								 * commands that they need */
 } Dump;
 
 /* ----------
@@ -85,9 +97,11 @@ begins_with(const char *text, const char *beginning)
 }
 
 /*
- * Reads a comment, a command of psql, an empty line or a whole statement; NULL at the end.  A name or
- * a string may have lines that look like any of these.  A prologue has no dollar quotes, and doubles a
- * quote to escape it.
+ * Returns the next item of a dump's prologue: a comment, a psql command, an
+ * empty line or a whole statement.  Returns NULL at the end of the file.
+ * Quotes are tracked, because a name or a string may contain lines that look
+ * like any of these.  That is simple, as a prologue has no dollar quotes, and
+ * escapes a quote by doubling it.
  */
 static char *
 read_item(FILE *stream)
@@ -117,7 +131,12 @@ is_setting(const char *item)
 	return begins_with(item, "SET ") || begins_with(item, "SELECT pg_catalog.set_config(");
 }
 
-/* Before the first object, --clean writes these.  A view is replaced if it is part of a cycle. */
+/*
+ * Is this a statement of the prologue that may fail on a new server?  These
+ * are the statements that --clean writes before the first object, including
+ * the replacement of a view that is part of a dependency cycle, and the CREATE
+ * ROLE of pg_dumpall.
+ */
 static bool
 is_optional(const Dump *dump, const char *item)
 {
@@ -128,7 +147,11 @@ is_optional(const Dump *dump, const char *item)
 		begins_with(item, "UPDATE pg_catalog.pg_database ");
 }
 
-/* It ends at the first statement of pg_dump that makes an object, or at the first database of pg_dumpall. */
+/*
+ * Reads the dump's prologue, and divides it into dump->kept and
+ * dump->optional.  The prologue ends at the first statement of pg_dump that
+ * creates an object, or at the first database of pg_dumpall.
+ */
 static void
 read_prologue(FILE *stream, Dump *dump)
 {
@@ -159,7 +182,11 @@ read_prologue(FILE *stream, Dump *dump)
 	}
 }
 
-/* NULL if the script is no dump.  A damaged file is noticed when it is run. */
+/*
+ * Analyzes the script if it is the output of pg_dump or pg_dumpall, and
+ * otherwise returns NULL.  Errors in unpacking are ignored here, since a
+ * damaged file is noticed when it is run.
+ */
 static Dump *
 read_dump(const char *path)
 {
@@ -204,7 +231,11 @@ connect_to(const CtlLocal *local, const char *database)
 	return connection;
 }
 
-/* As late as possible, because a dump may create it, with its own encoding and locale. */
+/*
+ * Creates the database POSTGRES_DB unless it exists.  This is called as late
+ * as possible, because a dump may create that database, with its own encoding
+ * and locale.
+ */
 static void
 create_database(const CtlLocal *local)
 {
@@ -217,7 +248,12 @@ create_database(const CtlLocal *local)
 	PQfinish(connection);
 }
 
-/* A dump of "postgres" grants rights to the role, however it is restored.  But a script may create the role itself. */
+/*
+ * Makes sure that the nodes' role exists before a script runs, because a dump
+ * of the database "postgres" grants privileges to it, however that dump is
+ * restored.  If the script creates the role itself, the role is dropped
+ * instead.
+ */
 static void
 prepare_role(const CtlLocal *local, const char *path, bool is_dump)
 {
@@ -233,7 +269,11 @@ prepare_role(const CtlLocal *local, const char *path, bool is_dump)
 	PQfinish(connection);
 }
 
-/* initdb has made the database that the dump will create.  What an earlier script has put there must not be lost. */
+/*
+ * Drops the database "postgres" that initdb has made, so that a dump can
+ * create it.  The database is kept if an earlier script has put objects into
+ * it, which must not be lost.
+ */
 static void
 make_room_for_postgres(const CtlLocal *local)
 {
@@ -249,6 +289,10 @@ make_room_for_postgres(const CtlLocal *local)
 	PQfinish(connection);
 }
 
+/*
+ * Sets the superuser's password to POSTGRES_PASSWORD again, after a dump of
+ * pg_dumpall may have changed it.
+ */
 static void
 restore_password(const CtlLocal *local)
 {
@@ -271,6 +315,10 @@ restore_password(const CtlLocal *local)
  * ----------
  */
 
+/*
+ * Runs a bash command with the environment that leads psql to the new server.
+ * Ends the program if it fails.
+ */
 static void
 run_bash(const CtlLocal *local, const char *const *arguments, const char *path)
 {
@@ -284,6 +332,10 @@ run_bash(const CtlLocal *local, const char *const *arguments, const char *path)
 		pg_fatal("initialization script \"%s\" failed", path);
 }
 
+/*
+ * Restores a dump: first runs its optional statements, ignoring errors, and
+ * then the rest through psql.
+ */
 static void
 run_dump(const CtlLocal *local, const char *path, const Dump *dump, const char *prologue_file)
 {
@@ -334,7 +386,10 @@ ctl_scripts_run(const CtlLocal *local, const char *scratch_file)
 	if (access(psprintf("%s/.", directory), R_OK) != 0 && (errno != ENOENT || strcmp(directory, SCRIPT_DIRECTORY) != 0))
 		pg_fatal("could not read directory \"%s\": %m", directory);
 
-	/* Kubernetes has names with a dot in each volume of a ConfigMap. */
+	/*
+	 * Skip names that begin with a dot, which Kubernetes puts into each
+	 * volume of a ConfigMap.
+	 */
 	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
 		if ((*name)[0] != '.')

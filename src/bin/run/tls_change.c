@@ -3,11 +3,14 @@
  * tls_change.c
  *		Changes how the nodes use TLS, although they get their new options one at a time.
  *
- * The first node that demanded TLS could not follow a primary that has none yet, and the update would never go on.
- * So a node presents its certificate at once, but keeps its former sslmode until the primary accepts a
- * login with the new one, and no running node accepts only the former.  It thus never accepts less
- * than it did before.  Meanwhile AWAITED_SSLMODE_SETTING is set, which the server reports as a finding, and
- * a child of "run" asks the nodes again and again.  The same holds for "disable", which the others may still reject.
+ * The first node that demanded TLS could not follow a primary that has none
+ * yet, and the rolling update would be stuck.  So a node presents its
+ * certificate at once, but keeps its previous sslmode until the primary
+ * accepts a login with the new mode, and no running node accepts only the
+ * previous one.  The node thus never accepts less than it did before.
+ * Meanwhile AWAITED_SSLMODE_SETTING is set, which the server reports as a
+ * finding, and a child of "run" polls the nodes.  The same applies to a change
+ * to "disable", which the other nodes may still reject.
  *
  * A node that is created or joins with the options gets no such delay.
  *
@@ -45,12 +48,17 @@ sslmode_of(const char *tls)
 	return sslmode[0] != '\0' ? sslmode : "prefer";
 }
 
+/* Returns the TLS parameters of the configured primary_conninfo, as a connection string. */
 static const char *
 configured_tls(const CtlEditor *editor)
 {
 	return ctl_tls_override("", ctl_editor_get(editor, "primary_conninfo", ""));
 }
 
+/*
+ * Returns the TLS parameters that the options give.  The --ssl* options
+ * override --set primary_conninfo.
+ */
 static const char *
 given_tls(const CtlLocalOptions *options)
 {
@@ -71,7 +79,10 @@ ctl_tls_change_is_awaited(const Run *run)
  * ----------
  */
 
-/* The answer to STATUS_QUERY, or NULL. */
+/*
+ * Logs in at a node with these TLS parameters, and returns its answer to
+ * STATUS_QUERY.  On failure, returns NULL and sets *error.
+ */
 static const PGresult *
 ask(const Run *run, const RunNode *node, const char *tls, char **error)
 {
@@ -87,7 +98,12 @@ ask(const Run *run, const RunNode *node, const char *tls, char **error)
 	return status;
 }
 
-/* Why the node cannot go from "present" to "wanted" yet; NULL if it can.  A witness needs no certificate. */
+/*
+ * Returns the reason why this node cannot change from the TLS parameters
+ * "present" to "wanted" yet, or NULL if it can.  The primary must accept
+ * "wanted", and no node may accept only "present", except for a witness, which
+ * needs no certificate.
+ */
 static const char *
 find_obstacle(const Run *run, const char *present, const char *wanted)
 {
@@ -120,7 +136,12 @@ report_obstacle(const char *present, const char *wanted, const char *obstacle)
  * ----------
  */
 
-/* Plans primary_conninfo and the join file.  With an sslmode among the options, pg_hba.conf will follow. */
+/*
+ * Plans to write the TLS parameters into primary_conninfo and the join file,
+ * and to set AWAITED_SSLMODE_SETTING to the mode of "awaited", or unset it if
+ * that is NULL.  Also puts the sslmode into the options, so that a later plan
+ * for pg_hba.conf follows it.
+ */
 static void
 plan_parameters(Run *run, CtlSetup *setup, const char *tls, const char *awaited)
 {
@@ -139,7 +160,10 @@ plan_parameters(Run *run, CtlSetup *setup, const char *tls, const char *awaited)
 	run->options.tls = connstr_add(run->options.tls, "sslmode", sslmode_of(tls));
 }
 
-/* The parameters for the time until all nodes have "wanted"; NULL if those can be used at once. */
+/*
+ * Returns the TLS parameters to use until all nodes accept "wanted", or NULL
+ * if "wanted" can be used at once.
+ */
 static const char *
 choose_interim(const char *former, const char *wanted)
 {
@@ -150,7 +174,10 @@ choose_interim(const char *former, const char *wanted)
 	if (!ctl_tls_demands(wanted, "require") || ctl_tls_demands(former, sslmode_of(wanted)))
 		return NULL;
 
-	/* With an authority, libpq verifies certificates in any mode. */
+	/*
+	 * Leave out a new sslrootcert for now, since with one, libpq verifies
+	 * certificates in any mode.
+	 */
 	if (ctl_conninfo_get(former, "sslrootcert")[0] == '\0')
 		wanted = ctl_conninfo_select(wanted, authority, false);
 	return ctl_tls_override(wanted, connstr_add("", "sslmode", sslmode_of(former)));
@@ -173,8 +200,9 @@ ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const
 	}
 
 	/*
-	 * The demand may have come from the primary, or from an option that
-	 * version 0.4 has not taken back.
+	 * If ssl is off here, drop a demand for TLS that the options do not make.
+	 * It may have come from the primary, or from an earlier option that
+	 * version 0.4 did not undo.
 	 */
 	if (!has_ssl && !setup->is_witness && ctl_conninfo_get(given, "sslmode")[0] == '\0' &&
 		ctl_tls_demands(wanted, "require"))
@@ -199,7 +227,12 @@ ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const
  * ----------
  */
 
-/* The start has verified the result.  The mark goes last, so an interrupted attempt is repeated. */
+/*
+ * Switches to the awaited sslmode, and reloads the server, if the other nodes
+ * accept that mode now.  Returns whether it did.  The resulting configuration
+ * was verified at the start.  AWAITED_SSLMODE_SETTING is removed last, so that
+ * an interrupted attempt is repeated.
+ */
 static bool
 try_to_finish(Run *run, bool reports)
 {
@@ -225,13 +258,20 @@ try_to_finish(Run *run, bool reports)
 	return true;
 }
 
-/* Each attempt has a process of its own, as it frees no memory, and ends at any error. */
+/*
+ * Tries to finish the change of sslmode until that succeeds.  Each attempt
+ * runs in a child of its own, because it frees no memory, and exits at any
+ * error.
+ */
 void
 ctl_tls_change_await(Run *run)
 {
 	int			status = -1;
 
-	/* A signal to the whole process group asks for a reload. */
+	/*
+	 * Ignore SIGHUP, which may be sent to the whole process group to reload
+	 * the server.
+	 */
 	(void) signal(SIGHUP, SIG_IGN);
 	for (int round = 1; status != 0; round++)
 	{

@@ -1,12 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * volume.c
- *		"run" takes a container's volume: its lock, its modes, and what a crash has left.
+ *		Prepares a container's volume for "run": locks it, corrects its modes,
+ *		and removes stale lock files.
  *
- * PostgreSQL's lock files go by process IDs, which mean nothing in another container.  After
- * a crash any process can have the ID, and the server would then never start.  So "run" has a
- * lock that the kernel keeps (server/container.h), and removes the files that are stale.  A
- * server that was started by other means does not have that lock, and is looked for first.
+ * PostgreSQL's lock files rely on process IDs, which mean nothing in another
+ * container.  After a crash, any process can have the recorded ID, and the
+ * server would then never start.  So "run" uses a lock that the kernel keeps
+ * (server/container.h), and removes the files that are stale.  A server that
+ * was started by other means does not hold that lock, so we look for such a
+ * server first.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,6 +34,10 @@
 
 #define OPEN_DIRECTORIES	8
 
+/*
+ * The nftw() callback of correct_modes(), which removes all permissions of the
+ * group and of others.
+ */
 static int
 make_private(const char *path, const struct stat *found, int kind, struct FTW *place)
 {
@@ -39,7 +46,11 @@ make_private(const char *path, const struct stat *found, int kind, struct FTW *p
 	return 0;
 }
 
-/* With fsGroup, Kubernetes lets the group write all files.  The directory comes last, in case of a kill. */
+/*
+ * Makes a directory tree private to its owner if it is too open for
+ * PostgreSQL.  Kubernetes with fsGroup lets the group write all files.  The
+ * top directory is changed last, so that an interrupted pass is repeated.
+ */
 static void
 correct_modes(const char *directory)
 {
@@ -49,7 +60,11 @@ correct_modes(const char *directory)
 		(void) nftw(directory, make_private, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
 }
 
-/* Is the process that a lock file names a PostgreSQL server?  A file that cannot be read is another user's. */
+/*
+ * Might the process that this lock file names be a PostgreSQL server?  A file
+ * that we cannot read is missing or belongs to another user, and also gives
+ * true.
+ */
 static bool
 names_server(const char *path)
 {
@@ -68,6 +83,10 @@ remove_stale(const char *path)
 		ctl_say("removed stale lock file \"%s\"", path);
 }
 
+/*
+ * Might a process be listening on this Unix socket?  Only a refused connection
+ * or a missing file gives false.
+ */
 static bool
 is_listened_on(const char *path)
 {
@@ -82,7 +101,12 @@ is_listened_on(const char *path)
 	return !is_vacant;
 }
 
-/* The list is as in unix_socket_directories.  Other servers may use these directories too. */
+/*
+ * Removes the stale socket lock files for our port from the directories in
+ * "list", which has the format of unix_socket_directories.  Other servers may
+ * use these directories too, so a lock file stays if it names a server or if
+ * its socket is in use.
+ */
 static void
 clear_socket_directories(const Run *run, const char *list)
 {
@@ -97,7 +121,11 @@ clear_socket_directories(const Run *run, const char *list)
 	}
 }
 
-/* A draft uses the directories of the first two lists, and a node those of the last. */
+/*
+ * Removes stale socket lock files from all directories that the server may
+ * use.  The first two lists are those of a new database during its creation,
+ * and the last is that of a configured node.
+ */
 void
 ctl_run_volume_clear_sockets(const Run *run)
 {
@@ -109,13 +137,17 @@ ctl_run_volume_clear_sockets(const Run *run)
 }
 
 /*
- * A server that this container can see keeps its file: the server of a draft is stopped next,
- * and beside any other, "run" refuses to start.  A node in another container shows by the
- * lock on its state directory.  PostgreSQL finds surviving backends by their shared memory,
- * for which it does not need the file.
+ * Removes postmaster.pid if it is stale.
  *
- * A database without pg_leader keeps its file too.  Its server would hold neither lock, and
- * shuts down when it loses the file.
+ * A server that this container can see keeps its file: the server of an
+ * unfinished creation is stopped next, and beside any other, "run" refuses to
+ * start.  A node in another container is detected by the lock on its state
+ * directory.  PostgreSQL finds surviving backends by their shared memory, for
+ * which it does not need the file.
+ *
+ * A database without pg_leader keeps its file too.  Its server, in another
+ * container, would hold neither of our locks, and would shut down if it lost
+ * the file.
  */
 void
 ctl_run_volume_clear_data(const Run *run)

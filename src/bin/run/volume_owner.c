@@ -26,12 +26,16 @@
 #include "bin/output/say.h"
 #include "bin/run/run.h"
 
-/* Of the directory that is to replace another.  While it exists, the entries of both belong together. */
+/*
+ * The suffix of the new directory that is to replace another.  While that
+ * directory exists, a replacement is in progress, and the entries are divided
+ * between the two.
+ */
 #define SUCCESSOR_SUFFIX	".new_owner"
 
 #define OPEN_DIRECTORIES	8
 
-/* As in the image. */
+/* The ID of the user "postgres" in the container image, for a system that has no such user. */
 #define USUAL_USER_ID		999
 
 #define OWNER_HINT \
@@ -42,6 +46,7 @@
  * ----------
  */
 
+/* Is the directory missing, or an empty one of root's?  An entry "lost+found" does not count. */
 static bool
 is_unused(const char *directory)
 {
@@ -54,6 +59,7 @@ is_unused(const char *directory)
 		(!names[0] || (strcmp(names[0], "lost+found") == 0 && !names[1]));
 }
 
+/* Creates the directory if necessary, and gives it to the user "postgres". */
 static void
 hand_over(char *directory)
 {
@@ -65,7 +71,11 @@ hand_over(char *directory)
 				 "PostgreSQL does not run as root.", "Start the container under any other user ID.");
 }
 
-/* Root goes on as the owner of the data directory, who may be unable to write to a new volume. */
+/*
+ * Gives the directories of a new volume to the user "postgres".  Root later
+ * continues as the owner of the data directory, and an ordinary user may be
+ * unable to write to a new volume.
+ */
 static void
 prepare_as_root(char *data_directory, char *node_directory)
 {
@@ -88,6 +98,7 @@ successor_of(const char *directory)
 	return psprintf("%s" SUCCESSOR_SUFFIX, directory);
 }
 
+/* Does the file exist, and belong to another user?  A symbolic link never counts. */
 static bool
 is_foreign(const char *path)
 {
@@ -96,12 +107,17 @@ is_foreign(const char *path)
 	return lstat(path, &found) == 0 && !S_ISLNK(found.st_mode) && found.st_uid != geteuid();
 }
 
+/* Does the directory belong to another user, or was its replacement interrupted? */
 static bool
 needs_replacing(const char *directory)
 {
 	return is_foreign(directory) || ctl_file_exists(successor_of(directory));
 }
 
+/*
+ * The nftw() callback of check_replaceable(), which ends the program at a file
+ * that this user cannot use.
+ */
 static int
 check_access(const char *path, const struct stat *found, int kind, struct FTW *place)
 {
@@ -111,6 +127,10 @@ check_access(const char *path, const struct stat *found, int kind, struct FTW *p
 	return 0;
 }
 
+/*
+ * Ends the program if the directory has to be replaced, but this user could
+ * not do that, or could not use its files.
+ */
 static void
 check_replaceable(const char *directory)
 {
@@ -126,7 +146,11 @@ check_replaceable(const char *directory)
 				 "Give it to this user with \"chown -R\", or mount a writable volume one level above it.");
 }
 
-/* NFS with all_squash, for one, gives each new file to the same user.  No replacement could change that. */
+/*
+ * Creates the directory that is to replace "directory".  Ends the program if
+ * the new one does not belong to this user, as on NFS with all_squash, which
+ * gives all files to one user.  No replacement could help there.
+ */
 static void
 make_successor(const char *directory)
 {
@@ -146,7 +170,11 @@ make_successor(const char *directory)
 	}
 }
 
-/* The group keeps its rights for now, so that any of the two users can finish the work. */
+/*
+ * Replaces a directory of another user by one of our own with the same
+ * entries.  The group keeps its rights for now, so that either user can finish
+ * the work after an interruption.
+ */
 static void
 replace_directory(const char *directory)
 {
@@ -161,6 +189,7 @@ replace_directory(const char *directory)
 	}
 }
 
+/* Replaces a file of another user by a private copy of our own. */
 static void
 copy_secret(const char *path)
 {
@@ -171,7 +200,11 @@ copy_secret(const char *path)
 		ctl_file_write_bytes(path, bytes, length, S_IRUSR | S_IWUSR);
 }
 
-/* The lock keeps this away from a volume on which another container still runs.  The caller closes it. */
+/*
+ * Takes the volume's lock, if its file exists, so that we do not change a
+ * volume on which another container still runs.  Returns the descriptor, which
+ * the caller closes, or -1.
+ */
 static int
 lock_volume(const char *data_directory, const char *node_directory)
 {
@@ -182,7 +215,11 @@ lock_volume(const char *data_directory, const char *node_directory)
 	return fd;
 }
 
-/* Each step can be repeated.  The secrets come before the last directory, which shows that work is left. */
+/*
+ * Takes over a volume from another user ID.  Each step can be repeated after
+ * an interruption.  The data directory is replaced last, after the secrets are
+ * copied, because its owner is what shows that work is left.
+ */
 static void
 take_over(const char *data_directory, const char *node_directory)
 {
@@ -224,7 +261,10 @@ ctl_volume_owner_prepare(const Run *run)
 		return;
 	}
 
-	/* An image may have put an empty one into a new volume. */
+	/*
+	 * An image may have put an empty data directory of another user into a
+	 * new volume.  Just remove that.
+	 */
 	if (is_foreign(data_directory) && !ctl_file_exists(successor_of(data_directory)))
 		(void) rmdir(data_directory);
 	if (needs_replacing(data_directory) || needs_replacing(beside) || needs_replacing(ctl_path(beside, NODE_STATE)))
