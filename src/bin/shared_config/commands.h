@@ -23,13 +23,20 @@
 
 extern CtlExit ctl_commands_config(Ctl *ctl);
 
-/* "config hba".  Without a path, it prints the rules. */
+/* "config hba": replaces the shared rules by those of the file, or prints them if path is NULL. */
 extern CtlExit ctl_commands_config_rules(Ctl *ctl, const char *path);
 
-/* Verifies and commits the changes, which are a JSON object, and shows the state of those names. */
+/*
+ * Verifies and commits the changes, which are a JSON object, and then shows
+ * the state of the settings in "names".
+ */
 extern CtlExit ctl_commands_change_config(Ctl *ctl, const char *changes, SimpleStringList *names);
 
-/* After a survey that has found the primary.  Without names, it shows all settings. */
+/*
+ * Shows the named settings, or all if the list is empty.  The last survey must
+ * have found the primary.  With must_be_shared, a name that is not in the
+ * shared configuration is an error.
+ */
 extern CtlExit ctl_commands_show_config(const Ctl *ctl, SimpleStringList *names, bool must_be_shared);
 
 #endif							/* CTL_CONFIG_COMMANDS_H */

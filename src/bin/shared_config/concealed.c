@@ -22,19 +22,29 @@
 
 #define PAD_SETTING		"pg_leaderctl.pad"
 
-/* Of SHA-256, which spreads the random bits of a UUID. */
+/*
+ * The size of a SHA-256 digest.  The pad consists of digests of random UUIDs,
+ * since not all bits of a UUID are random.
+ */
 #define BLOCK_SIZE		32
 
-/* BEGIN keeps the message's transaction open. */
+/*
+ * The query that makes, stores and returns the pad.  Its final BEGIN keeps the
+ * transaction open for the next message.
+ */
 #define PAD_QUERY \
 "SELECT set_config('" PAD_SETTING "'," \
 " left(string_agg(encode(sha256(uuid_send(gen_random_uuid())), 'hex'), ''), %zu), true) AS pad" \
 " FROM generate_series(0, %zu); BEGIN"
 
-/* The binary form of a bit string begins with four bytes of length. */
+/*
+ * The SQL expression that XORs the encoded text with the pad.  substr() skips
+ * the four bytes of length with which the binary form of a bit string begins.
+ */
 #define TEXT_EXPRESSION \
 "convert_from(substr(bit_send(X'%s' # ('x' || current_setting('" PAD_SETTING "'))::varbit), 5), 'UTF8')"
 
+/* Returns an SQL expression for the text, which is encoded with the pad in "answer". */
 static char *
 express(const char *text, const CtlNode *answer)
 {

@@ -10,10 +10,13 @@
 
 #include "bin/ctl.h"
 
-/* Stands for the text in a statement, once. */
+/* The placeholder for the concealed text in a statement.  It must occur exactly once. */
 #define CTL_CONCEALED	"<concealed>"
 
-/* As ctl_survey_call().  The text is in UTF-8. */
+/*
+ * Like ctl_survey_call(), but replaces CTL_CONCEALED in the statement by an
+ * expression that yields "text" without showing it.  The text is in UTF-8.
+ */
 extern CtlNode *ctl_concealed_call(const Ctl *ctl, const CtlNode *node, const char *statement, const char *text,
 								   int64 end_us);
 

@@ -1,16 +1,17 @@
 /*-------------------------------------------------------------------------
  *
  * config_change.c
- *		How "config" makes a change: all nodes verify it, the primary stores it as a proposal, and new
- *		logins confirm it.
+ *		Makes a change for "config": all nodes verify it, the primary stores
+ *		it as a proposal, and new logins confirm it.
  *
- * A node can try the logins of its own host, but not those of this program.  So the change expires unless
- * the program has logged in again at each node, under the new configuration.  A program that is killed,
- * cut off or locked out has nothing to clean up.  One that still can withdraws its proposal, which
- * only shortens the wait.
+ * A node can test the logins of its own host, but not those of this program.
+ * So the change expires unless the program has logged in again at each node,
+ * under the new configuration.  A program that is killed, cut off or locked
+ * out thus has nothing to clean up.  A program that is still able to do so
+ * withdraws its proposal, which only shortens the wait.
  *
- * A primary of version 0.4 knows no proposals.  It makes the change final at once, and the withdrawal is
- * the only way back.
+ * A primary of version 0.4 knows no proposals.  It makes the change final at
+ * once, and the withdrawal is the only way back.
  *
  *-------------------------------------------------------------------------
  */
@@ -30,11 +31,17 @@
 #include "common/refusal.h"
 #include "common/shared_config.h"
 
-/* Without --timeout: for each step, and for the changes of other commands that come first. */
+/*
+ * The default time limits for each step, and for waiting while the changes of
+ * other commands go first.
+ */
 #define STEP_LIMIT_S	30
 #define TURN_LIMIT_S	120
 
-/* The confirmation does not wait for a slow standby beyond the second of these. */
+/*
+ * How long a proposal lives without a confirmation, and how long the
+ * confirmation waits for a slow standby.
+ */
 #define LIFETIME_S		30
 #define PATIENCE_S		20
 
@@ -49,13 +56,18 @@ typedef struct ConfigChange
 	const char *changes;		/* a JSON object */
 	const char *signature;
 	bool		is_proposal;
-	int64		version;		/* once it is committed */
-	bool	   *was_superuser;	/* for each of Ctl.nodes, before the change */
+	int64		version;		/* the configuration's version, once the
+								 * change is committed */
+	bool	   *was_superuser;	/* for each of Ctl.nodes: was our login a
+								 * superuser's before the change? */
 } ConfigChange;
 
 static volatile sig_atomic_t is_interrupted = false;
 
-/* An expression of type text.  In this form, no setting of the session changes its meaning. */
+/*
+ * Returns an SQL expression for the text.  It uses hexadecimal, so that no
+ * setting of the session changes its meaning.
+ */
 static char *
 quote(const char *text)
 {
@@ -67,7 +79,12 @@ quote(const char *text)
  * ----------
  */
 
-/* Where the program has logged in as the role of the nodes, it needs the word of a superuser. */
+/*
+ * Returns a superuser's signature for the changes at this version, or "" if
+ * all our logins are superusers.  A server at which we are logged in as the
+ * nodes' role accepts the change only with that signature.  Ends the program
+ * if no server has accepted us as a superuser.
+ */
 static const char *
 sign(const Ctl *ctl, const char *changes, int64 version)
 {
@@ -99,7 +116,11 @@ sign(const Ctl *ctl, const char *changes, int64 version)
 	return ctl_view_text(signer, "signature");
 }
 
-/* "arguments" are those between the changes and the signature. */
+/*
+ * Calls a function on the node with the changes, "arguments" and the
+ * signature, in this order, and returns the answer.  The changes are concealed
+ * from the server's log.
+ */
 static const CtlNode *
 send_change(const Ctl *ctl, const CtlNode *node, const ConfigChange *change, const char *function,
 			const char *arguments, int limit_s)
@@ -117,9 +138,13 @@ has_reason(const CtlNode *answer, const char *reason)
 }
 
 /*
- * Returns the answer that forbids the change, or NULL.  A standby that has gone verifies it when it
- * returns.  A host may override a value because that does not suit it, so it is enough if such a value
- * works on some node.
+ * Has each node with data verify the change, beginning with the primary, and
+ * collects warnings.  Returns the answer that forbids the change, or NULL.
+ *
+ * A standby that does not answer only causes a warning, as it verifies the
+ * change when it returns.  A node may override a value precisely because the
+ * shared one does not suit its host, so it is enough if such a value works on
+ * some node.
  */
 static const CtlNode *
 verify(const Ctl *ctl, const ConfigChange *change, SimpleStringList *warnings)
@@ -160,6 +185,10 @@ verify(const Ctl *ctl, const ConfigChange *change, SimpleStringList *warnings)
 	return works ? NULL : overriding;
 }
 
+/*
+ * Warns if a setting of the election's timing changes, since witnesses do not
+ * get the shared configuration.
+ */
 static void
 warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
 {
@@ -186,7 +215,11 @@ note_interrupt(int signal_number)
 	(void) signal(signal_number, ctl_child_die);
 }
 
-/* A second signal ends the program at once. */
+/*
+ * Makes a signal to end only set is_interrupted, so that the change can be
+ * withdrawn.  A second signal ends the program at once.  Signals that are
+ * ignored stay so.
+ */
 static void
 catch_interrupts(void)
 {
@@ -202,7 +235,11 @@ catch_interrupts(void)
 	}
 }
 
-/* Values that are shared already make no new version, unless a node that has refused them is to try again. */
+/*
+ * Has the primary store the change, as a proposal if it supports that, and
+ * returns its answer.  Values that are shared already make no new version,
+ * unless a node has refused them and is to try again.
+ */
 static const CtlNode *
 commit(const Ctl *ctl, ConfigChange *change)
 {
@@ -225,7 +262,11 @@ commit(const Ctl *ctl, ConfigChange *change)
 					   psprintf("'%d s'::interval, %s", LIFETIME_S, is_refused ? "true" : "false"), TURN_LIMIT_S);
 }
 
-/* Ends the program if it fails.  A signature holds for one version, so after another change it begins again. */
+/*
+ * Verifies the change and, except in a dry run, commits it.  Ends the program
+ * if that fails.  A signature is valid for one version only, so all steps are
+ * repeated if another change has come first.
+ */
 static void
 verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
 {
@@ -267,12 +308,17 @@ verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
  * ----------
  */
 
+/*
+ * Has the node, which may be NULL, applied or refused the version of this
+ * change, or a later one?
+ */
 static bool
 has_verdict(const CtlNode *node, const ConfigChange *change)
 {
 	return node && ctl_survey_number(node, "node_version") >= change->version;
 }
 
+/* Is there a primary, and has each answering node with data applied or refused the change? */
 static bool
 have_verdicts(const Ctl *ctl, const ConfigChange *change)
 {
@@ -284,7 +330,10 @@ have_verdicts(const Ctl *ctl, const ConfigChange *change)
 	return ctl_survey_primary(ctl) != NULL;
 }
 
-/* Each wait for a server that was silent before the commit would use up the proposal's lifetime. */
+/*
+ * Stops querying the servers that have timed out before the commit, since each
+ * further wait for them would use up the proposal's lifetime.
+ */
 static void
 exclude_silent_nodes(Ctl *ctl)
 {
@@ -295,7 +344,12 @@ exclude_silent_nodes(Ctl *ctl)
 	}
 }
 
-/* Without a primary that has the change, no login would prove anything, whatever --timeout says. */
+/*
+ * Waits until the nodes have applied or refused the change.  Standbys get
+ * until end_us, and at most PATIENCE_S.  The primary gets the proposal's whole
+ * lifetime, whatever --timeout says, because a test of a login proves nothing
+ * until the primary has the change.
+ */
 static void
 await_verdicts(Ctl *ctl, const ConfigChange *change, int64 end_us)
 {
@@ -309,7 +363,11 @@ await_verdicts(Ctl *ctl, const ConfigChange *change, int64 end_us)
 		;
 }
 
-/* Why a new session is worth less than one before the change; or NULL.  It may have fallen back on another role. */
+/*
+ * Logs in at the node with a new session.  Returns NULL if that works as well
+ * as before the change, and otherwise the reason.  The loss of superuser
+ * rights counts too, as the login may have fallen back on another role.
+ */
 static const char *
 try_login(const Ctl *ctl, const ConfigChange *change, const CtlNode *node)
 {
@@ -323,7 +381,10 @@ try_login(const Ctl *ctl, const ConfigChange *change, const CtlNode *node)
 	return NULL;
 }
 
-/* Why the change must not be confirmed; or NULL. */
+/*
+ * Tests a new login at each node with data.  Returns the reason why the change
+ * must not be confirmed, or NULL.
+ */
 static const char *
 find_objection(Ctl *ctl, const ConfigChange *change)
 {
@@ -334,7 +395,11 @@ find_objection(Ctl *ctl, const ConfigChange *change)
 		if (!ctl_survey_has_data(ctl, node) || !try_login(ctl, change, node))
 			continue;
 
-		/* A node that has stopped has ended the survey's session too. */
+		/*
+		 * The login has failed, but the node may merely have stopped.  That
+		 * would have ended the survey's older session too, so blame the
+		 * change only if that session still answers.
+		 */
 		ctl_survey_ask(ctl);
 		if (node->state == CTL_ANSWERED && (reason = try_login(ctl, change, node)) != NULL)
 			return psprintf("its author could no longer log in at %s: %s", ctl_survey_name(ctl, node), reason);
@@ -342,7 +407,10 @@ find_objection(Ctl *ctl, const ConfigChange *change)
 	return is_interrupted ? "its command was interrupted" : NULL;
 }
 
-/* Ends the program. */
+/*
+ * Reports that the primary was lost before the outcome of the change was
+ * known, and ends the program.
+ */
 static void
 give_up(const ConfigChange *change)
 {
@@ -356,8 +424,9 @@ give_up(const ConfigChange *change)
 }
 
 /*
- * Has the primary run a statement in the survey's session, which is from before the change.  Ends the
- * program unless that succeeds.
+ * Runs a statement on the primary, and ends the program unless it succeeds.
+ * This uses the survey's session, which dates from before the change, and so
+ * works even if new logins do not.
  */
 static void
 tell_primary(Ctl *ctl, const ConfigChange *change, const char *statement)
@@ -382,7 +451,11 @@ tell_primary(Ctl *ctl, const ConfigChange *change, const char *statement)
 	ctl_survey_ask(ctl);
 }
 
-/* Ends the program unless the change is final.  A proposal that was withdrawn cannot be confirmed. */
+/*
+ * Confirms the change if new logins work, and withdraws it otherwise.  Returns
+ * only if the change is final.  If a withdrawal finds the proposal gone, the
+ * attempt to confirm it reports the error.
+ */
 static void
 decide(Ctl *ctl, const ConfigChange *change)
 {
@@ -417,7 +490,10 @@ decide(Ctl *ctl, const ConfigChange *change)
 	}
 }
 
-/* A node that stopped before it has learned of the confirmation would begin with its former values. */
+/*
+ * Does some node still regard the change as unconfirmed?  If such a node
+ * stopped now, it would start with its previous values.
+ */
 static bool
 is_on_probation(const Ctl *ctl, const ConfigChange *change)
 {

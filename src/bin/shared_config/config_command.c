@@ -15,7 +15,7 @@
 #include "bin/shared_config/commands.h"
 #include "common/logging.h"
 
-/* Without --timeout, for the runs on other hosts that come first. */
+/* How long a run waits for the runs on other hosts that come first, unless --timeout is given. */
 #define TURN_LIMIT_S		120
 
 #define BLANKS			" \t\r\n"
@@ -28,7 +28,10 @@ refuse_words(const char *message)
 	return CTL_USAGE;
 }
 
-/* Where the quoted string or the single word at the beginning of the text ends; NULL if there is none. */
+/*
+ * Returns the end of the quoted string or single word at the start of the
+ * text, or NULL if there is no complete one.
+ */
 static const char *
 skip_token(const char *text)
 {
@@ -49,9 +52,12 @@ skip_token(const char *text)
 }
 
 /*
- * "text" follows the equals sign.  What would be a valid value in postgresql.conf has the meaning that it
- * has there.  Anything else is taken literally, since the shell has removed its quotes.  Returns NULL if
- * the word is spaced as in a file, but its quotes or its comment would become part of the value.
+ * Returns the value of a NAME=VALUE argument; "text" is the part after the
+ * equals sign, and is_spaced says that blanks precede that sign.  What would
+ * be a valid value in postgresql.conf has the meaning that it has there.
+ * Anything else is taken literally, since the shell has removed its quotes.
+ * Returns NULL if the argument is spaced like a line of a file, but its quotes
+ * or its comment would become part of the value.
  */
 static const char *
 read_value(const char *text, bool is_spaced)
@@ -63,7 +69,7 @@ read_value(const char *text, bool is_spaced)
 
 	if (rest && rest[0] == '#' && (is_spaced || is_quoted || rest > end))
 	{
-		/* A comment ends with its line. */
+		/* Skip the comment, up to the end of its line. */
 		rest += strcspn(rest, "\n");
 		rest += strspn(rest, BLANKS);
 		is_spaced = true;
@@ -91,8 +97,8 @@ ctl_commands_config(Ctl *ctl)
 		return refuse_words("\"config hba\" takes one file");
 
 	/*
-	 * A change that another run has yet to confirm or undo is no base for
-	 * this one.
+	 * Wait for earlier runs, since a change must not build on one that
+	 * another run has yet to confirm or undo.
 	 */
 	if (!shows && ctl->word_count > 1)
 		(void) ctl_turn_take(ctl, "config", ctl_survey_deadline(ctl, TURN_LIMIT_S) - ctl_clock_now_us(), NULL);

@@ -19,7 +19,10 @@
 
 #define BLANKS			" \t\r\n"
 
-/* Stands for CONFIG_OVERRIDDEN where that is said of the rules, which need other advice. */
+/*
+ * The name under which we remember CONFIG_OVERRIDDEN for the rules of
+ * pg_hba.conf, which need other advice than a setting.
+ */
 #define OWN_RULES		"own rules"
 
 #define STATES_QUERY \
@@ -56,6 +59,7 @@ find_row(const CtlNode *answer, const char *name)
 	return -1;
 }
 
+/* Returns the setting's shared value in a node's answer to STATES_QUERY, or NULL if it has none. */
 static const char *
 value_of(const CtlNode *answer, const char *name)
 {
@@ -65,7 +69,10 @@ value_of(const CtlNode *answer, const char *name)
 		NULL : PQgetvalue(answer->result, row, STATES_VALUE);
 }
 
-/* The same, but a bare number gets the unit in which the server takes it.  0 and -1 often mean "off". */
+/*
+ * Like value_of(), but appends the setting's unit to a bare number.  Zero and
+ * negative numbers stay as they are, since they often mean "off".
+ */
 static const char *
 meaning_of(const CtlNode *answer, const char *name)
 {
@@ -91,7 +98,12 @@ meaning_of(const CtlNode *answer, const char *name)
 	return psprintf("%.15g%s", number, unit);
 }
 
-/* A standby whose replay is behind may speak of an earlier version than the primary. */
+/*
+ * Returns the state of one setting on one node.  A standby whose replay lags
+ * may still report an earlier version than the primary.  Its own state is then
+ * ignored, and it counts as waiting, or as refusing if it has seen the current
+ * version.
+ */
 static SettingState
 state_of(const Ctl *ctl, const CtlNode *node, const CtlNode *answer, const CtlNode *of_primary, const char *name)
 {
@@ -133,7 +145,7 @@ is_same_state(const SettingState *one, const SettingState *other)
 	return strcmp(one->state, other->state) == 0 && strcmp(one->detail, other->detail) == 0;
 }
 
-/* Nodes that say the same share a line. */
+/* Adds the rows for one setting to the table.  Nodes with the same state and detail share a row. */
 static void
 add_to_table(CtlTable *table, const char *name, const char *value, const SettingState *states, int count)
 {
@@ -195,7 +207,11 @@ add_name(SimpleStringList *names, const char *name)
 		simple_string_list_append(names, name);
 }
 
-/* One for each node; NULL for a witness.  If no names are given, it collects all. */
+/*
+ * Sends STATES_QUERY to each node with data.  Returns an array with the answer
+ * or failure for each of ctl->nodes, and NULL for a witness.  If "names" is
+ * empty, fills it with all settings that occur.
+ */
 static const CtlNode **
 ask_states(const Ctl *ctl, SimpleStringList *names)
 {
@@ -215,6 +231,7 @@ ask_states(const Ctl *ctl, SimpleStringList *names)
 	return answers;
 }
 
+/* Prints a line of advice for each state in "seen" that needs an action. */
 static void
 print_advice(SimpleStringList *seen)
 {

@@ -3,8 +3,9 @@
  * rules_command.c
  *		The command "config hba": shows and changes the shared rules of pg_hba.conf.
  *
- * The author of a change has seen only the rules that the command prints.  So before a change, the command reads each
- * node's file, composes the future one as the node will, and tells what else would change there.
+ * The author of a change has seen only the rules that the command prints.  So
+ * before a change, the command reads each node's file, composes the future
+ * file as the node will, and reports what else would change there.
  *
  *-------------------------------------------------------------------------
  */
@@ -33,9 +34,10 @@
 
 typedef struct RulesChange
 {
-	const char *former;			/* what the command would have printed */
-	const char *future;			/* what it was given */
-	const char *role;			/* of the nodes, on the primary */
+	const char *former;			/* the current rules, as the command would
+								 * print them */
+	const char *future;			/* the new rules */
+	const char *role;			/* the nodes' role, as the primary has it */
 	bool		is_first;		/* no rules are shared yet */
 } RulesChange;
 
@@ -44,6 +46,7 @@ typedef struct RulesChange
  * ----------
  */
 
+/* Returns the decoded text of a hexadecimal column of the answer, or "" if it is missing. */
 static char *
 decode(const CtlNode *answer, const char *column)
 {
@@ -63,13 +66,17 @@ ask_primary(Ctl *ctl)
 	return answer;
 }
 
-/* Before any are shared, the primary's are the ones to begin with. */
+/*
+ * Returns the shared rules from the primary's answer.  If none are shared yet,
+ * returns the primary's own pg_hba.conf, as the text to begin with.
+ */
 static char *
 rules_of(const CtlNode *answer)
 {
 	return decode(answer, ctl_view_text(answer, "shared")[0] != '\0' ? "shared" : "file");
 }
 
+/* Returns the role with which the node logs in at other nodes, from its primary_conninfo. */
 static const char *
 role_of(const CtlNode *answer)
 {
@@ -98,13 +105,21 @@ print_rules(Ctl *ctl)
  * ----------
  */
 
+/*
+ * Is this line a rule that "future" lacks?  Rules that are only for the nodes'
+ * role do not count.
+ */
 static bool
 is_removed(const HbaRule *rule, HbaRules future, const char *role)
 {
 	return rule->key && !hba_rules_is_only_for(rule, role) && hba_rules_find(future, rule) < 0;
 }
 
-/* The author expects that the clients of a removed rule are locked out, or no longer rejected. */
+/*
+ * Warns of each of a node's own rules that can match the same clients as a
+ * removed rule, with the same effect.  The author expects that those clients
+ * are now locked out, or no longer rejected.
+ */
 static void
 warn_of_remains(const RulesChange *change, const char *name, HbaRules own, const char *role)
 {
@@ -129,7 +144,12 @@ warn_of_remains(const RulesChange *change, const char *name, HbaRules own, const
 	}
 }
 
-/* Returns whether the node would lose or reorder rules.  To gain the primary's is the purpose of the sharing. */
+/*
+ * Composes the future pg_hba.conf of one node, and warns of effects that the
+ * author may not expect.  Returns true if the node would lose or reorder
+ * rules.  Gaining the primary's rules does not count, as that is the purpose
+ * of sharing them.
+ */
 static bool
 foresee(const RulesChange *change, const char *name, const CtlNode *answer)
 {
@@ -139,7 +159,11 @@ foresee(const RulesChange *change, const char *name, const CtlNode *answer)
 	HbaParts	parts;
 	bool		has_risk = false;
 
-	/* A node of 0.4 trusts the marks. */
+	/*
+	 * Reconstruct the shared part of the file that the node wrote last.  That
+	 * does not apply to a node of version 0.4, which takes whatever is
+	 * between the marker lines for the shared rules.
+	 */
 	if (!is_first && !node.is_of_0_4)
 		node.last = psprintf(SHARED_HBA_BEGIN "%s" SHARED_HBA_END,
 							 hba_sharing_select(change->former, node.role, false));
@@ -156,6 +180,7 @@ foresee(const RulesChange *change, const char *name, const CtlNode *answer)
 	return has_risk;
 }
 
+/* Is the node among the surveyed servers, or a witness, whose rules do not matter? */
 static bool
 is_in_survey(const Ctl *ctl, int node_id)
 {
@@ -167,6 +192,10 @@ is_in_survey(const Ctl *ctl, int node_id)
 	return ctl_survey_lists(ctl, "witnesses", node_id);
 }
 
+/*
+ * Warns, at the first sharing, that the rules of this node could not be read.
+ * Always returns true.
+ */
 static bool
 warn_of_unknown(const RulesChange *change, const char *name)
 {
@@ -175,7 +204,11 @@ warn_of_unknown(const RulesChange *change, const char *name)
 	return true;
 }
 
-/* Ends the program if the first sharing would, or might, take rules from a node without the author's consent. */
+/*
+ * Warns of the change's side effects on each node.  Ends the program if this
+ * is the first sharing, and it would or might take rules from a node, unless
+ * --yes was given.
+ */
 static void
 examine_nodes(const Ctl *ctl, const RulesChange *change)
 {
@@ -206,7 +239,10 @@ examine_nodes(const Ctl *ctl, const RulesChange *change)
 	exit(CTL_NO);
 }
 
-/* A rule that was forgotten shows here, and can be put back. */
+/*
+ * Prints the rules that the change removes, so that the user notices one that
+ * was left out by mistake, and can put it back.
+ */
 static void
 print_removed(const Ctl *ctl, const RulesChange *change)
 {
@@ -228,7 +264,12 @@ print_removed(const Ctl *ctl, const RulesChange *change)
  * ----------
  */
 
-/* The nodes write the rules in UTF-8, so a name in another encoding would no longer match. */
+/*
+ * Returns the line of a rule as valid UTF-8.  Invalid bytes in its comment
+ * become "?".  Invalid bytes in the rule itself end the program: the nodes
+ * write the rules in UTF-8, so a name in another encoding would no longer
+ * match.
+ */
 static char *
 to_utf8(const HbaRule *rule, const char *path)
 {
@@ -249,6 +290,10 @@ to_utf8(const HbaRule *rule, const char *path)
 	return text;
 }
 
+/*
+ * Reads the user's file of rules, and returns it as UTF-8 without a byte order
+ * mark.  Ends the program if it is unusable.
+ */
 static const char *
 read_rules(const char *path)
 {
@@ -266,8 +311,8 @@ read_rules(const char *path)
 	for (int i = 0; i < rules.count; i++)
 	{
 		/*
-		 * To PostgreSQL, such a line end is a space, and a comment would hide
-		 * the rules after it.
+		 * Reject a carriage return alone as a line end.  PostgreSQL takes it
+		 * for a space, so a comment would hide the rules after it.
 		 */
 		if (strchr(rules.lines[i].comment, '\r'))
 			pg_fatal("line %d of file \"%s\" ends with a carriage return alone", rules.lines[i].number, path);

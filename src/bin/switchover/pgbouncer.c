@@ -4,8 +4,9 @@
  *		Pauses, repoints and resumes PgBouncer through its admin console.
  *
  * A pause outlasts the connection that asked for it, and has no owner: RESUME
- * ends anybody's.  PgBouncer's errors all have the same SQLSTATE, so they are told
- * apart by their texts, which it does not translate.
+ * ends the pause of any client.  PgBouncer's errors all have the same
+ * SQLSTATE, so they are distinguished by their texts, which it does not
+ * translate.
  *
  *-------------------------------------------------------------------------
  */
@@ -39,17 +40,23 @@
  * ----------
  */
 
-/* The name of an entry that is in a file only while it is checked. */
+/*
+ * The prefix of the temporary entry by which probe_file() tests that PgBouncer
+ * includes the file.
+ */
 #define CTL_PGBOUNCER_PROBE		"pg_leaderctl_probe"
 
 /* A file of database entries that PgBouncer includes, while it is locked. */
 typedef struct CtlPoolerFile
 {
 	const char *path;
-	int			lock;			/* its directory; -1: not open */
-	char	   *text;			/* as it was read, but for probes */
+	int			lock;			/* descriptor of the locked directory; -1: not
+								 * open */
+	char	   *text;			/* the file's contents, without leftover probe
+								 * entries */
 	CtlPoolerTarget target;		/* host and port of its first entry */
-	int			other_line;		/* an entry with another target; 0: none */
+	int			other_line;		/* line of an entry with another target; 0:
+								 * none */
 } CtlPoolerFile;
 
 #define LOOK_INTERVAL_US		2000
@@ -67,6 +74,10 @@ enum
 	ENTRY_NAME = 1, ENTRY_HOST, ENTRY_PORT, ENTRY_GROUPS
 };
 
+/*
+ * Does the line match the regular expression?  Unless "groups" is NULL, it
+ * gets ENTRY_GROUPS matches.
+ */
 static bool
 matches(const char *line, const char *pattern, regmatch_t *groups)
 {
@@ -98,7 +109,10 @@ copy_group(char *copy, size_t size, const char *line, regmatch_t group)
 	strlcpy(copy, line + group.rm_so, Min(size, group.rm_eo - group.rm_so + 1));
 }
 
-/* A copy of the next line with its newline; NULL at the end. */
+/*
+ * Returns an allocated copy of the next line, with its newline, and advances
+ * *rest.  Returns NULL at the end.
+ */
 static char *
 next_line(const char **rest)
 {
@@ -109,7 +123,11 @@ next_line(const char **rest)
 	return *rest == line ? NULL : pnstrdup(line, *rest - line);
 }
 
-/* The directory is locked, because the file itself is replaced. */
+/*
+ * Locks the file's directory, waiting until deadline_us at most.  Returns an
+ * error message, or NULL.  The file itself cannot carry the lock, because it
+ * is replaced when it is written.
+ */
 static char *
 lock_directory(CtlPoolerFile *file, int64 deadline_us)
 {
@@ -129,7 +147,11 @@ lock_directory(CtlPoolerFile *file, int64 deadline_us)
 	return NULL;
 }
 
-/* False if the line has no place in such a file. */
+/*
+ * Parses one line of the file.  Records the target of the first entry, and the
+ * line number of an entry with another target.  Returns false if the line is
+ * not an entry, a comment, a blank line or "[databases]".
+ */
 static bool
 take_line(CtlPoolerFile *file, const char *line, int number)
 {
@@ -149,6 +171,10 @@ take_line(CtlPoolerFile *file, const char *line, int number)
 	return true;
 }
 
+/*
+ * Reads and checks all lines of the file, and stores them in file->text.
+ * Returns an error message, or NULL.
+ */
 static char *
 read_entries(CtlPoolerFile *file, FILE *stream)
 {
@@ -175,7 +201,10 @@ read_entries(CtlPoolerFile *file, FILE *stream)
 	return error;
 }
 
-/* Locks and reads the file.  It has to be closed even if that fails. */
+/*
+ * Locks and reads the file.  Returns an error message, or NULL.  The caller
+ * must call file_close() in either case.
+ */
 static char *
 file_open(CtlPoolerFile *file, const char *path, int64 deadline_us)
 {
@@ -230,11 +259,14 @@ file_covers(const CtlPoolerFile *file, const char *database)
 	return found;
 }
 
-/* Replaces the file atomically: by this text, or by its own with another target. */
+/* Replaces the file atomically by this text.  Returns an error message, or NULL. */
 static char *
 file_write(const CtlPoolerFile *file, const char *text)
 {
-	/* Whoever could read the old file has to be able to read the new one. */
+	/*
+	 * Every user who could read the old file must be able to read the new
+	 * one.
+	 */
 	const char *failed = atomic_file_write(file->path, text, strlen(text),
 										   ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_READERS);
 
@@ -243,6 +275,10 @@ file_write(const CtlPoolerFile *file, const char *text)
 	return failed ? psprintf("could not %s file \"%s\": %m", failed, file->path) : NULL;
 }
 
+/*
+ * Rewrites the file so that all entries have the target's host and port.
+ * Returns an error message, or NULL.
+ */
 static char *
 file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *target)
 {
@@ -268,7 +304,11 @@ file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *target)
 	return error;
 }
 
-/* Has a shell command do it, which is killed at the deadline. */
+/*
+ * Runs the user's command that repoints a pooler, with the target in its
+ * environment, and kills it at the deadline.  Returns an error message, or
+ * NULL.
+ */
 static char *
 run_shell_command(const char *command, const CtlPoolerTarget *target, int64 deadline_us)
 {
@@ -290,11 +330,17 @@ run_shell_command(const char *command, const CtlPoolerTarget *target, int64 dead
 #define LOGINS_LIMIT_US			INT64CONST(1000000)
 #define LOGINS_INTERVAL_US		5000
 
-/* A database that no entry names, so that it shows where "*" points. */
+/*
+ * A database that no entry names, so that PgBouncer's row for it shows where
+ * the entry "*" points.
+ */
 #define FALLBACK_DATABASE		"pg_leaderctl_fallback"
 #define FALLBACK_TRIES			3
 
-/* Takes the message, which may be NULL; true if it is. */
+/*
+ * Stores an allocated message, or NULL, as the pooler's error.  Returns true
+ * if it is NULL, which means success.
+ */
 static bool
 set_error(CtlPooler *pooler, char *message)
 {
@@ -327,7 +373,7 @@ ctl_pgbouncer_define(CtlPooler *pooler, const char *string)
 {
 	const char *host;
 
-	/* libpq's message may quote a password. */
+	/* Do not show libpq's error message, which might quote a password. */
 	pooler->options = PQconninfoParse(string, NULL);
 	if (!pooler->options)
 		return "It must be a connection string, such as \"host=pool1 port=6432 user=admin\".";
@@ -352,6 +398,10 @@ disconnect(PGconn **connection)
 	*connection = NULL;
 }
 
+/*
+ * Opens pooler->console, and remembers its address for later connections.
+ * Returns false after an error.
+ */
 static bool
 connect_console(CtlPooler *pooler)
 {
@@ -370,7 +420,10 @@ connect_console(CtlPooler *pooler)
 #define ADD(keyword, value) \
 	(keywords[count] = (keyword), values[count] = (value), count++)
 
-	/* What the environment says of these is meant for the servers. */
+	/*
+	 * Begin with defaults that override the environment, whose values for
+	 * these parameters are meant for the servers.
+	 */
 	ADD("dbname", "dbname=pgbouncer hostaddr='' options='' port=" DEFAULT_PORT);
 	for (option = pooler->options; option->keyword; option++)
 		ADD(option->keyword, option->val);
@@ -394,7 +447,10 @@ connect_console(CtlPooler *pooler)
 	return true;
 }
 
-/* Waits a moment.  True if PQgetResult() would not block. */
+/*
+ * Waits up to wait_ms for input on the connection.  Returns true if
+ * PQgetResult() would not block.
+ */
 static bool
 has_answered(PGconn *connection, int wait_ms)
 {
@@ -405,7 +461,10 @@ has_answered(PGconn *connection, int wait_ms)
 	return !PQconsumeInput(connection) || !PQisBusy(connection);
 }
 
-/* The result that has arrived; NULL if it is an error. */
+/*
+ * Returns the result that has arrived on the connection.  If that is an error,
+ * stores it in the pooler and returns NULL.
+ */
 static PGresult *
 take_result(CtlPooler *pooler, PGconn *connection)
 {
@@ -431,8 +490,9 @@ await_console(CtlPooler *pooler, int64 deadline_us)
 }
 
 /*
- * Runs a command that may be repeated, as it is if the connection turns out to be
- * lost.  Returns NULL if it fails.
+ * Runs a command on the console, and returns its result, or NULL after an
+ * error.  The command must be safe to repeat, since it is sent again if a
+ * reused connection turns out to be lost.
  */
 static PGresult *
 ask(CtlPooler *pooler, const char *command)
@@ -461,6 +521,7 @@ ask(CtlPooler *pooler, const char *command)
 	return !result && reused && !pooler->console ? ask(pooler, command) : result;
 }
 
+/* Like ask(), but returns only whether the command has succeeded. */
 static bool
 order(CtlPooler *pooler, const char *command)
 {
@@ -502,9 +563,13 @@ points_at(const PGresult *databases, int row, const CtlPoolerTarget *target)
 }
 
 /*
- * Reloads, and returns SHOW DATABASES or NULL; older versions do not report that a
- * reload has failed.  The entry "*" shows only as the databases that are in use.
- * RECONNECT makes one, which PgBouncer may put aside again at any moment.
+ * Reloads PgBouncer, and returns the result of SHOW DATABASES, or NULL after
+ * an error.  The caller has to inspect that result, because older versions do
+ * not report a failed reload.
+ *
+ * The entry "*" appears there only through the databases that use it.
+ * RECONNECT creates such a database, but PgBouncer may drop it again at any
+ * moment, so we try several times.
  */
 static PGresult *
 reload(CtlPooler *pooler)
@@ -534,6 +599,11 @@ has_to_follow(const CtlPooler *pooler, const char *name)
 	return row >= 0 && points_at(pooler->databases, row, &pooler->former);
 }
 
+/*
+ * Checks that at least one of the databases points at the target.  Once the
+ * pooler has been checked, all databases that pointed at the primary then must
+ * do so.  Returns false, with an error in the pooler, otherwise.
+ */
 static bool
 verify(CtlPooler *pooler, const PGresult *databases, const CtlPoolerTarget *target)
 {
@@ -601,8 +671,9 @@ ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlPoolerTarget *primary)
  */
 
 /*
- * PgBouncer never pauses its console.  But before it says so, it checks that the
- * user is an administrator, and that nobody has paused it.
+ * Tests whether we could pause the pooler, without pausing it.  PgBouncer
+ * always refuses to pause its console, but only after it has checked that the
+ * user is an administrator, and that the pooler is not paused already.
  */
 static bool
 may_pause(CtlPooler *pooler)
@@ -616,7 +687,11 @@ may_pause(CtlPooler *pooler)
 	return false;
 }
 
-/* A file of another cluster, or of a pool for standbys, must not be changed. */
+/*
+ * Do all entries of the file point at the primary, or at one of "addresses"?
+ * If not, sets an error: the file may be for another cluster, or for a pool of
+ * standbys, and must not be changed.
+ */
 static bool
 is_for_primary(CtlPooler *pooler, const CtlPoolerFile *file, const CtlPoolerTarget *primary,
 			   char *const *addresses)
@@ -641,8 +716,9 @@ is_for_primary(CtlPooler *pooler, const CtlPoolerFile *file, const CtlPoolerTarg
 }
 
 /*
- * Only a change that shows in PgBouncer proves that it includes this file and can
- * load its configuration.  So the file has one more entry for a moment.
+ * Tests that PgBouncer includes this file and can load its configuration.
+ * Only a change that shows in PgBouncer proves that, so this adds an entry to
+ * the file, reloads, and removes the entry again.
  */
 static bool
 probe_file(CtlPooler *pooler, const CtlPoolerFile *file)
@@ -672,6 +748,10 @@ probe_file(CtlPooler *pooler, const CtlPoolerFile *file)
 	return done;
 }
 
+/*
+ * Checks that the file has an entry for each database that points at the
+ * primary.  Sets an error if it lacks one.
+ */
 static bool
 file_covers_all(CtlPooler *pooler, const CtlPoolerFile *file)
 {
@@ -687,6 +767,10 @@ file_covers_all(CtlPooler *pooler, const CtlPoolerFile *file)
 	return true;
 }
 
+/*
+ * Reloads the pooler, records its databases for verify(), and checks that some
+ * of them point at "former".
+ */
 static bool
 note_databases(CtlPooler *pooler, const CtlPoolerTarget *former)
 {
@@ -719,8 +803,10 @@ ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary, char *con
  */
 
 /*
- * PAUSE cuts off a login to the server and counts it as failed, after which the pool
- * stands still for server_login_retry.  This makes that rare; it cannot rule it out.
+ * Waits up to LOGINS_LIMIT_US until the pooler is not logging in at a server.
+ * PAUSE cuts off such a login and counts it as failed, after which the pool
+ * stalls for server_login_retry.  The wait makes that rare, but cannot rule it
+ * out.
  */
 static void
 await_logins(CtlPooler *pooler)
@@ -741,7 +827,11 @@ await_logins(CtlPooler *pooler)
 	}
 }
 
-/* Both connections are made beforehand, so that RESUME depends on no login. */
+/*
+ * Opens two connections to the console: one for PAUSE, and one for RESUME.
+ * Both are made before the pause, so that RESUME does not depend on a new
+ * login.
+ */
 static bool
 connect_pauser(CtlPooler *pooler)
 {
@@ -751,7 +841,11 @@ connect_pauser(CtlPooler *pooler)
 	return connect_console(pooler);
 }
 
-/* Takes the answer to PAUSE if it is there; false if that is an error. */
+/*
+ * Collects the answer to PAUSE, if it arrives within wait_ms, and then closes
+ * that connection.  Returns false if the answer is an error.  If another
+ * client had paused the pooler, the pause is not ours to end.
+ */
 static bool
 follow_pause(CtlPooler *pooler, int wait_ms)
 {
@@ -814,8 +908,8 @@ ctl_pgbouncer_resume(CtlPooler *pooler)
 		(void) follow_pause(pooler, 0);
 
 	/*
-	 * If nothing listens there any more, the pause has ended with the
-	 * process.
+	 * A pooler that no longer listens counts as resumed, since its pause has
+	 * ended with its process.
 	 */
 	if (*pooler->paused && !order(pooler, "RESUME") && !error_has(pooler, "not paused") &&
 		!error_has(pooler, strerror(ECONNREFUSED)) && !error_has(pooler, strerror(ENOENT)))

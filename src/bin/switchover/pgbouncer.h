@@ -3,7 +3,9 @@
  * pgbouncer.h
  *		Pauses, repoints and resumes PgBouncer through its admin console.
  *
- * Functions that return false have left the reason in the pooler.
+ * To repoint a pooler is to change its configuration so that it connects to
+ * another primary.  A function that returns false has left the reason in
+ * CtlPooler.error.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,7 +14,10 @@
 
 #include "libpq-fe.h"
 
-/* A primary, as the hook is told of it. */
+/*
+ * The primary that a pooler is to point at, with the same fields that the hook
+ * for a change of leader gets.
+ */
 typedef struct CtlPoolerTarget
 {
 	int			node_id;
@@ -25,44 +30,57 @@ typedef struct CtlPooler
 {
 	/* From the command line. */
 	PQconninfoOption *options;
-	char	   *name;			/* "host:port", to be shown */
-	const char *file;			/* one of these two repoints it */
+	char	   *name;			/* "host:port", for display */
+	const char *file;			/* this file or the next command repoints it;
+								 * the other is NULL */
 	const char *command;
 
-	int64		limit_us;		/* for each answer */
-	volatile bool *paused;		/* has this program perhaps paused it? */
+	int64		limit_us;		/* time limit for each answer */
+	volatile bool *paused;		/* points to a shared flag: this program may
+								 * have paused it */
 	char	   *error;
-	const char *hint;			/* for the error, or NULL */
+	const char *hint;			/* the hint for the error, or NULL */
 
-	/* For switchover/pgbouncer.c alone. */
+	/* The remaining fields are private to pgbouncer.c. */
 	PGconn	   *console;
-	PGconn	   *pauser;			/* PAUSE occupies a connection */
-	char	   *hostaddr;		/* so that no name is looked up during a pause */
-	CtlPoolerTarget former;		/* what it pointed at when it was checked */
-	PGresult   *databases;		/* SHOW DATABASES at that time, or NULL */
+	PGconn	   *pauser;			/* a second connection, since PAUSE blocks one */
+	char	   *hostaddr;		/* the console's resolved address, so that no
+								 * name is looked up during a pause */
+	CtlPoolerTarget former;		/* the server that it pointed at when it was
+								 * checked */
+	PGresult   *databases;		/* result of SHOW DATABASES at that time, or
+								 * NULL */
 } CtlPooler;
 
-/* Takes the connection string of a console; returns what is wrong, or NULL. */
+/*
+ * Initializes a pooler from the connection string of its admin console.
+ * Returns a sentence on what is wrong with the string, or NULL.
+ */
 extern const char *ctl_pgbouncer_define(CtlPooler *pooler, const char *string);
 
 /*
- * Tries all that a switchover needs but the pause.  A file has to point at the
- * primary, or at one of the addresses ("host:port", up to a NULL).
+ * Tests everything that a switchover needs of the pooler, except for the pause
+ * itself.  If the pooler has a file, that must point at the primary, or at one
+ * of "addresses", a NULL-terminated array of "host:port".
  */
 extern bool ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary,
 								char *const *addresses);
 
 /*
- * Pauses all at once.  Returns one that failed, or NULL; in either case all have
- * to be resumed.  *began_us is when the first PAUSE was sent, if any was.
+ * Pauses all poolers at once.  Returns a pooler that has failed, or NULL; in
+ * either case the caller has to resume them all.  *began_us is set to the time
+ * of the first PAUSE, if one was sent.
  */
 extern CtlPooler *ctl_pgbouncer_pause(CtlPooler *poolers, int count, int64 limit_us,
 									  bool (*is_interrupted) (void), int64 *began_us);
 
-/* Changes its configuration, reloads it, and verifies the result. */
+/* Points the pooler's configuration at the primary, reloads it, and verifies the result. */
 extern bool ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlPoolerTarget *primary);
 
-/* Does nothing unless this program has paused it.  May be tried again. */
+/*
+ * Resumes the pooler if this program may have paused it.  After a failure, the
+ * call can be repeated.
+ */
 extern bool ctl_pgbouncer_resume(CtlPooler *pooler);
 
 extern void ctl_pgbouncer_end(CtlPooler *pooler);

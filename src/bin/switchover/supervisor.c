@@ -31,6 +31,7 @@ ctl_supervisor_share(size_t size)
 	return NULL;
 }
 
+/* Records a request to end.  In the supervisor, also passes it on to the worker. */
 static void
 handle_signal(int signal_number)
 {
@@ -52,7 +53,7 @@ ctl_supervisor_catch_signals(void)
 	(void) sigaction(SIGQUIT, &action, NULL);
 	(void) sigaction(SIGTERM, &action, NULL);
 
-	/* Under nohup it stays ignored. */
+	/* Leave SIGHUP ignored if it is, as under nohup. */
 	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
 		(void) sigaction(SIGHUP, &action, NULL);
 	(void) signal(SIGPIPE, SIG_IGN);
@@ -71,7 +72,10 @@ ctl_supervisor_fork(int *wait_status)
 	{
 		(void) setsid();
 
-		/* Whoever kills the program by its name is not to hit both. */
+		/*
+		 * Take another process name, so that killing the program by its name
+		 * does not hit both processes.
+		 */
 		(void) prctl(PR_SET_NAME, "switchover");
 		return FORK_IN_WORKER;
 	}

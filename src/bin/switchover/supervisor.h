@@ -3,12 +3,13 @@
  * supervisor.h
  *		Keeps a switchover going if one of its processes is killed.
  *
- * Poolers must not stay paused if a process is killed.  So with poolers, the original process
- * only supervises.  The job is done by a child in a session of its own, which neither the
- * terminal nor a signal to the process group reaches.  To this worker, a signal and the
- * death of its parent are the same: a request to end when that is safe.  It keeps its
- * connections, so it still learns what came of the commands that it has sent.  If the
- * worker is killed instead, the supervisor is there to clean up.
+ * Poolers must not stay paused if a process is killed.  So with poolers, the
+ * original process only supervises.  The job is done by a child, the worker,
+ * in a session of its own, which neither the terminal nor a signal to the
+ * process group reaches.  The worker treats a signal and the death of its
+ * parent alike, as a request to end when that is safe.  It keeps its
+ * connections, so it still learns the results of the commands that it has
+ * sent.  If the worker is killed instead, the supervisor cleans up.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,14 +19,21 @@
 typedef enum ForkResult
 {
 	FORK_FAILED,				/* there is no worker; errno says why */
-	FORK_IN_WORKER,				/* this process is to do the job */
-	FORK_WORKER_ENDED			/* in the supervisor, after the worker */
+	FORK_IN_WORKER,				/* this process is the worker */
+	FORK_WORKER_ENDED			/* this process is the supervisor, and the
+								 * worker has ended */
 } ForkResult;
 
-/* Zeroed memory that both processes see; NULL with errno set. */
+/*
+ * Allocates zeroed memory that the supervisor and the worker share.  Returns
+ * NULL, with errno set, on failure.
+ */
 extern void *ctl_supervisor_share(size_t size);
 
-/* For a job without a worker: a signal to end only sets the flag below. */
+/*
+ * Installs the signal handlers for a job without a worker.  A signal to end
+ * then only makes ctl_supervisor_is_interrupted() return true.
+ */
 extern void ctl_supervisor_catch_signals(void);
 
 /*
@@ -34,7 +42,7 @@ extern void ctl_supervisor_catch_signals(void);
  */
 extern ForkResult ctl_supervisor_fork(int *wait_status);
 
-/* Has either process got a signal to end, or has the original one died? */
+/* Has the supervisor or the worker received a signal to end, or has the supervisor died? */
 extern bool ctl_supervisor_is_interrupted(void);
 
 #endif							/* CTL_SUPERVISOR_H */

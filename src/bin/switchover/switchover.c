@@ -4,7 +4,7 @@
  *		The command "switchover": a planned change of primary.
  *
  * The primary does the work, in pg_leader_transfer().  This command adds the checks before,
- * the wait for the new primary after, and the poolers in between.  change_primary() is the course:
+ * the wait for the new primary after, and the poolers in between.  change_primary() takes these steps:
  *
  * 1. Find the one server that accepts writes.
  * 2. Check each PgBouncer (pgbouncer.c).  To prove that it includes the given file, the file
@@ -45,7 +45,10 @@ ctl_switchover_deadline(const Ctl *ctl, int64 default_us)
 	return ctl_clock_now_us() + (ctl->timeout_us >= 0 ? ctl->timeout_us : default_us);
 }
 
-/* Has the primary that was to go been replaced while this run waited? */
+/*
+ * Has the primary that was to be replaced already been replaced, while this
+ * run waited for its turn?
+ */
 static bool
 is_replaced(const Switchover *run)
 {
@@ -56,6 +59,11 @@ is_replaced(const Switchover *run)
 	return run->ctl->node_id < 0 && replaced_id >= 0 && replaced_id != run->former.node_id;
 }
 
+/*
+ * Carries out the switchover, in the steps that the head of this file lists.
+ * If the successor is the primary already, only the poolers are pointed at it.
+ * Failures are recorded in *run.
+ */
 static void
 change_primary(Switchover *run)
 {
@@ -105,7 +113,13 @@ fail_at_move(Switchover *run, const CtlZoneMove *move)
 							   move->detail[0] != '\0' ? move->detail : NULL, move->hint);
 }
 
-/* While both zones vote, each is needed.  So the votes end up where the primary is, if that can be done. */
+/*
+ * Carries out "switchover --zone": gives votes to the zone's nodes, changes
+ * the primary, and then takes the votes of the other nodes.  If the primary
+ * has not moved, the new votes are taken back instead.  Either way the votes
+ * should end up where the primary is, because the cluster depends on both
+ * zones while both vote.
+ */
 static void
 change_zone(Switchover *run)
 {
@@ -151,6 +165,7 @@ change_zone(Switchover *run)
 								   "Run the command again with --yes, and with the same zone or the former one.");
 }
 
+/* Waits for this run's turn, and carries out the switchover, with or without a change of zone. */
 static void
 switch_over(Switchover *run)
 {
@@ -164,7 +179,11 @@ switch_over(Switchover *run)
 	(void) ctl_turn_end(run->turn);
 }
 
-/* Finishes for a worker that has died, whose connections have gone with it. */
+/*
+ * Runs in the supervisor after the worker has died: waits for a primary if the
+ * transfer was requested, and repoints and resumes the poolers.  The answer to
+ * the request was lost with the worker's connections.
+ */
 static void
 clean_up(Switchover *run)
 {
@@ -180,7 +199,11 @@ clean_up(Switchover *run)
 							   NULL, "Check \"status\".");
 }
 
-/* False in the supervisor if the worker has told the result. */
+/*
+ * Carries out the switchover in a worker process (supervisor.h), and returns
+ * in both processes.  Returns true if this process has to print the result,
+ * which the supervisor does only if the worker has not finished.
+ */
 static bool
 switch_over_supervised(Switchover *run)
 {

@@ -13,29 +13,40 @@
 #include "bin/switchover/pgbouncer.h"
 #include "common/readiness.h"
 
-/* Without --timeout.  The preparation includes a checkpoint. */
+/*
+ * The default time limits for the preparation, which includes a checkpoint,
+ * and for the switch itself.
+ */
 #define PREPARE_LIMIT_US		INT64CONST(600000000)
 #define SWITCH_LIMIT_US			INT64CONST(60000000)
 
-/* For a promotion that is under way, or a successor that has just started. */
+/*
+ * The default wait for a promotion that is in progress, or for a successor
+ * that has just started.
+ */
 #define SETTLE_LIMIT_US			INT64CONST(10000000)
 
-/* Between two questions to a server. */
+/* The interval at which a server is polled. */
 #define LOOK_INTERVAL_US		INT64CONST(20000)
 
-/* What the supervisor has to know if the worker is killed. */
+/*
+ * The state that the supervisor needs if the worker is killed, in memory that
+ * both share (supervisor.h).
+ */
 typedef struct Progress
 {
 	bool		finished;
-	int64		requested_term; /* of the primary that was asked; 0: none yet */
-	char		cluster_id[24]; /* of that primary; empty: not known */
-	bool		paused[FLEXIBLE_ARRAY_MEMBER];	/* for each pooler */
+	int64		requested_term; /* term of the primary that was asked to hand
+								 * over; 0: none yet */
+	char		cluster_id[24]; /* that primary's cluster; empty: not known */
+	bool		paused[FLEXIBLE_ARRAY_MEMBER];	/* for each pooler: may it be
+												 * paused? */
 } Progress;
 
 typedef struct Failure
 {
 	char	   *message;
-	char	   *detail;			/* these two may be NULL */
+	char	   *detail;			/* detail and hint may be NULL */
 	char	   *hint;
 } Failure;
 
@@ -45,20 +56,28 @@ typedef struct Switchover
 	char	   *look_query;
 	volatile Progress *progress;
 	CtlTurn    *turn;
-	const RaftNodeRole *zone_roles; /* if any voter of a zone will do; or NULL */
+	const RaftNodeRole *zone_roles; /* if any voter of a zone may become the
+									 * primary: the zone's roles by node ID;
+									 * otherwise NULL */
 
-	CtlPoolerTarget former;		/* node_id is -1 while unknown, as in the next */
-	CtlPoolerTarget primary;	/* at the end */
+	CtlPoolerTarget former;		/* the primary at the start; node_id is -1
+								 * while unknown */
+	CtlPoolerTarget primary;	/* the primary at the end, likewise */
 	int64		former_started_at;
-	int			former_index;	/* these two: among ctl->nodes */
+	int			former_index;	/* this and the next: index in ctl->nodes */
 	int			primary_index;
 	int			successor_id;	/* -1: unknown */
 
-	/* The request and its answer, which is missing while answered_us is 0. */
+	/*
+	 * The answer to the request for the transfer.  answered_us is 0 until
+	 * that has arrived, and "lost" means that the connection failed instead.
+	 */
 	int64		answered_us;
 	bool		lost;
-	const char *canceled;		/* why it was canceled; NULL: it was not */
-	CtlNode		refusal;		/* only server and texts */
+	const char *canceled;		/* why the request was canceled; NULL: it was
+								 * not */
+	CtlNode		refusal;		/* only the server and the error's texts are
+								 * set */
 
 	int64		stopped_us;		/* when writes may have stopped; 0: never */
 	int64		resumed_us;		/* when they were possible again; 0: unknown */
@@ -74,27 +93,30 @@ extern int64 ctl_switchover_deadline(const Ctl *ctl, int64 default_us);
 
 /* switchover/switchover_report.c */
 
-/* As pg_strdup(), but NULL stays NULL. */
+/* Like pg_strdup(), but returns NULL for NULL. */
 extern char *ctl_switchover_copy_text(const char *text);
 
 /*
- * Notes a failure, and takes its message.  Always returns false.  Nothing is printed
- * yet: output can block, and poolers may be paused.
+ * Records a failure, and takes ownership of its message.  Always returns
+ * false.  Nothing is printed yet, because output can block, and poolers may be
+ * paused.
  */
 extern bool ctl_switchover_fail(Switchover *run, CtlExit status, char *message, const char *detail, const char *hint);
 
-/* The same, with the error of that node's last answer. */
+/* Like ctl_switchover_fail(), with the error of this node's last answer. */
 extern bool ctl_switchover_fail_at_node(Switchover *run, CtlExit status, const CtlNode *node);
 
-/* Returns false, and notes a failure, if a signal has asked the program to end. */
+/* Returns false, and records a failure, if a signal has asked the program to end. */
 extern bool ctl_switchover_may_go_on(Switchover *run);
 
-/* Says what is wrong if the successor has not become the primary. */
+/* Records a failure, or prints a warning, if the successor has not become the primary. */
 extern void ctl_switchover_judge(Switchover *run);
 
 /*
- * Shortens the measured pause by what the new primary has recorded.  The former primary may have waited for
- * transactions, for replay or for a restart, while writes went on.
+ * Shortens the measured time without writes, by what the new primary has
+ * recorded.  Our own measurement may include time in which the former primary
+ * still accepted writes, while it waited for transactions, for replay or for a
+ * restart.
  */
 extern void ctl_switchover_correct_pause(Switchover *run);
 
@@ -104,12 +126,12 @@ extern void ctl_switchover_print_result(const Switchover *run);
 /* switchover/switchover_look.c */
 
 /*
- * Returns the query for Switchover.look_query.  Only poolers need the primary's address, which not every user
- * may read.
+ * Returns the query for Switchover.look_query.  It reads the primary's address
+ * only if there are poolers, because not every user may read that.
  */
 extern char *ctl_switchover_make_look_query(const Ctl *ctl);
 
-/* Has that server answered that it leads, and accepts writes? */
+/* Has this server answered that it leads, and is an open primary? */
 extern bool ctl_switchover_is_primary(const CtlNode *node);
 
 /* Returns the ID, the term and the primary's address from that server's answer. */
@@ -118,15 +140,22 @@ extern CtlPoolerTarget ctl_switchover_target_of(const CtlNode *node);
 /* Returns the buffer with the ID of the primary's cluster, which is empty while that is not known. */
 extern char *ctl_switchover_cluster_id(const Switchover *run);
 
-/* Asks these servers once, and drops the answers of another cluster. */
+/*
+ * Sends the look_query to these servers once, and drops the answers of servers
+ * of another cluster.
+ */
 extern void ctl_switchover_look(Switchover *run, CtlNode *nodes, int count);
 
-/* Pauses, and asks all servers.  Returns false, without asking, after end_us or a signal. */
+/*
+ * Sleeps briefly, and queries all servers again.  Returns false, without a
+ * query, after end_us or a signal.
+ */
 extern bool ctl_switchover_look_again(Switchover *run, int64 end_us);
 
 /*
- * Sets run->former, or notes a failure and returns false.  Waits for all servers, or one of another cluster
- * could pass for the successor.
+ * Finds the current primary and sets run->former, or records a failure and
+ * returns false.  This waits for all servers, since a server of another
+ * cluster could otherwise be mistaken for the successor later.
  */
 extern bool ctl_switchover_find_primary(Switchover *run);
 
@@ -136,8 +165,11 @@ extern bool ctl_switchover_find_primary(Switchover *run);
 extern bool ctl_switchover_prepare(Switchover *run);
 
 /*
- * Asks all servers until one accepts writes, beginning with the statement, if any.  So a
- * former primary that hangs, or answers late, delays nothing.
+ * Polls all servers until one is a primary that is going to stay, sets
+ * run->primary, and returns true.  Returns false if none is found in time.
+ * Each server first gets "statement", unless that is NULL.  The servers are
+ * polled independently, so a former primary that hangs or answers late causes
+ * no delay.
  */
 extern bool ctl_switchover_await_primary(Switchover *run, const char *statement, int64 end_us);
 
@@ -150,18 +182,25 @@ extern bool ctl_switchover_request(Switchover *run, int64 end_us);
 /* switchover/switchover_poolers.c */
 
 /*
- * Returns false after a failure.  If the primary is to stay, a pooler that points at any member is accepted, to
- * be put right.
+ * Checks each pooler, and returns false after a failure.  If the primary is
+ * not going to change, a pooler may point at any member, since the command's
+ * purpose is then to correct that.
  */
 extern bool ctl_switchover_check_poolers(Switchover *run);
 
-/* Returns false after a failure or a signal.  The caller has to resume the poolers in any case. */
+/* Pauses the poolers.  Returns false after a failure or a signal; the caller has to resume them in any case. */
 extern bool ctl_switchover_pause_poolers(Switchover *run);
 
-/* Points the poolers at the primary, and again if a failover has come between. */
+/*
+ * Points the poolers at run->primary, and repeats that if a failover has
+ * changed the primary meanwhile.
+ */
 extern void ctl_switchover_repoint_poolers(Switchover *run, int64 end_us);
 
-/* Tries until the time limit, and notes a failure for each pooler that may still be paused. */
+/*
+ * Resumes the poolers, retrying until the time limit.  Records a failure for
+ * each pooler that may still be paused.
+ */
 extern void ctl_switchover_resume_poolers(Switchover *run);
 
 #endif							/* CTL_SWITCHOVER_H */

@@ -61,6 +61,10 @@ ctl_switchover_look(Switchover *run, CtlNode *nodes, int count)
 	ctl_view_exclude_foreign(nodes, count, ctl_switchover_cluster_id(run));
 }
 
+/*
+ * Checks that all servers belong to the primary's cluster, and records a
+ * failure if not.  Servers of a cluster that was given up are only excluded.
+ */
 static bool
 is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 {
@@ -76,7 +80,7 @@ is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)
 	return true;
 }
 
-/* Is there no primary only because an election or a promotion is not over? */
+/* Is there probably no primary only because an election or a promotion is still in progress? */
 static bool
 is_changing(const Switchover *run)
 {

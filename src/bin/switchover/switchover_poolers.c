@@ -61,6 +61,7 @@ ctl_switchover_pause_poolers(Switchover *run)
 	return failed ? fail_at_pooler(run, failed, "pause") : ctl_switchover_may_go_on(run);
 }
 
+/* Queries run->primary again, and returns whether it is still the primary, in the same term. */
 static bool
 is_still_primary(Switchover *run)
 {

@@ -16,10 +16,13 @@
 #include "bin/switchover/switchover.h"
 #include "common/logging.h"
 
-/* A measured pause that is longer may include a wait during which writes went on. */
+/*
+ * A measured time without writes is corrected only if it is longer than this,
+ * since it may then include a wait during which writes went on.
+ */
 #define BRIEF_PAUSE_US			INT64CONST(1000000)
 
-/* How long ago the former primary stopped accepting writes, as the new one knows. */
+/* Asks the new primary how many microseconds ago the former primary stopped accepting writes. */
 #define STOP_QUERY \
 "SELECT " CTL_IF_MAY_CALL("pg_leader_get_primary_changes()", \
 	"(SELECT (1000000 * extract(epoch FROM clock_timestamp() - changed_at + writes_stopped))::bigint" \

@@ -16,7 +16,7 @@
 #include "bin/switchover/switchover.h"
 #include "common/logging.h"
 
-/* A request whose connection broke may take so long to show at the server. */
+/* How long a request may still take to appear at the server after its connection has broken. */
 #define IN_FLIGHT_US			INT64CONST(1000000)
 
 static bool
@@ -30,7 +30,10 @@ has_answered(const Ctl *ctl, int node_id)
 	return false;
 }
 
-/* Why the server of that node has not answered; NULL if no server is known to be that node's. */
+/*
+ * Returns the error of this node's server, or NULL if it has none, or no
+ * server is known to be this node's.
+ */
 static const char *
 failure_of(const Ctl *ctl, int node_id)
 {
@@ -42,7 +45,11 @@ failure_of(const Ctl *ctl, int node_id)
 	return NULL;
 }
 
-/* Asks the statement once, and cancels it at a signal or at end_us; then looks. */
+/*
+ * Returns the parameters for polling with the look_query until end_us.  If
+ * "statement" is not NULL, each server gets that first, and it is canceled at
+ * a signal or at end_us.
+ */
 static CtlRepetition
 make_repetition(const Switchover *run, const char *statement, int64 end_us)
 {
@@ -58,14 +65,18 @@ make_repetition(const Switchover *run, const char *statement, int64 end_us)
 	};
 }
 
-/* A CtlSettled. */
+/* A CtlSettled that is satisfied with the first answer or failure. */
 static bool
 is_any_answer(const CtlNode *nodes, int count, const void *about)
 {
 	return true;
 }
 
-/* Before version 0.3 the server has no check of its own to call. */
+/*
+ * Returns the query that makes the primary choose and check its successor.
+ * Before version 0.3 (can_prepare is false) the server has no such check, so
+ * the query only returns the named or the best-ranked node.
+ */
 static char *
 make_prepare_query(const Ctl *ctl, bool can_prepare)
 {
@@ -110,16 +121,25 @@ ctl_switchover_prepare(Switchover *run)
 		return ctl_switchover_fail(run, CTL_NO, pg_strdup("no node can take over"), NULL,
 								   "\"peers\" shows what the primary knows about the others.");
 
-	/* The primary warns of a successor that is only a last resort. */
+	/*
+	 * Pass on the primary's warning, as of a successor that is only a last
+	 * resort.
+	 */
 	if (former->warning && !ctl->quiet)
 		pg_log_warning("%s", former->warning);
 
-	/* It may have come up while the primary waited for it. */
+	/*
+	 * Query the servers again if the successor has not answered, since it may
+	 * have come up while the primary waited for it.
+	 */
 	ctl_query_end(former, 1);
 	if (!has_answered(ctl, run->successor_id))
 		ctl_switchover_look(run, ctl->nodes, ctl->count);
 
-	/* A server that has just restarted streams before it accepts sessions. */
+	/*
+	 * Give the successor some more time, since a server that has just
+	 * restarted streams before it accepts sessions.
+	 */
 	end_us = ctl_switchover_deadline(ctl, SETTLE_LIMIT_US);
 	while (!has_answered(ctl, run->successor_id) && failure_of(ctl, run->successor_id) &&
 		   ctl_switchover_look_again(run, end_us))
@@ -132,6 +152,10 @@ ctl_switchover_prepare(Switchover *run)
 							"Name the servers of all nodes.");
 }
 
+/*
+ * Records the former primary's answer to the request for the transfer, or the
+ * loss of its connection.
+ */
 static void
 take_answer(Switchover *run, const CtlNode *former)
 {
@@ -143,7 +167,11 @@ take_answer(Switchover *run, const CtlNode *former)
 	run->refusal.hint = ctl_switchover_copy_text(former->hint);
 }
 
-/* May the primary that was asked still hand over? */
+/*
+ * Might the former primary still carry out our request?  That is so until it
+ * has answered.  If the connection was lost, it is so for IN_FLIGHT_US, and as
+ * long as the request is seen running there.
+ */
 static bool
 is_request_pending(const Switchover *run, const CtlNode *former)
 {
@@ -152,7 +180,12 @@ is_request_pending(const Switchover *run, const CtlNode *former)
 					   ctl_clock_now_us() < run->answered_us + IN_FLIGHT_US));
 }
 
-/* A CtlSettled about a Switchover: is there a primary that is to stay? */
+/*
+ * The CtlSettled of ctl_switchover_await_primary(); "about" points to a
+ * pointer to the Switchover.  Sets run->primary and returns true if there is a
+ * primary that is going to stay.  The former primary does not count while our
+ * request may still be pending.
+ */
 static bool
 has_settled(const CtlNode *nodes, int count, const void *about)
 {
@@ -210,7 +243,10 @@ ctl_switchover_request(Switchover *run, int64 end_us)
 	else if (ctl_clock_now_us() >= end_us)
 		run->canceled = "timed out";
 
-	/* Poolers need a primary, so a signal does not shorten the wait for one. */
+	/*
+	 * Poolers need a primary to point at, so keep waiting for one even after
+	 * a signal.
+	 */
 	if (!found && run->ctl->pooler_count > 0)
 	{
 		run->lost = run->lost || run->answered_us == 0;

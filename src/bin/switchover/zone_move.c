@@ -18,15 +18,24 @@
 
 #define LOOK_INTERVAL_US	100000
 
-/* Without --timeout: for what an interrupted run has begun, such as the former primary's restart. */
+/*
+ * How long the planning waits by default for what an interrupted run has
+ * begun, such as the former primary's restart.
+ */
 #define SETTLE_LIMIT_US		INT64CONST(15000000)
 
-/* A move that nobody has finished within a day is taken for the layout that is wanted. */
+/*
+ * How long the note of a move is valid.  If a move has not been finished
+ * within a day, the present roles are assumed to be the wanted layout.
+ */
 #define NOTE_LIFE_S			(24 * 60 * 60)
 
 #define MAY_CALL(function)	"has_function_privilege(to_regproc(" CTL_NAMES(function) "), 'EXECUTE')"
 
-/* A row for each member, of which the primary's count. */
+/*
+ * Returns a row for each member.  The OWN_* columns describe the server that
+ * answers, and the MEMBER_* columns are only used in the primary's answer.
+ */
 static const char *const look_query =
 "SELECT s.node_id, s.term, s.leader_id, " CTL_CLUSTER_ID " AS cluster_id, " CTL_STARTED_AT " AS started_at,"
 " " TAGS_SETTING ", current_setting('pg_leader.priority'),"
@@ -55,27 +64,27 @@ enum
 
 typedef struct ZoneNode
 {
-	const CtlNode *answer;		/* NULL: it has given none */
-	const char *note;			/* the primary's */
+	const CtlNode *answer;		/* its server's answer; NULL: none */
+	const char *note;			/* the primary's note on this node */
 	char		zone[CLUSTER_NAME_MAX + 1];
 } ZoneNode;
 
-/* That of the first primary that was found. */
+/* The cluster ID of the first primary that was found.  Servers of other clusters are excluded. */
 static const char *cluster_id = "";
 
-/* As of the last look. */
+/* The state of the cluster, as look() has last found it. */
 static CtlNode *primary;
 static int	primary_id;
 static RaftMembership membership;
 static ZoneNode nodes[RAFT_MAX_NODES];
 
-/* Waiting would not end the last refusal. */
+/* True if the last refusal is permanent, so that there is no point in trying again. */
 static bool is_final;
 
 static bool refuse(CtlZoneMove *move, const char *detail, const char *hint,
 				   const char *format,...) pg_attribute_printf(4, 5);
 
-/* Always returns false. */
+/* Stores an error in *move, and returns false. */
 static bool
 refuse(CtlZoneMove *move, const char *detail, const char *hint, const char *format,...)
 {
@@ -90,6 +99,10 @@ refuse(CtlZoneMove *move, const char *detail, const char *hint, const char *form
 	return false;
 }
 
+/*
+ * Sleeps briefly, and returns whether to retry a failed step: not after a
+ * signal, a permanent refusal, or end_us.
+ */
 static bool
 may_try_again(CtlZoneMove *move, int64 end_us)
 {
@@ -104,6 +117,7 @@ may_try_again(CtlZoneMove *move, int64 end_us)
  * ----------
  */
 
+/* Returns the role that is named in this field of the primary's answer. */
 static RaftNodeRole
 read_role(int row, int column)
 {
@@ -114,14 +128,19 @@ read_role(int row, int column)
 	return role;
 }
 
-/* A CtlSettled. */
+/* A CtlSettled: has a primary answered? */
 static bool
 has_primary(const CtlNode *asked, int count, const void *about)
 {
 	return ctl_view_find_primary(asked, count, NULL) != NULL;
 }
 
-/* A region that was given up may be among the servers. */
+/*
+ * Enters each server's answer and zone into nodes[]. Returns false if the
+ * servers belong to several clusters, or two of them are the same node.
+ * Servers of a region that was given up may be among them, and are only
+ * excluded.
+ */
 static bool
 take_answers(CtlZoneMove *move)
 {
@@ -151,6 +170,10 @@ take_answers(CtlZoneMove *move)
 	return true;
 }
 
+/*
+ * Queries all servers, and updates the static variables above.  Returns false,
+ * with an error in *move, unless there is exactly one primary.
+ */
 static bool
 look(CtlZoneMove *move, CtlSettled settled)
 {
@@ -171,7 +194,10 @@ look(CtlZoneMove *move, CtlSettled settled)
 	}
 	if (rival)
 	{
-		/* Two of one cluster have answered before and after a failover. */
+		/*
+		 * Two primaries of one cluster have merely answered before and after
+		 * a failover, so a retry helps then.
+		 */
 		is_final = ctl_view_differs(rival, primary, OWN_CLUSTER_ID);
 		return refuse(move, NULL, CTL_ONE_CLUSTER_HINT, "more than one server accepts writes");
 	}
@@ -203,7 +229,10 @@ look(CtlZoneMove *move, CtlSettled settled)
  * ----------
  */
 
-/* Reads one end; false if the text is no such thing. */
+/*
+ * Parses one end of a move's note into "roles", by node ID, and advances
+ * *text.  Returns false if no end follows.
+ */
 static bool
 read_end(const char **text, RaftNodeRole *roles)
 {
@@ -214,7 +243,10 @@ read_end(const char **text, RaftNodeRole *roles)
 	return true;
 }
 
-/* Would the plan take only such votes as the way to that end takes? */
+/*
+ * Does the plan lead toward this end of a noted move?  That is so if each node
+ * that the plan demotes gets its role at that end.
+ */
 static bool
 leads_to(const CtlZoneMove *move, const RaftNodeRole *end)
 {
@@ -226,7 +258,11 @@ leads_to(const CtlZoneMove *move, const RaftNodeRole *end)
 	return true;
 }
 
-/* Does the plan finish a move that was noted, or take it back?  Then this sets its origin. */
+/*
+ * Does the plan finish or undo an interrupted move?  That requires a recent
+ * note, and present roles that lie between its two ends.  If so, sets
+ * move->origin to the end that the plan leads away from.
+ */
 static bool
 continues_move(CtlZoneMove *move)
 {
@@ -246,7 +282,9 @@ continues_move(CtlZoneMove *move)
 	}
 	for (int i = 0; i < 2; i++)
 	{
-		/* At an end, no move is under way. */
+		/*
+		 * If the roles are exactly those of one end, no move is in progress.
+		 */
 		if (memcmp(move->before, ends[i], sizeof(move->before)) == 0)
 			return false;
 	}
@@ -260,6 +298,7 @@ continues_move(CtlZoneMove *move)
 	return false;
 }
 
+/* Formats roles as one end of a move's note: a digit for each node ID, up to the last member. */
 static char *
 format_end(const RaftNodeRole *roles)
 {
@@ -273,7 +312,11 @@ format_end(const RaftNodeRole *roles)
 	return text;
 }
 
-/* "plan" is an SQL expression, and an empty text removes the note. */
+/*
+ * Stores the note of a move at the primary, retrying until end_us.  "plan" is
+ * an SQL expression for its text; an empty text removes the note.  Before
+ * version 0.5 of the extension, nothing is stored.
+ */
 static bool
 write_note(CtlZoneMove *move, const char *plan, int64 end_us)
 {
@@ -296,7 +339,7 @@ write_note(CtlZoneMove *move, const char *plan, int64 end_us)
  * ----------
  */
 
-/* Is a node of that zone meant to have that role, or a higher one? */
+/* Does this zone have a node whose wanted role is "least" or higher? */
 static bool
 zone_has(const char *zone, RaftNodeRole least)
 {
@@ -308,6 +351,11 @@ zone_has(const char *zone, RaftNodeRole least)
 	return false;
 }
 
+/*
+ * Returns the role that the node is to have after a move.  Nodes of the target
+ * zones vote, and the others become replicas.  A node that does not answer
+ * keeps its role, and so does a witness in a zone without voters.
+ */
 static RaftNodeRole
 choose_role(Ctl *ctl, int id)
 {
@@ -331,8 +379,11 @@ is_in_zone(Ctl *ctl, int id)
 static const char *find_needed_zone(const RaftNodeRole *roles);
 
 /*
- * An older extension keeps no note, so there --yes has to say that a move is to be finished.  Roles
- * that survive the loss of any zone are taken for the layout that is wanted.
+ * Fills in the roles of the plan, and decides whether votes move: they do if
+ * the zone has no voter, or if an interrupted move is to be finished.  An
+ * older extension keeps no note of a move, so there the user has to say so
+ * with --yes.  Even then, roles that survive the loss of any zone are assumed
+ * to be the wanted layout.
  */
 static void
 plan_roles(CtlZoneMove *move)
@@ -355,7 +406,11 @@ plan_roles(CtlZoneMove *move)
 		move->of_zone[id] = is_in_zone(move->ctl, id) ? move->after[id] : RAFT_NODE_NONE;
 }
 
-/* A node without an answer may be in any zone. */
+/*
+ * Checks that each node that is to vote after the move is ready, and sets
+ * move->has_new_voters.  A voting node that does not answer is an error too,
+ * since it may be in any zone.
+ */
 static bool
 check_nodes(CtlZoneMove *move)
 {
@@ -377,6 +432,7 @@ check_nodes(CtlZoneMove *move)
 	return true;
 }
 
+/* Returns the node's priority if it is to be a voter of the target zone, and otherwise 0. */
 static int64
 priority_of(const CtlZoneMove *move, int id)
 {
@@ -384,7 +440,11 @@ priority_of(const CtlZoneMove *move, int id)
 		ctl_view_number(nodes[id].answer, OWN_PRIORITY, 0) : 0;
 }
 
-/* A voter that does not stream is chosen last, and then the primary says what it lacks. */
+/*
+ * Returns how good a successor the node is; higher is better.  Ready nodes
+ * come first, by priority.  A voter that does not stream is chosen only as a
+ * last resort, and the primary's check then reports what it lacks.
+ */
 static int64
 merit_of(const CtlZoneMove *move, int id)
 {
@@ -393,6 +453,11 @@ merit_of(const CtlZoneMove *move, int id)
 	return priority > 0 && !ctl_view_field(nodes[id].answer, OWN_OBSTACLE) ? priority + PG_INT32_MAX : priority;
 }
 
+/*
+ * Chooses the next primary: the node that the user has named, or the present
+ * primary if it qualifies, or else the best node of the zone.  Returns false
+ * if that node cannot become the primary.
+ */
 static bool
 plan_successor(CtlZoneMove *move)
 {
@@ -412,6 +477,7 @@ plan_successor(CtlZoneMove *move)
 			   "node %d cannot become the primary", move->successor_id);
 }
 
+/* Checks that enough nodes vote during and after the move, for min_copies and for a failover. */
 static bool
 check_numbers(CtlZoneMove *move)
 {
@@ -429,7 +495,10 @@ check_numbers(CtlZoneMove *move)
 		return refuse(move, NULL, "Add nodes to the zone, or lower that with \"pg_leaderctl min-copies\".",
 					  "the zone would have fewer voters than min_copies, which is %d", membership.min_copies);
 
-	/* See raise_roles() in raft/membership_plan.c. */
+	/*
+	 * The leader never gives a vote to a second node alone; see raise_roles()
+	 * in raft/membership_plan.c.
+	 */
 	if (meanwhile == 2 && move->has_new_voters && membership.min_copies == 1)
 		return refuse(move, NULL, "Add a node to the zone.", "a second node gets its vote only along with a third");
 	return voting >= 3 || move->ctl->is_confirmed || memcmp(move->before, move->after, sizeof(move->after)) == 0 ||
@@ -437,7 +506,10 @@ check_numbers(CtlZoneMove *move)
 			   "only %d of the nodes would vote, so there would be no failover", voting);
 }
 
-/* The roles as a membership, for its quorums. */
+/*
+ * Returns the membership with these roles, for computing its quorums.  The
+ * result is valid until the next call.
+ */
 static const RaftMembership *
 membership_with(const RaftNodeRole *roles)
 {
@@ -449,7 +521,7 @@ membership_with(const RaftNodeRole *roles)
 	return &layout;
 }
 
-/* How many nodes may fail with those roles. */
+/* Returns how many voting nodes may fail, with these roles, before the majority is lost. */
 static int
 count_spare_nodes(const RaftNodeRole *roles)
 {
@@ -458,7 +530,10 @@ count_spare_nodes(const RaftNodeRole *roles)
 	return quorum_set_count(&majority.members) - majority.needed;
 }
 
-/* A zone whose loss would stop writes or could lose commits, as "check" judges it; or NULL. */
+/*
+ * Returns a zone whose loss, with these roles, would stop writes or could lose
+ * commits, as "check" judges it.  Returns NULL if there is none.
+ */
 static const char *
 find_needed_zone(const RaftNodeRole *roles)
 {
@@ -483,7 +558,11 @@ find_needed_zone(const RaftNodeRole *roles)
 	return NULL;
 }
 
-/* The run that has begun a move has judged it, by the roles that there were then. */
+/*
+ * Refuses a move after which the cluster would survive fewer failures, unless
+ * --yes was given.  A resumed move is not checked, since the run that began it
+ * has done that, against the original roles.
+ */
 static bool
 check_strength(CtlZoneMove *move)
 {
@@ -500,6 +579,10 @@ check_strength(CtlZoneMove *move)
 			   count_spare_nodes(move->after), count_spare_nodes(move->before));
 }
 
+/*
+ * Makes one attempt to plan and check the move.  Returns false, with an error
+ * in *move, if the move is refused.
+ */
 static bool
 try_plan(CtlZoneMove *move)
 {
@@ -511,7 +594,10 @@ try_plan(CtlZoneMove *move)
 	if (ctl_view_number(primary, OWN_REQUESTS, 0) > 0)
 		return refuse(move, NULL, NULL, "another switchover or change of roles is in progress");
 
-	/* A replica that is starting may be what the zone lacks. */
+	/*
+	 * The refusals below are permanent only if all members have answered.
+	 * Otherwise a replica that is still starting may be what the zone lacks.
+	 */
 	is_final = true;
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
 		is_final &= move->before[id] == RAFT_NODE_NONE || nodes[id].answer;
@@ -571,7 +657,10 @@ ctl_zone_move_show(const CtlZoneMove *move)
 	}
 }
 
-/* Asks whichever node is the primary now.  To ask twice does no harm. */
+/*
+ * Asks the current primary to give the node this wanted role, unless it has
+ * that already.  Returns false on failure.  The call can safely be repeated.
+ */
 static bool
 try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
 {
@@ -591,7 +680,10 @@ try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
 	return true;
 }
 
-/* Gives the role "new" to the nodes that are replicas in "low", and have that role in "high". */
+/*
+ * Gives the role "new" to each node that is a replica in "low" and has "role"
+ * in "high".  Retries until end_us, and returns false on failure.
+ */
 static bool
 set_roles(CtlZoneMove *move, const RaftNodeRole *low, const RaftNodeRole *high, RaftNodeRole role, RaftNodeRole new,
 		  int64 end_us)
@@ -607,7 +699,10 @@ set_roles(CtlZoneMove *move, const RaftNodeRole *low, const RaftNodeRole *high, 
 	return true;
 }
 
-/* The leader gives a node its vote when that has caught up. */
+/*
+ * Do all nodes that are to vote after the move have their roles yet?  The
+ * leader gives a node its vote only when the node has caught up.
+ */
 static bool
 have_votes(CtlZoneMove *move)
 {
@@ -642,7 +737,11 @@ ctl_zone_move_raise(CtlZoneMove *move, int64 end_us)
 		await_votes(move, end_us);
 }
 
-/* A new primary may have left voters behind that were slow to follow it. */
+/*
+ * Takes the votes of the nodes outside the zone, witnesses first.  It first
+ * waits again until the zone's nodes have their votes, since the new primary
+ * may have suspended voters that were slow to follow it.
+ */
 bool
 ctl_zone_move_lower(CtlZoneMove *move, int64 end_us)
 {
@@ -654,7 +753,11 @@ ctl_zone_move_lower(CtlZoneMove *move, int64 end_us)
 bool
 ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 {
-	/* A successor that was a voter before may be so from an interrupted run. */
+	/*
+	 * Take the new votes back only if the primary is one of the previous
+	 * voters.  If the successor was a voter before this run, an interrupted
+	 * run may have made it one, so the move does not count as undone.
+	 */
 	return look(move, has_primary) && move->before[primary_id] == RAFT_NODE_VOTER &&
 		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA, end_us) &&
 		set_roles(move, move->before, move->after, RAFT_NODE_VOTER, RAFT_NODE_REPLICA, end_us) &&
@@ -662,7 +765,10 @@ ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 		 memcmp(move->before, move->after, sizeof(move->after)) == 0);
 }
 
-/* A note that stays does no harm while the roles are at one of its ends. */
+/*
+ * Removes the note of the move.  A failure is ignored, since a leftover note
+ * does no harm while the roles are at one of its ends.
+ */
 void
 ctl_zone_move_forget(CtlZoneMove *move)
 {
