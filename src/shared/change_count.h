@@ -1,15 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * change_count.h
- *		What one process tells many, in shared memory: data behind a counter
- *		that is odd while they change.
+ *		A sequence counter by which many processes read data in shared memory that one process
+ *		writes.  The counter is odd while the data is being changed.
  *
- * The protocol of st_changecount (utils/backend_status.h).  There is one writer
- * at a time, and it waits for nobody: a backend that is stopped, or thousands
- * that ask, never delay an election.  A reader copies the data, and once more
- * if they have changed meanwhile.
- *
- * A copy of n bytes costs the reader what memcpy() takes, and two loads.
+ * This is the protocol of PostgreSQL's st_changecount (utils/backend_status.h).  There is one
+ * writer at a time, and it never waits for readers, so neither a stopped backend nor thousands of
+ * busy ones can delay an election.  A reader copies the data, and tries again if the counter has
+ * changed meanwhile.  That costs it a memcpy() and two loads.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,8 +18,9 @@
 #include "port/atomics.h"
 
 /*
- * A writer needs about a microsecond, unless it does not get a processor.  One
- * that has not ended after a second was stopped in the middle.
+ * How often change_copy() tries, and how long it pauses in between.  A writer needs about a
+ * microsecond unless it is descheduled.  If it has not finished after all attempts, it was stopped
+ * in the middle of its write.
  */
 #define CHANGE_READ_ATTEMPTS	5000
 #define CHANGE_READ_PAUSE_US	100
@@ -37,7 +36,7 @@ change_init(ChangeCount *count)
 	pg_atomic_init_u64(&count->value, 0);
 }
 
-/* Writer: between these two, write the data. */
+/* Begins a write of the protected data.  The writer calls change_end() when it is done. */
 static inline void
 change_begin(ChangeCount *count)
 {
@@ -45,6 +44,7 @@ change_begin(ChangeCount *count)
 	pg_write_barrier();
 }
 
+/* Ends a write of the protected data, so that readers accept their copies again. */
 static inline void
 change_end(ChangeCount *count)
 {
@@ -52,7 +52,10 @@ change_end(ChangeCount *count)
 	pg_atomic_write_u64(&count->value, pg_atomic_read_u64(&count->value) + 1);
 }
 
-/* Reader: copy the data; false: they are being written. */
+/*
+ * Makes one attempt to copy the protected data.  Returns false if a write was in progress, in which
+ * case the copy may be torn.
+ */
 static inline bool
 change_try_copy(ChangeCount *count, void *copy, const void *data, size_t size)
 {
@@ -64,7 +67,10 @@ change_try_copy(ChangeCount *count, void *copy, const void *data, size_t size)
 	return before % 2 == 0 && pg_atomic_read_u64(&count->value) == before;
 }
 
-/* Reader that may wait a moment; false: the writer was stopped in the middle. */
+/*
+ * Copies the protected data, and retries for a moment while a write is in progress.  Returns false
+ * if the writer does not finish, because it was stopped in the middle.
+ */
 static inline bool
 change_copy(ChangeCount *count, void *copy, const void *data, size_t size)
 {

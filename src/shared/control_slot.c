@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * control_slot.c
- *		Requests of SQL functions to the ticker, and its answers.
+ *		Passes requests of SQL functions to the ticker, and its answers back.
  *
  * Locks: see control_slot.h.
  *
@@ -23,9 +23,7 @@ control_slot_init(ControlSlot *slot, LWLock *lock)
 		pg_atomic_init_u64(&slot->outcomes[i], 0);
 }
 
-/*
- * A backend
- */
+/* Functions for backends */
 
 uint64
 control_slot_prepare(ControlSlot *slot, ControlRequest request, int32 argument,
@@ -77,9 +75,7 @@ control_slot_outcome(ControlSlot *slot, uint64 ticket)
 	return word >> 8 == ticket ? (RaftOutcome) (word & 0xff) : RAFT_OUTCOME_UNKNOWN;
 }
 
-/*
- * The ticker
- */
+/* Functions for the ticker */
 
 bool
 control_slot_take(ControlSlot *slot, ControlCall *call)
@@ -105,7 +101,7 @@ control_slot_take(ControlSlot *slot, ControlCall *call)
 		call->change = requester.change;
 	}
 	else
-		call->request = CONTROL_NONE;	/* nobody waits any more */
+		call->request = CONTROL_NONE;	/* its backend no longer waits */
 	return true;
 }
 

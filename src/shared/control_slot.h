@@ -1,24 +1,23 @@
 /*-------------------------------------------------------------------------
  *
  * control_slot.h
- *		Requests of SQL functions to the ticker, and its answers: one at a time.
+ *		Passes requests of SQL functions to the ticker, and its answers back, one at a time.
  *
- * A backend holds "lock" (exclusive) from before it writes the request until it
- * has read the answer; the ticker never takes that lock.  The backend stores the
- * request's number, one above that of the last, together with what is asked for
- * and its argument in one word, and sets the ticker's latch; the ticker fills in
- * the result, then sets answer_sequence to the request's number and wakes the
- * backend.  A backend that gives up waiting swaps its request for CONTROL_NONE,
- * so that nothing is carried out later.  One word: or the ticker, which takes no
- * lock, might see the request of one backend with the argument of another.
+ * A backend holds "lock" exclusively from before it writes its request until it has read the
+ * answer.  The ticker never takes that lock.  The backend stores the request's number, which is one
+ * above the previous one, together with the kind of request and its argument in one atomic word,
+ * and sets the ticker's latch.  The ticker fills in the result, sets answer_sequence to the
+ * request's number, and wakes the backend.  A backend that gives up waiting replaces its request
+ * with CONTROL_NONE, so that it is not carried out later.  A single word is used because the
+ * ticker, which takes no lock, might otherwise see one backend's request with another's argument.
  *
- * Who asks does not fit into the word, and is written before it.  If the ticker
- * finds another requester there, or one that is being written, another backend
- * has the slot already, and nobody waits for this request any more.
+ * The description of the requester does not fit into the word, and is written before it.  If the
+ * ticker finds the requester of another request there, or one that is being written, then another
+ * backend has taken over the slot, and no process waits for this request any more.
  *
- * A change of the membership is answered as soon as the core has taken it, with a
- * ticket.  The backend then waits for the ticket's outcome without the lock, so
- * that a switchover is not kept waiting.
+ * A change of the membership is answered with a ticket as soon as the core has accepted it.  The
+ * backend then waits for the ticket's outcome without the lock, so that it does not delay a
+ * switchover.
  *
  *-------------------------------------------------------------------------
  */
@@ -41,35 +40,42 @@ typedef enum ControlRequest
 	CONTROL_TRANSFER,			/* argument: the node that is to lead */
 	CONTROL_FORGET_STATE,
 	CONTROL_CHECK_SWITCHOVER,	/* argument: a node, or CONTROL_ANY_NODE */
-	CONTROL_PREPARE_SWITCHOVER, /* likewise */
-	CONTROL_CHANGE				/* of the membership: a ControlChange */
+	CONTROL_PREPARE_SWITCHOVER, /* argument: a node, or CONTROL_ANY_NODE */
+	CONTROL_CHANGE				/* change the membership; see ControlChange */
 } ControlRequest;
 
 #define CONTROL_ANY_NODE	255
 
-/* Outcomes that are kept for backends that have not looked yet. */
+/* How many outcomes of membership changes are kept for the backends that wait for them. */
 #define CONTROL_OUTCOMES	32
 
+/* A request to change the membership. */
 typedef struct ControlChange
 {
 	RaftRequest request;
-	PeerName	address;		/* of which request.address is the digest */
-	bool		only_checks;	/* a force: answer, but change nothing */
+	PeerName	address;		/* the address whose digest is in
+								 * request.address */
+	bool		only_checks;	/* for a forced new cluster: answer, but
+								 * change nothing */
 
-	/* The membership from which the backend has made the request. */
+	/*
+	 * These two identify the membership on which the backend has based the
+	 * request.
+	 */
 	uint64		cluster_id;
 	RaftStamp	stamp;
 
-	char		purpose[PEER_HOST_MAX + 80];	/* "remove node 2" */
+	char		purpose[PEER_HOST_MAX + 80];	/* for messages, such as
+												 * "remove node 2" */
 } ControlChange;
 
-/* Who asks. */
+/* The session that makes a request, and the parts of the request that do not fit into its word. */
 typedef struct ControlRequester
 {
-	uint64		number;			/* of the request */
-	int			pid;			/* of the session */
+	uint64		number;			/* number of the request */
+	int			pid;			/* process ID of the session */
 	char		words[HISTORY_REQUESTER_SIZE];	/* user, database, client ... */
-	ControlChange change;		/* CONTROL_CHANGE */
+	ControlChange change;		/* only for CONTROL_CHANGE */
 } ControlRequester;
 
 typedef struct ControlSlot
@@ -82,22 +88,30 @@ typedef struct ControlSlot
 	pg_atomic_uint64 answer_sequence;	/* number of the request that the
 										 * fields below answer */
 	RaftResult	result;
-	uint64		wait_ns;		/* FORGET_STATE: until it is carried out */
-	int32		successor;		/* STEP_DOWN: who was named, or none */
-	uint64		term;			/* this node's before the request was carried
-								 * out: TRANSFER, that of the leadership given
-								 * up */
-	char		detail[SHARED_NOTE_SIZE];	/* RAFT_NOT_ELIGIBLE, RAFT_BUSY,
-											 * RAFT_REFUSED: why, a sentence */
-	char		hint[SHARED_NOTE_SIZE]; /* CHANGE: what to do, or empty */
-	uint64		ticket;			/* CHANGE: the last that was issued */
+	uint64		wait_ns;		/* FORGET_STATE: time until the state is
+								 * forgotten */
+	int32		successor;		/* STEP_DOWN: the node that was named, or
+								 * RAFT_NO_NODE */
 
-	pg_atomic_uint64 outcomes[CONTROL_OUTCOMES];	/* ticket and RaftOutcome */
+	/*
+	 * This node's term before the request; for TRANSFER, the term of the
+	 * leadership that ends.
+	 */
+	uint64		term;
+	char		detail[SHARED_NOTE_SIZE];	/* the reason for
+											 * RAFT_NOT_ELIGIBLE, RAFT_BUSY or
+											 * RAFT_REFUSED, as a sentence */
+	char		hint[SHARED_NOTE_SIZE]; /* CHANGE: advice for the user, or
+										 * empty */
+	uint64		ticket;			/* CHANGE: the last ticket that was issued */
+
+	pg_atomic_uint64 outcomes[CONTROL_OUTCOMES];	/* each a ticket and its
+													 * RaftOutcome */
 } ControlSlot;
 
 /*
- * Number (48 bits), argument (8 bits: a node id, or 0) and ControlRequest (8
- * bits).
+ * The word of a request consists of its number (48 bits), its argument (8 bits: a node ID, or 0)
+ * and a ControlRequest (8 bits).
  */
 #define CONTROL_WORD(number, request, argument) \
 	(((uint64) (number) << 16) | ((uint64) (argument) << 8) | (uint64) (request))
@@ -113,44 +127,58 @@ typedef struct ControlCall
 	uint64		number;
 	ControlRequest request;
 	int32		argument;
-	RaftResult	result;			/* what the core said */
-	const char *detail;			/* as ControlSlot.detail */
-	ControlChange change;		/* CONTROL_CHANGE */
-	int			requester_pid;	/* who asked; 0: nobody */
-	char		requested_by[HISTORY_REQUESTER_SIZE];	/* in words */
+	RaftResult	result;			/* the core's answer */
+	const char *detail;			/* points to ControlSlot.detail */
+	ControlChange change;		/* only for CONTROL_CHANGE */
+	int			requester_pid;	/* the requesting session; 0: none */
+	char		requested_by[HISTORY_REQUESTER_SIZE];	/* its description */
 } ControlCall;
 
-/* The creation of shared memory, once. */
+/* Initializes the slot when shared memory is created. */
 extern void control_slot_init(ControlSlot *slot, LWLock *lock);
 
 /*
- * A backend that holds the lock: write down who asks, in words and by its process
- * id; returns the request's word, by which to ask, and to look for the answer.
- * "change" is NULL but for CONTROL_CHANGE.
+ * Stores the description and process ID of the requester, and returns the word of the new request,
+ * which the caller then passes to control_slot_ask().  The calling backend must hold the slot's
+ * lock.  "change" is NULL except for CONTROL_CHANGE.
  */
 extern uint64 control_slot_prepare(ControlSlot *slot, ControlRequest request,
 								   int32 argument, const ControlChange *change,
 								   const char *requester, int session);
+
+/* Makes a prepared request visible to the ticker.  The caller has to wake the ticker. */
 extern void control_slot_ask(ControlSlot *slot, uint64 word);
+
+/*
+ * Returns whether the ticker has answered the request.  If so, the slot's result fields can be
+ * read.
+ */
 extern bool control_slot_is_answered(ControlSlot *slot, uint64 word);
 
 /*
- * Nobody waits for the answer any more, so the request must not be carried out
- * later.  The ticker may be quicker, even now.  Also without the lock.
+ * Cancels a request whose backend no longer waits, so that it is not carried out later.  The ticker
+ * may nevertheless have taken it already.  The lock need not be held.
  */
 extern void control_slot_withdraw(ControlSlot *slot, uint64 word);
 
 /*
- * The ticker: copy what is asked for; false: nothing new.  Then fill in the
- * slot's answer, and tell that it is there.
+ * Copies the pending request to *call, or returns false if there is no new one.  The ticker calls
+ * this, fills in the slot's result fields, and then calls control_slot_answer(), which publishes
+ * them and wakes the backend.
  */
 extern bool control_slot_take(ControlSlot *slot, ControlCall *call);
 extern void control_slot_answer(ControlSlot *slot, const ControlCall *call);
 
-/* The ticker: tell what has become of a change, and wake who waits at "answered". */
+/*
+ * Publishes the outcome of a membership change, and wakes the backends that wait on "answered".
+ * Ticker only.
+ */
 extern void control_slot_set_outcome(ControlSlot *slot, uint64 ticket, RaftOutcome outcome);
 
-/* Without the lock.  RAFT_OUTCOME_UNKNOWN also if it is no longer kept. */
+/*
+ * Returns the outcome of the membership change with that ticket, or RAFT_OUTCOME_UNKNOWN if it is
+ * no longer kept.  Needs no lock.
+ */
 extern RaftOutcome control_slot_outcome(ControlSlot *slot, uint64 ticket);
 
 #endif							/* PG_LEADER_CONTROL_SLOT_H */

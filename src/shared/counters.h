@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * counters.h
- *		What each worker counts, and keeps for its successor.
+ *		The workers' counters, and the state that a worker leaves for the next process of its kind.
  *
- * Each worker writes its own; others read the atomics, and set maxima to 0
- * (shared_state.h).  They only grow while the server runs.
+ * Each worker writes only its own counters.  Other processes read the atomic ones, and may reset
+ * the maxima to 0 (statistics.h).  All other counters only grow while the server runs.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,17 +20,18 @@
 /* Counted by the receiver. */
 typedef struct ReceiverCounters
 {
-	pg_atomic_uint64 datagrams; /* received, whatever became of them */
+	pg_atomic_uint64 datagrams; /* all received, even if dropped later */
 	pg_atomic_uint64 by_type[RAFT_MESSAGE_TYPE_LAST + 1];	/* handed to the ticker,
 															 * by RaftMessageType */
-	pg_atomic_uint64 by_peer[RAFT_MAX_NODES];	/* likewise, by sender */
+	pg_atomic_uint64 by_peer[RAFT_MAX_NODES];	/* handed to the ticker, by
+												 * sender */
 	pg_atomic_uint64 inbox_max; /* greatest number of messages in the inbox */
 	pg_atomic_uint64 dropped[WIRE_DROP_REASONS];	/* by WireDrop */
 
 	/*
-	 * Why a peer's datagrams were last refused (WireDrop, WIRE_OK if they
-	 * were not) and when, by clock.h: so that the views can say why a peer is
-	 * not counted.
+	 * For each peer, the reason for which its datagram was last dropped (a
+	 * WireDrop, or WIRE_OK if none was), and the time of that by clock.h. The
+	 * views use these to explain why a peer is not heard.
 	 */
 	pg_atomic_uint32 peer_drop[RAFT_MAX_NODES];
 	pg_atomic_uint64 peer_drop_ns[RAFT_MAX_NODES];
@@ -39,13 +40,14 @@ typedef struct ReceiverCounters
 /* Counted by the ticker. */
 typedef struct TickerCounters
 {
-	pg_atomic_uint64 outbox_full;	/* messages dropped before the sender */
+	pg_atomic_uint64 outbox_full;	/* messages dropped as the outbox was full */
 	pg_atomic_uint64 outbox_max;	/* greatest number of messages in the
 									 * outbox */
 	pg_atomic_uint64 state_writes;
-	pg_atomic_uint64 state_write_ns;	/* total */
+	pg_atomic_uint64 state_write_ns;	/* total time of these writes */
 	pg_atomic_uint64 state_write_max_ns;
-	pg_atomic_uint64 late_max_ns;	/* longest time it woke too late */
+	pg_atomic_uint64 late_max_ns;	/* the most by which it overslept a
+									 * deadline */
 } TickerCounters;
 
 /* Counted by the sender. */
@@ -54,74 +56,80 @@ typedef struct SenderCounters
 	pg_atomic_uint64 datagrams; /* handed to the network */
 	pg_atomic_uint64 by_type[RAFT_MESSAGE_TYPE_LAST + 1];	/* by RaftMessageType */
 	pg_atomic_uint64 by_peer[RAFT_MAX_NODES];	/* by addressee */
-	pg_atomic_uint64 errors;	/* refused by it */
-	pg_atomic_uint64 exit_resignation;	/* resignations sent at the end */
+	pg_atomic_uint64 errors;	/* datagrams that the network refused */
+	pg_atomic_uint64 exit_resignation;	/* resignations sent when the sender
+										 * exited */
 } SenderCounters;
 
-/* Room for a RaftRole's or RaftReason's words. */
+/* Buffer size for the name of a RaftRole or a RaftReason. */
 #define LEADER_CHANGE_WORD_SIZE	64
 
+/* A change of the leader, as it is delivered to a listener (hook/leader_change.h). */
 typedef struct LeaderChange
 {
-	uint64		sequence;		/* 0: there are none yet; grows with each
-								 * change, by more if some were too brief to
-								 * be seen */
+	uint64		sequence;		/* 0: no change yet; grows by more than 1 if
+								 * changes were too brief to be seen */
 	int32		leader_id;		/* RAFT_NO_NODE: none is known */
 	int32		leader_port;	/* its PostgreSQL port; 0: not known */
-	uint64		term;			/* the leader's; without one, this node's or
-								 * the last leader's, whichever is greater */
-	char		role[LEADER_CHANGE_WORD_SIZE];	/* this node's */
-	char		reason[LEADER_CHANGE_WORD_SIZE];	/* why it changed */
+	uint64		term;			/* the leader's term; without a leader, the
+								 * greater of this node's and the last
+								 * leader's */
+	char		role[LEADER_CHANGE_WORD_SIZE];	/* this node's role */
+	char		reason[LEADER_CHANGE_WORD_SIZE];	/* why that role last
+													 * changed */
 
-	int32		old_leader;		/* last leader that the listener was told of
-								 * before; RAFT_NO_NODE: none */
-	uint64		skipped;		/* changes since then of which it was not */
+	int32		old_leader;		/* the last leader that was delivered to the
+								 * listener before; or RAFT_NO_NODE */
+	uint64		skipped;		/* changes since then that were not delivered */
 } LeaderChange;
 
 /*
- * What a listener has to know of its predecessor.  It alone writes this;
- * another one begins only when it has ended.
+ * The progress of a worker that acts on changes of the leader.  It is in shared memory so that the
+ * worker's next process can continue from there.  Only that worker writes it, and its processes
+ * never overlap.
  */
 typedef struct LeaderListener
 {
 	LeaderChange newest;
-	uint64		seen_changes;	/* published.leader_changes up to which
-								 * "newest" has it all */
-	uint64		begun_sequence; /* of the change that it has begun last */
-	uint64		finished_sequence;	/* and finished */
+	uint64		seen_changes;	/* published.leader_changes when "newest" was
+								 * recorded */
+	uint64		begun_sequence; /* number of the change that was begun last */
+	uint64		finished_sequence;	/* number of the one that was finished
+									 * last */
 } LeaderListener;
 
-/* What the hook runner has been told, and its counters. */
+/* The hook runner's progress through the changes of the leader, and its counters. */
 typedef struct HookState
 {
 	TimestampTz start;			/* when sequence numbers began at 1 */
 	LeaderListener listener;
 
-	pg_atomic_uint64 runs;		/* begun, repetitions included */
-	pg_atomic_uint64 failures;	/* ended with a status other than 0, time-outs
-								 * included; or could not begin */
-	pg_atomic_uint64 timeouts;	/* ended as they took too long */
-	pg_atomic_uint64 retries;	/* repetitions of failed ones */
-	pg_atomic_uint64 skipped;	/* changes that no run has told of, as newer
-								 * ones came */
+	pg_atomic_uint64 runs;		/* runs begun, including retries */
+	pg_atomic_uint64 failures;	/* runs that returned a status other than 0,
+								 * timed out, or could not start */
+	pg_atomic_uint64 timeouts;	/* runs that exceeded the time limit */
+	pg_atomic_uint64 retries;	/* retries of failed runs */
+	pg_atomic_uint64 skipped;	/* changes that were superseded before they
+								 * got a run */
 	pg_atomic_uint64 run_ns;	/* total time of all runs */
-	pg_atomic_uint64 run_max_ns;	/* of the longest */
-	pg_atomic_uint64 last_run_ns;	/* of the last one that has ended */
-	pg_atomic_uint32 last_status;	/* its exit status, as a shell tells it */
-	pg_atomic_uint64 last_sequence; /* what it told of */
+	pg_atomic_uint64 run_max_ns;	/* duration of the longest run */
+	pg_atomic_uint64 last_run_ns;	/* duration of the last finished run */
+	pg_atomic_uint32 last_status;	/* that run's exit status */
+	pg_atomic_uint64 last_sequence; /* number of that run's change */
 } HookState;
 
-/* What the ticker tells of the algorithm log. */
+/* The state of the algorithm log, as the ticker publishes it. */
 typedef struct LoggerState
 {
-	pg_atomic_uint32 pid;		/* of the child that writes it; 0: none runs */
-	pg_atomic_uint64 lost;		/* events that are not in it */
-	uint64		untold;			/* of these, those that no line tells of yet */
+	pg_atomic_uint32 pid;		/* the child that writes the log; 0: none runs */
+	pg_atomic_uint64 lost;		/* events that could not be logged */
+	uint64		untold;			/* lost events that the log has not reported
+								 * yet */
 } LoggerState;
 
 /*
- * Whatever is counted and only grows while the server runs: nothing but
- * uint64s, so that one can be subtracted from another.  Times in nanoseconds.
+ * A copy of all counters that only grow while the server runs.  It must consist of nothing but
+ * uint64s, because one copy is subtracted from another word by word.  Times are in nanoseconds.
  */
 typedef struct Totals
 {
@@ -148,18 +156,20 @@ typedef struct Totals
 	uint64		log_events_lost;
 } Totals;
 
-/* Where the statistics that users see begin. */
+/*
+ * The counters' values at the last reset, which are subtracted from the statistics that users see.
+ */
 typedef struct Baseline
 {
-	LWLock	   *lock;			/* guards the rest */
+	LWLock	   *lock;			/* guards the other fields */
 	TimestampTz reset_at;
-	Totals		totals;			/* as they were then */
+	Totals		totals;			/* the counters at reset_at */
 } Baseline;
 
 /*
- * Raise a maximum, whose only other writer is whoever resets it to 0: a value
- * that was compared before the reset may be left out or stay, as if it had
- * come just before or after.
+ * Raises *maximum to "value" if that is greater.  The only other writer is a reset of the
+ * statistics to 0, so no atomic exchange is needed: in a race, the value is either lost or kept, as
+ * if it had come just before or after the reset.
  */
 static inline void
 counters_raise(pg_atomic_uint64 *maximum, uint64 value)

@@ -10,7 +10,10 @@
 #include "shared/failover_note.h"
 #include "shared/shared_state.h"
 
-/* Messages of libpq's have several lines, and monitoring may read only one. */
+/*
+ * Appends text to a note as far as it fits, with newlines turned into spaces and tabs removed.
+ * Error messages of libpq have several lines, and a monitoring tool may read only the first.
+ */
 static void
 append_to_line(char line[SHARED_NOTE_SIZE], const char *text)
 {
@@ -56,7 +59,10 @@ failover_note_read(NoteTopic topic)
 	return note;
 }
 
-/* Not a table, so that the compiler notices a topic without a code. */
+/*
+ * Returns the finding code that failover_note_set() uses for a topic.  This is a switch instead of
+ * a table, so that the compiler warns of a topic without a code.
+ */
 static FindingCode
 code_of_topic(NoteTopic topic)
 {

@@ -12,35 +12,39 @@
 #include "shared/published_state.h"
 
 /*
- * The findings that only one process can know, in the order of "note".  Each topic has room
- * for one; code_of_topic() has its usual code.
+ * The topics of findings that only one process can know, in the order in which the column "note"
+ * shows them.  Each topic holds at most one finding.  code_of_topic() returns its usual code.
  */
 typedef enum NoteTopic
 {
 	NOTE_STANDBY = 0,			/* why this standby does not follow */
-	NOTE_CONFIGURATION,			/* what its configuration files have lost */
-	NOTE_SHARED_CONFIG,			/* why it lacks the shared configuration */
-	NOTE_PROPOSAL,				/* a change of it that is not confirmed */
+	NOTE_CONFIGURATION,			/* what the configuration files have lost */
+	NOTE_SHARED_CONFIG,			/* why this node lacks the shared
+								 * configuration */
+	NOTE_PROPOSAL,				/* an unconfirmed change of that configuration */
 	NOTE_SERVICE,				/* why this server cannot serve */
-	NOTE_LOGIN,					/* why it cannot log in at another node */
+	NOTE_LOGIN,					/* why this node cannot log in at another */
 	NOTE_DIFFERENCE,			/* a setting that differs between nodes */
 	NOTE_SWITCHOVER,			/* what a switchover waits for */
 	NOTE_RESTART,				/* what a restart waits for, or who restarts */
-	NOTE_KEPT_WAL,				/* for whom no WAL is kept */
+	NOTE_KEPT_WAL,				/* members for which no WAL is kept */
 	NOTE_SLOT_COPIES,			/* why a replication slot does not fail over */
-	NOTE_SLOT_WAL,				/* what a copy of one lacks */
-	NOTE_UNUSED_SLOTS,			/* one that was left here, or forgotten */
-	NOTE_TABLESPACES,			/* those that are not at their locations */
+	NOTE_SLOT_WAL,				/* WAL that a copied slot lacks */
+	NOTE_UNUSED_SLOTS,			/* a slot that was left here, or forgotten */
+	NOTE_TABLESPACES,			/* tablespaces that are not at their locations */
 	NOTE_REJOIN,				/* what would make a rejoin fail */
-	NOTE_HTTP,					/* why it does not listen; also without
-								 * failover */
+	NOTE_HTTP,					/* why the HTTP worker does not listen; also
+								 * used without failover */
 	NOTE_HELD_WAL,
 	NOTE_ARCHIVE
 } NoteTopic;
 
 #define NOTE_TOPICS			(NOTE_ARCHIVE + 1)
 
-/* A sentence as a process posts it: "text", or "text: detail".  See Finding for the detail. */
+/*
+ * A finding as a process posts it.  It is shown as "text", or as "text: detail".  See Finding for
+ * what belongs in the detail.
+ */
 typedef struct PostedNote
 {
 	FindingCode code;
@@ -49,26 +53,31 @@ typedef struct PostedNote
 	int			login_failure;	/* a LoginFailure, for the remedy; 0: none */
 } PostedNote;
 
-/* The same in shared memory. */
+/* A posted finding as it is kept in shared memory, with text and detail joined in "sentence". */
 typedef struct StoredNote
 {
 	FindingCode code;
 	int			login_failure;
-	int			text_length;	/* the rest is for those who have logged in */
+	int			text_length;	/* the detail follows; only clients that have
+								 * logged in may see it */
 	char		sentence[SHARED_NOTE_SIZE];
 } StoredNote;
 
 #define NOTE_SEPARATOR		": "
 
-/* Replaces the topic's finding. */
+/* Replaces the topic's finding.  An empty text removes it. */
 extern void failover_note_post(NoteTopic topic, PostedNote note);
+
+/* Returns a copy of the topic's finding, whose sentence is empty if there is none. */
 extern StoredNote failover_note_read(NoteTopic topic);
 
 /*
- * The same with the topic's usual code, and no detail: HTTP shows the whole sentence to
- * anybody.  An empty one ends the finding.
+ * Replaces the topic's finding with a sentence that has the topic's usual code and no detail, so
+ * the HTTP endpoint shows all of it to any client.  An empty sentence removes the finding.
  */
 extern void failover_note_set(NoteTopic topic, const char *sentence);
+
+/* Copies the sentence of the topic's finding, which is empty if there is none. */
 extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
 
 #endif							/* PG_LEADER_FAILOVER_NOTE_H */

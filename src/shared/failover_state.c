@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * failover_state.c
- *		Whose records a standby may confirm, and whose copies a primary counts.
+ *		Shares whose WAL a standby may confirm, and which standbys a primary counts for commits.
  *
  *-------------------------------------------------------------------------
  */
@@ -9,7 +9,10 @@
 
 #include "shared/failover_state.h"
 
-/* The term, which is a timeline, and above 0 the leader. */
+/*
+ * A packed RaftAckTarget has the leader's ID plus 1 in this many low bits, so that 0 means none.
+ * The term is in the bits above, where it fits because it is a timeline ID.
+ */
 #define LEADER_BITS		8
 
 StaticAssertDecl(RAFT_MAX_NODES < (1 << LEADER_BITS), "a node id and \"nobody\" must fit");
@@ -57,9 +60,9 @@ failover_state_init(FailoverState *state)
 }
 
 /*
- * The exchange is a full barrier, as is the one of who reads it.  So either the
- * walreceiver sees this, or what it has flushed by then is seen by whoever reads
- * the position after this.
+ * Publishes the target.  The exchange is a full barrier, and the reader has one too.  So either the
+ * walreceiver sees the new target, or a process that reads the WAL position after this call sees
+ * all that the walreceiver has flushed under the old one.
  */
 void
 failover_state_set_ack_target(FailoverState *state, const RaftAckTarget *ack_target)
@@ -91,7 +94,10 @@ failover_state_set_rule(FailoverState *state, const RaftCommitRule *rule)
 	(void) pg_atomic_fetch_add_u64(&state->rule_changes, 1);
 }
 
-/* The copy is repeated only if the ticker has finished another change meanwhile. */
+/*
+ * Copies the rule in force.  The copy is repeated only if the ticker has completed another change
+ * meanwhile.
+ */
 const RaftCommitRule *
 failover_state_rule(FailoverState *state)
 {

@@ -1,10 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * failover_state.h
- *		The fences of pg_leader.failover: what every commit, or every piece of WAL, has
- *		to read or write, and so takes no lock.
+ *		The shared state of pg_leader.failover that every commit, or every piece of WAL, has to read
+ *		or write, and that is therefore accessed without a lock.
  *
- * All else is in lifecycle.h.  All of it belongs to one life of the server.
+ * The rest of that state is in lifecycle.h.  All of it is reset whenever the server starts, or
+ * restarts in place.
  *
  *	field				written by			read by
  *	gates				transition_make()	any
@@ -40,12 +41,12 @@
 #include "storage/condition_variable.h"
 
 /*
- * The ticker's question "what does this server's WAL hold just before that
- * position?", and the failover worker's answer.
+ * The state of a WAL probe, by which the ticker asks the failover worker what this server's WAL
+ * holds just before a given position.
  *
- * The ticker must not wait for a disk, so it asks, and looks again later.  No
- * locks: while the state is WAL_PROBE_ASKED the other fields belong to the
- * failover worker, and otherwise to the ticker.
+ * The ticker must not wait for a disk, so it asks, and checks for the answer later.  There is no
+ * lock: while the state is WAL_PROBE_ASKED, the probe's other fields belong to the failover worker,
+ * and otherwise to the ticker.
  */
 typedef enum WalProbeState
 {
@@ -57,165 +58,223 @@ typedef enum WalProbeState
 typedef struct WalProbe
 {
 	pg_atomic_uint32 state;		/* a WalProbeState */
-	RaftPosition position;		/* not beyond this server's own */
+	RaftPosition position;		/* not beyond the end of this server's WAL */
 
-	/* The answer. */
-	bool		is_on_history;	/* this server's timeline contains it */
-	uint32		digest;			/* 0: pg_wal does not have that WAL */
+	/* The remaining fields are the failover worker's answer. */
+	bool		is_on_history;	/* this server's timeline history contains the
+								 * position */
+	uint32		digest;			/* of the WAL before it; 0: pg_wal does not
+								 * have that WAL */
 	bool		is_base_backup; /* this server's data is a base backup that
 								 * has never run as a primary */
 } WalProbe;
 
+/* The last proof of identity that the leader has accepted from a node's walreceiver. */
 typedef struct TakenProof
 {
-	uint64		session;		/* of the node that has made it */
+	uint64		session;		/* session of the node that made the proof */
 	uint32		serial;
 } TakenProof;
 
-/* See failover/replay/commit_pace.c. */
+/*
+ * The state by which commits are slowed to the pace of the standbys' replay.  See
+ * failover/replay/commit_pace.c.
+ */
 typedef struct CommitPace
 {
-	pg_atomic_uint64 rate;		/* the ticker's; bytes per second, or 0 */
-	pg_atomic_uint64 replayed;	/* by the standby that sets it */
-	pg_atomic_uint32 waiting;	/* commits */
-	pg_atomic_uint64 spent_until_ns;	/* later time has paid for no WAL */
-	pg_atomic_uint64 passed_at_ns;	/* when the last commit went on */
+	pg_atomic_uint64 rate;		/* set by the ticker, in bytes per second; 0:
+								 * no pacing */
+	pg_atomic_uint64 replayed;	/* replay position of the standby that sets
+								 * the pace */
+	pg_atomic_uint32 waiting;	/* commits that are waiting now */
+	pg_atomic_uint64 spent_until_ns;	/* the time after this has not been
+										 * used to pay for WAL */
+	pg_atomic_uint64 passed_at_ns;	/* when the last commit finished its wait */
 
-	/* For monitoring. */
-	pg_atomic_uint64 waited_at_ns;	/* when one last waited; 0: never */
+	/* The remaining fields are for monitoring. */
+	pg_atomic_uint64 waited_at_ns;	/* when a commit last waited; 0: never */
 	pg_atomic_uint64 paced_commits;
 	pg_atomic_uint64 paced_ns;
 } CommitPace;
 
 typedef struct FailoverState
 {
-	/* Those of the life cycle's state; changed under the lock, with it. */
+	/*
+	 * The GATE_ bits that say what the life cycle's current state permits.
+	 * They change together with that state, under SharedState.lock.
+	 */
 	pg_atomic_uint32 gates;
 
-	/* Was this node the leader at the end of the ticker's last turn? */
+	/*
+	 * Whether this node was the leader at the end of the last pass of the
+	 * ticker's main loop.
+	 */
 	pg_atomic_uint32 ticker_has_led;
 
 	/*
-	 * The timeline to which the server may be promoted; 0: none.  From then
-	 * on it is no standby, whatever becomes of the promotion.
+	 * The timeline to which the ticker has allowed the server to be promoted,
+	 * or 0.  Once this is set, the server no longer counts as a standby, even
+	 * if the promotion fails.
 	 */
 	pg_atomic_uint64 granted_timeline;
 
-	/* Whose records this standby may confirm: a packed RaftAckTarget. */
+	/*
+	 * The leader and term whose WAL this standby may confirm, as a packed
+	 * RaftAckTarget.
+	 */
 	pg_atomic_uint64 ack_target;
 
 	/*
-	 * This node's own, as of the last acknowledgement target; written before
-	 * that.
+	 * This node's incarnation when ack_target was last set.  It is written
+	 * before ack_target.
 	 */
 	pg_atomic_uint64 incarnation;
 
-	/* The STREAM_ID() of a stream that is to end, as another node leads. */
+	/*
+	 * The STREAM_ID() of a WAL stream that has to end because another node
+	 * leads now.
+	 */
 	pg_atomic_uint64 leaving;
 
 	/*
-	 * Where the WAL ends that the walreceiver has taken from its stream, on
-	 * disk or not yet; 0: none since the stream began.
+	 * The end of the WAL that the walreceiver has read from its stream,
+	 * whether or not it is on disk yet; 0 if it has read none since the
+	 * stream began.
 	 */
 	pg_atomic_uint64 taken;
 
 	/*
-	 * The WAL from one to the other is the beginning of a single record; see
-	 * position_note_incomplete().
+	 * The WAL between these two positions is the beginning of a single record
+	 * that is not complete yet; see position_note_incomplete().
 	 */
 	pg_atomic_uint64 incomplete_begin;
 	pg_atomic_uint64 incomplete_end;
 
-	/* The first timeline that was streamed but not joined yet; 0: none. */
+	/*
+	 * The first timeline from which WAL was streamed before the server has
+	 * durably recorded that it joined that timeline, or 0.  Positions from
+	 * that timeline on are provisional.
+	 */
 	pg_atomic_uint32 unjoined_timeline;
 
-	/* 1: recovery has made the data consistent; see position.h. */
+	/* Set to 1 once recovery has made the data consistent; see position.h. */
 	pg_atomic_uint32 is_consistent;
 
-	/* Up to where this primary has written with commit_quorum off; 0: never. */
+	/*
+	 * The WAL position up to which this primary has written with
+	 * commit_quorum off; 0 if it never has.
+	 */
 	pg_atomic_uint64 without_quorum;
 
-	/* From which TCP port the ticker probes its own server; 0: from none. */
+	/*
+	 * The local TCP port of the connection by which the ticker probes its own
+	 * server; 0 if there is none.
+	 */
 	pg_atomic_uint32 probe_port;
 
-	/* By node id: the walsender that serves it; 0: none does. */
+	/* By node ID, the walsender that serves the node; 0 if none does. */
 	pg_atomic_uint32 followers[RAFT_MAX_NODES];
 
 	/*
-	 * By node id: which incarnation that walsender serves.  Both are set
-	 * together under the lock, before the stream begins.
+	 * By node ID, the incarnation of the node that its walsender serves.  It
+	 * is set together with "followers", under SharedState.lock, before the
+	 * stream begins.
 	 */
 	pg_atomic_uint64 incarnations[RAFT_MAX_NODES];
 
 	/*
-	 * Both under the lock.  The serial number of this node's last proof; by
-	 * node id, the last one that was taken.  See
+	 * The serial number of the last proof of identity that this node's
+	 * walreceiver has made, and by node ID the last proof that this node has
+	 * accepted.  Both are guarded by SharedState.lock.  See
 	 * failover/peer/member_name.h.
 	 */
 	uint32		proofs_made;
 	TakenProof	proofs_taken[RAFT_MAX_NODES];
 
 	/*
-	 * rules[rule_changes % 2] is in force.  The ticker writes the other one,
-	 * so no reader has to wait for it.
+	 * The rule by which standbys count for commits is rules[rule_changes %
+	 * 2]. The ticker writes a new rule into the other element, so no reader
+	 * has to wait for it.
 	 */
 	pg_atomic_uint64 rule_changes;
 	RaftCommitRule rules[2];
 
-	/* By node id: what this server's WAL holds at that node's position. */
+	/*
+	 * By node ID, the probe of what this server's WAL holds at that node's
+	 * position.
+	 */
 	WalProbe	wal_probes[RAFT_MAX_NODES];
 
-	/* What the nodes tell each other about their servers. */
+	/* The status that the nodes report to each other about their servers. */
 	PeerStatusTable status_table;
 
 	LoadedState loaded;
 
-	/* For walsenders_committed(): where it starts counting, and its result. */
+	/*
+	 * For walsenders_committed(): the WAL position from which it starts
+	 * counting the standbys' copies, and the commit position that it last
+	 * found.
+	 */
 	pg_atomic_uint64 own_lsn;
 	pg_atomic_uint64 committed;
 
 	/*
-	 * For consumers: broadcast when that, or the published one, may have
-	 * grown.
+	 * Broadcast when "committed", or the published commit position, may have
+	 * advanced.  The walsenders of consumers wait on it.
 	 */
 	ConditionVariable committed_changed;
 
-	/* When a consumer last found that it had waited for long; 0: none has. */
+	/*
+	 * When a consumer of WAL last found that it had waited a long time for
+	 * the commit position; 0 if none has.
+	 */
 	pg_atomic_uint64 consumer_held_ns;
 
-	/* How many processes hold a commit whose client was disconnected. */
+	/*
+	 * The number of backends that still wait for the confirmation of a commit
+	 * although their clients were disconnected.
+	 */
 	pg_atomic_uint32 abandoned;
 
 	/*
-	 * Where the newest commit ends that is visible but not acknowledged, and
-	 * may be lost; 0: there is none.
+	 * The end of the newest commit that other sessions can see although it is
+	 * not acknowledged, so that a failover may still lose it; 0 if there is
+	 * none.
 	 */
 	pg_atomic_uint64 doubt;
 
 	CommitPace	pace;
 } FailoverState;
 
+/* Identifies a WAL stream by the walreceiver's process ID and the node from which it streams. */
 #define STREAM_ID(pid, node_id)	((uint64) (uint32) (pid) << 32 | (uint32) (node_id))
 
-/* The creation of shared memory, once. */
+/* Initializes the state when shared memory is created. */
 extern void failover_state_init(FailoverState *state);
 
 /*
- * Ticker: from now on this standby confirms only these records.  Every flush
- * that is confirmed all the same has been published before this returns.
+ * Sets the leader and term whose WAL this standby may confirm from now on.  Ticker only.  If the
+ * walreceiver still confirms a flush to the previous target, that flush was published before this
+ * function returned.
  */
 extern void failover_state_set_ack_target(FailoverState *state,
 										  const RaftAckTarget *ack_target);
 
-/* Walreceiver, after a flush was published. */
+/*
+ * Returns the leader and term whose WAL this standby may confirm.  The walreceiver calls this after
+ * it has published a flush.
+ */
 extern RaftAckTarget failover_state_ack_target(FailoverState *state);
 
-/* Ticker: commits count by this rule from now on.  A full barrier. */
+/*
+ * Sets the rule by which standbys count for commits from now on.  Ticker only.  This is a full
+ * memory barrier.
+ */
 extern void failover_state_set_rule(FailoverState *state, const RaftCommitRule *rule);
 
 /*
- * The rule in force, after a full barrier; by the first, nothing is committed.  The
- * result is this process's copy, which the next call may change.
+ * Returns the commit rule that is in force, after a full memory barrier.  Under the initial rule,
+ * nothing counts as committed.  The result points to a static copy, which the next call may change.
  */
 extern const RaftCommitRule *failover_state_rule(FailoverState *state);
 

@@ -1,10 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * fit_state.h
- *		What a node has found when it assessed itself, and how far the next assessment has come.
+ *		The results of a node's assessment of what its host lacks to be the primary, and the
+ *		progress of the next assessment.
  *
- * failover/fit/assessment.c explains the design.  All of it is guarded by SharedState.lock.
- * The failover worker writes it, unless a field's comment names another process.
+ * failover/fit/assessment.c explains the design.  SharedState.lock guards all of this state.  The
+ * failover worker writes it, unless a field's comment names another process.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,79 +18,90 @@
 #define FIT_ITEMS_MAX		32
 #define FIT_DATABASES_MAX	256
 
-/* One thing that this host lacks. */
+/* One thing that this host lacks, such as a library or a locale. */
 typedef struct FitItem
 {
 	FindingCode code;
 	uint32		cause;			/* a hash of what is lacking */
-	int			more;			/* similar items that are not listed */
-	int			causes;			/* in a summary: the different ones of its
-								 * code */
+	int			more;			/* number of similar items that are not listed */
+	int			causes;			/* in a summary: the number of different
+								 * causes with this code */
 	char		text[FIT_TEXT_SIZE];
 } FitItem;
 
-/* See failover/fit/fit_list.h.  All zero is an empty list. */
+/*
+ * A list of things that this host lacks; see failover/fit/fit_list.h.  A zeroed struct is an empty
+ * list.
+ */
 typedef struct FitList
 {
 	int			count;
 	FitItem		items[FIT_ITEMS_MAX];
 } FitList;
 
+/* How a visit has ended, that is, a background worker's inspection of one database's catalogs. */
 typedef enum VisitOutcome
 {
 	VISIT_UNFINISHED = 0,
 	VISIT_DONE,
-	VISIT_NO_DATABASE,			/* it was dropped */
-	VISIT_LOCKED_OUT,			/* it has given up waiting for a lock */
-	VISIT_DISTURBED,			/* by other sessions, or by recovery */
-	VISIT_FAILED				/* through a fault of this host */
+	VISIT_NO_DATABASE,			/* the database was dropped */
+	VISIT_LOCKED_OUT,			/* the worker gave up waiting for a lock */
+	VISIT_DISTURBED,			/* interrupted by other sessions, or by
+								 * recovery */
+	VISIT_FAILED				/* failed through a fault of this host */
 } VisitOutcome;
 
-/* What a background worker has read in the catalogs.  That worker writes it. */
+/* The result of a visit to one database's catalogs.  The visiting background worker writes it. */
 typedef struct FitVisit
 {
 	VisitOutcome outcome;
 	char		error[FIT_TEXT_SIZE];
-	int			database_count; /* from the shared catalogs, by OID */
+	int			database_count; /* the databases that the shared catalogs
+								 * list, by OID */
 	Oid			databases[FIT_DATABASES_MAX];
-	TransactionId oldest_unseen;	/* all earlier transactions had ended */
+	TransactionId oldest_unseen;	/* all older transactions had ended before
+									 * the visit */
 	FitList		found;
 } FitVisit;
 
-/* How far a round through all databases has come. */
+/* The progress of a round, which visits all databases one after the other. */
 typedef struct FitProgress
 {
 	uint64		began_ns;		/* 0: there was no round yet */
 	bool		is_complete;
-	bool		lacks_slot;		/* it waits for one of max_worker_processes */
-	Oid			database;		/* being visited; or InvalidOid */
+	bool		lacks_slot;		/* the round waits for a free background
+								 * worker slot */
+	Oid			database;		/* the one being visited, or InvalidOid */
 	uint64		visit_ns;		/* when the last visit began */
-	int			database_count; /* visited so far */
-	int			missed_count;	/* of these, could not be read */
-	Oid			missed;			/* the first; InvalidOid: the shared catalogs */
-	char		obstacle[FIT_TEXT_SIZE];	/* why */
+	int			database_count; /* databases visited so far */
+	int			missed_count;	/* how many of those could not be read */
+	Oid			missed;			/* the first one missed; InvalidOid: the
+								 * shared catalogs */
+	char		obstacle[FIT_TEXT_SIZE];	/* why it was missed */
 } FitProgress;
 
 typedef struct FitRound
 {
 	FitProgress progress;
-	FitList		found;			/* so far */
+	FitList		found;			/* what the round has found so far */
 } FitRound;
 
 typedef struct FitState
 {
-	uint64		asked_ns;		/* backends: when a check last asked */
+	uint64		asked_ns;		/* when a check last asked for an assessment;
+								 * set by backends */
 
-	uint64		files_ns;		/* when the search for "files" began */
+	uint64		files_ns;		/* when the search that found "files" began */
 	FitList		files;
 
-	FitRound	present;		/* or the last one */
-	FitRound	finished;		/* the last that was complete */
+	FitRound	present;		/* the round in progress, or the last one */
+	FitRound	finished;		/* the last complete round */
 
-	uint64		visit_number;	/* only that worker may write "visit" */
+	uint64		visit_number;	/* only the worker with this number may write
+								 * "visit" */
 	FitVisit	visit;
 
-	FitList		summary;		/* one item for each code */
+	FitList		summary;		/* one item for each finding code */
 } FitState;
 
 #endif							/* PG_LEADER_FIT_STATE_H */

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * history.c
- *		The last transitions of this node's role and leader.
+ *		Keeps the last transitions of this node's role and leader.
  *
- * The ticker writes, at its start, with the core's events, and at its end;
- * backends read.  No locks: see history.h.
+ * The ticker writes entries at its start, for the core's events, and at its exit.  Backends read
+ * them.  There are no locks; see history.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,8 +16,9 @@
 #include "utils/timestamp.h"
 
 /*
- * Two clocks cannot be read at one moment: a wall-clock time that lies less
- * than this before the last one does not mean that the clock was set.
+ * An entry's timestamp is computed from two clocks, which cannot be read at the same moment.  If it
+ * is earlier than the previous entry's by less than this, that is taken as jitter and corrected,
+ * and not as a step of the system clock.
  */
 #define READING_JITTER_US	1000000
 
@@ -67,7 +68,7 @@ history_role(RaftRole role)
  *-------------------------------------------------------------------------
  */
 
-/* Put the entry into its slot, where one may be already. */
+/* Writes an entry into its slot of the ring, over whatever is there. */
 static void
 store(History *history, const HistoryEntry *entry)
 {
@@ -78,6 +79,7 @@ store(History *history, const HistoryEntry *entry)
 	change_end(&slot->changes);
 }
 
+/* Gives an entry the next number, and publishes it as the newest one. */
 static void
 append(HistoryWriter *writer, HistoryEntry *entry)
 {
@@ -106,7 +108,7 @@ history_read(History *history, HistoryEntry *entries)
 	{
 		HistorySlot *slot = &history->slots[(number - 1) % HISTORY_SIZE];
 
-		/* It may be not there any more. */
+		/* Skip the entry if the ticker has overwritten it meanwhile. */
 		if (change_copy(&slot->changes, &entries[count], &slot->entry,
 						sizeof(HistoryEntry)) &&
 			entries[count].number == number)
@@ -120,6 +122,7 @@ history_read(History *history, HistoryEntry *entries)
  *-------------------------------------------------------------------------
  */
 
+/* Returns whether no leader was known either before or after the transition. */
 static bool
 is_leaderless(const HistoryEntry *entry)
 {
@@ -127,7 +130,7 @@ is_leaderless(const HistoryEntry *entry)
 		entry->leader_id == RAFT_NO_NODE;
 }
 
-/* Does the entry tell of a round of votes that failed? */
+/* Returns whether the entry records a failed round of votes. */
 static bool
 is_failed_round(const HistoryEntry *entry)
 {
@@ -138,6 +141,10 @@ is_failed_round(const HistoryEntry *entry)
 				strlen(raft_reason_name(RAFT_REASON_ROUND_FAILED))) == 0;
 }
 
+/*
+ * Returns whether "entry" begins another round of votes in the same term as the failed round
+ * "last".
+ */
 static bool
 is_next_round(const HistoryEntry *last, const HistoryEntry *entry)
 {
@@ -147,7 +154,7 @@ is_next_round(const HistoryEntry *last, const HistoryEntry *entry)
 		entry->new_role == HISTORY_CANDIDATE;
 }
 
-/* One more round has failed: count it in the entry that tells of the last. */
+/* Counts one more failed round of votes by updating the last entry, instead of adding a new one. */
 static void
 count_failed_round(HistoryWriter *writer)
 {
@@ -164,7 +171,10 @@ count_failed_round(HistoryWriter *writer)
  *-------------------------------------------------------------------------
  */
 
-/* A transition is complete. */
+/*
+ * Writes a complete transition to the history.  The start of a round of votes that follows a failed
+ * one is deferred.  If that round fails too, it is only counted in the earlier entry.
+ */
 static void
 tell(HistoryWriter *writer, HistoryEntry *entry)
 {
@@ -196,7 +206,10 @@ history_flush(HistoryWriter *writer)
 	tell(writer, &writer->pending);
 }
 
-/* Begin an entry, of what is at this moment. */
+/*
+ * Flushes the pending entry, and begins a new one for an event at "at_ns".  The new entry starts
+ * out with the current role and leader as both its old and its new values.
+ */
 static void
 begin_pending(HistoryWriter *writer, uint64 at_ns, uint64 term,
 			  const char *reason, const char *requested_by)
@@ -232,7 +245,7 @@ history_begin(HistoryWriter *writer, History *history, const RaftView *view)
 	writer->has_membership = (view->stamp.version != 0);
 	if (number > 0)
 	{
-		/* Written by tickers alone, of which this is the only one. */
+		/* No lock is needed, because only the ticker writes the history. */
 		writer->last = history->slots[(number - 1) % HISTORY_SIZE].entry;
 		writer->role = writer->last.new_role;
 		writer->leader_id = writer->last.leader_id;
@@ -245,7 +258,7 @@ history_begin(HistoryWriter *writer, History *history, const RaftView *view)
 	history_flush(writer);
 }
 
-/* The node has lost its state, or is a member of its cluster now. */
+/* Records that the node has lost its state file, or has become a member of its cluster. */
 static void
 tell_standing(HistoryWriter *writer, const RaftEvent *event)
 {
@@ -254,7 +267,10 @@ tell_standing(HistoryWriter *writer, const RaftEvent *event)
 
 	if (event->standing == RAFT_AMNESIAC)
 	{
-		/* At the start, that is nothing new. */
+		/*
+		 * A node that was already amnesiac when the ticker started gets no
+		 * entry.
+		 */
 		if (writer->is_amnesiac)
 			return;
 		writer->is_amnesiac = true;
@@ -278,6 +294,10 @@ tell_standing(HistoryWriter *writer, const RaftEvent *event)
 	history_flush(writer);
 }
 
+/*
+ * Records a change of this node's role or of the acting leader, if the event is one.  The change is
+ * merged into the pending entry if both happened at the same moment.
+ */
 static void
 tell_role_or_leader(HistoryWriter *writer, const RaftEvent *event,
 					const char *requested_by)
@@ -288,8 +308,9 @@ tell_role_or_leader(HistoryWriter *writer, const RaftEvent *event,
 	bool		other_leader = leader_id != writer->leader_id;
 
 	/*
-	 * The same leader in another term.  Who is no member keeps its own term,
-	 * and so nothing bounds how often it hears of higher ones.
+	 * The same leader in another term counts as a new leader, but only on a
+	 * member.  Any other node keeps its own term, so nothing limits how often
+	 * it hears of a higher one.
 	 */
 	if (event->type == RAFT_EVENT_LEADER && leader_id != RAFT_NO_NODE &&
 		event->leader == event->old_leader && event->standing == RAFT_MEMBER)
@@ -297,7 +318,10 @@ tell_role_or_leader(HistoryWriter *writer, const RaftEvent *event,
 	if (!other_role && !other_leader)
 		return;
 
-	/* One change of each, at one moment, is one transition. */
+	/*
+	 * Begin a new entry unless the pending one has the same time and term,
+	 * and has no change of this kind yet.
+	 */
 	if (!writer->has_pending ||
 		writer->pending_ns != event->at_ns ||
 		writer->pending.term != event->term ||
@@ -329,7 +353,7 @@ history_event(HistoryWriter *writer, const RaftEvent *event,
 			tell_standing(writer, event);
 			break;
 		default:
-			break;				/* concerns neither role nor leader */
+			break;				/* the event changes neither role nor leader */
 	}
 }
 

@@ -4,14 +4,14 @@
  *		The lock-free lease: a pair behind a sequence counter, and the term up
  *		to which leases are void.
  *
- * The ticker writes the pair, any process raises revoked_term, any process
- * reads.  No locks.  What must stay true:
- *	1. the counter is odd whenever the pair may be half written, so that a
- *	   reader never puts the term of one lease beside the end of another;
- *	2. a reader loads the pair, then revoked_term, then the clock: what it
- *	   answers was true when it loaded the pair;
- *	3. lowering (clear, revoke) is visible to all before the call returns, for
- *	   the caller goes on to tell other nodes of it.
+ * The ticker writes the pair, and any process may read it or raise revoked_term.  There are no
+ * locks.  What must stay true:
+ *	1. The counter is odd whenever the pair may be half written, so that a reader never combines
+ *	   the term of one lease with the end of another.
+ *	2. A reader loads the pair, then revoked_term, then the clock, so that a lease that it finds
+ *	   valid was valid when it loaded the pair.
+ *	3. A lease that is cleared or revoked is gone for all processes before the call returns,
+ *	   because the caller goes on to announce that to other nodes.
  *
  *-------------------------------------------------------------------------
  */
@@ -29,14 +29,15 @@
 #endif
 
 /*
- * Writing the pair takes nanoseconds.  A reader that finds the counter odd
+ * How often a reader tries to load the pair.  Writing it takes nanoseconds, so a reader that fails
  * this often has met a writer that was stopped in the middle.
  */
 #define READ_ATTEMPTS	1000
 
 /*
- * The reader's clock may be behind that of the ticker, which reckoned the end;
- * and the clock of a voter behind itself, by which its promise is shorter.
+ * A lease counts as expired this much before its end, to allow for two errors in reading clocks.
+ * The reader's clock may be behind that of the ticker, which computed the end.  And a voter's
+ * reading of its own clock may have been behind, which shortens its promise.
  */
 #define CLOCK_ALLOWANCE_NS	(2 * CLOCK_ERROR_NS)
 
@@ -50,8 +51,8 @@ lease_cell_init(LeaseCell *cell)
 }
 
 /*
- * A ticker that died in the middle of this leaves the counter odd; its
- * successor carries on from there.
+ * Stores the lease's term and end while the sequence counter is odd.  A ticker that dies in the
+ * middle leaves the counter odd, so the next one does not assume that it is even.
  */
 static void
 write_pair(LeaseCell *cell, uint64 lease_term, uint64 lease_end_ns)
@@ -66,7 +67,7 @@ write_pair(LeaseCell *cell, uint64 lease_term, uint64 lease_end_ns)
 	pg_atomic_write_u64(&cell->sequence, odd + 1);
 }
 
-/* Load the pair; false if it could not be had in one piece. */
+/* Loads the lease's term and end.  Returns false if no consistent pair could be read. */
 static bool
 read_pair(LeaseCell *cell, uint64 *lease_term, uint64 *lease_end_ns)
 {
@@ -105,7 +106,10 @@ lease_cell_revoke(LeaseCell *cell, uint64 term)
 {
 	uint64		revoked = pg_atomic_read_u64(&cell->revoked_term);
 
-	/* A failed exchange loads the present value. */
+	/*
+	 * A failed exchange updates "revoked" to the current value, for the next
+	 * attempt.
+	 */
 	while (revoked < term &&
 		   !pg_atomic_compare_exchange_u64(&cell->revoked_term, &revoked, term))
 		;
@@ -129,7 +133,7 @@ lease_cell_valid_term(LeaseCell *cell, uint64 *remaining_ns)
 	if (remaining_ns != NULL)
 		*remaining_ns = 0;
 
-	/* Not being able to tell is not holding the lease. */
+	/* If no consistent pair can be read, assume that there is no lease. */
 	if (!read_pair(cell, &lease_term, &lease_end_ns))
 		return 0;
 

@@ -4,20 +4,19 @@
  *		The lock-free cell in shared memory that says whether this node holds
  *		the leader's lease, right now.
  *
- * It has two parts.  The pair (lease_term, lease_end) is written by the
- * ticker alone and read consistently by means of a sequence counter.
- * revoked_term may be raised by any process, also in a signal handler, and is
- * never lowered: so a sender that resigns at its end can end a lease permanently,
- * and a ticker that still runs cannot raise it again.
+ * The cell has two parts.  Only the ticker writes the pair (lease_term, lease_end), and a sequence
+ * counter lets readers get it consistently.  Any process may raise revoked_term, even in a signal
+ * handler, and it is never lowered.  So a sender that resigns when it exits can end a lease
+ * permanently, and a ticker that is still running cannot renew that lease.
  *
- *		valid  <=>  lease_term > revoked_term  and  lease_end > clock
+ * The lease is valid if lease_term > revoked_term and lease_end > clock.
  *
- * A reader loads the pair, then revoked_term, then the clock, in this order:
- * "true" then means that the node held the lease at the moment of the load.
- * Nothing is promised for the time after; callers fence with the term.
+ * A reader loads the pair, then revoked_term, then the clock, in this order.  A valid result then
+ * means that the node held the lease at the moment of the load.  Nothing is guaranteed after that
+ * moment, so callers use the term as a fencing token.
  *
- * The cell outlives the process that wrote it.  The first act of a ticker is
- * therefore lease_cell_clear().
+ * The cell outlives the process that wrote it.  A new ticker therefore begins with
+ * lease_cell_clear().
  *
  *-------------------------------------------------------------------------
  */
@@ -35,26 +34,31 @@ typedef struct LeaseCell
 									 * void */
 } LeaseCell;
 
-/* Shared memory's creation, once. */
+/* Initializes the cell when shared memory is created. */
 extern void lease_cell_init(LeaseCell *cell);
 
-/* Ticker only: no lease / a lease of that term until then. */
+/* Removes the lease.  All processes see that before the call returns.  Ticker only. */
 extern void lease_cell_clear(LeaseCell *cell);
+
+/* Publishes a lease of the given term that lasts until lease_end_ns.  Ticker only. */
 extern void lease_cell_raise(LeaseCell *cell, uint64 lease_term,
 							 uint64 lease_end_ns);
 
 /*
- * Any process, async-signal-safe: void the leases of this and of all lesser
- * terms, for ever.
+ * Permanently voids the leases of the given term and of all lower terms.  Any process may call
+ * this, and it is async-signal-safe.
  */
 extern void lease_cell_revoke(LeaseCell *cell, uint64 term);
 
-/* Any process, async-signal-safe: the term of the pair as it stands, or 0. */
+/*
+ * Returns the term of the stored lease, even if that has expired or is revoked, or 0 if there is
+ * none.  Any process may call this, and it is async-signal-safe.
+ */
 extern uint64 lease_cell_term(LeaseCell *cell);
 
 /*
- * Any process: the term if the lease is valid at this moment, else 0.
- * *remaining_ns, if not NULL, is what is left of it.
+ * Returns the lease's term if the lease is valid at this moment, and otherwise 0.  Unless
+ * remaining_ns is NULL, stores the time that is left there.  Any process may call this.
  */
 extern uint64 lease_cell_valid_term(LeaseCell *cell, uint64 *remaining_ns);
 

@@ -21,7 +21,10 @@ lifecycle_read(void)
 	return copy;
 }
 
-/* Changes are rare, so all writers share one bit of waiting_writers. */
+/*
+ * Locks the life cycle for a change.  Changes are rare, so every caller uses the failover worker's
+ * bit of waiting_writers.
+ */
 Lifecycle *
 lifecycle_lock(void)
 {

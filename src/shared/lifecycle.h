@@ -1,12 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * lifecycle.h
- *		The state of this server's life cycle, and what its processes tell each other
+ *		The state of this server's life cycle, and the facts that its processes report to each other
  *		about it.
  *
- * Guarded by SharedState.lock, and reached through the functions below.
- * Only failover/server/transition.h changes the state.  All of
- * it belongs to one life of the server, as shared memory is new after each start.
+ * SharedState.lock guards this data, which is reached through the functions below.  Only
+ * failover/server/transition.h changes the state.  Everything here is reset when the server starts
+ * or restarts in place, because shared memory is then created anew.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,41 +21,47 @@
 typedef enum RejoinNeed
 {
 	REJOIN_NOT_NEEDED = 0,
-	REJOIN_DIVERGED,			/* it has records that the leader lacks */
-	REJOIN_TOO_OLD,				/* the leader lacks WAL that it needs */
-	REJOIN_FOREIGN				/* something other than pg_leader wrote it */
+	REJOIN_DIVERGED,			/* the standby has WAL that the leader lacks */
+	REJOIN_TOO_OLD,				/* the leader lacks WAL that the standby needs */
+	REJOIN_FOREIGN				/* the data was written outside the cluster */
 } RejoinNeed;
 
-/* What walreceivers report.  It may outlive the process. */
+/* The facts that the walreceiver reports to the other processes.  They stay after it has exited. */
 typedef struct ReceiverReport
 {
-	pid_t		pid;			/* which has chosen a source; 0: none has */
-	int32		source;			/* a node ID */
-	uint32		confirmed_timeline; /* of which it confirms WAL; 0: none */
+	pid_t		pid;			/* the walreceiver that has chosen a source;
+								 * 0: none has */
+	int32		source;			/* the node from which it streams */
+	uint32		confirmed_timeline; /* the timeline whose WAL it confirms; 0:
+									 * none */
 
 	/*
-	 * The walreceiver that waits for a source, which it does only when all
-	 * received WAL is replayed; 0: none does.
+	 * The process ID of a walreceiver that is waiting for a source, or 0.  A
+	 * walreceiver waits only after all received WAL has been replayed.
 	 */
 	pid_t		idle_pid;
 
 	RejoinNeed	rejoin_need;
-	bool		awaits_abandoned;	/* a timeline that no leader continues */
-	uint32		missed_timeline;	/* whose beginning recovery has read past */
+	bool		awaits_abandoned;	/* recovery waits for a timeline that no
+									 * leader continues */
+	uint32		missed_timeline;	/* a timeline whose switch point recovery
+									 * has already read past */
 
 	/*
-	 * 1 + the replayed position when the leader had removed needed WAL; 0: it
-	 * never had.  An archive may have it.
+	 * The replay position plus 1 at the time when the leader was found to
+	 * have removed WAL that this standby needs, or 0 if that never happened.
+	 * The archive may still have that WAL.
 	 */
 	uint64		lacking_at;
 } ReceiverReport;
 
-/* How far a switchover is to go; each includes those before. */
+/* How far a switchover is to proceed.  Each goal includes the previous ones. */
 typedef enum SwitchoverGoal
 {
 	SWITCHOVER_NONE = 0,
-	SWITCHOVER_CHECK,			/* changes nothing */
-	SWITCHOVER_PREPARE,			/* a checkpoint, and the standbys' replay */
+	SWITCHOVER_CHECK,			/* only check, and change nothing */
+	SWITCHOVER_PREPARE,			/* make a checkpoint, and let the standbys
+								 * replay */
 	SWITCHOVER_RESIGN
 } SwitchoverGoal;
 
@@ -66,56 +72,77 @@ typedef enum SwitchoverVerdict
 	SWITCHOVER_REFUSED			/* NOTE_SWITCHOVER says why */
 } SwitchoverVerdict;
 
-/* The ticker asks (pipeline/requests.h), the failover worker answers. */
+/*
+ * A switchover that the ticker has requested (pipeline/requests.h), and the failover worker's
+ * answer.
+ */
 typedef struct Switchover
 {
 	uint64		number;			/* grows with each attempt */
-	uint64		call_number;	/* of the ControlCall; 0: nobody has asked */
+	uint64		call_number;	/* number of the ControlCall; 0 if no session
+								 * has asked */
 	SwitchoverGoal goal;
 	int32		successor;
-	bool		may_change;		/* the caller has left the choice to the
-								 * ticker */
+	bool		may_change;		/* the caller has left the choice of the
+								 * successor to the ticker */
 	pid_t		requester;		/* the session that awaits the answer; or 0 */
 
 	SwitchoverVerdict verdict;
-	bool		hurries_replay; /* heartbeats ask the standbys for that */
-	bool		needs_own_vote; /* which this node has only after its restart */
+	bool		hurries_replay; /* heartbeats ask the standbys to hurry their
+								 * replay */
+	bool		needs_own_vote; /* the election needs this node's vote, which
+								 * comes only after its restart */
 } Switchover;
 
-/* This node's request for a grant; see failover/restart/restart_grant.c. */
+/*
+ * This node's request for a grant, which is the primary's permission to restart.  See
+ * failover/restart/restart_grant.c.
+ */
 typedef struct RestartRequest
 {
-	uint64		until_ns;		/* when it lapses, unless a backend renews it */
-	uint8		number;			/* from 1; wraps around */
-	bool		is_of_standby;	/* so it lapses if this node is elected */
+	uint64		until_ns;		/* when the request lapses, unless a backend
+								 * renews it */
+	uint8		number;			/* numbers the requests from 1; wraps around */
+	bool		is_of_standby;	/* made as a standby, so it lapses if this
+								 * node is elected */
 	bool		is_for_stop;	/* the server will not return by itself */
-	uint8		answer;			/* the ticker's: a RaftRestartAnswer */
+	uint8		answer;			/* a RaftRestartAnswer, set by the ticker */
 } RestartRequest;
 
-/* The one grant of the cluster, as this node has given it or has heard of it.  The ticker's. */
+/*
+ * The permission to restart, which only one node of the cluster holds at a time, as this node has
+ * granted it or has heard of it.  The ticker writes this.
+ */
 typedef struct RestartGrant
 {
-	bool		is_held;		/* otherwise, the rest is zero */
+	bool		is_held;		/* if false, all other fields are zero */
 	int32		holder;
-	uint8		request;		/* that was granted; 0: none stands */
-	bool		awaits_stream;	/* the holder is back only when it streams */
+	uint8		request;		/* number of the granted request; 0 if the
+								 * holder no longer asks */
+	bool		awaits_stream;	/* the holder counts as back only once it
+								 * streams */
 	bool		is_for_switchover;	/* the holder is the former primary */
 	uint64		since_ns;
 } RestartGrant;
 
-/* What the others can expect of this node; see failover/restart/contact.c.  The ticker's. */
+/*
+ * Whether the other nodes can count on this one at its current address; see
+ * failover/restart/contact.c.  The ticker writes this.
+ */
 typedef struct ContactState
 {
-	bool		is_known;		/* to all nodes that are up */
-	uint64		awaited_failover_ns;	/* when it last did; 0: never */
+	bool		is_known;		/* this node has been in touch with all nodes
+								 * that are up */
+	uint64		awaited_failover_ns;	/* when this node last waited for a
+										 * failover; 0: never */
 } ContactState;
 
 /* The complete WAL segments that a primary has yet to archive. */
 typedef struct ArchiveQueue
 {
-	uint64		segments;		/* from the oldest on */
-	int64		oldest_s;		/* when that was last written, by the
-								 * calendar; 0: there is none */
+	uint64		segments;		/* counted from the oldest unarchived segment */
+	int64		oldest_s;		/* that segment's modification time, in
+								 * seconds since 1970; 0: there is none */
 } ArchiveQueue;
 
 typedef struct Lifecycle
@@ -125,47 +152,60 @@ typedef struct Lifecycle
 	TimestampTz since;
 	uint64		since_ns;
 	uint64		progress_ns;	/* when the state last made progress */
-	uint64		streamed_ns;	/* the same when it last was SERVER_STREAMING;
-								 * 0: it never was */
+	uint64		streamed_ns;	/* progress_ns when the state last was
+								 * SERVER_STREAMING; 0: it never was */
 
-	/* Set by the postmaster, and then by the failover worker. */
+	/*
+	 * The origin of the data.  Set by the postmaster, and then by the
+	 * failover worker.
+	 */
 	int			origin;			/* an Origin of failover/data/origin_rules.h */
-	bool		is_copy;		/* so the ticker has to mark the data */
-	RaftPosition cloned_at;		/* these two: see raft_mark_of_replaced() */
+	bool		is_copy;		/* the data is a copy, so the ticker has to
+								 * mark it as not caught up */
+	RaftPosition cloned_at;		/* this and the next field are for
+								 * raft_mark_of_replaced() */
 	RaftPosition confirmed_before;
 	bool		has_successor;	/* another node has taken over, or could */
 
 	/*
-	 * The failover worker asks for promotion to this timeline.  The ticker
-	 * sets FailoverState.granted_timeline or not, and then clears this.
+	 * The timeline to which the failover worker asks to promote the server.
+	 * The ticker decides whether to set FailoverState.granted_timeline, and
+	 * then clears this field.
 	 */
 	uint64		asked_timeline;
 
 	/* Set by the ticker. */
-	bool		is_marked;		/* durably, as GATE_MARK asks */
-	uint64		replay_now_ns;	/* when a leader last hurried replay; 0: never */
-	uint64		cancel_asked_ns;	/* likewise, a request to cancel queries */
+	bool		is_marked;		/* the state file has the mark that GATE_MARK
+								 * asks for */
+	uint64		replay_now_ns;	/* when a leader last asked to hurry replay;
+								 * 0: never */
+	uint64		cancel_asked_ns;	/* when a leader last asked to cancel
+									 * queries; 0: never */
 
 	/*
-	 * Set by the failover worker: 1 + who has all WAL of this stopping
-	 * primary.
+	 * On a primary that is shutting down, 1 plus the ID of a node that has
+	 * received all its WAL.  Set by the failover worker.
 	 */
 	int32		stop_successor;
 
 	/* Set by the failover worker, for monitoring. */
 	ArchiveQueue archive_queue;
 	uint64		promotion_ns;	/* how long SERVER_PROMOTING has lasted */
-	int64		config_version; /* the last shared one that it has applied or
-								 * refused */
+	int64		config_version; /* the last version of the shared
+								 * configuration that was applied or refused */
 
-	/* Set by the failover worker; see failover/shared_config/config_start.h. */
+	/*
+	 * Whether a start with new shared settings has been judged yet, and with
+	 * what result.  Set by the failover worker; see
+	 * failover/shared_config/config_start.h.
+	 */
 	bool		is_start_judged;
-	bool		has_start_failed;	/* so the server has to restart */
+	bool		has_start_failed;	/* if so, the server has to restart */
 
-	/* Set by a backend that finds one in the database. */
+	/* Set by a backend that finds a shared configuration in the database. */
 	bool		has_shared_config;
 
-	/* Set by pg_leader_restart(). */
+	/* The event by which pg_leader_restart() asks for a restart in place. */
 	ServerEvent restart_request;
 
 	RestartRequest restart;
@@ -175,30 +215,42 @@ typedef struct Lifecycle
 	ReceiverReport receiver;
 } Lifecycle;
 
+/* Whether this server accepts writes. */
 typedef enum WriteStatus
 {
 	WRITES_REFUSED,
-	WRITES_DEFERRED,			/* until the first record is committed */
-	WRITES_ENDING,				/* only of transactions that are running */
+	WRITES_DEFERRED,			/* writes wait until the timeline's first
+								 * record is committed */
+	WRITES_ENDING,				/* only running transactions may still write */
 	WRITES_TAKEN
 } WriteStatus;
 
-/* Returns a copy. */
+/* Returns a copy of the life cycle's state and facts. */
 extern Lifecycle lifecycle_read(void);
 
-/* Acquire the lock to change fields; shared_state_unlock() releases it. */
+/*
+ * Acquires SharedState.lock exclusively, and returns the life cycle for the caller to change.
+ * shared_state_unlock() releases the lock.
+ */
 extern Lifecycle *lifecycle_lock(void);
 
+/* Sets one field of the life cycle under the lock. */
 #define LIFECYCLE_SET(field, value) \
 	do { \
 		lifecycle_lock()->field = (value); \
 		shared_state_unlock(); \
 	} while (0)
 
-/* Is that gate open in the present state?  Lock-free, and async-signal-safe. */
+/*
+ * Returns whether the current state permits what the given GATE_ bit stands for.  Lock-free, and
+ * async-signal-safe.
+ */
 extern bool lifecycle_has(uint32 gate);
 
-/* The definition of "accepts writes", for commits, SQL and pg_leaderctl.  Lock-free. */
+/*
+ * Returns whether this server accepts writes, judging by its state and its lease.  Commits, the SQL
+ * functions and pg_leaderctl all use this one definition.  Lock-free.
+ */
 extern WriteStatus lifecycle_write_status(void);
 
 #endif							/* PG_LEADER_LIFECYCLE_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * lifecycle_rules.c
- *		The tables of a server's life cycle.
+ *		The tables of the states, events and transitions of a server's life cycle.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,13 +10,17 @@
 #include "shared/lifecycle_rules.h"
 
 /*
- * Longer than the default of wal_receiver_timeout, within which the walreceiver ends
- * most waits by itself, also that for restore_command.
+ * How long a standby may go without receiving or replaying WAL before it reconnects.  This is
+ * longer than the default of wal_receiver_timeout, within which the walreceiver ends most waits by
+ * itself, including the wait for restore_command.
  */
 #define STREAM_LIMIT_NS		(120 * UINT64_C(1000000000))
 #define STREAM_LIMIT		"2 min"
 
-/* The ticker keeps these limits, as a disk that hangs stops the failover worker. */
+/*
+ * These two limits are only text for the manual.  The ticker enforces them, because a hanging disk
+ * would stop the failover worker.
+ */
 #define PROMOTION_LIMIT		"1 min"
 #define STALL_LIMIT			"`pg_leader.stall_timeout`"
 
@@ -129,7 +133,11 @@ const ServerStateRules lifecycle_states[SERVER_STATES] = {
 	[SERVER_READ_ONLY] = {
 		.name = "read-only",
 
-		/* The lease itself is the fence, so no write waits for the worker. */
+		/*
+		 * Writes stay enabled because each one checks the lease itself.  So
+		 * they resume with the lease, without waiting for the failover
+		 * worker.
+		 */
 		.gates = PRIMARY_GATES | GATE_WRITE,
 		.waits_for = "a majority to renew its lease, or news of another leader"
 	},
@@ -216,13 +224,16 @@ const char *const lifecycle_events[SERVER_EVENTS] = {
 #define GRANTED		(IN(PROMOTING) | IN(AWAITING_QUORUM) | SERVING | CLOSING | IN(STOPPING) | IN(STOPPED))
 
 const ServerTransition lifecycle_transitions[] = {
-	/* The postmaster, before recovery. */
+	/* The postmaster makes these transitions, before recovery begins. */
 	{IN(STARTING), ON_REWIND, SERVER_REWINDING},
 	{IN(STARTING) | IN(REWINDING), ON_CLONE, SERVER_CLONING},
 	{IN(STARTING) | IN(REWINDING) | IN(CLONING), ON_REJOIN_END, SERVER_RESTARTING},
 	{IN(STARTING), ON_WORKER_START, SERVER_RECOVERING},
 
-	/* Once promotion is granted, only a restart makes a standby again. */
+	/*
+	 * Once a promotion is granted, only a restart turns the server into a
+	 * standby again.
+	 */
 	{IN(DRAINING), ON_GRANTED, SERVER_PROMOTING},
 	{GRANTED, ON_DEPOSED, SERVER_DEMOTING},
 	{STANDBY | IN(PROMOTING), ON_FOREIGN_PROMOTION, SERVER_DEMOTING},
@@ -233,7 +244,7 @@ const ServerTransition lifecycle_transitions[] = {
 	{IN(PRIMARY), ON_NO_LEASE, SERVER_READ_ONLY},
 	{IN(READ_ONLY), ON_LEASE, SERVER_PRIMARY},
 
-	/* A primary that ends on purpose. */
+	/* A primary hands over, shuts down or restarts on request. */
 	{SERVING, ON_SWITCHOVER, SERVER_SWITCHOVER},
 	{IN(SWITCHOVER), ON_SUCCESSOR_READY, SERVER_HANDED_OVER},
 	{CLOSING, ON_SWITCHOVER_FAILED, SERVER_PRIMARY},
@@ -241,11 +252,14 @@ const ServerTransition lifecycle_transitions[] = {
 	{IN(STOPPING), ON_DATA_WRITTEN, SERVER_STOPPED},
 	{SERVING, ON_PRIMARY_RESTART, SERVER_DEMOTING},
 
-	/* The former worker has failed halfway. */
+	/*
+	 * A new failover worker finds that the previous one has failed in the
+	 * middle of a switchover or shutdown.
+	 */
 	{CLOSING, ON_WORKER_START, SERVER_PRIMARY},
 	{IN(STOPPING) | IN(STOPPED), ON_WORKER_START, SERVER_DEMOTING},
 
-	/* What is wrong with a standby's data comes before an election. */
+	/* Problems with a standby's data take precedence over its election. */
 	{IN(RECOVERING) | ELIGIBLE, ON_DATA_FOREIGN, SERVER_FOREIGN},
 	{IN(RECOVERING) | IN(FOREIGN) | ELIGIBLE | IN(DRAINING), ON_DATA_INCOMPLETE, SERVER_MARKING},
 	{IN(RECOVERING) | IN(FOREIGN), ON_DATA_SOUND, SERVER_AWAITING_LEADER},
@@ -255,7 +269,7 @@ const ServerTransition lifecycle_transitions[] = {
 	{ELIGIBLE, ON_ELECTED, SERVER_DRAINING},
 	{IN(DRAINING), ON_NOT_ELECTED, SERVER_AWAITING_LEADER},
 
-	/* A standby that cannot follow. */
+	/* A standby cannot follow the leader, or has to restart. */
 	{FOLLOWING, ON_DIVERGED, SERVER_DIVERGED},
 	{IN(DIVERGED), ON_NOT_DIVERGED, SERVER_AWAITING_LEADER},
 	{IN(FOREIGN) | IN(DIVERGED), ON_MAY_REJOIN, SERVER_MARKING},
@@ -263,7 +277,7 @@ const ServerTransition lifecycle_transitions[] = {
 	{ELIGIBLE, ON_ABANDONED_TIMELINE, SERVER_RESTARTING},
 	{IN(RECOVERING) | IN(FOREIGN) | ELIGIBLE, ON_STANDBY_RESTART, SERVER_RESTARTING},
 
-	/* One that can. */
+	/* A standby follows the leader. */
 	{IN(AWAITING_LEADER), ON_LEADER, SERVER_CATCHING_UP},
 	{IN(CATCHING_UP) | IN(STREAMING), ON_NO_LEADER, SERVER_AWAITING_LEADER},
 	{IN(CATCHING_UP) | IN(STREAMING), ON_NO_PROGRESS, SERVER_CATCHING_UP},

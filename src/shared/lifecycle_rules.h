@@ -4,7 +4,8 @@
  *		The life cycle of a server with pg_leader.failover: its states, and the events
  *		that lead from one to another.
  *
- * Pure, like the core.  docs/internals/lifecycle.md is generated from these tables.
+ * Like the core, this needs none of the server's headers.  docs/internals/lifecycle.md is generated
+ * from these tables.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,7 +17,7 @@
 
 typedef enum ServerState
 {
-	SERVER_STARTING = 0,		/* as in new shared memory */
+	SERVER_STARTING = 0,		/* the value in newly created shared memory */
 	SERVER_REWINDING,
 	SERVER_CLONING,
 	SERVER_RECOVERING,
@@ -41,7 +42,10 @@ typedef enum ServerState
 
 #define SERVER_STATES		(SERVER_STOPPED + 1)
 
-/* Most are facts that the failover worker observes in each turn. */
+/*
+ * The events that cause transitions.  Most are conditions that the failover worker checks in each
+ * pass of its main loop.
+ */
 typedef enum ServerEvent
 {
 	ON_NOTHING = 0,
@@ -85,41 +89,50 @@ typedef enum ServerEvent
 
 #define SERVER_EVENTS		(ON_DATA_WRITTEN + 1)
 
-/* Sets of states, and of events. */
+/* A bit set of ServerStates, or of ServerEvents. */
 typedef uint64_t ServerSet;
 
 #define SET_OF(member)		((ServerSet) 1 << (member))
 
-/* What a state means to the server's other processes. */
-#define GATE_POSITION		0x01	/* the data is checked, and has a position */
+/*
+ * Gates are bits by which a state tells the server's other processes what they may or must do.  To
+ * "mark" the data is to record in the state file that it may lack WAL that this node has confirmed.
+ */
+
+/* The data is checked, and has a WAL position. */
+#define GATE_POSITION		0x01
 #define GATE_RECEIVE		0x02	/* the walreceiver may connect */
-#define GATE_MARK			0x04	/* the ticker marks the data */
-#define GATE_OPENING		0x08	/* with the lease, writes wait */
+#define GATE_MARK			0x04	/* the ticker has to mark the data */
+#define GATE_OPENING		0x08	/* writes wait, if the lease is held */
 #define GATE_OPEN			0x10	/* the timeline's first record is
 									 * committed */
-#define GATE_WRITE			0x20	/* with the lease, writes are taken */
+#define GATE_WRITE			0x20	/* writes pass, if the lease is held */
 #define GATE_CLOSED			0x40	/* a stopping primary has written its data */
 #define GATE_ENDING			0x80	/* no new transactions begin */
 
-/* What the failover worker watches to see that a state makes progress. */
+/* What the failover worker measures to tell whether a state makes progress. */
 typedef enum ServerMeasure
 {
-	MEASURE_NONE = 0,			/* nothing, or another process does */
+	MEASURE_NONE = 0,			/* nothing, or another process measures it */
 	MEASURE_REPLAY,
 	MEASURE_STREAM
 } ServerMeasure;
 
+/* The properties of one state.  The strings also appear in findings and in the manual. */
 typedef struct ServerStateRules
 {
 	const char *name;			/* for pg_leader_status.server_state */
 	uint32_t	gates;
-	uint32_t	kept_gates;		/* of those of the previous state */
-	bool		is_final;		/* the server's processes end in it */
+	uint32_t	kept_gates;		/* gates that stay open if the previous state
+								 * had them */
+	bool		is_final;		/* the server's processes exit in this state */
 	const char *waits_for;
 	const char *progress;		/* NULL: the wait is for a single event */
 	ServerMeasure measure;
-	const char *limit;			/* of the time without progress; or NULL */
-	ServerEvent at_limit;		/* ON_NOTHING: it stays, and "note" says why */
+	const char *limit;			/* the longest time without progress, in
+								 * words; or NULL */
+	ServerEvent at_limit;		/* the event at that limit; ON_NOTHING: the
+								 * state stays, and "note" says why */
 } ServerStateRules;
 
 typedef struct ServerTransition
@@ -131,19 +144,27 @@ typedef struct ServerTransition
 
 extern const ServerStateRules lifecycle_states[SERVER_STATES];
 
-/* For the log: a sentence for each event. */
+/* A sentence that describes each event, for the server log. */
 extern const char *const lifecycle_events[SERVER_EVENTS];
 
-/* In the order of precedence; the last has no "from". */
+/*
+ * All transitions, in the order of precedence.  The array ends with an element whose "from" is
+ * empty.
+ */
 extern const ServerTransition lifecycle_transitions[];
 
-/* The transition that these events bring about; NULL: none. */
+/*
+ * Returns the first transition from "state" that one of the events causes, or NULL if there is
+ * none.
+ */
 extern const ServerTransition *lifecycle_decide(ServerState state, ServerSet events);
 
-/* The gates after entering that state with these. */
+/* Returns the gates that are open after entering "state", given those that were open before. */
 extern uint32_t lifecycle_gates(ServerState state, uint32_t gates);
 
-/* Does ON_NO_PROGRESS hold after so long in that state without any? */
+/*
+ * Returns whether the event ON_NO_PROGRESS occurs when "state" has made no progress for "still_ns".
+ */
 extern bool lifecycle_is_overdue(ServerState state, uint64_t still_ns);
 
 #endif							/* PG_LEADER_LIFECYCLE_RULES_H */

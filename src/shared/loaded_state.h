@@ -3,8 +3,8 @@
  * loaded_state.h
  *		What the server has loaded at its last reload, and when its credentials expire.
  *
- * failover/compare/compare.h explains the design.  Sessions write the expiry of the password,
- * and the failover worker all else.  Any process reads.
+ * failover/compare/compare.h explains the design.  Sessions write the expiry of the password, and
+ * the failover worker writes all other fields.  Any process may read them.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,25 +13,28 @@
 
 #include "port/atomics.h"
 
+/* The credentials whose expiry is watched. */
 typedef enum ExpiryKind
 {
-	EXPIRY_OF_SERVED,			/* the chain that the server presents */
+	EXPIRY_OF_SERVED,			/* the certificate chain that the server
+								 * presents */
 	EXPIRY_OF_AUTHORITY,		/* ssl_ca_file */
 	EXPIRY_OF_REVOCATIONS,		/* ssl_crl_file */
 	EXPIRY_OF_LOGIN_CERTIFICATE,	/* sslcert in primary_conninfo */
-	EXPIRY_OF_LOGIN_AUTHORITY,	/* sslrootcert there */
-	EXPIRY_OF_PASSWORD			/* of the role there */
+	EXPIRY_OF_LOGIN_AUTHORITY,	/* sslrootcert in primary_conninfo */
+	EXPIRY_OF_PASSWORD			/* password of the role in primary_conninfo */
 } ExpiryKind;
 
 #define EXPIRY_KINDS	(EXPIRY_OF_PASSWORD + 1)
 
 typedef struct LoadedState
 {
-	pg_atomic_uint64 reloaded_at;	/* the TimestampTz of the reload that the
-									 * next two belong to; 0: none yet */
+	pg_atomic_uint64 reloaded_at;	/* TimestampTz of the reload that the next
+									 * two digests belong to; 0: none yet */
 	pg_atomic_uint64 rules;		/* digest of pg_hba.conf and pg_ident.conf */
 	pg_atomic_uint64 authorities;	/* digest of ssl_ca_file and ssl_crl_file */
-	pg_atomic_uint64 ends_at[EXPIRY_KINDS]; /* seconds since 1970; 0: never */
+	pg_atomic_uint64 ends_at[EXPIRY_KINDS]; /* expiry, in seconds since 1970;
+											 * 0: never */
 } LoadedState;
 
 static inline void

@@ -21,7 +21,10 @@ members_attach(SharedMembers *shared)
 	attached = shared;
 }
 
-/* The logging collector has detached from shared memory, but reloads the settings. */
+/*
+ * Returns the membership in shared memory, or NULL if this process cannot read it.  The logging
+ * collector has detached from shared memory, but gets here when it reloads the settings.
+ */
 static SharedMembers *
 find_shared(void)
 {
@@ -58,17 +61,25 @@ members_publish(const MemberList *list)
 {
 	SharedMembers *shared = attached;
 
-	/* After a crash, the count goes on from the postmaster's copy. */
+	/*
+	 * In shared memory that was created anew after a crash, continue counting
+	 * from the postmaster's copy, so that a new list never has the count of
+	 * an old one.
+	 */
 	if (pg_atomic_read_u64(&shared->changes.value) == 0)
 		pg_atomic_write_u64(&shared->changes.value, copy_changes);
 	change_begin(&shared->changes);
 	shared->list = *list;
 	change_end(&shared->changes);
 
-	/* The postmaster's children inherit this, so their copy is never empty. */
+	/*
+	 * Update this process's copy too.  The postmaster's children inherit it,
+	 * and so never start with an empty one.
+	 */
 	(void) members_current();
 }
 
+/* Returns whether the view was taken under the given membership. */
 static bool
 is_of_view(const RaftMembership *membership, const RaftView *view)
 {
@@ -91,7 +102,10 @@ members_is_alone(const RaftView *view)
 		view->node_role != RAFT_NODE_NONE;
 }
 
-/* Only a node itself tells whether it has data.  Until then its wanted role decides. */
+/*
+ * Decides whether another member has data.  Only that node's own messages say whether it is a
+ * witness, so until it has been heard, its wanted role decides.
+ */
 bool
 members_other_has_data(const PublishedState *published, int32 node_id)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * peer_status.c
- *		What the nodes tell each other about their servers.
+ *		The status that the nodes report to each other about their servers.
  *
  *-------------------------------------------------------------------------
  */
@@ -9,18 +9,27 @@
 
 #include "shared/peer_status.h"
 
-/* Terms are timelines, so a check and its answer fit in one word. */
+/*
+ * The layout of a LoginCheck.  A term is a timeline ID, and so has at most 32 bits, which lets a
+ * check and its answer fit in one word.
+ */
 #define MAKE_CHECK(term, round, target)	((uint64) (term) << 24 | (uint64) (round) << 16 | (uint64) (target) << 8)
 #define CHECK_TERM(check)				((check) >> 24)
 #define CHECK_ROUND(check)				((uint8) ((check) >> 16))
 #define CHECK_TARGET(check)				((uint8) ((check) >> 8))
 #define ANSWER_MASK						UINT64CONST(0xff)
 
-/* A segment's number has 44 bits at most; the rest of the word is a count. */
+/*
+ * A range of archived segments is packed into one word.  The first segment's number has at most 44
+ * bits, and the low bits hold the count.
+ */
 #define ARCHIVED_SHIFT					20
 #define ARCHIVED_MAX					((UINT64CONST(1) << ARCHIVED_SHIFT) - 1)
 
-/* Tells a status of an older version from none. */
+/*
+ * This bit is set in every stored status.  It distinguishes a node of an older version, which
+ * reports all zeros, from one that was never heard.
+ */
 #define STATUS_HEARD					0x10000
 
 void
@@ -48,6 +57,7 @@ peer_status_init(PeerStatusTable *status_table)
 	pg_atomic_init_u64(&status_table->connected_term, 0);
 }
 
+/* Packs a status into the word that is stored in the table. */
 static uint32
 pack(PeerStatus status)
 {
@@ -97,7 +107,8 @@ peer_status_archived(PeerStatusTable *status_table, int32 node_id, uint64 *count
 void
 peer_status_set_archived(PeerStatusTable *status_table, int32 node_id, uint64 first, uint64 count)
 {
-	pg_atomic_write_u64(&status_table->archived[node_id], count == 0 ? 0 : first << ARCHIVED_SHIFT | Min(count, ARCHIVED_MAX));
+	pg_atomic_write_u64(&status_table->archived[node_id],
+						count == 0 ? 0 : first << ARCHIVED_SHIFT | Min(count, ARCHIVED_MAX));
 }
 
 RaftRoom
@@ -139,6 +150,10 @@ peer_status_leader_misfit(PeerStatusTable *status_table)
 	return (RaftMisfit) pg_atomic_read_u32(&status_table->leader_misfit);
 }
 
+/*
+ * Returns a node's answer to the given check, or ANSWER_NONE if its last answer was to another
+ * check.
+ */
 static LoginAnswer
 answer_to(PeerStatusTable *status_table, int32 node_id, LoginCheck check)
 {
@@ -189,16 +204,26 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 		message->of_follower.login_answer = (uint8) answer_to(status_table, message->from, check);
 }
 
+/*
+ * Stores the settings digest, misfit and login check of a leader's heartbeat.  Returns whether the
+ * login check has changed.
+ */
 static bool
 learn_heartbeat(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 {
 	LoginCheck	check = 0;
 
-	/* An elected node may yet hand over because its settings differ. */
+	/*
+	 * Take the digest only from a primary.  A node that is merely elected may
+	 * yet hand over because its settings differ.
+	 */
 	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
 		pg_atomic_write_u64(&status_table->leader_settings, heartbeat->of_leader.settings_digest);
 
-	/* That question takes the place of the misfit in a datagram. */
+	/*
+	 * A heartbeat with RAFT_QUESTION_FAULTS carries no misfit, because the
+	 * question takes its place in the datagram.
+	 */
 	if (heartbeat->of_leader.question != RAFT_QUESTION_FAULTS)
 		pg_atomic_write_u32(&status_table->leader_misfit, heartbeat->of_leader.misfit);
 	if (heartbeat->login_round != 0)
@@ -206,6 +231,10 @@ learn_heartbeat(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 	return pg_atomic_exchange_u64(&status_table->received, check) != check;
 }
 
+/*
+ * Stores the report in a follower's acknowledgement.  Returns whether it has a new answer to the
+ * current login check.
+ */
 static bool
 learn_answer(PeerStatusTable *status_table, const RaftMessage *ack)
 {
@@ -232,7 +261,10 @@ peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message)
 	PeerStatus	status = {.conditions = message->conditions,.refused_by = message->refused_by};
 	bool		has_news;
 
-	/* A stranger's datagram may be a recorded one. */
+	/*
+	 * Ignore a message from a session that this node has not accepted,
+	 * because it may be a replay of an old one.
+	 */
 	if (message->stranger || message->type == RAFT_MESSAGE_TERM_REPORT)
 		return false;
 	has_news = pg_atomic_exchange_u32(&status_table->statuses[message->from], pack(status)) != pack(status);
@@ -265,7 +297,10 @@ peer_status_answer_of(PeerStatusTable *status_table, int32 node_id)
 	if (check == 0)
 		return ANSWER_NONE;
 
-	/* A version that tells no misfit tries no session at its own server. */
+	/*
+	 * The target of a check tries a session at its own server.  A version
+	 * that reports no misfit does not do that, so assume that it works.
+	 */
 	if (node_id == CHECK_TARGET(check) && peer_status_misfit(status_table, node_id) == RAFT_MISFIT_UNTOLD)
 		return ANSWER_WORKS;
 	if ((pg_atomic_read_u32(&status_table->statuses[node_id]) & (STATUS_HEARD | CONDITION_REPORTED)) == STATUS_HEARD)
@@ -273,7 +308,11 @@ peer_status_answer_of(PeerStatusTable *status_table, int32 node_id)
 	return answer_to(status_table, node_id, check);
 }
 
-/* A leader remembers the last check of its predecessor, and the other way round. */
+/*
+ * Returns the newer of the check that this node has asked for and the one that it has received.
+ * Both may be set, since they are kept when leadership changes.  The term is in the high bits, so
+ * the greater word is the newer check.
+ */
 LoginCheck
 peer_status_check(PeerStatusTable *status_table)
 {

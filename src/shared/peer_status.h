@@ -1,16 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * peer_status.h
- *		What the nodes tell each other about their servers, in fields of the
+ *		The status that the nodes report to each other about their servers, in fields of the
  *		datagrams that the core does not read.
  *
- * Each node reports its conditions, and a node at which its replication login fails.
- * Also, a leader can ask all nodes to try their login at one node now.  Such a *check*
- * is repeated in each heartbeat, and its result in each acknowledgement.
+ * Each node reports its conditions, and a node at which its replication login fails.  Also, a
+ * leader can ask all nodes to try their login at one node now.  Such a *check* is repeated in each
+ * heartbeat, and its result in each acknowledgement.
  *
- * An acknowledgement also tells what a standby lacks to serve the replication slots, which WAL
- * segments it has archived for the leader, how much room it has, and how well it would fit as
- * the primary.
+ * An acknowledgement also reports what a standby lacks to serve the replication slots, which WAL
+ * segments it has archived for the leader, how much free space it has, and its *misfit*, which sums
+ * up what its host lacks to be the primary.
  *
  * None of this matters to safety.  All fields are atomic.
  *
@@ -25,59 +25,75 @@
 typedef struct PeerStatus
 {
 	uint8		conditions;
-	uint8		refused_by;		/* 1 + a node at which it cannot log in, the
-								 * leader only if there is no other; 0: none */
+
+	/*
+	 * 1 plus the ID of a node at which the replication login fails, or 0.
+	 * The leader is named only if the login works at all other nodes.
+	 */
+	uint8		refused_by;
 } PeerStatus;
 
-/* A login check: term, round and target in one word; 0: none. */
+/* A login check, with its term, round and target node packed into one word. 0 means no check. */
 typedef uint64 LoginCheck;
 
-/* Values are part of the wire format. */
+/* A node's answer to a login check.  The values are part of the wire format. */
 typedef enum LoginAnswer
 {
 	ANSWER_NONE = 0,
 	ANSWER_WORKS,
 	ANSWER_FAILS,
-	ANSWER_NEVER				/* not sent: that version knows no checks */
+	ANSWER_NEVER				/* never sent: the node's version does not
+								 * support checks */
 } LoginAnswer;
 
-/* What a standby can lack. */
+/* What a standby can lack to serve the primary's replication slots after a failover. */
 #define LACKS_SLOT_COPY			0x01	/* a copy of one of the primary's
 										 * slots */
 #define LACKS_SLOT_WAL			0x02	/* WAL or mapping files that a copy
 										 * needs */
 
-/* In the arrays, the failover worker writes the own node, and the ticker all others. */
+/*
+ * The status of all nodes.  The arrays are indexed by node ID.  The failover worker writes this
+ * node's elements, and the ticker those of the other nodes.
+ */
 typedef struct PeerStatusTable
 {
 	pg_atomic_uint32 statuses[RAFT_MAX_NODES];
-	pg_atomic_uint64 answers[RAFT_MAX_NODES];	/* with their checks */
+	pg_atomic_uint64 answers[RAFT_MAX_NODES];	/* each a LoginCheck and the
+												 * LoginAnswer to it */
 	pg_atomic_uint32 lacks[RAFT_MAX_NODES];
 	pg_atomic_uint64 archived[RAFT_MAX_NODES];
 	pg_atomic_uint32 rooms[RAFT_MAX_NODES];
 	pg_atomic_uint32 misfits[RAFT_MAX_NODES];
-	pg_atomic_uint32 slow_sessions[RAFT_MAX_NODES]; /* the ticker's, of the
-													 * own node */
+	pg_atomic_uint32 slow_sessions[RAFT_MAX_NODES]; /* only for this node; set
+													 * by the ticker */
 
 	/*
-	 * Digests of the settings that applications get; 0: not known.  The
-	 * failover worker writes this node's, and the ticker that of the last
-	 * primary, unless that is this node.
+	 * Digests of the settings that applications' sessions get, or 0 if not
+	 * known.  The failover worker writes this node's digest.  The ticker
+	 * writes that of the last primary, unless this node is that primary.
 	 */
 	pg_atomic_uint64 own_settings;
 	pg_atomic_uint64 leader_settings;
 
-	/* The failover worker's, on a leader. */
+	/*
+	 * On a leader, the number of login checks so far, and the current
+	 * LoginCheck.  The failover worker writes these.
+	 */
 	pg_atomic_uint32 rounds;
 	pg_atomic_uint64 asked;
 
-	/* The ticker's, on a follower. */
+	/*
+	 * On a follower, the leader's current LoginCheck and its misfit.  The
+	 * ticker writes these.
+	 */
 	pg_atomic_uint64 received;
 	pg_atomic_uint32 leader_misfit;
 
 	/*
-	 * The walreceiver's: the term of the leader to which its last attempt to
-	 * connect failed (0: it succeeded), and the first and last such failure.
+	 * The term of the leader to which the walreceiver's last attempt to
+	 * connect has failed, or 0 if it succeeded, and the times of the first
+	 * and the last such failure.  The walreceiver writes these.
 	 */
 	pg_atomic_uint64 refused_term;
 	pg_atomic_uint64 first_refused_ns;
@@ -89,52 +105,83 @@ typedef struct PeerStatusTable
 
 extern void peer_status_init(PeerStatusTable *status_table);
 
-/* What that node said last, however long ago; all zero: nothing. */
+/*
+ * Returns the status that a node has last reported, however long ago.  It is all zero if the node
+ * has reported none.
+ */
 extern PeerStatus peer_status_read(PeerStatusTable *status_table, int32 node_id);
 extern void peer_status_write(PeerStatusTable *status_table, int32 node_id, PeerStatus status);
 
-/* The LACKS_ bits: this node's own, or those that a standby last sent to this leader. */
+/*
+ * Returns a node's LACKS_ bits: this node's own, or those that a standby has last sent to this
+ * leader.
+ */
 extern uint8 peer_status_lacks(PeerStatusTable *status_table, int32 node_id);
 
-/* Any process: set or clear one of them for this node. */
+/* Sets or clears one of this node's LACKS_ bits.  Any process may call this. */
 extern void peer_status_set_lack(PeerStatusTable *status_table, int32 node_id, uint8 lack, bool is_lacking);
 
-/* The first of the segments which that node has archived by itself, and their number. */
+/*
+ * Returns the first of the WAL segments that a node has archived by itself, and stores their number
+ * in *count.
+ */
 extern uint64 peer_status_archived(PeerStatusTable *status_table, int32 node_id, uint64 *count);
 extern void peer_status_set_archived(PeerStatusTable *status_table, int32 node_id, uint64 first, uint64 count);
 
-/* How much room that node has: this node itself, or a follower as it last told this leader. */
+/*
+ * Returns a node's level of free space: this node's own, or the one that a follower has last sent
+ * to this leader.
+ */
 extern RaftRoom peer_status_room(PeerStatusTable *status_table, int32 node_id);
 extern void peer_status_set_room(PeerStatusTable *status_table, int32 node_id, RaftRoom room);
 
-/* The same for how well it would fit as the primary.  Any process may set this node's. */
+/*
+ * Returns a node's misfit, which sums up what its host lacks to be the primary: this node's own, or
+ * the one that a follower has last sent to this leader.  Any process may set this node's.
+ */
 extern RaftMisfit peer_status_misfit(PeerStatusTable *status_table, int32 node_id);
 extern void peer_status_set_misfit(PeerStatusTable *status_table, int32 node_id, RaftMisfit misfit);
 
-/* Ticker: adds RAFT_MISFIT_SESSIONS to this node's misfit, or takes it away.  Returns whether that is a change. */
+/*
+ * Adds RAFT_MISFIT_SESSIONS to this node's misfit if its sessions start slowly, and otherwise
+ * removes it.  Returns whether that is a change.  Ticker only.
+ */
 extern bool peer_status_set_slow_sessions(PeerStatusTable *status_table, int32 node_id, bool are_slow);
 
-/* What the last leader has told this follower of itself.  It outlasts an election. */
+/*
+ * Returns the misfit that the last leader has sent to this follower.  It is kept during an
+ * election.
+ */
 extern RaftMisfit peer_status_leader_misfit(PeerStatusTable *status_table);
 
-/* Ticker: fill in an outgoing message. */
+/* Fills in the status fields of an outgoing message.  Ticker only. */
 extern void peer_status_tell(PeerStatusTable *status_table, RaftMessage *message);
 
-/* Ticker: read a message that the core has accepted.  Returns whether it had news. */
+/*
+ * Stores the status fields of a message that the core has accepted.  Returns whether the sender's
+ * status, the leader's login check or an answer to it has changed.  Ticker only.
+ */
 extern bool peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message);
 
-/* Leader of that term: begin a check, or with RAFT_NO_NODE end it. */
+/*
+ * On the leader of "term", begins a check in which all nodes try to log in at node "target".
+ * RAFT_NO_NODE ends the current check.
+ */
 extern void peer_status_ask(PeerStatusTable *status_table, uint64 term, int32 target);
 
-/* Leader: that node's answer to the present check. */
+/* On the leader, returns a node's answer to the current login check. */
 extern LoginAnswer peer_status_answer_of(PeerStatusTable *status_table, int32 node_id);
 
-/* The check that this node is to answer, its own or its leader's. */
+/* Returns the login check that this node has to answer, which is its own or its leader's, or 0. */
 extern LoginCheck peer_status_check(PeerStatusTable *status_table);
 
-/* As received, so it may be out of range. */
+/*
+ * Returns the node at which a check tries to log in.  The value comes from a datagram, so it may be
+ * out of range.
+ */
 extern int32 peer_status_target(LoginCheck check);
 
+/* Records this node's answer to a login check. */
 extern void peer_status_answer(PeerStatusTable *status_table, int32 node_id, LoginCheck check,
 							   LoginAnswer answer);
 

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * published_state.h
- *		What ticker and launcher tell all processes of the server.
+ *		The state that the ticker and the launcher publish to all processes of the server.
  *
- * Each has one writer, and is guarded by SharedState.lock: readers take
- * copies, by the functions of shared_state.h.
+ * Each of the two structs has one writer, and is guarded by SharedState.lock.  Readers take copies,
+ * by the functions of shared_state.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,13 +16,22 @@
 #include "raft/raft.h"
 #include "shared/room_report.h"
 
-/* Room for a sentence, of what the state file was found to be for example. */
+/*
+ * Buffer size for a sentence in shared memory, such as the description of a problem with the state
+ * file.
+ */
 #define SHARED_NOTE_SIZE		256
 
-/* Room for a few conflicts between the nodes of a new cluster, and the remedy. */
+/*
+ * Buffer size for the description of a few conflicts between the nodes of a new cluster, with the
+ * remedy.
+ */
 #define CONFLICT_NOTE_SIZE		512
 
-/* Why a standby is not waited for; the worst last. */
+/*
+ * Why a standby's replay is halted, so that the primary does not wait for it.  Later values are
+ * worse.
+ */
 typedef enum ReplayHalt
 {
 	HALT_NONE = 0,
@@ -35,14 +44,15 @@ typedef enum ReplayHalt
 typedef struct ReplayWait
 {
 	int32		node_id;
-	bool		is_for_receipt; /* that stage is slower than replay */
+	bool		is_for_receipt; /* receiving WAL is the slower stage, not
+								 * replay */
 	uint64		backlog;		/* bytes to replay, received or not */
-	double		rate;			/* of that stage, in bytes per second; 0: not
-								 * known */
-	double		lag;			/* seconds; negative: not known */
+	double		rate;			/* of the slower stage, in bytes per second;
+								 * 0: not known */
+	double		lag;			/* the wait in seconds; negative: not known */
 } ReplayWait;
 
-/* Is the wait longer than it should be? */
+/* Whether a failover's wait for replay is too long now, or was too long recently. */
 typedef enum ReplayExcess
 {
 	EXCESS_NONE = 0,
@@ -50,60 +60,69 @@ typedef enum ReplayExcess
 	EXCESS_PRESENT
 } ReplayExcess;
 
-/* The replay that a failover from this primary would wait for; see failover/replay/replay_lag.c. */
+/*
+ * A forecast of the replay that a failover from this primary would wait for.  See
+ * failover/replay/replay_lag.c.
+ */
 typedef struct ReplayForecast
 {
-	uint8		halts[RAFT_MAX_NODES];	/* of the voters */
-	bool		has_successor;	/* otherwise, the rest is zero */
+	uint8		halts[RAFT_MAX_NODES];	/* a ReplayHalt for each voter */
+	bool		has_successor;	/* if false, the fields below are zero */
 	int32		successor;
-	int32		pacer;			/* for whom commits are paced, or RAFT_NO_NODE */
+	int32		pacer;			/* the standby whose replay paces commits, or
+								 * RAFT_NO_NODE */
 	ReplayWait	slowest;
-	uint64		syncs_ns;		/* of the election and the promotion */
+	uint64		syncs_ns;		/* time for the disk syncs of an election and
+								 * a promotion */
 	ReplayExcess excess;
 	ReplayWait	excessive;		/* the last wait that was too long */
 } ReplayForecast;
 
 /*
- * The published state: what views show.  A snapshot of the core, taken by
- * the ticker after each change has become durable.
+ * The state that the views show.  It is a snapshot of the core, which the ticker takes after each
+ * change has become durable.
  */
 typedef struct PublishedState
 {
 	bool		valid;			/* false until a ticker has published */
-	int			ticker_pid;		/* who published this; if that ticker does not
-								 * run any more, the node is down */
+	int			ticker_pid;		/* the ticker that published this; if it has
+								 * exited, the node is down */
 	RaftView	raft;
-	RaftCounters counters;		/* of all tickers since the server's start */
+	RaftCounters counters;		/* summed over all tickers since the server's
+								 * start */
 	TimestampTz since;			/* raft.since_ns as wall-clock time */
 	uint64		published_ns;	/* when this was published */
-	uint64		leader_changes; /* see published_leader_changes(); never goes
-								 * back while the server runs */
-	bool		settings_in_force;	/* false: the settings contradict each
-									 * other, raft.timings are older */
-	char		settings_detail[SHARED_NOTE_SIZE];	/* why not */
-	int			room_errno;		/* why no room is reserved for the next member
-								 * list; 0: it is */
+	uint64		leader_changes; /* see published_leader_changes(); never
+								 * decreases while the server runs */
+	bool		settings_in_force;	/* false: the settings conflict, so
+									 * raft.timings has older values */
+	char		settings_detail[SHARED_NOTE_SIZE];	/* describes that conflict */
+	int			room_errno;		/* why no disk space could be reserved for the
+								 * next member list; or 0 */
 	uint64		slow_sync_ns;	/* how long a sync of the state file takes; 0:
 								 * the disk is not slow */
 	char		state_note[SHARED_NOTE_SIZE];	/* what was wrong with the
 												 * state file, or empty */
 	char		conflict_note[CONFLICT_NOTE_SIZE];	/* why a new cluster does
 													 * not form, or empty */
-	RaftPosition committed;		/* the greatest commit position that a primary
-								 * has sent since the server's start, on that
-								 * primary's timeline; all zero: none.  This
-								 * node's own WAL may end before it */
+
+	/*
+	 * The greatest commit position that a primary has sent since the server's
+	 * start, on that primary's timeline, or all zero if there is none.  This
+	 * node's own WAL may end before it.
+	 */
+	RaftPosition committed;
 	ReplayForecast replay;
-	RoomReport	room;			/* on a member of a replicated database */
+	RoomReport	room;			/* free space and IDs; only with a replicated
+								 * database */
 	TimestampTz session_starts[RAFT_MAX_NODES]; /* when this node accepted
-												 * each peer's present
-												 * session, if it has */
+												 * each peer's current session */
 	RaftPeerView peers[RAFT_MAX_NODES];
 } PublishedState;
 
 /*
- * leader_changes with that new view: one more if the acting leader differs, or
- * the term in which it leads.
+ * Returns the value of leader_changes to publish with a new view.  It is one more than in the
+ * previous state if the acting leader, or that leader's term, has changed.
  */
 static inline uint64
 published_leader_changes(const PublishedState *former, const RaftView *view)
@@ -116,14 +135,14 @@ published_leader_changes(const PublishedState *former, const RaftView *view)
 		  view->leader_term != former->raft.leader_term) ? 1 : 0);
 }
 
-/* What the launcher tells of addresses. */
+/* The nodes' resolved addresses, which the launcher publishes. */
 typedef struct KnownAddresses
 {
 	PeerAddress nodes[RAFT_MAX_NODES];	/* by node id */
-	PeerAddress listen;			/* where the receiver binds: this node's own
-								 * or that of pg_leader.listen_addresses */
-	char		note[SHARED_NOTE_SIZE]; /* what is wrong with this node's own,
-										 * or empty: a phrase as diagnosis.h's */
+	PeerAddress listen;			/* where the receiver binds: this node's
+								 * address, or pg_leader.listen_addresses */
+	char		note[SHARED_NOTE_SIZE]; /* a problem with this node's address,
+										 * as a phrase; or empty */
 } KnownAddresses;
 
 

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * room_report.h
- *		How much is left of what a server's writes use up: space and IDs.
+ *		How much is left of the resources that a server's writes use up: disk space and IDs.
  *
- * A part of the published state.  failover/room/room_watch.c explains the design.
+ * This is a part of the published state.  failover/room/room_watch.c explains the design.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,16 +13,22 @@
 #include "internals/ids_left.h"
 #include "raft/raft.h"
 
-/* Of more volumes, those with the least room are reported. */
+/*
+ * The most volumes that are reported.  If there are more, those with the least free space are
+ * chosen.
+ */
 #define ROOM_MAX_VOLUMES	16
 
-/* What a volume holds.  It is named after the lowest bit. */
+/* Bits for what a volume holds.  Messages name a volume after the lowest bit that it has. */
 #define VOLUME_DATA			0x01
 #define VOLUME_WAL			0x02
 #define VOLUME_TABLESPACE	0x04
 #define VOLUME_STATE		0x08
 
-/* What sessions make on one server alone. */
+/*
+ * The kinds of files that sessions create on one server only, so that its standbys do not have
+ * them.
+ */
 typedef enum SessionFileKind
 {
 	SESSION_TEMPORARY_FILES = 0,
@@ -34,22 +40,25 @@ typedef enum SessionFileKind
 
 #define SESSION_FILE_KINDS	(SESSION_OTHER_FILES + 1)
 
-/* Of bytes, or of inodes. */
+/* How much a volume has of one resource, either bytes or inodes. */
 typedef struct Supply
 {
 	uint64		total;			/* 0: the file system has no such limit */
-	uint64		free;			/* for the server's user */
-	uint64		taken[SESSION_FILE_KINDS];	/* counted only without room */
+	uint64		free;			/* available to the server's user */
+	uint64		taken[SESSION_FILE_KINDS];	/* used by sessions' files;
+											 * counted only if the volume is
+											 * full */
 	RaftRoom	level;
-	bool		is_in_doubt;	/* RAFT_ROOM_TAKEN stands for a lack whose
-								 * cause is not known yet */
+	bool		is_in_doubt;	/* the level is RAFT_ROOM_TAKEN only because
+								 * the cause is not known yet */
 } Supply;
 
 typedef struct Volume
 {
 	uint8		uses;			/* VOLUME_ bits */
-	Oid			tablespace;		/* one of those on it, if there are any */
-	char		directory[128]; /* of its first use; may be cut */
+	Oid			tablespace;		/* one of the volume's tablespaces, if it has
+								 * any */
+	char		directory[128]; /* path of its first use; may be truncated */
 	Supply		bytes;
 	Supply		inodes;
 } Volume;
@@ -63,7 +72,8 @@ typedef struct VolumeList
 typedef struct RoomReport
 {
 	VolumeList	volumes;		/* empty if there is no recent measurement */
-	uint64		unanswered_ns;	/* since when one is overdue; 0: none is */
+	uint64		unanswered_ns;	/* since when a measurement is overdue; 0:
+								 * none is */
 	IdsLeft		ids;
 } RoomReport;
 

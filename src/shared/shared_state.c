@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * shared_state.c
- *		Creates what the processes of pg_leader share in main shared memory, and copies it for
- *		those who read it.
+ *		Creates the state that the processes of pg_leader share in main shared memory, and copies it
+ *		for readers.
  *
- * The postmaster creates it when the server starts, and again after a crash
- * restart; every process uses it.  Locks: see shared_state.h.
+ * The postmaster creates the state when the server starts, and again after a crash.  Every process
+ * uses it.  For the locks, see shared_state.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,22 +21,22 @@
 #include "storage/shmem.h"
 #include "utils/timestamp.h"
 
-/* Name of the segment and of the tranche of locks. */
+/* The name of the shared memory segment, and of the tranche of LWLocks. */
 #define SHARED_STATE_NAME	"pg_leader"
 
-/* Locks of the tranche: SharedState.lock, ControlSlot.lock, Baseline.lock. */
+/* The number of locks in the tranche: SharedState.lock, ControlSlot.lock and Baseline.lock. */
 #define SHARED_STATE_LOCKS	3
 
 /*
- * How long a backend holds back for a waiting writer.  With a limit, the views
- * keep working if the writer waits for a process that has been stopped.
+ * The longest time for which a backend delays its read in favor of a waiting writer.  The limit
+ * keeps the views working if the writer itself waits for a stopped process.
  */
 #define YIELD_MS			20
 
 /*
- * The ticker wakes and publishes every second, or twice in a heartbeat if that
- * is longer.  If it has not for so long, it hangs, for example in a write to
- * a sick disk, and what it published is history.
+ * The age at which the published state counts as stale, unless three heartbeat intervals are
+ * longer.  The ticker publishes every second, or every half heartbeat interval if that is longer.
+ * If it has not for this long, it hangs, for example in a write to a failing disk.
  */
 #define PUBLISH_LATE_NS			(5 * CLOCK_NS_PER_S)
 
@@ -49,6 +49,7 @@ static bool serves_clients = false;
  * ----------
  */
 
+/* Requests the shared memory and the locks, at the server's start. */
 static void
 request_memory(void)
 {
@@ -56,7 +57,7 @@ request_memory(void)
 	RequestNamedLWLockTranche(SHARED_STATE_NAME, SHARED_STATE_LOCKS);
 }
 
-/* Set "count" counters to 0. */
+/* Initializes an array of atomic counters to 0. */
 static void
 init_counters(pg_atomic_uint64 *counters, int count)
 {
@@ -116,6 +117,7 @@ init_hook_state(HookState *hook)
 	init_counters(&hook->last_sequence, 1);
 }
 
+/* Initializes all of the newly allocated shared state. */
 static void
 init_state(SharedState *state)
 {
@@ -163,6 +165,7 @@ init_state(SharedState *state)
 	pg_atomic_init_u32(&state->session_signs.target_outcome, 0);
 }
 
+/* Allocates and initializes the shared state, or attaches to it if it exists already. */
 static void
 create_state(void)
 {
@@ -222,7 +225,10 @@ shared_state_serve_clients(void)
 void
 shared_state_lock_shared(void)
 {
-	/* Those that serve no clients are few, and a failover depends on them. */
+	/*
+	 * Backends and the HTTP worker first yield to waiting writers.  The other
+	 * workers do not, because they are few, and a failover depends on them.
+	 */
 	if (OidIsValid(MyDatabaseId) || serves_clients)
 	{
 		for (int ms = 0; ms < YIELD_MS &&
@@ -264,7 +270,10 @@ shared_state_read(PublishedState *copy)
 	memcpy(copy, &shared_state->published, size);
 	shared_state_unlock();
 
-	/* A node may be added before the caller looks at the peers. */
+	/*
+	 * Zero the remaining peers, because a node may be added before the caller
+	 * looks at them.
+	 */
 	memset((char *) copy + size, 0, sizeof(*copy) - size);
 	return copy->valid;
 }
@@ -297,7 +306,7 @@ shared_state_wake_ticker(void)
 bool
 shared_state_read_addresses(uint64 *changes, KnownAddresses *copy)
 {
-	/* Most calls end here: names rarely move. */
+	/* Addresses rarely change, so most calls return here without the lock. */
 	if (pg_atomic_read_u64(&shared_state->addresses_changes) == *changes)
 		return false;
 

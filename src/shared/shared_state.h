@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * shared_state.h
- *		What the processes of pg_leader share in the server's main shared memory, and who may
- *		touch it.
+ *		The state that the processes of pg_leader share in the server's main shared memory, and the
+ *		rules for access to it.
  *
  * Locks:
  *
@@ -65,49 +65,69 @@ typedef enum WorkerKind
 
 #define WORKER_KINDS			7
 
-/* Receiver, ticker and sender: the kinds from the first to before the end. */
+/*
+ * The pipeline's workers, which are the receiver, ticker and sender, have the kinds from
+ * PIPELINE_FIRST up to but not including PIPELINE_END.
+ */
 #define PIPELINE_FIRST			WORKER_RECEIVER
 #define PIPELINE_END			WORKER_HOOK_RUNNER
 
 typedef struct WorkerSlot
 {
-	pg_atomic_uint32 pid;		/* 0: does not run */
-	pg_atomic_uint64 starts;	/* since the server's start */
+	pg_atomic_uint32 pid;		/* 0: the worker is not running */
+	pg_atomic_uint64 starts;	/* how often it has started since the server
+								 * did */
 } WorkerSlot;
 
-/* Written by sessions, read by the ticker; see failover/health/session_probe.h.  Counts wrap around. */
+/*
+ * Signs of whether sessions can start and work.  Sessions write them, and the ticker reads them;
+ * see failover/health/session_probe.h.  The counters wrap around.
+ */
 typedef struct SessionSigns
 {
-	/* Of clients' sessions. */
+	/* These fields are about the sessions of clients. */
 	pg_atomic_uint32 started;
-	pg_atomic_uint32 failed;	/* to start, for any reason */
-	pg_atomic_uint32 commits;	/* of transactions that have written */
+	pg_atomic_uint32 failed;	/* sessions that failed to start, for any
+								 * reason */
+	pg_atomic_uint32 commits;	/* commits of transactions that have written */
 	pg_atomic_uint64 failed_target; /* database and role of the last failure */
 	pg_atomic_uint64 logged_bytes;
-	pg_atomic_uint64 line_ns;	/* when one last began a line of the log */
-	pg_atomic_uint64 early_line_ns; /* when one without a slot did, unless one
-									 * has started or ended since; or 0 */
+	pg_atomic_uint64 line_ns;	/* when a session last began to write a log
+								 * line */
 
-	/* Of trial sessions. */
-	pg_atomic_uint32 trial_database;	/* counts those that reached none */
-	pg_atomic_uint32 trial_outcome; /* a HealthTrial */
-	pg_atomic_uint32 target_outcome;	/* the same of one with a target */
+	/*
+	 * When a session that has no PGPROC slot yet began to write a log line.
+	 * Reset to 0 when any session starts, or exits without having started.
+	 */
+	pg_atomic_uint64 early_line_ns;
+
+	/*
+	 * These fields are about trial sessions, which pg_leader starts itself to
+	 * test the server.
+	 */
+	pg_atomic_uint32 trial_database;	/* counts the trials that reached no
+										 * database, to choose the next one */
+	pg_atomic_uint32 trial_outcome; /* a HealthTrial, for a trial in any
+									 * database */
+	pg_atomic_uint32 target_outcome;	/* a HealthTrial, for a trial with a
+										 * given database and role */
 } SessionSigns;
 
-/* See report/node_names.h. */
+/* The copy of the nodes' names that messages use.  See report/node_names.h. */
 typedef struct SharedNames
 {
 	ChangeCount changes;		/* 0: the launcher has published no copy */
 	NodeNames	copy;
-	pg_atomic_uint32 renames;	/* that this server has committed */
+	pg_atomic_uint32 renames;	/* counts the renames that this server has
+								 * committed */
 } SharedNames;
 
 #define RUN_NOTE_SIZE	2048
 
-/* See sql/sql_run_note.c. */
+/* The note that one run of pg_leaderctl leaves for the next.  See sql/sql_run_note.c. */
 typedef struct RunNote
 {
-	uint64		until_ns;		/* when it is forgotten; 0: there is none */
+	uint64		until_ns;		/* when the note expires; 0: there is none */
 	char		words[RUN_NOTE_SIZE];
 } RunNote;
 
@@ -116,17 +136,21 @@ typedef struct SharedState
 	LeaseCell	lease;
 	WorkerSlot	workers[WORKER_KINDS];
 
-	LWLock	   *lock;			/* see above */
+	LWLock	   *lock;			/* see the table at the top of this file */
 	pg_atomic_uint32 waiting_writers;	/* a bit for each WorkerKind */
 
-	/* Lets receiver and sender skip the lock while their copies are current. */
+	/*
+	 * Counts the changes of "addresses", so that the receiver and the sender
+	 * can skip the lock while their copies are current.
+	 */
 	pg_atomic_uint64 addresses_changes;
 	KnownAddresses addresses;
 
 	/*
-	 * The ticker's latch, to wake it for a request; NULL: none runs.  It may
-	 * be read as it is written, being one word; to wake a process that has
-	 * its place since does no harm.
+	 * The ticker's latch, by which it is woken for a request, or NULL if no
+	 * ticker runs.  The pointer is one word, so it may be read while it is
+	 * written.  If it is stale, it wakes an unrelated process, which does no
+	 * harm.
 	 */
 	struct Latch *ticker_latch;
 
@@ -153,60 +177,67 @@ typedef struct SharedState
 	SessionSigns session_signs;
 } SharedState;
 
-/* The one instance; NULL if the library was not preloaded or is off. */
+/* The shared state; NULL if the library was not preloaded, or pg_leader is disabled. */
 extern SharedState *shared_state;
 
-/* Postmaster, in _PG_init(): install the shared memory hooks. */
+/*
+ * Installs the hooks that request and create the shared state.  The postmaster calls this in
+ * _PG_init().
+ */
 extern void shared_state_install_hooks(void);
 
-/* This process no longer has the server's shared memory. */
+/* Sets shared_state to NULL, in a process that no longer has the server's shared memory. */
 extern void shared_state_forget(void);
 
-/* A worker whose load depends on clients: from now on, hold back as backends do. */
+/*
+ * Makes this worker yield to waiting writers of SharedState.lock, as backends do.  For a worker
+ * whose load depends on clients.
+ */
 extern void shared_state_serve_clients(void);
 
-/* Acquire the lock to read.  Not in the postmaster, or in a worker's child. */
+/*
+ * Acquires SharedState.lock for reading.  Must not be called in the postmaster, or in a worker's
+ * child.
+ */
 extern void shared_state_lock_shared(void);
 
 /*
- * Acquire the lock to write.  Unless "wait" is set, returns false if it is busy;
- * the caller must then try again soon, because backends hold back until it
- * succeeds.
+ * Acquires SharedState.lock for writing.  Unless "wait" is set, returns false if the lock is busy.
+ * The caller must then try again soon, because backends delay their reads until it succeeds.
  */
 extern bool shared_state_lock_exclusive(WorkerKind writer, bool wait);
 
 extern void shared_state_unlock(void);
 
 /*
- * Copy the published state, of "peers" as many as there are nodes; false if no
- * ticker has published since the server's start.  For three nodes these are
- * 2.5 kB, for 128 nodes 17 kB.
+ * Copies the published state.  Returns false if no ticker has published since the server's start.
+ * Only the elements of "peers" that are in use are copied under the lock, which makes 2.5 kB in all
+ * for three nodes, and 17 kB for 128.
  */
 extern bool shared_state_read(PublishedState *copy);
 
-/* Process id of a worker; 0: it does not run. */
+/* Returns the process ID of a worker, or 0 if it is not running. */
 extern uint32 shared_state_worker_pid(WorkerKind kind);
 
 /*
- * Is what was published still so: does the ticker that told it live, and tell
- * something from time to time?  If not, the node is down for everybody who
- * asks.
+ * Returns whether a copy of the published state is current: the ticker that published it still
+ * runs, and has published recently.  If not, the node has to be reported as down.
  */
 extern bool shared_state_is_live(const PublishedState *state);
 
 /*
- * The acting leader at this moment, if it leads in a term above that one, or
- * RAFT_NO_NODE: as the core has told (RaftView.acting_leader), unless its ticker
- * has gone, or this node's own lease has run out since.
+ * Returns the acting leader (RaftView.acting_leader) if its term is above "above_term", and
+ * otherwise RAFT_NO_NODE.  The result is also RAFT_NO_NODE if the ticker is down, or if this node
+ * is that leader and its lease has expired since the state was published.
  */
 extern int32 shared_state_acting_leader(uint64 above_term);
 
-/* Wake the ticker, if one runs. */
+/* Wakes the ticker, if one is running. */
 extern void shared_state_wake_ticker(void);
 
 /*
- * Copy the addresses if they have changed since *changes, which begins with 0;
- * returns whether they have.
+ * Copies the nodes' addresses if they have changed since the caller's last copy, and returns
+ * whether it did. *changes keeps track of that, and must be 0 for the first call.
  */
 extern bool shared_state_read_addresses(uint64 *changes, KnownAddresses *copy);
 

@@ -18,6 +18,7 @@
 StaticAssertDecl(sizeof(Totals) % sizeof(uint64) == 0,
 				 "totals must be nothing but uint64s");
 
+/* Reads an array of atomic counters into an array of plain ones. */
 static void
 copy_counters(uint64 *copies, pg_atomic_uint64 *counters, int count)
 {
@@ -25,7 +26,7 @@ copy_counters(uint64 *copies, pg_atomic_uint64 *counters, int count)
 		copies[i] = pg_atomic_read_u64(&counters[i]);
 }
 
-/* All that was counted since the server's start. */
+/* Reads all counters, as they have grown since the server's start. */
 static void
 read_totals(Totals *totals)
 {
@@ -76,7 +77,10 @@ statistics_read(Statistics *statistics)
 	uint64	   *words = (uint64 *) &statistics->totals;
 	const uint64 *base = (const uint64 *) &baseline->totals;
 
-	/* The lock is held throughout: else a reset in between would go below 0. */
+	/*
+	 * Hold the lock throughout.  Otherwise a concurrent reset could raise the
+	 * baseline above the totals that were read.
+	 */
 	LWLockAcquire(baseline->lock, LW_SHARED);
 	read_totals(&statistics->totals);
 	for (size_t i = 0; i < TOTALS_WORDS; i++)

@@ -3,13 +3,13 @@
  * statistics.h
  *		What the workers have counted since the statistics were last reset.
  *
- * The workers' counters only grow while the server runs, and no worker ever
- * waits for those who read or reset them: a reset keeps what they were at that
- * moment, and a reader subtracts it, so that no increment is lost.  Maxima
- * are set to 0.  Any backend.
+ * The workers' counters only grow while the server runs, and a worker never waits for a process
+ * that reads or resets them.  A reset saves their current values as a baseline, which readers
+ * subtract, so no increment is lost.  Only the maxima are really set to 0.  Any backend may call
+ * these functions.
  *
- * Locks: the baseline's, shared to read and exclusive to reset; inside it,
- * SharedState.lock.
+ * The baseline's lock is taken shared to read, and exclusively to reset.  SharedState.lock is
+ * acquired while it is held.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,16 +20,19 @@
 
 typedef struct Statistics
 {
-	Totals		totals;			/* since reset_at */
-	uint64		inbox_max;		/* messages; likewise */
+	Totals		totals;			/* counted since reset_at */
+	uint64		inbox_max;		/* most messages in the inbox since reset_at */
 	uint64		outbox_max;
 	uint64		state_write_max_ns;
 	uint64		late_max_ns;
 	uint64		hook_run_max_ns;
-	TimestampTz reset_at;		/* or the server's start */
+	TimestampTz reset_at;		/* the last reset, or the server's start */
 } Statistics;
 
+/* Fills in what was counted since the last reset. */
 extern void statistics_read(Statistics *statistics);
+
+/* Makes all statistics begin again at zero. */
 extern void statistics_reset(void);
 
 #endif							/* PG_LEADER_STATISTICS_H */
