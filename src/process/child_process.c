@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * child_process.c
- *		Children of a worker that are no processes of the server's: how they begin and end, and
- *		how they are spoken with.
+ *		Starts and ends the children that a worker forks, which are not server processes, and
+ *		communicates with them.
  *
- * Runs in the worker or in its child, as the header says.  No locks.
+ * Each function runs in the worker or in its child, as the header says.  None takes a lock.
  *
  *-------------------------------------------------------------------------
  */
@@ -30,7 +30,7 @@
 #include "utils/ps_status.h"
 #include "utils/wait_event.h"
 
-/* Who has not ended so long after he could have waits for a device. */
+/* A child that is still there this long after it should have exited is blocked on a device. */
 #define GRACE_NS		(500 * CLOCK_NS_PER_MS)
 #define GRACE_STEP_MS	1
 
@@ -41,14 +41,18 @@ pg_noreturn static void run_child(const ChildPlan *plan, int socket,
  * The child
  */
 
-/* SIGTERM */
+/* The child's handler for SIGTERM: exits at once, with status 0. */
 static void
 end_well(SIGNAL_ARGS)
 {
 	_exit(0);
 }
 
-/* A fault, or abort().  A core file would cost the server a restart. */
+/*
+ * The child's handler for a fault such as SIGSEGV, and for abort(): exits with status 1.  Dying of the
+ * signal would leave a core file, but a postmaster that has adopted the child would restart the
+ * server.
+ */
 static void
 end_badly(SIGNAL_ARGS)
 {
@@ -59,15 +63,20 @@ static const int faults[] = {
 	SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGSYS, SIGTRAP
 };
 
+/*
+ * Replaces the signal handlers that the child has inherited from the worker by those that "end" calls
+ * for.
+ */
 static void
 set_signal_handlers(ChildEnd end)
 {
 	for (int i = 1; i < NSIG; i++)
 	{
 		/*
-		 * An ignored SIGCHLD would confuse libraries that wait for a child,
-		 * and ignoring a signal that is to be fetched would lose one that is
-		 * there.
+		 * Ignore most signals.  But an ignored SIGCHLD would confuse
+		 * libraries that wait for a child, and ignoring a signal that the
+		 * child is to fetch with sigwaitinfo() would discard one that is
+		 * already pending.
 		 */
 		if (i == SIGCHLD || end == CHILD_FETCHES_SIGNALS)
 			(void) signal(i, SIG_DFL);
@@ -82,6 +91,9 @@ set_signal_handlers(ChildEnd end)
 		(void) signal(SIGTERM, SIG_IGN);
 }
 
+/*
+ * Unblocks all signals in the child, or only those of faults if the child fetches its signals itself.
+ */
 static void
 unblock_signals(ChildEnd end)
 {
@@ -95,7 +107,11 @@ unblock_signals(ChildEnd end)
 	(void) sigprocmask(SIG_SETMASK, &blocked, NULL);
 }
 
-/* The parent may have gone before the first of these took effect. */
+/*
+ * Has the kernel send a signal to the calling process when its parent exits, and returns whether that
+ * is now assured.  getppid() is checked afterwards, because the parent may have exited before prctl()
+ * took effect.
+ */
 bool
 child_process_ends_with(pid_t parent, int signal_number)
 {
@@ -103,8 +119,9 @@ child_process_ends_with(pid_t parent, int signal_number)
 }
 
 /*
- * Nothing of the server's is ours to clean up, or to hold, and no extension's
- * hook is to see our errors, nor the worker's code that would have caught them.
+ * Detaches a new child from the server, and sets its process title.  The child must neither hold nor
+ * clean up anything of the server's.  Its errors must reach neither an extension's log hook nor the
+ * worker's error handlers, which it has inherited.
  */
 static void
 leave_server(const char *title)
@@ -114,7 +131,10 @@ leave_server(const char *title)
 	init_ps_display(psprintf("pg_leader %s, node %d", title, guc_node_id));
 }
 
-/* Standard input from nowhere, standard output and error to there. */
+/*
+ * Redirects standard input to "nowhere", which is /dev/null, and standard output and error to
+ * output_fd, or to /dev/null if that is 0.
+ */
 static void
 redirect(int nowhere, int output_fd)
 {
@@ -126,9 +146,9 @@ redirect(int nowhere, int output_fd)
 }
 
 /*
- * Close all files but the three standard ones and this one.  One of the
- * server's that stays open may keep others waiting: its log's pipe, for
- * example, the process that reads it.
+ * Closes all file descriptors except the three standard ones and but_fd.  A descriptor of the server's
+ * that stayed open could keep another process waiting.  For example, the reader of the server log's
+ * pipe waits until all writers have closed it.
  */
 static void
 close_files(int but_fd)
@@ -156,7 +176,10 @@ close_files(int but_fd)
 	closedir(directory);
 }
 
-/* All signals are blocked as it begins. */
+/*
+ * Sets up a newly forked child, calls the plan's function, and exits.  All signals are blocked on
+ * entry.
+ */
 static void
 run_child(const ChildPlan *plan, int socket, int nowhere, pid_t worker)
 {
@@ -196,7 +219,10 @@ child_process_start(const ChildPlan *plan, int *socket)
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) < 0)
 		return -1;
 
-	/* Here, where a failure can be told. */
+	/*
+	 * Open /dev/null before the fork, so that a failure can be reported to
+	 * the caller.
+	 */
 	nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
 	if (nowhere < 0)
 	{
@@ -208,7 +234,10 @@ child_process_start(const ChildPlan *plan, int *socket)
 		return -1;
 	}
 
-	/* It must neither run the worker's handlers nor die of a signal. */
+	/*
+	 * Block all signals, so that the child neither runs the worker's handlers
+	 * nor dies of a signal before it has installed its own handlers.
+	 */
 	sigfillset(&all);
 	(void) sigprocmask(SIG_SETMASK, &all, &usual);
 	child = fork();
@@ -234,7 +263,10 @@ child_process_end(pid_t child, uint64 since_ns)
 {
 	if (waitpid(child, NULL, WNOHANG) == 0)
 	{
-		/* One that was stopped ends as well, and does nothing more before. */
+		/*
+		 * SIGCONT lets a stopped child exit too.  SIGTERM is sent first, so
+		 * that the child does no more work when it continues.
+		 */
 		(void) kill(child, SIGTERM);
 		(void) kill(child, SIGCONT);
 		while (waitpid(child, NULL, WNOHANG) == 0 &&
@@ -242,14 +274,12 @@ child_process_end(pid_t child, uint64 since_ns)
 			(void) poll(NULL, 0, GRACE_STEP_MS);
 	}
 
-	/* Former ones, that were left behind. */
+	/* Reap earlier children that were left behind, and have exited since. */
 	while (waitpid(-1, NULL, WNOHANG) > 0)
 		;
 }
 
-/*
- * Both
- */
+/* Both the worker and the child */
 
 bool
 child_process_send(int fd, const void *data, size_t length)
@@ -294,7 +324,11 @@ child_process_receive(int fd, void *data, size_t length)
  * ----------
  */
 
-/* child_process_end() may have reaped it, and then its process ID is another's. */
+/*
+ * Reaps the job's child if it has exited, and returns whether the child still exists.  If waitpid()
+ * fails, child_process_end() has reaped the child already; its process ID is then forgotten too, as it
+ * may belong to another process by now.
+ */
 static bool
 has_child(Job *job)
 {

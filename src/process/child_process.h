@@ -1,130 +1,155 @@
 /*-------------------------------------------------------------------------
  *
  * child_process.h
- *		Children of a worker that are no processes of the server's: how they begin and end, and
- *		how they are spoken with.
+ *		Starts and ends the children that a worker forks, which are not server processes, and
+ *		communicates with them.
  *
- * A worker's end makes orphans of its children.  Where the postmaster is the
- * first process of its PID namespace, as in a container, it adopts them, and
- * it takes any child that ends by a signal, or with another status than 0 and
- * 1, for a crashed backend: the whole server restarts, or its shutdown is not
- * a clean one.  So, for every child:
+ * When a worker exits, its children become orphans.  If the postmaster is the first process of its PID
+ * namespace, as in a container, it adopts them.  It takes any child that ends by a signal, or with a
+ * status other than 0 and 1, for a crashed backend: the whole server restarts, or its shutdown is not
+ * clean.  So these rules hold for every child:
  *
- *	1. Its status is 0 or 1, whatever ends it, a fault or an error of its own
- *	   included.  What else there is to tell goes through its socket.
- *	2. It has a session of its own.  What the postmaster sends to the worker's
- *	   process group does not reach it, and SIGKILL is the worst of that: a
- *	   process that waits for a disk would die of it much later.
- *	3. Nobody here sends it SIGKILL.
- *	4. Its worker buries it, and for that waits a moment at its own end.  Only
- *	   one that a device keeps waiting is left behind.
+ *	1.  Its exit status is 0 or 1, whatever ends it, including a fault or an error of its own.
+ *	   Any other result is sent through its socket.
+ *	2.  It has a session of its own, so the signals that the postmaster sends to the worker's
+ *	   process group do not reach it.  SIGKILL would be the worst of those: a process that is
+ *	   blocked on a disk would die of it much later.
+ *	3.  pg_leader never sends it SIGKILL.
+ *	4.  Its worker reaps it, and for that waits a moment when the worker itself exits.  Only a
+ *	   child that is blocked on a device is left behind.
  *
- * Where that ends: SIGKILL from outside (an operator, the kernel when memory
- * runs out) for a child that was left behind.  While its worker lives, that
- * harms nobody but the worker.
+ * One risk remains: an operator, or the kernel when memory runs out, may send SIGKILL to a child that
+ * was left behind.  As long as the child's worker lives, such a kill affects only that worker.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_CHILD_PROCESS_H
 #define PG_LEADER_CHILD_PROCESS_H
 
-/* What ends a child, beside its own end and that of its socket. */
+/*
+ * How a child reacts to signals.  Any child can also exit by itself, for example when it finds its
+ * socket closed.
+ */
 typedef enum ChildEnd
 {
-	CHILD_ENDS_WHEN_DONE,		/* no signal */
-	CHILD_ENDS_AT_ONCE,			/* SIGTERM, which the end of its worker sends
-								 * as well; exit status 0 */
-	CHILD_FETCHES_SIGNALS		/* no signal: they stay blocked, for
-								 * sigwaitinfo(); the end of its worker sends
-								 * SIGUSR1 */
+	CHILD_ENDS_WHEN_DONE,		/* it ignores signals */
+	CHILD_ENDS_AT_ONCE,			/* it exits with status 0 on SIGTERM, which it
+								 * also gets when its worker exits */
+	CHILD_FETCHES_SIGNALS		/* signals stay blocked, and it fetches them
+								 * with sigwaitinfo(); it gets SIGUSR1 when
+								 * its worker exits */
 } ChildEnd;
 
-/* What ps -e shows, up to 15 characters of it, from the child's first moment. */
+/* The process name that a child sets as soon as it starts.  "ps -e" shows up to 15 characters of it. */
 #define CHILD_PROCESS_NAME(title)	"pg_leader " title
 
+/* Describes a child for child_process_start(). */
 typedef struct ChildPlan
 {
-	const char *title;			/* ps also shows "pg_leader TITLE, node N" */
+	const char *title;			/* ps shows it as "pg_leader TITLE, node N" */
 	ChildEnd	end;
-	int			output_fd;		/* its standard output and error; 0: nowhere */
-	void		(*run) (int socket, const void *argument);	/* its whole life */
+	int			output_fd;		/* becomes the child's standard output and
+								 * error; 0: /dev/null */
+	void		(*run) (int socket, const void *argument);	/* the child's main
+															 * function */
 	const void *argument;
 } ChildPlan;
 
 /*
- * Worker: start a child, which has a copy of all that the worker has, but for
- * the server's shared memory and files.  Dynamic segments that the worker has
- * mapped by then stay mapped until the child ends.  Returns its process id, and in *socket the
- * worker's end of what it is spoken with; -1, with errno: could not.
+ * Forks a child of the calling worker, which runs plan->run.  Returns the child's process ID, and sets
+ * *socket to the worker's end of a socket pair to the child.  Returns -1, with errno set, on failure.
  *
- * The child ends with status 0 when "run" returns, with 1 if it ereport()s an
- * error and does not catch it.
+ * The child has a copy of the worker's memory, but neither the server's shared memory nor its open
+ * files.  Dynamic segments that the worker has mapped by then stay mapped until the child exits.  The
+ * child exits with status 0 when "run" returns, and with 1 if it raises an error and does not catch
+ * it.
  */
 extern pid_t child_process_start(const ChildPlan *plan, int *socket);
 
 /*
- * Worker: have a child end, whose socket was closed, and bury it; likewise
- * former ones that were left behind.  Waits until half a second after
- * "since_ns": the time of this call, or when a child was last given something
- * to do that it has not done yet, so that nobody waits for one that hangs.
+ * Ends and reaps a child whose socket the worker has closed, and also reaps any earlier children that
+ * were left behind and have exited since.
+ *
+ * It waits for the child until half a second after "since_ns".  Pass the current time, or, if the
+ * child has not finished its last request, the time of that request, so that the worker does not wait
+ * for a child that hangs.
  */
 extern void child_process_end(pid_t child, uint64 since_ns);
 
 /*
- * Child: have that signal sent when the parent ends.  False if it cannot be
- * had, or the parent has gone already.
+ * Has the kernel send that signal to the calling child when its parent exits.  Returns false if that
+ * cannot be arranged, or if the parent has exited already.
  */
 extern bool child_process_ends_with(pid_t parent, int signal_number);
 
-/* All of it over a socket, or false: the other side has gone. */
+/*
+ * Send or receive exactly "length" bytes over a socket.  Both return false if the other side has gone.
+ */
 extern bool child_process_send(int fd, const void *data, size_t length);
 extern bool child_process_receive(int fd, void *data, size_t length);
 
 /* ----------
- * Work that may block, done by a child while its worker goes on
+ * Jobs: work that may block, done by a child while its worker goes on
  *
- * The child sends reports of one size, each in one piece, by
- * child_process_send().  The worker looks for them at each of its turns, and stops the
- * job when it has heard enough, or no longer cares.  A stopped child may take long to
- * end if it waits for a device, and until then the job is not started again.
+ * The child sends reports of a fixed size, each by one call of child_process_send().  The worker looks
+ * for reports in each iteration of its loop, and stops the job when it has the result or no longer
+ * needs it.  A stopped child may take long to exit if it is blocked on a device, and until then the
+ * job is not started again.
  *
- * Only job_end() waits.
+ * Of these functions, only job_end() waits.
  * ----------
  */
 
-/* All zero at first. */
+/* A worker's handle on a child that does work for it in the background.  Initialize it to zero. */
 typedef struct Job
 {
 	bool		is_running;		/* started, and not yet stopped */
-	int			socket;			/* while it runs: readable if there is news */
-	pid_t		child;			/* 0: none, or it is reaped */
+	int			socket;			/* valid while the job runs; readable when a
+								 * report has arrived */
+	pid_t		child;			/* 0: there is none, or it has been reaped */
 	uint64		retry_at_ns;
-	uint64		pause_ns;		/* the last one; 0: none */
+	uint64		pause_ns;		/* the last pause of job_back_off(); 0: none */
 } Job;
 
 typedef enum JobNews
 {
 	JOB_IS_SILENT,
 	JOB_HAS_REPORTED,
-	JOB_HAS_ENDED				/* no report will follow: stop it */
+	JOB_HAS_ENDED				/* no report will follow, so the caller should
+								 * stop the job */
 } JobNews;
 
-/* The job has to be idle.  False, with errno: could not. */
+/* Starts the child of a job, which has to be idle.  Returns false, with errno set, on failure. */
 extern bool job_start(Job *job, const ChildPlan *plan);
 
-/* Of a running job.  Only JOB_HAS_REPORTED leaves a report. */
+/*
+ * Looks for a report of a running job, without waiting.  *report is valid only if the result is
+ * JOB_HAS_REPORTED.
+ */
 extern JobNews job_receive(Job *job, void *report, size_t size);
 
-/* Close the socket and send SIGTERM, if the job is running. */
+/*
+ * If the job is running, closes its socket and sends its child SIGTERM.  It does not wait for the
+ * child.
+ */
 extern void job_stop(Job *job);
 
-/* Likewise, for a caller that will not look again: see child_process_end(). */
+/*
+ * Stops a job and waits briefly to reap its child, for a caller that will not call job_is_idle()
+ * again.  See child_process_end() for "since_ns".
+ */
 extern void job_end(Job *job, uint64 since_ns);
 
-/* Is it stopped, and its child gone?  Call it at each turn, as it reaps the child. */
+/*
+ * Returns whether the job is stopped and its child has exited.  This is what reaps the child, so call
+ * it in each iteration of the worker's loop.
+ */
 extern bool job_is_idle(Job *job);
 
-/* Put off retry_at_ns by a pause that doubles with each call, until job_retry_now(). */
+/*
+ * job_back_off() sets job->retry_at_ns to the end of a pause, which doubles with each call, from
+ * first_pause_ns up to longest_pause_ns.  job_retry_now() cancels the pause, and resets its length.
+ */
 extern void job_back_off(Job *job, uint64 first_pause_ns, uint64 longest_pause_ns);
 extern void job_retry_now(Job *job);
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * client.c
- *		Asks another server through libpq, and waits no longer than a deadline.
+ *		Queries another server through libpq, and waits no longer than until a deadline.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,7 +16,10 @@
 
 #define INTERRUPT_INTERVAL_MS	100
 
-/* False at the deadline. */
+/*
+ * Waits until the connection's socket is ready for "events".  Returns false, with client->error set,
+ * if the deadline passes first.
+ */
 static bool
 await_socket(Client *client, short events)
 {
@@ -35,6 +38,7 @@ await_socket(Client *client, short events)
 	return true;
 }
 
+/* Stores libpq's error message in the client, and returns false. */
 static bool
 fail(Client *client)
 {
@@ -42,6 +46,7 @@ fail(Client *client)
 	return false;
 }
 
+/* Stores in the client why the login has failed, and returns false. */
 static bool
 fail_login(Client *client)
 {

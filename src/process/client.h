@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * client.h
- *		Asks another server through libpq, and waits no longer than a deadline.
+ *		Queries another server through libpq, and waits no longer than until a deadline.
  *
- * For any process.  The postmaster and the children of workers have no latch, so all
- * waiting is done with poll().  A backend can be interrupted meanwhile, and so has to
- * call client_close() in PG_FINALLY().
+ * Any process may call these functions.  The postmaster and the children of workers have no latch, so
+ * all waiting is done with poll().  A backend can be interrupted while it waits, and so has to call
+ * client_close() in PG_FINALLY().
  *
  *-------------------------------------------------------------------------
  */
@@ -14,33 +14,52 @@
 
 #include "common/login_failure.h"
 
-/* The caller sets the first three, and may change the deadline between calls. */
+/*
+ * A connection to another server, with a deadline.  The caller sets the first three fields, and may
+ * change the deadline between calls.
+ */
 typedef struct Client
 {
 	PGconn	   *connection;
 	uint64		deadline_ns;
-	const char *timeout_error;	/* becomes "error" at the deadline */
-	PGresult   *result;			/* the last one of the last query */
-	char	   *error;			/* the first; later queries do nothing */
+	const char *timeout_error;	/* copied to "error" when the deadline passes */
+	PGresult   *result;			/* the last result of the last query */
+	char	   *error;			/* the first error, or NULL; once it is set,
+								 * further queries do nothing */
 	LoginFailure failure;		/* why client_log_in() has failed */
 } Client;
 
-/* Finish what PQconnectStart() has begun.  False: there is an error. */
+/*
+ * Completes the connection that the caller has begun with PQconnectStart().  Returns false, with
+ * client->error set, on failure.
+ */
 extern bool client_log_in(Client *client);
 
-/* Instead of both, in a child that may block for the string's connect_timeout at each address. */
+/*
+ * Connects and logs in, in place of PQconnectStart() and client_log_in().  It ignores the deadline,
+ * and may block for the string's connect_timeout at each address, so it is meant for a child of a
+ * worker.  Returns false, with client->error set, on failure.
+ */
 extern bool client_connect(Client *client, const char *conninfo);
 
-/* Go on only until it is settled whether TLS is used.  The server gets no login. */
+/*
+ * Continues a connection that PQconnectStart() has begun only until it is settled whether TLS is used,
+ * and does not log in.  Returns false, with client->error set, on failure.
+ */
 extern bool client_negotiate_tls(Client *client);
 
-/* False: there is an error, now or from before. */
+/*
+ * Runs a query, and keeps its last result in client->result.  Returns false if the query has failed,
+ * or if the client had an error before.
+ */
 extern bool client_ask(Client *client, const char *query);
 
-/* A column of the result's first row, or "". */
+/* Returns a column of the first row of the last result, or "" if there is no such value. */
 extern const char *client_value(const Client *client, int column);
 
-/* Returns its error. */
+/*
+ * Closes the connection, and frees the result.  Returns the client's error, or NULL if there was none.
+ */
 extern char *client_close(Client *client);
 
 #endif							/* PG_LEADER_CLIENT_H */

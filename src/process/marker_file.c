@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * marker_file.c
- *		Small files that are read and written in one piece.
+ *		Reads and writes small files in one piece.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,7 +19,7 @@
 #include "utils/memutils.h"
 
 /* ----------
- * Marker files, which know whether they are copies
+ * Marker files, whose contents show whether they are copies
  * ----------
  */
 
@@ -88,7 +88,7 @@ marker_file_update(const char *path, const char *rest)
 	(void) marker_file_read(path, &marker);
 	fd = OpenTransientFile(path, O_WRONLY | PG_BINARY);
 	if (fd >= 0)
-		errno = ENOSPC;			/* for a short write */
+		errno = ENOSPC;			/* a short write does not set errno */
 	if (fd < 0 || pwrite(fd, text, length, marker.rest_offset) != length ||
 		pg_fsync(fd) != 0 || CloseTransientFile(fd) != 0)
 		ereport(ERROR,
@@ -99,7 +99,8 @@ marker_file_update(const char *path, const char *rest)
 /* ----------
  * Any other small file
  *
- * The callers catch errors outside of a transaction, so no error leaves a file open.
+ * These functions close the file before they raise an error, because their callers catch errors
+ * outside of a transaction, where no abort would close it.
  * ----------
  */
 
@@ -120,7 +121,8 @@ whole_file_read(const char *path, size_t *size)
 		*size = status.st_size;
 		if (AllocSizeIsValid(*size))
 			bytes = palloc_extended(*size, MCXT_ALLOC_NO_OOM);
-		errno = bytes == NULL ? ENOMEM : EIO;	/* for a short read */
+		errno = bytes == NULL ? ENOMEM : EIO;	/* a short read does not set
+												 * errno */
 		if (bytes == NULL || read(fd, bytes, *size) != (ssize_t) *size)
 			problem = errno;
 	}

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * marker_file.h
- *		Small files that are read and written in one piece.
+ *		Reads and writes small files in one piece.
  *
  *-------------------------------------------------------------------------
  */
@@ -9,11 +9,13 @@
 #define PG_LEADER_MARKER_FILE_H
 
 /* ----------
- * A small text file that knows whether it is the one that was written: in a copied data
- * directory, what it says is another server's
+ * Marker files
  *
- * It has a number, the file's own identity, and the rest of the line.  No locks:
- * one process at a time writes a file.
+ * A marker file is one line of text: a number, the identity of the file itself (its inode and time of
+ * creation), and any further text, called the rest.  The identity shows whether the file is a copy.
+ * In a copied data directory, a marker's contents are about another server.
+ *
+ * No locks are taken, so only one process at a time may write a file.
  * ----------
  */
 
@@ -27,27 +29,37 @@ typedef struct Marker
 	char		rest[MARKER_MAX_LENGTH];
 } Marker;
 
-/* False: there is no such file.  ereport(ERROR)s if it cannot be read. */
+/*
+ * Reads a marker file into *marker.  Returns false if the file does not exist, and raises an error if
+ * it cannot be read.
+ */
 extern bool marker_file_read(const char *path, Marker *marker);
 
-/* Durably, and whole: a new file takes the old one's place.  Or ereport(ERROR)s. */
+/* Creates or replaces a marker file, durably and atomically.  Raises an error on failure. */
 extern void marker_file_write(const char *path, uint64 number, const char *rest);
 
 /*
- * Durably replace the rest of the line by a text that is no shorter.  The line must
- * stay within 512 bytes, which a disk writes in one piece.  Or ereport(ERROR)s.
+ * Durably overwrites the rest of a marker file's line, in place, with a text that is no shorter than
+ * the old one.  The line must stay within 512 bytes, which a disk writes atomically.  Raises an error
+ * on failure.
  */
 extern void marker_file_update(const char *path, const char *rest);
 
 /* ----------
- * Reads and writes a small file in one piece
+ * Any other small file
  * ----------
  */
 
-/* NULL: there is no such file.  ereport(ERROR)s if it cannot be read. */
+/*
+ * Returns the contents of a file in palloc'd memory, and sets *size to their length.  Returns NULL if
+ * the file does not exist, and raises an error if it cannot be read.
+ */
 extern char *whole_file_read(const char *path, size_t *size);
 
-/* Durably and atomically, by way of "path.tmp".  Or ereport(ERROR)s. */
+/*
+ * Creates or replaces a file durably and atomically, by writing "path.tmp" and renaming it.  Raises an
+ * error on failure.
+ */
 extern void whole_file_write(const char *path, const char *bytes, size_t size);
 
 #endif							/* PG_LEADER_MARKER_FILE_H */

@@ -46,6 +46,10 @@ program_add(Program *program, const char *argument)
  * ----------
  */
 
+/*
+ * Writes the process ID to standard output.  It runs in the program's process, just before exec, so
+ * the ID precedes the program's output.
+ */
 static void
 send_process_id(void)
 {
@@ -55,7 +59,11 @@ send_process_id(void)
 		_exit(1);
 }
 
-/* All signals stay blocked.  The socket also carries the program's output. */
+/*
+ * The main function of the supervisor, the child that runs the program and ends it if the caller
+ * closes the socket.  The socket also carries the program's output.  All signals stay blocked in the
+ * supervisor.  It exits with status 0 if the program has succeeded, and otherwise with 1.
+ */
 static void
 supervise(const Program *program, int socket)
 {
@@ -68,7 +76,10 @@ supervise(const Program *program, int socket)
 	(void) dup2(socket, STDOUT_FILENO);
 	(void) dup2(socket, STDERR_FILENO);
 
-	/* Its output is parsed. */
+	/*
+	 * The caller parses the program's output, so that must be neither
+	 * translated nor colored.
+	 */
 	(void) setenv("LC_ALL", "C", 1);
 	(void) unsetenv("PG_COLOR");
 	if (program->password != NULL)
@@ -81,7 +92,10 @@ supervise(const Program *program, int socket)
  * ----------
  */
 
-/* Does it compute, or wait for a local disk?  A long fsync prints nothing. */
+/*
+ * Returns whether a process is running or waiting for a local disk, according to /proc.  Output alone
+ * would not show that a program works, since a long fsync prints nothing.
+ */
 static bool
 is_working(pid_t pid)
 {
@@ -101,6 +115,7 @@ is_working(pid_t pid)
 	return name_end != NULL && (strncmp(name_end, ") R", 3) == 0 || strncmp(name_end, ") D", 3) == 0);
 }
 
+/* Returns whether a child has exited, without reaping it. */
 static bool
 has_exited(pid_t child)
 {
@@ -109,7 +124,11 @@ has_exited(pid_t child)
 	return waitid(P_PID, child, &info, WEXITED | WNOHANG | WNOWAIT) == 0 && info.si_pid != 0;
 }
 
-/* Until the supervisor has ended.  The program's process ID comes first. */
+/*
+ * Reads the program's output from the socket until its end, and passes each line to take_line().  The
+ * output is preceded by the program's process ID.  If the program is idle for its timeout, the socket
+ * is shut down, upon which the supervisor ends the program.
+ */
 static void
 read_output(Program *program, int fd, pid_t supervisor)
 {
@@ -137,8 +156,8 @@ read_output(Program *program, int fd, pid_t supervisor)
 		}
 
 		/*
-		 * A supervisor that was killed leaves processes that hold the socket
-		 * open.
+		 * If the supervisor was killed, the program's processes remain and
+		 * hold the socket open, so kill them.
 		 */
 		if (ready == 0 && pid > 0 && has_exited(supervisor))
 			(void) kill(-pid, SIGKILL);
@@ -168,7 +187,10 @@ program_run(Program *program)
 	sigset_t	all;
 	sigset_t	usual;
 
-	/* The children must not run the caller's handlers. */
+	/*
+	 * Block all signals across the fork, so that the supervisor and the
+	 * program never run the caller's handlers.
+	 */
 	sigfillset(&all);
 	(void) sigprocmask(SIG_SETMASK, &all, &usual);
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0 || (supervisor = fork()) < 0)
@@ -188,6 +210,7 @@ program_run(Program *program)
 	return status == 0;
 }
 
+/* Stores the major version from a line of "program -V" in the long that program->context points to. */
 static void
 take_version(Program *program, const char *line)
 {
@@ -199,8 +222,9 @@ take_version(Program *program, const char *line)
 }
 
 /*
- * find_other_exec() demands the same minor version, which a server does not have between
- * an update of its package and its restart.
+ * Runs the program with -V, and returns NULL if it has this server's major version, or else a clause
+ * that says what is wrong.  find_other_exec() would not do: it demands the same minor version, and
+ * that differs between an update of the package and the server's restart.
  */
 char *
 program_check(const char *name)

@@ -3,8 +3,8 @@
  * program.h
  *		Runs one of PostgreSQL's own programs, and ends it if it hangs.
  *
- * For the postmaster, and for a child of a worker: the caller waits.  The program and
- * all that it has started end with the caller.
+ * The caller blocks until the program has exited, so this is for the postmaster and for a child of a
+ * worker.  If the caller exits, the program and all processes that it has started are ended.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,26 +16,35 @@
 typedef struct Program
 {
 	const char *name;
-	List	   *arguments;		/* the first is its path */
-	const char *password;		/* or NULL */
+	List	   *arguments;		/* the first argument is the program's path */
+	const char *password;		/* passed in PGPASSWORD; or NULL */
 
-	/* It is ended if it neither prints nor works for so long; 0: never. */
+	/*
+	 * The program is ended if for this many seconds it neither prints, nor
+	 * computes, nor waits for a disk; 0: never.
+	 */
 	int			timeout_s;
 	bool		has_timed_out;
 
-	/* Gets each line of its output that is not empty. */
+	/* Called with each line of the program's output that is not empty. */
 	void		(*take_line) (struct Program *program, const char *line);
 	void	   *context;
 } Program;
 
-/* The program of that name beside this server's own. */
+/*
+ * program_begin() initializes *program to run the program of that name in the directory of this
+ * server's executable.  program_add() appends an argument.
+ */
 extern void program_begin(Program *program, const char *name);
 extern void program_add(Program *program, const char *argument);
 
-/* Has it succeeded? */
+/* Runs the program, waits for it, and returns whether it has exited with status 0. */
 extern bool program_run(Program *program);
 
-/* Why this server cannot use that program, as a clause; NULL: it can. */
+/*
+ * Checks that the program of that name runs, and has this server's major version.  Returns NULL if so,
+ * and otherwise a clause that says what is wrong.
+ */
 extern char *program_check(const char *name);
 
 #endif							/* PG_LEADER_PROGRAM_H */

@@ -3,8 +3,8 @@
  * worker.c
  *		What every worker of pg_leader does at its start and at its end.
  *
- * Runs in all workers; the registration of the launcher runs in the
- * postmaster.  No locks: a worker's slot is two atomics that it alone writes.
+ * Runs in all workers, except that the registration of the static workers runs in the postmaster.  No
+ * locks are needed: a worker's slot consists of two atomic variables, which only that worker writes.
  *
  *-------------------------------------------------------------------------
  */
@@ -29,7 +29,7 @@
 #include "utils/guc.h"
 #include "utils/resowner.h"
 
-/* Seconds until the postmaster starts an ended static worker again. */
+/* Seconds until the postmaster restarts a static worker that has exited. */
 #define STATIC_RESTART_S	1
 
 /* A LogLimit lets one message through in this time. */
@@ -46,18 +46,18 @@ typedef struct SchedulingAttributes
 	uint64		flags;
 	int32		nice;
 	uint32		priority;
-	uint64		runtime_ns;		/* with the normal policy: the slice */
+	uint64		runtime_ns;		/* under the normal policy, the time slice */
 	uint64		deadline_ns;
 	uint64		period_ns;
 } SchedulingAttributes;
 
-/* By WorkerKind. */
+/* The workers' names, indexed by WorkerKind. */
 static const char *const worker_names[WORKER_KINDS] = {
 	"launcher", "receiver", "ticker", "sender", "hook runner",
 	"failover worker", "HTTP worker"
 };
 
-/* Likewise; the server finds them by name. */
+/* The names of the workers' main functions, by which the server finds them; indexed by WorkerKind. */
 static const char *const entry_points[WORKER_KINDS] = {
 	"pg_leader_launcher_main", "pg_leader_receiver_main",
 	"pg_leader_ticker_main", "pg_leader_sender_main",
@@ -72,8 +72,8 @@ static const char *const resource_owner_names[WORKER_KINDS] = {
 };
 
 /*
- * The postmaster tells of started and ended workers by SIGUSR1, which it
- * leaves ignored in a worker without a database connection.
+ * Sets the latch on SIGUSR1.  The postmaster sends that signal when a worker has started or exited,
+ * but by default a worker without a database connection ignores it.
  */
 static void
 handle_sigusr1(SIGNAL_ARGS)
@@ -84,31 +84,39 @@ handle_sigusr1(SIGNAL_ARGS)
 	errno = saved_errno;
 }
 
+/* An exit callback that removes this worker's process ID from its slot in shared memory. */
 static void
 clear_slot(int code, Datum argument)
 {
 	WorkerSlot *slot = &shared_state->workers[DatumGetInt32(argument)];
 	uint32		own_pid = MyProcPid;
 
-	/* Not if a successor is in it already. */
+	/*
+	 * Leave the slot alone if a new worker of this kind has taken it already.
+	 */
 	(void) pg_atomic_compare_exchange_u32(&slot->pid, &own_pid, 0);
 }
 
 /*
- * When a postmaster dies, all of its processes wake up together, and each needs
- * milliseconds to end.  The sender needs microseconds to tell the other nodes, and
- * would wait for its turn.  From Linux 6.12 on, a process with a shorter time slice
- * runs earlier; it gets no more processor time, and needs no privilege.
+ * Asks the kernel for a short time slice, so that this worker is scheduled sooner after a wakeup.
  *
- * The nice value stays.  This does nothing where the kernel cannot, or where an operator
- * has chosen another policy than the normal one.
+ * When a postmaster dies, all of its processes wake up together, and each needs milliseconds to exit.
+ * The sender needs only microseconds to notify the other nodes, but would have to wait behind them.
+ * From Linux 6.12 on, a process with a shorter time slice runs earlier; it gets no more processor
+ * time, and needs no privilege.
+ *
+ * The nice value is not changed.  Nothing happens if the kernel lacks the feature, or if an operator
+ * has chosen another scheduling policy than the normal one.
  */
 static void
 shorten_time_slice(void)
 {
 	SchedulingAttributes attributes = {0};
 
-	/* A filter, as by systemd's SystemCallFilter, may kill who calls this. */
+	/*
+	 * Do nothing under a seccomp filter, such as systemd's SystemCallFilter,
+	 * which may kill a process for the system calls below.
+	 */
 	if (prctl(PR_GET_SECCOMP) != 0)
 		return;
 	if (syscall(SYS_sched_getattr, 0, &attributes, sizeof(attributes), 0) != 0 ||
@@ -130,13 +138,17 @@ worker_begin(WorkerKind kind)
 	if (kind == WORKER_RECEIVER || kind == WORKER_TICKER || kind == WORKER_SENDER)
 		shorten_time_slice();
 
-	/* For what the server counts by owner: segments, wait sets, HMACs. */
+	/*
+	 * PostgreSQL needs a resource owner to track shared memory segments, wait
+	 * event sets and HMAC contexts.
+	 */
 	CurrentResourceOwner = ResourceOwnerCreate(NULL,
 											   resource_owner_names[kind]);
 
 	/*
-	 * Late: what is torn down before this, queues among it, must be gone when
-	 * the slot says that the worker is.
+	 * Clear the slot late in the exit.  The worker's queues and other
+	 * resources must be gone by the time that the slot shows the worker as
+	 * gone.
 	 */
 	on_shmem_exit(clear_slot, Int32GetDatum(kind));
 	pg_atomic_write_u32(&slot->pid, MyProcPid);
@@ -152,7 +164,10 @@ worker_set_up_wire(WireConfig *wire)
 	wire->node_id = guc_node_id;
 	wire->node_count = guc_peers.count;
 
-	/* The postmaster has those of the server's start. */
+	/*
+	 * Read the secret file again: the secrets that were inherited from the
+	 * postmaster are those of the server's start.
+	 */
 	auth_reload(guc_secret_file, DEBUG1);
 	auth_set_up_wire(wire);
 }
@@ -208,6 +223,10 @@ worker_describe(WorkerKind kind, BackgroundWorker *worker)
 			sizeof(worker->bgw_function_name));
 }
 
+/*
+ * Registers a worker that the postmaster starts and restarts.  Warns and returns false if no slot is
+ * free.
+ */
 static bool
 register_static(WorkerKind kind)
 {
@@ -225,9 +244,12 @@ register_static(WorkerKind kind)
 }
 
 /*
- * A static worker keeps its slot while it restarts, unless it exits with status 0.
- * The failover worker must never lack one: its node could win an election, and
- * then not be promoted.  A node that lacks another worker is simply not elected.
+ * Registers the launcher, the failover worker and the HTTP worker as static workers, and returns
+ * whether the first two have got their slots.
+ *
+ * A static worker keeps its slot while it restarts, unless it exits with status 0.  The failover
+ * worker is static because it must never lack a slot: its node could win an election, and then not be
+ * promoted.  A node that lacks another worker is simply not elected.
  */
 bool
 worker_register_static(void)

@@ -1,12 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * worker.h
- *		What every worker of pg_leader does at its start and at its end, and
- *		the names by which the server finds the workers.
+ *		What every worker of pg_leader does at its start and at its end, and the names by which the
+ *		server finds the workers.
  *
- * None of them opens a database connection.  Each runs the same course:
- * worker_begin() (signals, its slot in shared memory), attach to queues and
- * sockets, loop until ShutdownRequestPending, leave.
+ * None of these workers opens a database connection.  Each one calls worker_begin(), attaches to its
+ * queues and sockets, loops until ShutdownRequestPending is set, and exits.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,53 +17,65 @@
 #include "shared/shared_state.h"
 
 /*
- * First call of every worker: install the signal handlers (SIGTERM asks for
- * an orderly end, SIGHUP for a reload, SIGUSR1 sets the latch), unblock
- * signals, give the process a resource owner and its slot.  The slot is
- * cleared at exit.
+ * Initializes a worker, and has to be its first call.  It installs the signal handlers (SIGTERM asks
+ * for an orderly exit, SIGHUP for a reload, and SIGUSR1 sets the latch), unblocks signals, creates a
+ * resource owner, and enters the process in its slot in shared memory.  The slot is cleared at exit.
  */
 extern void worker_begin(WorkerKind kind);
 
-/* How this node encodes and checks datagrams, from settings and secret. */
+/* Fills in how this node encodes and verifies datagrams, from the settings and the secret file. */
 extern void worker_set_up_wire(WireConfig *wire);
 
-/* Set that worker's latch, if it runs. */
+/* Sets the latch of that worker, if it is running. */
 extern void worker_wake(WorkerKind kind);
 
-/* Milliseconds from now until then, rounded up, for WaitLatch(); -1: never. */
+/*
+ * Returns the milliseconds from now_ns until deadline_ns, rounded up, as a timeout for WaitLatch().  A
+ * deadline of UINT64_MAX means none, and gives -1.
+ */
 extern long worker_timeout_ms(uint64 now_ns, uint64 deadline_ns);
 
-/* How many workers this server has. */
+/* Returns how many workers pg_leader runs on this server, which depends on the settings. */
 extern int	worker_count(void);
 
-/* "launcher", "ticker", "hook runner", and so on. */
+/* Returns the name of a worker for messages, such as "launcher" or "hook runner". */
 extern const char *worker_name(WorkerKind kind);
 
 /*
- * Fill in the description of a worker that the postmaster does not restart:
- * what it is called (so that ps shows worker and node) and where it begins.
+ * Fills in the BackgroundWorker for a worker of that kind, which the postmaster will not restart.  Its
+ * name, which ps shows, includes the node's ID.
  */
 extern void worker_describe(WorkerKind kind, BackgroundWorker *worker);
 
-/* Postmaster, in _PG_init(): register those that the launcher does not start.  False if a vital one has no slot. */
+/*
+ * Registers the workers that the postmaster starts, rather than the launcher.  To be called from
+ * _PG_init().  Returns false if the launcher or the failover worker got no slot.
+ */
 extern bool worker_register_static(void);
 
-/* The slots that all libraries and the launcher's workers need.  Only for the end of a trial start, as it takes all. */
+/*
+ * Returns how many worker slots are needed by the static workers of all libraries and by the workers
+ * that the launcher starts.  Counting uses up all free slots, so this is only for a postmaster that
+ * was started to test the settings, and is about to exit.
+ */
 extern int	worker_count_needed_slots(void);
 
 /*
- * At most one message a minute for each "slot": returns whether this one may
- * be logged, and how many were left out since the last.
+ * Limits one kind of message to one a minute.  worker_may_log() returns whether the message may be
+ * logged now, and if so sets *suppressed to the number that were left out since the last one.
  */
 typedef struct LogLimit
 {
-	uint64		last_ns;		/* 0: nothing logged yet */
+	uint64		last_ns;		/* when the message was last logged; 0: never */
 	uint64		suppressed;
 } LogLimit;
 
 extern bool worker_may_log(LogLimit *limit, uint64 now_ns, uint64 *suppressed);
 
-/* Entry points; bgw_main_arg of the pipeline's three is the handle of the segment. */
+/*
+ * The workers' entry points.  The receiver, the ticker and the sender get the handle of the queues'
+ * shared memory segment as their argument.
+ */
 pg_noreturn extern PGDLLEXPORT void pg_leader_launcher_main(Datum main_arg);
 pg_noreturn extern PGDLLEXPORT void pg_leader_receiver_main(Datum main_arg);
 pg_noreturn extern PGDLLEXPORT void pg_leader_ticker_main(Datum main_arg);
