@@ -1,30 +1,32 @@
 /*-------------------------------------------------------------------------
  *
  * assessment.c
- *		How well would this host fit as the primary?
+ *		Finds out what this host lacks that it would need as the primary.
  *
- * Replication makes the data equal, but not the hosts.  An election has no time to ask, so each node
- * with data assesses itself beforehand, in the background.  The result becomes the node's own
- * findings, and its RaftMisfit, which the leader compares with those of the other nodes
- * (common/readiness.h).  An assessment has two parts, which the failover worker starts and never
- * waits for:
+ * Replication makes the data equal, but not the hosts.  An election has no time to examine a host, so
+ * each node with data assesses itself beforehand, in the background.  The result becomes the node's
+ * own findings, and its *misfit* (RaftMisfit), a number that says how much is lacking.  The leader
+ * compares the misfits of all nodes (common/readiness.h).  An assessment has two parts, which the
+ * failover worker starts and never waits for:
  *
- *	files		the programs, files and libraries that the settings name.  A child process looks for
- *				them (host_files.c), and reads the shell commands without running them (shell_needs.c).
- *	catalogs	the locales, collation versions, libraries and tablespaces that the databases need.  A
- *				background worker for each database looks for them (catalog_round.c, catalog_visit.c).
+ * - The files: the programs, files and libraries that the settings name.  A child process looks for
+ *   them (host_files.c), and parses the shell commands without running them (shell_needs.c).
+ * - The catalogs: the locales, collation versions, libraries and tablespaces that the databases need.
+ *   A background worker *visits* one database to look for them (catalog_visit.c), and a *round* visits
+ *   all databases in turn (catalog_round.c).
  *
- * Both are made at a start and after a reload.  They are repeated at intervals, as a host changes
- * without notice.  The interval of the catalogs grows with the number of databases, so the cost does
- * not, and it is much longer while no transaction writes.  Templates serve no client, and a visit would
- * make autovacuum process them, so they are visited only for a check, or while something is lacking.
+ * Both parts run at server start and after a reload.  They are repeated at intervals, because a host
+ * can change without notice.  The interval between rounds grows with the number of databases, so that
+ * the cost does not, and it is much longer while no transaction writes.  Template databases serve no
+ * client, and a visit would make autovacuum process them, so they are visited only for a user's check,
+ * or while something is lacking.
  *
  * The misfit also covers the certificate and the values of settings, which failover/compare watches.
  *
- * A check has no probes of its own for these things.  It asks for a new assessment, and waits for
- * the result (sql/sql_assessment.c).
+ * "pg_leaderctl check" has no probes of its own for these things.  It asks for a new assessment, and
+ * waits for the result (sql/sql_assessment.c).
  *
- * A part that cannot be finished leaves its earlier result in force.
+ * If a part cannot be finished, its previous result stays in force.
  *
  *-------------------------------------------------------------------------
  */
@@ -42,30 +44,45 @@
 #include "process/child_process.h"
 #include "utils/timestamp.h"
 
-/* What is not urgent keeps out of a failover's way. */
+/*
+ * A periodic round begins only after the server has been a primary, or a streaming standby, for this
+ * long, so that the round does not slow down a failover.
+ */
 #define SETTLED_NS				(500 * CLOCK_NS_PER_MS)
 
-/* The files are checked at the short interval while one is lacking, and otherwise at the long one. */
+/*
+ * The files are checked at the short interval while one is lacking or the last check has not reported,
+ * and otherwise at the long interval.
+ */
 #define SHORT_INTERVAL_NS		(10 * CLOCK_NS_PER_S)
 #define CHILD_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
 
+/* The child that checks the files is stopped if it has not reported within this time. */
 #define CHILD_LIMIT_NS			(30 * CLOCK_NS_PER_S)
 
-/* A child's report sets no latch. */
+/* The child's report does not set the worker's latch, so the worker polls for it at this interval. */
 #define CHILD_POLL_MS			20
 
 static Job	files_job;
-static uint64 files_began_ns = 0;	/* of the last child; 0: there was none */
-static uint64 files_found_ns = 0;	/* the same of the last that has reported */
+static uint64 files_began_ns = 0;	/* when the last child was started; 0:
+									 * never */
+static uint64 files_found_ns = 0;	/* start time of the last child that has
+									 * reported */
 static FitList files_found;
 
 static CatalogRound catalogs;
 static FitList former_round;
 
-/* Have both parts been finished once?  A server without a free worker slot goes by the files alone. */
+/*
+ * True once both the files and the catalogs have been checked.  If the server has no free worker slot
+ * for the catalogs, the check of the files alone suffices.
+ */
 static bool is_assessed = false;
 
-/* A part that began before these times is out of date. */
+/*
+ * The times of the last reload, and of the last request by a user's check.  A check of the files or
+ * catalogs that began before either time is out of date.
+ */
 static uint64 reloaded_ns = 0;
 static uint64 asked_ns = 0;
 
@@ -74,6 +91,10 @@ static uint64 asked_ns = 0;
  * ----------
  */
 
+/*
+ * The main function of the child: checks the files, and sends the list of what is lacking to the
+ * worker.
+ */
 static void
 run_files(int socket, const void *argument)
 {
@@ -83,6 +104,10 @@ run_files(int socket, const void *argument)
 	(void) child_process_send(socket, &found, sizeof(found));
 }
 
+/*
+ * Takes the child's report if it has arrived.  Stops the child if it has reported, ended or run out of
+ * time.
+ */
 static void
 take_files(uint64 now_ns)
 {
@@ -98,6 +123,10 @@ take_files(uint64 now_ns)
 		job_stop(&files_job);
 }
 
+/*
+ * Collects the result of a running check of the files, and starts a new check if one is due.  Returns
+ * the milliseconds until the next call is due.
+ */
 static long
 watch_files(uint64 now_ns)
 {
@@ -121,7 +150,13 @@ watch_files(uint64 now_ns)
  * ----------
  */
 
-/* A check replaces a round that nobody waits for.  Others are finished first, or checks could starve each other. */
+/*
+ * Begins a round of visits to the catalogs if one is due, and advances the round that is under way.
+ * Returns the milliseconds until the next call is due.
+ *
+ * A user's request for a check restarts a running round only if no earlier request is waiting for that
+ * round.  An awaited round is finished first, because requests could otherwise starve each other.
+ */
 static long
 watch_catalogs(const Turn *turn)
 {
@@ -160,7 +195,11 @@ watch_catalogs(const Turn *turn)
  * ----------
  */
 
-/* What a round finds counts at once.  That something is no longer lacking is known only at its end. */
+/*
+ * Adds to "summary" what the previous round and the current round have found lacking in the catalogs.
+ * A finding of the current round counts at once.  A finding of the previous round is kept, because
+ * only the end of the current round can show that it no longer holds.
+ */
 static void
 summarize_catalogs(FitList *summary)
 {
@@ -179,6 +218,7 @@ summarize_catalogs(FitList *summary)
 	}
 }
 
+/* Logs a message if the summary's misfit differs from the one that was last logged. */
 static void
 log_change(const FitList *summary)
 {
@@ -198,7 +238,11 @@ log_change(const FitList *summary)
 				 errdetail("Its note says: %s.", findings_note(&findings))));
 }
 
-/* A worker that was restarted leaves the result of the former one until it has its own. */
+/*
+ * Copies the results for the files and the catalogs to shared memory.  If the failover worker has been
+ * restarted, the summary of the previous worker stays there until this one has a complete result, or a
+ * worse one.
+ */
 static void
 publish(void)
 {
@@ -226,7 +270,11 @@ publish(void)
 		log_change(summary);
 }
 
-/* That nothing is lacking is told only once it is known.  This worker alone writes the summary. */
+/*
+ * Stores this node's misfit in the status table, from which it is sent to the other nodes.  "Nothing
+ * is lacking" is stored only after the assessment is complete.  The summary is read without a lock,
+ * because only this worker writes it.
+ */
 static void
 tell_misfit(void)
 {
@@ -236,7 +284,12 @@ tell_misfit(void)
 		peer_status_set_misfit(&shared_state->failover.status_table, guc_node_id, misfit);
 }
 
-/* What has cured the primary, such as REINDEX, may have cured its standbys.  Until they know, they are not ready. */
+/*
+ * Returns whether the leader's misfit has dropped since the last call, after it had reported a missing
+ * library or worse.  A repair on the primary, such as REINDEX, is replicated and may have repaired
+ * this standby too.  The standby should then assess itself again, since it does not count as ready
+ * until it has.
+ */
 static bool
 has_leader_recovered(void)
 {
@@ -259,7 +312,10 @@ assessment_watch(const Turn *turn)
 		reloaded_ns = turn->now_ns - 1;
 	reload_time = PgReloadTime;
 
-	/* A request that is later than the start of this turn has set the latch. */
+	/*
+	 * A request made after this iteration began is left for the next
+	 * iteration.  It has set the latch, so that iteration follows at once.
+	 */
 	shared_state_lock_shared();
 	if (shared_state->fit.asked_ns < turn->now_ns)
 		asked_ns = shared_state->fit.asked_ns;

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * assessment.h
- *		How well would this host fit as the primary?
+ *		Finds out what this host lacks that it would need as the primary.
  *
  * assessment.c explains the design.
  *
@@ -12,10 +12,17 @@
 
 #include "failover/server/turn.h"
 
-/* Failover worker, at each turn.  It never waits, and returns the milliseconds until the next call is due. */
+/*
+ * Starts the parts of an assessment that are due, collects their results, and publishes them.  The
+ * failover worker calls this in each iteration of its loop.  It never waits, and returns the
+ * milliseconds until the next call is due.
+ */
 extern long assessment_watch(const Turn *turn);
 
-/* Any process: appends what the last assessment has found, as this node's own findings. */
+/*
+ * Appends what the last assessment has found lacking to "findings", as findings about this node.  Any
+ * process may call this.
+ */
 extern void assessment_describe(Findings *findings);
 
 #endif							/* PG_LEADER_ASSESSMENT_H */

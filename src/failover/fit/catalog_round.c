@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * catalog_round.c
- *		A round of visits to the shared catalogs and to all databases, one at a time.
+ *		Runs a round: a visit to the shared catalogs and to each database, one at a time.
  *
- * Each visit has a time limit, but the round has none, so the number of databases does not matter.
- * A round takes one of max_worker_processes, and waits while none is free.
+ * Each visit has a time limit, but the round has none, so it works with any number of databases.  A
+ * round occupies one slot of max_worker_processes, and makes no progress while none is free.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,19 +19,27 @@
 #include "port/clock.h"
 #include "shared/shared_state.h"
 
-/* A visit takes milliseconds, unless a session has locked a catalog. */
+/*
+ * The time limit of a visit to one database.  A visit takes milliseconds, unless a session has locked
+ * a catalog.
+ */
 #define VISIT_LIMIT_NS	(10 * CLOCK_NS_PER_S)
 
 /*
- * The interval between two rounds is so long for each database, but at least that of five databases.  A visit
- * takes about 10 ms.  The first value holds while something is lacking or unknown, the second while transactions
- * write, and the third otherwise.
+ * The interval between two rounds is one of these times multiplied by the number of databases, which
+ * counts as at least LEAST_DATABASES.  The first time applies while something is lacking or unknown,
+ * the second while transactions write, and the third otherwise.  For comparison, a visit to one
+ * database takes about 10 ms.
  */
 #define LACKING_PER_DATABASE_NS	(2 * CLOCK_NS_PER_S)
 #define WRITING_PER_DATABASE_NS	(12 * CLOCK_NS_PER_S)
 #define IDLE_PER_DATABASE_NS	(120 * CLOCK_NS_PER_S)
 #define LEAST_DATABASES			5
 
+/*
+ * Returns whether all listed databases have been visited, so that the current visit is one to the
+ * shared catalogs, which lists further databases.
+ */
 static bool
 is_listing(const CatalogRound *round)
 {
@@ -47,8 +55,9 @@ wal_position(void)
 /*
  * Returns whether a transaction may have changed a catalog since the round read it.
  *
- * A catalog changes only by a transaction that has an ID and writes WAL.  WAL alone says too little: a visit
- * can write some itself, by setting hint bits, and each round would then cause the next.
+ * A catalog is changed only by a transaction that has an ID and writes WAL, so both must have
+ * advanced.  New WAL alone is not enough: a visit can write WAL itself, by setting hint bits, and each
+ * round would then cause the next.
  */
 static bool
 may_be_stale(const CatalogRound *round)
@@ -81,6 +90,7 @@ catalog_round_begin(CatalogRound *round, bool has_templates, uint64 now_ns)
 	round->is_worker_unwanted = round->worker != NULL;
 }
 
+/* Finishes the current visit, and moves on to the next database if the visit was to a database. */
 static void
 end_visit(CatalogRound *round)
 {
@@ -92,7 +102,11 @@ end_visit(CatalogRound *round)
 	}
 }
 
-/* Without a list of databases, the round ends. */
+/*
+ * Ends a visit that has given no result, and records "obstacle" as the reason if this is the round's
+ * first such visit.  If the visit was to list the databases, there is nothing more to visit, and the
+ * round ends.
+ */
 static void
 miss_visit(CatalogRound *round, const char *obstacle)
 {
@@ -105,7 +119,10 @@ miss_visit(CatalogRound *round, const char *obstacle)
 	end_visit(round);
 }
 
-/* A client would get the same error. */
+/*
+ * Ends a visit that has failed through a fault of this host, and records the error as a finding, since
+ * a client would get the same error.
+ */
 static void
 fail_visit(CatalogRound *round, const char *error)
 {
@@ -116,7 +133,11 @@ fail_visit(CatalogRound *round, const char *error)
 	end_visit(round);
 }
 
-/* A failed visit is repeated, as DROP DATABASE or a conflict with recovery may have ended it. */
+/*
+ * Reads the result of the visit whose worker has just exited, and updates the round with it.  A failed
+ * visit is repeated, up to VISIT_ENTRANCES attempts in all, because DROP DATABASE or a conflict with
+ * recovery may have ended it.
+ */
 static void
 take_result(CatalogRound *round)
 {
@@ -153,7 +174,11 @@ take_result(CatalogRound *round)
 				   psprintf("the worker has failed: %s", visit->error));
 }
 
-/* Returns whether the worker has gone.  One that hangs on a device keeps its slot, so no other is started. */
+/*
+ * Takes the result of the visit's worker if it has exited, and terminates it if its time is up.
+ * Returns whether the worker has exited.  A worker that is blocked on a device keeps its slot even
+ * after termination, so no other is started until it has gone.
+ */
 static bool
 watch_worker(CatalogRound *round, uint64 now_ns)
 {

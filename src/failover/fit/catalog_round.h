@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * catalog_round.h
- *		A round of visits to the shared catalogs and to all databases, one at a time.
+ *		Runs a round: a visit to the shared catalogs and to each database, one at a time.
  *
- * Failover worker only.  Nothing here waits.
+ * A visit is a background worker that finds what one database needs and this host lacks; see
+ * catalog_visit.h.  Only the failover worker calls these functions, and none of them waits.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,34 +14,43 @@
 #include "access/xlogdefs.h"
 #include "shared/fit_state.h"
 
-/* All zero at first. */
+/* The state of a round of visits to the databases.  Initialize it to zero. */
 typedef struct CatalogRound
 {
 	FitProgress progress;
 	FitList		found;
 
-	/* The rest is private. */
+	/* The remaining fields are private to catalog_round.c. */
 	bool		has_templates;
 	XLogRecPtr	wal_at_begin;
-	TransactionId oldest_unseen;	/* by the first visit */
+	TransactionId oldest_unseen;	/* xmin of the first visit's snapshot */
 	Oid			databases[FIT_DATABASES_MAX];
 	int			listed;
-	int			next;			/* index in "databases" */
+	int			next;			/* index in "databases" of the next one to
+								 * visit */
 	bool		has_last_list;
-	int			failures;		/* of the present visit */
-	bool		is_locked_out;	/* the next worker continues that visit */
+	int			failures;		/* failed attempts at the current visit */
+	bool		is_locked_out;	/* the visit timed out on a lock, and the next
+								 * worker continues it */
 
-	struct BackgroundWorkerHandle *worker;	/* NULL: none runs */
+	struct BackgroundWorkerHandle *worker;	/* the visit's worker; NULL: none
+											 * runs */
 	bool		is_worker_unwanted;
 } CatalogRound;
 
-/* Also gives up a round that is not complete. */
+/*
+ * Begins a new round, and abandons the previous one if that is not complete.  "has_templates" says
+ * whether the template databases are visited too.
+ */
 extern void catalog_round_begin(CatalogRound *round, bool has_templates, uint64 now_ns);
 
 /* Returns how long after the end of this round the next one is due. */
 extern uint64 catalog_round_interval_ns(const CatalogRound *round);
 
-/* Takes the result of a visit that has ended, and starts the next.  The end of a visit sets the latch. */
+/*
+ * Takes the result of a visit whose worker has exited, and starts the next visit.  The caller's latch
+ * is set when a worker exits.
+ */
 extern void catalog_round_advance(CatalogRound *round, uint64 now_ns);
 
 #endif							/* PG_LEADER_CATALOG_ROUND_H */

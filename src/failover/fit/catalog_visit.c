@@ -3,16 +3,16 @@
  * catalog_visit.c
  *		A background worker that compares what one database's catalogs name with what this host has.
  *
- * Replication brings the catalogs, but not the locales, libraries and directories that they name.
- * Functions and collations can be read only from within their database, and a process can connect
- * to one database only.  So each database gets a worker of its own.  Another one reads the shared
- * catalogs, and lists the databases.
+ * Replication copies the catalogs, but not the locales, libraries and directories that they name.
+ * Functions and collations can be read only from within their database, and a process can connect to
+ * one database only.  So each database gets a worker of its own, whose run is called a *visit*.
+ * Another worker reads the shared catalogs, and lists the databases.
  *
- * A worker reads only catalogs, loads no library, and logs nothing.  It takes SharedState.lock
- * once, as it exits.
+ * A worker reads only catalogs, loads no library, and logs nothing.  It takes SharedState.lock once,
+ * as it exits.
  *
- * While a worker waits for a lock, its own locks and its snapshot may hold up a session or replay.
- * So it leaves after LOCK_WAIT, before a session would find a deadlock, and another one tries again.
+ * While a worker waits for a lock, its own locks and its snapshot may hold up a session or replay.  So
+ * it exits after LOCK_WAIT, before a session would detect a deadlock, and a new worker tries again.
  *
  *-------------------------------------------------------------------------
  */
@@ -45,7 +45,10 @@
 #define WORKER_TYPE		"pg_leader database check"
 #define LOCK_WAIT		"500ms"
 
-/* Of the next two queries, as SPI counts them.  Only the first query has the last one. */
+/*
+ * The columns of DATABASES_QUERY and COLLATIONS_QUERY, numbered from 1 as SPI does.  Only
+ * DATABASES_QUERY has the last column.
+ */
 typedef enum LocaleColumn
 {
 	LOCALE_OBJECT = 1,
@@ -53,19 +56,24 @@ typedef enum LocaleColumn
 	LOCALE_CTYPE,
 	LOCALE_RECORDED_VERSION,
 	LOCALE_ACTUAL_VERSION,
-	LOCALE_DATABASE				/* NULL: it is not to be visited */
+	LOCALE_DATABASE				/* the database's OID, or null if the database
+								 * is not to be visited */
 } LocaleColumn;
 
-/* A limit of -2 marks a database that is half dropped. */
+/*
+ * Lists the databases with their locales.  It leaves out those with a datconnlimit of -2, which marks
+ * a database whose DROP DATABASE was interrupted.
+ */
 #define DATABASES_QUERY \
 	"SELECT format('database \"%%s\"', datname), datcollate, datctype, datcollversion," \
 	" pg_database_collation_actual_version(oid), CASE WHEN datallowconn AND (%s OR NOT datistemplate) THEN oid END" \
 	" FROM pg_database WHERE datconnlimit <> -2 AND oid > '%u' ORDER BY oid"
 
 /*
- * initdb has imported all locales of its host, of which few are ever used.  The conditions on OIDs,
- * here and below, spare a visit most pages of the catalogs.  pg_depend has no rows for "unicode", which
- * is built in since version 16.
+ * Lists the collations that users have created or that an object depends on.  The others are left out,
+ * because initdb has imported all locales of its host, and few of them are ever used.  The collation
+ * "unicode", which is built in since version 16, has no rows in pg_depend, so pg_index is searched for
+ * it.  The conditions on OIDs, here and in LIBRARIES_QUERY, save reading most pages of the catalogs.
  */
 #define USERS_OID	CppAsString2(FirstNormalObjectId)
 #define COLLATIONS_QUERY \
@@ -77,7 +85,11 @@ typedef enum LocaleColumn
 	"  WHEN collversion <> pg_collation_actual_version(oid)" \
 	"  THEN EXISTS (SELECT FROM pg_index WHERE c.oid = ANY (indcollation)) END)) ORDER BY collname"
 
-/* The functions that initdb has made are the same in all databases. */
+/*
+ * Lists the libraries that C functions and per-role or per-database values of
+ * session_preload_libraries name.  The functions that initdb has created are the same in all
+ * databases, so they are read only in the database "postgres".
+ */
 #define LIBRARIES_QUERY \
 	"SELECT " COMPAT_FUNCTION_LIBRARY ", current_database() FROM pg_proc WHERE probin <> ''" \
 	" AND oid >= CASE current_database() WHEN 'postgres' THEN 0 ELSE " USERS_OID " END::oid" \
@@ -90,7 +102,7 @@ typedef enum LocaleColumn
 #define TABLESPACES_QUERY \
 	"SELECT oid, spcname FROM pg_tablespace WHERE spcname NOT IN ('pg_default', 'pg_global') ORDER BY 2"
 
-/* What a worker is started with. */
+/* The argument of a worker, in bgw_extra.  "number" identifies the visit; see hand_over(). */
 typedef struct VisitOrder
 {
 	VisitPlan	plan;
@@ -130,7 +142,12 @@ has_locale(int category_mask, const char *name)
 	return true;
 }
 
-/* False: a locale is missing.  ICU lacks none, as it falls back to another, with another version. */
+/*
+ * Checks the locales and the collation version in one row of DATABASES_QUERY or COLLATIONS_QUERY, and
+ * records a finding if this host lacks a locale or has another version.  Returns false if a locale is
+ * missing.  An ICU locale is never missing: ICU falls back to another locale, which shows as another
+ * version.
+ */
 static bool
 check_collation(const SPITupleTable *rows, uint64 row)
 {
@@ -153,6 +170,7 @@ check_collation(const SPITupleTable *rows, uint64 row)
 	return missing == NULL;
 }
 
+/* Records the libraries and collations that the current database needs and this host lacks. */
 static void
 check_database(void)
 {
@@ -172,7 +190,11 @@ check_database(void)
 		(void) check_collation(rows, row);
 }
 
-/* A tablespace in a stand-in works, and has a finding of its own (tablespace_place.h). */
+/*
+ * Records a finding for each tablespace whose directory cannot be accessed.  A tablespace that this
+ * host keeps in a substitute folder of the data directory passes this check, and is reported elsewhere
+ * (tablespace_place.h).
+ */
 static void
 check_tablespaces(void)
 {
@@ -189,7 +211,11 @@ check_tablespaces(void)
 	}
 }
 
-/* If the list of databases is full, a later visit goes on after its last one. */
+/*
+ * Checks the locales of the databases and the tablespaces' directories, and lists the databases to be
+ * visited in visit.databases.  If that list fills up, a later visit continues after its last OID; the
+ * tablespaces are checked only by the first visit.
+ */
 static void
 check_shared_catalogs(VisitPlan plan)
 {
@@ -211,8 +237,11 @@ check_shared_catalogs(VisitPlan plan)
  */
 
 /*
- * A database whose drop has begun is not in the "prerequisite state".  An object is "undefined" if it
- * is dropped while a query asks for its collation version.
+ * Maps the SQLSTATE of an error in this worker to the outcome of the visit.
+ *
+ * Connecting to a database that is being dropped raises "object not in prerequisite state".
+ * "Undefined object" is raised if an object is dropped while a query asks for its collation version.
+ * Neither is a fault of this host.
  */
 static VisitOutcome
 classify_error(int code)
@@ -230,15 +259,20 @@ classify_error(int code)
 		return VISIT_DISTURBED;
 
 	/*
-	 * That catalog is open while its settings are applied.  They are a user's
-	 * choice, and close the database on all hosts alike.
+	 * If pg_db_role_setting is locked, the error came from applying a
+	 * database's or role's settings.  A user has chosen those, and they make
+	 * the database unusable on all hosts alike, so the database is skipped.
 	 */
 	if (IsTransactionState() && compat_holds_shared_catalog(DbRoleSettingRelationId, AccessShareLock))
 		return VISIT_NO_DATABASE;
 	return VISIT_FAILED;
 }
 
-/* An error goes to whoever asks.  In the log, it would be repeated in each round, as would plans and audit lines. */
+/*
+ * The worker's log hook: records the first error as the outcome of the visit, and keeps all messages
+ * but a PANIC out of the server log.  The error is reported as a finding instead.  In the log it would
+ * be repeated in each round, as would the plans and audit lines that other extensions write.
+ */
 static void
 take_error(ErrorData *error)
 {
@@ -249,7 +283,11 @@ take_error(ErrorData *error)
 	strlcpy(visit.error, error->message != NULL ? error->message : "", sizeof(visit.error));
 }
 
-/* Runs after the transaction has ended, so the worker holds no other lock. */
+/*
+ * An exit callback that copies the visit's result to shared memory, unless a later visit has been
+ * started.  It runs after the transaction has ended, so the worker holds no other lock when it takes
+ * SharedState.lock.
+ */
 static void
 hand_over(int code, Datum argument)
 {
@@ -258,11 +296,17 @@ hand_over(int code, Datum argument)
 		shared_state->fit.visit = visit;
 	shared_state_unlock();
 
-	/* The postmaster logs any other status. */
+	/*
+	 * Exit with status 0, because the postmaster would log any other status.
+	 */
 	if (code != 0)
 		proc_exit(0);
 }
 
+/*
+ * Overrides the settings that could disturb the visit or leave traces of it, and connects to the
+ * planned database.
+ */
 static void
 connect_to_database(void)
 {
@@ -275,8 +319,8 @@ connect_to_database(void)
 	SetConfigOption("track_counts", "off", PGC_SUSET, PGC_S_OVERRIDE);
 
 	/*
-	 * pg_stat_statements would evict the users' entries for those of each
-	 * database.
+	 * Without this, pg_stat_statements would evict the users' entries to make
+	 * room for the visit's queries in each database.
 	 */
 	SetConfigOption("compute_query_id", "off", PGC_SUSET, PGC_S_OVERRIDE);
 	(void) log_hook_replace(take_error);
@@ -288,6 +332,7 @@ connect_to_database(void)
 		BackgroundWorkerInitializeConnection(entrances[order.plan.entrance], NULL, BGWORKER_BYPASS_ALLOWCONN);
 }
 
+/* The main function of a visit's worker.  hand_over() publishes the result when the worker exits. */
 void
 pg_leader_visit_main(Datum main_arg)
 {

@@ -12,22 +12,29 @@
 #include "postmaster/bgworker.h"
 #include "shared/fit_state.h"
 
-/* The worker for the shared catalogs can connect to any of so many databases. */
+/*
+ * The number of databases (postgres, template1 and template0) through which a worker can try to read
+ * the shared catalogs.
+ */
 #define VISIT_ENTRANCES		3
 
+/* What one visit is to examine. */
 typedef struct VisitPlan
 {
-	Oid			database;		/* InvalidOid: the shared catalogs */
+	Oid			database;		/* to be visited; InvalidOid: the shared
+								 * catalogs */
 
-	/* These are for the shared catalogs. */
-	int			entrance;		/* from 0 */
-	Oid			after;			/* list the databases with higher OIDs */
+	/* The remaining fields apply only to a visit to the shared catalogs. */
+	int			entrance;		/* which database to connect to, from 0 to
+								 * VISIT_ENTRANCES - 1 */
+	Oid			after;			/* list only the databases with higher OIDs */
 	bool		lists_templates;
 } VisitPlan;
 
 /*
- * Failover worker: start a visit, whose result will be in FitState.visit.  An earlier worker can
- * then no longer write there.  Returns NULL if no worker slot is free.  The caller frees the handle.
+ * Starts a worker that visits a database, and will leave its result in FitState.visit.  The worker of
+ * an earlier visit can then no longer write there.  Returns the worker's handle, which the caller
+ * frees, or NULL if no worker slot is free.  Only the failover worker calls this.
  */
 extern BackgroundWorkerHandle *catalog_visit_start(VisitPlan plan);
 

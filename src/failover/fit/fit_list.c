@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * fit_list.c
- *		A list of fixed size of what a host lacks, and what that means for its rank.
+ *		A fixed-size list of what a host lacks, and the misfit (RaftMisfit) that results from it.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,7 +16,8 @@ typedef struct FitKind
 {
 	FindingCode code;
 	RaftMisfit	misfit;
-	const char *phrase;			/* for readers who have not logged in */
+	const char *phrase;			/* a message without names, which may be shown
+								 * to readers who have not logged in */
 } FitKind;
 
 static const FitKind kinds[] = {
@@ -40,7 +41,11 @@ find_kind(FindingCode code)
 	return &kinds[i];
 }
 
-/* An item that is not listed is counted in the last one of its cause, or else of its code. */
+/*
+ * Appends an item to the list if there is room for it.  Otherwise the item is only counted, in the
+ * field "more" of the last item with the same cause, or else of the last item with the same code.  A
+ * summary has room for only one item of each code.
+ */
 static void
 add_item(FitList *list, const FitItem *item, bool is_summary)
 {
@@ -82,6 +87,7 @@ fit_list_merge(FitList *list, const FitList *other)
 		add_item(list, &other->items[i], false);
 }
 
+/* Returns whether "item", which is in the list, is the first one there with its code and cause. */
 static bool
 is_first_of_cause(const FitList *list, const FitItem *item)
 {
@@ -136,7 +142,10 @@ fit_list_report(const FitList *list, Findings *findings)
 		findings_add(findings, list->items[i].code, FINDING_NO_NODE, describe(&list->items[i]));
 }
 
-/* A lack is critical only if the primary does not share it, which a node does not know. */
+/*
+ * Appends each item of a summary to "findings".  All get the severity of a warning: a lack is critical
+ * only if the primary does not have the same lack, and this node cannot tell that.
+ */
 void
 fit_list_report_own(const FitList *summary, Findings *findings, int node_id)
 {

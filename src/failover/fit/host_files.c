@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * host_files.c
- *		Does this host have the programs, files and libraries that the server's settings name?
+ *		Checks that this host has the programs, files and libraries that the server's settings name.
  *
- * A standby does not archive, and few clients log in there, so a lack would show only after its
- * promotion.  The caller descends from the postmaster, and so has the user, the environment and the
- * working directory with which the server runs its commands.
+ * A standby does not archive, and few clients log in there, so without this check a lack would show
+ * only after its promotion.  The calling process descends from the postmaster, and so has the user,
+ * the environment and the working directory with which the server runs its commands.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,25 +23,31 @@
 #include "utils/guc.h"
 #include "utils/varlena.h"
 
-/* As much of a script's first line as Linux reads. */
+/* Linux reads this many bytes of a script's "#!" line. */
 #define FIRST_LINE_SIZE		256
 
+/* What kind of thing the value of a setting names. */
 typedef enum Naming
 {
 	NAMES_COMMAND,
-	NAMES_HOOK,					/* a command with an environment of its own */
+	NAMES_HOOK,					/* a command that does not run in the server's
+								 * environment */
 	NAMES_FILE,
 	NAMES_DIRECTORY,
 	NAMES_LIBRARIES,
 	NAMES_PLUGINS				/* libraries in $libdir/plugins */
 } Naming;
 
-/* The server's certificate is judged by what it says, in failover/compare. */
+/*
+ * The settings that are checked. ssl_cert_file is not among them, because failover/compare examines
+ * the certificate's contents.
+ */
 static const struct
 {
 	const char *name;
 	Naming		naming;
-	const char *unless_off;		/* another setting */
+	const char *unless_off;		/* a setting whose value "off" disables this
+								 * one; or NULL */
 }			settings[] = {
 
 	{"archive_command", NAMES_COMMAND, "archive_mode"},
@@ -66,9 +72,16 @@ static const struct
 	{"oauth_validator_libraries", NAMES_LIBRARIES}
 };
 
-/* These functions return why something cannot be used, as a relative clause; or NULL. */
+/*
+ * The next four functions return NULL if something can be used, and otherwise a phrase that says why
+ * not, and that can follow the word "which" in a message.
+ */
 
-/* What this user is not allowed to see, another user may well be. */
+/*
+ * Checks that "path" exists, is a directory or not as required, and can be accessed in "mode".
+ * Returns the problem as a phrase, or NULL if there is none.  With "as_other_user", a lack of
+ * permission is no problem, because the user who will run the command may well have it.
+ */
 static const char *
 judge_path(const char *path, bool is_directory, int mode, bool as_other_user)
 {
@@ -85,7 +98,11 @@ judge_path(const char *path, bool is_directory, int mode, bool as_other_user)
 	return as_other_user || access(path, mode) == 0 ? NULL : psprintf("cannot be used: %m");
 }
 
-/* Sets *path to the file that a shell would run.  An empty entry of PATH is the working directory. */
+/*
+ * Searches the need's PATH for its program, and sets *path to the file that a shell would run.
+ * Returns NULL if there is one, and otherwise the problem as a phrase.  An empty entry of PATH means
+ * the working directory.
+ */
 static const char *
 search_program(const ShellNeed *need, const char **path)
 {
@@ -103,7 +120,11 @@ search_program(const ShellNeed *need, const char **path)
 
 static const char *judge_program(const ShellNeed *need, bool with_interpreter);
 
-/* A script is often copied to a new host without the interpreter that its first line names. */
+/*
+ * If the program at "path" is a script, checks that the interpreter in its "#!" line can be run.
+ * Returns the problem as a phrase, or NULL.  A script is often copied to a new host without its
+ * interpreter.
+ */
 static const char *
 judge_interpreter(const ShellNeed *script, const char *path)
 {
@@ -133,6 +154,10 @@ judge_interpreter(const ShellNeed *script, const char *path)
 	return problem != NULL ? psprintf("is a script for \"%s\", which %s", need.name, problem) : NULL;
 }
 
+/*
+ * Checks that a program can be run, and with "with_interpreter" its interpreter too.  Returns the
+ * problem as a phrase, or NULL.
+ */
 static const char *
 judge_program(const ShellNeed *need, bool with_interpreter)
 {
@@ -143,6 +168,7 @@ judge_program(const ShellNeed *need, bool with_interpreter)
 	return problem == NULL && with_interpreter ? judge_interpreter(need, path) : problem;
 }
 
+/* Adds a finding to "found" if the program, file or directory that a setting needs cannot be used. */
 static void
 check_need(FitList *found, const char *setting, const ShellNeed *need)
 {
@@ -157,7 +183,11 @@ check_need(FitList *found, const char *setting, const ShellNeed *need)
 							  is_program ? "program" : is_directory ? "directory" : "file", need->name, problem));
 }
 
-/* A list with an error is refused by the server. */
+/*
+ * Adds a finding to "found" for each library in a setting's comma-separated value that is not
+ * installed.  "directory" is put before names without a slash.  A value with a syntax error is
+ * skipped, since the server itself refuses it.
+ */
 static void
 check_libraries(FitList *found, const char *setting, const char *value, const char *directory)
 {
@@ -176,7 +206,7 @@ check_libraries(FitList *found, const char *setting, const char *value, const ch
 	}
 }
 
-/* Empty if this version of PostgreSQL has no such setting. */
+/* Returns the value of a setting, or "" if this version of PostgreSQL has no such setting. */
 static const char *
 value_of(const char *name)
 {
@@ -185,7 +215,11 @@ value_of(const char *name)
 	return value != NULL ? pstrdup(value) : "";
 }
 
-/* Most hosts lack the default keytab, and a keytab need not be a file. */
+/*
+ * Returns the file that a value of krb_server_keyfile names, or "" if there is none to check.  The
+ * default value is not checked, because most hosts lack that file.  Nor is a keytab whose prefix names
+ * another type than "FILE:".
+ */
 static const char *
 keytab_path(const char *value)
 {
@@ -196,6 +230,10 @@ keytab_path(const char *value)
 	return strchr(value, ':') == NULL ? value : "";
 }
 
+/*
+ * Returns the value of a setting, or "" if the server does not use it, for example because the setting
+ * "unless_off" is off.
+ */
 static const char *
 value_in_use(const char *name, const char *unless_off)
 {

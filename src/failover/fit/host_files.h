@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * host_files.h
- *		Does this host have the programs, files and libraries that the server's settings name?
+ *		Checks that this host has the programs, files and libraries that the server's settings name.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,7 +10,11 @@
 
 #include "shared/fit_state.h"
 
-/* For a worker's child, as a look at a network file system can hang.  It runs no command. */
+/*
+ * Adds to "found" each program, file and library that a setting names and this host lacks.  It runs
+ * none of the commands.  Call it only in a child of a worker, because an access to a network file
+ * system can hang.
+ */
 extern void host_files_check(FitList *found);
 
 #endif							/* PG_LEADER_HOST_FILES_H */

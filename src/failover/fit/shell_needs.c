@@ -1,14 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * shell_needs.c
- *		What a shell command, such as archive_command, needs of its host.
+ *		Finds the programs, files and directories that a shell command, such as archive_command,
+ *		needs.
  *
  * A command needs the first word of each simple command, the program that a wrapper such as env or
  * sudo starts, the script of an interpreter, and the directories to or from which it copies.
  *
- * A false alarm would lower the rank of a good node, so whatever is in doubt is not needed.  A word
- * is passed over if only a run could tell its value.  The reading ends at syntax that is not
- * followed here, and where the command begins to choose its programs by what the host has.
+ * A false alarm would lower the rank of a good node, so anything uncertain is left out.  A word is
+ * skipped if its value would be known only when the command runs.  Parsing stops at syntax that this
+ * file does not understand, and at the point where the command begins to choose its programs by what
+ * the host has.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,13 +21,13 @@
 #include "failover/fit/shell_needs.h"
 #include "failover/fit/shell_words.h"
 
-/* What shells search if PATH is not set, and what sudo usually does in its place. */
+/* The directories that shells search if PATH is not set. sudo usually replaces PATH by the same. */
 #define STANDARD_PATH	"/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin"
 
 #define WORDS_MAX		256
 #define DEPTH_MAX		8
 
-/* Sets of words. */
+/* Sets of words, for is_in().  Each word has a space on both sides. */
 #define KEYWORDS		" ! { } if then else elif fi while until do done "
 #define NOT_FOLLOWED	" case for select function alias coproc "
 #define PLAIN_BUILTINS	" : echo printf true false pwd set shift trap umask ulimit wait kill times jobs " \
@@ -42,13 +44,18 @@
 #define LONG_OPTIONS	" --user= --group= --signal= --kill-after= --adjustment= --class= --wait= --timeout= " \
 						"--preserve-env= --preserve-env --non-interactive --foreground --preserve-status --nonblock "
 
-/* A program that starts the one in its arguments. */
+/*
+ * Describes a wrapper: a program, such as env or sudo, that starts the program named in its arguments.
+ */
 typedef struct Wrapper
 {
 	const char *name;
-	const char *plain_options;	/* any other ends the reading of its arguments */
+	const char *plain_options;	/* letters of its options without a value; an
+								 * option in neither string stops the parsing
+								 * of its arguments */
 	const char *value_options;
-	int			operands;		/* before the program */
+	int			operands;		/* number of arguments between the options and
+								 * the program */
 } Wrapper;
 
 static const Wrapper wrappers[] = {
@@ -60,26 +67,31 @@ static const Wrapper wrappers[] = {
 	{"nohup", "", ""}, {"setsid", "fw", ""}, {"stdbuf", "", "eio"}, {"chronic", "ev", ""}, {"nocache", "", "n"}
 };
 
-/* What a program is started with. */
+/* The context in which a command would be started, as far as it is known. */
 typedef struct Scope
 {
 	const ShellVariable *variables;
-	bool		has_moved;		/* so a relative path is unknown */
+	bool		has_moved;		/* the working directory may have changed, so
+								 * relative paths cannot be checked */
 	bool		as_other_user;
-	int			depth;			/* of shells within shells */
+	int			depth;			/* number of nested shells */
 } Scope;
 
+/* The state of the parser for one whole command. */
 typedef struct Reader
 {
 	ShellNeed  *needs;
-	const char *rest;			/* of the line, after the present command */
-	bool		has_branched;	/* the present command might not be run */
+	const char *rest;			/* the text of the line after the current
+								 * command */
+	bool		has_branched;	/* the current command is conditional, and
+								 * might not be run */
 	bool		makes_directories;
 	bool		is_done;
 } Reader;
 
 static void read_line(Reader *reader, Scope scope, const char *line);
 
+/* Returns whether "word" is in "set", a string in which each word has a space on both sides. */
 static bool
 is_in(const char *word, const char *set)
 {
@@ -97,6 +109,10 @@ base_name(const char *path)
  * ----------
  */
 
+/*
+ * Appends a need to the reader's list, unless the list has it already, or its name is not fully known,
+ * or it is a relative path and the working directory may have changed.
+ */
 static void
 add_need(Reader *reader, const Scope *scope, ShellNeedKind kind, const char *name, const char *search_path)
 {
@@ -117,6 +133,10 @@ add_need(Reader *reader, const Scope *scope, ShellNeedKind kind, const char *nam
 	};
 }
 
+/*
+ * Records that the command needs a program, along with the PATH in which the shell would search it.
+ * Nothing is recorded if the program has to be searched and that PATH is not known.
+ */
 static void
 need_program(Reader *reader, const Scope *scope, const char *name)
 {
@@ -126,7 +146,11 @@ need_program(Reader *reader, const Scope *scope, const char *name)
 	if (!shell_words_is_known(path) || (scope->has_moved && (path[0] != '/' || strstr(path, ":.") != NULL)))
 		path = NULL;
 
-	/* The command may try the same program in several places. */
+	/*
+	 * If the same program is named again, by another path, after "||", the
+	 * command tries several places for it.  No single place is then needed,
+	 * and parsing stops.
+	 */
 	if (strchr(name, '/') != NULL && strstr(reader->rest, "||") != NULL &&
 		strstr(reader->rest, psprintf("%s ", base_name(name))) != NULL && strstr(reader->rest, name) == NULL)
 		reader->is_done = true;
@@ -134,7 +158,10 @@ need_program(Reader *reader, const Scope *scope, const char *name)
 		add_need(reader, scope, SHELL_NEEDS_PROGRAM, name, path);
 }
 
-/* A name without a slash may be searched for in PATH. */
+/*
+ * Records that the command needs the script "name", which may be NULL.  Options are skipped.  So are
+ * names without a slash, because the interpreter may search for those in PATH.
+ */
 static void
 need_script(Reader *reader, const Scope *scope, const char *name)
 {
@@ -142,7 +169,11 @@ need_script(Reader *reader, const Scope *scope, const char *name)
 		add_need(reader, scope, SHELL_NEEDS_FILE, name, NULL);
 }
 
-/* As much of an absolute path's directory as is known. */
+/*
+ * Records that the command needs the directory of an absolute path, up to the first part that is
+ * unknown or a placeholder.  Nothing is recorded for /dev, or if the command may have created
+ * directories.
+ */
 static void
 need_directory_of(Reader *reader, const Scope *scope, const char *path)
 {
@@ -156,17 +187,27 @@ need_directory_of(Reader *reader, const Scope *scope, const char *path)
 }
 
 /* ----------
- * Simple commands.  "words" ends with NULL.
+ * Simple commands
+ *
+ * In these functions, "words" is an array that ends with NULL.
  * ----------
  */
 
-/* What follows a test of the host is optional, unless the whole command fails with that test. */
+/*
+ * Handles a test of what the host has, such as "test -x program".  If the rest of the line can go on
+ * when the test fails, what it names is optional, so parsing stops.  Parsing continues if the whole
+ * command fails with the test.
+ */
 static void
 take_test_of_host(Reader *reader)
 {
 	reader->is_done |= strstr(reader->rest, "||") != NULL || strpbrk(reader->rest, ";\n") != NULL;
 }
 
+/*
+ * Handles "test", "[" and "[[".  A test that has a placeholder is about the WAL file, and not about
+ * the host.
+ */
 static void
 take_test(Reader *reader, char **words)
 {
@@ -183,6 +224,10 @@ take_test(Reader *reader, char **words)
 		take_test_of_host(reader);
 }
 
+/*
+ * If "word" is an assignment, adds it to the scope.  A conditional assignment makes the variable's
+ * value unknown.
+ */
 static void
 take_assignment(const Reader *reader, Scope *scope, const char *word)
 {
@@ -191,7 +236,10 @@ take_assignment(const Reader *reader, Scope *scope, const char *word)
 											  psprintf("%.*s=" SHELL_UNKNOWN, (int) strcspn(word, "="), word));
 }
 
-/* False if it is none that the shell runs by itself. */
+/*
+ * If the command is a builtin of the shell, applies its effect to the reader and the scope, and
+ * returns true.  Returns false for any other command.
+ */
 static bool
 take_builtin(Reader *reader, Scope *scope, char **words)
 {
@@ -228,6 +276,10 @@ take_builtin(Reader *reader, Scope *scope, char **words)
 	return true;
 }
 
+/*
+ * Handles a nested shell: parses the command line that follows -c, or else records the script as
+ * needed.
+ */
 static void
 take_shell(Reader *reader, Scope scope, char **words)
 {
@@ -235,7 +287,10 @@ take_shell(Reader *reader, Scope scope, char **words)
 
 	for (words++; *words != NULL && **words == '-'; words++)
 	{
-		/* A profile may set anything. */
+		/*
+		 * A login or interactive shell reads a profile, which may set any
+		 * variable.
+		 */
 		if (strpbrk(*words, "li") != NULL)
 			scope.variables = shell_words_forget();
 		if ((*words)[1] == '-')
@@ -250,7 +305,10 @@ take_shell(Reader *reader, Scope scope, char **words)
 		need_script(reader, &scope, *words);
 }
 
-/* Returns the words after a wrapper's options, or NULL if one of these is not known. */
+/*
+ * Skips a wrapper's options.  Returns the words after them, or NULL if an option is not known or lacks
+ * its value.
+ */
 static char **
 skip_options(const Wrapper *wrapper, Scope *scope, char **words)
 {
@@ -262,7 +320,10 @@ skip_options(const Wrapper *wrapper, Scope *scope, char **words)
 			return words + 1;
 		if ((*words)[1] == '-')
 		{
-			/* Without "=", the next word may be the option's value. */
+			/*
+			 * Only known long options are accepted, because the next word may
+			 * be the value of an unknown one.
+			 */
 			if (!is_in(pnstrdup(*words, strcspn(*words, "=") + 1), LONG_OPTIONS))
 				return NULL;
 			continue;
@@ -279,7 +340,10 @@ skip_options(const Wrapper *wrapper, Scope *scope, char **words)
 	return words;
 }
 
-/* Returns the words of the command that the wrapper starts, or NULL. */
+/*
+ * Handles the arguments of a wrapper such as env or sudo, and applies their effect to the scope.
+ * Returns the words of the command that the wrapper starts, or NULL if these cannot be told.
+ */
 static char **
 unwrap(Reader *reader, Scope *scope, const Wrapper *wrapper, char **words)
 {
@@ -299,6 +363,10 @@ unwrap(Reader *reader, Scope *scope, const Wrapper *wrapper, char **words)
 	return *words != NULL && **words != '-' ? words : NULL;
 }
 
+/*
+ * Records that a command's program is needed, and what its arguments need if it is a shell, an
+ * interpreter, a program that copies files, or a wrapper.
+ */
 static void
 take_program(Reader *reader, Scope scope, char **words)
 {
@@ -317,7 +385,10 @@ take_program(Reader *reader, Scope scope, char **words)
 		take_test(reader, words);
 	else if (is_in(name, COPIERS))
 	{
-		/* rsync makes a directory that is missing. */
+		/*
+		 * The directories of absolute paths are needed.  But rsync creates a
+		 * missing directory, so there only paths with a placeholder count.
+		 */
 		for (int i = 1; words[i] != NULL; i++)
 		{
 			reader->makes_directories |= is_in(words[i], " --mkpath --parents ");
@@ -334,6 +405,10 @@ take_program(Reader *reader, Scope scope, char **words)
 	}
 }
 
+/*
+ * Handles one simple command: skips the keywords and applies the assignments before it, and then
+ * records what it needs.
+ */
 static void
 take_command(Reader *reader, Scope *scope, char **words)
 {
@@ -358,7 +433,11 @@ take_command(Reader *reader, Scope *scope, char **words)
  * ----------
  */
 
-/* A variable without quotes may stand for several words, or for none.  Returns the new count. */
+/*
+ * Splits "text" at the white space that came from unquoted variables, and appends the resulting words,
+ * which may be none, to the "count" words in the array.  An assignment is not split.  Returns the new
+ * number of words.
+ */
 static int
 append_words(char **words, int count, char *text)
 {
@@ -374,7 +453,10 @@ append_words(char **words, int count, char *text)
 	return count;
 }
 
-/* Reads one simple command, and returns the token that ends it. */
+/*
+ * Parses one simple command from *line, records what it needs, and advances *line.  Returns the token
+ * that ends the command.
+ */
 static ShellToken
 read_command(Reader *reader, Scope *scope, const char **line)
 {
@@ -382,8 +464,8 @@ read_command(Reader *reader, Scope *scope, const char **line)
 	const char *files[WORDS_MAX];
 	int			word_count = 0;
 	int			file_count = 0;
-	bool		is_in_brackets = false; /* of bash, in which operators are
-										 * words */
+	bool		is_in_brackets = false; /* within bash's [[ ]], where
+										 * operators are plain words */
 	ShellToken	token;
 
 	for (;;)
@@ -401,7 +483,10 @@ read_command(Reader *reader, Scope *scope, const char **line)
 			break;
 	}
 
-	/* A name before a parenthesis begins the definition of a function. */
+	/*
+	 * Stop at syntax that is not understood.  That includes the definition of
+	 * a function, which begins with a name before a parenthesis.
+	 */
 	reader->is_done |= token.kind == SHELL_UNREADABLE ||
 		(strcmp(token.text, "(") == 0 && word_count > 0 && !is_in(words[word_count - 1], KEYWORDS));
 	if (!reader->is_done)
@@ -411,6 +496,7 @@ read_command(Reader *reader, Scope *scope, const char **line)
 	return token;
 }
 
+/* Parses a command line, and records what each of its simple commands needs. */
 static void
 read_line(Reader *reader, Scope scope, const char *line)
 {

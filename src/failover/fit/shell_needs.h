@@ -1,9 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * shell_needs.h
- *		What a shell command, such as archive_command, needs of its host.
+ *		Finds the programs, files and directories that a shell command, such as archive_command,
+ *		needs.
  *
- * The command is only read, never run.  Any process.  Allocates with palloc().
+ * The command is only parsed, never run.  Any process may call this.  Memory is allocated with
+ * palloc().
  *
  *-------------------------------------------------------------------------
  */
@@ -21,14 +23,17 @@ typedef struct ShellNeed
 {
 	ShellNeedKind kind;
 	const char *name;
-	const char *search_path;	/* of a program; NULL: it is not known */
-	bool		as_other_user;	/* whose rights are not known */
+	const char *search_path;	/* the PATH in which a program is searched;
+								 * NULL: not known */
+	bool		as_other_user;	/* it is used through sudo or the like, by a
+								 * user whose permissions are not known */
 	struct ShellNeed *next;
 } ShellNeed;
 
 /*
- * Returns the needs in the order of the command.  "environment" has strings NAME=value, and ends
- * with NULL.  Without an environment, all variables are unknown.
+ * Returns a linked list of what the command needs, in the order in which the command names it.
+ * "environment" is an array of NAME=value strings that ends with NULL.  If "environment" itself is
+ * NULL, the values of all variables count as unknown.
  */
 extern const ShellNeed *shell_needs_find(const char *command, char *const *environment);
 

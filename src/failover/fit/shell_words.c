@@ -26,6 +26,7 @@ is_one_of(char character, const char *set)
 	return character != '\0' && strchr(set, character) != NULL;
 }
 
+/* Returns the length of the variable name at the start of "text", or 0 if there is none. */
 static size_t
 name_length(const char *text)
 {
@@ -95,7 +96,10 @@ shell_words_mark_placeholders(const char *command)
 	return marked;
 }
 
-/* Returns what follows the bracket that closes the one at "text", or NULL. */
+/*
+ * "text" points to an opening bracket.  Returns the text after the matching closing bracket, or NULL
+ * if there is none.
+ */
 static const char *
 skip_brackets(const char *text, char closing)
 {
@@ -113,7 +117,11 @@ skip_brackets(const char *text, char closing)
 	return NULL;
 }
 
-/* Of ${NAME}, and of ${NAME:-text} with a plain text. */
+/*
+ * Returns the value of ${NAME} or ${NAME:-text}, given what is inside the braces; NULL for an unset
+ * ${NAME}. The result is SHELL_UNKNOWN for any other form, and for a default that would need expansion
+ * itself.
+ */
 static const char *
 expand_braces(const char *inside, const ShellVariable *variables)
 {
@@ -127,7 +135,10 @@ expand_braces(const char *inside, const ShellVariable *variables)
 	return value != NULL && value[0] != '\0' ? value : inside + length + 2;
 }
 
-/* Appends what the "$" or "`" at "text" stands for.  Returns what follows, or NULL. */
+/*
+ * Appends to "word" the value of the expansion that begins with the "$" or "`" at "text".  Returns the
+ * text after the expansion, or NULL if the expansion is not closed.
+ */
 static const char *
 expand(StringInfo word, const char *text, const ShellVariable *variables, bool is_quoted)
 {
@@ -156,21 +167,31 @@ expand(StringInfo word, const char *text, const ShellVariable *variables, bool i
 	return end;
 }
 
-/* A tilde counts at the start of a word, and of each part of an assigned value. */
+/*
+ * Returns whether the shell would expand a tilde that follows "word".  It does so at the start of a
+ * word, and after the "=" or a ":" in an assignment.
+ */
 static bool
 may_expand_tilde(const StringInfoData *word)
 {
 	return word->len == 0 || (shell_words_is_assignment(word->data) && is_one_of(word->data[word->len - 1], "=:"));
 }
 
-/* The brackets of a test and of a group are words of their own. */
+/*
+ * Returns whether "text" begins with a character that makes a word a file name pattern or a brace
+ * expansion.  The "[" or "[[" of a test and the "{" of a group do not, since they are words of their
+ * own.
+ */
 static bool
 begins_pattern(const char *text)
 {
 	return is_one_of(*text, "*?") || (is_one_of(*text, "[{") && !is_one_of(text[1], BLANKS "[\n"));
 }
 
-/* Returns what follows the word, or NULL. */
+/*
+ * Appends the word that begins at "text" to "word", with quotes removed and variables expanded.
+ * Returns the text after the word, or NULL if a quote or an expansion is not closed.
+ */
 static const char *
 read_word(StringInfo word, const char *text, const ShellVariable *variables)
 {
@@ -224,7 +245,10 @@ shell_words_next(const char **rest, const ShellVariable *variables)
 	}
 	else if (is_one_of(text[strspn(text, DIGITS)], "<>"))
 	{
-		/* The lines of a here-document are no commands. */
+		/*
+		 * Read a redirection.  A here-document counts as unreadable, because
+		 * its lines would otherwise be taken for commands.
+		 */
 		text += strspn(text, DIGITS);
 		kind = strncmp(text, "<<", 2) == 0 ? SHELL_UNREADABLE : SHELL_REDIRECTION;
 		text += strspn(text, "<>&|");
