@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * connection_probe.c
- *		Finds out whether the own server accepts connections, without waiting.
+ *		Finds out whether this node's server accepts connections, without waiting.
  *
- * Runs in the ticker; hide_probe(), in the backend that the probe starts.
+ * Runs in the ticker, except for hide_probe(), which runs in the backend that is forked for the probe.
  *
  *-------------------------------------------------------------------------
  */
@@ -35,7 +35,11 @@ port_of(const struct sockaddr_storage *address)
 	return 0;
 }
 
-/* While the probe has its port, nobody else connects from there. */
+/*
+ * Returns whether this backend's client is the ticker's probe: it comes from this host, and from the
+ * port that the probe has published.  No other client can have that port while the probe is bound to
+ * it.
+ */
 static bool
 is_probe(void)
 {
@@ -48,7 +52,11 @@ is_probe(void)
 		port_of(&remote.address) == pg_atomic_read_u32(&shared_state->failover.probe_port);
 }
 
-/* Only before a startup packet, which a probe never sends. */
+/*
+ * A log filter that suppresses the LOG messages of a backend whose client is the probe, and returns
+ * false for them.  Only backends that have not received a startup packet are examined, since a probe
+ * never sends one.
+ */
 static bool
 hide_probe(ErrorData *error)
 {
@@ -67,6 +75,7 @@ connection_probe_install(void)
 	log_hook_add_filter(hide_probe);
 }
 
+/* Closes the probe's socket, if it is open, and records "outcome" as the result. */
 static void
 end_attempt(HealthConnection outcome)
 {
@@ -83,6 +92,10 @@ fail_attempt(int error)
 	end_attempt(error == ECONNREFUSED ? HEALTH_CONNECTION_REFUSED : HEALTH_CONNECTION_UNREACHED);
 }
 
+/*
+ * Opens a socket, publishes its port for is_probe(), and begins a nonblocking connection to this
+ * node's server.
+ */
 static void
 begin_attempt(void)
 {
@@ -98,7 +111,10 @@ begin_attempt(void)
 		probe_socket = socket(own.address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	}
 
-	/* The ticker's own trouble says nothing of the postmaster. */
+	/*
+	 * A failure to set up the socket says nothing about the postmaster, so it
+	 * counts as no attempt.
+	 */
 	if (probe_socket < 0 ||
 		bind(probe_socket, (struct sockaddr *) &own.address, own.length) != 0 ||
 		getsockname(probe_socket, (struct sockaddr *) &own.address, &own.length) != 0)
@@ -114,6 +130,10 @@ begin_attempt(void)
 		fail_attempt(errno);
 }
 
+/*
+ * Checks, without waiting, whether the TCP connection is established.  If so, shuts down the sending
+ * half, upon which a backend exits.
+ */
 static void
 await_connection(void)
 {
@@ -138,6 +158,10 @@ await_connection(void)
 		result = HEALTH_CONNECTION_IGNORED;
 }
 
+/*
+ * Checks, without waiting, how the server has reacted.  End of file means that a backend has started
+ * and exited.  Any data is the postmaster's message that it could not fork.
+ */
 static void
 await_answer(void)
 {
@@ -155,7 +179,10 @@ await_answer(void)
 HealthConnection
 connection_probe_poll(bool begin)
 {
-	/* An outcome is returned once at least, before the next attempt hides it. */
+	/*
+	 * Start no new attempt in the call that may finish the current one, so
+	 * that each result is returned at least once.
+	 */
 	if (probe_socket >= 0 && is_connected)
 	{
 		await_answer();
@@ -166,7 +193,10 @@ connection_probe_poll(bool begin)
 	if (!begin || (probe_socket >= 0 && is_connected))
 		return result;
 
-	/* TCP repeats a dropped request less and less often, so start afresh. */
+	/*
+	 * If the last attempt has not connected yet, replace it, because TCP
+	 * retransmits a dropped request less and less often.
+	 */
 	end_attempt(result);
 	begin_attempt();
 	if (probe_socket >= 0)

@@ -28,27 +28,41 @@
 
 #define TABLESPACES			"pg_tblspc"
 
-/* A request is the number of the CountedProcesses that follow, which asks for a round, or this. */
+/*
+ * The ticker's request to the child is an int.  REQUEST_REST asks the child to close its files.  Any
+ * other value asks for a round, and is the number of CountedProcess structs that follow.
+ */
 #define REQUEST_REST		(-1)
 
-/* So many always fit into the socket's buffer.  The others count when they have ended. */
+/*
+ * The most processes that a request lists, so that it always fits into the socket's buffer.  The I/O
+ * of any further processes is counted only when they have exited, as part of the postmaster's.
+ */
 #define MOST_PROCESSES		8192
 
-/* A sync passes through about so many threads, each of which waits for a processor as the child does. */
+/*
+ * A sync passes through about this many threads.  Each is assumed to wait as long for a processor as
+ * the child does, and that time is not blamed on the disk.
+ */
 #define THREADS_OF_SYNC		4
 
 /*
- * The child keeps its files open.  Overwriting one takes no commit of the file
- * system's journal, which would wait for other processes' data.
+ * The file that the child writes in one directory.  The child keeps it open between rounds, because
+ * overwriting an existing file needs no commit of the file system's journal, which would wait for
+ * other processes' data.
  */
 typedef struct ProbeFile
 {
 	char		directory[MAXPGPATH];
 	int			fd;				/* -1: not open */
-	bool		is_wanted;		/* in the present round */
+	bool		is_wanted;		/* the directory is to be probed in the
+								 * current round */
 } ProbeFile;
 
-/* Each process has its own; the child sends it whenever it has changed. */
+/*
+ * The probe's state.  The ticker and the child each have a copy, and the child sends its copy to the
+ * ticker whenever it has changed.
+ */
 static DiskProbe probe;
 
 static Job	job;
@@ -61,6 +75,10 @@ static bool has_open_files = false;
 
 static List *files = NIL;
 
+/*
+ * Counts one step of progress, and sends the probe's state to the ticker.  Exits if the ticker has
+ * gone.
+ */
 static void
 report(int socket)
 {
@@ -69,6 +87,7 @@ report(int socket)
 		_exit(0);
 }
 
+/* Marks a directory to be probed in this round, and adds it to the list of files if it is new. */
 static void
 want_directory(const char *directory)
 {
@@ -91,7 +110,11 @@ want_directory(const char *directory)
 	files = lappend(files, file);
 }
 
-/* One without a link is in the data directory, and a file would keep it there. */
+/*
+ * Marks each tablespace that has a symbolic link in pg_tblspc to be probed.  An entry that is a real
+ * directory is skipped: it is part of the data directory, and a probe file in it could keep it from
+ * being removed.
+ */
 static void
 want_tablespaces(void)
 {
@@ -122,7 +145,11 @@ close_file(ProbeFile *file)
 	file->fd = -1;
 }
 
-/* Returns an errno, or 0.  If sync_ns is given, it is set to the time that the disk has taken. */
+/*
+ * Writes a few bytes to the file, and syncs them.  Returns 0, or the errno of a failure.  If sync_ns
+ * is not NULL, it is set to the time that the disk has taken, less the estimated time spent waiting
+ * for a processor.
+ */
 static int
 write_bytes(int fd, uint64 *sync_ns)
 {
@@ -140,7 +167,10 @@ write_bytes(int fd, uint64 *sync_ns)
 	return 0;
 }
 
-/* As write_bytes(), in a directory. */
+/*
+ * Writes and syncs the probe file of one directory, and first creates it if it is not open.  Returns 0
+ * or an errno, and sets *sync_ns as write_bytes() does.
+ */
 static int
 write_file(ProbeFile *file, uint64 *sync_ns)
 {
@@ -153,7 +183,10 @@ write_file(ProbeFile *file, uint64 *sync_ns)
 		snprintf(path, sizeof(path), "%s/%s", file->directory, PROBE_FILE_NAME);
 		file->fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK, pg_file_create_mode);
 
-		/* Whatever else has this name says nothing of the disk. */
+		/*
+		 * Only these two errors of open() show a fault of the disk.  Others
+		 * may come from some other object that has the file's name.
+		 */
 		if (file->fd < 0)
 			return errno == EROFS || errno == EIO ? errno : 0;
 		(void) unlink(path);
@@ -162,8 +195,10 @@ write_file(ProbeFile *file, uint64 *sync_ns)
 }
 
 /*
- * Free space is measured by itself, as it matters who has taken it, and sessions can
- * use up memory.  A tablespace may have been dropped.
+ * Returns whether an errno of a test write shows a fault of the disk.  A lack of space does not: free
+ * space is measured separately (failover/room), because it matters what has used it up.  Nor does a
+ * lack of memory, which sessions can cause, or a missing directory, since a tablespace may have been
+ * dropped.
  */
 static bool
 is_fault(int error)
@@ -186,6 +221,11 @@ is_tablespace(const ProbeFile *file)
 	return strncmp(file->directory, TABLESPACES "/", strlen(TABLESPACES "/")) == 0;
 }
 
+/*
+ * Runs one round in the child: writes a file in each directory, and reads the kernel's I/O counters of
+ * the given processes.  It reports to the ticker before each step that may block, so that the ticker
+ * knows which directory hangs.
+ */
 static void
 probe_disks(int socket, const CountedProcess *processes, int process_count)
 {
@@ -235,7 +275,10 @@ probe_disks(int socket, const CountedProcess *processes, int process_count)
 	probe.sync_ns = sync_ns;
 	probe.counters = kernel_counters_load(processes, process_count);
 
-	/* Tablespaces come last. */
+	/*
+	 * Tablespaces come last in the list, so if the first failure was in a
+	 * tablespace, all failures were.
+	 */
 	probe.failed_tablespaces = failed != NULL && is_tablespace(failed) ? failures : 0;
 	if (failed != NULL)
 		strlcpy(probe.failed_directory, failed->directory, sizeof(probe.failed_directory));
@@ -243,6 +286,7 @@ probe_disks(int socket, const CountedProcess *processes, int process_count)
 	report(socket);
 }
 
+/* The main function of the child: serves the ticker's requests until the socket is closed. */
 static void
 run_child(int socket, const void *argument)
 {
@@ -268,6 +312,10 @@ run_child(int socket, const void *argument)
  * The ticker
  */
 
+/*
+ * Ends and reaps the child, and forgets its unfinished round and its last error.  It is also the
+ * ticker's exit callback.
+ */
 static void
 end_child(int code, Datum argument)
 {
@@ -276,6 +324,10 @@ end_child(int code, Datum argument)
 	probe.error = 0;
 }
 
+/*
+ * Starts the child, and returns whether that has succeeded.  A failure is logged at most once a
+ * minute.
+ */
 static bool
 start_child(void)
 {

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * give_way.c
- *		The rule by which a primary with a trouble gives way, or stays.
+ *		The rule that decides whether a primary with a trouble gives way, that is, resigns in favor of
+ *		a standby.
  *
  *-------------------------------------------------------------------------
  */
@@ -9,13 +10,23 @@
 
 #include "failover/health/give_way.h"
 
-/* A successor has to commit so many times as fast.  Hosts are not alike, and measurements vary. */
+/*
+ * To replace a slow primary, a successor has to commit this many times as fast.  The margin is wide
+ * because hosts are not alike, and measurements vary.
+ */
 #define FASTER_FACTOR		3
 
-/* A trouble has followed a failover if it begins within so many times the limit, as clients have to reconnect. */
+/*
+ * If the former primary's trouble appears on the new primary within this many times
+ * pg_leader.stall_timeout, it counts as having followed the failover.  The time allows for clients to
+ * reconnect.
+ */
 #define FOLLOWS_LIMITS		3
 
-/* From then on it belongs to the workload, until it has been absent for so many. */
+/*
+ * A trouble that has followed a failover is blamed on the workload, until it has been absent for this
+ * many times pg_leader.stall_timeout.
+ */
 #define FORGOTTEN_LIMITS	30
 
 #define NOT_KNOWN			PG_UINT32_MAX
@@ -28,27 +39,38 @@ give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns)
 	memory->inherited_ns = memory->decided_ns = now_ns;
 }
 
+/*
+ * Returns whether "trouble" is the one for which the former primary has resigned, and is still
+ * remembered.
+ */
 static bool
 is_inherited(const GiveWayMemory *memory, HealthTrouble trouble)
 {
 	return trouble != TROUBLE_NONE && memory->inherited == trouble;
 }
 
-/* Notes that the former primary's trouble has appeared here, or forgets it when its time is over. */
+/*
+ * Tracks the trouble for which the former primary has resigned: notes when it appears on this primary
+ * too, and forgets it when it has stayed away for long enough.
+ */
 static void
 watch_inheritance(GiveWayMemory *memory, const GiveWayFacts *facts)
 {
 	uint64		limits = memory->has_followed ? FORGOTTEN_LIMITS : FOLLOWS_LIMITS;
 
-	/* The workload can only come when the promotion is over. */
+	/*
+	 * The workload can arrive only after the promotion, so the time counts
+	 * from then.
+	 */
 	if (facts->is_opening)
 		memory->inherited_ns = facts->now_ns;
 	if (facts->now_ns - memory->inherited_ns > limits * facts->limit_ns)
 		memory->inherited = TROUBLE_NONE;
 
 	/*
-	 * The clients are back, and have not brought it.  But it takes time to
-	 * fill a disk.
+	 * Once clients have been served well for the time limit, the trouble has
+	 * not come back with them, and is forgotten.  A lack of disk space is an
+	 * exception, because it takes time to fill a disk.
 	 */
 	if (facts->serves_well && facts->nascent == TROUBLE_NONE)
 		memory->served_ns += facts->now_ns - memory->decided_ns;
@@ -62,7 +84,11 @@ watch_inheritance(GiveWayMemory *memory, const GiveWayFacts *facts)
 	memory->has_followed |= facts->trouble != TROUBLE_NONE;
 }
 
-/* Returns the time that the slowest of the standbys needs for a sync, if the quickest ones confirm for that primary. */
+/*
+ * Returns how long a commit would wait for the standbys' syncs if that node were the primary: the sync
+ * time of the slowest among the quickest standbys that suffice to confirm it.  Returns NOT_KNOWN if
+ * too few standbys have a known time.
+ */
 static uint32
 confirmation_ms(const GiveWayFacts *facts, int32 primary)
 {
@@ -85,7 +111,10 @@ confirmation_ms(const GiveWayFacts *facts, int32 primary)
 	return least_ms;
 }
 
-/* Returns how long a commit would take with that primary: its sync, a round trip, and a standby's sync. */
+/*
+ * Returns how long a commit would take if that node were the primary: its own sync, a round trip, and
+ * a standby's sync.
+ */
 static uint64
 commit_ms(const GiveWayFacts *facts, int32 primary)
 {
@@ -98,7 +127,11 @@ has_times(const NodeHealth *node)
 	return node->sync_ms != 0 && node->link_ms != 0;
 }
 
-/* Would clients get more from that node?  What is not known is not better. */
+/*
+ * Returns whether that node would serve clients better than this primary does: its trouble is less
+ * severe, or it is equally severe and the node would commit much faster.  A node whose measurements
+ * are not known is not better.
+ */
 static bool
 is_better(const GiveWayFacts *facts, int32 id)
 {
@@ -111,8 +144,9 @@ is_better(const GiveWayFacts *facts, int32 id)
 		return false;
 
 	/*
-	 * Version 0.3 cannot answer.  It is taken to serve, except for a database
-	 * or role that fails here, as the reason for that is mostly replicated.
+	 * A node of version 0.3 cannot report its health.  It is assumed to work,
+	 * unless the trouble here is that one database or role fails, because the
+	 * cause of that is usually replicated.
 	 */
 	if (node->answer == RAFT_ANSWER_NEVER)
 		return own->severity > 0 && facts->nascent != TROUBLE_TARGET;
@@ -125,7 +159,11 @@ is_better(const GiveWayFacts *facts, int32 id)
 		FASTER_FACTOR * commit_ms(facts, id) <= commit_ms(facts, facts->own_id);
 }
 
-/* Decides by the successors, once nothing else keeps the primary from giving way. */
+/*
+ * Returns the verdict from a comparison with the standbys, once no other reason keeps the primary from
+ * resigning.  The primary resigns only if the node that would succeed it has been found better, and
+ * that is confirmed.
+ */
 static GiveWayVerdict
 compare(const GiveWayMemory *memory, const GiveWayFacts *facts)
 {
@@ -137,9 +175,11 @@ compare(const GiveWayMemory *memory, const GiveWayFacts *facts)
 		bool		is_only_faster = facts->nodes[facts->successor].severity == facts->nodes[facts->own_id].severity;
 
 		/*
-		 * A repair that is replicated can show on a standby first, so the
-		 * trouble has to be measured once more.  And one node can be faster
-		 * than another for a moment by chance.
+		 * The primary's trouble has to be measured once more after the
+		 * successor was found better, because a replicated repair can show on
+		 * a standby first.  And a successor that is merely faster has to stay
+		 * so for half of the limit, because a node can be faster for a moment
+		 * by chance.
 		 */
 		if (facts->measured_ns <= since_ns || (is_only_faster && facts->now_ns - since_ns < facts->limit_ns / 2))
 			return STAY_UNCONFIRMED;
@@ -147,7 +187,11 @@ compare(const GiveWayMemory *memory, const GiveWayFacts *facts)
 	}
 	for (int32 id = 0; id < facts->node_count; id++)
 	{
-		/* The ranks follow with that node's next acknowledgement. */
+		/*
+		 * Another node than the current successor is better.  Wait, since the
+		 * order of successors is updated with that node's next
+		 * acknowledgement.
+		 */
 		if (memory->better_since_ns[id] != 0)
 			return STAY_UNCONFIRMED;
 		if (id != facts->own_id && facts->nodes[id].confirms && facts->nodes[id].answer == RAFT_ANSWER_PENDING)
@@ -181,7 +225,10 @@ give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts)
 	if (!facts->is_replaceable)
 		return STAY_IRREPLACEABLE;
 
-	/* A server that stops is of no use, whatever its successor's state. */
+	/*
+	 * A server that is shutting down is of no use, so it resigns whatever the
+	 * successor's health is.
+	 */
 	if (facts->trouble == TROUBLE_STOPPING)
 		return GIVE_WAY;
 	if (health_is_slowness(facts->trouble) && facts->is_busy)

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health.c
- *		Judges a server by what its clients get.
+ *		Judges a server's health by the service that its clients get.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,21 +11,25 @@
 #include "port/clock.h"
 
 /*
- * A longer gap between two samples counts as this much.  If the whole host was
- * paused, disk and postmaster had no time to answer either.
+ * A longer gap between two samples counts as only this long.  The whole host may have been paused, and
+ * then the disk and the postmaster had no time to respond either.
  */
 #define LONGEST_STEP_NS		(1500 * CLOCK_NS_PER_MS)
 
-/* Short sessions can finish.  Also, a fast shutdown looks alike at first. */
+/*
+ * A smart shutdown counts as a trouble after this time.  The delay lets short sessions finish, and a
+ * fast shutdown looks the same at first.
+ */
 #define SMART_SHUTDOWN_NS	CLOCK_NS_PER_S
 
-/* The time of a commit is an average over about this long. */
+/* The duration of a commit is averaged over about this long. */
 #define COMMIT_MEMORY_NS	CLOCK_NS_PER_S
 
 /*
- * Updates the time of a commit.  By Little's law it is the time that all sessions have spent waiting, divided by the
- * number of commits.  So commits that never end count too, and no session has to read a clock.  Between the commits of
- * a quiet database the figure is kept, but for no longer than limit_ns.
+ * Updates the sums from which the mean duration of a commit is computed.  By Little's law, that
+ * duration is the time that all sessions have spent waiting, divided by the number of commits.  So
+ * commits that never end count too, and no session has to read a clock.  Between the commits of a
+ * quiet database the sums are kept, but for no longer than limit_ns.
  */
 static void
 time_commits(Health *health, const HealthSample *sample, uint64 step_ns, uint64 limit_ns)
@@ -52,8 +56,10 @@ health_commit_ms(const Health *health)
 }
 
 /*
- * Over a lossy link, long waits alternate with bursts of quick commits, so a slow moment counts for half of the limit.
- * The average includes commits that have shared another one's sync, so the threshold is lower than the host's.
+ * Updates for how much longer commits count as slow.  Over a lossy link, long waits alternate with
+ * bursts of quick commits, so one slow moment counts for half of limit_ns.  The threshold is half of
+ * that for a slow sync, because the mean includes commits that have shared another commit's sync, and
+ * so have waited less.
  */
 static void
 note_slow_commits(Health *health, uint64 step_ns, uint64 limit_ns)
@@ -76,6 +82,7 @@ health_commits_are_quick(const Health *health)
 	return health->commits >= 1 && health->idle_ns < COMMIT_MEMORY_NS && health_commit_ms(health) < HEALTH_SLOW_MS;
 }
 
+/* Returns whether the sample shows that the server does not accept connections. */
 static bool
 takes_no_connections(const Health *health, const HealthSample *sample)
 {
@@ -85,27 +92,36 @@ takes_no_connections(const Health *health, const HealthSample *sample)
 		case HEALTH_CONNECTION_ACCEPTED:
 			break;
 
-			/* In a storm of connections the probe may not get its turn. */
+			/*
+			 * In a storm of connections the probe may not be served.  If a
+			 * new session has begun, the server works.
+			 */
 		case HEALTH_CONNECTION_IGNORED:
 		case HEALTH_CONNECTION_NO_PROCESS:
 			return !sample->has_new_session;
 		case HEALTH_CONNECTION_UNREACHED:
 			return !sample->has_new_session && health->has_connected;
 
-			/* Behind a proxy, the server may never listen at this address. */
+			/*
+			 * A refusal counts only if the probe has connected before.
+			 * Behind a proxy, the server may never listen at this address.
+			 */
 		case HEALTH_CONNECTION_REFUSED:
 			return health->has_connected;
 	}
 	return false;
 }
 
-/* Has the disk probe's write not succeeded since the last sample: in a tablespace, or else in another directory? */
+/*
+ * Returns whether the disk probe's write has been failing or hanging in both samples.  "in_tablespace"
+ * selects whether this is asked of the tablespaces or of the other directories.
+ */
 static bool
 write_fails(const HealthSample *last, const HealthSample *sample, bool in_tablespace)
 {
 	/*
-	 * A disk that takes WAL, or the sessions' data, works, even if the probe
-	 * has to wait.
+	 * A disk that is writing WAL, or is busy with the sessions' data, works
+	 * even if the probe has to wait.
 	 */
 	bool		works = sample->disk_is_busy || (sample->is_wal_disk && sample->flushed != last->flushed);
 
@@ -115,14 +131,17 @@ write_fails(const HealthSample *last, const HealthSample *sample, bool in_tables
 		sample->is_tablespace == in_tablespace && !works;
 }
 
-/* Has one and the same trial session been at that step in both samples? */
+/* Returns whether one and the same trial session has been at that step in both samples. */
 static bool
 trial_waits(const HealthSample *last, const HealthSample *sample, HealthTrial step)
 {
 	return sample->trial == step && last->trial == step && sample->trials == last->trials;
 }
 
-/* Has the server had that trouble all the time since the last sample, for all that is known? */
+/*
+ * Returns whether the server has had that trouble all the time since the last sample, as far as the
+ * samples show.
+ */
 static bool
 persists(const Health *health, const HealthSample *sample, HealthTrouble trouble)
 {
@@ -155,8 +174,8 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 		case TROUBLE_STOPPING:
 
 			/*
-			 * A shutdown's checkpoint may take long, and ends in a
-			 * switchover.
+			 * A shutdown is no trouble while it writes its checkpoint.  That
+			 * may take long, and ends in a switchover.
 			 */
 			return last->is_stopping && sample->ends_sessions == last->ends_sessions &&
 				(!sample->ends_sessions || sample->checkpointer_is_idle);
@@ -173,8 +192,9 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 }
 
 /*
- * A step that succeeds once ends its trouble.  Slowness is different, as a lossy link has good moments: these are
- * subtracted from the time that it has lasted, which in turn does not grow far beyond the limit.
+ * Takes a new sample, and updates for how long each trouble has lasted.  A step that succeeds once
+ * resets its trouble's time to 0.  Slowness is treated differently, because a lossy link has good
+ * moments: these are only subtracted from the time, which in turn is capped a little above limit_ns.
  */
 void
 health_observe(Health *health, const HealthSample *sample, uint64 limit_ns)
@@ -207,8 +227,8 @@ health_severity(const Health *health, HealthTrouble trouble)
 		return 0;
 
 	/*
-	 * The least, or a database that fails on all nodes would hide other
-	 * troubles.
+	 * A failing database or role has the lowest severity.  Otherwise a
+	 * database that fails on all nodes would hide their other troubles.
 	 */
 	if (trouble == TROUBLE_TARGET)
 		return HEALTH_SEVERITY_TARGET;
@@ -223,7 +243,10 @@ health_is_in_smart_shutdown(const Health *health)
 	return health->last.is_stopping && !health->last.ends_sessions;
 }
 
-/* A smart shutdown does not pass by itself, so it counts after a second. */
+/*
+ * Returns the most severe trouble that has lasted for lasted_ns, or TROUBLE_NONE.  A smart shutdown is
+ * not a transient condition, so it already counts after SMART_SHUTDOWN_NS.
+ */
 HealthTrouble
 health_trouble(const Health *health, uint64 lasted_ns)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health_probes.c
- *		Runs the probes of the own server, and turns their results into samples for health.h.
+ *		Runs the probes of this node's server, and turns their results into samples for health.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -24,22 +24,31 @@
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
 
-/* Probes run this often, and at least so many times within the limit. */
+/*
+ * The probes run at this interval, but at least PROBES_PER_LIMIT times within pg_leader.stall_timeout.
+ */
 #define PROBE_INTERVAL_NS		(2 * CLOCK_NS_PER_S)
 #define PROBES_PER_LIMIT		5
 
-/* While its time matters, the disk is probed more often. */
+/*
+ * The disk is probed at this shorter interval while its speed is of interest: when commits are slow,
+ * or the leader has asked.
+ */
 #define TIMED_INTERVAL_NS		(400 * CLOCK_NS_PER_MS)
 
-/* The time of a sync is the mean of the latest ones. */
+/*
+ * The duration of a sync is the mean of up to LATEST_SYNCS recent measurements.  It is unknown until
+ * there are LEAST_SYNCS.
+ */
 #define LEAST_SYNCS				3
 #define LATEST_SYNCS			8
 
-/* What is remembered of each slot for a client. */
+/* What is remembered from sample to sample of each process slot that a client's session can occupy. */
 typedef struct SessionSlot
 {
 	pid_t		pid;
-	uint64		cpu_ns;			/* 0: it was not running at the last sample */
+	uint64		cpu_ns;			/* processor time used by the last sample; 0:
+								 * it was not measured then */
 } SessionSlot;
 
 static SessionSlot *slots = NULL;
@@ -49,15 +58,19 @@ static int	counted_count;
 static bool answers_leader;
 static uint64 probed_ns;
 static uint64 disk_probed_ns;
-static uint64 timed_until_ns;	/* the host's times matter until then */
-static uint64 rounds_before;	/* of the disk probe, at the beginning */
+static uint64 timed_until_ns;	/* the speed of disk and network is measured
+								 * until this time */
+static uint64 rounds_before;	/* the disk probe's count of rounds at
+								 * health_probes_begin() */
 static uint64 rounds_seen;
 static ProbeTimes sync_times;
 static DiskLoad disk_load;
 
 /*
- * Has that session neither waited for anything that PostgreSQL knows of, nor used the processor, since the last
- * sample?  Writing to the log is such a state.
+ * Returns whether the session in that slot has used no processor time since the last sample.  The
+ * caller passes "is_of_interest" for a session that has no wait event, and the result is true only if
+ * it has done so both times.  Such a session is blocked on something that PostgreSQL does not track,
+ * such as a write to the log.
  */
 static bool
 stands_still(SessionSlot *slot, bool is_of_interest)
@@ -73,8 +86,12 @@ stands_still(SessionSlot *slot, bool is_of_interest)
 }
 
 /*
- * Looks at what the server's processes wait for, and returns whether a session stands still.  Unflushed WAL would be
- * no evidence that a write hangs: that of an open transaction may stay so for a long time.
+ * Reads the wait events of the server's processes into the sample, and lists the processes in
+ * "counted".  Returns whether a session is blocked without a wait event shortly after a line of the
+ * log was begun.
+ *
+ * A hanging write of WAL is told by wait events.  Unflushed WAL would be no evidence, because the WAL
+ * of an open transaction may stay unflushed for a long time.
  */
 static bool
 observe_processes(HealthSample *sample)
@@ -112,6 +129,7 @@ observe_processes(HealthSample *sample)
 	return one_stands_still;
 }
 
+/* Polls the disk probe, with "begin" starts its next round, and copies its results into the sample. */
 static void
 observe_disk(HealthProbes *probes, HealthSample *sample, bool begin)
 {
@@ -122,7 +140,11 @@ observe_disk(HealthProbes *probes, HealthSample *sample, bool begin)
 		LoadCounters counters = disk->counters;
 
 		rounds_seen = disk->rounds;
-		/* The kernel does not count what is sent to syslog. */
+
+		/*
+		 * Add the size of the log messages, because the kernel's counters
+		 * miss what is sent to syslog.
+		 */
 		counters.written += pg_atomic_read_u64(&shared_state->session_signs.logged_bytes);
 		counters.wal = sample->flushed;
 		counters.commits = sample->commits;
@@ -184,7 +206,10 @@ health_probes_sample(HealthProbes *probes, const RaftNode *node, uint64 now_ns, 
 	observe_disk(probes, &sample, disk_is_due);
 	sample.connection = connection_probe_poll(is_due);
 
-	/* With half of the limit, one outcome alone never lasts for all of it. */
+	/*
+	 * A trial session's result stays valid for half of the limit, so that a
+	 * single result can never last for the whole limit.
+	 */
 	probes->session = session_probe_poll(is_due, one_stands_still, limit_ns / 2);
 	sample.trial = probes->session.trial;
 	sample.trials = probes->session.trials;

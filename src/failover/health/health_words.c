@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health_words.c
- *		Explains a server's trouble, and why it stays the leader.
+ *		Puts into words what trouble a server has, and why it stays the leader.
  *
  *-------------------------------------------------------------------------
  */
@@ -9,7 +9,10 @@
 
 #include "failover/health/health_words.h"
 
-/* Keeps the first digit, so that a note does not change with each sample. */
+/*
+ * Rounds a time to one significant digit, so that a message that shows it does not change with each
+ * sample.
+ */
 static uint32
 round_ms(uint32 time_ms)
 {
@@ -70,7 +73,7 @@ health_words_trouble(const HealthProbes *probes, HealthTrouble trouble)
 				"It accepts no connections: it is in a smart shutdown." :
 				"It accepts no connections: its shutdown makes no progress.";
 		case TROUBLE_TARGET:
-			return psprintf("New sessions of the role with OID %u fail to start in the database with OID %u, as they do if a setting of either is broken.",
+			return psprintf("New sessions of the role with OID %u fail to start in the database with OID %u," " as they do if a setting of either is broken.",
 							probes->session.failing_target.role, probes->session.failing_target.database);
 		case TROUBLE_SLOW_DISK:
 			return psprintf("Its commits take about %u ms, and a write to the disk of its WAL takes about %u ms.",

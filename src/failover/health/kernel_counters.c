@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * kernel_counters.c
- *		Reads what the kernel has counted of the server's processes.
+ *		Reads the kernel's statistics on the processor time and the I/O of the server's processes.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,7 +14,10 @@
 #include "miscadmin.h"
 #include "port/clock.h"
 
-/* Reads a small file of the kernel's as a string.  Returns false if there is none. */
+/*
+ * Reads a small file of /proc into "content" as a string.  Returns false if the file is missing,
+ * unreadable or empty.
+ */
 static bool
 read_kernel_file(const char *path, char *content, size_t size)
 {
@@ -50,7 +53,11 @@ kernel_counters_processor(void)
 	return times;
 }
 
-/* Adds what that process has read and written, with the children that it has reaped. */
+/*
+ * Adds to *counters the bytes that a process and its reaped children have read from disk, and with
+ * "counts_writes" those that they have written.  Returns false if the kernel has no figures for the
+ * process.
+ */
 static bool
 count_process(pid_t pid, bool counts_writes, LoadCounters *counters)
 {
@@ -66,7 +73,11 @@ count_process(pid_t pid, bool counts_writes, LoadCounters *counters)
 	return true;
 }
 
-/* The postmaster comes first, so that a session which ends meanwhile does not count twice. */
+/*
+ * Returns the sums of the I/O counters of the postmaster and the given processes.  The kernel adds a
+ * reaped child's counters to the postmaster's, so the postmaster is read first; a session that exits
+ * meanwhile is then not counted twice.
+ */
 LoadCounters
 kernel_counters_load(const CountedProcess *processes, int process_count)
 {

@@ -24,32 +24,46 @@
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
 
-/* An attempt without an answer is given up after this time, and counts as that. */
+/*
+ * A connection attempt without an answer is abandoned after this time, and counts as a round trip of
+ * this length.
+ */
 #define LOST_MS				500
 
-/* Each attempt starts a process on the other host, so a trouble that lasts is measured less often. */
+/*
+ * The pause between rounds of attempts is FIRST_PAUSE_MS for the first FIRST_ROUNDS, and then
+ * LATER_PAUSE_MS.  Each attempt makes the other server fork a process, so a lasting trouble is
+ * measured less often.
+ */
 #define FIRST_PAUSE_MS		150
 #define FIRST_ROUNDS		100
 #define LATER_PAUSE_MS		1000
 
-/* A mean of fewer attempts would mostly show chance. */
+/*
+ * A node's round-trip time counts as unknown until there are this many attempts, since a mean of fewer
+ * would mostly show chance.
+ */
 #define LEAST_ATTEMPTS		6
 
-/* The rate of the network interface is an average over about this long. */
+/* The traffic of the network interface is averaged over about this long. */
 #define TRAFFIC_MEMORY_NS	(3 * CLOCK_NS_PER_S)
 
-/* Where the child connects, by node ID; the length is 0 for a node that is left out. */
+/*
+ * The child's own address, and the addresses to which it connects, by node ID.  The length is 0 for a
+ * node that is not probed.
+ */
 typedef struct LinkTargets
 {
 	PeerAddress own;
 	PeerAddress nodes[RAFT_MAX_NODES];
 } LinkTargets;
 
-/* The child sends one after each round. */
+/* The report that the child sends to the ticker after each round of attempts. */
 typedef struct LinkReport
 {
-	uint32		mean_ms[RAFT_MAX_NODES];	/* 0: not known */
-	uint64		traffic;		/* bytes a second */
+	uint32		mean_ms[RAFT_MAX_NODES];	/* round-trip time by node ID; 0:
+											 * not known */
+	uint64		traffic;		/* bytes per second on the network interface */
 } LinkReport;
 
 /* ----------
@@ -57,7 +71,10 @@ typedef struct LinkReport
  * ----------
  */
 
-/* Returns the socket of a new attempt, or -1.  It comes from this node's own address, as the WAL does. */
+/*
+ * Begins a nonblocking connection to "target", and returns its socket, or -1.  The socket is bound to
+ * this node's own address, so that the packets take the same path as the WAL.
+ */
 static int
 begin_attempt(const PeerAddress *own, const PeerAddress *target)
 {
@@ -72,7 +89,11 @@ begin_attempt(const PeerAddress *own, const PeerAddress *target)
 	return -1;
 }
 
-/* Waits for an attempt, and returns its time.  That is the kernel's figure, which a busy processor does not spoil. */
+/*
+ * Waits until the connection attempt succeeds or the deadline passes, and closes the socket.  Returns
+ * the round-trip time in nanoseconds, or LOST_MS in nanoseconds for a failure.  The time is taken from
+ * the kernel's TCP_INFO, which a busy processor does not distort.
+ */
 static uint64
 end_attempt(int fd, uint64 deadline_ns)
 {
@@ -103,8 +124,9 @@ has_address(const struct ifaddrs *interface, const PeerAddress *own)
 }
 
 /*
- * Returns the bytes that the interface with this node's address has sent and received.  If that is no network card, the
- * packets may take another, so all interfaces count.  The count wraps around.
+ * Returns the bytes that the interface with this node's address has sent and received, modulo 2^32.
+ * If that interface is a loopback or another virtual device, the packets may pass through a different
+ * one, so all interfaces are summed.
  */
 static uint32
 count_traffic(const PeerAddress *own)
@@ -121,7 +143,10 @@ count_traffic(const PeerAddress *own)
 			strlcpy(name, interface->ifa_name, sizeof(name));
 	}
 
-	/* An address may have a label, such as "eth0:1". */
+	/*
+	 * Strip the label from a name such as "eth0:1"; the counters belong to
+	 * "eth0".
+	 */
 	name[strcspn(name, ":")] = '\0';
 	for (const struct ifaddrs *interface = interfaces; interface != NULL; interface = interface->ifa_next)
 	{
@@ -134,7 +159,10 @@ count_traffic(const PeerAddress *own)
 	return bytes;
 }
 
-/* Sums in which the past fades. */
+/*
+ * The interface's last byte count, and exponentially decaying sums of bytes and seconds, whose ratio
+ * is its recent rate.
+ */
 typedef struct Traffic
 {
 	uint32		count;
@@ -143,7 +171,10 @@ typedef struct Traffic
 	double		seconds;
 } Traffic;
 
-/* Returns the recent rate in bytes a second. */
+/*
+ * Reads the network interface's counters, updates *traffic, and returns the recent rate in bytes per
+ * second.
+ */
 static uint64
 measure_traffic(Traffic *traffic, const PeerAddress *own)
 {
@@ -158,6 +189,10 @@ measure_traffic(Traffic *traffic, const PeerAddress *own)
 	return (uint64) (traffic->bytes / traffic->seconds);
 }
 
+/*
+ * The main function of the child: connects to all targets at once, pauses, reports the mean times, and
+ * repeats that until the ticker closes the socket.
+ */
 static void
 run_child(int socket, const void *argument)
 {
@@ -191,10 +226,14 @@ run_child(int socket, const void *argument)
  */
 
 static Job	job;
-static LinkTargets targets;		/* of the running child */
+static LinkTargets targets;		/* those that the running child was started
+								 * with */
 static LinkReport report;
 
-/* The shortest round trip that was seen with each node.  A node that restarts may have moved. */
+/*
+ * The shortest round trip that was seen with each node.  It is reset when the node's session changes,
+ * because a node that has restarted may have moved to another host.
+ */
 static struct
 {
 	uint64		session;
@@ -216,6 +255,7 @@ link_probe_learn(const RaftNode *node)
 	}
 }
 
+/* Fills in the server addresses of the other voters, and this node's own address. */
 static void
 find_targets(const RaftNode *node, LinkTargets *found)
 {
@@ -254,11 +294,17 @@ start_child(void)
 		on_proc_exit(end_child, (Datum) 0);
 	ends_at_exit = true;
 
-	/* If this fails, the link is not known, and the next poll tries again. */
+	/*
+	 * If the child cannot be started, the times stay unknown, and the next
+	 * poll tries again.
+	 */
 	(void) job_start(&job, &plan);
 }
 
-/* Returns the time within which so many of the measured nodes answer; 0 if there are fewer. */
+/*
+ * Returns the count-th smallest of times_ms, among the nodes that the child has measured.  Returns 0
+ * if it has measured fewer nodes than that.
+ */
 static uint32
 quorum_ms(const uint32 *times_ms, int count)
 {
@@ -304,7 +350,10 @@ link_probe_poll(const RaftNode *node, bool is_wanted, int confirmations)
 	if (!is_wanted)
 		return probe;
 
-	/* A commit that waits for nobody takes no round trip. */
+	/*
+	 * If a commit waits for no standby, it needs no round trip.  Report 1 ms,
+	 * as 0 would mean unknown.
+	 */
 	if (confirmations == 0)
 	{
 		probe.link_ms = probe.usual_ms = 1;

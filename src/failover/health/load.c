@@ -13,22 +13,30 @@
 #define MEGABYTE			(UINT64CONST(1024) * 1024)
 
 /*
- * Bytes a second that can saturate a modest device.  That is little for reads, as each page can cost a seek.
+ * The rates, in bytes per second, that can saturate a modest device.  The rate for reads is low,
+ * because each page can cost a seek.
  */
 #define BUSY_READ_RATE		(MEGABYTE / 2)
 #define BUSY_WRITE_RATE		(4 * MEGABYTE)
 #define BUSY_LINK_RATE		(MEGABYTE / 2)
 
-/* A load that comes in bursts counts for this long after each. */
+/* The disk counts as busy for this long after each burst of load. */
 #define BUSY_NS				(5 * CLOCK_NS_PER_S)
 
-/* The kernel takes a burst of writes at once, and then keeps the disk busy, at this rate at least. */
+/*
+ * The kernel accepts a burst of writes at once, and then keeps the disk busy writing them back.  It is
+ * assumed to do so at this rate in bytes per second, and for LONGEST_WRITEBACK_NS at most.
+ */
 #define WRITEBACK_RATE		(20 * MEGABYTE)
 #define LONGEST_WRITEBACK_NS (120 * CLOCK_NS_PER_S)
 
-/* Shorter intervals would turn a few pages into a high rate. */
+/*
+ * The least time between two readings of the counters.  Over a shorter time, a few pages would look
+ * like a high rate.
+ */
 #define LEAST_INTERVAL_NS	CLOCK_NS_PER_S
 
+/* Returns by how much a counter has grown, or 0 if it has decreased. */
 static uint64
 growth(uint64 before, uint64 after)
 {
@@ -43,8 +51,9 @@ load_count_disk(DiskLoad *load, const LoadCounters *counters)
 	double		read = (double) growth(last->read, counters->read);
 
 	/*
-	 * A byte of WAL is written as such and in its table, and a small commit
-	 * writes a whole page of each.
+	 * Estimate the writes that the standbys make too, which do not count as
+	 * load.  Each byte of WAL is written once to the WAL and once to its
+	 * table, and a small commit writes a whole page of each.
 	 */
 	uint64		replicated = 2 * growth(last->wal, counters->wal) +
 	(uint64) (uint32) (counters->commits - last->commits) * (XLOG_BLCKSZ + BLCKSZ);
@@ -64,8 +73,9 @@ load_count_disk(DiskLoad *load, const LoadCounters *counters)
 								 counters->at_ns + LONGEST_WRITEBACK_NS);
 
 	/*
-	 * The bytes of a session that ends are missing from the sums until the
-	 * postmaster has reaped it, and must not count again then.
+	 * Never let the remembered sums decrease.  The bytes of an exiting
+	 * session are missing from the sums until the postmaster has reaped it,
+	 * and must not count as new I/O when they reappear.
 	 */
 	last->at_ns = counters->at_ns;
 	last->read = Max(last->read, counters->read);

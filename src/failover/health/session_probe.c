@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * session_probe.c
- *		Finds out whether sessions can start and log on the own server, without waiting.
+ *		Finds out whether sessions can start and log on this node's server, without waiting.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,10 +21,16 @@
 
 #define SIGNS		(&shared_state->session_signs)
 
-/* A session is seen to stand still within this time of its line, if that is what holds it up. */
+/*
+ * For this long after a session has begun a log message, the ticker looks for blocked sessions.  A
+ * session that is blocked on the log is found within this time.
+ */
 #define LOGGED_RECENT_NS	(3 * CLOCK_NS_PER_S)
 
-/* Until a backend has its slot, the ticker cannot see it.  One that has logged should have started by then. */
+/*
+ * The ticker cannot see a backend until that has its process slot.  If such a backend has begun a log
+ * message, and no session has started or exited within this time, the log is suspected of blocking.
+ */
 #define EARLY_LINE_NS		(2 * CLOCK_NS_PER_S)
 
 /* ----------
@@ -40,7 +46,11 @@ serves_client(void)
 	return MyBackendType == B_BACKEND && client_port_exists() && shared_state != NULL;
 }
 
-/* The first transaction is the one in which a session starts.  A late start counts like one that has failed. */
+/*
+ * A transaction callback of clients' sessions: counts the commits that have written, and counts the
+ * session's start.  A session starts in its first transaction, so the first commit marks the start.  A
+ * late start is counted as a failed one.
+ */
 static void
 watch_transaction(XactEvent event, void *arg)
 {
@@ -55,7 +65,12 @@ watch_transaction(XactEvent event, void *arg)
 	(void) pg_atomic_fetch_add_u32(trial_session_is_late(0) ? &SIGNS->failed : &SIGNS->started, 1);
 }
 
-/* Unlike the server's own callbacks, this one is inherited from the postmaster. */
+/*
+ * Runs at the exit of every process.  If it is a client's backend that has received a startup packet
+ * but never finished starting, counts a failed start, and records its database and role.  This is an
+ * atexit() handler because a backend inherits those from the postmaster, unlike PostgreSQL's own exit
+ * callbacks.
+ */
 static void
 watch_exit(void)
 {
@@ -70,7 +85,10 @@ watch_exit(void)
 		pg_atomic_write_u64(&SIGNS->failed_target, (uint64) MyDatabaseId << 32 | GetSessionUserId());
 }
 
-/* Notes that a line is about to be written.  There is no hook for when that is done. */
+/*
+ * A log hook that records in shared memory when a client's backend is about to write a message to the
+ * log, and adds up the messages' sizes.  PostgreSQL has no hook for when the write is done.
+ */
 static void
 watch_line(const ErrorData *line)
 {
@@ -100,29 +118,32 @@ session_probe_install(void)
  * ----------
  */
 
-/* The trials of the server as a whole. */
+/* The state of the trial sessions that test the server as a whole. */
 static struct
 {
 	Trial		trial;
-	bool		counts;			/* it began after the last reset */
+	bool		counts;			/* the trial began after the last reset, so
+								 * its result is valid */
 	uint32		count;
-	uint32		seen_started;	/* sessions, at the last look */
+	uint32		seen_started;	/* number of started sessions at the last poll */
 	uint32		seen_failed;
 	bool		doubts_start;
 	bool		doubts_log;
-	HealthTrial outcome;		/* of the last one */
+	HealthTrial outcome;		/* result of the last trial */
 	uint64		ended_ns;
 }			general;
 
-/* The trials of one database and role. */
+/* The state of the trial sessions that test one particular database and role, the target. */
 static struct
 {
 	Trial		trial;
-	bool		counts;			/* it began after the last reset */
+	bool		counts;			/* the trial began after the last reset, so
+								 * its result is valid */
 	uint64		tried_ns;
 	SessionTarget target;
-	XLogRecPtr	received;		/* when the leader asked */
-	bool		is_given;		/* by the leader */
+	XLogRecPtr	received;		/* end of the received WAL when the leader
+								 * asked for the trial */
+	bool		is_given;		/* the leader has named the target */
 	bool		is_due;
 	bool		awaits_worker;
 	bool		fails;
@@ -159,7 +180,10 @@ is_failed_start(HealthTrial outcome)
 	return outcome == HEALTH_TRIAL_FAILS || outcome == HEALTH_TRIAL_STARTS_SLOWLY || outcome == HEALTH_TRIAL_EXHAUSTED;
 }
 
-/* Takes the outcome of a general trial that has ended.  A start that has failed is tried again. */
+/*
+ * Records the result of a finished trial of the whole server.  If the session has failed to start, the
+ * doubt stays, so that the trial is repeated.
+ */
 static void
 conclude_general(uint64 now_ns)
 {
@@ -172,10 +196,18 @@ conclude_general(uint64 now_ns)
 	general.ended_ns = now_ns;
 	general.doubts_start &= is_failed_start(outcome) || !general.trial.plan.starts;
 
-	/* A standby has no clients that would raise the doubt again. */
+	/*
+	 * On a standby that the leader has asked, repeat a trial that did not
+	 * succeed.  A standby may have no clients that would raise the doubt
+	 * again.
+	 */
 	general.doubts_log |= suspect.is_given && outcome != HEALTH_TRIAL_WORKS;
 }
 
+/*
+ * Drives the trial sessions of the whole server: collects a finished trial, updates the doubts from
+ * what clients' sessions have recorded, and with "begin" starts a trial if there is a doubt.
+ */
 static void
 poll_general(bool begin, bool stands_still, uint64 now_ns)
 {
@@ -210,7 +242,10 @@ poll_general(bool begin, bool stands_still, uint64 now_ns)
 	}
 }
 
-/* Returns the last outcome if that is bad and still holds, and otherwise how far the present trial has come. */
+/*
+ * Returns the state of the trials of the whole server: the last result if that is bad and still holds,
+ * and otherwise the progress of the running trial, or HEALTH_TRIAL_WORKS if none runs.
+ */
 static HealthTrial
 general_state(uint64 now_ns, uint64 recent_ns)
 {
@@ -222,19 +257,30 @@ general_state(uint64 now_ns, uint64 recent_ns)
 	if (general.trial.handle == NULL)
 		return HEALTH_TRIAL_WORKS;
 
-	/* A trial that has met an error logs it before it ends. */
+	/*
+	 * A running trial that is past its start is writing to the log.  That
+	 * includes one that has met an error, which it logs before it exits.
+	 */
 	return trial_session_outcome(&general.trial) == HEALTH_TRIAL_STARTING ?
 		HEALTH_TRIAL_STARTING : HEALTH_TRIAL_LOGGING;
 }
 
-/* Or a trial would succeed only because the setting that makes it fail has yet to be replayed. */
+/*
+ * Returns whether this standby has yet to replay the WAL that it had when the leader asked for a trial
+ * of a target.  The trial has to wait for that.  Otherwise it could succeed only because the setting
+ * that makes sessions fail has not been replayed yet.
+ */
 static bool
 awaits_replay(void)
 {
 	return suspect.received != InvalidXLogRecPtr && position_caught_up(GetXLogReplayRecPtr(NULL)) < suspect.received;
 }
 
-/* A trial that shows nothing counts neither against a leader, nor for a standby that would replace it. */
+/*
+ * Drives the trial sessions for one database and role: collects a finished trial, and starts the next
+ * when it is due.  An inconclusive result must not cause a failover.  So it counts as a success on the
+ * leader, and as a failure on a standby that the leader has asked.
+ */
 static void
 poll_suspect(bool begin)
 {
@@ -262,7 +308,10 @@ poll_suspect(bool begin)
 		suspect.counts = trial_session_begin(&suspect.trial, plan);
 	}
 
-	/* The other trial may have taken the last worker. */
+	/*
+	 * If no worker could be started, try again at the next poll.  The trial
+	 * of the whole server may have taken the last slot.
+	 */
 	suspect.is_due = suspect.awaits_worker = OidIsValid(suspect.target.database) && suspect.trial.handle == NULL;
 }
 

@@ -1,18 +1,21 @@
 /*-------------------------------------------------------------------------
  *
  * session_probe.h
- *		Finds out whether sessions can start and log on the own server, without waiting.
+ *		Finds out whether sessions can start and log on this node's server, without waiting.
  *
- * That a client's session fails or hangs proves nothing, whatever the error is: the client chooses role, database,
- * options and statements.  It only raises a doubt, which a trial session (trial_session.h) then settles.  So a server
- * whose clients are content runs no trial, and an idle one logs nothing.
+ * That a client's session fails or hangs proves nothing, whatever the error is: the client chooses
+ * role, database, options and statements.  It only raises a suspicion, called a *doubt*. A *trial
+ * session*, which is a background worker (trial_session.h), then tests whether the server is at fault.
+ * So a server whose clients have no problems runs no trial, and an idle one logs nothing.
  *
  * There are three doubts:
  *
- * - A session has failed to start, or has started late.  Any session that starts in time ends this doubt.
- * - That session had come as far as its database.  A host can lack what only one database or role needs, so a second
- *   trial has the same *target*.  It is repeated until it succeeds, whatever other sessions do.
- * - A session has begun a line of the log, and a session stands still for no reason that PostgreSQL knows of.
+ * - A session has failed to start, or has started late.  Any session that starts in time ends this
+ *   doubt.
+ * - The failed session had already reached its database.  A host can lack what only one database or
+ *   role needs, so a second trial uses the same database and role, called its *target*. It is repeated
+ *   until it succeeds, whatever other sessions do.
+ * - A session has begun to write a line to the log, and a session is blocked without a wait event.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,42 +26,58 @@
 
 typedef struct SessionProbe
 {
-	HealthTrial trial;			/* of the server as a whole */
-	uint32		trials;			/* of that kind that have ended */
-	bool		is_under_way;	/* a trial of either kind is */
+	HealthTrial trial;			/* state of the trial sessions that test the
+								 * server as a whole */
+	uint32		trials;			/* number of such trials that have ended */
+	bool		is_under_way;	/* a trial is running or pending, for the
+								 * whole server or for a target */
 	SessionTarget failing_target;
-	uint64		target_tried_ns;	/* when its last finished trial began */
+	uint64		target_tried_ns;	/* start time of the last finished trial
+									 * for a target */
 } SessionProbe;
 
-/* Postmaster, in _PG_init(): have each session report its start, its lines of the log and its commits. */
+/*
+ * Installs the hooks by which each session records its start, its log messages and its commits in
+ * shared memory.  To be called from _PG_init().
+ */
 extern void session_probe_install(void);
 
 /*
- * Ticker: forget what has happened so far; with "is_doubted", ask for a trial.  That is for a
- * standby, which tries no target but "asked", and takes it to fail until it has succeeded.
+ * Forgets all earlier doubts and results.  Only the ticker calls this.
+ *
+ * "is_doubted" is for a standby that the leader has asked to test itself, and requests a trial
+ * session.  Such a standby tests no other database and role than "asked", and counts those as failing
+ * until a trial has succeeded.
  */
 extern void session_probe_reset(bool is_doubted, SessionTarget asked);
 
-/* Ticker: has a session begun a line of the log so recently that it is worth looking for one that stands still? */
+/*
+ * Returns whether a session has begun a log message so recently that it is worth looking for a session
+ * that is blocked on the log.  Only the ticker calls this.
+ */
 extern bool session_probe_has_logged(uint64 now_ns);
 
 /*
- * Ticker: with "begin", it is time for another trial if there is doubt.  "stands_still" says that a session does.  A
- * trial's outcome stands in for that of the next one for up to recent_ns.
+ * Collects the results of trial sessions, and returns the current state.  With "begin", it starts a
+ * new trial if there is a doubt.  "stands_still" says that a session is blocked without a wait event,
+ * which raises a doubt about the log.  A trial's bad result is reported in place of the next trial's
+ * progress for up to recent_ns.  Only the ticker calls this.
  */
 extern SessionProbe session_probe_poll(bool begin, bool stands_still, uint64 recent_ns);
 
-/* What a standby learns of its trials. */
+/* The state of a standby's trial sessions, as session_probe_poll_start() returns it. */
 typedef struct StartProbeResult
 {
-	uint64		starting_since_ns;	/* of the one under way; 0: there is none */
-	bool		has_ended;		/* one has, since the last call, */
-	HealthTrial outcome;		/* in this way */
+	uint64		starting_since_ns;	/* start time of the running trial; 0:
+									 * there is none */
+	bool		has_ended;		/* a trial has ended since the last call */
+	HealthTrial outcome;		/* the result of that trial */
 } StartProbeResult;
 
 /*
- * Ticker of a standby, in place of session_probe_poll(): only whether sessions start.  With "begin", a trial
- * begins if a client's session has failed since the last one, or with "is_doubted".
+ * A variant of session_probe_poll() for a standby's ticker, which tests only whether sessions start.
+ * With "begin", it starts a trial session if a client's session has failed since the last trial, or if
+ * "is_doubted" is set.
  */
 extern StartProbeResult session_probe_poll_start(bool begin, bool is_doubted);
 

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * standby_sessions.c
- *		A standby finds out whether sessions start on its server, for the verdict on it.
+ *		Lets a standby find out whether sessions start on its server, which affects whether it may
+ *		take over.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,19 +15,26 @@
 #include "port/clock.h"
 #include "shared/shared_state.h"
 
-/* Between trials that fail, and between those for clients.  A monitor's logins may fail all the time. */
+/*
+ * Trial sessions are repeated after RETRY_NS while they fail or are slow.  Clients' failed sessions
+ * cause a trial only every INTERVAL_NS, because a monitoring tool's logins may fail all the time.
+ */
 #define RETRY_NS		(2 * CLOCK_NS_PER_S)
 #define INTERVAL_NS		(10 * CLOCK_NS_PER_S)
 
-/* A trial that has not started by then counts as one that has failed. */
+/* A trial session that has not finished starting within this time counts as failed. */
 #define HANG_NS			(5 * CLOCK_NS_PER_S)
 
 #define STATUS_TABLE	(&shared_state->failover.status_table)
 
-/* The last check of which this node was the target, and whether that awaits the answer. */
+/*
+ * The last login check that a switchover has requested, and whether that check is about this node and
+ * still awaits its answer.
+ */
 static LoginCheck known_check = 0;
 static bool is_asked = false;
 
+/* Publishes whether sessions start here, if a switchover's login check awaits this node's answer. */
 static void
 answer(bool works)
 {
@@ -35,7 +43,11 @@ answer(bool works)
 	is_asked = false;
 }
 
-/* Returns whether a switchover has just chosen this node.  Round numbers are used again. */
+/*
+ * Looks for a new login check, and returns whether a switchover has just chosen this node as its
+ * target.  The node's answer is then cleared, because the numbers of checks are reused, and an old
+ * answer could pass for the new one.
+ */
 static bool
 take_question(void)
 {
@@ -50,6 +62,10 @@ take_question(void)
 	return is_asked;
 }
 
+/*
+ * Publishes the result of a trial session, logs it if it has changed, and answers a pending login
+ * check.
+ */
 static void
 conclude(bool is_slow, bool fails)
 {
@@ -70,7 +86,10 @@ standby_sessions_watch(const RaftView *view, bool is_probe_busy, uint64 now_ns)
 	bool		begin = is_new || now_ns - polled_ns >= (is_unfit ? RETRY_NS : INTERVAL_NS);
 	StartProbeResult result;
 
-	/* An elected standby keeps its misfit, as it may yet hand over. */
+	/*
+	 * Only a promotion clears the report of slow sessions.  A standby that is
+	 * merely elected keeps it, since it may yet hand over to a better node.
+	 */
 	if (view->data.state == RAFT_DATA_PRIMARY)
 		(void) peer_status_set_slow_sessions(STATUS_TABLE, guc_node_id, false);
 	if (is_probe_busy || view->data.state != RAFT_DATA_STANDBY || !HotStandbyActive())
@@ -82,7 +101,11 @@ standby_sessions_watch(const RaftView *view, bool is_probe_busy, uint64 now_ns)
 		polled_ns = now_ns;
 	result = session_probe_poll_start(begin, is_new || is_unfit);
 
-	/* Without a worker slot, nothing can be found out. */
+	/*
+	 * Conclude if the trial has ended or hangs.  If none runs, as when no
+	 * worker slot is free, nothing can be found out, and a login check is
+	 * answered with success.
+	 */
 	if (result.has_ended)
 		conclude(result.outcome == HEALTH_TRIAL_STARTS_SLOWLY, result.outcome == HEALTH_TRIAL_FAILS);
 	else if (result.starting_since_ns != 0 && clock_elapsed_ns(result.starting_since_ns, now_ns) >= HANG_NS)

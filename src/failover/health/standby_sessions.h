@@ -1,14 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * standby_sessions.h
- *		A standby finds out whether sessions start on its server, for the verdict on it.
+ *		Lets a standby find out whether sessions start on its server, which affects whether it may
+ *		take over.
  *
- * It runs a trial session (session_probe.h) only if a client's session has failed or started late, or if
- * a switchover is about to choose this node.  As long as the trials fail or are slow, they are repeated,
- * and the node has RAFT_MISFIT_SESSIONS.  So an idle standby runs none.
+ * The standby runs a trial session (session_probe.h) only if a client's session has failed or started
+ * late, or if a switchover is about to choose this node.  So an idle standby runs none.  As long as
+ * the trials fail or are slow, they are repeated, and the node reports RAFT_MISFIT_SESSIONS.
  *
- * A switchover has all nodes log in at the successor (failover/peer/peer_login.h).  The successor
- * answers that question with the outcome of its trial.
+ * Before a switchover, all nodes are asked to log in at the successor (failover/peer/peer_login.h).
+ * The successor itself answers that request with the result of its trial.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,7 +18,11 @@
 
 #include "raft/raft.h"
 
-/* Each turn of the ticker.  "is_probe_busy": health_watch.h is using the probe of sessions. */
+/*
+ * Starts and collects a standby's trial sessions, and publishes their result.  The ticker calls this
+ * in each iteration of its loop.  "is_probe_busy" says that health_watch.h is using the session probe,
+ * in which case no trial is run here.
+ */
 extern void standby_sessions_watch(const RaftView *view, bool is_probe_busy, uint64 now_ns);
 
 #endif							/* PG_LEADER_STANDBY_SESSIONS_H */

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * trial_session.c
- *		A background worker that does what a client's session does first: it starts, and it writes to the log.
+ *		The trial session: a background worker that does what a client's session does first, which is
+ *		to start and to write to the log.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,20 +32,34 @@
 
 #define SIGNS		(&shared_state->session_signs)
 
-/* A line that takes longer would let a session run no more than five logged statements a second. */
+/*
+ * Writing a line to the log counts as slow from this duration on.  At that speed, a session could run
+ * only five logged statements a second.
+ */
 #define SLOW_LINE_NS	(200 * CLOCK_NS_PER_MS)
 
-/* A session normally starts in a few milliseconds.  Few clients are willing to wait much longer than this. */
+/*
+ * The start of a session counts as slow from this duration on.  It normally takes a few milliseconds,
+ * and few clients are willing to wait much longer than this.
+ */
 #define SLOW_START_NS	CLOCK_NS_PER_S
 
-/* A process that waits for a processor also waits for others that do, as for the holders of locks. */
+/*
+ * A starting session's wait for a processor is multiplied by this before it is deducted from its time.
+ * The session also waits for other processes, such as holders of locks, which wait for a processor
+ * too.
+ */
 #define PROCESSES_OF_START	4
 
-/* In place of an outcome, until the worker runs. */
+/* The value of a trial's outcome in shared memory until its worker runs. */
 #define NOT_BEGUN		PG_UINT32_MAX
 
 #define WORKER_TYPE		"pg_leader trial session"
 
+/*
+ * Returns the shared variable for the outcome of a trial with that plan.  Trials with and without a
+ * target have separate ones.
+ */
 static pg_atomic_uint32 *
 outcome_of(const TrialPlan *plan)
 {
@@ -59,9 +74,10 @@ outcome_of(const TrialPlan *plan)
 static TrialPlan own_plan;
 
 /*
- * Says what an error of the trial means for the host.  The trial runs no user's code, so a user can make it fail in
- * three ways only: by using up what sessions share, by being in its way, and by the settings of a role or database.
- * Any other error is the host's, whatever it is.
+ * Returns the trial's outcome for an error that it has met.  The trial runs no user's code, so a user
+ * can make it fail in three ways only: by using up a resource that sessions share, by blocking or
+ * canceling it, and through the settings of a role or database.  Any other error is a fault of the
+ * host.
  */
 static HealthTrial
 classify_error(const ErrorData *error)
@@ -74,16 +90,26 @@ classify_error(const ErrorData *error)
 		error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE)
 		return HEALTH_TRIAL_VOID;
 
-	/* That catalog is open for just as long as its settings are applied. */
+	/*
+	 * pg_db_role_setting is locked only while its settings are applied, so
+	 * the error comes from a user's setting.
+	 */
 	if (IsTransactionState() && compat_holds_shared_catalog(DbRoleSettingRelationId, AccessShareLock))
 		return HEALTH_TRIAL_VOID;
 
-	/* A target that is not reached was dropped, or is not replayed yet. */
+	/*
+	 * If the trial has not reached its target database, that database has
+	 * been dropped, or its creation is not replayed yet.
+	 */
 	if (OidIsValid(own_plan.target.database) && !OidIsValid(MyDatabaseId))
 		return HEALTH_TRIAL_VOID;
 	return HEALTH_TRIAL_FAILS;
 }
 
+/*
+ * A log filter that records the meaning of an error as the trial's outcome.  It lets all messages
+ * pass.
+ */
 static bool
 watch_error(ErrorData *error)
 {
@@ -92,14 +118,17 @@ watch_error(ErrorData *error)
 	return true;
 }
 
-/* Neither a role's nor a database's value replaces one that is set in this way. */
+/* Sets a parameter in such a way that neither a role's nor a database's setting can override it. */
 static void
 fix_setting(const char *name, const char *value)
 {
 	SetConfigOption(name, value, PGC_SUSET, PGC_S_OVERRIDE);
 }
 
-/* Either database may have been dropped. */
+/*
+ * An exit callback: if this trial has not reached its database, makes the next trial use the other of
+ * "postgres" and "template1".  Either of them may have been dropped.
+ */
 static void
 choose_next_database(int code, Datum argument)
 {
@@ -107,27 +136,36 @@ choose_next_database(int code, Datum argument)
 		(void) pg_atomic_fetch_add_u32(&SIGNS->trial_database, 1);
 }
 
+/* Goes through the steps of a session's start, in the database "postgres" or "template1". */
 static void
 start_in_any_database(void)
 {
 	static const char *const databases[] = {"postgres", "template1"};
 	uint32		choice = pg_atomic_read_u32(&SIGNS->trial_database) % lengthof(databases);
 
-	/* The server's value counts, not one that the database's owner has set. */
+	/*
+	 * Use the server's value of local_preload_libraries, and not one that the
+	 * database's owner has set.
+	 */
 	fix_setting("local_preload_libraries", GetConfigOption("local_preload_libraries", false, false));
 	on_shmem_exit(choose_next_database, (Datum) 0);
 	BackgroundWorkerInitializeConnection(databases[choice], NULL, BGWORKER_BYPASS_ALLOWCONN);
 	StartTransactionCommand();
 
-	/* Each client's role is looked up, by name and by OID; this one was not. */
+	/*
+	 * Look up the role by OID and by name.  A client's login does both, but a
+	 * background worker's start does not.
+	 */
 	(void) get_role_oid(GetUserNameFromId(GetUserId(), false), true);
 	process_session_preload_libraries();
 	CommitTransactionCommand();
 }
 
 /*
- * The trial does not log in as the role, whose privileges and limits are no faults.  It applies the role's settings
- * for the sake of session_preload_libraries, which only a superuser can set.
+ * Goes through the steps of a session's start in the target's database, with the settings of the
+ * target's role.  The trial does not log in as that role, since the role's privileges and limits are
+ * no faults of the host.  It applies the role's settings for the sake of session_preload_libraries,
+ * which only a superuser can set.
  */
 static void
 start_in_target(SessionTarget target)
@@ -141,7 +179,10 @@ start_in_target(SessionTarget target)
 	settings = table_open(DbRoleSettingRelationId, AccessShareLock);
 	snapshot = RegisterSnapshot(GetCatalogSnapshot(DbRoleSettingRelationId));
 
-	/* Each OID that the target can stand for. */
+	/*
+	 * The target lacks the two highest bits of the role's OID, so apply the
+	 * settings of all four OIDs that it can stand for.
+	 */
 	for (uint64 role = target.role; role <= OID_MAX; role += 1 << RAFT_ROLE_OID_BITS)
 	{
 		ApplySetting(snapshot, MyDatabaseId, (Oid) role, settings, PGC_S_DATABASE_USER);
@@ -154,8 +195,9 @@ start_in_target(SessionTarget target)
 }
 
 /*
- * A full pipe may still take a short line, in the rest of its last page, while the sessions' lines wait.  So the trial
- * first waits until a line of any length would be taken.
+ * Writes a line to the server log, and returns whether that was quick or slow.  A full pipe may still
+ * accept a short line, in the rest of its last page, while the sessions' longer lines block.  So the
+ * trial first waits until poll() says that a line of any length would be accepted.
  */
 static HealthTrial
 write_line(void)
@@ -177,7 +219,11 @@ trial_session_is_late(uint64 excused_ns)
 	return GetCurrentTimestamp() - MyStartTimestamp >= (int64) ((SLOW_START_NS + excused_ns) / CLOCK_NS_PER_US);
 }
 
-/* Time on a processor does not count, as users can bloat the catalogs, and nor does the wait for one. */
+/*
+ * Returns whether this trial session has taken too long to start.  Its processor time is not counted,
+ * because users can raise that by bloating the catalogs.  Nor is the time that it has waited for a
+ * processor.
+ */
 static bool
 has_started_slowly(void)
 {
@@ -186,6 +232,10 @@ has_started_slowly(void)
 	return trial_session_is_late(times.used_ns + PROCESSES_OF_START * times.waited_ns);
 }
 
+/*
+ * The main function of a trial session's worker.  It records its progress and its outcome in shared
+ * memory.
+ */
 void
 pg_leader_trial_main(Datum main_arg)
 {
@@ -194,13 +244,16 @@ pg_leader_trial_main(Datum main_arg)
 	memcpy(&own_plan, MyBgworkerEntry->bgw_extra, sizeof(own_plan));
 	pg_atomic_write_u32(outcome_of(&own_plan), HEALTH_TRIAL_STARTING);
 
-	/* The hook sees only what goes to the log. */
+	/*
+	 * The log hook sees only messages that go to the server log, so make sure
+	 * that errors do.
+	 */
 	fix_setting("log_min_messages", "error");
 	log_hook_add_filter(watch_error);
 
 	/*
-	 * A wait for standbys or for a client's lock must not look like a start
-	 * that hangs.
+	 * Keep the trial from waiting for standbys, or for long on a client's
+	 * lock, since that would look like a start that hangs.
 	 */
 	commits_exempt_worker();
 	fix_setting("lock_timeout", "200ms");
@@ -280,15 +333,16 @@ trial_session_outcome(const Trial *trial)
 	uint32		outcome = pg_atomic_read_u32(outcome_of(&trial->plan));
 
 	/*
-	 * The postmaster refuses a worker if connections have taken all of its
-	 * places for children.
+	 * If the worker has ended without ever having run, the postmaster has
+	 * refused to fork it, as it does when connections have taken all of its
+	 * slots for children.
 	 */
 	if (outcome == NOT_BEGUN)
 		return trial->handle == NULL ? HEALTH_TRIAL_EXHAUSTED : HEALTH_TRIAL_STARTING;
 
 	/*
-	 * A worker that has ended without a word has failed before it could
-	 * speak.
+	 * A worker that has exited without recording an outcome has failed before
+	 * it could report an error.
 	 */
 	if (trial->handle == NULL && outcome == HEALTH_TRIAL_STARTING)
 		return trial->plan.starts ? HEALTH_TRIAL_FAILS : HEALTH_TRIAL_VOID;

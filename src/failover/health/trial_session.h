@@ -1,12 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * trial_session.h
- *		A background worker that does what a client's session does first: it starts, and it writes to the log.
+ *		The trial session: a background worker that does what a client's session does first, which is
+ *		to start and to write to the log.
  *
- * No client has a say in a trial, and it needs neither a password nor one of max_connections.  It writes no WAL.  Its
- * outcome counts against the host only if no user can have brought it about; classify_error() has the rule.
+ * No client can influence a trial, and it needs neither a password nor one of max_connections.  It
+ * writes no WAL.  A failure counts against the host only if no user can have caused it;
+ * classify_error() has the rule.
  *
- * session_probe.h decides when one is needed.
+ * session_probe.h decides when a trial is needed.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,44 +19,54 @@
 #include "internals/compat.h"
 #include "postmaster/bgworker.h"
 
-/* The database and the role whose sessions fail; all zero: none in particular. */
+/* The database and the role whose sessions fail.  All zero means none in particular. */
 typedef struct SessionTarget
 {
 	Oid			database;
-	Oid			role;			/* without its two highest bits */
+	Oid			role;			/* without the two highest bits of the OID,
+								 * for which a datagram has no room */
 } SessionTarget;
 
-/* What a trial does.  One with a target can run beside one without. */
+/* What a trial session is to test.  A trial with a target can run at the same time as one without. */
 typedef struct TrialPlan
 {
-	bool		starts;			/* a session */
-	bool		logs;			/* a line */
+	bool		starts;			/* test that a session starts */
+	bool		logs;			/* test that a line can be logged */
 	SessionTarget target;
 } TrialPlan;
 
-/* The ticker's hold on a trial.  All zero at first. */
+/* The ticker's handle on a trial session.  Initialize it to zero. */
 typedef struct Trial
 {
-	BackgroundWorkerHandle *handle; /* NULL: none is under way */
+	BackgroundWorkerHandle *handle; /* NULL: no trial is running */
 	TrialPlan	plan;
 	uint64		began_ns;
 } Trial;
 
-/* Ticker: returns false if no worker slot is free. */
+/* Starts the worker of a trial session.  Returns false if no worker slot is free.  For the ticker. */
 extern bool trial_session_begin(Trial *trial, TrialPlan plan);
 
-/* Ticker: returns true once for each trial, when it has ended. */
+/*
+ * Returns true if the trial's worker has exited, and frees its handle; so it returns true only once
+ * for each trial.  For the ticker.
+ */
 extern bool trial_session_reap(Trial *trial);
 
-/* Ticker: how far the trial has come, or how it has ended. */
+/* Returns how far a running trial has come, or the result of one that has ended.  For the ticker. */
 extern HealthTrial trial_session_outcome(const Trial *trial);
 
-/* Any process, as it exits: a trial that has not come as far as its own code has failed. */
+/*
+ * Every process calls this as it exits.  If the process is a trial's worker that has not even reached
+ * its main function, this records that it was started, so that the trial counts as failed.
+ */
 extern void trial_session_note_exit(void);
 
 pg_noreturn extern PGDLLEXPORT void pg_leader_trial_main(Datum main_arg);
 
-/* Any process: has it run for longer than a session may take to start, apart from that much time? */
+/*
+ * Returns whether the calling process has existed for longer than a session may take to start, not
+ * counting excused_ns of that time.
+ */
 extern bool trial_session_is_late(uint64 excused_ns);
 
 #endif							/* PG_LEADER_TRIAL_SESSION_H */
