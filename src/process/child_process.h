@@ -9,13 +9,13 @@
  * status other than 0 and 1, for a crashed backend: the whole server restarts, or its shutdown is not
  * clean.  So these rules hold for every child:
  *
- *	1.  Its exit status is 0 or 1, whatever ends it, including a fault or an error of its own.
+ *	1. Its exit status is 0 or 1, whatever ends it, including a fault or an error of its own.
  *	   Any other result is sent through its socket.
- *	2.  It has a session of its own, so the signals that the postmaster sends to the worker's
+ *	2. It has a session of its own, so the signals that the postmaster sends to the worker's
  *	   process group do not reach it.  SIGKILL would be the worst of those: a process that is
  *	   blocked on a disk would die of it much later.
- *	3.  pg_leader never sends it SIGKILL.
- *	4.  Its worker reaps it, and for that waits a moment when the worker itself exits.  Only a
+ *	3. pg_leader never sends it SIGKILL.
+ *	4. Its worker reaps it, and for that waits a moment when the worker itself exits.  Only a
  *	   child that is blocked on a device is left behind.
  *
  * One risk remains: an operator, or the kernel when memory runs out, may send SIGKILL to a child that

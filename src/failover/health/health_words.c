@@ -73,7 +73,8 @@ health_words_trouble(const HealthProbes *probes, HealthTrouble trouble)
 				"It accepts no connections: it is in a smart shutdown." :
 				"It accepts no connections: its shutdown makes no progress.";
 		case TROUBLE_TARGET:
-			return psprintf("New sessions of the role with OID %u fail to start in the database with OID %u," " as they do if a setting of either is broken.",
+			return psprintf("New sessions of the role with OID %u fail to start in the database with OID %u,"
+							" as they do if a setting of either is broken.",
 							probes->session.failing_target.role, probes->session.failing_target.database);
 		case TROUBLE_SLOW_DISK:
 			return psprintf("Its commits take about %u ms, and a write to the disk of its WAL takes about %u ms.",
