@@ -14,7 +14,6 @@
 #include "failover/guard/config_lines.h"
 #include "internals/setting_info.h"
 
-/* "automatic", unless it is NULL, gets the part of the list that ALTER SYSTEM has written. */
 bool
 config_lines_read(ConfigVariable **first, ConfigVariable **automatic)
 {
@@ -42,7 +41,6 @@ config_lines_is_overridden(const ConfigVariable *item)
 	return false;
 }
 
-/* As by the command line, or by pg_leader itself. */
 bool
 config_lines_are_outranked(const char *name)
 {
@@ -76,7 +74,8 @@ config_lines_find_last(const char *name, bool may_be_shared)
 
 	for ((void) config_lines_read(&item, NULL); item != NULL; item = item->next)
 	{
-		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0 && (may_be_shared || !config_lines_is_shared(item)))
+		if (item->name != NULL && pg_strcasecmp(item->name, name) == 0 &&
+			(may_be_shared || !config_lines_is_shared(item)))
 			last = item;
 	}
 	return last;

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * essentials.c
- *		Finds out whether the configuration files have lost a setting without which the server is no member.
+ *		Finds out whether the configuration files have lost an "essential", which is a setting without which
+ *		the server would not be a member of its cluster.
  *
  * Runs in any process.
  *
@@ -17,10 +18,13 @@
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
-/* Names the essentials that were in order at the last start; outlasts a restart in place. */
+/*
+ * The environment variable that lists the essential settings that were in force at the last start.  The
+ * environment survives a restart in place.
+ */
 #define ESSENTIALS_VARIABLE	"PG_LEADER_ESSENTIALS"
 
-/* A library may be named with a directory, and with its suffix. */
+/* Looks for pg_leader in a list of libraries, where it may be named with a directory, and with its suffix. */
 bool
 essentials_has_library(const char *value)
 {
@@ -40,7 +44,10 @@ essentials_has_library(const char *value)
 	return false;
 }
 
-/* A value that cannot be parsed is an error of another kind, which stops a start. */
+/*
+ * Returns false if a value of pg_leader.node_id is negative, which means that the server is no node.  A value
+ * that cannot be parsed passes, since that is an error of another kind, which makes a start fail.
+ */
 static bool
 is_node_id(const char *value)
 {
@@ -49,6 +56,7 @@ is_node_id(const char *value)
 	return !parse_int(value, &id, 0, NULL) || id >= 0;
 }
 
+/* Returns false if a Boolean value is "off".  As in is_node_id(), a value that cannot be parsed passes. */
 static bool
 is_not_off(const char *value)
 {
@@ -63,14 +71,20 @@ is_not_empty(const char *value)
 	return value[0] != '\0';
 }
 
-/* In the default one, the node would look for its vote in vain. */
+/*
+ * Returns whether a value of pg_leader.state_directory is not the default.  A node that has another directory
+ * would not find its stored vote if the setting fell back to the default.
+ */
 static bool
 is_own_directory(const char *value)
 {
 	return strcmp(value, "pg_leader") != 0;
 }
 
-/* Each is needed if it is in order in the running server.  Its default is not. */
+/*
+ * The essential settings, each with a function that tests a value.  A server needs such a setting only if its
+ * current value passes the test.  The default value never passes, so a needed setting must be in the files.
+ */
 static const struct
 {
 	const char *name;
@@ -84,7 +98,7 @@ static const struct
 	{"pg_leader.state_directory", is_own_directory}
 };
 
-/* The last one before "end"; NULL: there is none. */
+/* Returns the value of the last line that sets "name", from "first" up to but excluding "end"; or NULL. */
 static const char *
 find_value(const ConfigVariable *first, const ConfigVariable *end, const char *name)
 {
@@ -98,6 +112,7 @@ find_value(const ConfigVariable *first, const ConfigVariable *end, const char *n
 	return value;
 }
 
+/* Returns whether the current value of the setting with that index in essentials[] passes its test. */
 static bool
 is_in_force(int essential)
 {
@@ -118,8 +133,11 @@ essentials_remember(void)
 }
 
 /*
- * A restart in place that has failed has the values for which it has failed.  Whoever
- * takes one of these back corrects the configuration.
+ * Returns whether this server depends on an essential setting, so that the files must keep it.
+ *
+ * After a failed restart in place (PgStartTime is still 0), the current values are the very ones that made it
+ * fail, and removing such a value corrects the configuration.  So a setting is then needed only if it was
+ * also in force at the previous start.
  */
 static bool
 is_needed(int essential)
@@ -129,6 +147,7 @@ is_needed(int essential)
 	return is_in_force(essential) && (former == NULL || strstr(former, essentials[essential].name) != NULL);
 }
 
+/* Returns whether the server would lose an essential setting if the files gave it "value"; NULL means no value. */
 static bool
 is_lost(int essential, const char *value)
 {
@@ -136,7 +155,10 @@ is_lost(int essential, const char *value)
 		(value == NULL || !essentials[essential].is_in_order(value));
 }
 
-/* The parser goes on after a file that it cannot open, but stops at a syntax error. */
+/*
+ * Returns whether the list has all lines of the files that could be opened, although the parser has reported
+ * errors.  The parser goes on after a file that it cannot open, but stops at a syntax error.
+ */
 static bool
 is_read_to_end(const ConfigVariable *first)
 {
@@ -171,8 +193,8 @@ essentials_find_loss(void)
 }
 
 /*
- * Like essentials_find_loss(), for what ALTER SYSTEM would change.  No value: RESET;
- * no name: RESET ALL.
+ * Checks a change by ALTER SYSTEM.  After a RESET, the value from the files other than postgresql.auto.conf
+ * applies.  Resetting a parameter that is not in postgresql.auto.conf changes nothing, and so loses nothing.
  */
 const char *
 essentials_find_loss_by(const char *name, const char *value)

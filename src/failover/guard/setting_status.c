@@ -19,7 +19,11 @@
 #include "storage/fd.h"
 #include "utils/guc.h"
 
-/* PostgreSQL's parser drops comments.  So does ALTER SYSTEM, when it next rewrites the file. */
+/*
+ * Returns whether a line was written by the option --set of pg_leaderctl, which ends it with a comment.  The
+ * file has to be read again, because PostgreSQL's parser drops comments.  ALTER SYSTEM drops them too when it
+ * next rewrites the file, and the line then counts as its own.
+ */
 static bool
 is_from_option(const ConfigVariable *item)
 {
@@ -49,8 +53,9 @@ setting_status_find_override(const char *name, const char *value)
 		return "by the server's command line";
 
 	/*
-	 * A size that was chosen at the start, as for wal_buffers, has that
-	 * source too.
+	 * PGC_S_OVERRIDE usually means that pg_leader has forced the value.  But
+	 * a size that PostgreSQL has computed at the start, such as wal_buffers,
+	 * has that source too, and its new value merely awaits a restart.
 	 */
 	if (setting.reset_source == PGC_S_OVERRIDE &&
 		!(setting.is_integer && setting_status_awaits_restart(name)) &&
@@ -65,19 +70,27 @@ setting_status_find_override(const char *name, const char *value)
 	return psprintf("by line %d of %s", last->sourceline, last->filename);
 }
 
-/* PostgreSQL leaves its flag set if a line is added and then removed, and sets it although the command line wins. */
+/*
+ * Returns whether a restart would change the setting.  PostgreSQL's flag pending_restart is not enough: it
+ * stays set if a line is added and then removed again, and it is set even if the command line overrides the
+ * files.
+ */
 bool
 setting_status_awaits_restart(const char *name)
 {
 	SettingInfo setting = setting_info_find(name);
 
-	/* Its library may be among those that the restart will load. */
+	/*
+	 * A placeholder belongs to a library that is not loaded, and that may be
+	 * among those that the restart will load.
+	 */
 	if (setting.is_placeholder)
 		return setting_status_awaits_restart(ESSENTIALS_LIBRARIES);
 
 	/*
-	 * Of what each start overrides (server_settings.c), only this needs a
-	 * restart.
+	 * Every start overrides this setting (server_settings.c), so a restart
+	 * would not change it.  The other settings that are always overridden
+	 * need no restart, and thus no exception here.
 	 */
 	if (setting.reset_source == PGC_S_OVERRIDE && strcmp(setting.name, "recovery_target_timeline") == 0)
 		return false;

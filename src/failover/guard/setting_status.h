@@ -10,11 +10,16 @@
 
 #include "nodes/pg_list.h"
 
-/* Why the server does not get that value, as in "by ALTER SYSTEM"; NULL if it does. */
+/*
+ * Returns why the server does not use "value", which the shared configuration gives the setting "name".  The
+ * result is a phrase such as "by ALTER SYSTEM", or NULL if the value is not overridden.
+ */
 extern const char *setting_status_find_override(const char *name, const char *value);
+
+/* Returns whether a setting has a new value that takes effect only at the next restart. */
 extern bool setting_status_awaits_restart(const char *name);
 
-/* The names of all settings that await one, shared or not. */
+/* Returns the names of all settings that await a restart, whether they are shared or not. */
 extern List *setting_status_list_pending(void);
 
 #endif							/* PG_LEADER_SETTING_STATUS_H */

@@ -31,18 +31,25 @@
 #include "storage/shmem.h"
 #include "utils/guc.h"
 
-/* Beyond the announced value.  Each restart repeats some replay, so the steps are large. */
+/*
+ * How a limit grows when even the primary's value has proved too low.  Each restart repeats some replay, so
+ * the steps are large.
+ */
 #define GROWTH_FACTOR		4
 #define GROWTH_MIN			64
 #define GROWTH_MAX			65536
 
-/* Followed by a setting's name, it passes that setting's new value through exec(). */
+/* The prefix of the environment variables, one for each setting, that pass raised values through exec(). */
 #define RAISED_VARIABLE		"PG_LEADER_RAISED_"
 
-/* Has the announced values while pg_control has lower ones.  Without it, steps are larger. */
+/*
+ * This file keeps the values that the primary has announced in the WAL, while pg_control has lower ones.  If
+ * the file is lost, a limit that is too low is merely raised in larger steps.
+ */
 #define LIMITS_FILE			"pg_leader.limits"
 #define LIMITS_FORMAT		1
 
+/* How long the startup process waits for the restart after an overflow, and how often it checks for interrupts. */
 #define RESTART_WAIT_NS		(60 * CLOCK_NS_PER_S)
 #define RESTART_POLL_US		10000
 
@@ -71,12 +78,14 @@ own_value(StandbyLimit limit)
 
 typedef struct SharedLimits
 {
+	/* The limit whose table has overflowed, or LIMIT_NONE. */
 	StandbyLimit exhausted;
-	int			announced[STANDBY_LIMIT_COUNT]; /* by the WAL, as far as it is
-												 * replayed */
+
+	/* The primary's limits, according to the WAL that has been replayed. */
+	int			announced[STANDBY_LIMIT_COUNT];
 } SharedLimits;
 
-/* Once recovery runs, only the startup process writes it. */
+/* Points into shared memory.  Once recovery runs, only the startup process writes there. */
 static volatile SharedLimits *limits;
 
 /* ----------
@@ -84,6 +93,7 @@ static volatile SharedLimits *limits;
  * ----------
  */
 
+/* Removes the file that keeps the primary's limits, if it exists. */
 static void
 forget_announced(void)
 {
@@ -91,7 +101,13 @@ forget_announced(void)
 		(void) durable_unlink(LIMITS_FILE, LOG);
 }
 
-/* A server that has last run as a primary has announced its own values since. */
+/*
+ * Determines the limits that the primary has announced, from pg_control and LIMITS_FILE.  Then writes that
+ * file if pg_control is going to have lower values, and otherwise removes it.
+ *
+ * The file is ignored if the server has last run as a primary, since it has then announced its own values
+ * after the file was written.
+ */
 static void
 recall_announced(void)
 {
@@ -118,7 +134,10 @@ recall_announced(void)
 		marker_file_write(LIMITS_FILE, LIMITS_FORMAT, text);
 }
 
-/* A full disk is no reason not to start. */
+/*
+ * Calls recall_announced(), and only logs its errors, because a full disk must not keep the server from
+ * starting.  The values of pg_control serve as the fallback.
+ */
 static void
 try_to_recall_announced(void)
 {
@@ -140,8 +159,9 @@ try_to_recall_announced(void)
 }
 
 /*
- * Recovery begins by comparing the settings with this copy of pg_control.  It also writes
- * the copy to disk, so the file has the lower values until the primary's change again.
+ * Lowers the primary's limits in the shared copy of pg_control to this server's own values.  Recovery begins
+ * by comparing the settings with that copy, so its check passes.  Recovery also writes the copy to disk, so
+ * the file has the lower values until the primary's limits change again.
  */
 static void
 lower_control_file(void)
@@ -155,14 +175,18 @@ lower_control_file(void)
 	}
 
 	/*
-	 * A promotion writes the settings to WAL only if they differ from these.
-	 * Standbys without pg_leader need that record to lower theirs.
+	 * A promotion writes the settings to WAL only if they differ from those
+	 * in pg_control.  Standbys without pg_leader need that record before they
+	 * can lower their own settings, so make sure that one value differs.
 	 */
 	if (is_lowered && control_file_limit(LIMIT_CONNECTIONS) == MaxConnections)
 		control_file_set_limit(LIMIT_CONNECTIONS, MaxConnections - 1);
 }
 
-/* After a change of the primary's limits is replayed: notes the new values, which pg_control now has, too. */
+/*
+ * Runs after a record with new limits of the primary has been replayed, and notes these limits.  pg_control
+ * now has them too, so the file that kept the previous ones is removed.
+ */
 static void
 note_announced(XLogReaderState *record)
 {
@@ -177,8 +201,11 @@ note_announced(XLogReaderState *record)
  */
 
 /*
- * Two tables name their setting in a hint, in any wording and language.  Other lacks of
- * memory have the same code, but no higher limit would help.  The third has only a text,
+ * Returns whether an error reports the overflow of the table that the given limit sizes.
+ *
+ * The tables of locks and of prepared transactions name their setting in the hint, whatever its wording and
+ * language.  The error code alone is not enough: other failures to get memory have it too, and no higher
+ * limit would help with those.  The table of running transactions can be recognized only by its message,
  * which is never translated.
  */
 static bool
@@ -190,6 +217,10 @@ is_overflow(const ErrorData *error, StandbyLimit limit)
 		strstr(error->hint, standby_limit_names[limit]) != NULL;
 }
 
+/*
+ * If the error is an overflow that is about to end the startup process, returns the limit that has to be
+ * raised.  Returns LIMIT_NONE for other errors, and if the limit cannot grow any more.
+ */
 static StandbyLimit
 find_exhausted_limit(const ErrorData *error)
 {
@@ -204,8 +235,9 @@ find_exhausted_limit(const ErrorData *error)
 }
 
 /*
- * If the startup process exited with its error, the server would shut down.  So it waits
- * here until the failover worker's restart ends it.
+ * Tells the failover worker that a limit is too low, and waits in the startup process until the worker's
+ * restart ends that process.  If the startup process exited with its error instead, the server would shut
+ * down.  Returns, and so lets that happen, if no restart comes in time.
  */
 static void
 await_restart(StandbyLimit limit)
@@ -216,7 +248,10 @@ await_restart(StandbyLimit limit)
 			(errmsg("recovery needs a higher %s than %d", standby_limit_names[limit], own_value(limit)),
 			 errdetail("The server will restart in place with a higher value.")));
 
-	/* The worker may need one of them.  The full table was left unchanged. */
+	/*
+	 * Release all LWLocks, as the failover worker may need one.  That is
+	 * safe, since the failed insertion has left the table unchanged.
+	 */
 	LWLockReleaseAll();
 	limits->exhausted = limit;
 	ConditionVariableBroadcast(&shared_state->changed);
@@ -227,6 +262,7 @@ await_restart(StandbyLimit limit)
 	}
 }
 
+/* A filter of log messages, which holds the startup process back when it reports an overflow. */
 static bool
 catch_overflow(ErrorData *error)
 {
@@ -243,19 +279,24 @@ standby_limits_need_restart(void)
 	return limits->exhausted != LIMIT_NONE;
 }
 
+/* Returns the name of the environment variable that passes a raised limit to the next start. */
 static char *
 raised_variable(StandbyLimit limit)
 {
 	return psprintf(RAISED_VARIABLE "%s", standby_limit_names[limit]);
 }
 
+/* Stores in the environment the value that a limit is to have after the restart in place. */
 static void
 remember(StandbyLimit limit, int value)
 {
 	(void) setenv(raised_variable(limit), psprintf("%d", Min(value, GROWTH_MAX)), 1);
 }
 
-/* Returns false if that is no more than the server has. */
+/*
+ * Arranges for a limit to be raised to the primary's value at the restart.  Returns false, and does nothing,
+ * if that value is no higher than this server's.
+ */
 static bool
 remember_announced(StandbyLimit limit)
 {
@@ -265,7 +306,10 @@ remember_announced(StandbyLimit limit)
 	return true;
 }
 
-/* A restart that an operator has asked for brings back the configured values, also by a switchover. */
+/*
+ * Forgets the raised limits if an operator has asked for this restart, directly or by a switchover, so that
+ * the configured values apply again.  Runs in the postmaster when it discards shared memory.
+ */
 static void
 forget_raised(int code, Datum argument)
 {
@@ -277,24 +321,34 @@ forget_raised(int code, Datum argument)
 		(void) unsetenv(raised_variable(i));
 }
 
-/* Postmaster, just before it discards shared memory. */
+/*
+ * If a table has overflowed, chooses the higher limits for the restart.  Runs in the postmaster, just before
+ * it discards shared memory.
+ */
 static void
 remember_overflow(int code, Datum argument)
 {
 	StandbyLimit limit = limits->exhausted;
 	bool		is_raised = false;
 
-	/* A process that crashed may have overwritten it. */
+	/*
+	 * The range check covers LIMIT_NONE, and garbage that a crashed process
+	 * may have left in shared memory.
+	 */
 	if ((unsigned int) limit >= STANDBY_LIMIT_COUNT || remember_announced(limit))
 		return;
 
-	/* The size of a table depends on the other settings, too. */
+	/*
+	 * The exhausted limit already has the primary's value.  But the size of a
+	 * table depends on the other limits too, so try raising those first.
+	 */
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 		is_raised |= remember_announced(i);
 	if (!is_raised)
 		remember(limit, Max(own_value(limit) * GROWTH_FACTOR, GROWTH_MIN));
 }
 
+/* Overrides a setting with the higher value that was stored in the environment before the restart, if any. */
 static void
 raise_limit(StandbyLimit limit)
 {
@@ -305,7 +359,8 @@ raise_limit(StandbyLimit limit)
 		return;
 	ereport(WARNING,
 			(errmsg("raising %s from %d to %s", name, own_value(limit), value),
-			 errdetail("The configured value was too low to replay the WAL.  It applies again when you restart the server."),
+			 errdetail("The configured value was too low to replay the WAL.  "
+					   "It applies again when you restart the server."),
 			 errhint("Set %s to the same value on all nodes.", name)));
 	SetConfigOption(name, value, PGC_POSTMASTER, PGC_S_OVERRIDE);
 }

@@ -32,10 +32,13 @@
 #include "storage/fd.h"
 #include "storage/ipc.h"
 
-/* Base backups and pg_rewind skip such names. */
+/* The temporary name of a new signal file.  Base backups and pg_rewind skip names with this prefix. */
 #define NEW_FILE			"pgsql_tmp.pg_leader.signal"
 
-/* PostgreSQL follows the link, so it must lead somewhere whichever volumes are mounted. */
+/*
+ * The target of a guard that is a link.  PostgreSQL follows the link, so the target must exist whichever
+ * volumes are mounted.
+ */
 #define LINK_TARGET			"/dev/null"
 
 #define GUARD_TEXT			GUARD_MARK \
@@ -45,6 +48,7 @@
 #define WATCH_MS			1000
 #define RECOVERY_WATCH_MS	100
 
+/* What is found under the name of a signal file.  is_guard() relies on the guards coming last. */
 typedef enum SignalForm
 {
 	SIGNAL_MISSING,
@@ -53,9 +57,10 @@ typedef enum SignalForm
 	SIGNAL_GUARD_LINK
 } SignalForm;
 
-/* By standby_signal_lift(), in this process or its parent. */
+/* True if a guard was removed on behalf of standby_signal_lift(), in this process or its parent. */
 static bool is_lifted = false;
 
+/* Returns what kind of signal file is at the path.  A file that cannot be read counts as an ordinary one. */
 static SignalForm
 form_of(const char *path)
 {
@@ -81,6 +86,7 @@ is_guard(const char *path)
 	return form_of(path) >= SIGNAL_GUARD_FILE;
 }
 
+/* Atomically and durably replaces the path by a symbolic link.  Returns false, with errno set, on failure. */
 static bool
 put_link(const char *path)
 {
@@ -91,7 +97,10 @@ put_link(const char *path)
 	return true;
 }
 
-/* Replaces what is there, durably.  False, with errno: could not. */
+/*
+ * Atomically and durably replaces the path by a signal file of the given form.  Returns false, with errno
+ * set, on failure.
+ */
 static bool
 put(const char *path, SignalForm form)
 {
@@ -104,7 +113,10 @@ put(const char *path, SignalForm form)
 		atomic_file_finish(&file, text, strlen(text)) == NULL;
 }
 
-/* A link needs no room on the disk, and one sync less; but not every file system has links. */
+/*
+ * Creates a guard at the path, and returns whether that worked.  A link is preferred, because it needs no
+ * disk space and one fsync less.  A file is the fallback, because not every file system has links.
+ */
 static bool
 put_guard(const char *path)
 {
@@ -119,7 +131,10 @@ report_failure(int level, const char *path)
 			 errmsg("could not create file \"%s\": %m", path)));
 }
 
-/* Against the other processes that change a guard.  It ends with its holder. */
+/*
+ * Locks the data directory against the other processes that change a guard, and returns the descriptor to
+ * pass to unlock_guard().  The lock is released automatically if its holder dies.
+ */
 static int
 lock_guard(void)
 {
@@ -164,7 +179,10 @@ standby_signal_is_guard(void)
 void
 standby_signal_set(void)
 {
-	/* Whoever has made the file may not have synced it. */
+	/*
+	 * If the file exists already, sync its directory, since the program that
+	 * created it may not have.
+	 */
 	if (standby_signal_is_set())
 		fsync_fname(".", true);
 	else if (!put(STANDBY_SIGNAL_FILE, SIGNAL_ORDINARY))
@@ -182,7 +200,10 @@ standby_signal_begin_promotion(void)
 	unlock_guard(lock);
 }
 
-/* Either name will do after a crash, so this needs no sync.  The launcher would try again. */
+/*
+ * Renames the guard from recovery.conf to standby.signal.  This needs no fsync, because either name protects
+ * the server after a crash.  A failure is ignored, because the launcher tries again.
+ */
 void
 standby_signal_end_promotion(void)
 {
@@ -199,8 +220,9 @@ standby_signal_end_promotion(void)
  */
 
 /*
- * Takes the signal file out of the way of a base backup.  By the time that a walsender calls this, it counts for
- * wal_sender_any_sends_backup().
+ * Turns the guard from a file into a link, so that the base backup which this walsender is about to send
+ * leaves it out.  The launcher does not undo that meanwhile, because wal_sender_any_sends_backup() already
+ * counts the caller.
  */
 void
 standby_signal_hide(void)
@@ -212,7 +234,10 @@ standby_signal_hide(void)
 	unlock_guard(lock);
 }
 
-/* That the link is skipped is no reason for a warning. */
+/*
+ * A filter of log messages that suppresses a base backup's warning about skipping standby.signal.  The guard
+ * is a link precisely in order to be skipped.
+ */
 static bool
 drop_warning(ErrorData *message)
 {
@@ -226,7 +251,10 @@ drop_warning(ErrorData *message)
 	return true;
 }
 
-/* At the postmaster's exit.  People copy and chown a stopped server, and may follow a link. */
+/*
+ * Turns a guard that is a link back into a file when the postmaster exits.  Users run commands such as cp and
+ * chown on the directory of a stopped server, and those may follow the link.
+ */
 static void
 leave_no_link(int code, Datum postmaster)
 {
@@ -241,7 +269,10 @@ standby_signal_install(void)
 	log_hook_add_filter(drop_warning);
 }
 
-/* It may be missing because somebody has found a standby.signal on a primary odd. */
+/*
+ * Keeps the guard of a primary or a witness in place.  The guard may be missing because an operator has taken
+ * a standby.signal on a primary for a mistake, and has removed it.
+ */
 long
 standby_signal_watch(void)
 {
@@ -270,7 +301,10 @@ standby_signal_watch(void)
  * ----------
  */
 
-/* Such a server is often run because the disk is full, and then a link has to do. */
+/*
+ * Puts back the guard that was removed for this start, if any.  Such a server is often run because the disk
+ * is full, so a link is created if a file cannot be.
+ */
 static void
 restore_guard(void)
 {
@@ -285,6 +319,7 @@ restore_guard(void)
 	unlock_guard(lock);
 }
 
+/* Puts the guard back before the first commit of this process, by when PostgreSQL has looked for standby.signal. */
 static void
 restore_in_session(XactEvent event, void *argument)
 {
@@ -296,7 +331,7 @@ restore_in_session(XactEvent event, void *argument)
 	restore_guard();
 }
 
-/* For a start that has failed. */
+/* Puts the guard back when the process that removed it exits, in case the start has failed before doing so. */
 static void
 restore_at_exit(int code, Datum argument)
 {
@@ -304,7 +339,10 @@ restore_at_exit(int code, Datum argument)
 		restore_guard();
 }
 
-/* Right before recovery, and again after a crash of one of the server's processes. */
+/*
+ * Removes any guard, so that the server does not start as a standby.  Runs right before recovery, both at the
+ * start and after a crash of one of the server's processes.
+ */
 static void
 lift_guard(void)
 {
@@ -324,8 +362,9 @@ standby_signal_lift(void)
 	redo_hook_at_start(restore_guard);
 
 	/*
-	 * A witness has its launcher, and its sessions must not wait for the
-	 * disk.
+	 * Only pg_upgrade and single-user mode need a session to put the guard
+	 * back.  On a witness the launcher does it, so that no session has to
+	 * wait for the disk.
 	 */
 	if (IsBinaryUpgrade || !IsPostmasterEnvironment)
 		RegisterXactCallback(restore_in_session, NULL);

@@ -3,15 +3,15 @@
  * standby_signal.h
  *		Keeps a member from accepting writes if it is started without pg_leader.
  *
- * Only PostgreSQL itself can see to that, so a member's data directory always has a
+ * Only PostgreSQL itself can ensure that, so a member's data directory always has a
  * standby.signal.  On a standby it is the ordinary file.  On a primary and on a witness
- * it is a "guard", which PostgreSQL obeys at its next start, and which pg_leader takes for
- * no file at all.  A guard has one of two forms:
+ * it is a "guard", which PostgreSQL obeys at its next start, and which pg_leader treats as
+ * if the file were absent.  A guard has one of two forms:
  *
  *	a file with GUARD_TEXT	Usually.  pg_rewind can read it, and the tools that copy files
  *							between pg_backup_start() and pg_backup_stop() skip its name.
- *	a symbolic link			While a walsender takes a base backup.  That would include a file,
- *							and a restore would never leave recovery; but it skips links.
+ *	a symbolic link			While a walsender takes a base backup.  The backup would include a
+ *							file, and its restore would never leave recovery; but it skips links.
  *
  * A promotion removes standby.signal.  Meanwhile the guard is named recovery.conf, with
  * which PostgreSQL refuses to start.  A guard is only ever replaced by a rename, under a
@@ -22,33 +22,47 @@
 #ifndef PG_LEADER_STANDBY_SIGNAL_H
 #define PG_LEADER_STANDBY_SIGNAL_H
 
-/* Is there a standby.signal that is not a guard? */
+/* Returns whether standby.signal exists as the ordinary file of a standby, and not as a guard. */
 extern bool standby_signal_is_set(void);
 
-/* Is there one that is? */
+/* Returns whether standby.signal is a guard, which only keeps a start without pg_leader from accepting writes. */
 extern bool standby_signal_is_guard(void);
 
-/* Postmaster: makes the ordinary file, in place of any guard.  Or ereport(FATAL)s. */
+/*
+ * Durably creates the ordinary standby.signal, and removes any guard. ereport(FATAL)s on failure.  For the
+ * postmaster.
+ */
 extern void standby_signal_set(void);
 
-/* Failover worker, before and after a promotion.  The first may ereport(ERROR). */
+/*
+ * The failover worker calls these before and after a promotion, which removes standby.signal.  The first
+ * creates a guard named recovery.conf, and may ereport(ERROR).  The second renames that guard to
+ * standby.signal.
+ */
 extern void standby_signal_begin_promotion(void);
 extern void standby_signal_end_promotion(void);
 
-/* Launcher: makes a guard if it is missing, or its usual form.  Returns when to call again. */
+/*
+ * On a server that is not in recovery, creates the guard if it is missing, and turns a link back into a file
+ * once no base backup runs.  Returns the milliseconds until the next call is due.  For the launcher.
+ */
 extern long standby_signal_watch(void);
 
-/* Walsender, before it sends files. */
+/*
+ * Turns the guard into a symbolic link, which a base backup skips.  A walsender calls this before it sends
+ * files.
+ */
 extern void standby_signal_hide(void);
 
 /*
- * In _PG_init(), for a server that has the library and must not start as a standby: a
- * witness, and one that pg_upgrade or a single user runs.  The guard is back as soon as
- * replay or a transaction begins, as PostgreSQL has looked for it then.
+ * Arranges for the guard to be removed just before PostgreSQL looks for standby.signal.  To be called in
+ * _PG_init() of a server that has the library but must not start as a standby: a witness, and a server that
+ * is run by pg_upgrade or in single-user mode.  The guard is put back as soon as replay or a transaction
+ * begins, since PostgreSQL has looked for the file by then.
  */
 extern void standby_signal_lift(void);
 
-/* In _PG_init() of any other member. */
+/* Installs the hooks that deal with a guard in the form of a link.  For _PG_init() of a member with data. */
 extern void standby_signal_install(void);
 
 #endif							/* PG_LEADER_STANDBY_SIGNAL_H */

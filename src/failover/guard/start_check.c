@@ -24,12 +24,16 @@
 
 #define CHECK_TIMEOUT_S		60
 
+/* Discards a line of the program's output, as only its exit status matters. */
 static void
 ignore_line(Program *program, const char *line)
 {
 }
 
-/* Only a new process can tell: a reload skips a file with errors, and some settings. */
+/*
+ * Runs "postgres -C", and returns whether it accepts the configuration files.  Only a new process can tell,
+ * because a reload skips a file with errors, and does not check all settings.
+ */
 static bool
 postgres_accepts_configuration(void)
 {
@@ -46,7 +50,10 @@ postgres_accepts_configuration(void)
 	return program_run(&postgres);
 }
 
-/* "postgres -C" loads no libraries, so it accepts any value for their settings. */
+/*
+ * Returns whether the files give pg_leader's own settings valid values.  These need a separate check, because
+ * "postgres -C" loads no libraries, and so accepts any value for their settings.
+ */
 static bool
 own_settings_are_valid(void)
 {
@@ -57,7 +64,10 @@ own_settings_are_valid(void)
 		return false;
 	for (const ConfigVariable *item = first; item != NULL; item = item->next)
 	{
-		/* An unknown name only causes a warning. */
+		/*
+		 * Skip the settings of other modules, overridden lines, and unknown
+		 * names, which cause only a warning at a start.
+		 */
 		if (pg_strncasecmp(item->name, prefix, strlen(prefix)) != 0 ||
 			GetConfigOption(item->name, true, false) == NULL || config_lines_is_overridden(item))
 			continue;
@@ -71,7 +81,10 @@ own_settings_are_valid(void)
 bool
 start_check_is_valid(void)
 {
-	/* The postmaster may ask every second, for days. */
+	/*
+	 * Use a temporary context, as the postmaster may call this every second
+	 * for days.
+	 */
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "pg_leader configuration check",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext previous = MemoryContextSwitchTo(context);
@@ -99,10 +112,16 @@ start_check_trial(void)
 					 errmsg("unrecognized configuration parameter \"%s\"", name)));
 	}
 
-	/* Without these, the server would start, but no session. */
+	/*
+	 * Load session_preload_libraries.  If one of them is missing, the server
+	 * would start, but no session could.
+	 */
 	process_session_preload_libraries();
 
-	/* "postgres -C" has silenced the messages that name the line. */
+	/*
+	 * Check pg_hba.conf.  "postgres -C" has silenced the log messages that
+	 * name a faulty line, so enable them meanwhile.
+	 */
 	SetConfigOption("log_min_messages", "log", PGC_POSTMASTER, PGC_S_OVERRIDE);
 	if (!auth_files_load_hba())
 		ereport(FATAL,
@@ -111,7 +130,11 @@ start_check_trial(void)
 	SetConfigOption("log_min_messages", "fatal", PGC_POSTMASTER, PGC_S_OVERRIDE);
 }
 
-/* Such a change has been tried, and a start that fails does without it. */
+/*
+ * Returns whether a line belongs to the shared configuration, or comes into effect because a shared value was
+ * removed.  Such a change is no risk for a restart: it has been tried beforehand, and a start that fails
+ * falls back to the previous settings.
+ */
 static bool
 is_or_was_shared(const ConfigVariable *item)
 {

@@ -9,20 +9,23 @@
 #define PG_LEADER_START_CHECK_H
 
 /*
- * Is the syntax correct, and each single value?  Conflicts between settings only show in
- * a start.  Runs a program: for the postmaster, or a child of a worker.
+ * Returns whether the configuration files have correct syntax, and a valid value for each single setting.
+ * Conflicts between settings are not found, as they show only in a real start.  This runs a program and waits
+ * for it, so it is for the postmaster, or a child of a worker.
  */
 extern bool start_check_is_valid(void);
 
 /*
- * Why a restart might not bring the server back as it runs now; NULL: no reason is known.
- * Any change that needs a restart counts.  Only reads the files, so a worker may call it.
+ * Returns a phrase that says why a restart might not bring the server back as it runs now, or NULL if no
+ * reason is known.  Any pending change that needs a restart counts as a risk.  This only reads files, so a
+ * worker may call it.
  */
 extern const char *start_check_find_risk(void);
 
 /*
- * In _PG_init().  If pg_leaderctl only tries the configuration (bin/server/trial.h), fail for
- * what a start would find later, or would merely warn of.
+ * If pg_leaderctl runs this server only to try a configuration (bin/server/trial.h), raises FATAL for the
+ * errors that a real start would find later, or would merely warn of.  Otherwise does nothing.  For
+ * _PG_init().
  */
 extern void start_check_trial(void);
 

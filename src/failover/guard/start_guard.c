@@ -3,14 +3,15 @@
  * start_guard.c
  *		Keeps the configuration from losing pg_leader.
  *
- * ALTER SYSTEM refuses such a change.  One that is made in the files, as when a tool
- * overwrites postgresql.conf, shows in "note".  A reload would then reset the login for
- * replication and all of pg_leader's settings, so the server ignores reloads until the
- * files are corrected.
+ * ALTER SYSTEM refuses a change that would remove an essential setting (essentials.h).  If such a change is
+ * made in the files, as when a tool overwrites postgresql.conf, it is reported in "note".  A reload would
+ * then reset the login for replication and all of pg_leader's settings, so the server ignores reloads until
+ * the files are corrected.
  *
- * PostgreSQL has no hook for that, but only the postmaster passes SIGHUP on.  Its signal
- * handler cannot read files, so it asks the launcher, and waits for the answer: a client
- * that connects after a reload expects the new configuration.
+ * PostgreSQL has no hook for refusing a reload, but only the postmaster passes SIGHUP on to the other
+ * processes, so the signal can be dropped there.  The postmaster's signal handler cannot read files, so it
+ * asks the launcher.  It waits for the answer, because a client that connects after a reload expects the new
+ * configuration.
  *
  * Runs in the postmaster, the launcher, and the backend of ALTER SYSTEM.
  *
@@ -36,15 +37,22 @@
 #include "utils/acl.h"
 #include "utils/guc.h"
 
-/* Between two readings of the files that no reload asks for. */
+/* How often the launcher checks the files when no reload asks for it. */
 #define LOOK_INTERVAL_NS	(3 * CLOCK_NS_PER_S)
 
-/* The postmaster accepts no connections while it waits. */
+/*
+ * How long the postmaster waits for the launcher's answer.  This is short, as it accepts no connections
+ * meanwhile.
+ */
 #define ANSWER_WAIT_MS		2000
 
 #define LEAVE_HINT			"To take the server out of its cluster, run \"pg_leaderctl leave\"."
 
-/* Reloads are numbered.  The launcher writes "refused" before "answered". */
+/*
+ * The postmaster's question whether it may reload, and the launcher's answer.  The postmaster increments
+ * "asked" for each reload.  The launcher sets "refused" to its result, and then "answered" to the number of
+ * the question.
+ */
 typedef struct ReloadCheck
 {
 	pg_atomic_uint32 asked;
@@ -52,7 +60,7 @@ typedef struct ReloadCheck
 	pg_atomic_uint32 refused;
 } ReloadCheck;
 
-/* NULL while the postmaster has no shared memory. */
+/* Points into shared memory; NULL while the postmaster has none. */
 static ReloadCheck *volatile reload_check = NULL;
 
 /* ----------
@@ -60,14 +68,16 @@ static ReloadCheck *volatile reload_check = NULL;
  * ----------
  */
 
+/* Raises an error if an ALTER SYSTEM command would remove or turn off a setting that makes this server a member. */
 static void
 check_alter_system(VariableSetStmt *change)
 {
 	const char *lost;
 
 	/*
-	 * PostgreSQL refuses these itself, and they must learn nothing of the
-	 * files.
+	 * Leave users without the privilege to PostgreSQL, which refuses them
+	 * anyway.  An error from here could reveal the contents of the files to
+	 * them.
 	 */
 	if (!superuser() &&
 		(change->name == NULL || pg_parameter_aclcheck(change->name, GetUserId(), ACL_ALTER_SYSTEM) != ACLCHECK_OK))
@@ -80,7 +90,8 @@ check_alter_system(VariableSetStmt *change)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot remove pg_leader from %s", lost),
 				 errdetail("This server is a member of a cluster with failover."),
-				 errhint("Keep it in the list, as in \"SET %s = 'pg_stat_statements', 'pg_leader'\".  " LEAVE_HINT, lost)));
+				 errhint("Keep it in the list, as in \"SET %s = 'pg_stat_statements', 'pg_leader'\".  " LEAVE_HINT,
+						 lost)));
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("cannot turn off or remove parameter \"%s\"", lost),
@@ -101,7 +112,11 @@ process_utility(Node *statement, const UtilityCall *call)
  * ----------
  */
 
-/* Async-signal-safe.  Reloads must remain possible without a launcher. */
+/*
+ * Asks the launcher whether the configuration files have lost an essential setting, and returns true if so.
+ * The wait for the answer is limited, and skipped if no launcher runs, because reloads must remain possible
+ * without one.  Always returns false outside the postmaster.  Async-signal-safe.
+ */
 static bool
 is_reload_refused(void)
 {
@@ -118,11 +133,17 @@ is_reload_refused(void)
 		(void) nanosleep(&millisecond, NULL);
 	pg_read_barrier();
 
-	/* Without an answer, the launcher's last finding counts. */
+	/*
+	 * If no answer has come, the result of the launcher's previous check
+	 * counts.
+	 */
 	return pg_atomic_read_u32(&check->refused) != 0;
 }
 
-/* On SIGHUP: returns whether PostgreSQL's handler may see the signal. */
+/*
+ * The filter of SIGHUP: returns whether PostgreSQL's handler may see the signal, and so reload the
+ * configuration.
+ */
 static bool
 allows_reload(int signal_number)
 {
@@ -149,14 +170,16 @@ start_guard_watch(void)
 
 	if (lost != NULL)
 		snprintf(note, sizeof(note),
-				 "This node would not survive a restart, and ignores reloads, as its configuration files have lost %s%s.",
+				 "This node would not survive a restart, and ignores reloads, "
+				 "as its configuration files have lost %s%s.",
 				 strcmp(lost, ESSENTIALS_LIBRARIES) == 0 ? "pg_leader from " : "", lost);
 	failover_note_set(NOTE_CONFIGURATION, note);
 	if (lost != NULL && is_asked)
 		ereport(WARNING,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
 				 errmsg("configuration files would disable pg_leader; no changes were applied"),
-				 errdetail("Parameter \"%s\" is missing, or has a value with which this server cannot be a member.", lost),
+				 errdetail("Parameter \"%s\" is missing, or has a value "
+						   "with which this server cannot be a member.", lost),
 				 errhint("Restore it, or the line that includes \"pg_leader.conf\", and reload again.  " LEAVE_HINT)));
 	return worker_timeout_ms(now_ns, look_at_ns);
 }
@@ -167,6 +190,7 @@ request_memory(void)
 	RequestAddinShmemSpace(sizeof(ReloadCheck));
 }
 
+/* Keeps the signal handler from using the shared memory once the postmaster discards it. */
 static void
 forget_memory(int code, Datum argument)
 {

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * availability_facts.c
- *		Gathers from shared memory what report/availability.h judges.
+ *		Gathers from shared memory the facts from which report/availability.h judges the nodes.
  *
- * For any backend or worker.  It waits for nothing but SharedState.lock.
+ * For any backend or worker.  These functions wait for nothing but SharedState.lock.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,7 +21,11 @@ availability_facts_own_misfit(const RaftView *view)
 {
 	RaftMisfit	misfit = peer_status_misfit(&shared_state->failover.status_table, guc_node_id);
 
-	/* With a fixed list, the others can tell only their worst kind of fault. */
+	/*
+	 * With a fixed list of nodes (version 0), the other nodes can report only
+	 * their worst kind of fault.  So this node's misfit is reduced to its
+	 * worst kind as well, to keep the comparison fair.
+	 */
 	return view->stamp.version == 0 ? Min(misfit, readiness_misfit_beyond(misfit, RAFT_MISFIT_NONE)) : misfit;
 }
 

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * availability_facts.h
- *		Gathers from shared memory what report/availability.h judges.
+ *		Gathers from shared memory the facts from which report/availability.h judges the nodes.
  *
- * For any backend or worker.  It waits for nothing but SharedState.lock.
+ * For any backend or worker.  These functions wait for nothing but SharedState.lock.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,17 +12,24 @@
 
 #include "report/availability.h"
 
-/* The result points into the arguments. */
+/*
+ * Collects what this node knows about each member.  The result has pointers into "state" and "membership", so
+ * these must outlive it.
+ */
 extern AvailabilityFacts availability_facts_gather(const PublishedState *state, const RaftMembership *membership,
 												   uint64 now_ns);
 
 /*
- * Fills in RAFT_MAX_NODES verdicts, by node ID; phrases are in the current memory context.
- * Returns false unless this node is the leader, with pg_leader.failover.  Any backend or worker.
+ * Fills in RAFT_MAX_NODES verdicts, indexed by node ID, on whether each node could take over.  Their phrases
+ * are allocated in the current memory context.  Returns false, and fills in nothing, unless this node is the
+ * leader and pg_leader.failover is on.
  */
 extern bool availability_facts_verdicts(const PublishedState *state, Verdict *verdicts);
 
-/* This node's misfit, in the form in which it can be compared with those of the others. */
+/*
+ * Returns this node's misfit, which sums up the faults that make it a worse primary, in the form in which it
+ * can be compared with the misfits that the other nodes report.
+ */
 extern RaftMisfit availability_facts_own_misfit(const RaftView *view);
 
 #endif							/* PG_LEADER_AVAILABILITY_FACTS_H */

@@ -1,10 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * conninfo.c
- *		The user's primary_conninfo, for a connection to a server that pg_leader
- *		has chosen.
+ *		Adapts the user's primary_conninfo for a connection to a server that pg_leader has chosen.
  *
- * Any process.
+ * Runs in any process.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,7 +21,10 @@ const ConnstrItem conninfo_session_settings[] = {
 	{"search_path", "pg_catalog,pg_temp"},
 	{"client_encoding", "SQL_ASCII"},
 
-	/* Where the server lacks this setting, the list ends here. */
+	/*
+	 * If this version of PostgreSQL lacks transaction_timeout, the keyword is
+	 * NULL, which ends the list here.
+	 */
 	{COMPAT_HAS_TRANSACTION_TIMEOUT ? "transaction_timeout" : NULL, "0"},
 	{NULL}
 };
@@ -34,8 +36,9 @@ conninfo_check(const char *conninfo)
 }
 
 /*
- * The host's name is what a certificate is compared with.  Only tcp_user_timeout ends an
- * attempt to connect to a lost host: connect_timeout does not count in a walreceiver.
+ * Builds the connection string of a walreceiver.  The host name is given besides the address, because the
+ * server's certificate is compared with the name.  tcp_user_timeout gets a default, because nothing else ends
+ * an attempt to connect to a lost host: a walreceiver ignores connect_timeout.
  */
 char *
 conninfo_for_stream(const char *conninfo, const char *host, const char *address, int port,
@@ -53,7 +56,10 @@ conninfo_for_stream(const char *conninfo, const char *host, const char *address,
 	return connstr_change(conninfo, items, NULL);
 }
 
-/* The user's own options come last, and so prevail. */
+/*
+ * Returns a value for the connection parameter "options" that applies conninfo_session_settings.  The options
+ * that the user has given in "conninfo" come last, and so take precedence.
+ */
 static char *
 make_options(const char *conninfo)
 {
@@ -73,7 +79,10 @@ make_options(const char *conninfo)
 	return string.data;
 }
 
-/* With tcp_user_timeout, unanswered keepalives end a connection after that time. */
+/*
+ * Builds the connection string of a rewind or clone.  The defaults for keepalives detect a lost host: with
+ * tcp_user_timeout set, the kernel ends a connection whose keepalives have been unanswered for that time.
+ */
 char *
 conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication,
 					char **password)

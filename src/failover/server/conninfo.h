@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * conninfo.h
- *		The user's primary_conninfo, for a connection to a server that pg_leader
- *		has chosen.
+ *		Adapts the user's primary_conninfo for a connection to a server that pg_leader has chosen.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,26 +10,33 @@
 
 #include "common/connstr.h"
 
-/* By this, a source knows the connections of a node that rejoins. */
+/* The application_name by which the source of a rewind or clone recognizes the rejoining node's connections. */
 #define REJOIN_APPLICATION_NAME		"pg_leader rejoin"
 
 /*
- * The settings of the server's own sessions in a database.  They override those by which the
- * owner of the database could refuse or end such a session, or change what its queries mean.
- * A walreceiver's connection has no database, and needs none.
+ * The settings of the sessions that pg_leader itself opens in a database.  They override the settings by
+ * which the owner of the database could refuse or end such a session, or change what its queries mean.  A
+ * walreceiver's connection has no database, and so needs none of them.
  */
 extern const ConnstrItem conninfo_session_settings[];
 
-/* NULL if libpq can parse the string; else a message that quotes nothing of it. */
+/*
+ * Returns NULL if libpq can parse the connection string.  Otherwise returns an error message, which quotes
+ * nothing of the string, since that may contain a password.
+ */
 extern char *conninfo_check(const char *conninfo);
 
-/* Returns the string as connstr_change() adapts it for a walreceiver's connection to that server, under that name. */
+/*
+ * Returns a copy of "conninfo" for a walreceiver's connection to the server at "address" and "port", whose
+ * host name is "host".  The connection's application_name is "name".
+ */
 extern char *conninfo_for_stream(const char *conninfo, const char *host, const char *address,
 								 int port, const char *name);
 
 /*
- * Returns the string as connstr_change() adapts it for a rejoin's connection to that server.  Such a
- * connection breaks within seconds if the server's host is lost.
+ * Returns a copy of "conninfo" for the connection of a rewind or clone to the server at "host" and "port".
+ * Such a connection breaks within seconds if the server's host is lost.  "password" is passed on to
+ * connstr_change().
  */
 extern char *conninfo_for_rejoin(const char *conninfo, const char *host, int port,
 								 bool is_replication, char **password);

@@ -1,32 +1,34 @@
 /*-------------------------------------------------------------------------
  *
  * dismissal.c
- *		Clients leave a primary that may have been replaced.
+ *		Disconnects ("dismisses") the clients of a primary that may have been replaced, so that they look
+ *		for the new one.
  *
- * A client looks for the primary only when it connects.  A former primary that it can still reach
- * answers its keepalives, lets its commits wait, and refuses its writes with an error that no pool
- * takes for a reason to reconnect.  So the server has to end these connections.
+ * A client looks for the primary only when it connects.  A former primary that the client can still reach
+ * answers its keepalives, lets its commits wait, and refuses its writes with an error that no connection pool
+ * takes as a reason to reconnect.  So the server has to end these connections.
  *
- * A primary that is cut off cannot learn whether it has a successor.  It assumes one when it has
- * lacked the lease for longer than a brief failure of the network would explain; see
- * dismissal_is_due().  That ends sessions only.  The node stays the leader of its term, and goes on
- * if the lease returns.  Sessions that only read stay too, unless they are stuck.
+ * A primary that is cut off cannot learn whether it has a successor.  It assumes one when it has lacked the
+ * lease for longer than a brief failure of the network would explain; see dismissal_is_due().  Only sessions
+ * are ended then.  The node stays the leader of its term, and goes on if the lease returns.  The sessions
+ * that are ended are those that were marked as needing the primary, and those that are stuck.  Other sessions
+ * only read, and may stay.
  *
  * A session is dismissed in two steps:
  *
- * 1. It gets SIGTERM, as from pg_terminate_backend().  So commits.c abandons a commit that waits:
- *	  the client is told that the outcome is unknown, and the commit stays invisible.
+ * 1. It gets SIGTERM, as from pg_terminate_backend().  If its commit is waiting, commits.c then tells the
+ *    client that the outcome is unknown, and the commit stays invisible.
  * 2. If the client is still connected a moment later, its socket is shut down.  The process may be
- *	  blocked on the server log or on a lock, so its signal handler does that.  A process that waits
- *	  for a disk runs no handler, so the watcher also does it from outside, if the kernel allows.
+ *    blocked on the server log or on a lock, so its signal handler does that.  A process that waits
+ *    for a disk runs no handler, so the watcher also does it from outside, if the kernel allows.
  *
  * Neither step can acknowledge a commit or make one visible, so no guarantee rests on this file.
  *
- * The watch has to work when the log or a disk hangs.  It runs in the handler of a timer, takes no
- * lock, logs nothing and opens no file.  Two processes keep it: the receiver, which does not depend
- * on a disk, and the launcher, which runs when the receiver cannot.  Each step can be repeated.
- * The process table, the life cycle and the published state are read without their locks; a value
- * that is a moment old delays a dismissal by one look, or costs a client its connection.
+ * The watch has to work while the log or a disk hangs.  So it runs in the handler of a timer, takes no lock,
+ * logs nothing and opens no file.  Two processes, the "watchers", run it: the receiver, which does not depend
+ * on a disk, and the launcher, which runs when the receiver cannot.  Each step can safely be repeated.  The
+ * process table, the life cycle and the published state are read without their locks.  A slightly stale value
+ * at worst delays a dismissal until the next check, or costs a client its connection.
  *
  *-------------------------------------------------------------------------
  */
@@ -53,19 +55,22 @@
 #include "storage/shmem.h"
 #include "utils/wait_event.h"
 
-/* A lapse of the lease may outlast pg_leader.election_timeout_min by so much, and cost no connection. */
+/* Clients are dismissed when the lease has been missing for pg_leader.election_timeout_min plus this time. */
 #define PATIENCE_NS			(5 * CLOCK_NS_PER_S)
 
-/* A primary that knows that it was deposed has normally restarted by then. */
+/*
+ * A primary that knows that it was deposed normally restarts within this time.  If not, it dismisses its
+ * clients.
+ */
 #define RESTART_NS			CLOCK_NS_PER_S
 
-/* An unmarked session is stuck if its transaction is found waiting after so long. */
+/* An unmarked session counts as stuck if it is found waiting in a transaction that has been seen for this long. */
 #define STUCK_NS			(500 * CLOCK_NS_PER_MS)
 
-/* The time that a session has to tell its client. */
+/* How long a dismissed session has to send its client the error, before its socket is shut down. */
 #define FAREWELL_NS			CLOCK_NS_PER_S
 
-/* The watch looks this often while a primary lacks the lease, and otherwise. */
+/* The interval between two checks of the watch: while a primary lacks the lease, and at all other times. */
 #define LAPSE_LOOK_US		250000
 #define IDLE_LOOK_US		999999
 
@@ -73,29 +78,33 @@
 #define DISMISSAL_DETAIL	"Another node may have become the primary."
 #define DISMISSAL_HINT		"Connect to the server that accepts writes, and repeat the transaction."
 
-/* The connection of the process that has the same index in the process table. */
+/* The client connection of the process that has the same index in PostgreSQL's process table. */
 typedef struct ClientConnection
 {
-	/* Written by that process, which sets "pid" last. */
+	/* Written by the process that owns the connection; it sets "pid" last. */
 	pg_atomic_uint32 pid;		/* 0: there is no connection */
 	int			socket;
 	pg_atomic_uint32 is_marked;
 
-	/* Written by the watchers. */
-	pg_atomic_uint32 transaction;	/* the local ID that was seen last */
-	pg_atomic_uint64 seen_ns;	/* when that was first seen */
-	pg_atomic_uint64 told_ns;	/* when step 1 was taken; 0: it was not */
-	pg_atomic_uint32 is_cut;	/* step 2 was taken */
+	/* The remaining fields are written by the processes that run the watch. */
+	pg_atomic_uint32 transaction;	/* the session's last seen local XID */
+	pg_atomic_uint64 seen_ns;	/* when that ID was first seen */
+
+	/* When the session was first sent SIGTERM, or 0 if it has not been. */
+	pg_atomic_uint64 told_ns;
+	pg_atomic_uint32 is_cut;	/* 1: the socket is to be shut down */
 } ClientConnection;
 
 typedef struct Dismissal
 {
 	/*
-	 * When this primary was first seen without its lease; 0: it has one, or
-	 * is no primary.
+	 * When this primary was first seen without its lease; 0 if it has the
+	 * lease, or if this server is no primary.
 	 */
 	pg_atomic_uint64 lapsed_ns;
-	ClientConnection connections[FLEXIBLE_ARRAY_MEMBER];	/* MaxBackends */
+
+	/* One entry for each of the MaxBackends processes. */
+	ClientConnection connections[FLEXIBLE_ARRAY_MEMBER];
 } Dismissal;
 
 static Dismissal *dismissal = NULL;
@@ -126,6 +135,7 @@ dismissal_prepare(void)
 	}
 }
 
+/* Returns whether this server has been granted a promotion, and so counts as a primary, but has no valid lease. */
 static bool
 is_lapsed(void)
 {
@@ -133,7 +143,11 @@ is_lapsed(void)
 		lease_cell_valid_term(&shared_state->lease, NULL) == 0;
 }
 
-/* A paused cluster elects no other node, so there its clients are best off waiting. */
+/*
+ * Returns whether the lease has been missing for long enough to dismiss clients.  The wait is short if the
+ * primary knows that it was deposed.  While the cluster is paused, no other node can be elected, so clients
+ * are best off waiting, and are not dismissed.
+ */
 bool
 dismissal_is_due(void)
 {
@@ -150,13 +164,17 @@ dismissal_is_due(void)
 }
 
 /* ----------
- * A session's own side
+ * The side of the session that may be dismissed
  * ----------
  */
 
+/* This process's entry in the array of connections, or NULL if it has none. */
 static ClientConnection *own = NULL;
 
-/* On SIGTERM: shuts the socket down if step 2 was taken.  PostgreSQL's handler runs afterwards. */
+/*
+ * Handles SIGTERM before PostgreSQL's own handler does.  Shuts the client's socket down if a watcher has
+ * asked for that, in the second step of a dismissal.
+ */
 static bool
 handle_termination(int signal_number)
 {
@@ -172,7 +190,10 @@ dismissal_forget(void)
 		pg_atomic_write_u32(&own->pid, 0);
 }
 
-/* This runs before the place in the process table is free for another process. */
+/*
+ * Unregisters the connection when the process exits.  This runs before another process can take the same
+ * index in the process table, and thus the same entry.
+ */
 static void
 forget_at_exit(int code, Datum argument)
 {
@@ -216,7 +237,10 @@ dismissal_check_write(void)
 				 errhint(DISMISSAL_HINT)));
 }
 
-/* PostgreSQL frees these strings. */
+/*
+ * Replaces the code and the texts of an error by those of a dismissal.  The texts are copied, because
+ * PostgreSQL frees them.
+ */
 static void
 explain_dismissal(ErrorData *message)
 {
@@ -227,8 +251,12 @@ explain_dismissal(ErrorData *message)
 }
 
 /*
- * A write that no statement announces, such as nextval() or COMMIT PREPARED, shows by its refusal.
- * The message for SIGTERM would blame an administrator.
+ * A filter of log messages that rewords two errors, so that they tell the client to look for the primary.
+ *
+ * The first is the refusal of a write while the lease is missing.  It reveals a write that could not be seen
+ * from the statement, such as nextval() or COMMIT PREPARED, so the session is also marked as one that needs
+ * the primary.  The second is the error after the SIGTERM of a dismissal, which would otherwise blame an
+ * administrator.
  */
 static bool
 handle_message(ErrorData *message)
@@ -253,11 +281,11 @@ dismissal_install(void)
 }
 
 /* ----------
- * The watch; all of it is async-signal-safe
+ * The watch, all of which is async-signal-safe
  * ----------
  */
 
-/* Step 1. */
+/* Takes the first step of a dismissal: sends the session SIGTERM, unless it has been sent already. */
 static void
 tell(ClientConnection *connection, pid_t pid)
 {
@@ -268,8 +296,10 @@ tell(ClientConnection *connection, pid_t pid)
 }
 
 /*
- * This takes Linux 5.6, and the permission to trace the process, which Yama's ptrace_scope can
- * withhold.  A filter of system calls, as in a container, might kill the caller.
+ * Shuts down the client socket of another process, through a copy of its descriptor.  Does nothing if that is
+ * not possible: it needs Linux 5.6, and the permission to trace the process, which Yama's ptrace_scope can
+ * withhold.  It is not even tried under a filter of system calls, as in a container, since the filter might
+ * kill the caller.
  */
 static void
 shut_down_from_outside(ClientConnection *connection, pid_t pid)
@@ -284,8 +314,8 @@ shut_down_from_outside(ClientConnection *connection, pid_t pid)
 	if (copy >= 0)
 	{
 		/*
-		 * Otherwise the process ID, or the socket's number, may be another's
-		 * by now.
+		 * Check that the connection is still registered.  If it is not, the
+		 * process ID or the descriptor's number may have been reused.
 		 */
 		if ((pid_t) pg_atomic_read_u32(&connection->pid) == pid)
 			(void) shutdown(copy, SHUT_RDWR);
@@ -295,7 +325,10 @@ shut_down_from_outside(ClientConnection *connection, pid_t pid)
 #endif
 }
 
-/* Step 2. */
+/*
+ * Takes the second step of a dismissal: has the session's signal handler shut its socket down, and also tries
+ * to do so from outside, in case the process cannot run the handler.
+ */
 static void
 cut(ClientConnection *connection, pid_t pid)
 {
@@ -304,13 +337,18 @@ cut(ClientConnection *connection, pid_t pid)
 	shut_down_from_outside(connection, pid);
 }
 
+/* Returns whether the ticker is running, but has not published its state recently. */
 static bool
 ticker_hangs(void)
 {
 	return shared_state_worker_pid(WORKER_TICKER) != 0 && !shared_state_is_live(&shared_state->published);
 }
 
-/* The restart after a switchover waits for this session, which is to hear of the successor. */
+/*
+ * Returns whether the process is the session that has requested the switchover by which this primary has
+ * resigned.  That session is not dismissed: it still has to report the successor to its client, and the
+ * restart waits for that.
+ */
 static bool
 is_requester(pid_t pid)
 {
@@ -318,9 +356,13 @@ is_requester(pid_t pid)
 }
 
 /*
- * Does an unmarked session wait for something that may never come?  The commits that nobody confirms
- * keep their locks.  On a server that could not restart, or whose ticker hangs, anything may block
- * a statement before it is known to write: the log, for one, gets it first.
+ * Returns whether a session that is not marked as a writer waits for something that may never come, and so
+ * should be dismissed too.  It must have been in the same transaction for STUCK_NS.
+ *
+ * Normally only waits for a lock or for the standbys count, because commits that no standby confirms keep
+ * their locks.  On a server that has failed to restart, or whose ticker hangs, every state counts except
+ * waiting for the client.  There, anything may block a statement before it is known to write; it is written
+ * to the log first, for example.
  */
 static bool
 is_stuck(ClientConnection *connection, ServerProcess process, uint64 now_ns)
@@ -343,7 +385,10 @@ is_stuck(ClientConnection *connection, ServerProcess process, uint64 now_ns)
 	return event == WAIT_EVENT_SYNC_REP || wait_event_class(event) == PG_WAIT_LOCK;
 }
 
-/* A dismissal that has begun is completed, even if the lease has returned. */
+/*
+ * Takes the next step of dismissal for each connection that needs it.  New dismissals begin only if "is_due".
+ * A dismissal that has begun is completed, even if the lease has returned.
+ */
 static void
 look_at_connections(bool is_due, uint64 now_ns)
 {
@@ -369,8 +414,10 @@ look_at_connections(bool is_due, uint64 now_ns)
 }
 
 /*
- * The lapse counts from this look, not from the end of the lease.  So a host that was suspended has
- * the time to renew its lease.
+ * The handler of SIGALRM: notes when the lease has lapsed, dismisses clients, and sets the timer again.
+ *
+ * A lapse counts from the first check that sees it, not from the end of the lease.  That gives a host that
+ * was suspended the time to renew its lease.
  */
 static void
 look(SIGNAL_ARGS)
@@ -405,7 +452,10 @@ dismissal_watch(void)
  * ----------
  */
 
-/* Tells the commits that wait.  Returns whether a session has yet to tell its client. */
+/*
+ * Sends SIGTERM to each session whose commit waits for the standbys, so that it tells its client that the
+ * outcome is unknown.  Returns whether any session that was sent SIGTERM is still connected.
+ */
 static bool
 tell_waiting_commits(void)
 {
@@ -425,7 +475,11 @@ tell_waiting_commits(void)
 	return is_telling;
 }
 
-/* The restart ends all processes but those that wait for a disk, which need not report that wait. */
+/*
+ * Gives the sessions whose commits wait a moment to tell their clients.  Then disconnects the clients of all
+ * processes that may be waiting for a disk, because the restart cannot end those.  A process without a wait
+ * event counts too, since not every wait for a disk is reported.
+ */
 void
 dismissal_finish(void)
 {

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * dismissal.h
- *		Clients leave a primary that may have been replaced.
+ *		Disconnects ("dismisses") the clients of a primary that may have been replaced, so that they look
+ *		for the new one.
  *
  * dismissal.c explains the design.
  *
@@ -10,32 +11,45 @@
 #ifndef PG_LEADER_DISMISSAL_H
 #define PG_LEADER_DISMISSAL_H
 
-/* Postmaster: install the hook in _PG_init(), and later create the shared memory. */
+/*
+ * For the postmaster.  dismissal_install() installs the log hook in _PG_init().  dismissal_size() returns how
+ * much shared memory is needed, and dismissal_prepare() creates it.
+ */
 extern void dismissal_install(void);
 extern Size dismissal_size(void);
 extern void dismissal_prepare(void);
 
-/* Any process, async-signal-safe: should clients look for another primary now? */
+/*
+ * Returns whether this primary has lacked its lease for so long that its clients should look for another
+ * primary.  For any process; async-signal-safe.
+ */
 extern bool dismissal_is_due(void);
 
-/* Backend or walsender, after authentication: this connection can be dismissed. */
+/* Registers the connection of this backend or walsender, after authentication, so that it can be dismissed. */
 extern void dismissal_admit(void);
 
-/* This process has disconnected its client, but goes on. */
+/* Unregisters the connection of a process that has disconnected its client, but goes on running. */
 extern void dismissal_forget(void);
 
-/* This session has no use for a former primary, from now until it ends. */
+/*
+ * Marks this session as one that needs the current primary, for instance because it writes.  The mark lasts
+ * until the session ends.  A marked session is disconnected as soon as dismissal is due.
+ */
 extern void dismissal_mark(void);
 
-/* Likewise, before a statement that writes.  Ends the session if dismissal is due. */
+/* Marks this session before a statement that writes, and ends it with FATAL if dismissal is already due. */
 extern void dismissal_check_write(void);
 
-/* A worker without a database: watch the lease for the rest of this process's life.  Takes over SIGALRM. */
+/*
+ * Starts a timer that watches the lease, and dismisses clients when that is due, for as long as this process
+ * runs.  For a worker without a database connection, because it takes over SIGALRM.
+ */
 extern void dismissal_watch(void);
 
 /*
- * Failover worker, before the restart that ends the watch and all sessions: tell the clients whose
- * commits are in doubt, and disconnect those whose processes may be unable to end.
+ * Tells the clients whose commits are waiting that the outcome is unknown, and disconnects the clients whose
+ * processes may be unable to exit.  The failover worker calls this before the restart of a deposed primary,
+ * which ends the watch and all sessions.
  */
 extern void dismissal_finish(void);
 

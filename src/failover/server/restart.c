@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * restart.c
- *		Restarts the server in place: the postmaster re-executes itself, and
- *		keeps its process id.
+ *		Restarts the server in place: the postmaster re-executes itself, and keeps its process ID.
  *
  * Runs in the postmaster.
  *
@@ -30,27 +29,29 @@
 #define DESCRIPTORS			"/proc/self/fd"
 #define PID_FILE			"postmaster.pid"
 
-/* Longest command line, and most arguments, ours included. */
+/* The greatest length of the command line, and number of arguments, including those that a restart has added. */
 #define COMMAND_LINE_MAX	65536
 #define ARGUMENTS_MAX		1024
 
+/* How long restart_end_children() waits. */
 #define CHILDREN_LIMIT_MS	20000
 
-/* Standard output and error, before a logging collector took them over. */
+/* Copies of the standard output and error from before a logging collector took them over, or -1. */
 static int	first_output = -1;
 static int	first_error = -1;
 
 static const int stop_signals[] = {SIGTERM, SIGINT, SIGQUIT};
 
-/* The last of these signals that has arrived; 0: none. */
+/* The signal of the last request to stop that has arrived, or 0 if none has. */
 static volatile sig_atomic_t stop_signal = 0;
 static volatile sig_atomic_t is_reload_pending = false;
 
 static const RestartObserver *restart_observer = NULL;
 
 /*
- * Remembers a request to stop, and passes it on.  From PostgreSQL 16 on, the postmaster's handlers only set a private
- * flag for its main loop, to which it does not return before the restart.
+ * Records a request to stop, and lets PostgreSQL's handler run too.  The record is needed because, from
+ * PostgreSQL 16 on, that handler only sets a private flag for the postmaster's main loop, to which the
+ * postmaster does not return before the restart.
  */
 static bool
 note_stop(int signal_number)
@@ -68,7 +69,7 @@ restart_prepare(void)
 		signal_hook_filter(stop_signals[i], note_stop);
 }
 
-/* Returns how many there are, or 0, with errno. */
+/* Reads this process's command line into "arguments".  Returns the number of arguments, or 0 with errno set. */
 static int
 read_arguments(char **arguments)
 {
@@ -88,8 +89,12 @@ read_arguments(char **arguments)
 }
 
 /*
- * The server has left the directory in which it was started, so that relative
- * paths lead nowhere.  Of an option that stands twice, the last counts.
+ * Appends an option and its value to the "count" arguments, unless they are there already.  Returns the new
+ * count.
+ *
+ * The caller uses this to add absolute paths, since the server has left the directory in which it was
+ * started, and relative paths no longer work.  The original option can stay: if an option is given twice, the
+ * last one counts.
  */
 static int
 add_option(char **arguments, int count, const char *option, const char *value)
@@ -104,7 +109,10 @@ add_option(char **arguments, int count, const char *option, const char *value)
 	return count;
 }
 
-/* The server inherits it from "pg_leaderctl run", and it keeps other containers out of the volume. */
+/*
+ * Returns whether the entry "name" of /proc/self/fd is the lock on the data volume.  The server inherits that
+ * lock from "pg_leaderctl run", and it keeps other containers from using the volume.
+ */
 static bool
 is_volume_lock(DIR *directory, const char *name)
 {
@@ -113,7 +121,7 @@ is_volume_lock(DIR *directory, const char *name)
 	return readlinkat(dirfd(directory), name, path, sizeof(path) - 1) > 0 && pg_str_endswith(path, "/" RUN_LOCK_FILE);
 }
 
-/* But for that lock, and the standard ones. */
+/* Calls "visit" for each open file descriptor, except the three standard ones and the lock on the data volume. */
 static void
 visit_descriptors(void (*visit) (int fd))
 {
@@ -131,14 +139,17 @@ visit_descriptors(void (*visit) (int fd))
 		closedir(directory);
 }
 
-/* Shared memory, sockets and files end with them. */
+/* Has exec() close the descriptor, which releases the shared memory, socket or file behind it. */
 static void
 close_on_exec(int fd)
 {
 	(void) fcntl(fd, F_SETFD, FD_CLOEXEC);
 }
 
-/* The number stays in use, as the postmaster closes it if it exits. */
+/*
+ * If the descriptor is a listening socket, closes the socket, so that clients are refused. /dev/null takes
+ * its place, because the postmaster closes that descriptor number if it exits.
+ */
 static void
 stop_listening(int fd)
 {
@@ -153,7 +164,10 @@ stop_listening(int fd)
 	close(nowhere);
 }
 
-/* A program that runs is killed, and the next start goes on with the work. */
+/*
+ * Handles a request to stop while the postmaster works alone: removes the PID file, and exits.  A program
+ * that the postmaster is running, such as pg_rewind, is killed, and the next start resumes the work.
+ */
 static void
 exit_at_once(int signal_number)
 {
@@ -186,6 +200,7 @@ restart_suspend_service(void)
 		exit_at_once(stop_signal);
 }
 
+/* Points the standard output and error back to where they went before a logging collector took them over. */
 static void
 restore_output(void)
 {
@@ -195,7 +210,11 @@ restore_output(void)
 		(void) dup2(first_error, STDERR_FILENO);
 }
 
-/* The logging collector exits last, when all processes, this one too, have closed their ends of its pipe. */
+/*
+ * Makes the remaining children believe that the postmaster has died, and reaps them.  The output is restored
+ * first, because the logging collector exits only when all processes, including this one, have closed their
+ * ends of its pipe.
+ */
 bool
 restart_end_children(void)
 {
@@ -253,9 +272,11 @@ restart_server(void)
 	restore_output();
 
 	/*
-	 * A request to stop that comes now waits for the new program's handlers,
-	 * which unblock signals.  Before them it would kill the process, and
-	 * leave its PID file.  One that has come already is passed on likewise.
+	 * Block all signals across exec().  A request to stop then stays pending
+	 * until the new postmaster has installed its handlers and unblocks
+	 * signals.  If it were delivered earlier, it would kill the process and
+	 * leave the PID file behind.  A request that has already arrived is
+	 * raised again, so that it is pending too.
 	 */
 	sigfillset(&all);
 	(void) sigprocmask(SIG_SETMASK, &all, NULL);

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * shutdown.c
- *		How far a shutdown has come, and a stopped primary's resignation.
+ *		Finds out how far a shutdown has come, and sends the resignation of a primary that has stopped.
  *
  * The first part runs in any process; the second, in the sender and the postmaster.
  *
@@ -26,7 +26,7 @@
 #include "storage/shmem.h"
 #include "utils/pidfile.h"
 
-/* A postmaster that stops has told all of its processes by then. */
+/* A postmaster that shuts down has signaled all of its processes within this time. */
 #define ALL_ARE_TOLD_NS			CLOCK_NS_PER_S
 
 /* ----------
@@ -46,7 +46,10 @@ shutdown_has_closed(void)
 	return shutdown_is_deferred() && lifecycle_has(GATE_CLOSED);
 }
 
-/* The launcher ends its workers with the same signal, and waits for them, to start them again. */
+/*
+ * Returns whether a worker that has received SIGTERM may exit.  Whether the server is shutting down has to be
+ * checked, because the launcher also sends SIGTERM, when it restarts its workers, and then waits for them.
+ */
 bool
 shutdown_may_exit(void)
 {
@@ -54,7 +57,10 @@ shutdown_may_exit(void)
 		shared_state_worker_pid(WORKER_FAILOVER) == 0 || !shutdown_has_begun();
 }
 
-/* The postmaster notes it before it tells the first of its processes. */
+/*
+ * Returns whether the status line of postmaster.pid says "stopping".  The postmaster writes that before it
+ * signals the first of its processes.
+ */
 bool
 shutdown_has_begun(void)
 {
@@ -87,26 +93,22 @@ shutdown_is_under_way(void)
 }
 
 /* ----------
- * What the postmaster tells the other nodes when a primary has stopped
+ * The resignation that the postmaster sends when a primary has stopped
  *
- * A primary that stops sends its standbys all of its WAL, the last record after
- * its workers have ended.  Had these resigned, a standby would have been elected
- * before it has that record, and the former primary would have to be rewound.  So
- * the sender leaves its resignation (exit_resignation.h) here, and the postmaster sends
- * it when it exits.
+ * A primary that stops sends its standbys all of its WAL, and the last record only after its workers have
+ * ended.  If the workers resigned, a standby would be elected before it has that record, and the former
+ * primary would have to be rewound.  So the sender leaves its resignation (exit_resignation.h) in shared
+ * memory, and the postmaster sends it when it exits.
  *
- * Shared memory; the sender writes, once, and the postmaster reads when the sender
- * has ended.
- *
- * The sender prepares it, and the postmaster sends it.  Nothing here fails: without
- * the notice the others wait for their election timeout.
+ * No lock is needed: the sender writes once, and the postmaster reads only after the sender has ended.
+ * Failures are ignored, since without the resignation the other nodes merely wait for their election timeout.
  * ----------
  */
 
 typedef struct ShutdownNotice
 {
 	PeerAddress source;
-	int			count;			/* complete ones */
+	int			count;			/* of completely written datagrams */
 	struct
 	{
 		PeerAddress address;
@@ -122,7 +124,10 @@ shutdown_notice_size(void)
 	return sizeof(ShutdownNotice);
 }
 
-/* Postmaster: all other processes have ended. */
+/*
+ * Sends the datagrams that the sender has left.  This is an exit callback, which acts only in the postmaster,
+ * when all other processes have ended.
+ */
 static void
 send_notice(int code, Datum argument)
 {

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * shutdown.h
- *		How far a shutdown has come, and a stopped primary's resignation.
+ *		Finds out how far a shutdown has come, and sends the resignation of a primary that has stopped.
  *
- * A primary whose server shuts down leads until its data is written (switchover.h), so its
- * workers have to stay for that long.
+ * A primary whose server shuts down remains the leader until it has written its data (switchover.h), so its
+ * workers have to keep running for that long.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,33 +14,42 @@
 #include "members/peers.h"
 #include "wire/wire.h"
 
-/* Has the postmaster begun any kind of shutdown?  Reads a file. */
+/* Returns whether the postmaster has begun any kind of shutdown.  This reads postmaster.pid. */
 extern bool shutdown_has_begun(void);
 
 /*
- * Failover worker: is the postmaster ending all sessions and workers?  It tells them
- * one by one, so this waits for the caller's turn, 1 s at most.  False also in a smart
- * shutdown that still waits for sessions.
+ * Returns whether the postmaster is ending all sessions and workers.  It signals them one by one, so during a
+ * shutdown this waits up to 1 s for the caller's own SIGTERM.  The result is false in a smart shutdown that
+ * still waits for sessions.  For the failover worker.
  */
 extern bool shutdown_is_under_way(void);
 
-/* Any process, async-signal-safe: is this a primary that has to close first? */
+/*
+ * Returns whether this server is a primary, whose workers must not exit in a shutdown until it has written
+ * its data.  For any process; async-signal-safe.
+ */
 extern bool shutdown_is_deferred(void);
 
-/* Likewise: has it closed, so that the postmaster is to tell the others? */
+/*
+ * Returns whether this is a stopping primary that has written its data, so that the postmaster is to send the
+ * resignation when it exits.  For any process; async-signal-safe.
+ */
 extern bool shutdown_has_closed(void);
 
 /*
- * Workers that were told to end: may they?  A primary needs them until its
- * sessions have ended and its data is written.
+ * Returns whether a worker that has received SIGTERM may exit now.  A primary that shuts down needs its
+ * workers until its sessions have ended and its data is written.
  */
 extern bool shutdown_may_exit(void);
 
-/* Postmaster: how much shared memory this takes; and when that is made. */
+/* For the postmaster: the size of the shared memory that holds the resignation, and the creation of that memory. */
 extern Size shutdown_notice_size(void);
 extern void shutdown_notice_prepare(void);
 
-/* Sender: where the datagrams are to come from, and each of them. */
+/*
+ * The sender leaves the resignation for the postmaster with these: first the address from which it is to be
+ * sent, and then one datagram for each other node.
+ */
 extern void shutdown_notice_begin(const PeerAddress *source);
 extern void shutdown_notice_add(const PeerAddress *address, const uint8_t *datagram);
 

@@ -15,7 +15,7 @@
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
 
-/* A rejoin runs before there is shared memory. */
+/* Holds the state during a rejoin, which the postmaster runs before there is shared memory. */
 static Lifecycle postmaster_life;
 
 bool

@@ -13,8 +13,8 @@
 #include "shared/lifecycle_rules.h"
 
 /*
- * Make and log the transition that these events bring about, and wake those who wait
- * for it.  False: there is none in the present state.
+ * Makes the transition that the given events cause in the present state, logs it, and wakes the processes
+ * that wait for a change of state.  Returns false if these events cause no transition.
  */
 extern bool transition_make(ServerSet events);
 

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * turn.h
- *		What the failover worker knows in one turn of its loop.
+ *		What the failover worker knows in one turn, that is, one iteration, of its main loop.
  *
- * Each state has an action, which does the next thing that is to be done, and returns
- * the milliseconds until the next turn.  It keeps nothing that a new worker would need.
+ * Each server state has an action, which takes the next step that is due, and returns the milliseconds until
+ * the next turn.  An action keeps nothing in local memory that a restarted worker would need.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,21 +13,30 @@
 
 #include "shared/shared_state.h"
 
-/* While something is under way that wakes nobody. */
+/* The time until the next turn while the worker polls for something urgent that does not set its latch. */
 #define TURN_URGENT_MS		1
 
-/* While the progress of something is watched or recorded. */
+/* The time until the next turn while the progress of something is watched or recorded. */
 #define TURN_WATCH_MS		100
 
+/* The time until the next turn while there is nothing to do. */
 #define TURN_IDLE_MS		1000
 
+/* The copies of shared state that the worker takes at the beginning of a turn. */
 typedef struct Turn
 {
 	uint64		now_ns;
 	Lifecycle	life;
 	PublishedState published;
-	uint64		granted_timeline;	/* 0: none */
-	int32		leader_id;		/* RAFT_NO_NODE also if this node leads */
+
+	/* The timeline to which this server may be promoted, or 0 if none. */
+	uint64		granted_timeline;
+
+	/*
+	 * The leader to follow; RAFT_NO_NODE if there is none, or it is this
+	 * node.
+	 */
+	int32		leader_id;
 } Turn;
 
 #endif							/* PG_LEADER_TURN_H */

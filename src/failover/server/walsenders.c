@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * walsenders.c
- *		The processes that send this server's WAL, and what they know.
+ *		What the walsenders know about the members' copies of the WAL, and the commit position that follows
+ *		from that.
  *
  * Runs in any process that has shared memory.
  *
@@ -16,13 +17,17 @@
 #include "shared/members.h"
 #include "shared/shared_state.h"
 
-/* What is known of a node's stream; all zero: it has none. */
+/* What is known of the WAL stream to one node.  All fields are zero if the node has no stream. */
 typedef struct StreamProgress
 {
 	uint64		incarnation;
 	WalSenderProgress sender;
 } StreamProgress;
 
+/*
+ * Returns the progress of the walsender that serves a node, with the incarnation as which the node has
+ * connected.
+ */
 static StreamProgress
 read_stream(int32 node_id)
 {
@@ -34,12 +39,16 @@ read_stream(int32 node_id)
 	if (!wal_sender_read(pid, &stream.sender))
 		return none;
 
-	/* The incarnation is this walsender's, unless another has taken over. */
+	/*
+	 * The incarnation belongs to the walsender that was just read only if no
+	 * other walsender has replaced it meanwhile, so check that afterwards.
+	 */
 	stream.incarnation = pg_atomic_read_u64(&failover->incarnations[node_id]);
 	pg_read_barrier();
 	return (pid_t) pg_atomic_read_u32(&failover->followers[node_id]) == pid ? stream : none;
 }
 
+/* Like read_stream(), but ignores the stream of an incarnation that the membership does not contain. */
 static StreamProgress
 read_member_stream(int32 node_id)
 {
@@ -84,7 +93,14 @@ walsenders_confirmed_by(int32 node_id, uint64 incarnation)
 	return stream.incarnation == incarnation ? stream.sender.flushed : InvalidXLogRecPtr;
 }
 
-/* "flushed" must have been read before the rule is, which happens here. */
+/*
+ * Returns up to where the WAL is committed according to the standbys' reports and the commit rule in force.
+ * "own_lsn" is the end of the first record of this primary's timeline, and "flushed" is how far the primary
+ * has flushed.  With "needs_replay", a standby's copy counts only as far as it is replayed.
+ *
+ * The caller must have read "flushed" before this function reads the rule, because a change of the membership
+ * carries over only the WAL that was flushed when the rule changed.
+ */
 static XLogRecPtr
 count_copies(XLogRecPtr own_lsn, XLogRecPtr flushed, bool needs_replay)
 {
@@ -107,8 +123,9 @@ count_copies(XLogRecPtr own_lsn, XLogRecPtr flushed, bool needs_replay)
 }
 
 /*
- * PostgreSQL's own count is not used: it goes by names, and by whichever
- * synchronous_standby_names each walsender has read.
+ * Counts the standbys' copies, and advances and returns the commit position.  PostgreSQL's own count is not
+ * used, because it identifies standbys by name, and depends on whichever value of synchronous_standby_names
+ * each walsender has read.
  */
 XLogRecPtr
 walsenders_committed(void)
@@ -126,12 +143,20 @@ walsenders_committed(void)
 	if (timeline != pg_atomic_read_u64(&failover->granted_timeline))
 		return InvalidXLogRecPtr;
 
-	/* The first record of the timeline is flushed before recovery ends. */
+	/*
+	 * The first caller after the promotion sets the position that a quorum
+	 * must reach before anything counts as committed.  The flush position
+	 * will do, since the timeline's first record is flushed before recovery
+	 * ends.
+	 */
 	if (own_lsn == 0 && pg_atomic_compare_exchange_u64(&failover->own_lsn, &own_lsn, flushed))
 		own_lsn = flushed;
 	counted = count_copies(own_lsn, flushed, false);
 
-	/* A standby that disconnects takes its report along, but not the WAL. */
+	/*
+	 * Only ever raise the stored position.  The report of a standby that
+	 * disconnects no longer counts, but the standby still has the WAL.
+	 */
 	while (known < counted && !pg_atomic_compare_exchange_u64(&failover->committed, &known, counted))
 		;
 	return Max(known, counted);
