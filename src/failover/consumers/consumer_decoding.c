@@ -16,7 +16,7 @@
 #include "internals/decoding_hook.h"
 #include "internals/server_slot.h"
 
-/* Records that end here or before need no further look. */
+/* The last commit position that this process has seen.  Records that end at or before it need no further check. */
 static XLogRecPtr known_committed = InvalidXLogRecPtr;
 
 /* Waits until the WAL up to "end" is committed, or until the client has ended the stream. */
@@ -29,8 +29,9 @@ await_commit(struct LogicalDecodingContext *context, XLogRecPtr end)
 	while (!consumer_stream_is_ending())
 	{
 		/*
-		 * The record has been replayed, so it is in the history of later
-		 * timelines, too.
+		 * Ask about the server's current timeline.  The record has been
+		 * written or replayed here, so it is in that timeline's history even
+		 * if it belongs to an earlier one.
 		 */
 		TimeLineID	timeline = consumer_gate_timeline();
 		bool		is_final;
@@ -58,8 +59,9 @@ admit_record(struct LogicalDecodingContext *context, XLogRecPtr end)
 	slot_sessions_check_use();
 
 	/*
-	 * PostgreSQL's synchronization of slots delivers nothing, and a promotion
-	 * waits for its end.
+	 * PostgreSQL's own synchronization of slots does not wait here.  It
+	 * delivers nothing to a consumer, and waiting would hold up a promotion,
+	 * which waits for the synchronization to end.
 	 */
 	if (end > known_committed && !server_slot_is_syncing())
 		await_commit(context, end);

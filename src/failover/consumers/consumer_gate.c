@@ -1,31 +1,31 @@
 /*-------------------------------------------------------------------------
  *
  * consumer_gate.c
- *		Consumers get no WAL that a majority lacks.
+ *		Keeps consumers from getting WAL that a majority of the nodes lacks.
  *
- * A consumer is whatever reads WAL and is no member: logical decoding, pg_receivewal, a
- * standby outside the cluster.  PostgreSQL serves it all that is flushed, though a failover
- * may lose that.  The consumer would then have changes that the database never had, and could
- * not follow the next primary.
+ * A consumer is any reader of WAL that is not a member: logical decoding, pg_receivewal, or a standby outside
+ * the cluster.  PostgreSQL serves it all WAL that is flushed, although a failover may lose some of that.  The
+ * consumer would then have changes that the database never had, and could not follow the next primary.
  *
- * So each consumer is held at the commit position, consumer_gate_limit().  A primary counts
- * its standbys' reports; a standby has the position from the last heartbeat.  Once the cluster
- * has left a timeline, its limit is the fork, for ever, and who wants more gets an error.
+ * So each consumer is held at the commit position, which consumer_gate_limit() returns.  A primary computes
+ * it from its standbys' reports; a standby has it from the last heartbeat.  Once the cluster has left a
+ * timeline, the limit of that timeline is the fork, for ever, and a consumer that wants more gets an error.
  *
- * Logical decoding is held before each record (internals/decoding_hook.h), so that no plugin or
- * SQL function can get around it.  A physical stream is held in the walsender's output
- * (internals/client_output.h), and passed on in whole records.  Base backups and pg_leader's own
- * tools are exempt, as a primary may need them to get its quorum back.
+ * Logical decoding is held before each record (internals/decoding_hook.h), so that no plugin or SQL function
+ * can get around the limit.  A physical stream is held in the walsender's output (internals/client_output.h),
+ * and passed on in whole records.  Base backups and pg_leader's own tools are exempt, as a primary may need
+ * them to get its quorum back.
  *
- * Without a quorum a consumer waits, and "note" says so.  A primary that may have been replaced
- * dismisses it once (server/dismissal.c).  Otherwise only a shutdown ends that wait: the cluster
- * has no primary meanwhile, so no consumer may delay it for long.
+ * Without a quorum a consumer waits, and "note" says so.  A primary that may have been replaced disconnects
+ * it once (server/dismissal.c).  Otherwise only a shutdown ends that wait: the cluster has no primary during
+ * a shutdown, so no consumer may delay it for long.
  *
- * This file has the limit and the wait, which all consumers share.  consumer_stream.c holds a
- * physical stream, consumer_decoding.c holds logical decoding, and consumer_shutdown.c ends
- * the walsender of a consumer that delays a shutdown.
+ *	this file				the limit and the wait, which all consumers share
+ *	consumer_stream.c		holds back a physical stream, which whole_records.c cuts
+ *	consumer_decoding.c		holds back logical decoding
+ *	consumer_shutdown.c		ends the walsender of a consumer that delays a shutdown
  *
- * That a consumer's slot survives a failover is the matter of slots/.
+ * slots/ makes a consumer's replication slot survive a failover.
  *
  *-------------------------------------------------------------------------
  */
@@ -52,16 +52,26 @@
 #include "utils/guc.h"
 #include "utils/wait_event.h"
 
-/* Nothing wakes a waiter for a smart shutdown, or for a history file that arrives. */
+/*
+ * The longest sleep of a waiting consumer.  It has to poll, because nothing wakes it when a smart shutdown
+ * begins or a history file arrives.
+ */
 #define LOOK_INTERVAL_MS		1000
 
-/* A wait shows in "note" after so long, and until its process has missed two looks. */
+/*
+ * A wait is reported in "note" once it has lasted LONG_WAIT_NS.  The waiting process renews the report each
+ * time it wakes up, and the report expires NOTE_LASTS_NS after the last renewal.
+ */
 #define LONG_WAIT_NS			(3 * CLOCK_NS_PER_S)
 #define NOTE_LASTS_NS			(2 * LOOK_INTERVAL_MS * CLOCK_NS_PER_MS)
 
+/* How often a member's walsender that delays its exit checks whether the last WAL is committed. */
 #define REPORT_INTERVAL_MS	5
 
-/* A slot that fails over would let its consumer resume beyond WAL that was lost. */
+/*
+ * Consumers are held if commits wait for a quorum, and also if slots fail over: such a slot would otherwise
+ * let its consumer resume beyond WAL that the failover has lost.
+ */
 bool
 consumer_gate_is_on(void)
 {
@@ -79,6 +89,11 @@ consumer_gate_timeline(void)
 	return timeline;
 }
 
+/*
+ * Returns the latest commit position that this server knows, with its timeline.  A primary counts its
+ * standbys' reports.  A standby, or a primary without a committed record of its own, uses what the ticker has
+ * published.
+ */
 static RaftPosition
 read_committed(void)
 {
@@ -93,7 +108,10 @@ read_committed(void)
 	committed = shared_state->published.committed;
 	shared_state_unlock();
 
-	/* A standby that has heard of no leader since its start. */
+	/*
+	 * A standby that has heard from no leader since its start falls back on
+	 * the commit position that it has recorded on disk.
+	 */
 	if (committed.timeline == 0 && RecoveryInProgress())
 	{
 		RaftPosition recorded = progress_read_committed();
@@ -105,8 +123,9 @@ read_committed(void)
 }
 
 /*
- * Where the history of a later timeline leaves that one; 0 if it never was on it.  False if
- * this server lacks that history so far, for which PostgreSQL makes up one without parents.
+ * Sets *fork to the position at which the history of timeline "later" leaves "timeline", or to 0 if
+ * "timeline" is not among its ancestors.  Returns false if this server does not have the history file of
+ * "later" yet; PostgreSQL then makes up a history without ancestors.
  */
 static bool
 find_fork(TimeLineID timeline, TimeLineID later, XLogRecPtr *fork)
@@ -154,7 +173,11 @@ consumer_gate_refuse(TimeLineID timeline)
 			 errhint("Connect again.")));
 }
 
-/* A smart shutdown would wait for this session, and the session for standbys that are gone. */
+/*
+ * Raises an error if the server is shutting down, and the consumer has already waited for as long as it may
+ * delay a shutdown.  Otherwise a smart shutdown would wait for this session, and the session for standbys
+ * that may be gone.
+ */
 static void
 check_shutdown(uint64 waited_ns)
 {
@@ -165,7 +188,10 @@ check_shutdown(uint64 waited_ns)
 				 errdetail("The next WAL is not known to be on a majority of the nodes.")));
 }
 
-/* The caller of a walsender's sleep has to ask for a reply before the timeout. */
+/*
+ * Returns how long one sleep may last.  A walsender sleeps for only a fraction of wal_sender_timeout, because
+ * it has to ask its client for a reply before that timeout expires.
+ */
 static long
 sleep_time_ms(void)
 {
@@ -183,8 +209,11 @@ consumer_gate_is_holding(void)
 }
 
 /*
- * If all is committed, what is missing is the rest of a record that is not flushed yet.  Where
- * the primary's copy is enough, no standby's report will tell of that.
+ * Returns the condition variable that is signaled when the consumer's limit, now at "limit", may have grown.
+ *
+ * That is normally a change of the commit position.  But if all flushed WAL is committed, the consumer lacks
+ * only the rest of a record that is not flushed yet.  Then it waits for a flush, because no standby's report
+ * would wake it in a cluster where the primary's own copy is enough for a commit.
  */
 static ConditionVariable *
 choose_event(XLogRecPtr limit)
@@ -216,7 +245,10 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 	consumer_shutdown_check();
 	check_shutdown(now_ns - wait->since_ns);
 
-	/* As PostgreSQL does where decoding waits, also within a transaction. */
+	/*
+	 * Reload the configuration even within a transaction, as PostgreSQL does
+	 * where logical decoding waits for WAL.
+	 */
 	if (ConfigReloadPending)
 	{
 		ConfigReloadPending = false;
@@ -233,13 +265,14 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 	ConditionVariableCancelSleep();
 
 	/*
-	 * What has set the latch may have been meant for the walsender's own
-	 * loop.
+	 * Set the latch again.  It was reset above, but that wakeup may have been
+	 * meant for the walsender's own loop.
 	 */
 	SetLatch(MyLatch);
 	return (events & WL_SOCKET_READABLE) != 0;
 }
 
+/* Returns whether the walsender with that process ID streams to a member of the cluster. */
 static bool
 serves_member(pid_t pid)
 {
@@ -251,6 +284,7 @@ serves_member(pid_t pid)
 	return false;
 }
 
+/* Returns whether any walsender serves a client that is not a member. */
 static bool
 has_consumer(void)
 {

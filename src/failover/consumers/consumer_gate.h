@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * consumer_gate.h
- *		How far consumers may read WAL, and their wait for more.
+ *		How far consumers, the readers of WAL that are not members, may read, and their wait for more.
  *
  * consumer_gate.c explains the design.
  *
@@ -13,43 +13,46 @@
 #include "access/xlogdefs.h"
 #include "internals/compat.h"
 
-/* One wait for the commit position.  It begins all zero, and needs no cleanup. */
+/* The state of one wait for the commit position to advance.  Initialize it to zero; it needs no cleanup. */
 typedef struct ConsumerWait
 {
 	uint64		since_ns;
 } ConsumerWait;
 
-/* Are consumers held at the commit position at all? */
+/* Returns whether the settings ask for consumers to be held at the commit position. */
 extern bool consumer_gate_is_on(void);
 
-/* The timeline that this server writes or replays. */
+/* Returns the timeline that this server writes or replays. */
 extern TimeLineID consumer_gate_timeline(void);
 
 /*
- * Up to where consumers may have the WAL of that timeline and its ancestors; 0 until a
- * record of it is known to be committed.  *is_final: the cluster has left the timeline
- * there, so the result will never grow.
+ * Returns up to where consumers may have the WAL of the given timeline and its ancestors.  That is 0 until a
+ * record of the timeline is known to be committed. *is_final is set if the cluster has left the timeline at
+ * that position, so that the result will never grow.
  */
 extern XLogRecPtr consumer_gate_limit(TimeLineID timeline, bool *is_final);
 
 /*
- * Sleep until the limit may no longer be the one that the caller has seen, or for a second.
- * Handles interrupts and reloads.  With "watches_client", also returns when the client has
- * sent something, and then true.  Raises an error if the wait delays a shutdown.
+ * Sleeps until consumer_gate_limit() may differ from "seen_limit", or for at most a second, and handles
+ * interrupts and reloads.  With "watches_client", also wakes up when the client has sent something, and
+ * returns true in that case only.  Raises an error if the wait delays a shutdown.
  */
 extern bool consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_limit,
 								bool watches_client);
 
-/* Any process: has a consumer been waiting for seconds? */
+/* Returns whether a consumer is waiting for a quorum, and has been for several seconds.  For any process. */
 extern bool consumer_gate_is_holding(void);
 
-/* The error for WAL beyond a final limit. */
+/* Raises the error for a consumer that wants WAL of a timeline beyond the point where the cluster has left it. */
 pg_noreturn extern void consumer_gate_refuse(TimeLineID timeline);
 
 /*
- * A member's walsender, at its exit.  A report counts only while its walsender lives, and in
- * a shutdown each one leaves when it has the last.  So if a commit takes several reports, this
- * waits for the others, or consumers would never get the shutdown checkpoint.
+ * Delays the exit of a member's walsender in a shutdown, until the last WAL is committed or no consumer is
+ * left, but only for a limited time.
+ *
+ * A standby's report counts only while its walsender runs, and in a shutdown each walsender exits as soon as
+ * its own standby has confirmed the last record.  If a commit needs several reports, they might thus never
+ * count at the same time, and consumers would never get the shutdown checkpoint.
  */
 extern void consumer_gate_keep_report(void);
 

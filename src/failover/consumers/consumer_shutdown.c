@@ -3,9 +3,11 @@
  * consumer_shutdown.c
  *		Keeps a consumer from delaying a shutdown for long.
  *
- * PostgreSQL writes its shutdown checkpoint when each logical consumer has confirmed all WAL,
- * and exits when each physical one has.  A consumer may be slow or gone, or held back for want
- * of a quorum; and meanwhile the cluster has no primary.  So its walsender ends after a while.
+ * PostgreSQL writes its shutdown checkpoint when each logical consumer has confirmed all WAL, and exits when
+ * each physical one has.  A consumer may be slow or gone, or held back for lack of a quorum, and meanwhile
+ * the cluster has no primary.  So the consumer's walsender is ended after a while.
+ *
+ * Runs in the walsenders that serve no member.
  *
  *-------------------------------------------------------------------------
  */
@@ -38,7 +40,10 @@ consumer_shutdown_limit_ms(void)
 	return Max(guc_election_timeout_min_ms, LEAST_LIMIT_MS);
 }
 
-/* The postmaster's signal that the checkpoint is written. */
+/*
+ * Notes the arrival of SIGUSR2, by which the postmaster tells walsenders that the shutdown checkpoint is
+ * written.  PostgreSQL's handler runs afterwards.
+ */
 static bool
 handle_last_cycle(int signal_number)
 {
@@ -46,14 +51,18 @@ handle_last_cycle(int signal_number)
 	return true;
 }
 
-/* PostgreSQL sets the latch. */
+/* Notes that this walsender's time to finish is over.  PostgreSQL's timeout code then sets the latch. */
 static void
 handle_timeout(void)
 {
 	is_overdue = true;
 }
 
-/* When the workers have ended, the checkpointer wakes each walsender, and awaits that state. */
+/*
+ * Returns whether a shutdown is now waiting for this walsender.  That happens at two points.  Once the
+ * background workers have ended, the checkpointer wakes each walsender, and waits until it has reached the
+ * phase "stopping".  And after the shutdown checkpoint, the postmaster waits for each walsender to exit.
+ */
 static bool
 delays_shutdown(void)
 {
@@ -81,12 +90,16 @@ consumer_shutdown_check(void)
 	}
 	else if (is_overdue)
 	{
-		/* To tell a client that does not read would block. */
+		/*
+		 * Do not send the error to the client, as that would block if the
+		 * client does not read.
+		 */
 		client_output_stop();
 		ereport(FATAL,
 				(errcode(ERRCODE_ADMIN_SHUTDOWN),
 				 errmsg("terminating replication connection because it delays the shutdown"),
-				 errdetail("The client has not confirmed the last WAL, or that WAL is not known to be on a majority of the nodes.")));
+				 errdetail("The client has not confirmed the last WAL, "
+						   "or that WAL is not known to be on a majority of the nodes.")));
 	}
 }
 

@@ -3,9 +3,9 @@
  * consumer_stream.c
  *		Holds back what the walsender of a consumer sends.
  *
- * WAL that may not go yet is kept here, and counts as pending output.  So the walsender reads no
- * further WAL, but its loop goes on with replies, keepalives and timeouts, and the wait is in
- * its attempt to flush.
+ * WAL that may not be sent yet is kept here, and counts as pending output.  So the walsender reads no further
+ * WAL, but its loop goes on handling replies, keepalives and timeouts.  It waits for the commit position when
+ * it tries to flush its output.
  *
  * Runs in the walsenders that serve no member.
  *
@@ -28,7 +28,7 @@
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
-/* Messages of the protocol. */
+/* Message types of PostgreSQL's frontend/backend protocol. */
 #define COPY_BOTH_RESPONSE	'W'
 #define COPY_DATA			'd'
 #define COPY_DONE			'c'
@@ -36,7 +36,10 @@
 #define ERROR_RESPONSE		'E'
 #define READY_FOR_QUERY		'Z'
 
-/* Within CopyData.  Each begins with a position; the first also has an end and a time. */
+/*
+ * Types of the replication messages within CopyData.  In both, a WAL position follows the type.  In WAL_DATA,
+ * the end of the WAL and a timestamp come next, and then the WAL itself.
+ */
 #define WAL_DATA			'w'
 #define KEEPALIVE			'k'
 #define WAL_DATA_HEADER		(1 + 3 * sizeof(int64))
@@ -44,14 +47,25 @@
 #define HISTORY_COMMAND		"TIMELINE_HISTORY"
 #define BACKUP_SLOT_PREFIX	"pg_basebackup_"
 
+/* The state of this walsender's current replication stream; all zero if it has none. */
 typedef struct Stream
 {
 	bool		is_active;
 	bool		is_ending;
-	bool		is_gated;		/* physical, and not exempt */
-	TimeLineID	timeline;		/* whose history has all of its WAL */
 
-	/* The WAL that is kept in "held"; none if these are equal. */
+	/*
+	 * Is WAL held back?  True for a physical stream whose client is not
+	 * exempt.
+	 */
+	bool		is_gated;
+
+	/* A timeline whose history contains all WAL of the stream. */
+	TimeLineID	timeline;
+
+	/*
+	 * The range of WAL that is held back in the buffer "held".  The two are
+	 * equal if nothing is held back.
+	 */
 	XLogRecPtr	held_start;
 	XLogRecPtr	held_end;
 	ConsumerWait wait;
@@ -61,14 +75,15 @@ static Stream stream;
 static StringInfoData held;
 static StringInfoData output;
 
+/* Returns whether the client is pg_basebackup or one of pg_leader's own tools, which get WAL without waiting. */
 static bool
 is_exempt(void)
 {
 	ServerSlot	slot;
 
 	/*
-	 * pg_basebackup may have been given another name, but then its slot
-	 * tells.
+	 * pg_basebackup may have been given another application_name, but the
+	 * name of its temporary slot still identifies it.
 	 */
 	if (server_slot_read_own(&slot) && slot.is_temporary &&
 		strncmp(NameStr(slot.name), BACKUP_SLOT_PREFIX, strlen(BACKUP_SLOT_PREFIX)) == 0)
@@ -85,8 +100,11 @@ is_holding(void)
 }
 
 /*
- * The stream is of this timeline or of an ancestor.  The server may turn to a later one,
- * whose history says nothing of what was read before.
+ * Initializes the state for a stream that begins, and decides whether its WAL is to be held back.
+ *
+ * The stream is of the server's current timeline or of an ancestor, so that timeline is remembered.  A later
+ * timeline, to which the server may switch, would not do: its history need not contain the WAL that was read
+ * before the switch.
  */
 static void
 begin_stream(void)
@@ -98,17 +116,25 @@ begin_stream(void)
 	stream.is_gated = (!server_slot_read_own(&slot) || !OidIsValid(slot.database)) && !is_exempt();
 	stream.timeline = consumer_gate_timeline();
 
-	/* A consumer that comes back to a former primary has no other to go to. */
+	/*
+	 * Have the consumer disconnected if this primary loses its lease for
+	 * long.  But a consumer that connects while clients are already being
+	 * disconnected has found no other primary, and so may stay.
+	 */
 	if (!is_exempt() && !dismissal_is_due())
 		dismissal_mark();
 }
 
+/* Takes the WAL of a message that the walsender wants to send, and keeps it until release_wal() passes it on. */
 static void
 hold_wal(const char *message, size_t length)
 {
 	uint64		start;
 
-	/* The stream would have a gap. */
+	/*
+	 * The walsender must not read more WAL while some is held back. Replacing
+	 * the held WAL would leave a gap in the stream.
+	 */
 	if (is_holding())
 		ereport(ERROR,
 				(errcode(ERRCODE_INTERNAL_ERROR),
@@ -122,7 +148,7 @@ hold_wal(const char *message, size_t length)
 	stream.held_end = stream.held_start + held.len;
 }
 
-/* Pass on as much of the held WAL as the limit allows. */
+/* Sends the client as much of the held WAL as consists of records that end at or before "limit". */
 static void
 release_wal(XLogRecPtr limit)
 {
@@ -142,7 +168,10 @@ release_wal(XLogRecPtr limit)
 	client_output_socket_put(COPY_DATA, output.data, output.len);
 }
 
-/* It overtakes the held WAL, so it must not tell of that. */
+/*
+ * Sends a keepalive while WAL is held back.  The keepalive overtakes that WAL, so its position is lowered to
+ * where the held WAL begins: the client must not learn of a position beyond what it may have.
+ */
 static void
 put_keepalive(const char *message, size_t length)
 {
@@ -155,13 +184,20 @@ put_keepalive(const char *message, size_t length)
 	client_output_socket_put(COPY_DATA, output.data, output.len);
 }
 
+/*
+ * Waits until a record of the timeline is committed, or the cluster has left it, so that a client may have
+ * its history.
+ */
 static void
 await_timeline(TimeLineID timeline)
 {
 	ConsumerWait wait = {0};
 	bool		is_final;
 
-	/* A client that waits for an answer sends nothing, unless it leaves. */
+	/*
+	 * Input from the client ends the wait.  A client that waits for an answer
+	 * sends nothing, unless it is disconnecting.
+	 */
 	while (consumer_gate_limit(timeline, &is_final) == InvalidXLogRecPtr && !is_final)
 	{
 		if (consumer_gate_sleep(&wait, timeline, InvalidXLogRecPtr, true))
@@ -171,13 +207,20 @@ await_timeline(TimeLineID timeline)
 	}
 }
 
-/* Before the result of a command, which has been parsed. */
+/*
+ * Runs before the walsender sends a result set, by when the command has been parsed.  Hides the guard
+ * standby.signal from a base backup, and delays the answer to TIMELINE_HISTORY until that timeline has a
+ * committed record.
+ */
 static void
 begin_result(void)
 {
 	const char *command = client_output_command();
 
-	/* A base backup tells its start before it sends a file. */
+	/*
+	 * A base backup sends its start position as a result set before it sends
+	 * any file, so this is early enough.
+	 */
 	if (wal_sender_own_phase() == WAL_SENDER_BACKUP)
 		standby_signal_hide();
 	if (command == NULL || is_exempt())
@@ -188,7 +231,10 @@ begin_result(void)
 		await_timeline((TimeLineID) strtoul(command + strlen(HISTORY_COMMAND), NULL, 10));
 }
 
-/* Before a message outside of a stream: notes that a stream or a result begins, or that a command has ended. */
+/*
+ * Sees each message that the walsender sends outside of a stream, and notes that a stream or a result set
+ * begins, or that a command has ended.
+ */
 static void
 watch_message(char type, const char *message)
 {
@@ -200,10 +246,17 @@ watch_message(char type, const char *message)
 		memset(&stream, 0, sizeof(stream));
 }
 
+/*
+ * Takes each message that the walsender sends within a stream.  WAL is held back, a keepalive is adjusted
+ * while WAL is held, and anything else is passed on.  CopyDone discards the held WAL.
+ */
 static void
 put_message_noblock(char type, const char *message, size_t length)
 {
-	/* A keepalive would tell of WAL that was left out. */
+	/*
+	 * Send no more data after CopyDone, as a keepalive would report a
+	 * position beyond WAL that was left out.
+	 */
 	if (type == COPY_DATA && stream.is_ending)
 		return;
 	if (type == COPY_DONE)
@@ -219,6 +272,10 @@ put_message_noblock(char type, const char *message, size_t length)
 		client_output_socket_put(type, message, length);
 }
 
+/*
+ * Replaces the walsender's flush of its output.  Passes on the held WAL that has become committed, and sleeps
+ * once if some remains held.  Returns 0, or EOF if the connection has failed.
+ */
 static int
 flush_if_writable(void)
 {
@@ -232,13 +289,20 @@ flush_if_writable(void)
 	if (client_output_socket_flush() != 0)
 		return EOF;
 
-	/* Otherwise the walsender's loop does the waiting. */
+	/*
+	 * Sleep only if the socket's buffer is empty.  Otherwise the walsender's
+	 * loop waits for the socket to become writable.
+	 */
 	if (is_holding() && !client_output_socket_is_pending())
 	{
 		if (is_final)
 			consumer_gate_refuse(stream.timeline);
 
-		/* The rest of a record may be long in coming, with no quorum missing. */
+		/*
+		 * If all held WAL is committed, only the rest of its last record is
+		 * missing.  That may take long without any lack of a quorum, so do
+		 * not count the time as a wait to be reported.
+		 */
 		if (limit >= stream.held_end)
 			memset(&stream.wait, 0, sizeof(stream.wait));
 		(void) consumer_gate_sleep(&stream.wait, stream.timeline, limit, true);
@@ -246,7 +310,10 @@ flush_if_writable(void)
 	return 0;
 }
 
-/* In each turn of a streaming walsender: ends it if it has delayed a shutdown for too long. */
+/*
+ * Runs in each iteration of a streaming walsender's loop, and ends the walsender if it has delayed a shutdown
+ * for too long.
+ */
 static void
 take_turn(void)
 {

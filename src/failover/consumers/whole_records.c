@@ -18,7 +18,10 @@ page_header_size(XLogRecPtr page, int segment_size)
 	return XLogSegmentOffset(page, segment_size) == 0 ? SizeOfXLogLongPHD : SizeOfXLogShortPHD;
 }
 
-/* Where so many bytes of a record end, with their padding and the page headers between. */
+/*
+ * Returns the position after "length" bytes of a record that begin at "position", allowing for the record's
+ * padding and for the page headers in between.
+ */
 static XLogRecPtr
 skip_bytes(XLogRecPtr position, uint32 length, int segment_size)
 {
@@ -37,7 +40,10 @@ skip_bytes(XLogRecPtr position, uint32 length, int segment_size)
 	return position;
 }
 
-/* The end of the record that begins or goes on at that position; "wal" points there. */
+/*
+ * Returns the end of the record that begins or continues at "position".  "wal" points to the bytes from that
+ * position up to "end".  If they are too few to contain the record's length, returns "end".
+ */
 static XLogRecPtr
 record_end(const char *wal, XLogRecPtr position, XLogRecPtr end, int segment_size)
 {
@@ -54,7 +60,10 @@ record_end(const char *wal, XLogRecPtr position, XLogRecPtr end, int segment_siz
 	else
 		memcpy(&length, wal + offset, sizeof(length));
 
-	/* After a switch of segments, the rest is zeros. */
+	/*
+	 * After a segment switch, the rest of the segment is filled with zeros.
+	 * Skip those page by page.
+	 */
 	if (length == 0)
 		return position - position % XLOG_BLCKSZ + XLOG_BLCKSZ;
 	return skip_bytes(position, length, segment_size);
@@ -65,7 +74,10 @@ whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr 
 {
 	XLogRecPtr	position = start;
 
-	/* Within a page, the limit is the end of a record. */
+	/*
+	 * A limit that is not at a page boundary must be the end of a record, so
+	 * the records need not be parsed.
+	 */
 	if (limit % XLOG_BLCKSZ != 0)
 		return Max(start, Min(end, limit));
 	while (position < end)

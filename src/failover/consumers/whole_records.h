@@ -11,11 +11,12 @@
 #include "access/xlogdefs.h"
 
 /*
- * "wal" has the bytes from "start" to "end".  Returns up to where they belong to records
- * that end at or before "limit"; such a record may go on after "end".
+ * Returns how much of a piece of WAL may be sent if only records that end at or before "limit" may.  "wal"
+ * has the bytes from "start" to "end", and the result is a position in that range.  The last record that is
+ * included may continue beyond "end".
  *
- * Each of the three positions has to be the end of a record or of a page, as all are that
- * PostgreSQL flushes, sends or reports.  If not, the result is still between start and end.
+ * Each of the three positions has to be the end of a record or of a page, as are all positions that
+ * PostgreSQL flushes, sends or reports.  If one is not, the result is still between "start" and "end".
  */
 extern XLogRecPtr whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr limit,
 									int segment_size);
