@@ -1,50 +1,50 @@
 /*-------------------------------------------------------------------------
  *
  * commits.c
- *		What clients are told of their commits: nothing that a later primary may not know.
+ *		Keeps clients from being told of a commit that a later primary might not have.
  *
- * A commit is acknowledged when confirm(), in this file, returns: only then does PostgreSQL
- * go on to tell the client.  It returns when walsenders_committed() (walsenders.c) has reached
- * the commit record, that is, when a quorum has it on disk.
+ * A commit is acknowledged when confirm(), in this file, returns: only then does PostgreSQL go on to tell the
+ * client.  confirm() returns when walsenders_committed() (walsenders.c) has reached the commit record, that
+ * is, when a quorum has the record on disk.
  *
- * PostgreSQL alone lets a client go if it does not want to wait for standbys, or if its wait
- * is ended: then the commit stands, and the next failover may lose it.  Here every commit
- * waits, whatever synchronous_commit says.  handle_event() sees each transaction's end:
+ * PostgreSQL alone reports success to a client that does not want to wait for standbys, or whose wait is
+ * interrupted.  The commit then stands, and the next failover may lose it.  Here every commit waits, whatever
+ * synchronous_commit says.  handle_event() sees the end of each transaction:
  *
- *	before the commit	keep to the pace of replay, if there is one (replay/replay_lag.c).
- *						No lease: refuse, or in a background worker wait for it.
- *						Have PostgreSQL wait for the standbys
- *	its wait is			disconnect the client instead of telling it "COMMIT", and
- *	interrupted			go on waiting: the commit is "abandoned", and still invisible
- *	after its wait		confirm() counts the copies.  If they are too few, it notes
- *						in shared memory that a visible commit is in doubt, and goes
- *						on waiting, with all locks
- *	nothing written		wait until no commit is in doubt
+ *	before the commit	Wait if commits are slowed to the pace of replay (replay/replay_lag.c).
+ *						Without the lease, refuse the commit; a background worker waits instead.
+ *						Make PostgreSQL wait for the standbys.
+ *	if that wait is		Disconnect the client instead of telling it "COMMIT", and go on
+ *	interrupted			waiting.  The commit is now "abandoned", and still invisible.
+ *	after that wait		confirm() counts the copies.  If they are too few, it notes in shared
+ *						memory that a commit is "in doubt", that is, visible but not safe, and
+ *						goes on waiting while it holds all its locks.
+ *	nothing written		Wait until no commit is in doubt.
  *
- * What a server inherits when it becomes the primary is visible before it is safe, and so is
- * a commit that PostgreSQL lets go too early.  Whoever has seen that gets no answer either,
- * until it cannot be lost any more: otherwise a client that tries again would be told that
+ * The data that a server inherits when it becomes the primary is visible before it is safe, and so is a
+ * commit that PostgreSQL releases too early.  A session that may have seen such data gets no answer either,
+ * until the data cannot be lost any more.  Otherwise a client that retries a transaction could be told that
  * its row is there.
  *
- * A copy counts only if a member has it.  A standby proves by its name which member it is,
- * and each member has one walsender at most.  That walsender counts the copies after each
- * report, and wakes the backends whose commits have become safe.
+ * A copy counts only if a member has it.  A standby proves by its name which member it is, and each member
+ * has one walsender at most.  That walsender counts the copies after each report, and wakes the backends
+ * whose commits have become safe.
  *
- * No clock decides whether a commit is safe: one life of a server is one leadership, and
- * standbys confirm only to the leader of their term (stream/stream.c).  The lease only makes
- * a former primary refuse its clients early.
+ * No clock decides whether a commit is safe: a server leads in at most one term between two restarts, and
+ * standbys confirm WAL only to the leader of their term (stream/stream.c).  The lease only makes a former
+ * primary refuse its clients early.
  *
- * After a commit nothing may fail: PostgreSQL cannot take it back, and would end the whole
- * server.  With pg_leader.commit_quorum off, nobody waits.
+ * After a commit nothing may raise an error: PostgreSQL cannot take the commit back, and would end the whole
+ * server.  With pg_leader.commit_quorum off, no process waits.
  *
  *	all processes with	this file		the end of a transaction
  *	transactions
- *	backends			write_gate.c	before a statement: who may write, and read; also
+ *	backends			write_gate.c	before a statement: whether it may write, and read; also
  *										on a witness
- *	those, and workers	dismissal.c		ends the connections that a former primary cannot serve
+ *	backends, workers	dismissal.c		ends the connections that a former primary cannot serve
  *	walsenders			standby_auth.c	admits a member, and acts on its reports
  *						member_name.c	the name and its proof, which the walreceiver makes
- *	those, and ticker	this file		wakes the waiting commits
+ *	walsenders, ticker	this file		wakes the waiting commits
  *	any process			walsenders.c	counts the copies, by the core's rule
  *
  *-------------------------------------------------------------------------
@@ -80,13 +80,13 @@
 #include "utils/guc.h"
 #include "utils/wait_event.h"
 
-/* While waiting for certainty, look this often without being woken. */
+/* How often a waiting process checks its condition even if nothing wakes it. */
 #define LOOK_INTERVAL_MS		100
 
-/* While a commit is about to be confirmed. */
+/* How often a commit checks for its quorum while its client is still connected, and expects the answer at once. */
 #define CONFIRM_INTERVAL_MS		1
 
-/* The session's own settings while those of a commit are in force. */
+/* The session's own values of the settings that begin_guard() overrides during a commit. */
 typedef struct OwnSettings
 {
 	int			synchronous_commit;
@@ -94,14 +94,23 @@ typedef struct OwnSettings
 } OwnSettings;
 
 static OwnSettings own_settings;
-static bool is_guarded = false; /* this commit waits, by our settings */
-static bool is_abandoned = false;	/* its client was disconnected */
-static bool is_exempt = false;	/* see commits_exempt_worker() */
-static bool has_read = false;	/* this transaction has seen stored data */
+
+/* True while the current commit has to wait for a quorum, and runs with the settings that enforce this. */
+static bool is_guarded = false;
+
+/* True if the client of the current commit was disconnected while the commit waited. */
+static bool is_abandoned = false;
+
+/* True in a background worker that has called commits_exempt_worker(). */
+static bool is_exempt = false;
+
+/* True if the current transaction may have read stored data. */
+static bool has_read = false;
 
 /*
- * Need a commit that ends there wait no longer?  A process cannot reload its settings
- * while it waits, so it learns from the ticker that commit_quorum was turned off.
+ * Returns whether a commit whose record ends at "end" may stop waiting.  That is so if a quorum has the
+ * record, or if pg_leader.commit_quorum has been turned off.  A process cannot reload its settings while it
+ * waits, so it learns of the latter from the ticker.
  */
 static bool
 is_settled(XLogRecPtr end)
@@ -111,11 +120,11 @@ is_settled(XLogRecPtr end)
 }
 
 /* ----------
- * Doubt
+ * Commits in doubt: those that are visible, but that a failover could still lose
  * ----------
  */
 
-/* A commit is visible that ends there, and it may be lost. */
+/* Records in shared memory that a commit which ends at "end" is visible, although it may still be lost. */
 static void
 raise_doubt(XLogRecPtr end)
 {
@@ -126,14 +135,17 @@ raise_doubt(XLogRecPtr end)
 		;
 }
 
-/* Can nothing be lost that is visible? */
+/* Returns whether every commit that is visible on this server is safe from being lost by a failover. */
 static bool
 is_certain(void)
 {
 	FailoverState *failover = &shared_state->failover;
 	uint64		doubt = pg_atomic_read_u64(&failover->doubt);
 
-	/* What the server has inherited is certain once it has opened. */
+	/*
+	 * The data that a new primary has inherited is safe only once the first
+	 * record of its timeline is committed.
+	 */
 	if (!lifecycle_has(GATE_OPEN))
 		return false;
 	if (doubt == 0 || !guc_commit_quorum)
@@ -141,7 +153,7 @@ is_certain(void)
 	if (!is_settled(doubt))
 		return false;
 
-	/* Unless another commit has come into doubt meanwhile. */
+	/* Clear the doubt, unless a later commit has come into doubt meanwhile. */
 	(void) pg_atomic_compare_exchange_u64(&failover->doubt, &doubt, 0);
 	return true;
 }
@@ -158,6 +170,7 @@ none_is_abandoned_or_dismissing(void)
 	return none_is_abandoned() || dismissal_is_due();
 }
 
+/* Sleeps until the condition is true.  The wait can be interrupted, and shows as the wait event SyncRep. */
 static void
 await(bool (*condition) (void))
 {
@@ -196,13 +209,20 @@ commits_await_abandoned(bool may_be_stale)
  * ----------
  */
 
-/* A primary whose gates have closed does not write again in this life of the server. */
+/*
+ * Returns whether this server will accept no more writes before it restarts, because it has given up being
+ * the primary or is shutting down.
+ */
 static bool
 is_primary_ending(void)
 {
 	return !(lifecycle_has(GATE_OPENING) || lifecycle_has(GATE_WRITE)) || shutdown_has_begun();
 }
 
+/*
+ * Returns whether a wait for the lease is over: either the lease is back, or this server ceases to be the
+ * primary.
+ */
 static bool
 is_lease_decided(void)
 {
@@ -210,9 +230,11 @@ is_lease_decided(void)
 }
 
 /*
- * A client can retry.  A background worker expects at most a wait for the standbys, and
- * after an error many are never started again.  Its handler of SIGTERM may be its own,
- * which is why the wait looks for a shutdown itself.
+ * Raises an error unless this server holds the lease, and so may commit.
+ *
+ * A client can retry, so it gets the error at once.  A background worker waits for the lease instead: it
+ * expects nothing worse than a wait for the standbys, and many workers are never started again after an
+ * error.  The wait itself looks for a shutdown, because such a worker may have its own handler of SIGTERM.
  */
 static void
 demand_lease(void)
@@ -229,10 +251,12 @@ demand_lease(void)
 }
 
 /*
- * For one commit, and behind the back of SET and SHOW.  If the wait is ended,
- * PostgreSQL warns the client, and with the warning it would send what it has
- * buffered: results that look as if they were committed.  handle_message() gets that
- * warning all the same.
+ * Makes the coming commit wait for the standbys, by raising synchronous_commit until end_guard().  SET and
+ * SHOW do not see the change.
+ *
+ * client_min_messages is raised too.  If the wait is interrupted, PostgreSQL warns the client, and with the
+ * warning it would send its buffered output: results that look as if they were committed.  handle_message()
+ * sees that warning all the same.
  */
 static void
 begin_guard(void)
@@ -247,6 +271,7 @@ begin_guard(void)
 	setting_hook_force_client_min_messages(Max(client_min_messages, ERROR));
 }
 
+/* Restores the session's own settings after a commit or an abort, if begin_guard() has overridden them. */
 static void
 end_guard(void)
 {
@@ -258,7 +283,10 @@ end_guard(void)
 		setting_hook_force_synchronous_commit(own_settings.synchronous_commit);
 }
 
-/* Nothing of this transaction has to last, but what it has seen. */
+/*
+ * Ends a transaction that has written nothing itself, by waiting until the commits that it may have seen
+ * cannot be lost.  What a background worker has read is not tracked, so it always waits, unless it is exempt.
+ */
 static void
 end_reading(void)
 {
@@ -272,8 +300,9 @@ end_reading(void)
 		return;
 
 	/*
-	 * A subscription applies COMMIT PREPARED without our hook.  Its publisher
-	 * forgets what it is told to be applied.
+	 * A subscription applies COMMIT PREPARED without passing our utility
+	 * hook, so that record has not waited for a quorum.  Wait for it here,
+	 * because the publisher forgets whatever it is told has been applied.
 	 */
 	if (IsLogicalWorker() && XactLastRecEnd != InvalidXLogRecPtr)
 	{
@@ -288,7 +317,7 @@ end_reading(void)
  * ----------
  */
 
-/* The client notices at once, and gets nothing of what is buffered. */
+/* Shuts down the connection to the client, which notices that at once, and receives none of the buffered output. */
 static void
 disconnect(void)
 {
@@ -298,6 +327,7 @@ disconnect(void)
 	dismissal_forget();
 }
 
+/* Reports, at the given level, that the outcome of the commit is unknown. */
 static void
 report_doubt(int level)
 {
@@ -309,14 +339,21 @@ report_doubt(int level)
 			 errhint("Reconnect and check whether the transaction was committed.")));
 }
 
-/* The client is told before the server log, which may hang. */
+/*
+ * Abandons the current commit, whose wait was interrupted: tells the client that the outcome is unknown, and
+ * disconnects it.  The process goes on waiting.  The client is told before the server log, because writing
+ * the log may hang.
+ */
 static void
 abandon(void)
 {
 	is_abandoned = true;
 	pg_atomic_fetch_add_u32(&shared_state->failover.abandoned, 1);
 
-	/* Here too, a message would take along what is buffered. */
+	/*
+	 * If output is buffered, the client gets no message at all.  Sending one
+	 * would flush results that look as if they were committed.
+	 */
 	if (client_output_is_pending())
 		client_output_stop();
 	setting_hook_force_client_min_messages(own_settings.client_min_messages);
@@ -325,7 +362,10 @@ abandon(void)
 	report_doubt(WARNING);
 }
 
-/* Once the commit is visible. */
+/*
+ * If the current commit was abandoned, stops counting it as such, wakes the sessions that wait for it, and
+ * has this process exit.  To be called once the commit is visible.
+ */
 static void
 end_abandoned(void)
 {
@@ -338,15 +378,21 @@ end_abandoned(void)
 }
 
 /*
- * An interrupt ends the client's wait, but not that of its process, which has the
- * locks.  Only the end of the server does that; in a shutdown the launcher goes first.
+ * Waits until a quorum has the WAL up to "end".
+ *
+ * An interrupt, whether it comes now or has already ended PostgreSQL's wait ("was_interrupted"), only
+ * disconnects the client.  The process keeps its locks and goes on waiting.  It gives up only when the server
+ * shuts down, which it recognizes by the launcher being gone; the commit is then marked as in doubt.
  */
 static void
 await_copies(XLogRecPtr end, bool was_interrupted)
 {
 	while (!is_settled(end))
 	{
-		/* An orderly exit would wake those who wait for the locks. */
+		/*
+		 * Exit without cleanup.  An orderly exit would release the locks, and
+		 * so let other sessions go on past the unconfirmed commit.
+		 */
 		if (!PostmasterIsAlive())
 			_exit(1);
 		if (!is_abandoned && (was_interrupted || QueryCancelPending || ProcDiePending))
@@ -364,13 +410,15 @@ await_copies(XLogRecPtr end, bool was_interrupted)
 }
 
 /*
- * SyncRepWaitForLSN() warns before it gives up.  That is the only hook between the
- * commit record and the end of the transaction in the ProcArray.  While we stay here,
- * the transaction is in progress for snapshots, indexes, catalogs, locks and listeners.
- * Interrupts are held, and no LWLock is.
+ * A filter of log messages that keeps clients from learning of unconfirmed commits.  It handles two cases.
  *
- * An error can tell of a visible commit too, as "duplicate key" does.  It cannot wait
- * here, as it may have been raised under any lock.
+ * SyncRepWaitForLSN() issues a warning before it gives up an interrupted wait, and the wait is continued
+ * here.  That warning is the only hook between the commit record and the end of the transaction in the
+ * ProcArray.  While the process stays here, the transaction is in progress for snapshots, indexes, catalogs,
+ * locks and listeners.  Interrupts are held off, and no LWLock is held.
+ *
+ * An error can also reveal a commit that is visible but not safe, as "duplicate key" does.  The error cannot
+ * wait here, as it may have been raised under any lock.  So it is withheld, and the client is disconnected.
  */
 static bool
 handle_message(ErrorData *message)
@@ -393,8 +441,12 @@ handle_message(ErrorData *message)
 }
 
 /*
- * PostgreSQL's wait may have ended too early: its postmaster has died, it has not
- * caught up with pg_leader.commit_quorum, or it counts otherwise.
+ * Finishes a commit whose record ends at "end": waits until a quorum has the record, if PostgreSQL's own wait
+ * has not ensured that, and restores the session's settings.  If the commit "is_visible" already, readers are
+ * made to wait too.
+ *
+ * PostgreSQL's wait may have ended too early because the postmaster has died, because PostgreSQL has not
+ * caught up with a change of pg_leader.commit_quorum, or because it counts the standbys differently.
  */
 static void
 confirm(XLogRecPtr end, bool is_visible)
@@ -418,7 +470,11 @@ commits_begin_second_phase(void)
 {
 	demand_lease();
 
-	/* An earlier attempt may be the reason why the transaction is gone. */
+	/*
+	 * Wait for the outcome of earlier commits first.  An earlier, unconfirmed
+	 * attempt at this command may be the reason why the prepared transaction
+	 * is gone, and the error would reveal that.
+	 */
 	commits_await_abandoned(false);
 	commits_await_certainty();
 	demand_lease();
@@ -436,20 +492,30 @@ commits_end_second_phase(void)
  * ----------
  */
 
-/* The transaction that is ending has a commit record. */
+/* True if the transaction that is ending writes a commit record. */
 static bool has_written = false;
 
-/* To be called at their end: "prepares" is the first of two phases. */
+/*
+ * Runs just before a transaction commits or, if "prepares", is prepared.  A transaction that has written
+ * needs the lease, and is made to wait for a quorum.  One that has only read waits until what it has seen is
+ * safe.
+ */
 static void
 begin_end(bool prepares)
 {
 	has_written = false;
 
-	/* It keeps no promise to anybody, and must go on without standbys. */
+	/*
+	 * Autovacuum acknowledges nothing to any client, and has to keep working
+	 * while no standby is connected.
+	 */
 	if (MyBackendType == B_AUTOVAC_WORKER)
 		return;
 
-	/* As PostgreSQL decides whether to wait. */
+	/*
+	 * This is the condition under which PostgreSQL itself waits for
+	 * synchronous standbys.
+	 */
 	if (prepares ||
 		(XactLastRecEnd != InvalidXLogRecPtr && TransactionIdIsValid(GetTopTransactionIdIfAny())))
 	{
@@ -462,7 +528,10 @@ begin_end(bool prepares)
 		end_reading();
 }
 
-/* Parallel workers have events of their own; their leader commits for them. */
+/*
+ * The transaction callback, which takes each commit through the steps that the head of this file describes.
+ * The separate events of parallel workers are ignored, since their leader process commits for them.
+ */
 static void
 handle_event(XactEvent event, void *arg)
 {
@@ -477,11 +546,18 @@ handle_event(XactEvent event, void *arg)
 		case XACT_EVENT_COMMIT:
 			has_read = false;
 
-			/* A query can write too, as by nextval(). */
+			/*
+			 * Mark the session as one that needs the primary.  Its statements
+			 * may not have done so, as even a query can write, for example by
+			 * nextval().
+			 */
 			if (has_written)
 				dismissal_mark();
 
-			/* A switchover hands over only the WAL that is flushed. */
+			/*
+			 * If the primary is closing, flush even an asynchronous commit,
+			 * because a switchover hands over only the WAL that is flushed.
+			 */
 			if (has_written && (lifecycle_has(GATE_ENDING) || !lifecycle_has(GATE_WRITE)))
 				XLogFlush(XactLastCommitEnd);
 			confirm(XactLastCommitEnd, true);
@@ -489,7 +565,10 @@ handle_event(XactEvent event, void *arg)
 		case XACT_EVENT_PREPARE:
 			has_read = false;
 
-			/* Where the record ends is not told; it is on disk. */
+			/*
+			 * PostgreSQL does not expose where the PREPARE record ends.  But
+			 * the record has been flushed, so the flush position covers it.
+			 */
 			confirm(GetFlushRecPtr(NULL), false);
 			break;
 		case XACT_EVENT_ABORT:
@@ -517,7 +596,10 @@ commits_install(void)
  * ----------
  */
 
-/* The ticker has yet to release by the present rule; its predecessor may not have. */
+/*
+ * True until the ticker has released the commits that the present rule allows.  It starts as true, because a
+ * previous ticker may have exited before doing so.
+ */
 static bool is_release_due = true;
 
 bool
@@ -528,6 +610,7 @@ commit_queue_is_managed(void)
 	return membership_is_stored(membership) || membership->count < 2;
 }
 
+/* Returns whether, by this rule, the primary's own copy is enough for a commit. */
 static bool
 needs_no_standby(const RaftCommitRule *rule)
 {
@@ -550,9 +633,12 @@ commit_queue_release(void)
 }
 
 /*
- * Releases the commits that the present rule allows, unless the ticker has done so since the rule was set.  While the
- * primary's own copy is enough, no standby's report would wake a backend, so no commit is made to wait at all.  Only
- * the ticker orders that, and takes it back.  If the lock of the queues is taken, the next call tries again.
+ * Releases the commits that the present rule allows, unless the ticker has done so since the rule was set.
+ * If the lock of the queues is taken, the next call tries again.
+ *
+ * While the primary's own copy is enough, no standby's report would wake a backend.  So all commits,
+ * including future ones, are released in that case.  Only the ticker does that, and only the ticker takes it
+ * back.
  */
 void
 commit_queue_follow_rule(void)
@@ -572,8 +658,8 @@ commit_queue_follow_rule(void)
 }
 
 /*
- * A commit that has passed without a wait is visible.  So it is counted by the old
- * rule first, or it would be in doubt by the new one.
+ * Switches to a new commit rule.  The commit position is first brought up to date by the old rule: a commit
+ * that has passed without waiting is already visible, and by the new rule it would be in doubt.
  */
 void
 commit_queue_set_rule(const RaftCommitRule *rule)
@@ -585,7 +671,11 @@ commit_queue_set_rule(const RaftCommitRule *rule)
 	is_release_due = true;
 	commit_queue_follow_rule();
 
-	/* For those who wait outside of the queue, and for standby_auth.c. */
+	/*
+	 * Wake the processes that wait outside of PostgreSQL's queue, and the
+	 * walsenders, which check whether their standbys are still members
+	 * (standby_auth.c).
+	 */
 	ConditionVariableBroadcast(&shared_state->changed);
 	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
 	wal_sender_wake_all();

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * commits.h
- *		What clients are told of their commits: nothing that a later primary may not know.
+ *		Keeps clients from being told of a commit that a later primary might not have.
  *
  * commits.c explains the design.
  *
@@ -12,65 +12,73 @@
 
 #include "raft/raft.h"
 
-/* Postmaster, in _PG_init(): have the server's processes do so. */
+/* Installs the hooks that make each commit wait for a quorum.  The postmaster calls this in _PG_init(). */
 extern void commits_install(void);
 
 /*
- * Before a statement that reads or writes what clients have stored: wait until
- * nothing of it can be lost.  The transaction's end will wait likewise.
+ * Waits until no commit that is visible on this server can be lost by a failover.  To be called before a
+ * statement that reads or writes what clients have stored.  The end of the transaction then waits in the same
+ * way.
  */
 extern void commits_await_certainty(void);
 
-/* This background worker passes on nothing that it reads, so the ends of its transactions need not wait. */
+/*
+ * Declares that this background worker passes on nothing that it reads, so that its read-only transactions
+ * need not wait for visible commits to be confirmed.
+ */
 extern void commits_exempt_worker(void);
 
 /*
- * Wait until the commits whose clients were disconnected have become visible.  These
- * clients are going to look for them; and each further commit would occupy another
- * process that cannot be ended.
+ * Waits until all abandoned commits have become visible.  A commit is abandoned when its wait for the
+ * standbys is interrupted and its client is disconnected.  Such a client is going to check whether its commit
+ * took effect.  Besides, each further commit would occupy another process that cannot be ended.
  *
- * With "may_be_stale", the wait also ends while this primary dismisses its clients.  It takes no
- * further commits then, and those that it has abandoned may stay invisible until it restarts.
+ * With "may_be_stale", the wait also ends while this primary disconnects its clients for lack of the lease.
+ * It accepts no further commits then, and the abandoned ones may stay invisible until it restarts.
  */
 extern void commits_await_abandoned(bool may_be_stale);
 
 /*
- * Around COMMIT PREPARED and ROLLBACK PREPARED, which are no commits of their own
- * transaction.  The first refuses with an error.
+ * To be called before and after COMMIT PREPARED and ROLLBACK PREPARED, to make them wait for a quorum.  The
+ * transaction callbacks do not cover them, as they do not commit the session's own transaction.  The first
+ * function raises an error if this server does not hold the lease.
  */
 extern void commits_begin_second_phase(void);
 extern void commits_end_second_phase(void);
 
 /* ----------
- * Wakes the backends that sleep in PostgreSQL's wait for synchronous replication
+ * Waking the backends that sleep in PostgreSQL's wait for synchronous replication
  *
- * That wait keeps a commit invisible, so it should end exactly when the commit is safe.
- * With pg_leader.cluster, synchronous_standby_names achieves that.  A stored membership
- * changes while sessions run, and the setting cannot follow: it takes a reload, which
- * each process does in its own time; it cannot name two quorums, or an incarnation; and
- * only the checkpointer ends the waits when it becomes empty.
+ * That wait keeps a commit invisible, so it should end exactly when the commit is safe.  With a fixed list in
+ * pg_leader.cluster, synchronous_standby_names achieves that.  But a stored membership changes while sessions
+ * run, and the setting cannot follow it: a change takes a reload, which each process does in its own time;
+ * the setting cannot name two quorums, or an incarnation; and only the checkpointer ends the waits when it
+ * becomes empty.
  *
- * So then the setting asks for more standbys than can exist.  PostgreSQL puts every
- * commit into its queue and releases none, and pg_leader releases them by its own
- * count: in a walsender after each report, and in the ticker when the rule changes.
+ * So with a stored membership, the setting asks for more standbys than can exist.  PostgreSQL puts every
+ * commit into its queue and releases none, and pg_leader releases them by its own count: in a walsender after
+ * each report, and in the ticker when the commit rule changes.
  *
- * Safety does not depend on these functions: the backend counts again after the wait.
+ * Safety does not depend on these functions, because the backend counts the copies again after the wait.
  * ----------
  */
 
 /*
- * Does pg_leader release commits?  It also does before a cluster has two nodes, as
- * that may grow without a reload.
+ * Returns whether pg_leader, rather than PostgreSQL, releases waiting commits.  That is so with a stored
+ * membership, and also while the cluster has fewer than two nodes, as it may then grow without a reload.
  */
 extern bool commit_queue_is_managed(void);
 
-/* Walsender: release the commits that are safe. */
+/* Wakes the commits and the consumers that the standbys' reports have made safe to go on.  For a walsender. */
 extern void commit_queue_release(void);
 
-/* Ticker: commits count by this rule from now on.  Waits for no lock. */
+/* Makes "rule" the rule by which commits are counted from now on.  For the ticker; waits for no lock. */
 extern void commit_queue_set_rule(const RaftCommitRule *rule);
 
-/* Ticker, each turn: do what the last call has left because the queue was locked. */
+/*
+ * Releases the commits that commit_queue_set_rule() could not, because the queue was locked.  The ticker
+ * calls this in each iteration of its loop.
+ */
 extern void commit_queue_follow_rule(void);
 
 #endif							/* PG_LEADER_COMMITS_H */

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * server_settings.c
- *		The settings of PostgreSQL's that failover depends on.
+ *		Checks and enforces the settings of PostgreSQL that failover depends on.
  *
- * A member restarts in place after each leadership, with nobody attending, and always starts
+ * A member restarts in place after each leadership, with no operator present, and always starts
  * as a standby.  Its configuration must allow for that, whatever is done to it meanwhile:
  *
  * 1. Some settings cannot work, such as fsync = off or a recovery target.  An operator who
@@ -21,9 +21,9 @@
  *
  *	postmaster				this file			point 1; any process renews
  *												synchronous_standby_names
- *	postmaster, launcher,	start_guard.c		point 2
- *	failover worker,
- *	backends
+ *	postmaster, launcher,	start_check.c,		point 2
+ *	failover worker,		essentials.c,
+ *	backends				start_guard.c
  *	postmaster, launcher,	standby_signal.c	point 3
  *	failover worker,
  *	walsenders
@@ -52,12 +52,15 @@
 #include "shared/members.h"
 #include "utils/guc.h"
 
-/* Nodes that can do without one of them. */
+/* The smallest number of nodes of which a majority is left when one is down. */
 #define LEAST_NODES				3
 
 #define DEFAULT_CONNINFO		"dbname=replication"
 
-/* The postmaster's process ID, once it has passed the checks; exec() keeps both. */
+/*
+ * The environment variable that holds the postmaster's process ID once the settings have passed the checks.
+ * exec() keeps both the environment and the ID, so a match identifies a restart in place.
+ */
 #define CHECKED_VARIABLE		"PG_LEADER_CHECKED_PID"
 
 static bool is_installed = false;
@@ -76,7 +79,7 @@ server_settings_forget_start(void)
 	(void) unsetenv(CHECKED_VARIABLE);
 }
 
-/* In force whatever the configuration says: pg_settings.source is "override". */
+/* Forces a setting to a value, whatever the configuration says.  pg_settings shows the source "override". */
 static void
 override_setting(const char *name, const char *value)
 {
@@ -84,10 +87,11 @@ override_setting(const char *name, const char *value)
 }
 
 /* ----------
- * What cannot work
+ * Settings with which failover cannot work
  * ----------
  */
 
+/* Ends the start of the server, because the described problem keeps failover from working. */
 static void
 refuse(const char *problem, const char *reason, const char *hint)
 {
@@ -98,7 +102,11 @@ refuse(const char *problem, const char *reason, const char *hint)
 			 errhint("%s", hint)));
 }
 
-/* For a setting whose value is not the one that is "needed". */
+/*
+ * Deals with a setting whose value keeps failover from working.  A start by an operator is refused.  In a
+ * restart in place, where the cluster may need this node, the setting is forced to the value "needed", with a
+ * warning.
+ */
 static void
 reject(const char *name, const char *needed, const char *problem, const char *reason,
 	   const char *hint)
@@ -113,6 +121,7 @@ reject(const char *name, const char *needed, const char *problem, const char *re
 	override_setting(name, needed);
 }
 
+/* Returns whether a setting exists, and is neither empty nor 0. */
 static bool
 is_set(const char *name)
 {
@@ -121,6 +130,10 @@ is_set(const char *name)
 	return value != NULL && value[0] != '\0' && strcmp(value, "0") != 0;
 }
 
+/*
+ * Rejects the recovery settings that would keep this server from following each leader promptly and
+ * indefinitely.
+ */
 static void
 check_recovery_settings(void)
 {
@@ -134,12 +147,14 @@ check_recovery_settings(void)
 		if (is_set(targets[i]))
 			reject(targets[i], "", psprintf("%s is set", targets[i]),
 				   "A member of the cluster follows the leader, and cannot have a recovery target.",
-				   "To restore a member, remove the setting.  To return to an earlier point, recover without pg_leader, and then make a new cluster from this server.");
+				   "To restore a member, remove the setting.  To return to an earlier point, "
+				   "recover without pg_leader, and then make a new cluster from this server.");
 	}
 	if (access(RECOVERY_SIGNAL_FILE, F_OK) == 0)
 		refuse("the data directory holds a file \"" RECOVERY_SIGNAL_FILE "\"",
 			   "A member of the cluster follows the leader, and does not end recovery by itself.",
-			   "To restore a member, remove the file: the server then recovers as a standby.  To restore the whole cluster, recover without pg_leader, and then make a new cluster from this server.");
+			   "To restore a member, remove the file: the server then recovers as a standby.  To restore the whole "
+			   "cluster, recover without pg_leader, and then make a new cluster from this server.");
 	if (is_set("recovery_min_apply_delay"))
 		reject("recovery_min_apply_delay", "0", "recovery_min_apply_delay is set",
 			   "A standby that does not know the end of its WAL cannot vote.",
@@ -150,11 +165,16 @@ check_recovery_settings(void)
 			   "Remove the setting, as pg_leader keeps WAL for its members.");
 }
 
-/* Without a stored membership, it is that of pg_leader.cluster, with voters only. */
+/*
+ * Checks that max_wal_senders is enough for the nodes that have data, and warns if the cluster is too small
+ * to fail over.  If no membership is stored, "membership" is the list in pg_leader.cluster, which has only
+ * voters.
+ */
 static void
 check_for_members(const RaftMembership *membership)
 {
-	int			with_data = membership_count_wanted(membership, RAFT_NODE_VOTER) + membership_count_wanted(membership, RAFT_NODE_REPLICA);
+	int			with_data = membership_count_wanted(membership, RAFT_NODE_VOTER) +
+	membership_count_wanted(membership, RAFT_NODE_REPLICA);
 
 	if (max_wal_senders < with_data)
 		reject("max_wal_senders", psprintf("%d", with_data),
@@ -162,7 +182,10 @@ check_for_members(const RaftMembership *membership)
 			   psprintf("The primary serves %d standbys, and base backups.", with_data - 1),
 			   psprintf("Set max_wal_senders to at least %d.", with_data));
 
-	/* A stored membership begins with one node, and its note says the same. */
+	/*
+	 * Warn only for a fixed list.  A stored membership always begins with one
+	 * node, and "note" already reports that it is too small.
+	 */
 	if (!membership_is_stored(membership) && membership->count > 0 && membership->count < LEAST_NODES)
 		ereport(WARNING,
 				(errmsg("pg_leader.failover is on, but the cluster has fewer than %d nodes",
@@ -170,6 +193,7 @@ check_for_members(const RaftMembership *membership)
 				 errdetail("No majority is left when one of them is down, so nothing can take over.")));
 }
 
+/* Rejects the settings with which this server could lose confirmed WAL, or could not be rewound or be a standby. */
 static void
 check_server(void)
 {
@@ -197,18 +221,22 @@ check_server(void)
 }
 
 /* ----------
- * Settings of PostgreSQL's
+ * Settings that pg_leader sets itself
  * ----------
  */
 
-/* In force unless the configuration says something. */
+/* Changes the default of a setting, which applies only if the configuration does not set it. */
 static void
 suggest_setting(const char *name, const char *value)
 {
 	SetConfigOption(name, value, PGC_POSTMASTER, PGC_S_DYNAMIC_DEFAULT);
 }
 
-/* So many of the voters.  All nodes have the same list; nobody waits for the node itself. */
+/*
+ * Returns a value of synchronous_standby_names that waits for any "standbys" of the voters, in a static
+ * buffer.  The list includes this node, so that it is the same on all nodes; that is harmless, as no node
+ * streams from itself.
+ */
 static const char *
 make_standby_names(int standbys)
 {
@@ -229,13 +257,17 @@ make_standby_names(int standbys)
 	return names;
 }
 
+/* Returns how many standbys have to confirm a commit, besides the primary's own copy. */
 static int
 standbys_needed(void)
 {
 	return members_count() == 0 ? 0 : membership_copies(&members_current()->membership).needed - 1;
 }
 
-/* What commits wait for, also where the real value is that of commits.h. */
+/*
+ * Returns what SHOW displays for synchronous_standby_names: the standbys that commits really wait for.  The
+ * actual value may ask for more standbys than can exist, when pg_leader releases commits itself (commits.h).
+ */
 static const char *
 show_standby_names(void)
 {
@@ -248,40 +280,58 @@ server_settings_set_quorum(bool is_wanted)
 	if (!is_installed)
 		return;
 	override_setting("synchronous_standby_names",
-					 is_wanted ? make_standby_names(commit_queue_is_managed() ? RAFT_MAX_NODES : standbys_needed()) : "");
+					 is_wanted ? make_standby_names(commit_queue_is_managed() ? RAFT_MAX_NODES : standbys_needed()) :
+					 "");
 }
 
+/* Overrides the settings that pg_leader controls, and gives some others better defaults. */
 static void
 set_up_server(void)
 {
 	server_settings_set_quorum(guc_commit_quorum);
 	setting_hook_show("synchronous_standby_names", show_standby_names);
 
-	/* They were checked, but a reload could change them. */
+	/*
+	 * These four were checked at the start.  Pin them, or a reload could
+	 * change them.
+	 */
 	override_setting("fsync", "on");
 	override_setting("full_page_writes", "on");
 	override_setting("recovery_min_apply_delay", "0");
 	override_setting("primary_slot_name", "");
 
-	/* Syncing cannot work without primary_slot_name, and would log that. */
+	/*
+	 * PostgreSQL's synchronization of slots cannot work without
+	 * primary_slot_name, and would log errors about that.
+	 */
 	if (COMPAT_HAS_SLOT_SYNC)
 		override_setting("sync_replication_slots", "off");
 
-	/* A restore may have left another target, and each leader has a timeline. */
+	/*
+	 * A standby has to follow each leader's new timeline, even if a restore
+	 * has left another target in the configuration.
+	 */
 	override_setting("recovery_target_timeline", "latest");
 
-	/* How a primary that has lost its leadership becomes a standby. */
+	/*
+	 * A primary that has lost its leadership becomes a standby by feigning a
+	 * crash, so the postmaster must restart after one.
+	 */
 	override_setting("restart_after_crash", "on");
 
 	/*
-	 * Without one no walreceiver is started; stream.c adds what is missing.
-	 * An empty one in the configuration says no more than none.
+	 * PostgreSQL starts no walreceiver without a primary_conninfo, so supply
+	 * one; stream.c adds the address.  An empty value in the configuration is
+	 * treated like a missing one.
 	 */
 	suggest_setting("primary_conninfo", DEFAULT_CONNINFO);
 	if (PrimaryConnInfo[0] == '\0')
 		override_setting("primary_conninfo", DEFAULT_CONNINFO);
 
-	/* For standbys that are no members, and in case no slot is free. */
+	/*
+	 * Keep some WAL for standbys that are not members, and for members in
+	 * case no replication slot is free.
+	 */
 	suggest_setting("wal_keep_size", "1GB");
 }
 

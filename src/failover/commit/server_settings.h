@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * server_settings.h
- *		The settings of PostgreSQL's that failover depends on.
+ *		Checks and enforces the settings of PostgreSQL that failover depends on.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,21 +10,25 @@
 
 #include "raft/raft.h"
 
-/* Postmaster, before server_settings_install(): is this start a restart in place? */
+/* Returns whether this start is a restart in place.  For the postmaster, before server_settings_install(). */
 extern bool server_settings_is_restart(void);
 
-/* Postmaster: the next start is still the operator's, and so ends if it fails. */
+/*
+ * Makes the next restart in place count as the operator's own start, so that the postmaster exits if it
+ * fails, instead of trying again.  For the postmaster.
+ */
 extern void server_settings_forget_start(void);
 
 /*
- * Postmaster, in _PG_init(): check them, and keep reloads from changing them.
- * ereport(FATAL)s if something could not work.
+ * Checks the settings that failover depends on, and keeps reloads from changing them. ereport(FATAL)s if
+ * failover could not work.  The postmaster calls this in _PG_init().
  */
 extern void server_settings_install(const RaftMembership *membership);
 
 /*
- * Any process, when pg_leader.commit_quorum has changed, and a member's walsender when
- * the membership has: whether commits wait for other nodes.
+ * Sets synchronous_standby_names in this process so that commits wait for other nodes if "is_wanted", and
+ * otherwise do not.  Any process calls this when pg_leader.commit_quorum has changed, and a member's
+ * walsender also when the membership has.
  */
 extern void server_settings_set_quorum(bool is_wanted);
 

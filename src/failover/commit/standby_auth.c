@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * standby_auth.c
- *		Which walsenders serve members, and so count as copies of a commit.
+ *		Decides which walsenders serve members, so that their standbys count as copies of a commit.
  *
  * Runs in walsenders.
  *
@@ -31,21 +31,20 @@
 #include "storage/ipc.h"
 #include "utils/guc.h"
 
-/* A member's former walsender has so long to end. */
+/* How long to wait for a member's previous walsender to exit: the interval between checks, and their number. */
 #define END_INTERVAL_US			1000
 #define END_ATTEMPTS			2000
 
-/* And the ticker so long to learn the session of a standby that has just started. */
+/* How long to wait for the ticker to learn the session of a standby that has just started, in the same form. */
 #define SESSION_INTERVAL_US		10000
 #define SESSION_ATTEMPTS		50
 
 /* ----------
- * Each turn of a member's walsender
+ * Each iteration ("turn") of the loop of a member's walsender
  *
- * It releases the commits that its standby's report has made safe (commits.h), and
- * ends when the membership no longer names its standby.
- *
- * A turn comes right after the walsender has read the standby's reports.
+ * The walsender releases the commits that its standby's report has made safe (commits.h), and exits when the
+ * membership no longer contains its standby.  A turn comes right after the walsender has read the standby's
+ * reports.
  * ----------
  */
 
@@ -53,10 +52,14 @@ static int32 served_node;
 static uint64 served_incarnation;
 static uint64 seen_changes = 0;
 
-/* The last report that was acted on. */
+/* The positions in the last report of the standby that was acted on. */
 static XLogRecPtr seen_flush = InvalidXLogRecPtr;
 static XLogRecPtr seen_apply = InvalidXLogRecPtr;
 
+/*
+ * Reacts to a change of the membership, if there was one.  Raises FATAL if this walsender's standby is no
+ * longer a member.
+ */
 static void
 follow_membership(void)
 {
@@ -69,7 +72,10 @@ follow_membership(void)
 				 errmsg("terminating replication connection because node %d was removed or replaced",
 						served_node)));
 
-	/* For sync_state in pg_stat_replication. */
+	/*
+	 * Bring this walsender's synchronous_standby_names and priority up to
+	 * date, so that pg_stat_replication shows the right sync_state.
+	 */
 	server_settings_set_quorum(guc_commit_quorum);
 	sync_rep_renew_priority();
 }
@@ -86,6 +92,7 @@ act_on_report(void)
 	commit_queue_release();
 }
 
+/* Runs in each iteration of the loop of a member's walsender, and acts only while the walsender streams. */
 static void
 take_turn(void)
 {
@@ -99,8 +106,9 @@ take_turn(void)
 }
 
 /*
- * The last report may have come together with the end of the connection.  Unless it
- * is counted now, its commits wait, or are in doubt, until a standby returns.
+ * Counts the standby's last report when the walsender exits.  That report may have arrived together with the
+ * end of the connection.  If it were not counted now, its commits would wait, or be in doubt, until a standby
+ * returns.
  */
 static void
 act_on_last_report(int code, Datum argument)
@@ -109,14 +117,17 @@ act_on_last_report(int code, Datum argument)
 	consumer_gate_keep_report();
 }
 
-/* Once, when the walsender has been admitted for that node. */
+/* Installs the hooks of a walsender that has been admitted for the given member.  To be called once. */
 static void
 walsender_turn_install(int32 node_id, uint64 incarnation)
 {
 	served_node = node_id;
 	served_incarnation = incarnation;
 
-	/* The postmaster's value may be from before the membership was stored. */
+	/*
+	 * Renew synchronous_standby_names.  The value inherited from the
+	 * postmaster may date from before the membership was stored.
+	 */
 	server_settings_set_quorum(guc_commit_quorum);
 
 	client_output_on_turn(take_turn);
@@ -124,17 +135,18 @@ walsender_turn_install(int32 node_id, uint64 incarnation)
 }
 
 /* ----------
- * A walsender takes no member's name after it was admitted
+ * Keeping a walsender from taking a member's name after it was admitted
  *
- * A connection proves the name that it brings (member_name.h).  But commits count by
- * the setting application_name, which can also come from the connection's options,
- * from its role, or from SQL.  All these ways lead through the setting's check hook.
+ * A connection proves the name in its startup packet (member_name.h).  But PostgreSQL counts commits by the
+ * setting application_name, which can also come from the connection's options, from its role, or from SQL.
+ * All these ways lead through the setting's check hook.
  * ----------
  */
 
+/* The member that this connection has proved to be, or RAFT_NO_NODE. */
 static int32 own_node;
 
-/* Returns false, to refuse that value of application_name, if it is the name of another member. */
+/* The check hook of application_name.  Refuses the name of any member other than the one that has connected. */
 static bool
 check_name(const char *name)
 {
@@ -148,8 +160,8 @@ check_name(const char *name)
 }
 
 /*
- * Walsender, once, before the session's settings are applied: from now on refuse the
- * name of each member but this one, which may be RAFT_NO_NODE.
+ * From now on, refuses to set application_name to the name of any member but "proved_node", which may be
+ * RAFT_NO_NODE.  To be called once in a walsender, before the session's settings are applied.
  */
 static void
 name_guard_begin(int32 proved_node)
@@ -163,6 +175,7 @@ name_guard_begin(int32 proved_node)
  * ----------
  */
 
+/* Terminates the walsender "pid", if it exists, and waits for it to exit.  Raises FATAL if it does not in time. */
 static void
 end_walsender(pid_t pid, int32 node_id)
 {
@@ -177,7 +190,10 @@ end_walsender(pid_t pid, int32 node_id)
 				 errmsg("process %d still serves node %d", (int) pid, node_id)));
 }
 
-/* Another walsender, which serves no member, may get the same process ID. */
+/*
+ * Unregisters this process as the node's walsender when it exits, unless it has been replaced already.
+ * Otherwise a later walsender that serves no member could get the same process ID, and be counted.
+ */
 static void
 forget_walsender(int code, Datum node_id)
 {
@@ -187,7 +203,11 @@ forget_walsender(int code, Datum node_id)
 										  &pid, 0);
 }
 
-/* If another walsender has come in between, *former becomes that one. */
+/*
+ * Registers this process as the node's walsender, provided that *former is still the registered one, and
+ * returns true.  If another walsender has registered in between, returns false and sets *former to its
+ * process ID.
+ */
 static bool
 take_place(int32 node_id, uint64 incarnation, uint32 *former)
 {
@@ -203,9 +223,11 @@ take_place(int32 node_id, uint64 incarnation, uint32 *former)
 }
 
 /*
- * A connection that has died unnoticed would count as another node, so that one
- * node could confirm a commit twice.  Until it has ended it keeps its place, for
- * whoever tries next.
+ * Makes this process the only walsender of the node, after ending the previous one.
+ *
+ * A connection that has died unnoticed would otherwise count as a further standby, so that one node could
+ * confirm a commit twice.  The previous walsender stays registered until it has exited, so that the next
+ * connection tries again to end it if this one fails.
  */
 static void
 replace_walsender(int32 node_id, uint64 incarnation)
@@ -218,7 +240,10 @@ replace_walsender(int32 node_id, uint64 incarnation)
 	while (!take_place(node_id, incarnation, &former));
 }
 
-/* Before it can displace the stream of the server that now has its node ID. */
+/*
+ * Raises FATAL unless the membership contains this incarnation of the node.  This has to come before the
+ * connection can displace the stream of the server that now has the same node ID.
+ */
 static void
 refuse_former_member(int32 node_id, uint64 incarnation)
 {
@@ -233,7 +258,11 @@ refuse_former_member(int32 node_id, uint64 incarnation)
 				 errdetail("The connecting server was replaced, or the leader has not added it yet.")));
 }
 
-/* A proof names its node's session, of which the leader may hear only after the connection. */
+/*
+ * Returns whether the name proves that the connection comes from its member, and retries for a short time if
+ * not.  A proof is bound to the current session of the member's workers, and the leader may hear of a new
+ * session only after the connection has arrived. *published is refreshed meanwhile.
+ */
 static bool
 await_proof(PublishedState *published, const char *name)
 {
@@ -249,8 +278,9 @@ await_proof(PublishedState *published, const char *name)
 }
 
 /*
- * What a member takes WAL from has to be the leader, elected at least; and who takes
- * it as a member has to be one, as commits count by that.
+ * Admits a connection that has a member's name as that member's stream, or raises FATAL.  This node has to be
+ * the leader, though it need not be promoted yet, because members take WAL only from the leader.  And the
+ * connection has to prove that it is the member's, because its reports count towards commits.
  */
 static void
 admit_member(const char *name)
@@ -275,7 +305,10 @@ admit_member(const char *name)
 	walsender_turn_install(node_id, incarnation);
 }
 
-/* It is refused if its node's walreceiver would be, but it counts for nothing. */
+/*
+ * Admits a connection by which another node only tests its login, or raises FATAL.  The proof is checked, so
+ * that the test fails if that node's walreceiver would, but the connection does not count towards commits.
+ */
 static void
 admit_probe(const char *name)
 {
@@ -292,7 +325,10 @@ admit_probe(const char *name)
 void
 standby_auth_admit(void)
 {
-	/* This string is shortened in place below. */
+	/*
+	 * "name" points to the connection's own string, so it changes when the
+	 * proof is cut off below.
+	 */
 	const char *name = client_port_application_name();
 
 	if (member_name_node(name) != RAFT_NO_NODE)

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * write_gate.c
- *		What clients may do: only the leader writes.
+ *		Checks each statement of a client, so that only a primary that holds the lease writes.
  *
- * Runs in backends and walsenders, also those of a witness.  On a primary that leads, a
- * statement pays for a look at the lease (lease_cell.h), which takes no lock.
+ * Runs in backends and walsenders, also those of a witness.  On a primary that leads, a statement costs one
+ * check of the lease (lease_cell.h), which takes no lock.
  *
  *-------------------------------------------------------------------------
  */
@@ -43,20 +43,29 @@
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 
-/* What a statement can tell its client about. */
+/*
+ * The "reach" of a statement: what its result can reveal to the client.  A statement with a later value has
+ * to wait for more, and is refused in more cases; see pass_gate().
+ */
 typedef enum Reach
 {
-	REACH_SERVER,				/* the server itself: always answered */
+	REACH_SERVER,				/* the server itself; always answered */
 	REACH_CATALOGS,
-	REACH_COMMAND,				/* a utility command, which may do anything */
-	REACH_DATA,					/* what clients have stored */
-	REACH_OUTCOMES				/* that, or what has become of transactions */
+	REACH_COMMAND,				/* anything, by a utility command */
+	REACH_DATA,					/* the data that clients have stored */
+	REACH_OUTCOMES				/* data, or the fate of transactions */
 } Reach;
 
-/* Authenticated, but the settings of role and database are still to be applied. */
+/*
+ * True between authentication and the end of the startup transaction, in which the settings of the role and
+ * the database are applied.
+ */
 static bool is_starting = false;
 
-/* This session was made read-only because the server accepted no writes; and how. */
+/*
+ * was_turned_away is true if this session was made read-only at its start, because the server accepted no
+ * writes.  read_only_source is the source with which default_transaction_read_only was set for that.
+ */
 static bool was_turned_away = false;
 static GucSource read_only_source;
 
@@ -65,6 +74,7 @@ static GucSource read_only_source;
  * ----------
  */
 
+/* Raises an error if this primary lacks the lease, and pg_leader.stale_reads forbids reading in that case. */
 static void
 refuse_stale_read(void)
 {
@@ -77,8 +87,9 @@ refuse_stale_read(void)
 }
 
 /*
- * During a switchover.  A session that began as read-only because of it stays, and so
- * does one that only asks about the server.
+ * During a switchover, makes a transaction that began after the switchover did read-only, and ends its
+ * session.  A session may stay if it started as read-only because of the switchover, or if the statement only
+ * asks about the server.
  */
 static void
 refuse_new_transaction(Reach reach)
@@ -93,14 +104,22 @@ refuse_new_transaction(Reach reach)
 				 errhint("Connect to the server that accepts writes, and repeat the transaction.")));
 }
 
-/* Subscribers of the database send their statements to walsenders; a parallel worker's leader has passed for it. */
+/*
+ * Returns whether the statements of this process have to be checked, which is so for backends and walsenders
+ * of a primary.  Walsenders count because logical subscribers send them SQL.  Parallel workers do not,
+ * because their leader process has been checked already.
+ */
 static bool
 is_gated(void)
 {
 	return (MyBackendType == B_BACKEND || MyBackendType == B_WAL_SENDER) && !RecoveryInProgress();
 }
 
-/* Before a statement. */
+/*
+ * Checks a statement on a primary before it runs.  Depending on what the statement can reveal, this refuses
+ * it, or waits until the commits that it could see are safe.  Without the lease, the transaction is made
+ * read-only.  With it, a session that started as read-only for lack of the lease becomes writable again.
+ */
 static void
 pass_gate(Reach reach)
 {
@@ -123,12 +142,17 @@ pass_gate(Reach reach)
 	}
 }
 
+/* Returns what reading a table can reveal: only facts about the server, the catalogs, or users' data. */
 static Reach
 reach_of_relation(Oid relation)
 {
 	switch (relation)
 	{
-			/* For pg_stat_activity and its like, pg_leaderctl, and a rejoin. */
+			/*
+			 * These catalogs must stay readable without a quorum, for
+			 * pg_stat_activity and similar views, for pg_leaderctl, and for a
+			 * rejoin.
+			 */
 		case AuthIdRelationId:
 		case DatabaseRelationId:
 		case DbRoleSettingRelationId:
@@ -141,6 +165,7 @@ reach_of_relation(Oid relation)
 	}
 }
 
+/* Returns the greatest reach of the tables that a plan uses. */
 static Reach
 reach_of_plan(const PlannedStmt *statement)
 {
@@ -157,6 +182,7 @@ reach_of_plan(const PlannedStmt *statement)
 	return reach;
 }
 
+/* Returns what a utility command can reveal to its client. */
 static Reach
 reach_of_utility(const Node *statement)
 {
@@ -173,7 +199,10 @@ reach_of_utility(const Node *statement)
 	}
 }
 
-/* Built-in functions that tell of data or of commits without a table in the plan. */
+/*
+ * Returns whether a built-in function reveals data or the outcome of commits, although no table shows in the
+ * plan.
+ */
 static bool
 reads_data(Oid function)
 {
@@ -200,7 +229,7 @@ reads_data(Oid function)
 	}
 }
 
-/* Before a function is executed: one that reads data has to pass the gate like a query. */
+/* Runs before a function is executed, and has one that reads data checked like a query. */
 static void
 check_function(Oid function)
 {
@@ -209,9 +238,9 @@ check_function(Oid function)
 }
 
 /*
- * After planning: lets a query that reads data pass the gate.  The executor is given its snapshot, so a wait there
- * would come too late.  A query that waits here takes its snapshot afterwards, in READ COMMITTED, and so sees the
- * commits that it has waited for.
+ * Runs after planning, and checks a query that reads users' data.  A wait at the start of the executor would
+ * come too late, since the snapshot has been taken by then.  In READ COMMITTED, a query that waits here takes
+ * its snapshot afterwards, and so sees the commits that it has waited for.
  */
 static void
 check_plan(const PlannedStmt *statement)
@@ -220,6 +249,10 @@ check_plan(const PlannedStmt *statement)
 		pass_gate(REACH_DATA);
 }
 
+/*
+ * Runs before a plan is executed, and checks it.  A statement that writes or locks rows also marks its
+ * session as one to disconnect if this primary may have been replaced.
+ */
 static void
 start_executor(const QueryDesc *query, int flags)
 {
@@ -231,7 +264,7 @@ start_executor(const QueryDesc *query, int flags)
 	pass_gate(reach_of_plan(statement));
 }
 
-/* COMMIT PREPARED, ROLLBACK PREPARED */
+/* Returns whether the statement is COMMIT PREPARED or ROLLBACK PREPARED. */
 static bool
 is_second_phase(const Node *statement)
 {
@@ -243,18 +276,25 @@ is_second_phase(const Node *statement)
 	return kind == TRANS_STMT_COMMIT_PREPARED || kind == TRANS_STMT_ROLLBACK_PREPARED;
 }
 
-/* Is this command of use only on the present primary? */
+/*
+ * Returns whether a utility command is useful only on the current primary, because it writes or uses
+ * notifications.
+ */
 static bool
 needs_primary(Node *statement)
 {
 	if (IsA(statement, ListenStmt) || IsA(statement, NotifyStmt) || is_second_phase(statement))
 		return true;
 
-	/* A statement that is only prepared writes when it is executed. */
+	/*
+	 * PREPARE does not count, as the prepared statement writes only when it
+	 * is executed.
+	 */
 	return reach_of_utility(statement) != REACH_SERVER && !IsA(statement, PrepareStmt) &&
 		GetCommandLogLevel(statement) <= LOGSTMT_MOD;
 }
 
+/* Checks a utility command, and runs it.  COMMIT PREPARED and ROLLBACK PREPARED also wait for a quorum here. */
 static void
 process_utility(Node *statement, const UtilityCall *call)
 {
@@ -263,7 +303,10 @@ process_utility(Node *statement, const UtilityCall *call)
 	if (is_gated() && needs_primary(statement))
 		dismissal_check_write();
 
-	/* Transactions must always be able to end. */
+	/*
+	 * Transaction control is not checked, because a transaction must always
+	 * be able to end.
+	 */
 	if (!IsA(statement, TransactionStmt))
 		pass_gate(reach_of_utility(statement));
 	if (ends_prepared)
@@ -278,6 +321,7 @@ process_utility(Node *statement, const UtilityCall *call)
  * ----------
  */
 
+/* Turns default_transaction_read_only on, and remembers the source, so that pass_gate() can undo that. */
 static void
 make_read_only(GucSource source)
 {
@@ -286,9 +330,12 @@ make_read_only(GucSource source)
 }
 
 /*
- * libpq's target_session_attrs goes by default_transaction_read_only.  This runs at
- * the end of the startup transaction, when the session's own value is known and has
- * not been reported yet: one that is read-only by its own settings must stay so.
+ * Makes a new session read-only if the server accepts no writes, because libpq's target_session_attrs goes by
+ * default_transaction_read_only.
+ *
+ * This runs at the end of the startup transaction, when the session's own value of that setting is known, and
+ * has not been reported to the client yet.  A session that is read-only by its own settings is left alone, so
+ * that it stays read-only when the lease returns.
  */
 static void
 finish_startup(XactEvent event, void *arg)
@@ -301,19 +348,26 @@ finish_startup(XactEvent event, void *arg)
 		return;
 	was_turned_away = true;
 
-	/* An override would hide later reloads, so it is the last resort. */
+	/*
+	 * Try changing only the default first.  An override would hide later
+	 * reloads from this session, so it is the last resort.
+	 */
 	make_read_only(PGC_S_DYNAMIC_DEFAULT);
 	if (!DefaultXactReadOnly)
 		make_read_only(PGC_S_OVERRIDE);
 }
 
-/* After authentication; nothing has been told to the client yet. */
+/* Sets up a new backend or walsender.  Runs after authentication, before anything has been sent to the client. */
 static void
 admit(void)
 {
 	dismissal_admit();
 
-	/* A consumer that was dismissed has to find the other primary. */
+	/*
+	 * A walsender reports itself as read-only only while this primary
+	 * disconnects its clients, so that a disconnected consumer goes on to the
+	 * other primary.
+	 */
 	is_starting = !am_walsender || dismissal_is_due();
 	if (am_walsender)
 		standby_auth_admit();
@@ -335,15 +389,15 @@ write_gate_install(void)
 /* ----------
  * A witness (pg_leader.witness), which clients must not take for the database
  *
- * A witness is a server of its own, without the cluster's data.  PostgreSQL sees a
- * primary in it, and a client that has it among its hosts could write what no other
- * node will ever have.  So it refuses writes, and makes libpq try the next host.
+ * A witness is a server of its own, without the cluster's data.  To PostgreSQL it is a primary, so a client
+ * that has it among its hosts could write data that no other node will ever have.  Therefore a witness
+ * refuses writes, and makes libpq try the next host.
  *
- * It has these hooks instead of those above.
+ * A witness has the following hooks instead of those above.
  * ----------
  */
 
-/* How libpq tells a primary from a standby if in_hot_standby is not reported. */
+/* The query by which libpq tells a primary from a standby if the server does not report in_hot_standby. */
 #define LIBPQ_QUESTION		"SELECT pg_catalog.pg_is_in_recovery()"
 
 #define WITNESS_DETAIL		"This server is a witness, and holds none of the cluster's data."
@@ -351,7 +405,10 @@ write_gate_install(void)
 static bool is_first_statement = true;
 static bool is_administering = false;
 
-/* The default alone would give way to BEGIN READ WRITE, which drivers send. */
+/*
+ * Makes the current transaction on a witness read-only, unless it runs a permitted administrative command.
+ * default_transaction_read_only is not enough, because drivers override it with BEGIN READ WRITE.
+ */
 static void
 refuse_writes(void)
 {
@@ -366,7 +423,10 @@ is_own_extension(const char *name)
 	return strcmp(name, "pg_leader") == 0;
 }
 
-/* What it takes to log in at a witness and to monitor it. */
+/*
+ * Returns whether a witness permits this command although it writes.  Such commands manage roles, privileges
+ * and the extension, which are needed to log in at a witness and to monitor it.
+ */
 static bool
 is_administration(Node *statement)
 {
@@ -390,6 +450,10 @@ is_administration(Node *statement)
 	}
 }
 
+/*
+ * Runs a utility command on a witness: read-only, unless it is a permitted administrative command or part of
+ * one.
+ */
 static void
 witness_process_utility(Node *statement, const UtilityCall *call)
 {
@@ -412,7 +476,11 @@ witness_process_utility(Node *statement, const UtilityCall *call)
 	PG_END_TRY();
 }
 
-/* Either answer would attract some clients; after an error, libpq tries the next host. */
+/*
+ * Runs before each query on a witness, and makes it read-only.  If the session's first statement is libpq's
+ * question whether the server is in recovery, raises an error.  Either answer would attract some clients,
+ * whereas after an error libpq tries the next host.
+ */
 static void
 witness_start_executor(const QueryDesc *query, int flags)
 {
@@ -427,7 +495,10 @@ witness_start_executor(const QueryDesc *query, int flags)
 	refuse_writes();
 }
 
-/* Without an index, which the first session after a start cannot open this early. */
+/*
+ * Returns whether a database of that name exists.  pg_database is scanned without an index, because the first
+ * session after a start cannot open one this early.
+ */
 static bool
 has_database(const char *name)
 {
@@ -444,9 +515,9 @@ has_database(const char *name)
 }
 
 /*
- * An application's role and database do not exist here.  After such an error libpq
- * would give up.  It tries the next host only after ERRCODE_CANNOT_CONNECT_NOW, and
- * only if that comes before authentication has succeeded.
+ * Refuses a connection to a witness if its role or database does not exist, as is usual for those of an
+ * application.  After PostgreSQL's own error for that, libpq would give up.  It tries the next host only
+ * after ERRCODE_CANNOT_CONNECT_NOW, and only if that comes before authentication has succeeded.
  */
 static void
 check_login(void)
@@ -465,7 +536,10 @@ check_login(void)
 				 errdetail(WITNESS_DETAIL)));
 }
 
-/* The same for a password that is not known here, and for pg_hba.conf. */
+/*
+ * A filter of log messages on a witness.  Changes the code of a failed authentication, such as a wrong
+ * password or a refusal by pg_hba.conf, to ERRCODE_CANNOT_CONNECT_NOW, so that libpq tries the next host.
+ */
 static bool
 soften_refusal(ErrorData *error)
 {

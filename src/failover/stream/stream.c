@@ -1,41 +1,41 @@
 /*-------------------------------------------------------------------------
  *
  * stream.c
- *		A standby's stream of WAL: from whom it comes, and what is confirmed.
+ *		A standby's stream of WAL: from which node it comes, and what the standby confirms.
  *
- * PostgreSQL's walreceiver goes on doing all the work.  But it talks to the other server through
- * the functions of this file (internals/upstream.h):
+ * PostgreSQL's walreceiver goes on doing all the work.  But it talks to the other server, the "sender",
+ * through the functions of this file (internals/upstream.h):
  *
  *	connect		adds the address of the leader to the user's primary_conninfo,
- *				and waits while there is nobody to follow
+ *				and waits while there is no leader to follow
  *	identify	notes on which timeline the leader is
  *	start		finds out whether this server's WAL is part of the stream's
  *				history, and waits if the two have diverged
  *	receive		ends the stream when this node votes for another leader
- *	send		tells the other server only what raft_reported_lsn() allows
+ *	send		reports to the sender only what raft_reported_lsn() allows
  *
- * The last two keep commits safe.  A node that has voted in a later term confirms nothing
- * more to the former leader, so that one cannot commit what the next may lack.  For this, a
- * flush must be published in shared memory before it is sent, and whose records may be
- * confirmed must be read after that.  PostgreSQL sees to the first (XLogWalRcvFlush()),
- * failover_state.h to the second.  confirmed_lsn() decides.
+ * The last two keep commits safe.  A node that has voted in a later term confirms nothing more to the
+ * previous leader, so that this leader cannot commit what the next one may lack.  For this, a flush must be
+ * published in shared memory before it is reported, and the acknowledgement target, which says whose records
+ * may be confirmed, must be read after that.  PostgreSQL ensures the first (XLogWalRcvFlush()), and
+ * failover_state.h the second.  confirmed_lsn() makes the decision.
  *
- * When another node leads, the walreceiver's stream seems to end, and the next one comes from
- * there: without a new process, which takes longer than an election.
+ * When another node becomes the leader, the walreceiver sees its stream end, and the next stream comes from
+ * the new leader.  The process is not replaced, as that would take longer than an election.
  *
- * A standby may be unable to follow: it has WAL that the leader lacks, or the leader has
- * removed WAL that it needs.  The walreceiver only reports that in Lifecycle, and the failover
- * worker plans the rewind or the clone (rejoin/).
+ * A standby may be unable to follow: it has WAL that the leader lacks, or the leader has removed WAL that it
+ * needs.  The walreceiver only reports that in Lifecycle, and the failover worker plans the rewind or the
+ * clone (rejoin/).
  *
- * Standbys do not stream from each other, so a login that fails would show only after a
- * failover.  Each node therefore tries its login at all others from time to time, and before
- * a switchover at the successor.
+ * Standbys do not stream from each other, so a login that fails between two of them would show only after a
+ * failover.  Each node therefore tries its login at all others from time to time, and at the successor before
+ * a switchover.
  *
  *	walreceiver			this file		the functions; the postmaster installs them
- *						stream_source.c	whom to follow, and whether that is possible
+ *						stream_source.c	which node to follow, and whether that is possible
  *	failover worker		peer_login.c	when to try a login, and what to report
- *	its child, backends	peer_probe.c	tries one
- *	any process			conninfo.c		makes connection strings of primary_conninfo
+ *	its child, backends	peer_probe.c	tries one login
+ *	any process			conninfo.c		makes connection strings from primary_conninfo
  *
  *-------------------------------------------------------------------------
  */
@@ -63,57 +63,81 @@
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
 
-/* WAL: 'w', then its beginning, 8 bytes, two more numbers, and the records. */
+/*
+ * The layout of a message with WAL: the type 'w', the start position of the WAL in 8 bytes, two more 8-byte
+ * numbers, and then the WAL itself.
+ */
 #define WAL_TYPE				'w'
 #define WAL_BEGIN				1
 #define WAL_HEADER_SIZE			25
 
-/* A standby's report: 'r', then three positions, 8 bytes each, and more. */
+/*
+ * The layout of a standby's report: the type 'r', the written, flushed and applied positions in 8 bytes each,
+ * and further fields.
+ */
 #define REPORT_TYPE			'r'
 #define REPORT_WRITTEN		1
 #define REPORT_FLUSHED		9
 #define REPORT_APPLIED		17
 #define REPORT_MIN_SIZE		25
 
-/* Likewise for hot_standby_feedback. */
+/* The type of a hot_standby_feedback message, and the offset of its catalog_xmin. */
 #define FEEDBACK_TYPE			'h'
 #define FEEDBACK_CATALOG_XMIN	17
 
-/* How the walreceiver was told to connect. */
+/* The connection string and the application name that PostgreSQL has given the walreceiver. */
 static char *own_conninfo;
 static char *own_name;
-static uint64 own_incarnation;	/* as which it has connected */
 
-/* What the walreceiver sees as the stream's end, and what is behind it. */
+/* The incarnation of this node at the time when the current connection was made. */
+static uint64 own_incarnation;
+
+/* Why the walreceiver sees its stream end, which determines what end_stream() has to do. */
 typedef enum StreamEnd
 {
-	STREAM_GOES_ON = 0,			/* or the sender has ended it */
-	STREAM_WAS_NONE,			/* the sender had been promoted just before */
-	STREAM_IS_LEFT				/* for that of another leader */
+	/* The stream goes on, or the sender itself has ended it. */
+	STREAM_GOES_ON = 0,
+
+	/* The sender began no stream, because it had been promoted just before. */
+	STREAM_WAS_NONE,
+
+	/* This node has left the stream, and connects to the present leader. */
+	STREAM_IS_LEFT
 } StreamEnd;
 
 static StreamEnd stream_end;
 
-/* What it receives. */
+/* The current stream: its sender, its timeline, and whether that timeline continues this server's WAL. */
 static RaftStream stream;
-static XLogRecPtr stream_begin; /* of its timeline; 0: that of the first */
-static bool is_joined;			/* and that is durable */
-static bool is_obeyed;			/* the sender has been this node's leader */
-static TimeLineID confirmed_timeline;	/* as last reported */
-static TimeLineID sender_timeline;	/* that it is on */
+
+/* The position at which the stream's timeline begins; 0 for the first timeline. */
+static XLogRecPtr stream_begin;
+
+/* True if it is recorded on disk that this server's data has joined the stream's timeline. */
+static bool is_joined;
+
+/* True if the sender has been this node's acknowledgement target at some time during this stream. */
+static bool is_obeyed;
+
+/* The timeline whose WAL this process confirms, as last published in Lifecycle; 0 for none. */
+static TimeLineID confirmed_timeline;
+
+/* The timeline that the sender is on, which may be later than that of the stream. */
+static TimeLineID sender_timeline;
 
 /* ----------
  * The connection
  * ----------
  */
 
+/* Wakes the failover worker, so that it looks at what the walreceiver has published. */
 static void
 wake_worker(void)
 {
 	ConditionVariableBroadcast(&shared_state->changed);
 }
 
-/* 0: this process confirms nothing any more. */
+/* Tells the failover worker of which timeline this walreceiver confirms WAL; 0 means that it confirms none. */
 static void
 report_confirming(uint32 timeline)
 {
@@ -130,7 +154,10 @@ report_exit(int code, Datum argument)
 	report_confirming(0);
 }
 
-/* Waits for a leader to follow, and connects to it.  Returns false, and sets *problem, if the connection fails. */
+/*
+ * Waits for a leader to follow, and connects to it.  "is_idle" says that this process has received nothing
+ * yet.  Returns false, and sets *problem, if the connection fails.
+ */
 static bool
 connect_to_leader(bool is_idle, char **problem)
 {
@@ -141,7 +168,10 @@ connect_to_leader(bool is_idle, char **problem)
 	stream.sender = source.node_id;
 	own_incarnation = source.incarnation;
 
-	/* It may have been told to leave that node when another one led. */
+	/*
+	 * Withdraw any request to leave a stream.  It may name this same sender,
+	 * and date from a time when another node was the leader.
+	 */
 	pg_atomic_write_u64(&shared_state->failover.leaving, 0);
 	*problem = conninfo_check(own_conninfo);
 	is_connected = *problem == NULL &&
@@ -149,18 +179,24 @@ connect_to_leader(bool is_idle, char **problem)
 	stream_source_note_attempt(&source, is_connected);
 	if (!is_connected)
 	{
-		PostedNote	note = {FINDING_STREAM_FAILED, psprintf(STREAM_CONNECTION_FAILURE, source.node_id), pchomp(*problem)};
+		PostedNote	note = {
+			FINDING_STREAM_FAILED, psprintf(STREAM_CONNECTION_FAILURE, source.node_id), pchomp(*problem)
+		};
 
 		failover_note_post(NOTE_STANDBY, note);
 	}
 	return is_connected;
 }
 
-/* Makes the walreceiver's first connection. */
+/* Makes the walreceiver's first connection, to the leader.  Returns false, and sets *problem, if that fails. */
 static bool
 connect_to(const char *conninfo, const char *name, char **problem)
 {
-	/* Recovery has reached the end of WAL, which the failover worker awaits. */
+	/*
+	 * A walreceiver starts when recovery has reached the end of the local
+	 * WAL.  If the data has not been checked yet, the failover worker is
+	 * waiting for that moment.
+	 */
 	if (!lifecycle_has(GATE_POSITION))
 		wake_worker();
 	before_shmem_exit(report_exit, (Datum) 0);
@@ -171,15 +207,17 @@ connect_to(const char *conninfo, const char *name, char **problem)
 }
 
 /* ----------
- * Another leader
+ * Changing to another leader
  * ----------
  */
 
 /*
- * For the walreceiver this is the end of the stream.  In two cases it has to exit
- * instead.  A temporary slot is the connection's own, and only a new process forgets
- * it.  And at the end of a stream the walreceiver takes its open segment for
- * finished, so with archive_mode = always it would archive a partial one.
+ * Leaves the current stream, and logs the reason.  Returns -1, which the walreceiver takes for the end of the
+ * stream, so that end_stream() connects to the present leader.
+ *
+ * In two cases this raises an error instead, so that the walreceiver exits.  A temporary replication slot
+ * belongs to its connection, and only a new process forgets it.  And at the end of a stream the walreceiver
+ * treats its open segment as finished, so with archive_mode = always it would archive a partial one.
  */
 static int
 leave_sender(const char *reason)
@@ -193,7 +231,10 @@ leave_sender(const char *reason)
 	return -1;
 }
 
-/* For pg_stat_wal_receiver, which roles read that do not have the secret. */
+/*
+ * Returns the connection string for pg_stat_wal_receiver, or NULL.  The proof of membership is removed from
+ * it, because roles that do not have the cluster's secret can read that view.
+ */
 static char *
 describe_connection(void)
 {
@@ -204,7 +245,10 @@ describe_connection(void)
 	return conninfo;
 }
 
-/* PostgreSQL does this for the first connection only. */
+/*
+ * Shows the current sender in pg_stat_wal_receiver.  PostgreSQL does that only for a walreceiver's first
+ * connection.
+ */
 static void
 show_sender(void)
 {
@@ -217,8 +261,9 @@ show_sender(void)
 }
 
 /*
- * The walreceiver fetches the history of what comes next, and waits until the
- * startup process, which finds it, wants a stream again.
+ * Ends the stream, connects to the present leader if this node has left its sender, and sets *next_timeline
+ * to the timeline that comes next.  The walreceiver then fetches that timeline's history, and waits until the
+ * startup process, which finds the history file, asks for a stream again.
  */
 static void
 end_stream(TimeLineID *next_timeline)
@@ -228,7 +273,11 @@ end_stream(TimeLineID *next_timeline)
 	report_confirming(0);
 	if (stream_end == STREAM_GOES_ON)
 	{
-		/* A timeline's last segment is partial, too: see leave_sender(). */
+		/*
+		 * With archive_mode = always, exit if the stream has ended within a
+		 * segment, as at the end of a timeline.  The walreceiver would
+		 * otherwise archive that partial segment; see leave_sender().
+		 */
 		if (XLogArchivingAlways() &&
 			pg_atomic_read_u64(&shared_state->failover.taken) % wal_segment_size != 0)
 			(void) leave_sender(psprintf("node %d has ended the stream", stream.sender));
@@ -254,9 +303,11 @@ end_stream(TimeLineID *next_timeline)
  */
 
 /*
- * Asks the sender for its system identifier, which is returned, and for its timeline.  The walreceiver does that before
- * each stream.  It must not wait until the sender has reached the stream's start, as on a new timeline that may never
- * happen; see start_at_fork().
+ * Asks the sender for its system identifier, which is returned, and for its timeline.  The walreceiver does
+ * that before each stream.
+ *
+ * If the sender is on a later timeline, the walreceiver is kept from waiting until the sender has reached the
+ * stream's start position.  On a new timeline that may never happen; see start_at_fork().
  */
 static char *
 identify(TimeLineID *timeline)
@@ -271,7 +322,10 @@ identify(TimeLineID *timeline)
 	return identifier;
 }
 
-/* In this life of the server; what was replayed may come from another file. */
+/*
+ * Returns whether a walreceiver has received the WAL of that timeline up to "position" since the server
+ * started.  The replay position does not show that, as recovery may have read the file of another timeline.
+ */
 static bool
 has_received(uint64 timeline, XLogRecPtr position)
 {
@@ -279,10 +333,15 @@ has_received(uint64 timeline, XLogRecPtr position)
 	XLogRecPtr	last_chunk = InvalidXLogRecPtr;
 	XLogRecPtr	received = wal_receiver_flushed(&last_chunk, &received_timeline);
 
-	/* See position_received(). */
+	/*
+	 * Until something has been received, both positions are merely where the
+	 * first stream was to start, so they must differ; see
+	 * position_received().
+	 */
 	return received >= position && received != last_chunk && received_timeline == timeline;
 }
 
+/* Returns whether pg_wal has the file of the given timeline for the segment that contains "position". */
 static bool
 has_segment(TimeLineID timeline, XLogRecPtr position)
 {
@@ -292,7 +351,10 @@ has_segment(TimeLineID timeline, XLogRecPtr position)
 	return access(path, F_OK) == 0;
 }
 
-/* Recovery reads a segment from the latest timeline that has a file of it. */
+/*
+ * Returns whether recovery has read the WAL at "position" from the file of the given timeline.  Recovery
+ * reads each segment from the latest timeline that has a file for it, so no later timeline may have one.
+ */
 static bool
 was_replayed_from(TimeLineID timeline, XLogRecPtr position)
 {
@@ -305,10 +367,13 @@ was_replayed_from(TimeLineID timeline, XLogRecPtr position)
 }
 
 /*
- * If the former timeline ends with a record torn at the end of a segment, recovery
- * asks the new timeline for the next segment, and would never get the one in which
- * that timeline begins.  So the stream starts there instead.  Recovery goes on
- * waiting for the rest of the record until the failover worker restarts the server.
+ * Moves the start of a stream of a new timeline back to the segment that contains "fork", if it lies beyond
+ * that.
+ *
+ * If the previous timeline ends with a record that is torn at the end of a segment, recovery asks the new
+ * timeline for the next segment, and would never get the segment in which that timeline begins.  Even with
+ * that segment, recovery goes on waiting for the rest of the record, so the failover worker is told to
+ * restart the server.
  */
 static void
 start_at_fork(UpstreamRequest *request, XLogRecPtr fork)
@@ -323,9 +388,12 @@ start_at_fork(UpstreamRequest *request, XLogRecPtr fork)
 }
 
 /*
- * The startup process asks for a stream when it has replayed all that is there.
- * A server that was ahead of its new leader, or has recovered past the fork, does
- * not have what that leader has, though it may have as many bytes.
+ * Starts a stream, after checking that this server's WAL is part of the sender's history.  If it is not,
+ * divergence_check() does not return.  A server that was ahead of its new leader, or has replayed past the
+ * fork, has different WAL than that leader, though it may have as many bytes.
+ *
+ * The replay position serves as the end of this server's WAL, because the startup process asks for a stream
+ * only when it has replayed all that is there.
  */
 static bool
 start(UpstreamRequest request)
@@ -333,7 +401,11 @@ start(UpstreamRequest request)
 	TimeLineID	replayed_timeline;
 	XLogRecPtr	replayed = GetXLogReplayRecPtr(&replayed_timeline);
 
-	/* A backup without WAL needs a stream to read its first record. */
+	/*
+	 * Nothing has been replayed yet if the data is a backup without WAL,
+	 * which needs a stream to read its first record.  Use the requested
+	 * position then.
+	 */
 	if (XLogRecPtrIsInvalid(replayed))
 	{
 		replayed = request.start;
@@ -352,9 +424,10 @@ start(UpstreamRequest request)
 	divergence_check(stream.sender, sender_timeline, (TimeLineID) stream.timeline, replayed_timeline, replayed);
 
 	/*
-	 * PostgreSQL asks for the whole segment, lest half a file be made. If the
-	 * file is there, that would overwrite WAL that has been verified with the
-	 * sender's, which may be damaged.
+	 * PostgreSQL asks for a stream from the beginning of the segment, so as
+	 * not to create half a file.  If this server already has the file, start
+	 * at the replay position instead.  Otherwise the sender's WAL, which may
+	 * be damaged, would overwrite WAL that replay has verified.
 	 */
 	if ((has_received(stream.timeline, replayed) ||
 		 (stream.timeline == replayed_timeline && was_replayed_from(replayed_timeline, replayed))) &&
@@ -367,6 +440,7 @@ start(UpstreamRequest request)
 	return true;
 }
 
+/* Returns the 8-byte number in network byte order at the given offset of a replication message. */
 static uint64
 read_position(const char *report, int offset)
 {
@@ -376,6 +450,7 @@ read_position(const char *report, int offset)
 	return pg_ntoh64(value);
 }
 
+/* Stores an 8-byte number in network byte order at the given offset of a replication message. */
 static void
 write_position(char *report, int offset, uint64 value)
 {
@@ -384,9 +459,11 @@ write_position(char *report, int offset, uint64 value)
 }
 
 /*
- * The sender would count reports for the incarnation that has connected.  That one may
- * have voted in a later term, which its successor has forgotten.  To be asked after the
- * acknowledgement target was read.
+ * Returns whether this node has got a new incarnation since it connected, because it has lost its state file.
+ * It must then confirm nothing over this connection.  The sender would count the reports for the old
+ * incarnation, which may have cast a vote in a later term that the new incarnation has forgotten.
+ *
+ * To be called after the acknowledgement target was read.
  */
 static bool
 is_reincarnated(const RaftAckTarget *ack_target)
@@ -396,6 +473,10 @@ is_reincarnated(const RaftAckTarget *ack_target)
 		pg_atomic_read_u64(&shared_state->failover.incarnation) != own_incarnation;
 }
 
+/*
+ * Returns whether the sender is this node's acknowledgement target, that is, the leader whose WAL it may
+ * confirm.  If so, also notes that in is_obeyed.
+ */
 static bool
 obeys_sender(void)
 {
@@ -407,6 +488,11 @@ obeys_sender(void)
 	return true;
 }
 
+/*
+ * Receives the next message, and returns its length as upstream_receive() does.  If the connection fails,
+ * leaves the stream instead of raising the error, so that this process can connect to the next leader.  Only
+ * the error that the sender has removed the requested WAL is noted and raised again.
+ */
 static int
 receive_or_leave(char **buffer, pgsocket *wait_fd)
 {
@@ -436,10 +522,13 @@ receive_or_leave(char **buffer, pgsocket *wait_fd)
 }
 
 /*
- * What this node takes once it votes for another leader, that one may not have:
- * then the data would have diverged.  So the stream ends with the vote.  The ticker
- * ends the acknowledgement target and then looks at what was taken; here it is the other way
- * round, and one of the two notices.
+ * Returns the length of the next message from the sender, 0 if none is available, or -1 at the end of the
+ * stream.
+ *
+ * The stream ends as soon as this node votes for another leader.  That leader may lack WAL that this node
+ * accepts afterwards, and the data would then have diverged.  The ticker first clears the acknowledgement
+ * target, and then reads how much WAL was taken.  This function first publishes what it takes, and then reads
+ * the target.  So at least one of the two sees the other's change.
  */
 static int
 receive(char **buffer, pgsocket *wait_fd)
@@ -462,7 +551,10 @@ receive(char **buffer, pgsocket *wait_fd)
 	if (length < WAL_HEADER_SIZE || (*buffer)[0] != WAL_TYPE)
 		return length;
 
-	/* The first WAL of a stream shows that the sender has what is needed. */
+	/*
+	 * Publish how far WAL has been taken.  The first WAL of a stream shows
+	 * that the sender has what this server needs, so no rejoin is necessary.
+	 */
 	begin = read_position(*buffer, WAL_BEGIN);
 	is_first = pg_atomic_exchange_u64(&failover->taken, begin + length - WAL_HEADER_SIZE) == 0;
 	if (is_first)
@@ -471,15 +563,20 @@ receive(char **buffer, pgsocket *wait_fd)
 		return leave_sender(psprintf("node %d is no longer the leader", stream.sender));
 
 	/*
-	 * No sooner than PostgreSQL would create the file, as recovery prefers it
-	 * to the former timeline's even while it is empty.
+	 * Provide the new timeline's first file from the spare segment.  Do that
+	 * no sooner than PostgreSQL would create the file, because recovery
+	 * prefers it to the previous timeline's file even while it is empty.
 	 */
 	if (is_first && !is_joined && length > WAL_HEADER_SIZE)
 		spare_segment_install((TimeLineID) stream.timeline, begin / wal_segment_size);
 	return length;
 }
 
-/* What may be told of a flush up to there; 0: nothing. */
+/*
+ * Returns the position that this node may confirm to the sender now that it has flushed up to "flushed", or 0
+ * if it may confirm nothing.  Before the first WAL of a timeline is confirmed, this records on disk that the
+ * data has joined that timeline.
+ */
 static uint64
 confirmed_lsn(uint64 flushed)
 {
@@ -507,8 +604,9 @@ confirmed_lsn(uint64 flushed)
 }
 
 /*
- * The primary keeps the catalog rows for the copies of its slots.  It would apply their
- * catalog_xmin to all tables, as members stream without a slot.
+ * Changes the catalog_xmin in a hot_standby_feedback message so that it no longer covers this standby's
+ * copies of the primary's slots.  The primary keeps the catalog rows for those copies anyway.  If they were
+ * included, it would apply their catalog_xmin to all tables, because members stream without a slot.
  */
 static void
 omit_copies(char *feedback)
@@ -524,18 +622,25 @@ omit_copies(char *feedback)
 	epoch = EpochFromFullTransactionId(next) - (XidFromFullTransactionId(next) < own ? 1 : 0);
 
 	/*
-	 * The transaction ID and its epoch follow each other, in network byte
-	 * order.
+	 * In the message, the transaction ID is followed by its epoch, both in
+	 * network byte order, so they can be written as one 8-byte number.
 	 */
 	write_position(feedback, FEEDBACK_CATALOG_XMIN, (uint64) own << 32 | epoch);
 }
 
+/*
+ * Sends a message of the walreceiver to the sender.  In a report of positions, all three are replaced by 0 if
+ * this node may confirm nothing.  In hot standby feedback, the copies of the primary's slots are left out.
+ */
 static void
 send_report(const char *report, int size)
 {
 	char		changed[128];
 
-	/* Its stream may have ended with it. */
+	/*
+	 * Send nothing if the stream has been left or never began, as the sender
+	 * may be gone.
+	 */
 	if (stream_end != STREAM_GOES_ON)
 		return;
 	(void) obeys_sender();

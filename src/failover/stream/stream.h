@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * stream.h
- *		A standby's stream of WAL: from whom it comes, and what is confirmed.
+ *		A standby's stream of WAL: from which node it comes, and what the standby confirms.
  *
  * stream.c explains the design.
  *
@@ -10,13 +10,13 @@
 #ifndef PG_LEADER_STREAM_H
 #define PG_LEADER_STREAM_H
 
-/* The text of the finding on a failed connection. */
+/* The format of the finding about a failed connection to the leader; it takes the leader's node ID. */
 #define STREAM_CONNECTION_FAILURE	"Connecting to node %d failed"
 
-/* Postmaster, in _PG_init(): put our functions into the table. */
+/* Makes the walreceiver talk to its sender through this module.  The postmaster calls this in _PG_init(). */
 extern void stream_install(void);
 
-/* Any process: have the walreceiver, if one runs, report at once. */
+/* Makes the walreceiver, if one runs, send a report of its positions at once.  For any process. */
 extern void stream_report_again(void);
 
 #endif							/* PG_LEADER_STREAM_H */

@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * stream_source.c
- *		Whom a standby follows, how its walreceiver connects to that node, and
- *		whether it can follow.
+ *		Which node a standby follows, how its walreceiver connects to that node, and whether it can follow.
  *
  * Runs in the walreceiver.
  *
@@ -29,30 +28,33 @@
 #include "shared/shared_state.h"
 #include "storage/latch.h"
 
-/* While there is nobody to follow, look this often without being woken. */
+/* While there is no leader to follow, check this often even without being woken. */
 #define LOOK_INTERVAL_MS	1000
 
 /*
- * A new leader may refuse connections for a moment, so they are retried at once.  If it
- * goes on for this long, attempts are this far apart: both servers log each one.
+ * A new leader may refuse connections for a moment, so at first they are retried at once.  When the failures
+ * have lasted for this time, the attempts are spaced by the same time, because both servers log each one.
  */
 #define RETRY_NS			CLOCK_NS_PER_S
 
 /* No event reports a heartbeat, so a wait for one looks this often. */
 #define HEARTBEAT_LOOK_MS	20
 
-/* What the node knew at the last look for a leader. */
+/* The ticker's published state, as find_source() has last read it. */
 static PublishedState published;
 
-/* As which it has connected last, with the proof. */
+/* The application_name of the last connection, including its proof of membership. */
 static char last_name[NAMEDATALEN];
 
 /* ----------
- * Whom to follow
+ * Which node to follow
  * ----------
  */
 
-/* The leader that this node follows; false: there is none, or it is this one. */
+/*
+ * Describes in *source the leader that this node should follow.  Returns false if there is no leader, if this
+ * node leads or is not a member, or if the leader's address or port is not known yet.
+ */
 static bool
 find_source(StreamSource *source)
 {
@@ -76,7 +78,10 @@ find_source(StreamSource *source)
 						   sizeof(source->host), NULL, 0, NI_NUMERICHOST) == 0;
 }
 
-/* For a change that is prepared for; ends the process as the walreceiver's own loop does. */
+/*
+ * Sleeps until the latch is set or the time is over.  The caller must have prepared to sleep on the condition
+ * variable.  Handles a request to terminate as the walreceiver's own loop does.
+ */
 static void
 wait_for_change(long timeout_ms)
 {
@@ -91,9 +96,11 @@ wait_for_change(long timeout_ms)
 }
 
 /*
- * When this node is to be promoted, the failover worker closes GATE_RECEIVE, and then
- * relies on an idle walreceiver to receive nothing.  So the gate is checked under the
- * same lock that ends the idleness.
+ * Publishes that this walreceiver is no longer idle, and is going to receive from "source".  Returns false,
+ * and changes nothing, if the server's state does not allow receiving.
+ *
+ * When this node is to be promoted, the failover worker closes GATE_RECEIVE, and then relies on an idle
+ * walreceiver to receive nothing.  So the gate is checked under the same lock under which the idleness ends.
  */
 static bool
 choose(const StreamSource *source)
@@ -112,6 +119,7 @@ choose(const StreamSource *source)
 	return may_receive;
 }
 
+/* Publishes that this walreceiver waits for a leader, and that all WAL that it has received is replayed. */
 static void
 become_idle(void)
 {
@@ -119,7 +127,11 @@ become_idle(void)
 	shared_state_wake_ticker();
 }
 
-/* In shared memory, as each attempt has a new walreceiver. */
+/*
+ * Records in which term attempts to connect are failing, and when the first and the last of them were made.
+ * This is kept in shared memory, because a failed attempt ends the walreceiver, and a new process makes the
+ * next.
+ */
 void
 stream_source_note_attempt(const StreamSource *source, bool has_connected)
 {
@@ -178,8 +190,8 @@ stream_source_await(StreamSource *source, bool is_idle)
 }
 
 /*
- * Wait, idle, until a node other than that one is to be followed, or that one
- * in a term after "last_term".
+ * Waits, as an idle walreceiver, until there is a leader to follow that is not "node_id", or until "node_id"
+ * leads in a term after "last_term".
  */
 static void
 await_other(int32 node_id, uint64 last_term)
@@ -223,6 +235,7 @@ stream_source_hide_proof(char *text)
  * ----------
  */
 
+/* Returns the term of the leader that this node knows now, or 0 if the ticker's state cannot be read. */
 static uint64
 leader_term(void)
 {
@@ -233,6 +246,7 @@ leader_term(void)
 	return term;
 }
 
+/* Tells the failover worker why this standby needs a rewind or a clone, or that it needs none. */
 static void
 need_rejoin(RejoinNeed need)
 {
@@ -240,6 +254,10 @@ need_rejoin(RejoinNeed need)
 	ConditionVariableBroadcast(&shared_state->changed);
 }
 
+/*
+ * Waits until a node other than "sender" leads, or "sender" does in a term after "last_term".  Then raises an
+ * error, so that a new walreceiver connects.
+ */
 static void
 await_other_leader(int32 sender, uint64 last_term)
 {
@@ -249,6 +267,10 @@ await_other_leader(int32 sender, uint64 last_term)
 			 errmsg("node %d is no longer the leader", sender)));
 }
 
+/*
+ * Reports in the note and the log that this server has WAL which the sender lacks, and asks the failover
+ * worker for a rejoin.  Then waits for another leader, and raises an error; it does not return.
+ */
 static void
 report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_timeline,
 				  XLogRecPtr replayed)
@@ -273,17 +295,25 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 			 will_rejoin ? 0 : is_held_up && obstacle.detail != NULL ?
 			 errhint("%s" NOTE_SEPARATOR "%s", obstacle.text, obstacle.detail) :
 			 is_held_up ? errhint("%s", obstacle.text) :
-			 errhint("Stop this server, run pg_rewind with the leader as its source, and start it again; or replace its data directory with a new base backup.")));
+			 errhint("Stop this server, run pg_rewind with the leader as its source, and start it again; "
+					 "or replace its data directory with a new base backup.")));
 	need_rejoin(REJOIN_DIVERGED);
 
-	/* A refusal ends by the history of a later timeline, so fetch each. */
+	/*
+	 * If a rejoin is being refused, the history of a later timeline may lift
+	 * the refusal.  So in that case connect again for each new term, even of
+	 * the same leader, to fetch its history.
+	 */
 	await_other_leader(sender, is_held_up ? sender_timeline : PG_UINT64_MAX);
 }
 
 /*
- * A leader may be gone before anybody has a record of its timeline, but not before
- * this server has its history.  PostgreSQL then goes for that timeline, and for no
- * other that does not grow from it, until it is restarted.
+ * Reports that recovery wants a timeline which the sender's history does not contain, and asks the failover
+ * worker for a restart.  Then waits for another leader, and raises an error; it does not return.
+ *
+ * This happens if a leader is lost after this server has fetched its history file, but before any node has a
+ * record of its timeline.  Until it is restarted, PostgreSQL then accepts only that timeline and its
+ * descendants.
  */
 static void
 report_abandoned_timeline(int32 sender, TimeLineID sender_timeline, TimeLineID wanted)
@@ -310,7 +340,11 @@ divergence_check(int32 sender, TimeLineID sender_timeline, TimeLineID wanted,
 	if (!timelines_include(sender_timeline, replayed_timeline, replayed, NULL))
 		report_divergence(sender, sender_timeline, replayed_timeline, replayed);
 
-	/* A rewind brings pages whose WAL may have been lost with its source. */
+	/*
+	 * The position that recovery must reach to be consistent has to be in the
+	 * sender's history too.  A rewind brings pages whose WAL may have been
+	 * lost together with the source of the rewind.
+	 */
 	if (!XLogRecPtrIsInvalid(awaited) && awaited_timeline <= sender_timeline &&
 		!timelines_include(sender_timeline, awaited_timeline, awaited, NULL))
 		report_divergence(sender, sender_timeline, awaited_timeline, awaited);
@@ -324,8 +358,9 @@ divergence_check(int32 sender, TimeLineID sender_timeline, TimeLineID wanted,
 }
 
 /*
- * "requested WAL segment ... has already been removed", in the leader's language.
- * Other complaints have more than the name alone.
+ * Recognizes the error "requested WAL segment ... has already been removed".  It is in the leader's language,
+ * so the test is for a bare segment name.  In other errors, the name is part of a path or is followed by a
+ * comma.
  */
 bool
 divergence_is_removed_wal(const char *message)
@@ -344,16 +379,20 @@ divergence_is_removed_wal(const char *message)
 }
 
 /*
- * After the first error the archive is asked, if there is one.  If that has not
- * helped by the second, nothing will.
+ * After the first error about removed WAL, this fetches the WAL from the archive, if there is one.  If the
+ * error comes again at the same replay position, the archive has not helped, and a clone is requested.
  *
- * But a server that archives renames its last segment to ".partial" while it is
- * promoted, and until that is over its walsenders take the segment for removed.
+ * The error is ignored while the sender is not yet on the timeline of its term.  A server that archives
+ * renames its last segment to ".partial" during its promotion, and until that is over its walsenders take the
+ * segment for removed.
  */
 void
 divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
 {
-	/* Not 0 even if nothing is replayed yet. */
+	/*
+	 * Add 1, so that the value differs from "never" (0) even if nothing is
+	 * replayed yet.
+	 */
 	uint64		place = GetXLogReplayRecPtr(NULL) + 1;
 	uint64		term = leader_term();
 	PostedNote	obstacle;
@@ -371,7 +410,8 @@ divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
 		failover_note_post(NOTE_STANDBY, obstacle);
 	else
 		failover_note_set(NOTE_STANDBY,
-						  psprintf(rejoin_plan_may_begin(term) ? "Node %d has removed WAL that it needs, so it takes a new base backup." :
+						  psprintf(rejoin_plan_may_begin(term) ?
+								   "Node %d has removed WAL that it needs, so it takes a new base backup." :
 								   "Node %d has removed WAL that it needs: take a new base backup.",
 								   sender));
 	need_rejoin(REJOIN_TOO_OLD);
