@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * certificates.c
- *		The certificate that this server presents to clients, and the other files of TLS.
+ *		Examines the certificate that this server presents to clients, and the other files of TLS.
  *
  * A server keeps its certificate until a reload succeeds, whatever becomes of the file.  So the
  * certificate is taken from a handshake, as a client would see it.
@@ -28,12 +28,16 @@
 
 #define DEBIAN_CERTIFICATE	"ssl-cert-snakeoil.pem"
 
-/* A path that cannot exist keeps libpq from using the files in the home directory. */
+/*
+ * A path that cannot exist.  As sslcert and sslrootcert, it keeps libpq from using the files in the home
+ * directory.
+ */
 #define NO_FILE				"/dev/null/none"
 
 /*
- * A server that can use TLS has loaded OpenSSL.  Its functions are looked up there, so that this
- * library is built without OpenSSL, and cannot bring a second version into the process.
+ * The functions of OpenSSL that this file uses.  A server that can use TLS has loaded OpenSSL, so they are
+ * looked up in the running process.  Thus this library is built without OpenSSL, and cannot bring a second
+ * version of it into the process.
  */
 static struct
 {
@@ -60,6 +64,7 @@ static struct
 
 #define LOOK_UP(name)	((openssl.name = dlsym(RTLD_DEFAULT, #name)) != NULL)
 
+/* Looks up the functions of OpenSSL in this process, and returns whether all of them were found. */
 static bool
 has_openssl(void)
 {
@@ -71,6 +76,7 @@ has_openssl(void)
 		LOOK_UP(X509_CRL_free) && LOOK_UP(ERR_clear_error);
 }
 
+/* Converts an ASN1_TIME to seconds since 1970, but at least 1.  Returns 0 if the time is missing or invalid. */
 static pg_time_t
 seconds_of(const void *time)
 {
@@ -79,6 +85,7 @@ seconds_of(const void *time)
 	return time != NULL && openssl.ASN1_TIME_to_tm(time, &fields) == 1 ? Max(timegm(&fields), 1) : 0;
 }
 
+/* Returns the earlier of two times, of which 0 stands for none and is ignored. */
 static pg_time_t
 earlier_of(pg_time_t one, pg_time_t other)
 {
@@ -102,6 +109,7 @@ certificates_is_default(void)
  * ----------
  */
 
+/* Returns a summary of the certificates in a PEM file, or of its revocation lists if "wants_lists". */
 static CertificateFile
 read_file(const char *path, bool wants_lists)
 {
@@ -147,7 +155,10 @@ certificates_read_revocations(const char *path)
  * ----------
  */
 
-/* The address by which the other nodes know this one may be that of a router. */
+/*
+ * Returns the loopback address if the server listens on all addresses, and otherwise the address by which the
+ * other nodes know this one.  Loopback is preferred because the latter may be the address of a router.
+ */
 const char *
 certificates_own_address(void)
 {
@@ -165,7 +176,10 @@ certificates_own_address(void)
 	return text;
 }
 
-/* A host need not know its domain, and a name server might not answer.  So any domain will do. */
+/*
+ * Returns whether a certificate is valid for a host name or an IP address.  The host name followed by any
+ * domain counts too, because a host need not know its own domain, and a name server might not answer.
+ */
 static bool
 is_for_host(void *certificate, const char *host)
 {
@@ -186,6 +200,7 @@ is_for_host(void *certificate, const char *host)
 	return is_named;
 }
 
+/* Returns whether the certificate equals the first one that is in ssl_cert_file now. */
 static bool
 is_as_in_file(void *certificate)
 {
@@ -202,6 +217,7 @@ is_as_in_file(void *certificate)
 	return is_same;
 }
 
+/* Fills in *served from the chain of certificates that the server has presented, of which the first is its own. */
 static void
 examine_chain(const void *chain, const char *node_host, ServedCertificate *served)
 {
@@ -225,6 +241,10 @@ examine_chain(const void *chain, const char *node_host, ServedCertificate *serve
 	openssl.ERR_clear_error();
 }
 
+/*
+ * Negotiates TLS on a connection that has been started, and fills in *served, which stays unchanged if that
+ * fails.
+ */
 static void
 shake_hands(Client *client, const char *host, ServedCertificate *served)
 {

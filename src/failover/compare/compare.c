@@ -44,18 +44,29 @@
 #define FIRST_RETRY_NS		CLOCK_NS_PER_S
 #define POLL_MS				10
 
-/* libpq reads the files of primary_conninfo for each connection, so they change without a reload. */
+/*
+ * How often the certificate files that primary_conninfo names are examined. libpq reads them for each
+ * connection, so a change takes effect without a reload.
+ */
 #define FILES_INTERVAL_NS	(60 * CLOCK_NS_PER_S)
 
-/* What the child is to examine, beside the files of primary_conninfo. */
+/* What the child is to examine, besides the certificate files of primary_conninfo, which it always reads. */
 typedef struct Request
 {
-	bool		wants_files;	/* that the server has just loaded */
+	/*
+	 * Examine the files of authentication rules and of authorities, which the
+	 * server has just loaded.
+	 */
+	bool		wants_files;
 	bool		wants_handshake;
 	const char *address;
 	const char *host;
 } Request;
 
+/*
+ * What the child has found: the digests of the rules and of the authorities, and the times of expiry.
+ * "has_handshake" is false if a handshake with the server was tried and has failed.
+ */
 typedef struct Report
 {
 	uint64		rules;
@@ -75,13 +86,17 @@ setting(const char *name)
  * ----------
  */
 
+/* Returns a digest of the authentication rules that are now in pg_hba.conf and pg_ident.conf. */
 static uint64
 digest_rules(void)
 {
 	return auth_files_digest(IdentFileName, auth_files_digest(HbaFileName, 0));
 }
 
-/* Of several authorities, the last one counts, as an old one often stays in the file. */
+/*
+ * Puts the digest and the expiry times of ssl_ca_file and ssl_crl_file into the report.  Of several
+ * authorities, the one that expires last counts, because an old one often stays in the file.
+ */
 static void
 read_authorities(Report *report)
 {
@@ -97,6 +112,7 @@ read_authorities(Report *report)
 	report->ends_at[EXPIRY_OF_REVOCATIONS] = revocations.first_end;
 }
 
+/* Returns whether the digests in shared memory are at least as recent as this process's last reload. */
 static bool
 is_reload_examined(void)
 {
@@ -126,6 +142,7 @@ compare_authorities_are_unloaded(void)
 static Job	job;
 static Request request;
 
+/* The main function of the child: examines what "request" asks for, and sends a Report to the worker. */
 static void
 examine(int socket, const void *argument)
 {
@@ -156,6 +173,7 @@ publish_expiry(const Report *report, ExpiryKind kind)
 	pg_atomic_write_u64(&LOADED->ends_at[kind], (uint64) report->ends_at[kind]);
 }
 
+/* Copies the results of the child into shared memory, and removes from "request" what has been answered. */
 static void
 publish(const Report *report)
 {
@@ -178,6 +196,11 @@ publish(const Report *report)
 	}
 }
 
+/*
+ * Collects the child's report, if it has finished, and schedules the next examination: soon if something is
+ * still unanswered, periodically if primary_conninfo names certificate files, and otherwise not before the
+ * next reload.
+ */
 static void
 take_report(void)
 {
@@ -208,8 +231,9 @@ compare_watch(void)
 	if (known_reload != PgReloadTime)
 	{
 		/*
-		 * A worker that is restarted must not take newer files for the loaded
-		 * ones.
+		 * A restarted worker does not read the files again if its predecessor
+		 * has examined the last reload.  They may have changed since, and
+		 * would be taken for the loaded ones.
 		 */
 		request.wants_files = known_reload != 0 || !is_reload_examined();
 		request.wants_handshake = true;
@@ -229,19 +253,25 @@ compare_watch(void)
 			job_back_off(&job, FIRST_RETRY_NS, FILES_INTERVAL_NS);
 	}
 
-	/* A child that waits for a disk is not worth frequent looks. */
+	/*
+	 * Poll frequently only in the child's first second.  A child that takes
+	 * longer is probably waiting for a disk.
+	 */
 	return job_is_idle(&job) || clock_now_ns() - started_ns > CLOCK_NS_PER_S ? TURN_IDLE_MS : POLL_MS;
 }
 
 /* ----------
- * The nodes' password
+ * The password with which the nodes log in at each other
  *
- * No worker of pg_leader reads catalogs.  So the time is looked up by each session that lists the
- * findings, and at each login of another node.
+ * No worker of pg_leader reads catalogs.  So the password's expiry time is looked up by each session that
+ * lists the findings, and at each login probe of another node.
  * ----------
  */
 
-/* libpq's default is the name of the operating system's user. */
+/*
+ * Returns the role with which the nodes log in at each other.  That is the user in primary_conninfo, or else
+ * libpq's default: PGUSER, or the name of the operating system's user.
+ */
 static const char *
 nodes_role(void)
 {
@@ -261,8 +291,8 @@ compare_note_password(void)
 	HeapTuple	tuple;
 
 	/*
-	 * The findings must be listed whatever the trouble is, so this waits for
-	 * no lock.
+	 * Give up if pg_authid is locked.  Listing the findings must work
+	 * whatever is wrong with the server, so it waits for no lock.
 	 */
 	if (!IsTransactionState() || !ConditionalLockRelationOid(AuthIdRelationId, AccessShareLock))
 		return;
@@ -286,6 +316,7 @@ compare_note_password(void)
  * ----------
  */
 
+/* Returns whether the item of the given kind has expired, or will within that many seconds. */
 static bool
 ends_within(ExpiryKind kind, int seconds)
 {
@@ -305,6 +336,7 @@ compare_misfit(void)
 						   differs ? RAFT_MISFIT_SETTINGS : RAFT_MISFIT_NONE);
 }
 
+/* Returns a phrase that says when "subject", the item of the given kind, expires or has expired. */
 static const char *
 describe_end(const char *subject, ExpiryKind kind)
 {
@@ -321,8 +353,9 @@ void
 compare_describe(Findings *findings)
 {
 	/*
-	 * A revocation list is often valid for less than two weeks from the
-	 * start.
+	 * For each kind of item: how long before its expiry to warn, and the
+	 * words.  A revocation list gets no advance warning, because it is often
+	 * valid for less than two weeks in all.
 	 */
 	static const struct
 	{

@@ -1,18 +1,19 @@
 /*-------------------------------------------------------------------------
  *
  * compare.h
- *		Would this server give applications what the primary gives them, and for how long?
+ *		Finds out whether this server would give applications what the primary gives them, and what is about
+ *		to expire.
  *
  * A server is judged by what it has loaded, not by its files, and not by the session that asks:
  *
- *	setting_list.c		its settings in a form that can be compared, and which describe a host
+ *	setting_list.c		its settings in a form that can be compared, and which of them describe a host
  *	certificates.c		the certificate that it serves, and the other files of TLS
  *	compare.c			keeps the results in shared memory, and derives findings from them
  *
- * What is loaded changes only at a start or a reload.  The failover worker then takes a digest
- * of the settings, which a leader sends with its heartbeats, so that each standby knows whether
- * it differs.  A child of the worker notes the digests of the rules and of the authorities, and
- * when each certificate expires.  Whoever lists the findings compares these times with the clock.
+ * What is loaded changes only at a start or a reload.  The failover worker then takes a digest of the
+ * settings, which a leader sends with its heartbeats, so that each standby knows whether it differs.  A child
+ * of the worker notes the digests of the authentication rules and of the certificate authorities, and when
+ * each certificate expires.  The process that lists the findings compares these times with the clock.
  *
  * "pg_leaderctl check" names the differences.  It compares the rows of sql/sql_settings.c and
  * sql/sql_access.c.
@@ -27,25 +28,35 @@
 #include "common/finding.h"
 #include "raft/raft.h"
 
-/* Failover worker, in each turn.  Returns the milliseconds until the next call. */
+/*
+ * Examines what the server has loaded after a start or a reload, and publishes the results.  The failover
+ * worker calls this in each turn.  Returns the milliseconds until the next call is due.
+ */
 extern long compare_watch(void);
 
 /*
- * Any process with shared memory: RAFT_MISFIT_CERTIFICATE if the served certificate has expired,
- * plus RAFT_MISFIT_SETTINGS if applications would get other settings than from the last known leader.
- * With neither, RAFT_MISFIT_NONE.
+ * Returns the faults that make this node a worse primary: RAFT_MISFIT_CERTIFICATE if the served certificate
+ * has expired, plus RAFT_MISFIT_SETTINGS if applications would get other settings than from the last known
+ * leader.  With neither, returns RAFT_MISFIT_NONE.  For any process with shared memory.
  */
 extern RaftMisfit compare_misfit(void);
 
-/* Likewise: adds what has expired, or expires within two weeks. */
+/*
+ * Adds a finding for each certificate or password that has expired or expires within two weeks, and for an
+ * expired revocation list.  For any process with shared memory.
+ */
 extern void compare_describe(Findings *findings);
 
-/* A session, in a transaction: looks up when the password of the nodes' role expires. */
+/*
+ * Looks up when the password of the role with which the nodes log in expires, and stores that in shared
+ * memory.  Does nothing outside a transaction.
+ */
 extern void compare_note_password(void);
 
 /*
- * A session: do the files of the rules, or those of the authorities, differ from what the server
- * has loaded?  False as long as the last reload has not been examined.
+ * These return whether files have changed since the server loaded them: the first for pg_hba.conf and
+ * pg_ident.conf, the second for ssl_ca_file and ssl_crl_file.  Both return false as long as the last reload
+ * has not been examined.  For a session.
  */
 extern bool compare_rules_are_unloaded(void);
 extern bool compare_authorities_are_unloaded(void);

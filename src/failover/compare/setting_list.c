@@ -28,7 +28,10 @@
  * ----------
  */
 
-/* Exact names.  docs/reference/findings.md has the same list. */
+/*
+ * The settings that may differ between hosts, by their exact names. docs/reference/findings.md has the same
+ * list.
+ */
 static const char *const host_settings[] = {
 	/* Addresses and names */
 	"bonjour", "bonjour_name", "cluster_name", "cron.host", "listen_addresses", "port", "unix_socket_directories",
@@ -53,7 +56,10 @@ static const char *const host_settings[] = {
 	NULL
 };
 
-/* In the following lists, a final asterisk stands for any text. */
+/*
+ * The settings on which replication, the archive or elections depend.  In this and the following lists, a
+ * final asterisk stands for any text.
+ */
 static const char *const cluster_settings[] = {
 	"archive_command", "archive_library", "archive_mode", "data_checksums", "max_connections",
 	"max_locks_per_transaction", "max_logical_replication_workers", "max_prepared_transactions",
@@ -62,19 +68,22 @@ static const char *const cluster_settings[] = {
 	"wal_log_hints", "pg_leader.*", NULL
 };
 
-/* Applications get the settings of these categories of pg_settings, and all custom ones. */
+/*
+ * The categories of pg_settings whose settings affect applications.  All custom settings are assumed to do so
+ * too.
+ */
 static const char *const application_categories[] = {
 	"Client Connection Defaults*", "Connections and Authentication*", "Version and Platform Compatibility*", NULL
 };
 
-/* They also notice these, as errors, other results, or other guarantees. */
+/* Further settings that applications notice, through errors, different results, or different guarantees. */
 static const char *const application_settings[] = {
 	"allow_system_table_mods", "exit_on_error", "ignore_checksum_failure", "ignore_system_indexes",
 	"max_notify_queue_pages", "max_pred_locks_per_transaction", "old_snapshot_threshold", "post_auth_delay",
 	"pre_auth_delay", "synchronous_commit", "temp_file_limit", "zero_damaged_pages", NULL
 };
 
-/* These are exceptions to all of the above. */
+/* Settings that affect only speed or logs, although their category or prefix would give them a graver kind. */
 static const char *const tuning_settings[] = {
 	"allow_alter_system", "authentication_timeout", "client_connection_check_interval", "default_toast_compression",
 	"gin_pending_list_limit", "jit_provider", "md5_password_warnings", "ssl_passphrase_command*",
@@ -82,7 +91,10 @@ static const char *const tuning_settings[] = {
 	"pg_stat_statements.*", "timescaledb.last_tuned*", "pg_leader.on_leader_change", NULL
 };
 
-/* Commands, and the strings of other extensions and of applications, may hold passwords. */
+/*
+ * The built-in settings whose values are not shown, because a command may contain a password.  The same is
+ * assumed of all custom string settings, except those in public_custom_settings.
+ */
 static const char *const secret_settings[] = {
 	"archive_cleanup_command", "archive_command", "recovery_end_command", "restore_command", "ssl_passphrase_command",
 	NULL
@@ -91,6 +103,7 @@ static const char *const public_custom_settings[] = {
 	"pg_leader.cluster", "pg_leader.cluster_name", "pg_leader.host_settings", "pg_leader.http_address", NULL
 };
 
+/* Returns whether a name matches one of a NULL-terminated list of patterns, ignoring case. */
 static bool
 is_among(const char *name, const char *const *patterns)
 {
@@ -103,12 +116,14 @@ is_among(const char *name, const char *const *patterns)
 	return false;
 }
 
+/* Returns whether a setting belongs to an extension or an application, as the dot in its name shows. */
 static bool
 is_custom(const SettingInfo *setting)
 {
 	return strchr(setting->name, GUC_QUALIFIER_SEPARATOR) != NULL;
 }
 
+/* Returns whether the user has listed the setting in pg_leader.host_settings, to allow it to differ. */
 static bool
 is_exempted(const char *name)
 {
@@ -124,6 +139,7 @@ is_exempted(const char *name)
 	return false;
 }
 
+/* Returns what it means if two nodes differ in this setting. */
 static SettingKind
 kind_of(const SettingInfo *setting)
 {
@@ -144,11 +160,14 @@ kind_of(const SettingInfo *setting)
  * ----------
  */
 
-/* 1900 and 2100, in seconds since 1970. */
+/* The years 1900 and 2100, in seconds since 1970.  Time zones are compared over this period. */
 #define ZONES_FROM		INT64CONST(-2208988800)
 #define ZONES_UNTIL		INT64CONST(4102444800)
 
-/* A zone has several names, such as "UTC" and "Etc/UTC", so it is described by its offsets. */
+/*
+ * Returns a canonical spelling of a time zone, which lists its offsets from UTC and the times at which they
+ * change.  The name will not do, because one zone can have several, such as "UTC" and "Etc/UTC".
+ */
 static const char *
 spell_zone(const char *name)
 {
@@ -174,7 +193,10 @@ spell_zone(const char *name)
 	return text.data;
 }
 
-/* The C library takes "UTF-8" and "utf8" for the same character set. */
+/*
+ * Returns a canonical spelling of a locale's name.  The character set is written in lower case and without
+ * hyphens, because the C library takes "UTF-8" and "utf8" for the same.  "POSIX" becomes "C".
+ */
 static const char *
 spell_locale(const char *name)
 {
@@ -198,7 +220,10 @@ without_prefix(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : text;
 }
 
-/* Spaces and quotes do not count, nor does the path of a library. */
+/*
+ * Returns a canonical spelling of a setting whose value is a list.  Spaces and quotes are dropped, and so are
+ * the directory and the suffix of a library.
+ */
 static const char *
 spell_list(const char *name, const char *value)
 {
@@ -223,6 +248,7 @@ spell_list(const char *name, const char *value)
 	return text.data;
 }
 
+/* Returns a canonical spelling of a string setting's value, so that values with the same meaning compare equal. */
 static const char *
 spell_string(const SettingInfo *setting, const char *value)
 {
@@ -241,7 +267,10 @@ spell_string(const SettingInfo *setting, const char *value)
 	return value;
 }
 
-/* Is the built-in default in force?  A string may be spelled otherwise than the default. */
+/*
+ * Returns whether a setting has its built-in default value.  Strings are compared in their canonical
+ * spelling, since the same value may be written differently.
+ */
 static bool
 has_default(const SettingInfo *setting)
 {
@@ -251,7 +280,11 @@ has_default(const SettingInfo *setting)
 				  spell_string(setting, setting->boot_string)) == 0;
 }
 
-/* As SHOW has it, except where that needs a role or shows the session's socket. */
+/*
+ * Returns a setting's value as SHOW displays it.  The raw value is used for strings, and where SHOW would not
+ * work: for a setting that only a privileged role may see, and for the tcp_ settings, where it shows the
+ * session's socket.
+ */
 static const char *
 read_value(const SettingInfo *setting)
 {
@@ -264,7 +297,10 @@ read_value(const SettingInfo *setting)
 	if (value == NULL)
 		return "";
 
-	/* Each node has its own, but a load balancer misses a node that has none. */
+	/*
+	 * Compare only whether an HTTP address is set.  Each node has its own,
+	 * but a load balancer cannot check a node that has none.
+	 */
 	if (strcmp(setting->name, "pg_leader.http_address") == 0)
 		return value[0] != '\0' ? "on" : "off";
 	return pstrdup(value);
@@ -292,7 +328,11 @@ setting_list_keyed_digest(const char *text)
 	return hex;
 }
 
-/* A placeholder outlasts the line that has made it.  PostgreSQL's hidden settings belong to sessions. */
+/*
+ * Returns whether a setting is to be compared at all.  A placeholder is left out if nothing sets it any more,
+ * as it outlasts the line that created it.  PostgreSQL's hidden settings are left out because they belong to
+ * sessions.
+ */
 static bool
 is_listed(const SettingInfo *setting)
 {
@@ -301,13 +341,20 @@ is_listed(const SettingInfo *setting)
 	return is_custom(setting) || (setting->flags & GUC_NO_SHOW_ALL) == 0;
 }
 
+/*
+ * Returns a palloc'd description of a setting for comparison.  Of a setting of the host, it has only the name
+ * and the kind.
+ */
 static ListedSetting *
 describe(const SettingInfo *setting)
 {
 	ListedSetting *listed = palloc0(sizeof(ListedSetting));
 	const char *value;
 
-	/* A placeholder has the spelling of its first line. */
+	/*
+	 * Convert the name of a custom setting to lower case, because a
+	 * placeholder keeps the spelling of the line that first set it.
+	 */
 	strlcpy(listed->name, setting->name, sizeof(listed->name));
 	for (char *place = listed->name; is_custom(setting) && *place != '\0'; place++)
 		*place = (char) pg_ascii_tolower((unsigned char) *place);
@@ -324,9 +371,10 @@ describe(const SettingInfo *setting)
 		strlcpy(listed->shown, value, sizeof(listed->shown));
 
 	/*
-	 * With the name in the digest, no other setting can serve to test a
-	 * guess.  A node that has not loaded an extension has strings in place of
-	 * its numbers, so these need a digest too.
+	 * Compare strings by a keyed digest, as they may be secret.  The name is
+	 * part of the digest, so that no other setting can be used to test a
+	 * guess.  Custom settings of other types need a digest too, because on a
+	 * node that has not loaded their extension they are strings.
 	 */
 	if (setting->is_string)
 		value = spell_string(setting, value);
@@ -352,14 +400,16 @@ setting_list_read(void)
 }
 
 /*
- * The parts of a digest, which nodes of different versions exchange.  While a rolling restart adds
- * a library, its settings are placeholders on some nodes, so they count only if the libraries agree.
+ * The bit fields of the digest of all settings, which nodes of different versions exchange.  While a rolling
+ * restart adds a library, its settings are placeholders on some nodes.  So the custom settings have a field
+ * of their own, which counts only if the field of the libraries is equal.
  */
 #define DIGEST_BUILT_IN		UINT64CONST(0x0000000000ffffff)
 #define DIGEST_CUSTOM		UINT64CONST(0x0000ffffff000000)
 #define DIGEST_LIBRARIES	UINT64CONST(0x7fff000000000000)
 #define DIGEST_IS_KNOWN		UINT64CONST(0x8000000000000000)
 
+/* Returns the bits that "mask" selects from the first 64 bits of the text's keyed digest. */
 static uint64
 part_of_digest(const char *text, uint64 mask)
 {
@@ -367,8 +417,9 @@ part_of_digest(const char *text, uint64 mask)
 }
 
 /*
- * A rolling restart has to switch over to a node with the new values, so settings that need a
- * restart are left out.  So are defaults, as a minor version of PostgreSQL may add a setting.
+ * Computes the digest of the settings that affect applications.  Settings that need a restart are left out,
+ * because a rolling restart has to switch over to a node that already has the new values.  Settings at their
+ * default are left out too, because a minor version of PostgreSQL may add a setting.
  */
 uint64
 setting_list_digest(void)

@@ -3,8 +3,8 @@
  * setting_list.h
  *		The settings of this process, in a form that can be compared between nodes.
  *
- * They are the server's only in a background worker that has not connected to a database.
- * The process needs a resource owner, and shared memory for the key of the digests.
+ * This process's settings are those of the server only in a background worker that has not connected to a
+ * database.  The process needs a resource owner, and shared memory for the key of the digests.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,36 +20,50 @@
 /* What it means if two nodes differ in a setting. */
 typedef enum SettingKind
 {
-	SETTING_OF_HOST,			/* nothing */
-	SETTING_OF_TUNING,			/* speed or logs change with a failover */
-	SETTING_OF_CLUSTER,			/* replication, the archive or elections do */
-	SETTING_OF_APPLICATIONS		/* what clients get does */
+	SETTING_OF_HOST,			/* nothing; each host has its own */
+	SETTING_OF_TUNING,			/* a failover changes speed or logs */
+
+	/* A failover changes how replication, the archive or elections work. */
+	SETTING_OF_CLUSTER,
+
+	/* A failover changes what clients get. */
+	SETTING_OF_APPLICATIONS
 } SettingKind;
 
-/* It has no pointers, so that it can be passed to another process. */
+/* One setting, ready for comparison.  It has no pointers, so that it can be passed to another process. */
 typedef struct ListedSetting
 {
 	char		name[SETTING_TEXT_SIZE];
 	SettingKind kind;
-	bool		is_default;		/* it has its built-in value */
-	bool		is_public;		/* it cannot hold a secret */
-	char		shown[SETTING_TEXT_SIZE];	/* if so; may be cut off */
-	char		comparand[KEYED_DIGEST_SIZE];	/* equal for values that mean
-												 * the same */
+	bool		is_default;		/* the value is the built-in one */
+	bool		is_public;		/* the value cannot hold a secret */
+
+	/* The value, possibly truncated, if is_public; otherwise empty. */
+	char		shown[SETTING_TEXT_SIZE];
+
+	/*
+	 * The text to compare between nodes.  It is the same for values that mean
+	 * the same, and is a keyed digest for strings.
+	 */
+	char		comparand[KEYED_DIGEST_SIZE];
 } ListedSetting;
 
-/* All of them, including placeholders, as pointers to ListedSetting. */
+/* Returns all settings, including placeholders, as a list of pointers to ListedSetting. */
 extern List *setting_list_read(void);
 
-/* A digest of those that applications get, and that a reload can change.  Never 0. */
+/* Returns a digest of the settings that affect applications and that a reload can change.  It is never 0. */
 extern uint64 setting_list_digest(void);
 
-/* Do two such digests show a difference?  0 stands for one that is not known. */
+/*
+ * Returns whether two results of setting_list_digest() show a difference. 0 stands for an unknown digest,
+ * which shows none.
+ */
 extern bool setting_list_digests_differ(uint64 one, uint64 other);
 
 /*
- * Members of pg_monitor must not be able to test guesses of a secret.  So this digest is keyed by
- * the nonce in pg_control, which is secret, and the same in all copies of a database.
+ * Returns a keyed digest of a text, in hexadecimal.  The key keeps members of pg_monitor from testing guesses
+ * of a secret against the digest.  It is the nonce in pg_control, which is secret, and the same in all copies
+ * of a database.
  */
 extern char *setting_list_keyed_digest(const char *text);
 

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * member_name.c
- *		What a member's walreceiver is called, and how it proves to be that member's.
+ *		The application_name of a member's walreceiver, and how it proves to be that member's.
  *
- * The walreceiver makes a name, and the walsender checks it.  Whoever tests a login
- * (peer/peer_probe.h) makes one, too.
+ * The walreceiver makes a name, and the walsender checks it.  A process that tests a login
+ * (peer/peer_probe.h) makes one too.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,18 +21,27 @@
 #define INCARNATION_DIGITS	16
 #define HEX_DIGITS			"0123456789abcdef"
 
-/* The name has no room to spare, so the serial number displaces the end of the tag. */
+/*
+ * A single-use proof is a serial number followed by an authentication tag.  application_name has no room to
+ * spare, so the tag is shortened by the digits of the number.
+ */
 #define SERIAL_DIGITS		8
 #define SHORT_TAG_LENGTH	(AUTH_PROOF_LENGTH - SERIAL_DIGITS)
 
 StaticAssertDecl(sizeof(MEMBER_NAME_PREFIX "999: ") + INCARNATION_DIGITS + AUTH_PROOF_LENGTH <= NAMEDATALEN,
 				 "application_name must hold the longest name");
 
-/* Nobody leads in this term, so a probe's proof admits no stream. */
+/*
+ * The term for which a probe's proof is made.  No node leads in term 0, so that proof cannot be used for a
+ * stream.
+ */
 #define PROBE_TERM		0
 #define PROBE_PREFIX	"probe_pg_leader_"
 
-/* What is proved.  Released versions know only incarnation 0. */
+/*
+ * Returns the sentence that a proof signs.  An incarnation of 0 is left out, so that the sentence matches
+ * that of the released versions, which know no other incarnation.
+ */
 static char *
 make_statement(int32 follower, uint64 incarnation, int32 leader, uint64 term)
 {
@@ -43,12 +52,14 @@ make_statement(int32 follower, uint64 incarnation, int32 leader, uint64 term)
 	return incarnation == 0 ? statement : psprintf("%s as incarnation " UINT64_FORMAT, statement, incarnation);
 }
 
+/* Returns the statement extended by a session and a serial number, which make its proof valid only once. */
 static char *
 for_one_use(const char *statement, uint64 session, uint32 serial)
 {
 	return psprintf("%s by proof %u of session " UINT64_FORMAT, statement, serial, session);
 }
 
+/* Returns the serial number for this node's next proof. */
 static uint32
 next_serial(void)
 {
@@ -60,7 +71,12 @@ next_serial(void)
 	return serial;
 }
 
-/* The caller's copy of the session may be old, and must not displace a later one. */
+/*
+ * Uses up the serial number of a node's proof.  Returns false if that or a greater number was already
+ * accepted in the same session, or if "session" is not the node's current one.  The session is checked again
+ * under the lock, because the caller's copy may be stale, and must not displace the record of a later
+ * session.
+ */
 static bool
 take_serial(int32 node_id, uint64 session, uint32 serial)
 {
@@ -79,7 +95,11 @@ take_serial(int32 node_id, uint64 session, uint32 serial)
 	return is_new;
 }
 
-/* The workers have read the secrets again, but this process is no child of theirs. */
+/*
+ * Reads the cluster's secret from its file, and returns whether there is one.  The file has to be read here:
+ * the workers reload it when it changes, but this process is not their child, and may have inherited an old
+ * secret.
+ */
 static bool
 has_secret(void)
 {
@@ -87,6 +107,11 @@ has_secret(void)
 	return auth_enabled();
 }
 
+/*
+ * Returns this node's name for a connection to "leader" in "term": the prefix, the node ID, the incarnation
+ * unless it is 0, and the best kind of proof that the other node knows.  The proof is left out if there is no
+ * secret.
+ */
 static char *
 make_name(const char *prefix, uint64 incarnation, const PublishedState *published, int32 leader, uint64 term)
 {
@@ -115,14 +140,20 @@ member_name_make(const PublishedState *published)
 					 published->raft.leader_id, published->raft.leader_term);
 }
 
-/* A probe counts for nothing, and its name has no room for an incarnation. */
+/*
+ * Makes the name of a probe.  It has no incarnation: the longer prefix leaves no room for one, and none is
+ * needed, as a probe does not count towards commits.
+ */
 char *
 member_name_make_probe(const PublishedState *published, int32 target)
 {
 	return make_name(PROBE_PREFIX, 0, published, target, PROBE_TERM);
 }
 
-/* A stored membership may come to use any ID. */
+/*
+ * Returns the bound below which node IDs are reserved for members' names.  With a stored membership that
+ * covers all IDs, because any of them may come into use.
+ */
 static int32
 id_limit(void)
 {
@@ -131,6 +162,10 @@ id_limit(void)
 	return membership_is_stored(membership) ? RAFT_MAX_NODES : membership->count;
 }
 
+/*
+ * Returns the node ID in a name that consists of "prefix", an ID, and optionally an incarnation and a proof.
+ * Returns RAFT_NO_NODE for any other name.
+ */
 static int32
 parse_name(const char *prefix, const char *name)
 {
@@ -150,7 +185,7 @@ parse_name(const char *prefix, const char *name)
 	return (int32) node_id;
 }
 
-/* The length of "pg_leader_2". */
+/* Returns the length of a name without its incarnation and proof, that is, of a part such as "pg_leader_2". */
 static size_t
 short_length(const char *name)
 {
@@ -179,6 +214,10 @@ member_name_probing_node(const char *name)
 	return parse_name(PROBE_PREFIX, name);
 }
 
+/*
+ * Checks a single-use proof of the statement, and uses up its serial number.  Returns whether it is valid and
+ * new.
+ */
 static bool
 take_proof(int32 node_id, uint64 session, const char *statement, const char *proof)
 {
@@ -192,8 +231,10 @@ take_proof(int32 node_id, uint64 session, const char *statement, const char *pro
 }
 
 /*
- * A member that was never heard may be down, and its name free to take: so it counts
- * as one of this version.  One of an earlier version is heard soon, and tries again.
+ * Checks a name by the kind of proof that its member has announced.  A member that has never been heard from
+ * (its priority is negative) may be down, so that an impostor could take its name.  It therefore has to give
+ * the strongest kind.  If it really runs an earlier version, it is heard from soon, and its next attempt
+ * succeeds.
  */
 bool
 member_name_is_genuine(const PublishedState *published, const char *name)

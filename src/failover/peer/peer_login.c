@@ -4,9 +4,12 @@
  *		Finds out whether the nodes can log in at each other for replication, and
  *		whether their settings differ.
  *
- * A node runs one probe at a time.  So the probes of all nodes fit in a standby's
- * max_wal_senders, which is at least the number of nodes.  The primary may have only one
- * to spare, so it is probed rarely.
+ * A node runs one probe, which is a trial login, at a time.  So the probes of all nodes fit in a standby's
+ * max_wal_senders, which is at least the number of nodes.  The primary may have only one walsender to spare,
+ * so it is probed rarely.
+ *
+ * Routine probes are made from time to time.  Before a switchover, the primary also asks all nodes for a
+ * probe at the successor, which is called a "check".
  *
  * Runs in the failover worker; run_probe(), in its child.
  *
@@ -32,29 +35,40 @@
 
 #define LOOK_INTERVAL_NS		(500 * CLOCK_NS_PER_MS)
 
-/* Routine probes keep out of a failover's way. */
+/* Routine probes wait until the server's state has lasted this long, so that they do not slow down a failover. */
 #define SETTLED_NS				CLOCK_NS_PER_S
 
-/* The other server may log each probe, and logs each that fails. */
+/*
+ * The intervals between routine probes at a standby, and at the leader, and before the first retry.  They are
+ * long because the other server may log each probe, and does log each one that fails.
+ */
 #define INTERVAL_NS				(Max(30, 5 * members_count()) * CLOCK_NS_PER_S)
 #define LEADER_INTERVAL_NS		(20 * INTERVAL_NS)
 #define FIRST_RETRY_NS			CLOCK_NS_PER_S
 
-/* A single failure may come from a server that has just begun to stop. */
+/*
+ * A failure is reported only when it is repeated, since a single one may come from a server that has just
+ * begun to stop.
+ */
 #define FAILURES_TO_REPORT		2
 
 /* How often to look for the result of a probe that a switchover waits for. */
 #define CHECK_POLL_MS			5
 
-/* What is known about another node, since it last started or was silent. */
+/*
+ * What is known about the login at another node.  It is reset when that node restarts or stops accepting
+ * connections.
+ */
 typedef struct Peer
 {
 	uint64		session;
 	uint8		reloads;
 	uint64		due_ns;
-	bool		works;			/* and nothing has cast doubt on that since */
-	int			failures;		/* in a row */
-	LoginFailure failure;		/* the last one, and its message */
+
+	/* The last probe has worked, and nothing has cast doubt on that since. */
+	bool		works;
+	int			failures;		/* consecutive failed probes */
+	LoginFailure failure;		/* the last failure's cause */
 	char		error[SHARED_NOTE_SIZE];
 	bool		has_limits;
 	int			limits[STANDBY_LIMIT_COUNT];
@@ -65,7 +79,12 @@ typedef struct Attempt
 {
 	Job			job;
 	PeerProbe	probe;
-	LoginCheck	check;			/* that it answers; 0: it is routine */
+
+	/*
+	 * The primary's request that this probe answers, or 0 for a routine
+	 * probe.
+	 */
+	LoginCheck	check;
 } Attempt;
 
 static Peer peers[RAFT_MAX_NODES];
@@ -73,7 +92,7 @@ static Attempt attempt;
 static PublishedState published;
 static uint64 look_at_ns = 0;
 
-/* The check for which a probe has been started, or none is needed. */
+/* The primary's last request for a check that has been served: its probe was started, or none was needed. */
 static LoginCheck served_check = 0;
 
 #define STATUS_TABLE	(&shared_state->failover.status_table)
@@ -83,6 +102,7 @@ static LoginCheck served_check = 0;
  * ----------
  */
 
+/* The main function of the child: tries the login, and sends the result to the worker. */
 static void
 run_probe(int socket, const void *argument)
 {
@@ -92,6 +112,10 @@ run_probe(int socket, const void *argument)
 	(void) child_process_send(socket, &result, sizeof(result));
 }
 
+/*
+ * Starts a child that tries the login at a node, for the primary's request "check", or routinely if that is
+ * 0.  Returns false if the child could not be started.
+ */
 static bool
 start_probe(int32 node_id, LoginCheck check, uint64 now_ns)
 {
@@ -109,6 +133,10 @@ start_probe(int32 node_id, LoginCheck check, uint64 now_ns)
 	return job_start(&attempt.job, &plan);
 }
 
+/*
+ * Stores the result of a probe, and schedules the next probe of that node.  Logs when the login begins to
+ * fail repeatedly, and when it works again.
+ */
 static void
 record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 {
@@ -122,7 +150,10 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 		memcpy(peer->limits, result->limits, sizeof(peer->limits));
 	}
 
-	/* This node has its stream, and needs no second walsender there. */
+	/*
+	 * It is no failure if the leader merely has no free walsender.  This node
+	 * already has its stream, and needs no second one there.
+	 */
 	if (result->works || (result->is_full && is_leader))
 	{
 		if (peer->failures >= FAILURES_TO_REPORT)
@@ -136,7 +167,10 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 	strlcpy(peer->error, result->error, sizeof(peer->error));
 	peer->due_ns = now_ns + Min(FIRST_RETRY_NS << Min(peer->failures, 10), INTERVAL_NS);
 
-	/* A refused switchover must find its reason in the log and the note. */
+	/*
+	 * Report the failure of a probe for a switchover at once, so that the log
+	 * and the note explain why the switchover is refused.
+	 */
 	if (peer->failures < FAILURES_TO_REPORT && attempt.check != 0)
 		peer->failures = FAILURES_TO_REPORT - 1;
 	if (++peer->failures == FAILURES_TO_REPORT)
@@ -146,6 +180,10 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 				 errhint("%s", login_advice(peer->failure, 0))));
 }
 
+/*
+ * Collects the result of the running probe, if it has finished, and passes it on to the primary if it answers
+ * a check.
+ */
 static void
 take_result(uint64 now_ns)
 {
@@ -171,7 +209,10 @@ take_result(uint64 now_ns)
  * ----------
  */
 
-/* Only a failure at a voter that may be elected next keeps a failover from working. */
+/*
+ * Returns how serious it is that the login at a node fails; a greater number is worse.  Only a failure at a
+ * voter that may be elected next keeps a failover from working.  The present leader ranks below such a voter.
+ */
 static int
 weigh_failure(int32 node_id)
 {
@@ -180,6 +221,7 @@ weigh_failure(int32 node_id)
 	return node_id == published.raft.leader_id ? 1 : 2;
 }
 
+/* Returns the node at which a repeated failure to log in is the most serious, or RAFT_NO_NODE if none fails. */
 static int32
 find_refusing_node(void)
 {
@@ -194,6 +236,10 @@ find_refusing_node(void)
 	return found;
 }
 
+/*
+ * Updates the status that this node sends to the others: whether it accepts connections, how often it has
+ * reloaded, and where its login fails.  Also posts or clears the note about a failing login.
+ */
 static void
 report_status(bool has_reloaded)
 {
@@ -202,7 +248,10 @@ report_status(bool has_reloaded)
 	int32		refusing = find_refusing_node();
 	PeerStatus	status = peer_status_read(STATUS_TABLE, guc_node_id);
 
-	/* The nodes fetch the names after each reload of the primary. */
+	/*
+	 * Count the renaming of a node as a reload, because the other nodes fetch
+	 * the names after each reload of the primary.
+	 */
 	has_reloaded |= renames != told_renames;
 	told_renames = renames;
 	status.conditions = (status.conditions + (has_reloaded ? CONDITION_ONE_RELOAD : 0)) & CONDITION_RELOADS;
@@ -232,7 +281,10 @@ report_status(bool has_reloaded)
 	}
 }
 
-/* Appends "100 on nodes 0, 2, and 200 on node 1"; returns the number of values. */
+/*
+ * Appends the values that the nodes have for one of the limits, as in "100 on nodes 0, 2 but 200 on node 1".
+ * Returns the number of distinct values.
+ */
 static int
 describe_limit(StringInfo text, int limit)
 {
@@ -260,6 +312,7 @@ describe_limit(StringInfo text, int limit)
 	return values;
 }
 
+/* Sets the note about max_connections and the related limits that differ between the nodes, or clears it. */
 static void
 report_differences(void)
 {
@@ -289,7 +342,11 @@ report_differences(void)
  * ----------
  */
 
-/* Other parts of the note tell of a node that is silent, starting or stopping. */
+/*
+ * Returns whether a node has this database, is reachable, and accepts connections, so that a probe is
+ * meaningful.  A node that is silent, starting or stopping is not probed, as other parts of the note already
+ * report it.
+ */
 static bool
 accepts_connections(int32 node_id, uint64 now_ns)
 {
@@ -304,7 +361,11 @@ accepts_connections(int32 node_id, uint64 now_ns)
 	return (conditions & (CONDITION_ACCEPTING | CONDITION_STOPPING)) == CONDITION_ACCEPTING;
 }
 
-/* Returns whether that node may be probed. */
+/*
+ * Updates what is known about a node, and returns whether it may be probed.  A probe becomes due at once if
+ * the node has restarted or reloaded its configuration, or if "is_doubtful" says that something has changed
+ * on this side.
+ */
 static bool
 observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
 {
@@ -320,7 +381,10 @@ observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
 		peer->works = false;
 		peer->due_ns = 0;
 
-		/* Its result would be out of date. */
+		/*
+		 * Stop a routine probe of this node that is under way, as its result
+		 * would be out of date.
+		 */
 		if (attempt.check == 0 && attempt.probe.node_id == node_id)
 			job_stop(&attempt.job);
 	}
@@ -329,6 +393,7 @@ observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
 	return is_up;
 }
 
+/* Returns whether this server has been a primary or a following standby for long enough to run routine probes. */
 static bool
 is_settled(const Lifecycle *life, uint64 now_ns)
 {
@@ -337,6 +402,10 @@ is_settled(const Lifecycle *life, uint64 now_ns)
 		clock_elapsed_ns(life->since_ns, now_ns) >= SETTLED_NS;
 }
 
+/*
+ * Updates what is known about all other nodes, reports failures and differences, and starts the routine probe
+ * that is most overdue, if none is running.
+ */
 static void
 look_around(uint64 now_ns)
 {
@@ -345,7 +414,10 @@ look_around(uint64 now_ns)
 	uint64		refused_term = pg_atomic_read_u64(&STATUS_TABLE->refused_term);
 	bool		has_reloaded = reload_time != PgReloadTime;
 
-	/* What keeps the walreceiver from logging in may do so everywhere. */
+	/*
+	 * Probe all nodes again after a reload, and when the walreceiver's login
+	 * begins or ceases to fail, since the cause may apply to all nodes.
+	 */
 	bool		is_doubtful = has_reloaded || refused_term != known_refused_term;
 	Lifecycle	life = lifecycle_read();
 	int32		next = RAFT_NO_NODE;
@@ -359,8 +431,9 @@ look_around(uint64 now_ns)
 			continue;
 
 		/*
-		 * A walreceiver that is connecting needs the walsender, and tells
-		 * more.
+		 * Do not probe the leader until this node streams from it.  The
+		 * walreceiver needs the free walsender there, and its own errors are
+		 * more informative.
 		 */
 		if (id == published.raft.leader_id && life.state != SERVER_STREAMING)
 			peers[id].failures = 0;
@@ -374,14 +447,21 @@ look_around(uint64 now_ns)
 		(void) start_probe(next, 0, now_ns);
 }
 
-/* Only a probe that starts after the check was asked for can answer it. */
+/*
+ * Serves a new request of the primary to try the login at a target, or the end of such a request if "check"
+ * is 0.  A running probe is stopped first, because only one that starts after the request can answer it.  If
+ * the old child has not exited yet, the next call tries again.
+ */
 static void
 serve_check(LoginCheck check, uint64 now_ns)
 {
 	int32		target = peer_status_target(check);
 	bool		needs_probe = check != 0 && target != guc_node_id && members_role(target) != RAFT_NODE_NONE;
 
-	/* Round numbers are used again.  The target's own answer is the ticker's. */
+	/*
+	 * Clear any old answer, because the numbers of rounds are reused.  If
+	 * this node is the target, leave its answer alone: the ticker gives it.
+	 */
 	if (check == 0 || target != guc_node_id)
 		peer_status_answer(STATUS_TABLE, guc_node_id, check, ANSWER_NONE);
 	if (needs_probe || attempt.check != 0)

@@ -17,23 +17,28 @@ typedef enum LoginResult
 	LOGIN_PENDING,
 	LOGIN_WORKS,
 	LOGIN_FAILS,
-	LOGIN_UNKNOWN				/* that node's version cannot tell */
+
+	/* The node runs a version that cannot try the login. */
+	LOGIN_UNKNOWN
 } LoginResult;
 
 /*
- * Primary: have all nodes, this one included, try their login at the target now.  Each
- * call begins a new round; RAFT_NO_NODE ends it.
+ * Has all nodes, including this one, try their login at "target" now.  Each call begins a new round of
+ * results, and RAFT_NO_NODE ends the round.  For the primary.
  */
 extern void peer_login_ask(int32 target);
 
 /*
- * That node's result in the present round; for the target itself, whether sessions start there.  It
- * takes about two heartbeats, or 5 s if the target does not answer.  A node that is down
- * stays LOGIN_PENDING.  SharedState.changed is broadcast when another node's arrives.
+ * Returns a node's result in the present round.  For the target itself, the result says whether sessions
+ * start there.  A result takes about two heartbeats, or 5 s if the target does not answer.  A node that is
+ * down stays LOGIN_PENDING.  SharedState.changed is broadcast when the result of another node arrives.
  */
 extern LoginResult peer_login_result(int32 node_id);
 
-/* In each turn.  Returns the milliseconds until it wants the next call. */
+/*
+ * Starts the login probes that are due, collects their results, and reports failures and differing settings.
+ * To be called in each turn of the failover worker.  Returns the milliseconds until the next call is due.
+ */
 extern long peer_login_watch(void);
 
 #endif							/* PG_LEADER_PEER_LOGIN_H */

@@ -26,7 +26,10 @@
 #define DEFAULT_TIMEOUT_MS		5000
 #define TIMEOUT_ERROR			"the server did not answer in time"
 
-/* The probes of other nodes may hold the last walsenders for a moment. */
+/*
+ * A probe that finds no free walsender is repeated, as the probes of other nodes may hold the last ones for a
+ * moment.
+ */
 #define ATTEMPTS_IF_FULL		3
 #define FULL_PAUSE_MS			100
 
@@ -50,6 +53,7 @@ peer_probe_prepare(PeerProbe *probe, const PublishedState *published, int32 node
 	pfree(addresses);
 }
 
+/* Sets *value to an integer setting of the other server.  Returns false if the query fails. */
 static bool
 show_setting(Client *client, const char *name, int *value)
 {
@@ -59,7 +63,7 @@ show_setting(Client *client, const char *name, int *value)
 	return true;
 }
 
-/* The first column, as a list with commas. */
+/* Returns the values of a result's first column, separated by commas. */
 static char *
 list_values(const PGresult *result)
 {
@@ -70,7 +74,10 @@ list_values(const PGresult *result)
 	return values;
 }
 
-/* The reader's encoding is not known. */
+/*
+ * Stores an error message in the result, with "?" for each byte that is not ASCII, since the encoding of the
+ * session that will read it is not known.
+ */
 static void
 set_error(PeerProbeResult *result, const char *error)
 {
@@ -82,7 +89,11 @@ set_error(PeerProbeResult *result, const char *error)
 	}
 }
 
-/* As libpqrcv_connect(), but the other node need not be a primary yet. */
+/*
+ * Tries the login once, reads the other node's limits if they are wanted, and fills in *result.  The
+ * connection is made as by the walreceiver's libpqrcv_connect(), except that target_session_attrs is
+ * overridden, because the other node need not be a primary yet.
+ */
 static void
 attempt(const char *conninfo, bool wants_limits, uint64 deadline_ns, PeerProbeResult *result)
 {
@@ -142,7 +153,10 @@ peer_probe_run(const PeerProbe *probe, const PublishedState *published, PeerProb
 	}
 }
 
-/* With the address, libpq looks up no name, which could not be interrupted. */
+/*
+ * Tries the login of pg_rewind.  The connection is given the numeric address, so that libpq does not look up
+ * the host name, which could not be interrupted.
+ */
 void
 peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
 {

@@ -3,7 +3,7 @@
  * peer_probe.h
  *		Tries this node's replication login at another node.
  *
- * The login is the walreceiver's: the same primary_conninfo, password file, certificates
+ * A probe logs in like the walreceiver: with the same primary_conninfo, password file, certificates
  * and secret.  But it has another application_name, so it works at a standby too, and
  * neither replaces a stream nor confirms a commit.  It takes one of the other node's
  * max_wal_senders for some milliseconds.
@@ -21,13 +21,20 @@
 #include "failover/guard/standby_limits.h"
 #include "shared/published_state.h"
 
+/* Where and how to try a login. */
 typedef struct PeerProbe
 {
 	int32		node_id;
 	int			port;
-	char		address[NI_MAXHOST];	/* empty: not known */
 
-	/* The caller may change these. */
+	/* The node's numeric address, or empty if it is not known. */
+	char		address[NI_MAXHOST];
+
+	/*
+	 * The caller may change these two after peer_probe_prepare().
+	 * "wants_limits" asks for the other node's max_connections and related
+	 * settings.
+	 */
 	int			timeout_ms;
 	bool		wants_limits;
 } PeerProbe;
@@ -35,30 +42,52 @@ typedef struct PeerProbe
 typedef struct PeerProbeResult
 {
 	bool		works;
-	LoginFailure failure;		/* NONE also if nothing was tried */
-	bool		is_full;		/* it failed for lack of max_wal_senders */
-	char		error[SHARED_NOTE_SIZE];	/* libpq's; may have several lines */
+
+	/* Why the login failed; LOGIN_FAILURE_NONE also if it was not tried. */
+	LoginFailure failure;
+
+	/* The login failed only because the node had no free walsender. */
+	bool		is_full;
+
+	/* The error message, usually from libpq; it may have several lines. */
+	char		error[SHARED_NOTE_SIZE];
 	bool		has_limits;
-	int			limits[STANDBY_LIMIT_COUNT];	/* in effect on that node */
+
+	/*
+	 * If has_limits, the node's values of the settings in
+	 * standby_limit_names.
+	 */
+	int			limits[STANDBY_LIMIT_COUNT];
 } PeerProbeResult;
 
-/* Look up where another node is.  Needs shared memory. */
+/* Initializes a probe with the address and port of another node, and with default options.  Needs shared memory. */
 extern void peer_probe_prepare(PeerProbe *probe, const PublishedState *published, int32 node_id);
 
-/* Waits up to timeout_ms.  A backend can be interrupted meanwhile. */
+/*
+ * Tries the replication login, and fills in *result.  Waits for up to probe->timeout_ms, during which a
+ * backend can be interrupted.
+ */
 extern void peer_probe_run(const PeerProbe *probe, const PublishedState *published,
 						   PeerProbeResult *result);
 
 typedef struct PeerRewindResult
 {
-	const char *error;			/* why the login failed; NULL: it worked */
+	/* Why the login failed, or NULL if it worked. */
+	const char *error;
 	LoginFailure failure;
 	const char *role;
-	const char *missing;		/* the functions that it may not execute, or
-								 * ""; NULL: not known */
+
+	/*
+	 * The functions that pg_rewind needs and that the role may not execute;
+	 * "" if there are none, and NULL if that is not known.
+	 */
+	const char *missing;
 } PeerRewindResult;
 
-/* Likewise for the ordinary connection of pg_rewind, once peer_probe_run() has worked. */
+/*
+ * Tries the ordinary, non-replication login that pg_rewind needs, and checks the role's privileges.  To be
+ * called only after peer_probe_run() has worked.  It waits in the same way.
+ */
 extern void peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result);
 
 #endif							/* PG_LEADER_PEER_PROBE_H */
