@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * checkpoint.c
- *		Checkpoints of a primary, for which the failover worker does not block.
+ *		Requests checkpoints on a primary, without making the failover worker wait for them.
  *
  * Runs in the failover worker.
  *
@@ -15,9 +15,10 @@
 #include "internals/dirty_buffers.h"
 #include "postmaster/bgwriter.h"
 
-/* Replayed, or written by a slow disk, in about a tenth of a second. */
+/* An amount of data that can be replayed, or written by a slow disk, in about a tenth of a second. */
 #define LITTLE_BYTES	(16 * 1024 * 1024)
 
+/* Returns the redo position of the last completed checkpoint. */
 static XLogRecPtr
 last_redo(void)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * checkpoint.h
- *		Checkpoints of a primary, for which the failover worker does not block.
+ *		Requests checkpoints on a primary, without making the failover worker wait for them.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,14 +10,22 @@
 
 #include "access/xlogdefs.h"
 
-/* Request an immediate one.  Returns what to pass to checkpoint_is_done(). */
+/*
+ * Requests an immediate checkpoint.  Returns a WAL position that identifies the request for
+ * checkpoint_is_done().
+ */
 extern XLogRecPtr checkpoint_request(void);
+
+/* Returns whether a checkpoint that began after the given request has completed. */
 extern bool checkpoint_is_done(XLogRecPtr request);
 
-/* Would a crash recovery take more than a moment? */
+/*
+ * Returns whether so much WAL was written since the last checkpoint that crash recovery would take more than
+ * a moment.
+ */
 extern bool checkpoint_is_old(void);
 
-/* Would a checkpoint, judging by the dirty buffers? */
+/* Returns whether a checkpoint would take more than a moment, judging by the number of dirty buffers. */
 extern bool checkpoint_would_be_long(void);
 
 #endif							/* PG_LEADER_CHECKPOINT_H */

@@ -3,19 +3,19 @@
  * failover_worker.c
  *		The life cycle of a server: from standby to primary, and to its next start.
  *
- * The core decides who leads, in the ticker, which must never wait.  The failover worker
- * carries that out, as it takes time, and some of it a restart.  In each turn it observes
- * events.  If the table in shared/lifecycle_rules.c has a transition for one of them it makes
- * that, and otherwise it runs the state's action; see take_turn().  Besides, only the
- * postmaster changes the state, during a rejoin.  Other processes report facts in Lifecycle, and
- * test the state's gates, such as "may write" or "may receive".  docs/internals/lifecycle.md
- * shows all states.
+ * The core decides which node leads.  It runs in the ticker, which must never wait.  The failover worker
+ * carries the decision out, since that takes time, and sometimes a restart.  In each turn of its loop the
+ * worker observes events.  If the table in shared/lifecycle_rules.c has a transition for one of them, the
+ * worker makes that transition, and otherwise it runs the action of the present state; see take_turn().  The
+ * only other process that changes the state is the postmaster, during a rejoin.  The others report facts in
+ * Lifecycle, and test the state's "gates", which are flags such as "may write" or "may receive".
+ * docs/internals/lifecycle.md shows all states.
  *
- * PostgreSQL can promote a standby, but cannot turn a primary back.  So a server's life runs
- * one way, and has one leadership at most:
+ * PostgreSQL can promote a standby, but cannot turn a primary back into one.  So a server's "life", the time
+ * from one start to the next, runs one way, and includes one leadership at most:
  *
- * 1. Every start is a standby's.  The postmaster rewinds or clones first, if that is due.
- * 2. Once its data is checked (data/data_check.c), the node has a position, and follows the
+ * 1. The server always starts as a standby.  The postmaster rewinds or clones first, if that is due.
+ * 2. Once its data is checked (data/data_check.c), the node has a WAL position, and follows the
  *    leader.  Queries and pauses on the standby are not allowed to hold that up.
  * 3. An elected node stops receiving, replays all that it has, and asks the ticker whether it
  *    still leads.  It is promoted to the timeline whose number is its term, and accepts writes
@@ -24,12 +24,12 @@
  *    WAL, and resigns when the successor has all of it, so nothing has to be rewound.  A
  *    primary that is shut down goes on leading until its data is written, or hands over.
  * 5. A primary that has handed over or was deposed, and a standby that needs other data,
- *    begin their next life.  This worker exits with status 2, which PostgreSQL takes for a
- *    crash.  The postmaster ends all processes, and re-executes itself with the same process
- *    ID, so that no service manager notices.
+ *    restart.  This worker exits with status 2, which PostgreSQL takes for a crash.  The
+ *    postmaster ends all processes, and re-executes itself with the same process ID, so that
+ *    no service manager notices.
  *
- * Any process may be killed between two steps.  So the state is in shared memory, and the next
- * worker goes on from there.
+ * Any process may be killed between two steps.  So the state is in shared memory, and the next worker goes on
+ * from there.
  *
  *	postmaster		startup.c			installs all hooks of failover, and prepares each start
  *					restart.c			re-executes the postmaster
@@ -93,19 +93,23 @@
 /* ----------
  * Becoming a standby again
  *
- * PostgreSQL cannot turn a primary into a standby, or replace its data, while it runs.  So
- * this process exits with status 2.  The postmaster then ends all others, and restarts.
+ * PostgreSQL cannot turn a primary into a standby, or replace its data, while it runs.  So this process exits
+ * with status 2.  The postmaster then ends all other processes, and restarts the server.
  * ----------
  */
 
-/* Only foreign data is without a position by the time of a rejoin. */
+/*
+ * Returns why this standby needs a rewind or a clone, if it does.  The walreceiver reports that.  But if the
+ * check of the data has given the node no WAL position by now, the data is foreign, that is, written outside
+ * the cluster.
+ */
 static RejoinNeed
 find_need(const Turn *turn)
 {
 	return lifecycle_has(GATE_POSITION) ? turn->life.receiver.rejoin_need : REJOIN_FOREIGN;
 }
 
-/* May a rejoin begin, with the present leader as its source? */
+/* Returns whether this standby needs a rejoin, and may begin it now, with the present leader as its source. */
 static bool
 demote_may_rejoin(const Turn *turn)
 {
@@ -116,22 +120,28 @@ demote_may_rejoin(const Turn *turn)
 		return false;
 
 	/*
-	 * Until it is promoted, the leader is no source, and may need this node
-	 * for its lease.
+	 * Wait until the leader has been promoted.  Before that it cannot be a
+	 * source, and it may need this node's acknowledgements for its lease.
 	 */
 	if (turn->published.peers[turn->leader_id].position.timeline != term)
 		return false;
 
-	/* The cluster may have been paused while this node was away. */
+	/*
+	 * Wait until this node has the leader's membership.  That records a pause
+	 * of the cluster, which may have begun while this node was away, and
+	 * which forbids a rejoin.
+	 */
 	if (!membership_same_contents(&turn->published.peers[turn->leader_id].stamp, &members_current()->membership.stamp))
 		return false;
 	return rejoin_plan_may_begin(term);
 }
 
 /*
- * "marking": once the data is marked, plan the rejoin if there is to be one.
+ * The action of the state "marking".  Waits until the ticker has recorded in the state file that the data is
+ * incomplete or about to be replaced, then plans the rejoin if one is wanted and may still begin, and goes on
+ * to the restart.
  *
- * The node confirms nothing more in this life, so it restarts even without a plan.
+ * The node confirms no more WAL until it has restarted, so it restarts even if no rejoin is planned.
  */
 static long
 demote_await_mark(const Turn *turn)
@@ -145,8 +155,9 @@ demote_await_mark(const Turn *turn)
 }
 
 /*
- * The ticker publishes the end of its leadership before it logs the reason, and a restart would
- * kill it in between.  The wait is short, as the ticker may hang on a disk.
+ * Waits until the ticker of a node that has just lost its leadership has finished its turn.  The ticker
+ * publishes the end of the leadership before it logs the reason, and a restart could kill it in between.  The
+ * wait lasts at most a second, as the ticker may hang on a disk.
  */
 static void
 await_ticker(const Turn *turn)
@@ -159,10 +170,12 @@ await_ticker(const Turn *turn)
 }
 
 /*
- * "restarting" and "demoting"; does not return.
+ * The action of the states "restarting" and "demoting": exits with status 2, so that the postmaster restarts
+ * the server as a standby.  Does not return.
  *
- * A shutdown does as much as a restart, and may be the very reason why the node has
- * resigned.  Status 2 would make a crash of it, which service managers report as a failure.
+ * If the server is shutting down, this exits with status 1 instead.  A shutdown serves as well as a restart,
+ * and may be the very reason why the node has resigned.  Status 2 would turn it into a crash, which service
+ * managers report as a failure.
  */
 static long
 demote_restart(const Turn *turn)
@@ -188,14 +201,17 @@ demote_restart(const Turn *turn)
  * ----------
  */
 
-/* A standby does not restart more often to leave an abandoned timeline. */
+/*
+ * A standby restarts to get away from an abandoned timeline only when this worker has run for this long.
+ * That limits the rate of such restarts.
+ */
 #define LEAST_LIFE_NS			(10 * CLOCK_NS_PER_S)
 
-/* For how long a request to hurry replay holds, and how often replay is looked at meanwhile. */
+/* For how long the leader's request to hurry replay stays in force, and how often replay is checked meanwhile. */
 #define REPLAY_NOW_NS			CLOCK_NS_PER_S
 #define REPLAY_NOW_MS			10
 
-/* For how long a request to cancel queries holds. */
+/* For how many heartbeat intervals the leader's request to cancel queries that hold up replay stays in force. */
 #define CANCEL_HEARTBEATS		2
 
 #define EVENT_IF(condition, event)		((condition) ? SET_OF(event) : 0)
@@ -208,6 +224,11 @@ static uint64 started_ns;
  * ----------
  */
 
+/*
+ * Updates the time of the last progress, in states that have a limit on the time without progress.  Progress
+ * means that WAL was replayed or, in some states, received.  A streaming standby that has all of the leader's
+ * WAL also counts as making progress.
+ */
 static void
 watch_progress(Turn *turn)
 {
@@ -234,7 +255,10 @@ watch_progress(Turn *turn)
 	LIFECYCLE_SET(progress_ns, turn->now_ns);
 }
 
-/* A rejoin is over when the node confirms WAL and is consistent, or is promoted. */
+/*
+ * Declares a rejoin finished, if there was one, and returns true, once this server has been promoted, or is
+ * consistent and confirms WAL of the leader's timeline.  Returns false until then.
+ */
 static bool
 finish_rejoin(const Turn *turn)
 {
@@ -254,6 +278,10 @@ finish_rejoin(const Turn *turn)
  * ----------
  */
 
+/*
+ * Advances the check of this standby's data, and returns its result as an event, or no event if there is none
+ * yet.
+ */
 static ServerSet
 observe_data(const Turn *turn)
 {
@@ -272,6 +300,7 @@ observe_data(const Turn *turn)
 	return 0;
 }
 
+/* Returns the events that hold for a standby in this turn. */
 static ServerSet
 observe_standby(const Turn *turn)
 {
@@ -293,8 +322,9 @@ observe_standby(const Turn *turn)
 }
 
 /*
- * A primary that has learned of a force has no lease any more.  Its ticker has yet to tell the
- * others, and the restart would make them elect a successor instead.
+ * Returns true for one second after this node has learned that another node has forced a new cluster, and so
+ * has given this one up.  A primary has no lease any more then, but delays its restart: its ticker has yet to
+ * inform the other nodes, and a restart would make them elect a successor instead.
  */
 static bool
 is_telling_of_force(const Turn *turn)
@@ -307,6 +337,7 @@ is_telling_of_force(const Turn *turn)
 	return turn->now_ns < until_ns;
 }
 
+/* Returns the set of events that hold in this turn, from which the table of transitions chooses. */
 static ServerSet
 observe(const Turn *turn)
 {
@@ -315,7 +346,10 @@ observe(const Turn *turn)
 	EVENT_IF(standby_limits_need_restart(), ON_LOW_SETTING) |
 	EVENT_IF(turn->life.has_start_failed, ON_FAILED_START);
 
-	/* The ticker may be granting the promotion at this moment. */
+	/*
+	 * While a request for promotion is pending, report no further events,
+	 * since the ticker may be granting it at this moment.
+	 */
 	if (turn->life.asked_timeline != 0)
 		return events;
 	if (!RecoveryInProgress())
@@ -332,13 +366,18 @@ observe(const Turn *turn)
  * ----------
  */
 
+/* Returns whether a request that was made at "asked_ns", or never if that is 0, is at most "duration_ns" old. */
 static bool
 is_in_force(const Turn *turn, uint64 asked_ns, uint64 duration_ns)
 {
 	return asked_ns != 0 && clock_elapsed_ns(asked_ns, turn->now_ns) <= duration_ns;
 }
 
-/* The primary may need this standby's replay, for a switchover or for pg_leader.max_replay_lag. */
+/*
+ * The action of a standby that follows a leader, or waits for one.  Besides keeping the walreceiver on the
+ * leader, it removes what holds up replay if the leader has asked for that, for a switchover or for
+ * pg_leader.max_replay_lag.
+ */
 static long
 follow(const Turn *turn)
 {
@@ -346,13 +385,15 @@ follow(const Turn *turn)
 
 	if (is_in_force(turn, turn->life.replay_now_ns, REPLAY_NOW_NS))
 		replay_unblock();
-	else if (is_in_force(turn, turn->life.cancel_asked_ns, CANCEL_HEARTBEATS * turn->published.raft.timings.heartbeat_interval_ns))
+	else if (is_in_force(turn, turn->life.cancel_asked_ns,
+						 CANCEL_HEARTBEATS * turn->published.raft.timings.heartbeat_interval_ns))
 		replay_cancel_holders();
 	else
 		return wait_ms;
 	return Min(wait_ms, REPLAY_NOW_MS);
 }
 
+/* Runs the action of the present state, and returns the milliseconds until the next turn. */
 static long
 act(const Turn *turn)
 {
@@ -384,7 +425,10 @@ act(const Turn *turn)
 		case SERVER_FOREIGN:
 			break;
 
-			/* Those of the postmaster, and those within another action. */
+			/*
+			 * These states have no action.  They belong to the postmaster, or
+			 * are entered and left within another action.
+			 */
 		case SERVER_STARTING:
 		case SERVER_REWINDING:
 		case SERVER_CLONING:
@@ -401,7 +445,13 @@ act(const Turn *turn)
  * ----------
  */
 
-/* The order matters: the ticker grants a promotion before it clears the request. */
+/*
+ * Copies into *turn the shared state that a turn works with.  Returns false if the ticker's published state
+ * is not available.
+ *
+ * The request for promotion has to be read before the granted timeline.  The ticker grants a promotion before
+ * it clears the request, so in this order a request that is seen as cleared cannot hide a grant.
+ */
 static bool
 begin_turn(Turn *turn)
 {
@@ -416,14 +466,21 @@ begin_turn(Turn *turn)
 	return true;
 }
 
-/* Returns the milliseconds until the next turn. */
+/*
+ * Observes the events, and either makes a transition or runs the action of the present state.  Returns the
+ * milliseconds until the next turn, which is 0 after a transition.
+ */
 static long
 take_turn(Turn *turn)
 {
 	ServerSet	events;
 	long		wait_ms;
 
-	/* A start can fail just because no ticker has ever run. */
+	/*
+	 * Without the ticker's state, only a restart is possible.  That must
+	 * still work, because the very reason why a start has failed may be that
+	 * no ticker could run.
+	 */
 	if (!begin_turn(turn))
 	{
 		if (turn->life.state == SERVER_RESTARTING)
@@ -453,6 +510,7 @@ sooner(long one_ms, long other_ms)
 	return Min(one_ms, other_ms);
 }
 
+/* The main function of the failover worker. */
 void
 pg_leader_failover_main(Datum main_arg)
 {
@@ -475,13 +533,19 @@ pg_leader_failover_main(Datum main_arg)
 			ProcessConfigFile(PGC_SIGHUP);
 		}
 
-		/* First, or a change between the look and the sleep would be missed. */
+		/*
+		 * Prepare to sleep before looking at the state, or a change between
+		 * the look and the sleep would be missed.
+		 */
 		ConditionVariablePrepareToSleep(&shared_state->changed);
 		wal_digest_serve();
 		wait_ms = take_turn(turn);
 		switchover_note_successor(&turn->published);
 
-		/* What does not belong to the life cycle never delays a transition. */
+		/*
+		 * Do the periodic work of the other features only if the life cycle
+		 * has nothing to do at once, so that it never delays a transition.
+		 */
 		if (wait_ms > 0)
 		{
 			wait_ms = sooner(wait_ms, archive_watch());
@@ -509,6 +573,9 @@ pg_leader_failover_main(Datum main_arg)
 	switchover_at_shutdown();
 	data_check_record_progress(&turn->published);
 
-	/* After status 0 the postmaster would not start another. */
+	/*
+	 * Exit with status 1, because after status 0 the postmaster would not
+	 * start another failover worker.
+	 */
 	proc_exit(1);
 }

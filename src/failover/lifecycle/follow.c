@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * follow.c
- *		The actions of a standby: it keeps its walreceiver on the leader.
+ *		The actions of a standby, which keep its walreceiver connected to the leader.
  *
  * Runs in the failover worker.
  *
@@ -25,26 +25,30 @@
 #include "port/clock.h"
 
 /*
- * PostgreSQL waits for wal_retrieve_retry_interval before it looks for another
- * source of WAL.  For so long after a change of leader, or after progress towards its
- * timeline, it is woken instead; later, whatever keeps it from following will not pass that fast.
+ * PostgreSQL waits for wal_retrieve_retry_interval before it looks for another source of WAL.  To avoid that
+ * wait, recovery is woken every HURRY_INTERVAL_MS for HURRY_NS after a change of leader, or after progress
+ * towards the leader's timeline.  Whatever keeps a standby from following for longer is unlikely to go away
+ * within milliseconds.
  */
 #define HURRY_NS				(2 * CLOCK_NS_PER_S)
 #define HURRY_INTERVAL_MS		5
 
-/* Later it is woken this often, which is the default of that setting. */
+/* After that, recovery is woken at this interval, which is the default of wal_retrieve_retry_interval. */
 #define RETRY_NS				(5 * CLOCK_NS_PER_S)
 
-/* A walreceiver that has a stream notices within that time that it is to leave. */
+/* A walreceiver that is streaming notices within this time that it is to change to another leader. */
 #define LEAVE_NS				(100 * CLOCK_NS_PER_MS)
 
-/* So long a standby may go on receiving what it does not confirm. */
+/* How long a standby without a leader may keep a stream of which it confirms nothing. */
 #define ORPHANED_NS				(3 * CLOCK_NS_PER_S)
 
-/* So long a standby may be without a walreceiver before that is a problem. */
+/* How long a standby may be without a walreceiver before that is reported in the note. */
 #define NO_RECEIVER_NS			(3 * CLOCK_NS_PER_S)
 
-/* The spare segment leaves the disk to the first commits after a failover. */
+/*
+ * The spare WAL segment is written only once the standby has streamed for SETTLE_NS, which leaves the disk to
+ * the first commits after a failover.  It is written in pieces, one every SPARE_INTERVAL_MS.
+ */
 #define SETTLE_NS				(1 * CLOCK_NS_PER_S)
 #define SPARE_INTERVAL_MS		10
 
@@ -91,9 +95,12 @@ follow_is_confirming(const Turn *turn)
 }
 
 /*
- * See start_at_fork() in stream.c.  The files of the new timeline survive a restart
- * once it is joined.  After a rewind it is joined before any of it has arrived.  A
- * node that has been elected cannot wait for either.
+ * Returns whether the server has to restart because recovery waits for the rest of a torn record, having read
+ * past the beginning of the new timeline; see start_at_fork() in stream.c.
+ *
+ * The restart is put off until the new timeline's files would survive it.  That requires both that the data
+ * has joined the timeline, and that some of its WAL has been received, since after a rewind the timeline is
+ * joined before any has arrived.  A node that has been elected cannot wait for either, and restarts at once.
  */
 bool
 follow_meets_torn_record(const Turn *turn)
@@ -123,7 +130,10 @@ follow_forget_failure(const Turn *turn)
 		failover_note_set(NOTE_STANDBY, "");
 }
 
-/* The server at the other end cannot shut down while it waits for a confirmation. */
+/*
+ * Ends the walreceiver "pid" if it has kept a stream for ORPHANED_NS although this node confirms WAL to no
+ * leader.  The server at the other end could not shut down, as it would wait for a confirmation.
+ */
 static void
 end_orphaned_stream(const Turn *turn, pid_t pid)
 {
@@ -137,8 +147,8 @@ end_orphaned_stream(const Turn *turn, pid_t pid)
 }
 
 /*
- * PostgreSQL starts one walreceiver after the other if they fail, as on a full disk,
- * and only its log says why.
+ * Sets the note if this standby should be streaming, but has had no walreceiver for a while.  If walreceivers
+ * fail, as on a full disk, PostgreSQL starts one after the other, and only its log says why.
  */
 static void
 report_missing_receiver(const Turn *turn, pid_t pid)
@@ -155,7 +165,10 @@ report_missing_receiver(const Turn *turn, pid_t pid)
 	{
 		char		present[SHARED_NOTE_SIZE];
 
-		/* The last walreceiver may have left a better reason. */
+		/*
+		 * Keep any present note, as the last walreceiver may have left a more
+		 * precise reason there.
+		 */
 		failover_note_get(NOTE_STANDBY, present);
 		if (present[0] == '\0')
 			failover_note_set(NOTE_STANDBY,
@@ -165,8 +178,8 @@ report_missing_receiver(const Turn *turn, pid_t pid)
 }
 
 /*
- * The walreceiver has chosen a former leader, and is told to choose again.  If it does
- * not notice, as it may be connecting to a dead host, it is replaced.
+ * Tells a walreceiver that is connected to a previous leader to change to the present one.  If it has not
+ * done so within LEAVE_NS, it is terminated instead, as it may be stuck connecting to a dead host.
  */
 static void
 leave_former_leader(const ReceiverReport *receiver, uint64 waited_ns)
@@ -181,6 +194,10 @@ leave_former_leader(const ReceiverReport *receiver, uint64 waited_ns)
 	}
 }
 
+/*
+ * Writes the spare WAL segment, piece by piece, with which the next timeline can begin without delay.
+ * Returns the milliseconds until the next turn.
+ */
 static long
 prepare_next_timeline(const Turn *turn)
 {
@@ -191,7 +208,11 @@ prepare_next_timeline(const Turn *turn)
 	return spare_segment_prepare(turn->now_ns) ? SPARE_INTERVAL_MS : TURN_IDLE_MS;
 }
 
-/* A walreceiver that has not chosen a source yet chooses the present leader. */
+/*
+ * Gets the walreceiver to stream from the present leader.  If none runs, or it waits for recovery, recovery
+ * is woken.  If it has chosen another source, it is made to leave.  One that has not chosen a source yet
+ * needs nothing, since it will choose the present leader.
+ */
 long
 follow_leader(const Turn *turn)
 {
@@ -233,7 +254,7 @@ follow_leader(const Turn *turn)
 	return is_recent ? HURRY_INTERVAL_MS : TURN_WATCH_MS;
 }
 
-/* The node has no vote until it has replayed its own WAL. */
+/* Removes whatever holds up the replay of the server's own WAL, because the node cannot vote until that is done. */
 long
 follow_recovery(const Turn *turn)
 {

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * follow.h
- *		The actions of a standby: it keeps its walreceiver on the leader.
+ *		The actions of a standby, which keep its walreceiver connected to the leader.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,28 +10,34 @@
 
 #include "failover/server/turn.h"
 
-/* Tell the walreceiver to exit, which takes a moment. */
+/* Tells the walreceiver, if one runs, to exit.  Does not wait for that. */
 extern void follow_end_receiver(void);
 
-/* Does this standby confirm WAL of the leader's timeline to the leader? */
+/* Returns whether this standby streams from the present leader, and confirms WAL of that leader's timeline. */
 extern bool follow_is_confirming(const Turn *turn);
 
-/* Does recovery wait for the rest of a record that will never come? */
+/*
+ * Returns whether recovery waits for the rest of a record that will never come, and the server should restart
+ * now.
+ */
 extern bool follow_meets_torn_record(const Turn *turn);
 
-/* In each turn: a failure to connect to a former leader no longer matters. */
+/* Clears the note about a failure to connect to a node that is no longer the leader.  To be called in each turn. */
 extern void follow_forget_failure(const Turn *turn);
 
-/* The action of the states in which the walreceiver may connect. */
+/*
+ * The action of the states in which the walreceiver may connect: sees to it that the walreceiver streams from
+ * the present leader.  Returns the milliseconds until the next turn.
+ */
 extern long follow_leader(const Turn *turn);
 
-/* The action of "recovering". */
+/* The action of the state "recovering", in which the server replays its own WAL.  Returns the same. */
 extern long follow_recovery(const Turn *turn);
 
-/* A number that grows while recovery advances. */
+/* Returns a number that grows whenever replay or the WAL summarizer advances. */
 extern uint64 replay_progress(void);
 
-/* Wake recovery, and the processes that its end waits for. */
+/* Wakes the startup process, and the WAL summarizer, for which the end of recovery may wait. */
 extern void replay_wake(void);
 
 #endif							/* PG_LEADER_FOLLOW_H */

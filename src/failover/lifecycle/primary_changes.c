@@ -1,29 +1,29 @@
 /*-------------------------------------------------------------------------
  *
  * primary_changes.c
- *		The lasting history: a line for each change of primary.
+ *		The persistent history of the cluster, with one line for each change of primary.
  *
- * The new primary makes the line, as it is the only node that is sure to be there.  Just before
- * it accepts writes, it inserts the whole list into its WAL.  So whoever has a commit of a term
- * has that term's line, and a node that has missed lines gets them with the next change.  A
- * table would not do: the extension may be in any database or in none, and a commit would wait.
+ * The new primary makes the line, as it is the only node that is sure to be there.  Just before it accepts
+ * writes, it inserts the whole list into its WAL.  So any node that has a commit of a term also has that
+ * term's line, and a node that has missed lines gets them with the next change.  A table would not do: the
+ * extension may be installed in any database or in none, and a commit would have to wait for a quorum.
  *
- * The list is in shared memory, into which the startup process merges what it replays.  A child
- * of the failover worker copies it to a file, which the postmaster loads.  So neither replay nor
- * a promotion waits for that file, or fails with it.  The file belongs to the data: rewinds,
- * clones and base backups take it along.
+ * The list is in shared memory, into which the startup process merges the lists that it replays.  A child of
+ * the failover worker copies it to a file, which the postmaster loads.  So neither replay nor a promotion
+ * waits for that file, or fails with it.  The file belongs to the data: rewinds, clones and base backups take
+ * it along.
  *
- * The new primary learns the rest from the old one, in two ways:
+ * The new primary learns why and when the old one stopped in two ways:
  *
  * - Heartbeats and resignations say for how long their sender has refused writes, and a
- *   resignation says why.  That takes no disk, which may be what has failed.  Only durations
+ *   resignation says why.  That needs no disk, which may be what has failed.  Only durations
  *   are sent, so the hosts' clocks need not agree.
- * - Who has asked for a switchover does not fit into a datagram, and the resignation after a
- *   shutdown is signed in advance (pipeline/exit_resignation.h).  These two go into WAL, of
- *   which the successor then has all.
+ * - The name of a switchover's requester does not fit into a datagram, and the resignation after a
+ *   shutdown is signed in advance (pipeline/exit_resignation.h), so it cannot name its cause.  These
+ *   two facts go into a "farewell" record in the WAL, all of which the successor has in both cases.
  *
- * Either counts only if it is of the timeline that the new primary continues.  No decision
- * depends on anything here.
+ * Either source counts only if it is about the timeline that the new primary continues.  No decision depends
+ * on anything in this file.
  *
  *-------------------------------------------------------------------------
  */
@@ -51,20 +51,29 @@
 #include "storage/shmem.h"
 #include "utils/timestamp.h"
 
-/* Another layout takes another prefix, and another name for the file. */
+/*
+ * The prefixes of the two kinds of logical messages in the WAL.  If a layout is ever changed, it needs a new
+ * prefix, and the file needs a new name.
+ */
 #define LIST_PREFIX			"pg_leader primary changes"
 #define FAREWELL_PREFIX		"pg_leader farewell"
 
 #define LINE_HEAD_SIZE		offsetof(PrimaryChange, requested_by)
 
-/* A node that has heard nothing for more election timeouts may have been cut off itself. */
+/*
+ * If this node has not heard from the old primary for more than this many election timeouts, it may have been
+ * cut off itself.  It then cannot tell when writes stopped.
+ */
 #define SILENT_TIMEOUTS		4
 
-/* Between attempts to write the file. */
+/* The first and the longest pause between attempts to write the file. */
 #define FIRST_PAUSE_NS		CLOCK_NS_PER_S
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
-/* These numbers are stored and sent. */
+/*
+ * Why a primary was replaced.  These numbers are stored on disk and sent to other nodes, so they must not
+ * change.
+ */
 typedef enum ChangeCause
 {
 	CAUSE_UNKNOWN = 0,
@@ -96,14 +105,25 @@ static const char *const reasons[] = {
 /* What the ticker has last heard from a primary. */
 typedef struct HeardPrimary
 {
-	uint64		term;			/* 0: none since the server's start */
+	/* The primary's term, or 0 if none was heard since this server started. */
+	uint64		term;
 	int32		id;
-	uint32		cause;			/* if nothing more is heard */
+
+	/*
+	 * The cause of the change of primary, if nothing more is heard from this
+	 * one.
+	 */
+	uint32		cause;
 	uint64		at_ns;
-	int64		refused_ms;		/* before at_ns; negative: not known */
+
+	/*
+	 * For how long the primary had refused writes at at_ns; negative if not
+	 * known.
+	 */
+	int64		refused_ms;
 } HeardPrimary;
 
-/* A record in WAL. */
+/* The WAL record in which a primary says why it is about to stop, and who has asked for that. */
 typedef struct Farewell
 {
 	uint32		term;
@@ -114,12 +134,17 @@ typedef struct Farewell
 typedef struct SharedChanges
 {
 	/*
-	 * Written by the startup process, and after its end by the failover
-	 * worker.
+	 * The list and the farewell are written by the startup process.  After
+	 * recovery, the failover worker writes the list.
 	 */
 	ChangeCount list_changes;
 	PrimaryChanges list;
-	Farewell	farewell;		/* not read during recovery */
+
+	/*
+	 * The last one that was replayed.  It is read only after recovery, and so
+	 * needs no counter.
+	 */
+	Farewell	farewell;
 
 	ChangeCount heard_changes;
 	HeardPrimary heard;
@@ -128,11 +153,14 @@ typedef struct SharedChanges
 static SharedChanges *shared = NULL;
 
 /* ----------
- * The list, and its bytes: the lines, and then their checksum
+ * The list, and its stored form: the lines, followed by their checksum
  * ----------
  */
 
-/* It replaces a line of the same term, or else the oldest one of a full list. */
+/*
+ * Inserts a line into the list, in the order of terms.  It replaces a line of the same term.  If the list is
+ * full, the oldest line is dropped, which may be the new one.
+ */
 static void
 put_line(PrimaryChanges *list, const PrimaryChange *line)
 {
@@ -153,6 +181,7 @@ put_line(PrimaryChanges *list, const PrimaryChange *line)
 	lines[place] = *line;
 }
 
+/* Returns the stored form of the list, for the WAL and the file. */
 static StringInfo
 encode(const PrimaryChanges *list)
 {
@@ -166,7 +195,7 @@ encode(const PrimaryChanges *list)
 	return bytes;
 }
 
-/* False: the bytes are damaged. */
+/* Adds the lines of a list in its stored form to "list".  Returns false if the bytes are damaged. */
 static bool
 merge(PrimaryChanges *list, const char *bytes, size_t size)
 {
@@ -214,10 +243,14 @@ primary_changes_reason(const PrimaryChange *line)
  * ----------
  */
 
-/* Until when this server has accepted writes; 0: it never has. */
+/* The last time at which this server accepted writes, or 0 if it never has. */
 static uint64 accepted_ns = 0;
 
-/* Whatever ends writes wakes the ticker, but for the end of the lease. */
+/*
+ * Brings accepted_ns up to date.  If the server accepted writes at the previous call, it has done so until
+ * now, or until its lease ended.  That holds because whatever else ends writes wakes the ticker, which then
+ * calls this at once.
+ */
 void
 primary_changes_observe(const RaftView *view)
 {
@@ -235,6 +268,7 @@ is_resignation(const RaftMessage *message)
 	return message->type == RAFT_MESSAGE_RESIGN || message->type == RAFT_MESSAGE_TIMEOUT_NOW;
 }
 
+/* Translates the core's reason for this node's resignation into a cause for the history. */
 static ChangeCause
 cause_of_resignation(RaftReason reason)
 {
@@ -259,7 +293,11 @@ cause_of_resignation(RaftReason reason)
 void
 primary_changes_tell(const RaftView *view, RaftMessage *message)
 {
-	/* What a heartbeat tells is repeated in the exit resignation. */
+	/*
+	 * A heartbeat carries the cause "aborted".  Its report is repeated in the
+	 * resignation that the sender process sends if it exits, and only there
+	 * does the cause count.
+	 */
 	ChangeCause cause = CAUSE_ENDED;
 
 	if (is_resignation(message))
@@ -270,8 +308,9 @@ primary_changes_tell(const RaftView *view, RaftMessage *message)
 	primary_changes_observe(view);
 
 	/*
-	 * In these two cases it has accepted writes for a while without
-	 * completing them.
+	 * Report how long ago writes stopped, except after a stall or a fault. In
+	 * those two cases the server has accepted writes for a while without
+	 * completing them, so the time would be misleading.
 	 */
 	if (accepted_ns != 0 && cause != CAUSE_STALLED && cause != CAUSE_UNHEALTHY)
 	{
@@ -281,9 +320,12 @@ primary_changes_tell(const RaftView *view, RaftMessage *message)
 }
 
 /*
- * Returns the cause of a resignation.  The restart of a primary that gives way can overtake its resignation; the exit
- * resignation then has the question of the last heartbeat in place of a cause.  A heartbeat of version 0.4 has no cause
- * either if it hurries replay.
+ * Returns the cause that a resignation reports.
+ *
+ * A resignation that is sent at the sender's exit repeats the report of the last heartbeat, which may have no
+ * cause.  If that report has the question about faults instead, the primary was giving up because it could
+ * not serve, and its restart has overtaken the real resignation.  And a heartbeat of version 0.4 has no cause
+ * if it asks to hurry replay.
  */
 static uint32
 told_cause(const RaftLeaderReport *report)
@@ -314,7 +356,11 @@ primary_changes_learn(const RaftMessage *message)
 	heard.term = message->subject_term;
 	heard.id = message->from;
 
-	/* An exit resignation only repeats the time of the last heartbeat. */
+	/*
+	 * Take the times from the message, unless it is the resignation at an
+	 * exit.  That one only repeats the last heartbeat, so the times of the
+	 * heartbeat are kept, if it was heard.
+	 */
 	if (heard.cause != CAUSE_ENDED)
 	{
 		heard.at_ns = clock_now_ns();
@@ -332,6 +378,7 @@ primary_changes_learn(const RaftMessage *message)
  * ----------
  */
 
+/* Writes a WAL record that says why this primary is about to stop, and who has asked for that. */
 static void
 log_farewell(ChangeCause cause, const char *requested_by)
 {
@@ -357,7 +404,10 @@ primary_changes_note_shutdown(void)
 	log_farewell(CAUSE_SHUTDOWN, "");
 }
 
-/* Fills in how the primary of the parent timeline has ended, as far as that is known. */
+/*
+ * Fills in the line's old primary, its cause, and the time without writes, as far as this node knows how the
+ * primary of the "parent" timeline has ended.
+ */
 static void
 describe_end(PrimaryChange *line, TimeLineID parent, const RaftView *view)
 {
@@ -411,7 +461,10 @@ primary_changes_add(const RaftView *view, uint32 term)
 	}
 	describe_end(&line, parent, view);
 
-	/* The time without writes is not over if PostgreSQL refuses them here. */
+	/*
+	 * If PostgreSQL refuses writes on this server too, the time without
+	 * writes is not over, and so is recorded as unknown.
+	 */
 	if (room_watch_refuses_writes())
 		line.stopped_ms = -1;
 
@@ -422,7 +475,10 @@ primary_changes_add(const RaftView *view, uint32 term)
 	XLogSetAsyncXactLSN(wal_message_insert(LIST_PREFIX, bytes->data, bytes->len));
 }
 
-/* After a logical message is replayed: takes in a primary's farewell, or its list of changes. */
+/*
+ * Runs after a logical message is replayed.  Stores it if it is a primary's farewell, and merges it into the
+ * history if it is a list of changes.
+ */
 static void
 redo_message(XLogReaderState *record)
 {
@@ -444,7 +500,10 @@ redo_message(XLogReaderState *record)
  * ----------
  */
 
-/* Not whole_file_read(), as nothing here may keep the server from starting. */
+/*
+ * Loads the history from its file, if that exists.  Errors are only logged, because nothing here may keep the
+ * server from starting.  That is why whole_file_read() is not used.
+ */
 static void
 load_list(void)
 {
@@ -484,7 +543,7 @@ primary_changes_prepare(void)
 	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
 }
 
-/* The child.  It reports an errno. */
+/* The main function of the child: writes the list to the file, and sends the worker an errno, or 0 for success. */
 static void
 write_file(int socket, const void *list)
 {
@@ -494,7 +553,10 @@ write_file(int socket, const void *list)
 	(void) child_process_send(socket, &error, sizeof(error));
 }
 
-/* Of a running job.  True: the file has been written. */
+/*
+ * Collects the result of the running child, if it has finished.  Returns true if the file has been written.
+ * Only the first of several failures in a row is logged.
+ */
 static bool
 take_report(Job *job)
 {
@@ -531,7 +593,10 @@ primary_changes_watch(void)
 	if (!job_is_idle(&job))
 		return TURN_WATCH_MS;
 
-	/* A promotion is not to share the disk with it. */
+	/*
+	 * Start no child if the file is current or a retry is not due yet, nor
+	 * during a promotion, which should have the disk to itself.
+	 */
 	if (present == written || clock_now_ns() < job.retry_at_ns || lifecycle_has(GATE_OPENING))
 		return TURN_IDLE_MS;
 	plan.argument = list = palloc(sizeof(*list));

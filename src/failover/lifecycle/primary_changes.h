@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * primary_changes.h
- *		The lasting history: a line for each change of primary.
+ *		The persistent history of the cluster, with one line for each change of primary.
  *
  * primary_changes.c explains the design.
  *
@@ -16,18 +16,36 @@
 
 #define PRIMARY_CHANGES_MAX		100
 
+/* A node as a line of the history names it. */
 typedef struct PrimaryNode
 {
-	uint64		address;		/* as in RaftMember, since IDs are used again */
+	/*
+	 * The node's address as in RaftMember, which tells it from a later node
+	 * with the same ID.
+	 */
+	uint64		address;
 	int32		id;				/* RAFT_NO_NODE: not known */
-	char		host[68];		/* its host's own name, up to the first dot */
+
+	/*
+	 * The name of the node's host, as the host itself has it, up to the first
+	 * dot.
+	 */
+	char		host[68];
 } PrimaryNode;
 
-/* Stored as it is, up to the end of the last string.  An empty string is not known. */
+/*
+ * One change of primary.  This is also its layout in the WAL and in the file, where it ends with the
+ * terminator of "requested_by".  An empty string means that the value is not known.
+ */
 typedef struct PrimaryChange
 {
 	TimestampTz changed_at;		/* by the new primary's clock */
-	int64		stopped_ms;		/* negative: not known */
+
+	/*
+	 * For how long the cluster accepted no writes; negative if that is not
+	 * known.
+	 */
+	int64		stopped_ms;
 	uint32		term;
 	uint32		cause;
 	PrimaryNode from;
@@ -38,30 +56,52 @@ typedef struct PrimaryChange
 typedef struct PrimaryChanges
 {
 	int			count;
-	PrimaryChange lines[PRIMARY_CHANGES_MAX];	/* by term */
+
+	/* In ascending order of their terms. */
+	PrimaryChange lines[PRIMARY_CHANGES_MAX];
 } PrimaryChanges;
 
-/* Postmaster: the size of the shared memory, and its creation, once. */
+/*
+ * For the postmaster: the size of the shared memory, and its creation, which also loads the history from its
+ * file.
+ */
 extern Size primary_changes_size(void);
 extern void primary_changes_prepare(void);
 
-/* Ticker: at each turn, with each message that is otherwise ready to be sent, and with each that the core has taken. */
+/*
+ * For the ticker.  primary_changes_observe() is called in each turn, and notes until when this server accepts
+ * writes.  primary_changes_tell() adds that, and the cause of a resignation, to a message that is otherwise
+ * ready to be sent.  primary_changes_learn() takes the same facts from a message that the core has accepted.
+ */
 extern void primary_changes_observe(const RaftView *view);
 extern void primary_changes_tell(const RaftView *view, RaftMessage *message);
 extern void primary_changes_learn(const RaftMessage *message);
 
-/* Failover worker of a primary: it hands over for that ControlCall; 0: for none, or not after all. */
+/*
+ * These write into the WAL why this primary is about to stop, for its successor's line of the history.  The
+ * first records a switchover, and who has requested it by the ControlCall with that number.  A number of 0
+ * means that there is no requester, and also withdraws an earlier record.  The second records a shutdown.
+ * For the failover worker.
+ */
 extern void primary_changes_note_request(uint64 call_number);
 extern void primary_changes_note_shutdown(void);
 
-/* Failover worker, right before a new primary accepts writes. */
+/*
+ * Adds the line for this node's promotion in "term", and writes the whole history into the WAL.  The failover
+ * worker calls this right before the new primary accepts writes.
+ */
 extern void primary_changes_add(const RaftView *view, uint32 term);
 
-/* Failover worker: keeps the file current.  Returns the milliseconds until the next call. */
+/*
+ * Writes the history to its file when it has changed, by means of a child process.  Returns the milliseconds
+ * until the next call is due.  For the failover worker.
+ */
 extern long primary_changes_watch(void);
 
-/* Any backend: a palloc'd copy, and a line's cause in words, or NULL. */
+/* Returns a palloc'd copy of the history.  For any backend. */
 extern PrimaryChanges *primary_changes_read(void);
+
+/* Returns the cause of a change in words, or NULL if it is not known. */
 extern const char *primary_changes_reason(const PrimaryChange *line);
 
 #endif							/* PG_LEADER_PRIMARY_CHANGES_H */

@@ -46,16 +46,22 @@
 #include "storage/latch.h"
 #include "storage/standby.h"
 
-/* Ask PostgreSQL again, if it has not taken notice. */
+/* The request for promotion is repeated at this interval, in case PostgreSQL has not noticed it. */
 #define REQUEST_INTERVAL_NS		(200 * CLOCK_NS_PER_MS)
 
-/* A new primary whose first record nobody has confirmed for so long is alone. */
+/*
+ * If no quorum has confirmed a new primary's first record after this time, the primary assumes that a standby
+ * has to be rewound first.
+ */
 #define ALONE_NS				(1 * CLOCK_NS_PER_S)
 
-/* A restart waits so long for a promotion that is under way. */
+/* How long a restart waits for a promotion that is under way. */
 #define PROMOTION_WAIT_NS		(10 * CLOCK_NS_PER_S)
 
-/* The WAL summarizer tries again 10 s after an error, and gets that one chance. */
+/*
+ * How long a promotion waits for a WAL summarizer that makes no progress.  The summarizer tries again 10 s
+ * after an error, and this gives it that one chance.
+ */
 #define SUMMARIZER_STALL_NS		(12 * CLOCK_NS_PER_S)
 
 /* When PostgreSQL was last asked for promotion; 0: never. */
@@ -67,8 +73,11 @@ static uint64 requested_ns = 0;
  */
 
 /*
- * No WAL comes any more, and replay has gone as far as it can.  A walreceiver ceases
- * to be idle under the lock, and only while GATE_RECEIVE is open.
+ * Returns whether no more WAL can arrive, and replay has gone as far as it can.  If that is not so yet, this
+ * ends the walreceiver and hurries replay.
+ *
+ * An idle walreceiver may stay.  It ceases to be idle only under the lock, and only while GATE_RECEIVE is
+ * open, which it is not during a promotion.
  */
 static bool
 has_stopped_receiving(const Turn *turn)
@@ -84,8 +93,9 @@ has_stopped_receiving(const Turn *turn)
 }
 
 /*
- * The mark makes the node resign, and go on voting by what it had received.  After
- * a restart it streams the damaged part again, which clears the mark.
+ * Gives up the promotion because this server's WAL is damaged, and has the data marked as incomplete.  The
+ * mark makes the node resign, and go on voting by the position that it had received.  After a restart the
+ * node streams the damaged part again, which clears the mark.
  */
 static void
 decline_promotion(const char *damage)
@@ -110,7 +120,11 @@ promote_drain(const Turn *turn)
 	if (turn->life.asked_timeline != 0)
 		return TURN_URGENT_MS;
 
-	/* At a damaged record it never stops: recovery replaces the walreceiver. */
+	/*
+	 * Examine the remaining WAL even if receiving has not stopped.  At a
+	 * damaged record it never would, because recovery keeps starting new
+	 * walreceivers.
+	 */
 	has_stopped = has_stopped_receiving(turn);
 	tail = wal_tail_examine(&damage);
 	if (tail == WAL_TAIL_DAMAGED)
@@ -125,7 +139,7 @@ promote_drain(const Turn *turn)
 	return TURN_URGENT_MS;
 }
 
-/* As pg_promote() does. */
+/* Asks the postmaster to promote the server, in the same way as pg_promote() does. */
 static void
 signal_promotion(void)
 {
@@ -139,8 +153,9 @@ signal_promotion(void)
 }
 
 /*
- * Before a promotion ends, PostgreSQL creates the next segment if three quarters of the
- * last one are used.  If the promotion does not happen, timelines_clean() removes the file.
+ * Provides the new timeline's next WAL segment from the spare one, if the promotion would otherwise have to
+ * create it.  PostgreSQL does that before a promotion ends if three quarters of the last segment are used.
+ * If the promotion does not happen, timelines_clean() removes the file.
  */
 static void
 provide_next_segment(TimeLineID timeline)
@@ -172,9 +187,11 @@ promote_request(const Turn *turn)
 }
 
 /*
- * With an archive, the end of recovery waits for the WAL summarizer, and ends the server if
- * that is stuck for a minute, for example at a missing file.  Incremental backups are not worth
- * that.  So the wait is anticipated here, where it can be given up.
+ * Waits at the end of recovery until the WAL summarizer has caught up, and goes on without it if it is stuck.
+ *
+ * With an archive, PostgreSQL itself waits for the summarizer right after this, and ends the server if the
+ * summarizer is stuck for a minute, for example at a missing file.  Incremental backups are not worth that.
+ * So the wait is done here first, where it can be given up.
  */
 static void
 await_summarizer(void)
@@ -199,7 +216,8 @@ await_summarizer(void)
 					(errmsg("node %d is promoted although its WAL summarizer is stuck at %X/%X",
 							guc_node_id, LSN_FORMAT_ARGS(reached)),
 					 errdetail("While the summarizer is stuck, incremental backups fail, and WAL is not removed."),
-					 errhint("Turn summarize_wal off until a checkpoint has removed that WAL, and then take a full backup.")));
+					 errhint("Turn summarize_wal off until a checkpoint has removed that WAL, "
+							 "and then take a full backup.")));
 			summarizer_ignore();
 			return;
 		}
@@ -214,7 +232,10 @@ promote_install(void)
 	redo_hook_at_end(await_summarizer);
 }
 
-/* pg_rewind takes this server's timeline from its last checkpoint. */
+/*
+ * Requests a checkpoint on the new timeline.  Until there is one, no node can be rewound from this server,
+ * because pg_rewind takes its source's timeline from the last checkpoint.
+ */
 static void
 request_checkpoint(void)
 {
@@ -222,9 +243,11 @@ request_checkpoint(void)
 }
 
 /*
- * A rewound standby confirms nothing until it has this server's WAL up to where that was
- * inserted, and without commits nothing would flush it for many seconds.  The WAL writer
- * flushes this record.
+ * Sees to it, once a second, that the WAL which this new primary has inserted gets flushed.
+ *
+ * A rewound standby confirms nothing until it has this server's WAL up to the insert position at the time of
+ * the rewind, and without commits nothing would flush that WAL for many seconds.  So this logs a standby
+ * snapshot, a record that the WAL writer flushes promptly.
  */
 static void
 flush_for_rewound(const Turn *turn)
@@ -255,7 +278,10 @@ promote_open(const Turn *turn)
 	}
 	if (guc_commit_quorum && walsenders_committed() < own_lsn)
 	{
-		/* The standby that could confirm it may have to be rewound first. */
+		/*
+		 * If no quorum comes soon, the standby that could confirm the record
+		 * may have to be rewound first.  That needs a checkpoint here.
+		 */
 		if (!has_checkpoint && turn->now_ns - turn->life.since_ns > ALONE_NS)
 		{
 			has_checkpoint = true;
@@ -275,9 +301,11 @@ promote_open(const Turn *turn)
 }
 
 /*
- * A postmaster that sees the startup process succeed forgets a crash that it is
- * handling, and goes on with half of its processes gone.  It starts the WAL writer
- * when it has seen that.
+ * Waits until the postmaster has seen the end of a promotion that is under way, which shows by its starting
+ * the WAL writer.
+ *
+ * The restart, which PostgreSQL takes for a crash, must not come earlier.  A postmaster that sees the startup
+ * process succeed forgets a crash that it is handling, and goes on with half of its processes gone.
  */
 void
 promote_await_end(void)
@@ -299,14 +327,14 @@ promote_await_end(void)
 /* ----------
  * The unlogged tables that a promotion has emptied
  *
- * Every member starts as a standby, so even a clean restart has that effect.
+ * Every member starts as a standby, so even a clean restart of the primary empties them.
  *
- * The worker cannot read the catalogs, so it looks for initialization forks.  The
+ * The worker cannot read the catalogs, so it looks for initialization forks.  That is cheap, because the
  * promotion has just read the same directories, which are therefore cached.
  * ----------
  */
 
-/* Is the test true for any entry that is named after an OID? */
+/* Returns whether "test" is true for the path of any entry of the directory whose name begins like an OID. */
 static bool
 any_entry(const char *path, bool (*test) (const char *path))
 {
@@ -314,7 +342,10 @@ any_entry(const char *path, bool (*test) (const char *path))
 	const struct dirent *entry;
 	bool		found = false;
 
-	/* A database or tablespace can be dropped at any time. */
+	/*
+	 * Errors are ignored, because a database or a tablespace can be dropped
+	 * at any time.
+	 */
 	while (!found && (entry = ReadDirExtended(directory, path, DEBUG1)) != NULL)
 	{
 		char		child[MAXPGPATH * 2];
@@ -361,6 +392,7 @@ unlogged_warn(void)
 	if (unlogged_exists())
 		ereport(WARNING,
 				(errmsg("unlogged tables and sequences have been reset"),
-				 errdetail("With pg_leader.failover, every failover, switchover or restart of the primary resets them."),
+				 errdetail("With pg_leader.failover, every failover, "
+						   "switchover or restart of the primary resets them."),
 				 errhint("Use ALTER TABLE ... SET LOGGED for tables whose rows must be kept.")));
 }

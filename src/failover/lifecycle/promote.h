@@ -10,25 +10,32 @@
 
 #include "failover/server/turn.h"
 
-/* Postmaster, in _PG_init(). */
+/* Installs the hook that runs at the end of recovery.  The postmaster calls this in _PG_init(). */
 extern void promote_install(void);
 
-/* "draining": receive nothing more, replay all, and ask the ticker. */
+/*
+ * The action of the state "draining": stops the walreceiver, waits until all received WAL is replayed, and
+ * then asks the ticker to grant the promotion.  Like all actions, it returns the milliseconds until the next
+ * turn.
+ */
 extern long promote_drain(const Turn *turn);
 
-/* "promoting": ask PostgreSQL. */
+/* The action of the state "promoting": asks PostgreSQL to promote this server. */
 extern long promote_request(const Turn *turn);
 
-/* "awaiting quorum": let clients in once the first record is committed. */
+/* The action of the state "awaiting quorum": lets clients write once the timeline's first record is committed. */
 extern long promote_open(const Turn *turn);
 
-/* Before a restart: wait, for a limited time, until no promotion is under way. */
+/* Waits, for a limited time, until no promotion is under way.  To be called before a restart. */
 extern void promote_await_end(void);
 
-/* Has any database an unlogged table or sequence?  Any process. */
+/* Returns whether any database has an unlogged table or sequence.  For any process. */
 extern bool unlogged_exists(void);
 
-/* Failover worker, once the primary accepts writes.  Only the first call does anything. */
+/*
+ * Logs a warning if the promotion has emptied unlogged tables.  The failover worker calls this once the
+ * primary accepts writes; only the first call does anything.
+ */
 extern void unlogged_warn(void);
 
 #endif							/* PG_LEADER_PROMOTE_H */

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * sessions.c
- *		The sessions of a primary that is about to close.
+ *		Counts and signals the sessions of a primary that is about to hand over or stop.
  *
- * The process table is read without a lock.  A value that is a moment old costs a transaction
- * its time to finish, or the caller one more look.
+ * The process table is read without a lock.  A slightly stale value at worst denies a transaction its time to
+ * finish, or makes the caller check once more.
  *
  * Runs in the failover worker.
  *
@@ -29,12 +29,13 @@ typedef struct WatchedTransaction
 	bool		is_counted;
 } WatchedTransaction;
 
-/* The transaction that was last seen at each place of the process table. */
+/* The transaction that sessions_watch_transactions() last saw at each index of the process table. */
 static WatchedTransaction *watched = NULL;
 
 /*
- * Is the process at that place a session in the sense of sessions.h?  The entry of a process that has ended keeps its
- * process ID and its database, so the process has to be found among the live backends too.
+ * Returns whether the process at that index of the process table could write, and so is a session in the
+ * sense of sessions.h.  The entry of a process that has exited keeps its process ID and its database, so the
+ * process has to be found among the live backends too.
  */
 static bool
 is_session(int index, const ServerProcess *process, pid_t requester)

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * sessions.h
- *		The sessions of a primary that is about to close.
+ *		Counts and signals the sessions of a primary that is about to hand over or stop.
  *
- * A session here is any process that could write: a backend, autovacuum, or another
- * extension's worker.  Walsenders are none, nor is the one that has asked for a switchover.
+ * A session here is any process that could write: a backend, an autovacuum worker, or another extension's
+ * worker.  Walsenders do not count, nor does the backend that has requested a switchover.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,20 +15,24 @@ typedef enum SessionKind
 {
 	SESSIONS_ALL,
 	SESSIONS_IN_TRANSACTION,
-	SESSIONS_UNBLOCKED			/* that wait for no LWLock */
+
+	/* The sessions that are not waiting for an LWLock. */
+	SESSIONS_UNBLOCKED
 } SessionKind;
 
-/* Returns how many there are.  A signal other than 0 is sent to each. */
+/* Returns the number of sessions of the given kind, and sends each the signal, unless that is 0. */
 extern int	sessions_signal(SessionKind kind, int signal_number);
 
-/* Has the session that has asked sent its answer, or ended? */
+/* Returns whether the session that has requested the switchover has sent its client the result, or has ended. */
 extern bool sessions_requester_is_done(void);
 
 /*
- * From now on, sessions_count_watched() counts the transactions that run now, as long as
- * they do.  With "only_new", it leaves out those that it has counted before.
+ * Takes note of the transactions that are running now, except those of autovacuum.  With "only_new", those
+ * that were already running at the previous call are left out.
  */
 extern void sessions_watch_transactions(bool only_new);
+
+/* Returns how many of the transactions that sessions_watch_transactions() has noted are still running. */
 extern int	sessions_count_watched(void);
 
 #endif							/* PG_LEADER_SESSIONS_H */

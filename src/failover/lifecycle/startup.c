@@ -3,10 +3,9 @@
  * startup.c
  *		How a server with a replicated database starts: always as a standby.
  *
- * Runs in the postmaster.  What PostgreSQL needs for it is prepared when shared
- * memory is made, which happens at each start, before recovery.  If the same
- * postmaster makes it a second time, its processes have crashed or were ended on
- * purpose, and it starts over (restart.h).
+ * Runs in the postmaster.  A start as a standby is prepared when shared memory is created, which happens at
+ * each start, before recovery.  If the same postmaster creates shared memory a second time, its processes
+ * have crashed or were ended on purpose, and it re-executes itself (restart.h).
  *
  *-------------------------------------------------------------------------
  */
@@ -57,18 +56,21 @@
 
 static MemberReader member_reader;
 
-/* This postmaster has created shared memory before. */
+/* True if this postmaster has created shared memory before. */
 static bool has_started = false;
 
 /*
- * At the postmaster's exit.  A primary that has handed over is a standby from now on.
- * One that is stopped after its standbys keeps its guard, which pg_upgrade and
- * "pg_leaderctl leave" can lift.
+ * Creates an ordinary standby.signal when the postmaster exits cleanly, if another node has taken over or
+ * could.  A primary that is stopped after its standbys keeps only its guard (standby_signal.h), which
+ * pg_upgrade and "pg_leaderctl leave" can remove.
  */
 static void
 stay_standby(int code, Datum argument)
 {
-	/* Without the lock, which a process may have held when it was ended. */
+	/*
+	 * Read without the lock, which a process may still have held when it was
+	 * killed.
+	 */
 	if (MyProcPid == PostmasterPid && code == 0 && shared_state->lifecycle.has_successor)
 		standby_signal_set();
 }
@@ -83,6 +85,10 @@ request_memory(void)
 	slots_request();
 }
 
+/*
+ * Returns whether the configuration files are valid.  If they are not and "may_fall_back" is set, first tries
+ * to make them so by going back to earlier versions of the shared settings.
+ */
 static bool
 make_valid(bool may_fall_back)
 {
@@ -94,11 +100,18 @@ make_valid(bool may_fall_back)
 	return true;
 }
 
-/* Most errors can be found beforehand, without filling the log with failed starts. */
+/*
+ * Waits until the configuration is valid and still makes this server a member, and warns once a minute
+ * meanwhile.  Most errors can be found in this way before the restart, which keeps failed starts from filling
+ * the log.
+ */
 static void
 await_valid_configuration(void)
 {
-	/* First, or clients that look for the new primary would wait here. */
+	/*
+	 * Stop listening first, or clients that look for the new primary would
+	 * hang in their attempt to connect here.
+	 */
 	restart_suspend_service();
 	for (int seconds = 0; !make_valid(seconds % SECS_PER_MINUTE == 0) || essentials_find_loss() != NULL; seconds++)
 	{
@@ -108,14 +121,18 @@ await_valid_configuration(void)
 					(errcode(ERRCODE_CONFIG_FILE_ERROR),
 					 errmsg("cannot restart the server because its configuration contains errors"),
 					 errdetail("The server restarts as soon as they are corrected."),
-					 errhint("Check shared_preload_libraries and the pg_leader settings.  \"postgres -D %s -C port\" shows other errors.", DataDir)));
+					 errhint("Check shared_preload_libraries and the pg_leader settings.  "
+							 "\"postgres -D %s -C port\" shows other errors.", DataDir)));
 		pg_usleep(USECS_PER_SEC);
 	}
 }
 
 /*
- * At the postmaster's exit.  Nobody attends a restart in place, so nobody would start the
- * server again.  PgStartTime is set when the last file, pg_hba.conf, has been accepted.
+ * An exit callback of the postmaster that tries a failed restart in place again, after a pause, instead of
+ * exiting.  No operator attends such a restart, so the server would otherwise stay down.
+ *
+ * The restart has failed if PgStartTime is not set yet, which happens when the last configuration file,
+ * pg_hba.conf, has been accepted.
  */
 static void
 retry_restart(int code, Datum argument)
@@ -131,14 +148,21 @@ retry_restart(int code, Datum argument)
 	for (int seconds = 0; seconds < RETRY_INTERVAL_S && !restart_is_reload_pending(); seconds++)
 		pg_usleep(USECS_PER_SEC);
 
-	/* Each attempt may start a logging collector, which ends with the next. */
+	/*
+	 * Reap the children that have exited.  Each attempt may start a logging
+	 * collector, which exits at the next attempt.
+	 */
 	while (waitpid(-1, NULL, WNOHANG) > 0)
 		;
 	await_valid_configuration();
 	restart_server();
 }
 
-/* At the postmaster's exit, before retry_restart().  After PgStartTime, recovery can still refuse a setting. */
+/*
+ * An exit callback of the postmaster, which runs before retry_restart().  If the start has failed and there
+ * are earlier shared settings to go back to, it restarts the server with those.  For the first start with new
+ * settings, a failure after PgStartTime was set counts too, because recovery can still refuse a setting.
+ */
 static void
 retry_with_earlier_settings(int code, Datum is_restart)
 {
@@ -175,17 +199,24 @@ startup_begin(void)
 static void
 restart_if_needed(void)
 {
-	/* That of the former life is gone. */
+	/*
+	 * Forget the pointers into the shared memory from before the crash, which
+	 * no longer exists.
+	 */
 	shared_state_forget();
 
 	/*
-	 * Nobody else is to look at data that is not whole.  The rejoin comes
-	 * before the restart, as a postmaster that restarts again before it has
-	 * reached its main loop can lose a request to stop.
+	 * After a crash, make the server ready for a restart.  Any rejoin is
+	 * carried out here, while no other process can see the incomplete data.
+	 * It comes before the restart, because a postmaster that restarts again
+	 * before it has reached its main loop can lose a request to stop.
 	 */
 	if (has_started)
 	{
-		/* A request to stop may end the postmaster from here on. */
+		/*
+		 * Create standby.signal first, because from the next steps on a
+		 * request to stop ends the postmaster at once.
+		 */
 		standby_signal_set();
 		config_start_before_restart();
 		await_valid_configuration();
@@ -211,7 +242,11 @@ prepare_start(void)
 	if (origin_begin())
 		restart_server();
 
-	/* Callbacks run in reverse order, and the other nodes wait for the last. */
+	/*
+	 * Exit callbacks run in reverse order of registration.  Register this one
+	 * before shutdown_notice_prepare(), so that the resignation, for which
+	 * the other nodes wait, is sent first.
+	 */
 	on_shmem_exit(stay_standby, (Datum) 0);
 	config_start_watch_crashes();
 	shutdown_notice_prepare();

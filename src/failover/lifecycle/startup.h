@@ -3,7 +3,7 @@
  * startup.h
  *		How a server with a replicated database starts: always as a standby.
  *
- * Whether it is to be the primary, an election says.
+ * An election then decides whether it is promoted.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,19 +12,22 @@
 
 #include "members/member_list.h"
 
-/* Reads the membership from disk, as a rejoin comes before shared memory is set up. */
+/*
+ * A function that reads the membership from disk.  It is needed because a rejoin runs before shared memory is
+ * set up.
+ */
 typedef const MemberList *(*MemberReader) (void);
 
 /*
- * Postmaster, in _PG_init(), before the settings are checked.  If this is a restart in
- * place, an error from here on makes the server try again instead of exiting.
+ * Prepares for failures of this start.  If it is a restart in place, an error from here on makes the
+ * postmaster try again instead of exiting.  To be called in _PG_init(), before pg_leader's settings are
+ * checked.
  */
 extern void startup_begin(void);
 
 /*
- * Postmaster, in _PG_init(), once the settings are checked: install the hooks of
- * failover, and prepare each start of the server.
- * ereport(FATAL)s if something could not work.
+ * Installs the hooks of failover, including those that prepare each start of the server. ereport(FATAL)s if
+ * failover could not work.  To be called in _PG_init(), once pg_leader's settings are checked.
  */
 extern void startup_install(MemberReader read_members);
 

@@ -35,20 +35,25 @@
 
 #define CHECK_INTERVAL_MS		5
 
-/* For the successor to receive the last WAL, and then for the resignation. */
+/* How long to wait for the successor to receive the last WAL, and then again for the ticker to resign. */
 #define HAND_OVER_NS			(2 * CLOCK_NS_PER_S)
 
-/* For the election, of which the requester is to hear. */
+/* How long to wait for the election of the successor, whose result the requester of the switchover is to report. */
 #define ELECTION_NS				(2 * CLOCK_NS_PER_S)
 
-/* For the promotion of the elected node, before a server makes its checkpoint after all. */
+/* How long a stopping primary waits for the elected node's promotion, before it writes its checkpoint after all. */
 #define PROMOTION_NS			(30 * CLOCK_NS_PER_S)
 
+/* In a shutdown, the launcher exits within this time. */
 #define LAUNCHER_ENDS_NS		CLOCK_NS_PER_S
 
-/* With few dirty buffers, it may still have to sync what the kernel holds. */
+/*
+ * How long a checkpoint at shutdown may take before the primary hands over instead.  Even with few dirty
+ * buffers, a checkpoint may be slow, as it has to sync what the kernel has cached.
+ */
 #define SHORT_CHECKPOINT_NS		CLOCK_NS_PER_S
 
+/* Sleeps for the given time, or until the latch is set. */
 static void
 look_later(long wait_ms)
 {
@@ -58,9 +63,11 @@ look_later(long wait_ms)
 }
 
 /*
- * Keep any further WAL off the disk, and so any page that depends on it, by holding
- * WALWriteLock.  Returns where the WAL ends; 0, and no lock, if a record came between.
- * Such a record may be on disk in part or in whole, as PostgreSQL writes whole pages.
+ * Flushes the WAL, and keeps any further WAL off the disk by taking WALWriteLock.  That also keeps off the
+ * disk any data page that depends on such WAL.  Returns where the WAL ends, with the lock held.
+ *
+ * If another record was inserted meanwhile, releases the lock and returns 0.  PostgreSQL writes whole pages,
+ * so that record may be on disk in part or in whole.
  */
 static XLogRecPtr
 freeze_wal(void)
@@ -75,6 +82,7 @@ freeze_wal(void)
 	return InvalidXLogRecPtr;
 }
 
+/* Tells the ticker that the successor has all WAL, so that it resigns.  "switchover" is NULL in a shutdown. */
 static void
 ask_for_resignation(int32 successor, const Switchover *switchover)
 {
@@ -85,7 +93,10 @@ ask_for_resignation(int32 successor, const Switchover *switchover)
 	shared_state_wake_ticker();
 }
 
-/* A wait that includes two writes, here or on a node whose disk may be as slow as this one's. */
+/*
+ * Returns a time limit extended by the duration of two slow disk writes.  It is for a wait that includes such
+ * writes, on this node or on another whose disk may be as slow.
+ */
 static uint64
 with_writes_ns(uint64 wait_ns, const PublishedState *published)
 {
@@ -93,8 +104,11 @@ with_writes_ns(uint64 wait_ns, const PublishedState *published)
 }
 
 /*
- * True: the node has resigned, and WALWriteLock is held.  "switchover" is NULL if the
- * server is stopping.
+ * Ends the running transactions, stops writing WAL, waits until the successor has all of it, and has the
+ * ticker resign.  "switchover" is NULL if the server is shutting down.
+ *
+ * Returns true if the node has resigned; WALWriteLock is then still held.  Returns false, with WAL writes
+ * possible again, if the time has run out or the request was withdrawn.
  */
 static bool
 hand_over(int32 successor, const Switchover *switchover, PublishedState *published)
@@ -127,7 +141,10 @@ hand_over(int32 successor, const Switchover *switchover, PublishedState *publish
 		look_later(TURN_URGENT_MS);
 	}
 
-	/* First, so that the ticker does not resign after the next record. */
+	/*
+	 * Withdraw the request to resign before releasing the lock, or the ticker
+	 * might resign after a record that the successor lacks.
+	 */
 	LIFECYCLE_SET(stop_successor, 0);
 	(void) transition_make(SET_OF(ON_SWITCHOVER_FAILED));
 	if (end != InvalidXLogRecPtr)
@@ -135,7 +152,10 @@ hand_over(int32 successor, const Switchover *switchover, PublishedState *publish
 	return false;
 }
 
-/* As "pg_ctl stop -m immediate", whose exit status is 0, too.  It ends this process. */
+/*
+ * Turns the shutdown into an immediate one, as by "pg_ctl stop -m immediate", after which the postmaster also
+ * exits with status 0.  Does not return, as this process is ended too.
+ */
 static void
 stop_at_once(void)
 {
@@ -149,21 +169,29 @@ stop_at_once(void)
 		look_later(TURN_IDLE_MS);
 }
 
+/* Refreshes *published, and returns whether this node knows a leader. */
 static bool
 knows_leader(PublishedState *published)
 {
 	return shared_state_read(published) && published->raft.leader_id != RAFT_NO_NODE;
 }
 
-/* PostgreSQL ends what is left and restarts, as after a crash. */
+/*
+ * Restarts the server after a switchover, and does not return.  First it ends the sessions, and gives the
+ * requester time to report the new leader.  Then it exits with status 2, so that PostgreSQL ends the
+ * remaining processes and restarts, as after a crash.
+ */
 static void
 restart(const Switchover *switchover, PublishedState *published)
 {
 	uint64		deadline_ns = clock_now_ns() + with_writes_ns(ELECTION_NS, published);
 
 	/*
-	 * Their clients get the error of a shutdown, rather than that of a crash.
-	 * One that drops its temporary tables sends that, and then waits for us.
+	 * Terminate the sessions, so that their clients get the error of a
+	 * shutdown rather than that of a crash.  Do not wait for those that are
+	 * blocked on an LWLock: a session that drops its temporary tables has
+	 * already sent the error, and waits for the WALWriteLock that this
+	 * process holds.
 	 */
 	(void) sessions_signal(SESSIONS_ALL, SIGTERM);
 	while (clock_now_ns() < deadline_ns && sessions_signal(SESSIONS_UNBLOCKED, SIGTERM) > 0)
@@ -178,16 +206,16 @@ restart(const Switchover *switchover, PublishedState *published)
 			(errmsg("restarting this server as a standby"),
 			 errdetail("Leadership was handed over.")));
 
-	/* Not proc_exit(), which would release the lock. */
+	/* proc_exit() must not be used, as it would release WALWriteLock. */
 	_exit(2);
 }
 
 /* ----------
- * While the server runs on
+ * A switchover on request, while the server keeps running
  * ----------
  */
 
-/* The attempt for which the state is "switchover". */
+/* The number of the attempt for which the server has entered the state "switchover". */
 static uint64 closing_attempt = 0;
 
 long
@@ -202,8 +230,8 @@ switchover_prepare(const Turn *turn)
 	(void) transition_make(SET_OF(ON_SWITCHOVER));
 
 	/*
-	 * The others have had their time, while new transactions could still
-	 * begin.
+	 * Wait only for the transactions that began during the last stage of the
+	 * checks.  The older ones have already had their time to finish.
 	 */
 	sessions_watch_transactions(true);
 	return 0;
@@ -237,7 +265,8 @@ switchover_close(const Turn *turn)
 		restart(switchover, published);
 	primary_changes_note_request(0);
 	if (lifecycle_read().switchover.number == switchover->number)
-		switchover_check_refuse(switchover, psprintf("Node %d did not confirm the last WAL within %d s.  Sessions may have been terminated.",
+		switchover_check_refuse(switchover, psprintf("Node %d did not confirm the last WAL within %d s.  "
+													 "Sessions may have been terminated.",
 													 switchover->successor,
 													 (int) (with_writes_ns(HAND_OVER_NS, published) / CLOCK_NS_PER_S)));
 	return 0;
@@ -249,8 +278,9 @@ switchover_close(const Turn *turn)
  */
 
 /*
- * If the whole cluster is being stopped, nobody takes over, and this server has to leave
- * the directory that pg_upgrade needs.
+ * Waits until another node has been elected and promoted, and returns false if that does not happen in time.
+ * If the whole cluster is being stopped, no node takes over.  This server must then shut down cleanly, since
+ * pg_upgrade needs such a data directory.
  */
 static bool
 await_promotion(PublishedState *published)
@@ -271,8 +301,9 @@ await_promotion(PublishedState *published)
 }
 
 /*
- * "stopping", without sessions: if the other nodes can go on by themselves, hand over
- * now and make the shutdown an immediate one.  Returns if no other node has taken over.
+ * Hands over during a shutdown, if the other nodes can go on by themselves, and then makes the shutdown an
+ * immediate one.  Returns only if no other node has taken over.  To be called in the state "stopping", when
+ * all sessions have ended.
  */
 static void
 hand_over_at_shutdown(void)
@@ -292,8 +323,8 @@ hand_over_at_shutdown(void)
 }
 
 /*
- * Does the server stop?  The launcher ends at once then, and no other one comes;
- * otherwise only this process was told to end.
+ * Returns whether the server is shutting down, as opposed to only this process having been told to exit.  In
+ * a shutdown the launcher exits at once and is not replaced, so this waits a moment for it to be gone.
  */
 static bool
 is_stopping(void)
@@ -321,7 +352,10 @@ switchover_note_successor(const PublishedState *published)
 		LIFECYCLE_SET(has_successor, has_successor);
 }
 
-/* False: it would take long, or does. */
+/*
+ * Makes a checkpoint, and returns true, if that is quick.  Returns false if it is expected to take long, or
+ * has not finished within SHORT_CHECKPOINT_NS.
+ */
 static bool
 make_short_checkpoint(void)
 {
@@ -365,7 +399,10 @@ switchover_at_shutdown(void)
 	archive_report();
 	(void) transition_make(SET_OF(ON_DATA_WRITTEN));
 
-	/* They know that they are to end, and look again. */
+	/*
+	 * Signal the other workers again.  They have put off the postmaster's
+	 * request to exit, and now find that they may.
+	 */
 	for (int i = 0; i < lengthof(others); i++)
 	{
 		pid_t		pid = (pid_t) shared_state_worker_pid(others[i]);

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * switchover_check.c
- *		What has to hold before a primary ends any session for a switchover.
+ *		Checks what has to hold before a primary ends any session for a switchover.
  *
  * Runs in the failover worker.
  *
@@ -23,15 +23,21 @@
 #include "report/diagnosis.h"
 #include "shared/members.h"
 
-/* For a stage that should take no time, and for one that may have much to do. */
+/*
+ * The time limits of a stage.  The short one, which is at least SHORT_HEARTBEATS heartbeat intervals, is for
+ * a stage that should take no time.  The long one is for a stage that may have much to do.
+ */
 #define SHORT_LIMIT_NS		(10 * CLOCK_NS_PER_S)
 #define SHORT_HEARTBEATS	4
 #define LONG_LIMIT_NS		(60 * CLOCK_NS_PER_S)
 
-/* By how much a standby may lag, besides the two heartbeats that tell of it. */
+/*
+ * By how much a standby may lag, in addition to the two heartbeat intervals that it takes to report its
+ * position.
+ */
 #define LAG_LIMIT_NS		(250 * CLOCK_NS_PER_MS)
 
-/* For so long, the logins and the checkpoint of a preparation stay valid. */
+/* For how long the results of a prepared switchover, its login checks and its checkpoint, need not be repeated. */
 #define PREPARED_NS			(30 * CLOCK_NS_PER_S)
 
 typedef enum SwitchoverStage
@@ -46,20 +52,25 @@ typedef enum SwitchoverStage
 	STAGE_DONE
 } SwitchoverStage;
 
-/* Lag is measured in time, as a number of bytes says little on a slow network. */
+/*
+ * Measures whether a standby keeps up, by how soon it reaches a position at which this server's WAL once
+ * ended.  Lag is measured in time, because a number of bytes says little on a slow network.
+ */
 typedef struct LagWatch
 {
-	XLogRecPtr	mark;			/* where this server's WAL ended */
-	uint64		mark_ns;		/* at that time */
+	XLogRecPtr	mark;			/* the position that it has to reach */
+	uint64		mark_ns;		/* when this server's WAL ended there */
 	bool		keeps_up;
 } LagWatch;
 
-/* What keeps a stage from ending. */
+/* What keeps a stage of the checks from passing. */
 typedef struct StageObstacle
 {
-	const char *text;			/* a sentence; NULL: nothing does */
-	bool		is_final;		/* waiting does not help */
-	bool		is_tolerable;	/* at the stage's limit, go on */
+	const char *text;			/* a sentence; NULL: no obstacle */
+	bool		is_final;		/* waiting does not help: refuse now */
+
+	/* When the stage's time is over, go on instead of refusing. */
+	bool		is_tolerable;
 } StageObstacle;
 
 static uint64 attempt = 0;
@@ -69,7 +80,10 @@ static LagWatch lags[RAFT_MAX_NODES];
 static XLogRecPtr checkpoint;
 static char restart_risk[SHARED_NOTE_SIZE];
 
-/* At which node the logins are being tried, and until when it counts as prepared. */
+/*
+ * The successor at which the logins are being tried, and until when the preparation of a switchover to it is
+ * valid.
+ */
 static int32 login_target = RAFT_NO_NODE;
 static uint64 prepared_until_ns = 0;
 
@@ -103,6 +117,7 @@ switchover_check_refuse(const Switchover *switchover, const char *reason)
  * ----------
  */
 
+/* Returns whether another node has acknowledged a recent heartbeat. */
 static bool
 answers(const PublishedState *published, int32 id)
 {
@@ -113,13 +128,17 @@ answers(const PublishedState *published, int32 id)
 		acknowledged_ns + fresh_ns >= published->published_ns;
 }
 
+/* Returns whether a node is a voter, streams from this server, and has reported WAL as flushed. */
 static bool
 is_connected_voter(const PublishedState *published, int32 id)
 {
 	return published->peers[id].node_role == RAFT_NODE_VOTER && walsenders_flushed_by(id) != InvalidXLogRecPtr;
 }
 
-/* What replicas and witnesses receive counts for no commit. */
+/*
+ * Returns whether a node answers heartbeats, and is a standby whose stream counts for commits.  That excludes
+ * replicas and witnesses.
+ */
 static bool
 streams(const PublishedState *published, int32 id)
 {
@@ -141,6 +160,7 @@ switchover_check_others_remain(const PublishedState *published)
 	return !published->raft.is_paused && voters > 0 && voters + witnesses >= published->raft.quorum;
 }
 
+/* Returns whether the other nodes that answer, and are able to vote, make up a majority without this node. */
 static bool
 others_can_elect(const PublishedState *published)
 {
@@ -158,11 +178,16 @@ others_can_elect(const PublishedState *published)
 	return voters >= published->raft.quorum;
 }
 
-/* With witnesses, the successor can leave this node behind, and do with fewer copies. */
+/*
+ * Checks that the successor streams, that the others can elect it, and that it would have enough standbys.
+ * In a cluster with witnesses, the successor can suspend this node as a voter, and then needs fewer copies of
+ * a commit.
+ */
 bool
 switchover_check_others_suffice(const PublishedState *published, int32 successor)
 {
-	int			needed = Min(members_confirmations_needed(), membership_least_voters(&members_current()->membership) - 1);
+	int			needed = Min(members_confirmations_needed(),
+							 membership_least_voters(&members_current()->membership) - 1);
 	int			standbys = 0;
 
 	for (int32 id = 0; id < members_count(); id++)
@@ -170,6 +195,10 @@ switchover_check_others_suffice(const PublishedState *published, int32 successor
 	return streams(published, successor) && others_can_elect(published) && standbys >= needed;
 }
 
+/*
+ * Returns whether a node's login at the successor works.  A node whose version cannot try it is assumed to
+ * log in.
+ */
 static bool
 logs_in(int32 id)
 {
@@ -178,14 +207,17 @@ logs_in(int32 id)
 	return result == LOGIN_WORKS || result == LOGIN_UNKNOWN;
 }
 
-/* Could it be a standby of the successor, without a restart? */
+/* Returns whether a node could be a standby of the successor right after the switchover, without a restart. */
 static bool
 can_follow(const Turn *turn, int32 id)
 {
 	return id != turn->life.switchover.successor && streams(&turn->published, id) && logs_in(id);
 }
 
-/* How many more the successor would need; this node can be one of them. */
+/*
+ * Returns how many standbys the successor would lack for its commits, not counting this node, which can be
+ * one of them after its restart.  With "must_keep_up", standbys that lag do not count.
+ */
 static int
 count_missing_standbys(const Turn *turn, bool must_keep_up)
 {
@@ -196,6 +228,7 @@ count_missing_standbys(const Turn *turn, bool must_keep_up)
 	return Max(missing, 0);
 }
 
+/* Returns whether the successor would have enough standbys once this node has restarted and follows it. */
 static bool
 has_standbys(const Turn *turn, bool must_keep_up)
 {
@@ -207,7 +240,10 @@ has_standbys(const Turn *turn, bool must_keep_up)
  * ----------
  */
 
-/* The stages measure lag themselves, and try the logins that this successor would need. */
+/*
+ * Returns the verdict on whether the successor can take over.  Its lag and its failed logins are ignored,
+ * because the stages measure lag themselves, and try exactly the logins that this successor would need.
+ */
 static Verdict
 judge_successor(const Turn *turn, int32 successor)
 {
@@ -221,7 +257,10 @@ judge_successor(const Turn *turn, int32 successor)
 	return verdicts[successor];
 }
 
-/* In every stage, the core has to accept the successor, and the verdict must not be "no". */
+/*
+ * Returns an obstacle if the core does not consider the successor eligible, or if the verdict says that it
+ * cannot take over.  This is checked in every stage but the first.
+ */
 static StageObstacle
 check_successor(const Turn *turn)
 {
@@ -243,6 +282,7 @@ check_successor(const Turn *turn)
 	return obstacle;
 }
 
+/* Returns an obstacle if too few nodes have shown that they can log in at the successor to confirm its commits. */
 static StageObstacle
 check_logins(const Turn *turn)
 {
@@ -264,7 +304,12 @@ check_logins(const Turn *turn)
 			failed[count++] = id;
 	}
 
-	/* This node's restart takes longer than another's answer. */
+	/*
+	 * If the successor would have enough standbys only with this node, keep
+	 * waiting for the answers that are pending, and go on without them only
+	 * at the time limit.  This node's restart takes longer than another
+	 * node's answer.
+	 */
 	obstacle.is_tolerable = has_standbys(turn, false);
 	if (count_missing_standbys(turn, false) == 0 || (obstacle.is_final && obstacle.is_tolerable))
 		return obstacle;
@@ -288,8 +333,11 @@ has_slow_sessions(int32 id)
 }
 
 /*
- * The successor tries a session at its own server.  If that is slow or fails, the ticker chooses another
- * node, if it may.  Otherwise a slow successor is a last resort, as all hosts may be slow.
+ * Returns an obstacle unless the successor has started a trial session on its own server.
+ *
+ * If the session is slow or fails, and the ticker is free to choose a better successor, the obstacle gives it
+ * the time to do so.  Otherwise a failure is final, but a slow successor is accepted as a last resort, since
+ * all hosts may be slow.
  */
 static StageObstacle
 check_sessions(const Turn *turn)
@@ -313,8 +361,11 @@ check_sessions(const Turn *turn)
 }
 
 /*
- * The WAL writer flushes whole pages, and so may stop within a record.  No standby can
- * replay that far before the rest follows, which takes long if the clients are paused.
+ * Returns a flushed WAL position that a standby is able to reach in the present stage.
+ *
+ * The WAL writer flushes whole pages, and so may stop within a record.  No standby can replay up to there
+ * before the rest follows, which takes long if the clients are paused.  So in the stage of replay, the rest
+ * is flushed here.
  */
 static XLogRecPtr
 flushed_records(void)
@@ -329,7 +380,10 @@ flushed_records(void)
 	return end;
 }
 
-/* How far it has received, or replayed, by its last acknowledgement. */
+/*
+ * Returns how far a node has received WAL, or in the stage of replay how far it has replayed it, according to
+ * its last acknowledgement.  Returns 0 if the node is not on this primary's timeline.
+ */
 static XLogRecPtr
 reached_by(const Turn *turn, int32 id)
 {
@@ -341,6 +395,7 @@ reached_by(const Turn *turn, int32 id)
 	return peer->position.lsn - backlog;
 }
 
+/* Begins a new measurement of a standby's lag, and records the result of the previous one. */
 static void
 mark_lag(LagWatch *lag, uint64 now_ns, bool keeps_up)
 {
@@ -349,6 +404,10 @@ mark_lag(LagWatch *lag, uint64 now_ns, bool keeps_up)
 	lag->keeps_up = keeps_up;
 }
 
+/*
+ * Measures the lag of all standbys.  Returns an obstacle if the successor does not keep up, or if too few of
+ * its future standbys do.
+ */
 static StageObstacle
 check_lag(const Turn *turn)
 {
@@ -384,8 +443,11 @@ check_lag(const Turn *turn)
 }
 
 /*
- * A primary that hands over by itself has no better successor.  And what the primary
- * lacks as well is no reason to keep it.
+ * Returns a sentence if the successor could not serve a replication slot, and otherwise NULL.
+ *
+ * That is no obstacle if no user has requested the switchover, because a primary that hands over by itself
+ * has no better successor.  And missing WAL is no reason to keep the present primary if that lacks such WAL
+ * as well.
  */
 static const char *
 check_slots(const Switchover *switchover)
@@ -401,7 +463,10 @@ check_slots(const Switchover *switchover)
 					(lacks & LACKS_SLOT_COPY) ? "a copy of a replication slot" : "WAL that a replication slot needs");
 }
 
-/* The ticker grants no further restart once it has asked for a switchover. */
+/*
+ * Returns an obstacle while another node holds the grant for a restart.  This needs checking only in the
+ * first stage, because the ticker grants no further restart once it has asked for a switchover.
+ */
 static StageObstacle
 check_restart(const RestartGrant *grant)
 {
@@ -412,6 +477,10 @@ check_restart(const RestartGrant *grant)
 	return obstacle;
 }
 
+/*
+ * Returns what keeps the present stage from passing, if anything.  This includes the conditions of earlier
+ * stages that must go on holding.
+ */
 static StageObstacle
 check_stage(const Turn *turn)
 {
@@ -433,7 +502,11 @@ check_stage(const Turn *turn)
 		obstacle.text = psprintf("The primary is needed as a standby, but might not restart because %s.", restart_risk);
 		obstacle.is_tolerable = false;
 
-		/* A node that has just restarted can vote again in a moment. */
+		/*
+		 * Refuse at once only if standbys are missing.  Missing votes are
+		 * worth waiting for, since a node that has just restarted can vote
+		 * again in a moment.
+		 */
 		obstacle.is_final = count_missing_standbys(turn, false) > 0;
 		return obstacle;
 	}
@@ -446,7 +519,11 @@ check_stage(const Turn *turn)
 		return check_lag(turn);
 	if (stage == STAGE_CHECKPOINT && checkpoint != InvalidXLogRecPtr && !checkpoint_is_done(checkpoint))
 	{
-		/* Without it, writes would wait for this server's crash recovery. */
+		/*
+		 * The checkpoint may be skipped only if the others can do without
+		 * this node.  Otherwise writes would wait for this server's crash
+		 * recovery.
+		 */
 		obstacle.text = "The primary has not finished its checkpoint, and is needed as a standby.";
 		obstacle.is_tolerable = others_can_elect(&turn->published) && count_missing_standbys(turn, true) == 0;
 		if (obstacle.is_tolerable)
@@ -461,6 +538,7 @@ check_stage(const Turn *turn)
 	return obstacle;
 }
 
+/* Makes "next" the present stage, and starts what it waits for, unless a recent preparation has done so already. */
 static void
 enter_stage(const Turn *turn, SwitchoverStage next)
 {
@@ -503,6 +581,7 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 	}
 }
 
+/* Returns whether a switchover that is only to be checked or prepared is complete after the present stage. */
 static bool
 is_last_stage(SwitchoverGoal goal)
 {
@@ -510,6 +589,10 @@ is_last_stage(SwitchoverGoal goal)
 		(goal == SWITCHOVER_PREPARE && stage == STAGE_REPLAY);
 }
 
+/*
+ * Cleans up while no switchover is requested: clears the note, and ends the login checks unless a preparation
+ * is still valid.
+ */
 static void
 end_attempt(const Turn *turn)
 {
@@ -563,7 +646,10 @@ switchover_check_advance(const Turn *turn)
 	}
 	failover_note_set(NOTE_SWITCHOVER, "");
 
-	/* If the primary serves on, the next attempt starts from the beginning. */
+	/*
+	 * Forget the attempt, so that the checks start from the beginning if the
+	 * handover fails and the primary goes on serving.
+	 */
 	attempt = 0;
 	return true;
 }
