@@ -3,8 +3,8 @@
  * archive.c
  *		Keeps the archive complete across changes of the primary.
  *
- * Runs in the failover worker, but for archive_prepare() and the section on replay.  A worker that
- * restarts repeats what its predecessor did, which at worst archives some files twice.
+ * Runs in the failover worker, except for archive_prepare() and the section on replay.  A worker that is
+ * restarted repeats what its predecessor did, which at worst archives some files twice.
  *
  *-------------------------------------------------------------------------
  */
@@ -43,14 +43,20 @@
 
 #define LOOK_INTERVAL_MS	1000
 
-/* Before replay begins, and while a new primary archives history files in turn. */
+/*
+ * The shorter interval between checks.  It applies before replay has begun, and for up to HURRY_NS while a
+ * new primary archives its history files one after the other.
+ */
 #define HURRY_INTERVAL_MS	50
 #define HURRY_NS			(5 * CLOCK_NS_PER_S)
 
-/* What a standby keeps at most, in multiples of max_wal_size. */
+/*
+ * How much unarchived WAL a standby keeps at most, in multiples of max_wal_size, unless
+ * max_slot_wal_keep_size is set.
+ */
 #define WAL_SIZES_KEPT		4
 
-/* What this primary has archived, and since when it is one; 0: it is not. */
+/* What this primary has archived, and since when it has been in charge of the archive; 0 if it is not. */
 static ArchiveProgress progress;
 static uint64 primary_since_ns = 0;
 
@@ -59,7 +65,11 @@ static uint64 primary_since_ns = 0;
  * ----------
  */
 
-/* An earlier primary may have let go of its files because this server had them. */
+/*
+ * Returns whether a report comes from another node that became the primary after this server last was.  Only
+ * such a report shows that its author has the segments that this server holds.  An earlier primary may since
+ * have released its files, relying on this server having them.
+ */
 static bool
 is_successor(const ArchiveProgress *report)
 {
@@ -67,6 +77,7 @@ is_successor(const ArchiveProgress *report)
 		report->timeline >= timelines_joined();
 }
 
+/* Returns the last report that was stored, as far as it is valid for the timeline that is being replayed. */
 static ArchiveProgress
 read_replayed(void)
 {
@@ -76,7 +87,10 @@ read_replayed(void)
 	return archive_progress_read(readTimeLineHistory(timeline));
 }
 
-/* If it is interrupted, the record is replayed again. */
+/*
+ * Applies the primary's report on the archive: holds or releases segments as it requires, and then stores it.
+ * If this is interrupted, recovery replays the record again.
+ */
 static void
 replay_report(XLogReaderState *record)
 {
@@ -88,7 +102,11 @@ replay_report(XLogReaderState *record)
 	archive_progress_store(&report);
 }
 
-/* No restartpoint is made at the checkpoint from which recovery has begun. */
+/*
+ * Separates the held segments from pg_wal if the checkpoint record can lead to a restartpoint, which might
+ * recycle their files.  That is not so for the checkpoint from which recovery has begun, at which no
+ * restartpoint is made.
+ */
 static void
 replay_checkpoint(XLogReaderState *record)
 {
@@ -102,7 +120,10 @@ replay_checkpoint(XLogReaderState *record)
 	archive_held_settle(&known, is_successor(&known), checkpoint->redo > redo);
 }
 
-/* The startup process never frees its memory. */
+/*
+ * Runs an action for a WAL record in a temporary memory context, because the startup process never frees its
+ * memory.
+ */
 static void
 replay_with(void (*action) (XLogReaderState *record), XLogReaderState *record)
 {
@@ -114,7 +135,7 @@ replay_with(void (*action) (XLogReaderState *record), XLogReaderState *record)
 	MemoryContextDelete(context);
 }
 
-/* After a logical message is replayed: applies it if it is the primary's report on the archive. */
+/* Runs after a logical message is replayed, and applies it if it is the primary's report on the archive. */
 static void
 redo_message(XLogReaderState *record)
 {
@@ -122,7 +143,7 @@ redo_message(XLogReaderState *record)
 		replay_with(replay_report, record);
 }
 
-/* Before a checkpoint record is replayed, which lets a restartpoint remove WAL. */
+/* Runs before a checkpoint record is replayed, after which a restartpoint may remove or recycle WAL. */
 static void
 redo_checkpoint(XLogReaderState *record)
 {
@@ -143,9 +164,11 @@ archive_install(void)
  */
 
 /*
- * A standby marks all that it receives as archived, unless it has an archiver of
- * its own, and pg_basebackup does so even then.  Comments have to wait: see
- * offer_comments().
+ * Hands a file that this new primary has inherited to the archiver.
+ *
+ * Its status is cleared first.  A standby marks all that it receives as archived, unless it has an archiver
+ * of its own, and pg_basebackup does so even then.  A history file that has only a comment is not handed over
+ * yet; see offer_comments().
  */
 static void
 inherit(const char *name)
@@ -156,10 +179,13 @@ inherit(const char *name)
 }
 
 /*
- * Corrects the archive status of the files in pg_wal.  A checkpoint would archive
- * any segment that has none, such as the partial one at the end of a timeline, and a
- * former primary or a rewind leaves ".ready" for files that were archived since.
- * Returns the first segment that a primary has inherited, or 0.
+ * Corrects the archive status of the files in pg_wal, according to the report "known".  On a primary, this
+ * also hands the unarchived files of earlier timelines to the archiver, and returns the first segment among
+ * them, or 0.
+ *
+ * The status needs correcting because a checkpoint would archive any segment that has none, such as the
+ * partial one at the end of a timeline, and because a former primary or a rewind leaves ".ready" for files
+ * that have been archived since.
  */
 static XLogSegNo
 survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is_primary)
@@ -208,27 +234,34 @@ survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is
 /* ----------
  * The backlog of a clone
  *
- * A clone has no WAL from before its base backup.  If the archive is behind, it could not
- * archive that WAL once it is promoted.  So a child fetches it from the leader, into a directory
- * of its own.  Only the worker adds files to pg_wal, so none appears during or after a promotion.
+ * A clone has no WAL from before its base backup.  If the archive is behind, the clone could not archive that
+ * WAL after a promotion.  So a child of the failover worker fetches it from the leader, into a directory of
+ * its own.  Only the worker moves the files into pg_wal, so none appears there during or after a promotion.
  * ----------
  */
 
-/* pg_rewind does not copy what has such a name, and removes it from its target. */
+/*
+ * Where the child puts the fetched segments.  pg_rewind does not copy a directory with such a name, and
+ * removes it from its target.
+ */
 #define DIRECTORY			XLOGDIR "/pgsql_tmp.backlog"
 #define NEW_FILE			DIRECTORY "/new"
 
-/* Any clone lacks segments until it replays the primary's next report. */
+/*
+ * For how long segments must be missing before they are fetched, and before that is reported.  The delay is
+ * needed because any clone seems to lack segments until it replays the primary's next report.
+ */
 #define FETCH_AFTER_NS		(1 * CLOCK_NS_PER_S)
 #define NOTE_AFTER_NS		(3 * CLOCK_NS_PER_S)
 
-/* An attempt ends when no segment has come for so long. */
+/* An attempt to fetch is given up when no segment has arrived for this long. */
 #define STALL_NS			(60 * CLOCK_NS_PER_S)
 
-/* While attempts bring nothing, the pause between them doubles. */
+/* While attempts fetch nothing, the pause between them doubles, within these bounds. */
 #define FIRST_PAUSE_NS		(5 * CLOCK_NS_PER_S)
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
+/* What the child is to fetch, and from which node. */
 typedef struct Fetch
 {
 	WalSource	source;
@@ -240,10 +273,16 @@ static Job	attempt;
 static int32 source = RAFT_NO_NODE;
 static uint64 stalled_at_ns;
 
-/* A power failure may have left it. */
+/*
+ * False once the directory for fetched segments is known to be gone.  It starts as true, because a power
+ * failure may have left the directory behind.
+ */
 static bool may_have_directory = true;
 
-/* The child.  A segment gets its name once it is complete and synced. */
+/*
+ * The main function of the child: fetches the missing segments from the leader, until one fails.  A segment
+ * gets its final name only when it is complete and synced.
+ */
 static void
 fetch_backlog(int socket, const void *argument)
 {
@@ -272,6 +311,7 @@ fetch_backlog(int socket, const void *argument)
 	wal_fetch_close();
 }
 
+/* Starts a child that fetches the missing segments from the present leader. */
 static void
 begin_attempt(List *history, SegmentRange missing, const PublishedState *published)
 {
@@ -299,7 +339,10 @@ begin_attempt(List *history, SegmentRange missing, const PublishedState *publish
 				(errmsg("could not start a process to fetch WAL: %m")));
 }
 
-/* The exit of the worker does as much.  A child that has not ended yet is left to a later call. */
+/*
+ * Stops the child that fetches segments, and removes its directory.  If the child has not exited yet, the
+ * removal is left to a later call.  The worker need not call this at its exit, which ends the child too.
+ */
 static void
 cancel_backlog(void)
 {
@@ -311,7 +354,10 @@ cancel_backlog(void)
 	may_have_directory = false;
 }
 
-/* Unlike rename(), link() overwrites nothing. */
+/*
+ * Moves the missing segments that the child has fetched into pg_wal, and sets their archive status.  This
+ * uses link(), because unlike rename() it never overwrites a file.
+ */
 static void
 take_segments(List *history, SegmentRange missing)
 {
@@ -343,6 +389,10 @@ take_segments(List *history, SegmentRange missing)
 	}
 }
 
+/*
+ * Takes the segments that the running child has fetched, and ends the attempt if the child has exited or
+ * stalled.
+ */
 static void
 watch_attempt(List *history, SegmentRange missing)
 {
@@ -354,6 +404,10 @@ watch_attempt(List *history, SegmentRange missing)
 		cancel_backlog();
 }
 
+/*
+ * Watches the attempt to fetch the missing segments, or begins one if it is due and there is a leader to
+ * fetch from.
+ */
 static void
 fetch_missing(List *history, SegmentRange missing)
 {
@@ -369,16 +423,27 @@ fetch_missing(List *history, SegmentRange missing)
 			 leader != guc_node_id && published->peers[leader].advertised_port != 0)
 		begin_attempt(history, missing, published);
 
-	/* A former leader may be gone, or wait for this stream in its shutdown. */
+	/*
+	 * Stop fetching from a node that no longer leads.  It may be gone, or its
+	 * shutdown may be waiting for this stream to end.
+	 */
 	if (!attempt.is_running || leader != source)
 		cancel_backlog();
 }
 
-/* These segments precede the position of replay.  Returns a sentence for the operator, or "". */
+/*
+ * Sees to it that pg_wal has the "wanted" segments, which are unarchived and precede the replay position, by
+ * fetching those that are missing.  Returns a sentence for the note if some have been missing for a while,
+ * and otherwise "".
+ */
 static const char *
 watch_backlog(List *history, SegmentRange wanted)
 {
-	static SegmentRange present;	/* these need no second look */
+	/*
+	 * The segments that were found in pg_wal before, and need not be looked
+	 * for again.
+	 */
+	static SegmentRange present;
 	static uint64 missing_since_ns = 0;
 	SegmentRange missing = wanted;
 
@@ -403,7 +468,8 @@ watch_backlog(List *history, SegmentRange wanted)
 	}
 	if (clock_now_ns() - missing_since_ns < NOTE_AFTER_NS)
 		return "";
-	return psprintf("It has yet to fetch the WAL from %X/%X to %X/%X, which is not archived: a switchover to it would leave a gap in the archive.",
+	return psprintf("It has yet to fetch the WAL from %X/%X to %X/%X, which is not archived: "
+					"a switchover to it would leave a gap in the archive.",
 					LSN_FORMAT_ARGS((XLogRecPtr) missing.begin * wal_segment_size),
 					LSN_FORMAT_ARGS((XLogRecPtr) missing.end * wal_segment_size));
 }
@@ -413,7 +479,11 @@ watch_backlog(List *history, SegmentRange wanted)
  * ----------
  */
 
-/* Restartpoints ignore the archive status unless archive_mode is "always". */
+/*
+ * Keeps restartpoints from removing the segments from "first" on, but no more than the limit allows.  Returns
+ * the range of replayed segments that is kept.  This is needed because restartpoints ignore the archive
+ * status, unless archive_mode is "always".
+ */
 static SegmentRange
 keep_unarchived(XLogSegNo first, XLogRecPtr replayed)
 {
@@ -426,6 +496,10 @@ keep_unarchived(XLogSegNo first, XLogRecPtr replayed)
 	return kept;
 }
 
+/*
+ * Does the periodic work of a standby: corrects the archive status, and keeps or fetches the segments that
+ * the primary has not archived.  Returns the milliseconds until the next call.
+ */
 static long
 watch_standby(void)
 {
@@ -451,7 +525,10 @@ watch_standby(void)
 	archive_held_step(&known);
 	kept = keep_unarchived(known.segment, replayed);
 
-	/* Without a report, nothing is known to be missing. */
+	/*
+	 * If no report of a primary has been replayed, no segment is known to be
+	 * unarchived, so fetch none.
+	 */
 	if (known.segment == 0)
 		kept.begin = kept.end = 0;
 	backlog = watch_backlog(history, kept);
@@ -464,14 +541,19 @@ watch_standby(void)
 /* ----------
  * The gap: WAL that the archive may lack, and that the primary lacks too
  *
- * A gap passes from primary to primary, until the nodes that hold its segments have archived
- * them.  There may be none, but a later base backup does not need that WAL.  So a gap is given
- * up when one is taken from this server, and after a day in any case, since a backup of a standby
- * or a snapshot cannot be seen.  Even then it never counts as archived.
+ * A gap passes from primary to primary, until the nodes that hold its segments have archived them.  There may
+ * be no such node, but a later base backup does not need that WAL.  So the gap is given up, and no longer
+ * reported, when a base backup is taken from this server.  It is also given up after a day in any case, since
+ * a backup of a standby or a snapshot cannot be seen from here.  Even then its segments never count as
+ * archived.
  * ----------
  */
 
-/* There is only one gap, so that of an earlier primary is widened. */
+/*
+ * Looks for unarchived segments before "end" that this new primary does not have, and records them as the
+ * gap, with a warning.  A report has room for only one gap, so any gap of an earlier primary is widened to
+ * include them.
+ */
 static void
 check_gap(List *history, XLogSegNo end)
 {
@@ -494,7 +576,10 @@ check_gap(List *history, XLogSegNo end)
 	progress.gap_since_s = (int64) time(NULL);
 }
 
-/* A backup history file is empty at first, and has its label once it is written. */
+/*
+ * Returns whether a backup history file in pg_wal belongs to a user's backup, and not to a clone by
+ * pg_leader, as its label shows.  The file is empty at first; until it has its label, the result is false.
+ */
 static bool
 is_users_backup(const char *name)
 {
@@ -513,7 +598,10 @@ is_users_backup(const char *name)
 	return is_users;
 }
 
-/* The history file of a backup stays in pg_wal until the next backup ends. */
+/*
+ * Returns whether a user has taken a base backup of this server on its current timeline.  That shows by the
+ * backup's history file, which stays in pg_wal until the next backup ends.
+ */
 static bool
 is_backed_up(void)
 {
@@ -535,6 +623,7 @@ is_backed_up(void)
 	return is_found;
 }
 
+/* Moves the beginning of the gap past the segments that the nodes report to have archived from their held files. */
 static void
 narrow_gap(SegmentRange *gap)
 {
@@ -548,7 +637,10 @@ narrow_gap(SegmentRange *gap)
 	}
 }
 
-/* Narrow the gap, or give it up.  Returns a sentence for the operator, or "". */
+/*
+ * Narrows the gap in the archive, or gives it up after a base backup or a day.  Returns a sentence for the
+ * note while a gap remains, and otherwise "".
+ */
 static const char *
 watch_gap(void)
 {
@@ -563,7 +655,8 @@ watch_gap(void)
 	else if ((int64) time(NULL) - progress.gap_since_s >= SECS_PER_DAY || is_backed_up())
 		progress.first = Max(progress.first, gap->end);
 	else
-		return psprintf("The archive may lack the WAL from %X/%X to %X/%X: take a new base backup, unless a node that has this WAL is going to archive it.",
+		return psprintf("The archive may lack the WAL from %X/%X to %X/%X: take a new base backup, "
+						"unless a node that has this WAL is going to archive it.",
 						LSN_FORMAT_ARGS((XLogRecPtr) gap->begin * wal_segment_size),
 						LSN_FORMAT_ARGS((XLogRecPtr) gap->end * wal_segment_size));
 	gap->begin = gap->end = 0;
@@ -576,9 +669,12 @@ watch_gap(void)
  */
 
 /*
- * What a server has archived as a plain primary is not offered again: the archive might refuse
- * it.  So its progress begins at the first file that PostgreSQL has yet to archive.  A standby's
- * marks mean nothing, and only before recovery does the control file tell which it was.
+ * Stores a first report for a server that has so far run as a plain primary.  Its progress begins at the
+ * first file that PostgreSQL has yet to archive, so that the files which are already archived are not offered
+ * again; the archive might refuse them.
+ *
+ * The status files of a standby mean nothing, so this is done only for a primary.  And it is done before
+ * recovery, because only then does the control file tell which of the two the server was.
  */
 void
 archive_prepare(void)
@@ -594,7 +690,10 @@ archive_prepare(void)
 		return;
 	history = readTimeLineHistory(begun.timeline);
 
-	/* After a crash, the archiver may be ahead of the checkpoint. */
+	/*
+	 * Skip the segments from the checkpoint on that are already archived.
+	 * After a crash, the archiver may be ahead of the last checkpoint.
+	 */
 	for (begun.segment = control->checkPoint / wal_segment_size;; begun.segment++)
 	{
 		XLogFileName(name, begun.timeline, begun.segment, wal_segment_size);
@@ -619,6 +718,7 @@ archive_prepare(void)
 	archive_progress_store(&begun);
 }
 
+/* Takes charge of the archive on a new primary: hands the inherited files to the archiver, and finds any gap. */
 static void
 take_over(TimeLineID timeline, List *history)
 {
@@ -629,17 +729,28 @@ take_over(TimeLineID timeline, List *history)
 	archive_held_settle(&progress, true, true);
 	first = survey(timeline, history, &progress, true);
 
-	/* Without a report, no segment behind the first is known to be archived. */
+	/*
+	 * If no report was ever replayed, no segment is known to be archived.
+	 * Begin with the first inherited segment, or else with the first of this
+	 * timeline.
+	 */
 	if (progress.segment == 0)
 		progress.first = progress.segment = first != 0 ? first : own;
 	check_gap(history, own);
 	progress.timeline = timeline;
 	progress.author = guc_node_id;
 
-	/* Their status protects the files from here on. */
+	/*
+	 * Stop keeping WAL as a standby does.  On a primary, the archive status
+	 * protects the unarchived files.
+	 */
 	(void) wal_retention_keep_unarchived(0);
 }
 
+/*
+ * Returns whether the history file of a timeline has yet to be archived.  If so, and unless "is_comment" is
+ * NULL, *is_comment is set to whether the file is a placeholder that has only a comment.
+ */
 static bool
 is_history_pending(TimeLineID timeline, bool *is_comment)
 {
@@ -654,10 +765,12 @@ is_history_pending(TimeLineID timeline, bool *is_comment)
 }
 
 /*
- * A restore tries the timelines in ascending order until one is missing, and fails
- * if the last is a comment.  So a comment is archived only once all later files are,
- * or while a comment below it is missing.  A later file that was refused does not
- * count: if the archive lacks it, it follows as soon as the comment is accepted.
+ * Hands the history files that have only a comment to the archiver, each as soon as that is safe.
+ *
+ * A restore tries the timelines in ascending order until a history file is missing, and fails if the last one
+ * found is a comment.  So a comment is archived only once all later files are, or while the comment just
+ * below it is still missing, and so hides it.  A later file that the archive has refused is not waited for:
+ * if the archive lacks that file, it is tried again as soon as the comment is accepted.
  */
 static void
 offer_comments(TimeLineID timeline)
@@ -683,7 +796,11 @@ offer_comments(TimeLineID timeline)
 	}
 }
 
-/* The file's time is also right for a segment that a former primary has written. */
+/*
+ * Publishes, for monitoring, how many complete segments wait to be archived, and the age of the oldest.  The
+ * age is taken from the file's modification time, which is also right for a segment that a former primary has
+ * written.
+ */
 static void
 publish_queue(List *history)
 {
@@ -700,8 +817,11 @@ publish_queue(List *history)
 }
 
 /*
- * It is repeated in each segment, for standbys that were cloned meanwhile.  A segment that
- * is not in pg_wal was removed after it was archived, or is part of the gap.
+ * Advances "progress" past the files that have been archived, and writes it into the WAL if it has changed.
+ * The report is also repeated in each new segment, for standbys that were cloned meanwhile.
+ *
+ * A segment that is not in pg_wal is passed over too: it was either removed after it was archived, or is part
+ * of the gap.
  */
 static void
 report_progress(List *history)
@@ -727,6 +847,10 @@ report_progress(List *history)
 	reported = progress;
 }
 
+/*
+ * Does the periodic work of a primary: retries refused files, watches the gap, and reports the progress to
+ * the standbys.  Returns the milliseconds until the next call.
+ */
 static long
 watch_primary(void)
 {
@@ -752,7 +876,10 @@ watch_primary(void)
 		HURRY_INTERVAL_MS : LOOK_INTERVAL_MS;
 }
 
-/* Without an archive, only files from before are left to tell of. */
+/*
+ * Does the periodic work while archive_mode is off, which is only to report segments that are still held from
+ * the time when it was on.  Returns the milliseconds until the next call.
+ */
 static long
 watch_held(void)
 {
@@ -782,7 +909,10 @@ archive_watch(void)
 	if (!is_standby)
 		cancel_backlog();
 
-	/* A promotion is not to wait for any of this. */
+	/*
+	 * Do nothing in the states between standby and primary, so that a
+	 * promotion never waits for this work.
+	 */
 	if (!is_open && !is_standby)
 		return LOOK_INTERVAL_MS;
 	if (now_ns < due_ns && (!is_open || primary_since_ns != 0 || !XLogArchivingActive()))

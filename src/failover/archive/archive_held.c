@@ -1,10 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * archive_held.c
- *		Unarchived segments of which this server may have the only copy.
+ *		Protects and archives the unarchived segments of which this server may have the only copy.
  *
- * The directories are all the state that there is.  While the startup process changes
- * them, the failover worker's child only removes files that cannot be recycled.
+ * The two directories of held segments are all the state that there is.  The startup process and the failover
+ * worker's child can work on them at the same time, because the child only removes files that cannot be
+ * recycled.
  *
  *-------------------------------------------------------------------------
  */
@@ -42,12 +43,16 @@
 
 #define IN_WAL			XLOGDIR "/" HELD_DIRECTORY_NAME
 
-/* A copy has this name until it is complete. */
+/* The name that a copy of a segment has until it is complete. */
 #define NEW_FILE		"new"
 
-/* Within each, as in pg_wal: tools that archive ahead look there for ".ready" files. */
+/*
+ * The subdirectory for status files in each directory of held segments.  It mirrors that of pg_wal, because
+ * tools that archive ahead look for ".ready" files there.
+ */
 #define HELD_STATUS_NAME		"archive_status"
 
+/* A WAL segment file, in pg_wal or in one of the directories of held segments. */
 typedef struct HeldSegment
 {
 	const char *directory;
@@ -55,14 +60,18 @@ typedef struct HeldSegment
 	char	   *path;
 	TimeLineID	timeline;
 	XLogSegNo	number;
-	bool		is_linked;		/* the file has another name */
+	bool		is_linked;		/* the file has a second hard link */
 } HeldSegment;
 
 static const char *const directories[] = {IN_WAL, HELD_IN_DATA};
 
-/* By the postmaster, until it ends; a reload could change the user's wal_recycle. */
+/*
+ * True if the postmaster has forced wal_recycle off, which lasts until it exits.  The user's own wal_recycle
+ * = off is not relied on, because a reload could change it.
+ */
 static bool is_recycling_off = false;
 
+/* Warns that an action on a file has failed with errno, and returns false. */
 static bool
 fail(const char *action, const char *path)
 {
@@ -85,6 +94,7 @@ sync_directory(const char *path)
 	return fsync_fname_ext(path, true, false, WARNING) == 0;
 }
 
+/* Durably creates a directory in "parent", unless it exists.  Returns false, after a warning, on failure. */
 static bool
 make_directory(const char *parent, const char *path)
 {
@@ -93,12 +103,14 @@ make_directory(const char *parent, const char *path)
 	return sync_directory(parent);
 }
 
+/* Returns whether the file system of a directory has space for that many more segments. */
 static bool
 has_room(const char *directory, uint64 segments)
 {
 	return segments * wal_segment_size <= wal_files_room(directory, 0);
 }
 
+/* Durably copies the segment at "path" into "directory", under the given name.  Returns false on failure. */
 static bool
 copy_to(const char *directory, const char *path, const char *name)
 {
@@ -125,6 +137,10 @@ compare_segments(const ListCell *one, const ListCell *other)
 	return (a->number > b->number) - (a->number < b->number);
 }
 
+/*
+ * Appends a HeldSegment for each WAL segment in the directory "path", which need not exist, and returns the
+ * list.
+ */
 static List *
 append_segments(List *segments, const char *path)
 {
@@ -152,7 +168,7 @@ append_segments(List *segments, const char *path)
 	return segments;
 }
 
-/* The oldest first. */
+/* Returns the held segments of both directories, the oldest first. */
 static List *
 list_held(void)
 {
@@ -164,7 +180,7 @@ list_held(void)
 	return segments;
 }
 
-/* NIL: its file is missing, so nothing can be said. */
+/* Returns the history of a timeline, or NIL if its history file is missing, so that its ancestors are not known. */
 static List *
 read_history(TimeLineID timeline)
 {
@@ -173,7 +189,10 @@ read_history(TimeLineID timeline)
 	return timeline == 1 || list_length(history) > 1 ? history : NIL;
 }
 
-/* After a start or a rewind, replay begins on an ancestor of the data's timeline. */
+/*
+ * Returns the history of the timeline that this server's data belongs to, or NIL.  The timeline of replay
+ * alone will not do, because after a start or a rewind, replay begins on an ancestor of the data's timeline.
+ */
 static List *
 history_of_data(void)
 {
@@ -186,27 +205,39 @@ history_of_data(void)
 	return read_history(Max(timeline, timelines_joined()));
 }
 
+/* Returns whether a segment file is of the timeline from which recovery along "history" would read that segment. */
 static bool
 is_on_history(const HeldSegment *segment, List *history)
 {
 	return history != NIL && segment->timeline == wal_files_timeline(history, segment->number);
 }
 
-/* With "always", each node may have an archive of its own, of which no primary can tell. */
+/*
+ * Returns whether this server has to archive a held segment itself, because the primary lacks it.  With
+ * archive_mode = always that is true of every segment, since each node may have an archive of its own, about
+ * which the primary's report says nothing.
+ */
 static bool
 is_orphan(const HeldSegment *segment, const ArchiveProgress *report)
 {
 	return XLogArchivingAlways() || archive_progress_lacks(report, segment->number);
 }
 
-/* May PostgreSQL overwrite the file?  An earlier start may have recycled it already. */
+/*
+ * Returns whether PostgreSQL may overwrite a held segment, because it shares its file with a name in pg_wal.
+ * With recycling off, the file is safe only if it still has its original name there: an earlier start may
+ * already have recycled it under another.
+ */
 static bool
 is_exposed(const HeldSegment *segment)
 {
 	return segment->is_linked && !(is_recycling_off && access(path_in_wal(segment->name), F_OK) == 0);
 }
 
-/* Those that this server is to archive now. */
+/*
+ * Returns the held segments that this server is to archive now: those of the data's history that the primary
+ * lacks, and whose files cannot be overwritten.
+ */
 static List *
 list_orphans(const ArchiveProgress *known)
 {
@@ -230,7 +261,11 @@ list_orphans(const ArchiveProgress *known)
  * ----------
  */
 
-/* Some file systems have no links. */
+/*
+ * Holds the given segments of pg_wal, by linking them into the directory of held segments.  A segment is
+ * copied if the link fails, as some file systems have no hard links.  Returns whether all of them are durably
+ * held.
+ */
 static bool
 hold(List *segments)
 {
@@ -253,6 +288,7 @@ hold(List *segments)
 	return sync_directory(IN_WAL) && are_held;
 }
 
+/* Returns whether pg_wal/archive_status has a file with that suffix for the segment. */
 static bool
 has_status(const HeldSegment *segment, const char *suffix)
 {
@@ -262,7 +298,11 @@ has_status(const HeldSegment *segment, const char *suffix)
 	return access(path, F_OK) == 0;
 }
 
-/* Another server may have written the rest, under the names of the cluster's segments. */
+/*
+ * Returns whether a segment lies wholly before the last commit position that this server has recorded.  In
+ * foreign data only such segments are the cluster's.  A server outside the cluster may have written the later
+ * ones, under the same names.
+ */
 static bool
 is_committed(const HeldSegment *segment)
 {
@@ -271,7 +311,10 @@ is_committed(const HeldSegment *segment)
 	return segment->timeline <= committed.timeline && segment->number < committed.lsn / wal_segment_size;
 }
 
-/* An earlier start has not known that the data is foreign. */
+/*
+ * Releases the held segments that may contain foreign WAL.  An earlier start may have held them, before the
+ * data was known to be foreign.  Returns false if one could not be removed.
+ */
 static bool
 release_foreign(void)
 {
@@ -287,6 +330,10 @@ release_foreign(void)
 	return true;
 }
 
+/*
+ * Holds the complete segments in pg_wal that are not known to be archived.  Returns false if one could not be
+ * held.
+ */
 static bool
 hold_unarchived(HeldOccasion occasion)
 {
@@ -299,11 +346,17 @@ hold_unarchived(HeldOccasion occasion)
 	List	   *history;
 	ListCell   *cell;
 
-	/* With "always", the archive status protects the files of a standby, too. */
+	/*
+	 * With archive_mode = always, a start needs to hold nothing, because the
+	 * archive status protects the files of a standby too.
+	 */
 	if (occasion == HELD_AT_START && XLogArchivingAlways())
 		return true;
 
-	/* After a rewind or a restore, pg_wal is a copy of another server's. */
+	/*
+	 * Hold nothing without an archive.  Nor after a rewind or a restore, as
+	 * pg_wal is then a copy of another server's.
+	 */
 	if (!XLogArchivingActive() || access(BACKUP_LABEL_FILE, F_OK) == 0)
 		return true;
 	control = get_controlfile(DataDir, &is_sound);
@@ -314,8 +367,11 @@ hold_unarchived(HeldOccasion occasion)
 		HeldSegment *segment = lfirst(cell);
 
 		/*
-		 * A deferred file has no status, like one that is being written, and
-		 * like all from the time before any primary archived.
+		 * A segment without a status file may be one whose archiving was
+		 * deferred (archive_retry.h).  But a segment that is still being
+		 * written has no status either, nor has any from before a primary
+		 * first archived.  So it counts only if it is complete, and a report
+		 * exists.
 		 */
 		bool		is_complete = segment->timeline < timeline ||
 		segment->number < control->checkPointCopy.redo / wal_segment_size;
@@ -329,6 +385,7 @@ hold_unarchived(HeldOccasion occasion)
 	return hold(unarchived);
 }
 
+/* Turns wal_recycle off if there is no space to copy the held segments that share their files with pg_wal. */
 static void
 protect_links(void)
 {
@@ -359,7 +416,10 @@ archive_held_collect(HeldOccasion occasion)
 	return is_held ? NULL : pstrdup("the WAL that is not archived could not be held");
 }
 
-/* The former primary may be gone for ever, and the new one a recent clone. */
+/*
+ * Holds the unarchived segments that a new report shows the primary to lack.  This standby may have the last
+ * copies: the former primary may be gone for ever, and the new one may be a recent clone.
+ */
 void
 archive_held_adopt(const ArchiveProgress *former, const ArchiveProgress *report)
 {
@@ -367,7 +427,11 @@ archive_held_adopt(const ArchiveProgress *former, const ArchiveProgress *report)
 	List	   *history;
 	ListCell   *cell;
 
-	/* With "always", this server's own archiver has them. */
+	/*
+	 * There is nothing to do with archive_mode = always, where this server's
+	 * own archiver takes care of the segments.  Nor is there unless the
+	 * report comes from a new primary, or has given up more segments.
+	 */
 	if (!XLogArchivingActive() || XLogArchivingAlways() || former->segment == 0 ||
 		(former->timeline == report->timeline && former->first >= report->first))
 		return;
@@ -390,7 +454,8 @@ archive_held_evacuate(void)
 	char	   *problem = pstrdup("the data directory cannot take the WAL that is not archived");
 	ListCell   *cell;
 
-	if (segments != NIL && !(make_directory(".", HELD_IN_DATA_PARENT) && make_directory(HELD_IN_DATA_PARENT, HELD_IN_DATA)))
+	if (segments != NIL && !(make_directory(".", HELD_IN_DATA_PARENT) &&
+							 make_directory(HELD_IN_DATA_PARENT, HELD_IN_DATA)))
 		return problem;
 	foreach(cell, segments)
 	{
@@ -411,7 +476,10 @@ archive_held_evacuate(void)
  * ----------
  */
 
-/* By recovery after a restart, or by a user's replication slot. */
+/*
+ * Returns the first segment that pg_wal still has to keep, for recovery after a restart or for a replication
+ * slot.
+ */
 static XLogSegNo
 first_needed(void)
 {
@@ -420,8 +488,8 @@ first_needed(void)
 	TimeLineID	timeline;
 
 	/*
-	 * The WAL summarizer begins at the oldest file after each start, and a
-	 * hole stops it.
+	 * With the WAL summarizer on, all segments are needed.  It begins at the
+	 * oldest file after each start, and a missing segment stops it.
 	 */
 	if (summarizer_is_on())
 		return 0;
@@ -434,6 +502,7 @@ first_needed(void)
 	return first / wal_segment_size;
 }
 
+/* Returns whether the file of a held segment has a second hard link at this moment. */
 static bool
 is_linked(const HeldSegment *segment)
 {
@@ -443,8 +512,12 @@ is_linked(const HeldSegment *segment)
 }
 
 /*
- * A file that was recycled meanwhile is overwritten from its beginning, so the copy is
- * sound if the original still is afterwards.  "is_urgent": the copy is worth the last room.
+ * Gives a held segment a file of its own, so that recycling in pg_wal cannot overwrite it, and returns
+ * whether it has one now.  The name in pg_wal is removed if nothing needs it, and otherwise the file is
+ * copied.  With "is_urgent", the copy is tried even if it takes the last free space.
+ *
+ * A file that is recycled meanwhile is overwritten from its beginning.  So the copy is sound if the original
+ * still has the right header afterwards.
  */
 static bool
 part_from_wal(const HeldSegment *segment, bool is_urgent)
@@ -466,7 +539,10 @@ part_from_wal(const HeldSegment *segment, bool is_urgent)
 	return false;
 }
 
-/* There a primary archives it, and a standby keeps it, like any other. */
+/*
+ * Makes sure that pg_wal has a held segment, by linking it back if necessary, and returns whether it has.  In
+ * pg_wal, a primary archives the segment, and a standby keeps it, like any other.
+ */
 static bool
 give_back(const HeldSegment *segment)
 {
@@ -476,7 +552,10 @@ give_back(const HeldSegment *segment)
 		(part_from_wal(segment, true) && link(segment->path, path) == 0 && sync_directory(XLOGDIR));
 }
 
-/* Not by rmtree(), which would also take files that could not be listed. */
+/*
+ * Removes a directory of held segments if it has no segments left.  rmtree() is not used on the directory
+ * itself, as it would also remove segments that merely could not be listed.
+ */
 static void
 remove_empty(const char *directory)
 {
@@ -515,29 +594,30 @@ archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_ch
 }
 
 /* ----------
- * Archiving the orphans: the child
+ * Archiving the orphans, the held segments that the primary lacks: the child
  *
- * A standby has no archiver, and no archiver looks beyond pg_wal.  So a child of the failover
- * worker uses this server's archive_command or archive_library.  One that is killed at worst
- * archives a file twice, and a worker that ends at worst leaves the primary in doubt.
+ * A standby has no archiver, and no archiver looks beyond pg_wal.  So a child of the failover worker runs
+ * this server's archive_command or archive_library.  If the child is killed, a file is at worst archived
+ * twice.  If the worker exits, the primary at worst does not learn that its gap is closed.
  * ----------
  */
 
-/* An attempt ends when one file has taken so long. */
+/* An attempt is given up when one file has taken STALL_NS.  The next attempt follows after PAUSE_NS. */
 #define STALL_NS			(300 * CLOCK_NS_PER_S)
 
 #define PAUSE_NS			(10 * CLOCK_NS_PER_S)
 
-/* Where restore_command puts what it finds. */
+/* Where restore_command puts the archive's version of a file, for comparison. */
 #define FOUND_FILE			XLOGDIR "/pg_leader.found_held"
 
+/* What the child is to archive. */
 typedef struct SendJob
 {
 	uint64		system_identifier;
 	List	   *segments;		/* of HeldSegment */
 } SendJob;
 
-/* Sent before and after each segment. */
+/* The child sends this to the worker before it archives a segment, and again when it has succeeded. */
 typedef struct SendReport
 {
 	XLogSegNo	segment;
@@ -545,12 +625,18 @@ typedef struct SendReport
 } SendReport;
 
 static Job	attempt;
-static uint64 due_ns = 0;		/* of the next report, or attempt */
+
+/* While a child runs, the deadline for its next report; otherwise, when the next attempt is due. */
+static uint64 due_ns = 0;
 static SendReport last_report;
 
-/* The SegmentRanges that this worker has archived. */
+/* The segments that the children of this worker have archived, as a list of SegmentRange. */
 static List *archived = NIL;
 
+/*
+ * Passes a held segment to archive_command or archive_library, and returns whether it was accepted.  An error
+ * in the library is logged, and counts as a refusal.
+ */
 static bool
 offer(const HeldSegment *segment)
 {
@@ -574,7 +660,10 @@ offer(const HeldSegment *segment)
 	return is_archived;
 }
 
-/* The same evidence counts as in archive_retry.h. */
+/*
+ * Tries to archive a held segment.  Returns true if the archive has accepted it, or if restore_command
+ * returns an equal file; archive_retry.h accepts the same evidence.
+ */
 static bool
 archive_segment(const HeldSegment *segment)
 {
@@ -595,6 +684,7 @@ archive_segment(const HeldSegment *segment)
 	return is_archived;
 }
 
+/* The main function of the child: archives the given segments in order and releases each, until one fails. */
 static void
 run_child(int socket, const void *argument)
 {
@@ -638,7 +728,10 @@ run_child(int socket, const void *argument)
  * ----------
  */
 
-/* After the one that has failed last, or that would hold up all others. */
+/*
+ * Starts a child that archives the orphans.  It begins after the segment that was tried last, and takes the
+ * earlier ones at the end, so that a segment which always fails does not hold up all others.
+ */
 static void
 begin_attempt(List *orphans)
 {
@@ -669,6 +762,7 @@ begin_attempt(List *orphans)
 	due_ns = clock_now_ns() + (attempt.is_running ? STALL_NS : PAUSE_NS);
 }
 
+/* Adds a segment to the list of those that have been archived. */
 static void
 note_archived(XLogSegNo segment)
 {
@@ -685,6 +779,7 @@ note_archived(XLogSegNo segment)
 	MemoryContextSwitchTo(context);
 }
 
+/* Takes the reports of the running child, and ends the attempt if the child has exited or stalled. */
 static void
 watch_attempt(void)
 {
@@ -704,7 +799,10 @@ watch_attempt(void)
 	due_ns = clock_now_ns() + PAUSE_NS;
 }
 
-/* The primary closes its gap from the beginning, as several nodes may share the work. */
+/*
+ * Publishes how many consecutive segments at the beginning of the primary's gap this worker has archived.
+ * The primary closes its gap from the beginning, so that several nodes can share the work.
+ */
 static void
 tell_primary(SegmentRange gap)
 {
@@ -727,7 +825,10 @@ tell_primary(SegmentRange gap)
 	peer_status_set_archived(&shared_state->failover.status_table, guc_node_id, gap.begin, end - gap.begin);
 }
 
-/* A file that is only a second name in pg_wal is no news, unless the primary lacks it. */
+/*
+ * Returns a sentence for the note about the held segments, or "" if there is nothing to report.  A segment
+ * that is only a second link to a file in pg_wal is not worth reporting, unless the primary lacks it.
+ */
 static const char *
 describe(const ArchiveProgress *known)
 {
@@ -746,7 +847,8 @@ describe(const ArchiveProgress *known)
 		return "";
 	return psprintf("It holds %d WAL segment%s in \"%s\" that the archive may lack: %s.",
 					count, count == 1 ? "" : "s", directory,
-					XLogArchivingActive() ? "keep this node until they are archived; if that lasts, the server log says why" :
+					XLogArchivingActive() ?
+					"keep this node until they are archived; if that lasts, the server log says why" :
 					"turn on archive_mode");
 }
 
@@ -759,7 +861,10 @@ archive_held_step(const ArchiveProgress *known)
 	if (attempt.is_running)
 		watch_attempt();
 
-	/* The operator may have repaired the archive. */
+	/*
+	 * Try again when the pause is over, and at once after a reload, since the
+	 * operator may have repaired the archive.
+	 */
 	if (job_is_idle(&attempt) && (clock_now_ns() >= due_ns || reload_time != PgReloadTime) &&
 		XLogArchivingActive() && (orphans = list_orphans(known)) != NIL)
 	{

@@ -1,25 +1,24 @@
 /*-------------------------------------------------------------------------
  *
  * archive_held.h
- *		Unarchived segments of which this server may have the only copy.
+ *		Protects and archives the unarchived segments of which this server may have the only copy.
  *
- * A standby's restartpoints ignore the archive status, and a rewind or clone replaces
- * pg_wal.  So such a segment is *held*: it gets a second name in a directory of its own.
- * It is released when it is confirmed to be archived, or when a later primary reports that
- * it has the segment.  If that one lacks it, it is an *orphan*, which this server has to
- * archive itself.
+ * A standby's restartpoints ignore the archive status, and a rewind or clone replaces pg_wal.  So such a
+ * segment is *held*: it gets a hard link in a directory of its own.  It is released when it is confirmed to
+ * be archived, or when a later primary reports that it has the segment.  If that primary lacks it, the
+ * segment is an *orphan*, which this server has to archive itself.
  *
- * A link takes neither time nor room, and is usually gone with the successor's first
- * report.  But PostgreSQL would recycle the file.  So before a restartpoint can do that, the
- * held file is parted from pg_wal: the name there is removed if nothing needs it, and
- * otherwise the file is copied.  But a backlog is what fills a disk.  So a server that starts
- * without room for the copies runs with wal_recycle off, and needs none.
+ * A link takes neither time nor space, and is usually removed with the successor's first report.  But
+ * PostgreSQL would recycle the file, and so overwrite it.  So before a restartpoint can do that, the held
+ * file is *parted* from pg_wal: its name there is removed if nothing needs it, and otherwise the file is
+ * copied.  There may be no space for the copies, since a backlog of the archive is just what fills a disk.  A
+ * server that starts without that space runs with wal_recycle off, and then needs no copies.
  *
- * The directory is in pg_wal, as links cannot leave a file system.  pg_rewind would remove
- * it, so before a rewind the files move to the data directory, and stay there.  Neither
- * base backups nor pg_rewind copy the two directories to other nodes.
+ * The directory is in pg_wal, as links cannot leave a file system.  pg_rewind would remove it, so before a
+ * rewind the files move to the data directory, and stay there.  Neither base backups nor pg_rewind copy the
+ * two directories to other nodes.
  *
- * Failures are logged, and tried again by the next call.
+ * Failures are logged, and the next call tries again.
  *
  *-------------------------------------------------------------------------
  */
@@ -33,32 +32,44 @@ typedef enum HeldOccasion
 {
 	HELD_AT_START,
 	HELD_AT_REJOIN,
-	HELD_OF_FOREIGN_DATA		/* at a rejoin, too */
+
+	/* At a rejoin that replaces data which was written outside the cluster. */
+	HELD_OF_FOREIGN_DATA
 } HeldOccasion;
 
 /*
- * Postmaster, while the data is whole: hold the complete segments that this server has not
- * archived.  Of foreign data, only what is known to be committed is held.  Returns why the
- * data must not be replaced now, or NULL.
+ * Holds the complete segments that this server has not archived.  Of foreign data, only segments that are
+ * known to be committed are held.  Returns NULL on success, and otherwise a phrase that says why the data
+ * must not be replaced now.  For the postmaster, before a rewind or a clone has touched the data.
  */
 extern char *archive_held_collect(HeldOccasion occasion);
 
-/* Postmaster, before pg_rewind.  Returns why that would cost held files, or NULL. */
+/*
+ * Moves the held segments from pg_wal to the data directory, where pg_rewind leaves them alone.  Returns NULL
+ * on success, and otherwise a phrase that says why a rewind would lose some.  For the postmaster.
+ */
 extern char *archive_held_evacuate(void);
 
-/* Startup process: hold the segments of pg_wal that this report makes orphans. */
+/*
+ * Holds the segments of pg_wal that were unarchived by the previous report, "former", and that the author of
+ * "report" says it lacks.  For the startup process.
+ */
 extern void archive_held_adopt(const ArchiveProgress *former, const ArchiveProgress *report);
 
 /*
- * Startup process on a standby, failover worker on a primary: release what can be, and part
- * the orphans from pg_wal.  "is_succeeded": the report's author has been promoted after this
- * server last was.  "is_checkpoint": a restartpoint may follow.
+ * Releases the held segments that the report shows to be archived or in the primary's care, and gives the
+ * orphans files of their own, so that pg_wal cannot overwrite them.
+ *
+ * "is_succeeded" says that the report's author was promoted after this server last was.  "is_checkpoint" says
+ * that a restartpoint may follow, so that all remaining segments need their own files.  For the startup
+ * process on a standby, and the failover worker on a primary.
  */
 extern void archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_checkpoint);
 
 /*
- * Failover worker, about once a second: archive the orphans, and tell the primary how much of
- * its gap that has closed.  Never waits for the archive.  Sets its own note.
+ * Archives the held segments that the primary lacks, by means of a child, and tells the primary how much of
+ * its gap that has closed.  Also sets the note about held WAL.  Never waits for the archive.  The failover
+ * worker calls this about once a second.
  */
 extern void archive_held_step(const ArchiveProgress *known);
 

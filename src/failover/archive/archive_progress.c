@@ -24,8 +24,13 @@
 
 #define MESSAGE_PREFIX		"pg_leader.archived"
 
+/* The size of a report of version 0.3. */
 #define OLD_SIZE			offsetof(ArchiveProgress, first)
 
+/*
+ * Returns the first segment that is in the gap or not archived yet, which is the value of the field
+ * "without_gap".
+ */
 static XLogSegNo
 end_without_gap(const ArchiveProgress *progress)
 {
@@ -34,8 +39,11 @@ end_without_gap(const ArchiveProgress *progress)
 }
 
 /*
- * Version 0.3 goes past the segments that a new primary lacks, and does not say so.  Its
- * word alone therefore confirms nothing.  It also overwrites only the beginning of the file.
+ * Returns the report that is stored in the given bytes, which may have been written by version 0.3.
+ *
+ * That version skips the segments that a new primary lacks, without saying so.  Its report therefore confirms
+ * no segment by itself.  It also overwrites only the beginning of the file, so a file of full length is
+ * recognized as its work if the first field disagrees with the rest.
  */
 static ArchiveProgress
 parse(const void *bytes, size_t length)
@@ -52,7 +60,10 @@ parse(const void *bytes, size_t length)
 	return progress;
 }
 
-/* Neither synced nor checked: an older value, or none, is safe. */
+/*
+ * Overwrites the file with a report.  The file is not synced, and errors are ignored, because an older
+ * report, or none at all, only makes some files be archived again.
+ */
 void
 archive_progress_store(const ArchiveProgress *progress)
 {
@@ -86,11 +97,15 @@ archive_progress_decode(XLogReaderState *record, const ArchiveProgress *former)
 		return report;
 
 	/*
-	 * Version 0.3 has archived the segments that it has written.  It may lack
-	 * any that it has inherited, and go past that one in any report.
+	 * Work out what a report of version 0.3 confirms.  Such a primary has
+	 * really archived the segments that it has written itself.  But it may
+	 * lack any that it has inherited, and may skip those in any report.  So
+	 * if this report passes inherited segments, nothing before them counts as
+	 * confirmed.
 	 */
 	own = ((TimeLineHistoryEntry *) linitial(readTimeLineHistory(report.timeline)))->begin / wal_segment_size;
-	report.first = former->segment < Min(report.segment, own) ? Max(former->first, Min(report.segment, own)) : former->first;
+	report.first = former->segment < Min(report.segment, own) ?
+		Max(former->first, Min(report.segment, own)) : former->first;
 	report.gap = former->gap;
 	report.gap_since_s = former->gap_since_s;
 	return report;
@@ -111,7 +126,10 @@ archive_progress_read(List *history)
 		return unknown;
 	progress = parse(&progress, length);
 
-	/* What a former primary has archived beyond the fork is of no use. */
+	/*
+	 * If the report is of an earlier timeline, cut it off at the fork.  What
+	 * its primary has archived beyond that is not part of this history.
+	 */
 	fork = tliSwitchPoint(progress.timeline, history, NULL);
 	if (!XLogRecPtrIsInvalid(fork))
 		progress.segment = Min(progress.segment, fork / wal_segment_size);

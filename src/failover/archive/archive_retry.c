@@ -23,17 +23,18 @@
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
-/* Where restore_command puts what it finds. */
+/* Where restore_command puts the archive's version of a file, for comparison. */
 #define FOUND_FILE			XLOGDIR "/pg_leader.found"
 #define RESTORE_TIMEOUT_NS	(60 * CLOCK_NS_PER_S)
 
-/* The pause between the attempts at one file doubles. */
+/* The pause between the attempts at one file doubles, within these bounds. */
 #define FIRST_PAUSE_NS		(5 * CLOCK_NS_PER_S)
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
 /*
- * The archiver's three attempts take two seconds, in which later files wait.  So deferred
- * files take turns, however many they are.
+ * A refusal is reported only when it has lasted for STUCK_NS.  And at most one deferred file is retried every
+ * TURN_NS, however many there are, because the archiver's three attempts at a file take two seconds, in which
+ * later files wait.
  */
 #define STUCK_NS			(5 * CLOCK_NS_PER_S)
 #define TURN_NS				(10 * CLOCK_NS_PER_S)
@@ -43,12 +44,19 @@ typedef struct Refused
 {
 	struct Refused *next;
 	char		name[MAXFNAMELEN];
-	bool		is_own;			/* this timeline's history: nothing may pass */
-	bool		is_waiting;		/* for its next attempt */
-	bool		is_to_compare;	/* with the archive's */
-	bool		is_different;	/* from the archive's */
+
+	/*
+	 * It is the history file of this server's own timeline.  No later file
+	 * may pass it, so it is never withdrawn from the archiver.
+	 */
+	bool		is_own;
+	bool		is_waiting;		/* it waits for its next attempt */
+
+	/* It is to be compared with the archive's file of that name. */
+	bool		is_to_compare;
+	bool		is_different;	/* the archive has a different file */
 	bool		is_missing;		/* restore_command has not found it */
-	bool		was_passed;		/* another file was accepted since */
+	bool		was_passed;		/* the archive has since taken another */
 	uint64		since_ns;
 	uint64		pause_ns;
 	uint64		retry_at_ns;
@@ -57,15 +65,19 @@ typedef struct Refused
 static Refused *refused_files = NULL;
 static uint64 next_turn_ns = 0;
 
-/* Any other file of this timeline that has failed, and when first; empty: none. */
+/*
+ * The segment or backup file of this server's own timeline on which the archiver is failing, and when it
+ * first did.  Such a file is not deferred.  The name is empty if there is none.
+ */
 static char stuck[MAXFNAMELEN];
 static uint64 stuck_since_ns;
 
-/* The file that restore_command is asked for; empty: none. */
+/* The file that restore_command is now fetching for a comparison; empty if there is none. */
 static char compared[MAXFNAMELEN];
 static Job	call;
 static uint64 call_deadline_ns;
 
+/* Returns the entry of a refused file, or NULL if the file is not in the list. */
 static Refused *
 find(const char *name)
 {
@@ -76,7 +88,10 @@ find(const char *name)
 	return file;
 }
 
-/* The archiver would first finish the files that it has listed before. */
+/*
+ * Hands a file to the archiver, and makes it scan the directory again.  Otherwise it would first finish the
+ * files that it has listed before.
+ */
 static void
 notify(const char *name)
 {
@@ -84,6 +99,7 @@ notify(const char *name)
 	PgArchForceDirScan();
 }
 
+/* Marks a refused file as archived, and wakes the archiver, so that it goes on with later files. */
 static void
 mark_done(Refused *file)
 {
@@ -105,7 +121,10 @@ try_again(Refused *file)
  * ----------
  */
 
-/* Not only the file that has just failed: a checkpoint hands all of them to the archiver. */
+/*
+ * Takes all deferred files away from the archiver, by removing their ".ready" files.  Withdrawing only the
+ * file that has just failed is not enough, because a checkpoint hands all of them to the archiver again.
+ */
 static void
 withdraw_waiting(void)
 {
@@ -120,6 +139,10 @@ withdraw_waiting(void)
 	PgArchWakeup();
 }
 
+/*
+ * Records that the archiver has failed on a file.  A file of an earlier timeline is deferred.  One of this
+ * server's own "timeline" stays with the archiver, and is only remembered, for the note or for a comparison.
+ */
 static void
 note_failure(const char *name, TimeLineID timeline)
 {
@@ -152,20 +175,27 @@ note_failure(const char *name, TimeLineID timeline)
 		withdraw_waiting();
 }
 
+/* Makes the next attempt at a refused file, and doubles the pause before the one after it. */
 static void
 retry(Refused *file)
 {
 	file->pause_ns = Min(2 * file->pause_ns, LONGEST_PAUSE_NS);
 	file->retry_at_ns = clock_now_ns() + file->pause_ns;
 
-	/* The archiver is spared the attempt while the other file is there. */
+	/*
+	 * If the archive is known to have a different file, only compare again.
+	 * The archiver's attempt would fail as long as that file is there.
+	 */
 	if (file->is_different && archive_restore_is_configured())
 		file->is_to_compare = true;
 	else
 		try_again(file);
 }
 
-/* An outage may be over, so each file gets one attempt out of turn. */
+/*
+ * Reacts to the archiver's success with the file "name".  An outage of the archive may be over, so each
+ * deferred file is retried at once, but only the first time that another file passes it.
+ */
 static void
 note_success(const char *name)
 {
@@ -175,8 +205,8 @@ note_success(const char *name)
 			continue;
 
 		/*
-		 * The archiver goes on for two more attempts after a file is
-		 * deferred.
+		 * The accepted file may be a deferred one, because the archiver makes
+		 * two more attempts after a file has been withdrawn.
 		 */
 		if (strcmp(name, file->name) == 0)
 			mark_done(file);
@@ -186,6 +216,7 @@ note_success(const char *name)
 	}
 }
 
+/* Retries the refused file whose attempt is the most overdue, but at most one file every TURN_NS. */
 static void
 give_turn(void)
 {
@@ -202,7 +233,10 @@ give_turn(void)
 	retry(first);
 }
 
-/* The operator may have removed a file, or changed the commands. */
+/*
+ * After a reload, makes all refused files due for another attempt and comparison.  The operator may have
+ * removed a file from the archive, or changed the commands.
+ */
 static void
 notice_reload(void)
 {
@@ -220,6 +254,10 @@ notice_reload(void)
 	next_turn_ns = 0;
 }
 
+/*
+ * Reacts to the successes and failures that the archiver's statistics show since the last call, and retries a
+ * refused file if one is due.
+ */
 static void
 watch_archiver(TimeLineID timeline)
 {
@@ -228,14 +266,21 @@ watch_archiver(TimeLineID timeline)
 	const char *accepted = NULL;
 	const char *failed = "";
 
-	/* A reset of the statistics empties the names. */
+	/*
+	 * The name is empty if the count has changed only because the statistics
+	 * were reset.
+	 */
 	if (now.archived != seen.archived && now.last_archived[0] != '\0')
 		accepted = now.last_archived;
 	if (now.failed != seen.failed && XLogArchiveIsReady(now.last_failed))
 		failed = now.last_failed;
 	seen = now;
 
-	/* A success counts only for files that had failed by the previous look. */
+	/*
+	 * Handle the success before the failure.  Their order is not known, so
+	 * the success must count only for files that had already failed at the
+	 * previous call.
+	 */
 	if (accepted != NULL)
 		note_success(accepted);
 	if (failed[0] != '\0')
@@ -248,12 +293,19 @@ watch_archiver(TimeLineID timeline)
  * ----------
  */
 
+/*
+ * Compares a refused file with the archive's version, which restore_command has fetched.  Marks the file as
+ * archived if they are equal, and otherwise warns, once.
+ */
 static void
 compare(Refused *file)
 {
 	bool		is_equal = wal_files_match(FOUND_FILE, psprintf(XLOGDIR "/%s", file->name), -1);
 
-	/* Recovery needs no ".partial". */
+	/*
+	 * A ".partial" file counts as archived even if it differs, because
+	 * recovery never needs one.
+	 */
 	if (is_equal || IsPartialXLogFileName(file->name))
 	{
 		ereport(LOG,
@@ -264,11 +316,16 @@ compare(Refused *file)
 	{
 		ereport(WARNING,
 				(errmsg("the archive has a different file \"%s\"", file->name),
-				 errhint("Move that file out of the archive. If another server has archived it, move all of that server's files.")));
+				 errhint("Move that file out of the archive. If another server has archived it, "
+						 "move all of that server's files.")));
 		file->is_different = true;
 	}
 }
 
+/*
+ * Collects the result of the restore_command that is running, if any, and then starts the next one for a
+ * refused file that is to be compared.  Does not wait.
+ */
 static void
 ask_archive(void)
 {
@@ -306,10 +363,11 @@ ask_archive(void)
 }
 
 /* ----------
- * The list
+ * The list of refused files
  * ----------
  */
 
+/* Forgets the refused files that have been archived or removed since. */
 static void
 forget_archived(void)
 {
@@ -333,17 +391,20 @@ forget_archived(void)
 }
 
 /*
- * Most refusals come from an archive that is down or not set up.  So only a comparison
- * can be the reason for the advice to move files out of it.
+ * Parts of the sentences about refused files.  They do not advise moving files out of the archive, because
+ * most refusals come from an archive that is down or not set up.  That advice is given only after a
+ * comparison has shown a different file.
  */
 #define WAL_WAITS			"The archive refuses file \"%s\", and WAL waits behind it: the server log has the error"
 #define ASK_FOR_COMPARISON	"; set restore_command, which shows whether the archive has that file already"
 
+/* Returns a sentence for the note about a refused file, or NULL if there is nothing to report yet. */
 static const char *
 describe(const Refused *file)
 {
 	if (file->is_different && IsTLHistoryFileName(file->name))
-		return psprintf("The archive has another server's file \"%s\": move that server's files whose names begin with %08X out of the archive.",
+		return psprintf("The archive has another server's file \"%s\": "
+						"move that server's files whose names begin with %08X out of the archive.",
 						file->name, wal_files_timeline_of(file->name));
 	if (file->is_different)
 		return psprintf("The archive has a different file \"%s\": move it out of the archive.",
@@ -357,8 +418,10 @@ describe(const Refused *file)
 			psprintf("The archive refuses file \"%s\", and restore_command does not find it: the server log says why.",
 					 file->name);
 	if (IsTLHistoryFileName(file->name))
-		return psprintf("The archive refuses file \"%s\": the server log has the error" ASK_FOR_COMPARISON ".", file->name);
-	return psprintf("The archive refuses file \"%s\", and all nodes keep WAL for it: see whether the archive is full or down, or set restore_command, which shows whether it has that file already.",
+		return psprintf("The archive refuses file \"%s\": the server log has the error" ASK_FOR_COMPARISON ".",
+						file->name);
+	return psprintf("The archive refuses file \"%s\", and all nodes keep WAL for it: see whether the archive is "
+					"full or down, or set restore_command, which shows whether it has that file already.",
 					file->name);
 }
 
@@ -373,11 +436,18 @@ archive_retry_step(TimeLineID timeline)
 	ask_archive();
 	forget_archived();
 
-	/* Some archives overwrite a history file, so a clash first shows here. */
+	/*
+	 * A failure on a file of this timeline is reported first.  Some archives
+	 * overwrite a history file, so a clash with another server's timeline may
+	 * show only on such a file.
+	 */
 	if (stuck[0] != '\0' && clock_now_ns() - stuck_since_ns >= STUCK_NS)
 		return psprintf(WAL_WAITS ".", stuck);
 
-	/* The file that has failed first is the last of the list. */
+	/*
+	 * Otherwise report the file that has failed first, which is the last one
+	 * of the list.
+	 */
 	for (const Refused *file = refused_files; file != NULL; file = file->next)
 	{
 		const char *sentence = describe(file);
