@@ -13,7 +13,7 @@
 
 #include "access/xlogdefs.h"
 #include "common/tags.h"
-#include "shared/lifecycle.h"
+#include "shared/lifecycle_state.h"
 #include "sql/sql_database.h"
 
 typedef struct NodeStatus

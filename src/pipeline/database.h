@@ -6,7 +6,7 @@
  *
  * It tells the core of the data, and stands between the core and the failover
  * worker: that one asks whether the server may be promoted, or its data marked.  The
- * requests and answers are in shared/lifecycle.h.
+ * requests and answers are in shared/lifecycle_state.h.
  *
  * For the ticker alone.  Each function may feed the core; then it calls
  * "carry_out", which does what the core has decided.

@@ -15,7 +15,7 @@
 #include "common/finding.h"
 #include "common/readiness.h"
 #include "raft/raft.h"
-#include "shared/lifecycle.h"
+#include "shared/lifecycle_state.h"
 #include "shared/peer_status.h"
 
 /* The state of a member's WAL stream, as far as it matters for commits. */

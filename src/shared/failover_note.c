@@ -7,7 +7,6 @@
  */
 #include "postgres.h"
 
-#include "shared/failover_note.h"
 #include "shared/shared_state.h"
 
 /*

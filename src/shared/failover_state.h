@@ -4,7 +4,7 @@
  *		The shared state of pg_leader.failover that every commit, or every piece of WAL, has to read
  *		or write, and that is therefore accessed without a lock.
  *
- * The rest of that state is in lifecycle.h.  All of it is reset whenever the server starts, or
+ * The rest of that state is in lifecycle_state.h.  All of it is reset whenever the server starts, or
  * restarts in place.
  *
  *	field				written by			read by

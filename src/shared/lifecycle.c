@@ -7,7 +7,6 @@
  */
 #include "postgres.h"
 
-#include "shared/lifecycle.h"
 #include "shared/shared_state.h"
 
 Lifecycle

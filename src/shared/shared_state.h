@@ -9,7 +9,7 @@
  *	field				written by		under			read under
  *	published			ticker			lock, exclusive	lock, shared
  *	addresses			launcher		lock, exclusive	lock, shared
- *	lifecycle, failover_notes	see lifecycle.h: lock, exclusive; shared
+ *	lifecycle, failover_notes	see lifecycle_state.h: lock, exclusive; shared
  *	fit					see fit_state.h: lock, exclusive; shared
  *	run_note			backends		lock, exclusive	lock, shared
  *	ticker_latch		ticker			none			none: a pointer
@@ -41,13 +41,13 @@
 #include "common/named_text.h"
 #include "shared/control_slot.h"
 #include "shared/counters.h"
-#include "shared/failover_note.h"
 #include "shared/failover_state.h"
 #include "shared/fit_state.h"
 #include "shared/history.h"
 #include "shared/lease_cell.h"
-#include "shared/lifecycle.h"
+#include "shared/lifecycle_state.h"
 #include "shared/members.h"
+#include "shared/note_state.h"
 #include "shared/published_state.h"
 #include "storage/lwlock.h"
 
@@ -240,5 +240,58 @@ extern void shared_state_wake_ticker(void);
  * whether it did. *changes keeps track of that, and must be 0 for the first call.
  */
 extern bool shared_state_read_addresses(uint64 *changes, KnownAddresses *copy);
+
+/* ----------
+ * Access to the life cycle (lifecycle.c)
+ * ----------
+ */
+
+/* Returns a copy of the life cycle's state and facts. */
+extern Lifecycle lifecycle_read(void);
+
+/*
+ * Acquires SharedState.lock exclusively, and returns the life cycle for the caller to change.
+ * shared_state_unlock() releases the lock.
+ */
+extern Lifecycle *lifecycle_lock(void);
+
+/* Sets one field of the life cycle under the lock. */
+#define LIFECYCLE_SET(field, value) \
+	do { \
+		lifecycle_lock()->field = (value); \
+		shared_state_unlock(); \
+	} while (0)
+
+/*
+ * Returns whether the current state permits what the given GATE_ bit stands for.  Lock-free, and
+ * async-signal-safe.
+ */
+extern bool lifecycle_has(uint32 gate);
+
+/*
+ * Returns whether this server accepts writes, judging by its state and its lease.  Commits, the SQL
+ * functions and pg_leaderctl all use this one definition.  Lock-free.
+ */
+extern WriteStatus lifecycle_write_status(void);
+
+/* ----------
+ * Findings that a process posts (failover_note.c)
+ * ----------
+ */
+
+/* Replaces the topic's finding.  An empty text removes it. */
+extern void failover_note_post(NoteTopic topic, PostedNote note);
+
+/* Returns a copy of the topic's finding, whose sentence is empty if there is none. */
+extern StoredNote failover_note_read(NoteTopic topic);
+
+/*
+ * Replaces the topic's finding with a sentence that has the topic's usual code and no detail, so
+ * the HTTP endpoint shows all of it to any client.  An empty sentence removes the finding.
+ */
+extern void failover_note_set(NoteTopic topic, const char *sentence);
+
+/* Copies the sentence of the topic's finding, which is empty if there is none. */
+extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
 
 #endif							/* PG_LEADER_SHARED_STATE_H */

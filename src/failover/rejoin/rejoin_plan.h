@@ -16,8 +16,8 @@
 #define PG_LEADER_REJOIN_PLAN_H
 
 #include "access/xlogdefs.h"
-#include "shared/failover_note.h"
-#include "shared/lifecycle.h"
+#include "shared/lifecycle_state.h"
+#include "shared/note_state.h"
 
 /* The step that the postmaster has to carry out next.  These values are stored on disk. */
 typedef enum RejoinStep

@@ -10,7 +10,7 @@
 #ifndef PG_LEADER_CONTACT_RULES_H
 #define PG_LEADER_CONTACT_RULES_H
 
-#include "shared/lifecycle.h"
+#include "shared/lifecycle_state.h"
 
 typedef struct ContactFacts
 {

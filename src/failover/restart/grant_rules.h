@@ -11,7 +11,7 @@
 #define PG_LEADER_GRANT_RULES_H
 
 #include "port/clock.h"
-#include "shared/lifecycle.h"
+#include "shared/lifecycle_state.h"
 
 /* A grant ends by itself if its holder has been silent for so long, or has had it for so long. */
 #define GRANT_SILENCE_NS	(60 * CLOCK_NS_PER_S)

@@ -23,7 +23,7 @@
 #include "internals/control_file.h"
 #include "internals/server_slot.h"
 #include "port/clock.h"
-#include "shared/lifecycle.h"
+#include "shared/lifecycle_state.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"

@@ -1,17 +1,17 @@
 /*-------------------------------------------------------------------------
  *
- * lifecycle.h
+ * lifecycle_state.h
  *		The state of this server's life cycle, and the facts that its processes report to each other
  *		about it.
  *
- * SharedState.lock guards this data, which is reached through the functions below.  Only
- * failover/server/transition.h changes the state.  Everything here is reset when the server starts
- * or restarts in place, because shared memory is then created anew.
+ * SharedState.lock guards this data, which is reached through the functions of shared_state.h.
+ * Only failover/server/transition.h changes the state.  Everything here is reset when the server
+ * starts or restarts in place, because shared memory is then created anew.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef PG_LEADER_LIFECYCLE_H
-#define PG_LEADER_LIFECYCLE_H
+#ifndef PG_LEADER_LIFECYCLE_STATE_H
+#define PG_LEADER_LIFECYCLE_STATE_H
 
 #include "datatype/timestamp.h"
 #include "shared/lifecycle_rules.h"
@@ -225,32 +225,4 @@ typedef enum WriteStatus
 	WRITES_TAKEN
 } WriteStatus;
 
-/* Returns a copy of the life cycle's state and facts. */
-extern Lifecycle lifecycle_read(void);
-
-/*
- * Acquires SharedState.lock exclusively, and returns the life cycle for the caller to change.
- * shared_state_unlock() releases the lock.
- */
-extern Lifecycle *lifecycle_lock(void);
-
-/* Sets one field of the life cycle under the lock. */
-#define LIFECYCLE_SET(field, value) \
-	do { \
-		lifecycle_lock()->field = (value); \
-		shared_state_unlock(); \
-	} while (0)
-
-/*
- * Returns whether the current state permits what the given GATE_ bit stands for.  Lock-free, and
- * async-signal-safe.
- */
-extern bool lifecycle_has(uint32 gate);
-
-/*
- * Returns whether this server accepts writes, judging by its state and its lease.  Commits, the SQL
- * functions and pg_leaderctl all use this one definition.  Lock-free.
- */
-extern WriteStatus lifecycle_write_status(void);
-
-#endif							/* PG_LEADER_LIFECYCLE_H */
+#endif							/* PG_LEADER_LIFECYCLE_STATE_H */

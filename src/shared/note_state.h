@@ -1,12 +1,14 @@
 /*-------------------------------------------------------------------------
  *
- * failover_note.h
- *		Keeps in shared memory the findings that only one process can know.
+ * note_state.h
+ *		The findings that only one process can know, as they are kept in shared memory.
+ *
+ * SharedState.lock guards them.  They are reached through the functions of shared_state.h.
  *
  *-------------------------------------------------------------------------
  */
-#ifndef PG_LEADER_FAILOVER_NOTE_H
-#define PG_LEADER_FAILOVER_NOTE_H
+#ifndef PG_LEADER_NOTE_STATE_H
+#define PG_LEADER_NOTE_STATE_H
 
 #include "common/finding.h"
 #include "shared/published_state.h"
@@ -65,19 +67,4 @@ typedef struct StoredNote
 
 #define NOTE_SEPARATOR		": "
 
-/* Replaces the topic's finding.  An empty text removes it. */
-extern void failover_note_post(NoteTopic topic, PostedNote note);
-
-/* Returns a copy of the topic's finding, whose sentence is empty if there is none. */
-extern StoredNote failover_note_read(NoteTopic topic);
-
-/*
- * Replaces the topic's finding with a sentence that has the topic's usual code and no detail, so
- * the HTTP endpoint shows all of it to any client.  An empty sentence removes the finding.
- */
-extern void failover_note_set(NoteTopic topic, const char *sentence);
-
-/* Copies the sentence of the topic's finding, which is empty if there is none. */
-extern void failover_note_get(NoteTopic topic, char sentence[SHARED_NOTE_SIZE]);
-
-#endif							/* PG_LEADER_FAILOVER_NOTE_H */
+#endif							/* PG_LEADER_NOTE_STATE_H */
