@@ -1,12 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * commit_pace.c
- *		The wait by which commits keep to the pace of replay.
+ *		Delays commits so that the primary writes WAL no faster than its standbys can receive and
+ *		replay it.
  *
- * A commit pays with time for the WAL that its session has written since its last one.  Time in
- * which nobody has waited is free, up to a short burst, so a pace that is not reached delays
- * nothing.  Those who wait share the pace equally.  Thus a small commit passes a large one, and
- * no queue has to be kept.
+ * The *pace* is the permitted rate of WAL.  A commit owes the time that its session's WAL since its
+ * last commit takes at that rate.  Time in which no commit has waited is saved up, for a short burst
+ * at most, so a pace that is not reached delays nothing.  The waiting commits share the pace equally.
+ * Thus a small commit overtakes a large one, and no queue has to be kept.
  *
  * The wait comes before the commit record, so a cancellation or a failover simply aborts the
  * transaction.
@@ -25,16 +26,19 @@
 #include "shared/shared_state.h"
 #include "utils/wait_event.h"
 
-/* How much unused time is saved up. */
+/* The most idle time that is saved up, to be spent by later commits in place of waiting. */
 #define BURST_NS			(50 * CLOCK_NS_PER_MS)
 
-/* A waiting commit looks this often at the pace, and at the number of those who share it. */
+/* A waiting commit rereads the pace, and the number of commits that share it, at this interval. */
 #define SLICE_NS			(25 * CLOCK_NS_PER_MS)
 
-/* Some commit goes on after so long, or half of the limit if that is more, whatever it owes. */
+/*
+ * If no commit has passed for this long, or for half of pg_leader.max_replay_lag if that is more, one
+ * waiting commit is let through, however much time it still owes.
+ */
 #define LONGEST_GAP_NS		(500 * CLOCK_NS_PER_MS)
 
-/* No commit waits longer than this, or than the limit if that is more. */
+/* No commit waits longer than this, or than pg_leader.max_replay_lag if that is more. */
 #define LONGEST_WAIT_NS		(10 * CLOCK_NS_PER_S)
 
 void
@@ -45,14 +49,18 @@ commit_pace_set(double pace, XLogRecPtr replayed)
 	if (pace > 0)
 		pg_atomic_write_u64(&shared_state->failover.pace.replayed, replayed);
 
-	/* Every commit reads it, so its cache line is left alone if possible. */
+	/*
+	 * Write the rate only if it has changed.  Every commit reads it, and a
+	 * write would invalidate their cache line.
+	 */
 	if (pg_atomic_read_u64(rate) != (uint64) pace)
 		pg_atomic_write_u64(rate, (uint64) pace);
 }
 
 /*
- * Bytes per nanosecond; 0: there is no pace.  It ends with the lease if the ticker has gone.  A
- * switchover gives the running transactions little time.
+ * Returns the current pace in bytes per nanosecond, or 0 if commits are not to be delayed.  The pace
+ * applies only while the primary accepts writes.  So it ends with the lease if the ticker has died,
+ * and it does not delay the running transactions in a switchover, which gives them little time.
  */
 static double
 read_pace(CommitPace *pace)
@@ -62,7 +70,10 @@ read_pace(CommitPace *pace)
 	return rate != 0 && lifecycle_write_status() == WRITES_TAKEN ? (double) rate / CLOCK_NS_PER_S : 0;
 }
 
-/* Returns how much of the wanted time was saved up. */
+/*
+ * Takes up to wanted_ns from the idle time that has been saved up, and returns how much it got.  It
+ * gets nothing while other commits are waiting.
+ */
 static uint64
 take_saved_time(CommitPace *pace, uint64 wanted_ns, uint64 now_ns)
 {
@@ -79,7 +90,10 @@ take_saved_time(CommitPace *pace, uint64 wanted_ns, uint64 now_ns)
 	return 0;
 }
 
-/* True for one of those who wait, if no commit has passed for long. */
+/*
+ * Returns whether the calling commit may stop waiting because no commit has passed for a long time.
+ * The compare-and-exchange makes this true for only one of the waiting commits.
+ */
 static bool
 ends_gap(CommitPace *pace, uint64 limit_ns, uint64 now_ns)
 {
@@ -90,8 +104,11 @@ ends_gap(CommitPace *pace, uint64 limit_ns, uint64 now_ns)
 }
 
 /*
- * Nothing here raises an error, which would leave this process counted as waiting.  A latch
- * would not do, as most waits are shorter than a millisecond.
+ * Sleeps until this commit's share of the pace has covered "bytes" of WAL, or until an interrupt is
+ * pending or a time limit is reached.
+ *
+ * Nothing here may raise an error, because that would leave this process counted as waiting.  It uses
+ * pg_usleep() and not a latch, because most waits are shorter than a millisecond.
  */
 static void
 pay(CommitPace *pace, double bytes, uint64 limit_ns, uint32 wait_event)
@@ -138,7 +155,10 @@ commit_pace_wait(void)
 		return;
 	bytes = Min(bytes, XactLastRecEnd - Min(XactLastRecEnd, replayed));
 
-	/* To wait for all of a huge transaction would be too late to help. */
+	/*
+	 * Limit the time owed.  Waiting for all of a huge transaction would come
+	 * too late to help, since its WAL has been written already.
+	 */
 	owed_ns = (uint64) Min(bytes / rate, Max(limit_ns, LONGEST_GAP_NS));
 	owed_ns -= take_saved_time(pace, owed_ns, clock_now_ns());
 	if (owed_ns > 0)

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * commit_pace.h
- *		The wait by which commits keep to the pace of replay.
+ *		Delays commits so that the primary writes WAL no faster than its standbys can receive and
+ *		replay it.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,12 +12,16 @@
 #include "access/xlogdefs.h"
 
 /*
- * Ticker: the bytes of WAL per second that all commits may write together; 0: any.  WAL
- * before "replayed" is free.
+ * Sets the *pace*: the bytes of WAL per second that all commits together may write, or 0 for no limit.
+ * WAL before "replayed" does not count against the pace.  Only the ticker calls this.
  */
 extern void commit_pace_set(double pace, XLogRecPtr replayed);
 
-/* Before the commit of a transaction that has written.  An interrupt aborts that. */
+/*
+ * Delays the current transaction as the pace requires for the WAL that it has written.  To be called
+ * before the commit of a transaction that has written.  An interrupt during the wait aborts the
+ * transaction.
+ */
 extern void commit_pace_wait(void);
 
 #endif							/* PG_LEADER_COMMIT_PACE_H */

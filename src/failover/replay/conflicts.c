@@ -1,11 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * conflicts.c
- *		Ends what holds up replay on a standby.
+ *		Cancels the queries, and ends the pauses, that hold up replay on a standby.
  *
- * PostgreSQL asks for another stream, and promotes, only when it has replayed all that it has
- * received.  So after a change of leader, no query or pause may hold that up.  The same means
- * keep a standby within pg_leader.max_replay_lag.
+ * PostgreSQL connects to another primary, or promotes, only when it has replayed all WAL that it has
+ * received.  So after a change of leader, no query or pause may hold up replay.  The same means keep a
+ * standby within pg_leader.max_replay_lag.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,13 +20,22 @@
 #include "internals/recovery_conflict.h"
 #include "port/clock.h"
 
-/* Most conflicts end by themselves within that time. */
+/*
+ * Queries are canceled only after replay has stood still for this long, since most recovery conflicts
+ * end by themselves within that time.
+ */
 #define GRACE_NS			(50 * CLOCK_NS_PER_MS)
 
-/* For so long, only the oldest snapshots are canceled, if others are to be spared. */
+/*
+ * If other queries are to be spared, only those with the oldest snapshot are canceled until replay has
+ * been blocked for this long.
+ */
 #define SPARING_NS			(300 * CLOCK_NS_PER_MS)
 
-/* A backend that is blocked in sending to its client ignores a cancellation. */
+/*
+ * Once replay has been blocked for this long, backends are terminated instead of canceled.  A backend
+ * that is blocked in sending to its client ignores a cancellation.
+ */
 #define TERMINATE_NS		CLOCK_NS_PER_S
 
 #define LOG_INTERVAL_NS		(60 * CLOCK_NS_PER_S)
@@ -98,7 +107,11 @@ cancel_readers(ConflictKind kind, uint64 blocked_ns, bool is_sparing)
 	}
 }
 
-/* Nobody can wait for max_standby_streaming_delay now. */
+/*
+ * Cancels the queries that hold up replay, if replay has not advanced for GRACE_NS, without waiting
+ * for max_standby_streaming_delay.  The caller repeats this until replay moves on.  With "is_sparing",
+ * the queries with the oldest snapshot are tried first.
+ */
 static void
 end_conflicts(bool is_sparing)
 {
@@ -122,7 +135,10 @@ end_conflicts(bool is_sparing)
 			cancel_readers(kind, now_ns - still_since_ns, is_sparing);
 	}
 
-	/* It sleeps for up to a second, and not on its latch. */
+	/*
+	 * Wake the startup process with a signal.  While it waits for a conflict
+	 * to end, it sleeps for up to a second, and not on its latch.
+	 */
 	if (sleeper_pid != 0)
 		(void) kill(sleeper_pid, SIGUSR1);
 }

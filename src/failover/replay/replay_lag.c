@@ -1,27 +1,29 @@
 /*-------------------------------------------------------------------------
  *
  * replay_lag.c
- *		The duration of the next failover: its estimate, and pg_leader.max_replay_lag.
+ *		Estimates how long the next failover would take, and enforces pg_leader.max_replay_lag.
  *
- * A standby replays all WAL that it has before it is promoted, and also before it follows
- * another timeline.  The new primary accepts writes when a quorum has its first record.  So a
- * failover waits until the successor, and as many other voters as a commit needs, have received
- * and replayed all WAL.  Of three voters, these are both standbys.  A commit waits only for the
- * faster one to receive it, and for no replay, so nothing in PostgreSQL limits that wait.
+ * A standby replays all WAL that it has before it is promoted, and also before it follows another
+ * timeline.  The new primary accepts writes when a quorum has its first record.  So a failover waits
+ * until the successor, and as many other voters as a commit needs, have received and replayed all WAL.
+ * Of three voters, these are both standbys.  A commit waits only for the faster one to receive it, and
+ * for no replay, so nothing in PostgreSQL limits that wait.
  *
- * 1. A standby measures its replay whenever it acknowledges a heartbeat, and tells in the
- *    acknowledgement its backlog, its rate, and whether a query or a pause holds it up.  From the
- *    positions in the acknowledgements, the primary measures how fast it receives.  What is left
- *    for a stage, divided by the stage's rate, is a *lag*.
- * 2. The primary chooses the standbys that a failover would wait for.  The longest wait for one of
- *    them, and the time of an election and a promotion, make the estimate.
- * 3. With a limit, it keeps these standbys, and no others, at half of it.  If one is held up, its
- *    heartbeats ask it to cancel queries.  If one is too slow, commits get a *pace*: so many
- *    bytes of WAL per second, which is near the rate of that standby's slower stage.  The core's
- *    ranks prefer the least backlog, so the election need not know of any of this.
+ *	1. A standby measures its replay whenever it acknowledges a heartbeat.  The acknowledgement
+ *	   reports its backlog, its rate, and whether a query or a pause holds it up.  From the
+ *	   positions in the acknowledgements, the primary measures how fast the standby receives.
+ *	   The WAL that is left for a stage (receipt or replay), divided by the stage's rate, is
+ *	   a *lag*.
+ *	2. The primary chooses the standbys that a failover would wait for.  The longest wait for one
+ *	   of them, plus the time of an election and a promotion, is the estimate.
+ *	3. If a limit is set, the primary keeps these standbys, and no others, at half of it.  If
+ *	   queries hold one up, its heartbeats ask it to cancel them.  If one is too slow, commits
+ *	   are limited to a *pace*: a number of bytes of WAL per second, which is near the rate of
+ *	   that standby's slower stage.  The core's ranks prefer the least backlog, so the election
+ *	   need not know of any of this.
  *
- * No commit depends on it for its safety, and each part lapses unless it is renewed.  A standby
- * that is paused, stuck or silent sets no pace.
+ * The safety of commits does not depend on this, and each measure lapses unless it is renewed.  A
+ * standby that is paused, stuck or silent sets no pace.
  *
  *	ticker			this file		the messages; also the estimate and findings, in any process
  *					wal_meter.c		the rates; pure
@@ -46,14 +48,21 @@
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 
-/* The election, and the first confirmation by a standby, which has to connect for it. */
+/*
+ * The estimate allows this time, plus this many round trips, for the election and for the first
+ * confirmation by a standby, which has to connect to the new primary for it.
+ */
 #define ELECTION_NS			(50 * CLOCK_NS_PER_MS)
 #define ELECTION_ROUND_TRIPS 10
 
-/* A longer promotion has waited for replay or for slow syncs, and both are measured anew. */
+/*
+ * The estimate includes the duration of the last promotion, up to this limit.  A longer promotion has
+ * waited for replay or for slow syncs, and the estimate counts both separately, from current
+ * measurements.
+ */
 #define LONGEST_PROMOTION_NS CLOCK_NS_PER_S
 
-/* Pacing is a finding for so long after a commit has waited. */
+/* Pacing is reported as a finding for this long after a commit has last waited. */
 #define PACED_RECENT_NS		(2 * CLOCK_NS_PER_S)
 
 static ReplayMeter meter;
@@ -64,6 +73,10 @@ static ReplayPlan plan;
  * ----------
  */
 
+/*
+ * Feeds this standby's replay position, backlog and state into the meter, unless the last look was too
+ * recent.
+ */
 static void
 look_at_replay(XLogRecPtr received)
 {
@@ -93,13 +106,17 @@ replay_lag_tell(RaftMessage *message)
 		message->of_follower.replay_state = (uint8) meter.last.state;
 	}
 
-	/* Its backlog may be too small to affect its rank. */
+	/*
+	 * A standby whose replay is stuck asks to be ranked last among the
+	 * successors.  Its backlog alone may be too small to lower its rank.
+	 */
 	if (message->data_state == RAFT_DATA_STANDBY && meter.is_stuck && GetXLogReplayRecPtr(NULL) == meter.last.replayed)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 		message->of_leader.cancels_queries = plan.cancels[message->to];
 }
 
+/* On the primary, passes the replay statistics in a standby's acknowledgement to the plan. */
 static void
 learn_report(const RaftMessage *ack)
 {
@@ -113,7 +130,10 @@ learn_report(const RaftMessage *ack)
 		.sync_ns = ack->storage_ns
 	};
 
-	/* A datagram has no room for 4 GB and more. */
+	/*
+	 * The backlog in a datagram is capped at 4 GB.  If it is at the cap, use
+	 * the position that the standby has reported to its walsender.
+	 */
 	if (applied != InvalidXLogRecPtr)
 		report.replayed = Min(report.replayed, applied);
 	report.backlog = received - report.replayed;
@@ -148,7 +168,11 @@ replay_lag_watch(PublishedState *next)
 		.segment_size = wal_segment_size
 	};
 
-	/* With no standbys to consider, all that was decided ends. */
+	/*
+	 * Unless this node is a writable primary in an unpaused cluster,
+	 * node_count stays 0.  The plan then sees no standbys, and ends all
+	 * pacing and canceling.
+	 */
 	if (next->raft.role == RAFT_LEADER && lifecycle_has(GATE_WRITE) && !next->raft.is_paused)
 	{
 		facts.node_count = next->raft.node_count;
@@ -171,7 +195,11 @@ wait_ns(const ReplayWait *wait)
 	return (uint64) (wait->lag * CLOCK_NS_PER_S);
 }
 
-/* Replay that goes on during the election timeout is not deducted, as a query may hold it up. */
+/*
+ * Computes how long a failover would take after a crash and after the loss of the primary's host.
+ * Returns false if that is not known.  A lost host adds the whole election timeout.  Replay that could
+ * go on during that time is not deducted, because a query may hold it up.
+ */
 bool
 replay_lag_estimate(const PublishedState *state, FailoverEstimate *estimate)
 {
@@ -187,6 +215,10 @@ replay_lag_estimate(const PublishedState *state, FailoverEstimate *estimate)
 	return true;
 }
 
+/*
+ * Adds a finding for each standby whose replay or receipt stands still, and so cannot be kept within
+ * the limit.
+ */
 static void
 describe_halts(Findings *findings, const PublishedState *state)
 {
@@ -205,6 +237,7 @@ describe_halts(Findings *findings, const PublishedState *state)
 	}
 }
 
+/* Returns a phrase for what a failover would wait for, such as "about 5 s of replay on node 2". */
 static const char *
 describe_wait(const ReplayWait *wait, ReplayHalt halt)
 {
@@ -220,6 +253,7 @@ describe_wait(const ReplayWait *wait, ReplayHalt halt)
 	return psprintf("about %s of replay on node %d", amount, wait->node_id);
 }
 
+/* Adds a finding if a failover would take too long, or would have a few seconds ago. */
 static void
 describe_excess(Findings *findings, const ReplayForecast *forecast)
 {

@@ -1,14 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * replay_plan.c
- *		Which standbys a failover would wait for, for how long, and what the primary does about it.
+ *		Decides which standbys a failover would wait for, for how long, and what the primary does
+ *		about it.
  *
- * WAL passes two stages on a standby, receipt and replay.  They work side by side, so the slower
- * one decides.  A standby's *lag* is what decisions go by: it assumes a rate of replay if none is
- * known, and counts only what pacing or canceling can shorten.  The *wait* for a standby is what
- * users are told.
+ * WAL passes two stages on a standby, receipt and replay.  They work in parallel, so the slower one
+ * decides.  Decisions go by a standby's *lag*, which assumes a rate of replay if none is known, and
+ * counts only what pacing or canceling can shorten.  The *wait* for a standby is the figure that is
+ * reported to users.
  *
- * Runs in the ticker.  Pure: no I/O, clock or allocation.
+ * Runs in the ticker.  This code is pure: no I/O, clock or allocation.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,33 +17,49 @@
 
 #include "failover/replay/replay_plan.h"
 
-/* The part of the limit at which a lag is kept.  The rest is for changes of the load. */
+/*
+ * A standby's lag is kept at this fraction of pg_leader.max_replay_lag, which is called the target.
+ * The rest is a margin for changes of the load.
+ */
 #define TARGET_SHARE		0.5
 
-/* Without a limit, a smaller lag than this makes no difference among the standbys. */
+/*
+ * The target lag in seconds if no limit is set.  Smaller lags make no difference in the choice among
+ * the standbys.
+ */
 #define DEFAULT_TARGET		0.1
 
-/* Commits get at least this part of the rate of the slower stage, whatever the lag is. */
+/*
+ * However large the lag is, the pace of commits is at least this fraction of the rate of the standby's
+ * slower stage.
+ */
 #define LEAST_PACE_SHARE	0.5
 
-/* A change of pace shows in the reports after so many heartbeats. */
+/* It takes this many heartbeats until a change of the pace shows in the standbys' reports. */
 #define RESPONSE_HEARTBEATS	3
 
-/* The pace stays for so long after it was needed, as load tends to come in waves. */
+/* A pace stays in force for this long after it was last needed, because load tends to come in waves. */
 #define PACE_LINGER_NS		(60 * CLOCK_NS_PER_S)
 
-/* Without a limit, a wait is a finding if it is so long, in seconds, and for replay so large. */
+/*
+ * If no limit is set, a failover's wait is reported as a finding only if it exceeds NOTABLE_LAG
+ * seconds.  A wait for replay also needs a backlog of NOTABLE_BACKLOG.
+ */
 #define NOTABLE_LAG			10
 #define NOTABLE_BACKLOG		(16 * MEGABYTE)
 
 /*
- * A failover takes about so many syncs in series, as measured with one slow disk at a time.  Most
- * are PostgreSQL's: each node installs a history file and a segment, and updates pg_control.
+ * A failover takes about this many syncs in series on the successor, and on a standby that follows it,
+ * as measured with one slow disk at a time.  Most are PostgreSQL's own: each node installs a history
+ * file and a segment, and updates pg_control.
  */
 #define SUCCESSOR_SYNCS		17
 #define FOLLOWER_SYNCS		17
 
-/* The finding stays for so long, so that it does not come and go with a wait near the limit. */
+/*
+ * The finding of a slow failover stays for this long after its cause has gone, so that it does not
+ * come and go while the wait is near the limit.
+ */
 #define EXCESS_LINGER_NS	(10 * CLOCK_NS_PER_S)
 
 /* ----------
@@ -50,7 +67,11 @@
  * ----------
  */
 
-/* The next primary has at least what is committed, and most likely all that any voter has. */
+/*
+ * Records a standby's report, and notes when its receipt and replay have advanced.  The standby is
+ * missing whatever the next primary would have beyond its own position.  That is at least the
+ * committed WAL, and most likely all that any voter has.
+ */
 void
 replay_plan_hear(ReplayPlan *plan, int32 node_id, ReplayReport report,
 				 uint64 committed, uint64 flushed, uint64 now_ns)
@@ -76,12 +97,17 @@ replay_plan_hear(ReplayPlan *plan, int32 node_id, ReplayReport report,
 	peer->heard_ns = now_ns;
 }
 
+/*
+ * Returns whether so much time has passed since since_ns that a condition counts as lasting, and not
+ * as chance.
+ */
 static bool
 has_lasted(const ReplayFacts *facts, uint64 since_ns)
 {
 	return clock_elapsed_ns(since_ns, facts->now_ns) > Max(LASTING_NS, RESPONSE_HEARTBEATS * facts->heartbeat_ns);
 }
 
+/* Returns the lag, in seconds, at which the standbys are to be kept. */
 static double
 target_of(const ReplayFacts *facts)
 {
@@ -94,14 +120,22 @@ replay_rate_of(const ReplayPeer *peer)
 	return peer->report.rate > 0 ? peer->report.rate : CAUTIOUS_RATE;
 }
 
-/* Missing WAL counts for replay only while replay is slower than receipt. */
+/*
+ * Returns the bytes that the standby has yet to replay: its backlog, plus the WAL that it has not
+ * received if replay is behind.  While replay keeps up with receipt, the missing WAL causes no wait
+ * for replay.
+ */
 static double
 replay_work_of(const ReplayPeer *peer)
 {
 	return (double) (peer->report.backlog + (peer->report.state == REPLAY_BEHIND ? peer->missing : 0));
 }
 
-/* What waits behind a query may be far slower than what was measured. */
+/*
+ * Returns the seconds that the standby needs to replay its pending WAL.  If a query holds up replay,
+ * no more than CAUTIOUS_RATE is assumed, because the waiting WAL may replay far more slowly than what
+ * was measured.
+ */
 static double
 replay_lag_of(const ReplayPeer *peer)
 {
@@ -110,7 +144,10 @@ replay_lag_of(const ReplayPeer *peer)
 	return replay_work_of(peer) / (peer->report.state == REPLAY_HELD ? Min(rate, CAUTIOUS_RATE) : rate);
 }
 
-/* The seconds in which the standby would receive so many bytes; 0 if no limit is known. */
+/*
+ * Returns the seconds in which the standby would receive that many bytes, or 0 if no limit of its rate
+ * is known.
+ */
 static double
 time_to_receive(const ReplayPeer *peer, uint64 bytes)
 {
@@ -119,13 +156,18 @@ time_to_receive(const ReplayPeer *peer, uint64 bytes)
 	return rate > 0 ? bytes / rate : 0;
 }
 
+/* Returns the standby's lag in seconds, which is that of its slower stage, receipt or replay. */
 static double
 lag_of(const ReplayPeer *peer)
 {
 	return Max(time_to_receive(peer, peer->missing), replay_lag_of(peer));
 }
 
-/* After a broken stream, PostgreSQL connects again only when it has replayed all that it has. */
+/*
+ * Returns whether the standby has stopped receiving WAL that it lacks.  That is not assumed while its
+ * replay is behind, because after a broken stream PostgreSQL reconnects only when it has replayed all
+ * that it has.
+ */
 static bool
 receives_nothing(const ReplayFacts *facts, const ReplayPeer *peer)
 {
@@ -133,6 +175,7 @@ receives_nothing(const ReplayFacts *facts, const ReplayPeer *peer)
 		clock_elapsed_ns(peer->received_ns, facts->now_ns) > wal_meter_receipt_patience_ns(&peer->receipt);
 }
 
+/* Returns why the standby makes no progress, or HALT_NONE if it does. */
 static ReplayHalt
 halt_of(const ReplayFacts *facts, const ReplayPeer *peer)
 {
@@ -144,11 +187,12 @@ halt_of(const ReplayFacts *facts, const ReplayPeer *peer)
 }
 
 /*
- * The seconds that a failover would wait for receipt; negative: not known.
+ * Returns the seconds that a failover would wait for the standby to receive WAL, or -1 if that is not
+ * known.
  *
  * PostgreSQL streams a new timeline from the beginning of the segment in which it forks, so all
- * standbys but the successor receive that part again.  A pause in the stream stands in for a rate
- * that has yet to be measured.
+ * standbys but the successor receive that part again.  The result is at least the time for which the
+ * stream has been stalled, which substitutes for a rate that has not been measured yet.
  */
 static double
 receipt_wait_of(const ReplayFacts *facts, const ReplayPeer *peer, bool is_successor)
@@ -160,7 +204,10 @@ receipt_wait_of(const ReplayFacts *facts, const ReplayPeer *peer, bool is_succes
 	return Max(time_to_receive(peer, peer->missing + repeated), wal_meter_seconds(peer->heard_ns - peer->received_ns));
 }
 
-/* The same for replay.  While replay runs, its rate is unknown for two reports at most. */
+/*
+ * Returns the seconds that a failover would wait for the standby to replay its WAL, or -1 if that is
+ * not known.  While replay is running, its rate is unknown for two reports at most.
+ */
 static double
 replay_wait_of(const ReplayFacts *facts, const ReplayPeer *peer)
 {
@@ -173,13 +220,20 @@ replay_wait_of(const ReplayFacts *facts, const ReplayPeer *peer)
 	return peer->report.state == REPLAY_BEHIND ? replay_lag_of(peer) : -1;
 }
 
-/* A wait that is not known is longer than any other. */
+/*
+ * Returns whether the wait "one" is longer than "other".  A negative value means unknown, and counts
+ * as longer than any known wait.
+ */
 static bool
 is_longer(double one, double other)
 {
 	return other >= 0 && (one < 0 || one > other);
 }
 
+/*
+ * Returns what a failover would wait for on that standby: its receipt or its replay, whichever takes
+ * longer.
+ */
 static ReplayWait
 wait_for(const ReplayPlan *plan, const ReplayFacts *facts, int32 id, bool is_successor)
 {
@@ -207,8 +261,9 @@ wait_for(const ReplayPlan *plan, const ReplayFacts *facts, int32 id, bool is_suc
  */
 
 /*
- * The lower, the sooner a standby is chosen.  Reports are spared as far as possible: a standby
- * without them comes first, and so does one that has already canceled some.
+ * Returns the cost, in seconds, of having a failover wait for that standby; the cheapest standbys are
+ * chosen.  The cost is adjusted so that as few queries as possible are canceled.  It is raised for a
+ * standby on which queries hold up replay, and capped for one that is already canceling its queries.
  */
 static double
 cost_of(const ReplayPlan *plan, const ReplayFacts *facts, int32 id)
@@ -223,6 +278,10 @@ cost_of(const ReplayPlan *plan, const ReplayFacts *facts, int32 id)
 	return Max(replay, receipt_wait_of(facts, peer, false)) + wal_meter_seconds(FOLLOWER_SYNCS * peer->report.sync_ns);
 }
 
+/*
+ * Returns whether standby "one" is a better choice than "other": by what halts them, if anything, and
+ * then by cost.
+ */
 static bool
 comes_before(const ReplayPlan *plan, const ReplayFacts *facts, int32 one, int32 other)
 {
@@ -233,7 +292,10 @@ comes_before(const ReplayPlan *plan, const ReplayFacts *facts, int32 one, int32 
 	return cost_of(plan, facts, one) < cost_of(plan, facts, other);
 }
 
-/* Lists the voters that are heard, the best first, and returns their number. */
+/*
+ * Fills "order" with the IDs of the voting standbys that have reported recently, the best first, and
+ * returns their number.  It also updates their timestamps and halts, and forgets all other nodes.
+ */
 static int
 list_standbys(ReplayPlan *plan, const ReplayFacts *facts, int32 *order)
 {
@@ -268,8 +330,11 @@ list_standbys(ReplayPlan *plan, const ReplayFacts *facts, int32 *order)
 }
 
 /*
- * The place of the likely successor, or -1.  Ranks follow the backlogs, but late, and under load
- * they change by chance.  So a standby that lags is taken for its rank only if it keeps that.
+ * Returns the index in "order" of the standby that would probably be elected, or -1 if there is none.
+ *
+ * That is normally the standby with the first rank.  But ranks follow the backlogs with a delay, and
+ * under load they change by chance.  So if that standby lags, and is not among those that a failover
+ * waits for anyway, it is chosen only after it has kept the first rank for a while.
  */
 static int
 find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *order, int count)
@@ -280,7 +345,10 @@ find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *or
 	while (first < count && facts->views[order[first]].rank != 0)
 		first++;
 
-	/* If all have priority 0, one of them is promoted nevertheless. */
+	/*
+	 * No standby has the first rank if all have priority 0, but one of them
+	 * would be promoted nevertheless.
+	 */
 	if (first == count)
 		return count > 0 ? 0 : -1;
 	peer = &plan->peers[order[first]];
@@ -298,13 +366,15 @@ find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *or
 }
 
 /* ----------
- * Keeping them within the limit
+ * Keeping those standbys within the limit
  * ----------
  */
 
 /*
- * At the target, commits get the rate of the stage.  Beside it they get more or less, so that the
- * difference fades.  That must take longer than the reports do, or the lag would swing.
+ * Returns the pace of commits, in bytes per second, for a stage (receipt or replay) that has "bytes"
+ * to do at "rate".  If the stage's lag equals "target", the pace is the stage's rate.  With a larger
+ * lag the pace is lower, and with a smaller one higher, so that the difference fades.  The fading must
+ * take longer than the standby's reports do, or the lag would oscillate.
  */
 static double
 pace_of_stage(const ReplayFacts *facts, double bytes, double rate, double target)
@@ -314,13 +384,20 @@ pace_of_stage(const ReplayFacts *facts, double bytes, double rate, double target
 	return rate * Max(1 + (target - bytes / rate) / fading, LEAST_PACE_SHARE);
 }
 
-/* The target for receipt leaves room for the segment that a failover repeats, as far as it can. */
+/*
+ * Returns the target lag for receipt.  It is lower than the general target, but at least half of it,
+ * to leave time for the part of a segment that a standby receives again in a failover.
+ */
 static double
 receipt_target_of(const ReplayFacts *facts, const ReplayPeer *peer)
 {
 	return Max(target_of(facts) - time_to_receive(peer, facts->segment_size) * TARGET_SHARE, target_of(facts) / 2);
 }
 
+/*
+ * Returns the pace of commits that suits the standby, which is the lower of those for its replay and
+ * its receipt.
+ */
 static double
 pace_for(const ReplayFacts *facts, const ReplayPeer *peer)
 {
@@ -332,7 +409,11 @@ pace_for(const ReplayFacts *facts, const ReplayPeer *peer)
 	return Min(pace, pace_of_stage(facts, (double) peer->missing, receipt_rate, receipt_target_of(facts, peer)));
 }
 
-/* Canceling gets its chance first.  A pace that works keeps the lag just below the target. */
+/*
+ * Returns whether commits have to be paced for this standby.  A lag that is caused by queries counts
+ * only once it has lasted, so that canceling them is tried first.  While a pace is in force, half of
+ * the target suffices to renew it, because a pace that works keeps the lag just below the target.
+ */
 static bool
 needs_pace(const ReplayFacts *facts, const ReplayPeer *peer)
 {
@@ -347,6 +428,10 @@ needs_pace(const ReplayFacts *facts, const ReplayPeer *peer)
 		replay_lag_of(peer) > target_of(facts) / (is_paced ? 2 : 1);
 }
 
+/*
+ * Decides whether the standby has to cancel queries, and lowers the plan's pace if the standby needs
+ * that.
+ */
 static void
 keep_within_limit(ReplayPlan *plan, const ReplayFacts *facts, int32 id)
 {
@@ -374,7 +459,10 @@ keep_within_limit(ReplayPlan *plan, const ReplayFacts *facts, int32 id)
  * ----------
  */
 
-/* Is the longest wait worth a finding?  One that is not known is judged by how long it has lasted. */
+/*
+ * Returns whether the longest wait of a failover is long enough to be reported as a finding.  If its
+ * length is not known, the time for which the standby has been lagging or stalled is used instead.
+ */
 static bool
 is_excessive(const ReplayPlan *plan, const ReplayFacts *facts)
 {
@@ -388,13 +476,19 @@ is_excessive(const ReplayPlan *plan, const ReplayFacts *facts)
 	if (lasted_ns < LASTING_NS)
 		return false;
 
-	/* With a limit, a standstill has a finding of its own. */
+	/*
+	 * If a limit is set, a standby that stands still is reported by another
+	 * finding.
+	 */
 	if (facts->limit > 0)
 		return lag > facts->limit && !is_stuck;
 	return lag > NOTABLE_LAG && (is_stuck || wait->is_for_receipt || wait->backlog >= NOTABLE_BACKLOG);
 }
 
-/* "former" is the excess of the last forecast. */
+/*
+ * Sets the forecast's "excess", which says whether a failover's wait is too long now, or was so
+ * recently.  "former" is the excessive wait of the previous forecast.
+ */
 static void
 judge_excess(ReplayPlan *plan, const ReplayFacts *facts, ReplayWait former)
 {
@@ -445,7 +539,10 @@ replay_plan_decide(ReplayPlan *plan, const ReplayFacts *facts)
 		if (place != successor && others-- <= 0)
 			continue;
 
-		/* The standbys work side by side, so the slowest decides. */
+		/*
+		 * The standbys work in parallel, so the failover waits for the
+		 * slowest.
+		 */
 		if (forecast->slowest.node_id == RAFT_NO_NODE || is_longer(wait.lag, forecast->slowest.lag))
 			forecast->slowest = wait;
 		if (place != successor)

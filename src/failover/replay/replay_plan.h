@@ -1,9 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * replay_plan.h
- *		Which standbys a failover would wait for, for how long, and what the primary does about it.
+ *		Decides which standbys a failover would wait for, for how long, and what the primary does
+ *		about it.
  *
- * Pure: no I/O, clock or allocation.  Rates are in bytes per second, and lags in seconds.
+ * This code is pure: no I/O, clock or allocation.  Rates are in bytes per second, and lags in seconds.
+ * The *target* is the lag at which standbys are kept, normally half of pg_leader.max_replay_lag.
  * replay_lag.c explains the design.
  *
  *-------------------------------------------------------------------------
@@ -14,37 +16,46 @@
 #include "failover/replay/wal_meter.h"
 #include "shared/published_state.h"
 
+/* What the primary knows of one standby's receipt and replay of WAL. */
 typedef struct ReplayPeer
 {
 	ReplayReport report;
 	ReceiptMeter receipt;
-	uint64		missing;		/* bytes that a failover needs it to receive */
+	uint64		missing;		/* bytes of WAL that it would have to receive
+								 * for a failover */
 	uint64		round_trip_ns;
-	uint64		heard_ns;		/* 0: never */
+	uint64		heard_ns;		/* time of its last report; 0: never */
 
-	/* When each stage last advanced, or was not expected to. */
+	/* When its receipt, and its replay, last advanced or had no reason to. */
 	uint64		received_ns;
 	uint64		replayed_ns;
 
 	uint64		within_ns;		/* when its lag was last within the target */
-	uint64		prompt_ns;		/* when the wait for it was last within that,
-								 * too */
-	uint64		asked_ns;		/* when it last was to cancel; 0: never */
-	uint64		unfavored_ns;	/* when it last had another rank than the
-								 * first */
-	uint64		pace_until_ns;	/* until when it may set the pace */
+	uint64		prompt_ns;		/* when both its lag and a failover's wait for
+								 * it were last within the target */
+	uint64		asked_ns;		/* when it was last asked to cancel queries;
+								 * 0: never */
+	uint64		unfavored_ns;	/* when it was last not the first in the order
+								 * of successors */
+	uint64		pace_until_ns;	/* until when its rates may limit the commits */
 } ReplayPeer;
 
-/* All zero at first. */
+/* The primary's knowledge of its standbys, and its decisions about them.  Initialize it to zero. */
 typedef struct ReplayPlan
 {
 	ReplayPeer	peers[RAFT_MAX_NODES];
-	uint64		newest;			/* the most WAL that one of the voters has */
-	uint64		excess_ns;		/* when the wait was last too long; 0: never */
+	uint64		newest;			/* the furthest WAL position that a voting
+								 * standby has received */
+	uint64		excess_ns;		/* when a failover's wait was last too long;
+								 * 0: never */
 
-	/* The results. */
+	/*
+	 * The results of replay_plan_decide().  "cancels" says which standbys are
+	 * to cancel queries.
+	 */
 	bool		cancels[RAFT_MAX_NODES];
-	double		pace;			/* for the WAL of all commits; 0: none */
+	double		pace;			/* bytes of WAL per second that all commits
+								 * may write; 0: no limit */
 	ReplayForecast forecast;
 } ReplayPlan;
 
@@ -52,18 +63,26 @@ typedef struct ReplayFacts
 {
 	uint64		now_ns;
 	uint64		heartbeat_ns;
-	double		limit;			/* pg_leader.max_replay_lag; 0: off */
-	int32		needed;			/* copies of the next primary's commits */
+	double		limit;			/* pg_leader.max_replay_lag in seconds; 0: off */
+	int32		needed;			/* number of nodes that must have a commit of
+								 * the next primary, including itself */
 	int32		node_count;
 	const RaftPeerView *views;
-	uint64		timeline;		/* the primary's */
+	uint64		timeline;		/* the primary's timeline */
 	uint64		segment_size;
 } ReplayFacts;
 
-/* Takes a standby's report.  The primary's WAL ends at "flushed", and is committed up to "committed". */
+/*
+ * Records a standby's report of its receipt and replay.  The primary's WAL ends at "flushed", and is
+ * committed up to "committed".
+ */
 extern void replay_plan_hear(ReplayPlan *plan, int32 node_id, ReplayReport report,
 							 uint64 committed, uint64 flushed, uint64 now_ns);
 
+/*
+ * Recomputes the plan's results: the forecast for the next failover, the pace, and which standbys
+ * cancel queries.
+ */
 extern void replay_plan_decide(ReplayPlan *plan, const ReplayFacts *facts);
 
 #endif							/* PG_LEADER_REPLAY_PLAN_H */

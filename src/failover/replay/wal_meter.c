@@ -1,13 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * wal_meter.c
- *		How fast a standby receives WAL, and how fast it replays it.
+ *		Measures how fast a standby receives WAL, and how fast it replays it.
  *
- * Both stages are measured in the same way.  Only a time in which a stage had work throughout
- * shows its rate.  Any other time shows that the rate is not lower than the throughput, and lets
- * the last measurement age.
+ * Both stages are measured in the same way.  Only an interval in which a stage had work throughout
+ * shows its rate.  Any other interval shows only that the rate is at least the throughput, and lets
+ * the last measurement *age*, that is, drift toward a default.
  *
- * Runs in the ticker.  Pure: no I/O, clock or allocation.
+ * Runs in the ticker.  This code is pure: no I/O, clock or allocation.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,40 +15,55 @@
 
 #include "failover/replay/wal_meter.h"
 
-/* Below this, a stage is taken to be at one slow step, such as the replay of DROP DATABASE. */
+/*
+ * The lowest rate that a measurement can give.  A stage that seems slower is taken to be busy with one
+ * slow step, such as the replay of DROP DATABASE.
+ */
 #define LEAST_RATE			(MEGABYTE / 64)
 
-/* A sample of replay counts for at most so many times the rate: a segment switch skips megabytes. */
+/*
+ * A sample of replay counts for at most this many times the current rate, because a segment switch
+ * skips megabytes of WAL at no cost.
+ */
 #define SAMPLE_GROWTH		4
 
 /*
- * A low rate ages with a time constant within these bounds.  For replay, that is one second for each
+ * While a stage keeps up, a low measured rate drifts up toward the default, with a time constant
+ * between SHORTEST_AGING_S and LONGEST_AGING_S.  For replay, the constant is one second for each
  * megabyte on which the rate was measured.  A few slow records are thus forgotten in seconds, and a
  * slow host is remembered from one wave of load to the next.  Receipt does not depend on the kind of
- * records, so its constant is a multiple of the time for which it was measured.
+ * records, so its constant is RECEIPT_AGING_FACTOR times the duration of the measurement.
  */
 #define RECEIPT_AGING_FACTOR 5
 #define SHORTEST_AGING_S	0.5
 #define LONGEST_AGING_S		90.0
 
-/* A high rate ages slowly, because two samples replace it as soon as it matters. */
+/*
+ * The time constant with which a rate above the default drifts down to it.  It can be long, because
+ * two samples replace a rate that is too high as soon as the stage falls behind.
+ */
 #define HIGH_RATE_AGING_S	900.0
 
-/* A receipt as fast as this is no limit. */
+/* A rate of receipt that reaches this value counts as unlimited. */
 #define AMPLE_RATE			(1024 * MEGABYTE)
 
 /*
+ * WAL counts as queuing for a standby only if QUEUE_BYTES of what was available at a sample's start
+ * are still missing after QUEUE_STEPS flushes, QUEUE_ROUND_TRIPS round trips and QUEUE_NS.
+ *
  * A distant standby, or one whose flushes take long, is always somewhat behind, however little is
- * written.  If that passed for a limit of its rate, a lower pace would lower the measurement, and
- * so on without end.  So WAL counts as queuing only if so many bytes of it are still missing
- * after so many flushes, so many round trips and so much time.
+ * written.  If that were taken for a limit of its rate, a lower pace of commits would lower the
+ * measurement, which would lower the pace again, without end.
  */
 #define QUEUE_BYTES			(UINT64CONST(64) * 1024)
 #define QUEUE_STEPS			2
 #define QUEUE_ROUND_TRIPS	3
 #define QUEUE_NS			(250 * CLOCK_NS_PER_MS)
 
-/* The bounds of the patience with a standby that receives nothing.  A new segment takes six syncs. */
+/*
+ * The bounds of the time for which a standby may receive nothing before it counts as stalled.  They
+ * are generous, because beginning a new segment takes six syncs.
+ */
 #define LEAST_PATIENCE_NS	(5 * CLOCK_NS_PER_S)
 #define MOST_PATIENCE_NS	(20 * CLOCK_NS_PER_S)
 
@@ -82,7 +97,11 @@ measure(WalRate *rate)
 	rate->value = Max(bytes / seconds, LEAST_RATE);
 	rate->is_measured = true;
 
-	/* WAL that went at quite another rate is no evidence for this one. */
+	/*
+	 * If the rate has halved or doubled, start counting the evidence again:
+	 * WAL that was processed at a very different rate does not support this
+	 * one.
+	 */
 	if (rate->value < rate->basis / 2 || rate->value > rate->basis * 2)
 	{
 		rate->basis = rate->value;
@@ -90,7 +109,11 @@ measure(WalRate *rate)
 	}
 }
 
-/* Moves the rate toward the value that would be assumed without a measurement. */
+/*
+ * Ages a rate by "seconds": moves it toward "assumed", the value that would be used without a
+ * measurement.  A lower rate rises with the given time constant, and a higher one falls with
+ * HIGH_RATE_AGING_S.
+ */
 static void
 age(WalRate *rate, double assumed, double time_constant, double seconds)
 {
@@ -107,7 +130,11 @@ age(WalRate *rate, double assumed, double time_constant, double seconds)
  * ----------
  */
 
-/* WAL that ends with a page may end within a record, whose rest need not come soon. */
+/*
+ * Returns whether the standby has a complete record that is not replayed yet.  If the received WAL
+ * ends at a page boundary, it may end within a record, whose rest need not come soon.  A small backlog
+ * does not count then.
+ */
 bool
 wal_meter_has_work(const ReplayReport *report)
 {
@@ -140,14 +167,20 @@ wal_meter_add_replay(ReplayMeter *meter, ReplayReport *look, uint64 segment_size
 			wal_meter_seconds(clock_elapsed_ns(meter->looked_ns, now_ns)));
 	if (last->state != REPLAY_UNTOLD && bytes > 0 && seconds > 0)
 	{
-		/* The rest of a segment may have been skipped. */
+		/*
+		 * A segment switch may have skipped the rest of the segment, so that
+		 * part does not count as throughput.
+		 */
 		uint64		rest = segment_size - last->replayed % segment_size;
 
 		if (was_busy)
 			add_sample(rate, rate->count < METER_SAMPLES ? bytes : Min(bytes, SAMPLE_GROWTH * rate->value * seconds),
 					   seconds);
 
-		/* A single slow sample may be a process that was not scheduled. */
+		/*
+		 * A measurement takes two samples, because a single slow one may only
+		 * mean that the startup process was not scheduled.
+		 */
 		if (was_busy && rate->count >= 2)
 			measure(rate);
 		else
@@ -168,7 +201,11 @@ wal_meter_add_replay(ReplayMeter *meter, ReplayReport *look, uint64 segment_size
  * ----------
  */
 
-/* A sample ends when the standby has what was on offer at its beginning, or when that is queuing. */
+/*
+ * Updates the meter with a new observation of the standby's position.  The current sample ends in one
+ * of two ways.  If the standby has received all WAL that the primary had at the sample's start, it has
+ * kept up, and its rate ages.  If that WAL is queuing, the sample measures the rate.
+ */
 void
 wal_meter_add_receipt(ReceiptMeter *meter, ReceiptLook look, uint64 now_ns)
 {
@@ -215,7 +252,11 @@ wal_meter_is_queuing(const ReceiptMeter *meter)
 	return meter->rate.count > 0;
 }
 
-/* A standby with a slow disk advances in rare steps, which its recent samples show. */
+/*
+ * Returns for how long the standby may receive nothing before that counts as a standstill: twice its
+ * longest recent sample, within fixed bounds.  A standby with a slow disk advances in rare steps, and
+ * so has long samples.
+ */
 uint64
 wal_meter_receipt_patience_ns(const ReceiptMeter *meter)
 {

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * wal_meter.h
- *		How fast a standby receives WAL, and how fast it replays it.
+ *		Measures how fast a standby receives WAL, and how fast it replays it.
  *
- * Pure: no I/O, clock or allocation.  Rates are in bytes per second.  A meter is all zero at
- * first.  replay_lag.c explains the design.
+ * This code is pure: no I/O, clock or allocation.  Rates are in bytes per second.  Initialize a meter
+ * to zero. replay_lag.c explains the design.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,34 +15,40 @@
 
 #define MEGABYTE			(1024.0 * 1024.0)
 
-/* The rate that is assumed for WAL on which replay has not been measured. */
+/* The rate of replay that is assumed as long as none has been measured. */
 #define CAUTIOUS_RATE		(8 * MEGABYTE)
 
-/* So small a backlog counts as nothing if the rate of replay is not known. */
+/* A backlog of at most this size is ignored if the rate of replay is not known. */
 #define SMALL_BACKLOG		MEGABYTE
 
-/* A sample over less time would mostly show chance. */
+/* The least duration of a sample.  A shorter one would mostly show chance. */
 #define LEAST_SAMPLE_NS		(40 * CLOCK_NS_PER_MS)
 
-/* What has lasted for so long is no chance: a silence, a standstill, a rank, or a lag. */
+/*
+ * A standby's silence, standstill, rank or lag counts as lasting, and not as chance, after this time.
+ */
 #define LASTING_NS			(2 * CLOCK_NS_PER_S)
 
 #define METER_SAMPLES		8
 
-/* The rate of one stage. */
+/* The measured rate of one stage, receipt or replay. */
 typedef struct WalRate
 {
 	double		value;
-	bool		is_measured;	/* otherwise the rate is at least that */
+	bool		is_measured;	/* if false, "value" is only a lower bound */
 
 	/*
-	 * On how many bytes the rate has been measured since it was far from
-	 * "basis".
+	 * "evidence" is the number of bytes on which the rate has been measured.
+	 * It starts again whenever the rate has moved to less than half or more
+	 * than twice "basis", which then becomes the new rate.
 	 */
 	double		evidence;
 	double		basis;
 
-	/* A ring of the samples since the stage has last kept up. */
+	/*
+	 * A ring of the samples that were taken since the stage last kept up with
+	 * its input.
+	 */
 	uint64		count;
 	double		bytes[METER_SAMPLES];
 	double		seconds[METER_SAMPLES];
@@ -53,13 +59,14 @@ typedef struct WalRate
  * ----------
  */
 
-/* Values are part of the wire format. */
+/* The state of a standby's replay.  The values are part of the wire format. */
 typedef enum ReplayState
 {
-	REPLAY_UNTOLD = 0,			/* by a version before 0.4 */
+	REPLAY_UNTOLD = 0,			/* not reported, as by a version before 0.4 */
 	REPLAY_KEEPING_UP,
-	REPLAY_BEHIND,				/* it has had work since the last report */
-	REPLAY_HELD,				/* it waits for a query */
+	REPLAY_BEHIND,				/* replay has been busy all the time since the
+								 * last report */
+	REPLAY_HELD,				/* replay waits for a query */
 	REPLAY_PAUSED
 } ReplayState;
 
@@ -68,26 +75,37 @@ typedef struct ReplayReport
 	ReplayState state;
 	double		rate;			/* 0: not known */
 	uint64		replayed;
-	uint64		backlog;		/* received, but not replayed */
-	uint64		sync_ns;		/* of its disk; the meter ignores it */
+	uint64		backlog;		/* bytes received, but not replayed */
+	uint64		sync_ns;		/* duration of a sync on its disk; the meter
+								 * ignores it */
 } ReplayReport;
 
 typedef struct ReplayMeter
 {
 	ReplayReport last;
-	uint64		looked_ns;		/* the time of "last" */
-	uint64		begin_ns;		/* of the next sample */
+	uint64		looked_ns;		/* when "last" was taken */
+	uint64		begin_ns;		/* start time of the current sample */
 	WalRate		rate;
-	bool		is_stuck;		/* and no query or pause is the reason */
+	bool		is_stuck;		/* replay has work, but has not advanced for
+								 * LASTING_NS */
 } ReplayMeter;
 
-/* Has replay a complete record to work on, as far as the report shows? */
+/*
+ * Returns whether, as far as the report shows, the standby has a complete record that is not replayed
+ * yet.
+ */
 extern bool wal_meter_has_work(const ReplayReport *report);
 
-/* Has replay yet to reach what had been received at the last look? */
+/*
+ * Returns whether replay, at position "replayed", has yet to reach the WAL that had been received at
+ * the meter's last update.
+ */
 extern bool wal_meter_is_behind(const ReplayMeter *meter, uint64 replayed);
 
-/* Takes a look at replay, and fills in the look's rate. */
+/*
+ * Updates the meter with the current state of replay, *look, and sets look->rate to the resulting
+ * rate.
+ */
 extern void wal_meter_add_replay(ReplayMeter *meter, ReplayReport *look, uint64 segment_size, uint64 now_ns);
 
 /* ----------
@@ -98,6 +116,7 @@ extern void wal_meter_add_replay(ReplayMeter *meter, ReplayReport *look, uint64 
  * ----------
  */
 
+/* One observation of how far a standby has received the primary's WAL. */
 typedef struct ReceiptLook
 {
 	uint64		received;		/* the end of the standby's WAL */
@@ -108,23 +127,29 @@ typedef struct ReceiptLook
 typedef struct ReceiptMeter
 {
 	WalRate		rate;
-	uint64		received;		/* at the last look */
+	uint64		received;		/* the end of the standby's WAL at the last
+								 * observation */
 
-	/* The sample that is being taken. */
+	/* The beginning of the sample that is being taken. */
 	ReceiptLook begin;
 	uint64		begin_ns;
-	int			steps;			/* how often the standby has advanced */
+	int			steps;			/* how often the standby has advanced during
+								 * that sample */
 } ReceiptMeter;
 
+/* Updates the meter with a new observation of the standby's position. */
 extern void wal_meter_add_receipt(ReceiptMeter *meter, ReceiptLook look, uint64 now_ns);
 
-/* 0: the standby has kept up for so long that no limit of its receipt is known. */
+/*
+ * Returns the rate at which the standby can receive WAL.  Returns 0 if it has kept up for so long that
+ * no limit is known.
+ */
 extern double wal_meter_receipt_rate(const ReceiptMeter *meter);
 
-/* Did WAL queue up for the standby throughout the last sample? */
+/* Returns whether WAL was queuing up for the standby throughout the last sample. */
 extern bool wal_meter_is_queuing(const ReceiptMeter *meter);
 
-/* For how long the standby may receive nothing before that counts as a standstill. */
+/* Returns for how long the standby may receive nothing before that counts as a standstill. */
 extern uint64 wal_meter_receipt_patience_ns(const ReceiptMeter *meter);
 
 static inline double
