@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * room_rules.c
- *		Decides from measurements whether a volume, and a node, has room.
+ *		Decides from measurements whether a volume, and a node, has enough free space and inodes.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,7 +14,10 @@
 /* A file system may refuse to extend a file while it still counts about this much as free. */
 #define UNUSABLE_BYTES		MEGABYTE
 
-/* A supply that is below one of these is low, or is gone. */
+/*
+ * The thresholds for a volume's free bytes or inodes: below "low" they count as low, and below "none"
+ * as used up.
+ */
 typedef struct SupplyLimits
 {
 	uint64		low;
@@ -22,9 +25,12 @@ typedef struct SupplyLimits
 } SupplyLimits;
 
 /*
- * A share alone would call a large volume low while it has room for months, and an amount alone
- * would never accept a small one.  So the share applies to small volumes, and the amount to
- * large ones; the warning comes a little earlier on those, as they also fill faster.
+ * Computes the thresholds for a supply from its total size.  Each is the smaller of a fraction of the
+ * total and a fixed amount, and "none" is at least "least".
+ *
+ * A fraction alone would call a large volume low while it has room for months, and an amount alone
+ * would never accept a small volume.  So the fraction applies to small volumes, and the amount to
+ * large ones.  On large volumes the warning comes 1% earlier, since they also fill faster.
  */
 static SupplyLimits
 limits_of(const Supply *supply, uint64 low_amount, uint64 none_amount, uint64 least)
@@ -36,7 +42,10 @@ limits_of(const Supply *supply, uint64 low_amount, uint64 none_amount, uint64 le
 	return limits;
 }
 
-/* A server that cannot make its next WAL segment crashes. */
+/*
+ * Returns the thresholds for a volume's free bytes.  The volume of pg_wal needs room for at least one
+ * segment, because a server that cannot create its next WAL segment crashes.
+ */
 static SupplyLimits
 byte_limits(const Volume *volume, uint64 segment_size)
 {
@@ -49,13 +58,20 @@ inode_limits(const Volume *volume)
 	return limits_of(&volume->inodes, 10000, 16, 1);
 }
 
-/* To leave a level takes more than to avoid it, so that no level comes and goes with one file. */
+/*
+ * Returns whether a free amount counts as used up.  If the supply was used up before, it takes half as
+ * much again to leave that level, so that the level does not come and go with one file.
+ */
 static bool
 is_gone(uint64 amount, SupplyLimits limits, const SupplyPast *past)
 {
 	return amount < limits.none + (past->level == RAFT_ROOM_NONE ? limits.none / 2 : 0);
 }
 
+/*
+ * Returns whether a free amount counts as low.  If the supply was low before, it takes a quarter more
+ * to leave that level.
+ */
 static bool
 is_low(uint64 amount, SupplyLimits limits, const SupplyPast *past)
 {
@@ -76,8 +92,10 @@ room_rules_is_short(const Volume *volume, const VolumePast *past, uint64 segment
 }
 
 /*
- * Have the sessions' files caused the lack?  Many servers always have some unlogged tables and some log, which must not
- * hide what else has filled the volume.  So these two count only if the volume would not even be low without them.
+ * Returns whether the files of the server's own sessions have caused the lack, that is, whether there
+ * would be room without them.  Many servers always have some unlogged tables and some log, and these
+ * must not hide what else has filled the volume.  So these two kinds count only if the volume would
+ * not even be low without the sessions' files.
  */
 static bool
 is_taken(const Supply *supply, SupplyLimits limits, const SupplyPast *past)
@@ -91,10 +109,13 @@ is_taken(const Supply *supply, SupplyLimits limits, const SupplyPast *past)
 }
 
 /*
- * A sample is not taken at one instant.  A session can fill the volume, remove its files before
- * they are counted, and fill it again; and some file systems free the space of a removed file
- * only after seconds.  So it takes several samples to blame the host, and more if sessions have
- * just had the space.  Until then the node counts as without room, but not as at fault.
+ * Returns the level of a volume's bytes or inodes, and updates *past.
+ *
+ * A sample is not taken at one instant.  A session can fill the volume, remove its files before they
+ * are counted, and fill it again; and some file systems free the space of a removed file only after
+ * seconds.  So it takes several samples to blame the host with RAFT_ROOM_NONE, and more if sessions
+ * have just held the space.  Until then the level is RAFT_ROOM_TAKEN: the node has no room, but is not
+ * at fault.
  */
 static RaftRoom
 judge_supply(Supply *supply, SupplyLimits limits, SupplyPast *past)
@@ -135,11 +156,14 @@ room_rules_volume_level(const Volume *volume)
 }
 
 /*
- * The state file is overwritten in place, and the next member list has its room reserved.  So a
- * volume that holds nothing else hinders neither clients nor a failover while that reserve exists.
+ * Returns the node's level, which is the worst level of its volumes, with two exceptions.
  *
- * Datasets of ZFS and subvolumes of btrfs share their free space.  So if sessions have filled one volume, they may
- * have filled the others too.
+ * The state file is overwritten in place, and the space for the next member list is reserved.  So a
+ * volume that holds only the state directory hinders neither clients nor a failover while that reserve
+ * exists, and counts as low at worst.
+ *
+ * Datasets of ZFS and subvolumes of btrfs share their free space.  So if sessions have filled one
+ * volume, they may have filled the others too, and the result is RAFT_ROOM_TAKEN.
  */
 RaftRoom
 room_rules_node_level(const VolumeList *volumes, bool has_reserve)
@@ -165,7 +189,11 @@ is_used_up(const Supply *supply, uint64 unusable)
 	return supply->total != 0 && supply->free <= Min(unusable, supply->total / 100);
 }
 
-/* Without room for WAL, PostgreSQL refuses nothing: it reuses its segments, and then crashes. */
+/*
+ * Returns whether PostgreSQL would refuse writes: a volume with tables is full, or no transaction or
+ * multixact IDs are left.  A full volume of pg_wal does not count, because PostgreSQL then refuses
+ * nothing: it reuses its segments, and then crashes.
+ */
 bool
 room_rules_refuses_writes(const VolumeList *volumes, const IdsLeft *ids)
 {

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * room_rules.h
- *		Decides from measurements whether a volume, and a node, has room.
+ *		Decides from measurements whether a volume, and a node, has enough free space and inodes.
  *
- * Functions of their arguments alone.  docs/guide/monitoring.md has the limits for users.
+ * The functions depend on their arguments alone. docs/guide/monitoring.md lists the limits for users.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,18 +12,26 @@
 
 #include "shared/room_report.h"
 
-/* RAFT_ROOM_NONE takes so many samples in a row that sessions' files do not explain. */
+/*
+ * A full volume gets the level RAFT_ROOM_NONE only after this many samples in a row in which the
+ * sessions' files do not explain the lack.
+ */
 #define ROOM_SAMPLES_FOR_NONE		3
 
-/* And so many samples since those files last explained one. */
+/* RAFT_ROOM_NONE also requires this many samples since the sessions' files last explained a lack. */
 #define ROOM_SAMPLES_AFTER_TAKEN	10
 
-/* What is remembered of one supply from sample to sample.  All zero at first. */
+/*
+ * What is remembered from sample to sample of one supply, that is, of a volume's bytes or of its
+ * inodes.  Initialize it to zero.
+ */
 typedef struct SupplyPast
 {
 	RaftRoom	level;
-	int			unexplained;	/* samples in a row */
-	int			suspicion;		/* samples until RAFT_ROOM_NONE is possible */
+	int			unexplained;	/* samples in a row with a lack that sessions'
+								 * files do not explain */
+	int			suspicion;		/* samples that have to pass until
+								 * RAFT_ROOM_NONE is possible */
 } SupplyPast;
 
 typedef struct VolumePast
@@ -32,19 +40,28 @@ typedef struct VolumePast
 	SupplyPast	inodes;
 } VolumePast;
 
-/* Has the volume so little left that room_rules_judge() needs to know what sessions have taken? */
+/*
+ * Returns whether the volume is so full that the sessions' files on it have to be counted before
+ * room_rules_judge() is called.
+ */
 extern bool room_rules_is_short(const Volume *volume, const VolumePast *past, uint64 segment_size);
 
-/* Sets the volume's two levels, and adds this sample to its past. */
+/* Sets the volume's levels for bytes and for inodes, and records this sample in *past. */
 extern void room_rules_judge(Volume *volume, VolumePast *past, uint64 segment_size);
 
-/* The worse one of a volume's levels. */
+/* Returns the worse of the volume's levels for bytes and for inodes. */
 extern RaftRoom room_rules_volume_level(const Volume *volume);
 
-/* What the node tells its leader.  "has_reserve": its next member list has its room already. */
+/*
+ * Returns the level that a node with these volumes reports to its leader.  "has_reserve" says that the
+ * space for its next member list is already allocated.
+ */
 extern RaftRoom room_rules_node_level(const VolumeList *volumes, bool has_reserve);
 
-/* Would a primary with these volumes and IDs refuse writes? */
+/*
+ * Returns whether a primary with these volumes and remaining transaction and multixact IDs would
+ * refuse writes.
+ */
 extern bool room_rules_refuses_writes(const VolumeList *volumes, const IdsLeft *ids);
 
 #endif							/* PG_LEADER_ROOM_RULES_H */

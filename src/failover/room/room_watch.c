@@ -1,26 +1,28 @@
 /*-------------------------------------------------------------------------
  *
  * room_watch.c
- *		Watches what a server's writes use up: the space of its volumes, and IDs.
+ *		Watches what a server's writes use up: the space of its volumes, and transaction and multixact
+ *		IDs.
  *
- * The ticker of each node has a child, which lives as long as the ticker does, and takes a sample
- * of the volumes whenever it is asked (volumes.c).  Even that can hang, as on NFS, so the ticker
- * never waits for the answer.  room_rules.c gives each volume a level:
+ * The ticker of each node has a child, which lives as long as the ticker does, and takes a sample of
+ * the volumes whenever it is asked (volumes.c).  Even that can hang, as on NFS, so the ticker never
+ * waits for the answer. room_rules.c gives each volume a level:
  *
- *	RAFT_ROOM_LOW	a warning, and no more
- *	RAFT_ROOM_TAKEN	no room, but there would be without the files of the server's own sessions
- *					(session_files.c).  Any role can cause that, on any node, so a primary stays.
- *					A lack also has this level for the few samples that it takes to rule that out.
- *	RAFT_ROOM_NONE	no room, through the host's fault or the size of the database
+ *	RAFT_ROOM_LOW		only a warning
+ *	RAFT_ROOM_TAKEN		no room, but there would be without the files of the server's own sessions
+ *						(session_files.c).  Any role can cause that, on any node, so a primary stays.
+ *						Any other lack also has this level for the few samples that it takes to rule
+ *						out the sessions.
+ *	RAFT_ROOM_NONE		no room, through the host's fault or the size of the database
  *
- * The worst level travels to the leader in each acknowledgement.  A standby without room is not
- * ready for a failover (report/availability.c), and no switchover goes to it.  Whether a primary
- * gives way is decided along with its other faults (pipeline/health_watch.c).
+ * The worst level is sent to the leader in each acknowledgement.  A standby without room is not ready
+ * for a failover (report/availability.c), and no switchover goes to it.  Whether a primary without
+ * room resigns is decided along with its other faults (pipeline/health_watch.c).
  *
  * On a primary, the ticker also reads how many IDs are left (ids_left.h).  While these or the space
- * for tables are used up, PostgreSQL refuses writes although pg_leader lets them pass, and
- * "takes_writes" and the history say so.  The server remains the primary for all who look for
- * that, such as a load balancer, because the repair has to be made there.
+ * for tables are used up, PostgreSQL refuses writes although pg_leader permits them, and
+ * "takes_writes" and the history say so.  The server is still presented as the primary, for example to
+ * a load balancer, because the repair has to be made there.
  *
  * All results are published, and report/shortage.c puts them into words.
  *
@@ -41,27 +43,35 @@
 #include "storage/ipc.h"
 #include "utils/memutils.h"
 
-/* Between samples while all volumes have enough room, and otherwise. */
+/* The interval between samples while all volumes have enough room, and the interval otherwise. */
 #define CALM_INTERVAL_NS	(2 * CLOCK_NS_PER_S)
 #define SHORT_INTERVAL_NS	CLOCK_NS_PER_S
 
-/* Every transaction needs the locks of the IDs, so a busy ticker does not take them at each turn. */
+/*
+ * The remaining IDs are read at most once in this time, even if the ticker is busy.  Reading takes
+ * locks that every writing transaction needs.
+ */
 #define IDS_INTERVAL_NS		(100 * CLOCK_NS_PER_MS)
 
-/* After so many intervals without an answer, the last sample is too old to be believed. */
+/* If the child has not answered for this many intervals, the last sample is discarded as too old. */
 #define OVERDUE_INTERVALS	10
 
 static Job	job;
 static uint64 due_ns = 0;
-static uint64 asked_ns = 0;		/* for the sample that is awaited; 0: none is */
+static uint64 asked_ns = 0;		/* when the awaited sample was requested; 0:
+								 * none is awaited */
 static int	waited_intervals = 0;
 
-/* When each was last found to allow writes; 0: never. */
+/* When the free space, and the remaining IDs, were last found sufficient for writes; 0: never. */
 static uint64 had_space_ns = 0;
 static uint64 had_ids_ns = 0;
 
 static uint64 accepted_until_ns = PG_UINT64_MAX;
 
+/*
+ * The main function of the child: measures the volumes and sends the result, each time that the ticker
+ * sends a byte.
+ */
 static void
 run_child(int socket, const void *argument)
 {
@@ -79,13 +89,21 @@ run_child(int socket, const void *argument)
 	}
 }
 
+/*
+ * The ticker's exit callback: ends and reaps the child, without waiting for one whose answer is
+ * overdue.
+ */
 static void
 end_child(int code, Datum argument)
 {
 	job_end(&job, waited_intervals > 0 ? asked_ns : clock_now_ns());
 }
 
-/* If no child can be started, the sample becomes overdue, and a finding says so. */
+/*
+ * Asks the child for a new sample, and first starts the child if necessary.  If the last request is
+ * still unanswered, it only counts another interval of waiting.  A failure to start the child needs no
+ * handling: the sample becomes overdue, and a finding reports that.
+ */
 static void
 ask_child(uint64 now_ns)
 {
@@ -104,6 +122,10 @@ ask_child(uint64 now_ns)
 		asked_ns = now_ns;
 }
 
+/*
+ * Copies the child's sample to *room if it has arrived.  If a volume is short of room, the next sample
+ * is taken sooner.
+ */
 static void
 take_answer(RoomReport *room)
 {
@@ -125,6 +147,10 @@ take_answer(RoomReport *room)
 	waited_intervals = 0;
 }
 
+/*
+ * Updates *ids with the numbers of remaining IDs, at most once in IDS_INTERVAL_NS, and notes the time
+ * if they allow writes.
+ */
 static void
 read_ids(IdsLeft *ids, uint64 now_ns)
 {
@@ -139,8 +165,9 @@ read_ids(IdsLeft *ids, uint64 now_ns)
 }
 
 /*
- * The refusal began at some time after the last look that found none.  The earliest such time
- * counts, so that the history never gives too short a time without writes.
+ * Updates accepted_until_ns, the time until which PostgreSQL could accept writes.  If it refuses them
+ * now, that began at some time after the last measurement that was good.  The earliest possible time
+ * is used, so that the history never understates the time without writes.
  */
 static void
 judge_writes(const RoomReport *room)
@@ -151,7 +178,10 @@ judge_writes(const RoomReport *room)
 		accepted_until_ns = PG_UINT64_MAX;
 }
 
-/* A role can make the level change at each sample, so a worse one is logged once a minute at most. */
+/*
+ * Logs a change of the node's level of free space.  A user can make the level change with each sample,
+ * so each level of shortage is logged at most once a minute.
+ */
 static void
 log_level(const RoomReport *room, RaftRoom level, uint64 now_ns)
 {
@@ -213,7 +243,11 @@ room_watch_accepted_until_ns(void)
 	return accepted_until_ns;
 }
 
-/* The IDs are read afresh if possible, as a promotion may have ended since the ticker's last turn. */
+/*
+ * Returns whether PostgreSQL refuses writes for lack of space or of IDs.  The space is taken from the
+ * ticker's last sample.  The IDs are read afresh if possible, because a promotion may have finished
+ * since the ticker last read them.
+ */
 bool
 room_watch_refuses_writes(void)
 {

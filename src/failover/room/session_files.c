@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * session_files.c
- *		Counts the files that this server's sessions have made, and that no standby has.
+ *		Counts the files that this server's sessions have created, and that no standby has.
  *
- * Their names are those of the chapter "Database File Layout" in PostgreSQL's manual.  A file or
- * directory that cannot be read has just been removed, and is left out.
+ * The files are recognized by the names in the chapter "Database File Layout" of PostgreSQL's manual.
+ * A file or directory that cannot be read is assumed to have just been removed, and is left out.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,7 +31,10 @@ typedef struct FileCount
 	Volume	   *volume;
 } FileCount;
 
-/* Sessions fill these by NOTIFY, by subtransactions, by exporting snapshots, and so on. */
+/*
+ * Further directories whose contents sessions create, by NOTIFY, subtransactions, exported snapshots
+ * and so on.
+ */
 static const char *const other_directories[] = {
 	"pg_dynshmem", "pg_notify", "pg_serial", "pg_snapshots", "pg_stat_tmp", "pg_subtrans"
 };
@@ -56,6 +59,10 @@ list_names(const char *path)
 	return names;
 }
 
+/*
+ * Adds one file's allocated size and its inode to the volume's totals for "kind", if the file is on
+ * the volume's device.
+ */
 static void
 count_status(const FileCount *count, const struct stat *status, SessionFileKind kind)
 {
@@ -104,7 +111,11 @@ compare_numbers(const void *one, const void *other)
 	return (first > second) - (first < second);
 }
 
-/* The files of a temporary relation begin with "t", and an unlogged one has an initialization fork. */
+/*
+ * Counts the files of temporary and unlogged relations in one database's directory.  The files of a
+ * temporary relation begin with "t" and a digit.  An unlogged relation is recognized by its
+ * initialization fork; that fork itself is replicated, and so is not counted.
+ */
 static void
 count_database(const FileCount *count, const char *directory)
 {
@@ -135,6 +146,10 @@ count_database(const FileCount *count, const char *directory)
 	list_free_deep(names);
 }
 
+/*
+ * Counts the temporary files, and the temporary and unlogged relations of all databases, in a
+ * tablespace's directory.
+ */
 static void
 count_tablespace(const FileCount *count, const char *directory)
 {
@@ -148,7 +163,10 @@ count_tablespace(const FileCount *count, const char *directory)
 	}
 }
 
-/* Logical decoding spills large transactions into the directory of its slot. */
+/*
+ * Counts the spill files in a replication slot's directory, into which logical decoding writes large
+ * transactions.
+ */
 static void
 count_spilled(const FileCount *count, const char *directory)
 {
@@ -161,7 +179,10 @@ count_spilled(const FileCount *count, const char *directory)
 	}
 }
 
-/* To remove older logs is the host's job. */
+/*
+ * Counts a file of the server log, if it was written within the last day.  Older logs are not blamed
+ * on sessions, because removing them is the host's job.
+ */
 static void
 count_log_file(const FileCount *count, const char *path)
 {
@@ -172,8 +193,9 @@ count_log_file(const FileCount *count, const char *path)
 }
 
 /*
- * Any session can write to the server log at will.  That is the postmaster's standard error, or else the files of the
- * logging collector, which are told from others in its directory by the fixed beginning of their names.
+ * Counts the server log, since any session can write to it at will.  The log is the postmaster's
+ * standard error, and the files of the logging collector.  Those are told from other files in
+ * log_directory by the fixed beginning of log_filename.
  */
 static void
 count_log(const FileCount *count)

@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * session_files.h
- *		Counts the files that this server's sessions have made, and that no standby has.
+ *		Counts the files that this server's sessions have created, and that no standby has.
  *
- * Reads directories, and so may take long: it runs in the child of volumes.h.
+ * This reads directories, and so may take long.  It runs in the ticker's child that measures the
+ * volumes (volumes.h).
  *
  *-------------------------------------------------------------------------
  */
@@ -14,7 +15,10 @@
 
 #include "shared/room_report.h"
 
-/* Adds those on that device to the volume's "taken".  The data directory is the current one. */
+/*
+ * Adds the size and the number of the sessions' files on that device to the volume's "taken" fields.
+ * The current directory has to be the data directory.
+ */
 extern void session_files_count(dev_t device, Volume *volume);
 
 #endif							/* PG_LEADER_SESSION_FILES_H */

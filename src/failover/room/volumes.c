@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * volumes.c
- *		Finds the volumes of the server's directories, and measures their room.
+ *		Finds the volumes that hold the server's directories, and measures their free space and
+ *		inodes.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,17 +28,20 @@ typedef struct KnownVolume
 	VolumePast	past;
 
 	/*
-	 * Of the present sample; "volume.uses" is 0 until a directory is found on
-	 * it.
+	 * These belong to the current sample.  "volume.uses" is 0 until one of
+	 * the server's directories is found on the volume.
 	 */
 	const char *path;
 	Volume		volume;
 } KnownVolume;
 
-/* In TopMemoryContext. */
+/* The KnownVolumes, which are kept from sample to sample in TopMemoryContext. */
 static List *known_volumes = NIL;
 
-/* On ZFS, the size of a volume changes a little from one moment to the next. */
+/*
+ * Returns whether "space" shows the same total size as the volume, within 1%. The tolerance is for
+ * ZFS, where the size of a volume changes a little from one moment to the next.
+ */
 static bool
 has_size(const Volume *volume, const struct statvfs *space)
 {
@@ -46,6 +50,7 @@ has_size(const Volume *volume, const struct statvfs *space)
 	return Max(total, volume->bytes.total) - Min(total, volume->bytes.total) <= total / 100;
 }
 
+/* Returns the known volume for a directory's device and size, and creates an entry if there is none. */
 static KnownVolume *
 find_volume(dev_t device, const struct statvfs *space)
 {
@@ -53,7 +58,11 @@ find_volume(dev_t device, const struct statvfs *space)
 	KnownVolume *known;
 	ListCell   *cell;
 
-	/* Directories of one device that have quotas of their own differ in size. */
+	/*
+	 * The size has to match as well, because directories on one device that
+	 * have quotas of their own count as different volumes.  They differ in
+	 * the size that statvfs() reports.
+	 */
 	foreach(cell, known_volumes)
 	{
 		known = lfirst(cell);
@@ -69,7 +78,10 @@ find_volume(dev_t device, const struct statvfs *space)
 	return known;
 }
 
-/* Of several looks within one sample, the one with the most room counts. */
+/*
+ * Stores a result of statvfs() in the volume.  If it is called several times within one sample, the
+ * largest free amounts are kept.
+ */
 static void
 note_space(Volume *volume, const struct statvfs *space)
 {
@@ -79,7 +91,11 @@ note_space(Volume *volume, const struct statvfs *space)
 	volume->inodes.free = Max(volume->inodes.free, space->f_favail);
 }
 
-/* A directory that is missing or broken has no room to measure; the disk probe judges it. */
+/*
+ * Records that a directory with that use is on its volume, and measures the volume if this is the
+ * first such directory in this sample.  A missing or broken directory is skipped; the disk probe
+ * reports it.
+ */
 static void
 add_directory(const char *path, uint8 use, Oid tablespace)
 {
@@ -116,6 +132,10 @@ add_tablespaces(void)
 	closedir(directory);
 }
 
+/*
+ * Sets a volume's levels, for which it first counts the sessions' files if the volume is nearly full.
+ * It also sets the directory by which messages name the volume.
+ */
 static void
 judge_volume(KnownVolume *known)
 {
@@ -125,7 +145,10 @@ judge_volume(KnownVolume *known)
 
 	if (room_rules_is_short(volume, &known->past, wal_segment_size))
 	{
-		/* What was removed before it could be counted is free afterwards. */
+		/*
+		 * Measure again after counting.  A file that was removed before it
+		 * could be counted then shows as free space.
+		 */
 		session_files_count(known->device, volume);
 		if (statvfs(known->path, &space) == 0)
 			note_space(volume, &space);
@@ -136,7 +159,10 @@ judge_volume(KnownVolume *known)
 			resolved : known->path, sizeof(volume->directory));
 }
 
-/* In a full list, the volume replaces the last one that has more room. */
+/*
+ * Appends a volume to the list.  If the list is full, the volume replaces the last of those with the
+ * best level, provided that its own level is worse.
+ */
 static void
 report_volume(VolumeList *list, const Volume *volume)
 {

@@ -1,10 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * volumes.h
- *		Finds the volumes of the server's directories, and measures their room.
+ *		Finds the volumes that hold the server's directories, and measures their free space and
+ *		inodes.
  *
- * Any of this may wait for a disk, so it runs in a child of the ticker; see room_watch.c.
- * It writes nothing.
+ * Any of this may block on a disk, so it runs in a child of the ticker; see room_watch.c.  It writes
+ * nothing.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,8 +15,9 @@
 #include "shared/room_report.h"
 
 /*
- * Takes one sample.  The levels also depend on this process's former calls.  Allocates in the
- * current memory context, which the caller may reset afterwards.
+ * Measures all volumes once, and fills in *list with their sizes and levels.  The levels also depend
+ * on the previous calls in this process.  It allocates in the current memory context, which the caller
+ * may reset afterwards.
  */
 extern void volumes_measure(VolumeList *list);
 
