@@ -3,10 +3,10 @@
  * config_check.c
  *		Verifies a shared configuration without touching the running server.
  *
- * PostgreSQL is the judge wherever it can be: its own checks of each value, and then a trial start
- * with all of a node's files (bin/server/trial.h).  A value that fails in a trial, after a reload or at a
- * start needs no rule here; see config_sync.c.  The rules are only for harm that cannot be taken back, or
- * that shows too late for that, and each says which.
+ * Wherever possible, PostgreSQL itself does the checking: first its own checks of each value, and then
+ * a *trial start* with all of a node's files (bin/server/trial.h).  A value that fails in a trial,
+ * after a reload or at a start needs no rule here; see config_sync.c.  The rules here are only for
+ * harm that cannot be undone, or that shows too late for that, and each rule says which.
  *
  *-------------------------------------------------------------------------
  */
@@ -35,33 +35,48 @@
 
 #define TRIAL_TIMEOUT_S			30
 
-/* Clients that come after a good start must leave some for the nodes and for pg_leaderctl. */
+/*
+ * max_connections has to leave this many unreserved connections.  With fewer, a start could succeed,
+ * and clients could then take the connections that the nodes and pg_leaderctl need.
+ */
 #define LEAST_OPEN_CONNECTIONS	5
 
-/* The rest is for the processes and the kernel. */
+/*
+ * Shared memory may take at most this percentage of the usable memory.  The rest is for the processes
+ * and the kernel.
+ */
 #define MOST_MEMORY_PERCENT		90
 #define BYTES_PER_MB			(INT64CONST(1024) * 1024)
 
-/* Ends SHARED_TRIAL_VARIABLE if the running server has such rules already. */
+/*
+ * This is appended to the value of SHARED_TRIAL_VARIABLE if the running server already has hostssl
+ * rules while ssl is off.  The trial start then does not refuse that combination.
+ */
 #define HAS_DEAD_RULES			" hostssl without ssl"
 
 #define NAME_CHARACTERS			"abcdefghijklmnopqrstuvwxyz_0123456789"
 
+/*
+ * Patterns for the settings that cannot be shared, because they describe one node or pg_leader manages
+ * them.
+ */
 static const char *const per_node[] = {
 	PER_NODE_SETTINGS, "primary_conninfo", "promote_trigger_file", "unix_socket_*", "pg_leader.allow_discard",
 	"pg_leader.allow_unauthenticated", "pg_leader.cluster_name", NULL
 };
 
 /*
- * allow_alter_system forbids the change that would take it back.  With client_encoding, and with the
- * developer options, wrong data may be stored.  recovery_end_command first runs at a promotion, and
- * can make each one fail.
+ * Settings that cannot be shared, because their harm could not be undone. allow_alter_system forbids
+ * the very change that would revert it.  With client_encoding, as with the developer options, wrong
+ * data may be stored. recovery_end_command first runs at a promotion, and can make every promotion
+ * fail.
  */
 static const char *const irrevocable[] = {"allow_alter_system", "client_encoding", "recovery_end_command", NULL};
 
 /*
- * Below these values, elections, streams or sessions fail only now and then.  So a change would pass each
- * trial, and later break the commit that is to undo it.  In the setting's own unit; 0 turns a limit off.
+ * The least values that may be shared for some settings, in each setting's own unit. 0, which turns a
+ * limit off, is allowed too.  With lower values, elections, streams or sessions fail only now and
+ * then.  So such a change would pass each trial, and later break the commit that is to undo it.
  */
 static const struct
 {
@@ -99,7 +114,11 @@ matches_any(const char *name, const char *const *patterns)
 	return *patterns != NULL;
 }
 
-/* A library that is not loaded yet may define it.  A configuration file allows only one dot. */
+/*
+ * Returns whether "name" has the form of another extension's setting, "prefix.name".  Such a name is
+ * accepted even if it is unknown, because a library that is not loaded yet may define it.  Only one
+ * dot is accepted, as in a configuration file.
+ */
 static bool
 is_of_other_extension(const char *name)
 {
@@ -109,7 +128,7 @@ is_of_other_extension(const char *name)
 		*dot == '.' && dot[1 + strspn(dot + 1, NAME_CHARACTERS)] == '\0';
 }
 
-/* For ereport(): where a setting that cannot be shared can be made instead. */
+/* For use within ereport(): adds a hint on where a setting that cannot be shared can be set instead. */
 static int
 hint_at_other_places(const SettingInfo *setting)
 {
@@ -121,6 +140,10 @@ hint_at_other_places(const SettingInfo *setting)
 		errhint("Set it on one node at a time.");
 }
 
+/*
+ * Raises an error if a setting of that name cannot be shared.  Only warns if it may belong to a
+ * library that is not loaded.
+ */
 static void
 check_name(const char *name, const SettingInfo *setting)
 {
@@ -160,14 +183,18 @@ check_floor(const char *name, const char *value, int number)
 	for (int i = 0; i < lengthof(floors); i++)
 	{
 		if (strcmp(name, floors[i].name) == 0 && number > 0 && number < floors[i].least)
-			refuse(name, value, psprintf("A value below %s could stop the cluster.  Is a unit missing?", floors[i].shown));
+			refuse(name, value, psprintf("A value below %s could stop the cluster.  Is a unit missing?",
+										 floors[i].shown));
 	}
 }
 
 /*
- * Why that is too little for what the cluster has now; or NULL.  A standby starts well with such a value.
- * Only after its promotion would it make logical slots useless, and its replay would fail only at the
- * next commit of a replication origin.
+ * Checks a value of wal_level, or of the limit on replication origins, against the slots and origins
+ * that exist now.  Returns a sentence that says why the value is too low, or NULL.
+ *
+ * A trial would not find this, since a standby starts well with such a value.  It would make the
+ * logical slots useless only after its promotion, and its replay would fail only at the next commit of
+ * a replication origin.
  */
 static const char *
 find_shortage(const char *name, const char *value)
@@ -181,12 +208,16 @@ find_shortage(const char *name, const char *value)
 
 	if (strcmp(name, COMPAT_ORIGIN_LIMIT) == 0)
 		needed = count_rows("SELECT FROM pg_replication_origin");
-	return needed > 0 && parse_int(value, &number, 0, NULL) && number < needed ? psprintf("This cluster needs at least %d.", needed) : NULL;
+	return needed > 0 && parse_int(value, &number, 0, NULL) && number < needed ?
+		psprintf("This cluster needs at least %d.", needed) : NULL;
 }
 
 /*
- * If a library before pg_leader failed to load, nobody would return to the former list.  Only Citus
- * insists on the first place.
+ * Returns a value of shared_preload_libraries with pg_leader moved to the front.  Raises an error if
+ * the list is invalid or lacks pg_leader.
+ *
+ * If a library before pg_leader failed to load, pg_leader would not run, and so could not return to
+ * the previous list.  Only Citus stays in front, because it insists on the first place.
  */
 static const char *
 order_libraries(const char *value)
@@ -253,15 +284,21 @@ config_check_reset(const char *name)
 }
 
 /* ----------
- * The trial, as the running server sees it
+ * The trial start, as the running server makes it
  * ----------
  */
 
-/* Keeps the words of postgres, which pg_leaderctl passes on as a detail, or else its own error. */
+/*
+ * Collects the reason for a failed trial start from one line of pg_leaderctl's output, without labels
+ * and hints.  A "detail" line has the message of postgres itself, and replaces pg_leaderctl's own
+ * error.
+ */
 static void
 take_line(Program *program, const char *line)
 {
-	static const char *const labels[] = {"pg_leaderctl: ", "error: ", "detail: ", "FATAL:  ", "LOG:  ", "DETAIL:  ", "CONTEXT:  "};
+	static const char *const labels[] = {
+		"pg_leaderctl: ", "error: ", "detail: ", "FATAL:  ", "LOG:  ", "DETAIL:  ", "CONTEXT:  "
+	};
 	StringInfo	reason = program->context;
 
 	if (fnmatch("pg_leaderctl: detail: *", line, 0) == 0)
@@ -275,7 +312,11 @@ take_line(Program *program, const char *line)
 		appendStringInfo(reason, "%s%s", reason->len > 0 ? "; " : "", line);
 }
 
-/* The text may hold passwords, so it gets no name in a file system.  Returns a descriptor, or -1. */
+/*
+ * Passes a text to the program as a file, and adds that file's path to its arguments.  The text may
+ * hold passwords, so the file is an anonymous one in memory.  Returns its descriptor, which the caller
+ * closes, or -1 on failure.
+ */
 static int
 pass_text(Program *program, const char *text)
 {
@@ -290,11 +331,15 @@ pass_text(Program *program, const char *text)
 	return fd;
 }
 
-/* PostgreSQL only logs that they cannot match, and refuses their clients. */
+/*
+ * Returns whether pg_hba.conf has hostssl rules while ssl is off.  PostgreSQL only logs that such
+ * rules cannot match, and then refuses their clients.
+ */
 static bool
 has_dead_rules(void)
 {
-	return strcmp(GetConfigOption("ssl", false, false), "off") == 0 && config_rules_has_type(config_files_read().hba, "hostssl");
+	return strcmp(GetConfigOption("ssl", false, false), "off") == 0 &&
+		config_rules_has_type(config_files_read().hba, "hostssl");
 }
 
 const char *
@@ -367,11 +412,14 @@ config_check_overridden(const ConfigFiles *files, List *names)
 }
 
 /* ----------
- * Within the trial
+ * Within the process of the trial start
  * ----------
  */
 
-/* The rest of the first line that begins with the label; empty if there is none. */
+/*
+ * Returns the rest of the first line of a file that begins with "label", or "" if there is no such
+ * line or file.
+ */
 static char *
 read_labeled(const char *path, const char *label)
 {
@@ -389,7 +437,10 @@ read_labeled(const char *path, const char *label)
 	return found != NULL ? found : pstrdup("");
 }
 
-/* That of the host, unless a control group, such as a container's, allows less. */
+/*
+ * Returns the memory in megabytes that the server can use: that of the host, unless a control group,
+ * such as a container's, allows less.
+ */
 static int64
 usable_memory_mb(void)
 {
@@ -417,8 +468,12 @@ number_of(const char *name)
 }
 
 /*
- * The size is known only at the exit.  Nothing is allocated: the running server holds the huge pages,
- * and the kernel might kill it to make room.
+ * An exit callback of the trial start: fails if the shared memory would not fit into this host's
+ * memory or huge pages.  Without huge pages, a size that the running server has already (present_mb)
+ * is always accepted.
+ *
+ * The size is known only at the exit.  It is compared, and not allocated, because the running server
+ * holds the huge pages, and the kernel might kill that server to make room.
  */
 static void
 check_memory(int code, Datum present_mb)
@@ -435,7 +490,11 @@ check_memory(int code, Datum present_mb)
 						(long long) needed_mb, is_huge ? "huge pages" : "shared memory", (long long) limit_mb)));
 }
 
-/* All libraries are loaded by the exit.  A start would only warn of what they reject. */
+/*
+ * An exit callback of the trial start: fails if another extension rejects the shared value of one of
+ * its settings.  All libraries are loaded by the time of the exit.  A real start would only warn of
+ * such a value.
+ */
 static void
 check_settings_of_libraries(int code, Datum argument)
 {
@@ -446,11 +505,16 @@ check_settings_of_libraries(int code, Datum argument)
 		const SharedSetting *setting = lfirst(cell);
 
 		if (is_of_other_extension(setting->name))
-			(void) set_config_option(setting->name, setting->value, PGC_POSTMASTER, PGC_S_FILE, GUC_ACTION_SET, false, FATAL, false);
+			(void) set_config_option(setting->name, setting->value, PGC_POSTMASTER, PGC_S_FILE,
+									 GUC_ACTION_SET, false, FATAL, false);
 	}
 }
 
-/* A server that does without its hook runner now may go on so. */
+/*
+ * An exit callback of the trial start: fails if max_worker_processes is too low for pg_leader and the
+ * other libraries.  One slot may be missing if the value is not lower than the running server's
+ * ("present"), since a server that now runs without its hook runner may continue to do so.
+ */
 static void
 check_worker_slots(int code, Datum present)
 {
@@ -472,10 +536,12 @@ config_check_trial(void)
 
 	if (present == NULL)
 		return;
-	if (MaxConnections - number_of("superuser_reserved_connections") - number_of("reserved_connections") < LEAST_OPEN_CONNECTIONS)
+	if (MaxConnections - number_of("superuser_reserved_connections") - number_of("reserved_connections") <
+		LEAST_OPEN_CONNECTIONS)
 		ereport(FATAL,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("max_connections must exceed the reserved connections by at least %d", LEAST_OPEN_CONNECTIONS)));
+				 errmsg("max_connections must exceed the reserved connections by at least %d",
+						LEAST_OPEN_CONNECTIONS)));
 	if (has_dead_rules() && strstr(present, HAS_DEAD_RULES) == NULL)
 		ereport(FATAL,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),

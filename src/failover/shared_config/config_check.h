@@ -10,20 +10,32 @@
 
 #include "failover/shared_config/config_files.h"
 
-/* Backend, connected to SPI.  They return what is to be stored, or ereport(ERROR). */
+/*
+ * config_check_setting() verifies that a setting may be shared with that value, and returns the value
+ * to be stored.  config_check_reset() verifies that the shared value may be removed.  Both raise an
+ * error if not.  They are for a backend that is connected to SPI.
+ */
 extern const char *config_check_setting(const char *name, const char *value);
 extern void config_check_reset(const char *name);
 
 /*
- * Backend, or child of a worker: why this server would not start with these files; NULL if it
- * would.  In that case, "includes" also makes its configuration include SHARED_CONFIG_FILE.
+ * Tests these files by a trial start, which is a run of "postgres -C".  Returns why this server would
+ * not start with them, or NULL if it would.  In that case, "includes" also makes the server's
+ * configuration include SHARED_CONFIG_FILE.  For a backend, or a child of a worker.
  */
 extern const char *config_check_files(const ConfigFiles *files, bool includes);
 
-/* Backend: the same if nothing overrode the shared values of the settings with these names. */
+/*
+ * Like config_check_files(), but tests what would happen if the shared values of the named settings
+ * were in force, although this node overrides them.  Returns NULL at once if it overrides none of
+ * them.  For a backend.
+ */
 extern const char *config_check_overridden(const ConfigFiles *files, List *names);
 
-/* In _PG_init().  It acts only in the "postgres -C" that the functions above have run. */
+/*
+ * Makes further checks within a trial start.  To be called from _PG_init(); it does nothing unless
+ * this process is the "postgres -C" that config_check_files() has started.
+ */
 extern void config_check_trial(void);
 
 #endif							/* PG_LEADER_CONFIG_CHECK_H */

@@ -1,18 +1,20 @@
 /*-------------------------------------------------------------------------
  *
  * config_files.c
- *		A node's files of the shared configuration, and its ways back to those that worked.
+ *		Installs a node's files of the shared configuration, and returns to earlier ones that have
+ *		worked.
  *
- * The server reads SHARED_CONFIG_FILE, and the lines between two marks in pg_hba.conf.  What
- * only holds for this host is in the state directory, where no base backup copies it:
+ * The server reads SHARED_CONFIG_FILE, and the lines between two marker comments in pg_hba.conf.  New
+ * files are *on probation* for as long as the previous ones may still be restored.  The files that
+ * apply only to this host are in the state directory, where no base backup copies them:
  *
- * 	config.former	the settings before a change; it exists while that is on probation
- * 	config.former_hba	pg_hba.conf before that change
- * 	config.started	the settings of the last start that was good
- * 	config.refused	a line with a reason, and the settings of the version that has failed
+ *	config.former		the settings before a change; it exists while the change is on probation
+ *	config.former_hba	pg_hba.conf before that change
+ *	config.started		the settings of the last start that was good
+ *	config.refused		a line with a reason, and the settings of the version that has failed
  *
- * Only one process at a time writes: the postmaster while it is alone, or the child of the
- * failover worker.  Backends read.
+ * Only one process at a time writes these files: the postmaster while it has no children, or the child
+ * of the failover worker.  Backends only read them.
  *
  *-------------------------------------------------------------------------
  */
@@ -38,11 +40,14 @@
 #define REFUSED_FILE	CONFIG_STORE_FILE("refused")
 
 #define VERSION_MARK	"# Version "
-#define HEADING			VERSION_MARK INT64_FORMAT " of the shared configuration.  Change it with \"pg_leaderctl config\".\n"
+#define HEADING			VERSION_MARK INT64_FORMAT " of the shared configuration.  " \
+	"Change it with \"pg_leaderctl config\".\n"
 
 #define START_REFUSAL	"the server did not start with it, and has returned to earlier values; see its log"
 
-/* Children of the postmaster inherit it. */
+/*
+ * The contents of SHARED_CONFIG_FILE when the postmaster started.  Its children inherit this variable.
+ */
 static const char *settings_at_start = "";
 
 /* ----------
@@ -50,7 +55,10 @@ static const char *settings_at_start = "";
  * ----------
  */
 
-/* Only for what config_files_set() has made.  Other lines are skipped. */
+/*
+ * Parses the text of a settings file into a list of SharedSetting.  It understands only lines in the
+ * form that config_files_set() writes, and skips all others.
+ */
 List *
 config_files_parse(const char *settings)
 {
@@ -93,7 +101,10 @@ compare_names(const ListCell *one, const ListCell *other)
 	return strcmp(((const SharedSetting *) lfirst(one))->name, ((const SharedSetting *) lfirst(other))->name);
 }
 
-/* The result is sorted and has no comments, so equal settings give equal texts. */
+/*
+ * Returns the text of a settings file with "name" set to "value", or removed if the value is NULL.
+ * The result is sorted and has no comments, so equal settings give equal texts.
+ */
 char *
 config_files_set(const char *settings, const char *name, const char *value)
 {
@@ -118,6 +129,7 @@ config_files_set(const char *settings, const char *name, const char *value)
 	return text.data;
 }
 
+/* Returns whether two settings files have the same values, whatever their order and comments. */
 static bool
 have_same_values(const char *one, const char *other)
 {
@@ -127,7 +139,8 @@ have_same_values(const char *one, const char *other)
 int64
 config_files_version(const char *settings)
 {
-	return strncmp(settings, VERSION_MARK, strlen(VERSION_MARK)) == 0 ? strtoll(settings + strlen(VERSION_MARK), NULL, 10) : 0;
+	return strncmp(settings, VERSION_MARK, strlen(VERSION_MARK)) == 0 ?
+		strtoll(settings + strlen(VERSION_MARK), NULL, 10) : 0;
 }
 
 /* ----------
@@ -155,8 +168,9 @@ config_files_compose(const SharedConfig *config)
 }
 
 /*
- * Rules and settings can depend on each other, as clientcert does on ssl_ca_file.  A start between
- * the two writes takes both back; see config_files_fall_back().
+ * Saves the current settings and pg_hba.conf for config_files_take_back(), and then writes the new
+ * ones.  The two can depend on each other, as a rule's clientcert does on ssl_ca_file.  If the server
+ * has to start between the two writes and cannot, both are restored; see config_files_fall_back().
  */
 void
 config_files_install(const ConfigFiles *files)
@@ -232,7 +246,11 @@ config_files_confirm_start(void)
 		config_store_write(STARTED_FILE, settings_at_start);
 }
 
-/* Those that only a start reads, or reads in earnest.  A library that has failed has defined none. */
+/*
+ * Returns whether a setting may be the reason for a failed start: it is read only at a start, or like
+ * the log's destination is put to use only then.  Unknown settings count too, because a library that
+ * has failed to load has defined none of its own.
+ */
 static bool
 is_for_start(const char *name)
 {
@@ -242,6 +260,7 @@ is_for_start(const char *name)
 		setting.is_about_log_destination;
 }
 
+/* Returns "settings" with each setting that may make a start fail reset to its value in "started". */
 static const char *
 with_values_for_start(const char *settings, const char *started)
 {
@@ -257,7 +276,10 @@ with_values_for_start(const char *settings, const char *started)
 	return settings;
 }
 
-/* The settings with which a start has failed, while earlier ones take their place; or NULL. */
+/*
+ * If earlier settings are in place because a start has failed, returns the settings of that failed
+ * start.  Otherwise returns NULL.
+ */
 static const char *
 read_failed_settings(void)
 {
@@ -273,8 +295,14 @@ has_fallen_back(void)
 }
 
 /*
- * The last start may be months ago, so the first attempt keeps what reloads have changed since.
- * If the second fails too, the shared configuration is not the cause, and is put back.
+ * After a failed start, puts the next earlier settings in place.  Returns false if none are left to
+ * try.
+ *
+ * A change that is on probation is reverted first.  Otherwise there are two attempts.  The first
+ * resets only the settings that are read at a start to their values at the last good start.  That
+ * start may be months ago, so it keeps what reloads have changed since.  The second resets all
+ * settings.  If that fails too, the shared configuration is not the cause, and the settings that first
+ * failed are put back.
  */
 static bool
 fall_back(void)
@@ -300,21 +328,32 @@ fall_back(void)
 		return false;
 	}
 
-	/* What an earlier attempt has written has no version. */
+	/*
+	 * Record the failure only for the original settings.  Those that an
+	 * earlier attempt has written have no version.
+	 */
 	if (config_files_version(present.settings) != 0)
 		config_files_refuse(&present, START_REFUSAL);
 	config_store_write(SHARED_CONFIG_FILE, have_same_values(next, present.settings) ? started : next);
 	return true;
 }
 
-/* Values that have arrived since the start have not failed, and may be the correction. */
+/*
+ * Handles a start that has been judged a failure, and returns whether the server has to restart.  If
+ * other values have arrived since the start, they are tried as they are: they have not failed, and may
+ * be the correction.  Otherwise it falls back to earlier values.
+ */
 bool
 config_files_give_up_start(void)
 {
 	return !have_same_values(config_store_read(SHARED_CONFIG_FILE), settings_at_start) || fall_back();
 }
 
-/* An error would end the postmaster, which may have other ways to go on. */
+/*
+ * Calls "function" and returns its result.  Returns false if there is no shared configuration, or if
+ * the function raises an error, which is then only logged.  An uncaught error would end the
+ * postmaster, which may have other ways to go on.
+ */
 static bool
 call_without_error(bool (*function) (void))
 {

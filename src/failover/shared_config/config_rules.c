@@ -1,16 +1,17 @@
 /*-------------------------------------------------------------------------
  *
  * config_rules.c
- *		A node's pg_hba.conf, while the rules for logins are shared.
+ *		Maintains a node's pg_hba.conf while the authentication rules are shared.
  *
- * Beside that file, pg_hba.conf.unshared has the node's rules from before the sharing.  The state directory has:
+ * Beside that file, pg_hba.conf.unshared has the node's rules from before the sharing.  The state
+ * directory has:
  *
- * 	config.hba		the last pg_hba.conf with the shared rules that has passed its probation
- * 	config.new_hba	a pg_hba.conf that the node has written since, and may have taken back
- * 	config.news		warnings that are not logged yet, each as lines with its message, detail and hint
- * 	config.edited.N	a pg_hba.conf in which the node has reverted an edit; it is never read again
+ *	config.hba			the last pg_hba.conf with the shared rules that has passed its probation
+ *	config.new_hba		a pg_hba.conf that the node has written since, and may have reverted
+ *	config.news			warnings that are not logged yet, each as lines with its message, detail and hint
+ *	config.edited.N		a pg_hba.conf in which the node has reverted an edit; it is only for the operator
  *
- * A rule may hold a password, so a message shows it only by hba_rules_show().
+ * A rule may hold a password, so a message shows a rule only through hba_rules_show().
  *
  *-------------------------------------------------------------------------
  */
@@ -34,11 +35,18 @@
 #define EDITED_FILE(n)	psprintf("%s/" STATE_EDITED_PREFIX "%d", guc_state_directory, (n))
 #define UNSHARED_FILE	psprintf("%s.unshared", HbaFileName)
 
-/* Of a file that has been replaced as a whole, the copy tells more than a list would. */
+/*
+ * Limits on the list of changed rules in a message.  If the whole file has been replaced, the saved
+ * copy is more useful than a long list.
+ */
 #define MOST_CHANGES_SHOWN	20
 #define LONGEST_DETAIL		4000
 
-/* Only a role that primary_conninfo names has rules of its own.  libpq's default is the administrator's role. */
+/*
+ * Returns the role as which the nodes log in to each other, if primary_conninfo names one, and
+ * otherwise "".  Only such a role has rules of its own in pg_hba.conf.  Without one, libpq's default
+ * applies, which is the administrator's role.
+ */
 static const char *
 role_of_nodes(void)
 {
@@ -53,7 +61,12 @@ are_equal(const char *one, const char *other)
 	return one != NULL && other != NULL && strcmp(one, other) == 0;
 }
 
-/* What the node itself has written must not pass for an edit, however far the probation has come. */
+/*
+ * Collects what hba_sharing.h needs to know of this node: its current pg_hba.conf, the last one that
+ * it has written itself, and the nodes' role.  A file that the node has written recently is taken as
+ * the last one even if its probation is not finished, so that the node's own change is never mistaken
+ * for an operator's edit.
+ */
 static HbaNode
 this_node(const char *present)
 {
@@ -134,7 +147,10 @@ config_rules_compose(const char *present, const char *shared)
  * ----------
  */
 
-/* In ASCII, as the file has no encoding.  Empty if there are no changes. */
+/*
+ * Returns a list of changes of pg_hba.conf as text for a message, or "" if there are none.  Bytes
+ * outside ASCII become question marks, because the file has no defined encoding.
+ */
 static const char *
 describe(const HbaChange *changes)
 {
@@ -163,7 +179,11 @@ warn_of_changes(const char *present, const char *future)
 				(errmsg("with this change, pg_hba.conf %s", changes)));
 }
 
-/* The probation would find these mistakes too, but only after clients had been refused. */
+/*
+ * Raises an error if the new shared rules are empty, or would remove all access through Unix-domain
+ * sockets.  The logins that are tried after the reload would find these mistakes too, but only after
+ * clients had been refused.
+ */
 static void
 check_completeness(const char *shared, const char *present, const char *future)
 {
@@ -179,6 +199,10 @@ check_completeness(const char *shared, const char *present, const char *future)
 				 errhint("It replaces all rules.  Begin with those that \"pg_leaderctl config hba\" prints.")));
 }
 
+/*
+ * Returns whether the proposed file "hba" has a rule for the nodes' role that this node's current file
+ * lacks.
+ */
 static bool
 has_foreign_rule_of_nodes(const char *hba, const char *present, const char *role)
 {
@@ -220,7 +244,11 @@ config_rules_check(const char *hba, bool check_only)
  * ----------
  */
 
-/* A tool that writes the same file again and again makes only one copy. */
+/*
+ * Saves an edited pg_hba.conf under the first free number in the state directory, and returns the
+ * copy's path.  An existing copy with the same contents is reused, so a tool that writes the same file
+ * again and again causes only one copy.
+ */
 static const char *
 keep_edited(const char *present)
 {
@@ -240,7 +268,10 @@ has_any_loss(const HbaChange *changes)
 	return changes != NULL;
 }
 
-/* They go through a file, so that they outlast a child that is killed after it has replaced pg_hba.conf. */
+/*
+ * Queues a warning for the server log, with the changed rules as its detail.  The queue is a file, so
+ * that the warning survives if this child is killed after it has replaced pg_hba.conf.
+ */
 static void
 leave_news(const char *message, const HbaChange *changes, const char *hint)
 {
@@ -276,7 +307,10 @@ config_rules_log_news(char *news)
 	}
 }
 
-/* The file begins to have shared rules, or ceases to. */
+/*
+ * Queues a warning if the rules in pg_hba.conf change because the sharing begins ("is_first") or ends.
+ * The warning names a copy of the previous file.
+ */
 static void
 note_transition(const HbaNode *node, const char *future, bool is_first)
 {
@@ -290,7 +324,12 @@ note_transition(const HbaNode *node, const char *future, bool is_first)
 							is_first ? UNSHARED_FILE : keep_edited(node->present)));
 }
 
-/* A node that has just joined knows no last file, and takes what is between the marks for an earlier version. */
+/*
+ * If replacing pg_hba.conf by "future" would revert an operator's edit, keeps a copy of the file and
+ * queues a warning.  Edits are found by comparing with the last file that the node has written.  A
+ * node that has just joined has no such file, and takes the shared rules that it finds for an earlier
+ * version, not for an edit.
+ */
 static void
 note_reversal(const HbaNode *node, const char *future)
 {
@@ -320,8 +359,8 @@ config_rules_save(const char *present, const char *future)
 		note_transition(&node, future, will_be_marked);
 
 	/*
-	 * If the new file is taken back, this is the one to which the node
-	 * returns.
+	 * Save the last good file now, since the node returns to it if the new
+	 * file is reverted.
 	 */
 	if (!config_store_is_on_probation())
 		config_store_write(LAST_FILE, node.last[0] != '\0' ? node.last : NULL);
@@ -348,7 +387,11 @@ config_rules_remember(const ConfigFiles *files)
 	config_store_write(NEW_FILE, NULL);
 }
 
-/* Any other edit waits for the next fetch, which tries the file before it writes it. */
+/*
+ * Restores the shared rules from the last good pg_hba.conf if a tool has replaced or reordered the
+ * file, and that affects the rules for the nodes' own role.  Returns whether it has rewritten the
+ * file.  Any other edit is left for the next fetch, which tests the file before it writes it.
+ */
 bool
 config_rules_repair(void)
 {

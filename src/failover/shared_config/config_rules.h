@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * config_rules.h
- *		A node's pg_hba.conf, while the rules for logins are shared.
+ *		Maintains a node's pg_hba.conf while the authentication rules are shared.
  *
- * common/hba_sharing.h says what the file becomes.  These functions add the node's files, and its log.
+ * common/hba_sharing.h computes the new contents of the file.  These functions add the handling of the
+ * node's files, and the messages for its log.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,41 +14,63 @@
 #include "failover/shared_config/config_store.h"
 
 /*
- * Backend.  Returns the lines of a pg_hba.conf that can be shared, or raises an error.  NULL stands for the end of the
- * sharing.  Warnings tell what else would change on this node.  pg_leaderctl shows those of a call with "check_only",
- * so that call leaves out what the program finds by itself.
+ * Checks a proposed pg_hba.conf, and returns those of its lines that can be shared, or raises an
+ * error.  If "hba" is NULL, the proposal is to stop sharing rules, and the result is NULL.
+ *
+ * Warnings report what else would change on this node.  pg_leaderctl shows the warnings of a call with
+ * "check_only", so that call leaves out those that pg_leaderctl finds by itself.  For backends.
  */
 extern const char *config_rules_check(const char *hba, bool check_only);
 
-/* The shared rules that the node's file has; NULL if it has none. */
+/* Returns the shared rules in the text of this node's pg_hba.conf, or NULL if it has none. */
 extern const char *config_rules_find_shared(const char *hba);
 
-/* The number of the line after which they begin; 0 if there are none. */
+/*
+ * Returns the number of the line of pg_hba.conf after which the shared rules begin, or 0 if there are
+ * none.
+ */
 extern int	config_rules_offset(const char *hba);
 
-/* Has the operator put rules before the shared ones? */
+/*
+ * Returns whether the operator has put rules of this node's own before the shared ones in pg_hba.conf.
+ */
 extern bool config_rules_has_own(const char *hba);
 
-/* Does a line begin with a word that matches the pattern? */
+/* Returns whether pg_hba.conf has a line whose first word matches the fnmatch() pattern. */
 extern bool config_rules_has_type(const char *hba, const char *pattern);
 
-/* The node's file as it would be with those shared rules; NULL stands for none. */
+/*
+ * Returns this node's pg_hba.conf, now "present", as it would be with those shared rules.  If "shared"
+ * is NULL, it returns the file as it would be after the end of the sharing.
+ */
 extern char *config_rules_compose(const char *present, const char *shared);
 
-/* Before the file is replaced: keeps a copy if anything of the operator's would be lost, and leaves news of that. */
+/*
+ * To be called before pg_hba.conf is replaced by "future".  If any of the operator's lines would be
+ * lost, it keeps a copy of the file, and queues a warning for the log.
+ */
 extern void config_rules_save(const char *present, const char *future);
 
-/* Likewise, before a file on probation is taken back. */
+/*
+ * To be called before pg_hba.conf is restored to "former" at the end of a failed probation.  If the
+ * operator has edited the file meanwhile, it keeps a copy, and queues a warning for the log.
+ */
 extern void config_rules_save_edit(const char *present, const char *former);
 
-/* The child of the failover worker has no log.  It takes the news, and the worker logs them. */
+/*
+ * The failover worker's child cannot write to the server log.  So it fetches the queued warnings into
+ * a buffer of this size with config_rules_take_news(), and the worker logs them with
+ * config_rules_log_news().
+ */
 #define CONFIG_RULES_NEWS_SIZE	16384
 extern void config_rules_take_news(char *news);
 extern void config_rules_log_news(char *news);
 
 /*
- * If a tool replaces or sorts pg_hba.conf, the node may lose the login by which it would fetch the rules.  The
- * second then puts back those that the first has seen, and returns true.  NULL: nothing is shared.
+ * If a tool replaces or sorts pg_hba.conf, the node may lose the very login by which it would fetch
+ * the shared rules again.  So config_rules_remember() saves the last good file; pass NULL if nothing
+ * is shared.  config_rules_repair() restores the shared rules from that file if the login is affected,
+ * and returns whether it has done so.
  */
 extern void config_rules_remember(const ConfigFiles *files);
 extern bool config_rules_repair(void);

@@ -3,10 +3,10 @@
  * config_session.c
  *		Tries new shared values in one session, before any client gets them.
  *
- * A trial start sees nothing of what a value does to sessions, and neither do the sessions of the nodes
- * and of pg_leaderctl, which override many settings.  So the node logs in at its own server with all new
- * values that a session can choose, whether or not the node overrides them, and does what any client
- * does.  The values are in the startup packet, which no log shows.
+ * A trial start does not show what a value does to sessions.  Neither do the sessions of the nodes and
+ * of pg_leaderctl, which override many settings.  So the node logs in to its own server with all new
+ * values that a session can set, whether or not the node overrides them, and does what any client
+ * does.  The values are passed in the startup packet, which no log shows.
  *
  *-------------------------------------------------------------------------
  */
@@ -26,13 +26,19 @@
 
 #define ANSWER_LIMIT_NS		(5 * CLOCK_NS_PER_S)
 
-/* A busy host can make a session miss a tight but usable time limit. */
+/*
+ * The test session is tried this many times, because on a busy host it can miss a time limit that is
+ * tight but usable.
+ */
 #define ATTEMPTS			3
 
-/* A client that takes this long has to be served.  A bare "60", meant as seconds, does not allow for that. */
+/*
+ * The test session pauses for this long, and the new timeouts have to allow that.  This catches a
+ * timeout of "60" that was meant as seconds, but is read as milliseconds.
+ */
 #define PAUSE_MS			60
 
-/* A startup packet has at most 10000 bytes. */
+/* Longer values are not tested, because a startup packet has at most 10000 bytes. */
 #define LONGEST_VALUE		500
 
 #define SCHEMA_QUERY \
@@ -41,10 +47,12 @@
 
 typedef struct SessionPlan
 {
-	const char *options;		/* of the startup packet */
-	bool		takes_time;		/* one of the values is a time */
+	const char *options;		/* the "options" of the startup packet */
+	bool		takes_time;		/* one of the values is a duration, so the
+								 * session has to pause */
 } SessionPlan;
 
+/* Builds the options of the test session from the changed settings that any session may set. */
 static SessionPlan
 make_plan(const ConfigFiles *files)
 {
@@ -72,7 +80,10 @@ make_plan(const ConfigFiles *files)
 	return plan;
 }
 
-/* The client is idle outside of a transaction and within one, and then waits for a query. */
+/*
+ * Spends PAUSE_MS in each state that a timeout may limit: idle outside of a transaction, idle within
+ * one, and running a query.
+ */
 static void
 take_time(Client *client)
 {
@@ -90,8 +101,10 @@ shows(Client *client, const char *name, const char *value)
 }
 
 /*
- * It reads a view that the administrator needs.  Each node may get the other role, and no node that has
- * that role need be there to try the values.
+ * Does the work of the test session, and leaves any failure in client->error.  The session reads
+ * pg_leader_status, which the administrator needs.  It also rejects defaults that would break only a
+ * primary or only a standby: each node may get the other role, and there may be no node in that role
+ * to try the values now.
  */
 static void
 work(Client *client, const SessionPlan *plan)
@@ -107,8 +120,12 @@ work(Client *client, const SessionPlan *plan)
 }
 
 /*
- * Returns the error of a session that has started.  Logins are judged by the probation (config_sync.c).
- * If the node's own default were read-only, every session would fail, and nothing could be found out.
+ * Runs one test session on this server, as a walsender if "is_walsender".  Returns its error, or NULL,
+ * and sets *has_started to whether the login has succeeded.  Callers ignore a failed login, since
+ * logins are tested after the reload (config_sync.c).
+ *
+ * The session turns default_transaction_read_only off before it applies the new values.  If the node's
+ * own default were read-only, every test would otherwise fail, and nothing could be found out.
  */
 static const char *
 try_session_as(const SessionPlan *plan, bool is_walsender, bool *has_started)
@@ -141,7 +158,11 @@ try_session_as(const SessionPlan *plan, bool is_walsender, bool *has_started)
 	return client->error;
 }
 
-/* A full server still admits a walsender, which can run SQL.  The nodes fetch changes in that way too. */
+/*
+ * Runs a test session, and returns its error or NULL.  If the login fails, it tries again as a
+ * walsender, which can run SQL too, and is admitted even when max_connections is reached.  The nodes
+ * fetch changes in the same way.
+ */
 static const char *
 try_session(const SessionPlan *plan, bool *has_started)
 {
@@ -166,7 +187,9 @@ config_session_find_problem(const ConfigFiles *files)
 			return NULL;
 	}
 
-	/* What fails without the new values is not their fault. */
+	/*
+	 * If a session without the new values fails too, they are not the cause.
+	 */
 	if (try_session(&unchanged, &has_started) != NULL)
 		return NULL;
 	return psprintf("a session could not work with it: %s%s", pnstrdup(error, strcspn(error, "\n")),

@@ -11,8 +11,9 @@
 #include "failover/shared_config/config_store.h"
 
 /*
- * Backend, or child of a worker: why a session of this server could not work with the values in which
- * those files differ from the present ones.  NULL if it could, or if that cannot be found out.
+ * Logs in to this server with the values in which those files differ from the current ones, and runs a
+ * few queries.  Returns why a session could not work with the values, or NULL if it could, or if that
+ * cannot be found out.  For a backend, or a child of a worker.
  */
 extern const char *config_session_find_problem(const ConfigFiles *files);
 

@@ -1,17 +1,17 @@
 /*-------------------------------------------------------------------------
  *
  * config_start.c
- *		Judges a start with new shared values.
+ *		Decides whether a server start with new shared settings has succeeded.
  *
- * Such a start is good only when the node takes part in the cluster again: it is the primary or streams
- * from it, and it admits sessions.  A start fails if the postmaster exits (lifecycle/startup.c), if the
- * server keeps crashing, or if the node is held up for some time by something that does not depend on
- * other nodes.  Time in which it waits for others does not count, so a node that starts alone keeps its
- * values for as long as that takes.
+ * Such a start is good only when the node takes part in the cluster again: it is the primary or
+ * streams from it, and it admits sessions.  A start fails if the postmaster exits
+ * (lifecycle/startup.c), if the server keeps crashing, or if the node is held up for some time by
+ * something that does not depend on other nodes.  Time in which it waits for other nodes does not
+ * count, so a node that starts alone keeps its values for as long as that takes.
  *
- * Nothing here asks which value is at fault, or whether any is.  The node restarts with earlier values
- * (config_files.c), and that start is judged likewise.  If it fails too, the new values were not the
- * cause, and are put back.
+ * This code does not ask which value is at fault, or whether any is.  The node restarts with earlier
+ * values (config_files.c), and that start is judged in the same way.  If it fails too, the new values
+ * were not the cause, and are put back.
  *
  * The postmaster and the failover worker run this.  The worker's child (config_sync.c) tries the
  * logins, and writes the files.
@@ -28,17 +28,24 @@
 #include "port/clock.h"
 #include "storage/ipc.h"
 
-/* For what does not work at all, and for what may just be slow. */
+/*
+ * A start has failed after FAULT_LIMIT_S if something does not work at all, and after STALL_LIMIT_S if
+ * something may just be slow.
+ */
 #define FAULT_LIMIT_S		15
 #define STALL_LIMIT_S		45
 
-/* A longer time between two turns means that the host has stood still, and does not count. */
+/*
+ * A longer gap between two calls of config_start_judge() counts as only this long, since it means that
+ * the whole host was paused.
+ */
 #define LONGEST_TURN_NS		(2 * CLOCK_NS_PER_S)
 
-/* The number of crashes in a row outlasts a restart in place in this variable. */
+/* This environment variable carries the number of consecutive crashes across a restart in place. */
 #define CRASHES_VARIABLE	"PG_LEADER_CRASHES"
 #define MOST_CRASHES		5
 
+/* A reason why the node does not take part in the cluster, and for how long it is tolerated. */
 typedef struct Holdup
 {
 	const char *detail;
@@ -51,7 +58,10 @@ static const Holdup no_standbys = {"The server admits no standby.", FAULT_LIMIT_
 static const Holdup no_replay = {"Its recovery makes no progress.", STALL_LIMIT_S};
 static const Holdup no_stream = {"It does not stream, although the primary admits it.", STALL_LIMIT_S};
 
-/* The failover worker inherits it. */
+/*
+ * True if this start has to be judged, because it uses new shared settings or a fallback.  The
+ * postmaster sets it, and the failover worker inherits it.
+ */
 static bool is_on_trial = false;
 
 static bool has_crashed = false;
@@ -67,7 +77,12 @@ config_start_begin(void)
 	is_on_trial = config_files_is_first_start() || config_files_has_fallen_back();
 }
 
-/* No process would be there to judge this start.  At the exit, lifecycle/startup.c tries earlier values. */
+/*
+ * Handles a start with new shared settings in which pg_leader has got no worker slot.  No process
+ * would be there to judge such a start, so it fails at once, and lifecycle/startup.c tries earlier
+ * values at the exit.  If the start already uses earlier values, the next step of the fallback is
+ * prepared instead.
+ */
 void
 config_start_without_workers(void)
 {
@@ -81,7 +96,11 @@ config_start_without_workers(void)
 	(void) config_files_fall_back();
 }
 
-/* Without the lock, which a process may have held when it was ended. */
+/*
+ * The postmaster's callback for the end of shared memory: notes a crash if the start had not been
+ * judged yet, and the server was not stopping on purpose.  It reads without the lock, because a killed
+ * process may have been holding that.
+ */
 static void
 note_end(int code, Datum argument)
 {
@@ -119,7 +138,11 @@ config_start_is_open(const Turn *turn)
 	return is_on_trial && !turn->life.is_start_judged;
 }
 
-/* The WAL senders of a primary may all be in use.  A standby has to admit others when it is promoted. */
+/*
+ * Returns whether the node takes part in the cluster: it admits sessions, and is the primary or a
+ * streaming standby.  A standby also has to admit a replication login, which it will need once it is
+ * promoted.  A primary need not, because its walsenders may all be in use.
+ */
 static bool
 takes_part(const Turn *turn, const StartLogins *logins)
 {
@@ -128,7 +151,10 @@ takes_part(const Turn *turn, const StartLogins *logins)
 		 (turn->life.state == SERVER_STREAMING && logins->replication == PROBE_WORKS));
 }
 
-/* At a boot, the network may come up after the server. */
+/*
+ * Returns whether there is a problem with resolving the nodes' addresses.  That is not blamed on the
+ * settings, because at boot the network may come up after the server.
+ */
 static bool
 lacks_address(void)
 {
@@ -138,7 +164,10 @@ lacks_address(void)
 	return shared_state_read_addresses(&changes, addresses) && addresses->note[0] != '\0';
 }
 
-/* NULL if the node makes progress, or waits for other nodes. */
+/*
+ * Returns what keeps this node from taking part in the cluster.  Returns NULL if the node is making
+ * progress, or is waiting for other nodes.
+ */
 static const Holdup *
 find_holdup(const Turn *turn, const StartLogins *logins)
 {
@@ -158,8 +187,9 @@ find_holdup(const Turn *turn, const StartLogins *logins)
 		return NULL;
 
 	/*
-	 * Before replay, all files are synced.  After it, recovery starts a
-	 * walreceiver.
+	 * Recovery counts as stalled only during replay.  Before replay, all
+	 * files are synced, which shows no progress; after it, a walreceiver
+	 * runs, and the node waits for the primary.
 	 */
 	if (turn->life.state == SERVER_RECOVERING)
 		return GetXLogReplayRecPtr(NULL) != InvalidXLogRecPtr && position_receiver_pid() == 0 ? &no_replay : NULL;
@@ -170,7 +200,8 @@ StartVerdict
 config_start_judge(const Turn *turn, const StartLogins *logins)
 {
 	static uint64 former_ns = 0;
-	static double used = 0;		/* of the time that a holdup may last */
+	static double used = 0;		/* fraction of the tolerated time that the
+								 * holdup has lasted */
 	static bool is_logged = false;
 	uint64		turn_ns = Min(turn->now_ns - former_ns, LONGEST_TURN_NS);
 	const Holdup *holdup;

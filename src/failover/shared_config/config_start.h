@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * config_start.h
- *		Judges a start with new shared values.
+ *		Decides whether a server start with new shared settings has succeeded.
  *
  * config_start.c explains the design.
  *
@@ -19,7 +19,7 @@ typedef enum StartVerdict
 	START_FAILED
 } StartVerdict;
 
-/* What came of a login. */
+/* The result of a test login. */
 typedef enum StartProbe
 {
 	PROBE_UNTRIED = 0,
@@ -29,20 +29,33 @@ typedef enum StartProbe
 
 typedef struct StartLogins
 {
-	StartProbe	session;		/* at this server */
-	StartProbe	replication;	/* likewise */
-	StartProbe	primary;		/* at the primary, if that is another node */
+	StartProbe	session;		/* an ordinary login to this server */
+	StartProbe	replication;	/* a replication login to this server */
+	StartProbe	primary;		/* a login to the primary, if that is another
+								 * node */
 } StartLogins;
 
-/* Postmaster, in _PG_init(): after config_files_begin_start(), and if a static worker has got no slot. */
+/*
+ * The postmaster calls these from _PG_init().  config_start_begin(), called after
+ * config_files_begin_start(), notes whether this start has to be judged.
+ * config_start_without_workers() fails such a start if a static worker has got no slot.
+ */
 extern void config_start_begin(void);
 extern void config_start_without_workers(void);
 
-/* Postmaster: when it has made shared memory, and before it restarts in place. */
+/*
+ * The postmaster calls config_start_watch_crashes() when it has created shared memory, and
+ * config_start_before_restart() before it restarts in place.  Together they count crashes after a
+ * start with new settings, and fall back to earlier settings after too many.
+ */
 extern void config_start_watch_crashes(void);
 extern void config_start_before_restart(void);
 
-/* Failover worker: does this start still need a verdict?  If so, it calls the second at each turn. */
+/*
+ * config_start_is_open() returns whether this start still needs a verdict.  While it does, the
+ * failover worker calls config_start_judge() in each iteration of its loop, with the results of the
+ * test logins.
+ */
 extern bool config_start_is_open(const Turn *turn);
 extern StartVerdict config_start_judge(const Turn *turn, const StartLogins *logins);
 

@@ -1,41 +1,41 @@
 /*-------------------------------------------------------------------------
  *
  * config_sync.c
- *		The shared configuration: settings and rules for logins that hold for all nodes.
+ *		The shared configuration: settings and authentication rules that apply to all nodes.
  *
  * It is stored in the database "postgres", so a change is a commit: a quorum has it before any node
- * sees it, and it is wherever the data is.  Each node fetches it from the primary by SQL, rather
- * than from its own copy of the data, so that a change also reaches a node whose replay is stuck.
- * A node compares contents, not versions, as a restore can turn versions back.  A witness has a
- * database of its own, and takes no part.
+ * sees it, and it is wherever the data is.  Each node fetches it from the primary by SQL, rather than
+ * from its own copy of the data, so that a change also reaches a node whose replay is stuck.  A node
+ * compares contents, not versions, because a restore can turn versions back.  A witness has a database
+ * of its own, and takes no part.
  *
- * A bad value would reach all nodes at once, and only a cluster that works could take it back.  So
- * there are four lines of defense:
+ * A bad value would reach all nodes at once, and only a cluster that works could revert it.  So there
+ * are four lines of defense:
  *
- * 1. Before the commit, the primary checks each value, makes a trial start with its own files, and tries
- *    the new values in one session.  pg_leaderctl has all other nodes do the same.
- * 2. Before it changes a file, each node makes these trials again.
- * 3. After the reload, the files are on probation.  The node logs in at its own server in the ways of
- *    the other nodes and of its administrator, and takes the files back if that works less well
- *    than before.  It does the same if the probation was interrupted.  A change by pg_leaderctl is a
- *    proposal, which expires unless a new login confirms it.  Its probation lasts until then, so each
- *    node takes it back by its own clock, even if it can reach no other.
- * 4. A start with new values is good only when the node takes part in the cluster again.  Otherwise
- *    the server restarts with earlier ones.
+ *	1. Before the commit, the primary checks each value, makes a trial start with its own files, and
+ *	   tries the new values in one session.  pg_leaderctl has all other nodes do the same.
+ *	2. Before it changes a file, each node makes these trials again.
+ *	3. After the reload, the files are *on probation*.  The node logs in to its own server as the other
+ *	   nodes and its administrator would, and restores the previous files if that works less well
+ *	   than before.  It does the same if the probation was interrupted.  A change by pg_leaderctl is a
+ *	   *proposal*, which expires unless a new login confirms it.  Its probation lasts until then, so
+ *	   each node reverts it by its own clock, even if it can reach no other node.
+ *	4. A start with new values is good only when the node takes part in the cluster again.  Otherwise
+ *	   the server restarts with earlier values.
  *
- * A node that refuses a change in step 2 or 3 has the primary undo it, by another commit.  A node
- * that was down at the time does not: applications may rely on the change by now.  It runs on with
- * what it has, and says so in its note.
+ * A node that refuses a change in step 2 or 3 has the primary undo it, by another commit.  A node that
+ * was down at the time of the change does not, because applications may rely on the change by now.  It
+ * runs on with what it has, and says so in its note.
  *
- * The primary reloads after each change.  The others see that in its heartbeats, and fetch then, as
- * they do at each start, reload and change of leader, and once a minute.
+ * The primary reloads after each change.  The other nodes see that in its heartbeats, and fetch then,
+ * as they do at each start, reload and change of leader, and once a minute.
  *
- * 	backends			sql/sql_config.c		makes a change, and shows its state
- * 						sql/sql_config_store.c	how it is stored, and how a proposal expires
- * 	failover worker,	this file				when to fetch; steps 2 and 3, in a child
- * 	backends, child		config_check.c			steps 1 and 2, with config_session.c
- * 	worker, postmaster	config_start.c			step 4, with lifecycle/startup.c
- * 	child, postmaster	config_files.c			the files
+ *	backends			sql/sql_config.c		makes a change, and shows its state
+ *						sql/sql_config_store.c	how it is stored, and how a proposal expires
+ *	failover worker		this file				when to fetch; steps 2 and 3, in a child
+ *	backends, child		config_check.c			steps 1 and 2, with config_session.c
+ *	worker, postmaster	config_start.c			step 4, with lifecycle/startup.c
+ *	child, postmaster	config_files.c			the files
  *
  * pg_leaderctl's side is in bin/shared_config.
  *
@@ -67,20 +67,33 @@
 #include "utils/timestamp.h"
 #include "utils/varlena.h"
 
-/* It keeps out of a failover's way, but a bad value may be why the state never settles. */
+/*
+ * A fetch waits until the server's state has been unchanged for SETTLED_NS, so that it does not slow
+ * down a failover.  But it waits for LONGEST_DELAY_NS at most, because a bad value may be the reason
+ * why the state never settles.
+ */
 #define SETTLED_NS			(500 * CLOCK_NS_PER_MS)
 #define LONGEST_DELAY_NS	(5 * CLOCK_NS_PER_S)
 
 #define INTERVAL_NS			(60 * CLOCK_NS_PER_S)
 #define FIRST_RETRY_NS		CLOCK_NS_PER_S
 
-/* While a proposal is on probation, or a start awaits its verdict. */
+/*
+ * The child is started at this interval while an unconfirmed change is on probation, or a start with
+ * new values awaits its verdict.
+ */
 #define WATCH_INTERVAL_NS	CLOCK_NS_PER_S
 
-/* A command usually confirms its proposal sooner. */
+/*
+ * An unconfirmed change is reported in the note only after this time, since pg_leaderctl usually
+ * confirms its change sooner.
+ */
 #define UNCONFIRMED_NS		(3 * CLOCK_NS_PER_S)
 
-/* A single failure may come from a primary that has just begun to stop. */
+/*
+ * A failure to fetch is reported only after this many in a row, because a single one may come from a
+ * primary that has just begun to stop.
+ */
 #define FAILURES_TO_REPORT	3
 
 #define ANSWER_LIMIT_NS		(10 * CLOCK_NS_PER_S)
@@ -89,24 +102,33 @@
 
 #define APPLICATION_NAME	"pg_leader config"
 
-/* Everybody may ask this, so a cluster that shares nothing needs no rights for it. */
+/*
+ * Returns the extension's schema, whether a shared configuration is stored, the name of the bootstrap
+ * superuser, and whether the extension knows proposals.  Any role may run this query, so a cluster
+ * that shares nothing needs no privileges for it.
+ */
 #define SCHEMA_QUERY \
 "SET search_path = pg_catalog, pg_temp;" \
-"SELECT extnamespace::regnamespace, EXISTS (SELECT FROM pg_user_mappings WHERE srvname = 'pg_leader' AND umuser = 0)," \
+"SELECT extnamespace::regnamespace, EXISTS (SELECT FROM pg_user_mappings" \
+" WHERE srvname = 'pg_leader' AND umuser = 0)," \
 " pg_get_userbyid(10), to_regprocedure(extnamespace::regnamespace || '.pg_leader_get_proposal()') IS NOT NULL" \
 " FROM pg_extension WHERE extname = 'pg_leader'"
 
+/* What a node has fetched from the primary. */
 typedef struct Fetched
 {
 	const char *schema;
-	const char *superuser;		/* that of initdb */
+	const char *superuser;		/* the name of the superuser that initdb has
+								 * created */
 	SharedConfig config;
-	bool		is_new;			/* it can be undone, and this server ran when
-								 * it was made */
-	bool		is_undoing;		/* it takes back the version before */
-	uint64		expires_at_ns;	/* 0: it is no proposal */
+	bool		is_new;			/* this version can still be undone, and this
+								 * server was running when it was made */
+	bool		is_undoing;		/* this version undoes the previous one */
+	uint64		expires_at_ns;	/* when this version expires unless it is
+								 * confirmed; 0: it needs no confirmation */
 } Fetched;
 
+/* The kinds of login that have to keep working after a change. */
 typedef enum Login
 {
 	LOGIN_AS_NODE,
@@ -123,43 +145,51 @@ static const char *const login_names[LOGINS] = {
 	[LOGIN_AS_SUPERUSER] = "the superuser"
 };
 
-/* How far a login gets. */
+/* How far a test login gets. */
 typedef enum Admission
 {
 	ADMISSION_NONE,
-	ADMISSION_BY_PASSWORD,		/* which is not known here */
+	ADMISSION_BY_PASSWORD,		/* the server asks for a password, which is
+								 * not known here */
 	ADMISSION_FULL
 } Admission;
 
-/* The proposal whose files have passed the node's own logins. */
+/*
+ * An unconfirmed change whose files are installed and have passed this node's test logins.  They are
+ * reverted at end_ns unless the change is confirmed.
+ */
 typedef struct Probation
 {
 	int64		version;
-	uint64		end_ns;			/* 0: there is none */
+	uint64		end_ns;			/* 0: there is no such change */
 } Probation;
 
-/* What the child needs of shared memory. */
+/* The input of the child, which cannot read shared memory itself. */
 typedef struct SyncTask
 {
 	const char *own_host;
-	const char *primary_host;	/* NULL: there is none */
+	const char *primary_host;	/* NULL: no primary is known */
 	int			primary_port;
 	bool		accepts_sessions;
 	Probation	probation;
-	bool		is_start_open;	/* then the next two count */
+	bool		is_start_open;	/* this start awaits a verdict; only then are
+								 * the next two fields valid */
 	StartVerdict start_verdict;
 	StartLogins logins;
 } SyncTask;
 
+/* The child's report to the failover worker. */
 typedef struct SyncReport
 {
 	bool		is_shared;		/* this node has a shared configuration, or
-								 * should */
-	int64		version;		/* that it has fetched; -1: none */
+								 * should have one */
+	int64		version;		/* the version that the child has fetched; -1:
+								 * none */
 	bool		is_refused;
 	char		problem[SHARED_NOTE_SIZE];
 	Probation	probation;
-	bool		is_taken_back;	/* the proposal of the task's probation */
+	bool		is_taken_back;	/* the change that was on probation has been
+								 * reverted */
 	StartLogins logins;
 	bool		is_start_judged;
 	bool		must_restart;
@@ -171,7 +201,10 @@ static bool is_due = true;
 static int	failures = 0;
 static uint64 repeat_at_ns = PG_UINT64_MAX;
 
-/* A new worker knows of no probation, so its child takes the files back, and begins again. */
+/*
+ * The change that is on probation.  A restarted worker has lost this, so its child then restores the
+ * previous files, and installs the change anew.
+ */
 static Probation probation;
 static uint64 probation_since_ns;
 static StartLogins start_logins;
@@ -200,7 +233,14 @@ begin_as_node(const char *host, int port, bool is_replication)
 	return begin_client(conninfo_for_rejoin(PrimaryConnInfo, host, port, is_replication, NULL));
 }
 
-/* A full server is just when one needs a change.  A walsender can run SQL, and is not counted in max_connections. */
+/*
+ * Logs in to a server in order to fetch the shared configuration, and returns whether that has
+ * succeeded.  The caller closes *client in either case.
+ *
+ * If an ordinary login fails for another reason than a missing pg_hba.conf rule, it logs in as a
+ * walsender, which can run SQL and does not count against max_connections.  A server without free
+ * connections is just the one that may need a change.
+ */
 static bool
 log_in_to_fetch(Client *client, const char *host, int port)
 {
@@ -208,17 +248,21 @@ log_in_to_fetch(Client *client, const char *host, int port)
 	if (client_log_in(client) || client->failure == LOGIN_FAILURE_NO_RULE)
 		return client->error == NULL;
 	(void) client_close(client);
-	*client = begin_client(psprintf("%s replication=database", conninfo_for_rejoin(PrimaryConnInfo, host, port, false, NULL)));
+	*client = begin_client(psprintf("%s replication=database",
+									conninfo_for_rejoin(PrimaryConnInfo, host, port, false, NULL)));
 	return client_log_in(client);
 }
 
-/* After fetch_version().  False if there is an error, or another version by now. */
+/*
+ * Sets fetched->expires_at_ns if the version that fetch_version() has fetched still awaits its
+ * confirmation.  Returns false on an error, or if the primary has another version by now.
+ */
 static bool
 fetch_expiry(Client *client, Fetched *fetched)
 {
 	/*
-	 * A node whose library is still of version 0.4 may have become the
-	 * primary.
+	 * The primary's library may still be of version 0.4, which has no
+	 * unconfirmed changes, even if the extension's SQL is newer.
 	 */
 	if (!client_ask(client, psprintf("SELECT %s.pg_leader_version()", fetched->schema)))
 		return false;
@@ -232,7 +276,10 @@ fetch_expiry(Client *client, Fetched *fetched)
 	return strtoll(client_value(client, 0), NULL, 10) == fetched->config.version;
 }
 
-/* Returns whether it can be undone, which is true of each proposal. */
+/*
+ * Fetches the current version of the shared configuration into *fetched.  Returns whether that version
+ * can still be undone, which is true of every unconfirmed change.  Returns false on an error.
+ */
 static bool
 fetch_version(Client *client, Fetched *fetched)
 {
@@ -254,7 +301,11 @@ fetch_version(Client *client, Fetched *fetched)
 	return may_undo;
 }
 
-/* False if there is an error.  Unless it "insists", it does not ask for what does not exist. */
+/*
+ * Fetches the shared configuration and its expiry into *fetched.  Returns false on an error.  If the
+ * server stores no shared configuration, the functions that read it are not called, and the version is
+ * 0, unless "insists" is set.
+ */
 static bool
 fetch(Client *client, bool insists, Fetched *fetched)
 {
@@ -297,13 +348,16 @@ config_sync_find_obstacle(void)
  * ----------
  */
 
-/* As "psql" on this host would, with the server's defaults for its session. */
+/*
+ * Begins a connection to this server as psql on this host would: through the first socket directory,
+ * as "role" or else as the operating system user, and with the server's defaults for the session.
+ */
 static Client
 begin_as_administrator(const char *role)
 {
 	List	   *sockets = NIL;
-	bool		has_socket = SplitDirectoriesString(pstrdup(GetConfigOption("unix_socket_directories", false, false)), ',', &sockets) &&
-	sockets != NIL;
+	bool		has_socket = SplitDirectoriesString(pstrdup(GetConfigOption("unix_socket_directories", false, false)),
+													',', &sockets) && sockets != NIL;
 	const ConnstrItem items[] = {
 		{"host", has_socket ? linitial(sockets) : "localhost"}, {"port", psprintf("%d", PostPortNumber)},
 		{"dbname", "postgres"}, {"user", role}, {NULL}
@@ -312,10 +366,15 @@ begin_as_administrator(const char *role)
 	return begin_client(connstr_change("", items, NULL));
 }
 
+/*
+ * Tries one kind of login to this node's own server, and returns how far it got.  Sets *error to the
+ * error, or to NULL.
+ */
 static Admission
 try_login(const SyncTask *task, const Fetched *fetched, Login login, const char **error)
 {
-	Client		client = login < LOGIN_AS_OWNER ? begin_as_node(task->own_host, PostPortNumber, login == LOGIN_FOR_REPLICATION) :
+	Client		client = login < LOGIN_AS_OWNER ?
+	begin_as_node(task->own_host, PostPortNumber, login == LOGIN_FOR_REPLICATION) :
 	begin_as_administrator(login == LOGIN_AS_SUPERUSER ? fetched->superuser : NULL);
 	Admission	admission = ADMISSION_NONE;
 
@@ -328,8 +387,13 @@ try_login(const SyncTask *task, const Fetched *fetched, Login login, const char 
 }
 
 /*
- * NULL if each login gets as far as before.  The administrator may know a password that is not known here.
- * The author of a proposal shows that, and so has the author of a change that can no longer be undone.
+ * Tries each kind of login after a reload.  Returns NULL if each gets as far as it did "before", and
+ * otherwise a message about the first that does not.
+ *
+ * A new request for a password is acceptable for the administrator's logins in two cases, since the
+ * administrator may know a password that is not known here.  The author of an unconfirmed change
+ * proves that by confirming it, and the author of a change that can no longer be undone has proved it
+ * already.
  */
 static const char *
 find_lockout(const SyncTask *task, const Fetched *fetched, const Admission *before)
@@ -347,14 +411,18 @@ find_lockout(const SyncTask *task, const Fetched *fetched, const Admission *befo
 			const char *cause = strstr(error, "failed: ");
 
 			if (attempt == LOGIN_ATTEMPTS)
-				return psprintf("%s could no longer log in: %s", login_names[login], cause != NULL ? cause + strlen("failed: ") : error);
+				return psprintf("%s could no longer log in: %s", login_names[login],
+								cause != NULL ? cause + strlen("failed: ") : error);
 			pg_usleep(LOGIN_PAUSE_US);
 		}
 	}
 	return NULL;
 }
 
-/* The postmaster accepts no further connection before it has read the files. */
+/*
+ * Has the postmaster reload its configuration, and pauses briefly.  The postmaster accepts no further
+ * connection before it has read the files, so a later login sees them.
+ */
 static void
 reload(void)
 {
@@ -362,6 +430,9 @@ reload(void)
 	pg_usleep(LOGIN_PAUSE_US);
 }
 
+/*
+ * Restores the files from before the change on probation, reloads the server, and ends the probation.
+ */
 static void
 take_back(void)
 {
@@ -371,8 +442,9 @@ take_back(void)
 }
 
 /*
- * Returns why the files are refused, or NULL, and then they are still on probation.  An error means that
- * nothing could be found out.
+ * Installs new files, reloads the server, and checks that all logins still work.  Returns NULL if they
+ * do; the files are then still on probation.  Otherwise it restores the previous files, and returns
+ * why the new ones are refused.  It raises an error if it cannot tell whether the files are at fault.
  */
 static const char *
 install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
@@ -391,7 +463,11 @@ install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
 	if ((problem = find_lockout(task, fetched, before)) == NULL)
 		return NULL;
 
-	/* A server that is full, or is stopping, refuses logins with any files. */
+	/*
+	 * Restore the previous files and try again.  If the logins still fail,
+	 * the new files are not to blame: a server that is full, or is stopping,
+	 * refuses logins with any files.
+	 */
 	take_back();
 	if (find_lockout(task, fetched, before) != NULL)
 		ereport(ERROR, (errmsg_internal("%s", problem)));
@@ -399,6 +475,10 @@ install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
 	return problem;
 }
 
+/*
+ * Returns whether the node has exactly these files, and its configuration includes the shared settings
+ * if there are any.
+ */
 static bool
 is_installed(const ConfigFiles *wanted)
 {
@@ -408,7 +488,12 @@ is_installed(const ConfigFiles *wanted)
 		(config_files_parse(present.settings) == NIL || config_lines_include_shared());
 }
 
-/* Ends the probation of a proposal, unless that is still open.  Only a version that was confirmed has a successor. */
+/*
+ * Compares the unconfirmed change that is on probation here with what the primary has now.  If the
+ * change still awaits confirmation, nothing happens.  If it was confirmed, its files are kept, and
+ * otherwise the previous ones are restored.  A directly following version that does not undo the
+ * change proves that it was confirmed, since only a confirmed version gets such a successor.
+ */
 static void
 review_probation(const Fetched *fetched, SyncReport *report)
 {
@@ -425,6 +510,10 @@ review_probation(const Fetched *fetched, SyncReport *report)
 	report->probation.end_ns = 0;
 }
 
+/*
+ * Fetches the shared configuration from the primary, and tests and installs it if the node's files
+ * differ.  If the node refuses a new change, it has the primary undo it.  The results go into *report.
+ */
 static void
 synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 {
@@ -445,7 +534,10 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 		return;
 	}
 
-	/* A second installation would make the proposal its own way back. */
+	/*
+	 * Install nothing while a change is on probation.  A second installation
+	 * would save that change's files as the ones to return to.
+	 */
 	wanted = config_files_compose(&fetched.config);
 	if (report->probation.end_ns == 0 && !is_installed(&wanted) &&
 		((refusal = config_files_refusal(&wanted)) != NULL ||
@@ -457,13 +549,16 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 		note_text_copy(report->problem, refusal, sizeof(report->problem));
 
 		/*
-		 * If it lacks earlier versions too, the cause may lie in one of
-		 * those.
+		 * Have the primary undo the change, but only if this node has the
+		 * version just before it.  If the node lacks earlier versions too,
+		 * the cause may lie in one of those.
 		 */
 		primary->deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS;
 		if (fetched.is_new && own_version == fetched.config.version - 1 &&
-			!client_ask(primary, psprintf("SELECT %s.pg_leader_undo_config(" INT64_FORMAT "::bigint, %s::text)", fetched.schema, fetched.config.version,
-										  quote_literal_cstr(psprintf("node %d has refused it: %s", guc_node_id, report->problem)))))
+			!client_ask(primary, psprintf("SELECT %s.pg_leader_undo_config(" INT64_FORMAT "::bigint, %s::text)",
+										  fetched.schema, fetched.config.version,
+										  quote_literal_cstr(psprintf("node %d has refused it: %s",
+																	  guc_node_id, report->problem)))))
 			ereport(ERROR, (errmsg("could not undo a change: %s", primary->error)));
 	}
 	else
@@ -499,7 +594,10 @@ can_fetch_from(const char *host, int port)
 	return works;
 }
 
-/* A login at its own server that has worked once is not tried again. */
+/*
+ * Tries the logins by which a start with new values is judged, and records their results.  A login to
+ * this node's own server that has worked once is not tried again.
+ */
 static void
 probe_start(const SyncTask *task, StartLogins *logins)
 {
@@ -514,6 +612,10 @@ probe_start(const SyncTask *task, StartLogins *logins)
 		probe_of(can_fetch_from(task->primary_host, task->primary_port));
 }
 
+/*
+ * The child's part in judging a start: tries the logins while there is no verdict, and otherwise
+ * confirms the settings or falls back to earlier ones.
+ */
 static void
 attend_to_start(const SyncTask *task, SyncReport *report)
 {
@@ -529,6 +631,10 @@ attend_to_start(const SyncTask *task, SyncReport *report)
 	report->is_start_judged = true;
 }
 
+/*
+ * The main function of the child.  It reverts an expired or interrupted change, repairs pg_hba.conf,
+ * helps to judge a start, fetches and installs the shared configuration, and sends one report.
+ */
 static void
 run_sync(int socket, const void *argument)
 {
@@ -575,6 +681,7 @@ run_sync(int socket, const void *argument)
  * ----------
  */
 
+/* Puts a problem with the shared configuration into the node's note, and logs it if it is new. */
 static void
 post(FindingCode code, const char *text, const char *detail)
 {
@@ -589,7 +696,11 @@ post(FindingCode code, const char *text, const char *detail)
 	failover_note_post(NOTE_SHARED_CONFIG, note);
 }
 
-/* A child that has failed may have left other files on probation than the worker knows of. */
+/*
+ * Replaces the worker's record of the change on probation by the child's, and logs if the child has
+ * reverted that change.  If the child has died, the report is empty, and the worker forgets its
+ * record: such a child may have left other files on probation than the worker knows of.
+ */
 static void
 take_news_of_probation(const SyncReport *report)
 {
@@ -603,7 +714,10 @@ take_news_of_probation(const SyncReport *report)
 	probation = report->probation;
 }
 
-/* All nodes wait for the same confirmation, so only the primary reports it. */
+/*
+ * Updates the note about a change that awaits its confirmation.  All nodes wait for the same
+ * confirmation, so only the primary reports it.
+ */
 static void
 note_proposal(const Turn *turn)
 {
@@ -618,6 +732,10 @@ note_proposal(const Turn *turn)
 								   "and expires in %d s.", probation.version, (int) (left_ns / CLOCK_NS_PER_S) + 1));
 }
 
+/*
+ * Takes the results of the child's test logins, and publishes the verdict on this start once the child
+ * has acted on it.
+ */
 static void
 take_news_of_start(const SyncReport *report)
 {
@@ -632,6 +750,10 @@ take_news_of_start(const SyncReport *report)
 	shared_state_unlock();
 }
 
+/*
+ * Takes the child's report if it has arrived, updates the note and the log, and schedules the next
+ * fetch.
+ */
 static void
 take_report(const Turn *turn)
 {
@@ -647,7 +769,11 @@ take_report(const Turn *turn)
 	repeat_at_ns = report.is_shared ? turn->now_ns + INTERVAL_NS : PG_UINT64_MAX;
 	if (report.version < 0 && report.problem[0] != '\0')
 	{
-		/* A cluster that was set up by hand may never admit this login. */
+		/*
+		 * Retry with growing pauses.  They grow longer if nothing is known to
+		 * be shared, because a cluster that was set up by hand may never
+		 * admit this login.
+		 */
 		job_back_off(&job, FIRST_RETRY_NS, report.is_shared ? INTERVAL_NS : 10 * INTERVAL_NS);
 		repeat_at_ns = job.retry_at_ns;
 		if (++failures >= FAILURES_TO_REPORT && report.is_shared)
@@ -659,16 +785,23 @@ take_report(const Turn *turn)
 	failures = 0;
 	job_retry_now(&job);
 	if (report.is_refused)
-		post(FINDING_CONFIG_REFUSED, psprintf("It refuses version " INT64_FORMAT " of the shared configuration", report.version), report.problem);
+		post(FINDING_CONFIG_REFUSED,
+			 psprintf("It refuses version " INT64_FORMAT " of the shared configuration", report.version),
+			 report.problem);
 	else
 		failover_note_set(NOTE_SHARED_CONFIG, "");
 	if (!report.is_refused && report.version > 0 && report.version != turn->life.config_version)
 		ereport(LOG,
-				(errmsg("node %d has version %lld of the shared configuration", guc_node_id, (long long) report.version)));
+				(errmsg("node %d has version %lld of the shared configuration",
+						guc_node_id, (long long) report.version)));
 	LIFECYCLE_SET(config_version, report.version);
 }
 
-/* A leader that is not promoted yet may not have replayed the last change. */
+/*
+ * Collects the input for the child, and updates the verdict on a start with new values.  The leader is
+ * named as the source only once it is the primary, because before its promotion it may not have
+ * replayed the last change.
+ */
 static SyncTask
 make_task(const Turn *turn)
 {
@@ -689,7 +822,8 @@ make_task(const Turn *turn)
 		task.primary_host = task.own_host;
 		task.primary_port = PostPortNumber;
 	}
-	else if ((turn->life.state == SERVER_STREAMING || turn->life.state == SERVER_CATCHING_UP) && turn->leader_id != RAFT_NO_NODE &&
+	else if ((turn->life.state == SERVER_STREAMING || turn->life.state == SERVER_CATCHING_UP) &&
+			 turn->leader_id != RAFT_NO_NODE &&
 			 turn->published.peers[turn->leader_id].data_state == RAFT_DATA_PRIMARY)
 	{
 		task.primary_host = members_address(turn->leader_id)->host;
@@ -698,6 +832,10 @@ make_task(const Turn *turn)
 	return task;
 }
 
+/*
+ * Returns whether something has changed since the last call that calls for a new fetch, such as a
+ * reload here or on the primary, or a change of leader.
+ */
 static bool
 has_news(const Turn *turn, const SyncTask *task)
 {
@@ -714,7 +852,10 @@ has_news(const Turn *turn, const SyncTask *task)
 	return differs;
 }
 
-/* Is there something that only the child can find out, or has to do on time? */
+/*
+ * Returns whether the child has to run every second: a change on probation may expire or be confirmed,
+ * or a start with new values needs test logins or has a verdict to be acted on.
+ */
 static bool
 needs_watching(const SyncTask *task)
 {
@@ -737,7 +878,10 @@ config_sync_watch(const Turn *turn)
 	{
 		take_report(turn);
 
-		/* The next turn sees what the report has changed. */
+		/*
+		 * The report may have changed the Lifecycle, of which "turn" has an
+		 * older copy, so go on in the next iteration.
+		 */
 		if (!job.is_running)
 			return TURN_URGENT_MS;
 	}

@@ -10,13 +10,22 @@
 
 #include "failover/server/turn.h"
 
-/* For so long after its commit, a change is undone if a node refuses it. */
+/*
+ * For this long after its commit, a change of the shared configuration is undone if a node refuses it.
+ */
 #define CONFIG_UNDO_LIMIT_S		60
 
-/* Failover worker, at each turn.  Returns the milliseconds until the next call is due. */
+/*
+ * Starts the child that fetches and installs the shared configuration when that is due, and takes its
+ * report.  The failover worker calls this in each iteration of its loop.  Returns the milliseconds
+ * until the next call is due.
+ */
 extern long config_sync_watch(const Turn *turn);
 
-/* Backend: why this node could not fetch it if it were the primary; NULL if it could. */
+/*
+ * Tries to fetch the shared configuration from this node's own server, as the nodes would if it were
+ * the primary.  Returns why that fails, or NULL if it works.  For backends.
+ */
 extern const char *config_sync_find_obstacle(void);
 
 #endif							/* PG_LEADER_CONFIG_SYNC_H */

@@ -1,10 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * login_log.c
- *		Keeps the password of a rule out of the log entry for a failed login.
+ *		Keeps a password in a pg_hba.conf rule out of the log entry for a failed login.
  *
- * PostgreSQL ends that entry with the whole line of pg_hba.conf that has matched.  No other entry is touched, or a
- * client could hide its statements from the log by naming such an option in them.
+ * PostgreSQL ends that entry with the whole line of pg_hba.conf that has matched.  No other entry is
+ * changed, because a client could otherwise hide its statements from the log by writing the name of a
+ * password option in them.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,6 +16,10 @@
 #include "internals/log_hook.h"
 #include "postmaster/postmaster.h"
 
+/*
+ * A log filter: during authentication, cuts off a message's detail where the password of a pg_hba.conf
+ * rule begins.
+ */
 static bool
 cut_password(ErrorData *message)
 {
