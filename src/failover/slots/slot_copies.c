@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * slot_copies.c
- *		A standby keeps a copy of each slot that the primary has logged.
+ *		Keeps, on a standby, a copy of each replication slot that the primary has listed in the WAL.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,28 +22,34 @@
 #include "shared/shared_state.h"
 #include "utils/memutils.h"
 
-/* Where a list comes from, which says how far it can be trusted. */
+/* Where a list of the primary's slots comes from, which determines what it may do to the copies. */
 typedef enum ListSource
 {
-	FROM_OLD_FILE,				/* copies move forward, and a lack shows */
-	FROM_CURRENT_FILE,			/* copies are also created and dropped */
-	FROM_RECORD					/* and replaced, and made valid again */
+	FROM_OLD_FILE,				/* a stored list that may be outdated: copies
+								 * are only advanced, and missing ones
+								 * reported */
+	FROM_CURRENT_FILE,			/* a stored list that is known to be current:
+								 * copies are also created and dropped */
+	FROM_RECORD					/* a WAL record: copies are also replaced, and
+								 * made valid again */
 } ListSource;
 
+/* The work of bringing one copy into line with a list of the primary's slots. */
 typedef struct CopyTask
 {
 	const char *name;
-	const ListedSlot *slot;		/* NULL: the list does not have it */
+	const ListedSlot *slot;		/* NULL: the slot is not in the list */
 	ListSource	source;
-	uint64		writes;			/* of the file, when the list was read */
-	bool		is_stale;		/* if the task fails, the copy is invalid */
+	uint64		writes;			/* slot_store->writes when the list was read */
+	bool		is_stale;		/* the copy has to be invalidated if the task
+								 * fails */
 } CopyTask;
 
 typedef struct FileOutcome
 {
-	const char *failure;		/* a sentence for "note", or NULL */
-	bool		is_complete;	/* false: slots were skipped, to let replay
-								 * work */
+	const char *failure;		/* a sentence for the node's note, or NULL */
+	bool		is_complete;	/* false: some slots were skipped, because
+								 * replay was changing the copies */
 } FileOutcome;
 
 typedef struct ReplayTask
@@ -53,7 +59,7 @@ typedef struct ReplayTask
 	XLogRecPtr	end;
 } ReplayTask;
 
-/* Recovery starts from a base backup or a rewind, so pg_replslot is empty. */
+/* True if recovery starts from a base backup or after a rewind.  pg_replslot is then empty. */
 static bool starts_from_backup = false;
 
 /* ----------
@@ -62,8 +68,9 @@ static bool starts_from_backup = false;
  */
 
 /*
- * A former primary's slot can be ahead of the list, and the WAL behind it removed.  Its
- * position is valid, as consumers only get WAL that every later primary has.
+ * Raises the positions in *entry to those of the existing copy, "present", where that is further
+ * ahead.  A former primary's slot can be ahead of the list, and the WAL behind it may have been
+ * removed.  Its position is valid, because consumers only get WAL that every later primary has.
  */
 static void
 keep_progress(SlotEntry *entry, const SlotEntry *present)
@@ -75,7 +82,10 @@ keep_progress(SlotEntry *entry, const SlotEntry *present)
 		entry->catalog_xmin = present->catalog_xmin;
 }
 
-/* The next restartpoint would invalidate it again. */
+/*
+ * Returns whether the slot is further behind than max_slot_wal_keep_size.  Making such a copy valid
+ * again is pointless, since the next restartpoint would invalidate it.
+ */
 static bool
 exceeds_wal_limit(const SlotEntry *entry)
 {
@@ -83,10 +93,17 @@ exceeds_wal_limit(const SlotEntry *entry)
 		entry->restart_lsn + (uint64) max_slot_wal_keep_size_mb * 1024 * 1024 < GetXLogReplayRecPtr(NULL);
 }
 
+/*
+ * Creates the copy of a listed slot.  Raises an error if wal_level or max_replication_slots is too low
+ * for it.
+ */
 static void
 create_copy(const ListedSlot *slot)
 {
-	/* The server would not start again. */
+	/*
+	 * With a slot that wal_level does not allow, the server would refuse its
+	 * next start.
+	 */
 	if (wal_level < (slot_is_logical(&slot->entry) ? WAL_LEVEL_LOGICAL : WAL_LEVEL_REPLICA))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -98,6 +115,10 @@ create_copy(const ListedSlot *slot)
 	slot_table_create(&slot->entry, slot_table_mark_copy);
 }
 
+/*
+ * Updates an existing copy, "present", to the state of the listed slot.  Raises an error if the copy
+ * has been invalidated and the list cannot make it valid again.
+ */
 static void
 move_copy(CopyTask *task, const SlotEntry *present)
 {
@@ -115,20 +136,29 @@ move_copy(CopyTask *task, const SlotEntry *present)
 		keep_progress(&entry, present);
 
 	/*
-	 * Also if the copy stays where it is: a restartpoint that ran while it
-	 * was being created has not seen it, and may have removed the snapshot.
+	 * Write the snapshot file even if the copy does not move.  A restartpoint
+	 * that ran while the copy was being created has not seen the copy, and
+	 * may have removed the file.
 	 */
 	task->is_stale = true;
 	if (entry.restart_lsn == slot->entry.restart_lsn)
 		slot_table_write_snapshot(slot);
 
-	/* The file does not have the changes of positions. */
+	/*
+	 * From the stored list, update the copy only if one of these fields
+	 * differs.  That file lacks the later records that carry only positions,
+	 * so its other fields may be outdated.
+	 */
 	if (task->source == FROM_RECORD || entry.invalidated != present->invalidated ||
 		entry.restart_lsn != present->restart_lsn || entry.catalog_xmin != present->catalog_xmin ||
 		entry.confirmed_flush != present->confirmed_flush)
 		slot_table_update(&entry);
 }
 
+/*
+ * Creates, updates or replaces the copy of a listed slot, as far as the list's source allows.  Raises
+ * an error if the standby is left without a usable copy.
+ */
 static void
 make_copy(CopyTask *task)
 {
@@ -151,14 +181,20 @@ make_copy(CopyTask *task)
 					(errcode(ERRCODE_DUPLICATE_OBJECT),
 					 errmsg("a slot of that name was created on this server")));
 
-		/* It is the listed slot itself, which the primary had yet to mark. */
+		/*
+		 * This server was the primary, and the slot is the listed one itself,
+		 * which it had not yet marked as copied.  Leave it alone.
+		 */
 		if (task->source == FROM_OLD_FILE && mark == SLOT_FORMER)
 			return;
 		if (task->source != FROM_OLD_FILE)
 			slot_table_drop(name);
 	}
 
-	/* The catalog rows that an old list needs may be gone. */
+	/*
+	 * Create no copy from a list that may be outdated, because the catalog
+	 * rows that it needs may be gone.
+	 */
 	if (task->source == FROM_OLD_FILE)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -167,6 +203,7 @@ make_copy(CopyTask *task)
 	create_copy(task->slot);
 }
 
+/* Drops a slot that is not in the list, if it is a copy and the list is known to be current. */
 static void
 drop_copy(CopyTask *task)
 {
@@ -175,14 +212,21 @@ drop_copy(CopyTask *task)
 	slot_table_drop(task->name);
 }
 
-/* Under the lock.  Is the file as it was at that count, and may the copies follow it? */
+/*
+ * Returns whether the copies may be changed to match the stored list that was read when
+ * slot_store->writes was "writes": the file has not changed since, replay is not changing the copies,
+ * and no later list has been missed.  The caller holds slot_store->lock.
+ */
 static bool
 is_file_in_force(uint64 writes)
 {
 	return !slot_store->is_replaying && !slot_store->is_broken && slot_store->writes == writes;
 }
 
-/* An error releases the lock, so it cannot be held for a whole list. */
+/*
+ * Carries out one CopyTask under slot_store->lock, unless its list has become outdated.  The lock is
+ * taken for each slot, and not for the whole list, because an error in one task releases it.
+ */
 static void
 run_task(void *argument)
 {
@@ -212,7 +256,10 @@ describe_lack(const char *name, const char *reason)
 	return psprintf("Replication slot \"%s\" would not survive a failover to this node: %s.", name, reason);
 }
 
-/* Returns a sentence for "note" if it has failed, or NULL. */
+/*
+ * Runs one CopyTask and catches its error.  Returns NULL on success, and otherwise a sentence for the
+ * node's note.
+ */
 static const char *
 attempt_task(CopyTask task)
 {
@@ -227,7 +274,11 @@ attempt_task(CopyTask task)
 	return describe_lack(task.name, error->message);
 }
 
-/* Dropping comes first, as it makes room.  Returns the last failure, or NULL. */
+/*
+ * Makes the copies agree with a list of the primary's slots.  It first drops the copies that are not
+ * listed, which frees slots, and then creates or updates the listed ones.  Returns a sentence about
+ * the last failure, or NULL.
+ */
 static const char *
 apply_list(const SlotList *list, ListSource source, uint64 writes)
 {
@@ -248,7 +299,10 @@ apply_list(const SlotList *list, ListSource source, uint64 writes)
 	return failure;
 }
 
-/* Such a copy is kept up all the same, and works as soon as the plugin does. */
+/*
+ * Returns a sentence about the first listed slot whose output plugin cannot be used on this server, or
+ * NULL.  The copy of such a slot is maintained all the same, and works as soon as the plugin does.
+ */
 static const char *
 check_plugins(const SlotList *list)
 {
@@ -262,6 +316,10 @@ check_plugins(const SlotList *list)
 	return NULL;
 }
 
+/*
+ * Makes the copies agree with the stored list of slots, and checks their plugins.  "argument" is the
+ * FileOutcome to fill in.
+ */
 static void
 apply_file(void *argument)
 {
@@ -282,6 +340,7 @@ apply_file(void *argument)
 	LWLockRelease(slot_store->lock);
 }
 
+/* Advances the valid copies to the positions in a list of the kind SLOT_LIST_POSITIONS. */
 static void
 apply_positions(const SlotList *list)
 {
@@ -320,6 +379,11 @@ invalidate_copies(void *argument)
 	}
 }
 
+/*
+ * Applies the list of slots in a WAL record, given as a ReplayTask, and stores it if it is a complete
+ * list.  A record that the stored list already reflects is skipped.  If the record cannot be decoded,
+ * all copies are invalidated.
+ */
 static void
 replay_list(void *argument)
 {
@@ -353,11 +417,16 @@ replay_list(void *argument)
 	LWLockRelease(slot_store->lock);
 }
 
-/* PostgreSQL's error context would print the whole record. */
+/*
+ * Runs an action during replay, in a memory context of its own.  An error in it is logged as a warning
+ * and marks the stored list as broken, but does not stop replay.  The error context stack is emptied
+ * meanwhile, because replay's callback would print the whole record.
+ */
 static void
 attempt_in_replay(void (*action) (void *argument), void *argument)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "pg_leader replay of slots", ALLOCSET_SMALL_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "pg_leader replay of slots",
+												  ALLOCSET_SMALL_SIZES);
 	MemoryContext former = MemoryContextSwitchTo(context);
 	ErrorContextCallback *callbacks = error_context_stack;
 	const ErrorData *error;
@@ -391,7 +460,10 @@ redo_message(XLogReaderState *record)
 		attempt_in_replay(replay_list, &task);
 }
 
-/* Whoever has read the file before has to start over. */
+/*
+ * Sets whether replay is changing the copies.  It also advances the count of writes, so that a process
+ * that has read the stored list before has to read it again.
+ */
 static void
 set_replaying(bool is_replaying)
 {
@@ -401,7 +473,10 @@ set_replaying(bool is_replaying)
 	LWLockRelease(slot_store->lock);
 }
 
-/* The primary has dropped them, but its next list may be long in coming. */
+/*
+ * Removes the slots of a dropped database from the stored list; "argument" is the record of the drop.
+ * The primary has dropped these slots, but its next list may not come for a long time.
+ */
 static void
 unlist_slots_of_database(void *argument)
 {
@@ -449,7 +524,10 @@ end_database_drop(XLogReaderState *record)
 	attempt_in_replay(apply_file, &outcome);
 }
 
-/* Before a restartpoint can remove what the slots need, or replay invalidate them. */
+/*
+ * At the start of replay: creates and updates the copies from the stored list.  That has to happen
+ * before a restartpoint can remove files that the slots need, or replay can invalidate the slots.
+ */
 static void
 begin_replay(void)
 {
@@ -480,6 +558,10 @@ slot_copies_prepare(void)
  * ----------
  */
 
+/*
+ * Keeps the catalog rows that the stored list needs, by means of the temporary slot SLOT_HOLD_NAME, or
+ * drops that slot if the list is empty.
+ */
 static void
 hold_catalog_rows(void *argument)
 {
@@ -497,12 +579,15 @@ hold_catalog_rows(void *argument)
 }
 
 /*
- * A forced cluster may lack WAL that a consumer has received.  A logical one would resume
- * beyond the fork, and skip new commits without an error.  The list stays until the new
- * primary has logged its slots as invalid, so this is repeated after a crash.
+ * Invalidates the copies of logical slots if the stored list has another cluster ID than this node,
+ * which means that the cluster was forced to go on without its majority.
  *
- * A forced cluster has a stored membership.  A node without one, such as one that is
- * joining, does not know its cluster's ID.
+ * A forced cluster may lack WAL that a consumer has received.  A logical consumer would resume beyond
+ * the fork, and skip new commits without an error.  The list stays until the new primary has logged
+ * its slots as invalid, so this is repeated after a crash.
+ *
+ * A forced cluster always has a stored membership.  A node without one, such as a node that is
+ * joining, does not know its cluster's ID, and does nothing here.
  */
 static void
 invalidate_after_force(void *argument)
@@ -533,7 +618,10 @@ slot_copies_check(void)
 	FileOutcome outcome = {0};
 	const ErrorData *error = server_slot_attempt(apply_file, &outcome);
 
-	/* Only a look at all slots can tell that a lack is over. */
+	/*
+	 * Keep the previous failure unless there is a new one, or all slots were
+	 * examined.  Only a complete pass can show that the failure is over.
+	 */
 	if (outcome.failure != NULL || outcome.is_complete)
 		strlcpy(failure, outcome.failure != NULL ? outcome.failure : "", sizeof(failure));
 
@@ -541,15 +629,21 @@ slot_copies_check(void)
 	if (error == NULL)
 		error = server_slot_attempt(hold_catalog_rows, NULL);
 	if (slot_store->is_broken)
-		return "Replication slots may not survive a failover to this node, because it could not apply their list: the server log says why.";
+		return "Replication slots may not survive a failover to this node,"
+			" because it could not apply their list: the server log says why.";
 	if (failure[0] != '\0')
 		return failure;
 	if (error != NULL)
-		return psprintf("Replication slots would not survive a second failover after one to this node: %s.", error->message);
+		return psprintf("Replication slots would not survive a second failover after one to this node: %s.",
+						error->message);
 	return "";
 }
 
-/* Also by a list that is not known to be current: no other will come before the promotion. */
+/*
+ * Invalidates each logical slot of this standby's own that has the name of a slot in the stored list.
+ * The list is used even if it is not known to be current, because no other will come before the
+ * promotion.
+ */
 static void
 invalidate_namesakes(void *argument)
 {
@@ -565,7 +659,8 @@ invalidate_namesakes(void *argument)
 		if (!slot_table_find(name, &own) || !slot_is_logical(&own) || slot_table_get_mark(name) != SLOT_OWN)
 			continue;
 		ereport(WARNING,
-				(errmsg("invalidating replication slot \"%s\" because the former primary had another slot of that name", name),
+				(errmsg("invalidating replication slot \"%s\""
+						" because the former primary had another slot of that name", name),
 				 errdetail("The consumer of that slot could miss changes.")));
 		slot_table_invalidate(name);
 	}

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * slot_list.c
- *		The primary's replication slots, as they are written to WAL and to a file.
+ *		The list of the primary's replication slots, in the form in which it is written to WAL and to
+ *		a file.
  *
  *-------------------------------------------------------------------------
  */
@@ -48,7 +49,10 @@ slot_list_encode(const SlotList *list, StringInfo bytes)
 	appendBinaryStringInfo(bytes, (const char *) &crc, sizeof(crc));
 }
 
-/* The name becomes part of a path. */
+/*
+ * Returns whether an entry's names are terminated, and the slot's name has only the characters that
+ * PostgreSQL allows.  The check matters because the name becomes part of a path.
+ */
 static bool
 has_valid_names(const SlotEntry *entry)
 {
@@ -59,6 +63,10 @@ has_valid_names(const SlotEntry *entry)
 		name[0] != '\0' && name[strspn(name, NAME_CHARACTERS)] == '\0';
 }
 
+/*
+ * Decodes "count" entries with their snapshots into "slots".  Returns whether they are valid and fill
+ * the bytes exactly.
+ */
 static bool
 decode_slots(const char *bytes, size_t size, ListedSlot *slots, uint32 count)
 {
@@ -148,7 +156,11 @@ slot_store_prepare(void)
 	pg_atomic_init_u64(&slot_store->mapped_from, PG_UINT64_MAX);
 }
 
-/* A base backup can catch the file as it is replaced.  Replay then brings the next list. */
+/*
+ * Reads the file of slots into *list, which is empty if the file is missing or invalid.  An invalid
+ * file is only logged: a base backup can copy the file while it is being replaced, and replay then
+ * brings the next list.
+ */
 static void
 load_list(SlotList *list)
 {

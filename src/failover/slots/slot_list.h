@@ -1,11 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * slot_list.h
- *		The primary's replication slots, as they are written to WAL and to a file.
+ *		The list of the primary's replication slots, in the form in which it is written to WAL and to
+ *		a file.
  *
- * Version 1, in the server's byte order: a header, then each SlotEntry followed by its
- * snapshot, then a CRC-32C of all that.  A later version has to keep the header's first
- * field, which is the version.
+ * Version 1 of the format is in the server's byte order: a header, then each SlotEntry followed by its
+ * snapshot, then a CRC-32C of all that.  A later version has to keep the header's first field, which
+ * is the version.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,12 +20,18 @@
 
 /* SlotEntry.flags */
 #define SLOT_TWO_PHASE		0x01
-#define SLOT_FAILOVER		0x02	/* PostgreSQL's own option, from 17 on */
-#define SLOT_NEW			0x04	/* replaces any earlier slot of this name */
-#define SLOT_PLUGIN_BARRED	0x08	/* on the primary; see slot_table.h */
-#define SLOT_PLUGIN_MISSING 0x10	/* likewise */
+#define SLOT_FAILOVER		0x02	/* PostgreSQL's own "failover" option,
+									 * from version 17 on */
+#define SLOT_NEW			0x04	/* the slot replaces any earlier slot of
+									 * this name */
+#define SLOT_PLUGIN_BARRED	0x08	/* the primary does not allow the slot's
+									 * plugin; see slot_table.h */
+#define SLOT_PLUGIN_MISSING 0x10	/* the primary lacks the slot's plugin */
 
-/* The lasting fields of a ServerSlot, as they are stored: without padding. */
+/*
+ * The persistent fields of a replication slot, as they are written to WAL and to the file.  The struct
+ * has no padding.
+ */
 typedef struct SlotEntry
 {
 	NameData	name;
@@ -32,37 +39,45 @@ typedef struct SlotEntry
 	XLogRecPtr	restart_lsn;
 	XLogRecPtr	confirmed_flush;
 	XLogRecPtr	two_phase_at;
-	Oid			database;		/* invalid: the slot is physical */
+	Oid			database;		/* InvalidOid for a physical slot */
 	TransactionId xmin;
 	TransactionId catalog_xmin;
-	uint32		invalidated;	/* 0: it is valid */
+	uint32		invalidated;	/* why the slot is invalid; 0: it is valid */
 	uint32		flags;
-	uint32		snapshot_size;	/* 0: there is none */
+	uint32		snapshot_size;	/* in bytes; 0: the slot has no snapshot */
 } SlotEntry;
 
 typedef struct ListedSlot
 {
 	SlotEntry	entry;
 
-	/* The file of pg_logical/snapshots at restart_lsn. */
+	/*
+	 * The contents of the file in pg_logical/snapshots for the slot's
+	 * restart_lsn.
+	 */
 	const char *snapshot;
 } ListedSlot;
 
 typedef enum SlotListKind
 {
-	SLOT_LIST_COMPLETE = 1,		/* a slot that is not listed was dropped */
-	SLOT_LIST_POSITIONS = 2		/* of the last complete list; no snapshots */
+	SLOT_LIST_COMPLETE = 1,		/* all slots; one that is not listed has been
+								 * dropped */
+	SLOT_LIST_POSITIONS = 2		/* only new positions for the slots of the
+								 * last complete list, without snapshots */
 } SlotListKind;
 
 typedef struct SlotList
 {
 	SlotListKind kind;
 
-	/* Where its WAL record ends; 0 in that record itself. */
+	/*
+	 * The end of the WAL record that holds this list.  Within that record
+	 * itself, the field is 0.
+	 */
 	XLogRecPtr	lsn;
 	TimeLineID	timeline;
 
-	uint64		cluster_id;		/* of the primary's membership */
+	uint64		cluster_id;		/* the ID in the primary's membership */
 
 	int			count;
 	ListedSlot *slots;
@@ -71,12 +86,12 @@ typedef struct SlotList
 extern void slot_list_encode(const SlotList *list, StringInfo bytes);
 
 /*
- * Returns what is wrong with the bytes, and then the list is empty; or NULL.  The
- * snapshots point into the bytes.
+ * Decodes the bytes into *list.  Returns NULL on success.  Otherwise it returns a phrase that says
+ * what is wrong, and the list is empty.  The snapshots of the list point into the bytes.
  */
 extern const char *slot_list_decode(const char *bytes, size_t size, SlotList *list);
 
-/* NULL: it is not listed. */
+/* Returns the slot of that name in the list, or NULL if there is none. */
 extern ListedSlot *slot_list_find(const SlotList *list, const char *name);
 
 static inline bool
@@ -86,54 +101,63 @@ slot_is_logical(const SlotEntry *entry)
 }
 
 /* ----------
- * The last complete list of slots that this server has logged or replayed
+ * The stored list: the last complete list of slots that this server has logged or replayed
  *
- * It is a file that base backups and pg_rewind copy, unlike pg_replslot.  Like a data
- * page it is written after its WAL record, and replay skips the records that it reflects.
+ * It is kept in a file that base backups and pg_rewind copy, unlike pg_replslot.  Like a data page,
+ * the file is written after its WAL record, and replay skips the records that it already reflects.
  * ----------
  */
 
 typedef struct SlotStore
 {
-	/* Exclusive: guards these fields and the file, and orders the records. */
+	/*
+	 * Taken exclusively.  It protects these fields and the file, and keeps
+	 * the WAL records of lists in order.
+	 */
 	LWLock	   *lock;
 
-	uint64		writes;			/* changes with the file, and when replay
-								 * drops slots */
+	uint64		writes;			/* incremented when the file is written, and
+								 * when replay drops slots */
 
 	/*
-	 * Replay has shown that the file belongs to this WAL.  Until then it may
-	 * be left from before the server ran without pg_leader, so no copy is
-	 * created or dropped by it.  It still tells what this node may lack.
+	 * True once replay has shown that the file belongs to this WAL.  Until
+	 * then the file may be left over from before a time in which the server
+	 * ran without pg_leader, so no copy is created or dropped because of it.
+	 * It is still used to report the copies that this node may lack.
 	 */
 	bool		is_current;
 
-	/* Replay is changing the copies, and the file is yet to follow. */
+	/*
+	 * True while replay is changing the copies, and has not yet written the
+	 * file.
+	 */
 	bool		is_replaying;
 
-	/* Replay has met a list that it could not read or store. */
+	/* True if replay has met a list that it could not read or store. */
 	bool		is_broken;
 
 	/*
-	 * Not under the lock.  This primary has the mapping files of the logical
-	 * slots that begin here or later.  Only slot_wal.c lowers it.
+	 * On a primary, a logical slot whose restart_lsn is at or after this
+	 * position has all of its files in pg_logical/mappings.  The lock does
+	 * not protect this field.  Only slot_wal.c lowers it.
 	 */
 	pg_atomic_uint64 mapped_from;
 } SlotStore;
 
 extern SlotStore *slot_store;
 
-/* Postmaster, for shared memory. */
+/* The postmaster calls these to request the SlotStore's shared memory, and to initialize it. */
 extern void slot_store_request(void);
 extern void slot_store_prepare(void);
 
 /*
- * Under the lock.  Without a valid file the list is empty, and its lsn is 0.  The result
- * is this process's copy, which lasts until the file is written.
+ * Returns the stored list of slots.  If there is no valid file, the list is empty, and its lsn is 0.
+ * The result is this process's cached copy, which stays valid until the file is written again.  The
+ * caller holds slot_store->lock.
  */
 extern SlotList *slot_store_read(void);
 
-/* Under the lock; durably, or ereport(ERROR)s. */
+/* Durably replaces the stored list of slots, or raises an error.  The caller holds slot_store->lock. */
 extern void slot_store_write(const SlotList *list);
 
 #endif							/* PG_LEADER_SLOT_LIST_H */

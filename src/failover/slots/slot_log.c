@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * slot_log.c
- *		The primary writes its replication slots to WAL.
+ *		Writes the list of the primary's replication slots to WAL.
  *
  *-------------------------------------------------------------------------
  */
@@ -44,7 +44,11 @@ slot_log_payload(XLogReaderState *record, size_t *size)
  * ----------
  */
 
-/* A slot that was left here may have lost its catalog rows, and must not spread. */
+/*
+ * Returns the list of this primary's slots that is to be logged, without snapshots, and keeps the
+ * catalog rows that they need.  A slot that was left on this server when another node became the
+ * primary is omitted: it may have lost its catalog rows, and must not be copied to other nodes.
+ */
 static SlotList
 read_slots(void)
 {
@@ -66,9 +70,12 @@ read_slots(void)
 }
 
 /*
- * Without the snapshot at restart_lsn, decoding silently skips the transactions that
- * were running there.  A new slot needs none.  False: a slot has moved meanwhile, so a
- * checkpoint may have removed the file.
+ * Adds to each valid logical slot in the list the snapshot file for its restart_lsn.  Without that
+ * file, decoding silently skips the transactions that were running at that position.  A new slot has
+ * no such file, and needs none.
+ *
+ * Returns false if a file is missing and its slot has moved meanwhile, since a checkpoint may then
+ * have removed the file.  The caller has to read the slots again.
  */
 static bool
 add_snapshots(SlotList *list)
@@ -86,13 +93,18 @@ add_snapshots(SlotList *list)
 	return true;
 }
 
-/* A complete list follows each redo point, but that of a shutdown, so recovery meets one. */
+/*
+ * Returns whether the last logged list is older than the latest redo point, or of another timeline, so
+ * that it has to be logged again.  A complete list follows each redo point, except that of a shutdown
+ * checkpoint, so that every recovery meets one.
+ */
 static bool
 precedes_checkpoint(const SlotList *logged)
 {
 	return logged->timeline != GetWALInsertionTimeLine() || logged->lsn <= GetRedoRecPtr();
 }
 
+/* Writes a complete list to WAL, flushes it, and then stores it in the file. */
 static void
 log_and_store(SlotList *list)
 {
@@ -103,7 +115,10 @@ log_and_store(SlotList *list)
 	slot_store_write(list);
 }
 
-/* Under the lock. */
+/*
+ * Logs and stores a complete list of the slots, marks the new ones as copied, and keeps the catalog
+ * rows that the list needs.  Returns the end of the record.  The caller holds slot_store->lock.
+ */
 static XLogRecPtr
 log_complete(void)
 {
@@ -137,11 +152,12 @@ slot_log_now(void)
 }
 
 /*
- * The standbys drop their copies.  This server's slots lose their marks first, or it
- * would drop them too, when it replays the record after a crash.
+ * Logs an empty list of slots, upon which the standbys drop their copies, and stops keeping catalog
+ * rows.  This server's slots are first marked as its own.  Otherwise it would drop them too, if it
+ * replayed the record after a crash.
  *
- * The empty list is repeated like any other.  A standby that has replayed it without
- * pg_leader would otherwise believe its old file for ever.
+ * The empty list is repeated after each checkpoint, like any other.  A standby that has replayed it
+ * without pg_leader would otherwise trust its old file forever.
  */
 static void
 withdraw(void *argument)
@@ -171,6 +187,7 @@ withdraw(void *argument)
  * ----------
  */
 
+/* Returns the position that a slot's consumer has confirmed. */
 static XLogRecPtr
 position_of(const SlotEntry *entry)
 {
@@ -186,6 +203,10 @@ copy_positions(SlotEntry *to, const SlotEntry *from)
 		to->restart_lsn = from->restart_lsn;
 }
 
+/*
+ * Returns whether both lists have the same slots, which differ at most in the fields that
+ * copy_positions() copies.
+ */
 static bool
 differs_in_positions_only(const SlotList *present, const SlotList *logged)
 {
@@ -208,8 +229,9 @@ differs_in_positions_only(const SlotList *present, const SlotList *logged)
 }
 
 /*
- * Consumers also confirm these records.  If that counted, an idle cluster would never
- * stop writing them.
+ * Returns whether a slot has moved in a way that is worth logging.  An advance does not count if the
+ * logged position was already past the last important record.  Consumers also confirm the records with
+ * the lists, and if that counted, an idle cluster would never stop writing them.
  */
 static bool
 has_moved(const SlotEntry *entry, const SlotEntry *before, XLogRecPtr last_important)
@@ -218,7 +240,10 @@ has_moved(const SlotEntry *entry, const SlotEntry *before, XLogRecPtr last_impor
 		(position_of(entry) > position_of(before) && position_of(before) <= last_important);
 }
 
-/* "logged" is this process's copy of the stored list, and takes the new positions. */
+/*
+ * Logs a list with only the slots' positions, if any slot has moved.  "logged" is this process's
+ * cached copy of the stored list; the new positions are written into it, but not into the file.
+ */
 static void
 log_positions(SlotList *present, SlotList *logged)
 {
@@ -244,7 +269,11 @@ log_positions(SlotList *present, SlotList *logged)
 	}
 }
 
-/* A session that holds the lock is logging a complete list, and may wait for the disk. */
+/*
+ * Logs a complete list of the slots if one is due, and otherwise their positions if these have moved.
+ * It does nothing if the lock is taken: the session that holds it is logging a complete list already,
+ * and may be waiting for the disk.
+ */
 static void
 log_what_is_due(void *argument)
 {
@@ -272,7 +301,10 @@ slot_log_changes(void)
 	if (error == NULL)
 		return "";
 
-	/* If nothing keeps their catalog rows, the copies are no longer valid. */
+	/*
+	 * If the slot that keeps the catalog rows does not exist, the standbys'
+	 * copies are no longer valid, so withdraw them.
+	 */
 	if (guc_failover_slots && !slot_table_find(SLOT_HOLD_NAME, &hold))
 	{
 		(void) server_slot_attempt(withdraw, NULL);

@@ -1,13 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * slot_log.h
- *		The primary writes its replication slots to WAL.
+ *		Writes the list of the primary's replication slots to WAL.
  *
- * The record is a non-transactional logical message of no database.  SQL cannot write
- * one, no decoder shows it, and a server without pg_leader replays it as nothing.
+ * The record is a non-transactional logical message that belongs to no database.  SQL cannot write
+ * such a message, no decoder shows it, and a server without pg_leader ignores it in replay.
  *
- * The catalog rows that the last list needs are kept until the next list is in WAL.  So
- * every prefix of the WAL has the rows for the slots that it describes.
+ * The catalog rows that the last list needs are kept until the next list is in WAL.  So every prefix
+ * of the WAL has the rows for the slots that it describes.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,15 +17,22 @@
 #include "access/xlogreader.h"
 
 /*
- * Failover worker: log the slots if that is due.  With pg_leader.failover_slots off,
- * withdraw what was logged.  Returns a sentence for "note".
+ * Writes the list of slots to WAL if it has changed or has to be repeated.  If
+ * pg_leader.failover_slots is off, it withdraws the slots that were logged before.  Returns a sentence
+ * for the node's note if that fails, and otherwise "".  For the failover worker.
  */
 extern const char *slot_log_changes(void);
 
-/* Session: log them now, and return the end of the flushed record.  Or ereport(ERROR)s. */
+/*
+ * Writes a complete list of slots to WAL at once, flushes it, and returns the end of its record.
+ * Raises an error on failure.  For sessions.
+ */
 extern XLogRecPtr slot_log_now(void);
 
-/* The bytes of the list in a record of RM_LOGICALMSG_ID; NULL: it is another message. */
+/*
+ * Returns the encoded list of slots in a record of RM_LOGICALMSG_ID, and sets *size to its length.
+ * Returns NULL if the record is some other message.
+ */
 extern const char *slot_log_payload(XLogReaderState *record, size_t *size);
 
 #endif							/* PG_LEADER_SLOT_LOG_H */

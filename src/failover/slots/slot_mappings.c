@@ -60,7 +60,11 @@ slot_mappings_rebuild(XLogRecPtr begin, XLogRecPtr end, WalSegmentPath segment_p
 			write_mappings(record, (const xl_heap_rewrite_mapping *) XLogRecGetData(record));
 	}
 
-	/* A primary may have flushed only part of its last record. */
+	/*
+	 * The reader has to stop at the limit, which may be within a record,
+	 * since a primary may have flushed only part of its last one.  Any other
+	 * end is an error.
+	 */
 	if (reader.result != WAL_READ_AT_LIMIT)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_CORRUPTED),

@@ -15,9 +15,9 @@
 #include "failover/wal/wal_reader.h"
 
 /*
- * Writes the mappings of all records from "begin", a logical slot's restart_lsn, up to "end", which
- * must be replayed or flushed.  "segment_path" names the file of each segment.  This can run beside
- * replay.  ereport(ERROR)s if any part of that WAL cannot be read.
+ * Writes the mapping files for all WAL records from "begin", a logical slot's restart_lsn, up to
+ * "end", which must have been replayed or flushed.  "segment_path" gives the file of each segment.
+ * This can run at the same time as replay.  Raises an error if any part of that WAL cannot be read.
  */
 extern void slot_mappings_rebuild(XLogRecPtr begin, XLogRecPtr end, WalSegmentPath segment_path);
 

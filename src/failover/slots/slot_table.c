@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * slot_table.c
- *		This server's replication slots as the entries of a list, and the files that belong to them.
+ *		Reads and changes this server's replication slots as the entries of a list, and handles their
+ *		files.
  *
  *-------------------------------------------------------------------------
  */
@@ -71,7 +72,10 @@ slot_of(const SlotEntry *entry)
 	return slot;
 }
 
-/* Returns a list of the persistent ones among these slots, or of all with "wants_all", and frees the copies. */
+/*
+ * Converts "slots" to a list, and frees their array.  The list has only the persistent slots, unless
+ * "wants_all" is set.
+ */
 static SlotList
 list_of(ServerSlots slots, bool wants_all)
 {
@@ -147,9 +151,9 @@ slot_table_create(const SlotEntry *entry, void (*prepare) (const char *name))
 }
 
 /*
- * Invalidates a slot, and then drops it.  A drop acquires the slot, and a restartpoint terminates the process that has
- * acquired a slot whose WAL it removes.  That could be the startup process, whose end stops the server.  An invalid
- * slot reserves no WAL.
+ * Invalidates a slot, and then drops it.  A drop acquires the slot, and a restartpoint terminates any
+ * process that has acquired a slot whose WAL it removes.  That could be the startup process, whose
+ * exit stops the server.  An invalid slot reserves no WAL, and so cannot cause this.
  */
 void
 slot_table_drop(const char *name)
@@ -208,7 +212,10 @@ slot_table_read_and_hold(void)
 	return list_of(server_slot_read_and_keep_catalog(SLOT_HOLD_NAME), false);
 }
 
-/* Drops the slot that keeps catalog rows.  A user's slot of that name is persistent or has an owner, and stays. */
+/*
+ * Drops the temporary slot that keeps catalog rows.  If a user has created a slot of that name, it is
+ * persistent or in use, and is left alone.
+ */
 void
 slot_table_drop_hold(void)
 {
@@ -251,8 +258,9 @@ slot_table_write_snapshot(const ListedSlot *slot)
 /* ----------
  * Marks
  *
- * The mark is a file in the slot's directory, so it goes when the slot does.  It holds
- * "copy", or the number of the last timeline on which the slot was a primary's.
+ * A slot's mark says where the slot comes from.  It is a file in the slot's directory, and so is
+ * removed with the slot.  It holds "copy", or the number of the last timeline on which the slot
+ * belonged to a primary.  A slot without the file is the server's own.
  * ----------
  */
 
@@ -264,7 +272,10 @@ mark_path(const char *name)
 	return psprintf(SLOT_DIRECTORY "/%s/" SLOT_MARK_FILE, name);
 }
 
-/* 0: it has none, or that is not known. */
+/*
+ * Returns the timeline from which "timeline" has forked, or 0 if it has no parent, or its history
+ * cannot be read.
+ */
 static TimeLineID
 parent_of(TimeLineID timeline)
 {
@@ -273,6 +284,11 @@ parent_of(TimeLineID timeline)
 	return list_length(history) < 2 ? 0 : ((const TimeLineHistoryEntry *) lsecond(history))->tli;
 }
 
+/*
+ * Reads a slot's mark file, and returns its meaning for a server on the timeline "present".  A former
+ * primary's slot counts as left behind if a later timeline has begun, unless this server is the
+ * primary of the directly following one.
+ */
 static SlotMark
 read_mark(const char *name, TimeLineID present, bool is_primary)
 {
@@ -322,6 +338,7 @@ slot_table_mark_own(const char *name)
 		(void) durable_unlink(path, ERROR);
 }
 
+/* Returns the names of the slots in pg_replslot, for use before the server has loaded them. */
 static List *
 list_slots(void)
 {
@@ -362,13 +379,17 @@ slot_table_mark_former(void)
 }
 
 /* ----------
- * Can this server use the output plugin of a logical slot?
+ * Whether this server can use the output plugin of a logical slot
  * ----------
  */
 
 #define LIBDIR_MACRO		"$libdir"
 
-/* A session may have its own value; the failover worker then corrects the list. */
+/*
+ * Returns a copy of a setting's value in this process, or NULL if there is no such setting.  A session
+ * may have a value of its own.  If it logs a list of slots with wrong plugin flags because of that,
+ * the failover worker corrects the list.
+ */
 static char *
 read_setting(const char *name)
 {
@@ -377,7 +398,10 @@ read_setting(const char *name)
 	return value != NULL ? pstrdup(value) : NULL;
 }
 
-/* As StartupDecodingContext() does, in the minor releases that have the setting. */
+/*
+ * Returns whether output_plugin_libraries allows the plugin, as StartupDecodingContext() checks it.
+ * In minor releases without that setting, every plugin is allowed.
+ */
 static bool
 is_allowed(const char *plugin)
 {
@@ -413,7 +437,10 @@ is_library(const char *path)
 	return is_readable_file(path) || is_readable_file(psprintf("%s" DLSUFFIX, path));
 }
 
-/* As expand_dynamic_library_name() does, which is not exported. */
+/*
+ * Returns whether this process would find that library.  It searches as PostgreSQL's
+ * expand_dynamic_library_name() does, which is not exported.
+ */
 bool
 slot_plugins_is_installed(const char *library)
 {
@@ -437,7 +464,8 @@ slot_plugins_faults(const SlotEntry *entry)
 
 	if (!slot_is_logical(entry) || entry->invalidated != 0)
 		return 0;
-	return (is_allowed(plugin) ? 0 : SLOT_PLUGIN_BARRED) | (slot_plugins_is_installed(plugin) ? 0 : SLOT_PLUGIN_MISSING);
+	return (is_allowed(plugin) ? 0 : SLOT_PLUGIN_BARRED) |
+		(slot_plugins_is_installed(plugin) ? 0 : SLOT_PLUGIN_MISSING);
 }
 
 const char *

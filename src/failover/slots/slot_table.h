@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * slot_table.h
- *		This server's replication slots as the entries of a list, and the files that belong to them.
+ *		Reads and changes this server's replication slots as the entries of a list, and handles their
+ *		files.
  *
- * The functions that change a slot raise errors; see server_slot_attempt().
+ * The functions that change a slot can raise errors; server_slot_attempt() catches them.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,68 +13,96 @@
 
 #include "failover/slots/slot_list.h"
 
-/* The temporary slot that keeps the catalog rows which the copies need. */
+/*
+ * The name of the temporary slot that keeps the catalog rows which the standbys' copies of the slots
+ * need.
+ */
 #define SLOT_HOLD_NAME		"pg_leader_catalog"
 
-/* The persistent slots, without snapshots. */
+/* Returns a list of this server's persistent slots, without snapshots. */
 extern SlotList slot_table_read(void);
 
-/* Temporary ones too. */
+/* Returns a list of all slots of this server, including the temporary ones. */
 extern SlotList slot_table_read_all(void);
 
-/* False: there is no such slot. */
+/* Reads the slot of that name into *entry.  Returns false if there is no such slot. */
 extern bool slot_table_find(const char *name, SlotEntry *entry);
 
-/* Does a consumer use it? */
+/* Returns whether a consumer is using the slot. */
 extern bool slot_table_is_active(const char *name);
 
-/* Has sync_replication_slots made it? */
+/* Returns whether PostgreSQL's own sync_replication_slots has created the slot. */
 extern bool slot_table_is_synced(const char *name);
 
 /*
- * Create a persistent slot; "prepare" runs when its directory exists, before it persists.
- * Its restart_lsn is saved as after slot_table_update().
+ * Creates a persistent slot from an entry.  "prepare" is called when the slot's directory exists, but
+ * before the slot becomes persistent.  The restart_lsn is set only in memory, and the next checkpoint
+ * or restartpoint saves it.
  */
 extern void slot_table_create(const SlotEntry *entry, void (*prepare) (const char *name));
 
-/* After an error, the slot is invalid. */
+/* Drops a slot.  If that raises an error, the slot is left invalidated. */
 extern void slot_table_drop(const char *name);
 
-/* In memory; the next checkpoint or restartpoint saves it.  No errors. */
+/*
+ * slot_table_update() sets a slot's fields to those of the entry, and slot_table_invalidate()
+ * invalidates a slot.  Both change it only in memory, and the next checkpoint or restartpoint saves
+ * it.  They raise no errors.
+ */
 extern void slot_table_update(const SlotEntry *entry);
 extern void slot_table_invalidate(const char *name);
 
-/* Of the slots that are valid; invalid: none has one. */
+/*
+ * Returns the oldest catalog_xmin of the valid slots in the list, or InvalidTransactionId if none has
+ * one.
+ */
 extern TransactionId slot_table_oldest_xmin(const SlotList *list);
 
 /*
- * Keep the catalog rows from this transaction on; invalid: none.  The slot for that
- * is created if it is missing.
+ * slot_table_hold() keeps the catalog rows from that transaction on, or none if the ID is invalid.  It
+ * uses the slot SLOT_HOLD_NAME, which it creates if necessary.  slot_table_drop_hold() drops that
+ * slot.
  */
 extern void slot_table_hold(TransactionId catalog_xmin);
 extern void slot_table_drop_hold(void);
 
-/* As slot_table_read(), and keep what the result needs, besides what is kept. */
+/*
+ * Like slot_table_read(), but also keeps the catalog rows that the returned slots need, in addition to
+ * those that are kept already.
+ */
 extern SlotList slot_table_read_and_hold(void);
 
-/* False: pg_logical/snapshots has no file for the slot's restart_lsn. */
+/*
+ * Reads the file in pg_logical/snapshots for the slot's restart_lsn into slot->snapshot.  Returns
+ * false if there is no such file.
+ */
 extern bool slot_table_read_snapshot(ListedSlot *slot);
 
-/* Durably, unless that file exists. */
+/* Durably writes the slot's snapshot to pg_logical/snapshots, unless it has none or the file exists. */
 extern void slot_table_write_snapshot(const ListedSlot *slot);
 
-/* Where a slot of this server comes from. */
+/*
+ * Where a slot of this server comes from, as a small file in the slot's directory, its *mark*, records
+ * it.
+ */
 typedef enum SlotMark
 {
-	SLOT_OWN,					/* made on this server, in its present role */
-	SLOT_COPY,					/* listed in WAL; on a standby, replay owns it */
-	SLOT_FORMER,				/* of this server as the last primary */
-	SLOT_LEFT					/* likewise, but another primary has followed */
+	SLOT_OWN,					/* created on this server, in its current role */
+	SLOT_COPY,					/* listed in WAL; on a standby, replay
+								 * maintains it */
+	SLOT_FORMER,				/* an unlisted slot from when this server was
+								 * the primary, and no other primary has
+								 * followed */
+	SLOT_LEFT					/* the same, but another node has been the
+								 * primary since */
 } SlotMark;
 
-/* The functions for marks raise errors if a file cannot be read or written. */
+/* The functions for marks raise an error if a file cannot be read or written. */
 
-/* Once recovery has begun. */
+/*
+ * Returns where the slot of that name comes from.  It may be called only after recovery has begun, as
+ * it needs the current timeline.
+ */
 extern SlotMark slot_table_get_mark(const char *name);
 
 static inline bool
@@ -85,26 +114,35 @@ slot_table_is_left(const char *name)
 extern void slot_table_mark_copy(const char *name);
 extern void slot_table_mark_own(const char *name);
 
-/* Postmaster, before pg_control changes: if this was a primary, mark its slots so. */
+/*
+ * If this server last ran as a primary, marks its unlisted slots with the timeline that it had.  The
+ * postmaster calls this before recovery changes pg_control.
+ */
 extern void slot_table_mark_former(void);
 
 /* ----------
- * Can this server use the output plugin of a logical slot?
+ * Whether this server can use the output plugin of a logical slot
  *
- * The library is looked for, but not loaded: its code must not run in the failover worker.
+ * The library is searched for, but not loaded, because its code must not run in the failover worker.
  *
- * This goes by the server's settings, though a consumer's role or database may have others.
- * Those are the same on all nodes, so a fault counts only if the primary does not have it.
+ * The check uses the server's settings, although a consumer's role or database may have others.  Those
+ * are the same on all nodes, so a fault counts only if the primary does not have it too.
  * ----------
  */
 
-/* Would this session find that library, be it a plugin or not? */
+/* Returns whether this process would find that library.  It need not be an output plugin. */
 extern bool slot_plugins_is_installed(const char *library);
 
-/* SLOT_PLUGIN_BARRED and SLOT_PLUGIN_MISSING, as they apply to this server. */
+/*
+ * Returns those of the flags SLOT_PLUGIN_BARRED and SLOT_PLUGIN_MISSING that apply to the slot's
+ * plugin on this server.
+ */
 extern uint32 slot_plugins_faults(const SlotEntry *entry);
 
-/* Why a slot that the primary has listed would work worse here; or NULL. */
+/*
+ * Returns a phrase that says why the plugin of a slot that the primary has listed works there but not
+ * on this server, or NULL if there is no such difference.
+ */
 extern const char *slot_plugins_compare(const SlotEntry *listed);
 
 #endif							/* PG_LEADER_SLOT_TABLE_H */

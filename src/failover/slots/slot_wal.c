@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * slot_wal.c
- *		Gets the WAL that a copy of a replication slot needs, and this server lacks.
+ *		Fetches the WAL that a copy of a replication slot needs, and this server lacks.
  *
- * Nothing is stored.  Once a slot is complete, PostgreSQL keeps its files.
+ * The results are kept only in memory.  Once a slot is *complete*, which means that it has all of its
+ * WAL and mapping files, PostgreSQL keeps those files for it.
  *
  *-------------------------------------------------------------------------
  */
@@ -36,19 +37,22 @@
 #define LOOK_INTERVAL_NS	(500 * CLOCK_NS_PER_MS)
 #define CHILD_POLL_MS		20
 
-/* A check that takes longer counts as a lack. */
+/* A slot that has not been found complete within this time is reported as lacking WAL. */
 #define PATIENCE_NS			(3 * CLOCK_NS_PER_S)
 
-/* An attempt ends when the child has reported no progress for so long. */
+/* An attempt at a repair is ended when the child has reported no progress for this many seconds. */
 #define STALL_S				60
 
-/* The pause after a failed attempt doubles. */
+/* The pause after a failed attempt at a repair doubles each time, between these bounds. */
 #define FIRST_PAUSE_NS		CLOCK_NS_PER_S
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
 #define STATUS_TABLE	(&shared_state->failover.status_table)
 
-/* pg_rewind does not copy what has such a name, and removes it from its target. */
+/*
+ * The directory for segments that are being fetched.  pg_rewind does not copy names that begin with
+ * "pgsql_tmp", and removes them from its target.
+ */
 #define DIRECTORY			XLOGDIR "/pgsql_tmp.slots"
 #define FIRST_FILE			DIRECTORY "/first"
 #define NEXT_FILE			DIRECTORY "/next"
@@ -63,44 +67,52 @@ typedef struct SlotNeed
 	bool		is_logical;
 } SlotNeed;
 
+/* The input of the child that repairs slots. */
 typedef struct RepairJob
 {
 	uint64		system_identifier;
-	List	   *history;		/* of this server's timeline */
-	XLogRecPtr	end;			/* of its replayed or flushed WAL */
+	List	   *history;		/* of this server's current timeline */
+	XLogRecPtr	end;			/* the end of this server's replayed or
+								 * flushed WAL */
 	SlotNeed   *needs;
 	int			need_count;
 	WalSource  *sources;
 	int			source_count;
-	int			first_source;	/* the one to ask first */
+	int			first_source;	/* index of the source to ask first */
 } RepairJob;
 
-/* Sent whenever there is progress. */
+/* The report that the child sends to the failover worker whenever it makes progress. */
 typedef struct RepairReport
 {
-	bool		is_fetching;	/* a segment was missing */
-	int32		source;			/* the node that it reads from, if any */
-	XLogSegNo	present_from;	/* it has found no gap from here on */
+	bool		is_fetching;	/* the child has found a segment missing */
+	int32		source;			/* the node from which it is fetching, or
+								 * RAFT_NO_NODE */
+	XLogSegNo	present_from;	/* all segments from this one on are present */
 
 	bool		is_final;
-	XLogRecPtr	complete_from;	/* slots that begin here or later have all */
-	char		failure[SHARED_NOTE_SIZE];	/* why others do not; or empty */
+	XLogRecPtr	complete_from;	/* slots that begin here or later have all of
+								 * their files */
+	char		failure[SHARED_NOTE_SIZE];	/* why other slots do not; or
+											 * empty */
 } RepairReport;
 
 typedef enum SlotState
 {
 	SLOT_UNCHECKED,
-	SLOT_CHECKING,				/* it is part of the present attempt */
+	SLOT_CHECKING,				/* the running attempt checks it */
 	SLOT_COMPLETE,
 
-	/* The files are there, but walsenders remember that they were removed. */
+	/*
+	 * The slot has its files, but this server remembers their segments as
+	 * removed, so its walsenders refuse them until a restart.
+	 */
 	SLOT_NEEDS_RESTART
 } SlotState;
 
 typedef struct WatchedSlot
 {
 	NameData	name;
-	SlotNeed	need;			/* as of the last look */
+	SlotNeed	need;			/* as of the last reading of the slots */
 	SlotState	state;
 	XLogRecPtr	checked_from;	/* its restart_lsn when the attempt began */
 	uint64		since_ns;
@@ -111,8 +123,10 @@ static int	slot_count = 0;
 
 static Job	attempt;
 static uint64 heard_ns;
-static RepairReport report;		/* the last one, of any attempt */
-static char failure[SHARED_NOTE_SIZE];	/* of the last attempt that ended */
+static RepairReport report;		/* the last report, of the running or the last
+								 * attempt */
+static char failure[SHARED_NOTE_SIZE];	/* why the last attempt has failed; or
+										 * empty */
 
 static XLogSegNo
 first_segment(const WatchedSlot *slot)
@@ -129,11 +143,12 @@ is_pending(const WatchedSlot *slot)
 /* ----------
  * The child
  *
- * The slot that is least behind comes first.  Its segments are fetched from the oldest on,
- * so no room is wasted if that one is lost.  But the oldest enters pg_wal last: without
- * the mapping files, a logical consumer would decode with the wrong catalog rows.
+ * The slot that is least behind is repaired first.  Its segments are fetched from the oldest on, so no
+ * space is wasted if the oldest is lost.  But the oldest is moved into pg_wal last, after the mapping
+ * files are rebuilt: without those, a logical consumer would decode with the wrong catalog rows.
  *
- * It may be killed at any time, and has no shared memory.  It fills in its own "report".
+ * The child may be killed at any time, and has no shared memory.  It fills in its own copy of
+ * "report".
  * ----------
  */
 
@@ -141,7 +156,7 @@ static const RepairJob *job;
 static int	worker_socket;
 static int	present_source;
 
-/* The segment that waits in FIRST_FILE; 0: none. */
+/* The segment that has been fetched into FIRST_FILE, but is not yet moved into pg_wal; 0: none. */
 static XLogSegNo withheld = 0;
 
 static void
@@ -162,6 +177,10 @@ report_progress(void)
 	send_report();
 }
 
+/*
+ * Sets "path" to the file of a segment, which is FIRST_FILE for the withheld one.  It also reports
+ * progress to the worker.
+ */
 static void
 segment_path(char *path, XLogSegNo segment)
 {
@@ -181,6 +200,10 @@ has_segment(XLogSegNo segment)
 	return wal_files_is_segment_of(path, segment, job->system_identifier);
 }
 
+/*
+ * Moves a fetched file into pg_wal as that segment, and first writes the files of the older timelines
+ * that end in it.
+ */
 static void
 install_segment(const char *fetched, XLogSegNo segment)
 {
@@ -202,7 +225,11 @@ remove_directory(void)
  * ----------
  */
 
-/* Returns why that source does not supply it, or NULL.  After the members comes the archive. */
+/*
+ * Fetches a segment into "path" from the source with that index.  The index after the last member
+ * stands for the archive.  Returns NULL on success, and otherwise a message that names the source and
+ * says why it has failed.
+ */
 static const char *
 ask_source(int index, XLogSegNo segment, const char *path)
 {
@@ -225,7 +252,11 @@ ask_source(int index, XLogSegNo segment, const char *path)
 		psprintf("node %d: %s", report.source, error);
 }
 
-/* The source of the last segment probably has the next one, too. */
+/*
+ * Fetches a segment into "path", and raises an error if no source has it.  The sources are asked in
+ * turn, beginning with the one that has supplied the previous segment, since that probably has this
+ * one too.
+ */
 static void
 fetch_segment(XLogSegNo segment, const char *path)
 {
@@ -254,6 +285,10 @@ fetch_segment(XLogSegNo segment, const char *path)
  * ----------
  */
 
+/*
+ * Raises an error if keeping the WAL from segment "first" on would exceed max_slot_wal_keep_size, or
+ * the missing segments would not fit on the disk.
+ */
 static void
 check_room(XLogSegNo first, uint64 missing)
 {
@@ -266,7 +301,10 @@ check_room(XLogSegNo first, uint64 missing)
 				(errmsg("the disk of pg_wal is short of space")));
 }
 
-/* Fetch what is missing from that segment up to report.present_from. */
+/*
+ * Fetches the segments that are missing from "first" up to report.present_from, and lowers that to
+ * "first".  The oldest fetched segment is left in FIRST_FILE, for the caller to install.
+ */
 static void
 fetch_segments(XLogSegNo first)
 {
@@ -308,7 +346,7 @@ fetch_segments(XLogSegNo first)
  * ----------
  */
 
-/* The newest first. */
+/* A qsort() comparator that orders SlotNeeds by the segment of their restart_lsn, the newest first. */
 static int
 compare_needs(const void *one, const void *other)
 {
@@ -320,7 +358,10 @@ compare_needs(const void *one, const void *other)
 	return (a_segment < b_segment) - (a_segment > b_segment);
 }
 
-/* Slots that begin in the same segment are completed together. */
+/*
+ * Fetches the missing segments, and rebuilds the mapping files, for all slots of the job, beginning
+ * with the slot that is least behind.  Slots that begin in the same segment are completed together.
+ */
 static void
 complete_slots(void)
 {
@@ -347,6 +388,10 @@ complete_slots(void)
 	}
 }
 
+/*
+ * The main function of the child: repairs the slots, and sends a final report with the error, if there
+ * was one.
+ */
 static void
 run_child(int socket, const void *argument)
 {
@@ -379,7 +424,11 @@ run_child(int socket, const void *argument)
  * ----------
  */
 
-/* A slot that has gone back was replaced. */
+/*
+ * Returns the watched slot that corresponds to an entry, or NULL if there is none.  A slot of the same
+ * name whose restart_lsn has moved backward, or whose kind has changed, has been replaced, and does
+ * not match.
+ */
 static const WatchedSlot *
 find_slot(const SlotEntry *entry)
 {
@@ -392,7 +441,11 @@ find_slot(const SlotEntry *entry)
 	return NULL;
 }
 
-/* A slot that was made on this server has always held its files. */
+/*
+ * Rebuilds the array of watched slots from the server's valid slots, and keeps the state of those that
+ * were known.  A new copy has to be checked.  Any other new slot was created on this server, has
+ * always held its files, and so is complete.
+ */
 static void
 read_slots(void *argument)
 {
@@ -430,7 +483,10 @@ read_slots(void *argument)
 	slot_count = count;
 }
 
-/* Has a consumer moved on to WAL that the last attempt has found? */
+/*
+ * Returns whether an unrepaired slot has advanced beyond the gap in the WAL that the last attempt has
+ * found, so that it no longer needs the missing segments.
+ */
 static bool
 has_passed_gap(const WatchedSlot *slot)
 {
@@ -443,6 +499,10 @@ has_passed_gap(const WatchedSlot *slot)
  * ----------
  */
 
+/*
+ * Returns whether WAL can be fetched from that node: it has this database, is reachable, and is not
+ * shutting down.
+ */
 static bool
 can_be_source(const Turn *turn, int32 id)
 {
@@ -454,7 +514,10 @@ can_be_source(const Turn *turn, int32 id)
 		(peer_status_read(STATUS_TABLE, id).conditions & CONDITION_STOPPING) == 0;
 }
 
-/* Each attempt begins with another one, or a node that hangs would hide the rest. */
+/*
+ * Fills in the nodes from which the child may fetch WAL.  Each attempt begins with a different node,
+ * since a node that hangs would otherwise keep the rest from ever being asked.
+ */
 static void
 list_sources(const Turn *turn, RepairJob *repair)
 {
@@ -469,6 +532,10 @@ list_sources(const Turn *turn, RepairJob *repair)
 	repair->first_source = (int) (attempts++ % Max(repair->source_count, 1));
 }
 
+/*
+ * Stops the child, and resets the slots that it has not completed.  "reason" is why it has failed, or
+ * ""; after a failure, the next attempt is delayed.
+ */
 static void
 end_attempt(const char *reason)
 {
@@ -486,6 +553,7 @@ end_attempt(const char *reason)
 		job_back_off(&attempt, FIRST_PAUSE_NS, LONGEST_PAUSE_NS);
 }
 
+/* Starts a child that checks and repairs all unchecked slots. */
 static void
 begin_attempt(const Turn *turn)
 {
@@ -519,6 +587,7 @@ begin_attempt(const Turn *turn)
 		end_attempt(psprintf("could not start a process: %m"));
 }
 
+/* Handles the child's final report: marks the slots that it has completed, and ends the attempt. */
 static void
 conclude_attempt(void)
 {
@@ -532,7 +601,10 @@ conclude_attempt(void)
 	end_attempt(report.failure);
 }
 
-/* Is the child fetching what no slot needs any more? */
+/*
+ * Returns whether every slot of the running attempt has been dropped or has advanced beyond the gap,
+ * so that the child is fetching WAL that no slot needs.
+ */
 static bool
 is_attempt_useless(void)
 {
@@ -544,6 +616,10 @@ is_attempt_useless(void)
 	return true;
 }
 
+/*
+ * Takes the child's reports, and ends the attempt if it has finished, failed, stalled or become
+ * useless.
+ */
 static void
 watch_attempt(const Turn *turn)
 {
@@ -567,7 +643,10 @@ watch_attempt(const Turn *turn)
 	else if (is_attempt_useless())
 		end_attempt("");
 
-	/* A server that shuts down waits for its walsenders. */
+	/*
+	 * Stop if the source is no longer available.  A server that is shutting
+	 * down waits for its walsenders, so the fetch would delay its shutdown.
+	 */
 	else if (report.source != RAFT_NO_NODE && !can_be_source(turn, report.source))
 		end_attempt(psprintf("node %d is no longer available", report.source));
 }
@@ -577,6 +656,10 @@ watch_attempt(const Turn *turn)
  * ----------
  */
 
+/*
+ * Returns whether a slot is to be reported as lacking WAL: its check takes long, has found a gap, or
+ * has failed.
+ */
 static bool
 is_lacking(const WatchedSlot *slot, uint64 now_ns)
 {
@@ -586,8 +669,10 @@ is_lacking(const WatchedSlot *slot, uint64 now_ns)
 }
 
 /*
- * For slots.c.  A complete logical slot has kept the files of all later ones, too.
- * Only a primary gets no more copies, and has written the rest itself.
+ * On a primary, lowers slot_store->mapped_from, the position from which logical slots have their
+ * mapping files; sessions wait for that in slots.c.  A complete logical slot has kept the files for
+ * all later positions too.  A standby publishes nothing, because only a primary gets no further
+ * copies, and has written all newer mapping files itself.
  */
 static void
 publish_mappings(void)
@@ -613,7 +698,10 @@ publish_mappings(void)
 	pg_atomic_write_u64(&slot_store->mapped_from, from);
 }
 
-/* Names the slot that is furthest behind. */
+/*
+ * Updates the node's note, and its status for the leader, on whether a slot lacks WAL.  The note names
+ * the slot that is furthest behind.
+ */
 static void
 publish(uint64 now_ns)
 {
@@ -629,7 +717,8 @@ publish(uint64 now_ns)
 	if (worst == NULL)
 		failure[0] = '\0';
 	else if (worst->state == SLOT_NEEDS_RESTART)
-		note.text = psprintf("It has to be restarted before it can send the WAL that it has fetched for replication slot \"%s\".",
+		note.text = psprintf("It has to be restarted before it can send the WAL"
+							 " that it has fetched for replication slot \"%s\".",
 							 NameStr(worst->name));
 	else if (failure[0] != '\0')
 	{
@@ -644,11 +733,14 @@ publish(uint64 now_ns)
 }
 
 /* ----------
- * The worker: each turn
+ * The worker: each iteration of its loop
  * ----------
  */
 
-/* Another set of sources, or a reload, may have removed the cause of a failure. */
+/*
+ * Returns whether a node has become available as a source, or the configuration was reloaded, since
+ * the last call.  Either may have removed the cause of a failure.
+ */
 static bool
 has_news(const Turn *turn)
 {
@@ -667,12 +759,19 @@ has_news(const Turn *turn)
 	return is_new;
 }
 
+/*
+ * Rereads the slots, and starts an attempt if a slot is unchecked, no child exists, and the pause
+ * after a failure is over or has lost its reason.
+ */
 static void
 look(const Turn *turn)
 {
 	bool		is_wanted = false;
 
-	/* A mark that cannot be read is reported where the copies are kept. */
+	/*
+	 * An error, such as an unreadable mark file, is ignored here, because
+	 * slot_copies.c reports it.
+	 */
 	(void) server_slot_attempt(read_slots, NULL);
 	if (!job_is_idle(&attempt))
 		return;
@@ -696,7 +795,11 @@ slot_wal_watch(const Turn *turn)
 	bool		has_changed = attempt.is_running;
 	bool		is_idle;
 
-	/* An attempt outlasts an election: it only adds WAL that was replayed. */
+	/*
+	 * A running attempt is watched in any state of the server.  It may go on
+	 * through an election, because it only adds WAL that has been replayed
+	 * already.
+	 */
 	if (attempt.is_running)
 	{
 		watch_attempt(turn);

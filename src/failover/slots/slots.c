@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * slots.c
- *		Replication slots that follow the primary: what the rest of failover calls.
+ *		Replication slots that follow the primary: the entry points, and the checks in sessions that
+ *		use slots.
  *
  *-------------------------------------------------------------------------
  */
@@ -34,7 +35,10 @@
 
 static void slot_sessions_install(void);
 
-/* So much of a consumer's progress can be repeated after a crash. */
+/*
+ * The interval at which the slots are logged.  After a crash of the primary, a consumer may get again
+ * what it has confirmed within this time.
+ */
 #define LOOK_INTERVAL_MS	500
 
 void
@@ -56,7 +60,10 @@ note_primary(void *argument)
 	slot_table_mark_former();
 }
 
-/* A full disk must not keep the server from starting. */
+/*
+ * Marks the slots of a former primary, and initializes the shared state for slots.  A failure to write
+ * the marks is only a warning, because a full disk must not keep the server from starting.
+ */
 void
 slots_prepare(void)
 {
@@ -69,7 +76,11 @@ slots_prepare(void)
 	slot_copies_prepare();
 }
 
-/* Its copies hold as much, so all disks fill together. */
+/*
+ * Returns whether a slot of this primary holds more WAL than max_wal_size, while
+ * max_slot_wal_keep_size sets no limit.  That deserves a warning because the slot's copies hold as
+ * much, so the disks of all nodes fill together.
+ */
 static bool
 is_forgotten(const SlotEntry *entry)
 {
@@ -78,7 +89,10 @@ is_forgotten(const SlotEntry *entry)
 		entry->restart_lsn + (uint64) max_wal_size_mb * 1024 * 1024 < GetFlushRecPtr(NULL);
 }
 
-/* "argument" receives a sentence about one of them. */
+/*
+ * Looks for inactive slots that need the operator's attention.  "argument" points to a string pointer,
+ * which is set to a sentence about one of them, if there is any.
+ */
 static void
 find_unused_slots(void *argument)
 {
@@ -93,21 +107,25 @@ find_unused_slots(void *argument)
 			continue;
 		if (slot_table_is_left(name))
 		{
-			*sentence = psprintf("Replication slot \"%s\" was left here when another node became the primary, and may hold WAL: drop it.",
+			*sentence = psprintf("Replication slot \"%s\" was left here when another node became the primary,"
+								 " and may hold WAL: drop it.",
 								 name);
 			return;
 		}
 		if (!guc_failover_slots && RecoveryInProgress() && slot_table_get_mark(name) == SLOT_COPY)
-			*sentence = "After a failover to this node, replication slots would no longer be copied: turn on pg_leader.failover_slots here, too.";
+			*sentence = "After a failover to this node, replication slots would no longer be copied:"
+				" turn on pg_leader.failover_slots here, too.";
 		if (is_forgotten(&list.slots[i].entry))
-			*sentence = psprintf("Inactive replication slot \"%s\" holds more WAL than max_wal_size on every node: drop it, or set max_slot_wal_keep_size.",
+			*sentence = psprintf("Inactive replication slot \"%s\" holds more WAL than max_wal_size on every node:"
+								 " drop it, or set max_slot_wal_keep_size.",
 								 name);
 	}
 }
 
 /*
- * These are left from before the standby became a member.  Nothing advances them, so they would
- * hold up vacuum on the primary, and be in the way of the copies.  No user could drop them.
+ * Drops the slots that PostgreSQL's sync_replication_slots has created on this standby before it
+ * became a member.  Nothing advances them any more, so they would hold up vacuum on the primary, and
+ * their names would conflict with the copies.  PostgreSQL lets no user drop them.
  */
 static void
 drop_synced_slots(void *argument)
@@ -127,7 +145,10 @@ drop_synced_slots(void *argument)
 	}
 }
 
-/* The log has each sentence once. */
+/*
+ * Sets the node's note on that topic to "sentence", or clears it if that is empty.  The sentence is
+ * also logged, but only when it changes.
+ */
 static void
 report(NoteTopic topic, FindingCode code, const char *sentence)
 {
@@ -168,8 +189,9 @@ slots_watch(void)
 	uint64		now_ns = clock_now_ns();
 
 	/*
-	 * The startup process has yet to load the slots; or a promotion is under
-	 * way; or this primary's WAL is not to grow.
+	 * Do nothing on a standby whose startup process has not loaded the slots
+	 * yet, or that is being promoted.  Nor on a primary that does not accept
+	 * writes, since its WAL must not grow then.
 	 */
 	if (RecoveryInProgress() ?
 		XLogRecPtrIsInvalid(GetXLogReplayRecPtr(NULL)) || !lifecycle_has(GATE_RECEIVE) :
@@ -190,23 +212,31 @@ slots_watch(void)
 
 #define SESSION_LOOK_MS		2
 
-/* A consumer waits so long for the check of its slot, and may then try again. */
+/*
+ * A consumer waits this long for the files of its slot to be checked.  Then it gets an error, and may
+ * try again.
+ */
 #define CHECK_WAIT_NS			(30 * CLOCK_NS_PER_S)
 
-/* Types of the server's messages. */
+/* The type bytes of the protocol messages that a walsender sends. */
 #define ROW_DESCRIPTION			'T'
 #define COMMAND_COMPLETE		'C'
 #define COPY_BOTH_RESPONSE		'W'
 
-/* What has to be confirmed; each includes those before. */
+/*
+ * The kind of change of a slot that a majority has to confirm.  If there are several, the highest
+ * value counts.
+ */
 typedef enum SlotChange
 {
 	CHANGE_NONE,
 	CHANGE_DROP,
-	CHANGE_CREATE				/* or alter */
+	CHANGE_CREATE				/* a slot was created or altered */
 } SlotChange;
 
-/* Of this transaction, by SQL functions. */
+/*
+ * The change of slots that SQL functions have made in this transaction, to be confirmed at its commit.
+ */
 static SlotChange pending_change = CHANGE_NONE;
 
 /* ----------
@@ -229,11 +259,13 @@ check_left_slot(const ServerSlot *slot)
 			 errmsg("replication slot \"%s\" was left on this server when another node became the primary", name),
 			 is_unsafe ? errdetail("The catalog rows that it needs may have been removed.") :
 			 errdetail("It has not followed what its consumer has received from other nodes."),
-			 is_unsafe ? errhint("Drop the slot and initialize its consumer again.  With pg_leader.failover_slots, slots follow the primary.") :
+			 is_unsafe ? errhint("Drop the slot and initialize its consumer again."
+								 "  With pg_leader.failover_slots, slots follow the primary.") :
 			 errhint("With pg_leader.failover_slots, slots follow the primary.")));
 	slot_table_mark_own(name);
 }
 
+/* Sleeps for SESSION_LOOK_MS or until the latch is set, and processes interrupts. */
 static void
 look_later(uint32 wait_event)
 {
@@ -254,9 +286,11 @@ may_have_segment_at(XLogRecPtr position)
 }
 
 /*
- * Until slot_wal.c has checked a copy, it may lack mapping files, and decoding would read
- * the wrong catalog rows without an error.  Without its first segment, which is installed
- * after them, decoding fails by itself.
+ * Waits until slot_wal.c has checked the mapping files of a logical slot's copy, whose restart_lsn is
+ * "begin".  Raises an error if that takes too long.  An unchecked copy may lack such files, and
+ * decoding would then read the wrong catalog rows without an error.  There is no wait if the slot's
+ * first segment is missing: that segment is installed after the mapping files, and without it decoding
+ * fails by itself.
  */
 static void
 await_mappings(const char *name, XLogRecPtr begin)
@@ -311,7 +345,10 @@ slot_sessions_check_use(void)
  * ----------
  */
 
-/* False: the server has ceased to accept writes. */
+/*
+ * Waits until a majority has the WAL up to "end".  Returns false if the server stops accepting writes
+ * before that.
+ */
 static bool
 await_majority(XLogRecPtr end)
 {
@@ -324,7 +361,11 @@ await_majority(XLogRecPtr end)
 	return true;
 }
 
-/* An operator may be dropping a slot to rescue a primary that has no standby. */
+/*
+ * Writes the list of slots to WAL after this session has changed a slot, and waits until a majority
+ * has it.  If the server does not accept writes, that is an error, but for a drop only a warning: an
+ * operator may be dropping a slot to rescue a primary that has no standby.
+ */
 static void
 confirm(SlotChange change)
 {
@@ -367,7 +408,10 @@ note_function(Oid function)
 	}
 }
 
-/* After an abort, the failover worker logs the change. */
+/*
+ * A transaction callback: before a commit or prepare, has a majority confirm the transaction's changes
+ * of slots.  After an abort the session does nothing, and the failover worker logs the change later.
+ */
 static void
 end_transaction(XactEvent event, void *arg)
 {
@@ -384,8 +428,9 @@ end_transaction(XactEvent event, void *arg)
  */
 
 /*
- * They have no hook, so this goes by their answers.  A temporary slot waits for nobody:
- * a clone needs one while its primary has no standby.
+ * Returns the change of a slot that has to be confirmed before a walsender sends this protocol
+ * message.  Replication commands have no hook, so they are recognized by their responses.  A temporary
+ * slot needs no confirmation, since a clone needs such a slot while its primary has no standby.
  */
 static SlotChange
 change_before(char type, const char *message)
@@ -398,8 +443,9 @@ change_before(char type, const char *message)
 		is_persistent = server_slot_read_own(&own) && own.is_persistent;
 
 	/*
-	 * START_REPLICATION can enable that.  If it were lost, a PREPARE would be
-	 * sent twice.  Without the hold there are no copies.
+	 * START_REPLICATION can turn on a slot's two_phase.  If a failover lost
+	 * that change, a PREPARE would be sent twice.  But if the slot that keeps
+	 * catalog rows does not exist, there are no copies to update.
 	 */
 	if (type == COPY_BOTH_RESPONSE && server_slot_read_own(&own) && own.has_two_phase &&
 		server_slot_find(SLOT_HOLD_NAME, &hold))
@@ -423,6 +469,7 @@ check_answer(char type, const char *message)
 	confirm(change_before(type, message));
 }
 
+/* After a login: if this process is a walsender, has check_answer() see each message that it sends. */
 static void
 admit(void)
 {
@@ -430,7 +477,9 @@ admit(void)
 		client_output_before_message(check_answer);
 }
 
-/* Postmaster, in _PG_init(). */
+/*
+ * Installs the hooks by which sessions check and confirm their use of slots.  Called from _PG_init().
+ */
 static void
 slot_sessions_install(void)
 {
