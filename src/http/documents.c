@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * documents.c
- *		The JSON of /patroni and /cluster.
+ *		Writes the JSON documents of /patroni and /cluster.
  *
  *-------------------------------------------------------------------------
  */
@@ -24,10 +24,16 @@
 #include "utils/timestamp.h"
 
 /* ----------
- * JSON.  A key is NULL for the outermost value, and within an array.
+ * Writing JSON
+ *
+ * In these functions, "key" is NULL for the outermost value, and for the elements of an array.
  * ----------
  */
 
+/*
+ * Appends what precedes a JSON value: a comma unless it is the first of its object or array, and its
+ * key.
+ */
 static void
 begin_value(StringInfo out, const char *key)
 {
@@ -37,7 +43,7 @@ begin_value(StringInfo out, const char *key)
 		appendStringInfo(out, "\"%s\": ", key);
 }
 
-/* "bracket" is '{' or '['; the caller appends the one that closes it. */
+/* Begins a JSON object or array.  "bracket" is '{' or '['; the caller appends the closing bracket. */
 static void
 json_open(StringInfo out, const char *key, char bracket)
 {
@@ -45,7 +51,10 @@ json_open(StringInfo out, const char *key, char bracket)
 	appendStringInfoChar(out, bracket);
 }
 
-/* Notes quote paths in any encoding, and may be cut off within a character. */
+/*
+ * Appends a JSON string, with a question mark for each byte that is not valid UTF-8.  A node's note
+ * can quote paths in any encoding, and may have been cut off within a character.
+ */
 static void
 json_add_text(StringInfo out, const char *key, const char *text)
 {
@@ -79,7 +88,7 @@ json_add_null(StringInfo out, const char *key)
 	appendStringInfoString(out, "null");
 }
 
-/* In UTC, as Python prints it; 0 is null. */
+/* Appends a timestamp in UTC, in the form in which Python prints it.  A time of 0 becomes null. */
 static void
 json_add_time(StringInfo out, const char *key, TimestampTz time)
 {
@@ -107,7 +116,11 @@ own_state(const NodeStatus *status)
 	return status->is_stopping ? "stopping" : status->is_running ? "running" : "starting";
 }
 
-/* Only one node at a time is called "primary". */
+/*
+ * Returns this node's "role" in /patroni.  Only a node that accepts writes is called "primary", so
+ * that there is at most one at a time.  Another node that is out of recovery is "promoted" or
+ * "demoted".
+ */
 static const char *
 own_role(const NodeStatus *status)
 {
@@ -138,7 +151,10 @@ add_xlog(StringInfo out, const NodeStatus *status)
 	appendStringInfoChar(out, '}');
 }
 
-/* The members that stream from this primary. */
+/*
+ * Appends the array "replication", which lists the members that stream from this primary, unless there
+ * are none.
+ */
 static void
 add_replication(StringInfo out)
 {
@@ -163,7 +179,7 @@ add_replication(StringInfo out)
 		appendStringInfoChar(out, ']');
 }
 
-/* Patroni leaves out what is false. */
+/* Appends a boolean key only if it is true, as Patroni does. */
 static void
 add_flag(StringInfo out, const char *key, bool value)
 {
@@ -171,7 +187,10 @@ add_flag(StringInfo out, const char *key, bool value)
 		json_add_bool(out, key, true);
 }
 
-/* Patroni reads its tags from YAML, in which these two words are booleans. */
+/*
+ * Appends the object "tags", unless there are no tags.  The values "true" and "false" become JSON
+ * booleans, because Patroni reads its tags from YAML, in which these words are booleans.
+ */
 static void
 add_tags(StringInfo out, const Tags *tags)
 {
@@ -218,6 +237,7 @@ add_takeover(StringInfo out, Verdict verdict)
 		json_add_text(out, "take_over_reason", verdict.takeover_reason);
 }
 
+/* Appends the object "pg_leader", which has the keys that Patroni does not know. */
 static void
 add_own_keys(StringInfo out, const NodeStatus *status)
 {
@@ -263,11 +283,11 @@ documents_node(StringInfo out, const NodeStatus *status)
  * ----------
  */
 
-/* What this node knows of a member; zero stands for unknown. */
+/* What this node knows of a member of the cluster.  A zero field is unknown. */
 typedef struct MemberStatus
 {
 	const char *state;
-	int			port;			/* PostgreSQL's */
+	int			port;			/* the port of the member's PostgreSQL server */
 	RaftPosition received;
 	XLogRecPtr	replayed;
 	bool		has_lag;
@@ -289,7 +309,10 @@ describe_self(const NodeStatus *status)
 	return member;
 }
 
-/* Only the leader sees the streams; others go by what that node reports. */
+/*
+ * Returns whether another node streams from the leader.  Only the leader can see that in its
+ * walsenders; on any other node, this goes by what that node reports.
+ */
 static bool
 is_peer_streaming(const NodeStatus *status, int id)
 {
@@ -326,7 +349,10 @@ describe_peer(const NodeStatus *status, int id)
 		availability_lag(&published->raft, published->peers, guc_node_id, status->now_ns,
 						 peer->position, false, &member.receive_lag);
 
-	/* Acknowledgements go to the leader alone. */
+	/*
+	 * Only the leader knows how far a peer has replayed, because the backlog
+	 * comes in acknowledgements, which only the leader gets.
+	 */
 	if (status->is_leader)
 		member.replayed = peer->position.lsn - Min(peer->replay_backlog, peer->position.lsn);
 	return member;
@@ -345,8 +371,9 @@ member_role(const NodeStatus *status, int id)
 }
 
 /*
- * Nodes do not tell each other their HTTP ports.  One that uses the same other ports on
- * its own host most likely has this one too.
+ * Appends the "api_url" of a member, if it can be told.  Nodes do not send each other their HTTP
+ * ports.  A peer is assumed to use this node's HTTP port only if it also uses the same ports for
+ * PostgreSQL and for pg_leader.
  */
 static void
 add_api_url(StringInfo out, int id, const MemberStatus *member)
@@ -365,6 +392,7 @@ add_api_url(StringInfo out, int id, const MemberStatus *member)
 	json_add_text(out, "api_url", psprintf("http://%s/patroni", peers_format_name(&name)));
 }
 
+/* Appends the keys PREFIXlsn and PREFIXlag, each with the value "unknown" if it is not known. */
 static void
 add_progress(StringInfo out, const char *prefix, XLogRecPtr lsn, bool has_lag, uint64 lag)
 {
@@ -386,7 +414,10 @@ add_verdict(StringInfo out, Verdict verdict)
 	appendStringInfoChar(out, '}');
 }
 
-/* "verdicts" is NULL unless this node leads. */
+/*
+ * Appends the object for one member in /cluster.  "verdicts" says for each node whether it can take
+ * over; it is NULL unless this node is the leader.
+ */
 static void
 add_member(StringInfo out, const NodeStatus *status, const Verdict *verdicts, int id)
 {

@@ -3,9 +3,8 @@
  * http_worker.c
  *		The background worker that serves the HTTP endpoint.
  *
- * It only reads what other processes publish, and none of them waits for it.  The
- * postmaster starts it again after an error.  The launcher knows nothing of it, so its
- * end restarts no other worker.
+ * The worker only reads what other processes publish, and none of them waits for it.  The postmaster
+ * restarts it after an error.  The launcher does not manage it, so its exit restarts no other worker.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,6 +26,10 @@
 
 static uint64 attempt_due_ns = 0;
 
+/*
+ * Puts the reason why the worker cannot listen into the node's note, and logs it at most once a
+ * minute.
+ */
 static void
 report_failure(const char *problem)
 {
@@ -54,7 +57,10 @@ listen_at(const PeerAddress *address)
 					peers_format_address(address, text, sizeof(text)))));
 }
 
-/* A name is resolved by a child, or a slow name server would delay a shutdown. */
+/*
+ * Begins an attempt to listen on pg_leader.http_address.  A numeric address is used at once.  A host
+ * name is resolved by a child process, because a slow name server would otherwise delay a shutdown.
+ */
 static void
 begin_attempt(void)
 {
@@ -73,6 +79,10 @@ begin_attempt(void)
 		report_failure(problem);
 }
 
+/*
+ * Listens on the address if the resolver's answer has arrived, or else begins a new attempt if one is
+ * due.
+ */
 static void
 try_to_listen(void)
 {
@@ -93,6 +103,7 @@ try_to_listen(void)
 	}
 }
 
+/* Sleeps until there is a request, an answer of the resolver, a timeout or a signal. */
 static void
 wait_for_work(void)
 {
@@ -135,6 +146,9 @@ pg_leader_http_main(Datum main_arg)
 	}
 	resolver_stop();
 
-	/* After status 0 the postmaster would not start another. */
+	/*
+	 * Exit with status 1, because the postmaster would not restart a worker
+	 * that exits with 0.
+	 */
 	proc_exit(1);
 }

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * metrics.c
- *		The answer to /metrics, in the text format of Prometheus.
+ *		Writes the response to /metrics, in the text format of Prometheus.
  *
- * What is unknown, or does not apply to this node, has no series: a zero would look
- * healthy.  docs/reference/metrics.md lists the metrics, and a test compares.
+ * A value that is unknown, or does not apply to this node, gets no series, because a zero would look
+ * healthy. docs/reference/metrics.md lists the metrics, and a test compares that list with the output.
  *
  *-------------------------------------------------------------------------
  */
@@ -44,12 +44,16 @@
 typedef struct SeriesWriter
 {
 	StringInfo	text;
-	StringInfoData labels;		/* that all series have */
-	const char *metric;			/* of series_begin() */
-	const char *help;			/* NULL: it has been written */
+	StringInfoData labels;		/* the labels that all series have */
+	const char *metric;			/* the name given to series_begin() */
+	const char *help;			/* its help text; NULL once that has been
+								 * written */
 } SeriesWriter;
 
-/* Prometheus rejects a whole scrape for one byte that is not UTF-8. */
+/*
+ * Appends label="text", with the text escaped.  Bytes outside ASCII become question marks, because
+ * Prometheus rejects a whole scrape for one byte that is not valid UTF-8.
+ */
 static void
 append_label(StringInfo out, const char *label, const char *text)
 {
@@ -74,7 +78,10 @@ series_init(SeriesWriter *writer, StringInfo text, const char *scope, const char
 	append_label(&writer->labels, "name", name);
 }
 
-/* A metric with a series for each value of one more label; there may be none. */
+/*
+ * Begins a metric that has one series for each value of a further label; series_add_labeled() adds
+ * them.  Nothing is written for a metric that gets no series.
+ */
 static void
 series_begin(SeriesWriter *writer, const char *metric, const char *help)
 {
@@ -82,6 +89,10 @@ series_begin(SeriesWriter *writer, const char *metric, const char *help)
 	writer->help = help;
 }
 
+/*
+ * Appends one series of the current metric, preceded by the metric's HELP and TYPE if it is the first.
+ * "label" may be NULL.
+ */
 static void
 series_add_labeled(SeriesWriter *writer, const char *label, const char *text, double value)
 {
@@ -98,11 +109,11 @@ series_add_labeled(SeriesWriter *writer, const char *label, const char *text, do
 		append_label(out, label, text);
 	}
 
-	/* These digits hold every integer that a double does. */
+	/* Sixteen digits suffice for every integer that a double holds exactly. */
 	appendStringInfo(out, "} %.16g\n", value);
 }
 
-/* A metric with one series. */
+/* Appends a metric that has a single series. */
 static void
 series_write(SeriesWriter *writer, const char *metric, const char *help, double value)
 {
@@ -117,9 +128,9 @@ seconds(uint64 ns)
 }
 
 /* ----------
- * Patroni's series, for alerts and dashboards that were written for it
+ * Patroni's series, for alerts and dashboards that were written for Patroni
  *
- * As with Patroni, all of these are always there, and 0 stands for "does not apply".
+ * As with Patroni, all of these are always present, and 0 stands for "does not apply".
  * ----------
  */
 
@@ -136,7 +147,7 @@ unix_time(TimestampTz time)
 		(double) time / USECS_PER_SEC + (double) (POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE) * SECS_PER_DAY;
 }
 
-/* Two digits for each part. */
+/* Returns PATRONI_VERSION as a number with two digits for each part, such as 40100 for 4.1.0. */
 static long
 patroni_version_number(void)
 {
@@ -189,14 +200,20 @@ write_patroni_role(SeriesWriter *out, const NodeStatus *status)
 				 unix_time(status->leader_seen_at));
 	series_write(out, "patroni_is_paused", "Whether automatic failover is paused.", status->is_paused);
 
-	/* The usual alert for "no leader" is silent without the first. */
+	/*
+	 * These are constant, but must exist.  Without patroni_standby_leader,
+	 * the usual alert for a cluster without a leader would never fire.
+	 */
 	series_write(out, "patroni_standby_leader", "Always 0: there are no standby clusters.", 0);
 	series_write(out, "patroni_failsafe_mode_is_active", "Always 0: there is no failsafe mode.", 0);
 	series_write(out, "patroni_failsafe_mode_enabled", "Always 0: there is no failsafe mode.", 0);
 	series_write(out, "patroni_failsafe_member", "Always 0: there is no failsafe mode.", 0);
 }
 
-/* The WAL of a witness is that of another database. */
+/*
+ * Writes Patroni's series on the WAL's timeline and positions.  A witness reports 0, because its WAL
+ * is that of another database.
+ */
 static void
 write_wal(SeriesWriter *out, const NodeStatus *status)
 {
@@ -207,7 +224,8 @@ write_wal(SeriesWriter *out, const NodeStatus *status)
 				 status->in_recovery ? status->lsn : 0);
 	series_write(out, "patroni_xlog_replayed_location", "End of the WAL that a standby has replayed.",
 				 status->replayed_lsn);
-	series_write(out, "patroni_xlog_replayed_timestamp", "Unix time of the last transaction that a standby has replayed.",
+	series_write(out, "patroni_xlog_replayed_timestamp",
+				 "Unix time of the last transaction that a standby has replayed.",
 				 unix_time(status->replayed_at));
 	series_write(out, "patroni_xlog_paused", "Whether replay is paused.", status->is_replay_paused);
 	series_write(out, "patroni_postgres_streaming", "Whether this standby streams from the leader.",
@@ -225,7 +243,7 @@ write_patroni(SeriesWriter *out, const NodeStatus *status)
 }
 
 /* ----------
- * What is known without shared memory too
+ * Series that are also available without shared memory
  * ----------
  */
 
@@ -247,7 +265,11 @@ write_role(SeriesWriter *out, const NodeStatus *status)
 static void
 write_rejoins(SeriesWriter *out, const NodeStatus *status)
 {
-	/* The postmaster is at work on one, and may have counted since the fork. */
+	/*
+	 * Without shared memory, this is the postmaster's child during a rejoin.
+	 * Read the counts again, since the postmaster may have updated them after
+	 * the fork.
+	 */
 	if (status->published == NULL)
 		rejoin_counts_load();
 	series_begin(out, "pg_leader_rejoins_total", "Completed rewinds and clones of this node.");
@@ -366,7 +388,10 @@ write_redundancy(SeriesWriter *out, const NodeStatus *status)
 	series_write(out, "pg_leader_wanted_copies", "Copies if each node had its wanted role.",
 				 guc_commit_quorum ? readiness_wanted_copies(&membership) : 1);
 
-	/* No other node sees which standbys stream. */
+	/*
+	 * The remaining series come only from the leader, because no other node
+	 * sees which standbys stream.
+	 */
 	if (!status->is_leader || !status->is_live)
 		return;
 	facts = availability_facts_gather(status->published, &membership, status->now_ns);
@@ -377,7 +402,10 @@ write_redundancy(SeriesWriter *out, const NodeStatus *status)
 	write_verdicts(out, status, &membership);
 }
 
-/* A series for each volume that has such a limit. */
+/*
+ * Adds a series to the current metric for each volume, with its free or total bytes or inodes.  A
+ * volume that reports no total for that resource has no limit on it, and is skipped.
+ */
 static void
 write_supplies(SeriesWriter *out, const VolumeList *volumes, bool is_inodes, bool is_free)
 {
@@ -413,7 +441,8 @@ write_lag(SeriesWriter *out, const StandbyFacts *standby)
 		series_write(out, "pg_leader_replay_lag_bytes", "WAL of the leader that this standby has not replayed.",
 					 standby->lag);
 	if (standby->has_delay)
-		series_write(out, "pg_leader_replay_lag_seconds", "Age of the last replayed transaction, if there is more to replay.",
+		series_write(out, "pg_leader_replay_lag_seconds",
+					 "Age of the last replayed transaction, if there is more to replay.",
 					 seconds(standby->delay_ns));
 }
 
@@ -431,7 +460,8 @@ write_next_failover(SeriesWriter *out, const NodeStatus *status)
 				 seconds(pg_atomic_read_u64(&pace->paced_ns)));
 	if (!sql_findings_estimate(status->published, status->now_ns, &estimate))
 		return;
-	series_begin(out, "pg_leader_failover_estimate_seconds", "Time for which writes would stop after that fault of this primary.");
+	series_begin(out, "pg_leader_failover_estimate_seconds",
+				 "Time for which writes would stop after that fault of this primary.");
 	series_add_labeled(out, "fault", "crash", seconds(estimate.after_crash_ns));
 	series_add_labeled(out, "fault", "host_loss", seconds(estimate.after_host_loss_ns));
 }
@@ -447,7 +477,10 @@ write_archive(SeriesWriter *out)
 				 queue.oldest_s == 0 ? 0 : Max((int64) time(NULL) - queue.oldest_s, 0));
 }
 
-/* A slot that has been invalidated may still have its position, but keeps nothing. */
+/*
+ * Returns how many bytes of the WAL before "end" a slot keeps.  An invalidated slot may still have a
+ * position, but keeps nothing.
+ */
 static uint64
 bytes_kept_by(const ServerSlot *slot, XLogRecPtr end)
 {
@@ -456,6 +489,10 @@ bytes_kept_by(const ServerSlot *slot, XLogRecPtr end)
 	return end - Min(slot->restart_lsn, end);
 }
 
+/*
+ * Writes how much WAL each of the users' slots keeps, and separately how much pg_leader's own slot
+ * does.
+ */
 static void
 write_slots(SeriesWriter *out, XLogRecPtr end)
 {

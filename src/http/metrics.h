@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * metrics.h
- *		The answer to /metrics, in the text format of Prometheus.
+ *		Writes the response to /metrics, in the text format of Prometheus.
  *
  *-------------------------------------------------------------------------
  */

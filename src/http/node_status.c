@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * node_status.c
- *		What this node is at one moment, for all answers of the HTTP endpoint.
+ *		A snapshot of this node's state, from which all responses of the HTTP endpoint are made.
  *
  *-------------------------------------------------------------------------
  */
@@ -78,9 +78,11 @@ read_wal(NodeStatus *status)
 }
 
 /*
- * A standby cannot tell an election from a partition while it lasts.  A read port
- * that lost all its servers at each failover would end their sessions for nothing, so a
- * standby stays fit for a moment after its stream has last kept up.
+ * Returns whether this standby has kept up with the primary until recently, and so is fit for reads.
+ *
+ * While its stream is interrupted, a standby cannot tell an election from a partition.  A load
+ * balancer that lost all its read servers at each failover would end their sessions for nothing.  So a
+ * standby stays fit for a short time after its stream has last kept up.
  */
 static bool
 has_kept_up(const NodeStatus *status, const Lifecycle *life)
@@ -93,6 +95,10 @@ has_kept_up(const NodeStatus *status, const Lifecycle *life)
 		clock_elapsed_ns(then_ns, status->now_ns) <= diagnosis_patience_ns(&status->published->raft);
 }
 
+/*
+ * Fills in the fields that say what kind of standby this node is, or whether as a primary it refuses
+ * writes.
+ */
 static void
 read_role(NodeStatus *status)
 {
@@ -140,13 +146,19 @@ node_status_read(NodeStatus *status)
 	status->is_stopping = (peer_status_read(&shared_state->failover.status_table, guc_node_id).conditions &
 						   CONDITION_STOPPING) != 0;
 
-	/* Recovery may end between the two questions. */
+	/*
+	 * Call RecoveryInProgress() again, and after HotStandbyActive(), because
+	 * recovery may end between the two calls.
+	 */
 	status->is_running = !status->is_stopping && (HotStandbyActive() || !RecoveryInProgress());
 	read_wal(status);
 	if (guc_failover)
 		read_role(status);
 
-	/* Last, as a lease may run out while this process waits for a lock. */
+	/*
+	 * Check the lease last, because it may run out while this process waits
+	 * for a lock above.
+	 */
 	status->is_leader = lease_cell_valid_term(&shared_state->lease, NULL) != 0;
 	status->is_primary = guc_failover && lifecycle_write_status() == WRITES_TAKEN;
 	if (status->is_leader)

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * node_status.h
- *		What this node is at one moment, for all answers of the HTTP endpoint.
+ *		A snapshot of this node's state, from which all responses of the HTTP endpoint are made.
  *
- * It is read from shared memory, without a database connection.  Also before recovery
- * is consistent, and on a witness.
+ * It is read from shared memory, without a database connection.  So it is also available before
+ * recovery is consistent, and on a witness.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,64 +18,83 @@
 
 typedef struct NodeStatus
 {
-	const char *version;		/* pg_leader's */
+	const char *version;		/* the version of pg_leader */
 	const char *scope;			/* pg_leader.cluster_name */
-	const char *name;			/* by node_status_name() */
+	const char *name;			/* as node_status_name() gives it */
 	Tags		tags;
 	uint64		now_ns;
-	ServerState state;			/* with pg_leader.failover */
+	ServerState state;			/* valid only with pg_leader.failover */
 
 	/*
-	 * NULL while the postmaster works alone, as in a rejoin.  There is no
-	 * shared memory then, and all fields below are zero.
+	 * NULL while the postmaster runs without its usual children, as during a
+	 * rejoin.  There is no shared memory then, and the fields below are not
+	 * filled in.
 	 */
 	const PublishedState *published;
-	bool		is_live;		/* by shared_state_is_live() */
-	int32		leader_id;		/* that acts; RAFT_NO_NODE: none is known */
-	TimestampTz leader_seen_at; /* when one last was; 0: no ticker has run */
-	bool		is_paused;		/* automatic failover */
-	bool		pending_restart;	/* a changed setting needs one */
+	bool		is_live;		/* the result of shared_state_is_live() */
+	int32		leader_id;		/* the acting leader; RAFT_NO_NODE: none is
+								 * known */
+	TimestampTz leader_seen_at; /* when this node last knew a leader; 0: no
+								 * ticker has run */
+	bool		is_paused;		/* automatic failover is paused */
+	bool		pending_restart;	/* a changed setting needs a restart */
 
 	bool		is_running;		/* the server accepts connections */
 	bool		is_stopping;
 	bool		in_recovery;
-	bool		is_leader;		/* it holds the lease */
-	bool		is_primary;		/* pg_leader lets it accept writes */
+	bool		is_leader;		/* this node holds the leader's lease */
+	bool		is_primary;		/* pg_leader lets this server accept writes */
 	bool		is_refusing;	/* PostgreSQL lacks the space or the IDs for
-								 * them */
-	bool		is_replica;		/* a standby that is fit for reads */
-	bool		is_promoting;	/* it was one until its election just now */
-	bool		is_streaming;	/* from the leader */
-	bool		is_quorum;		/* a standby that counts for commits */
-	bool		is_sync;		/* and every commit waits for it */
+								 * writes */
+	bool		is_replica;		/* this is a standby that is fit for reads */
+	bool		is_promoting;	/* it was such a standby, and has just been
+								 * elected */
+	bool		is_streaming;	/* this standby streams from the leader */
+	bool		is_quorum;		/* this standby can confirm commits */
+	bool		is_sync;		/* every commit waits for this standby */
 
 	TimeLineID	timeline;
-	XLogRecPtr	lsn;			/* flushed; in recovery, received */
+	XLogRecPtr	lsn;			/* end of the flushed WAL; in recovery, of the
+								 * received WAL */
 
-	/* In recovery. */
+	/* The remaining fields are set only in recovery. */
 	XLogRecPtr	replayed_lsn;
-	uint64		replay_backlog; /* bytes, without an incomplete record */
-	TimestampTz replayed_at;	/* of the last transaction; 0: none */
+	uint64		replay_backlog; /* bytes that are not replayed, not counting
+								 * an incomplete record */
+	TimestampTz replayed_at;	/* time of the last replayed transaction; 0:
+								 * none */
 	bool		is_replay_paused;
-	StandbyFacts standby;		/* with pg_leader.failover */
+	StandbyFacts standby;		/* valid only with pg_leader.failover */
 } NodeStatus;
 
-/* Postmaster, in _PG_init(). */
+/* Sets the version of pg_leader that the responses report.  To be called from _PG_init(). */
 extern void node_status_set_version(const char *version);
 
-/* HTTP worker: at its start, and after each reload. */
+/*
+ * Finds out whether a changed setting needs a restart.  The HTTP worker calls this at its start, and
+ * after each reload.
+ */
 extern void node_status_note_settings(void);
 
-/* The postmaster's child: the state to report without shared memory. */
+/*
+ * Sets the server state that is reported while there is no shared memory.  For the postmaster's child
+ * that answers HTTP then.
+ */
 extern void node_status_set_state(ServerState state);
 
-/* Allocates in the current memory context. */
+/* Fills in *status with the node's current state.  It allocates in the current memory context. */
 extern void node_status_read(NodeStatus *status);
 
-/* What Patroni's consumers know a member by; as with Patroni, its application_name. */
+/*
+ * Returns the name under which a member appears in Patroni's interface.  As with Patroni, that is the
+ * application_name of its standby.
+ */
 extern char *node_status_name(int32 node_id);
 
-/* Does that node's standby count for commits?  Does each commit wait for it? */
+/*
+ * node_status_is_quorum() returns whether that node's standby can confirm commits, and
+ * node_status_is_sync() whether every commit has to wait for it.
+ */
 extern bool node_status_is_quorum(int32 node_id);
 extern bool node_status_is_sync(int32 node_id);
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * rejoin_responder.c
- *		Answers HTTP while the postmaster works alone.
+ *		Answers HTTP requests while the postmaster runs without shared memory and workers.
  *
  *-------------------------------------------------------------------------
  */
@@ -30,7 +30,10 @@ static ServerState told_state;
  * ----------
  */
 
-/* As the worker does.  This process may wait for a name server, as SIGTERM ends it. */
+/*
+ * Resolves the HTTP address, and starts to listen on it; only the first failure is logged.  Unlike the
+ * HTTP worker, this process may block on a name server, because SIGTERM ends it at once.
+ */
 static void
 try_to_listen(void)
 {
@@ -50,6 +53,10 @@ try_to_listen(void)
 	is_logged = true;
 }
 
+/*
+ * The main function of the child: answers requests, and takes new server states from the postmaster,
+ * until the socket is closed.
+ */
 static void
 serve(int socket, const void *argument)
 {
@@ -77,13 +84,17 @@ serve(int socket, const void *argument)
  * ----------
  */
 
-/* The port has to be free for the worker. */
+/* Ends the child before the server restarts in place, so that its port is free for the HTTP worker. */
 static void
 end_child(void)
 {
 	job_end(&job, clock_now_ns());
 }
 
+/*
+ * Called while the postmaster waits or works alone: sends the server's state to the child, and starts
+ * the child if none runs.
+ */
 static void
 tell_state(ServerState state)
 {
@@ -100,7 +111,10 @@ tell_state(ServerState state)
 	if (!job_is_idle(&job))
 		return;
 
-	/* The start may have failed before guc_http_name was filled in. */
+	/*
+	 * Parse the setting here, because the start may have failed before
+	 * guc_http_name was filled in.
+	 */
 	if (!peers_parse_listener(guc_http_address, &name, &detail))
 		return;
 	if (!job_start(&job, &plan))

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * routes.c
- *		What each path of the HTTP endpoint answers.
+ *		Maps each path of the HTTP endpoint to its response.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,9 +23,16 @@
 #define TYPE_JSON			"application/json"
 #define TYPE_METRICS		"text/plain; version=0.0.4; charset=utf-8"
 
-/* Of /readiness: the default of Patroni's maximum_lag_on_failover. */
+/*
+ * The lag up to which /readiness succeeds by default.  It is the default of Patroni's
+ * maximum_lag_on_failover.
+ */
 #define READY_LAG_BYTES		(1024 * 1024)
 
+/*
+ * One path: "holds" decides between status 200 and 503, and "write" produces the body, if there is
+ * one.
+ */
 typedef struct Route
 {
 	const char *path;			/* without slashes around it */
@@ -38,6 +45,10 @@ typedef struct Route
  * ----------
  */
 
+/*
+ * Handles a parameter tag_NAME=value: sets request->lacks_tag unless this node has that tag with that
+ * value.
+ */
 static void
 test_tag(HttpRequest *request, const char *name, const char *value)
 {
@@ -52,7 +63,10 @@ test_tag(HttpRequest *request, const char *name, const char *value)
 	request->tested_tags |= 1U << i;
 }
 
-/* As in Patroni, an empty value is none, and the first of several counts. */
+/*
+ * Records one parameter of the query string in the request.  As in Patroni, a parameter with an empty
+ * value is ignored, and the first of several with the same name counts.
+ */
 void
 routes_add_parameter(HttpRequest *request, const char *name, const char *value)
 {
@@ -77,8 +91,9 @@ is_given_as(const char *value, const char *word)
 }
 
 /*
- * In bytes.  As in Patroni, a value that cannot be read counts as none.  PostgreSQL's
- * parse_int() would end at 2 GB.
+ * Parses the value of the parameter "lag", a number with an optional unit, and returns it in bytes.
+ * As in Patroni, a missing or invalid value gives the default, "otherwise".  PostgreSQL's parse_int()
+ * is not used because it is limited to 2 GB.
  */
 static double
 read_lag(const char *value, double otherwise)
@@ -105,7 +120,10 @@ read_lag(const char *value, double otherwise)
 	return otherwise;
 }
 
-/* During an election, what a standby has received is all that it can lack. */
+/*
+ * Returns the bytes of WAL by which this standby's replay lags.  During an election, there is no
+ * leader to compare with, so the lag is what the standby has received but not replayed.
+ */
 static uint64
 replay_lag(const NodeStatus *status)
 {
@@ -169,7 +187,10 @@ is_async(const NodeStatus *status, const HttpRequest *request)
 	return !status->is_quorum && is_replica(status, request);
 }
 
-/* A standby's sessions go on through its promotion. */
+/*
+ * Returns whether this node is the primary, for the /read-only paths.  A standby that is being
+ * promoted counts too, because its sessions go on through the promotion.
+ */
 static bool
 is_readable_primary(const NodeStatus *status, const HttpRequest *request)
 {
@@ -200,7 +221,11 @@ is_healthy(const NodeStatus *status, const HttpRequest *request)
 	return status->is_running && !request->lacks_tag;
 }
 
-/* A restart cures a ticker that hangs, but nothing that a ticker has to wait for. */
+/*
+ * The condition of /liveness, whose failure makes an orchestrator restart the server.  It fails only
+ * if the running ticker has published a state and then stopped renewing it.  A restart cures a ticker
+ * that hangs, but not one that is waiting for something in order to start.
+ */
 static bool
 is_alive(const NodeStatus *status, const HttpRequest *request)
 {
@@ -208,7 +233,10 @@ is_alive(const NodeStatus *status, const HttpRequest *request)
 		(uint32) status->published->ticker_pid != shared_state_worker_pid(WORKER_TICKER);
 }
 
-/* "follows": by its own state, the node is well now.  The loss of the primary does not count against it. */
+/*
+ * Returns whether the cluster can count on this node: it runs, is in touch with the other nodes, and
+ * either follows the leader now ("follows"), or lacks one only because a failover is under way.
+ */
 static bool
 can_be_counted_on(const NodeStatus *status, bool follows)
 {
@@ -216,6 +244,7 @@ can_be_counted_on(const NodeStatus *status, bool follows)
 		(follows || contact_awaits_failover(status->published));
 }
 
+/* The condition of /readiness. */
 static bool
 is_ready(const NodeStatus *status, const HttpRequest *request)
 {
@@ -227,7 +256,10 @@ is_ready(const NodeStatus *status, const HttpRequest *request)
 	if (!guc_failover)
 		return status->is_running && status->leader_id != RAFT_NO_NODE;
 
-	/* A new primary may need to be reached by its standbys to accept writes. */
+	/*
+	 * The leader is ready even before it accepts writes, because its standbys
+	 * may have to reach it through a service for that.
+	 */
 	if (status->is_leader)
 		return true;
 	if (is_given_as(request->mode, "write"))
@@ -274,7 +306,10 @@ static const Route routes[] = {
 	{"metrics", always, metrics_write}
 };
 
-/* Patroni says no to any other path.  That is also right for /standby-leader. */
+/*
+ * The route for any other path.  Patroni answers those with 503, which is also right for
+ * /standby-leader.
+ */
 static const Route other_route = {NULL, never, documents_node};
 
 static const Route *
@@ -306,7 +341,11 @@ routes_answer(const HttpRequest *request, HttpAnswer *answer)
 	if (request->wants_body && route->write != NULL)
 		route->write(&answer->body, &status);
 
-	/* Writing takes locks, and no answer may outlive the lease. */
+	/*
+	 * Check the lease again.  Writing the body takes locks, and so may take
+	 * long, and a positive status must not be sent after the lease has run
+	 * out.
+	 */
 	status.is_primary = status.is_primary && lifecycle_write_status() == WRITES_TAKEN;
 	status.is_leader = status.is_leader && lease_cell_valid_term(&shared_state->lease, NULL) != 0;
 	answer->code = route->holds(&status, request) ? CODE_YES : CODE_NO;

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * routes.h
- *		What each path of the HTTP endpoint answers.  Paths and codes are Patroni's.
+ *		Maps each path of the HTTP endpoint to its response.  Paths and status codes are Patroni's.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,12 +15,16 @@ typedef struct HttpRequest
 	const char *path;
 	bool		wants_body;
 
-	/* Of the query, by routes_add_parameter(); NULL: not given. */
+	/*
+	 * The parameters of the query string, set by routes_add_parameter();
+	 * NULL: not given.
+	 */
 	const char *lag;
 	const char *mode;
 	const char *verdict;
 	const char *replication_state;
-	uint32		tested_tags;	/* a bit for each of this node's */
+	uint32		tested_tags;	/* a bit for each of this node's tags that the
+								 * query has named */
 	bool		lacks_tag;
 } HttpRequest;
 
@@ -31,10 +35,16 @@ typedef struct HttpAnswer
 	StringInfoData body;
 } HttpAnswer;
 
-/* Keeps the pointer to the value, which may be NULL. */
+/*
+ * Records one parameter of the query string in the request.  The value may be NULL.  It is not copied,
+ * so it must last as long as the request.
+ */
 extern void routes_add_parameter(HttpRequest *request, const char *name, const char *value);
 
-/* Allocates in the current memory context. */
+/*
+ * Fills in the status code, content type and body for a request.  It allocates in the current memory
+ * context.
+ */
 extern void routes_answer(const HttpRequest *request, HttpAnswer *answer);
 
 #endif							/* PG_LEADER_ROUTES_H */

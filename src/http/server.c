@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * server.c
- *		Connections and HTTP, by libmicrohttpd without threads.
+ *		Handles connections and the HTTP protocol, with libmicrohttpd and without threads.
  *
- * The only file that knows the library.  Nothing that a client does is logged: load
+ * This is the only file that uses the library.  Nothing that a client does is logged, because load
  * balancers reset connections all the time.
  *
  *-------------------------------------------------------------------------
@@ -24,17 +24,20 @@
 #include "lib/ilist.h"
 #include "utils/memutils.h"
 
-/* docs/reference/http.md states these. */
+/* The limits on clients.  They are documented in docs/reference/http.md. */
 #define CONNECTIONS_MAX		512
 #define CONNECTION_BYTES	(16 * 1024)
 #define PARAMETERS_MAX		100
 #define QUERY_URI_BYTES		(6 * 1024)
 #define IDLE_S				10
 
-/* Connections beyond the limit, which the library accepts before it closes others. */
+/*
+ * The library may hold this many connections beyond our limit, so that it can accept new ones while
+ * the dropped ones are still being closed.
+ */
 #define CONNECTIONS_CLOSING	32
 
-/* Descriptors that the process needs for other things. */
+/* The number of file descriptors that are left for the process's other needs. */
 #define OTHER_FILES			32
 
 #define METHODS				"GET, HEAD, OPTIONS"
@@ -48,14 +51,17 @@ typedef int CallbackResult;
 
 typedef struct Client
 {
-	dlist_node	link;			/* in "clients", unless it is dropped */
+	dlist_node	link;			/* in the list "clients", unless is_dropped */
 	int			socket;
 	bool		is_dropped;
 } Client;
 
 static struct MHD_Daemon *server = NULL;
 
-/* In the order of their last answer, or else of their arrival. */
+/*
+ * The open connections, ordered by the time of their last response, or of their arrival if they have
+ * had none.
+ */
 static dlist_head clients = DLIST_STATIC_INIT(clients);
 static int	client_count = 0;
 static int	client_limit;
@@ -74,8 +80,9 @@ unlist(Client *client)
 }
 
 /*
- * At its own limit the library would stop accepting, so that clients that say nothing,
- * or a byte now and then, could lock out a health check.
+ * Adds a new connection to the list, and drops the least recently served one if there are too many.
+ * At its own limit the library would stop accepting instead.  Clients that send nothing, or a byte now
+ * and then, could then lock out a health check.
  */
 static void
 admit(Client *client)
@@ -90,6 +97,10 @@ admit(Client *client)
 	}
 }
 
+/*
+ * The library's callback for a connection that has been opened or closed: keeps the list of clients
+ * current.
+ */
 static void
 note_connection(void *argument, struct MHD_Connection *connection, void **context,
 				enum MHD_ConnectionNotificationCode event)
@@ -125,11 +136,16 @@ note_answer(struct MHD_Connection *connection)
  */
 
 /*
- * The library keeps a request and its answer's headers in CONNECTION_BYTES.  Where it runs
- * out of these and would say nothing, we answer past it.
+ * A complete HTTP response for refuse_directly().  The library keeps a request and the headers of its
+ * response in CONNECTION_BYTES.  Where it runs out of that memory and would send nothing, we write
+ * such a response to the socket ourselves.
  */
 #define REFUSAL(status)		"HTTP/1.1 " status "\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"
 
+/*
+ * Sends a ready-made response on the connection's socket, bypassing the library, and shuts the socket
+ * down.
+ */
 static void
 refuse_directly(struct MHD_Connection *connection, const char *refusal)
 {
@@ -139,7 +155,11 @@ refuse_directly(struct MHD_Connection *connection, const char *refusal)
 	(void) shutdown(fd, SHUT_RDWR);
 }
 
-/* Called before the parameters are parsed.  If they do not fit, version 0.9.75 forgets to answer. */
+/*
+ * The library's callback for a request's URI, before it parses the parameters: refuses a query string
+ * that is too long, or has too many parameters.  If these do not fit into its memory, version 0.9.75
+ * of the library sends no response at all.
+ */
 static void *
 check_uri(void *argument, const char *uri, struct MHD_Connection *connection)
 {
@@ -152,7 +172,11 @@ check_uri(void *argument, const char *uri, struct MHD_Connection *connection)
 	return NULL;
 }
 
-/* Our answer fails if the request has left no room for it, or if the client has gone. */
+/*
+ * The library's callback for the end of a request: sends status 431 if our response has failed.  That
+ * happens if the request has left no memory for the response, or if the client has gone, in which case
+ * this does no harm.
+ */
 static void
 end_request(void *argument, struct MHD_Connection *connection, void **context, enum MHD_RequestTerminationCode code)
 {
@@ -218,8 +242,10 @@ has_body(struct MHD_Connection *connection)
 }
 
 /*
- * Called after a request's headers, and again after its body.  An answer to the first
- * call makes the library close the connection without reading more.
+ * The library's callback for a request, called after its headers, and again after its body.  Normally
+ * we respond in the second call, which lets the client keep the connection.  A request with a wrong
+ * method or a body is answered in the first call, which makes the library close the connection without
+ * reading more.
  */
 static CallbackResult
 handle_request(void *argument, struct MHD_Connection *connection, const char *path, const char *method,
@@ -242,13 +268,17 @@ handle_request(void *argument, struct MHD_Connection *connection, const char *pa
  * ----------
  */
 
-/* The library would abort(), and the postmaster would restart the whole server. */
+/*
+ * The library's handler for its own fatal errors: exits with a FATAL error.  By default it would call
+ * abort(), and the postmaster would then restart the whole server.
+ */
 static void
 give_up(void *argument, const char *file, unsigned int line, const char *reason)
 {
 	elog(FATAL, "libmicrohttpd has failed: %s", reason != NULL ? reason : "no reason given");
 }
 
+/* Returns a nonblocking socket that listens at the address, or -1 with errno set. */
 static int
 open_listener(const PeerAddress *address)
 {
@@ -261,7 +291,10 @@ open_listener(const PeerAddress *address)
 		return -1;
 	(void) setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
 
-	/* Let the wildcard address take IPv4 too, whatever the system's default. */
+	/*
+	 * Let the IPv6 wildcard address accept IPv4 connections too, whatever the
+	 * system's default is.
+	 */
 	if (address->address.ss_family == AF_INET6)
 		(void) setsockopt(listener, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
 	if (bind(listener, (const struct sockaddr *) &address->address, address->length) == 0 &&
@@ -273,6 +306,10 @@ open_listener(const PeerAddress *address)
 	return -1;
 }
 
+/*
+ * Returns how many connections to keep open: CONNECTIONS_MAX, or fewer if the limit on open files is
+ * too low for that.
+ */
 static int
 find_client_limit(void)
 {
@@ -309,7 +346,10 @@ server_start(const PeerAddress *address)
 							  MHD_OPTION_NOTIFY_COMPLETED, end_request, NULL,
 							  MHD_OPTION_END);
 
-	/* Whether it has closed the socket depends on how far it has come. */
+	/*
+	 * Exit, rather than retry: whether the library has closed the listening
+	 * socket depends on where it has failed.
+	 */
 	if (server == NULL)
 		elog(FATAL, "could not start libmicrohttpd: %m");
 	return true;
@@ -374,5 +414,6 @@ server_log_failure(const char *problem)
 {
 	ereport(WARNING,
 			(errmsg("could not listen for HTTP on \"%s\": %s", guc_http_address, problem),
-			 errhint("Check pg_leader.http_address, and whether another program uses that port.  The server keeps trying.")));
+			 errhint("Check pg_leader.http_address, and whether another program uses that port."
+					 "  The server keeps trying.")));
 }

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * server.h
- *		Connections and HTTP, by libmicrohttpd without threads.
+ *		Handles connections and the HTTP protocol, with libmicrohttpd and without threads.
  *
- * The caller waits for server_socket(), at most server_timeout_ms(), and then calls
- * server_run().  No function here blocks.  A process has one server at most.
+ * The caller waits until server_socket() is readable, for server_timeout_ms() at most, and then calls
+ * server_run().  No function here blocks.  A process has at most one HTTP server.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,21 +13,30 @@
 
 #include "members/peers.h"
 
-/* False if pg_leader was built without the library; no server starts then. */
+/* Returns false if pg_leader was built without libmicrohttpd.  server_start() always fails then. */
 extern bool server_is_built(void);
 
-/* Listen at that address; false, with errno: could not. */
+/* Starts to listen for HTTP at that address.  Returns false, with errno set, on failure. */
 extern bool server_start(const PeerAddress *address);
 
 extern void server_log_failure(const char *problem);
 
-/* PGINVALID_SOCKET before the start. */
+/*
+ * Returns the descriptor that becomes readable when server_run() has work, or PGINVALID_SOCKET if the
+ * server has not been started.
+ */
 extern pgsocket server_socket(void);
 
-/* -1: no limit. */
+/*
+ * Returns the milliseconds after which server_run() has to be called at the latest, or -1 if there is
+ * no such limit.
+ */
 extern long server_timeout_ms(void);
 
-/* Resets the current memory context after each request. */
+/*
+ * Accepts connections and answers the requests that have arrived.  It resets the current memory
+ * context after each request.
+ */
 extern void server_run(void);
 
 #endif							/* PG_LEADER_SERVER_H */
