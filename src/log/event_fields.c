@@ -3,9 +3,9 @@
  * event_fields.c
  *		The events of the algorithm log: tables of their fields.
  *
- * Constant data; runs nowhere by itself.  Fields of a structure of the core
- * stand in the order of its declaration, all of them where the event is one
- * of the replay's.
+ * This is mostly constant data, which any process may use.  The fields of a structure of the Raft core
+ * are listed in the order of its declaration.  The tables for the events of LOG_LEVEL_REPLAY list all
+ * fields of their structure.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,7 +22,7 @@
 	{key, offsetof(type, field), SIZE_OF(type, field), kind, word}
 
 /*-------------------------------------------------------------------------
- * Words
+ * Functions that return the name of an enum or bool value
  *-------------------------------------------------------------------------
  */
 
@@ -206,7 +206,7 @@ event_type_word(int value)
 }
 
 /*-------------------------------------------------------------------------
- * Structures
+ * The fields of each structure
  *-------------------------------------------------------------------------
  */
 
@@ -314,7 +314,10 @@ static const EventField init_fields[] = {
 	FIELD(LogInit, confirmed, FIELD_BOOL, NULL)
 };
 
-/* Of an input's time and chance; behind them, what it brings. */
+/*
+ * The time and the random number that every input of the Raft core has.  The input's own data follows
+ * them in the line.
+ */
 static const EventField input_fields[] = {
 	NAMED("now", RaftInput, now_ns, FIELD_UINT64, NULL),
 	FIELD(RaftInput, draw, FIELD_UINT64, NULL)
@@ -333,7 +336,10 @@ static const EventField config_fields[] = {
 	NAMED("position_mode", RaftConfig, failover, FIELD_WORD, position_mode_word)
 };
 
-/* What only servers with failover have: left out elsewhere. */
+/*
+ * The arguments of raft_init() that only servers with pg_leader.failover have.  They are zero
+ * elsewhere, and so are omitted.
+ */
 static const EventField promotion_fields[] = {
 	NAMED("promotion_timeout", LogInit, config.promotion_timeout_ns, FIELD_UINT64, NULL),
 	NAMED("database", LogInit, config.database, FIELD_UINT64, NULL),
@@ -405,7 +411,10 @@ static const EventField message_fields[] = {
 	NAMED("login_detail", RaftMessage, of_leader.login_target, FIELD_UINT8, NULL)
 };
 
-/* Behind the others, as new keys go at the end of a line. */
+/*
+ * Further fields of a message.  They are in a table of their own because new keys have to go at the
+ * end of a line.
+ */
 static const EventField later_message_fields[] = {
 	FIELD(RaftMessage, cluster_id, FIELD_SESSION, NULL),
 	FIELD(RaftMessage, stamp, FIELD_STAMP, NULL),
@@ -546,7 +555,10 @@ static const EventField view_fields[] = {
 	FIELD(RaftView, promised_to, FIELD_INT32, NULL)
 };
 
-/* Likewise of servers with failover alone. */
+/*
+ * The fields of the core's view that only servers with pg_leader.failover have.  They are omitted
+ * elsewhere.
+ */
 static const EventField data_view_fields[] = {
 	NAMED("data", RaftView, data.state, FIELD_WORD, data_word),
 	NAMED("position", RaftView, data.position, FIELD_POSITION, NULL),
@@ -564,7 +576,7 @@ static const EventField data_view_fields[] = {
 	NAMED("defers_until", RaftView, defers_until_ns, FIELD_UINT64, NULL)
 };
 
-/* Of nodes with a stored membership alone. */
+/* The fields of the core's view that are logged only by nodes with a stored membership. */
 static const EventField member_view_fields[] = {
 	FIELD(RaftView, cluster_id, FIELD_SESSION, NULL),
 	FIELD(RaftView, stamp, FIELD_STAMP, NULL),
@@ -593,7 +605,7 @@ static const EventField event_fields[] = {
 };
 
 /*-------------------------------------------------------------------------
- * Events
+ * The parts of each event
  *-------------------------------------------------------------------------
  */
 
@@ -664,7 +676,9 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 	[LOG_EVENT_IN_SWITCHOVER] = {"in_switchover",
 		{INPUT, PART(switchover_fields, AT(of.input))},
 	END_OF(of.input.of.switchover)},
-	[LOG_EVENT_IN_MEMBERSHIP] = {"in_roster", {INPUT, PART(membership_fields, AT(of.offer.membership))}, END_OF(of.offer)},
+	[LOG_EVENT_IN_MEMBERSHIP] = {"in_roster",
+		{INPUT, PART(membership_fields, AT(of.offer.membership))},
+	END_OF(of.offer)},
 	[LOG_EVENT_IN_REQUEST] = {"in_request",
 		{INPUT, PART(request_fields, AT(of.input.of.request))},
 	END_OF(of.input.of.request)},
@@ -701,9 +715,13 @@ event_field_is_none(const EventField *field, const void *value)
 	return true;
 }
 
-/* In LogView.shown: no field's place, as sparse fields show themselves. */
+/*
+ * A bit in LogView.shown that stands for no field.  It only makes the mask nonzero when a field of the
+ * sparse parts has changed; those fields are written whenever they have a value.
+ */
 #define SPARSE_HAS_CHANGED	(UINT64_C(1) << 63)
 
+/* Returns whether any logged field of that table differs between the two views. */
 static bool
 any_differs(const EventField *fields, size_t count, const RaftView *old, const RaftView *new_view)
 {

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * event_format.c
- *		A line of the algorithm log for an event.
+ *		Formats an event as a line of the algorithm log.
  *
- * Runs in the logger, and in replay.  No locks.
+ * Runs in the logger, and in the replay program.  It takes no locks.
  *
  *-------------------------------------------------------------------------
  */
@@ -26,7 +26,10 @@ typedef struct Line
 
 static void append(Line *line, const char *format,...) __attribute__((format(printf, 2, 3)));
 
-/* What does not fit is cut: EVENT_LINE_SIZE is such that all does. */
+/*
+ * Appends to the line like printf().  Text that does not fit is cut off, but EVENT_LINE_SIZE is large
+ * enough for any event.
+ */
 static void
 append(Line *line, const char *format,...)
 {
@@ -51,7 +54,10 @@ append_character(Line *line, char character)
 	line->text[line->length] = '\0';
 }
 
-/* Up to the zero, or that many. */
+/*
+ * Appends a string in quotes, with quotes and backslashes escaped, and "?" for unprintable bytes.  It
+ * reads the string up to its terminating zero, but no more than "limit" bytes.
+ */
 static void
 append_quoted(Line *line, const char *text, size_t limit)
 {
@@ -67,7 +73,7 @@ append_quoted(Line *line, const char *text, size_t limit)
 	append_character(line, '"');
 }
 
-/* An identifier: no blanks. */
+/* Appends a name without quotes, with an underscore for each space. */
 static void
 append_word(Line *line, const char *word)
 {
@@ -125,7 +131,7 @@ append_members(Line *line, const RaftMember *members)
 		append(line, "none");
 }
 
-/* The enum or bool at that place. */
+/* Returns the value of a field that is a bool or an enum, which is told by the field's size. */
 static int
 word_value(const EventField *field, const void *value)
 {
@@ -191,6 +197,7 @@ append_field(Line *line, const EventField *field, const void *value)
 	}
 }
 
+/* Appends those fields of one part of an event that the part's form selects. */
 static void
 append_part(Line *line, const LogEvent *event, const EventPart *part)
 {

@@ -1,17 +1,17 @@
 /*-------------------------------------------------------------------------
  *
  * event_format.h
- *		A line of the algorithm log for an event.
+ *		Formats an event as a line of the algorithm log.
  *
  *	time=2026-11-25T09:33:01.123456Z clock=123456789012345 node=0 term=3
  *	role=leader leader=0 event=NAME key=value ...
  *
- * on one line, in this order; the keys behind NAME are those of
- * event_fields.c.  Values that may hold blanks are quoted, with \" and \\ for
- * these two, and "?" for what is no printable ASCII character.
+ * All of that is on one line, in this order; the keys after NAME are those of event_fields.c.  Values
+ * that may contain spaces are quoted.  Within quotes, a backslash precedes each quote and backslash,
+ * and "?" replaces any byte that is not a printable ASCII character.
  *
- * Nothing of PostgreSQL's: the logger and replay (src/test/replay) use
- * the same.
+ * This file uses nothing of PostgreSQL's, because the replay program (src/test/replay) shares it with
+ * the logger.
  *
  *-------------------------------------------------------------------------
  */
@@ -21,12 +21,12 @@
 #include "log/event_fields.h"
 
 /*
- * Room for any line, with the zero at its end: the longest tells of 128 members,
- * and of their generations of 20 digits each.
+ * A buffer of this size holds any line, including the terminating zero.  The longest line lists 128
+ * members, and their generations of 20 digits each.
  */
 #define EVENT_LINE_SIZE		16384
 
-/* Write the line, without a line feed; returns its length. */
+/* Formats an event into "line", without a newline.  Returns the length of the line. */
 extern size_t event_format_line(const LogEvent *event,
 								char line[EVENT_LINE_SIZE]);
 

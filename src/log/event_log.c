@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * event_log.c
- *		The ticker's side of the algorithm log.
+ *		The ticker's interface to the algorithm log.
  *
- * Runs in the ticker only.  No locks, no system calls but for the clocks.
+ * Runs in the ticker only.  It takes no locks, and makes no system calls except to read the clocks.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,15 +22,21 @@ StaticAssertDecl(LOG_REQUESTER_SIZE >= HISTORY_REQUESTER_SIZE,
 
 LogLevel	event_log_level = LOG_LEVEL_OFF;
 
-/* The core as it was seen last: what each line tells of it. */
+/*
+ * The Raft core's view as of its last change.  Each line of the log takes its term, role and leader
+ * from here.
+ */
 static RaftView seen;
 
-/* Is there a view of this session in it? */
+/* True if "seen" holds a real view from this run of the ticker, and not just initial values. */
 static bool seen_is_view;
 
-static LogEvent event;			/* under construction */
+static LogEvent event;			/* the event that is being built */
 
-/* What all events tell, from the last view. */
+/*
+ * Begins a new event in "event": fills in the fields that all events have, from the clocks and the
+ * core's last view.
+ */
 static void
 begin_event(LogEventType type)
 {
@@ -46,6 +52,7 @@ begin_event(LogEventType type)
 	event.leader = seen.leader_id;
 }
 
+/* Logs that a lease, a silence or a failure of the storage has begun or ended. */
 static void
 put_state(LogEventType type, bool begun, uint64 until_ns)
 {
@@ -102,7 +109,10 @@ event_log_settings(const RaftNode *node, const RaftTimings *timings)
 	if (guc_enable_log != LOG_LEVEL_OFF)
 		logger_reopen();
 
-	/* Also of its end: who reads it has to know that what follows is new. */
+	/*
+	 * Log the settings even if they turn the log off, so that a reader knows
+	 * that any later events follow a gap.
+	 */
 	put_settings(timings);
 	event_log_level = guc_enable_log;
 }
@@ -158,9 +168,7 @@ event_log_put_membership(const RaftMembership *membership)
 	logger_put(&event);
 }
 
-/*
- * Entries into the core
- */
+/* Inputs of the Raft core */
 
 RaftResult
 event_log_init(RaftNode *node, const RaftConfig *config,
@@ -196,7 +204,10 @@ event_log_init(RaftNode *node, const RaftConfig *config,
 	return result;
 }
 
-/* Each heartbeat is answered, and idle nodes probe each other: no events. */
+/*
+ * Returns whether a message is a heartbeat, a probe, or the reply to one.  These are exchanged all the
+ * time, so they get no SEND or RECEIVE event.
+ */
 static bool
 is_routine(const RaftMessage *message)
 {
@@ -212,7 +223,10 @@ is_routine(const RaftMessage *message)
 	}
 }
 
-/* The core still asks for the record, which it does not know to be durable. */
+/*
+ * Logs that the state file has been written.  It is called before the Raft core learns of that, so
+ * raft_ready() still returns the record that was written.
+ */
 static void
 put_persist(const RaftNode *node, uint64 took_ns)
 {
@@ -252,9 +266,7 @@ event_log_put_input(const RaftNode *node, const RaftInput *input)
 	}
 }
 
-/*
- * Answers of the core
- */
+/* Outputs of the Raft core */
 
 void
 event_log_put_result(RaftResult result)
@@ -283,7 +295,11 @@ event_log_put_view(const RaftView *view)
 		logger_put(&event);
 	}
 
-	/* Of these the core has no events, or none that tells all. */
+	/*
+	 * Derive the events for the lease, and for the silence after a start,
+	 * from the view.  The core has no events for these, or none with all the
+	 * details.
+	 */
 	if (old.lease_term != 0 && view->lease_term != old.lease_term)
 		put_state(LOG_EVENT_LEASE, false, 0);
 	if (view->lease_term != 0 && view->lease_term != old.lease_term)
@@ -300,7 +316,10 @@ event_log_put_ready(const RaftDurable *durable)
 	logger_put(&event);
 }
 
-/* As the core tells it; several of one entry each have their own state. */
+/*
+ * Logs an event of the Raft core, with the term, role and leader that the event itself carries.  One
+ * input can cause several events, each with a different state, so the last view would not do.
+ */
 static void
 put_core_event(LogEventType type, const RaftEvent *core_event)
 {
@@ -327,7 +346,8 @@ event_log_put_event(const RaftEvent *core_event)
 			put_core_event(LOG_EVENT_LEADER, core_event);
 			break;
 		case RAFT_EVENT_LEASE_BEGUN:
-			break;				/* told with its end, from the view */
+			break;				/* logged from the view, which has the lease's
+								 * end */
 		case RAFT_EVENT_STANDING:
 			put_core_event(LOG_EVENT_STANDING, core_event);
 			break;
@@ -347,7 +367,7 @@ event_log_put_event(const RaftEvent *core_event)
 			put_state(LOG_EVENT_STORAGE, false, 0);
 			break;
 		case RAFT_EVENT_LEASE_LAPSED:
-			break;				/* told from the view, too */
+			break;				/* logged from the view, too */
 	}
 }
 

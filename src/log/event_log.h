@@ -1,15 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * event_log.h
- *		The ticker's side of the algorithm log: what it tells, and when.
+ *		The ticker's interface to the algorithm log: which events are logged, and when.
  *
- * The ticker alone uses this.  It tells each input of the core here, and drains
- * the core by functions of this file, so that nothing goes in or comes out
- * untold.  While pg_leader.enable_log is off, each call costs
- * one branch more than the core's own.  None of them ever waits.
+ * Only the ticker calls these functions.  It passes each input and each output of the Raft core to
+ * them, so that nothing enters or leaves the core unlogged.  While pg_leader.enable_log is off, each
+ * call costs only one branch.  None of them ever waits.
  *
- * An input is told before it is fed: if that ends the process,
- * the log has it.
+ * An input is logged before the core gets it, so that the log has the input even if it makes the
+ * process crash.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,13 +19,13 @@
 #include "log/logger.h"
 #include "shared/control_slot.h"
 
-/* What is told now.  Changed by event_log_init() and event_log_settings(). */
+/* The level of logging that is in force.  event_log_init() and event_log_settings() set it. */
 extern LogLevel event_log_level;
 
 #define EVENT_LOG_IS_ON()		unlikely(event_log_level != LOG_LEVEL_OFF)
 #define EVENT_LOG_IS_REPLAY()	unlikely(event_log_level == LOG_LEVEL_REPLAY)
 
-/* For the functions below, while the log is on. */
+/* These do the work of the inline functions below, which call them only while the log is on. */
 extern void event_log_put_stop(const char *reason);
 extern void event_log_put_input(const RaftNode *node, const RaftInput *input);
 extern void event_log_put_result(RaftResult result);
@@ -38,16 +37,16 @@ extern void event_log_put_control(const ControlCall *call);
 extern void event_log_put_peer(int32 peer_id, bool lost, uint64 silent_ns);
 extern void event_log_put_membership(const RaftMembership *membership);
 
-/* Not the core's: tell what else there is. */
+/* Events that do not come from the Raft core */
 
 /*
- * After a reload: these settings are in force from here on.  Those of the log
- * take effect, and its file is opened again.
+ * To be called after a reload.  Logs the settings that are in force from now on, applies a new value
+ * of pg_leader.enable_log, and has the log file reopened.
  */
 extern void event_log_settings(const RaftNode *node,
 							   const RaftTimings *timings);
 
-/* An operator asked for something, and the core has answered. */
+/* Logs an operator's request, with the Raft core's result for it. */
 static inline void
 event_log_control(const ControlCall *call)
 {
@@ -55,7 +54,7 @@ event_log_control(const ControlCall *call)
 		event_log_put_control(call);
 }
 
-/* A peer is lost, or back, which was silent for so long. */
+/* Logs that a peer is lost, or is back, after it was not heard for silent_ns. */
 static inline void
 event_log_peer(int32 peer_id, bool lost, uint64 silent_ns)
 {
@@ -63,7 +62,9 @@ event_log_peer(int32 peer_id, bool lost, uint64 silent_ns)
 		event_log_put_peer(peer_id, lost, silent_ns);
 }
 
-/* The stored membership, at the start and when it has changed. */
+/*
+ * Logs the membership, if it is a stored one.  To be called at the start, and whenever it has changed.
+ */
 static inline void
 event_log_membership(const RaftMembership *membership)
 {
@@ -71,7 +72,10 @@ event_log_membership(const RaftMembership *membership)
 		event_log_put_membership(membership);
 }
 
-/* The ticker ends.  Async-signal-safe, but within another function of these. */
+/*
+ * Logs that the ticker is exiting.  This may be called from a signal handler, unless that has
+ * interrupted another function of this file.
+ */
 static inline void
 event_log_stop(const char *reason)
 {
@@ -79,7 +83,10 @@ event_log_stop(const char *reason)
 		event_log_put_stop(reason);
 }
 
-/* At the end of a turn: to the logger with it. */
+/*
+ * Hands the buffered events to the logger process.  To be called at the end of each iteration of the
+ * ticker's loop.
+ */
 static inline void
 event_log_flush(void)
 {
@@ -87,12 +94,15 @@ event_log_flush(void)
 		logger_turn(event_log_level != LOG_LEVEL_OFF);
 }
 
-/* As raft_init(). */
+/*
+ * Starts the algorithm log, logs the start, and then calls raft_init() with these arguments and
+ * returns its result.
+ */
 extern RaftResult event_log_init(RaftNode *node, const RaftConfig *config,
 								 const RaftDurable *durable, bool confirmed,
 								 uint64 now_ns, uint64 draw);
 
-/* The core is about to be fed with this. */
+/* Logs an input that is about to be passed to the Raft core. */
 static inline void
 event_log_input(const RaftNode *node, const RaftInput *input)
 {
@@ -100,7 +110,7 @@ event_log_input(const RaftNode *node, const RaftInput *input)
 		event_log_put_input(node, input);
 }
 
-/* What it answered. */
+/* Logs the Raft core's result for the last input, unless that is RAFT_OK. */
 static inline void
 event_log_result(RaftResult result)
 {
@@ -108,7 +118,10 @@ event_log_result(RaftResult result)
 		event_log_put_result(result);
 }
 
-/* What the core has decided. */
+/*
+ * These log the outputs of the Raft core: its view, the state to be made durable, its events and its
+ * messages.
+ */
 
 static inline void
 event_log_view(const RaftView *view)

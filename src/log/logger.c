@@ -1,16 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * logger.c
- *		Hands the events of the algorithm log to a process of its own.
+ *		Hands the events of the algorithm log to a separate process, the logger.
  *
- * Runs in the ticker.  No locks, and nothing that waits but for the moment at
- * the ticker's end.
+ * This runs in the ticker, except for the section on the logger process.  It takes no locks, and never
+ * waits except for a moment at the ticker's exit.
  *
  * What must stay true:
- *	1. an event leaves the buffer only when its line is written, or counted as
- *	   lost;
- *	2. the logger's answers wake nobody.  With pg_leader.enable_log = replay
- *	   each turn of the ticker is an event: it would never sleep again.
+ *
+ *	1. An event leaves the buffer only when its line is written, or when it is counted as lost.
+ *	2. The logger's answers do not wake the ticker.  With pg_leader.enable_log = replay, each
+ *	   iteration of the ticker logs an event, so it would never sleep again.
  *
  *-------------------------------------------------------------------------
  */
@@ -35,37 +35,50 @@
 #include "storage/ipc.h"
 
 /*
- * Some thousand events: an election of 128 nodes, or with every input of the
- * core some seconds of a busy leader, while the disk of the log is slow.
+ * The ticker's buffer holds a few thousand events while the log's disk is slow.  That is enough for an
+ * election among 128 nodes, or, if every input of the core is logged, for some seconds of a busy
+ * leader.
  */
 #define BUFFER_SIZE			(1024 * 1024)
 
-/* A logger has ended by itself: start another one after this time. */
+/*
+ * If a logger has exited unexpectedly, the next one is started no sooner than this long after the last
+ * start.
+ */
 #define RESTART_NS			(1 * CLOCK_NS_PER_S)
 
-/* A disk that has not answered for so long is worth a line; and again. */
+/*
+ * A log disk that has not responded for FIRST_NOTE_NS is reported in the server log, and then again
+ * every NEXT_NOTE_NS.
+ */
 #define FIRST_NOTE_NS		(5 * CLOCK_NS_PER_S)
 #define NEXT_NOTE_NS		(60 * CLOCK_NS_PER_S)
 
-/* At the end: how long to wait for the last events to be written. */
+/* How long the exiting ticker waits for the last events to be written. */
 #define LAST_EVENTS_NS		(500 * CLOCK_NS_PER_MS)
 
-/* Events, each behind its size: from "first" to "handed" the logger has them. */
+/*
+ * The ticker's buffer of events, each preceded by its size.  The bytes from "first" to "handed" have
+ * been sent to the logger, but are not confirmed as written.  Those from "handed" to "end" have not
+ * been sent yet.
+ */
 static char buffer[BUFFER_SIZE];
 static uint32 first = 0;
 static uint32 handed = 0;
 static uint32 end = 0;
 
-static pid_t logger_pid = 0;	/* 0: none runs */
+static pid_t logger_pid = 0;	/* 0: no logger is running */
 static int	logger_socket;
-static char path[MAXPGPATH];	/* its file; empty: the server log */
-static uint64 start_at_ns = 0;	/* not to start one before */
-static uint64 owing_since_ns;	/* when it was given the oldest event that it
-								 * has not written, or had its last answer */
-static uint64 note_at_ns;		/* when to say that it owes one */
-static bool is_closing = false; /* it is given nothing more */
-static bool is_on = false;		/* there may be more events */
-static uint64 failing_since_ns = 0; /* 0: writing goes well */
+static char path[MAXPGPATH];	/* the logger's file; empty: the server log */
+static uint64 start_at_ns = 0;	/* no logger is started before this time */
+static uint64 owing_since_ns;	/* since when the logger owes an answer: when
+								 * it got events to write, or last answered */
+static uint64 note_at_ns;		/* when to report that the logger does not
+								 * answer */
+static bool is_closing = false; /* the logger gets no more events, and is to
+								 * exit */
+static bool is_on = false;		/* the log is on, so more events may come */
+static uint64 failing_since_ns = 0; /* when writing began to fail; 0: it works */
 static LogLimit failure_limit;
 
 bool		logger_is_active = false;
@@ -75,30 +88,29 @@ bool		logger_is_active = false;
  */
 
 /* ----------
- * In the logger: events in, lines out
+ * In the logger process: turning events into lines
  *
- * Runs in the child that this file starts.
- *
- * Runs in the logger, which waits for nobody but its disk, and whom nobody
- * waits for.  What has come together is written with one write().  Nothing is
- * synced: a crash of the machine may cost the last lines.
+ * The logger waits only for its disk, and no process waits for the logger.  Events that have arrived
+ * together are written with one write().  Nothing is synced, so a crash of the machine may lose the
+ * last lines.
  *
  * What must stay true:
- *	1. an event is confirmed when its line is written, and no sooner;
- *	2. a line is written as a whole: one that a full disk has cut off is
- *	   written again, behind a line feed.
+ *
+ *	1. An event is confirmed when its line is written, and no sooner.
+ *	2. A line is written as a whole: one that a full disk has cut off is written again, after a
+ *	   newline.
  * ----------
  */
 
-/* The file could not be opened or written: try again. */
+/* The pause before the logger tries again to open or write the file. */
 #define RETRY_MS		1000
 
-/* Lines are written together, up to so many bytes. */
+/* The logger writes up to this many bytes of lines at once. */
 #define TEXT_SIZE		(48 * 1024)
 
 static int	log_file = -1;
 
-/* Events that have come in, and are not written yet. */
+/* The events that the logger has received, and not written yet. */
 static char events[64 * 1024];
 static uint32 events_length = 0;
 
@@ -106,8 +118,8 @@ StaticAssertDecl(sizeof(uint32) + sizeof(LogEvent) <= sizeof(events),
 				 "there is room for any event");
 
 /*
- * Open the file, and end a line that a crash or a full disk has cut off, so
- * that what follows is on one of its own.
+ * Opens the log file for appending, and returns false, with errno set, on failure.  If a crash or a
+ * full disk has cut off the last line, it adds a newline, so that the next line starts on its own.
  */
 static bool
 open_file(void)
@@ -128,7 +140,10 @@ open_file(void)
 	return true;
 }
 
-/* Returns how much was written; less than all: with errno. */
+/*
+ * Appends text to the log file, which it opens if necessary.  Returns the number of bytes written; if
+ * that is less than "length", errno is set.
+ */
 static uint32
 write_to_file(const char *text, uint32 length)
 {
@@ -148,7 +163,7 @@ write_to_file(const char *text, uint32 length)
 	return done;
 }
 
-/* A message each. */
+/* Writes each line of the text to the server log as a message of its own.  Returns "length". */
 static uint32
 write_to_server_log(char *text, uint32 length)
 {
@@ -166,7 +181,10 @@ write_to_server_log(char *text, uint32 length)
 	return length;
 }
 
-/* Bytes of the event at this place, with its size; 0: it is not all there. */
+/*
+ * Returns the length of the event at that offset in "events", including its size field.  Returns 0 if
+ * the event has not arrived completely.
+ */
 static uint32
 event_size(uint32 place)
 {
@@ -179,7 +197,10 @@ event_size(uint32 place)
 	return events_length - place < size ? 0 : size;
 }
 
-/* Lines for as many events as there is room for; returns their length. */
+/*
+ * Formats as many of the received events as fit into "text", one line each.  Returns the total length
+ * of the lines.
+ */
 static uint32
 format_events(char *text, uint32 room)
 {
@@ -198,7 +219,10 @@ format_events(char *text, uint32 room)
 	return length;
 }
 
-/* Write what has come in, and confirm it; returns whether there was any. */
+/*
+ * Writes a batch of the received events, removes those that were written, and fills in the answer for
+ * the ticker.  Returns false if there was no complete event to write.
+ */
 static bool
 write_events(LogWriterAnswer *answer)
 {
@@ -217,7 +241,10 @@ write_events(LogWriterAnswer *answer)
 		answer->is_open = log_file >= 0;
 	}
 
-	/* Of a line that was cut off, nothing has been written. */
+	/*
+	 * Confirm only the events whose lines were written up to their newline.
+	 * A line that was cut off is written again.
+	 */
 	for (uint32 i = 0; i < written; i++)
 	{
 		if (text[i] == '\n')
@@ -229,8 +256,9 @@ write_events(LogWriterAnswer *answer)
 }
 
 /*
- * Wait to try again.  False: there is no need to, as the ticker hands over
- * nothing more, and has another logger write what this one has not.
+ * After a failure, closes the log file and waits for RETRY_MS.  Returns whether to try again.  It
+ * returns false at once if the ticker has shut down the socket, since the ticker then has another
+ * logger write what this one has not.
  */
 static bool
 may_retry(int socket)
@@ -246,7 +274,10 @@ may_retry(int socket)
 void
 log_writer_run(int socket, const void *argument)
 {
-	/* What log_line_prefix and csvlog tell of who has written a message. */
+	/*
+	 * Set the name under which log_line_prefix and csvlog show this process's
+	 * messages.
+	 */
 	process_table_rename_worker("pg_leader logger");
 
 	for (;;)
@@ -275,6 +306,10 @@ log_writer_run(int socket, const void *argument)
  * ----------
  */
 
+/*
+ * Returns whether "size" more bytes fit into the buffer, after moving its contents to the front if
+ * necessary.
+ */
 static bool
 has_room(uint32 size)
 {
@@ -323,7 +358,7 @@ logger_put(const LogEvent *event)
 	append(event, size);
 }
 
-/* Nobody will write what is in the buffer. */
+/* Discards the events in the buffer, which no logger is going to write, and counts them as lost. */
 static void
 lose_events(void)
 {
@@ -337,7 +372,8 @@ lose_events(void)
 		memcpy(&event, buffer + first + sizeof(size), size);
 		if (event.type == LOG_EVENT_LOST)
 		{
-			state->untold += event.of.lost_count;	/* counted already */
+			state->untold += event.of.lost_count;	/* these are in
+													 * state->lost already */
 			continue;
 		}
 		state->untold++;
@@ -346,13 +382,12 @@ lose_events(void)
 	first = handed = end = 0;
 }
 
-/*
- * The logger
- */
+/* Managing the logger process */
 
 /*
- * What it has not written, another one has to; unless the log is off, and it
- * has been given all.
+ * Ends and reaps the logger; see child_process_end() for since_ns.  The events that it has not
+ * confirmed stay in the buffer for the next logger.  But if the log is off, and this logger has been
+ * sent all events, they are counted as lost.
  */
 static void
 bury_logger(uint64 since_ns)
@@ -370,6 +405,9 @@ bury_logger(uint64 since_ns)
 	handed = first;
 }
 
+/*
+ * Reports in the server log, at most once a minute, that the logger could not open or write its file.
+ */
 static void
 report_failure(const char *what, uint64 now_ns, int error_number)
 {
@@ -383,9 +421,11 @@ report_failure(const char *what, uint64 now_ns, int error_number)
 	ereport(LOG,
 			(errcode_for_file_access(),
 			 errmsg("could not %s log file \"%s\" of pg_leader: %m", what, path),
-			 errdetail("It is retried every second.  Events are kept in memory meanwhile, and are lost when there is no more room for them.")));
+			 errdetail("It is retried every second.  Events are kept in memory meanwhile,"
+					   " and are lost when there is no more room for them.")));
 }
 
+/* Reports in the server log that the file can be written again, if it had been failing. */
 static void
 report_success(uint64 now_ns)
 {
@@ -412,7 +452,7 @@ start_logger(uint64 now_ns)
 
 	start_at_ns = now_ns + RESTART_NS;
 	if (strcmp(path, guc_log_file) != 0)
-		failing_since_ns = 0;	/* of another file */
+		failing_since_ns = 0;	/* the failure was about another file */
 	strlcpy(path, guc_log_file, sizeof(path));
 	child = child_process_start(&plan, &logger_socket);
 	if (child < 0)
@@ -427,7 +467,9 @@ start_logger(uint64 now_ns)
 	pg_atomic_write_u32(&shared_state->logger.pid, (uint32) child);
 }
 
-/* Nobody has told it to end. */
+/*
+ * Reports in the server log, at most once a minute, that the logger has exited without being asked to.
+ */
 static void
 report_end(uint64 now_ns)
 {
@@ -446,6 +488,10 @@ expect_answer(uint64 now_ns)
 	note_at_ns = now_ns + FIRST_NOTE_NS;
 }
 
+/*
+ * Reads the logger's answers, removes the confirmed events from the buffer, and reaps the logger if it
+ * has exited.
+ */
 static void
 take_answers(uint64 now_ns)
 {
@@ -464,7 +510,8 @@ take_answers(uint64 now_ns)
 			report_success(now_ns);
 	}
 	if (first == end)
-		first = handed = end = 0;	/* no more memory than is needed */
+		first = handed = end = 0;	/* start over at the front, to touch as
+									 * little memory as possible */
 	if (received < 0 &&
 		(errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR))
 		return;
@@ -476,7 +523,7 @@ take_answers(uint64 now_ns)
 	bury_logger(now_ns);
 }
 
-/* As much as it takes without waiting. */
+/* Sends the logger as much of the unsent events as its socket takes without waiting. */
 static void
 hand_over(uint64 now_ns)
 {
@@ -492,7 +539,7 @@ hand_over(uint64 now_ns)
 		handed += (uint32) sent;
 }
 
-/* It has not answered yet: say so, from time to time. */
+/* Reports in the server log, from time to time, if the logger has not answered for long. */
 static void
 watch_logger(uint64 now_ns)
 {
@@ -506,7 +553,10 @@ watch_logger(uint64 now_ns)
 			 errhint("To write to another file, change pg_leader.log_file and reload.")));
 }
 
-/* It is given nothing more, and ends when it has written what it has. */
+/*
+ * Shuts down the socket to the logger, which then exits when it has written the events that it has
+ * got.
+ */
 static void
 close_logger(uint64 now_ns)
 {
@@ -551,8 +601,9 @@ logger_turn(bool more)
 }
 
 /*
- * The ticker ends, and its last events are worth a moment, unless the disk is
- * slow.  Before the ticker's slot is free: who follows reads what is lost.
+ * The ticker's exit callback: waits a moment for the last events to be written, unless the disk is
+ * slow already, and counts the rest as lost.  It runs before the ticker's slot is freed, so that the
+ * next ticker sees the count of lost events.
  */
 static void
 end_logger(int code, Datum argument)

@@ -1,22 +1,21 @@
 /*-------------------------------------------------------------------------
  *
  * logger.h
- *		Hands the events of the algorithm log to a process of its own, which
- *		writes them and may be left waiting for the disk.
+ *		Hands the events of the algorithm log to a separate process, the logger, which writes them and
+ *		may block on the disk.
  *
- * The ticker alone uses this.  It keeps events in a buffer, once a turn gives
- * the logger as much as that takes without waiting, and keeps them until the
- * logger has written them: another one may have to.  What finds no room in the
- * buffer is counted, and the next event that does tells of it (LOG_EVENT_LOST).
+ * Only the ticker calls these functions.  It collects events in a buffer.  Once in each iteration of
+ * its loop, it sends the logger as much as the socket takes without waiting.  It keeps the events
+ * until the logger has confirmed them as written, because another logger may have to write them.
+ * Events that do not fit into the buffer are counted, and a LOG_EVENT_LOST before the next event that
+ * does fit reports their number.
  *
- * The logger, a child of the ticker, is no process of the server's and has
- * nothing of its memory, so a disk that hangs keeps nothing but the logger.
- * There is one for each opening of the file: a reload ends it, once it has
- * written what it was given, and starts the next.
+ * The logger is a child of the ticker.  It is not a server process and has no shared memory, so a disk
+ * that hangs blocks only the logger.  There is one logger for each opening of the file: a reload ends
+ * it, once it has written what it was given, and starts the next.
  *
- * Where that ends: a logger that hangs is given up at a reload, and ends when
- * the kernel lets it go.  What it has written by then is in the file twice, if
- * its successor was given the same one.
+ * One limitation: a logger that hangs is abandoned at a reload, and exits when the kernel lets it.
+ * What it has written by then is in the file twice, if its successor writes to the same file.
  *
  *-------------------------------------------------------------------------
  */
@@ -25,37 +24,49 @@
 
 #include "log/event_fields.h"
 
-/* Is there anything that logger_turn() would have to do? */
+/* True if logger_turn() may have work to do. */
 extern bool logger_is_active;
 
-/* Start of the ticker: at its end, wait a moment for the last events. */
+/*
+ * To be called at the ticker's start.  It registers an exit callback that waits briefly for the last
+ * events to be written.
+ */
 extern void logger_begin(void);
 
-/* Log this.  Waits for nothing, and makes no system call. */
+/*
+ * Appends an event to the buffer, or counts it as lost if there is no room.  It never waits, and makes
+ * no system call.
+ */
 extern void logger_put(const LogEvent *event);
 
 /*
- * Once a turn: start a logger if need be, hand over what is new, and say in the
- * server's log if the file cannot be written.  If there will be no "more" events,
- * the logger ends with the last one.  Waits for nothing.
+ * Starts a logger if necessary, sends it the new events, and reports in the server log if the file
+ * cannot be written.  If "more" is false, no further events will come, and the logger exits after the
+ * last one.  To be called once in each iteration of the ticker's loop.  It never waits.
  */
 extern void logger_turn(bool more);
 
-/* After a reload: what was not handed over yet goes into the newly opened file. */
+/*
+ * Has the log file reopened after a reload.  Events that have not been sent to the logger yet go into
+ * the newly opened file.
+ */
 extern void logger_reopen(void);
 
-/* What the logger tells the ticker, as often as there is something new. */
+/* The report that the logger sends to the ticker after each attempt to write. */
 typedef struct LogWriterAnswer
 {
-	uint32		written;		/* bytes of events whose lines are written */
-	int			error_number;	/* errno; else 0.  It goes on trying */
-	bool		is_open;		/* the error came in writing, not in opening */
+	uint32		written;		/* bytes of events whose lines this attempt
+								 * has written */
+	int			error_number;	/* errno of a failure, or 0; the logger keeps
+								 * retrying */
+	bool		is_open;		/* the failure was in writing the file, not in
+								 * opening it */
 } LogWriterAnswer;
 
 /*
- * Write events, as they come in from the socket, into pg_leader.log_file or,
- * without one, into the server log, until the socket is at its end.  Each event
- * is its size (uint32) and as many bytes of a LogEvent.
+ * The main function of the logger.  It reads events from the socket until end of file, and writes
+ * their lines to pg_leader.log_file, or to the server log if that is not set.  Each event is sent as
+ * its size (a uint32), followed by that many bytes of a LogEvent.
  */
 extern void log_writer_run(int socket, const void *argument);
 
