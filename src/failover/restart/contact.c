@@ -1,21 +1,22 @@
 /*-------------------------------------------------------------------------
  *
  * contact.c
- *		Whether the other nodes can count on this one at its present address.
+ *		Finds out whether the other nodes can reach this one at its current address.
  *
- * A container returns with a new address, and each node learns of that in its own time, through its
- * own cache of DNS.  If only the leader has, the node streams, but the followers could not elect a
- * successor together.  So /readiness, and the grant for a primary's stop, also ask this file.
+ * A restarted container has a new address, and each node learns of that in its own time, through its
+ * own DNS cache.  If only the leader has learned it, the node streams, but the followers could not
+ * elect a successor together.  So /readiness, and the grant for a primary's stop, also consult this
+ * file.
  *
  * A follower cannot tell a peer that is down from one that does not know its address.  So each
  * heartbeat says how many other nodes with a vote the leader hears, and the follower is *known* once
- * it is in touch with as many.  It stays known until it is cut off itself.  Of two nodes that miss
- * each other, only the one that came last is therefore not ready.
+ * it is in touch with as many.  It stays known until it is cut off itself.  Of two nodes that cannot
+ * reach each other, only the one that started last is therefore not ready.
  *
  * A follower also stays ready through a failover, however long that takes, if it hears a majority.
  *
- * A leader of version 0.4 tells no number, nor does that of a fixed list.  Its followers are known as
- * soon as they hear it.  No commit's safety depends on anything here.
+ * A leader of version 0.4 sends no such number, nor does the leader of a fixed list.  Its followers
+ * are known as soon as they hear it.  The safety of commits does not depend on anything here.
  *
  *-------------------------------------------------------------------------
  */
@@ -28,16 +29,22 @@
 #include "report/diagnosis.h"
 #include "shared/shared_state.h"
 
-/* The nodes with a vote, other than this one, that were heard of late. */
+/* Which nodes with a vote, other than this one, were heard from recently, and how many they are. */
 static bool is_heard[RAFT_MAX_NODES];
 static int	heard_count = 0;
 
-/* A follower's: the last heartbeat, and what the next acknowledgement tells. */
+/*
+ * On a follower: when the last heartbeat came, how many other nodes the leader hears, and whether the
+ * next acknowledgement reports that this node hears fewer.
+ */
 static uint64 heartbeat_ns = 0;
 static int	heard_by_leader = 0;
 static bool misses_peer = false;
 
-/* A leader's: what the last acknowledgements have told. */
+/*
+ * On the leader: which followers have said in their last acknowledgement that they are out of touch
+ * with some node.
+ */
 static bool is_lacking[RAFT_MAX_NODES];
 
 void
@@ -66,6 +73,10 @@ contact_is_lacking(int32 node_id)
 	return is_lacking[node_id];
 }
 
+/*
+ * Notes which nodes with a vote were heard from recently, and fills in the facts that follow from
+ * that.
+ */
 static void
 count_peers(const PublishedState *published, ContactFacts *facts)
 {
@@ -84,7 +95,10 @@ count_peers(const PublishedState *published, ContactFacts *facts)
 		is_heard[id] = true;
 		heard_count++;
 
-		/* A round trip shows that the peer hears this node too. */
+		/*
+		 * A peer is in touch only if a round trip to it was measured, which
+		 * shows that it hears this node too.
+		 */
 		facts->in_touch += id != view->leader_id && peer->measured_ns != 0;
 		facts->others_have_leader |= !facts->hears_leader && peer->known_leader != RAFT_NO_NODE;
 	}
@@ -109,8 +123,8 @@ contact_watch(const PublishedState *published)
 	ContactState contact;
 
 	/*
-	 * The loss of a leader has to be noticed before the stream counts as
-	 * lost.
+	 * The leader counts as unheard after only half of the patience, so that
+	 * its loss is noticed before the stream counts as lost.
 	 */
 	facts.hears_leader = !facts.leads && view->leader_id != RAFT_NO_NODE && heartbeat_ns != 0 &&
 		clock_elapsed_ns(heartbeat_ns, facts.now_ns) <= facts.patience_ns / 2;
@@ -129,7 +143,11 @@ contact_is_known(void)
 	return lifecycle_read().contact.is_known;
 }
 
-/* The patience also covers the time in which the node connects to the new primary. */
+/*
+ * Returns whether this node lacks a primary only because a failover is under way.  That stays true for
+ * the time of diagnosis_patience_ns() after the failover, in which the node connects to the new
+ * primary.
+ */
 bool
 contact_awaits_failover(const PublishedState *published)
 {

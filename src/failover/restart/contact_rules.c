@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * contact_rules.c
- *		When the other nodes can count on a follower.
+ *		The rules that say whether a follower is in touch with the other nodes, and whether it only
+ *		awaits a failover.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,8 +18,9 @@ contact_rules_misses_peer(const ContactFacts *facts)
 }
 
 /*
- * Does the node lack a primary only because the cluster has none?  It must have kept up until the
- * last one was lost.  If the others still have a leader after an election's time, the fault is its own.
+ * Returns whether this node lacks a primary only because the cluster has none.  The node must have
+ * kept up with the last primary until that was lost.  If the other nodes still have a leader after the
+ * time of an election, the fault is this node's own, and the result is false.
  */
 static bool
 awaits_failover(const ContactState *contact, const ContactFacts *facts)

@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * contact_rules.h
- *		When the other nodes can count on a follower.
+ *		The rules that say whether a follower is in touch with the other nodes, and whether it only
+ *		awaits a failover.
  *
- * A function of the facts alone.  contact.c has the design.
+ * The functions depend on their arguments alone. contact.c has the design.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,25 +16,31 @@
 typedef struct ContactFacts
 {
 	uint64		now_ns;
-	uint64		patience_ns;	/* after which a silent node counts as down */
-	uint64		election_ns;	/* after which all have given up a dead leader */
+	uint64		patience_ns;	/* time after which a silent node counts as
+								 * down */
+	uint64		election_ns;	/* time after which all nodes have noticed a
+								 * dead leader */
 	uint64		followed_ns;	/* when this node last kept up with a primary;
 								 * 0: never */
 	bool		leads;
 	bool		hears_leader;
 	bool		hears_primary;	/* that leader has been promoted */
-	bool		hears_majority; /* with its own vote */
-	bool		others_have_leader; /* a peer follows one that this node does
-									 * not hear */
+	bool		hears_majority; /* the nodes that it hears are a majority, if
+								 * it counts itself */
+	bool		others_have_leader; /* a peer follows a leader that this node
+									 * does not hear */
 
-	/* Nodes with a vote, other than this one and the leader. */
-	int			in_touch;		/* with this node */
+	/*
+	 * These count the nodes with a vote, other than this one and the leader.
+	 */
+	int			in_touch;		/* those that are in touch with this node */
 	int			heard_by_leader;
 } ContactFacts;
 
-/* Is there a node with a vote that the leader hears, and this node does not? */
+/* Returns whether the leader hears more nodes with a vote than this node is in touch with. */
 extern bool contact_rules_misses_peer(const ContactFacts *facts);
 
+/* Returns the node's new state of contact, given the previous state and the current facts. */
 extern ContactState contact_rules_advance(ContactState contact, const ContactFacts *facts);
 
 #endif							/* PG_LEADER_CONTACT_RULES_H */

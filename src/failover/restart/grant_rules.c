@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * grant_rules.c
- *		When the leader grants a restart, and when that grant ends.
+ *		The rules that say when the leader permits a node to restart, and when that permission, the
+ *		grant, ends.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,8 +11,10 @@
 #include "failover/restart/grant_rules.h"
 
 /*
- * A node asks until its restart, and has forgotten the request afterwards.  So one that no longer
- * asks, and does its part, is back or has never gone.
+ * Returns whether a grant is over: it has timed out, or its holder has left the cluster or is back.  A
+ * node keeps sending its request until it restarts, and has forgotten the request afterwards.  So a
+ * holder that no longer asks, and that votes and streams as it did before, has either come back or
+ * never gone.
  */
 static bool
 has_ended(const RestartGrant *grant, const GrantFacts *facts)
@@ -25,7 +28,10 @@ has_ended(const RestartGrant *grant, const GrantFacts *facts)
 		(holder->confirms || !grant->awaits_stream);
 }
 
-/* If every node with a vote is to stop, none may return, and so there is nothing to wait for. */
+/*
+ * Returns whether the leader and every running node with a vote have asked to stop.  Then none of them
+ * may ever return, so it is pointless to make them wait for each other.
+ */
 static bool
 all_stop(const GrantFacts *facts)
 {
@@ -39,6 +45,10 @@ all_stop(const GrantFacts *facts)
 	return true;
 }
 
+/*
+ * Returns the answer to that node's request, and makes the node the holder of the grant if it may
+ * restart now.
+ */
 static RaftRestartAnswer
 answer(RestartGrant *grant, const GrantFacts *facts, int32 id)
 {
@@ -70,7 +80,11 @@ grant_rules_decide(RestartGrant *grant, const GrantFacts *facts, uint8 answers[R
 	if (grant->is_held && has_ended(grant, facts))
 		memset(grant, 0, sizeof(*grant));
 
-	/* After a restart, the holder may use the number of its request again. */
+	/*
+	 * Forget the request's number once the holder no longer sends it.  After
+	 * its restart, the holder may use the same number for a new request,
+	 * which must be judged anew.
+	 */
 	if (grant->is_held && facts->nodes[grant->holder].request == 0)
 		grant->request = 0;
 	for (int32 id = 0; id < RAFT_MAX_NODES; id++)

@@ -3,30 +3,32 @@
  * restart_grant.c
  *		The primary's permission for one node at a time to restart.
  *
- * Whoever looks at the cluster and then restarts a node may do so at the same moment as somebody
- * else.  So the leader's ticker decides, which also begins each switchover.  It grants a restart if
- * no other is under way, and if the cluster can do without that node (common/readiness.h).
+ * Two operators or programs that each check the cluster and then restart a node may do so at the same
+ * moment.  So the decision is made in one place: the leader's ticker, which also begins each
+ * switchover.  It *grants* a restart if no other is under way, and if the cluster can do without that
+ * node (common/readiness.h).
  *
- * 1. A backend numbers a request, and renews it while it waits.  So the request lapses if the
- *    backend ends in any way.
- * 2. The node's acknowledgements carry the request, and the leader's heartbeats the answer.  That
- *    takes neither a login at the primary, which may be what the restart is to repair, nor the
- *    extension's SQL.
- * 3. The grant lasts until its holder is back, or for a limited time (grant_rules.c).  A switchover
- *    waits for that.
+ *	1. A backend numbers a request, and renews it while it waits.  So the request lapses if the
+ *	   backend ends in any way.
+ *	2. The node's acknowledgements carry the request, and the leader's heartbeats the answer.  That
+ *	   needs neither a login at the primary, which may be what the restart is to repair, nor the
+ *	   extension's SQL.
+ *	3. The grant lasts until its holder is back, or for a limited time (grant_rules.c).  A
+ *	   switchover waits until then.
  *
- * Each heartbeat also names the holder, so the next leader knows it.  A primary that hands over
- * names itself, as it restarts too.
+ * Each heartbeat also names the holder, so the next leader knows it.  A primary that hands over names
+ * itself, because it restarts too.
  *
- * A node that something else is about to stop, such as Kubernetes, asks in the same way.  It cannot be
- * refused, so it waits for as long as it may.  A primary that asks for a stop gets the grant when the
- * others could replace it.  If all nodes ask for a stop, all get it at once.
+ * A node that something else is about to stop, such as Kubernetes, asks in the same way.  The stop
+ * cannot be prevented, so the node waits for as long as it may.  A primary that asks for a stop gets
+ * the grant when the others could replace it.  If all nodes ask for a stop, all get it at once.
  *
- * A leader of version 0.4 gives no answers, and the datagrams of a fixed list have no room for
- * them.  A node then restarts without a grant, as it does if there is no leader.  No commit's
- * safety depends on anything here.
+ * A leader of version 0.4 gives no answers, and the datagrams of a fixed list have no room for them.
+ * A node then restarts without a grant, as it does if there is no leader.  The safety of commits does
+ * not depend on anything here.
  *
- * The state is in Lifecycle, so that the next ticker goes on with it.
+ * The request and the grant are kept in shared memory (Lifecycle), so that they survive a restart of
+ * the ticker.
  *
  *-------------------------------------------------------------------------
  */
@@ -45,22 +47,38 @@
 #include "storage/ipc.h"
 #include "storage/latch.h"
 
-/* For how long a request stands after its last renewal, and after it was granted. */
+/*
+ * A request for a restart stays valid for RENEWAL_NS after the backend has last renewed it, and for
+ * DEPARTURE_NS after it was granted.
+ */
 #define RENEWAL_NS			(2 * CLOCK_NS_PER_S)
 #define DEPARTURE_NS		(60 * CLOCK_NS_PER_S)
 #define POLL_MS				20
 
-/* A backend waits so long in all, and so long for a cluster that cannot do without its node. */
+/*
+ * A backend waits for a grant for WAIT_LIMIT_NS in all, but only for OBJECTION_LIMIT_NS while the
+ * answer is that the cluster cannot do without its node.
+ */
 #define WAIT_LIMIT_NS		(GRANT_LIMIT_NS + 60 * CLOCK_NS_PER_S)
 #define OBJECTION_LIMIT_NS	(15 * CLOCK_NS_PER_S)
 
-/* For an election or a promotion.  One that takes longer may need the restart. */
+/*
+ * A restart waits this long for an election or a promotion to finish.  One that takes longer may be
+ * waiting for that very restart.
+ */
 #define CHANGE_LIMIT_NS		(10 * CLOCK_NS_PER_S)
 
-/* Between the preparation of a switchover and its request, poolers are paused. */
+/*
+ * No restart is granted for this long after a switchover was prepared.  This covers the time until the
+ * switchover is requested, in which connection poolers are paused.
+ */
 #define PREPARED_NS			(5 * CLOCK_NS_PER_S)
 
-/* Other nodes count only if they have reached a mark of at most two such periods ago. */
+/*
+ * The leader takes a Mark, which is the time and its own WAL position, once in this period.  Another
+ * node counts as working only if it has answered since, and confirmed the WAL of, a mark that is at
+ * most two periods old.
+ */
 #define MARK_PERIOD_NS		CLOCK_NS_PER_S
 
 typedef struct Mark
@@ -69,21 +87,30 @@ typedef struct Mark
 	XLogRecPtr	flushed;
 } Mark;
 
-/* A leader's: the last acknowledgement of each node in this term, and the answer to it. */
+/*
+ * On the leader, by node ID: the time and the request of the node's last acknowledgement in this term,
+ * and the answer to that request.
+ */
 static uint64 heard_ns[RAFT_MAX_NODES];
 static uint8 requests[RAFT_MAX_NODES];
 static bool is_for_stop[RAFT_MAX_NODES];
 static uint8 answers[RAFT_MAX_NODES];
 
-/* The newest mark.  Each new request sets it back, so that only what has happened since then counts. */
+/*
+ * The newest mark of time and WAL position.  Each new request resets it, so that other nodes count as
+ * working only by what they have done since the request.
+ */
 static Mark newer;
 
-/* What the next message tells. */
+/*
+ * The values that the next message carries: this node's own request, and on the leader the holder of
+ * the grant.
+ */
 static uint8 own_request = 0;
 static bool is_own_for_stop = false;
 static uint8 told_holder = RAFT_HOLDER_NONE;
 
-/* Why the request waits, as a sentence. */
+/* Returns a sentence that says why this node's request for a restart has not been granted. */
 static const char *
 describe(const Lifecycle *life)
 {
@@ -113,9 +140,12 @@ describe(const Lifecycle *life)
  */
 
 /*
- * Begins a request, or renews the one that stands.  Returns the state after that.  The cluster may have
- * changed since an earlier caller got its grant, so a new caller has the request judged again.  The
- * earlier one keeps its time to go.
+ * Begins a request for a restart or stop of this node, or renews the current one.  Returns a copy of
+ * the Lifecycle after that.
+ *
+ * The cluster may have changed since an earlier caller got its grant, so for a new caller the request
+ * gets a new number, and is judged again.  The request's expiry is never shortened, so the earlier
+ * caller keeps its time to go down.
  */
 static Lifecycle
 renew_request(bool is_of_standby, bool is_stop, bool is_new_caller)
@@ -140,6 +170,10 @@ renew_request(bool is_of_standby, bool is_stop, bool is_new_caller)
 	return copy;
 }
 
+/*
+ * Reads the published state into *published, and returns whether this node is a member that knows a
+ * leader.
+ */
 static bool
 has_leader_to_ask(PublishedState *published)
 {
@@ -162,6 +196,11 @@ refuse(const Lifecycle *life)
 			 errhint("\"pg_leaderctl list\" shows which nodes are not ready.  Try again when they are.")));
 }
 
+/*
+ * Renews this node's request until the leader grants it, or until there has been no leader for so long
+ * that the node goes ahead without a grant.  Raises an error if the request is refused for good or for
+ * too long, or at the deadline.
+ */
 static void
 await_grant(bool is_standby, bool is_stop, uint64 deadline_ns)
 {
@@ -205,7 +244,11 @@ restart_grant_await(bool is_standby)
 	await_grant(is_standby, false, clock_now_ns() + WAIT_LIMIT_NS);
 }
 
-/* Unless an earlier caller has a grant, this node no longer counts among those that stop. */
+/*
+ * The cleanup after a failed or canceled wait for a stop: withdraws the request at once, so that the
+ * leader no longer counts this node among those that are stopping.  The request stays if an earlier
+ * caller has been granted it.
+ */
 static void
 withdraw_stop(int code, Datum argument)
 {
@@ -231,7 +274,10 @@ restart_grant_await_stop(uint64 deadline_ns)
  * ----------
  */
 
-/* Once given, a grant is not taken back, as the backend may have acted on it. */
+/*
+ * Stores the leader's answer for the waiting backend, if it is to the current request.  A grant is
+ * never replaced by a later refusal, because the backend may have acted on it.
+ */
 static void
 take_answer(uint8 number, uint8 answer)
 {
@@ -242,7 +288,10 @@ take_answer(uint8 number, uint8 answer)
 	shared_state_unlock();
 }
 
-/* This node will go on with that grant if it is elected. */
+/*
+ * Records the holder of the grant that a leader's message names.  If this node is elected, it will
+ * then honor that grant.
+ */
 static void
 learn_holder(const RaftMessage *message)
 {
@@ -310,7 +359,10 @@ restart_grant_tell(RaftMessage *message)
  * ----------
  */
 
-/* Returns the older of two marks, so that a node that keeps up has had the time to reach it. */
+/*
+ * Takes a new mark of the time and the primary's WAL position if the newest is a period old.  Returns
+ * the older of the two marks, which a node that keeps up has had the time to reach.
+ */
 static Mark
 advance_marks(const RaftView *view, uint64 now_ns)
 {
@@ -326,7 +378,11 @@ advance_marks(const RaftView *view, uint64 now_ns)
 	return older;
 }
 
-/* The node's own stream is a loss even if it lags. */
+/*
+ * Returns why the cluster cannot do without node "id", or RAFT_RESTART_GRANTED if it can.  The caller
+ * may have marked lagging standbys as absent in "facts".  This node's real status, "own_stream", is
+ * put back, because its restart takes its stream away even if that lags.
+ */
 static RaftRestartAnswer
 find_objection(AvailabilityFacts facts, int32 id, FollowerStatus own_stream)
 {
@@ -344,8 +400,11 @@ find_objection(AvailabilityFacts facts, int32 id, FollowerStatus own_stream)
 }
 
 /*
- * The findings are patient with a node that has just hung, or lags.  But commits would wait for it,
- * so here it counts only if it has answered, and has confirmed WAL, since the mark.
+ * Fills in facts->nodes for the rules, including the objection to each request.
+ *
+ * The findings tolerate a node that has just begun to hang or to lag.  But during another node's
+ * restart, commits would wait for it.  So here a node counts only if it has answered since the mark,
+ * which is a recent time and WAL position, and has confirmed the WAL up to that position.
  */
 static void
 gather_nodes(const PublishedState *published, GrantFacts *facts)
@@ -386,8 +445,9 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 	}
 
 	/*
-	 * For a restart, pg_leader_restart() has made sure that no other node may
-	 * take over.
+	 * The leader's own restart meets no objection, because
+	 * pg_leader_restart() has made sure that no other node may take over.
+	 * Only its stop is judged, below.
 	 */
 	own->is_member = own->votes = own->confirms = true;
 	own->heard_ns = facts->now_ns;
@@ -397,7 +457,10 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 	if (!is_own_for_stop)
 		return;
 
-	/* Followers that miss each other could not elect a successor. */
+	/*
+	 * Count followers that are out of touch with other followers as down,
+	 * since they could not elect a successor together.
+	 */
 	for (int32 id = 0; id < membership.count; id++)
 	{
 		if (contact_is_lacking(id))
@@ -406,6 +469,10 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 	own->objection = find_objection(availability, guc_node_id, FOLLOWER_ABSENT);
 }
 
+/*
+ * Returns whether a switchover is being prepared or carried out, or this leader has only just been
+ * elected and is not the primary yet.
+ */
 static bool
 is_primary_changing(const RaftView *view, const Lifecycle *life, uint64 now_ns)
 {
@@ -425,13 +492,19 @@ has_requests(void)
 	return own_request != 0 || memcmp(requests, none, sizeof(none)) != 0;
 }
 
+/*
+ * The leader's part in each iteration: decides on all requests, and stores the grant in shared memory.
+ */
 static void
 lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 {
 	bool		is_changing = is_primary_changing(&published->raft, life, now_ns);
 	RestartGrant former = life->grant;
 
-	/* A node that was lost while it asked would be judged in each turn. */
+	/*
+	 * Drop the request of a node that has been silent for long, or it would
+	 * be judged again in every iteration.
+	 */
 	for (int32 id = 0; id < members_count(); id++)
 	{
 		if (requests[id] != 0 && now_ns - heard_ns[id] >= GRANT_SILENCE_NS)
@@ -456,6 +529,10 @@ lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 		take_answer(own_request, answers[guc_node_id]);
 }
 
+/*
+ * Returns the holder of the grant as messages encode it.  A primary that is handing over names itself,
+ * as it will restart.
+ */
 static uint8
 name_holder(const Lifecycle *life)
 {
@@ -467,7 +544,11 @@ name_holder(const Lifecycle *life)
 	return life->grant.is_held ? RAFT_HOLDER_FIRST + life->grant.holder : RAFT_HOLDER_NONE;
 }
 
-/* After a switchover, other findings tell of the former primary. */
+/*
+ * Updates this node's note: why its own request waits, or on the leader which node has the grant.  A
+ * grant to the former primary of a switchover is not mentioned, because other findings report that
+ * node.
+ */
 static void
 post_note(const Lifecycle *life, bool leads)
 {
