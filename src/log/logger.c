@@ -83,10 +83,6 @@ static LogLimit failure_limit;
 
 bool		logger_is_active = false;
 
-/*
- * The buffer
- */
-
 /* ----------
  * In the logger process: turning events into lines
  *
