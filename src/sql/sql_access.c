@@ -3,18 +3,19 @@
  * sql_access.c
  *		pg_leader_get_access(): what decides whether a client can log in here.
  *
- * "pg_leaderctl check" compares it between the nodes.  A row has a kind, a place and a value:
+ * "pg_leaderctl check" compares the rows between the nodes.  A row has a kind, a place and a
+ * value.  The kinds are:
  *
- * hba, ident: a rule, in the order of the files, as a digest.
- * error: a line of these files that is not valid.
- * changed: one of these files that is newer than the last reload.
- * unloaded: the files named by the place do not have what the server has loaded.  The value is
- * "rules", "authorities" or "certificate".
- * certificate: the one that the server presents, if ssl is on; see judge_certificate().
- * trust: the authorities, or the revocation lists, by which it verifies clients, as a digest.
+ *	hba, ident	a rule, in the order of the files, as a digest
+ *	error		a line of these files that is not valid
+ *	changed		one of these files that is newer than the last reload
+ *	unloaded	files, named by the place, that differ from what the server has loaded; the value
+ *				is "rules", "authorities" or "certificate"
+ *	certificate	the one that the server presents, if ssl is on; see judge_certificate()
+ *	trust		the authorities, or the revocation lists, that verify clients, as a digest
  *
- * Members of pg_monitor may not read the rules, which can hold passwords, so their digests
- * are keyed.
+ * Members of pg_monitor may call the function, but may not read the rules, which can hold
+ * passwords.  So the rules' digests are keyed.
  *
  * Runs in any backend, with the rights of the function's owner.
  *
@@ -39,8 +40,10 @@
 #include "utils/timestamp.h"
 
 /*
- * The lines of the nodes' own role may differ, and its logins are tried.  The order of
- * mappings has no meaning.
+ * Lists the rules of pg_hba.conf and pg_ident.conf, and those of their files that have changed
+ * since the last reload.  Rules for the nodes' own role are left out, because they may differ
+ * between nodes, and the check tries those logins instead.  The mappings of pg_ident.conf are
+ * sorted, because their order has no meaning.
  */
 #define RULES_QUERY \
 	"WITH r (kind, position, file, line, is_valid, rule) AS (" \
@@ -56,6 +59,7 @@
 	"  VALUES (current_setting('hba_file')), (current_setting('ident_file'))) AS f" \
 	" WHERE (pg_stat_file(file, true)).modification BETWEEN pg_conf_load_time() AND now()"
 
+/* Returns a row if any rule demands a client certificate. */
 #define CLIENT_CERTIFICATES_QUERY \
 	"SELECT FROM pg_hba_file_rules WHERE auth_method = 'cert' OR" \
 	" EXISTS (SELECT FROM unnest(options) AS option WHERE option LIKE 'clientcert=%')"
@@ -79,7 +83,10 @@ put_row(SqlRow *row, const char *kind, const char *place, const char *value)
 	sql_row_put(row);
 }
 
-/* The digests are not made in the query, as any user may ask to be shown its plan, and so the key. */
+/*
+ * Adds the rows about pg_hba.conf and pg_ident.conf.  The keyed digests are computed here and not
+ * in the query, because any user can have a query's plan shown, which would reveal the key.
+ */
 static void
 put_rules(SqlRow *row)
 {
@@ -98,6 +105,7 @@ put_rules(SqlRow *row)
 		put_row(row, "unloaded", "pg_hba.conf, pg_ident.conf or a file that they include", "rules");
 }
 
+/* Returns whether a file was last changed before the server's last reload. */
 static bool
 is_older_than_reload(const char *path)
 {
@@ -108,8 +116,10 @@ is_older_than_reload(const char *path)
 }
 
 /*
- * "own" if it is valid, and for the node's address or for the host's name; NULL if that cannot be
- * told.  pg_leaderctl shows what it does not know as the reason for a warning.
+ * Returns a verdict on the certificate that the server presents.  It is "own" if the certificate is
+ * valid and names the node's address or host, "other" if it is valid for another name, NULL if that
+ * cannot be determined, and otherwise a phrase for the problem.  pg_leaderctl shows a phrase that
+ * it does not know as the reason for a warning.
  */
 static const char *
 judge_certificate(const ServedCertificate *served, const char *path)
@@ -123,7 +133,10 @@ judge_certificate(const ServedCertificate *served, const char *path)
 	if (served->state == SERVED_NONE)
 		return "not served, although ssl is on";
 
-	/* A start would fail where a reload has, as when the key does not match. */
+	/*
+	 * The last reload has seen this file but not loaded it, as when the key
+	 * does not match.  A start of the server would then fail.
+	 */
 	if (!served->is_as_in_file && is_older_than_reload(path))
 		return "not served, as the last reload has failed to load it";
 	if (served->begins_at > time(NULL))
@@ -131,6 +144,10 @@ judge_certificate(const ServedCertificate *served, const char *path)
 	return served->is_for_host ? "own" : "other";
 }
 
+/*
+ * Adds the rows about the server's certificate, which is fetched by a TLS handshake with this
+ * server unless it is the default one.
+ */
 static void
 put_certificate(SqlRow *row)
 {
@@ -149,7 +166,10 @@ put_certificate(SqlRow *row)
 		put_row(row, "unloaded", path, "certificate");
 }
 
-/* OpenSSL reads the files of that directory when it needs them. */
+/*
+ * Returns a digest of all certificate revocation lists, those of ssl_crl_file and of ssl_crl_dir.
+ * OpenSSL reads the directory's files when it needs them, so their current contents count.
+ */
 static uint64
 digest_revocations(void)
 {
@@ -160,7 +180,7 @@ digest_revocations(void)
 
 	while (directory != NULL && (entry = ReadDirExtended(directory, path, DEBUG1)) != NULL)
 	{
-		/* It finds them by names such as "5d30f3c5.r0". */
+		/* OpenSSL uses only files with names such as "5d30f3c5.r0". */
 		if (strspn(entry->d_name, "0123456789abcdef") == 8 && strncmp(entry->d_name + 8, ".r", 2) == 0)
 			digest += certificates_read_revocations(psprintf("%s/%s", path, entry->d_name)).digest;
 	}
@@ -168,7 +188,10 @@ digest_revocations(void)
 	return digest;
 }
 
-/* The authorities decide who is admitted only if a rule demands a certificate. */
+/*
+ * Adds the rows about the trusted authorities and the revocation lists.  They affect who can log in
+ * only if a rule demands a client certificate, so there are no rows otherwise.
+ */
 static void
 put_trust(SqlRow *row)
 {

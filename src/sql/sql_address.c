@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * sql_address.c
- *		A node's address, as users give it to the functions that change the membership.
+ *		Parses and checks the node addresses that users pass to the membership functions.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,7 +13,10 @@
 
 #define FORM_HINT	"Write the address as 'host:port', with the node's UDP port, and an IPv6 address in brackets."
 
-/* Literals only, so that it does not block. */
+/*
+ * Converts a numeric IP address to binary form.  Returns false for a host name, because looking it
+ * up could block.
+ */
 static bool
 resolve_literal(const PeerName *name, PeerAddress *address)
 {
@@ -23,7 +26,10 @@ resolve_literal(const PeerName *name, PeerAddress *address)
 	return peers_literal_family(name) != AF_UNSPEC && peers_resolve(name, AF_UNSPEC, address, &problem);
 }
 
-/* The same literal can be written in several ways. */
+/*
+ * Returns whether two addresses have the same host.  Numeric addresses are also compared in binary
+ * form, because one can be written in several ways.
+ */
 static bool
 is_same_host(const PeerName *one, const PeerName *other)
 {
@@ -72,13 +78,17 @@ refuse(const PeerName *address, const char *detail, const char *hint)
 			 errhint("%s", hint)));
 }
 
-/* Is it certain that the address is not on the loopback interface? */
+/*
+ * Returns whether the address is certainly not a loopback address.  For a host name, that is not
+ * known.
+ */
 static bool
 is_outside(const PeerName *address)
 {
 	return peers_literal_family(address) != AF_UNSPEC && !peers_is_loopback(address);
 }
 
+/* Returns whether one address is a numeric IPv4 address, and the other a numeric IPv6 address. */
 static bool
 families_differ(const PeerName *one, const PeerName *other)
 {
@@ -86,6 +96,7 @@ families_differ(const PeerName *one, const PeerName *other)
 		peers_literal_family(one) != peers_literal_family(other);
 }
 
+/* Raises an error if this node, given its settings, would not receive datagrams at the address. */
 static void
 check_own(const PeerName *address)
 {
@@ -98,13 +109,14 @@ check_own(const PeerName *address)
 	if (guc_listen_addresses[0] == '\0' || !peers_parse_host(guc_listen_addresses, listen.host, &detail))
 		return;
 
-	/* IPv6's wildcard takes IPv4 too. */
+	/* The wildcard address of IPv6 also receives IPv4 datagrams. */
 	if ((families_differ(address, &listen) && strcmp(listen.host, "::") != 0) ||
 		(peers_is_loopback(&listen) && is_outside(address)))
 		refuse(address, psprintf("This node listens on \"%s\", as set by pg_leader.listen_addresses.", listen.host),
 			   "Use that address, or change the setting and restart the server.");
 }
 
+/* Raises an error if a node at "address" could not communicate with the member at "other". */
 static void
 check_beside(const PeerName *address, int32 other_id, const PeerName *other)
 {
@@ -112,15 +124,19 @@ check_beside(const PeerName *address, int32 other_id, const PeerName *other)
 
 	if (address->port == other->port && is_same_host(address, other))
 		refuse(address, psprintf("Node %d has that address.", other_id),
-			   "Each node needs its own address.  A server that replaces a node takes over its node ID, and need not be added.");
+			   "Each node needs its own address.  A server that replaces a node takes over its node ID, "
+			   "and need not be added.");
 	if (families_differ(address, other))
-		refuse(address, psprintf("%s; a node with an IPv4 address and one with an IPv6 address cannot reach each other.", is_at),
+		refuse(address, psprintf("%s; a node with an IPv4 address and one with an IPv6 address cannot "
+								 "reach each other.", is_at),
 			   "Use addresses of one kind, or host names.");
 	if ((peers_is_loopback(address) && is_outside(other)) || (peers_is_loopback(other) && is_outside(address)))
 		refuse(address, psprintf("%s, and other hosts cannot reach a loopback address.", is_at),
-			   "Use the addresses by which the hosts reach each other.  pg_leader_alter_node() changes a node's address.");
+			   "Use the addresses by which the hosts reach each other.  "
+			   "pg_leader_alter_node() changes a node's address.");
 	if (!auth_enabled() && !guc_allow_unauthenticated && !(peers_is_loopback(address) && peers_is_loopback(other)))
-		refuse(address, "pg_leader needs a secret to communicate with other hosts, and pg_leader.secret_file is not set.",
+		refuse(address,
+			   "pg_leader needs a secret to communicate with other hosts, and pg_leader.secret_file is not set.",
 			   "Set pg_leader.secret_file on all nodes, and restart them.");
 }
 

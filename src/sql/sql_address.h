@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * sql_address.h
- *		A node's address, as users give it to the functions that change the membership.
+ *		Parses and checks the node addresses that users pass to the membership functions.
  *
- * An address is refused if the node could not work with it, or if a server would
- * refuse to start with a membership that has it.  No name is resolved.
+ * An address is refused if the node could not work with it, or if a server would refuse to start
+ * with a membership that has it.  No host name is resolved.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,12 +13,15 @@
 
 #include "members/member_list.h"
 
-/* ereport(ERROR)s unless the text is one "host:port". */
+/*
+ * Parses a node's address.  Raises an error unless the text is a single "host:port" that is no
+ * wildcard.
+ */
 extern void sql_address_parse(const char *text, PeerName *address);
 
 /*
- * ereport(ERROR)s unless that node can have the address, beside the other nodes of the
- * list, which may be NULL.
+ * Raises an error unless node "node_id" could work with the address, together with the other nodes
+ * of "list", which may be NULL.
  */
 extern void sql_address_check(const PeerName *address, int32 node_id, const MemberList *list);
 

@@ -1,12 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * sql_assessment.c
- *		How a check gets a new assessment of this host from the failover worker.
+ *		Lets a check get a fresh assessment of this host from the failover worker.
  *
- * A call has a time limit, but a round through the databases takes as long as their number makes it.
+ * A call has a time limit, but the time for a round through all databases grows with their number.
  * A call that has seen the round advance therefore ends with the finding "still_checking", and the
  * session's next call goes on waiting for the same round.  pg_leaderctl repeats its call until it
- * has the result, and can still tell a server that hangs.
+ * has the result, and can still recognize a server that hangs.
  *
  * Runs in any backend.  Takes SharedState.lock only to copy.
  *
@@ -26,21 +26,33 @@
 
 #define POLL_MS				10
 
-/* A later call wants a result of its own time. */
+/*
+ * How long after an unfinished call the session's next call continues the same assessment.  A later
+ * call asks for a new one.
+ */
 #define CONTINUATION_NS		(30 * CLOCK_NS_PER_S)
 
-/* Parallel queries may hold all slots for a while. */
+/*
+ * How long to wait while the assessment lacks a background worker slot.  Parallel queries may hold
+ * all slots for a while.
+ */
 #define SLOT_WAIT_NS		(5 * CLOCK_NS_PER_S)
 
 #define UNKNOWN_REMEDY		"Allow more time, raise max_worker_processes, or see the server log."
 
-/* This session's request, and until when its next call takes that up again. */
+/*
+ * When this session has asked for an assessment, and until when its next call continues to wait for
+ * that one.
+ */
 static uint64 asked_ns = 0;
 static uint64 continues_until_ns = 0;
 
-/* When the present call began. */
+/* When the current call began. */
 static uint64 called_ns;
 
+/*
+ * Returns whether a round began after this session's request, so that its result is fresh enough.
+ */
 static bool
 is_answer(const FitRound *round)
 {
@@ -64,6 +76,10 @@ sql_assessment_ask(void)
 	worker_wake(WORKER_FAILOVER);
 }
 
+/*
+ * Polls until the requested assessment is complete, has lacked a worker slot for too long, or the
+ * deadline has passed.
+ */
 static void
 wait_for_answer(uint64 deadline_ns)
 {
@@ -89,6 +105,10 @@ wait_for_answer(uint64 deadline_ns)
 	}
 }
 
+/*
+ * Adds a finding that a check could not be made.  It belongs to the same check as the code
+ * "of_check".
+ */
 static void
 add_unknown(Findings *findings, FindingCode of_check, const char *text)
 {
@@ -98,6 +118,7 @@ add_unknown(Findings *findings, FindingCode of_check, const char *text)
 	finding->remedy = UNKNOWN_REMEDY;
 }
 
+/* Returns the text of a finding about a database that could not be assessed. */
 static const char *
 describe_miss(Oid database, const char *obstacle)
 {
@@ -107,7 +128,11 @@ describe_miss(Oid database, const char *obstacle)
 					name != NULL ? psprintf("database \"%s\"", name) : "the databases", obstacle);
 }
 
-/* Another call is worth while only if a visit has begun in the second half of this one. */
+/*
+ * Adds a finding for a round that has not finished in time.  If the visit of a database has begun
+ * in the second half of this call, the round is advancing, and the finding invites another call.
+ * Otherwise it reports that the check could not be made.
+ */
 static void
 add_unfinished(Findings *findings, const FitProgress *progress)
 {

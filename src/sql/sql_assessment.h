@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * sql_assessment.h
- *		How a check gets a new assessment of this host from the failover worker.
+ *		Lets a check get a fresh assessment of this host from the failover worker.
  *
- * For backends.  failover/fit/assessment.c explains what is assessed.
+ * These functions run in backends.  failover/fit/assessment.c explains what is assessed.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,10 +12,16 @@
 
 #include "common/finding.h"
 
-/* Asks for an assessment, or goes on with the one that this session has just failed to await. */
+/*
+ * Asks the failover worker for a new assessment of this host.  If this session's last wait for one
+ * has just timed out, continues with that one instead.
+ */
 extern void sql_assessment_ask(void);
 
-/* Waits for that assessment, and appends its findings.  What is not done by the deadline is reported as unknown. */
+/*
+ * Waits for the assessment that sql_assessment_ask() has requested, and appends its findings.
+ * Parts that are not finished by the deadline are reported as not checked.
+ */
 extern void sql_assessment_await(Findings *findings, uint64 deadline_ns);
 
 #endif							/* PG_LEADER_SQL_ASSESSMENT_H */

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * sql_changes.c
- *		The argument that changes the shared configuration.  It may hold passwords, which no log must show.
+ *		Handles the argument that lists changes of the shared configuration.  It may hold passwords,
+ *		which no log must show.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,7 +15,10 @@
 #include "utils/fmgroids.h"
 #include "utils/formatting.h"
 
-/* This calls json_each_text() without a query, whose plan and parameters auto_explain would log. */
+/*
+ * Parses the JSON object by calling json_each_text() directly.  A query is avoided because
+ * auto_explain would log its plan and parameters, which may hold passwords.
+ */
 List *
 sql_changes_parse(Datum changes)
 {
@@ -48,7 +52,10 @@ sql_changes_parse(Datum changes)
 	return pairs;
 }
 
-/* The context of an outer function may quote a statement too. */
+/*
+ * Error context callback that hides the statement from the log.  It hides the context too, because
+ * that of an outer function may quote a statement.
+ */
 static void
 hide_statement(void *argument)
 {

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * sql_changes.h
- *		The argument that changes the shared configuration.  It may hold passwords, which no log must show.
+ *		Handles the argument that lists changes of the shared configuration.  It may hold passwords,
+ *		which no log must show.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,10 +11,16 @@
 
 #include "nodes/pg_list.h"
 
-/* The pairs of a value of type json, in their order, as SharedSettings. */
+/*
+ * Returns the pairs of a JSON object as a List of SharedSetting, in their order, with lower-case
+ * names.
+ */
 extern List *sql_changes_parse(Datum changes);
 
-/* Keeps the statement out of all messages, until the caller restores error_context_stack to callback->previous. */
+/*
+ * Keeps the current statement out of all log messages, until the caller restores
+ * error_context_stack to callback->previous.
+ */
 extern void sql_changes_hide_statement(ErrorContextCallback *callback);
 
 #endif							/* PG_LEADER_SQL_CHANGES_H */

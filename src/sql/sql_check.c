@@ -3,9 +3,9 @@
  * sql_check.c
  *		pg_leader_check(): the obstacles to a failover that no view can show.
  *
- * pg_leader_probe() is the same for pg_leaderctl: it also returns the codes, and is told the
- * output plugins of the primary.  Both run in any backend, on a standby too, and change nothing.
- * What the host lacks is found by its own assessment (sql_assessment.h).
+ * pg_leader_probe() is the variant for pg_leaderctl, which also returns the findings' codes, and is
+ * given the primary's output plugins.  Both functions run in any backend, also on a standby, and
+ * change nothing.  What the host lacks is found by its own assessment (sql_assessment.h).
  *
  *-------------------------------------------------------------------------
  */
@@ -41,27 +41,33 @@
 #define TEXT_SIZE			1024
 #define TIMEOUT_MAX_MS		(24 * 3600 * 1000)
 
-/* The files count, as the setting is removed without a restart. */
+/*
+ * Finds the line that sets pg_leader.initial_state to "new".  This reads the files instead of the
+ * value in effect, because users remove the setting without a restart.
+ */
 #define INITIAL_STATE_QUERY \
 	"SELECT format('line %s of \"%s\"', sourceline, sourcefile) FROM" \
 	" (SELECT * FROM pg_file_settings WHERE lower(name) = 'pg_leader.initial_state'" \
 	"  ORDER BY seqno DESC LIMIT 1) AS last WHERE lower(setting) = 'new'"
 
 /*
- * The lines that a reload could not apply.  A valid change that needs a restart is among them.  Only the place of a
- * line is reported, as the line itself may hold a password.
+ * Finds the lines that a reload could not apply, which include valid changes that need a restart.
+ * Only the place of a line is reported, because the line itself may hold a password.
  */
 #define FILE_ERROR_QUERY \
 	"SELECT format('line %s of \"%s\"', sourceline, sourcefile), name, setting FROM pg_file_settings" \
 	" WHERE error IS NOT NULL AND sourcefile IS NOT NULL ORDER BY seqno"
 
-/* pg_leaderctl turns off parallel queries for its own session. */
+/*
+ * Returns the server's max_parallel_workers_per_gather.  A value that the client has set is
+ * ignored, because pg_leaderctl turns off parallel queries for its own session.
+ */
 #define WORKERS_PER_GATHER_QUERY \
 	"SELECT CASE WHEN source <> 'client' THEN setting ELSE coalesce((SELECT f.setting FROM pg_file_settings AS f" \
 	"  WHERE lower(f.name) = s.name ORDER BY seqno DESC LIMIT 1), boot_val) END" \
 	" FROM pg_settings AS s WHERE name = 'max_parallel_workers_per_gather'"
 
-/* The walsenders of others than nodes and base backups. */
+/* Counts the walsenders that serve neither a node of the cluster nor a base backup. */
 #define CONSUMERS_QUERY \
 	"SELECT count(*) FROM pg_stat_replication WHERE state IN ('catchup', 'streaming')" \
 	" AND application_name !~ '^(pg_leader|pg_basebackup)'"
@@ -75,6 +81,7 @@ add_with_remedy(Findings *findings, FindingCode code, int peer, const char *text
 	findings_add(findings, code, peer, text)->remedy = remedy;
 }
 
+/* Adds a finding that the named check could not be made. */
 static void
 add_unknown(Findings *findings, const char *check, int peer, const char *text, const char *remedy)
 {
@@ -84,7 +91,10 @@ add_unknown(Findings *findings, const char *check, int peer, const char *text, c
 	finding->remedy = remedy;
 }
 
-/* The first value that the query returns, or NULL.  It lasts until SPI_finish(). */
+/*
+ * Runs a query, and returns its first value, or NULL if there is none.  The value lasts until
+ * SPI_finish().
+ */
 static char *
 select_text(const char *query)
 {
@@ -94,9 +104,10 @@ select_text(const char *query)
 }
 
 /*
- * Would a start of the server accept that value, for which pg_file_settings shows an error?  That view also objects
- * to a change that needs a restart, and looks in this session's database for the object that a value names, such as
- * a text search configuration.  A start does neither.
+ * Returns whether a start of the server would accept a value for which pg_file_settings shows an
+ * error.  That view also objects to a change that needs a restart, and looks in this session's
+ * database for an object that the value names, such as a text search configuration.  A start does
+ * neither.
  */
 static bool
 is_good_for_start(const char *name, const char *value)
@@ -107,13 +118,17 @@ is_good_for_start(const char *name, const char *value)
 	if (name == NULL || value == NULL || GetConfigOption(name, true, false) == NULL)
 		return false;
 	level = NewGUCNestLevel();
-	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	(void) set_config_option("client_min_messages", "warning", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0,
+							 false);
 	is_good = set_config_option(name, value, PGC_POSTMASTER, PGC_S_TEST, GUC_ACTION_SET, false, DEBUG3, false) != 0;
 	AtEOXact_GUC(true, level);
 	return is_good;
 }
 
-/* Returns the place of the first error, or NULL. */
+/*
+ * Returns the place of the first line of the configuration files that would keep the server from
+ * starting, or NULL.
+ */
 static char *
 find_file_error(void)
 {
@@ -132,6 +147,9 @@ find_file_error(void)
 	return NULL;
 }
 
+/*
+ * Adds findings for problems in the configuration files that would take effect at the next start.
+ */
 static void
 check_configuration(Findings *findings, const PublishedState *state)
 {
@@ -140,11 +158,13 @@ check_configuration(Findings *findings, const PublishedState *state)
 
 	if (lost != NULL)
 		findings_add(findings, FINDING_PARAMETER_LOST, FINDING_NO_NODE,
-					 psprintf("it would start without pg_leader, as parameter \"%s\" is missing from its configuration files, or has an unsuitable value", lost));
+					 psprintf("it would start without pg_leader, as parameter \"%s\" is missing from its "
+							  "configuration files, or has an unsuitable value", lost));
 	place = select_text(INITIAL_STATE_QUERY);
 	if (place != NULL && state->valid && state->raft.standing == RAFT_MEMBER)
 		add_with_remedy(findings, FINDING_INITIAL_STATE_NEW, FINDING_NO_NODE,
-						"pg_leader.initial_state is still \"new\", so a lost state file would be taken for a first start",
+						"pg_leader.initial_state is still \"new\", so a lost state file would be taken "
+						"for a first start",
 						psprintf("Remove %s.  No restart is needed.", place));
 	if ((place = find_file_error()) != NULL)
 		findings_add(findings, FINDING_CONFIGURATION_ERROR, FINDING_NO_NODE,
@@ -152,8 +172,9 @@ check_configuration(Findings *findings, const PublishedState *state)
 }
 
 /*
- * Background workers that run, other than pg_leader's and those of queries.  The launcher
- * of logical replication holds its slot on a standby too, where it does not run.
+ * Counts the running background workers other than pg_leader's and those of parallel queries.  The
+ * launcher of logical replication is counted even on a standby, where it does not run but holds its
+ * slot.
  */
 static int
 count_other_workers(void)
@@ -171,6 +192,7 @@ count_other_workers(void)
 	return count;
 }
 
+/* Adds a finding if too few background worker slots are left for one parallel query. */
 static void
 check_worker_slots(Findings *findings)
 {
@@ -184,7 +206,8 @@ check_worker_slots(Findings *findings)
 	if (left >= wanted)
 		return;
 	finding = findings_add(findings, FINDING_TOO_FEW_WORKERS, FINDING_NO_NODE,
-						   psprintf("%d of %d worker slots %s left for parallel queries, each of which may use %d; pg_leader takes %d",
+						   psprintf("%d of %d worker slots %s left for parallel queries, each of which may use %d; "
+									"pg_leader takes %d",
 									left, max_worker_processes, left == 1 ? "is" : "are", wanted, own));
 	finding->remedy = psprintf("Set max_worker_processes to %d on all nodes, and restart them.",
 							   used + max_parallel_workers);
@@ -192,7 +215,11 @@ check_worker_slots(Findings *findings)
 		finding->severity = SEVERITY_NOTICE;
 }
 
-/* Paths are refused, or the caller could find out which files exist. */
+/*
+ * Adds a finding for each of the primary's output plugins, given as a comma-separated list, that
+ * would not work here.  A name with a path is refused, because the caller could use it to find out
+ * which files exist.
+ */
 static void
 check_plugins(Findings *findings, const char *plugins)
 {
@@ -212,7 +239,11 @@ check_plugins(Findings *findings, const char *plugins)
 	}
 }
 
-/* A clone takes two walsenders, but its node does not stream meanwhile, and neither does this one. */
+/*
+ * Adds findings if this server lacks the walsenders or the replication slot to serve a clone.  A
+ * clone takes two walsenders.  Counting one for each node with data covers that, because neither
+ * the cloned node nor this one streams from this server.
+ */
 static void
 check_room_for_clone(Findings *findings, const PublishedState *state)
 {
@@ -222,12 +253,16 @@ check_room_for_clone(Findings *findings, const PublishedState *state)
 		needed += id == guc_node_id || members_other_has_data(state, id);
 	if (max_wal_senders < needed)
 		findings_add(findings, FINDING_NO_WALSENDER_FOR_CLONE, FINDING_NO_NODE,
-					 psprintf("no node could be cloned from this one, as that would take %d walsenders in all, and max_wal_senders is %d",
+					 psprintf("no node could be cloned from this one, as that would take %d walsenders in all, "
+							  "and max_wal_senders is %d",
 							  needed, max_wal_senders));
 	sql_findings_add_clone_slot(findings);
 }
 
-/* Any node may be the next primary, and so the source of a rejoin. */
+/*
+ * Adds a finding if a file would make a clone or a rewind from this server fail.  Every node is
+ * checked, because any may be the next primary, and so the source of a rejoin.
+ */
 static void
 check_files(Findings *findings)
 {
@@ -241,7 +276,10 @@ check_files(Findings *findings)
 					 psprintf("no node could be rewound from this one, as %s", problem));
 }
 
-/* The caller of a check has chosen its time limit. */
+/*
+ * Returns the remedy for a failed login.  For a slow login it adds how to allow more time, since
+ * the caller of the check has chosen the limit.
+ */
 static char *
 advise_on_login(LoginFailure failure, int port)
 {
@@ -249,6 +287,7 @@ advise_on_login(LoginFailure failure, int port)
 					"  To allow more time, use --node-timeout of pg_leaderctl, or the function's timeout.");
 }
 
+/* Adds a finding if pg_rewind could not log in at the probe's node, or lacks privileges there. */
 static void
 check_rewind_login(Findings *findings, const PeerProbe *probe)
 {
@@ -260,7 +299,8 @@ check_rewind_login(Findings *findings, const PeerProbe *probe)
 		add_with_remedy(findings, FINDING_REWIND_LOGIN, peer,
 						psprintf("pg_rewind could not log in at node %d: %s", peer, result.error),
 						result.failure == LOGIN_FAILURE_SLOW ? advise_on_login(result.failure, probe->port) :
-						psprintf("Admit the role of primary_conninfo to database \"postgres\", in pg_hba.conf of node %d and in this node's password file.",
+						psprintf("Admit the role of primary_conninfo to database \"postgres\", "
+								 "in pg_hba.conf of node %d and in this node's password file.",
 								 peer));
 	else if (result.missing == NULL)
 		add_unknown(findings, "rewind", peer,
@@ -268,12 +308,17 @@ check_rewind_login(Findings *findings, const PeerProbe *probe)
 					psprintf("See the server log of node %d, or allow more time.", peer));
 	else if (result.missing[0] != '\0')
 		add_with_remedy(findings, FINDING_REWIND_RIGHTS, peer,
-						psprintf("pg_rewind would fail at node %d, as role \"%s\" may not execute all functions that it needs",
+						psprintf("pg_rewind would fail at node %d, as role \"%s\" may not execute all "
+								 "functions that it needs",
 								 peer, result.role),
 						psprintf("On the primary, in database \"postgres\": GRANT EXECUTE ON FUNCTION %s TO %s;",
 								 result.missing, quote_identifier(result.role)));
 }
 
+/*
+ * Tries this node's logins at a peer, for streaming and for pg_rewind, and adds a finding if one
+ * fails.
+ */
 static void
 check_login(Findings *findings, const PublishedState *state, int peer, int timeout_ms)
 {
@@ -303,7 +348,10 @@ check_login(Findings *findings, const PublishedState *state, int peer, int timeo
 		check_rewind_login(findings, &probe);
 }
 
-/* Is it another node, from which this one might have to stream? */
+/*
+ * Returns whether "peer" is another node that may become the primary, so that this one might have
+ * to stream from it.
+ */
 static bool
 may_become_primary(int peer)
 {
@@ -312,8 +360,9 @@ may_become_primary(int peer)
 }
 
 /*
- * The logins are tried in turn, first at the nodes that are heard.  None begins after one
- * and a half timeouts, however many nodes hang.
+ * Tries the logins at all nodes that may become the primary, one after the other.  The loop passes
+ * over the node IDs twice, so that reachable nodes come first.  No login begins after one and a
+ * half timeouts, however many nodes hang.
  */
 static void
 check_logins(Findings *findings, const PublishedState *state, int timeout_ms)
@@ -337,6 +386,10 @@ check_logins(Findings *findings, const PublishedState *state, int timeout_ms)
 	}
 }
 
+/*
+ * Converts the timeout argument to milliseconds, at most a day.  Raises an error if it is below 1
+ * ms.
+ */
 static int
 read_timeout_ms(const Interval *timeout)
 {
@@ -350,7 +403,10 @@ read_timeout_ms(const Interval *timeout)
 	return (int) Min(timeout_ms, TIMEOUT_MAX_MS);
 }
 
-/* Names of files and objects, and the messages of other servers, may be in any encoding. */
+/*
+ * Adds a finding as a result row.  Its texts are sanitized, because names of files and objects, and
+ * the messages of other servers, may be in any encoding.
+ */
 static void
 put_finding(SqlRow *row, const Finding *finding, bool with_code)
 {
@@ -368,7 +424,11 @@ put_finding(SqlRow *row, const Finding *finding, bool with_code)
 	sql_row_put(row);
 }
 
-/* The assessment runs during the other checks, and gets what is left of the time that the logins may take at worst. */
+/*
+ * Runs all checks, and returns their findings as the function's rows.  The host's assessment runs
+ * in the background during the other checks.  Its deadline is the time that the logins may take at
+ * worst.
+ */
 static void
 check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)
 {

@@ -5,9 +5,11 @@
  *
  * failover/shared_config/config_sync.c explains the design, and sql_config_store.c how it is stored.
  *
- * Only a superuser can make or confirm a change, but may have
- * another role deliver that to the primary, with a signature by the cluster's secret.  So
- * pg_leaderctl works on any node's host, although the role of the nodes is no superuser.
+ * Only a superuser can make or confirm a change.  But the superuser may sign it with the cluster's
+ * secret, and have another role deliver it to the primary.  So pg_leaderctl works on any node's
+ * host, although the nodes' role is no superuser.
+ *
+ * A proposal is a change that is undone automatically unless it is confirmed within its lifetime.
  *
  *-------------------------------------------------------------------------
  */
@@ -44,20 +46,23 @@
 #include "utils/lsyscache.h"
 #include "utils/timestamp.h"
 
-/* For the verdict of this node on the previous change, which the next one makes final. */
+/*
+ * How long a change waits for this node to apply or refuse the previous change, which can no longer
+ * be undone once the next one is made.
+ */
 #define VERDICT_LIMIT_NS	(10 * CLOCK_NS_PER_S)
 #define POLL_US				20000
 
 #define PROBE_PREFIX		"pg_leader probe"
 
-/* A call of pg_leader_alter_config() or pg_leader_propose_config(). */
+/* The arguments of a call of pg_leader_alter_config() or pg_leader_propose_config(). */
 typedef struct ConfigRequest
 {
 	Datum		changes;		/* a JSON object */
 	const char *signature;
 	bool		check_only;
 	int64		lifetime_us;	/* 0: the change needs no confirmation */
-	bool		is_forced;		/* it makes a version even if nothing differs */
+	bool		is_forced;		/* make a new version even if nothing differs */
 } ConfigRequest;
 
 PG_FUNCTION_INFO_V1(pg_leader_alter_config);
@@ -74,11 +79,15 @@ PG_FUNCTION_INFO_V1(pg_leader_undo_config);
  * ----------
  */
 
-/* After a failover, another host's clock judges. */
+/*
+ * Returns whether the stored version is recent enough to be undone, and has its predecessor saved.
+ * The time difference may be negative, because after a failover it spans the clocks of two hosts.
+ */
 static bool
 may_undo(const StoredConfig *stored)
 {
-	return stored->former_settings != NULL && llabs(GetCurrentTimestamp() - stored->changed_at) < CONFIG_UNDO_LIMIT_S * USECS_PER_SEC;
+	return stored->former_settings != NULL &&
+		llabs(GetCurrentTimestamp() - stored->changed_at) < CONFIG_UNDO_LIMIT_S * USECS_PER_SEC;
 }
 
 static const char *
@@ -87,6 +96,10 @@ to_utf8(const char *text)
 	return text != NULL ? pg_server_to_any(text, (int) strlen(text), PG_UTF8) : NULL;
 }
 
+/*
+ * Returns the contents that this node's files would have with the given shared configuration, in
+ * UTF-8.
+ */
 static ConfigFiles
 files_of(const SharedConfig *config)
 {
@@ -95,6 +108,7 @@ files_of(const SharedConfig *config)
 	return config_files_compose(&converted);
 }
 
+/* Adds a text column.  Unlike sql_row_add_text(), this keeps an empty string distinct from NULL. */
 static void
 add_text(SqlRow *row, const char *text)
 {
@@ -104,6 +118,10 @@ add_text(SqlRow *row, const char *text)
 		sql_row_add_null(row);
 }
 
+/*
+ * SQL function by which the nodes fetch the stored shared configuration, with the version that this
+ * server has last applied or refused.
+ */
 Datum
 pg_leader_fetch_config(PG_FUNCTION_ARGS)
 {
@@ -124,6 +142,10 @@ pg_leader_fetch_config(PG_FUNCTION_ARGS)
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }
 
+/*
+ * SQL function that returns the current version, the time left to confirm it if it is a proposal,
+ * and whether this node still treats it as unconfirmed.
+ */
 Datum
 pg_leader_get_proposal(PG_FUNCTION_ARGS)
 {
@@ -139,7 +161,11 @@ pg_leader_get_proposal(PG_FUNCTION_ARGS)
 	else
 		sql_row_add_null(&row);
 
-	/* The note goes a moment after the files.  A command waits for both. */
+	/*
+	 * The finding about a proposal disappears a moment after the files are
+	 * confirmed.  Test both, so that a command that waits for this column
+	 * does not see the finding afterwards.
+	 */
 	sql_row_add_datum(&row, BoolGetDatum(config_store_is_on_probation() ||
 										 failover_note_read(NOTE_PROPOSAL).sentence[0] != '\0'));
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
@@ -160,6 +186,10 @@ sql_config_check_failover(void)
 				 errmsg("this server is not a node with data in a cluster with failover")));
 }
 
+/*
+ * Raises an error unless the shared configuration can be changed in this database and on this
+ * server.
+ */
 static void
 check_place(bool needs_primary)
 {
@@ -189,7 +219,10 @@ deny(void)
 			 errmsg("must be superuser to change the shared configuration")));
 }
 
-/* With the version in it, a signature is good for one commit. */
+/*
+ * Returns the text that is signed to authorize a change.  It includes the version to be changed, so
+ * a signature is good for only one commit.  Raises an error if the cluster has no secret.
+ */
 static const char *
 signed_statement(const char *changes, int64 version)
 {
@@ -199,6 +232,10 @@ signed_statement(const char *changes, int64 version)
 	return psprintf("change version " INT64_FORMAT " of the configuration by %s", version, to_utf8(changes));
 }
 
+/*
+ * SQL function by which a superuser signs a change, so that another role can deliver it.  Returns
+ * "version:proof".
+ */
 Datum
 pg_leader_sign_config(PG_FUNCTION_ARGS)
 {
@@ -212,7 +249,11 @@ pg_leader_sign_config(PG_FUNCTION_ARGS)
 	PG_RETURN_TEXT_P(cstring_to_text(psprintf(INT64_FORMAT ":%s", PG_GETARG_INT64(1), proof)));
 }
 
-/* Returns the version that the caller may change, or -1 for any. */
+/*
+ * Raises an error unless the caller is a superuser, or has a valid signature for the changes.
+ * Returns the version that the signature allows to be changed, or -1 for a superuser, who may
+ * change any.
+ */
 static int64
 check_rights(const char *changes, const char *signature)
 {
@@ -228,8 +269,9 @@ check_rights(const char *changes, const char *signature)
 }
 
 /*
- * Whoever may call pg_leader_alter_config() may call those that propose and confirm.  With privileges of their own,
- * these functions would need new grants after an update of the extension.
+ * Raises an error unless the caller may execute pg_leader_alter_config().  The functions that
+ * propose and confirm use that privilege, because privileges of their own would need new grants
+ * after an update of the extension.
  */
 static void
 check_may_alter(FunctionCallInfo fcinfo)
@@ -244,6 +286,7 @@ check_may_alter(FunctionCallInfo fcinfo)
 				 errmsg("permission denied for function %s", get_func_name(fcinfo->flinfo->fn_oid))));
 }
 
+/* Sleeps between two polls, and then takes note of other sessions' changes of the catalogs. */
 static void
 pause_briefly(void)
 {
@@ -252,7 +295,7 @@ pause_briefly(void)
 	AcceptInvalidationMessages();
 }
 
-/* Has this transaction made that version? */
+/* Returns whether the current transaction has made the stored version. */
 static bool
 is_own(const StoredConfig *stored)
 {
@@ -260,6 +303,10 @@ is_own(const StoredConfig *stored)
 		stored->transaction == (int64) U64FromFullTransactionId(GetTopFullTransactionIdIfAny());
 }
 
+/*
+ * Waits, for a limited time, until this node has applied or refused the stored version, as long as
+ * a refusal could still undo that version.
+ */
 static void
 await_verdict(void)
 {
@@ -271,7 +318,11 @@ await_verdict(void)
 		pause_briefly();
 }
 
-/* Neither a mistyped name nor a second run of the same command should look like a change. */
+/*
+ * Warns that a setting to be reset is not in the shared configuration, and raises an error if
+ * PostgreSQL has no such setting.  Neither a mistyped name nor a second run of the same command
+ * should look like a change.
+ */
 static void
 warn_of_needless_reset(const char *name)
 {
@@ -280,7 +331,10 @@ warn_of_needless_reset(const char *name)
 	ereport(WARNING, (errmsg("\"%s\" is not in the shared configuration", name)));
 }
 
-/* Returns the names. */
+/*
+ * Checks each change of the request, and applies it to *config.  Returns the list of the changed
+ * names.
+ */
 static List *
 apply_changes(SharedConfig *config, const ConfigRequest *request)
 {
@@ -336,7 +390,10 @@ have_same_contents(const SharedConfig *one, const SharedConfig *other)
 		(one->hba != NULL && other->hba != NULL ? strcmp(one->hba, other->hba) == 0 : one->hba == other->hba);
 }
 
-/* Would the request have made just that proposal, as when one command runs on several hosts? */
+/*
+ * Returns whether the request would have produced exactly the stored proposal, as when one command
+ * runs on several hosts.
+ */
 static bool
 repeats_proposal(const ConfigRequest *request, const StoredConfig *stored)
 {
@@ -349,8 +406,9 @@ repeats_proposal(const ConfigRequest *request, const StoredConfig *stored)
 }
 
 /*
- * Takes the lock.  No change may build on another transaction's proposal, which it would make final.
- * So this waits until that is confirmed or has expired, and returns it only if the request repeats it.
+ * Takes the lock for a change, and returns the stored configuration.  A change must not build on
+ * another transaction's proposal, because it would make that final.  So this waits until such a
+ * proposal is confirmed or has expired, unless the request merely repeats it.
  */
 static StoredConfig
 await_turn(const ConfigRequest *request)
@@ -373,6 +431,10 @@ await_turn(const ConfigRequest *request)
 	}
 }
 
+/*
+ * If the error "reason" names pg_hba.conf, adds an errhint() that says where the shared rules would
+ * begin in that file.
+ */
 static int
 hint_at_lines(const char *hba, const char *reason)
 {
@@ -383,6 +445,7 @@ hint_at_lines(const char *hba, const char *reason)
 	return errhint("The shared rules would begin after line %d of that file.", lines);
 }
 
+/* Raises an error if this server could not start with the given files. */
 static void
 check_start(const ConfigFiles *files)
 {
@@ -405,9 +468,10 @@ sql_config_check_start(void)
 }
 
 /*
- * A value that this node overrides would come into force untried, as soon as the override is removed.
- * But the override may exist because the value does not suit this host.  Only the caller can ask the
- * other nodes, so that is no error for a proposal.
+ * Reports at "level" if this node overrides a changed setting, and could not start without the
+ * override.  The shared value would otherwise take effect untried when the override is removed.
+ * But the override may exist because the value does not suit this host.  Only the caller can ask
+ * the other nodes, so for a proposal this is only a warning.
  */
 static void
 check_overridden(const ConfigFiles *files, List *names, int level)
@@ -422,6 +486,7 @@ check_overridden(const ConfigFiles *files, List *names, int level)
 				 err_generic_string(PG_DIAG_CONSTRAINT_NAME, REFUSAL_OVERRIDDEN)));
 }
 
+/* Raises an error if clients' sessions would not work with the given files. */
 static void
 check_session(const ConfigFiles *files)
 {
@@ -435,6 +500,10 @@ check_session(const ConfigFiles *files)
 				 errhint("To give only some sessions such a value, set it for a role or a database.")));
 }
 
+/*
+ * Raises an error if the nodes could not fetch the new configuration, or if this server could not
+ * start or serve clients with it.
+ */
 static void
 verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 {
@@ -446,25 +515,35 @@ verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("the role of primary_conninfo cannot fetch the shared configuration from node %d", guc_node_id),
 				 errdetail_internal("%s", obstacle),
-				 errhint("If rights are missing, run \"pg_leaderctl init\" on the primary.  Otherwise repair the login in that node's own files.")));
+				 errhint("If rights are missing, run \"pg_leaderctl init\" on the primary.  "
+						 "Otherwise repair the login in that node's own files.")));
 	check_start(&files);
 	check_session(&files);
 	check_overridden(&files, names, request->lifetime_us != 0 ? WARNING : ERROR);
 }
 
-/* The nodes keep their files if the extension is dropped or taken back to 0.3.  The next change builds on these. */
+/*
+ * Initializes *config from the shared parts of this node's files, when the database has no shared
+ * configuration.  The nodes keep those files if the extension is dropped or downgraded to 0.3, and
+ * the next change has to build on them.
+ */
 static void
 adopt_files(SharedConfig *config)
 {
 	ConfigFiles files = config_files_read();
-	const char *settings = config_files_set(files.settings, "", NULL);	/* without the heading */
+	const char *settings = config_files_set(files.settings, "", NULL);	/* this drops the file's
+																		 * heading */
 	const char *hba = config_rules_find_shared(files.hba);
 
 	config->settings = pg_any_to_server(settings, (int) strlen(settings), PG_UTF8);
 	config->hba = hba != NULL ? pg_any_to_server(hba, (int) strlen(hba), PG_UTF8) : NULL;
 }
 
-/* Returns the version that has the change. */
+/*
+ * Applies the request to the stored configuration, verifies the result, and saves it unless the
+ * request only checks.  Returns the number of the version that has the change, which is the current
+ * one if nothing differs.
+ */
 static int64
 make_version(const ConfigRequest *request, StoredConfig stored, int64 signed_version)
 {
@@ -488,7 +567,10 @@ make_version(const ConfigRequest *request, StoredConfig stored, int64 signed_ver
 				 errmsg("the shared configuration has been changed meanwhile"),
 				 errhint("Try again.")));
 
-	/* All changes of a transaction are undone together. */
+	/*
+	 * Begin a new version unless this transaction has already made one, so
+	 * that all changes of a transaction are undone together.
+	 */
 	if (request->check_only || !is_own(&stored) || stored.former_settings == NULL)
 	{
 		stored.config.version++;
@@ -511,6 +593,10 @@ make_version(const ConfigRequest *request, StoredConfig stored, int64 signed_ver
 	return stored.config.version;
 }
 
+/*
+ * Carries out a call that alters or proposes the shared configuration, and returns the version that
+ * has the change.
+ */
 static int64
 change(const ConfigRequest *request)
 {
@@ -524,13 +610,21 @@ change(const ConfigRequest *request)
 	check_place(!request->check_only);
 	signed_version = check_rights(TextDatumGetCString(request->changes), request->signature);
 
-	/* SECURITY DEFINER would hide who calls.  An error restores the user. */
+	/*
+	 * Continue as the superuser.  SECURITY DEFINER would not do, because it
+	 * would hide the caller from the check above.  An error restores the
+	 * user.
+	 */
 	GetUserIdAndSecContext(&caller, &context);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, context | SECURITY_LOCAL_USERID_CHANGE);
 	stored = request->check_only ? sql_config_store_load() : await_turn(request);
 	if (!request->check_only && stored.lifetime_us != 0 && !is_own(&stored))
 	{
-		/* The second author of a proposal needs as much time as the first. */
+		/*
+		 * The request repeats another session's proposal.  Restart its
+		 * lifetime, because this caller needs as much time to confirm it as
+		 * the first.
+		 */
 		stored.changed_at = GetCurrentTimestamp();
 		stored.lifetime_us = Max(stored.lifetime_us, request->lifetime_us);
 		sql_config_store_save(&stored);
@@ -542,7 +636,10 @@ change(const ConfigRequest *request)
 	return stored.config.version;
 }
 
-/* Even a change to the same values makes a version, so that a node that has refused them tries again. */
+/*
+ * SQL function that changes the shared configuration without a confirmation.  Even a change to the
+ * same values makes a new version, so that a node that has refused them tries again.
+ */
 Datum
 pg_leader_alter_config(PG_FUNCTION_ARGS)
 {
@@ -556,6 +653,10 @@ pg_leader_alter_config(PG_FUNCTION_ARGS)
 	PG_RETURN_INT64(change(&request));
 }
 
+/*
+ * SQL function that makes a change of the shared configuration that expires unless it is confirmed
+ * within a given lifetime.
+ */
 Datum
 pg_leader_propose_config(PG_FUNCTION_ARGS)
 {
@@ -577,8 +678,10 @@ pg_leader_propose_config(PG_FUNCTION_ARGS)
 }
 
 /*
- * Waits until a quorum has a new record; false if the proposal has gone before.  If it has stopped all
- * commits, that of its confirmation would only wait for the nodes to take it back, and then make it final.
+ * Writes a WAL record, and waits until a quorum has confirmed it.  Returns false if the proposal
+ * "version" expires first.  This shows that commits still work under the proposal.  If they do not,
+ * the commit of its confirmation would wait until the nodes have undone the proposal, and would
+ * then make it final.
  */
 static bool
 await_quorum(int64 version)
@@ -595,6 +698,10 @@ await_quorum(int64 version)
 	return true;
 }
 
+/*
+ * SQL function that makes a proposal final.  This server must have applied it, and commits must
+ * reach a quorum with it.  Raises an error if the proposal was undone.
+ */
 Datum
 pg_leader_confirm_config(PG_FUNCTION_ARGS)
 {
@@ -648,6 +755,10 @@ pg_leader_confirm_config(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
+/*
+ * SQL function that undoes the given version, for a given reason.  Returns false if that is not the
+ * current version, or can no longer be undone.
+ */
 Datum
 pg_leader_undo_config(PG_FUNCTION_ARGS)
 {
@@ -683,6 +794,10 @@ add_row(SqlRow *row, const char *name, const char *value, const char *state, con
 	sql_row_put(row);
 }
 
+/*
+ * Adds the row for a shared setting that this node's files do not have as stored.  Its state is
+ * "refused" or "waiting", by the node's posted finding.
+ */
 static void
 add_missing(SqlRow *row, const char *name, const char *value)
 {
@@ -693,6 +808,10 @@ add_missing(SqlRow *row, const char *name, const char *value)
 			has_detail ? note.sentence + note.text_length + strlen(NOTE_SEPARATOR) : "");
 }
 
+/*
+ * Adds a row for each setting of the stored configuration "wanted", with its state on this node,
+ * whose files have "present".
+ */
 static void
 add_settings(SqlRow *row, const char *wanted, const char *present)
 {
@@ -714,7 +833,11 @@ add_settings(SqlRow *row, const char *wanted, const char *present)
 	}
 }
 
-/* A reset is a change too, and is not over until the value is gone. */
+/*
+ * Adds rows for the settings that are not in the stored configuration, but that this node's files
+ * still have, or that await a restart.  A reset is a change too, and is not complete until the old
+ * value is gone.
+ */
 static void
 add_other_settings(SqlRow *row, const char *wanted, const char *present)
 {
@@ -736,6 +859,10 @@ add_other_settings(SqlRow *row, const char *wanted, const char *present)
 	}
 }
 
+/*
+ * The function behind the view pg_leader_config, which shows how far this node has applied each
+ * shared setting.
+ */
 Datum
 pg_leader_get_config(PG_FUNCTION_ARGS)
 {
@@ -748,16 +875,21 @@ pg_leader_get_config(PG_FUNCTION_ARGS)
 	sql_row_begin_set(fcinfo, &row);
 
 	/*
-	 * A node that has never fetched it does not know that its failures
-	 * matter.
+	 * Note that a shared configuration exists.  A node that has never managed
+	 * to fetch it would otherwise not know that its failures to do so matter.
 	 */
 	if (stored.config.version != 0 && !lifecycle_read().has_shared_config)
 		LIFECYCLE_SET(has_shared_config, true);
 	wanted = files_of(&stored.config);
 	present = config_files_read();
 
-	/* Replay may be behind, and other databases have no copy. */
-	if (stored.config.version == 0 || (RecoveryInProgress() && config_files_version(present.settings) > stored.config.version))
+	/*
+	 * Show this node's files if the database has nothing newer.  A standby's
+	 * replay may be behind them, and only database "postgres" has the
+	 * configuration.
+	 */
+	if (stored.config.version == 0 ||
+		(RecoveryInProgress() && config_files_version(present.settings) > stored.config.version))
 		wanted = present;
 	add_settings(&row, wanted.settings, present.settings);
 	add_other_settings(&row, wanted.settings, present.settings);

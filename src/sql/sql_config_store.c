@@ -1,18 +1,19 @@
 /*-------------------------------------------------------------------------
  *
  * sql_config_store.c
- *		The shared configuration in the database.
+ *		Stores the shared configuration in the database.
  *
- * It is kept in the options of the user mapping for PUBLIC of the extension's foreign server.  That
- * is PostgreSQL's place for secret text that only an object's owner may change.  A table would not
- * do: a publication FOR ALL TABLES would send it to subscribers, and with pg_write_all_data one
- * could set archive_command.  The mapping is written without SQL, as the text of a statement reaches
- * the log and pg_stat_statements.
+ * The configuration is kept in the options of the user mapping for PUBLIC of the extension's
+ * foreign server.  That is PostgreSQL's place for secret text that only an object's owner may
+ * change.  A table would not do: a publication FOR ALL TABLES would send it to subscribers, and a
+ * member of pg_write_all_data could set archive_command.  The mapping is written without SQL,
+ * because the text of a statement reaches the log and pg_stat_statements.
  *
- * The options have the names of the fields of StoredConfig.  A proposal is stored as the version that
- * undoes it, with three more options: "proposed_settings", "proposed_hba" and "lifetime".  A reader sees
- * the proposal only during that lifetime.  So it expires without a commit or a login, on whichever
- * node is the primary by then.  Version 0.4 ignores those options, and so sees it as expired.
+ * The options have the names of the fields of StoredConfig.  A proposal is stored as the version
+ * that undoes it, with three more options: "proposed_settings", "proposed_hba" and "lifetime".  A
+ * reader sees the proposal only during that lifetime.  So it expires without a commit or a login,
+ * on whichever node is the primary by then.  Version 0.4 ignores those options, and so sees it as
+ * expired.
  *
  *-------------------------------------------------------------------------
  */
@@ -47,6 +48,7 @@ static RoleSpec everybody =
 	.type = T_RoleSpec,.roletype = ROLESPEC_PUBLIC,.location = -1
 };
 
+/* Whether the nodes have to fetch the configuration when the current transaction commits. */
 static bool has_changed = false;
 
 /* ----------
@@ -54,7 +56,10 @@ static bool has_changed = false;
  * ----------
  */
 
-/* NIL if there is no mapping. */
+/*
+ * Returns the options of the user mapping that holds the configuration, or NIL if there is no
+ * mapping.
+ */
 static List *
 read_options(void)
 {
@@ -65,7 +70,7 @@ read_options(void)
 	return GetUserMapping(InvalidOid, server)->options;
 }
 
-/* Without options, it removes the mapping. */
+/* Replaces the user mapping with one that has the given options.  With NIL, only removes it. */
 static void
 write_options(List *options)
 {
@@ -82,6 +87,7 @@ write_options(List *options)
 	CommandCounterIncrement();
 }
 
+/* Returns the value of the named option, or "otherwise" if it is missing. */
 static const char *
 text_option(List *options, const char *name, const char *otherwise)
 {
@@ -122,8 +128,10 @@ add_number(List **options, const char *name, int64 value)
  */
 
 /*
- * The primary's clock judges.  After a failover that is another host's, which may be behind.  A
- * standby goes by what it has fetched, as its replay may have stopped before the confirmation.
+ * Returns whether a proposal, with the given version, has not expired.  The primary decides by its
+ * clock, which after a failover is another host's and may be behind.  A standby that has fetched
+ * this or a later version goes by that instead, because its replay may have stopped before the
+ * confirmation.
  */
 static bool
 is_in_force(int64 version, TimestampTz proposed_at, int64 lifetime_us)
@@ -151,6 +159,10 @@ sql_config_store_load(void)
 		.undone_reason = text_option(options, "undone_reason", NULL)
 	};
 
+	/*
+	 * A proposal is stored as the version that undoes it.  While it is in
+	 * force, return the proposal itself.
+	 */
 	if (lifetime_us != 0 && is_in_force(stored.config.version - 1, stored.changed_at, lifetime_us))
 	{
 		stored.former_settings = stored.config.settings;
@@ -196,6 +208,11 @@ sql_config_store_undo(const StoredConfig *stored, const char *reason)
 	return next;
 }
 
+/*
+ * Transaction callback.  When a change of the shared configuration commits, makes the server
+ * reload, which sets off the fetching.  Refuses PREPARE TRANSACTION, because this session would not
+ * see that commit.
+ */
 static void
 end_transaction(XactEvent event, void *argument)
 {
@@ -219,6 +236,10 @@ sql_config_store_announce(void)
 	has_callback = has_changed = true;
 }
 
+/*
+ * Converts a configuration to the options of the user mapping.  A proposal becomes the version that
+ * undoes it, with the proposed contents in extra options.
+ */
 static List *
 make_options(StoredConfig stored)
 {
@@ -253,7 +274,10 @@ sql_config_store_save(const StoredConfig *stored)
 
 	PreventCommandIfReadOnly("a change of the shared configuration");
 
-	/* Only the server's owner may do it.  An error restores the user. */
+	/*
+	 * Only the foreign server's owner may change the mapping, so act as the
+	 * superuser.  An error restores the user.
+	 */
 	GetUserIdAndSecContext(&caller, &context);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, context | SECURITY_LOCAL_USERID_CHANGE);
 	write_options(make_options(*stored));
@@ -271,10 +295,17 @@ sql_config_store_save(const StoredConfig *stored)
  * ----------
  */
 
+/*
+ * The options of the foreign server and of its user mapping, as this session has saved them at DROP
+ * EXTENSION.
+ */
 static List *kept_names = NIL;
 static List *kept_options = NIL;
 
-/* NULL if the extension is not installed, or is too old to have one. */
+/*
+ * Returns the extension's foreign server, or NULL if the extension is not installed, or is too old
+ * to have one.
+ */
 static ForeignServer *
 find_server(void)
 {
@@ -301,6 +332,10 @@ creates_extension(const Node *statement)
 		!OidIsValid(get_extension_oid(EXTENSION, true));
 }
 
+/*
+ * Before DROP EXTENSION, saves the nodes' names and the shared configuration in this session's
+ * memory, and drops the user mapping.
+ */
 static void
 set_aside(void)
 {
@@ -318,6 +353,10 @@ set_aside(void)
 	write_options(NIL);
 }
 
+/*
+ * After CREATE EXTENSION, restores the names and the configuration that this session has saved, if
+ * any.
+ */
 static void
 put_back(void)
 {
@@ -333,7 +372,11 @@ put_back(void)
 	sql_config_store_announce();
 }
 
-/* PostgreSQL itself refuses what others than a superuser ask for, and a write on a standby. */
+/*
+ * Utility hook that carries the names and the shared configuration from DROP EXTENSION to CREATE
+ * EXTENSION.  A DROP by another user than a superuser, or in a read-only transaction, is left to
+ * PostgreSQL to refuse.
+ */
 static void
 process_utility(Node *statement, const UtilityCall *call)
 {

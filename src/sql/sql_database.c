@@ -1,13 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * sql_database.c
- *		What each node's server is to the replicated database: primary or
- *		standby, whom it follows, and how far it is behind.  Which primaries
- *		there have been, what has become of their commits, and how long the next
- *		change would take.
+ *		The SQL functions about the replicated database: whether each node is the primary or a
+ *		standby, whom it follows, and how far it is behind; which primaries there have been, and
+ *		what has become of their commits; and how long the next failover would take.
  *
- * Runs in any backend, on a standby too.  Reads copies of what is published, and
- * holds no lock while rows are formed.
+ * Runs in any backend, also on a standby.  It reads copies of the published state, and holds no
+ * lock while it forms rows.
  *
  *-------------------------------------------------------------------------
  */
@@ -44,11 +43,17 @@ PG_FUNCTION_INFO_V1(pg_leader_get_primary_changes);
 PG_FUNCTION_INFO_V1(pg_leader_get_next_failover);
 PG_FUNCTION_INFO_V1(pg_leader_commit_outcome);
 
-/* "leads": as far as this node knows. */
+/*
+ * Returns the word for a server's role in the database, or NULL if it has no data.  "leads" says
+ * whether that node is the leader, as far as this node knows.
+ */
 static const char *
 role_of(RaftDataState state, bool leads)
 {
-	/* It replays first what it has received. */
+	/*
+	 * An elected standby counts as promoting while it still replays the WAL
+	 * that it has received.
+	 */
 	if (state == RAFT_DATA_STANDBY && leads)
 		return "promoting";
 
@@ -87,19 +92,29 @@ sql_database_standby(const PublishedState *state)
 		status.is_displayed && receiver.idle_pid != status.pid;
 	facts.source = is_streaming ? receiver.source : RAFT_NO_NODE;
 
-	/* An elected standby lags behind what it has received itself. */
+	/*
+	 * On an elected standby, the lag is measured against the WAL that it has
+	 * received itself.
+	 */
 	is_following = leader_id == guc_node_id || (is_streaming && receiver.source == leader_id);
 	replayed.lsn = position_lag_begin(GetXLogReplayRecPtr(&timeline), received);
 	replayed.timeline = timeline;
 
-	/* Unchecked data may be foreign, whatever the number of its timeline. */
+	/*
+	 * Leave the lag unknown if the data is unchecked or has diverged.
+	 * Unchecked data may have been written outside the cluster, whatever its
+	 * timeline ID is.
+	 */
 	if ((!is_following && state->raft.data.state != RAFT_DATA_STANDBY) ||
 		receiver.rejoin_need == REJOIN_DIVERGED ||
 		!availability_lag(&state->raft, state->peers, guc_node_id, clock_now_ns(),
 						  replayed, is_following, &lag))
 		return facts;
 
-	/* The stream has later news than the last heartbeat. */
+	/*
+	 * The WAL stream may have reported a later end of the leader's WAL than
+	 * the last heartbeat.
+	 */
 	if (is_streaming && receiver.source == leader_id && timeline == state->raft.leader_term &&
 		status.sender_end > replayed.lsn)
 		lag = Max(lag, status.sender_end - replayed.lsn);
@@ -111,6 +126,7 @@ sql_database_standby(const PublishedState *state)
 	return facts;
 }
 
+/* Adds this standby's source, lag and replay delay as the last columns of the row. */
 static void
 add_standby(SqlRow *row, const PublishedState *state)
 {
@@ -125,7 +141,10 @@ add_standby(SqlRow *row, const PublishedState *state)
 		sql_row_add_nulls(row);
 }
 
-/* Of this node as it is; of another one as it was when it was heard last. */
+/*
+ * SQL function that returns a node's role in the database, and its source, lag and delay.  For
+ * another node, the values are those of its last message.
+ */
 Datum
 pg_leader_get_database(PG_FUNCTION_ARGS)
 {
@@ -171,7 +190,10 @@ pg_leader_get_database(PG_FUNCTION_ARGS)
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }
 
-/* Unlike the above, this does not depend on the ticker. */
+/*
+ * SQL function that returns this server's state in the life cycle, since when it is in it, and
+ * whether it accepts writes.  It works even while the ticker is down.
+ */
 Datum
 pg_leader_get_server_state(PG_FUNCTION_ARGS)
 {
@@ -192,19 +214,24 @@ pg_leader_get_server_state(PG_FUNCTION_ARGS)
 	PG_RETURN_DATUM(HeapTupleGetDatum(sql_row_finish(&row)));
 }
 
-/* Whoever has its ID now may be another node. */
+/*
+ * Adds the ID and the name of a past primary.  If the node that has this ID now is at another
+ * address, it may be a different node, so the recorded host is shown instead of its name.
+ */
 static void
 add_primary(SqlRow *row, const PrimaryNode *node)
 {
 	const RaftMembership *membership = &members_current()->membership;
 	const char *name = NULL;
 
-	if (membership_role(membership, node->id) != RAFT_NODE_NONE && membership->members[node->id].address == node->address)
+	if (membership_role(membership, node->id) != RAFT_NODE_NONE &&
+		membership->members[node->id].address == node->address)
 		name = sql_names_get(node->id);
 	sql_row_add_id(row, node->id);
 	sql_row_add_foreign_text(row, name != NULL ? name : node->host);
 }
 
+/* Adds a duration, rounded down to milliseconds, or NULL if it is not known. */
 static void
 add_duration(SqlRow *row, bool is_known, uint64 duration_ns)
 {
@@ -214,6 +241,7 @@ add_duration(SqlRow *row, bool is_known, uint64 duration_ns)
 		sql_row_add_null(row);
 }
 
+/* SQL function that returns a row for each recorded change of the primary. */
 Datum
 pg_leader_get_primary_changes(PG_FUNCTION_ARGS)
 {
@@ -237,6 +265,10 @@ pg_leader_get_primary_changes(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
+/*
+ * SQL function that estimates how long the next failover would take, and which standby's replay it
+ * would wait for.
+ */
 Datum
 pg_leader_get_next_failover(PG_FUNCTION_ARGS)
 {
@@ -265,8 +297,11 @@ pg_leader_get_next_failover(PG_FUNCTION_ARGS)
 }
 
 /*
- * A new primary uses the IDs of lost transactions again.  It has not done so if a record of
- * the transaction, which ends at the given position, is in its timeline's history.
+ * SQL function that returns whether a transaction of the primary of a given term has committed, as
+ * pg_xact_status() does.  That function alone is not enough, because a new primary reuses the IDs
+ * of lost transactions.  The ID was not reused if the transaction's record that ends at the given
+ * position is in the history of the current timeline.  Otherwise the transaction was lost, and the
+ * result is "aborted".
  */
 Datum
 pg_leader_commit_outcome(PG_FUNCTION_ARGS)
@@ -291,11 +326,17 @@ pg_leader_commit_outcome(PG_FUNCTION_ARGS)
 	if (present < term || RecoveryInProgress())
 		PG_RETURN_TEXT_P(cstring_to_text("in progress"));
 
-	/* The write gate waits here until this primary's history is final. */
+	/*
+	 * Run the hook for a call of pg_xact_status(), in which pg_leader's write
+	 * gate waits until this primary's history is final.
+	 */
 	InvokeFunctionExecuteHook(F_PG_XACT_STATUS);
 	if (present > term && !timelines_include((TimeLineID) present, (TimeLineID) term, PG_GETARG_LSN(1), &begin))
 	{
-		/* PostgreSQL takes a missing file for a timeline without ancestors. */
+		/*
+		 * PostgreSQL treats a missing history file as a timeline without
+		 * ancestors, which must not be taken for a lost transaction.
+		 */
 		if (XLogRecPtrIsInvalid(begin))
 			ereport(ERROR,
 					(errcode(ERRCODE_UNDEFINED_FILE),

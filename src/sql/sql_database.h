@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * sql_database.h
- *		What the views say about this server as a standby.
+ *		The facts that the views show about this server as a standby.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,15 +12,20 @@
 
 typedef struct StandbyFacts
 {
-	int32		source;			/* from which it streams, or RAFT_NO_NODE */
-	bool		has_lag;		/* is known */
-	uint64		lag;			/* of replay behind the leader's WAL, in bytes */
-	bool		has_delay;		/* is known */
+	int32		source;			/* the node from which it streams, or
+								 * RAFT_NO_NODE */
+	bool		has_lag;		/* whether "lag" is known */
+	uint64		lag;			/* bytes by which replay is behind the
+								 * leader's WAL */
+	bool		has_delay;		/* whether delay_ns is known */
 	uint64		delay_ns;		/* age of the last replayed transaction, if
 								 * there is more to replay */
 } StandbyFacts;
 
-/* In recovery, with pg_leader.failover, and for a state that is live. */
+/*
+ * Returns this standby's source and lag.  The server must be in recovery and have
+ * pg_leader.failover on, and shared_state_is_live() must be true for the state.
+ */
 extern StandbyFacts sql_database_standby(const PublishedState *state);
 
 #endif							/* PG_LEADER_SQL_DATABASE_H */

@@ -4,8 +4,8 @@
  *		The view pg_leader_findings: gathers the facts, and lists what report/ derives from
  *		them and what other processes have posted.  See common/finding.h.
  *
- * Runs in any backend, and in the HTTP worker.  It waits for nothing but
- * SharedState.lock, so that it is answered whatever the trouble is.
+ * Runs in any backend, and in the HTTP worker.  It waits for nothing but SharedState.lock, so that
+ * it returns whatever is wrong with the node.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,7 +31,7 @@
 #include "utils/guc.h"
 #include "utils/guc.h"
 
-/* A refused datagram of a peer is news for this long. */
+/* How long a dropped datagram of a peer is reported. */
 #define DROP_RECENT_NS			(3 * CLOCK_NS_PER_S)
 
 PG_FUNCTION_INFO_V1(pg_leader_get_findings);
@@ -101,8 +101,9 @@ sql_findings_drop_reason(int peer_id, uint64 now_ns)
 		default:
 
 			/*
-			 * Old sessions, repeated datagrams and full queues are everyday
-			 * life; the rest cannot be ascribed to a peer.
+			 * Drops because of old sessions, duplicates or full queues are
+			 * normal, and the remaining reasons cannot be attributed to a
+			 * peer.
 			 */
 			return NULL;
 	}
@@ -113,7 +114,10 @@ sql_findings_drop_reason(int peer_id, uint64 now_ns)
  * ----------
  */
 
-/* Other processes leave sentences, which they also write to the server log. */
+/*
+ * Returns a copy of a sentence as a phrase, with a lower-case first letter and no full stop.  Other
+ * processes post whole sentences, because they also write them to the server log.
+ */
 static char *
 as_phrase(const char *sentence)
 {
@@ -126,7 +130,7 @@ as_phrase(const char *sentence)
 	return phrase;
 }
 
-/* An empty one adds nothing. */
+/* Adds a finding whose text is made from a sentence, unless the sentence is empty. */
 static void
 add_sentence(Findings *findings, FindingCode code, int node_id, const char *sentence)
 {
@@ -134,6 +138,7 @@ add_sentence(Findings *findings, FindingCode code, int node_id, const char *sent
 		findings_add(findings, code, node_id, as_phrase(sentence));
 }
 
+/* Adds the finding that another process has posted under a topic, if there is one. */
 static void
 add_posted(Findings *findings, NoteTopic topic)
 {
@@ -152,6 +157,7 @@ add_posted(Findings *findings, NoteTopic topic)
 	findings_append(findings, finding);
 }
 
+/* Returns a phrase for why the published state is not current. */
 static const char *
 describe_ticker(const PublishedState *state, uint64 now_ns)
 {
@@ -160,10 +166,12 @@ describe_ticker(const PublishedState *state, uint64 now_ns)
 	if (ticker_pid == 0)
 		return "the ticker process is not running";
 	if (!state->valid || (uint32) state->ticker_pid != ticker_pid)
-		return "the ticker process has not read the state file yet; the server log says whether another process holds the state directory";
+		return "the ticker process has not read the state file yet; the server log says whether another process "
+			"holds the state directory";
 	return psprintf("the ticker process has not responded for %s", diagnosis_duration(state->published_ns, now_ns));
 }
 
+/* Adds a finding for each worker that the settings call for, but that is not running. */
 static void
 add_missing_workers(Findings *findings)
 {
@@ -172,11 +180,15 @@ add_missing_workers(Findings *findings)
 					 "the failover worker is not running, so this server is neither promoted nor demoted");
 	if (guc_on_leader_change[0] != '\0' && shared_state_worker_pid(WORKER_HOOK_RUNNER) == 0)
 		findings_add(findings, FINDING_WORKER_DOWN, guc_node_id,
-					 "the hook runner is not running, so pg_leader.on_leader_change is not run; check max_worker_processes");
+					 "the hook runner is not running, so pg_leader.on_leader_change is not run; "
+					 "check max_worker_processes");
 	if (guc_http_name.port != 0 && shared_state_worker_pid(WORKER_HTTP) == 0)
 		findings_add(findings, FINDING_WORKER_DOWN, guc_node_id, "the HTTP worker is not running");
 }
 
+/*
+ * Adds a finding if a requested sslmode for the connections between the nodes is not in effect yet.
+ */
 static void
 add_awaited_sslmode(Findings *findings)
 {
@@ -187,7 +199,10 @@ add_awaited_sslmode(Findings *findings)
 					 psprintf("sslmode \"%s\" is not in effect until all running nodes accept it", sslmode));
 }
 
-/* Notices, as anybody can send a datagram in a peer's name. */
+/*
+ * Adds a finding for each peer whose datagrams are being dropped.  These are only notices, because
+ * anybody can send a datagram in a peer's name.
+ */
 static void
 add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
 {
@@ -205,8 +220,9 @@ add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
 }
 
 /*
- * A session's temporary slot counts as free, as it is most likely that of a clone.  A glance
- * without the lock is enough for a warning.
+ * Adds a finding if no replication slot is free for a clone.  A session's temporary slot counts as
+ * free, because it most likely belongs to a clone.  The slots are read without their lock, which is
+ * good enough for a warning.
  */
 void
 sql_findings_add_clone_slot(Findings *findings)
@@ -218,6 +234,7 @@ sql_findings_add_clone_slot(Findings *findings)
 						  server_slot_capacity()));
 }
 
+/* Collects all findings of this node, with nodes named only by their IDs. */
 static Findings
 gather(const PublishedState *state, bool live, uint64 now_ns)
 {
@@ -239,7 +256,8 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 	member_notes_cluster(&findings, &facts);
 	if (state->room_errno != 0)
 		findings_add(&findings, FINDING_STATE_DISK_FULL, guc_node_id,
-					 psprintf("the cluster might not survive the loss of a node because this one could not reserve room in its state directory: %s",
+					 psprintf("the cluster might not survive the loss of a node because this one could not reserve "
+							  "room in its state directory: %s",
 							  strerror(state->room_errno)));
 	shortage_describe(&findings, &state->room, guc_node_id, now_ns);
 	if (state->slow_sync_ns != 0)
@@ -250,7 +268,10 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 
 	for (NoteTopic topic = 0; topic < NOTE_TOPICS; topic++)
 	{
-		/* What kept a standby from following is over with its promotion. */
+		/*
+		 * The finding about why this standby did not follow is obsolete once
+		 * it is the primary.
+		 */
 		if (topic != NOTE_STANDBY || state->raft.data.state != RAFT_DATA_PRIMARY)
 			add_posted(&findings, topic);
 	}
@@ -268,7 +289,10 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		compare_describe(&findings);
 		assessment_describe(&findings);
 
-		/* To have no slots at all is a choice, which only a check questions. */
+		/*
+		 * Having no slots at all is taken as deliberate, and only
+		 * pg_leader_check() reports it.
+		 */
 		if (state->raft.data.state == RAFT_DATA_PRIMARY && server_slot_capacity() > 0)
 			sql_findings_add_clone_slot(&findings);
 	}
@@ -297,7 +321,10 @@ sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 {
 	Findings	findings = gather(state, live, now_ns);
 
-	/* pg_leaderctl 0.4 replaces each ID by the name, and would show it twice. */
+	/*
+	 * Add no names for pg_leaderctl 0.4, which replaces each ID with the name
+	 * itself, and so would show it twice.
+	 */
 	if (is_set(INVOKER_SETTING) && !is_set(CLIENT_VERSION_SETTING))
 		return findings;
 	for (int i = 0; i < findings.count; i++)

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * sql_findings.h
- *		This node's findings, and the facts from which report/ derives them.
+ *		Gathers this node's findings, and the facts from which report/ derives them.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,16 +14,29 @@
 #include "report/diagnosis.h"
 #include "shared/published_state.h"
 
-/* In the order of the note.  "live": by shared_state_is_live(). */
+/*
+ * Returns all findings of this node, in the order in which the column "note" shows them.  "live" is
+ * the result of shared_state_is_live() for the state.
+ */
 extern Findings sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns);
 
-/* Why the receiver refuses what comes in that peer's name; NULL: it has not lately. */
+/*
+ * Returns why the receiver drops the datagrams that claim to come from a peer, or NULL if it has
+ * dropped none recently for a noteworthy reason.
+ */
 extern const char *sql_findings_drop_reason(int peer_id, uint64 now_ns);
 
+/*
+ * Returns the facts for member_notes_cluster() and member_notes_node().  They point into both
+ * arguments.
+ */
 extern MemberFacts sql_findings_member_facts(const PublishedState *state, const RaftMembership *membership,
 											 uint64 now_ns);
 
-/* False also if this server is not the primary, or if no failover would happen. */
+/*
+ * Estimates how long a failover would take.  Returns false if that is not known, if this server is
+ * not the primary, or if no failover would be possible.
+ */
 extern bool sql_findings_estimate(const PublishedState *state, uint64 now_ns, FailoverEstimate *estimate);
 
 /* Adds a finding if pg_basebackup would get no replication slot here. */

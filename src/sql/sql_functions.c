@@ -1,17 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * sql_functions.c
- *		The functions that ask a question of this node, or make it act.
+ *		The SQL functions that ask about the leader, or request an action of the ticker.
  *
- * Run in any backend, on a standby too.  Questions read a copy of the published
- * state.  Whether this node leads at this moment is asked of the lease cell,
- * which takes no lock.
+ * They run in any backend, also on a standby.  Questions are answered from a copy of the published
+ * state.  Whether this node leads at this moment is read from the lease cell, without a lock.
  *
- * Acting functions leave a request in the control slot and wait for the
- * ticker's answer with the slot's lock held.  They can be cancelled
- * throughout, so that they delay no shutdown, and give up by themselves when
- * no answer comes.  A transfer then waits, without any lock, for the leader
- * that comes of it.
+ * A function that requests an action leaves the request in the control slot, and waits for the
+ * ticker's answer with the slot's lock held.  It can be canceled throughout, so that it does not
+ * delay a shutdown, and it times out if no answer comes.  A transfer then waits, without any lock,
+ * for the new leader.
  *
  *-------------------------------------------------------------------------
  */
@@ -38,32 +36,37 @@
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
-/* How long an acting function waits for its turn and for the answer. */
+/* How long a request waits for the control slot and for the ticker's answer together. */
 #define REQUEST_TIMEOUT_NS		(10 * CLOCK_NS_PER_S)
 
-/* How long it waits before that for a ticker that has not started yet. */
+/* How long a function waits for a ticker that has not started yet, before it sends its request. */
 #define TICKER_START_NS			(5 * CLOCK_NS_PER_S)
 
-/* More than all stages of a switchover together, each of which has its limit. */
+/*
+ * How long a request waits if it may involve a switchover.  This is more than the time limits of
+ * all stages of a switchover together.
+ */
 #define HANDOVER_TIMEOUT_NS		(300 * CLOCK_NS_PER_S)
 
-/* While waiting, look this often whether the ticker still runs. */
+/*
+ * How often a session that waits for an answer wakes the ticker again, in case that has restarted.
+ */
 #define REQUEST_CHECK_MS		1000
 
 /*
- * While waiting for a leader, look this often whether there is one: that a
- * ticker which hung runs again is no change that would wake the waiter.
+ * How often a session that waits for a leader checks for one.  Polling is needed because a ticker
+ * that resumes after a hang does not wake the waiters.
  */
 #define WAIT_CHECK_MS			1000
 
 /*
- * How long a transfer waits for the next leader, and at least: elections may
- * fail, and be repeated after an election timeout.
+ * How long a transfer waits for the next leader: this many election timeouts, but at least the
+ * minimum.  An election may fail, and be repeated after a timeout.
  */
 #define TRANSFER_TIMEOUTS		3
 #define TRANSFER_TIMEOUT_MIN_NS (10 * CLOCK_NS_PER_S)
 
-/* No event tells that the control slot's lock was released. */
+/* How often to retry the control slot's lock, whose release does not wake the waiters. */
 #define REQUEST_TURN_MS			10
 
 PG_FUNCTION_INFO_V1(pg_leader_node_id);
@@ -82,7 +85,10 @@ PG_FUNCTION_INFO_V1(pg_leader_forget_state);
  *-------------------------------------------------------------------------
  */
 
-/* String settings have a value once they are defined. */
+/*
+ * Returns whether the library was preloaded.  Only then are the settings defined, which gives a
+ * string setting a value other than NULL.
+ */
 static bool
 is_preloaded(void)
 {
@@ -128,8 +134,8 @@ sql_functions_read_state(bool *live)
 }
 
 /*
- * The leader that this node knows, RAFT_NO_NODE: none; and in "port", unless
- * that is NULL, the leader's PostgreSQL port, 0: not known.
+ * Returns the leader that this node knows, or RAFT_NO_NODE.  Unless "port" is NULL, stores the
+ * leader's PostgreSQL port there, or 0 if that is not known.
  */
 static int
 read_leader(int *port)
@@ -200,6 +206,9 @@ pg_leader_is_leader(PG_FUNCTION_ARGS)
 	PG_RETURN_BOOL(lease_cell_valid_term(&shared_state->lease, NULL) != 0);
 }
 
+/*
+ * SQL function that returns the term of this node's lease, or NULL if it holds none at this moment.
+ */
 Datum
 pg_leader_fencing_token(PG_FUNCTION_ARGS)
 {
@@ -230,7 +239,7 @@ sql_functions_read_deadline(FunctionCallInfo fcinfo)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("timeout must not be negative")));
 
-	/* More than the clock can count is as good as for ever. */
+	/* A timeout that would overflow the clock means no timeout. */
 	if (wait_ns >= (double) (UINT64_MAX / 2))
 		return UINT64_MAX;
 	return clock_now_ns() + (uint64) wait_ns;
@@ -251,7 +260,10 @@ sql_functions_await_leader(uint64 above_term, uint64 deadline_ns)
 {
 	int			leader_id;
 
-	/* Before the first look, or a change before the sleep would be missed. */
+	/*
+	 * Join the wait list before the first check, or a change between the
+	 * check and the sleep would be missed.
+	 */
 	ConditionVariablePrepareToSleep(&shared_state->changed);
 	while ((leader_id = shared_state_acting_leader(above_term)) == RAFT_NO_NODE)
 	{
@@ -283,10 +295,11 @@ pg_leader_wait(PG_FUNCTION_ARGS)
 }
 
 /*-------------------------------------------------------------------------
- * Acts
+ * Requests to the ticker
  *-------------------------------------------------------------------------
  */
 
+/* Sleeps briefly between two polls, and checks for interrupts. */
 static void
 pause_for_a_turn(void)
 {
@@ -306,6 +319,7 @@ report_no_ticker(void)
 			 errhint("It restarts automatically.  The server log says why it ended.")));
 }
 
+/* Returns whether the ticker that runs now has published its state. */
 static bool
 ticker_has_started(void)
 {
@@ -326,14 +340,17 @@ sql_functions_await_ticker(void)
 	while (!ticker_has_started() && sql_functions_remaining_ms(deadline_ns) > 0)
 		pause_for_a_turn();
 
-	/* One that hangs at its start is reported when it does not answer. */
+	/*
+	 * A ticker that exists but hangs at its start is reported later, when it
+	 * does not answer the request.
+	 */
 	if (shared_state_worker_pid(WORKER_TICKER) == 0)
 		report_no_ticker();
 }
 
 /*
- * Append a name in quotes, such that it cannot be taken for anything else,
- * and without control characters.
+ * Appends a name in double quotes, with its own quotes doubled and control characters replaced, so
+ * that it cannot be mistaken for other text.
  */
 static void
 append_name(StringInfo out, const char *name)
@@ -349,7 +366,8 @@ append_name(StringInfo out, const char *name)
 }
 
 /*
- * Where the client is: "local", or its address; palloc'd or constant.
+ * Returns the client's IP address, "local" for a Unix socket, or "none".  The string is palloc'd or
+ * constant.
  */
 static const char *
 describe_client(void)
@@ -367,8 +385,9 @@ describe_client(void)
 }
 
 /*
- * Who asks, for log and history: palloc'd.  The client chooses its
- * application's name and who it says has run it, so these come last.
+ * Returns a palloc'd description of this session, as the requester of an action, for the log and
+ * the history.  The application name and the invoking user come last, because the client can choose
+ * them freely.
  */
 static char *
 describe_requester(void)
@@ -402,7 +421,10 @@ describe_requester(void)
 	return out.data;
 }
 
-/* Wait for the lock of the control slot; interrupts stay possible. */
+/*
+ * Acquires the control slot's lock, or raises an error at the deadline.  Interrupts stay enabled,
+ * both during the wait and while the lock is held.
+ */
 static void
 lock_control_slot(uint64 deadline_ns)
 {
@@ -416,10 +438,10 @@ lock_control_slot(uint64 deadline_ns)
 	}
 
 	/*
-	 * To hold a lock usually means not to be interrupted.  Here it only keeps
-	 * other requests away, for as long as an answer takes, and an error
-	 * releases it like any other: without this the wait could not be
-	 * cancelled, and would delay a shutdown.
+	 * Acquiring an LWLock holds off interrupts, so enable them again.
+	 * Otherwise the wait for the answer could not be canceled, and would
+	 * delay a shutdown.  That is safe, because this lock only keeps other
+	 * requests away, and an error releases it like any other.
 	 */
 	RESUME_INTERRUPTS();
 }
@@ -427,10 +449,11 @@ lock_control_slot(uint64 deadline_ns)
 static void
 unlock_control_slot(void)
 {
-	HOLD_INTERRUPTS();			/* for the release's RESUME_INTERRUPTS() */
+	HOLD_INTERRUPTS();			/* LWLockRelease() resumes them again */
 	LWLockRelease(shared_state->control.lock);
 }
 
+/* Error cleanup callback that withdraws the request whose word the argument points to. */
 static void
 withdraw_request(int code, Datum argument)
 {
@@ -438,7 +461,10 @@ withdraw_request(int code, Datum argument)
 						  *(const uint64 *) DatumGetPointer(argument));
 }
 
-/* Have the ticker carry out the request; ereport(ERROR)s if it does not. */
+/*
+ * Sends a request to the ticker, waits for its answer, and copies that to *answer.  If no answer
+ * comes in time, withdraws the request and raises an error.
+ */
 static void
 send_request(ControlRequest request, int32 argument, const ControlChange *change, Answer *answer)
 {
@@ -451,7 +477,10 @@ send_request(ControlRequest request, int32 argument, const ControlChange *change
 	lock_control_slot(deadline_ns);
 	word = control_slot_prepare(control, request, argument, change, requester, MyProcPid);
 
-	/* However the wait ends, what is not answered is withdrawn. */
+	/*
+	 * Withdraw the request if the wait ends with an error or an exit, so that
+	 * it is not carried out later.
+	 */
 	PG_ENSURE_ERROR_CLEANUP(withdraw_request, PointerGetDatum(&word));
 	{
 		answer->was_sent = true;
@@ -469,7 +498,10 @@ send_request(ControlRequest request, int32 argument, const ControlChange *change
 											   Min(timeout_ms, REQUEST_CHECK_MS),
 											   PG_WAIT_EXTENSION);
 
-			/* A ticker that has started meanwhile does not know of it yet. */
+			/*
+			 * A ticker that has restarted meanwhile has not been woken for
+			 * this request yet.
+			 */
 			shared_state_wake_ticker();
 		}
 		ConditionVariableCancelSleep();
@@ -482,8 +514,10 @@ send_request(ControlRequest request, int32 argument, const ControlChange *change
 					(errcode(change != NULL ? ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN :
 							 ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					 errmsg("the ticker process of pg_leader does not respond"),
-					 errdetail("It may be waiting for the disk of pg_leader.state_directory, or for another process that uses the directory."),
-					 errhint("The request was withdrawn.  Check pg_leader_status to see whether it was carried out nevertheless.")));
+					 errdetail("It may be waiting for the disk of pg_leader.state_directory, "
+							   "or for another process that uses the directory."),
+					 errhint("The request was withdrawn.  Check pg_leader_status to see whether it was carried "
+							 "out nevertheless.")));
 		}
 	}
 	PG_END_ENSURE_ERROR_CLEANUP(withdraw_request, PointerGetDatum(&word));
@@ -522,6 +556,7 @@ sql_functions_hint_at_leader(void)
 				   members_address(leader_id)->host, port);
 }
 
+/* Raises the error that the given node, or with RAFT_NO_NODE any node, cannot take over. */
 static void
 report_refusal(int32 successor, const char *detail)
 {
@@ -543,6 +578,10 @@ report_not_leader(void)
 			 sql_functions_hint_at_leader()));
 }
 
+/*
+ * SQL function that makes this node resign as the leader.  Returns the successor that it has named,
+ * or NULL.
+ */
 Datum
 pg_leader_step_down(PG_FUNCTION_ARGS)
 {
@@ -563,7 +602,10 @@ pg_leader_step_down(PG_FUNCTION_ARGS)
 	PG_RETURN_INT32(answer.successor);
 }
 
-/* The node that is to lead; ereport(ERROR)s unless it is another one. */
+/*
+ * Returns the first argument as the ID of the node that is to lead.  Raises an error unless it is a
+ * member other than this node.
+ */
 static int32
 read_successor(FunctionCallInfo fcinfo)
 {
@@ -590,7 +632,10 @@ read_successor(FunctionCallInfo fcinfo)
 	return successor;
 }
 
-/* Wait for who leads after that term; RAFT_NO_NODE: nobody, up to now. */
+/*
+ * Waits a few election timeouts for a leader with a term above "term".  Returns its ID, or
+ * RAFT_NO_NODE if there is none by then.
+ */
 static int
 wait_for_next_leader(uint64 term)
 {
@@ -607,8 +652,9 @@ wait_for_next_leader(uint64 term)
 }
 
 /*
- * Warns the client of a primary if that node should take over only as a last resort.  What cannot work at all is
- * refused by the primary's own checks, which wait for a node that is on its way.
+ * On a primary, warns the client if the successor should take over only as a last resort.  A
+ * successor that cannot take over at all is not reported here.  The primary's own checks refuse it,
+ * after waiting in case it is about to become ready.
  */
 static void
 warn_of_last_resort(int successor)
@@ -627,8 +673,9 @@ warn_of_last_resort(int successor)
 }
 
 /*
- * Once leadership is given up there is no way back, so what becomes of it
- * then is told by a warning, never by an error.
+ * SQL function that hands leadership over to a given node.  Returns the ID of the new leader, or
+ * NULL if none is known in time.  The resignation is the point of no return, so a problem after it
+ * is reported by a warning, never by an error.
  */
 Datum
 pg_leader_transfer(PG_FUNCTION_ARGS)
@@ -651,8 +698,8 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 		elog(ERROR, "transfer was refused with result %d", answer.result);
 
 	/*
-	 * No leader is elected before this server restarts, and this session
-	 * ends.
+	 * If the election needs this node's vote, do not wait.  No leader can be
+	 * elected before this server restarts, which ends this session.
 	 */
 	needs_own_vote = guc_failover && lifecycle_read().switchover.needs_own_vote;
 	leader_id = needs_own_vote ? RAFT_NO_NODE : wait_for_next_leader(answer.term);
@@ -674,6 +721,10 @@ pg_leader_transfer(PG_FUNCTION_ARGS)
 	PG_RETURN_INT32(leader_id);
 }
 
+/*
+ * SQL function that checks whether a switchover would succeed and, unless it only checks, prepares
+ * for one.  Returns the ID of the successor.
+ */
 Datum
 pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 {
@@ -695,6 +746,10 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 	PG_RETURN_INT32(answer.successor);
 }
 
+/*
+ * SQL function that lets a node of a fixed list take part in elections again although it has lost
+ * its state file.  Returns the time until it does.
+ */
 Datum
 pg_leader_forget_state(PG_FUNCTION_ARGS)
 {
@@ -707,7 +762,8 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("pg_leader_forget_state() applies only to a cluster that is defined by pg_leader.cluster"),
 				 errdetail("With a stored membership, the leader readmits a node that has lost its state file."),
-				 errhint("If a majority of the nodes is permanently lost, call pg_leader_init() with force on the node that has the newest data.")));
+				 errhint("If a majority of the nodes is permanently lost, call pg_leader_init() with force on the "
+						 "node that has the newest data.")));
 	if (shared_state_read(state) &&
 		diagnosis_blocks_bootstrap(&state->raft, state->peers, members_count()))
 		ereport(ERROR,
@@ -715,7 +771,8 @@ pg_leader_forget_state(PG_FUNCTION_ARGS)
 				 errmsg("node %d cannot forget its state file while the other nodes form a new cluster",
 						guc_node_id),
 				 errdetail("They would lose their own state files."),
-				 errhint("Stop all nodes, remove their state directories, and start them with pg_leader.initial_state = 'new'.")));
+				 errhint("Stop all nodes, remove their state directories, and start them with "
+						 "pg_leader.initial_state = 'new'.")));
 
 	send_request(CONTROL_FORGET_STATE, 0, NULL, &answer);
 	if (answer.result == RAFT_NOT_AMNESIAC)

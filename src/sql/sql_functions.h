@@ -3,7 +3,7 @@
  * sql_functions.h
  *		What the SQL functions and those behind the views have in common.
  *
- * For the files of this folder.  Any backend.
+ * These functions are for the files of this folder, and run in any backend.
  *
  *-------------------------------------------------------------------------
  */
@@ -29,37 +29,52 @@ typedef struct Answer
 } Answer;
 
 /*
- * ereport(ERROR)s, saying how to mend it, unless shared_state is there: the
- * library was preloaded and is switched on.
+ * Raises an error, with a hint at the remedy, unless pg_leader is running: the library was
+ * preloaded, and is enabled.
  */
 extern void sql_functions_check_running(void);
 
-/* After that check, a palloc'd copy; *live: whether a ticker keeps it up to date. */
+/*
+ * Calls sql_functions_check_running(), and returns a palloc'd copy of the published state.  Sets
+ * *live to whether a ticker keeps that state up to date.
+ */
 extern PublishedState *sql_functions_read_state(bool *live);
 
-/* palloc'd; exact to the microsecond, rounded down. */
+/* Converts nanoseconds to a palloc'd Interval, rounding down to microseconds. */
 extern Interval *sql_functions_make_interval(uint64 duration_ns);
 
-/* When a wait for the interval in the first argument ends, by clock.h; UINT64_MAX: never. */
+/*
+ * Returns the deadline, by clock.h, for a timeout that is the function's first argument, an
+ * interval.  A null timeout gives UINT64_MAX, which means never.
+ */
 extern uint64 sql_functions_read_deadline(FunctionCallInfo fcinfo);
 
-/* Milliseconds that a wait may last, at most an hour at a time; 0: over. */
+/*
+ * Returns the milliseconds that are left until the deadline, but at most an hour's.  Returns 0 if
+ * it has passed.
+ */
 extern long sql_functions_remaining_ms(uint64 deadline_ns);
 
-/* Until a leader of a term above that one acts; RAFT_NO_NODE: none has. */
+/*
+ * Waits until there is an acting leader with a term above "above_term", and returns its ID.
+ * Returns RAFT_NO_NODE at the deadline.
+ */
 extern int	sql_functions_await_leader(uint64 above_term, uint64 deadline_ns);
 
 /*
- * For functions that act, in place of sql_functions_check_running().  A server accepts
- * connections before its ticker has read the node's state and membership, so wait a few
- * seconds for that.  ereport(ERROR)s if there is still no ticker.
+ * Waits a few seconds for the ticker to have read the node's state and membership, because a server
+ * accepts connections before that.  Raises an error if there is still no ticker.  Functions that
+ * send requests to the ticker call this in place of sql_functions_check_running().
  */
 extern void sql_functions_await_ticker(void);
 
-/* Hand a change to the ticker; ereport(ERROR)s if that does not answer. */
+/*
+ * Sends a change of the membership to the ticker, and waits for its answer.  Raises an error if
+ * none comes.
+ */
 extern void sql_functions_send_change(const ControlChange *change, Answer *answer);
 
-/* Where the leader is; a part of ereport(). */
+/* Adds an errhint() to the enclosing ereport() that says where the leader is. */
 extern int	sql_functions_hint_at_leader(void);
 
 #endif							/* PG_LEADER_SQL_FUNCTIONS_H */

@@ -36,11 +36,12 @@
 typedef struct LayoutRows
 {
 	SqlRow		row;
-	const char *kind;			/* of the files that are added */
+	const char *kind;			/* the kind of row for the files being added */
 } LayoutRows;
 
 PG_FUNCTION_INFO_V1(pg_leader_get_layout);
 
+/* Adds a result row.  An empty value stays distinct from NULL. */
 static void
 add_row(LayoutRows *rows, const char *kind, const char *name, const char *value)
 {
@@ -55,6 +56,7 @@ add_row(LayoutRows *rows, const char *kind, const char *name, const char *value)
 	sql_row_put(&rows->row);
 }
 
+/* Adds the row for a directory of included files, and returns the names in it, one on each line. */
 static const char *
 add_directory(LayoutRows *rows, const char *path)
 {
@@ -70,6 +72,11 @@ add_directory(LayoutRows *rows, const char *path)
 	return names.data;
 }
 
+/*
+ * Adds the rows with a file's contents and its mode, and returns the contents, or NULL if there is
+ * no such regular file.  A directory is passed to add_directory().  This is the callback for
+ * hba_files_walk().
+ */
 static const char *
 add_file(const char *path, bool is_directory, void *context)
 {
@@ -101,19 +108,27 @@ add_file(const char *path, bool is_directory, void *context)
 	return text.data;
 }
 
+/* Returns whether a parsed line sets a parameter, and is not a part of the shared configuration. */
 static bool
 is_own(const ConfigVariable *item)
 {
 	return item->name != NULL && !config_lines_is_shared(item);
 }
 
+/*
+ * Adds the rows for this node's own settings, with the last value and source of each, and for the
+ * files that hold them.
+ */
 static void
 add_settings(LayoutRows *rows)
 {
 	ConfigVariable *first = NULL;
 	ConfigVariable *last = NULL;
 
-	/* The server has reported any errors at its last reload. */
+	/*
+	 * Ignore errors in the files, which the server has reported at its last
+	 * reload.
+	 */
 	(void) ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, &first, &last);
 	(void) ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, &first, &last);
 	rows->kind = "settings";

@@ -1,13 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * sql_members.c
- *		The functions that change the membership.
+ *		The SQL functions that change the membership.
  *
- * Run in any backend, also in a read-only transaction: they write no WAL.  Each attempt
- * rebuilds its request from the current membership, and the ticker takes it only if
- * that is still the same.  Attempts are repeated while the core is busy or gives up.
+ * They run in any backend, even in a read-only transaction, because they write no WAL.  Each
+ * attempt rebuilds its request from the current membership, and the ticker accepts it only if that
+ * is still the same.  Attempts are repeated while the core is busy, or abandons the change.
  *
- * Every error tells whether the change may still happen.
+ * Every error says whether the change may still take effect.
  *
  *-------------------------------------------------------------------------
  */
@@ -29,14 +29,17 @@
 #include "storage/latch.h"
 #include "utils/builtins.h"
 
-/* The time limit, in election timeouts, and at least. */
+/* The time limit for a change is this many election timeouts, but at least the minimum. */
 #define CHANGE_TIMEOUTS			5
 #define CHANGE_TIMEOUT_MIN_NS	(20 * CLOCK_NS_PER_S)
 
-/* No event tells that the core is no longer busy. */
+/* How soon to retry while the core is busy.  No event signals that it no longer is. */
 #define RETRY_MS				50
 
-/* Commits wait during an attempt that is given up, so let them run in between. */
+/*
+ * How soon to retry after the core has abandoned an attempt.  Commits wait during an attempt, so
+ * this pause lets them run.
+ */
 #define RETRY_AFTER_FAILURE_MS	1000
 
 PG_FUNCTION_INFO_V1(pg_leader_init);
@@ -46,22 +49,27 @@ PG_FUNCTION_INFO_V1(pg_leader_alter_node);
 PG_FUNCTION_INFO_V1(pg_leader_remove_node);
 PG_FUNCTION_INFO_V1(pg_leader_alter_cluster);
 
+/* The state of one change of the membership, across all its attempts. */
 typedef struct Change
 {
-	/* What the user has asked for. */
+	/* These fields hold what the user has asked for. */
 	ControlChange control;
 	bool		keeps_role;
-	const char *made_before;	/* by the same call, as a sentence; or NULL */
+	const char *made_before;	/* a sentence about what the same call has
+								 * already changed; or NULL */
 
-	/* As of the present attempt. */
+	/* These fields are as of the current attempt. */
 	MemberList	members;
 	PublishedState state;
-	Answer		answer;			/* was_sent is cleared if nothing comes of it */
-	bool		is_campaigning; /* to resume, until there is a leader */
+	Answer		answer;			/* was_sent is cleared if the request has had
+								 * no effect */
+	bool		is_campaigning; /* this node campaigns in order to resume a
+								 * paused cluster */
 	uint64		began_ns;
 	uint64		deadline_ns;
 } Change;
 
+/* Waits for the ticker to be running, and returns a new Change of the given kind. */
 static Change *
 begin_change(RaftRequestKind kind)
 {
@@ -77,12 +85,17 @@ begin_change(RaftRequestKind kind)
  * ----------
  */
 
+/*
+ * Adds a REFUSAL_ code to the enclosing ereport(), in the field for a constraint's name, where
+ * pg_leaderctl reads it.
+ */
 static int
 errreason(const char *reason)
 {
 	return err_generic_string(PG_DIAG_CONSTRAINT_NAME, reason);
 }
 
+/* Raises the error that the change cannot be made.  The hint may be empty. */
 static void
 refuse(const Change *change, const char *reason, const char *detail, const char *hint)
 {
@@ -94,12 +107,14 @@ refuse(const Change *change, const char *reason, const char *detail, const char 
 			 hint[0] != '\0' ? errhint("%s", hint) : 0));
 }
 
+/* Returns whether the change creates a new cluster, with or without force. */
 static bool
 is_birth(const Change *change)
 {
 	return change->control.request.kind == RAFT_REQUEST_FOUND || change->control.request.kind == RAFT_REQUEST_FORCE;
 }
 
+/* Returns the words for a change that complete "cannot ...", such as "remove node 2". */
 static char *
 describe_purpose(const Change *change)
 {
@@ -137,7 +152,11 @@ describe_purpose(const Change *change)
 	return psprintf("make node %d a %s", request->node_id, role);
 }
 
-/* A node that has lost its state must not create a second cluster unnoticed. */
+/*
+ * Raises an error unless this node may create a new cluster at the given address.  Without force,
+ * the node must not have been part of a cluster, so that a node that has lost its state file does
+ * not create a second cluster unnoticed.
+ */
 static void
 prepare_birth(const Change *change)
 {
@@ -147,15 +166,20 @@ prepare_birth(const Change *change)
 		refuse(change, REFUSAL_OTHER, "This node belongs to a cluster already.",
 			   membership_is_stored(&change->members.membership) ?
 			   "Use force only if a majority of its nodes is permanently lost, or if this node was removed." :
-			   "To change the nodes of a cluster that is defined by pg_leader.cluster, call pg_leader_store_membership().");
+			   "To change the nodes of a cluster that is defined by pg_leader.cluster, "
+			   "call pg_leader_store_membership().");
 	if (!is_forced && guc_failover && timelines_joined() != 0)
 		refuse(change, REFUSAL_OTHER, "The data of this node has been part of a cluster.",
-			   "If that cluster still runs, its leader takes this node back, or can add it.  If it is permanently lost, use force.");
+			   "If that cluster still runs, its leader takes this node back, or can add it.  "
+			   "If it is permanently lost, use force.");
 	if (!change->control.only_checks)
 		sql_address_check(&change->control.address, guc_node_id, NULL);
 }
 
-/* The same rule as at a server's start, which would otherwise fail. */
+/*
+ * Raises an error if max_wal_senders is too low for the cluster with the new node.  The same rule
+ * is applied when a server starts, so the next start would otherwise fail.
+ */
 static void
 check_wal_senders(const Change *change)
 {
@@ -172,6 +196,9 @@ check_wal_senders(const Change *change)
 			   psprintf("Set max_wal_senders to at least %d on all nodes, and restart them.", needed));
 }
 
+/*
+ * Completes and checks a request that adds, alters or removes a node.  A new node gets its ID here.
+ */
 static void
 prepare_node(Change *change)
 {
@@ -194,6 +221,7 @@ prepare_node(Change *change)
 		check_wal_senders(change);
 }
 
+/* Raises the error that the change needs the leader, with a hint at where that is. */
 static void
 report_not_leader(const Change *change)
 {
@@ -207,10 +235,15 @@ report_not_leader(const Change *change)
 			 errmsg("cannot %s because node %d is not the leader", change->control.purpose, guc_node_id),
 			 errreason(view->leader_id == RAFT_NO_NODE && view->is_paused ? REFUSAL_PAUSED : REFUSAL_NOT_LEADER),
 			 view->leader_id == RAFT_NO_NODE && view->is_paused ?
-			 errhint("The cluster is paused and has no leader.  Call pg_leader_alter_cluster(paused => false) on a voter.") :
+			 errhint("The cluster is paused and has no leader.  "
+					 "Call pg_leader_alter_cluster(paused => false) on a voter.") :
 			 sql_functions_hint_at_leader()));
 }
 
+/*
+ * Bases the request on the current membership and state, for the next attempt.  Raises an error if
+ * it is already clear that the change cannot be made.
+ */
 static void
 prepare(Change *change)
 {
@@ -228,12 +261,15 @@ prepare(Change *change)
 		report_not_leader(change);
 	else if (kind != RAFT_REQUEST_STORE && change->members.membership.count != 0 &&
 			 !membership_is_stored(&change->members.membership))
-		refuse(change, REFUSAL_NOT_STORED, "The cluster is defined by pg_leader.cluster.", "Call pg_leader_store_membership() first.");
+		refuse(change, REFUSAL_NOT_STORED, "The cluster is defined by pg_leader.cluster.",
+			   "Call pg_leader_store_membership() first.");
 	else if (kind == RAFT_REQUEST_ADD || kind == RAFT_REQUEST_ALTER)
 		prepare_node(change);
 }
 
-/* For what the core objects to. */
+/*
+ * Raises the error for a change that the core has refused, with a fitting REFUSAL_ code and hint.
+ */
 static void
 report_objection(const Change *change)
 {
@@ -248,10 +284,12 @@ report_objection(const Change *change)
 	if (answer->hint[0] == '\0' && request->kind == RAFT_REQUEST_ALTER)
 	{
 		if (request->node_id == guc_node_id)
-			refuse(change, REFUSAL_NODE_LEADS, answer->detail, "Switch over to another node first, with pg_leader_transfer().");
+			refuse(change, REFUSAL_NODE_LEADS, answer->detail,
+				   "Switch over to another node first, with pg_leader_transfer().");
 		if (request->role != RAFT_NODE_VOTER && membership->members[request->node_id].wanted == RAFT_NODE_VOTER &&
 			membership_count_wanted(membership, RAFT_NODE_VOTER) <= membership->min_copies)
-			refuse(change, REFUSAL_MIN_COPIES, answer->detail, "Add a voter, or lower min_copies with pg_leader_alter_cluster(), first.");
+			refuse(change, REFUSAL_MIN_COPIES, answer->detail,
+				   "Add a voter, or lower min_copies with pg_leader_alter_cluster(), first.");
 	}
 	refuse(change, REFUSAL_OTHER, answer->detail, answer->hint);
 }
@@ -261,13 +299,18 @@ report_objection(const Change *change)
  * ----------
  */
 
+/* Returns whether the change may still take effect, even if this call fails now. */
 static bool
 may_happen(const Change *change)
 {
 	return change->answer.was_sent || change->is_campaigning;
 }
 
-/* Also for errors that are not raised here, such as a cancellation. */
+/*
+ * Error context callback that says whether the change may still take effect, and what the call has
+ * already changed.  A callback also covers errors that are raised elsewhere, such as a
+ * cancellation.
+ */
 static void
 tell_progress(void *argument)
 {
@@ -281,6 +324,10 @@ tell_progress(void *argument)
 		errcontext("The request to %s was not carried out.", change->control.purpose);
 }
 
+/*
+ * Waits for the outcome of a change that the core has accepted.  Returns RAFT_OUTCOME_PENDING if
+ * time runs out.
+ */
 static RaftOutcome
 await_outcome(const Change *change, uint64 ticket)
 {
@@ -288,7 +335,10 @@ await_outcome(const Change *change, uint64 ticket)
 	RaftOutcome outcome;
 	long		timeout_ms;
 
-	/* An attempt that began just in time can still end. */
+	/*
+	 * Allow extra time, so that an attempt that began just before the
+	 * deadline can finish.
+	 */
 	uint64		deadline_ns = change->deadline_ns + 2 * change->state.raft.timings.election_timeout_max_ns;
 
 	ConditionVariablePrepareToSleep(&control->answered);
@@ -310,6 +360,10 @@ report_unknown(const Change *change, const char *detail)
 			 errhint("Check pg_leader_nodes and pg_leader_status on the next leader.")));
 }
 
+/*
+ * Sleeps before the next attempt.  If that would pass the deadline, raises an error instead, with
+ * "obstacle" as its detail.
+ */
 static void
 pause_before_retry(const Change *change, long pause_ms, const char *obstacle)
 {
@@ -331,7 +385,10 @@ pause_before_retry(const Change *change, long pause_ms, const char *obstacle)
 	}
 }
 
-/* Returns whether the change is settled; if not, it is time for another attempt. */
+/*
+ * Makes one attempt at the change.  Returns true if the change is made, and false, after a pause,
+ * if it should be tried again.  Raises an error if it is refused, or its outcome is unknown.
+ */
 static bool
 attempt(Change *change)
 {
@@ -353,8 +410,9 @@ attempt(Change *change)
 			report_not_leader(change);
 
 		/*
-		 * A node that was stopped just before the call still counts as
-		 * running.
+		 * A node that was stopped just before this call still counts as
+		 * running for a moment, so retry a refused force until that time has
+		 * passed.
 		 */
 		if (answer->result == RAFT_REFUSED && change->control.request.kind == RAFT_REQUEST_FORCE &&
 			asked_ns <= change->began_ns + RAFT_LISTENING_NS)
@@ -374,9 +432,12 @@ attempt(Change *change)
 	if (outcome == RAFT_OUTCOME_DONE)
 		return true;
 	if (outcome == RAFT_OUTCOME_PENDING && is_birth(change))
-		report_unknown(change, "A running node has not given up the former cluster yet.  The new one begins when it has, or is stopped.");
+		report_unknown(change,
+					   "A running node has not given up the former cluster yet.  "
+					   "The new one begins when it has, or is stopped.");
 	if (outcome != RAFT_OUTCOME_FAILED)
-		report_unknown(change, is_birth(change) ? "This node could not write its state file, or another node was forced." :
+		report_unknown(change, is_birth(change) ?
+					   "This node could not write its state file, or another node was forced." :
 					   outcome == RAFT_OUTCOME_PENDING ? "A majority of the nodes has not confirmed the change yet." :
 					   "This node ceased to lead before a majority of the nodes had confirmed the change.");
 	answer->was_sent = false;
@@ -385,6 +446,10 @@ attempt(Change *change)
 	return false;
 }
 
+/*
+ * Repeats attempts at the change until it is made.  Raises an error if it is refused, or time runs
+ * out.
+ */
 static void
 make_change(Change *change)
 {
@@ -416,6 +481,7 @@ require_argument(FunctionCallInfo fcinfo, int number, const char *name)
 				 errmsg("%s must not be null", name)));
 }
 
+/* Parses the argument with the given number as a node's address, and stores it in the change. */
 static void
 read_address(FunctionCallInfo fcinfo, int number, Change *change)
 {
@@ -442,6 +508,7 @@ read_role(FunctionCallInfo fcinfo, int number)
 			 errhint("The roles are \"voter\", \"witness\" and \"replica\".")));
 }
 
+/* Raises an error if both argument "first" and the one after it are null. */
 static void
 require_either(FunctionCallInfo fcinfo, int first, const char *names)
 {
@@ -451,7 +518,11 @@ require_either(FunctionCallInfo fcinfo, int first, const char *names)
 				 errmsg("at least one of %s must be given", names)));
 }
 
-/* The cluster exists by now, so a late leader is no error. */
+/*
+ * SQL function that creates a new cluster with this node, optionally by force, and waits for the
+ * node to lead it.  If that takes too long, there is only a warning, because the cluster exists by
+ * then.
+ */
 Datum
 pg_leader_init(PG_FUNCTION_ARGS)
 {
@@ -460,8 +531,9 @@ pg_leader_init(PG_FUNCTION_ARGS)
 	PublishedState *now = palloc(sizeof(PublishedState));
 
 	/*
-	 * This is no function of its own, because a cluster without a primary
-	 * could not update the extension to get one.
+	 * A force with a null address only checks whether it would succeed.  This
+	 * is not a separate function, because a cluster without a primary could
+	 * not update the extension to get one.
 	 */
 	if (change->control.request.kind == RAFT_REQUEST_FORCE && PG_ARGISNULL(0))
 	{
@@ -539,8 +611,9 @@ pg_leader_remove_node(PG_FUNCTION_ARGS)
 }
 
 /*
- * These are two changes.  min_copies, which may be refused, comes first, unless only
- * the end of the pause can bring a leader.
+ * SQL function that pauses or resumes the cluster, sets min_copies, or both.  These are two
+ * separate changes.  min_copies is set first, because it may be refused.  But if there is no
+ * leader, the cluster is resumed first, because only that can bring one.
  */
 Datum
 pg_leader_alter_cluster(PG_FUNCTION_ARGS)

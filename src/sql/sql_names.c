@@ -1,12 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * sql_names.c
- *		The names of the nodes, and where their servers are.
+ *		The SQL functions for the names of the nodes, and for the addresses of their servers.
  *
- * The member list has no room for names, and no election depends on them.  So they are data:
- * options of the extension's foreign server, which are replicated as a table would be, but
- * are in no publication.  A witness has none.  Messages use a copy (report/node_names.h).
- * Runs in any backend.
+ * The member list has no room for names, and no election depends on them.  So they are stored in
+ * the database, as options of the extension's foreign server.  These are replicated as a table
+ * would be, but are in no publication.  A witness has no names.  Messages use a copy
+ * (report/node_names.h).  Runs in any backend.
  *
  *-------------------------------------------------------------------------
  */
@@ -31,13 +31,16 @@
 #define SERVER_NAME		"pg_leader"
 #define OPTION_NAME		"node_%d"
 
-/* By this, "pg_leaderctl alter" knows a renaming that it has just made from another host. */
+/*
+ * The option that holds a node's previous name.  By it, "pg_leaderctl alter" recognizes a rename
+ * that it has just made from another host.
+ */
 #define OPTION_FORMER	"former_%d"
 
 PG_FUNCTION_INFO_V1(pg_leader_get_servers);
 PG_FUNCTION_INFO_V1(pg_leader_rename_node);
 
-/* NULL if it has none. */
+/* Returns the value of a foreign server's option, or NULL if that is not set. */
 static const char *
 option_of(const ForeignServer *server, const char *wanted)
 {
@@ -65,6 +68,10 @@ sql_names_get(int node_id)
 	return name_of(GetForeignServerByName(SERVER_NAME, false), node_id);
 }
 
+/*
+ * SQL function that returns each member's ID, name, host, PostgreSQL port and UDP port, and the
+ * cluster's ID.
+ */
 Datum
 pg_leader_get_servers(PG_FUNCTION_ARGS)
 {
@@ -90,13 +97,18 @@ pg_leader_get_servers(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
+/* Returns an element for ALTER SERVER that adds or drops the option with a node's name. */
 static DefElem *
 change_option(int node_id, char *name, DefElemAction action)
 {
 	return makeDefElemExtended(NULL, psprintf(OPTION_NAME, node_id), (Node *) makeString(name), action, -1);
 }
 
-/* A node that was removed keeps its name, for the history, until another takes it. */
+/*
+ * Returns the changes of the foreign server's options that give a node a new name.  Raises an error
+ * if another member has that name.  A removed node keeps its name, for the history, until another
+ * node takes it.
+ */
 static List *
 list_changes(const ForeignServer *server, int node_id, char *name)
 {
@@ -131,7 +143,10 @@ list_changes(const ForeignServer *server, int node_id, char *name)
 
 static bool has_renamed = false;
 
-/* Only now can the nodes fetch the new name. */
+/*
+ * Transaction callback that counts a rename in shared memory when it commits, so that the nodes
+ * fetch the names again.  They could not see the new name any earlier.
+ */
 static void
 announce_rename(XactEvent event, void *argument)
 {
@@ -141,7 +156,10 @@ announce_rename(XactEvent event, void *argument)
 		has_renamed = false;
 }
 
-/* SECURITY DEFINER, as only its owner may alter the server.  It runs no SQL. */
+/*
+ * SQL function that sets a node's name.  It is SECURITY DEFINER, because only the owner may alter
+ * the foreign server.  It runs no SQL that a caller could subvert.
+ */
 Datum
 pg_leader_rename_node(PG_FUNCTION_ARGS)
 {
@@ -162,8 +180,9 @@ pg_leader_rename_node(PG_FUNCTION_ARGS)
 				 errdetail("Names are stored in the replicated database.")));
 	PreventCommandIfReadOnly("pg_leader_rename_node()");
 
-	/* One after the other, so that each sees the names that are taken. */
-	LockDatabaseObject(ForeignServerRelationId, GetForeignServerByName(SERVER_NAME, false)->serverid, 0, ShareUpdateExclusiveLock);
+	/* Serialize renames, so that each one sees all names that are taken. */
+	LockDatabaseObject(ForeignServerRelationId, GetForeignServerByName(SERVER_NAME, false)->serverid, 0,
+					   ShareUpdateExclusiveLock);
 	statement.options = list_changes(GetForeignServerByName(SERVER_NAME, false), PG_GETARG_INT32(0), name);
 	(void) AlterForeignServer(&statement);
 	CommandCounterIncrement();

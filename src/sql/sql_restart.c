@@ -1,9 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * sql_restart.c
- *		The functions that restart a server in place, or prepare for a restart or stop by other means.
+ *		The SQL functions that restart a server in place, or prepare for a restart or stop by other
+ *		means.
  *
- * They wait for the primary's grant; failover/restart/restart_grant.c explains that.
+ * They wait for the primary's permission, which is called a grant.  See
+ * failover/restart/restart_grant.c.
  *
  *-------------------------------------------------------------------------
  */
@@ -34,6 +36,7 @@ pg_leader_awaits_restart(PG_FUNCTION_ARGS)
 	PG_RETURN_BOOL(setting_status_awaits_restart(text_to_cstring(PG_GETARG_TEXT_PP(0))));
 }
 
+/* Raises an error if this server is the primary, and its restart would cause a failover. */
 static void
 refuse_replaceable_primary(bool is_standby)
 {
@@ -47,8 +50,9 @@ refuse_replaceable_primary(bool is_standby)
 }
 
 /*
- * The checkpoint saves most of the replay of a restart in place, and shortens a shutdown.  It comes
- * first, so that the grant is fresh when the server goes down.
+ * Makes a checkpoint, and waits for the primary's permission to restart.  The checkpoint saves most
+ * of the replay after a restart in place, and shortens a shutdown.  It comes first, so that the
+ * permission is fresh when the server goes down.
  */
 static void
 await_turn(bool is_standby)
@@ -58,6 +62,7 @@ await_turn(bool is_standby)
 	restart_grant_await(is_standby);
 }
 
+/* SQL function that returns when this server may be restarted by other means, such as pg_ctl. */
 Datum
 pg_leader_prepare_restart(PG_FUNCTION_ARGS)
 {
@@ -66,6 +71,10 @@ pg_leader_prepare_restart(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
+/*
+ * SQL function that waits, up to a timeout, until the cluster can do without this server, which is
+ * about to be stopped.
+ */
 Datum
 pg_leader_prepare_stop(PG_FUNCTION_ARGS)
 {
@@ -77,7 +86,7 @@ pg_leader_prepare_stop(PG_FUNCTION_ARGS)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("this server is not a node of a cluster with failover")));
 
-	/* Nobody misses a node that was removed. */
+	/* The cluster does not depend on a removed node, so that need not wait. */
 	if (members_role(guc_node_id) == RAFT_NODE_NONE)
 		PG_RETURN_VOID();
 	RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_WAIT);
@@ -85,6 +94,10 @@ pg_leader_prepare_stop(PG_FUNCTION_ARGS)
 	PG_RETURN_VOID();
 }
 
+/*
+ * SQL function that restarts this server in place, once the primary permits it.  If the argument is
+ * true, it only checks that the server could start again.
+ */
 Datum
 pg_leader_restart(PG_FUNCTION_ARGS)
 {
@@ -103,7 +116,10 @@ pg_leader_restart(PG_FUNCTION_ARGS)
 			(errmsg("user \"%s\" has asked for a restart", GetUserNameFromId(GetSessionUserId(), false)),
 			 errhidestmt(true)));
 
-	/* A standby that has been elected meanwhile ignores its request. */
+	/*
+	 * The request names the server's role, so that a standby that has been
+	 * elected meanwhile ignores it.
+	 */
 	LIFECYCLE_SET(restart_request, is_standby ? ON_STANDBY_RESTART : ON_PRIMARY_RESTART);
 	ConditionVariableBroadcast(&shared_state->changed);
 	PG_RETURN_VOID();

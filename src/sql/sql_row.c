@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * sql_row.c
- *		Result rows of the functions behind the views, column by column.
+ *		Builds the result rows of the SQL functions, column by column.
  *
  * Runs in any backend.  No locks.
  *

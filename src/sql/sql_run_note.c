@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * sql_run_note.c
- *		Keeps what the last run of pg_leaderctl has left for the next one.
+ *		Keeps the note that one run of pg_leaderctl leaves for the next one.
  *
- * The server does not interpret the note, and no decision of its own depends on it.
- * bin/cluster/run_note.h explains what it is for.  It is never written to disk.
+ * The server does not interpret the note, and none of its decisions depend on it.  The note is
+ * never written to disk.  bin/cluster/run_note.h explains what it is for.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,6 +22,7 @@
 
 PG_FUNCTION_INFO_V1(pg_leader_run_note);
 
+/* Checks a new note, and stores it in shared memory, where it expires after NOTE_LIFE_NS. */
 static void
 replace_note(const char *words)
 {
@@ -32,7 +33,10 @@ replace_note(const char *words)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("note must not be longer than %d bytes", RUN_NOTE_SIZE - 1)));
 
-	/* Another database may have another encoding. */
+	/*
+	 * Allow only ASCII, because the note may be read in a database with
+	 * another encoding.
+	 */
 	if (!pg_is_ascii(words))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -42,6 +46,10 @@ replace_note(const char *words)
 	shared_state_unlock();
 }
 
+/*
+ * SQL function that replaces the note unless its argument is null, and returns the current note, or
+ * NULL if there is none.
+ */
 Datum
 pg_leader_run_note(PG_FUNCTION_ARGS)
 {
@@ -50,8 +58,9 @@ pg_leader_run_note(PG_FUNCTION_ARGS)
 	sql_functions_check_running();
 
 	/*
-	 * A note can keep a command from acting.  The nodes' role may write one
-	 * without a grant of its own, which an upgraded cluster would lack.
+	 * Restrict access, because a note can keep a command from acting.  The
+	 * REPLICATION attribute is enough, so that the nodes' role needs no
+	 * grant, which an upgraded cluster would lack.
 	 */
 	if (!superuser() && !has_rolreplication(GetUserId()))
 		PG_RETURN_NULL();

@@ -3,12 +3,12 @@
  * sql_settings.c
  *		pg_leader_get_settings(): the settings with which a new session of this server begins.
  *
- * A session cannot tell them, as its client, role and database have replaced some for good.
- * The files cannot either, as they need not be loaded.  So the postmaster forks a background
- * worker, which connects to no database, and lists its own (failover/compare/setting_list.h)
- * in a segment of dynamic shared memory.
+ * A session cannot report those settings, because its client, role and database have irreversibly
+ * replaced some of them.  Nor can they be read from the files, which may not have been loaded.  So
+ * the postmaster forks a background worker, which connects to no database, and lists its own
+ * settings (failover/compare/setting_list.h) in a segment of dynamic shared memory.
  *
- * Runs in any backend; pg_leader_settings_main(), in that worker.
+ * pg_leader_settings_main() runs in that worker, and the rest in any backend.
  *
  *-------------------------------------------------------------------------
  */
@@ -30,10 +30,16 @@
 
 #define POLL_MS			10
 
-/* Room for the placeholders of a reload that the backend has not seen yet. */
+/*
+ * Extra capacity for custom settings that a reload has added, but that this backend has not seen
+ * yet.
+ */
 #define SPARE_SETTINGS	256
 
-/* The backend reads it only after the worker has exited. */
+/*
+ * The worker's result, in dynamic shared memory.  The backend reads it only after the worker has
+ * exited.
+ */
 typedef struct SettingsAnswer
 {
 	int			capacity;
@@ -52,6 +58,10 @@ pg_noreturn extern PGDLLEXPORT void pg_leader_settings_main(Datum main_arg);
 
 PG_FUNCTION_INFO_V1(pg_leader_get_settings);
 
+/*
+ * Entry point of the background worker, which lists its own settings in the segment that main_arg
+ * names.
+ */
 void
 pg_leader_settings_main(Datum main_arg)
 {
@@ -65,7 +75,7 @@ pg_leader_settings_main(Datum main_arg)
 		proc_exit(0);			/* the backend has given up */
 	answer = dsm_segment_address(segment);
 
-	/* PostgreSQL's functions for digests need one. */
+	/* PostgreSQL's digest functions need a resource owner. */
 	CurrentResourceOwner = ResourceOwnerCreate(NULL, "pg_leader settings check");
 	settings = setting_list_read();
 	if (list_length(settings) > answer->capacity)
@@ -76,7 +86,7 @@ pg_leader_settings_main(Datum main_arg)
 	proc_exit(0);
 }
 
-/* False: the time is up. */
+/* Sleeps between two polls.  Returns false if the deadline has passed. */
 static bool
 wait_briefly(uint64 deadline_ns)
 {
@@ -86,7 +96,10 @@ wait_briefly(uint64 deadline_ns)
 	return clock_now_ns() < deadline_ns;
 }
 
-/* The worker waits for nothing, so it needs no signal if the backend gives up. */
+/*
+ * Starts the worker, and waits for it to exit.  Raises an error at the deadline.  The worker never
+ * blocks, so it need not be terminated if the backend gives up.
+ */
 static void
 run_worker(dsm_segment *segment, uint64 deadline_ns)
 {

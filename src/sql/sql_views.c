@@ -31,8 +31,8 @@
 /* ----------
  * This node, its peers, its history and the membership
  *
- * Run in any backend, on a standby too, on copies of the published state and
- * of the peers' addresses.  No lock is held while rows are formed.
+ * These functions run in any backend, also on a standby.  They work on copies of the published
+ * state and of the peers' addresses, and hold no lock while they form rows.
  * ----------
  */
 
@@ -48,6 +48,7 @@ role_word(RaftRole role)
 	return history_role_word(history_role(role));
 }
 
+/* Adds the column "note", which has this node's findings in one line. */
 static void
 add_note(SqlRow *row, const PublishedState *state, bool live, uint64 now_ns)
 {
@@ -61,7 +62,10 @@ add_note(SqlRow *row, const PublishedState *state, bool live, uint64 now_ns)
  *-------------------------------------------------------------------------
  */
 
-/* How far this server has come with the data, and on which timeline. */
+/*
+ * Adds the columns that say whether this server is in recovery, and the timeline and position at
+ * which its WAL ends.
+ */
 static void
 add_position(SqlRow *row)
 {
@@ -78,7 +82,10 @@ add_position(SqlRow *row)
 		sql_row_add_datum(row, LSNGetDatum(lsn));
 }
 
-/* Whose report this node, being born or amnesiac, waits for; NULL: nobody's. */
+/*
+ * Adds an array of the nodes whose reports this node awaits, in a new cluster or after the loss of
+ * its state file.  The column is NULL if there are none.
+ */
 static void
 add_awaited(SqlRow *row, const PublishedState *state)
 {
@@ -98,7 +105,10 @@ add_awaited(SqlRow *row, const PublishedState *state)
 															   TYPALIGN_INT)));
 }
 
-/* What a node shows that waits for something, or for its turn. */
+/*
+ * Adds this node's rank among the successors, the nodes whose reports it awaits, and the time until
+ * it can be readmitted.
+ */
 static void
 add_prospects(SqlRow *row, const PublishedState *state, uint64 now_ns)
 {
@@ -112,7 +122,7 @@ add_prospects(SqlRow *row, const PublishedState *state, uint64 now_ns)
 		sql_row_add_null(row);
 }
 
-/* quorum and node_count */
+/* Adds the columns "quorum" and "node_count". */
 static void
 add_sizes(SqlRow *row)
 {
@@ -122,6 +132,7 @@ add_sizes(SqlRow *row)
 	sql_row_add_int(row, membership->count - membership_count_role(membership, RAFT_NODE_NONE));
 }
 
+/* SQL function that returns this node's row for the view pg_leader_status. */
 Datum
 pg_leader_get_status(PG_FUNCTION_ARGS)
 {
@@ -223,7 +234,7 @@ pg_leader_get_status(PG_FUNCTION_ARGS)
  *-------------------------------------------------------------------------
  */
 
-/* The columns from "reachable" on, for this node itself. */
+/* Adds the columns of pg_leader_peers from "reachable" on, for this node itself. */
 static void
 add_self(SqlRow *row, const PublishedState *state, uint64 now_ns)
 {
@@ -251,8 +262,9 @@ add_self(SqlRow *row, const PublishedState *state, uint64 now_ns)
 }
 
 /*
- * The same for a peer.  What it was when it was last heard of is shown only
- * as far as it cannot change without us: a dead leader is no leader.
+ * Adds the columns of pg_leader_peers from "reachable" on, for a peer.  Its role and its leader are
+ * shown only while it is reachable, because they may have changed since it was last heard, and a
+ * dead leader must not appear to lead.
  */
 static void
 add_peer(SqlRow *row, const PublishedState *state, const Totals *totals,
@@ -433,7 +445,10 @@ pg_leader_get_nodes(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
-/* NULL while the membership names a former state of this node. */
+/*
+ * Returns the name of this node's role in the membership.  Returns NULL if that is not known yet,
+ * or while the membership names an earlier state file of this node.
+ */
 static const char *
 own_role(const PublishedState *state, const RaftMembership *membership)
 {
@@ -444,6 +459,10 @@ own_role(const PublishedState *state, const RaftMembership *membership)
 	return membership_role_name(state->raft.node_role);
 }
 
+/*
+ * SQL function that returns the columns of pg_leader_status about the membership: this node's role,
+ * the copies of a commit, min_copies, the pause and the version.
+ */
 Datum
 pg_leader_get_membership(PG_FUNCTION_ARGS)
 {
@@ -478,7 +497,8 @@ pg_leader_get_membership(PG_FUNCTION_ARGS)
 /* ----------
  * Statistics, and their reset
  *
- * Run in any backend, on a standby too, on copies that shared_state.h makes.
+ * These functions run in any backend, also on a standby, on the copies that statistics_read()
+ * makes.
  * ----------
  */
 
@@ -546,7 +566,10 @@ add_hook(SqlRow *row, const Statistics *statistics)
 	sql_row_add_ms(row, totals->hook_run_ns);
 	sql_row_add_ms(row, statistics->hook_run_max_ns);
 
-	/* Of the last run that has ended, whenever that was. */
+	/*
+	 * The remaining columns describe the last finished run, even if it was
+	 * before a reset of the statistics.
+	 */
 	pg_read_barrier();
 	if (last_sequence == 0)
 	{
@@ -594,7 +617,9 @@ pg_leader_get_statistics(PG_FUNCTION_ARGS)
  *-------------------------------------------------------------------------
  */
 
-/* Begin a set of rows; returns what they are to tell. */
+/*
+ * Begins a result set, and returns the counters since the last reset, from which its rows are made.
+ */
 static const Totals *
 begin_rows(FunctionCallInfo fcinfo, SqlRow *row)
 {

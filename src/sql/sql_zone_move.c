@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * sql_zone_move.c
- *		Keeps the plan of "pg_leaderctl switchover --zone" until that is carried out.
+ *		Keeps the plan of "pg_leaderctl switchover --zone" until it has been carried out.
  *
  * The plan has to outlast the command and the primary, so it is an option of the extension's
  * foreign server, as the names of the nodes are.  bin/switchover/zone_move.c writes and reads
@@ -31,7 +31,10 @@
 
 PG_FUNCTION_INFO_V1(pg_leader_note_zone_move);
 
-/* A role that may move the voters needs no further grant for this function. */
+/*
+ * Raises an error unless the calling role may execute pg_leader_alter_node().  A role that may
+ * change the voters thus needs no further grant to store the plan.
+ */
 static void
 check_privilege(Oid own_function)
 {
@@ -48,7 +51,11 @@ check_privilege(Oid own_function)
 				 errdetail("It takes EXECUTE on function pg_leader_alter_node.")));
 }
 
-/* SECURITY DEFINER, as only its owner may alter the server.  It runs no SQL. */
+/*
+ * SQL function that stores the plan, or removes it if the argument is empty.  It is SECURITY
+ * DEFINER, because only the owner may alter the foreign server.  It runs no SQL that a caller could
+ * subvert.
+ */
 Datum
 pg_leader_note_zone_move(PG_FUNCTION_ARGS)
 {
