@@ -3,8 +3,8 @@
  * guc_definitions.c
  *		Defines the settings (GUCs) of pg_leader, and checks them at the start.
  *
- * Check hooks run wherever PostgreSQL reads the configuration; all else here
- * runs in the postmaster, when the server starts.  No locks.
+ * The check hooks run in any process that reads the configuration.  All other functions run in the
+ * postmaster, when the server starts.  They take no locks.
  *
  *-------------------------------------------------------------------------
  */
@@ -32,15 +32,18 @@
 #include "wire/wire.h"
 
 /*
- * Longest pg_leader.state_directory: it may stand behind the data directory,
- * and file names follow it.
+ * The maximum length of pg_leader.state_directory.  It leaves room in a path for the data directory
+ * before it, and for a file name after it.
  */
 #define STATE_DIRECTORY_MAX (MAXPGPATH / 2)
 
-/* Longest pg_leader.log_file. */
+/* The maximum length of pg_leader.log_file. */
 #define LOG_FILE_MAX		(MAXPGPATH - 1)
 
-/* Bounds of single values, in ms, wide enough for the rules between them. */
+/*
+ * The bounds of the single time settings, in milliseconds.  They are wide, because the rules
+ * between the settings restrict them further.
+ */
 #define HEARTBEAT_MIN_MS	10
 #define HEARTBEAT_MAX_MS	10000
 #define TIMEOUT_MIN_MS		10
@@ -49,7 +52,7 @@
 
 #define CLUSTER_EXAMPLE		"'192.0.2.1:5433, 192.0.2.2:5433, 192.0.2.3:5433'"
 
-/* pg_leader.initial_state */
+/* The values of pg_leader.initial_state. */
 typedef enum InitialState
 {
 	INITIAL_STATE_EXISTING,
@@ -78,8 +81,8 @@ static const struct config_enum_entry enable_log_options[] = {
 };
 
 /*
- * The settings, and the values that the configuration gave them before they
- * were defined (NULL: none), for refuse_invalid_values().
+ * A setting, and the value that the configuration gave it before it was defined, or NULL if it had
+ * none.  refuse_invalid_value() checks that value again.
  */
 typedef struct GivenValue
 {
@@ -88,7 +91,8 @@ typedef struct GivenValue
 } GivenValue;
 
 static GivenValue given_values[] = {
-	{"pg_leader.node_id", NULL},	/* first: says whether the rest matters */
+	{"pg_leader.node_id", NULL},	/* first, as it decides whether the others
+									 * matter */
 	{"pg_leader.cluster", NULL},
 	{"pg_leader.cluster_name", NULL},
 	{"pg_leader.listen_addresses", NULL},
@@ -126,11 +130,14 @@ static GivenValue given_values[] = {
 };
 
 /*-------------------------------------------------------------------------
- * Single values
+ * Checks and definitions of single settings
  *-------------------------------------------------------------------------
  */
 
-/* Less cannot be kept by heartbeats, and is most likely seconds without their unit. */
+/*
+ * The lowest pg_leader.max_replay_lag other than 0.  Heartbeats are too infrequent to enforce less,
+ * and such a value was most likely meant as seconds.
+ */
 #define LEAST_REPLAY_LAG_MS		200
 
 static bool
@@ -155,14 +162,18 @@ check_cluster(char **newval, void **extra, GucSource source)
 	if (!ok)
 	{
 		GUC_check_errdetail("%s", detail);
-		GUC_check_errhint("Write the list as 'host:port, host:port, ...', for up to %d nodes, with ports from 1 to 65535 and IPv6 addresses in brackets.",
+		GUC_check_errhint("Write the list as 'host:port, host:port, ...', for up to %d nodes, "
+						  "with ports from 1 to 65535 and IPv6 addresses in brackets.",
 						  RAFT_MAX_NODES);
 		pfree(detail);
 	}
 	return ok;
 }
 
-/* Skips one to "most" of these digits, and the character that has to follow. */
+/*
+ * Advances *text past a number of 1 to "most" of the given digits, and past the character "next"
+ * that must follow it.  Returns false if the text does not begin that way.
+ */
 static bool
 skip_number(const char **text, const char *digits, size_t most, char next)
 {
@@ -174,6 +185,7 @@ skip_number(const char **text, const char *digits, size_t most, char next)
 	return true;
 }
 
+/* Check hook for pg_leader.allow_discard, which must be empty or have the form "timeline:LSN". */
 static bool
 check_allow_discard(char **newval, void **extra, GucSource source)
 {
@@ -209,7 +221,8 @@ check_listen_addresses(char **newval, void **extra, GucSource source)
 	if ((*newval)[0] == '\0' || peers_parse_host(*newval, host, &detail))
 		return true;
 	GUC_check_errdetail("%s", detail);
-	GUC_check_errhint("Write one address or host name without a port, \"*\" for every address of this host, or leave it empty for the node's own address in pg_leader.cluster.");
+	GUC_check_errhint("Write one address or host name without a port, \"*\" for every address of this host, "
+					  "or leave it empty for the node's own address in pg_leader.cluster.");
 	pfree(detail);
 	return false;
 }
@@ -231,7 +244,8 @@ check_http_address(char **newval, void **extra, GucSource source)
 	if (peers_parse_listener(*newval, &name, &detail))
 		return true;
 	GUC_check_errdetail("%s", detail);
-	GUC_check_errhint("Write one address with a port, such as \"192.0.2.1:8008\", \"[::1]:8008\" or \"*:8008\" for every address of this host.");
+	GUC_check_errhint("Write one address with a port, such as \"192.0.2.1:8008\", \"[::1]:8008\" or \"*:8008\" for "
+					  "every address of this host.");
 	pfree(detail);
 	return false;
 }
@@ -247,6 +261,10 @@ check_tags(char **newval, void **extra, GucSource source)
 	return rule == NULL;
 }
 
+/*
+ * Check hook for pg_leader.host_settings, which must be a list of names without wildcards, and
+ * without pg_leader's own settings.
+ */
 static bool
 check_host_settings(char **newval, void **extra, GucSource source)
 {
@@ -272,7 +290,8 @@ check_state_directory(char **newval, void **extra, GucSource source)
 
 	if (length < 1 || length > STATE_DIRECTORY_MAX)
 	{
-		GUC_check_errdetail("The path of a directory, absolute or relative to the data directory, has 1 to %d characters.",
+		GUC_check_errdetail("The path of a directory, absolute or relative to the data directory, "
+							"has 1 to %d characters.",
 							STATE_DIRECTORY_MAX);
 		return false;
 	}
@@ -292,7 +311,9 @@ check_on_leader_change(char **newval, void **extra, GucSource source)
 		GUC_check_errdetail("\"%%%c\" is not a placeholder.", fault[1]);
 	else
 		GUC_check_errdetail("The character after a \"%%\" does not form a placeholder.");
-	GUC_check_errhint("The placeholders are %%n (this node), %%l (leader), %%o (previous leader), %%t (term), %%r (role of this node), %%h and %%p (host and port of the leader); write %%%% for a percent sign.");
+	GUC_check_errhint("The placeholders are %%n (this node), %%l (leader), %%o (previous leader), %%t (term), "
+					  "%%r (role of this node), %%h and %%p (host and port of the leader); "
+					  "write %%%% for a percent sign.");
 	return false;
 }
 
@@ -304,7 +325,8 @@ check_log_file(char **newval, void **extra, GucSource source)
 	if (length == 0 ||
 		(length <= LOG_FILE_MAX && (*newval)[length - 1] != '/'))
 		return true;
-	GUC_check_errdetail("The path of a file, absolute or relative to the data directory, has at most %d characters and does not end with \"/\".",
+	GUC_check_errdetail("The path of a file, absolute or relative to the data directory, "
+						"has at most %d characters and does not end with \"/\".",
 						LOG_FILE_MAX);
 	return false;
 }
@@ -315,25 +337,34 @@ assign_initial_state(int newval, void *extra)
 	guc_initial_state_new = (newval == INITIAL_STATE_NEW);
 }
 
-/* In every process that reads the configuration; which then has the new names. */
+/*
+ * Assign hook for pg_leader.commit_quorum.  It runs in every process that reads the configuration,
+ * and updates that process's names of the synchronous standbys.
+ */
 static void
 assign_commit_quorum(bool newval, void *extra)
 {
 	server_settings_set_quorum(newval);
 }
 
+/*
+ * Defines the settings that identify this node and its cluster, and say where its secret and its
+ * state are.
+ */
 static void
 define_identity(void)
 {
 	DefineCustomIntVariable("pg_leader.node_id",
 							"Sets the ID of this node.",
-							"With pg_leader.cluster, it is the node's position in that list, starting at 0.  -1 disables pg_leader.",
+							"With pg_leader.cluster, it is the node's position in that list, starting at 0.  "
+							"-1 disables pg_leader.",
 							&guc_node_id,
 							-1, -1, RAFT_MAX_NODES - 1,
 							PGC_POSTMASTER, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_leader.cluster",
 							   "Sets the addresses of all nodes, as 'host:port, host:port, ...'.",
-							   "The list must be the same on every node.  The ports are UDP ports of pg_leader, not those of PostgreSQL.",
+							   "The list must be the same on every node.  "
+							   "The ports are UDP ports of pg_leader, not those of PostgreSQL.",
 							   &guc_cluster,
 							   "",
 							   PGC_POSTMASTER, GUC_LIST_INPUT,
@@ -347,7 +378,9 @@ define_identity(void)
 							   check_cluster_name, NULL, NULL);
 	DefineCustomStringVariable("pg_leader.listen_addresses",
 							   "Sets the address on which this node receives datagrams.",
-							   "\"*\" means all addresses of this host.  If empty, the node uses all addresses if pg_leader.port is set, and otherwise its own address in the cluster.",
+							   "\"*\" means all addresses of this host.  "
+							   "If empty, the node uses all addresses if pg_leader.port is set, "
+							   "and otherwise its own address in the cluster.",
 							   &guc_listen_addresses,
 							   "",
 							   PGC_POSTMASTER, 0,
@@ -367,7 +400,8 @@ define_identity(void)
 							   check_http_address, NULL, NULL);
 	DefineCustomStringVariable("pg_leader.secret_file",
 							   "Sets the file with the secret that signs datagrams.",
-							   "If empty, datagrams are not signed.  Only the server's user may have access to the file.",
+							   "If empty, datagrams are not signed.  "
+							   "Only the server's user may have access to the file.",
 							   &guc_secret_file,
 							   "",
 							   PGC_POSTMASTER, GUC_SUPERUSER_ONLY,
@@ -394,6 +428,7 @@ define_identity(void)
 							 NULL, assign_initial_state, NULL);
 }
 
+/* Defines the timings of elections, and the settings that describe this node's host. */
 static void
 define_timings(void)
 {
@@ -411,25 +446,29 @@ define_timings(void)
 							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.election_timeout_max",
 							"Sets the maximum time without a heartbeat after which a node starts an election.",
-							"It must be greater than pg_leader.election_timeout_min.  If the default is not, 1.5 times that value is used.",
+							"It must be greater than pg_leader.election_timeout_min.  "
+							"If the default is not, 1.5 times that value is used.",
 							&guc_election_timeout_max_ms,
 							GUC_TIMEOUT_MAX_DEFAULT_MS, TIMEOUT_MIN_MS, TIMEOUT_MAX_MS,
 							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.max_clock_drift",
 							"Sets the maximum error of any node's clock rate, in parts per million.",
-							"The leader shortens its lease by this error, for its own clock and for those of the voters.",
+							"The leader shortens its lease by this error, for its own clock and for those "
+							"of the voters.",
 							&guc_max_clock_drift_ppm,
 							10000, 0, 200000,
 							PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.priority",
 							"Sets the priority of this node as the next leader.",
-							"A node with priority 0 votes, but does not lead.  With pg_leader.failover, it does while it alone has the newest WAL.",
+							"A node with priority 0 votes, but does not lead.  "
+							"With pg_leader.failover, it does while it alone has the newest WAL.",
 							&guc_priority,
 							100, 0, 1000,
 							PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_leader.tags",
 							   "Sets the tags of this node, as 'name=value, ...'.",
-							   "The tag \"zone\" says where the node is, and \"noloadbalance=true\" keeps load balancers from sending it reads.",
+							   "The tag \"zone\" says where the node is, and \"noloadbalance=true\" keeps load "
+							   "balancers from sending it reads.",
 							   &guc_tags,
 							   "",
 							   PGC_SIGHUP, 0,
@@ -448,7 +487,8 @@ define_hook(void)
 {
 	DefineCustomStringVariable("pg_leader.on_leader_change",
 							   "Sets the shell command that this node runs whenever the leader that it knows changes.",
-							   "Placeholders: %n this node, %l leader, %o previous leader, %t term, %r role of this node, %h and %p host and port of the leader, %% a percent sign.",
+							   "Placeholders: %n this node, %l leader, %o previous leader, %t term, "
+							   "%r role of this node, %h and %p host and port of the leader, %% a percent sign.",
 							   &guc_on_leader_change,
 							   "",
 							   PGC_SIGHUP, GUC_SUPERUSER_ONLY,
@@ -460,13 +500,15 @@ define_hook(void)
 							60000, 0, HOOK_TIME_MAX_MS,
 							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.hook_retry_interval",
-							"Sets the time after which a failed pg_leader.on_leader_change is retried, unless the leader changes first.",
+							"Sets the time after which a failed pg_leader.on_leader_change is retried, "
+							"unless the leader changes first.",
 							"Zero disables retries.",
 							&guc_hook_retry_interval_ms,
 							0, 0, HOOK_TIME_MAX_MS,
 							PGC_SIGHUP, GUC_UNIT_MS, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.hook_repeat_interval",
-							"Sets the time after which a successful pg_leader.on_leader_change is run again, unless the leader changes first.",
+							"Sets the time after which a successful pg_leader.on_leader_change is run again, "
+							"unless the leader changes first.",
 							"Zero disables repetition.",
 							&guc_hook_repeat_interval_ms,
 							0, 0, HOOK_TIME_MAX_MS,
@@ -478,13 +520,16 @@ define_log(void)
 {
 	DefineCustomEnumVariable("pg_leader.enable_log",
 							 "Logs each event of the election algorithm.",
-							 "\"replay\" also logs every input and output of the algorithm, so that a run can be repeated.",
+							 "\"replay\" also logs every input and output of the algorithm, "
+							 "so that a run can be repeated.",
 							 &guc_enable_log,
 							 LOG_LEVEL_OFF, enable_log_options,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomStringVariable("pg_leader.log_file",
 							   "Sets the file to which events of the election algorithm are written.",
-							   "If empty, they go to the server log.  A relative path is relative to the data directory.  The file is opened again at each reload.",
+							   "If empty, they go to the server log.  "
+							   "A relative path is relative to the data directory.  "
+							   "The file is opened again at each reload.",
 							   &guc_log_file,
 							   "",
 							   PGC_SIGHUP, GUC_SUPERUSER_ONLY,
@@ -504,13 +549,15 @@ define_failover(void)
 							   PGC_INTERNAL, GUC_NO_SHOW_ALL | GUC_NOT_IN_SAMPLE | GUC_DISALLOW_IN_FILE,
 							   NULL, NULL, position_show);
 	DefineCustomBoolVariable("pg_leader.failover",
-							 "Enables automatic failover: the leader is the primary, and all other nodes are its standbys.",
+							 "Enables automatic failover: the leader is the primary, and all other nodes "
+							 "are its standbys.",
 							 "It must be the same on every node.",
 							 &guc_failover,
 							 false,
 							 PGC_POSTMASTER, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.witness",
-							 "Makes this server a witness, which votes in a cluster with failover but holds none of its data.",
+							 "Makes this server a witness, which votes in a cluster with failover but holds "
+							 "none of its data.",
 							 NULL,
 							 &guc_witness,
 							 false,
@@ -528,13 +575,15 @@ define_failover(void)
 							 true,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.failover_slots",
-							 "Sets whether the primary's replication slots are copied to the standbys, so that they survive a failover.",
+							 "Sets whether the primary's replication slots are copied to the standbys, "
+							 "so that they survive a failover.",
 							 "This has no effect without pg_leader.failover.",
 							 &guc_failover_slots,
 							 false,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.rejoin",
-							 "Sets whether a standby that cannot follow the primary is rewound or cloned automatically.",
+							 "Sets whether a standby that cannot follow the primary is rewound or cloned "
+							 "automatically.",
 							 "This has no effect without pg_leader.failover.",
 							 &guc_rejoin,
 							 true,
@@ -559,12 +608,14 @@ define_failover(void)
 							PGC_SIGHUP, GUC_UNIT_MB, NULL, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.max_replay_lag",
 							"Sets the maximum time that a failover should have to wait for replay.",
-							"To keep it, queries on standbys are canceled, and commits are paced.  Zero disables the limit.",
+							"To keep it, queries on standbys are canceled, and commits are paced.  "
+							"Zero disables the limit.",
 							&guc_max_replay_lag_ms,
 							0, 0, 3600000,
 							PGC_SIGHUP, GUC_UNIT_MS, check_max_replay_lag, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.stall_timeout",
-							"Sets the time after which a primary resigns if it cannot serve clients, or its standbys receive no WAL.",
+							"Sets the time after which a primary resigns if it cannot serve clients, "
+							"or its standbys receive no WAL.",
 							"Zero disables the timeout.",
 							&guc_stall_timeout_ms,
 							10000, 0, INT_MAX,
@@ -580,6 +631,10 @@ define_failover(void)
 void
 guc_definitions_install(void)
 {
+	/*
+	 * Save the configured values first, because defining a setting discards
+	 * an invalid one.
+	 */
 	for (int i = 0; i < lengthof(given_values); i++)
 	{
 		const char *value = GetConfigOption(given_values[i].name, true, false);
@@ -598,14 +653,14 @@ guc_definitions_install(void)
 }
 
 /*-------------------------------------------------------------------------
- * Rules between values
+ * Rules between several settings
  *-------------------------------------------------------------------------
  */
 
 /*
- * A value that PostgreSQL refuses when a setting is defined costs no more
- * than a warning, and the default is used instead.  An election must not run
- * on settings that nobody chose, so check the value once more, fatally.
+ * Raises FATAL if the configured value of a setting is invalid.  When a setting is defined,
+ * PostgreSQL only warns of an invalid value, and uses the default instead.  An election must not
+ * run on settings that the user did not choose, so the value is checked once more.
  */
 static void
 refuse_invalid_value(const GivenValue *given)
@@ -616,12 +671,12 @@ refuse_invalid_value(const GivenValue *given)
 								 false, FATAL, false);
 }
 
-/* Of pg_leader.cluster, even if this node is not among them. */
+/* The number of nodes in pg_leader.cluster, even if this node is not among them. */
 static int	listed_count;
 
 /*
- * Fills in guc_peers and guc_fingerprint.  A list without this node says
- * nothing about it: a node that joins has its primary's configuration.
+ * Parses pg_leader.cluster into guc_peers, and sets guc_fingerprint.  A list that does not include
+ * this node is ignored, because a node that joins has a copy of its primary's configuration.
  */
 static void
 read_cluster(void)
@@ -641,6 +696,7 @@ read_cluster(void)
 									   guc_cluster_name);
 }
 
+/* Raises FATAL if pg_leader.witness is on, and another setting does not suit a witness. */
 static void
 check_witness(void)
 {
@@ -665,7 +721,10 @@ check_witness(void)
 				 errhint("Set pg_leader.port to the UDP port of this node's address in the cluster.")));
 }
 
-/* Without a stored membership, the settings must say where this node listens. */
+/*
+ * Raises FATAL unless pg_leader.cluster or pg_leader.port says where this node listens, and they
+ * agree.  This applies only to a node without a stored membership.
+ */
 static void
 check_own_entry(void)
 {
@@ -684,7 +743,8 @@ check_own_entry(void)
 				 errmsg("pg_leader.node_id is %d, but pg_leader.cluster is empty",
 						guc_node_id),
 				 errdetail("The node knows neither its own address nor its peers."),
-				 errhint("Set pg_leader.port to create or join a cluster, pg_leader.cluster to the addresses of all nodes, such as " CLUSTER_EXAMPLE ", or pg_leader.node_id to -1 to disable pg_leader.")));
+				 errhint("Set pg_leader.port to create or join a cluster, pg_leader.cluster to the addresses of "
+						 "all nodes, such as " CLUSTER_EXAMPLE ", or pg_leader.node_id to -1 to disable pg_leader.")));
 	ereport(FATAL,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 			 errmsg("pg_leader.node_id is %d, but there is no such node in pg_leader.cluster",
@@ -694,9 +754,9 @@ check_own_entry(void)
 }
 
 /*
- * A node sends to all its peers from one socket, and is known to them by that
- * socket's address, so all addresses must be of one kind.  Names can be
- * resolved to either.
+ * Raises FATAL if pg_leader.cluster and pg_leader.listen_addresses mix IPv4 and IPv6 addresses.  A
+ * node sends to all its peers from one socket, and they know it by that socket's address, so all
+ * addresses must be of one family.  Host names are not checked, because they can resolve to either.
  */
 static void
 check_address_families(void)
@@ -719,13 +779,14 @@ check_address_families(void)
 			ereport(FATAL,
 					(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 					 errmsg("pg_leader.cluster mixes IPv4 and IPv6 addresses"),
-					 errdetail("Node %d is \"%s\", node %d is \"%s\"; a node with an IPv4 address and one with an IPv6 address cannot reach each other.",
+					 errdetail("Node %d is \"%s\", node %d is \"%s\"; a node with an IPv4 address and one with an "
+							   "IPv6 address cannot reach each other.",
 							   first, guc_peers.peers[first].host,
 							   i, guc_peers.peers[i].host),
 					 errhint("Use addresses of one kind, or host names.")));
 	}
 
-	/* IPv6's wildcard takes IPv4 too. */
+	/* The wildcard address of IPv6 also receives IPv4 datagrams. */
 	if (guc_peers.count == 0 || guc_listen_addresses[0] == '\0' ||
 		strcmp(guc_listen_addresses, "::") == 0 ||
 		strcmp(guc_listen_addresses, "[::]") == 0 ||
@@ -744,21 +805,25 @@ check_address_families(void)
 				 errhint("Set pg_leader.listen_addresses to an address of the same kind, or to \"*\".")));
 }
 
+/* Raises FATAL because pg_leader.secret_file is needed, for the given reason, but is not set. */
 static void
 demand_secret(const char *reason)
 {
 	ereport(FATAL,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 			 errmsg("pg_leader needs a secret to communicate with other hosts"),
-			 errdetail("%s, and pg_leader.secret_file is not set.  Without a secret, anybody who can send datagrams to this node can forge votes.",
+			 errdetail("%s, and pg_leader.secret_file is not set.  "
+					   "Without a secret, anybody who can send datagrams to this node can forge votes.",
 					   reason),
-			 errhint("Set pg_leader.secret_file to a file with at least %d bytes, the same on all nodes.  If nobody else can reach the network, you can set pg_leader.allow_unauthenticated to on instead.",
+			 errhint("Set pg_leader.secret_file to a file with at least %d bytes, the same on all nodes.  "
+					 "If nobody else can reach the network, you can set pg_leader.allow_unauthenticated to on instead.",
 					 AUTH_SECRET_MIN_BYTES)));
 }
 
 /*
- * The node's own entry counts too, so that the same list gets the same verdict
- * on every node; a node that is alone talks to nobody.
+ * Raises FATAL if there is no secret, although a node of the list is not on the loopback interface.
+ * "origin" names the list in the message.  This node's own entry counts too, so that a list gets
+ * the same verdict on every node.  A single node needs no secret, because it sends no datagrams.
  */
 static void
 check_unsigned_peers(const PeerName *peers, const char *origin)
@@ -777,7 +842,10 @@ check_unsigned_peers(const PeerName *peers, const char *origin)
 	}
 }
 
-/* Load the secret, or see to it that none is needed. */
+/*
+ * Loads the secret if there is one.  Otherwise raises FATAL unless all traffic stays on this host,
+ * or pg_leader.allow_unauthenticated is on.
+ */
 static void
 check_authentication(void)
 {
@@ -793,10 +861,14 @@ check_authentication(void)
 	if (guc_port != 0 && !guc_allow_unauthenticated &&
 		!(peers_parse_host(guc_listen_addresses, listen.host, &detail) &&
 		  peers_is_loopback(&listen)))
-		demand_secret("With pg_leader.port, this node receives datagrams from other hosts unless pg_leader.listen_addresses is a loopback address");
+		demand_secret("With pg_leader.port, this node receives datagrams from other hosts unless "
+					  "pg_leader.listen_addresses is a loopback address");
 }
 
-/* The stored membership is known once there is shared memory. */
+/*
+ * Checks the settings against the stored membership, or against its absence.  This runs when shared
+ * memory has been created, because the membership is not known earlier.
+ */
 static void
 check_membership(void)
 {
@@ -804,7 +876,10 @@ check_membership(void)
 	const MemberList *list;
 	PeerList   *members;
 
-	/* The restart after a crash must not fail. */
+	/*
+	 * Check only at the first start, so that the restart after a crash cannot
+	 * fail here.
+	 */
 	if (is_checked)
 		return;
 	is_checked = true;

@@ -87,12 +87,14 @@ guc_read_timings(RaftTimings *timings, char **detail, char **hint)
 		return true;
 
 	greatest_min_ns = RAFT_MAX_PROMISE_NS + heartbeat_ns + heartbeat_ns / 2;
-	*detail = psprintf("pg_leader.heartbeat_interval is %d ms, pg_leader.election_timeout_min %d ms, pg_leader.election_timeout_max %d ms, but %s.",
+	*detail = psprintf("pg_leader.heartbeat_interval is %d ms, pg_leader.election_timeout_min %d ms, "
+					   "pg_leader.election_timeout_max %d ms, but %s.",
 					   guc_heartbeat_interval_ms,
 					   guc_election_timeout_min_ms,
 					   guc_timeout_max_in_force_ms(),
 					   broken_rule);
-	*hint = psprintf("With this pg_leader.heartbeat_interval, set pg_leader.election_timeout_min to a value from %d ms to %d ms, and pg_leader.election_timeout_max to a higher value.",
+	*hint = psprintf("With this pg_leader.heartbeat_interval, set pg_leader.election_timeout_min to a value from "
+					 "%d ms to %d ms, and pg_leader.election_timeout_max to a higher value.",
 					 guc_heartbeat_interval_ms *
 					 RAFT_MIN_HEARTBEATS_PER_TIMEOUT,
 					 (int) (greatest_min_ns / CLOCK_NS_PER_MS));

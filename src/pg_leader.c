@@ -1,14 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * pg_leader.c
- *		Where the server finds the extension: what happens when the library
- *		is loaded.
+ *		The extension's entry point, which runs when the library is loaded.
  *
- * By shared_preload_libraries it is loaded into the postmaster, which then
- * defines the settings, asks for shared memory and registers the launcher;
- * all that must happen before the first process is forked.  A session that
- * loads the library (LOAD, or a call of one of its functions) gets the
- * functions alone, which say that the library must be preloaded.
+ * shared_preload_libraries loads the library into the postmaster, which then defines the settings,
+ * requests shared memory and registers the launcher.  All that must happen before the first
+ * process is forked.  A session that loads the library itself, by LOAD or by calling one of its
+ * functions, gets only the functions, which report that the library must be preloaded.
  *
  *-------------------------------------------------------------------------
  */
@@ -57,9 +55,10 @@ PG_FUNCTION_INFO_V1(pg_leader_version);
 extern PGDLLEXPORT void _PG_init(void);
 
 /*
- * Say so early if there can never be a free slot for each worker.  Not fatal:
- * without an election the server still serves, and the launcher goes on
- * trying.  But pg_leaderctl must not set up a node that lacks more than the hook runner.
+ * Warns at the start if max_worker_processes can never provide a slot for each worker.  That is
+ * normally not fatal, because the server still serves without elections, and the launcher keeps
+ * trying.  But in a trial start by pg_leaderctl it is fatal if more than one slot is missing, so
+ * that no node is set up that lacks more than the hook runner.
  */
 static void
 warn_of_missing_slots(void)
@@ -68,32 +67,42 @@ warn_of_missing_slots(void)
 	int			needed = worker_count() + taken;
 
 	/*
-	 * The trial of a shared configuration counts the workers of other
-	 * libraries too.
+	 * Skip the warning in the trial start of a shared configuration, which
+	 * makes its own count that includes the workers of other libraries.
 	 */
 	if (max_worker_processes < needed && getenv(SHARED_TRIAL_VARIABLE) == NULL)
 		ereport(getenv(TRIAL_VARIABLE) != NULL && max_worker_processes < needed - 1 ? FATAL : WARNING,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("max_worker_processes is too low for pg_leader"),
-				 errdetail("It is %d; pg_leader needs %d background workers, and logical replication's launcher takes %d.",
+				 errdetail("It is %d; pg_leader needs %d background workers, and logical replication's "
+						   "launcher takes %d.",
 						   max_worker_processes, worker_count(), taken),
-				 errhint("Set max_worker_processes to at least %d, and more if other extensions or parallel queries use background workers.",
+				 errhint("Set max_worker_processes to at least %d, and more if other extensions or parallel "
+						 "queries use background workers.",
 						 needed)));
 }
 
+/*
+ * Initializes the library in the postmaster: defines and checks the settings, installs the hooks,
+ * and registers the workers.
+ */
 void
 _PG_init(void)
 {
-	/* Settings that only a server's start can change come too late here. */
+	/*
+	 * Unless the library is being preloaded, it is too late to define
+	 * settings that can only be set at the server's start.
+	 */
 	if (!process_shared_preload_libraries_in_progress)
 		return;
 
 	guc_definitions_install();
 
 	/*
-	 * A single-user server, which cannot start workers, and one that
-	 * pg_upgrade has started take no part in elections.  Neither may be kept
-	 * from starting by a setting that is about to be mended.
+	 * A single-user server, which cannot start workers, and a server that
+	 * pg_upgrade has started take no part in elections.  Skip the checks for
+	 * them, so that a setting that is about to be corrected does not keep
+	 * them from starting.
 	 */
 	if (!IsPostmasterEnvironment)
 		origin_enter_single_user_mode();
@@ -101,7 +110,10 @@ _PG_init(void)
 	{
 		standby_signal_lift();
 
-		/* Before a rewind, such a server replays WAL. */
+		/*
+		 * A single-user server replays WAL before a rewind, and has to place
+		 * tablespaces as a normal one does.
+		 */
 		if (guc_failover)
 			tablespace_place_install();
 		return;
@@ -139,16 +151,17 @@ _PG_init(void)
 	if (guc_failover || guc_witness)
 		start_guard_install();
 
-	/* Added last, so that it runs before all other callbacks. */
+	/* This callback is added last, so that it runs before all others. */
 	shmem_hook_before_startup(server_layout_check);
 	if (!worker_register_static())
 		config_start_without_workers();
 }
 
 /*
- * Sessions inherit the postmaster's copy of the library, so this tells what
- * the server runs, even if another version has been installed since.  A copy
- * that a session has loaded for itself is nothing that the server runs.
+ * SQL function that returns the version of the library that the server runs.  Sessions inherit the
+ * postmaster's copy, so the result is right even if another version has been installed since.
+ * Returns NULL if the library was not preloaded, because the server does not run a copy that a
+ * session has loaded for itself.
  */
 Datum
 pg_leader_version(PG_FUNCTION_ARGS)
