@@ -112,6 +112,7 @@ list_processes(int *count)
 			{
 				free(processes);
 				closedir(directory);
+				*count = 0;
 				return NULL;
 			}
 			processes = larger;
