@@ -9,13 +9,16 @@
 
 #include <string.h>
 
-/* An offer that one node passes on to another never has this bit in its token. */
+/* This bit of a token marks the answer to an offer.  The token of an offer itself never has it. */
 #define ANSWER_BIT		0x8000
 
 /* The token of an offer is 1 ... TOKEN_COUNT. */
 #define TOKEN_COUNT		(ANSWER_BIT - 1)
 
-/* The sender of a list may lack the latest changes, whose versions must not be used again. */
+/*
+ * An answer raises the list's version by this much.  The node that has offered the list may lack the
+ * latest changes of the membership, and their versions must not be used again.
+ */
 #define VERSION_JUMP	1000
 
 void
@@ -51,6 +54,10 @@ offers_answer_token(uint16_t offer_token)
 	return offer_token | ANSWER_BIT;
 }
 
+/*
+ * Returns true if the list belongs to this node's cluster, and has a later stamp than this node's
+ * membership.
+ */
 static bool
 is_newer(const RaftMembership *list, const RaftMembership *own)
 {
@@ -92,7 +99,11 @@ offers_is_holding(OfferTable *table, const RaftMembership *own)
 	return table->held.count != 0;
 }
 
-/* A node that has just started may not have heard the others yet. */
+/*
+ * Returns true if this node has not heard a majority of its members for RAFT_LISTENING_NS.  A node that
+ * started less than that time ago does not count as cut off, because it may not have heard the others
+ * yet.
+ */
 static bool
 is_cut_off(const OfferTable *table, const RaftMembership *own, uint64_t now_ns)
 {
@@ -108,7 +119,10 @@ is_cut_off(const OfferTable *table, const RaftMembership *own, uint64_t now_ns)
 	return now_ns - table->start_ns >= RAFT_LISTENING_NS && !quorum_is_met(&majority, &heard);
 }
 
-/* Two nodes exchange messages only if each is a member, at the address at which the other knows it. */
+/*
+ * Returns true if that node is a member in this node's own membership, and has the same address in the
+ * offered list.  Two nodes can exchange messages only if this holds for both of them.
+ */
 static bool
 is_known_there(const RaftMembership *own, const RaftMembership *list, int32_t node_id)
 {
@@ -116,6 +130,11 @@ is_known_there(const RaftMembership *own, const RaftMembership *list, int32_t no
 		own->members[node_id].address == list->members[node_id].address;
 }
 
+/*
+ * Returns true if the message's sender has seen one of the last state records that this node has
+ * written, as rule 3 of offers.h demands.  A node that has lost its state has another incarnation than
+ * its membership names, and has no such records; for that node, the result is always true.
+ */
 static bool
 has_seen_last_records(const OfferTable *table, const RaftMembership *own, const RaftView *view,
 					  const RaftMessage *message)
@@ -156,8 +175,9 @@ offers_confirm(OfferTable *table, const RaftMembership *own, const RaftView *vie
 		 has_fresh_challenge(table, now_ns));
 
 	/*
-	 * Copies count terms and versions as the cluster does, so a member's
-	 * message may have the stamp of a copy's list.
+	 * A proven sender confirms the list only from the socket that has offered
+	 * the list.  Copies count terms and versions as the cluster does, so a
+	 * real member's message may have the same stamp as a copy's list.
 	 */
 	if (is_proven)
 		is_confirmed = source == table->held_source;
@@ -171,8 +191,10 @@ offers_confirm(OfferTable *table, const RaftMembership *own, const RaftView *vie
 }
 
 /*
- * A sender that does not even echo this node's session receives nothing from it, and is not asked.
- * The clock goes into the challenge for the same reason as in renew_token().
+ * Returns the challenge for the sender of the held list, and draws a new one if the last is no longer
+ * fresh.  A sender that does not even echo this node's session receives nothing from this node, and is
+ * not challenged.  The clock goes into the challenge because a copy of this node's memory has the same
+ * random numbers, but not the same clock.
  */
 uint64_t
 offers_challenge(OfferTable *table, const RaftMessage *message, uint64_t source, uint64_t now_ns, uint64_t draw)
@@ -188,9 +210,12 @@ offers_challenge(OfferTable *table, const RaftMessage *message, uint64_t source,
 }
 
 /*
- * It takes two answers.  The first stays in the list's term, as a primary stores nothing of a
- * later one, and would only hand over.  The second has the term of the force, so that it outranks
- * any election by nodes that have not heard yet.
+ * Rewrites the offered list so that the forced node is its only voter, which tells the old cluster that
+ * a force has replaced it.  Returns false if the list needs no answer.
+ *
+ * Two answers are needed.  The first stays in the list's term, because a primary stores no membership
+ * of a later term, and would only hand over.  The second has the term of the force, so that it outranks
+ * any election among nodes that have not received the first.
  */
 bool
 offers_make_answer(RaftMembership *list, const FormerCluster *former)

@@ -1,9 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * offers.h
- *		Whose member lists a node takes: those of its cluster's nodes, and not those of their copies.
+ *		Decides whose member lists a node takes: those of its cluster's nodes, but not those of their copies.
  *
- * Pure, as session.h is.  In the extension the receiver owns the one table.
+ * These functions are pure, as those of session.h are.  In the extension, the receiver owns the only
+ * table.
+ *
+ * A node "offers" its member list by sending it to a peer.  A list's "stamp" is its term and version.
+ * A "force" (pg_leaderctl init --force) replaces a cluster by a new one, and so "gives up" the old
+ * cluster, whose "last membership" then lets no node campaign.
  *
  * A snapshot of a member's disk has all that the member has: the secret, the incarnation, even
  * the inode numbers.  Copies that hear each other elect leaders, change their membership, or give
@@ -48,65 +53,74 @@
 #include "raft/raft.h"
 
 /*
- * For rule 3: by so many records a node may be ahead of what a member remembers of it.  It goes
- * on renewing for three seconds after it was cut off, and each start writes, too.
+ * For rule 3: the number of state records by which a node may be ahead of the last one that a member
+ * has seen.  A node goes on renewing its record for three seconds after it was cut off, and each start
+ * writes a record, too.
  */
 #define OFFERS_GENERATION_SLACK		12
 
-/* For so long, a token, a challenge or an offer is fresh. */
+/* A token, a challenge or an offer counts as fresh for this long. */
 #define OFFERS_FRESH_NS				UINT64_C(3000000000)
 
-/* Fields are for offers.c only. */
+/* The list that awaits confirmation, and the facts that are needed to confirm it.  Private to offers.c. */
 typedef struct OfferTable
 {
 	int32_t		node_id;
 	uint64_t	session;
 	uint64_t	start_ns;
-	uint64_t	heard_ns[RAFT_MAX_NODES];	/* of members; 0: never */
-	RaftMembership held;		/* count 0: none */
+	uint64_t	heard_ns[RAFT_MAX_NODES];	/* when each member was last
+											 * heard; 0 if never */
+	RaftMembership held;		/* the unconfirmed list; its count is 0 if
+								 * there is none */
 	uint64_t	held_source;
-	uint64_t	held_ns;		/* when that list was last offered */
-	uint16_t	token;			/* of this node's offers */
-	uint64_t	token_ns;		/* when it was drawn */
-	uint64_t	challenge;		/* for rule 1; 0: none yet */
-	uint64_t	challenge_ns;	/* when it was drawn */
+	uint64_t	held_ns;		/* when the held list was last offered */
+	uint16_t	token;			/* the token in this node's offers */
+	uint64_t	token_ns;		/* when the token was drawn */
+	uint64_t	challenge;		/* the challenge of rule 1; 0 if none yet */
+	uint64_t	challenge_ns;	/* when the challenge was drawn */
 } OfferTable;
 
 typedef enum OfferVerdict
 {
-	OFFER_IGNORED = 0,			/* this node has no use for it */
-	OFFER_HELD,					/* in place of any that was held before */
-	OFFER_TAKEN					/* feed it to the core */
+	OFFER_IGNORED = 0,			/* this node has no use for the list */
+	OFFER_HELD,					/* the list awaits confirmation, in place of
+								 * any list held before */
+	OFFER_TAKEN					/* the caller passes the list to the core */
 } OfferVerdict;
 
 /* What a node remembers of a cluster that it has left by a force. */
 typedef struct FormerCluster
 {
 	int32_t		forced_id;
-	uint64_t	incarnation;	/* that the forced node had there */
-	uint64_t	term;			/* of the force */
+	uint64_t	incarnation;	/* the forced node's incarnation in that
+								 * cluster */
+	uint64_t	term;			/* the term of the force */
 } FormerCluster;
 
+/* Sets up an empty table, and derives the first token from the node's session. */
 extern void offers_init(OfferTable *table, int32_t node_id, uint64_t session, uint64_t now_ns);
 
 /*
- * Returns the token for the pieces (pieces.h) of this node's offers, which offers_judge() may change;
- * and the token of an answer to an offer.  Neither is ever 0.
+ * Returns the token for the pieces (pieces.h) of this node's offers, which is never 0.  offers_judge()
+ * may change the token.
  */
 extern uint16_t offers_token(const OfferTable *table);
+
+/* Returns the token for the answer to an offer that had "offer_token".  The result is never 0. */
 extern uint16_t offers_answer_token(uint16_t offer_token);
 
 /*
- * Judges a list that has come with that token.  "source" is from session_digest_source(), and
- * "draw" is a random number.
+ * Decides whether a list that has arrived with that token is taken, held until it is confirmed, or
+ * ignored.  "own" is this node's membership, "source" is from session_digest_source(), and "draw" is a
+ * random number.
  */
 extern OfferVerdict offers_judge(OfferTable *table, const RaftMembership *own, const RaftMembership *list,
 								 uint16_t token, uint64_t source, uint64_t now_ns, uint64_t draw);
 
-/* For each message that session_check() has accepted. */
+/* Notes that a member was heard.  To be called for each message that session_check() has accepted. */
 extern void offers_note_peer(OfferTable *table, const RaftMembership *own, const RaftMessage *message, uint64_t now_ns);
 
-/* Is a list held that this node still lacks? */
+/* Returns true if a list awaits confirmation.  Drops the held list if it is no longer newer than "own". */
 extern bool offers_is_holding(OfferTable *table, const RaftMembership *own);
 
 /*
@@ -125,7 +139,10 @@ extern bool offers_confirm(OfferTable *table, const RaftMembership *own, const R
 extern uint64_t offers_challenge(OfferTable *table, const RaftMessage *message, uint64_t source,
 								 uint64_t now_ns, uint64_t draw);
 
-/* Turn a list that a former cluster has offered into its last membership.  False: it needs no answer. */
+/*
+ * Turns a list that a replaced cluster has offered into that cluster's last membership, which is sent
+ * back as the answer.  Returns false if the list needs no answer.
+ */
 extern bool offers_make_answer(RaftMembership *list, const FormerCluster *former);
 
 #endif							/* OFFERS_H */

@@ -30,7 +30,10 @@ pieces_count(size_t length)
 	return (int) ((length + PIECE_CAPACITY - 1) / PIECE_CAPACITY);
 }
 
-/* How many bytes of the list that piece holds; 0: there is no such piece. */
+/*
+ * Returns how many bytes of a list of that length the piece with that index holds, or 0 if there is no
+ * such piece.
+ */
 static size_t
 share_of(size_t length, int index)
 {
@@ -108,7 +111,10 @@ pieces_decode(const WireConfig *config, const uint8_t *datagram, size_t length,
 	return share_of(piece->length, piece->index) == length - OVERHEAD ? WIRE_OK : WIRE_DROP_MALFORMED;
 }
 
-/* The slot of the piece's list.  A new list displaces the one that has waited longest. */
+/*
+ * Returns the slot that collects the pieces of this piece's list.  A new list gets a free slot, or else
+ * displaces the list that has waited longest for a piece.
+ */
 static PieceSlot *
 find_slot(PieceTable *table, const Piece *piece)
 {

@@ -1,10 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * pieces.h
- *		A member list in signed datagrams, and back.
+ *		Splits a member list into signed datagrams, called pieces, and joins them again.
  *
- * Pure, as wire.h is.  The list is opaque bytes here.  To receive one twice, or an
- * old one, does no harm, as its stamp decides.  offers.h says whose lists count.
+ * These functions are pure, as those of wire.h are, and treat the list as opaque bytes.  Pieces have no
+ * protection against replay: receiving a list twice, or an old list, does no harm, because the list's
+ * stamp decides which list is newer.  offers.h says whose lists a node takes.
  *
  * Numbers are unsigned and little-endian.
  *
@@ -21,8 +22,8 @@
  *	32				PIECE_CAPACITY bytes of it; in the last piece, the rest
  *	last	32		tag over all bytes before it; all zero: not signed
  *
- * Pieces of equal lists complete each other, whoever has sent them and when.  So
- * a long list arrives even if each attempt loses a piece.
+ * Pieces of equal lists complete each other, regardless of which node has sent them and when.  So a
+ * long list arrives even if each attempt loses a piece.
  *
  *-------------------------------------------------------------------------
  */
@@ -33,7 +34,7 @@
 
 #define PIECE_VERSION		1
 
-/* No network of IPv6 has to fragment this. */
+/* A piece is small enough that no IPv6 network has to fragment it. */
 #define PIECE_MAX_SIZE		1200
 #define PIECE_HEADER_SIZE	32
 #define PIECE_CAPACITY		(PIECE_MAX_SIZE - PIECE_HEADER_SIZE - WIRE_TAG_SIZE)
@@ -41,56 +42,64 @@
 #define PIECES_MAX_COUNT	32
 #define PIECES_MAX_LENGTH	((size_t) PIECES_MAX_COUNT * PIECE_CAPACITY)
 
-/* Different lists that can be incomplete at a time. */
+/* The number of different lists whose pieces can be collected at the same time. */
 #define PIECES_SLOTS		4
 
-/* A piece that was verified; it points into its datagram. */
+/* A piece whose tag has been verified.  "bytes" points into the datagram. */
 typedef struct Piece
 {
-	uint64_t	hash;			/* of the whole list */
-	size_t		length;			/* likewise */
+	uint64_t	hash;			/* the hash of the whole list */
+	size_t		length;			/* the length of the whole list */
 	int			index;
 	uint16_t	token;
 	const uint8_t *bytes;
 } Piece;
 
-/* For pieces.c only. */
+/* The pieces of one list that have arrived so far.  Private to pieces.c. */
 typedef struct PieceSlot
 {
 	uint64_t	hash;
 	size_t		length;
-	uint64_t	used;			/* PieceTable.clock at its last piece; 0: free */
-	uint64_t	missing;		/* a bit for each piece */
+	uint64_t	used;			/* PieceTable.clock when the last piece came;
+								 * 0 if the slot is free */
+	uint64_t	missing;		/* a bit for each piece that has not come */
 	uint8_t		bytes[PIECES_MAX_LENGTH];
 } PieceSlot;
 
-/* All zero is empty. */
+/* The lists that are being collected.  A table filled with zeros is empty. */
 typedef struct PieceTable
 {
 	uint64_t	clock;
 	PieceSlot	slots[PIECES_SLOTS];
 } PieceTable;
 
-/* How many pieces a list of that length has. */
+/* Returns the number of pieces that a list of that length needs. */
 extern int	pieces_count(size_t length);
 
 /*
- * Write one piece of a list, in up to PIECE_MAX_SIZE bytes, and return its
- * length.  0: there is no such piece or node, or the tag could not be computed.
+ * Writes the list's piece with that index as a datagram of up to PIECE_MAX_SIZE bytes, and returns the
+ * datagram's length.  Returns 0 if the index or the addressee is invalid, or the tag could not be
+ * computed.
  */
 extern size_t pieces_encode(const WireConfig *config, int32_t to, const uint8_t *list,
 							size_t length, int index, uint8_t *datagram);
 
-/* Does the datagram claim to be a piece? */
+/*
+ * Returns true if the datagram has the magic and a possible length of a piece.  Nothing else is
+ * verified.
+ */
 extern bool pieces_recognize(const uint8_t *datagram, size_t length);
 
-/* Check such a datagram; the header is filled in as by wire_decode_header(). */
+/*
+ * Verifies and decodes a piece.  Returns WIRE_OK and fills in *piece, or returns the reason to drop the
+ * datagram.  In either case *header is filled in as by wire_decode_header().
+ */
 extern WireDrop pieces_decode(const WireConfig *config, const uint8_t *datagram,
 							  size_t length, WireHeader *header, Piece *piece);
 
 /*
- * Keep a piece.  If that completes its list, returns the piece->length bytes of
- * it, valid until the table or the datagram changes; else NULL.
+ * Adds a piece to the table.  If the piece completes its list, returns that list's piece->length bytes,
+ * which are valid until the table or the datagram changes.  Otherwise returns NULL.
  */
 extern const uint8_t *pieces_add(PieceTable *table, const Piece *piece);
 

@@ -4,10 +4,10 @@
  *		Acceptance of the peers' sessions, and the window of sequence numbers;
  *		session.h has the rules and why they hold.
  *
- * Runs in the receiver, and in tests; no locks.
+ * This code runs in the receiver and in tests, and takes no locks.
  *
  * What must stay true, for each peer:
- *	1. bits of "seen" tell of the numbers highest - SESSION_WINDOW + 1 ...
+ *	1. the bits of "seen" stand for the numbers highest - SESSION_WINDOW + 1 ...
  *	   highest of the accepted session; the words of numbers above "highest"
  *	   are cleared before "highest" reaches them;
  *	2. "challenge" is redrawn whenever "accepted" or "source" changes, and else
@@ -31,9 +31,9 @@ _Static_assert(SESSION_WINDOW % 64 == 0, "the window must fill its words");
 #define GOLDEN_STEP				UINT64_C(0x9e3779b97f4a7c15)
 
 /*
- * The finalizer of SplitMix64 (Steele, Lea, Flood, "Fast Splittable
- * Pseudorandom Number Generators", 2014).  It is a bijection: different
- * inputs give different outputs.
+ * Scrambles the bits of a number by the finalizer of SplitMix64 (Steele, Lea, Flood, "Fast Splittable
+ * Pseudorandom Number Generators", 2014).  The function is a bijection: different inputs give different
+ * outputs.
  */
 static uint64_t
 mix_bits(uint64_t value)
@@ -44,10 +44,10 @@ mix_bits(uint64_t value)
 }
 
 /*
- * Make a new challenge.  Each (peer, count) has an offset of its own, so that
- * one draw gives different challenges to different peers and at different
- * times.  A challenge need not be a secret, it goes out in the clear: what
- * counts is that no session can have been asked for it before it was made.
+ * Gives the peer a new challenge, which is neither 0 nor the previous one.  Each pair of peer and count
+ * has an offset of its own, so that one random number gives different challenges to different peers and
+ * at different times.  A challenge is no secret, and is sent in the clear.  What matters is that no
+ * session can have received the challenge before it was made.
  */
 static void
 renew_challenge(SessionPeer *peer, int32_t peer_id, uint64_t draw)
@@ -64,14 +64,17 @@ renew_challenge(SessionPeer *peer, int32_t peer_id, uint64_t draw)
 	} while (peer->challenge == 0 || peer->challenge == former);
 }
 
-/* Where the bit of a sequence number is. */
+/* Returns the word of the window's bitmap that holds the bit of this sequence number. */
 static uint64_t *
 find_word(SessionPeer *peer, uint64_t sequence)
 {
 	return &peer->seen[(sequence / 64) % SESSION_WINDOW_WORDS];
 }
 
-/* Returns false if that sequence number has been seen, or is too old to tell. */
+/*
+ * Returns true if the sequence number has not been seen, and is recent enough for the window to show
+ * that.
+ */
 static bool
 is_new_sequence(SessionPeer *peer, uint64_t sequence)
 {
@@ -81,7 +84,10 @@ is_new_sequence(SessionPeer *peer, uint64_t sequence)
 		(sequence != 0 && peer->highest - sequence < SESSION_WINDOW && (*find_word(peer, sequence) & bit) == 0);
 }
 
-/* Mark a sequence number as seen; false if it is used or too old. */
+/*
+ * Marks a sequence number as seen, and moves the window if needed.  Returns false if the number is used
+ * or too old.
+ */
 static bool
 take_sequence(SessionPeer *peer, uint64_t sequence)
 {
@@ -91,7 +97,10 @@ take_sequence(SessionPeer *peer, uint64_t sequence)
 	{
 		uint64_t	steps = sequence / 64 - peer->highest / 64;
 
-		/* clear the words between; once around the ring is all of them */
+		/*
+		 * Clear the words into which the window moves, but no more than the
+		 * whole ring.
+		 */
 		if (steps > SESSION_WINDOW_WORDS)
 			steps = SESSION_WINDOW_WORDS;
 		for (; steps > 0; steps--)
@@ -102,7 +111,7 @@ take_sequence(SessionPeer *peer, uint64_t sequence)
 	return true;
 }
 
-/* All numbers up to this one count as used. */
+/* Resets the window so that all sequence numbers up to and including this one count as used. */
 static void
 begin_window_above(SessionPeer *peer, uint64_t sequence)
 {
@@ -111,7 +120,10 @@ begin_window_above(SessionPeer *peer, uint64_t sequence)
 	*find_word(peer, sequence) = (UINT64_C(2) << (sequence % 64)) - 1;
 }
 
-/* NULL: it is not remembered. */
+/*
+ * Returns the entry of that session among the peer's previous sessions, or NULL if the session is not
+ * remembered.
+ */
 static SessionFormer *
 find_former(SessionPeer *peer, uint64_t session)
 {
@@ -125,7 +137,10 @@ find_former(SessionPeer *peer, uint64_t session)
 	return NULL;
 }
 
-/* Put a session first among those remembered; the oldest may have to go. */
+/*
+ * Puts a session first among the peer's remembered sessions.  If the list is full, the oldest entry is
+ * dropped.
+ */
 static void
 remember_former(SessionPeer *peer, uint64_t session, uint64_t highest)
 {
@@ -141,7 +156,7 @@ remember_former(SessionPeer *peer, uint64_t session, uint64_t highest)
 	peer->former[0].highest = highest;
 }
 
-/* Believes the accepted session from that socket from now on, and draws the next challenge. */
+/* Binds the accepted session to that source socket, and draws the next challenge. */
 static void
 accept_source(SessionPeer *peer, int32_t peer_id, uint64_t source, uint64_t draw)
 {
@@ -150,6 +165,10 @@ accept_source(SessionPeer *peer, int32_t peer_id, uint64_t source, uint64_t draw
 	renew_challenge(peer, peer_id, draw);
 }
 
+/*
+ * Makes the message's session the peer's accepted one, with a new window, and remembers the session
+ * that it replaces.
+ */
 static void
 accept_session(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 			   uint64_t sequence, uint64_t draw)
@@ -163,7 +182,11 @@ accept_session(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 	accept_source(peer, message->from, source, draw);
 }
 
-/* A former session lives, and the accepted one did so after it. */
+/*
+ * Marks the peer as contested, which means that two servers use its node ID: a session that was
+ * replaced has just proved to be alive.  Both sessions are remembered, and neither is accepted any
+ * more.
+ */
 static void
 begin_contest(SessionPeer *peer, const RaftMessage *message,
 			  uint64_t sequence, uint64_t draw)
@@ -178,7 +201,10 @@ begin_contest(SessionPeer *peer, const RaftMessage *message,
 	renew_challenge(peer, message->from, draw);
 }
 
-/* One session is left. */
+/*
+ * Ends a contest by accepting the message's session, which is the only one left.  Sequence numbers up
+ * to that of this message count as used.
+ */
 static void
 end_contest(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 			uint64_t sequence, uint64_t draw)
@@ -190,8 +216,9 @@ end_contest(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 }
 
 /*
- * A session of a contested peer has sent back the present challenge.  If
- * another one has done so before, both are alive, and it counts for neither.
+ * Counts that a session of a contested peer has sent back the present challenge.  Each challenge counts
+ * once.  If the previous answer came from another session, both sessions are alive, so the count starts
+ * again.
  */
 static void
 take_answer(SessionPeer *peer, uint64_t session)
@@ -208,7 +235,11 @@ take_answer(SessionPeer *peer, uint64_t session)
 	}
 }
 
-/* What a session shows of itself that could not have been replayed. */
+/*
+ * Restarts the count of answers in a contest if a remembered session other than the candidate shows
+ * that it is alive.  Only a sequence number above all previous ones shows that, because it cannot be a
+ * replay.
+ */
 static void
 note_sign_of_life(SessionPeer *peer, uint64_t session, uint64_t sequence)
 {
@@ -221,6 +252,11 @@ note_sign_of_life(SessionPeer *peer, uint64_t session, uint64_t sequence)
 		peer->answers = 0;
 }
 
+/*
+ * Judges a message of a contested peer.  The message is accepted only if it is the answer that ends the
+ * contest.  Otherwise a PROBE counts as a stranger's, and any other message is dropped.  "is_proof"
+ * says that the message sends back the present challenge.
+ */
 static SessionResult
 check_contested(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 				uint64_t sequence, bool is_proof, uint64_t draw)
@@ -241,9 +277,10 @@ check_contested(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 }
 
 /*
- * Judges a message of the accepted session that comes from another socket, by rule 5 of session.h.
- * A message that is not believed does not use up its sequence number, which a copy shares with its
- * original.
+ * Judges a message of the accepted session that comes from another socket, by rule 5 of session.h.  An
+ * answer to the present challenge ("is_proof") moves the session to that socket.  A message that is not
+ * believed does not use up its sequence number, because a copy of a machine uses the same numbers as
+ * its original.
  */
 static SessionResult
 check_other_source(SessionPeer *peer, const RaftMessage *message, uint64_t source,
@@ -309,7 +346,10 @@ session_check(SessionTable *table, const RaftMessage *message, uint64_t source,
 
 	if (message->from_session == peer->accepted)
 	{
-		/* a PROBE from before it heard of us is of no harm, others may be */
+		/*
+		 * Only a PROBE may lack the echo of our session: its sender may not
+		 * have heard this node yet, and answering it does no harm.
+		 */
 		if (!echoes_us && !is_probe)
 			return SESSION_DROP_SESSION;
 		if (source != peer->source)
@@ -319,7 +359,7 @@ session_check(SessionTable *table, const RaftMessage *message, uint64_t source,
 		return echoes_us ? SESSION_ACCEPTED : SESSION_STRANGER;
 	}
 
-	/* no session has such a number */
+	/* Sequence numbers begin at 1, so no sender has used 0. */
 	if (sequence == 0)
 		return SESSION_DROP_REPLAY;
 

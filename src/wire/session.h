@@ -1,14 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * session.h
- *		Which sessions of the peers are believed, and which of their datagrams
- *		have been seen before.
+ *		Decides which sessions of the peers are believed, and detects datagrams that have been seen before.
  *
- * Pure: no PostgreSQL, no I/O, no allocation, no clock; chance and time come as
- * arguments.  In the extension the receiver owns the one table and asks it of
- * each datagram that wire.h has passed; no locks.
+ * These functions are pure: they use no PostgreSQL, I/O, allocation or clock, and get random numbers
+ * and the time as arguments.  In the extension, the receiver owns the only table, and checks each
+ * datagram that has passed wire.h.  No locks are taken.
  *
- * A session is one life of a node's pipeline.  Its number is random and goes
+ * A session lasts from one start of a node's workers to their exit.  Its number is random and goes
  * with each datagram, together with an echo of the addressee's session as far
  * as the sender knows it.  A datagram is believed only if its sender's session
  * is the accepted one, it comes from the socket from which that session was
@@ -16,26 +15,24 @@
  *
  * How a session is accepted:
  *
- *	1.	None is accepted of that peer yet: any datagram that echoes ours opens
+ *	1.	If no session of that peer is accepted yet, any datagram that echoes ours opens
  *		its session.  Our number is drawn at our start, so the datagram was
  *		made since.  This holds only for the first seconds of our session (see
  *		rule 6); after that, rule 2 applies.
- *	2.	Another one is accepted: the echo is not enough, for captured datagrams
- *		of the peer's former sessions echo ours, too.  Only a PROBE_REPLY that
+ *	2.	If another session is accepted, the echo is not enough, because captured datagrams
+ *		of the peer's previous sessions echo ours, too.  Only a PROBE_REPLY that
  *		carries the peer's present challenge as its nonce replaces it.  A
  *		challenge is a random number that goes out in a PROBE, and a new one
  *		is drawn whenever a session of that peer is accepted.
  *
- * Why one round trip proves that the session is alive.  Let A be the accepted
- * session, and t the moment of its acceptance, when the challenge was drawn.
- * Whoever sends the challenge back was alive after t; A has sent what made it
- * accepted before t.  A peer's sessions follow one another, so a session
- * other than A that was alive after t is a later one than A.  Accepted
- * sessions therefore only go forward: whatever is captured and sent again, a
- * former session is never accepted any more, and (session, sequence number)
- * is believed at most once.
+ * One round trip proves that a session is alive.  Let A be the accepted session, and t the moment of
+ * its acceptance, when the challenge was drawn.  A session that sends the challenge back was alive
+ * after t, and A sent the datagram that made it accepted before t.  A peer's sessions follow one
+ * another, so a session other than A that was alive after t is later than A.  Accepted sessions
+ * therefore only go forward.  Whatever is captured and sent again, a previous session is never accepted
+ * again, and each pair of session and sequence number is believed at most once.
  *
- * Two live nodes with one id, clones, break the premise: each would replace
+ * Two running servers with one node ID, called clones, break the premise: each would replace
  * the other, by a round trip of its own, over and over again.  So:
  *
  *	3.	If a session that was accepted and replaced before sends back the
@@ -59,43 +56,36 @@
  * accepted: S cannot know it, nor can a datagram of S that is late or
  * replayed hold it.
  *
- * Two nodes that live and whose datagrams come through are found out, for
- * neither can be the accepted one without the other being a stranger, which
- * is asked for a proof whenever it probes.  If it was accepted before, this
- * makes the contest; if not, it takes the other's place as after a restart,
- * and the other one's next proof makes it.  It probes when it hears nothing that
- * it believes: datagrams of ours that come late, made while we believed it, put
- * that off.
+ * Two running clones whose datagrams arrive are detected.  While one of them is accepted, the other is
+ * a stranger, and is asked for a proof whenever it probes.  If the stranger was accepted before, its
+ * proof begins the contest.  If not, it replaces the accepted session as after a restart, and the next
+ * proof of the replaced session begins the contest.  A clone probes when it hears nothing that it
+ * believes.  Delayed datagrams that this node sent while it believed that clone postpone those probes.
  *
- * When one of them has gone, the other one is believed after
- * SESSION_CONTEST_ANSWERS answers, or a few more if datagrams of the former
- * are late.  Each of these counts once: nobody can draw a contest out with
- * what he has captured.  A new session in a contest is treated as any other,
- * and so has to outlast the rest.  A new one after a contest replaces the
- * accepted one, since it may be that one's restart; if it is a clone's, the
- * next proof of the replaced one, which is remembered, makes a contest again.
- * Until then it is believed: from one datagram nobody can tell these apart.
- * Were so many sessions accepted since that a live one is not remembered any
- * more, it passes for a new one, and the same happens a round trip later.
+ * When one clone has stopped, the other is believed after SESSION_CONTEST_ANSWERS answers, or a few
+ * more if datagrams of the stopped clone arrive late.  Each such datagram counts once, so an attacker
+ * cannot prolong a contest with captured datagrams.  A new session in a contest is treated as any
+ * other, and has to outlast the rest.  A new session after a contest replaces the accepted one, since
+ * it may be a restart.  If it belongs to a clone, the next proof of the replaced session, which is
+ * remembered, begins another contest.  Until then the new session is believed, because one datagram
+ * does not tell a restart from a clone.  If so many sessions were accepted meanwhile that a live one is
+ * no longer remembered, it passes for a new one, and the contest begins a round trip later.
  *
- * What the core does with a stranger, a PROBE of a session that is not
- * accepted or that does not echo ours: it sends a PROBE_REPLY (to the session
- * that asked, which lets the other side accept us), and then a PROBE that
- * carries the challenge.  The answer to that is what rule 2 waits for.  Any of
- * these may be lost: both sides go on probing a peer of which they hear
- * nothing that they believe, and each probe restarts the exchange.
+ * A "stranger" is a PROBE of a session that is not accepted, or that does not echo ours.  The core
+ * answers it with a PROBE_REPLY to the session that asked, which lets the other side accept us, and
+ * then sends a PROBE that carries the challenge.  Rule 2 waits for the answer to that PROBE.  Any of
+ * these messages may be lost: both sides go on probing a peer from which they hear nothing that they
+ * believe, and each probe restarts the exchange.
  *
- * A stranger's PROBE may be a captured one, which somebody sends again as often
- * as he likes, and each is answered; so of a peer's they are limited, by
- * session_admit_stranger().  It lets in SESSION_STRANGER_BURST at once, not one:
- * whoever hears a peer probe can have captured PROBEs arrive just before the
- * new one, each time, and a single one would keep a node that has restarted
- * out for as long as he likes.  Those that echo us have a limit of their own, so
- * that captures from before our start do not count against them.
+ * A stranger's PROBE may be a captured one that an attacker replays at any rate, and each would be
+ * answered.  So session_admit_stranger() limits them for each peer.  It admits SESSION_STRANGER_BURST
+ * at once, and not just one: an attacker who sees a peer probe could make a captured PROBE arrive just
+ * before each new one, and so keep a restarted node out indefinitely.  PROBEs that echo our session
+ * have a limit of their own, so that captures from before our start do not count against them.
  *
- * In a contest the other side may believe us while we do not believe it, and
- * then it has no reason to probe.  So whatever else it sends is to be taken
- * for a stranger's PROBE while session_awaits_proof().
+ * In a contest, the other side may believe us while we do not believe it, and then has no reason to
+ * probe.  So while session_awaits_proof() is true, the caller treats any other message of that peer as
+ * a stranger's PROBE.
  *
  * A virtual machine that is copied with its memory is one session twice.  The
  * copy knows our session, and goes on counting the sequence numbers, so it can
@@ -125,26 +115,26 @@
 #include "raft/raft.h"
 
 /*
- * Width of the window of sequence numbers: one that is this much or more
- * below the greatest seen is too old to be told from a used one.
+ * The width of the window of sequence numbers.  A number that is this much or more below the greatest
+ * one seen is too old to be told from a used one, and is refused.
  */
 #define SESSION_WINDOW			1024
 
 /*
- * Words of its bitmap: one more than the window fills, so that a word is
- * cleared as a whole when the window moves into it (the ring of RFC 6479).
+ * The number of words in the window's bitmap.  There is one more than the window fills, so that a word
+ * can be cleared as a whole when the window moves into it (the ring of RFC 6479).
  */
 #define SESSION_WINDOW_WORDS	(SESSION_WINDOW / 64 + 1)
 
-/* Former sessions that are remembered of each peer. */
+/* The number of previous sessions that are remembered for each peer. */
 #define SESSION_FORMER_COUNT	8
 
-/* Challenges that the one session left must answer for a contest to end. */
+/* A contest between clones ends when a single session has answered this many challenges in a row. */
 #define SESSION_CONTEST_ANSWERS 5
 
 /*
- * Of a peer's strangers, one PROBE in this time is let in on the average, and
- * so many at once.
+ * The rate limit for each peer's PROBEs from sessions that are not accepted: one in each interval on
+ * average, and at most a burst at once.
  */
 #define SESSION_STRANGER_INTERVAL_NS	UINT64_C(10000000)
 #define SESSION_STRANGER_BURST			16
@@ -154,7 +144,8 @@
 
 typedef enum SessionResult
 {
-	SESSION_ACCEPTED = 0,		/* believe it: feed it to the core */
+	SESSION_ACCEPTED = 0,		/* the message is believed; pass it to the
+								 * core */
 	SESSION_STRANGER,			/* a PROBE that may be answered, and of which
 								 * nothing else is believed: feed it to the
 								 * core with "stranger" set and "challenge"
@@ -168,39 +159,48 @@ typedef enum SessionResult
 								 * is believed */
 } SessionResult;
 
-/* A session that was accepted, or has proved to live in a contest. */
+/* A peer's previous session: one that was accepted earlier, or has proved to be alive in a contest. */
 typedef struct SessionFormer
 {
-	uint64_t	session;		/* 0: none */
-	uint64_t	highest;		/* greatest sequence number seen of it */
+	uint64_t	session;		/* 0 if the entry is unused */
+	uint64_t	highest;		/* its greatest sequence number seen */
 } SessionFormer;
 
-/* What is kept of one peer; for session.c only. */
+/* What this node knows about the sessions of one peer.  Private to session.c. */
 typedef struct SessionPeer
 {
-	uint64_t	accepted;		/* accepted session; 0: none */
-	uint64_t	source;			/* the socket from which it is believed */
-	bool		has_other_source;	/* another socket has spoken for it since */
-	uint64_t	challenge;		/* that a new session must send back, not 0 */
+	uint64_t	accepted;		/* the accepted session; 0 if none */
+	uint64_t	source;			/* the socket to which that session is bound */
+	bool		has_other_source;	/* another socket has sent in that session
+									 * since it was bound */
+	uint64_t	challenge;		/* what a new session or socket must send
+								 * back; never 0 */
 	uint64_t	challenge_count;	/* challenges made since the start */
-	uint64_t	highest;		/* greatest sequence number seen of it */
+	uint64_t	highest;		/* the accepted session's greatest sequence
+								 * number seen */
 	uint64_t	seen[SESSION_WINDOW_WORDS]; /* bit for each number in the
 											 * window */
 	SessionFormer former[SESSION_FORMER_COUNT]; /* the latest first */
-	uint64_t	strangers_ns[2];	/* until when the strangers' PROBEs that
-									 * were let in have used up their time:
-									 * those that did not echo us, and those
-									 * that did */
+	uint64_t	strangers_ns[2];	/* the time up to which admitted strangers
+									 * have used their rate limit: [0] without
+									 * an echo of our session, [1] with one */
 
-	/* The rest means nothing while "contested" is false. */
+	/*
+	 * "contested" says that two servers use this node ID.  The fields after
+	 * it are valid only then.
+	 */
 	bool		contested;
 	uint64_t	candidate;		/* the session that answered last; 0: none */
-	int			answers;		/* challenges that it has answered since
-								 * another one was known to live */
-	bool		answered;		/* the present challenge has been */
+	int			answers;		/* challenges that the candidate has answered
+								 * since another session was last known to be
+								 * alive */
+	bool		answered;		/* the present challenge was answered */
 } SessionPeer;
 
-/* Fields are for session.c only; the struct is here for its size. */
+/*
+ * The sessions of all peers.  The fields are private to session.c, and are here only so that callers
+ * know the size.
+ */
 typedef struct SessionTable
 {
 	uint64_t	own_session;
@@ -210,17 +210,16 @@ typedef struct SessionTable
 } SessionTable;
 
 /*
- * Forget everything.  "own_session" is this node's, random and not 0;
- * "node_count" is 1 ... RAFT_MAX_NODES; "draw" is a random number that nobody
- * else can foretell.  False, and a table that accepts nothing, if they break
- * these ranges.
+ * Sets up a table in which no session is accepted.  "own_session" is this node's session, which is
+ * random and not 0.  "node_count" is 1 ... RAFT_MAX_NODES.  "draw" is an unpredictable random number.
+ * If an argument is out of range, returns false, and the table accepts nothing.
  */
 extern bool session_table_init(SessionTable *table, uint64_t own_session,
 							   int32_t node_count, uint64_t draw);
 
 /*
- * Ends rule 1, so that every session has to answer a challenge from now on.  To be called once
- * this node's own session is SESSION_OPENING_NS old.
+ * Makes every session answer a challenge from now on, where an echo of this node's session was enough
+ * before (rule 1).  To be called once this node's own session is SESSION_OPENING_NS old.
  */
 extern void session_require_proofs(SessionTable *table);
 
@@ -228,9 +227,10 @@ extern void session_require_proofs(SessionTable *table);
 extern uint64_t session_digest_source(const void *socket_address, size_t length);
 
 /*
- * Judge one datagram that was decoded and verified, and take note of it.  "source" is from
- * session_digest_source().  "draw" is a fresh random number that nobody else can foretell; it
- * becomes the next challenge if this datagram opens a session, moves it, or makes a contest.
+ * Decides whether a decoded and verified message is believed, and records its session and sequence
+ * number.  "source" is from session_digest_source().  "draw" is a fresh, unpredictable random number,
+ * from which the next challenge is made if this message opens a session, moves it to another socket, or
+ * begins a contest.
  */
 extern SessionResult session_check(SessionTable *table, const RaftMessage *message, uint64_t source,
 								   uint64_t sequence, uint64_t draw);
@@ -242,38 +242,38 @@ extern SessionResult session_check(SessionTable *table, const RaftMessage *messa
 extern RaftMessage session_make_probe(const RaftMessage *message, uint64_t challenge);
 
 /*
- * May the core be asked to answer that stranger's PROBE?  Takes note of it.
- * Times must not go back.
+ * Returns true if the rate limit allows the core to answer this PROBE of a session that is not
+ * accepted, and counts the PROBE if so.  now_ns must not decrease from call to call.
  */
 extern bool session_admit_stranger(SessionTable *table,
 								   const RaftMessage *message,
 								   uint64_t now_ns);
 
 /*
- * The peer's present challenge: what a PROBE to a stranger carries as its
- * nonce.  Never 0, unless there is no such peer.
+ * Returns the peer's present challenge, which a PROBE to an unproven session carries as its nonce.  The
+ * result is 0 only if there is no such peer.
  */
 extern uint64_t session_challenge(const SessionTable *table, int32_t peer_id);
 
-/* Are two nodes alive with that id?  False if there is no such peer. */
+/* Returns true if two running servers use that node ID.  Returns false if there is no such peer. */
 extern bool session_is_contested(const SessionTable *table, int32_t peer_id);
 
-/* Is the peer contested, and has nobody answered the present challenge yet? */
+/* Returns true if two servers use that node ID, and neither has answered the present challenge yet. */
 extern bool session_awaits_proof(const SessionTable *table, int32_t peer_id);
 
 /*
- * Go on to the next challenge of a contested peer; false, and nothing is
- * changed, if it is not contested or nobody has answered the present one yet.
- * The caller sets the pace: so slow that whoever lives probes a few times
- * while SESSION_CONTEST_ANSWERS challenges pass, and gets its chance to say
- * so.
+ * Draws the next challenge for a contested peer.  Returns false, and changes nothing, if the peer is
+ * not contested or the present challenge is still unanswered.  The caller sets the pace, which must be
+ * slow enough that every running clone probes a few times while SESSION_CONTEST_ANSWERS challenges
+ * pass, and so is noticed.
  */
 extern bool session_renew_challenge(SessionTable *table, int32_t peer_id,
 									uint64_t draw);
 
 /*
- * The ID has gone to another address.  A server that had it before may still run,
- * and is no clone if it gets the ID back.  Its session needs a proof, as any new one.
+ * Forgets the peer's previous sessions, unless the peer is contested.  To be called when the node ID
+ * has moved to another address: a server that had the ID before may still run, and must not count as a
+ * clone if it gets the ID back.  Its session then needs a proof, as any new session does.
  */
 extern void session_forget_former(SessionTable *table, int32_t peer_id);
 

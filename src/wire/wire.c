@@ -3,9 +3,8 @@
  * wire.c
  *		Encodes and decodes datagrams; the layout is described in wire.h.
  *
- * Pure functions of their arguments, for any process; no locks.  Whatever
- * bytes come in, nothing is read beyond them, and a message that is handed
- * out has every field in its range.
+ * These are pure functions, which any process may call, and take no locks.  Whatever bytes arrive,
+ * nothing is read beyond them, and a message that is returned has every field in its range.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,8 +15,8 @@
 #include "wire/wire_bytes.h"
 
 /*
- * Where each field begins.  Each one is the end of the field before it, so
- * that a field cannot overlap another and the last line is the size.
+ * The offset of each field in a datagram.  Each offset is the end of the previous field, so that fields
+ * cannot overlap, and OFFSET_END is the size.
  */
 #define OFFSET_MAGIC				0
 #define OFFSET_VERSION				(OFFSET_MAGIC + 4)
@@ -62,7 +61,7 @@
 #define OFFSET_TAG					(OFFSET_FORMER_GENERATION + 8)
 #define OFFSET_END					(OFFSET_TAG + WIRE_TAG_SIZE)
 
-/* Version 2 has these in the place of the tag, which follows them. */
+/* Version 2 of the layout has these further fields where version 1 has its tag.  The tag follows them. */
 #define OFFSET_CLUSTER_ID			OFFSET_TAG
 #define OFFSET_INCARNATION			(OFFSET_CLUSTER_ID + 8)
 #define OFFSET_TO_INCARNATION		(OFFSET_INCARNATION + 8)
@@ -81,7 +80,7 @@
 #define OFFSET_IS_RESTORED			(OFFSET_SETTINGS_DIGEST - 1)
 #define OFFSET_MISFIT				(OFFSET_IS_RESTORED - 2)
 
-/* Bytes that have another meaning in a TERM_REPORT. */
+/* These fields share their bytes with fields that only a TERM_REPORT has. */
 #define OFFSET_CONDITIONS			OFFSET_CONFLICT
 #define OFFSET_REFUSED_BY			OFFSET_CONFLICT_NODE
 #define OFFSET_LOGIN_DETAIL			OFFSET_WAL_ORIGIN
@@ -120,7 +119,7 @@ static const char *const drop_names[WIRE_DROP_REASONS] = {
 	[WIRE_DROP_QUEUE_FULL] = "queue full"
 };
 
-/* For node ids, ranks and priorities. */
+/* Writes a node ID, rank or priority, which may be -1, as a signed 16-bit number. */
 static void
 put_signed16(uint8_t *field, int32_t value)
 {
@@ -147,14 +146,14 @@ is_node_or_none(int32_t id, int32_t node_count)
 	return id == RAFT_NO_NODE || is_node(id, node_count);
 }
 
-/* A run of bits within a number; wire.h lists them all. */
+/* The position and width of a bit field within a number.  wire.h lists all such fields. */
 typedef struct Bits
 {
 	int			first;
 	int			count;
 } Bits;
 
-/* In place of a leader's nonce. */
+/* The bit fields of a leader's report, which is sent in the bytes of the nonce. */
 static const Bits hurries_replay_bits = {0, 1};
 static const Bits asks_faults_bits = {1, 1};
 static const Bits failing_role_bits = {2, RAFT_ROLE_OID_BITS};
@@ -166,7 +165,7 @@ static const Bits leader_misfit_bits = {4, 3};
 static const Bits end_cause_bits = {8, 8};
 static const Bits refusal_bits = {16, 48};
 
-/* In place of an acknowledgement's nonce. */
+/* The bit fields of a follower's report that an acknowledgement carries in the bytes of the nonce. */
 static const Bits can_store_bits = {0, 1};
 static const Bits says_new_bits = {1, 1};
 static const Bits room_bits = {2, 3};
@@ -175,7 +174,10 @@ static const Bits sync_bits = {8, 12};
 static const Bits link_bits = {20, 12};
 static const Bits answer_bits = {32, 32};
 
-/* In place of its rank delay, of its rank epoch, and of a login's target. */
+/*
+ * More bit fields of an acknowledgement, in the bytes of the rank delay, the rank epoch and the login
+ * target.
+ */
 static const Bits archived_count_bits = {0, 20};
 static const Bits archived_first_bits = {20, 44};
 static const Bits replay_state_bits = {0, 3};
@@ -187,13 +189,17 @@ static const Bits lacks_slot_wal_bits = {7, 1};
 #define REPLAY_RATE_UNIT			1024
 #define ANSWER_IS_PENDING			UINT32_MAX
 
+/* Returns the largest value that fits into the bit field. */
 static uint64_t
 largest_of(Bits bits)
 {
 	return (UINT64_C(1) << bits.count) - 1;
 }
 
-/* Returns the value at its place.  It never spills into other bits. */
+/*
+ * Returns the value shifted to the bit field's position.  A value that is too large becomes the largest
+ * that fits.
+ */
 static uint64_t
 put_bits(Bits bits, uint64_t value)
 {
@@ -206,12 +212,17 @@ get_bits(Bits bits, uint64_t number)
 	return number >> bits.first & largest_of(bits);
 }
 
-/* Version 1 has room only for the worst kind of fault, as an index here.  It has no digest of settings. */
+/*
+ * A misfit is a set of reasons why a node is not fit to be the primary.  Version 1 of the layout has
+ * room only for the worst reason, which is sent as an index into this array.  Version 1 has no digest
+ * of the settings.
+ */
 static const RaftMisfit misfit_kinds[] = {
 	RAFT_MISFIT_UNTOLD, RAFT_MISFIT_UNASSESSED, RAFT_MISFIT_NONE, RAFT_MISFIT_FILE, RAFT_MISFIT_CERTIFICATE,
 	RAFT_MISFIT_SESSIONS, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_COLLATION
 };
 
+/* Returns the index in misfit_kinds of the misfit's worst reason, shifted to the bit field's position. */
 static uint64_t
 put_misfit(Bits bits, uint16_t misfit)
 {
@@ -222,12 +233,14 @@ put_misfit(Bits bits, uint16_t misfit)
 	return put_bits(bits, index);
 }
 
+/* Returns true if messages of this type carry a RaftLeaderReport in place of a nonce. */
 static bool
 has_leader_report(RaftMessageType type)
 {
 	return type == RAFT_MESSAGE_HEARTBEAT || type == RAFT_MESSAGE_RESIGN || type == RAFT_MESSAGE_TIMEOUT_NOW;
 }
 
+/* Packs a leader's report into the nonce field of the datagram "d". */
 static void
 put_leader_report(uint8_t *d, RaftMessageType type, const RaftLeaderReport *report)
 {
@@ -247,6 +260,7 @@ put_leader_report(uint8_t *d, RaftMessageType type, const RaftLeaderReport *repo
 	put_number(d + OFFSET_NONCE, 8, number);
 }
 
+/* Unpacks a leader's report from the nonce field of the datagram "d".  *report must be all zeros before. */
 static void
 get_leader_report(const uint8_t *d, RaftMessageType type, RaftLeaderReport *report)
 {
@@ -271,6 +285,10 @@ get_leader_report(const uint8_t *d, RaftMessageType type, RaftLeaderReport *repo
 	report->refused_ms = get_bits(refusal_bits, number) - report->tells_refusal;
 }
 
+/*
+ * Packs a follower's report into the fields of the datagram "d" that an acknowledgement does not need
+ * otherwise.
+ */
 static void
 put_follower_report(uint8_t *d, const RaftFollowerReport *report)
 {
@@ -295,6 +313,7 @@ put_follower_report(uint8_t *d, const RaftFollowerReport *report)
 			   put_bits(lacks_slot_wal_bits, report->lacks_slot_wal));
 }
 
+/* Unpacks a follower's report from the acknowledgement "d".  *report must be all zeros before. */
 static void
 get_follower_report(const uint8_t *d, RaftFollowerReport *report)
 {
@@ -344,6 +363,7 @@ put_shared_bytes(uint8_t *d, const RaftMessage *message)
 		d[OFFSET_LOGIN_DETAIL] = message->of_leader.login_target;
 }
 
+/* Reads the bytes whose meaning depends on the type of the message.  message->type must be set already. */
 static void
 get_shared_bytes(const uint8_t *d, RaftMessage *message)
 {
@@ -369,9 +389,9 @@ has_login_check(RaftMessageType type)
 }
 
 /*
- * Is every field in the range that raft.h gives it?  Asked of what goes out
- * as well as of what comes in.  The meaning of a message is the core's to
- * judge; here is only what no message of any type may break.
+ * Returns true if every field of the message is in the range that raft.h gives it.  Both outgoing and
+ * incoming messages are checked.  The core judges what a message means; these are only the rules that
+ * hold for all types.
  */
 static bool
 check_ranges(const RaftMessage *message, int32_t node_count)
@@ -410,7 +430,9 @@ check_ranges(const RaftMessage *message, int32_t node_count)
 
 	if ((message->flags & RAFT_FLAG_HAS_TOKEN) != 0)
 	{
-		/* nobody leads in term 0 */
+		/*
+		 * The token names a leader and its term, and no node leads in term 0.
+		 */
 		if (!is_node(message->token_leader, node_count) ||
 			message->token_term == 0 ||
 			message->token_term >= RAFT_TERM_LIMIT)
@@ -447,6 +469,10 @@ wire_length(const uint8_t *datagram)
 	return datagram[OFFSET_VERSION] == WIRE_VERSION_STORED ? WIRE_MAX_SIZE : WIRE_DATAGRAM_SIZE;
 }
 
+/*
+ * Writes the fields that only version 2 of the layout has, such as the cluster ID and the membership's
+ * stamp.
+ */
 static void
 put_membership(uint8_t *d, const RaftMessage *message)
 {
@@ -474,6 +500,7 @@ put_membership(uint8_t *d, const RaftMessage *message)
 		put_number(d + OFFSET_MISFIT, 2, message->of_follower.misfit);
 }
 
+/* Reads the fields that only version 2 of the layout has.  message->type must be set already. */
 static void
 get_membership(const uint8_t *d, RaftMessage *message)
 {
@@ -501,6 +528,7 @@ get_membership(const uint8_t *d, RaftMessage *message)
 		message->of_follower.misfit = (uint16_t) get_number(d + OFFSET_MISFIT, 2);
 }
 
+/* Returns true if the stamp is valid for a stored membership, as every datagram of version 2 requires. */
 static bool
 is_stored_stamp(const RaftStamp *stamp)
 {
@@ -526,7 +554,7 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 		(is_stored && !is_stored_stamp(&message->stamp)))
 		return 0;
 
-	/* what is kept free */
+	/* Bytes that this type of message does not use must be zero. */
 	memset(d, 0, length);
 
 	memcpy(d + OFFSET_MAGIC, magic, sizeof(magic));
@@ -588,6 +616,11 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 	return wire_put_tag(config, d, length) ? length : 0;
 }
 
+/*
+ * Returns true if the datagram's fingerprint is that of this node's cluster.  In version 2 that is the
+ * fingerprint of the cluster's name.  In version 1 it is that of pg_leader.cluster, or the ID of the
+ * stored membership.
+ */
 static bool
 has_own_fingerprint(const WireConfig *config, const WireHeader *header)
 {
@@ -597,7 +630,10 @@ has_own_fingerprint(const WireConfig *config, const WireHeader *header)
 		(config->cluster_id != 0 && header->fingerprint == config->cluster_id);
 }
 
-/* Node IDs are below this.  Only this node's own setting tells how many there are. */
+/*
+ * Returns the number below which the node IDs in this datagram must be.  That is the number of nodes in
+ * pg_leader.cluster, unless the datagram belongs to a stored membership, which may use any ID.
+ */
 static int32_t
 id_limit(const WireConfig *config, const WireHeader *header)
 {
@@ -740,8 +776,9 @@ wire_put_tag(const WireConfig *config, uint8_t *datagram, size_t length)
 }
 
 /*
- * With no secret a tag is refused, not ignored: that a peer signs while this
- * node does not is a mistake in the configuration, and must show.
+ * Returns true if the datagram's tag is right.  A node without a secret refuses a signed datagram, and
+ * does not just ignore the tag: a peer that signs while this node does not is a mistake in the
+ * configuration, which must show.
  */
 bool
 wire_check_tag(const WireConfig *config, const uint8_t *datagram, size_t length)

@@ -1,16 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * wire.h
- *		Datagram layout: one RaftMessage as bytes, and back.
+ *		The layout of a datagram, and the conversion between a RaftMessage and its bytes.
  *
- * Pure: no PostgreSQL, no I/O, no allocation, no clock, no state.  The tag
- * that authenticates a datagram is computed by callbacks of the caller.  In
- * the extension the sender encodes and the receiver decodes; no locks.
+ * These functions are pure: they use no PostgreSQL, I/O, allocation, clock or state, and take no locks.
+ * The caller's callbacks compute the tag that authenticates a datagram.  In the extension, the sender
+ * encodes and the receiver decodes.
  *
- * Each version has one fixed size.  A node writes version 2 if its membership is
- * stored, and else version 1, which older libraries read.  Numbers are unsigned and little-endian,
- * those marked "signed" are two's complement.  Eight-byte fields lie at
- * multiples of eight; structs are never copied as they are.
+ * Each version has one fixed size.  A node writes version 2 if its membership is stored, and otherwise
+ * version 1, which older libraries read.  Numbers are unsigned and little-endian; those marked "signed"
+ * are two's complement.  Eight-byte fields lie at multiples of eight.  Structs are never copied as they
+ * are.
  *
  *	OFFSET	SIZE	MEANING
  *	0		4		magic, the characters "PGLD"
@@ -88,8 +88,8 @@
  *	256		32		tag over the bytes 0 ... 255; all zero: not signed
  *	288				end
  *
- * Bytes that name a type are kept free in all other types, and by versions that
- * do not know them.
+ * Bytes that the table assigns to certain types of message are zero in all other types, and in the
+ * datagrams of releases that do not know them.
  *
  * In place of a nonce, HEARTBEAT, RESIGN and TIMEOUT_NOW have a RaftLeaderReport:
  *
@@ -117,8 +117,8 @@
  *
  * A number that is too large for its bits is sent as the largest one that fits.
  *
- * Magic and version keep their place in every version, so that a version
- * that is not spoken here is told apart from noise.
+ * Magic and version keep their place in every version, so that a datagram of an unsupported version can
+ * be told from noise.
  *
  * The receiver checks in this order, and drops a datagram at the first check
  * that fails: length, magic, version, fingerprint, addressee, sender
@@ -141,29 +141,29 @@
 #define WIRE_VERSION			1
 #define WIRE_VERSION_STORED		2
 
-/* Bytes of a datagram of version 1, and of version 2. */
+/* The size of a datagram of version 1, and of version 2. */
 #define WIRE_DATAGRAM_SIZE		224
 #define WIRE_MAX_SIZE			288
 
-/* Bytes of the tag, at the datagram's end: those of an HMAC-SHA256. */
+/* The size of the tag at the end of a datagram, which is an HMAC-SHA256. */
 #define WIRE_TAG_SIZE			32
 
-/* Bytes that the tag covers in version 1. */
+/* The number of bytes that the tag covers in version 1. */
 #define WIRE_SIGNED_SIZE		(WIRE_DATAGRAM_SIZE - WIRE_TAG_SIZE)
 
-/* Greatest priority of a node. */
+/* The greatest priority that a node can have. */
 #define WIRE_MAX_PRIORITY		1000
 
 /*
- * What became of a datagram: WIRE_OK, or why it was dropped.  Values index
- * the receiver's counters.
+ * The result of checking a datagram: WIRE_OK, or the reason why it was dropped.  The values index the
+ * receiver's counters.
  */
 typedef enum WireDrop
 {
 	WIRE_OK = 0,
 	WIRE_DROP_LENGTH,			/* not the size of its version */
-	WIRE_DROP_MAGIC,			/* not a datagram of ours */
-	WIRE_DROP_VERSION,			/* a layout that is not spoken here */
+	WIRE_DROP_MAGIC,			/* not a datagram of pg_leader */
+	WIRE_DROP_VERSION,			/* an unsupported version of the layout */
 	WIRE_DROP_FINGERPRINT,		/* of another cluster */
 	WIRE_DROP_ADDRESSEE,		/* meant for another node */
 	WIRE_DROP_SENDER,			/* claims to come from this node, or from one
@@ -178,52 +178,51 @@ typedef enum WireDrop
 	WIRE_DROP_QUEUE_FULL		/* no room in the queue to the ticker */
 } WireDrop;
 
-/* Number of values of WireDrop, WIRE_OK among them. */
+/* The number of values of WireDrop, including WIRE_OK. */
 #define WIRE_DROP_REASONS		(WIRE_DROP_QUEUE_FULL + 1)
 
-/*
- * Compute the tag over "length" bytes of data.  False: could not, and what
- * "tag" holds does not matter.
- */
+/* Computes the tag over "length" bytes of data.  Returns false on failure, and "tag" is undefined then. */
 typedef bool (*WireTagFunction) (void *context, const uint8_t *data,
 								 size_t length, uint8_t *tag);
 
 /*
- * Is this the tag of that data?  The comparison must take the same time
- * wherever the tags differ, lest the right tag can be found out byte by byte.
+ * Returns true if "tag" is the right tag for the data.  The comparison must take the same time wherever
+ * the tags differ, or an attacker could find the right tag byte by byte.
  */
 typedef bool (*WireVerifyFunction) (void *context, const uint8_t *data,
 									size_t length, const uint8_t *tag);
 
 /*
- * What a node is, and how it signs.  With a secret both callbacks
- * are set, without one both are NULL.  If only one is set, the other
- * direction fails: nothing is encoded unsigned, or taken unverified, by
- * oversight.
+ * The identity of the node that encodes or decodes, and its callbacks for tags.  With a secret both
+ * callbacks are set, and without one both are NULL.  If only one is set, the other direction fails, so
+ * that no oversight lets a datagram be sent unsigned or accepted unverified.
  */
 typedef struct WireConfig
 {
-	uint64_t	fingerprint;	/* of the setting, wire_fingerprint() */
+	uint64_t	fingerprint;	/* wire_fingerprint() of pg_leader.cluster */
 	int32_t		node_id;		/* this node */
-	int32_t		node_count;		/* of the setting, 0 ... RAFT_MAX_NODES */
+	int32_t		node_count;		/* nodes in pg_leader.cluster, 0 ...
+								 * RAFT_MAX_NODES */
 	WireTagFunction tag;		/* signs what is sent */
 	WireVerifyFunction verify;	/* verifies what was received */
-	void	   *tag_context;	/* handed to both */
+	void	   *tag_context;	/* passed to both callbacks */
 	uint64_t	name_fingerprint;	/* wire_fingerprint() with no nodes */
-	uint64_t	cluster_id;		/* of the stored membership; 0: none.  Version
-								 * 1 is read with this fingerprint, too */
-	uint16_t	piece_token;	/* for the pieces that it sends (offers.h) */
+	uint64_t	cluster_id;		/* of the stored membership, or 0; also
+								 * accepted as the fingerprint in version 1 */
+	uint16_t	piece_token;	/* the token in the pieces that this node
+								 * sends (offers.h) */
 } WireConfig;
 
 /*
- * What a datagram claims of itself, not authenticated.  Also filled in when
- * the datagram is dropped, as far as it could be read, so that drops can be
- * counted for a peer; what was not read is 0 or RAFT_NO_NODE.
+ * What a datagram's header claims, before it is authenticated.  The header is filled in even if the
+ * datagram is dropped, as far as it could be read, so that drops can be counted for a peer.  Fields
+ * that were not read are 0 or RAFT_NO_NODE.
  */
 typedef struct WireHeader
 {
-	uint8_t		version;		/* read if the magic is right; the rest, only
-								 * if the version is, too */
+	uint8_t		version;		/* read if the magic is right; the other
+								 * fields are read only if the version is
+								 * supported */
 	int32_t		from;			/* claimed sender, safe as an index: another
 								 * node of this cluster, or RAFT_NO_NODE */
 	int32_t		to;				/* addressee, 0 ... 65535 */
@@ -232,50 +231,55 @@ typedef struct WireHeader
 } WireHeader;
 
 /*
- * Fingerprint of a cluster: FNV-1a, 64 bits, over the number of nodes as four
- * little-endian bytes and the name's bytes (without its final zero).  It
- * tells mistakes in the configuration apart; it is no secret and no proof.
+ * Returns the fingerprint of a cluster: the 64-bit FNV-1a hash of the number of nodes, as four
+ * little-endian bytes, and of the name without its terminating zero.  The fingerprint reveals mistakes
+ * in the configuration.  It is no secret, and proves nothing.
  */
 extern uint64_t wire_fingerprint(int32_t node_count, const char *cluster_name);
 
 /*
- * Write one datagram, of up to WIRE_MAX_SIZE bytes, and return its length.  The
- * message must be from config->node_id.  0: sequence is 0, a field is out of
- * the range that a receiver would check, or the tag could not be computed; the
- * datagram must not be sent then.
+ * Encodes the message as a datagram of up to WIRE_MAX_SIZE bytes, and returns its length.  The message
+ * must be from config->node_id.  Returns 0 if the sequence number is 0, a field is out of the range
+ * that a receiver would check, or the tag could not be computed; the datagram must not be sent then.
  */
 extern size_t wire_encode(const WireConfig *config, const RaftMessage *message,
 						  uint64_t sequence, uint8_t *datagram);
 
-/* The length of a datagram that wire_encode() has written.  Async-signal-safe. */
+/* Returns the length of a datagram that wire_encode() has written.  Async-signal-safe. */
 extern size_t wire_length(const uint8_t *datagram);
 
 /*
- * First half of decoding: all checks that come before the source address.
- * "length" is the length of what was received; a caller whose buffer is not
- * longer than WIRE_MAX_SIZE must find out otherwise whether more came.
+ * Decodes a datagram's header, and makes the checks that come before that of the source address.
+ * Returns WIRE_OK, or the reason to drop the datagram.  "length" is the number of bytes received.  A
+ * caller whose buffer is not longer than WIRE_MAX_SIZE must find out by other means whether the
+ * datagram was truncated.
  */
 extern WireDrop wire_decode_header(const WireConfig *config,
 								   const uint8_t *data, size_t length,
 								   WireHeader *header);
 
 /*
- * Second half, to be called only if wire_decode_header() said WIRE_OK of the
- * same datagram and config: tag, then ranges.  Unless the result is WIRE_OK,
- * the message is left as it was.  The caller compares its cluster ID.
+ * Verifies a datagram's tag and the ranges of its fields, and decodes it into *message.  To be called
+ * only if wire_decode_header() has returned WIRE_OK for the same datagram and config.  Unless the
+ * result is WIRE_OK, *message is unchanged.  The caller has to check the message's cluster ID.
  */
 extern WireDrop wire_decode_body(const WireConfig *config,
 								 const uint8_t *datagram,
 								 const WireHeader *header,
 								 RaftMessage *message);
 
-/* Fill in, and verify, the tag at the end of any datagram of that length. */
+/*
+ * Writes the tag into the last bytes of a datagram of that length.  Returns false if the datagram could
+ * not be signed.
+ */
 extern bool wire_put_tag(const WireConfig *config, uint8_t *datagram, size_t length);
+
+/* Returns true if the last bytes of the datagram are its tag, or are zero while this node has no secret. */
 extern bool wire_check_tag(const WireConfig *config, const uint8_t *datagram, size_t length);
 
 /*
- * Words for logs and views: "length", "queue full", ...; constant.  "none"
- * for WIRE_OK, NULL for what is no WireDrop.
+ * Returns the name of a reason for a drop, for logs and views, as a constant string such as "length" or
+ * "queue full".  Returns "none" for WIRE_OK, and NULL for an invalid value.
  */
 extern const char *wire_drop_name(WireDrop drop);
 

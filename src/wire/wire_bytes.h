@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * wire_bytes.h
- *		Numbers and hashes in datagrams; for wire.c and pieces.c only.
+ *		Reads and writes the numbers in datagrams, and computes hashes; private to src/wire.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,10 +11,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* FNV-1a, 64 bits. */
+/* The constants of the 64-bit FNV-1a hash. */
 #define HASH_BASIS		UINT64_C(0xcbf29ce484222325)
 #define HASH_PRIME		UINT64_C(0x00000100000001b3)
 
+/* Returns the FNV-1a hash that results from appending these bytes.  A new hash begins with HASH_BASIS. */
 static inline uint64_t
 add_to_hash(uint64_t hash, const uint8_t *data, size_t length)
 {
@@ -23,6 +24,7 @@ add_to_hash(uint64_t hash, const uint8_t *data, size_t length)
 	return hash;
 }
 
+/* Writes the lowest "size" bytes of the value in little-endian order. */
 static inline void
 put_number(uint8_t *field, int size, uint64_t value)
 {
@@ -30,6 +32,7 @@ put_number(uint8_t *field, int size, uint64_t value)
 		field[i] = (uint8_t) (value >> (8 * i));
 }
 
+/* Reads an unsigned little-endian number of "size" bytes. */
 static inline uint64_t
 get_number(const uint8_t *field, int size)
 {
