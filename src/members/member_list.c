@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * member_list.c
- *		A membership with the addresses of its nodes, and its layout as bytes.
+ *		A membership with the addresses of its nodes, and its encoding as bytes.
  *
  *-------------------------------------------------------------------------
  */
@@ -15,7 +15,7 @@
 #define MAGIC_SIZE		8
 #define CRC_SIZE		4
 
-/* FNV-1a, 64 bits. */
+/* The constants of the 64-bit FNV-1a hash. */
 #define DIGEST_BASIS	UINT64CONST(0xcbf29ce484222325)
 #define DIGEST_PRIME	UINT64CONST(0x100000001b3)
 
@@ -42,6 +42,7 @@ member_list_from_setting(MemberList *list, const PeerList *peers, uint64 fingerp
 	}
 }
 
+/* Writes a little-endian number of "size" bytes at *at, and advances *at. */
 static void
 put(uint8 **at, uint64 value, int size)
 {
@@ -49,6 +50,7 @@ put(uint8 **at, uint64 value, int size)
 		*(*at)++ = (uint8) (value >> (8 * i));
 }
 
+/* Reads a little-endian number of "size" bytes at *at, and advances *at. */
 static uint64
 get(const uint8 **at, int size)
 {
@@ -92,7 +94,10 @@ member_list_encode(const MemberList *list, uint8 *bytes)
 	return at - bytes;
 }
 
-/* Hosts go into connection strings, commands and messages. */
+/*
+ * Returns true if a host may contain this character.  The set is small because hosts go into connection
+ * strings, shell commands and messages.
+ */
 static bool
 is_host_character(uint8 c)
 {
@@ -100,6 +105,10 @@ is_host_character(uint8 c)
 		(c != '\0' && strchr("._-:%", c) != NULL);
 }
 
+/*
+ * Decodes one node's entry at *at, and advances *at.  Returns false if the entry goes beyond "end", or
+ * its address is invalid.  *address must be all zeros before.
+ */
 static bool
 decode_member(const uint8 **at, const uint8 *end, RaftMember *member, PeerName *address)
 {

@@ -1,10 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * member_list.h
- *		A membership with the addresses of its nodes, and its layout as bytes.
+ *		A membership with the addresses of its nodes, and its encoding as bytes.
  *
- * The core knows an address only by its digest.  The same bytes are kept in the state
- * directory and sent to other nodes.  Pure functions: no I/O, no allocation, no ereport.
+ * The election core knows an address only by its digest, so the addresses are kept beside the
+ * membership.  The same encoding is stored in the state directory and sent to other nodes.  These
+ * functions are pure: they do no I/O, allocate nothing, and raise no errors.
  *
  * Numbers are unsigned and little-endian.
  *
@@ -41,19 +42,31 @@
 typedef struct MemberList
 {
 	RaftMembership membership;
-	PeerName	addresses[RAFT_MAX_NODES];	/* by node ID; all zero: none */
+	PeerName	addresses[RAFT_MAX_NODES];	/* by node ID; all zeros if unused */
 } MemberList;
 
-/* For RaftMember.address; never 0.  The case of a host name does not matter. */
+/*
+ * Returns the digest of a host and port for RaftMember.address, which is never 0.  The case of the host
+ * does not matter.
+ */
 extern uint64 member_list_digest(const PeerName *address);
 
-/* What pg_leader.cluster stands for; it may be empty. */
+/*
+ * Fills in the list with the membership that pg_leader.cluster describes.  "peers" is the parsed
+ * setting, and may be empty.
+ */
 extern void member_list_from_setting(MemberList *list, const PeerList *peers, uint64 fingerprint);
 
-/* Lay out a stored list in up to MEMBER_LIST_MAX_SIZE bytes; returns how many. */
+/*
+ * Encodes a stored membership's list in up to MEMBER_LIST_MAX_SIZE bytes, and returns the number of
+ * bytes.
+ */
 extern size_t member_list_encode(const MemberList *list, uint8 *bytes);
 
-/* False, and *list is undefined, unless the bytes are exactly one valid list. */
+/*
+ * Decodes a list.  Returns false, and leaves *list undefined, unless the bytes are exactly one valid
+ * list.
+ */
 extern bool member_list_decode(const uint8 *bytes, size_t length, MemberList *list);
 
 #endif							/* PG_LEADER_MEMBER_LIST_H */

@@ -1,13 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * peers.c
- *		Lists of peers: parse, resolve, compare.
+ *		Parses lists of peers, and resolves and compares their addresses.
  *
- * Used by the postmaster (parsing), the launcher (resolving), the receiver
- * (comparing) and by backends (formatting).  No locks, no state.
+ * The postmaster parses, the resolver's child process resolves, the receiver compares, and backends
+ * format.  These functions take no locks and keep no state.
  *
- * What passes the parser consists of characters that are safe in a log, in a
- * view and in a shell: letters, digits and '.', '-', '_', ':', '%'.
+ * A host that passes the parser has only characters that are safe in a log, in a view and in a shell:
+ * letters, digits, '.', '-', '_', ':' and '%'.
  *
  *-------------------------------------------------------------------------
  */
@@ -25,7 +25,7 @@ typedef struct Item
 {
 	const char *start;
 	int			length;
-	int			number;			/* from 1 */
+	int			number;			/* its position in the list, from 1 */
 } Item;
 
 static bool
@@ -34,7 +34,10 @@ is_blank(char c)
 	return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-/* isalnum() depends on the locale, the wire and the shell do not. */
+/*
+ * Returns true for an ASCII letter or digit.  isalnum() depends on the locale, but what is safe in a
+ * datagram or a shell does not.
+ */
 static bool
 is_alphanumeric(char c)
 {
@@ -43,8 +46,8 @@ is_alphanumeric(char c)
 }
 
 /*
- * Is this an address literal, not a host name?  Fills in the address, without
- * port and without the scope that an IPv6 literal may name after a '%'.
+ * Returns true if the host is an address literal, and not a name.  In that case fills in *address,
+ * without a port, and without the scope that an IPv6 literal may have after a '%'.
  */
 static bool
 parse_literal(const char *host, PeerAddress *address)
@@ -76,8 +79,8 @@ parse_literal(const char *host, PeerAddress *address)
 }
 
 /*
- * The rule that a host, as written without brackets, breaks: a phrase to
- * follow "in which"; NULL if it breaks none.
+ * Checks the syntax of a host.  Returns NULL if it is valid, or else the rule that it breaks, as a
+ * phrase to follow "in which".  The host comes without its brackets; "bracketed" says that it had them.
  */
 static const char *
 find_host_fault(const char *host, bool bracketed)
@@ -116,8 +119,9 @@ find_host_fault(const char *host, bool bracketed)
 	}
 
 	/*
-	 * No top-level domain is a number, so this can only be a mistyped
-	 * address.  The resolver would take "10.1" for 10.0.0.1.
+	 * A host of only digits and dots that is no complete IPv4 address is a
+	 * mistyped address, since no top-level domain is a number.  It must be
+	 * refused here, because the resolver would take "10.1" for 10.0.0.1.
 	 */
 	if (only_digits && !parse_literal(host, &literal))
 		return "the host is neither a name nor a complete IPv4 address";
@@ -126,7 +130,7 @@ find_host_fault(const char *host, bool bracketed)
 	return NULL;
 }
 
-/* Parse a port; the rule that it breaks, or NULL. */
+/* Parses a port number into *port.  Returns NULL on success, or else a phrase that says what is wrong. */
 static const char *
 parse_port(const char *text, int length, uint16 *port)
 {
@@ -149,8 +153,8 @@ parse_port(const char *text, int length, uint16 *port)
 }
 
 /*
- * Parse "host:port" or "[v6]:port", which is not empty; the rule that it
- * breaks, or NULL.
+ * Parses a non-empty item of the form "host:port" or "[v6]:port" into *name.  Returns NULL on success,
+ * or else a phrase that says what is wrong.
  */
 static const char *
 parse_item(const Item *item, PeerName *name)
@@ -195,7 +199,10 @@ parse_item(const Item *item, PeerName *name)
 	return parse_port(port, end - port, &name->port);
 }
 
-/* Do two peers have the same host, as far as one can tell without resolving? */
+/*
+ * Returns true if two peers have the same host, as far as that can be told without resolving their
+ * names.
+ */
 static bool
 is_same_name(const PeerName *left, const PeerName *right)
 {
@@ -205,7 +212,10 @@ is_same_name(const PeerName *left, const PeerName *right)
 	if (pg_strcasecmp(left->host, right->host) == 0)
 		return true;
 
-	/* With scopes, the same address may be on two links. */
+	/*
+	 * Compare literals by value, but not if one has a scope, because the same
+	 * address may exist on two links.
+	 */
 	return strchr(left->host, '%') == NULL &&
 		strchr(right->host, '%') == NULL &&
 		parse_literal(left->host, &left_literal) &&
@@ -364,8 +374,8 @@ peers_parse_host(const char *value, char *host, char **detail)
 }
 
 /*
- * The wildcard address: IPv6's takes IPv4 too (udp_open), so prefer it where
- * the system has IPv6.
+ * Stores the wildcard address of that family, with the port, in *address.  With AF_UNSPEC, IPv6 is
+ * chosen if the system has it, because udp_open() lets its wildcard accept IPv4 too.
  */
 static void
 set_any_address(int family, uint16 port, PeerAddress *address)
@@ -401,8 +411,9 @@ set_any_address(int family, uint16 port, PeerAddress *address)
 }
 
 /*
- * The address as 16 bytes, IPv4 as v4-mapped IPv6, so that both kinds can be
- * compared.  *scope is 0 for none.
+ * Converts an address to 16 bytes, with IPv4 as v4-mapped IPv6, so that addresses of both families can
+ * be compared.  Sets *scope to the IPv6 scope, or to 0 if there is none.  Returns false if the address
+ * is not set.
  */
 static bool
 map_address(const PeerAddress *address, struct in6_addr *mapped, uint32 *scope)
@@ -433,7 +444,7 @@ map_address(const PeerAddress *address, struct in6_addr *mapped, uint32 *scope)
 	return false;
 }
 
-/* Turn a v4-mapped IPv6 address into the IPv4 address that it is. */
+/* Converts a v4-mapped IPv6 address to its IPv4 form, in place.  Other addresses are left alone. */
 static void
 unmap_address(PeerAddress *address)
 {
@@ -453,7 +464,7 @@ unmap_address(PeerAddress *address)
 	address->length = sizeof(*v4);
 }
 
-/* The address, with the port of its list. */
+/* Copies the address and port of one result of getaddrinfo() into *address. */
 static void
 take_address(const struct addrinfo *item, PeerAddress *address)
 {
@@ -463,9 +474,9 @@ take_address(const struct addrinfo *item, PeerAddress *address)
 }
 
 /*
- * Of several addresses: the one that *address has, if it is among them; else
- * the first that others can reach, too.  /etc/hosts may give a name an address
- * on loopback beside a real one.
+ * Chooses one of the results of getaddrinfo(), and stores it in *address.  That is the address that
+ * *address holds already, if it is among them; or else the first that is not on loopback; or else the
+ * first. /etc/hosts may give a name a loopback address beside a real one.
  */
 static void
 choose_address(const struct addrinfo *list, PeerAddress *address)
@@ -507,7 +518,10 @@ peers_resolve(const PeerName *name, int family, PeerAddress *address,
 	hints.ai_socktype = SOCK_DGRAM;
 	hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
 
-	/* A literal needs no resolver, which may be slow or away. */
+	/*
+	 * Try the host as a literal first, which avoids the resolver.  The
+	 * resolver may be slow or unreachable.
+	 */
 	status = getaddrinfo(name->host, service, &hints, &found);
 	if (status == EAI_NONAME)
 	{
@@ -525,7 +539,10 @@ peers_resolve(const PeerName *name, int family, PeerAddress *address,
 	choose_address(found, address);
 	freeaddrinfo(found);
 
-	/* A socket of IPv4 cannot send to the mapped form. */
+	/*
+	 * Convert a v4-mapped address, because an IPv4 socket cannot send to that
+	 * form.
+	 */
 	if (family != AF_INET6)
 		unmap_address(address);
 	return true;
@@ -545,7 +562,10 @@ peers_same_host(const PeerAddress *left, const PeerAddress *right)
 	if (memcmp(&left_mapped, &right_mapped, sizeof(left_mapped)) != 0)
 		return false;
 
-	/* Only link-local addresses have a scope; a side may not know it. */
+	/*
+	 * Only link-local addresses have a scope.  A scope of 0 is unknown, and
+	 * matches any.
+	 */
 	return left_scope == right_scope || left_scope == 0 || right_scope == 0;
 }
 

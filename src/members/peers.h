@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * peers.h
- *		Lists of peers ("host:port, host:port, ..."): parse, resolve, compare.
+ *		Parses lists of peers ("host:port, host:port, ..."), and resolves and compares their addresses.
  *
- * Pure helpers without state of their own.  Resolving may block for as long
- * as the system's resolver likes: only the launcher does it.
+ * These functions keep no state.  Resolving a name may block for as long as the system's resolver
+ * takes, so the workers leave that to a child process (net/resolver.h).
  *
  *-------------------------------------------------------------------------
  */
@@ -15,10 +15,10 @@
 
 #include "raft/raft.h"
 
-/* Longest host name or address literal, without the terminating null. */
+/* The length of the longest host name or address literal, without the terminating null. */
 #define PEER_HOST_MAX	253
 
-/* As PeerName.host, where to listen: every address of this host. */
+/* The value of PeerName.host that means to listen on every address of this host. */
 #define PEER_HOST_ANY	"*"
 
 typedef struct PeerName
@@ -41,61 +41,71 @@ typedef struct PeerAddress
 } PeerAddress;
 
 /*
- * Parse "host:port, [v6]:port, ...".  On failure returns false and stores in
- * *detail a sentence, palloc'd, that names the item and the rule.
+ * Parses "host:port, [v6]:port, ...".  On failure, returns false and stores in *detail a palloc'd
+ * sentence that names the item and the rule that it breaks.
  */
 extern bool peers_parse(const char *value, PeerList *list, char **detail);
 
-/* The same for a single "host:port". */
+/* Parses a single "host:port".  On failure, returns false and stores a palloc'd sentence in *detail. */
 extern bool peers_parse_one(const char *value, PeerName *name, char **detail);
 
-/* The same for where to listen: the host may also be PEER_HOST_ANY, or empty for that. */
+/*
+ * Parses an address to listen on, as peers_parse_one() does.  The host may also be PEER_HOST_ANY, or
+ * empty for the same.
+ */
 extern bool peers_parse_listener(const char *value, PeerName *name, char **detail);
 
 /*
- * Parse a host without a port: a name, an address literal (IPv6 with or
- * without brackets) or PEER_HOST_ANY.  host has PEER_HOST_MAX + 1 bytes.  On
- * failure returns false and stores in *detail a sentence, palloc'd, that
- * names the rule.
+ * Parses a host without a port: a name, an address literal (IPv6 with or without brackets), or
+ * PEER_HOST_ANY.  "host" must have room for PEER_HOST_MAX + 1 bytes.  On failure, returns false and
+ * stores in *detail a palloc'd sentence that names the rule.
  */
 extern bool peers_parse_host(const char *value, char *host, char **detail);
 
 /*
- * Resolve one peer.  Of several addresses it takes the one that *address has
- * before the call (length 0: none), else the first that is not on loopback,
- * else the first.  family AF_UNSPEC takes either kind; PEER_HOST_ANY is then IPv6's
- * wildcard if the system has IPv6, which
- * takes IPv4 as well.  Unless family is AF_INET6, a v4-mapped address becomes
- * the IPv4 address that it is.  On failure returns false and stores in *problem what
- * the resolver said (valid until the next call of strerror()).  May block,
- * but not if the host is an address literal.
+ * Resolves one peer's name into *address.  If the name has several addresses, chooses the one that
+ * *address holds before the call (length 0 for none), or else the first that is not on loopback, or
+ * else the first.
+ *
+ * With AF_UNSPEC, either family is accepted, and PEER_HOST_ANY becomes IPv6's wildcard if the system
+ * has IPv6, since that accepts IPv4 as well.  Unless the family is AF_INET6, a v4-mapped address is
+ * converted to IPv4.
+ *
+ * On failure, returns false and stores the resolver's error in *problem, which is valid until the next
+ * call of strerror().  May block, unless the host is an address literal.
  */
 extern bool peers_resolve(const PeerName *name, int family,
 						  PeerAddress *address, const char **problem);
 
-/* Same IP address?  Ports play no part; v4-mapped IPv6 equals its IPv4. */
+/*
+ * Returns true if both have the same IP address.  Ports are ignored, and a v4-mapped IPv6 address
+ * equals its IPv4 form.
+ */
 extern bool peers_same_host(const PeerAddress *left, const PeerAddress *right);
 
-/* Is it a loopback address, by which each host reaches only itself? */
+/* Returns true if the address is a loopback address, by which a host reaches only itself. */
 extern bool peers_on_loopback(const PeerAddress *address);
 
-/* Is the name an address literal of the loopback range, or "localhost"? */
+/* Returns true if the host is "localhost" or a literal loopback address.  The name is not resolved. */
 extern bool peers_is_loopback(const PeerName *name);
 
 /*
- * AF_INET or AF_INET6 if the name is an address literal (v4-mapped IPv6 is
- * AF_INET), AF_UNSPEC if it is a host name.
+ * Returns AF_INET or AF_INET6 if the host is an address literal, and AF_UNSPEC if it is a name.  A
+ * v4-mapped IPv6 literal counts as AF_INET.
  */
 extern int	peers_literal_family(const PeerName *name);
 
 extern uint16 peers_port(const PeerAddress *address);
 extern void peers_set_port(PeerAddress *address, uint16 port);
 
-/* "192.0.2.1:5433" or "[2001:db8::1]:5433"; returns buffer. */
+/*
+ * Writes the address into the buffer, as "192.0.2.1:5433" or "[2001:db8::1]:5433", and returns the
+ * buffer.
+ */
 extern const char *peers_format_address(const PeerAddress *address,
 										char *buffer, size_t size);
 
-/* As peers_parse_one() reads it; palloc'd. */
+/* Returns the name as a palloc'd "host:port", in the form that peers_parse_one() reads. */
 extern char *peers_format_name(const PeerName *name);
 
 #endif							/* PG_LEADER_PEERS_H */

@@ -1,23 +1,22 @@
 /*-------------------------------------------------------------------------
  *
  * addresses.c
- *		Where the nodes are: what follows from their names and the ways to them.
+ *		Determines the nodes' addresses from their names and from the routes to them.
  *
- * Runs in the launcher only.  Waits for nothing but SharedState.lock: names are
- * resolved by host_names.c, and this file tells what is wrong.
+ * This code runs in the launcher only, and waits for nothing but SharedState.lock.  host_names.c
+ * resolves the names; this file chooses the addresses, and reports problems with them.
  *
- * Peers believe a datagram only if it comes from where their own list has the
- * sender.  So a node must know by which address the others know it, and its own
- * name does not always tell: Debian's installer, for one, gives it 127.0.1.1 in
- * /etc/hosts.  Then the address is that from which this host sends to its
- * peers, which the kernel knows.
+ * Peers believe a datagram only if it comes from the address that their own list has for the sender.
+ * So a node must know by which address the others know it, and its own name does not always tell:
+ * Debian's installer, for example, gives that name 127.0.1.1 in /etc/hosts.  In that case the node uses
+ * the address from which the kernel would send to the peers.
  *
- * Data flows one way: "found" is what operator and resolver say, settle() makes
- * "addresses" of it, and those are published.  What an operator has written as
- * a number is never replaced.
+ * Data flows one way: HostName.found is what the operator and the resolver say, settle() derives
+ * "addresses" from it, and those are published.  An address that the operator has written as a literal
+ * is never replaced.
  *
- * The names follow the membership.  With pg_leader.port, where the node listens
- * does not depend on them, so the pipeline runs even without an own address.
+ * The names follow the membership.  If pg_leader.port is set, the address to listen on does not depend
+ * on them, so the workers run even while this node has no address of its own.
  *
  *-------------------------------------------------------------------------
  */
@@ -37,59 +36,66 @@
 #include "shared/shared_state.h"
 #include "utils/memutils.h"
 
-/* Look at ways and own address again / while there is none. */
+/*
+ * The interval between checks of the routes and of this node's address; and the interval while it has
+ * no address.
+ */
 #define LOOK_INTERVAL_NS		(10 * CLOCK_NS_PER_S)
 #define LOST_INTERVAL_NS		(1 * CLOCK_NS_PER_S)
 
-static PeerAddress addresses[ADDRESS_KEYS]; /* length 0: not known */
-static char note[SHARED_NOTE_SIZE]; /* as published */
-static bool publish_due;		/* changed since last copied */
-
-/* Was the own address this host's when the workers began?  See sender.c. */
-static bool was_local;
-
-static MemoryContext turn_context;	/* reset after each turn */
-static uint64 look_at_ns;
-
-/* What the kernel says about the ways to the peers. */
-typedef struct Surroundings
-{
-	int			outside;		/* a peer on another host; RAFT_NO_NODE: none
-								 * is known */
-	PeerAddress source;			/* from which most of those are reached;
-								 * length 0: none is */
-} Surroundings;
+static PeerAddress addresses[ADDRESS_KEYS]; /* length 0 if not known */
+static char note[SHARED_NOTE_SIZE]; /* the published description of problems */
+static bool publish_due;		/* addresses or note have changed since they
+								 * were published */
 
 /*
- * From what was found to what is published
+ * True if this node's address was one of this host's when the workers started.  If not, the sender may
+ * have bound to another address (see sender.c).
  */
+static bool was_local;
+
+static MemoryContext turn_context;	/* reset after each call */
+static uint64 look_at_ns;
+
+/* What the kernel's routes say about the peers. */
+typedef struct Surroundings
+{
+	int			outside;		/* a peer on another host; RAFT_NO_NODE if
+								 * none is known */
+	PeerAddress source;			/* the source address for most such peers;
+								 * length 0 if none has a route */
+} Surroundings;
 
 /* ----------
  * What the log and the column "note" say about the addresses
  *
- * Trouble is logged when it begins, and rarely while it lasts.
+ * A problem is logged when it begins, and rarely while it lasts.
  * ----------
  */
 
-/* Say again what is wrong with the own address. */
+/* A problem with this node's address is logged again at this interval. */
 #define TROUBLE_INTERVAL_NS		(600 * CLOCK_NS_PER_S)
 
-/* What keeps this node's own address from being of use. */
+/* A problem that makes this node's own address unusable. */
 typedef struct Trouble
 {
-	uint64		since_ns;		/* 0: there is none */
-	uint64		told_ns;		/* when the log told of it last */
-	char		phrase[SHARED_NOTE_SIZE];	/* for the status */
+	uint64		since_ns;		/* when the problem began; 0 if there is none */
+	uint64		told_ns;		/* when it was last logged */
+	char		phrase[SHARED_NOTE_SIZE];	/* its text for the column "note" */
 } Trouble;
 
-static Trouble address_trouble; /* others cannot reach it, or it is not found */
-static Trouble socket_trouble;	/* no socket can be bound to it */
+static Trouble address_trouble; /* the own address is unreachable for others,
+								 * or unknown */
+static Trouble socket_trouble;	/* no socket can be bound to the address */
 
-/* Peers whose names lead to this host, and which were never heard. */
+/* By node ID: true for a peer whose name resolves to this host, and which was never heard. */
 static bool is_misled[RAFT_MAX_NODES];
-static uint64 begin_ns;			/* since when the names are as they are */
+static uint64 begin_ns;			/* when the nodes' names last changed */
 
-/* Returns whether the log is to tell of it now. */
+/*
+ * Records a problem with its text.  Returns true if it should be logged now: it is new, its text has
+ * changed, or it was last logged TROUBLE_INTERVAL_NS ago.
+ */
 static bool
 note_trouble(Trouble *trouble, const char *phrase, uint64 now_ns)
 {
@@ -105,7 +111,10 @@ note_trouble(Trouble *trouble, const char *phrase, uint64 now_ns)
 	return true;
 }
 
-/* The own address is on loopback, although that node is on another host. */
+/*
+ * Reports that this node's address is a loopback address, although the peer "outside" is on another
+ * host.
+ */
 static void
 address_notes_loopback(int outside, uint64 now_ns)
 {
@@ -128,7 +137,10 @@ address_notes_loopback(int outside, uint64 now_ns)
 			 errhint("In pg_leader.cluster, write the address by which other hosts reach this node.")));
 }
 
-/* The own name leads to loopback, and no route tells of a better address. */
+/*
+ * Reports that this node's name resolves to a loopback address, and that no route to a peer shows a
+ * better one.
+ */
 static void
 address_notes_no_way(uint64 now_ns)
 {
@@ -152,7 +164,10 @@ address_notes_no_way(uint64 now_ns)
 					 host)));
 }
 
-/* A route has told of one. */
+/*
+ * Logs that this node uses the source address of the route to its peers, because its name resolves to
+ * loopback.
+ */
 static void
 address_notes_learnt(const PeerAddress *own)
 {
@@ -178,7 +193,7 @@ address_notes_end_own_trouble(void)
 	memset(&address_trouble, 0, sizeof(address_trouble));
 }
 
-/* No socket can be bound to that address; the reason is in errno. */
+/* Reports that no socket can be bound to that address.  The caller leaves the reason in errno. */
 static void
 address_notes_socket(const PeerAddress *address, uint64 now_ns)
 {
@@ -213,6 +228,10 @@ address_notes_socket(const PeerAddress *address, uint64 now_ns)
 			 0));
 }
 
+/*
+ * Clears the problem that the address could not be bound, and logs its end.  Does nothing if there was
+ * no such problem.
+ */
 static void
 address_notes_end_socket_trouble(const PeerAddress *listen, uint64 now_ns)
 {
@@ -235,7 +254,10 @@ address_notes_has_socket_trouble(void)
 	return socket_trouble.since_ns != 0;
 }
 
-/* Which peers were never heard, and have a name that leads to this host? */
+/*
+ * Finds the peers that were never heard and whose names resolve to a loopback address, and warns once
+ * about each.  That usually means a wrong entry in /etc/hosts.
+ */
 static void
 address_notes_look_for_misled(uint64 now_ns)
 {
@@ -267,7 +289,7 @@ address_notes_look_for_misled(uint64 now_ns)
 	}
 }
 
-/* What was found out about the peers was for former names. */
+/* Forgets which peers' names resolve to this host.  To be called when the names have changed. */
 static void
 address_notes_forget_peers(uint64 now_ns)
 {
@@ -275,7 +297,10 @@ address_notes_forget_peers(uint64 now_ns)
 	begin_ns = now_ns;
 }
 
-/* What is wrong, in a few words; palloc'd.  "own" is the address that is in use. */
+/*
+ * Returns a palloc'd description of all problems with addresses, for the column "note"; it is empty if
+ * there are none.  "own" is the address that this node uses.
+ */
 static char *
 address_notes_describe(const PeerAddress *own)
 {
@@ -327,6 +352,10 @@ address_notes_describe(const PeerAddress *own)
  * ----------
  */
 
+/*
+ * Asks the kernel for the route to each peer.  Stores in *around one peer that is on another host, and
+ * the source address from which most such peers are reached.
+ */
 static void
 look_around(Surroundings *around)
 {
@@ -346,7 +375,10 @@ look_around(Surroundings *around)
 			peers_on_loopback(&host_names_get(id)->found))
 			continue;
 
-		/* To what is its own, a host sends from that same address. */
+		/*
+		 * Skip a peer on this host.  A host sends to one of its own addresses
+		 * from that same address.
+		 */
 		if (udp_find_source(&host_names_get(id)->found, &source) &&
 			peers_same_host(&source, &host_names_get(id)->found))
 			continue;
@@ -370,7 +402,10 @@ look_around(Surroundings *around)
 		around->source = sources[best];
 }
 
-/* Of which kind are the addresses that matter most?  AF_UNSPEC: nobody knows yet. */
+/*
+ * Returns the address family for all nodes: that of this node's address unless it is on loopback, or
+ * else that of a peer on another host.  Returns AF_UNSPEC if neither is known yet.
+ */
 static int
 choose_family(const Surroundings *around)
 {
@@ -384,8 +419,9 @@ choose_family(const Surroundings *around)
 }
 
 /*
- * Does the address that was learnt from the way to the peers still serve?  A
- * route may change while they go on to know this node as before.
+ * Returns true if this node should keep an address that it has used so far: the address still belongs
+ * to this host, and some peer is still heard.  A route may change while the peers go on knowing this
+ * node by the old address.
  */
 static bool
 is_still_good(const PeerAddress *address, uint64 now_ns)
@@ -404,7 +440,11 @@ is_still_good(const PeerAddress *address, uint64 now_ns)
 	return false;
 }
 
-/* By which address do the others know this node?  Length 0: not known yet. */
+/*
+ * Returns the address by which the other nodes know this one, with length 0 if that is not known yet.
+ * Normally this is what the node's name resolves to.  If the name resolves to loopback while peers are
+ * on other hosts, it is the source address of the route to them.
+ */
 static PeerAddress
 choose_own(const Surroundings *around, uint64 now_ns)
 {
@@ -425,7 +465,10 @@ choose_own(const Surroundings *around, uint64 now_ns)
 
 	if (around->outside == RAFT_NO_NODE)
 	{
-		/* All nodes are on this host, unless a name tells otherwise. */
+		/*
+		 * All known nodes are on this host.  But a name that is not resolved
+		 * yet may be on another host, so wait for it.
+		 */
 		if (host_names_get(guc_node_id)->is_name && host_names_any_unasked())
 			own.length = 0;
 		return own;
@@ -449,9 +492,9 @@ choose_own(const Surroundings *around, uint64 now_ns)
 }
 
 /*
- * Where is the node, or where does this one listen?  With nodes on other hosts,
- * a name that leads to loopback means this host, which others know by another
- * address; but "localhost" as the address to listen on means just that.
+ * Returns the address to use for a peer, or with LISTEN_KEY the address to listen on.  If there are
+ * nodes on other hosts, a name that resolves to loopback means this host, so this node's own address
+ * replaces the loopback address.  But "localhost" as the address to listen on is taken literally.
  */
 static PeerAddress
 choose_other(int key, const Surroundings *around, const PeerAddress *own)
@@ -471,7 +514,10 @@ choose_other(int key, const Surroundings *around, const PeerAddress *own)
 	return address;
 }
 
-/* Returns whether a socket that is bound to the former address is void. */
+/*
+ * Sets the address of a key, to be published later.  Returns true if the workers have to restart,
+ * because one of their sockets is bound to the previous address.
+ */
 static bool
 use_address(int key, const PeerAddress *address)
 {
@@ -483,7 +529,10 @@ use_address(int key, const PeerAddress *address)
 	addresses[key] = *address;
 	publish_due = true;
 
-	/* The sender follows by itself. */
+	/*
+	 * With pg_leader.port, only the sender binds to the own address, and it
+	 * opens a new socket by itself.
+	 */
 	if (key == guc_node_id && guc_port != 0)
 	{
 		was_local = address->length > 0 && udp_can_open(address, 0);
@@ -492,7 +541,10 @@ use_address(int key, const PeerAddress *address)
 	return former.length > 0 && (key == guc_node_id || key == LISTEN_KEY);
 }
 
-/* Returns whether this node's own address, or where it listens, has changed. */
+/*
+ * Chooses all addresses from the resolved names and the routes.  Returns true if the workers have to
+ * restart, because this node's own address or the address to listen on has changed.
+ */
 static bool
 settle(uint64 now_ns)
 {
@@ -529,6 +581,7 @@ settle(uint64 now_ns)
 	return has_moved;
 }
 
+/* Updates the description of problems, and marks it for publication if it has changed. */
 static void
 update_note(void)
 {
@@ -541,7 +594,7 @@ update_note(void)
 	}
 }
 
-/* Tell the other processes. */
+/* Copies the addresses and the description of problems to shared memory, if they have changed. */
 static void
 publish(void)
 {
@@ -557,10 +610,14 @@ publish(void)
 	pg_atomic_fetch_add_u64(&shared_state->addresses_changes, 1);
 	shared_state_unlock();
 
-	/* Messages may wait for an address. */
+	/* The sender may hold messages for a peer whose address was not known. */
 	worker_wake(WORKER_SENDER);
 }
 
+/*
+ * Takes the names from the membership.  If they have changed, forgets the problems of the old names,
+ * and schedules a check of the routes.
+ */
 static void
 follow_members(uint64 now_ns)
 {
@@ -574,9 +631,7 @@ follow_members(uint64 now_ns)
 	look_at_ns = now_ns;
 }
 
-/*
- * What the launcher calls
- */
+/* Functions for the launcher */
 
 void
 addresses_begin(void)
@@ -626,8 +681,9 @@ addresses_can_listen(uint64 now_ns)
 }
 
 /*
- * While the workers run: is what they have bound to still this host's?  Where
- * it is, and was not, the sender uses another one; returns whether it is so.
+ * Checks, while the workers run, that the addresses to which they are bound still belong to this host,
+ * and reports it if not.  Returns true if this node's address has newly become one of this host's.  The
+ * sender is bound to another address then, so the workers have to restart.
  */
 static bool
 watch_sockets(uint64 now_ns)

@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * addresses.h
- *		Where the nodes are: their names, resolved and published.
+ *		Determines the nodes' addresses from their names, and publishes them.
  *
- * The launcher alone uses this, and the others find in shared memory what it
- * has found out: an address for each node, and one to listen on.
+ * Only the launcher calls these functions.  The other processes find the results in shared memory: an
+ * address for each node, and one to listen on.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,41 +14,45 @@
 #include "port.h"
 
 /*
- * Start of the launcher: take the names from the membership.  ereport(ERROR)s if
- * an address literal is none of this system's.
+ * Takes the names from the membership when the launcher starts.  Raises an error if this system cannot
+ * convert an address literal.
  */
 extern void addresses_begin(void);
 
-/* Its end. */
+/* Stops the resolver when the launcher exits. */
 extern void addresses_end(void);
 
 /*
- * Follow the membership, resolve what is due, look at the ways to the peers now
- * and then, and publish what is new; waits for nothing.  Returns whether the address to listen
- * on has changed, or without pg_leader.port this node's own: then the workers
- * that run have to restart.
+ * Follows the membership, resolves the names that are due, periodically checks the routes to the peers,
+ * and publishes what has changed.  Never waits for the network.  "is_running" says that the workers are
+ * running.  Returns true if they have to restart, because the address to listen on has changed, this
+ * node's own address has changed while pg_leader.port is not set, or the own address has newly become
+ * one of this host's.
  */
 extern bool addresses_advance(uint64 now_ns, bool is_running);
 
 /*
- * After a reload: the operator may have mended names or network, so do at once
- * what else is done now and then.
+ * Makes the next addresses_advance() resolve all names and check the routes.  To be called after a
+ * reload, because the operator may have corrected names or the network.
  */
 extern void addresses_look_again(void);
 
-/* Is there what receiver and sender bind to? */
+/* Returns true if the addresses are known that the receiver and the sender need to start. */
 extern bool addresses_ready(void);
 
 /*
- * Can they, now?  If not, this says so in the log, once and then rarely.  Only
- * while none of them runs.
+ * Returns true if the address to listen on can be bound now.  If not, logs the reason, at once and then
+ * rarely.  To be called only while the receiver is not running, as its socket would be in the way.
  */
 extern bool addresses_can_listen(uint64 now_ns);
 
-/* When to call addresses_advance() again. */
+/* Returns the time at which addresses_advance() should be called again. */
 extern uint64 addresses_next_deadline(void);
 
-/* Or as soon as this is readable; PGINVALID_SOCKET: nothing is awaited. */
+/*
+ * Returns a socket that becomes readable when addresses_advance() has answers of the resolver to take,
+ * or PGINVALID_SOCKET if no answers are expected.
+ */
 extern pgsocket addresses_socket(void);
 
 #endif							/* PG_LEADER_ADDRESSES_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * host_names.c
- *		The nodes' hosts as the operator has written them, and what they resolve to.
+ *		Keeps the nodes' hosts as the operator has written them, and the addresses to which they resolve.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,26 +19,30 @@
 #include "shared/members.h"
 #include "shared/shared_state.h"
 
-/* Ask again for a name that could not be resolved. */
+/* A name that could not be resolved is tried again at this interval. */
 #define UNRESOLVED_INTERVAL_NS	(5 * CLOCK_NS_PER_S)
 
-/* Ask again for the name of a peer whose datagrams come from another address. */
+/* The name of a peer whose datagrams come from another address is resolved again at this interval. */
 #define MOVED_INTERVAL_NS		CLOCK_NS_PER_S
 
 static HostName hosts[ADDRESS_KEYS];
-static uint64 names_changes;	/* members_changes() that they are of */
-static bool is_stored;			/* they are not of pg_leader.cluster */
-static int	name_count;			/* how many need the resolver */
-static int	literal_family = AF_UNSPEC; /* of all that is no name */
-static int	wanted_family = AF_UNSPEC;	/* of all; AF_UNSPEC: not known yet */
+static uint64 names_changes;	/* members_changes() when the names were taken */
+static bool is_stored;			/* the names are from a stored membership */
+static int	name_count;			/* the number of hosts that need the resolver */
+static int	literal_family = AF_UNSPEC; /* the family of the address literals */
+static int	wanted_family = AF_UNSPEC;	/* the family for all addresses;
+										 * AF_UNSPEC if not known yet */
 
-static PeerAddress preferred;	/* length 0: the resolver was not asked */
-static bool is_preferred_due;	/* it has not answered yet */
+static PeerAddress preferred;	/* the preferred address of this node's name;
+								 * length 0 if none */
+static bool is_preferred_due;	/* the resolver has yet to answer with that
+								 * preference */
 
 static uint64 resolve_at_ns;
 static uint64 asked_ns;			/* when the resolver was last due */
 static bool is_asked_again;		/* all names are to be resolved once more */
-static LogLimit resolver_limit; /* messages that no resolver starts */
+static LogLimit resolver_limit; /* limits the message that the resolver could
+								 * not be started */
 
 const HostName *
 host_names_get(int key)
@@ -88,7 +92,10 @@ host_names_is_silent(int node_id, const PublishedState *published, uint64 now_ns
  * ----------
  */
 
-/* Give a key that name, or none if the host is empty; returns whether it is a new one. */
+/*
+ * Sets the host of a key, or clears it if the host is empty, and returns true if that is a change.  An
+ * address literal is converted at once; a name is left to the resolver.
+ */
 static bool
 set_name(int key, const PeerName *name)
 {
@@ -106,7 +113,11 @@ set_name(int key, const PeerName *name)
 		is_preferred_due = false;
 	}
 
-	/* The number of an interface changes when it is created again. */
+	/*
+	 * An IPv6 literal with a scope is resolved repeatedly like a name,
+	 * because the number of its interface changes when the interface is
+	 * created again.
+	 */
 	hosts[key].is_name = hosts[key].is_wanted && (resolver_needed(name) || strchr(name->host, '%') != NULL);
 	if (hosts[key].is_wanted && !hosts[key].is_name && strcmp(name->host, PEER_HOST_ANY) != 0 &&
 		!peers_resolve(name, AF_UNSPEC, &hosts[key].found, &problem))
@@ -114,7 +125,10 @@ set_name(int key, const PeerName *name)
 	return true;
 }
 
-/* Where to listen; an empty host: on the own address. */
+/*
+ * Returns the host and port to listen on, by pg_leader.listen_addresses and pg_leader.port.  An empty
+ * host means this node's own address.
+ */
 static PeerName
 choose_listen_name(void)
 {
@@ -139,7 +153,10 @@ host_names_follow_members(uint64 now_ns)
 	bool		is_changed = false;
 	bool		is_own_changed = false;
 
-	/* In this order: a change in between is noticed at the next call. */
+	/*
+	 * Read the counter before the list, so that a change in between is
+	 * noticed at the next call.
+	 */
 	names_changes = members_changes();
 	list = members_current();
 	is_stored = membership_is_stored(&list->membership);
@@ -163,15 +180,19 @@ host_names_follow_members(uint64 now_ns)
 		name_count += hosts[key].is_name;
 
 		/*
-		 * All have one kind (guc_definitions.c), but IPv6's wildcard takes
-		 * IPv4 too.
+		 * The first address literal gives the family, because all literals
+		 * have the same one (guc_definitions.c).  IPv6's wildcard does not
+		 * count, as it accepts IPv4 too.
 		 */
 		if (literal_family == AF_UNSPEC && !hosts[key].is_removed && strcmp(hosts[key].name.host, "::") != 0)
 			literal_family = peers_literal_family(&hosts[key].name);
 	}
 	resolve_at_ns = now_ns;
 
-	/* Answers that are on their way may be for former names. */
+	/*
+	 * A running resolver may be working on the previous names, so discard its
+	 * answers.
+	 */
 	resolver_stop();
 	return is_own_changed ? NAMES_OWN_CHANGED : NAMES_CHANGED;
 }
@@ -241,6 +262,10 @@ host_names_awaits_preferred(void)
  * ----------
  */
 
+/*
+ * Logs that a name could not be resolved, once until it resolves again.  For this node's own name, that
+ * is a warning.
+ */
 static void
 report_unresolved(const ResolverAnswer *answer)
 {
@@ -265,6 +290,10 @@ report_unresolved(const ResolverAnswer *answer)
 						hosts[key].name.host, key, answer->problem)));
 }
 
+/*
+ * Stores one answer of the resolver, and logs it if the name's address has changed or could not be
+ * resolved before.
+ */
 static void
 take_answer(const ResolverAnswer *answer, uint64 now_ns)
 {
@@ -301,7 +330,10 @@ take_answer(const ResolverAnswer *answer, uint64 now_ns)
 												sizeof(old_text))) : 0));
 	hosts[key].is_reported = false;
 
-	/* Once this is known, the others' turn comes at once. */
+	/*
+	 * The peers' names wait until this node's own is resolved, so resolve
+	 * them now.
+	 */
 	if (key == guc_node_id && old.length == 0)
 		resolve_at_ns = now_ns;
 }
@@ -321,8 +353,9 @@ host_names_take_answers(uint64 now_ns)
 }
 
 /*
- * Has a datagram in that peer's name come from another address since the last question, and nothing
- * from the known one?  Anybody can send such a datagram, so it is only a reason to ask.
+ * Returns true if, since the names were last due, a datagram with that peer's node ID has come from
+ * another address, and nothing from the known address after it.  Such a datagram is not authenticated,
+ * so it is only a reason to resolve the peer's name again.
  */
 static bool
 seems_moved(int key)
@@ -334,14 +367,21 @@ seems_moved(int key)
 		pg_atomic_read_u64(&counters->peer_drop_ns[key]) > asked_ns;
 }
 
-/* Is there a reason to ask for this name? */
+/*
+ * Returns true if the name of that key should be resolved in this round: it has no address, a reload
+ * has asked for it, this node cannot bind its address, or the peer is silent or seems to have moved.
+ * "published" may be NULL.
+ */
 static bool
 is_question(int key, bool cannot_bind, const PublishedState *published, uint64 now_ns)
 {
 	if (!hosts[key].is_name)
 		return false;
 
-	/* The own address comes first: its kind may decide on the others'. */
+	/*
+	 * This node's own name is resolved first, because its address family may
+	 * decide that of the others.
+	 */
 	if (host_names_own_is_unknown() && key != guc_node_id && !(key == LISTEN_KEY && guc_port != 0))
 		return false;
 	if (hosts[key].is_removed)
@@ -358,8 +398,9 @@ is_question(int key, bool cannot_bind, const PublishedState *published, uint64 n
 }
 
 /*
- * Of several addresses, which one?  The present one, if it serves: resolvers
- * change the order from answer to answer.
+ * Returns the address that the resolver should choose if the name has several, or one of length 0 for
+ * any.  The present address is kept as long as it works, because resolvers change the order from answer
+ * to answer.
  */
 static PeerAddress
 choose_preferred(int key, const PublishedState *published, uint64 now_ns)
@@ -375,7 +416,7 @@ choose_preferred(int key, const PublishedState *published, uint64 now_ns)
 	return hosts[key].found;
 }
 
-/* Ask for all names that are not known, and for those of silent peers. */
+/* Starts the resolver for all names that need it (see is_question()), and schedules the next round. */
 static void
 start_resolver(bool cannot_bind, uint64 now_ns)
 {

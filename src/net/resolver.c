@@ -3,8 +3,8 @@
  * resolver.c
  *		Resolves host names in a child process, so that no worker waits for DNS.
  *
- * The child is short-lived: it sends its answers, and ends with its parent at the latest.  It uses
- * nothing of the server's: no shared memory, no locks, no log.
+ * The child is short-lived: it sends its answers and exits, at the latest when its parent does.  It
+ * uses none of the server's shared memory, locks or log.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,7 +18,7 @@
 #include "port/clock.h"
 #include "process/child_process.h"
 
-/* What the child is to find out. */
+/* The names that the child process is to resolve. */
 typedef struct ResolverWork
 {
 	const ResolverQuestion *questions;
@@ -44,6 +44,10 @@ resolver_needed(const PeerName *name)
 	return false;
 }
 
+/*
+ * Resolves one name, and fills in the answer with its address or the resolver's error.  With AF_UNSPEC,
+ * IPv6 is tried only if the name has no IPv4 address.
+ */
 static void
 answer_question(const ResolverQuestion *question, int family,
 				ResolverAnswer *answer)
@@ -70,7 +74,10 @@ answer_question(const ResolverQuestion *question, int family,
 	}
 }
 
-/* The child's whole life. */
+/*
+ * The main function of the child process.  Resolves each name in turn, and sends each answer to the
+ * parent at once.
+ */
 static void
 answer_questions(int fd, const void *argument)
 {
@@ -111,7 +118,9 @@ resolver_next(ResolverAnswer *answer)
 {
 	JobNews		news = job.is_running ? job_receive(&job, answer, sizeof(*answer)) : JOB_IS_SILENT;
 
-	/* The child has written its last answer. */
+	/*
+	 * The child has exited, so no more answers will come.  Clean up after it.
+	 */
 	if (news == JOB_HAS_ENDED)
 		resolver_stop();
 	return news == JOB_HAS_REPORTED;

@@ -19,40 +19,44 @@
 
 typedef struct ResolverQuestion
 {
-	int			key;			/* comes back in the answer */
+	int			key;			/* the caller's number, which the answer
+								 * repeats */
 	PeerName	name;
-	PeerAddress preferred;		/* of several addresses, this one; length 0:
-								 * any */
+	PeerAddress preferred;		/* the address to choose if the name has
+								 * several; length 0 for any */
 } ResolverQuestion;
 
 typedef struct ResolverAnswer
 {
 	int			key;
-	PeerAddress address;		/* length 0: could not be resolved */
-	char		problem[RESOLVER_PROBLEM_SIZE]; /* why not */
+	PeerAddress address;		/* length 0 if the name was not resolved */
+	char		problem[RESOLVER_PROBLEM_SIZE]; /* the resolver's error */
 } ResolverAnswer;
 
-/* Does this need the system's resolver?  Address literals and "*" do not. */
+/* Returns true if the name needs the system's resolver.  Address literals and "*" do not. */
 extern bool resolver_needed(const PeerName *name);
 
 /*
- * Begin to answer the questions, in this order; family as in peers_resolve(),
- * but AF_UNSPEC prefers IPv4.  None may be in progress.  False, with errno, if
- * no child could be started.
+ * Starts a child process that resolves the names in this order.  "family" is as for peers_resolve(),
+ * except that AF_UNSPEC prefers IPv4.  No previous child may still be running.  Returns false and sets
+ * errno if the child could not be started.
  */
 extern bool resolver_start(const ResolverQuestion *questions, int count,
 						   int family);
 
-/* The descriptor that becomes readable; PGINVALID_SOCKET: none in progress. */
+/*
+ * Returns the descriptor that becomes readable when an answer arrives, or PGINVALID_SOCKET if no child
+ * is running.
+ */
 extern pgsocket resolver_socket(void);
 
 /*
- * Fetch the next answer; false: none has come yet, or (resolver_socket()
- * tells) that was all.
+ * Fetches the next answer without waiting.  Returns false if none has arrived yet, or if the child has
+ * finished, in which case resolver_socket() returns PGINVALID_SOCKET.
  */
 extern bool resolver_next(ResolverAnswer *answer);
 
-/* At exit: give up what is in progress, if anything. */
+/* Ends the child process, if one is running, and discards its remaining answers. */
 extern void resolver_stop(void);
 
 #endif							/* PG_LEADER_RESOLVER_H */

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * udp.c
- *		UDP sockets, and what the kernel knows of ways and addresses.
+ *		Opens UDP sockets, and asks the kernel about routes and source addresses.
  *
- * Used by launcher, receiver and sender.  No locks, no state.
+ * The launcher, the receiver and the sender use these functions, which take no locks and keep no state.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,18 +16,17 @@
 #include "net/udp.h"
 
 /*
- * Wanted size of the kernel's receive buffer: at 128 nodes, some seconds of
- * heartbeats for a process that was not scheduled.  Best effort: the system
- * caps it (net.core.rmem_max).
+ * The size that is requested for the kernel's receive buffer.  With 128 nodes, it holds some seconds of
+ * heartbeats while the receiver is not scheduled.  The system may grant less (net.core.rmem_max).
  */
 #define RECEIVE_BUFFER_BYTES	(1024 * 1024)
 
-/* linux/in6.h has it, and cannot be included beside netinet/in.h. */
+/* linux/in6.h defines this constant, but cannot be included together with netinet/in.h. */
 #ifndef IPV6_PREFER_SRC_PUBLIC
 #define IPV6_PREFER_SRC_PUBLIC	2
 #endif
 
-/* close(), but errno stays as it was. */
+/* Closes the socket without changing errno. */
 static void
 close_quietly(int sock)
 {
@@ -37,12 +36,16 @@ close_quietly(int sock)
 	errno = saved_errno;
 }
 
+/* Returns a new non-blocking UDP socket of that family, or -1 with errno set. */
 static int
 open_socket(int family)
 {
 	int			sock = socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
-	/* Let the wildcard address take IPv4 too, whatever the system's default. */
+	/*
+	 * Let IPv6's wildcard address accept IPv4 too, whatever the system's
+	 * default is.
+	 */
 	if (sock >= 0 && family == AF_INET6)
 	{
 		int			v6_only = 0;
@@ -53,7 +56,7 @@ open_socket(int family)
 	return sock;
 }
 
-/* A bound socket, or -1 with errno. */
+/* Returns a UDP socket that is bound to that address and port, or -1 with errno set. */
 static int
 open_bound(const PeerAddress *address, uint16 port)
 {
@@ -105,7 +108,10 @@ udp_can_open(const PeerAddress *address, uint16 port)
 	return true;
 }
 
-/* Connecting a UDP socket sends nothing: the kernel looks for the way. */
+/*
+ * Connects a UDP socket, and returns true on success.  That sends nothing, but makes the kernel look up
+ * the route.
+ */
 static bool
 connect_socket(int sock, const PeerAddress *to)
 {
@@ -124,7 +130,10 @@ udp_find_source(const PeerAddress *to, PeerAddress *source)
 	if (sock < 0)
 		return false;
 
-	/* Peers cannot know an address that changes for the sake of privacy. */
+	/*
+	 * Avoid IPv6's temporary privacy addresses, which change, so that peers
+	 * cannot know them.
+	 */
 	if (to->address.ss_family == AF_INET6)
 		(void) setsockopt(sock, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES,
 						  &preference, sizeof(preference));

@@ -1,10 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * udp.h
- *		UDP sockets, and what the kernel knows of ways and addresses.
+ *		Opens UDP sockets, and asks the kernel about routes and source addresses.
  *
- * Pure helpers without state of their own; none of them blocks, or sends
- * anything but what their callers send.
+ * These functions keep no state.  None of them blocks or sends a datagram.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,22 +13,22 @@
 #include "members/peers.h"
 
 /*
- * A non-blocking, close-on-exec UDP socket bound to the address; port 0
- * leaves the port to the system.  ereport(ERROR)s on failure.
+ * Returns a non-blocking, close-on-exec UDP socket that is bound to the address.  With port 0, the
+ * system chooses the port.  Raises an error on failure.
  */
 extern int	udp_open(const PeerAddress *address, uint16 port);
 
-/* Could it be opened now?  If not, errno says why. */
+/* Returns true if a UDP socket could be bound to that address and port now.  If not, errno says why. */
 extern bool udp_can_open(const PeerAddress *address, uint16 port);
 
 /*
- * The address from which this host sends to that one, unless a socket is bound
- * to another; without a port.  False, with errno, if there is no way.  To an
- * address of its own a host sends from that same address.
+ * Stores in *source the address, without a port, from which this host would send to "to" by an unbound
+ * socket.  Returns false and sets errno if there is no route.  If "to" is an address of this host, the
+ * source is that same address.
  */
 extern bool udp_find_source(const PeerAddress *to, PeerAddress *source);
 
-/* Has a socket that is bound to "from" a way to "to"?  If not, see errno. */
+/* Returns true if a socket that is bound to "from" has a route to "to".  If not, errno says why. */
 extern bool udp_has_way(const PeerAddress *from, const PeerAddress *to);
 
 #endif							/* PG_LEADER_UDP_H */
