@@ -1,12 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * auth.c
- *		The shared secrets, and the tag (HMAC-SHA256, RFC 2104) that the first of
- *		them puts on each datagram.
+ *		Loads the cluster's shared secrets, and signs and verifies with them (HMAC-SHA256, RFC 2104).
  *
- * The postmaster loads the secrets; receiver and sender, its children, use them.
- * No locks.  They are in this file's memory only: no function hands them out, and
- * no message quotes them.
+ * The postmaster loads the secrets, and its children inherit them.  No locks are taken.  The secrets
+ * stay in this file's variables: no function returns them, and no message quotes them.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,7 +21,7 @@
 typedef struct Secret
 {
 	size_t		length;			/* in bytes */
-	uint8_t		bytes[AUTH_SECRET_MAX_BYTES + 1];	/* a line ends with NUL */
+	uint8_t		bytes[AUTH_SECRET_MAX_BYTES + 1];	/* with room for a NUL */
 } Secret;
 
 typedef struct Secrets
@@ -34,15 +32,15 @@ typedef struct Secrets
 
 static Secrets secrets;
 
-/* For datagrams, by secret; each is made when it is first needed. */
+/* The signer of datagrams for each secret.  Each creates its context when it is first used. */
 static Signer signers[AUTH_SECRETS_MAX];
 
 /*
- * Refuse the file for what it is, not for what is in it.
+ * Checks the type, owner and permissions of the secret file, but not its contents.  Returns false after
+ * reporting a problem at "elevel".
  *
- * Owner and permissions are what PostgreSQL asks of its private keys
- * (check_ssl_key_file_permissions()): root may own the file and let a group
- * read it, of which the server's user is one.  Secrets that are mounted into a
+ * The rules are those that PostgreSQL has for its private keys (check_ssl_key_file_permissions()): root
+ * may own the file, and let a group of the server's user read it.  Secrets that are mounted into a
  * container look like that.
  */
 static bool
@@ -75,7 +73,7 @@ check_file(const char *path, const struct stat *file, int elevel)
 	return false;
 }
 
-/* Returns the number of bytes; -1: could not read them. */
+/* Reads until the buffer is full or the file ends.  Returns the number of bytes, or -1 with errno set. */
 static ssize_t
 read_all(int fd, uint8_t *buffer, size_t size)
 {
@@ -96,14 +94,17 @@ read_all(int fd, uint8_t *buffer, size_t size)
 	return length;
 }
 
-/* Returns as read_all() does; -1: reported at this level. */
+/*
+ * Opens and checks the secret file, and reads up to "size" bytes of it.  Returns the number of bytes,
+ * or -1 after reporting a problem at "elevel".
+ */
 static ssize_t
 read_file(const char *path, int elevel, uint8_t *buffer, size_t size)
 {
 	struct stat file;
 	ssize_t		length = -1;
 
-	/* Non-blocking: a FIFO must not stop the server in open(). */
+	/* O_NONBLOCK keeps open() from hanging if the path is a FIFO. */
 	int			fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | PG_BINARY);
 
 	if (fd < 0)
@@ -121,7 +122,10 @@ read_file(const char *path, int elevel, uint8_t *buffer, size_t size)
 		return -1;
 	}
 
-	/* The file that was opened is checked, not its name. */
+	/*
+	 * Check the open file, and not the path, which may lead to another file
+	 * by now.
+	 */
 	if (fstat(fd, &file) < 0)
 		ereport(elevel,
 				(errcode_for_file_access(),
@@ -138,7 +142,11 @@ read_file(const char *path, int elevel, uint8_t *buffer, size_t size)
 	return length;
 }
 
-/* Is each line a secret?  Empty ones do not count. */
+/*
+ * Takes each non-empty line of the text as one secret.  Returns true if there are several lines, each
+ * is a valid secret, and they do not look like one wrapped text.  Otherwise the contents of *found are
+ * of no use.
+ */
 static bool
 take_lines(const uint8_t *text, size_t length, Secrets *found)
 {
@@ -167,7 +175,10 @@ take_lines(const uint8_t *text, size_t length, Secrets *found)
 	return found->count > 1 && !secret_is_wrapped(lines, found->count);
 }
 
-/* False: reported at this level. */
+/*
+ * Takes the whole text as a single secret.  Returns false after reporting at "elevel" that it is too
+ * short or too long.
+ */
 static bool
 take_whole(const char *path, int elevel, const uint8_t *text, size_t length,
 		   Secrets *found)
@@ -196,7 +207,10 @@ take_whole(const char *path, int elevel, const uint8_t *text, size_t length,
 	return false;
 }
 
-/* False: reported at this level. */
+/*
+ * Reads the secret file into *found, as one secret for each line if possible, or else as a single
+ * secret.  Returns false after reporting a problem at "elevel".
+ */
 static bool
 read_secrets(const char *path, int elevel, Secrets *found)
 {
@@ -217,6 +231,7 @@ read_secrets(const char *path, int elevel, Secrets *found)
 	return is_taken;
 }
 
+/* Frees all signers, which hold the previous secrets as their keys. */
 static void
 forget_signers(void)
 {
@@ -225,9 +240,13 @@ forget_signers(void)
 }
 
 /*
- * Kubernetes gives a group access to all files of a volume whenever it mounts it with fsGroup.
- * The server would refuse such a secret and state, and libpq such a password file.  The files of a node
- * directory are pg_leader's own, so it takes that back; an operator's file is left alone.
+ * Removes group access from the node directory that holds the secret file, and from pg_leader's files
+ * in it.
+ *
+ * Kubernetes gives a group access to all files of a volume whenever it mounts the volume with fsGroup.
+ * The server would refuse such a secret and state directory, and libpq such a password file.  Only a
+ * node directory is changed, since its files are pg_leader's own; an operator's secret file elsewhere
+ * is left alone.
  */
 static void
 restore_privacy(const char *secret_file)
@@ -264,7 +283,11 @@ auth_load(const char *path)
 	forget_signers();
 }
 
-/* What has several lines, and is one secret, was made by mistake. */
+/*
+ * Decides whether a reload adopts the secrets that it has read, and reports the decision at "elevel".
+ * Returns false for a single secret that spans several lines: the operator has probably added a line
+ * that is not a valid secret.
+ */
 static bool
 is_adopted(const char *path, int elevel, const Secrets *found)
 {
@@ -315,7 +338,7 @@ auth_enabled(void)
 	return secrets.count > 0;
 }
 
-/* By the secret with that index; false if out of memory. */
+/* Computes the tag of the data with the secret that has this index.  Returns false if out of memory. */
 static bool
 sign_by(int index, const uint8_t *data, size_t length, uint8_t tag[WIRE_TAG_SIZE])
 {
@@ -324,7 +347,7 @@ sign_by(int index, const uint8_t *data, size_t length, uint8_t tag[WIRE_TAG_SIZE
 	return signer_sign(&signers[index], secret->bytes, secret->length, data, length, tag);
 }
 
-/* A WireTagFunction. */
+/* Signs a datagram with the first secret; this is a WireTagFunction. */
 static bool
 sign(void *context, const uint8_t *data, size_t length,
 	 uint8_t tag[WIRE_TAG_SIZE])
@@ -333,21 +356,22 @@ sign(void *context, const uint8_t *data, size_t length,
 }
 
 /*
- * Takes the same time wherever they differ, or one could guess a tag byte
- * by byte.  The server's timingsafe_bcmp() is missing before 15.18, 16.14 and
- * 17.10.
+ * Returns true if the two byte strings are equal.  The comparison takes the same time wherever they
+ * differ, or an attacker could guess a tag byte by byte.  The server's timingsafe_bcmp() is missing
+ * before 15.18, 16.14 and 17.10.
  */
 static bool
 is_same(const uint8_t *one, const uint8_t *other, size_t length)
 {
-	volatile uint8_t difference = 0;	/* volatile: never looked at early */
+	volatile uint8_t difference = 0;	/* volatile prevents an early exit
+										 * from the loop */
 
 	for (size_t i = 0; i < length; i++)
 		difference |= one[i] ^ other[i];
 	return difference == 0;
 }
 
-/* A WireVerifyFunction. */
+/* Returns true if any of the secrets gives this tag for the datagram; this is a WireVerifyFunction. */
 static bool
 verify(void *context, const uint8_t *data, size_t length, const uint8_t *tag)
 {
@@ -367,12 +391,17 @@ verify(void *context, const uint8_t *data, size_t length, const uint8_t *tag)
  * ----------
  */
 
-/* A datagram begins otherwise, so no tag of one is a proof of anything else. */
+/*
+ * Computes the proof of a statement with that secret, as hexadecimal text.  Returns false if out of
+ * memory.  No statement begins as a datagram does, so the tag of a captured datagram can never serve as
+ * a proof.
+ */
 static bool
 prove_by(const Secret *secret, const char *statement, char proof[AUTH_PROOF_LENGTH + 1])
 {
 	uint8_t		tag[WIRE_TAG_SIZE];
-	Signer		signer = {0};	/* the caller's resource owner may end soon */
+	Signer		signer = {0};	/* not kept, as the caller's resource owner
+								 * may end soon */
 	bool		is_signed;
 
 	is_signed = signer_sign(&signer, secret->bytes, secret->length,

@@ -1,17 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * auth.h
- *		The shared secrets, and the tag (HMAC-SHA256) that the first of them puts
- *		on each datagram.
+ *		Loads the cluster's shared secrets, and signs and verifies with them (HMAC-SHA256).
  *
  * The secrets are read by the postmaster when the server starts and inherited by
  * the workers, which read them again at their own start and at each reload.  They
  * are never in shared memory, in a setting, or in a log.
  *
- * A file holds one secret, or several, a line each.  Versions before 0.2 knew
- * files with one secret only, of any bytes.  So lines are several secrets only if
- * each of them could be one, is printable, and all do not look like one long text
- * that a program has wrapped.
+ * A file holds one secret, or several with one on each line.  Versions before 0.2 knew only files with
+ * one secret, which could consist of any bytes.  So the lines count as several secrets only if each of
+ * them is a valid, printable secret, and together they do not look like one long text that a program
+ * has wrapped.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,38 +21,41 @@
 #include "wire/wire.h"
 
 /*
- * Read the secrets.  ereport(FATAL)s, naming file and rule, if the file cannot be
- * read, belongs to another user than the server's or root, is accessible by
- * others than these, is no plain file, or holds something too short or too long.
- * Trailing newlines do not count.  Postmaster only.
+ * Loads the secrets from the file; trailing newlines are ignored.  Only the postmaster calls this.
+ * Raises a FATAL error that names the file and the rule if the file cannot be read, belongs neither to
+ * the server's user nor to root, is accessible by others, is not a regular file, or holds a secret that
+ * is too short or too long.
  */
 extern void auth_load(const char *path);
 
 /*
- * Read them again, if there were any.  What auth_load() refuses changes nothing
- * and is reported at this level, as are new secrets; so are lines of which not
- * each is a secret, as nobody who adds one means that.
+ * Reads the secrets again, unless none were loaded.  A file that auth_load() would refuse changes
+ * nothing.  Neither does a file with several lines of which one is not a valid secret, because that is
+ * a mistake in adding a secret.  Such problems, and a change of the secrets, are reported at "elevel".
  */
 extern void auth_reload(const char *path, int elevel);
 
-/* Has any secret been loaded? */
+/* Returns true if a secret has been loaded. */
 extern bool auth_enabled(void);
 
-/* Characters of a proof, a part of an HMAC-SHA256 in hexadecimal digits. */
+/* The length of a proof, which is the first part of an HMAC-SHA256 in hexadecimal digits. */
 #define AUTH_PROOF_LENGTH		32
 
 /*
- * That whoever says this knows a secret: the first one makes the proof, and any
- * accepts it.  Both need a resource owner.  False: out of memory; or no proof, or
- * that of another statement.  "proof" has to be its first "length" characters.
+ * Signs a statement with the first secret, to prove that its author knows the secret.  Returns false if
+ * out of memory.  Needs a resource owner.
  */
 extern bool auth_prove(const char *statement, char proof[AUTH_PROOF_LENGTH + 1]);
+
+/*
+ * Returns true if "proof" is exactly the first "length" characters of the statement's proof by any of
+ * the secrets.  Returns false otherwise, or if out of memory.  Needs a resource owner.
+ */
 extern bool auth_is_proof(const char *statement, const char *proof, size_t length);
 
 /*
- * Fill in the functions that sign by the first secret and verify by any, or none
- * if none has been loaded.  They need a resource owner that lasts as long as the
- * process.
+ * Sets the callbacks that sign datagrams with the first secret and verify them with any, or clears them
+ * if no secret is loaded.  The callbacks need a resource owner that lasts as long as the process.
  */
 extern void auth_set_up_wire(WireConfig *wire);
 

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * signer.c
- *		HMAC-SHA256 of many messages by one key.
+ *		Computes the HMAC-SHA256 of many messages with one key.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,9 +20,10 @@ compute(pg_hmac_ctx *hmac, const uint8 *key, size_t key_length,
 }
 
 /*
- * Does the context, which has just made this tag, make it again without being given
- * the key?  OpenSSL's does (HMAC_Init_ex(3)).  But PostgreSQL does not promise to
- * pass that on, and a tag by an empty key could be made by anybody: so it is tried.
+ * Returns true if the context, which has just computed this tag, computes the same tag again without
+ * being given the key.  OpenSSL's context keeps its key (HMAC_Init_ex(3)).  But PostgreSQL does not
+ * promise to preserve that behavior, and any attacker could make a tag with an empty key, so the
+ * behavior is tested.
  */
 static bool
 is_key_kept(pg_hmac_ctx *hmac, const uint8 *data, size_t length,
@@ -38,6 +39,10 @@ is_key_kept(pg_hmac_ctx *hmac, const uint8 *data, size_t length,
 #endif
 }
 
+/*
+ * Creates the signer's context, computes the first tag, and tests whether the context keeps its key.
+ * Returns false on failure.
+ */
 static bool
 sign_first(Signer *signer, const uint8 *key, size_t key_length,
 		   const uint8 *data, size_t length, uint8 tag[SIGNER_TAG_SIZE])
@@ -65,7 +70,10 @@ signer_sign(Signer *signer, const uint8 *key, size_t key_length,
 	else
 		is_signed = compute(signer->hmac, key, key_length, data, length, tag);
 
-	/* Nobody knows what a context holds after a failure. */
+	/*
+	 * The state of a context is undefined after a failure, so the next call
+	 * creates a new one.
+	 */
 	if (!is_signed)
 		signer_end(signer);
 	return is_signed;

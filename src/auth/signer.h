@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * signer.h
- *		HMAC-SHA256 (RFC 2104) of many messages by one key.
+ *		Computes the HMAC-SHA256 (RFC 2104) of many messages with one key.
  *
- * PostgreSQL computes it.  To make a context and give it a key takes longer than
- * to sign a datagram, so a signer keeps its context.
+ * PostgreSQL's library computes the HMAC.  Creating a context and setting its key takes longer than
+ * signing a datagram, so a signer keeps its context.
  *
  *-------------------------------------------------------------------------
  */
@@ -16,21 +16,21 @@
 
 #define SIGNER_TAG_SIZE		PG_SHA256_DIGEST_LENGTH
 
-/* Private to one process.  All zeros at first, and after signer_end(). */
+/* An HMAC context that one process reuses.  The struct is all zeros at first, and after signer_end(). */
 typedef struct Signer
 {
 	pg_hmac_ctx *hmac;
-	bool		keeps_key;		/* from one message to the next */
+	bool		keeps_key;		/* the context keeps its key between messages */
 } Signer;
 
 /*
- * False: out of memory.  The key must be the same until signer_end(), and the
- * resource owner of the first call must last until then.
+ * Computes the tag of the data.  Returns false if out of memory.  The key must stay the same until
+ * signer_end(), and the resource owner of the first call must last until then.
  */
 extern bool signer_sign(Signer *signer, const uint8 *key, size_t key_length,
 						const uint8 *data, size_t length, uint8 tag[SIGNER_TAG_SIZE]);
 
-/* Free the context, if there is one. */
+/* Frees the signer's context, if it has one. */
 extern void signer_end(Signer *signer);
 
 #endif							/* PG_LEADER_SIGNER_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * checksum.h
- *		The checksum of all that pg_leader stores: CRC-32C.
+ *		Computes the CRC-32C that protects everything that pg_leader stores.
  *
  *-------------------------------------------------------------------------
  */

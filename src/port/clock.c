@@ -3,19 +3,18 @@
  * clock.c
  *		A clock that is not slewed and counts suspension.
  *
- * Runs in every process, in signal handlers too.  No locks, no shared memory:
- * each process keeps for itself what it has found.
+ * This code runs in every process, and in signal handlers.  It uses no locks and no shared memory: each
+ * process keeps its own measurement.
  *
- * For how long the machine has slept, S, is CLOCK_BOOTTIME - CLOCK_MONOTONIC,
- * and changes only when the machine resumes, when it grows.  Two clocks cannot
- * be read at one moment.  CLOCK_BOOTTIME is read first, so what is found is S
- * less the time between the two readings: never too much, and the greatest
- * value found is nearest to the truth.  CLOCK_MONOTONIC_RAW is read last.
+ * Let S be the time for which the machine has been suspended.  S is CLOCK_BOOTTIME - CLOCK_MONOTONIC,
+ * and changes only by growing when the machine resumes.  Two clocks cannot be read at the same moment.
+ * CLOCK_BOOTTIME is read first, so a measurement is S minus the time between the two readings.  It is
+ * never too large, and the greatest measurement is nearest to the truth.  CLOCK_MONOTONIC_RAW is read
+ * last.
  *
- * Hence a result is never ahead of the clock at the call's end.  It is not
- * behind that at the call's beginning either, if the machine is suspended in
- * the middle: the time between the readings, which is missing in S, has passed
- * by CLOCK_MONOTONIC_RAW.
+ * Hence a result is never ahead of the true value at the end of the call.  Nor is it behind the true
+ * value at the beginning of the call, even if the machine is suspended in between: the time between the
+ * readings, which the measurement of S lacks, has passed on CLOCK_MONOTONIC_RAW.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,23 +26,24 @@
 #include "port/clock.h"
 
 /*
- * Two findings that differ by more mean that the machine has slept, or that
- * this process stood still between two readings.  Then it looks again.  (If it
- * stood still for just as long as the machine slept, they agree, and the result
- * is behind by what NTP makes of that time: a tenth at most.)
+ * Two measurements of the suspended time agree if they differ by at most this much.  A larger
+ * difference means that the machine was suspended, or that this process was descheduled between two
+ * readings, and the measurement is repeated.  (If the process was descheduled for just as long as the
+ * machine was suspended, the two agree, and the result is behind by NTP's correction during that time,
+ * which is at most a tenth of it.)
  */
 #define AGREEMENT_NS	((int64) CLOCK_ERROR_NS / 2)
 
-/* More than that often in a row, nobody is interrupted. */
+/* The limit of measurements in one call.  No process is interrupted more often than this in a row. */
 #define ATTEMPTS		10
 
-/* Less than any S, which may be negative in a time namespace. */
+/* A value below any real suspended time, which may be negative in a time namespace. */
 #define NONE_FOUND_NS	(PG_INT64_MIN / 2)
 
-/* The greatest S found, an int64. */
+/* The greatest suspended time that this process has measured.  The value is an int64. */
 static pg_atomic_uint64 slept_ns = {(uint64) NONE_FOUND_NS};
 
-/* Added to every reading; see clock_begin(). */
+/* An offset that is added to every reading, so that none is negative; see clock_begin(). */
 static int64 lift_ns = 0;
 
 static int64
@@ -51,12 +51,18 @@ read_clock(clockid_t id)
 {
 	struct timespec now;
 
-	/* Cannot fail: Linux has known all three since 2.6.39. */
+	/*
+	 * The call cannot fail, because Linux has had all three clocks since
+	 * 2.6.39.
+	 */
 	(void) clock_gettime(id, &now);
 	return (int64) now.tv_sec * (int64) CLOCK_NS_PER_S + now.tv_nsec;
 }
 
-/* S, less the time that this takes. */
+/*
+ * Measures for how long the machine has been suspended.  The result is too small by the time between
+ * the two readings.
+ */
 static int64
 find_slept(void)
 {
@@ -65,6 +71,10 @@ find_slept(void)
 	return boot_ns - read_clock(CLOCK_MONOTONIC);
 }
 
+/*
+ * Returns CLOCK_MONOTONIC_RAW plus the time for which the machine has been suspended.  That time is
+ * measured until a measurement agrees with the greatest one so far.
+ */
 uint64_t
 clock_now_ns(void)
 {
@@ -83,8 +93,9 @@ clock_now_ns(void)
 	}
 
 	/*
-	 * A signal handler that came between may have found more.  What it wrote
-	 * is lost then, and found again by the next call.
+	 * Keep the greatest measurement.  A signal handler may have stored a
+	 * greater one meanwhile, which is overwritten here, but the next call
+	 * measures it again.
 	 */
 	if (greatest > kept)
 		pg_atomic_write_u64(&slept_ns, (uint64) greatest);
@@ -92,9 +103,9 @@ clock_now_ns(void)
 }
 
 /*
- * A time namespace may let the machine's start be now.  If NTP has made the
- * corrected clocks run faster until then, the one that is not corrected has
- * not come to 0 yet.
+ * Sets an offset that keeps the clock from being negative.  A time namespace may place the machine's
+ * start at the present moment.  If NTP has made the corrected clocks run faster until then, the
+ * uncorrected clock is still below 0.
  */
 void
 clock_begin(void)

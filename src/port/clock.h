@@ -1,28 +1,26 @@
 /*-------------------------------------------------------------------------
  *
  * clock.h
- *		The clock of everything in pg_leader: nanoseconds since the machine's
- *		start, by a clock that nobody corrects.
+ *		The clock that all of pg_leader uses: nanoseconds since the machine's start, not corrected by NTP.
  *
- * Leases are excluded by how fast clocks run.  NTP clients correct the time by
+ * That two leases never overlap depends on the rate of the clocks.  NTP clients correct the time by
  * making clocks run up to a tenth faster or slower, CLOCK_MONOTONIC and
  * CLOCK_BOOTTIME included; CLOCK_MONOTONIC_RAW runs as the hardware does, but
  * does not count the time for which the machine was suspended.  So:
  *
  *		CLOCK_MONOTONIC_RAW + (CLOCK_BOOTTIME - CLOCK_MONOTONIC)
  *
- * A leader that sleeps past its lease wakes without one.  Waits of the kernel
- * (poll, latches) do run by a corrected clock: they may end a tenth too early
- * or too late, so a caller that waits for a moment looks at this clock again.
+ * A leader whose machine is suspended beyond its lease wakes without a lease.  The kernel's waits
+ * (poll, latches) do use a corrected clock, and may end a tenth too early or too late.  A caller that
+ * waits for a deadline therefore reads this clock again.
  *
- * What a reading is worth: be T(t) the sum above, exactly, at the moment t.  A
- * call that begins at a and ends at b returns a value from T(a) -
- * CLOCK_ERROR_NS to T(b).  So values of all processes compare: one that was
- * read after another, wherever, is not smaller by more than CLOCK_ERROR_NS.
- * Within one process the clock never goes back.
+ * Let T(t) be the exact sum above at the moment t.  A call that begins at a and ends at b returns a
+ * value between T(a) - CLOCK_ERROR_NS and T(b).  So values of different processes can be compared: a
+ * later reading is never smaller than an earlier one by more than CLOCK_ERROR_NS.  Within one process,
+ * the clock never goes back.
  *
- * It costs three readings: 0.1 microseconds where the kernel lets a process read
- * its clock source by itself, three system calls where it does not.
+ * A call reads three clocks.  That takes 0.1 microseconds where the kernel lets a process read the
+ * clock source by itself, and three system calls elsewhere.
  *
  *-------------------------------------------------------------------------
  */
@@ -35,16 +33,16 @@
 #define CLOCK_NS_PER_MS	UINT64_C(1000000)
 #define CLOCK_NS_PER_S	UINT64_C(1000000000)
 
-/* By how much a reading may be behind; see above. */
+/* The most by which a result of clock_now_ns() may be behind the true time. */
 #define CLOCK_ERROR_NS	(10 * CLOCK_NS_PER_US)
 
-/* Postmaster only, before it starts other processes. */
+/* Initializes the clock.  Only the postmaster calls this, before it starts other processes. */
 extern void clock_begin(void);
 
-/* Any process, async-signal-safe. */
+/* Returns the present time.  Any process may call this, even in a signal handler. */
 extern uint64_t clock_now_ns(void);
 
-/* The time from "from" to "to"; 0 if "to" is not later. */
+/* Returns the time from from_ns to to_ns, or 0 if to_ns is not later. */
 static inline uint64_t
 clock_elapsed_ns(uint64_t from_ns, uint64_t to_ns)
 {
@@ -52,8 +50,8 @@ clock_elapsed_ns(uint64_t from_ns, uint64_t to_ns)
 }
 
 /*
- * The first multiple of the interval after now_ns.  Periodic tasks of one process that are due at such times
- * fall together, so the process wakes once for all of them.
+ * Returns the first multiple of the interval after now_ns.  Periodic tasks of one process that are due
+ * at such times coincide, so the process wakes once for all of them.
  */
 static inline uint64_t
 clock_next_multiple_ns(uint64_t now_ns, uint64_t interval_ns)

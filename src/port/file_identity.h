@@ -1,11 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * file_identity.h
- *		What tells a file from its copies: inode number and birth time.
+ *		Tells a file from its copies by its inode number and birth time.
  *
- * Whoever restores a backup, or moves data to another host, makes a copy.  Where
- * the file system knows no birth time, a copy that got the number of the file that
- * it replaces is taken for it.
+ * Restoring a backup, or moving data to another host, makes a copy.  On a file system without birth
+ * times, a copy that gets the inode number of the file that it replaces is taken for that file.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,10 +19,10 @@
 typedef struct FileIdentity
 {
 	uint64_t	inode;
-	uint64_t	birth_ns;		/* 0: not known */
+	uint64_t	birth_ns;		/* 0 if the file system has no birth times */
 } FileIdentity;
 
-/* Of an open file; false and errno if that failed. */
+/* Reads the identity of an open file.  Returns false and sets errno on failure. */
 static inline bool
 file_identity_read(int fd, FileIdentity *identity)
 {
@@ -39,7 +38,10 @@ file_identity_read(int fd, FileIdentity *identity)
 	return true;
 }
 
-/* Is it another file than the one that was noted? */
+/*
+ * Returns true if the two identities belong to different files.  Birth times are compared only if both
+ * are known.
+ */
 static inline bool
 file_identity_differs(const FileIdentity *noted, const FileIdentity *found)
 {
