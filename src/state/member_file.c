@@ -16,7 +16,10 @@
 #include "state/member_file.h"
 #include "state/state_io.h"
 
-/* One byte more, to notice a file that is too long. */
+/*
+ * The buffer for an encoded list.  It has one byte more than the longest list, to detect a file that is
+ * too long.
+ */
 static uint8 list_image[MEMBER_LIST_MAX_SIZE + 1];
 
 const char *
@@ -32,7 +35,10 @@ member_file_any_exists(int directory_fd)
 		faccessat(directory_fd, member_file_name(1), F_OK, 0) == 0;
 }
 
-/* A list ends with its CRC. */
+/*
+ * Returns the CRC that is stored in the last four bytes of the encoded list of that length in
+ * list_image.
+ */
 static uint32
 checksum_of_image(size_t length)
 {
@@ -75,7 +81,11 @@ member_file_read(int directory_fd, const StateRecord *record, MemberList *list)
 	return membership_is_valid(membership) ? MEMBER_FILE_OK : MEMBER_FILE_DAMAGED;
 }
 
-/* The file keeps its blocks, as a full disk might not give them back. */
+/*
+ * Opens or creates a member file for writing, and returns its descriptor, or -1 with errno set.  A file
+ * that is not regular or not accessible is removed first.  An existing file is not truncated, because a
+ * full disk might not give its blocks back.
+ */
 static int
 open_for_writing(int directory_fd, const char *name)
 {
@@ -109,7 +119,10 @@ member_file_reserve(int directory_fd, int number)
 	is_written = write_bytes(fd, list_image, Min(used.st_size, sizeof(list_image)), 0) && sync_fd(fd, fsync) &&
 		sync_directory(directory_fd);
 
-	/* Some file systems report a lack of room only when they sync. */
+	/*
+	 * Remove the file after a failure, or its size would pass for reserved
+	 * space.  Some file systems report a lack of space only at the sync.
+	 */
 	if (!is_written)
 	{
 		int			save_errno = errno;

@@ -9,6 +9,7 @@
 
 #include "state/slow_syncs.h"
 
+/* Returns true if the newest measurement is too old to count. */
 static bool
 is_outdated(const SlowSyncs *syncs, uint64 now_ns)
 {

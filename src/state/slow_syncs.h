@@ -3,9 +3,10 @@
  * slow_syncs.h
  *		Decides from the durations of a disk's syncs whether the disk is slow.
  *
- * The verdict changes only when several syncs in a row agree, and the limit for ending it
- * is lower than that for beginning it.  So a single delay raises nothing, and a disk near a
- * limit does not make the verdict come and go.  Pure functions; the ticker owns the structure.
+ * The verdict changes only when several syncs in a row agree, and the limit below which a disk stops
+ * being slow is lower than the limit above which it becomes slow.  So a single delay raises no alarm,
+ * and the verdict on a disk near a limit does not flap.  The functions are pure, and the ticker owns
+ * the structure.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,10 +19,10 @@
 #define SLOW_SYNCS_BEGIN_NS		(500 * CLOCK_NS_PER_MS)
 #define SLOW_SYNCS_END_NS		(250 * CLOCK_NS_PER_MS)
 
-/* A measurement counts for so long. */
+/* The measurements are discarded when the newest is older than this. */
 #define SLOW_SYNCS_AGE_NS		(60 * CLOCK_NS_PER_S)
 
-/* All zero at first. */
+/* The durations of the last few syncs, and the verdict on them.  The struct is all zeros at first. */
 typedef struct SlowSyncs
 {
 	uint64		took_ns[SLOW_SYNCS_IN_A_ROW];	/* the newest first */
@@ -29,13 +30,19 @@ typedef struct SlowSyncs
 	uint64		slow_ns;		/* see slow_syncs_duration_ns() */
 } SlowSyncs;
 
-/* A sync has just ended, after took_ns. */
+/* Records a sync that has just ended after took_ns, and updates the verdict. */
 extern void slow_syncs_note(SlowSyncs *syncs, uint64 took_ns, uint64 now_ns);
 
-/* How long a sync takes, if the disk is slow; otherwise 0. */
+/*
+ * Returns how long a sync takes if the disk is slow, and 0 if it is not slow or was not measured
+ * recently.
+ */
 extern uint64 slow_syncs_duration_ns(const SlowSyncs *syncs, uint64 now_ns);
 
-/* The shortest of the last few syncs, whether or not that is slow; 0: not known. */
+/*
+ * Returns the duration of the shortest of the last few syncs, whether or not the disk is slow, or 0 if
+ * that is unknown.
+ */
 extern uint64 slow_syncs_least_ns(const SlowSyncs *syncs, uint64 now_ns);
 
 #endif							/* PG_LEADER_SLOW_SYNCS_H */

@@ -3,19 +3,19 @@
  * state_file.c
  *		Keeps the node's durable state on disk: opens, locks, reads, writes.
  *
- * But for state_file_peek(), this runs in the ticker's child (state_process.h): every
- * call may wait for the disk.  Plain system calls, for the server's own
- * routines obey fsync and data_sync_retry, which have no say here: a vote that
- * was given must be remembered.
+ * Except for state_file_peek(), this code runs in the ticker's child process (state_process.h), because
+ * every call may wait for the disk.  It uses plain system calls.  The server's own routines obey the
+ * settings fsync and data_sync_retry, which must not apply here: a vote that was given must be
+ * remembered.
  *
  * What stays true:
  *
  *	1. A confirmed record is in a slot that is not written to until a later
  *	   one is confirmed in the other slot, except with the same bytes: a record
- *	   spans sectors, and whatever a crash leaves of a write is no danger.
+ *	   spans sectors, and a write that a crash has torn must do no harm.
  *	2. What a caller is told to be on disk is on disk.  That goes for a record
  *	   that was read, too: it may be known to the page cache alone, left there
- *	   by a former ticker whose fdatasync() failed or was never reached.
+ *	   by a previous ticker whose fdatasync() failed or was never reached.
  *	   state_file_load() therefore writes it again before it returns it.
  *	3. Both slots of a file name the same node and file, and without a stored
  *	   membership the same cluster.  Whatever changes one of these makes a new file,
@@ -30,12 +30,12 @@
  * its directory within a file system keeps both.  The device number is not
  * among them, as it may change when the machine restarts.
  *
- * That finds no copy of the whole file system: a snapshot, a disk's image, a
- * clone of the machine.  Nor a file that is set back to its past in place, nor,
- * where the file system knows no birth time (0 is recorded then), a copy that
- * happens to get the number of the deleted original.  All these are found out
- * by their generation, if it is older than one that a peer has seen; and two
- * nodes with one id that run at once, by their sessions (wire/session.h).
+ * This check does not detect a copy of the whole file system, such as a snapshot, a disk image or a
+ * cloned machine.  Nor does it detect a file that is overwritten in place with its old contents, or, on
+ * a file system without birth times (0 is recorded then), a copy that happens to get the inode number
+ * of the deleted original.  All these are detected by their generation, if it is older than one that a
+ * peer has seen.  Two servers that run at once with one node ID are detected by their sessions
+ * (wire/session.h).
  *
  *-------------------------------------------------------------------------
  */
@@ -60,7 +60,7 @@
 #include "storage/fd.h"
 #include "utils/memutils.h"
 
-/* Names within the state directory. */
+/* The name under which a new state file is written, before it is renamed into place. */
 #define STATE_TEMPORARY_NAME	"state.new"
 
 struct StateFile
@@ -69,31 +69,36 @@ struct StateFile
 	char		path[MAXPGPATH];	/* of the state file, for messages */
 
 	/*
-	 * Both are locked, and not the state file: that is replaced by another at
-	 * times, and a lock on the old one would not keep anybody from the new
-	 * one.  The directory's lock is the one that counts, and the only one
-	 * that pg_leader 0.1 knows.  But NFS tells no other host of it, only of
-	 * locks on files that are open for writing.
+	 * The directory and a lock file are locked, but not the state file: the
+	 * state file is sometimes replaced, and a lock on the old file would not
+	 * protect the new one.  The directory's lock is the essential one, and
+	 * the only one that pg_leader 0.1 knows.  The lock file is for NFS, which
+	 * shows other hosts only the locks on files that are open for writing.
 	 */
 	int			directory_fd;
-	int			lock_fd;		/* an empty file; -1: it cannot be made */
+	int			lock_fd;		/* the empty lock file; -1 if it cannot be
+								 * created */
 
-	int			fd;				/* the file; -1: there was none */
-	bool		replace;		/* the next record goes to a new file: there
-								 * is none, or it is not to be relied on */
+	int			fd;				/* the state file; -1 if there was none */
+	bool		replace;		/* the next record goes to a new file, because
+								 * there is no file or it cannot be trusted */
 
 	StateOwner	owner;			/* set by state_file_load() */
 
-	/* The rest is of use only while "replace" is false. */
+	/* The remaining fields are valid only while "replace" is false. */
 	int			newest_slot;	/* holds the newest confirmed record */
 	uint64		newest_generation;
-	uint8		newest[STATE_RECORD_SIZE];	/* its bytes */
-	bool		mirror_pending; /* the other slot holds something else */
-	StateListPlace place;		/* of the list that it names */
-	MemberList	list;			/* that list, if it is a stored one */
+	uint8		newest[STATE_RECORD_SIZE];	/* that record, encoded */
+	bool		mirror_pending; /* the other slot does not have that record
+								 * yet */
+	StateListPlace place;		/* the member file that the record names */
+	MemberList	list;			/* that file's list, if a membership is stored */
 };
 
-/* Give back what state_file_open() took; keeps errno. */
+/*
+ * Closes the descriptors and frees the memory that state_file_open() has acquired, without changing
+ * errno.
+ */
 static void
 discard(StateFile *file)
 {
@@ -110,9 +115,8 @@ discard(StateFile *file)
 }
 
 /*
- * Is it this server's own, and closed to others?  Whoever may write to it
- * could take a vote back.  The rule is that for data directories: the group
- * may read.
+ * Returns true if the directory belongs to the server's user and no other user may write to it.  A user
+ * with write access could undo a vote.  As with data directories, the group may read.
  */
 static bool
 is_private(const struct stat *directory)
@@ -121,7 +125,10 @@ is_private(const struct stat *directory)
 		(directory->st_mode & PG_MODE_MASK_GROUP) == 0;
 }
 
-/* False, with errno EWOULDBLOCK: another process has the lock. */
+/*
+ * Takes an exclusive lock on the file without waiting.  Returns false and sets errno on failure;
+ * EWOULDBLOCK means that another process holds the lock.
+ */
 static bool
 take_lock(int fd)
 {
@@ -135,8 +142,9 @@ take_lock(int fd)
 }
 
 /*
- * False only if another process has the lock: on a full disk, or a file system
- * without locks, the directory's has to do.
+ * Creates and locks the lock file, whose lock other hosts see on NFS.  Returns false only if another
+ * process holds that lock.  On a full disk, or a file system without such locks, the directory's lock
+ * has to suffice.
  */
 static bool
 lock_for_other_hosts(StateFile *file)
@@ -170,7 +178,10 @@ state_file_open(const char *directory)
 	file->fd = -1;
 	file->replace = true;
 
-	/* Three descriptors stay open for the process's life. */
+	/*
+	 * The directory, the lock file and the state file stay open until the
+	 * process exits.
+	 */
 	ReserveExternalFD();
 	ReserveExternalFD();
 	ReserveExternalFD();
@@ -230,8 +241,8 @@ state_file_open(const char *directory)
 }
 
 /*
- * Make names durable: the file's in the directory, and the directory's in the
- * one above, for it may be new as well.
+ * Syncs the state directory, to make the state file's name durable, and then its parent, because the
+ * state directory may be new as well.  Returns false and sets errno on failure.
  */
 static bool
 sync_directories(StateFile *file)
@@ -246,7 +257,10 @@ sync_directories(StateFile *file)
 					   O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (parent_fd < 0)
 	{
-		/* One that may not be read is not of this server's making. */
+		/*
+		 * If this server may not read the parent, it has not created the
+		 * state directory there, so no sync is needed.
+		 */
 		return errno == EACCES;
 	}
 	synced = sync_directory(parent_fd);
@@ -254,13 +268,19 @@ sync_directories(StateFile *file)
 	return synced;
 }
 
-/* Open the file, if there is one. */
+/*
+ * Opens the state file, or leaves file->fd at -1 if there is none.  Raises an error if the file exists
+ * but is unusable.
+ */
 static void
 open_existing(StateFile *file)
 {
 	struct stat found;
 
-	/* Looked at first, for opening a special file may have effects. */
+	/*
+	 * Check the file's type first, because opening a special file may have
+	 * side effects.
+	 */
 	if (fstatat(file->directory_fd, STATE_FILE_NAME, &found,
 				AT_SYMLINK_NOFOLLOW) != 0)
 	{
@@ -284,7 +304,10 @@ open_existing(StateFile *file)
 				 errmsg("could not open state file \"%s\": %m", file->path)));
 }
 
-/* Returns the file's length, up to STATE_FILE_SIZE, or -1 with errno. */
+/*
+ * Reads the state file into "image", and decodes both slots.  Returns the file's length, up to
+ * STATE_FILE_SIZE, or -1 with errno set.
+ */
 static ssize_t
 read_slots(const StateFile *file, uint8 *image, StateSlot *slots)
 {
@@ -300,9 +323,9 @@ read_slots(const StateFile *file, uint8 *image, StateSlot *slots)
 }
 
 /*
- * Secure the newest record: make sure that the disk has it, and then that
- * it has it twice.  It goes to its own slot first: if only the page cache knew
- * of it, the other slot holds the last confirmed one.
+ * Makes the newest record, which has just been read, durable, and then copies it to the other slot.
+ * Raises an error if the first step fails.  The record is written to its own slot first: if it was only
+ * in the page cache, the other slot holds the last confirmed record, which must not be overwritten yet.
  */
 static void
 confirm_existing(StateFile *file)
@@ -322,7 +345,11 @@ confirm_existing(StateFile *file)
 	state_file_mirror(file);
 }
 
-/* Without its list, a record is of no use. */
+/*
+ * Reads the member list that the record names, and completes the record's membership from it.  Returns
+ * STATE_VALID, or STATE_DAMAGED with a sentence in "note", because a record is of no use without its
+ * list.
+ */
 static StateFileStatus
 load_list(StateFile *file, StateRecord *record, char *note, size_t note_size)
 {
@@ -347,7 +374,11 @@ load_list(StateFile *file, StateRecord *record, char *note, size_t note_size)
 	return STATE_VALID;
 }
 
-/* A copy's list only tells whom to speak to.  The node begins anew, as if a peer had sent it. */
+/*
+ * Gives *durable the stored membership of a copied state file, if pg_leader.cluster is empty and the
+ * list is readable.  The list only tells the node whom to contact.  The node still starts without its
+ * state, as if a peer had sent it the list.
+ */
 static void
 keep_copied_list(StateFile *file, StateRecord *record, RaftDurable *durable)
 {
@@ -385,7 +416,7 @@ state_file_load(StateFile *file, int node_id, int node_count,
 	memset(&file->list, 0, sizeof(file->list));
 	memset(&file->place, 0, sizeof(file->place));
 
-	/* What a crash left of a file that was never put in place. */
+	/* Remove a temporary file that a crash may have left before the rename. */
 	if (unlinkat(file->directory_fd, STATE_TEMPORARY_NAME, 0) != 0 &&
 		errno != ENOENT)
 		ereport(ERROR,
@@ -430,8 +461,10 @@ state_file_load(StateFile *file, int node_id, int node_count,
 		status = load_list(file, newest, note, note_size);
 
 	/*
-	 * An added node has got this file with its base backup.  It holds no vote
-	 * of this node, and none in a cluster of this size.
+	 * A node that is declared new, and whose ID is beyond the cluster in
+	 * another node's record, has been added, and has got this file with its
+	 * base backup.  The file holds no vote of this node, and none in a
+	 * cluster of the present size, so the node counts as new.
 	 */
 	if (status == STATE_FOREIGN && declared_new && node_count > 0 &&
 		!membership_is_stored(&newest->durable.membership) && newest->node_count <= node_id)
@@ -454,10 +487,11 @@ state_file_load(StateFile *file, int node_id, int node_count,
 		case STATE_SHRUNK:
 
 			/*
-			 * A birth that keeps the term and the silence.  The vote may be
-			 * for a node that has another id now, and what was seen of others
-			 * may be another's now; and who has lost its state does not
-			 * regain it by a new name.
+			 * The cluster's name or size has changed, so the node starts as a
+			 * new one, but keeps its term and its promise not to vote.  Node
+			 * IDs may now mean other nodes, so the vote and the peers'
+			 * generations are void.  A node that has lost its state does not
+			 * regain it by this change.
 			 */
 			*durable = newest->durable;
 			memset(durable->peer_generation, 0,
@@ -524,7 +558,10 @@ state_file_in_place(const StateFile *file)
 	struct stat in_path;
 	struct stat held;
 
-	/* A directory put in this one's place is not locked by us. */
+	/*
+	 * If the directory was replaced, this process does not hold the lock of
+	 * the new one.
+	 */
 	if (stat(file->directory, &in_path) != 0 ||
 		fstat(file->directory_fd, &held) != 0 ||
 		in_path.st_dev != held.st_dev || in_path.st_ino != held.st_ino)
@@ -537,11 +574,18 @@ state_file_in_place(const StateFile *file)
 	if (file->fd < 0)
 		return false;
 
-	/* The number of a file that is held open is not given to another. */
+	/*
+	 * Comparing inode numbers is enough, because the number of an open file
+	 * is not reused.
+	 */
 	return fstat(file->fd, &held) == 0 && held.st_nlink > 0 &&
 		in_path.st_dev == held.st_dev && in_path.st_ino == held.st_ino;
 }
 
+/*
+ * Builds the record to be written from the core's durable state, this node's ID, and the identity of
+ * the file.
+ */
 static void
 fill_record(const StateFile *file, const RaftDurable *durable,
 			StateRecord *record)
@@ -560,10 +604,10 @@ fill_record(const StateFile *file, const RaftDurable *durable,
 }
 
 /*
- * Make a new file with the record in both slots and put it in the old one's
- * place.  It has its full size, all zeros written out, so that later changes
- * neither allocate blocks nor change its size.  While this fails, the next
- * record goes to a new file again.
+ * Creates a new state file with the record in both slots, and renames it over the old one.  Returns
+ * false and sets errno on failure, in which case the next record goes to a new file again.  The file is
+ * written in its full size, zeros included, so that later changes neither allocate blocks nor change
+ * its size.
  */
 static bool
 replace_file(StateFile *file, StateRecord *record)
@@ -593,7 +637,10 @@ replace_file(StateFile *file, StateRecord *record)
 	if (failed != NULL)
 		return false;
 
-	/* It is the file now, even if the directory cannot be synced. */
+	/*
+	 * The rename is done, so switch to the new file even if the directory
+	 * cannot be synced.
+	 */
 	close_fd(&file->fd);
 	file->fd = next.fd;
 	if (!sync_directories(file))
@@ -608,8 +655,8 @@ replace_file(StateFile *file, StateRecord *record)
 }
 
 /*
- * Overwrite the slot that does not hold the newest confirmed record.  That
- * slot stays the same one until a write to it is confirmed, so that repeated
+ * Writes the record to the slot that does not hold the newest confirmed record, and syncs it.  Returns
+ * false and sets errno on failure.  The same slot is used until a write to it succeeds, so repeated
  * failures never touch the confirmed record.
  */
 static bool
@@ -620,7 +667,10 @@ change_in_place(StateFile *file, const StateRecord *record)
 
 	state_record_encode(record, bytes);
 
-	/* Even if it fails, the slot's old contents are gone. */
+	/*
+	 * Even a failed write destroys the slot's old contents, so the slot needs
+	 * the mirror write in any case.
+	 */
 	file->mirror_pending = true;
 	if (!write_bytes(file->fd, bytes, sizeof(bytes),
 					 slot * STATE_SLOT_SPACING) ||
@@ -639,7 +689,10 @@ write_record(StateFile *file, StateRecord *record)
 	return file->replace ? replace_file(file, record) : change_in_place(file, record);
 }
 
-/* The list goes to the file that the confirmed record does not name. */
+/*
+ * Writes a changed member list, and then the record that names it.  Returns false on failure.  The list
+ * goes to the member file that the confirmed record does not name.
+ */
 static bool
 write_list_and_record(StateFile *file, StateRecord *record, const PeerName *addresses)
 {
@@ -652,8 +705,9 @@ write_list_and_record(StateFile *file, StateRecord *record, const PeerName *addr
 	memcpy(list.addresses, addresses, list.membership.count * sizeof(PeerName));
 
 	/*
-	 * The other slot may name that file.  After a failed write it may even
-	 * hold the record that a restart would choose.
+	 * First put the confirmed record into both slots.  The other slot may
+	 * name the member file that is about to be overwritten, and after a
+	 * failed write it may even hold the record that a restart would choose.
 	 */
 	state_file_mirror(file);
 	if (!file->replace && file->mirror_pending)
@@ -674,11 +728,17 @@ state_file_write(StateFile *file, const RaftDurable *durable, const PeerName *ad
 	const RaftMembership *on_disk = &file->list.membership;
 	StateRecord record;
 
-	/* Nothing rests on the state of a node that knows no cluster. */
+	/*
+	 * A node that knows no cluster has given no vote or promise, so there is
+	 * nothing to store.
+	 */
 	if (file->owner.node_count == 0 && !membership_is_stored(membership))
 		return true;
 
-	/* A record that the next start would not choose is not durable. */
+	/*
+	 * Refuse a record that the next start would not choose, as it would not
+	 * really be durable.
+	 */
 	fill_record(file, durable, &record);
 	if (!state_record_is_valid(&record))
 		elog(ERROR, "state record is out of range");
@@ -699,8 +759,8 @@ state_file_write(StateFile *file, const RaftDurable *durable, const PeerName *ad
 }
 
 /*
- * Not urgent, and never a danger: if it fails or is torn, the other slot
- * still has the same record.  It stays pending then, for the next call.
+ * Copies the newest record to the other slot, if that is still pending.  A failed or torn write does no
+ * harm, because the first slot has the same record.  The copy then stays pending for the next call.
  */
 void
 state_file_mirror(StateFile *file)

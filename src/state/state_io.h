@@ -3,7 +3,7 @@
  * state_io.h
  *		Reads, writes and syncs of the files in the state directory.
  *
- * Plain system calls; all report failure through errno.
+ * These functions use plain system calls, and all report failure through errno.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,7 +14,7 @@
 
 #include "utils/wait_event.h"
 
-/* Keeps errno. */
+/* Closes *fd if it is open, and sets it to -1, without changing errno. */
 static inline void
 close_fd(int *fd)
 {
@@ -26,7 +26,10 @@ close_fd(int *fd)
 	errno = save_errno;
 }
 
-/* Read up to "size" bytes from the beginning; returns how many there are, or -1. */
+/*
+ * Reads up to "size" bytes from the beginning of the file.  Returns the number of bytes read, or -1
+ * with errno set.
+ */
 static inline ssize_t
 read_bytes(int fd, uint8 *bytes, size_t size)
 {
@@ -47,7 +50,7 @@ read_bytes(int fd, uint8 *bytes, size_t size)
 	return (ssize_t) length;
 }
 
-/* Write all of it, or return false with errno. */
+/* Writes all the bytes at that offset.  Returns false and sets errno on failure. */
 static inline bool
 write_bytes(int fd, const uint8 *bytes, size_t length, off_t offset)
 {
@@ -61,7 +64,7 @@ write_bytes(int fd, const uint8 *bytes, size_t length, off_t offset)
 		if (written < 0 && errno == EINTR)
 			continue;
 		if (written == 0)
-			errno = ENOSPC;		/* nothing else stops a write short */
+			errno = ENOSPC;		/* only a full disk writes nothing */
 		if (written <= 0)
 			return false;
 		bytes += written;
@@ -71,7 +74,10 @@ write_bytes(int fd, const uint8 *bytes, size_t length, off_t offset)
 	return true;
 }
 
-/* fdatasync() or fsync(), whatever the server's settings say. */
+/*
+ * Syncs the file by fdatasync() or fsync(), regardless of the server's setting "fsync".  Returns false
+ * and sets errno on failure.
+ */
 static inline bool
 sync_fd(int fd, int (*sync_function) (int fd))
 {
@@ -86,7 +92,10 @@ sync_fd(int fd, int (*sync_function) (int fd))
 	return result == 0;
 }
 
-/* As in the server, a file system that cannot sync directories will do. */
+/*
+ * Syncs a directory, and returns false on failure.  As in the server, it is no failure if the file
+ * system cannot sync directories.
+ */
 static inline bool
 sync_directory(int fd)
 {

@@ -1,8 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * state_past.c
- *		What a node's record on disk has forgotten and its server's shared
- *		memory still knows.
+ *		Merges what the server's shared memory knows of the previous ticker into the state record from disk.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,9 +16,9 @@ larger(uint64_t a, uint64_t b)
 }
 
 /*
- * The last ticker knew that the node's state is lost, and the record does not
- * say so, as that could not be written: it is not newer than what was known
- * then.  A newer one is of a node that has become a member again since.
+ * Returns true if the previous ticker knew that the node's state is lost, but could not write that to
+ * the record.  The record is then no newer than the one that this ticker knew.  A newer record belongs
+ * to a node that has become a member again since.
  */
 static bool
 loss_is_unwritten(const RaftView *past, const RaftDurable *durable)
@@ -30,7 +29,11 @@ loss_is_unwritten(const RaftView *past, const RaftDurable *durable)
 		durable->generation <= past->generation;
 }
 
-/* Generations are those of the incarnations that a membership names. */
+/*
+ * Returns true if the previous ticker had the same membership.  Only then can its generations of the
+ * peers (the serial numbers of their state records) be used, because each belongs to the incarnation of
+ * a node that the membership names.
+ */
 static bool
 has_same_members(const RaftView *past, const RaftMembership *membership)
 {
@@ -57,7 +60,10 @@ state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 		else if (loss_is_unwritten(past->published, durable))
 			objection = STATE_LOSS_IS_UNWRITTEN;
 
-		/* On disk these are only as new as the last record. */
+		/*
+		 * The peers' generations on disk date from the last write of the
+		 * record, and the previous ticker may have seen later ones.
+		 */
 		if (has_same_members(past->published, &durable->membership))
 		{
 			for (int id = 0; id < RAFT_MAX_NODES; id++)
@@ -65,7 +71,10 @@ state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 													  past->peer_generation[id]);
 		}
 
-		/* No setting makes a node new that has had a stored membership. */
+		/*
+		 * A node that has had a stored membership and has no valid record has
+		 * lost its state, even if pg_leader.initial_state declares it new.
+		 */
 		if (!is_valid && past->published->stamp.version != 0)
 		{
 			durable->standing = RAFT_AMNESIAC;

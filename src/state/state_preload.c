@@ -13,7 +13,10 @@
 #include "state/state_file.h"
 #include "state/state_preload.h"
 
-/* If anything is wrong with the files, the ticker reports it. */
+/*
+ * Returns the stored membership, or that of pg_leader.cluster if none can be read.  Problems with the
+ * files are not reported here, because the ticker reports them later.
+ */
 const MemberList *
 state_preload_read(void)
 {

@@ -13,10 +13,17 @@
 
 #include "members/member_list.h"
 
-/* The stored membership, or else the setting's; valid until the next call. */
+/*
+ * Returns the stored membership, or else that of pg_leader.cluster.  The result is valid until the next
+ * call.
+ */
 extern const MemberList *state_preload_read(void);
 
-/* In _PG_init(): after shared_state_install_hooks(), before hooks that read members.h. */
+/*
+ * Installs a hook that publishes the membership when shared memory is created.  To be called in
+ * _PG_init(), after shared_state_install_hooks(), and before any hook is installed that reads the
+ * membership (members.h).
+ */
 extern void state_preload_install_hook(void);
 
 #endif							/* PG_LEADER_STATE_PRELOAD_H */

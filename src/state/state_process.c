@@ -1,17 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * state_process.c
- *		The state file, behind a process of its own that may be left waiting
- *		for the disk.
+ *		Accesses the state file through a child process, which can be left behind if the disk hangs.
  *
- * The calls run in the ticker, run_child() in its child.  No locks; the child
- * has nothing of the server's shared memory.
+ * The exported functions run in the ticker, and run_child() in its child.  No locks are taken, and the
+ * child has no access to the server's shared memory.
  *
  * What must stay true:
  *	1. the child detaches from shared memory before it touches the disk, or
- *	   one that is left behind would keep the server from starting again;
- *	2. it ends when the ticker has ended, which its socket tells, and no
- *	   sooner than what it was asked to write is written, twice;
+ *	   a child that is left behind would keep the server from starting again;
+ *	2. the child exits when its socket shows that the ticker has exited, but not
+ *	   before the last record has been written to both slots;
  *	3. requests are carried out in their order, and each has one answer.  Those
  *	   under way at a time are at most a second copy, a renewal and a write, in this order.
  *
@@ -35,13 +34,16 @@
 #include "storage/pmsignal.h"
 #include "utils/memutils.h"
 
-/* An answer that takes longer is worth a line in the log; and another one. */
+/*
+ * A wait for the disk is logged after the first of these times, and then again at the second as an
+ * interval.
+ */
 #define FIRST_NOTE_NS	(5 * CLOCK_NS_PER_S)
 #define NEXT_NOTE_NS	(60 * CLOCK_NS_PER_S)
 
 /*
- * While waiting, look this often whether the postmaster lives: the signal that
- * tells of its death may come just before the wait.
+ * While the ticker waits, it checks this often whether the postmaster is alive.  The signal that
+ * reports the postmaster's death may have come just before the wait.
  */
 #define POSTMASTER_CHECK_MS 1000
 
@@ -56,58 +58,65 @@ typedef enum DiskCall
 } DiskCall;
 
 /*
- * Both ends are the same program: structs travel as they are.  The addresses of a
- * stored membership follow a request to WRITE, and the answer to LOAD.
+ * A request from the ticker to its child.  Both run the same program, so requests and answers are sent
+ * as plain structs.  The addresses of a stored membership follow a DISK_WRITE request, and the answer
+ * to DISK_LOAD.
  */
 typedef struct DiskRequest
 {
 	DiskCall	call;
-	char		directory[MAXPGPATH];	/* OPEN */
-	int			node_id;		/* LOAD: this and the next three */
+	char		directory[MAXPGPATH];	/* for DISK_OPEN */
+	int			node_id;		/* this and the next three are for DISK_LOAD */
 	int			node_count;
 	uint64		fingerprint;
 	bool		declared_new;
-	RaftDurable durable;		/* WRITE, RENEW */
+	RaftDurable durable;		/* for DISK_WRITE and DISK_RENEW */
 } DiskRequest;
 
 typedef struct DiskAnswer
 {
 	bool		failed;			/* a DiskError follows, and the child ends */
-	bool		ok;				/* OPEN: locked; WRITE; RENEW; IN_PLACE */
-	int			write_errno;	/* WRITE, RENEW; IN_PLACE: of reserving room */
-	uint64		took_ns;		/* RENEW */
-	StateFileStatus status;		/* LOAD: this and the next two */
+	bool		ok;				/* the result of DISK_OPEN, DISK_WRITE,
+								 * DISK_RENEW or DISK_IN_PLACE */
+	int			write_errno;	/* errno of a write; for DISK_IN_PLACE, of
+								 * reserving space */
+	uint64		took_ns;		/* the duration of DISK_RENEW's write */
+	StateFileStatus status;		/* this and the next two are for DISK_LOAD */
 	RaftDurable durable;
 	char		note[SHARED_NOTE_SIZE];
 } DiskAnswer;
 
-/* What state_file.c has ereport()ed. */
+/* An error that state_file.c has raised in the child, as it is sent to the ticker. */
 typedef struct DiskError
 {
 	int			code;			/* SQLSTATE, as errcode() takes it */
 	char		message[2 * MAXPGPATH];
-	char		detail[MAXPGPATH];	/* empty: none */
-	char		hint[MAXPGPATH];	/* likewise */
+	char		detail[MAXPGPATH];	/* empty if there is none */
+	char		hint[MAXPGPATH];	/* empty if there is none */
 } DiskError;
 
-static int	disk_socket = -1;	/* the ticker's end */
+static int	disk_socket = -1;	/* the ticker's end of the socket pair */
 static pid_t disk_pid = 0;
-static uint64 asked_ns = 0;		/* when the request under way was made; 0:
+static uint64 asked_ns = 0;		/* when the pending request was made; 0 if
 								 * there is none */
 static StateRenewal renewal = STATE_RENEWAL_NONE;
 static int	renewal_errno;
 static uint64 renewal_sync_ns;
-static bool is_mirroring = false;	/* a second copy is under way */
+static bool is_mirroring = false;	/* a copy to the second slot is under way */
 static int	room_errno;
 static char state_path[MAXPGPATH];
 static volatile sig_atomic_t waiting = false;
-static bool (*may_end) (void);	/* what state_process_start() was given */
+static bool (*may_end) (void);	/* the callback that allows an exit after
+								 * SIGTERM */
 
-/* Within state_process_write(), what it was given; otherwise NULL. */
+/*
+ * The callback that is run while state_process_write() waits, and its interval.  NULL outside that
+ * function.
+ */
 static void (*while_writing) (void);
 static int	while_writing_ms;
 
-/* Has the other side sent something, or gone? */
+/* Returns true if the other process has sent something or closed the socket.  Never waits. */
 static bool
 is_readable(int fd)
 {
@@ -117,19 +126,22 @@ is_readable(int fd)
 		(errno != EAGAIN && errno != EINTR);
 }
 
+/* Returns how many bytes of addresses accompany this record, which is 0 unless its membership is stored. */
 static size_t
 size_of_addresses(const RaftDurable *durable)
 {
 	return membership_is_stored(&durable->membership) ? durable->membership.count * sizeof(PeerName) : 0;
 }
 
-/*
- * The child
- */
+/* Code that runs in the child */
 
 static PeerName received_addresses[RAFT_MAX_NODES];
 
-/* The syncs that nobody waits for.  DISK_IN_PLACE then finds the room reserved, or tells why not. */
+/*
+ * Does the writes for which the ticker does not wait: copies the newest record to the second slot, and
+ * reserves space for the next member list unless another request is waiting.  A failure to reserve
+ * space is reported by the next DISK_IN_PLACE, which tries again.
+ */
 static void
 tidy_up(int fd, StateFile *file)
 {
@@ -138,6 +150,10 @@ tidy_up(int fd, StateFile *file)
 		(void) state_file_reserve(file);
 }
 
+/*
+ * Calls the function of state_file.h that the request asks for, and fills in the answer.  DISK_OPEN
+ * sets *file.
+ */
 static void
 carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 				  DiskAnswer *answer)
@@ -168,7 +184,10 @@ carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 			answer->write_errno = errno;
 			answer->took_ns = clock_now_ns() - began_ns;
 
-			/* Not if a vote waits, which goes to that slot anyway. */
+			/*
+			 * Skip the copy to the second slot if a request is waiting.  That
+			 * may be a vote, which goes to that slot anyway.
+			 */
 			if (!is_readable(fd))
 				tidy_up(fd, *file);
 			break;
@@ -183,6 +202,7 @@ carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 	}
 }
 
+/* Carries out the ticker's requests in order, and answers each, until the ticker closes its socket. */
 static void
 serve_requests(int fd)
 {
@@ -203,14 +223,17 @@ serve_requests(int fd)
 			break;
 	}
 
-	/* The ticker has ended, perhaps right after a vote. */
+	/*
+	 * The ticker has exited, perhaps right after a vote, so the newest record
+	 * may still lack its second copy.
+	 */
 	if (file != NULL)
 		state_file_mirror(file);
 }
 
 /*
- * The error that has been caught: the ticker reports it, as this process has
- * nothing of the server's log.
+ * Sends the error that the child has just caught to the ticker, which reports it.  The child has no
+ * access to the server's log.
  */
 static void
 send_error(int fd)
@@ -231,7 +254,10 @@ send_error(int fd)
 		(void) child_process_send(fd, &error, sizeof(error));
 }
 
-/* The child's whole life. */
+/*
+ * The main function of the child.  Serves requests until the ticker exits; after an error, sends that
+ * error and exits.
+ */
 static void
 run_child(int fd, const void *argument)
 {
@@ -249,13 +275,12 @@ run_child(int fd, const void *argument)
 	_exit(1);
 }
 
-/*
- * The ticker
- */
+/* Code that runs in the ticker */
 
 /*
- * At exit, the last of all.  The child still writes what it has to; that takes
- * a moment, unless its disk hangs.
+ * Closes the socket, which tells the child to exit, and waits briefly for it.  This is the ticker's
+ * last exit callback.  The child first finishes its writes, which takes only a moment unless the disk
+ * hangs.
  */
 static void
 end_child(int code, Datum argument)
@@ -293,7 +318,10 @@ state_process_path(void)
 	return state_path;
 }
 
-/* End within a wait.  SIGTERM must not begin another end within this one. */
+/*
+ * Exits from within a wait for the child.  "waiting" is cleared first, so that SIGTERM does not begin a
+ * second exit.
+ */
 static void
 leave(int code)
 {
@@ -301,6 +329,7 @@ leave(int code)
 	proc_exit(code);
 }
 
+/* Exits if SIGTERM has come and the ticker may exit. */
 static void
 leave_if_told(void)
 {
@@ -308,7 +337,7 @@ leave_if_told(void)
 		leave(0);
 }
 
-/* From here on SIGTERM ends this process, also one that came before. */
+/* Allows SIGTERM to end the ticker from now on, and acts on a SIGTERM that has come before. */
 static void
 begin_to_wait(void)
 {
@@ -317,12 +346,12 @@ begin_to_wait(void)
 }
 
 /*
- * Wait until there is an answer, or nobody who could give one; say so if that
- * takes long.  A process that ends meanwhile must not be within the log's
- * code, or the core's, so "waiting" is false there.
+ * Waits until the child has answered or exited, and logs it if that takes long.  "waiting" is false
+ * while the callback or the logging code runs, because SIGTERM must not make the process exit within
+ * those.
  *
- * When the postmaster has died, this process must not stay: no other one could
- * start while shared memory is in use.
+ * If the postmaster dies, the ticker exits at once: no new postmaster could start while a process still
+ * uses the old shared memory.
  */
 static void
 await_answer(void)
@@ -333,7 +362,10 @@ await_answer(void)
 
 	for (;;)
 	{
-		/* Otherwise the time is over, or a signal has come. */
+		/*
+		 * Stop waiting if the socket is readable.  Otherwise the timeout has
+		 * expired, or a signal has come.
+		 */
 		if (poll(&readable, 1, while_writing != NULL ? while_writing_ms : POSTMASTER_CHECK_MS) > 0)
 			return;
 		if (!PostmasterIsAlive())
@@ -359,7 +391,10 @@ await_answer(void)
 	}
 }
 
-/* If the child has gone, take_answer() finds that out. */
+/*
+ * Sends a request to the child.  A failure is ignored, because take_answer() detects that the child has
+ * exited.
+ */
 static void
 send_request(const DiskRequest *request)
 {
@@ -368,7 +403,11 @@ send_request(const DiskRequest *request)
 	(void) child_process_send(disk_socket, request, sizeof(*request));
 }
 
-/* Wait for the answer to the oldest request; "addresses" is for LOAD. */
+/*
+ * Waits for the answer to the oldest pending request, and stores it in *answer.  "addresses" receives
+ * the stored membership's addresses for DISK_LOAD, and is NULL otherwise.  Raises an error if the child
+ * reports one, or has exited.
+ */
 static void
 take_answer(DiskAnswer *answer, PeerName *addresses)
 {
@@ -385,9 +424,10 @@ take_answer(DiskAnswer *answer, PeerName *addresses)
 	waiting = false;
 
 	/*
-	 * Also after a failure: a dying child closes its socket before it can be
-	 * reaped, and end_child() must wait for that.  A postmaster with process
-	 * ID 1 would adopt the child, and take its death for a crash.
+	 * No request is pending now, even after a failure.  A dying child closes
+	 * its socket before it can be reaped, and clearing asked_ns makes
+	 * end_child() wait for it.  Otherwise a postmaster with process ID 1
+	 * would adopt the child, and take its death for a crash.
 	 */
 	asked_ns = 0;
 
@@ -404,6 +444,7 @@ take_answer(DiskAnswer *answer, PeerName *addresses)
 				 error.hint[0] != '\0' ? errhint("%s", error.hint) : 0));
 }
 
+/* Waits for the answer to the pending renewal, and keeps its result for state_process_renewal(). */
 static void
 end_renewal(void)
 {
@@ -415,6 +456,10 @@ end_renewal(void)
 	renewal_sync_ns = answer.took_ns;
 }
 
+/*
+ * Waits for the answer to the pending copy to the second slot.  A renewal that is queued behind the
+ * copy begins now.
+ */
 static void
 end_mirror(void)
 {
@@ -426,7 +471,10 @@ end_mirror(void)
 		asked_ns = clock_now_ns();
 }
 
-/* Is a second copy still under way?  Never waits. */
+/*
+ * Returns true if a copy to the second slot is still under way, after taking its answer if that has
+ * come.  Never waits.
+ */
 static bool
 mirror_goes_on(void)
 {
@@ -435,7 +483,7 @@ mirror_goes_on(void)
 	return is_mirroring;
 }
 
-/* For calls that are never made while another one is under way. */
+/* Sends a request, and waits for its answer.  No other request may be pending. */
 static void
 ask(DiskRequest *request, DiskAnswer *answer)
 {

@@ -1,26 +1,24 @@
 /*-------------------------------------------------------------------------
  *
  * state_process.h
- *		The state file, behind a process of its own that may be left waiting
- *		for the disk.
+ *		Accesses the state file through a child process, which can be left behind if the disk hangs.
  *
- * A process that the kernel keeps in an uninterruptible write cannot end, and
- * a server that stops waits for all of its workers.  So the ticker does not
- * touch the disk itself: a child of it does, which is no process of the
- * server's, and answers over a pair of sockets.  The ticker waits for each
- * answer, durable before reply as ever, but can leave at any moment.  Only a
- * renewal of the record and its second copy are not waited for.  (The ticker does write one file itself, once in a
- * force: see pipeline/former_cluster.h.)
+ * A process in an uninterruptible write cannot exit, and a server that stops waits for all of its
+ * workers.  So the ticker does not touch the disk itself.  A child process does, which the postmaster
+ * does not know, and answers over a socket pair.  The ticker waits for each answer, so that a record is
+ * durable before any reply that depends on it, but it can exit at any moment.  It does not wait for a
+ * renewal (the periodic rewrite of the record with a new generation), or for the copy of a record to
+ * the second slot.  (The ticker does write one file itself, once in a force: see
+ * pipeline/former_cluster.h.)
  *
- * The child holds the lock of the state directory (state_file.h).  If it is
- * left behind in a write, the lock stays taken until that write is over, and
- * the next ticker waits: what was written late can be overtaken by nobody.
- * However the ticker ends, the child's last act is the second copy of the
- * newest record, if that is still to be written.
+ * The child holds the lock of the state directory (state_file.h).  If the child is left behind in a
+ * write, it keeps the lock until that write is over, and the next ticker waits.  So a late write can
+ * never overwrite a newer record.  However the ticker ends, the child's last act is to copy the newest
+ * record to the second slot, if that is still pending.
  *
- * All of these run in the ticker.  While one waits, SIGTERM and the death of
- * the postmaster end the ticker.  Errors of state_file.h end it by
- * ereport(ERROR), and so does the end of the child.
+ * All of these functions run in the ticker.  While one of them waits, SIGTERM or the death of the
+ * postmaster makes the ticker exit.  An error in state_file.c, or the death of the child, is raised in
+ * the ticker as an ERROR.
  *
  *-------------------------------------------------------------------------
  */
@@ -30,32 +28,46 @@
 #include "state/state_file.h"
 
 /*
- * Start the child.  Before the ticker attaches to dynamic shared memory,
- * which the child must not hold on to.  After SIGTERM the ticker ends within a
- * wait only if may_leave() says so: a primary leads on while it closes.
+ * Starts the child process.  To be called before the ticker attaches to dynamic shared memory, which
+ * the child must not keep.  After SIGTERM, the ticker exits within a wait for the disk only if
+ * may_leave() returns true, because a primary remains the leader while it shuts down.
  */
 extern void state_process_start(bool (*may_leave) (void));
 
-/* As state_file_open(): false if another process holds the lock. */
+/*
+ * Has the child open and lock the state directory (state_file_open()).  Returns false if another
+ * process holds the lock.
+ */
 extern bool state_process_open(const char *directory);
 
 /*
- * As their counterparts of state_file.h.  "addresses" is filled in, or read, if the
- * membership is a stored one.
+ * Has the child call state_file_load(), and returns its results.  If a membership is stored,
+ * "addresses" is filled in too.
  */
 extern StateFileStatus state_process_load(int node_id, int node_count, uint64 fingerprint,
 										  bool declared_new, RaftDurable *durable,
 										  PeerName *addresses, char *note, size_t note_size);
+
+/* Returns false if the state file has been deleted or replaced (state_file_in_place()). */
 extern bool state_process_in_place(void);
 
-/* Likewise.  While the write lasts, "meanwhile" is called each interval_ns. */
+/*
+ * Has the child call state_file_write(), and returns its result and errno.  "addresses" is read if the
+ * membership is stored.  While the write lasts, "meanwhile" is called about every interval_ns.
+ */
 extern bool state_process_write(const RaftDurable *durable, const PeerName *addresses,
 								void (*meanwhile) (void), uint64 interval_ns);
 
-/* Have the second copy written, and room reserved, without waiting. */
+/*
+ * Asks the child to copy the newest record to the second slot, and to reserve space for the next member
+ * list.  Does not wait.
+ */
 extern void state_process_mirror(void);
 
-/* state_process_in_place() also calls state_file_reserve(); its last result. */
+/*
+ * Returns the result of state_file_reserve() in the last state_process_in_place(): 0, or the errno of
+ * the failure.
+ */
 extern int	state_process_room_errno(void);
 
 typedef enum StateRenewal
@@ -63,29 +75,29 @@ typedef enum StateRenewal
 	STATE_RENEWAL_NONE = 0,
 	STATE_RENEWAL_UNDER_WAY,
 	STATE_RENEWAL_DONE,
-	STATE_RENEWAL_FAILED		/* errno as of state_file_write() */
+	STATE_RENEWAL_FAILED		/* errno is that of state_file_write() */
 } StateRenewal;
 
 /*
- * Have the record written to both slots, without waiting; only if
- * state_process_renewal() says NONE.  That function never waits either, and
- * reports the end of each renewal once.
+ * state_process_renew() has the record written to both slots, without waiting.  It may be called only
+ * if state_process_renewal() returns STATE_RENEWAL_NONE.  That function never waits either, and reports
+ * the end of each renewal once.
  *
- * While a renewal or a second copy is under way, state_process_write() waits for it as
+ * While a renewal or a copy to the second slot is under way, state_process_write() waits for it as
  * well, and state_process_in_place() and state_process_mirror() return at once.
  */
 extern void state_process_renew(const RaftDurable *durable);
 extern StateRenewal state_process_renewal(void);
 
-/* How long the last successful renewal took for its first sync. */
+/* Returns how long the last renewal took to write and sync its first slot. */
 extern uint64 state_process_sync_ns(void);
 
-/* The state file's path, for messages. */
+/* Returns the state file's path, for messages. */
 extern const char *state_process_path(void);
 
 /*
- * SIGTERM's handler calls this: is the ticker waiting for an answer?  Then it
- * may proc_exit(), as it holds nothing that the end would need.
+ * Returns true if the ticker is waiting for the child.  The handler of SIGTERM may then call
+ * proc_exit(), because the ticker holds nothing that the exit would need.
  */
 extern bool state_process_is_waiting(void);
 

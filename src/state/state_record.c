@@ -4,8 +4,8 @@
  *		Encodes, decodes and chooses between the state file's records; the
  *		format is described in state_record.h.
  *
- * Pure functions of their arguments; no locks.  Compiles in the server and
- * in a program with PostgreSQL's libraries for programs.
+ * These functions are pure, and take no locks.  The file compiles both in the server and in a program
+ * that is linked with PostgreSQL's frontend libraries.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,7 +14,7 @@
 #include "port/checksum.h"
 #include "state/state_record.h"
 
-/* Where each field begins; the same numbers as in the header's table. */
+/* The offset of each field in a record, as in the table in state_record.h. */
 #define OFFSET_MAGIC			0
 #define OFFSET_VERSION			8
 #define OFFSET_NODE_ID			STATE_AT_NODE_ID
@@ -121,7 +121,11 @@ are_zero(const uint8 *bytes, size_t length)
 	return true;
 }
 
-/* A bound is of data that is not whole, and of a timeline. */
+/*
+ * Returns true if the mark, which says that the node's data is incomplete, is consistent.  Its bound, a
+ * WAL position, must be all zeros unless the mark is set and the position is known.  A known position
+ * needs a valid timeline.
+ */
 static bool
 is_mark_valid(const RaftDataMark *mark)
 {
@@ -130,12 +134,17 @@ is_mark_valid(const RaftDataMark *mark)
 	return mark->bound.timeline < RAFT_TIMELINE_LIMIT;
 }
 
+/* Returns true if the record belongs to a stored membership, and not to pg_leader.cluster. */
 static bool
 has_membership(const StateRecord *record)
 {
 	return record->durable.membership.stamp.version != 0;
 }
 
+/*
+ * Returns true if the record is valid for a cluster that pg_leader.cluster describes: the node is in
+ * that list, has no incarnation, and has generations only for its peers.
+ */
 static bool
 fits_setting(const StateRecord *record)
 {
@@ -149,6 +158,7 @@ fits_setting(const StateRecord *record)
 	return record->node_id < record->node_count && record->durable.incarnation == 0;
 }
 
+/* Returns true if the record's stamp, standing and member file are valid for a stored membership. */
 static bool
 fits_membership(const StateRecord *record)
 {
@@ -180,7 +190,10 @@ state_record_is_valid(const StateRecord *record)
 	if (!is_mark_valid(&durable->data_mark))
 		return false;
 
-	/* As a number, for an enum's own type may or may not be signed. */
+	/*
+	 * Compare as an unsigned number, because an enum's own type may be
+	 * signed.
+	 */
 	return (uint32) durable->standing <= RAFT_AMNESIAC;
 }
 
@@ -222,6 +235,10 @@ state_record_encode(const StateRecord *record, uint8 *bytes)
 	put_uint32(bytes + OFFSET_CHECKSUM, checksum_of(bytes, OFFSET_CHECKSUM));
 }
 
+/*
+ * Decodes and checks the bytes of one record, and returns their status.  Unless that is
+ * STATE_RECORD_OK, *record may be partly filled in.
+ */
 static StateRecordStatus
 read_record(const uint8 *bytes, size_t length, StateRecord *record)
 {
@@ -286,7 +303,7 @@ state_record_decode(const uint8 *bytes, size_t length, StateSlot *slot)
 		memset(&slot->record, 0, sizeof(slot->record));
 }
 
-/* Do the parts agree that stay the same for as long as the file exists? */
+/* Returns true if two records agree in the fields that never change as long as one state file exists. */
 static bool
 are_of_one_file(const StateRecord *first, const StateRecord *second)
 {
@@ -298,6 +315,7 @@ are_of_one_file(const StateRecord *first, const StateRecord *second)
 		first->birth_ns == second->birth_ns;
 }
 
+/* Returns true if two records have the same encoding. */
 static bool
 are_same_record(const StateRecord *first, const StateRecord *second)
 {
@@ -310,21 +328,19 @@ are_same_record(const StateRecord *first, const StateRecord *second)
 }
 
 /*
- * The newest slot counts.  If one slot is unreadable, the other one does,
- * which looks ambiguous: was the unreadable one a write that a crash tore,
- * and that was never confirmed, so that the other is right; or was it the
- * newest confirmed record, which has rotted since, so that the other is the
- * past and would vote twice?  The mirror write resolves it: some milliseconds
- * later, when the node has nothing more urgent to do, a confirmed record is
- * written to the other slot as well, and from then until the next change one
- * unreadable slot hides nothing.  What remains is rot of the one slot that
- * holds the newest record before its mirror write: peers that have seen the
- * lost generation tell the node so, which then becomes an amnesiac.
+ * Chooses the slot with the newer record, or the only readable one.
  *
- * Two readable slots that cannot both have come from this code (one
- * generation with two contents, two files' records in one, a term that goes
- * back) prove that somebody else has written to the file: neither is to be
- * trusted with a vote.
+ * One unreadable slot looks ambiguous.  It may be an unconfirmed write that a crash has torn, and then
+ * the other slot is right.  Or it may be the newest confirmed record, corrupted since, and then the
+ * other slot is outdated and would let the node vote twice.  The mirror write resolves this: some
+ * milliseconds after a record is confirmed, it is written to the other slot as well, and from then
+ * until the next change, one unreadable slot hides nothing.  What remains is corruption of the newest
+ * record before its mirror write.  Peers that have seen the lost generation report that to the node,
+ * which then counts as having lost its state.
+ *
+ * Two readable slots that this code cannot both have written prove that something else has written to
+ * the file, so neither is trusted with a vote.  That is the case if one generation has two contents,
+ * the records belong to different files, or the term goes back.
  */
 StateChoice
 state_record_choose(const StateSlot *first, const StateSlot *second)

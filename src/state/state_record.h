@@ -1,11 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * state_record.h
- *		Format of the state file: a record as bytes and back, and which of
- *		the file's two records counts.
+ *		The format of the state file: encodes and decodes a record, and chooses between the file's two.
  *
- * Pure functions of their arguments: no I/O, no allocation, no ereport; used
- * by the ticker and by test programs outside the server.
+ * These functions are pure: they do no I/O, allocate nothing, and raise no errors.  The ticker uses
+ * them, and so do test programs outside the server.
  *
  * The file has STATE_FILE_SIZE bytes: two slots, STATE_SLOT_SPACING bytes
  * apart, so that no disk's sector and no page of memory holds parts of both.
@@ -29,8 +28,8 @@
  *	80		1024	by node id, 8 bytes each: the greatest generation that was
  *					seen of that node's records; 0: none, and for the node
  *					itself and ids from the node count on
- *	1104	8		with it: the bound's timeline, 0: not known
- *	1112	8		and its LSN
+ *	1104	8		if the data is not whole: the timeline of RaftDataMark.bound; 0: not known
+ *	1112	8		the LSN of that bound
  *	1120	28		kept free, zero
  *	1148	4		CRC-32C over the bytes 0 ... 1147
  *	1152			end
@@ -44,13 +43,14 @@
  *	1136	4		stamp: version, from 1
  *	1140	4		the CRC with which the member list ends (member_list.h)
  *	1144	1		stamp: author
- *	1145	1		which file holds that list, 0 or 1 (state_file.h)
+ *	1145	1		which file holds that list, 0 or 1 (member_file.h)
  *	1146	2		kept free, zero
  *
- * The list's own term and author may be older: a new leader changes only the record.
+ * The term and author in the member file may be older than those here, because a new leader changes
+ * only the record.
  *
- * Versions without failover take a record for damaged whose data is not whole:
- * the node has lost its state then, and does not vote, which is safe.
+ * Releases without failover take a record that says "the data is not whole" for a damaged one.  The
+ * node has then lost its state, and does not vote, which is safe.
  *
  * Magic, version, CRC and the record's size keep their place in every
  * version, so that a record of a later version is told apart from a damaged
@@ -76,39 +76,43 @@
 #define STATE_RECORD_VERSION_SETTING	1
 #define STATE_RECORD_VERSION	2
 
-/* Bytes of every record. */
+/* The size of a record, which is the same in every version. */
 #define STATE_RECORD_SIZE		1152
 
 #define STATE_SLOT_COUNT		2
 #define STATE_FILE_SIZE			(STATE_SLOT_COUNT * STATE_SLOT_SPACING)
 
-/* Where the member list is. */
+/* Identifies the member file (member_file.h) that belongs to a record. */
 typedef struct StateListPlace
 {
 	int32_t		number;			/* of the file, 0 or 1 */
 	uint32_t	checksum;
 } StateListPlace;
 
-/* Of durable.membership, a record holds only the stamp's term, version and author. */
+/*
+ * A decoded state record.  Of durable.membership, the file holds only the stamp's term, version and
+ * author; the rest is in the member file.
+ */
 typedef struct StateRecord
 {
 	int32_t		node_id;		/* below node_count, unless the membership is
 								 * stored */
 	int32_t		node_count;		/* 1 ... RAFT_MAX_NODES */
-	uint64_t	fingerprint;	/* of the setting, or the cluster ID */
-	uint64_t	inode;			/* of the file */
-	uint64_t	birth_ns;		/* of the file; 0: not known */
+	uint64_t	fingerprint;	/* of pg_leader.cluster, or the ID of a stored
+								 * membership */
+	uint64_t	inode;			/* of the state file */
+	uint64_t	birth_ns;		/* of the state file; 0 if not known */
 	StateListPlace list;		/* all zero unless the membership is stored */
 	RaftDurable durable;
 } StateRecord;
 
-/* What a slot holds. */
+/* The result of decoding one of the file's two slots. */
 typedef enum StateRecordStatus
 {
 	STATE_RECORD_OK = 0,
 	STATE_RECORD_SHORT,			/* the file ends before the record does */
 	STATE_RECORD_EMPTY,			/* nothing but zeros */
-	STATE_RECORD_MAGIC,			/* not a record of ours */
+	STATE_RECORD_MAGIC,			/* not a record of pg_leader */
 	STATE_RECORD_CHECKSUM,		/* damaged, or torn by a crash */
 	STATE_RECORD_NEWER,			/* sound, but of a later version of pg_leader */
 	STATE_RECORD_RANGE			/* sound, but no version of pg_leader writes
@@ -121,35 +125,36 @@ typedef struct StateSlot
 	StateRecord record;			/* all zero unless status is STATE_RECORD_OK */
 } StateSlot;
 
-/* Which slot counts; the first two are its index. */
+/* Which of the two slots holds the record to use.  The first two values are the slot's index. */
 typedef enum StateChoice
 {
 	STATE_CHOICE_FIRST = 0,
 	STATE_CHOICE_SECOND = 1,
 	STATE_CHOICE_UNREADABLE,	/* neither can be read */
-	STATE_CHOICE_CONTRADICTION, /* both can, but they cannot both be ours */
+	STATE_CHOICE_CONTRADICTION, /* both can be read, but they contradict each
+								 * other */
 	STATE_CHOICE_NEWER			/* one is of a later version, and may hold a
 								 * later vote than the other */
 } StateChoice;
 
-/* Is every field in its range?  Only such a record may be encoded. */
+/* Returns true if every field of the record is in its range.  Only such a record may be encoded. */
 extern bool state_record_is_valid(const StateRecord *record);
 
-/* Lay out a record as STATE_RECORD_SIZE bytes. */
+/* Encodes a record as STATE_RECORD_SIZE bytes. */
 extern void state_record_encode(const StateRecord *record, uint8_t *bytes);
 
 /*
- * Read a record from the first of "length" bytes.  Whatever they are, *slot
- * is filled in wholly, and a record that is handed out is valid.
+ * Decodes the record at the beginning of "length" bytes into *slot.  Whatever the bytes are, *slot is
+ * filled in completely, and a record with the status STATE_RECORD_OK is valid.
  */
 extern void state_record_decode(const uint8_t *bytes, size_t length,
 								StateSlot *slot);
 
-/* Which of the file's two slots holds the newest record, if any. */
+/* Returns which of the file's two slots holds the newest record, or why neither can be used. */
 extern StateChoice state_record_choose(const StateSlot *first,
 									   const StateSlot *second);
 
-/* What the slot holds, in words for a message; constant. */
+/* Returns a constant string that describes the status of a slot, for messages. */
 extern const char *state_record_status_name(StateRecordStatus status);
 
 #endif							/* PG_LEADER_STATE_RECORD_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * state_recovery.c
- *		What a node knows of its past when its ticker starts.
+ *		Recovers the node's state when its ticker starts.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,7 +17,10 @@
 #include "state/state_process.h"
 #include "state/state_recovery.h"
 
-/* What this server's memory still knows goes into the record, too. */
+/*
+ * Merges what the previous ticker has left in shared memory into *durable.  If that shows the record on
+ * disk to be out of date, sets *status to STATE_COPIED, and explains why in "note".
+ */
 static void
 remember_past(StateFileStatus *status, RaftDurable *durable,
 			  char *note, size_t note_size)
@@ -48,8 +51,9 @@ remember_past(StateFileStatus *status, RaftDurable *durable,
 }
 
 /*
- * When pg_upgrade, for example, makes a new data directory, the state stays in
- * the old one, or is copied.  The original can still be used.
+ * Returns a hint on moving the original state directory here if the state file is missing or a copy,
+ * and otherwise an empty string.  When a new data directory is made, as by pg_upgrade, the state stays
+ * in the old one or is copied, and the original can still be used.
  */
 static const char *
 way_to_original(StateFileStatus on_disk)
@@ -67,9 +71,10 @@ way_to_original(StateFileStatus on_disk)
 }
 
 /*
- * No state is the usual case here, and so is that of a base backup's source.
- * Without failover, a cluster outlives pg_upgrade; recreating it would set
- * its fencing tokens back.
+ * Logs that this node belongs to no cluster.  A missing state file is normal for such a node, and so is
+ * a file that came with a base backup, so only a damaged file gets a warning.  Without failover, the
+ * hint also says how to get the original state back: such a cluster outlives pg_upgrade, and creating
+ * it again would set its fencing tokens back.
  */
 static void
 log_unattached(StateFileStatus on_disk, const char *note)
@@ -86,8 +91,8 @@ log_unattached(StateFileStatus on_disk, const char *note)
 }
 
 /*
- * Say what was found on disk, if it is not simply a member's state; on_disk is
- * the status on that alone.
+ * Logs what was found on disk, unless it is simply a member's valid state.  "on_disk" is the status of
+ * the file alone, and "status" also reflects what the previous ticker knew.
  */
 static void
 log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *durable,
@@ -139,7 +144,11 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 	on_disk = state_process_load(guc_node_id, guc_peers.count, guc_fingerprint,
 								 guc_initial_state_new, durable, list->addresses, note, note_size);
 
-	/* Without a database, there is nothing to compare with the other copies. */
+	/*
+	 * Without failover, a copied state file loses its membership, because the
+	 * node has no data by which it could be compared with the other restored
+	 * nodes.
+	 */
 	if (on_disk == STATE_COPIED && !guc_failover && !guc_witness)
 		memset(&durable->membership, 0, sizeof(durable->membership));
 	if (membership_is_stored(&durable->membership))
@@ -150,7 +159,11 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 		durable->membership = list->membership;
 	}
 
-	/* A commit is on floor(N / 2) + 1 nodes, and these may all be gone. */
+	/*
+	 * Refuse to start if more than half of the nodes were removed.  A commit
+	 * is only known to be on floor(N / 2) + 1 nodes, and these may all be
+	 * gone.
+	 */
 	if (on_disk == STATE_SHRUNK && guc_failover)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

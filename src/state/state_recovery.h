@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * state_recovery.h
- *		What a node knows of its past when its ticker starts: from the state
- *		file, and from what this server's shared memory still holds of the
- *		last ticker, a second copy while the server lives.
+ *		Recovers the node's state when its ticker starts.
+ *
+ * The state comes from the state file, and from what the previous ticker has left in shared memory,
+ * which serves as a second copy for as long as the server runs.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,16 +15,20 @@
 #include "state/state_file.h"
 
 /*
- * The record to start from, into "durable", and how it came about; the ticker
- * alone calls this, once, when the state directory is open (state_process_open()).
- * Reads the published state without the lock.  "note" gets a sentence about
- * what is wrong with the state file, if something is.  Logs what a DBA should
- * know of it.  "list" gets the stored membership, or else the setting's.
+ * Loads the record from which the ticker starts into *durable, and returns its status.  *list gets the
+ * stored membership, or else that of pg_leader.cluster.  If something is wrong with the state file,
+ * "note" gets a sentence about it.  Logs what an administrator should know.
+ *
+ * Only the ticker calls this, once, after state_process_open().  The published state is read without
+ * the lock.
  */
 extern StateFileStatus state_recovery_load(RaftDurable *durable, MemberList *list,
 										   char *note, size_t note_size);
 
-/* Warn, and write the same into "note", if pg_leader.cluster lists other nodes. */
+/*
+ * Logs a warning, and writes the same into "note", if pg_leader.cluster is set and differs from the
+ * stored membership.
+ */
 extern void state_recovery_compare_setting(const MemberList *stored, char *note, size_t note_size);
 
 #endif							/* PG_LEADER_STATE_RECOVERY_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * state_verdict.c
- *		Decides what the contents of a state file are worth, and what a node starts from otherwise.
+ *		Decides whether a state file can be trusted, and builds the first record of a node that has none.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,8 +20,9 @@ larger(uint64_t a, uint64_t b)
 }
 
 /*
- * Takes the peers' generations from a record that is otherwise of no use.  They stay true whatever
- * became of the node's own state, but only within one cluster: node IDs may have moved in another.
+ * Copies the peers' generations (the serial numbers of their state records) from a record that is
+ * otherwise of no use.  They stay true whatever became of this node's own state, but only within the
+ * same cluster, because node IDs may mean other nodes in another.
  */
 static void
 keep_peer_generations(const StateOwner *owner, const StateRecord *record,
@@ -90,7 +91,10 @@ state_verdict_judge(const StateOwner *owner, const StateSlot *slots, size_t leng
 		return STATE_DAMAGED;
 	}
 
-	/* Our own files are never shorter, so something has cut this one. */
+	/*
+	 * pg_leader always writes the whole file, so a shorter one has been
+	 * truncated.
+	 */
 	if (length < STATE_FILE_SIZE)
 	{
 		snprintf(note, note_size,
@@ -133,7 +137,10 @@ state_verdict_judge(const StateOwner *owner, const StateSlot *slots, size_t leng
 		return STATE_COPIED;
 	}
 
-	/* A stored membership wins over the setting. */
+	/*
+	 * A stored membership takes precedence over pg_leader.cluster, so the
+	 * setting is not compared.
+	 */
 	if (membership_is_stored(&record->durable.membership))
 		return STATE_VALID;
 	if (owner->node_count == 0)
@@ -149,7 +156,11 @@ state_verdict_judge(const StateOwner *owner, const StateSlot *slots, size_t leng
 				 "State file \"%s\" belongs to a cluster with %d nodes, but this one has %d.",
 				 owner->path, record->node_count, owner->node_count);
 
-		/* A larger cluster that never formed has no commits of its own. */
+		/*
+		 * Removing more than half of the nodes may lose commits.  That does
+		 * not apply if the larger cluster never formed, as it then has no
+		 * commits of its own.
+		 */
 		if (2 * owner->node_count < record->node_count && record->durable.standing >= RAFT_MEMBER)
 			return STATE_SHRUNK;
 		return STATE_REBORN;

@@ -1,9 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * state_verdict.h
- *		Decides what the contents of a state file are worth, and what a node starts from otherwise.
+ *		Decides whether a state file can be trusted, and builds the first record of a node that has none.
  *
- * Pure: no I/O, no allocation, and none of the server's headers.  state_file.c reads the file.
+ * These functions are pure: they do no I/O, allocate nothing, and need none of the server's headers.
+ * state_file.c reads the file.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,14 +21,16 @@ typedef enum StateFileStatus
 	STATE_BORN,					/* declared new; no file, or one from before
 								 * the node was added */
 	STATE_REBORN,				/* valid, but for another number of nodes or
-								 * cluster name: a birth that keeps the term */
-	STATE_SHRUNK,				/* likewise, but less than half of the nodes
-								 * are left */
+								 * cluster name; the node starts as new, but
+								 * keeps its term */
+	STATE_SHRUNK,				/* as STATE_REBORN, but less than half of the
+								 * nodes are left */
 	STATE_MISSING,				/* no file, and not declared new */
 	STATE_DAMAGED,				/* no slot holds a readable record, or its
 								 * member list is missing or damaged */
-	STATE_FOREIGN,				/* the record of another node id, or of a
-								 * setting that is now empty */
+	STATE_FOREIGN,				/* the record is another node's, or was
+								 * written for a pg_leader.cluster that is now
+								 * empty */
 	STATE_COPIED				/* the file is a copy: its identity (inode and
 								 * birth time) is not the recorded one */
 } StateFileStatus;
@@ -39,7 +42,7 @@ typedef struct StateOwner
 	FileIdentity identity;		/* of the file */
 	int32_t		node_id;
 	int32_t		node_count;		/* of the setting pg_leader.cluster */
-	uint64_t	fingerprint;	/* likewise */
+	uint64_t	fingerprint;	/* of the same setting */
 } StateOwner;
 
 /*
@@ -50,9 +53,10 @@ extern StateFileStatus state_verdict_judge(const StateOwner *owner, const StateS
 										   int *newest_slot, char *note, size_t note_size);
 
 /*
- * Fills in the first record of a node that has lost its state.  The term is the greatest that the
- * slots still have of this cluster or of this node: a lower bound, from which an operator's order to
- * forget the state jumps.  The promise is the longest that any node can have made.
+ * Fills in the first record of a node that has lost its state (an amnesiac).  The term is the greatest
+ * that the slots still hold for this cluster or this node.  It is only a lower bound, from which the
+ * term jumps ahead if the operator orders the node to forget its state.  The promise not to vote is the
+ * longest that any node can have made.
  */
 extern void state_verdict_make_amnesiac(const StateOwner *owner, const StateSlot *slots, RaftDurable *durable);
 
