@@ -238,8 +238,8 @@ write_events(LogWriterAnswer *answer)
 	}
 
 	/*
-	 * Confirm only the events whose lines were written up to their newline.
-	 * A line that was cut off is written again.
+	 * Confirm only the events whose lines were written up to their newline. A
+	 * line that was cut off is written again.
 	 */
 	for (uint32 i = 0; i < written; i++)
 	{
@@ -386,7 +386,7 @@ lose_events(void)
  * sent all events, they are counted as lost.
  */
 static void
-bury_logger(uint64 since_ns)
+reap_logger(uint64 since_ns)
 {
 	close(logger_socket);
 	child_process_end(logger_pid, since_ns);
@@ -516,7 +516,7 @@ take_answers(uint64 now_ns)
 		start_at_ns = now_ns;
 	else
 		report_end(now_ns);
-	bury_logger(now_ns);
+	reap_logger(now_ns);
 }
 
 /* Sends the logger as much of the unsent events as its socket takes without waiting. */
@@ -582,7 +582,7 @@ logger_turn(bool more)
 	if (is_closing && now_ns - owing_since_ns >= FIRST_NOTE_NS)
 	{
 		start_at_ns = now_ns;
-		bury_logger(0);
+		reap_logger(0);
 	}
 	if (logger_pid == 0 && (is_on || first < end) && now_ns >= start_at_ns)
 		start_logger(now_ns);
@@ -625,7 +625,7 @@ end_logger(int code, Datum argument)
 		logger_turn(false);
 	}
 	if (logger_pid != 0)
-		bury_logger(0);
+		reap_logger(0);
 	lose_events();
 }
 

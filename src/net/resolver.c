@@ -116,14 +116,14 @@ resolver_socket(void)
 bool
 resolver_next(ResolverAnswer *answer)
 {
-	JobNews		news = job.is_running ? job_receive(&job, answer, sizeof(*answer)) : JOB_IS_SILENT;
+	JobStatus	job_status = job.is_running ? job_receive(&job, answer, sizeof(*answer)) : JOB_IS_SILENT;
 
 	/*
 	 * The child has exited, so no more answers will come.  Clean up after it.
 	 */
-	if (news == JOB_HAS_ENDED)
+	if (job_status == JOB_HAS_ENDED)
 		resolver_stop();
-	return news == JOB_HAS_REPORTED;
+	return job_status == JOB_HAS_REPORTED;
 }
 
 void

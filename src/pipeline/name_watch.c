@@ -109,14 +109,14 @@ static void
 take_report(uint64 now_ns)
 {
 	static NameReport report;
-	JobNews		news = job_receive(&job, &report, sizeof(report));
+	JobStatus	job_status = job_receive(&job, &report, sizeof(report));
 
-	if (news == JOB_IS_SILENT)
+	if (job_status == JOB_IS_SILENT)
 		return;
 	job_stop(&job);
-	if (news == JOB_HAS_REPORTED)
+	if (job_status == JOB_HAS_REPORTED)
 		node_names_publish(&report.names);
-	if (news == JOB_HAS_REPORTED && report.is_fetched)
+	if (job_status == JOB_HAS_REPORTED && report.is_fetched)
 		job.retry_at_ns = now_ns + INTERVAL_NS;
 	else
 		job_back_off(&job, FIRST_RETRY_NS, INTERVAL_NS);

@@ -347,7 +347,7 @@ job_start(Job *job, const ChildPlan *plan)
 	return job->is_running;
 }
 
-JobNews
+JobStatus
 job_receive(Job *job, void *report, size_t size)
 {
 	ssize_t		length = recv(job->socket, report, size, MSG_DONTWAIT);

@@ -111,13 +111,13 @@ typedef struct Job
 	uint64		pause_ns;		/* the last pause of job_back_off(); 0: none */
 } Job;
 
-typedef enum JobNews
+typedef enum JobStatus
 {
 	JOB_IS_SILENT,
 	JOB_HAS_REPORTED,
 	JOB_HAS_ENDED				/* no report will follow, so the caller should
 								 * stop the job */
-} JobNews;
+} JobStatus;
 
 /* Starts the child of a job, which has to be idle.  Returns false, with errno set, on failure. */
 extern bool job_start(Job *job, const ChildPlan *plan);
@@ -126,7 +126,7 @@ extern bool job_start(Job *job, const ChildPlan *plan);
  * Looks for a report of a running job, without waiting.  *report is valid only if the result is
  * JOB_HAS_REPORTED.
  */
-extern JobNews job_receive(Job *job, void *report, size_t size);
+extern JobStatus job_receive(Job *job, void *report, size_t size);
 
 /*
  * If the job is running, closes its socket and sends its child SIGTERM.  It does not wait for the

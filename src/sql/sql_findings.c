@@ -12,7 +12,6 @@
 #include "postgres.h"
 
 #include "common/server_files.h"
-#include "common/server_files.h"
 #include "failover/compare/compare.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/fit/assessment.h"
@@ -28,7 +27,6 @@
 #include "sql/sql_findings.h"
 #include "sql/sql_functions.h"
 #include "sql/sql_row.h"
-#include "utils/guc.h"
 #include "utils/guc.h"
 
 /* How long a dropped datagram of a peer is reported. */

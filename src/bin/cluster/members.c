@@ -39,7 +39,7 @@
 
 /*
  * Returns one row for each member, or a single row whose member columns are
- * NULL.  The first columns (TELLER_*) describe the server that answers.
+ * NULL.  The first columns (REPORTER_*) describe the server that answers.
  */
 const char *const ctl_members_query =
 "SELECT pg_leader_node_id(), pg_leader_leader_id(), current_setting('pg_leader.witness', true), " CLUSTER_NAME ","
@@ -51,7 +51,7 @@ CTL_IF_MAY_CALL("pg_leader_get_servers()", SERVERS,
 
 enum
 {
-	TELLER_ID, TELLER_LEADER_ID, TELLER_IS_WITNESS, TELLER_CLUSTER_NAME,
+	REPORTER_ID, REPORTER_LEADER_ID, REPORTER_IS_WITNESS, REPORTER_CLUSTER_NAME,
 	MEMBER_ID, MEMBER_HOST, MEMBER_UDP_PORT, MEMBER_PORT, MEMBER_CLUSTER_ID, MEMBER_NAME
 };
 
@@ -257,18 +257,18 @@ text_of(const CtlNode *node, int column)
 static int
 worth_of(const CtlNode *node)
 {
-	if (!ctl_view_field(node, MEMBER_ID) || !cluster_name_is_valid(text_of(node, TELLER_CLUSTER_NAME)))
+	if (!ctl_view_field(node, MEMBER_ID) || !cluster_name_is_valid(text_of(node, REPORTER_CLUSTER_NAME)))
 		return OF_NOBODY;
-	if (strcmp(text_of(node, TELLER_IS_WITNESS), "on") == 0)
+	if (strcmp(text_of(node, REPORTER_IS_WITNESS), "on") == 0)
 		return OF_WITNESS;
-	if (!ctl_view_field(node, TELLER_LEADER_ID))
+	if (!ctl_view_field(node, REPORTER_LEADER_ID))
 		return OF_LOST_NODE;
-	return strcmp(text_of(node, TELLER_ID), text_of(node, TELLER_LEADER_ID)) == 0 ? OF_LEADER : OF_FOLLOWER;
+	return strcmp(text_of(node, REPORTER_ID), text_of(node, REPORTER_LEADER_ID)) == 0 ? OF_LEADER : OF_FOLLOWER;
 }
 
 /* Returns the node with the most reliable list of the members. */
 static const CtlNode *
-find_teller(const CtlNode *nodes, int count)
+find_reporter(const CtlNode *nodes, int count)
 {
 	const CtlNode *best = nodes;
 
@@ -330,10 +330,10 @@ has_server(const Ctl *ctl, int count, int node_id)
 /*
  * Sets the node ID of each server that the user has named, from its answer or
  * else from its address.  Returns false if one of these servers belongs to
- * another cluster than "teller", the node that has reported the members.
+ * another cluster than "reporter", the node that has reported the members.
  */
 static bool
-identify_given(const Ctl *ctl, const CtlNode *teller)
+identify_given(const Ctl *ctl, const CtlNode *reporter)
 {
 	bool		is_one_cluster = true;
 
@@ -341,13 +341,13 @@ identify_given(const Ctl *ctl, const CtlNode *teller)
 	{
 		CtlServer  *server = &ctl->servers->list[i];
 
-		if (ctl_view_differs(&ctl->nodes[i], teller, TELLER_CLUSTER_NAME) ||
-			ctl_view_differs(&ctl->nodes[i], teller, MEMBER_CLUSTER_ID))
+		if (ctl_view_differs(&ctl->nodes[i], reporter, REPORTER_CLUSTER_NAME) ||
+			ctl_view_differs(&ctl->nodes[i], reporter, MEMBER_CLUSTER_ID))
 		{
 			is_one_cluster = false;
 			continue;
 		}
-		server->node_id = (int) ctl_view_number(&ctl->nodes[i], TELLER_ID, server->node_id);
+		server->node_id = (int) ctl_view_number(&ctl->nodes[i], REPORTER_ID, server->node_id);
 		for (int m = 0; server->node_id < 0 && m < ctl->member_count; m++)
 		{
 			if (ctl->members[m].port != 0 && is_at(&ctl->members[m], server))
@@ -406,10 +406,10 @@ drop_outdated(Ctl *ctl)
  * known.  Returns true if it added any.
  */
 static bool
-add_missing(Ctl *ctl, const CtlNode *teller)
+add_missing(Ctl *ctl, const CtlNode *reporter)
 {
-	char	   *cluster_name = pg_strdup(text_of(teller, TELLER_CLUSTER_NAME));
-	unsigned long long cluster_id = strtoull(text_of(teller, MEMBER_CLUSTER_ID), NULL, 10);
+	char	   *cluster_name = pg_strdup(text_of(reporter, REPORTER_CLUSTER_NAME));
+	unsigned long long cluster_id = strtoull(text_of(reporter, MEMBER_CLUSTER_ID), NULL, 10);
 	bool		has_added = false;
 
 	drop_outdated(ctl);
@@ -444,7 +444,7 @@ count_distinct(const CtlNode *nodes, int count)
 		int			first = 0;
 
 		while (strcmp(nodes[first].server->name, nodes[i].server->name) != 0 &&
-			   ctl_view_number(&nodes[first], TELLER_ID, -1) != ctl_view_number(&nodes[i], TELLER_ID, -2))
+			   ctl_view_number(&nodes[first], REPORTER_ID, -1) != ctl_view_number(&nodes[i], REPORTER_ID, -2))
 			first++;
 		distinct += first == i;
 	}
@@ -457,9 +457,9 @@ count_distinct(const CtlNode *nodes, int count)
  * leader can guarantee.
  */
 static bool
-is_good_enough(const Ctl *ctl, const CtlNode *teller)
+is_good_enough(const Ctl *ctl, const CtlNode *reporter)
 {
-	return worth_of(teller) >= (ctl->node_name || ctl->local->name ? OF_LEADER : OF_LOST_NODE);
+	return worth_of(reporter) >= (ctl->node_name || ctl->local->name ? OF_LEADER : OF_LOST_NODE);
 }
 
 /*
@@ -473,16 +473,16 @@ static bool
 is_settled(const CtlNode *nodes, int count, const void *about)
 {
 	const Ctl  *ctl = about;
-	const CtlNode *teller = find_teller(nodes, count);
+	const CtlNode *reporter = find_reporter(nodes, count);
 
-	for (int i = 0; i < count && worth_of(teller) == OF_NOBODY; i++)
+	for (int i = 0; i < count && worth_of(reporter) == OF_NOBODY; i++)
 	{
-		if (ctl_view_field(&nodes[i], TELLER_LEADER_ID))
+		if (ctl_view_field(&nodes[i], REPORTER_LEADER_ID))
 			return true;
 	}
 	if (count > ctl->servers->count)
-		return worth_of(teller) == OF_LEADER;
-	return is_good_enough(ctl, teller) && PQntuples(teller->result) <= count_distinct(nodes, count);
+		return worth_of(reporter) == OF_LEADER;
+	return is_good_enough(ctl, reporter) && PQntuples(reporter->result) <= count_distinct(nodes, count);
 }
 
 bool
@@ -490,22 +490,22 @@ ctl_members_find(Ctl *ctl)
 {
 	for (int round = 0; round < 2; round++)
 	{
-		const CtlNode *teller;
+		const CtlNode *reporter;
 		bool		is_final;
 
 		ctl_query_ask(ctl->servers, ctl->nodes, ctl->count, ctl_members_query, ctl_clock_now_us() + ctl->limit_us,
 					  is_settled, ctl);
-		teller = find_teller(ctl->nodes, ctl->count);
-		if (worth_of(teller) == OF_NOBODY)
+		reporter = find_reporter(ctl->nodes, ctl->count);
+		if (worth_of(reporter) == OF_NOBODY)
 			return round > 0;
-		is_final = worth_of(teller) == OF_LEADER;
-		ctl_members_take(ctl, teller->result);
-		if (!identify_given(ctl, teller) ||
+		is_final = worth_of(reporter) == OF_LEADER;
+		ctl_members_take(ctl, reporter->result);
+		if (!identify_given(ctl, reporter) ||
 			(ctl->count == ctl->servers->count && count_distinct(ctl->nodes, ctl->count) >= ctl->member_count &&
 			 !ctl->local_node))
 			break;
 		show_local_address(ctl);
-		if (!add_missing(ctl, teller) || is_final)
+		if (!add_missing(ctl, reporter) || is_final)
 			break;
 	}
 	return true;

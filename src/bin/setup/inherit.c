@@ -33,7 +33,7 @@ static const struct
 {
 	const char *name;
 	const char *usual;
-}			passing[] = {
+}			transient[] = {
 	{"pg_leader.commit_quorum", "on"}, {"pg_leader.allow_discard", ""}, {"default_transaction_read_only", "off"},
 	{"allow_system_table_mods", "off"}, {"ignore_checksum_failure", "off"}, {"ignore_invalid_pages", "off"},
 	{"ignore_system_indexes", "off"}, {"zero_damaged_pages", "off"}
@@ -50,22 +50,22 @@ static const char *const directories[] = {"ssl_crl_dir", "log_directory", "unix_
 static const char *const of_cluster[] = {"pg_leader.*", NULL};
 
 /* The state of copying the primary's configuration to this host. */
-typedef struct Heir
+typedef struct Inheritor
 {
 	const CtlSetup *setup;
 	const CtlLocal *local;
 	const CtlPrimary *primary;
 	SimpleStringList declined;	/* settings that do not suit this host */
 	const char *path;			/* local path of the file that is being copied */
-} Heir;
+} Inheritor;
 
 /* Returns whether the setting is one of those that are changed only temporarily, for a repair. */
 static bool
-is_passing(const char *name)
+is_transient(const char *name)
 {
-	for (int i = 0; i < lengthof(passing); i++)
+	for (int i = 0; i < lengthof(transient); i++)
 	{
-		if (pg_strcasecmp(name, passing[i].name) == 0)
+		if (pg_strcasecmp(name, transient[i].name) == 0)
 			return true;
 	}
 	return false;
@@ -129,14 +129,14 @@ mode_on_primary(const CtlPrimary *primary, const char *path)
  * a group while the primary does not.
  */
 static mode_t
-mode_of_copy(const Heir *heir, const char *source, const char *path)
+mode_of_copy(const Inheritor *inheritor, const char *source, const char *path)
 {
-	bool		is_in_data = ctl_path_below(heir->local->data_directory, path) != NULL;
+	bool		is_in_data = ctl_path_below(inheritor->local->data_directory, path) != NULL;
 
-	if (is_in_data && (!ctl_primary_get(heir->primary, "mode", source) ||
-					   strcmp(ctl_primary_show(heir->primary, "data_directory_mode"), "0700") == 0))
+	if (is_in_data && (!ctl_primary_get(inheritor->primary, "mode", source) ||
+					   strcmp(ctl_primary_show(inheritor->primary, "data_directory_mode"), "0700") == 0))
 		return 0;
-	return mode_on_primary(heir->primary,
+	return mode_on_primary(inheritor->primary,
 						   source) & (is_in_data || ctl_plan_exists(path) ? ctl_plan_mode(path) : DEFFILEMODE);
 }
 
@@ -231,7 +231,7 @@ differing_name(const CtlSetup *setup, const CtlPrimary *primary, int row, const 
 	const char *present = ctl_editor_get(editor, name, NULL);
 	const char *value = is_of_kind(primary, row, "setting") ? inherited_value(setup, primary, name) : NULL;
 
-	if (!value || ctl_word_list_contains(name, per_node) || is_passing(name))
+	if (!value || ctl_word_list_contains(name, per_node) || is_transient(name))
 		return NULL;
 	return present && strcmp(present, value) == 0 ? NULL : name;
 }
@@ -263,25 +263,25 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 			set_like_primary(setup, primary, editor, name);
 	}
 	take_shared_settings(setup, primary, editor);
-	for (int i = 0; i < lengthof(passing); i++)
+	for (int i = 0; i < lengthof(transient); i++)
 	{
-		const char *value = inherited_value(setup, primary, passing[i].name);
+		const char *value = inherited_value(setup, primary, transient[i].name);
 
-		if (!value || pg_strcasecmp(value, passing[i].usual) == 0 || ctl_setup_given(setup, passing[i].name))
+		if (!value || pg_strcasecmp(value, transient[i].usual) == 0 || ctl_setup_given(setup, passing[i].name))
 			continue;
-		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary", passing[i].name, value);
+		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary", transient[i].name, value);
 		pg_log_warning_hint("If it is meant to last, give it with --set, or set it on this node later.");
 	}
 }
 
 /* Marks a setting as not to be copied, since it needs files that this host lacks.  Warns unless --set gives it. */
 static void
-decline_with_warning(Heir *heir, const char *name)
+decline_with_warning(Inheritor *inheritor, const char *name)
 {
-	simple_string_list_append(&heir->declined, name);
-	if (!ctl_setup_given(heir->setup, name))
+	simple_string_list_append(&inheritor->declined, name);
+	if (!ctl_setup_given(inheritor->setup, name))
 		pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks",
-					   name, ctl_primary_get(heir->primary, "setting", name));
+					   name, ctl_primary_get(inheritor->primary, "setting", name));
 }
 
 /*
@@ -289,14 +289,14 @@ decline_with_warning(Heir *heir, const char *name)
  * since such a directory comes with the base backup or is created by the server.
  */
 static void
-check_directories(Heir *heir)
+check_directories(Inheritor *inheritor)
 {
 	for (const char *const *name = directories; *name; name++)
 	{
-		const char *value = ctl_primary_get(heir->primary, "setting", *name);
+		const char *value = ctl_primary_get(inheritor->primary, "setting", *name);
 
 		if (value && is_absolute_path(value) && access(pnstrdup(value, strcspn(value, ",")), R_OK) != 0)
-			decline_with_warning(heir, *name);
+			decline_with_warning(inheritor, *name);
 	}
 }
 
@@ -306,13 +306,13 @@ check_directories(Heir *heir)
  * Debian's self-signed default comes last.
  */
 static bool
-choose_tls_file(Heir *heir, const char *name, bool uses_tls)
+choose_tls_file(Inheritor *inheritor, const char *name, bool uses_tls)
 {
-	const CtlLocal *local = heir->local;
-	const char *given = ctl_setup_given(heir->setup, name);
+	const CtlLocal *local = inheritor->local;
+	const char *given = ctl_setup_given(inheritor->setup, name);
 	const char *own = ctl_tls_path(name, given ? given : ctl_editor_get(ctl_local_editor(local), name, NULL),
 								   local->data_directory);
-	const char *path = ctl_tls_path(name, ctl_primary_get(heir->primary, "setting", name), local->data_directory);
+	const char *path = ctl_tls_path(name, ctl_primary_get(inheritor->primary, "setting", name), local->data_directory);
 	const char *below = path ? ctl_path_below(local->data_directory, path) : NULL;
 	const char *bytes;
 	size_t		length;
@@ -320,11 +320,11 @@ choose_tls_file(Heir *heir, const char *name, bool uses_tls)
 	ctl_new_data_keep_tls_file(local, own);
 	ctl_new_data_keep_tls_file(local, path);
 	if (path && !given &&
-		(!own || !ctl_plan_exists(own) || (strstr(own, "snakeoil") && ctl_primary_get(heir->primary, "setting", name))))
+		(!own || !ctl_plan_exists(own) || (strstr(own, "snakeoil") && ctl_primary_get(inheritor->primary, "setting", name))))
 	{
 		if (below ? ctl_plan_exists(path) : access(path, R_OK) == 0)
 			return true;
-		if (below && uses_tls && (bytes = ctl_primary_read(heir->primary, below, &length)) != NULL)
+		if (below && uses_tls && (bytes = ctl_primary_read(inheritor->primary, below, &length)) != NULL)
 		{
 			bool		is_key = strcmp(name, "ssl_key_file") == 0;
 
@@ -336,24 +336,24 @@ choose_tls_file(Heir *heir, const char *name, bool uses_tls)
 			}
 			return true;
 		}
-		if (uses_tls && ctl_primary_get(heir->primary, "setting", name))
-			decline_with_warning(heir, name);
+		if (uses_tls && ctl_primary_get(inheritor->primary, "setting", name))
+			decline_with_warning(inheritor, name);
 	}
-	simple_string_list_append(&heir->declined, name);
+	simple_string_list_append(&inheritor->declined, name);
 	return given || (own && ctl_plan_exists(own));
 }
 
 /* Chooses all files for TLS.  If this host will have no key, the primary's "ssl = on" is not copied. */
 static void
-choose_tls_files(Heir *heir)
+choose_tls_files(Inheritor *inheritor)
 {
-	bool		uses_tls = strcmp(ctl_primary_show(heir->primary, "ssl"), "on") == 0;
+	bool		uses_tls = strcmp(ctl_primary_show(inheritor->primary, "ssl"), "on") == 0;
 
 	for (const char *const *name = ctl_tls_settings; *name; name++)
 	{
-		if (!ctl_word_list_contains(*name, directories) && !choose_tls_file(heir, *name, uses_tls) &&
+		if (!ctl_word_list_contains(*name, directories) && !choose_tls_file(inheritor, *name, uses_tls) &&
 			strcmp(*name, "ssl_key_file") == 0 && uses_tls)
-			decline_with_warning(heir, "ssl");
+			decline_with_warning(inheritor, "ssl");
 	}
 }
 
@@ -364,12 +364,12 @@ choose_tls_files(Heir *heir)
  * settings.
  */
 static const char *
-copy_directive(const Heir *heir, const char *name, const char *value)
+copy_directive(const Inheritor *inheritor, const char *name, const char *value)
 {
-	const char *moved = is_absolute_path(value) ? settings_counterpart(heir->local, heir->primary, value) : NULL;
-	const char *path = moved ? moved : ctl_path(ctl_path_parent(heir->path), value);
+	const char *moved = is_absolute_path(value) ? settings_counterpart(inheritor->local, inheritor->primary, value) : NULL;
+	const char *path = moved ? moved : ctl_path(ctl_path_parent(inheritor->path), value);
 
-	if (!ctl_path_below(heir->local->config_directory, path))
+	if (!ctl_path_below(inheritor->local->config_directory, path))
 		return access(path, R_OK) == 0 ? value : NULL;
 	if (pg_strcasecmp(name, "include_dir") == 0)
 		ctl_plan_directory(path);
@@ -382,12 +382,12 @@ copy_directive(const Heir *heir, const char *name, const char *value)
 static const char *
 copy_line(const char *name, const char *value, void *context)
 {
-	Heir	   *heir = context;
+	Inheritor  *inheritor = context;
 
 	if (ctl_editor_is_directive(name))
-		return copy_directive(heir, name, value);
-	return ctl_word_list_contains(name, per_node) || is_passing(name) ||
-		simple_string_list_member(&heir->declined, name) ? NULL : value;
+		return copy_directive(inheritor, name, value);
+	return ctl_word_list_contains(name, per_node) || is_transient(name) ||
+		simple_string_list_member(&inheritor->declined, name) ? NULL : value;
 }
 
 /*
@@ -411,10 +411,10 @@ is_wanted(const CtlLocal *local, const char *path)
  * private file is created empty, and the caller places its settings one by one.
  */
 static CtlEditor *
-copy_settings_files(Heir *heir)
+copy_settings_files(Inheritor *inheritor)
 {
-	const CtlLocal *local = heir->local;
-	const CtlPrimary *primary = heir->primary;
+	const CtlLocal *local = inheritor->local;
+	const CtlPrimary *primary = inheritor->primary;
 	mode_t		usual = ctl_plan_mode(ctl_path(local->config_directory, "postgresql.conf"));
 	SimpleStringList sources = {0};
 	SimpleStringList new_directories = {0};
@@ -433,15 +433,15 @@ copy_settings_files(Heir *heir)
 	}
 	for (const SimpleStringListCell *cell = sources.head; cell; cell = cell->next)
 	{
-		const char *path = heir->path = settings_counterpart(local, primary, cell->val);
+		const char *path = inheritor->path = settings_counterpart(local, primary, cell->val);
 		bool		is_in_data = ctl_path_below(local->data_directory, path) != NULL;
 		bool		is_private = !is_in_data && local->cluster &&
 		(usual & ~mode_on_primary(primary, cell->val) & S_IROTH) != 0;
 		const char *text = is_private ?
-		"" : ctl_editor_rewrite(decode(ctl_primary_get(primary, "settings", cell->val)), copy_line, heir);
+		"" : ctl_editor_rewrite(decode(ctl_primary_get(primary, "settings", cell->val)), copy_line, inheritor);
 
 		ctl_say_detail("copy the primary's \"%s\" to \"%s\"", cell->val, path);
-		ctl_plan_write_bytes(path, text, strlen(text), is_private ? usual : mode_of_copy(heir, cell->val, path));
+		ctl_plan_write_bytes(path, text, strlen(text), is_private ? usual : mode_of_copy(inheritor, cell->val, path));
 	}
 
 	editor = ctl_local_editor(local);
@@ -492,7 +492,7 @@ warn_of_lost_rules(const char *path, const char *former, const char *text)
  * ".orig".
  */
 static void
-copy_rules(const Heir *heir, const char *source, const char *path, const char *text)
+copy_rules(const Inheritor *inheritor, const char *source, const char *path, const char *text)
 {
 	const char *original = psprintf("%s.orig", path);
 	const char *former = ctl_plan_read(path, NULL);
@@ -504,18 +504,18 @@ copy_rules(const Heir *heir, const char *source, const char *path, const char *t
 		warn_of_lost_rules(path, former, text);
 	if (former && !ctl_plan_exists(original))
 		ctl_plan_write(original, former);
-	ctl_plan_write_bytes(path, text, strlen(text), mode_of_copy(heir, source, path));
+	ctl_plan_write_bytes(path, text, strlen(text), mode_of_copy(inheritor, source, path));
 }
 
 /* Plans to copy the primary's pg_hba.conf or pg_ident.conf, with the files that it includes. */
 static void
-copy_authentication(const Heir *heir, const char *setting, const char *name)
+copy_authentication(const Inheritor *inheritor, const char *setting, const char *name)
 {
-	const CtlPrimary *primary = heir->primary;
-	const char *own = ctl_local_config_file(heir->local, setting, name);
+	const CtlPrimary *primary = inheritor->primary;
+	const char *own = ctl_local_config_file(inheritor->local, setting, name);
 
 	if (!ctl_primary_get(primary, "path", setting) && ctl_primary_get(primary, "file", name))
-		copy_rules(heir, name, own, decode(ctl_primary_get(primary, "file", name)));
+		copy_rules(inheritor, name, own, decode(ctl_primary_get(primary, "file", name)));
 
 	/*
 	 * Go backward, so that the included files are written first, and no
@@ -529,14 +529,14 @@ copy_authentication(const Heir *heir, const char *setting, const char *name)
 		if (path && PQgetisnull(primary->configuration, row, 2))
 			ctl_plan_directory(path);
 		else if (path)
-			copy_rules(heir, source, path, decode(PQgetvalue(primary->configuration, row, 2)));
+			copy_rules(inheritor, source, path, decode(PQgetvalue(primary->configuration, row, 2)));
 	}
 }
 
 CtlEditor *
 ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
 {
-	Heir		heir = {.setup = setup,.local = setup->local,.primary = primary};
+	Inheritor	inheritor = {.setup = setup,.local = setup->local,.primary = primary};
 	CtlEditor  *editor;
 
 	if (!ctl_primary_get(primary, "path", "config_file"))
@@ -544,16 +544,16 @@ ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
 		pg_log_warning("the primary does not tell where it has its files, so only its settings and rules are copied");
 		pg_log_warning_hint("Run ALTER EXTENSION pg_leader UPDATE there, and then \"pg_leaderctl init\".");
 	}
-	check_directories(&heir);
-	choose_tls_files(&heir);
-	editor = copy_settings_files(&heir);
-	copy_authentication(&heir, "hba_file", "pg_hba.conf");
-	copy_authentication(&heir, "ident_file", "pg_ident.conf");
+	check_directories(&inheritor);
+	choose_tls_files(&inheritor);
+	editor = copy_settings_files(&inheritor);
+	copy_authentication(&inheritor, "hba_file", "pg_hba.conf");
+	copy_authentication(&inheritor, "ident_file", "pg_ident.conf");
 	for (int row = 0; row < PQntuples(primary->configuration); row++)
 	{
 		const char *name = differing_name(setup, primary, row, editor);
 
-		if (name && !ctl_word_list_contains(name, of_cluster) && !simple_string_list_member(&heir.declined, name))
+		if (name && !ctl_word_list_contains(name, of_cluster) && !simple_string_list_member(&inheritor.declined, name))
 			set_like_primary(setup, primary, editor, name);
 	}
 	return editor;

@@ -784,16 +784,16 @@ static void
 watch_attempt(void)
 {
 	SendReport	report;
-	JobNews		news;
+	JobStatus	job_status;
 
-	while ((news = job_receive(&attempt, &report, sizeof(report))) == JOB_HAS_REPORTED)
+	while ((job_status = job_receive(&attempt, &report, sizeof(report))) == JOB_HAS_REPORTED)
 	{
 		last_report = report;
 		due_ns = clock_now_ns() + STALL_NS;
 		if (report.is_archived)
 			note_archived(report.segment);
 	}
-	if (news == JOB_IS_SILENT && clock_now_ns() < due_ns)
+	if (job_status == JOB_IS_SILENT && clock_now_ns() < due_ns)
 		return;
 	job_stop(&attempt);
 	due_ns = clock_now_ns() + PAUSE_NS;

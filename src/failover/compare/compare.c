@@ -205,12 +205,12 @@ static void
 take_report(void)
 {
 	Report		report;
-	JobNews		news = job_receive(&job, &report, sizeof(report));
+	JobStatus	job_status = job_receive(&job, &report, sizeof(report));
 
-	if (news == JOB_IS_SILENT)
+	if (job_status == JOB_IS_SILENT)
 		return;
 	job_stop(&job);
-	if (news == JOB_HAS_REPORTED)
+	if (job_status == JOB_HAS_REPORTED)
 		publish(&report);
 	if (request.wants_files || request.wants_handshake)
 		job_back_off(&job, FIRST_RETRY_NS, FILES_INTERVAL_NS);

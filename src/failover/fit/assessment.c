@@ -112,14 +112,14 @@ static void
 take_files(uint64 now_ns)
 {
 	FitList    *report = palloc(sizeof(FitList));
-	JobNews		news = job_receive(&files_job, report, sizeof(FitList));
+	JobStatus	job_status = job_receive(&files_job, report, sizeof(FitList));
 
-	if (news == JOB_HAS_REPORTED)
+	if (job_status == JOB_HAS_REPORTED)
 	{
 		files_found = *report;
 		files_found_ns = files_began_ns;
 	}
-	if (news != JOB_IS_SILENT || now_ns - files_began_ns >= CHILD_LIMIT_NS)
+	if (job_status != JOB_IS_SILENT || now_ns - files_began_ns >= CHILD_LIMIT_NS)
 		job_stop(&files_job);
 }
 

@@ -357,11 +357,11 @@ const DiskProbe *
 disk_probe_poll(bool begin, const CountedProcess *processes, int process_count)
 {
 	DiskProbe	received;
-	JobNews		news;
+	JobStatus	job_status;
 
-	while (job.is_running && (news = job_receive(&job, &received, sizeof(received))) != JOB_IS_SILENT)
+	while (job.is_running && (job_status = job_receive(&job, &received, sizeof(received))) != JOB_IS_SILENT)
 	{
-		if (news == JOB_HAS_REPORTED)
+		if (job_status == JOB_HAS_REPORTED)
 			probe = received;
 		else
 		{

@@ -331,13 +331,13 @@ link_probe_poll(const RaftNode *node, bool is_wanted, int confirmations)
 	LinkProbe	probe = {0};
 	uint32		usual_ms[RAFT_MAX_NODES];
 	LinkReport	received;
-	JobNews		news = JOB_IS_SILENT;
+	JobStatus	job_status = JOB_IS_SILENT;
 
 	if (is_wanted)
 		find_targets(node, &present);
-	while (job.is_running && (news = job_receive(&job, &received, sizeof(received))) == JOB_HAS_REPORTED)
+	while (job.is_running && (job_status = job_receive(&job, &received, sizeof(received))) == JOB_HAS_REPORTED)
 		report = received;
-	if (job.is_running && (!is_wanted || news == JOB_HAS_ENDED || memcmp(&present, &targets, sizeof(targets)) != 0))
+	if (job.is_running && (!is_wanted || job_status == JOB_HAS_ENDED || memcmp(&present, &targets, sizeof(targets)) != 0))
 	{
 		job_stop(&job);
 		memset(&report, 0, sizeof(report));

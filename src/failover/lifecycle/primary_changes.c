@@ -561,12 +561,12 @@ static bool
 take_report(Job *job)
 {
 	int			error = 0;
-	JobNews		news = job_receive(job, &error, sizeof(error));
+	JobStatus	job_status = job_receive(job, &error, sizeof(error));
 
-	if (news == JOB_IS_SILENT)
+	if (job_status == JOB_IS_SILENT)
 		return false;
 	job_stop(job);
-	if (news == JOB_HAS_REPORTED && error == 0)
+	if (job_status == JOB_HAS_REPORTED && error == 0)
 	{
 		job_retry_now(job);
 		return true;

@@ -188,12 +188,12 @@ static void
 take_result(uint64 now_ns)
 {
 	PeerProbeResult result;
-	JobNews		news = job_receive(&attempt.job, &result, sizeof(result));
+	JobStatus	job_status = job_receive(&attempt.job, &result, sizeof(result));
 
-	if (news == JOB_IS_SILENT)
+	if (job_status == JOB_IS_SILENT)
 		return;
 	job_stop(&attempt.job);
-	if (news == JOB_HAS_ENDED)
+	if (job_status == JOB_HAS_ENDED)
 	{
 		memset(&result, 0, sizeof(result));
 		strlcpy(result.error, "the process that tried it has failed", sizeof(result.error));

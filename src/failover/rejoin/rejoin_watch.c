@@ -165,13 +165,13 @@ static void
 take_outcome(uint64 now_ns)
 {
 	Outcome		outcome;
-	JobNews		news = job_receive(&job, &outcome, sizeof(outcome));
+	JobStatus	job_status = job_receive(&job, &outcome, sizeof(outcome));
 
-	if (news == JOB_IS_SILENT)
+	if (job_status == JOB_IS_SILENT)
 		return;
 	job_stop(&job);
 	due_ns = now_ns + INTERVAL_NS;
-	if (news == JOB_HAS_ENDED)
+	if (job_status == JOB_HAS_ENDED)
 		return;
 	if (outcome.are_privileges_settled)
 		privileges_due_ns = now_ns + PRIVILEGES_INTERVAL_NS;

@@ -131,11 +131,11 @@ take_answer(RoomReport *room)
 {
 	static const IdsLeft unknown_ids = {0};
 	VolumeList	volumes;
-	JobNews		news = job_receive(&job, &volumes, sizeof(volumes));
+	JobStatus	job_status = job_receive(&job, &volumes, sizeof(volumes));
 
-	if (news == JOB_HAS_ENDED)
+	if (job_status == JOB_HAS_ENDED)
 		job_stop(&job);
-	if (news != JOB_HAS_REPORTED)
+	if (job_status != JOB_HAS_REPORTED)
 		return;
 	room->volumes = volumes;
 	room->unanswered_ns = 0;

@@ -624,9 +624,9 @@ static void
 watch_attempt(const Turn *turn)
 {
 	RepairReport next;
-	JobNews		news;
+	JobStatus	job_status;
 
-	while ((news = job_receive(&attempt, &next, sizeof(next))) == JOB_HAS_REPORTED)
+	while ((job_status = job_receive(&attempt, &next, sizeof(next))) == JOB_HAS_REPORTED)
 	{
 		report = next;
 		heard_ns = turn->now_ns;
@@ -636,7 +636,7 @@ watch_attempt(const Turn *turn)
 			return;
 		}
 	}
-	if (news == JOB_HAS_ENDED)
+	if (job_status == JOB_HAS_ENDED)
 		end_attempt("the process that fetches it has failed");
 	else if (turn->now_ns - heard_ns >= STALL_S * CLOCK_NS_PER_S)
 		end_attempt(psprintf("nothing has arrived for %d s", STALL_S));

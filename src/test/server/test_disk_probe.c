@@ -97,7 +97,7 @@ job_start(Job *job, const ChildPlan *plan)
 	return true;
 }
 
-JobNews
+JobStatus
 job_receive(Job *job, void *report, size_t size)
 {
 	return JOB_IS_SILENT;
