@@ -187,7 +187,7 @@ report_failure(int32 to, int send_errno)
  * no better.
  */
 static bool
-is_passing(int error)
+is_transient(int error)
 {
 	switch (error)
 	{
@@ -225,7 +225,7 @@ check_socket(const PeerAddress *to, const uint8_t *datagram)
 		return;
 	checked_ns = now_ns;
 	if (udp_has_way(&source, to) && !exit_resignation.is_sent &&
-		!send_datagram(NULL, to, datagram) && !is_passing(errno))
+		!send_datagram(NULL, to, datagram) && !is_transient(errno))
 		ereport(ERROR,
 				(errcode_for_socket_access(),
 				 errmsg("could not send datagrams: %m"),
@@ -332,7 +332,7 @@ send_message(const RaftMessage *message)
 		int			send_errno = errno;
 
 		report_failure(to, send_errno);
-		if (!is_passing(send_errno))
+		if (!is_transient(send_errno))
 			check_socket(&addresses.nodes[to], datagram);
 	}
 

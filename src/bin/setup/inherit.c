@@ -50,14 +50,14 @@ static const char *const directories[] = {"ssl_crl_dir", "log_directory", "unix_
 static const char *const of_cluster[] = {"pg_leader.*", NULL};
 
 /* The state of copying the primary's configuration to this host. */
-typedef struct Inheritor
+typedef struct Joiner
 {
 	const CtlSetup *setup;
 	const CtlLocal *local;
 	const CtlPrimary *primary;
 	SimpleStringList declined;	/* settings that do not suit this host */
 	const char *path;			/* local path of the file that is being copied */
-} Inheritor;
+} Joiner;
 
 /* Returns whether the setting is one of those that are changed only temporarily, for a repair. */
 static bool
@@ -129,14 +129,14 @@ mode_on_primary(const CtlPrimary *primary, const char *path)
  * a group while the primary does not.
  */
 static mode_t
-mode_of_copy(const Inheritor *inheritor, const char *source, const char *path)
+mode_of_copy(const Joiner *joiner, const char *source, const char *path)
 {
-	bool		is_in_data = ctl_path_below(inheritor->local->data_directory, path) != NULL;
+	bool		is_in_data = ctl_path_below(joiner->local->data_directory, path) != NULL;
 
-	if (is_in_data && (!ctl_primary_get(inheritor->primary, "mode", source) ||
-					   strcmp(ctl_primary_show(inheritor->primary, "data_directory_mode"), "0700") == 0))
+	if (is_in_data && (!ctl_primary_get(joiner->primary, "mode", source) ||
+					   strcmp(ctl_primary_show(joiner->primary, "data_directory_mode"), "0700") == 0))
 		return 0;
-	return mode_on_primary(inheritor->primary,
+	return mode_on_primary(joiner->primary,
 						   source) & (is_in_data || ctl_plan_exists(path) ? ctl_plan_mode(path) : DEFFILEMODE);
 }
 
@@ -276,12 +276,12 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 
 /* Marks a setting as not to be copied, since it needs files that this host lacks.  Warns unless --set gives it. */
 static void
-decline_with_warning(Inheritor *inheritor, const char *name)
+decline_with_warning(Joiner *joiner, const char *name)
 {
-	simple_string_list_append(&inheritor->declined, name);
-	if (!ctl_setup_given(inheritor->setup, name))
+	simple_string_list_append(&joiner->declined, name);
+	if (!ctl_setup_given(joiner->setup, name))
 		pg_log_warning("the primary's setting %s = '%s' is not copied, as it needs files that this host lacks",
-					   name, ctl_primary_get(inheritor->primary, "setting", name));
+					   name, ctl_primary_get(joiner->primary, "setting", name));
 }
 
 /*
@@ -289,14 +289,14 @@ decline_with_warning(Inheritor *inheritor, const char *name)
  * since such a directory comes with the base backup or is created by the server.
  */
 static void
-check_directories(Inheritor *inheritor)
+check_directories(Joiner *joiner)
 {
 	for (const char *const *name = directories; *name; name++)
 	{
-		const char *value = ctl_primary_get(inheritor->primary, "setting", *name);
+		const char *value = ctl_primary_get(joiner->primary, "setting", *name);
 
 		if (value && is_absolute_path(value) && access(pnstrdup(value, strcspn(value, ",")), R_OK) != 0)
-			decline_with_warning(inheritor, *name);
+			decline_with_warning(joiner, *name);
 	}
 }
 
@@ -306,13 +306,13 @@ check_directories(Inheritor *inheritor)
  * Debian's self-signed default comes last.
  */
 static bool
-choose_tls_file(Inheritor *inheritor, const char *name, bool uses_tls)
+choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
 {
-	const CtlLocal *local = inheritor->local;
-	const char *given = ctl_setup_given(inheritor->setup, name);
+	const CtlLocal *local = joiner->local;
+	const char *given = ctl_setup_given(joiner->setup, name);
 	const char *own = ctl_tls_path(name, given ? given : ctl_editor_get(ctl_local_editor(local), name, NULL),
 								   local->data_directory);
-	const char *path = ctl_tls_path(name, ctl_primary_get(inheritor->primary, "setting", name), local->data_directory);
+	const char *path = ctl_tls_path(name, ctl_primary_get(joiner->primary, "setting", name), local->data_directory);
 	const char *below = path ? ctl_path_below(local->data_directory, path) : NULL;
 	const char *bytes;
 	size_t		length;
@@ -320,11 +320,11 @@ choose_tls_file(Inheritor *inheritor, const char *name, bool uses_tls)
 	ctl_new_data_keep_tls_file(local, own);
 	ctl_new_data_keep_tls_file(local, path);
 	if (path && !given &&
-		(!own || !ctl_plan_exists(own) || (strstr(own, "snakeoil") && ctl_primary_get(inheritor->primary, "setting", name))))
+		(!own || !ctl_plan_exists(own) || (strstr(own, "snakeoil") && ctl_primary_get(joiner->primary, "setting", name))))
 	{
 		if (below ? ctl_plan_exists(path) : access(path, R_OK) == 0)
 			return true;
-		if (below && uses_tls && (bytes = ctl_primary_read(inheritor->primary, below, &length)) != NULL)
+		if (below && uses_tls && (bytes = ctl_primary_read(joiner->primary, below, &length)) != NULL)
 		{
 			bool		is_key = strcmp(name, "ssl_key_file") == 0;
 
@@ -336,24 +336,24 @@ choose_tls_file(Inheritor *inheritor, const char *name, bool uses_tls)
 			}
 			return true;
 		}
-		if (uses_tls && ctl_primary_get(inheritor->primary, "setting", name))
-			decline_with_warning(inheritor, name);
+		if (uses_tls && ctl_primary_get(joiner->primary, "setting", name))
+			decline_with_warning(joiner, name);
 	}
-	simple_string_list_append(&inheritor->declined, name);
+	simple_string_list_append(&joiner->declined, name);
 	return given || (own && ctl_plan_exists(own));
 }
 
 /* Chooses all files for TLS.  If this host will have no key, the primary's "ssl = on" is not copied. */
 static void
-choose_tls_files(Inheritor *inheritor)
+choose_tls_files(Joiner *joiner)
 {
-	bool		uses_tls = strcmp(ctl_primary_show(inheritor->primary, "ssl"), "on") == 0;
+	bool		uses_tls = strcmp(ctl_primary_show(joiner->primary, "ssl"), "on") == 0;
 
 	for (const char *const *name = ctl_tls_settings; *name; name++)
 	{
-		if (!ctl_word_list_contains(*name, directories) && !choose_tls_file(inheritor, *name, uses_tls) &&
+		if (!ctl_word_list_contains(*name, directories) && !choose_tls_file(joiner, *name, uses_tls) &&
 			strcmp(*name, "ssl_key_file") == 0 && uses_tls)
-			decline_with_warning(inheritor, "ssl");
+			decline_with_warning(joiner, "ssl");
 	}
 }
 
@@ -364,12 +364,12 @@ choose_tls_files(Inheritor *inheritor)
  * settings.
  */
 static const char *
-copy_directive(const Inheritor *inheritor, const char *name, const char *value)
+copy_directive(const Joiner *joiner, const char *name, const char *value)
 {
-	const char *moved = is_absolute_path(value) ? settings_counterpart(inheritor->local, inheritor->primary, value) : NULL;
-	const char *path = moved ? moved : ctl_path(ctl_path_parent(inheritor->path), value);
+	const char *moved = is_absolute_path(value) ? settings_counterpart(joiner->local, joiner->primary, value) : NULL;
+	const char *path = moved ? moved : ctl_path(ctl_path_parent(joiner->path), value);
 
-	if (!ctl_path_below(inheritor->local->config_directory, path))
+	if (!ctl_path_below(joiner->local->config_directory, path))
 		return access(path, R_OK) == 0 ? value : NULL;
 	if (pg_strcasecmp(name, "include_dir") == 0)
 		ctl_plan_directory(path);
@@ -382,12 +382,12 @@ copy_directive(const Inheritor *inheritor, const char *name, const char *value)
 static const char *
 copy_line(const char *name, const char *value, void *context)
 {
-	Inheritor  *inheritor = context;
+	Joiner	   *joiner = context;
 
 	if (ctl_editor_is_directive(name))
-		return copy_directive(inheritor, name, value);
+		return copy_directive(joiner, name, value);
 	return ctl_word_list_contains(name, per_node) || is_transient(name) ||
-		simple_string_list_member(&inheritor->declined, name) ? NULL : value;
+		simple_string_list_member(&joiner->declined, name) ? NULL : value;
 }
 
 /*
@@ -411,10 +411,10 @@ is_wanted(const CtlLocal *local, const char *path)
  * private file is created empty, and the caller places its settings one by one.
  */
 static CtlEditor *
-copy_settings_files(Inheritor *inheritor)
+copy_settings_files(Joiner *joiner)
 {
-	const CtlLocal *local = inheritor->local;
-	const CtlPrimary *primary = inheritor->primary;
+	const CtlLocal *local = joiner->local;
+	const CtlPrimary *primary = joiner->primary;
 	mode_t		usual = ctl_plan_mode(ctl_path(local->config_directory, "postgresql.conf"));
 	SimpleStringList sources = {0};
 	SimpleStringList new_directories = {0};
@@ -433,15 +433,15 @@ copy_settings_files(Inheritor *inheritor)
 	}
 	for (const SimpleStringListCell *cell = sources.head; cell; cell = cell->next)
 	{
-		const char *path = inheritor->path = settings_counterpart(local, primary, cell->val);
+		const char *path = joiner->path = settings_counterpart(local, primary, cell->val);
 		bool		is_in_data = ctl_path_below(local->data_directory, path) != NULL;
 		bool		is_private = !is_in_data && local->cluster &&
 		(usual & ~mode_on_primary(primary, cell->val) & S_IROTH) != 0;
 		const char *text = is_private ?
-		"" : ctl_editor_rewrite(decode(ctl_primary_get(primary, "settings", cell->val)), copy_line, inheritor);
+		"" : ctl_editor_rewrite(decode(ctl_primary_get(primary, "settings", cell->val)), copy_line, joiner);
 
 		ctl_say_detail("copy the primary's \"%s\" to \"%s\"", cell->val, path);
-		ctl_plan_write_bytes(path, text, strlen(text), is_private ? usual : mode_of_copy(inheritor, cell->val, path));
+		ctl_plan_write_bytes(path, text, strlen(text), is_private ? usual : mode_of_copy(joiner, cell->val, path));
 	}
 
 	editor = ctl_local_editor(local);
@@ -492,7 +492,7 @@ warn_of_lost_rules(const char *path, const char *former, const char *text)
  * ".orig".
  */
 static void
-copy_rules(const Inheritor *inheritor, const char *source, const char *path, const char *text)
+copy_rules(const Joiner *joiner, const char *source, const char *path, const char *text)
 {
 	const char *original = psprintf("%s.orig", path);
 	const char *former = ctl_plan_read(path, NULL);
@@ -504,18 +504,18 @@ copy_rules(const Inheritor *inheritor, const char *source, const char *path, con
 		warn_of_lost_rules(path, former, text);
 	if (former && !ctl_plan_exists(original))
 		ctl_plan_write(original, former);
-	ctl_plan_write_bytes(path, text, strlen(text), mode_of_copy(inheritor, source, path));
+	ctl_plan_write_bytes(path, text, strlen(text), mode_of_copy(joiner, source, path));
 }
 
 /* Plans to copy the primary's pg_hba.conf or pg_ident.conf, with the files that it includes. */
 static void
-copy_authentication(const Inheritor *inheritor, const char *setting, const char *name)
+copy_authentication(const Joiner *joiner, const char *setting, const char *name)
 {
-	const CtlPrimary *primary = inheritor->primary;
-	const char *own = ctl_local_config_file(inheritor->local, setting, name);
+	const CtlPrimary *primary = joiner->primary;
+	const char *own = ctl_local_config_file(joiner->local, setting, name);
 
 	if (!ctl_primary_get(primary, "path", setting) && ctl_primary_get(primary, "file", name))
-		copy_rules(inheritor, name, own, decode(ctl_primary_get(primary, "file", name)));
+		copy_rules(joiner, name, own, decode(ctl_primary_get(primary, "file", name)));
 
 	/*
 	 * Go backward, so that the included files are written first, and no
@@ -529,14 +529,14 @@ copy_authentication(const Inheritor *inheritor, const char *setting, const char 
 		if (path && PQgetisnull(primary->configuration, row, 2))
 			ctl_plan_directory(path);
 		else if (path)
-			copy_rules(inheritor, source, path, decode(PQgetvalue(primary->configuration, row, 2)));
+			copy_rules(joiner, source, path, decode(PQgetvalue(primary->configuration, row, 2)));
 	}
 }
 
 CtlEditor *
 ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
 {
-	Inheritor	inheritor = {.setup = setup,.local = setup->local,.primary = primary};
+	Joiner		joiner = {.setup = setup,.local = setup->local,.primary = primary};
 	CtlEditor  *editor;
 
 	if (!ctl_primary_get(primary, "path", "config_file"))
@@ -544,16 +544,16 @@ ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
 		pg_log_warning("the primary does not tell where it has its files, so only its settings and rules are copied");
 		pg_log_warning_hint("Run ALTER EXTENSION pg_leader UPDATE there, and then \"pg_leaderctl init\".");
 	}
-	check_directories(&inheritor);
-	choose_tls_files(&inheritor);
-	editor = copy_settings_files(&inheritor);
-	copy_authentication(&inheritor, "hba_file", "pg_hba.conf");
-	copy_authentication(&inheritor, "ident_file", "pg_ident.conf");
+	check_directories(&joiner);
+	choose_tls_files(&joiner);
+	editor = copy_settings_files(&joiner);
+	copy_authentication(&joiner, "hba_file", "pg_hba.conf");
+	copy_authentication(&joiner, "ident_file", "pg_ident.conf");
 	for (int row = 0; row < PQntuples(primary->configuration); row++)
 	{
 		const char *name = differing_name(setup, primary, row, editor);
 
-		if (name && !ctl_word_list_contains(name, of_cluster) && !simple_string_list_member(&inheritor.declined, name))
+		if (name && !ctl_word_list_contains(name, of_cluster) && !simple_string_list_member(&joiner.declined, name))
 			set_like_primary(setup, primary, editor, name);
 	}
 	return editor;
