@@ -16,8 +16,12 @@
 #include "raft_node.h"
 
 /*
- * Data that waits for a leader, being marked or foreign, is told as unknown too.  But
- * its node has a bound, or ranks last.
+ * Might this peer have newer data than this node?  That is so if it is further
+ * ahead, or is still recovering.
+ *
+ * A peer whose data is marked or foreign also reports RAFT_DATA_UNKNOWN, but
+ * waits for a leader, so it must not be waited for.  It can be recognized
+ * because it reports a bound or ranks last.
  */
 static bool
 may_be_newer(const RaftNode *node, const RaftPeer *peer)
@@ -31,7 +35,11 @@ may_be_newer(const RaftNode *node, const RaftPeer *peer)
 		raft_compare_positions(&peer->position, &node->data.position) > 0;
 }
 
-/* A node that recovers is named first, as one with newer data waits for it too. */
+/*
+ * Returns the peer for which this node delays its campaign, or RAFT_NO_NODE.
+ * A peer that is still recovering is preferred, since a peer with newer data
+ * waits for that one too.
+ */
 int32_t
 cold_start_awaited(const RaftNode *node)
 {
@@ -49,6 +57,11 @@ cold_start_awaited(const RaftNode *node)
 	return awaited;
 }
 
+/*
+ * Returns true, and postpones the election timer, if this node should wait for
+ * a peer that may have newer data.  The first such call starts the limited
+ * wait.
+ */
 bool
 cold_start_defers(RaftNode *node)
 {
@@ -63,7 +76,10 @@ cold_start_defers(RaftNode *node)
 		return false;
 	}
 
-	/* Nothing else would tell soon that the peer has finished its recovery. */
+	/*
+	 * Probe now, or we would learn late that the peer has finished its
+	 * recovery.
+	 */
 	probe_again(node);
 	node->election_deadline_ns = node->now_ns + node->config.timings.heartbeat_interval_ns +
 		raft_random_below(node, timings_delta_ns(node));

@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * control.c
- *		What an operator, or the server, asks of its node: to give leadership up,
- *		to take other settings, to forget.
+ *		Handles requests from an operator or the server: to give up leadership,
+ *		to change the settings, or to accept a lost state file.
  *
  *-------------------------------------------------------------------------
  */
@@ -24,6 +24,7 @@ is_other_node(const RaftNode *node, int32_t id)
 	return id >= 0 && id < node->config.node_count && id != node->config.node_id;
 }
 
+/* Is the input's argument valid, and its type allowed by the node's configuration? */
 bool
 control_is_valid(const RaftNode *node, const RaftInput *input)
 {
@@ -60,12 +61,17 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 		case RAFT_INPUT_PROGRESS:
 			return node->config.failover;
 		case RAFT_INPUT_KEEP_ALIVE:
-			return false;		/* no write is under way */
+			return false;		/* valid only during a write, and none is
+								 * under way */
 		default:
 			return true;
 	}
 }
 
+/*
+ * Resigns in favor of the first node in rank.  A node that resigns because of
+ * its disk or its health then ranks last for a while.
+ */
 RaftResult
 control_step_down(RaftNode *node, RaftReason reason)
 {
@@ -77,6 +83,7 @@ control_step_down(RaftNode *node, RaftReason reason)
 	return RAFT_OK;
 }
 
+/* Resigns in favor of the given node, provided that it can be elected and has all WAL. */
 RaftResult
 control_transfer(RaftNode *node, int32_t successor)
 {
@@ -90,6 +97,10 @@ control_transfer(RaftNode *node, int32_t successor)
 	return RAFT_OK;
 }
 
+/*
+ * Like control_transfer(), for a primary that has stopped writing.  If the
+ * successor has not yet reported all WAL, a heartbeat asks it at once.
+ */
 RaftResult
 control_switchover(RaftNode *node, const RaftSwitchover *switchover)
 {
@@ -99,7 +110,10 @@ control_switchover(RaftNode *node, const RaftSwitchover *switchover)
 		return RAFT_NOT_ELIGIBLE;
 	if (!succession_has_all(node, switchover->successor))
 	{
-		/* No writes are taken while it waits for the answer. */
+		/*
+		 * Send a heartbeat now, as no writes are accepted until the successor
+		 * answers.
+		 */
 		node->heartbeat_ns = node->now_ns;
 		return RAFT_NOT_ELIGIBLE;
 	}
@@ -107,6 +121,10 @@ control_switchover(RaftNode *node, const RaftSwitchover *switchover)
 	return RAFT_OK;
 }
 
+/*
+ * Schedules the readmission of an amnesiac node for the time when any promise
+ * that it may have forgotten has run out.
+ */
 RaftResult
 control_forget_state(RaftNode *node)
 {
@@ -116,6 +134,7 @@ control_forget_state(RaftNode *node)
 	return RAFT_OK;
 }
 
+/* Puts new settings into force, and brings forward the timers that were set under the old ones. */
 void
 control_reconfigure(RaftNode *node, const RaftTimings *timings)
 {
@@ -125,8 +144,8 @@ control_reconfigure(RaftNode *node, const RaftTimings *timings)
 	node->config.timings = *timings;
 
 	/*
-	 * Promises given keep their length; the durable figure may come down only
-	 * when the last of them has run out.
+	 * Promises already made keep their length, so the durable max_promise_ns
+	 * may be lowered only when the last of them has run out.
 	 */
 	promise_over_ns = node->now_ns + old_promise;
 	if (node->promise_lower_ns < promise_over_ns)
@@ -139,7 +158,10 @@ control_reconfigure(RaftNode *node, const RaftTimings *timings)
 	if (node->storage_retry_ns > node->now_ns + timings->election_timeout_min_ns)
 		node->storage_retry_ns = node->now_ns + timings->election_timeout_min_ns;
 
-	/* Priority 0 never leads; a primary hands over in its own time. */
+	/*
+	 * A node of priority 0 stops leading or campaigning at once.  A primary
+	 * is the exception: it hands over later, by a switchover.
+	 */
 	if (primary_runs(node))
 		return;
 	if (node->role == RAFT_LEADER && timings->priority == 0)

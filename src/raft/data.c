@@ -15,7 +15,10 @@ raft_is_known(const RaftPosition *position)
 	return position->timeline != 0;
 }
 
-/* Raft paper, 5.4.1: the term of the last entry, then the length. */
+/*
+ * Compares as in the Raft paper, 5.4.1: first the term of the last entry,
+ * which is the timeline, then the length of the log.
+ */
 int
 raft_compare_positions(const RaftPosition *one, const RaftPosition *other)
 {
@@ -31,7 +34,10 @@ raft_standby_position(const RaftWalEnds *ends)
 {
 	RaftPosition end = ends->replayed;
 
-	/* A stream begins at the start of a segment, also on a later timeline. */
+	/*
+	 * Both LSN and timeline must be checked: a stream begins at the start of
+	 * a segment, so even on a later timeline it can be behind replay.
+	 */
 	if (ends->received.lsn > end.lsn && ends->received.timeline >= end.timeline)
 		end = ends->received;
 	if (raft_compare_positions(&ends->incomplete, &end) > 0)
@@ -70,8 +76,10 @@ raft_is_whole_again(const RaftData *data, const RaftDataMark *mark)
 }
 
 /*
- * The node has confirmed only what leaders up to its own term had sent it.  A primary of an
- * earlier term may lack some of that, and so may a clone that was kept for a while.
+ * Returns the mark for replaced data.  The clone's position becomes the bound
+ * only if it covers everything that the node can have confirmed, which is what
+ * leaders up to its own term had sent it.  A primary of an earlier term may
+ * lack some of that WAL, and so may a clone that was kept for a while.
  */
 RaftDataMark
 raft_mark_of_replaced(const RaftPosition *cloned_at, uint64_t term, const RaftPosition *confirmed)
@@ -99,7 +107,11 @@ raft_reported_lsn(const RaftAckTarget *ack_target, const RaftStream *stream,
 	return flushed_lsn;
 }
 
-/* A connection that has broken may not be known to have, and counts for none. */
+/*
+ * Is reports[place] from the newest connection of its node?  An older
+ * connection may be broken without the primary knowing it yet, and must not
+ * count.
+ */
 static bool
 is_newest(const RaftReport *reports, int32_t count, int32_t place)
 {

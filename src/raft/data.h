@@ -3,13 +3,14 @@
  * data.h
  *		Raft's rules for a replicated database, whose log is PostgreSQL's WAL.
  *
- * Pure functions of what they are given, without state.  The core asks them
- * before it votes and campaigns; so do those who speak for the data elsewhere:
- * a standby that reports what it has, and a primary that counts reports.
+ * These are pure functions of their arguments.  The core calls them before it
+ * votes or campaigns.  They are also called outside the core, by a standby
+ * that reports what it has flushed and by a primary that counts such reports.
  *
- * A leader of term T writes timeline T and no other.  So a timeline has one
- * writer, and whoever has a record of it has all that its writer had before.
- * docs/internals/correctness.md, "Data", has the proof.
+ * The leader of term T writes timeline T and no other.  So a timeline has one
+ * writer, and a node that has a record of that timeline has all the WAL that
+ * its writer had before that record. docs/internals/correctness.md, "Data",
+ * has the proof.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,12 +23,14 @@
 #include "membership.h"
 
 /*
- * Where a node's WAL ends.  The timeline is that of its last record, by the
- * history file, and never that of the stream through which it came: after a
- * change of timelines a stream is ahead of the records.  All zero: not known.
+ * The end of a node's WAL; all zero if it is not known.  The timeline is that
+ * of the last record, according to the history file.  It is never the timeline
+ * of the stream that delivered the record, since after a timeline switch the
+ * stream is ahead of the records.
  *
- * The LSN counts bytes, as all that PostgreSQL flushes, sends and confirms does,
- * so it can lie within a record.  The node has every record that ends up to there.
+ * The LSN counts bytes, like everything that PostgreSQL flushes, sends and
+ * confirms, so it can lie within a record.  The node has every record that
+ * ends at or before the LSN.
  */
 typedef struct RaftPosition
 {
@@ -35,16 +38,17 @@ typedef struct RaftPosition
 	uint64_t	lsn;
 } RaftPosition;
 
-/* What a server's data is good for; values are part of the wire format. */
+/* The state of a server's data.  The values are part of the wire format. */
 typedef enum RaftDataState
 {
-	RAFT_DATA_NONE = 0,			/* the node only elects */
-	RAFT_DATA_UNKNOWN,			/* where its WAL ends is not known, or not yet */
+	RAFT_DATA_NONE = 0,			/* failover is off; the node only takes part
+								 * in elections */
+	RAFT_DATA_UNKNOWN,			/* the end of the WAL is not known, or not yet */
 	RAFT_DATA_STANDBY,			/* a standby that knows its last record */
-	RAFT_DATA_PROMOTING,		/* promotion was asked for: only a restart
-								 * leads back from here */
-	RAFT_DATA_PRIMARY,			/* and a first record of its own timeline is
-								 * committed: it accepts writes */
+	RAFT_DATA_PROMOTING,		/* promotion was requested; only a restart
+								 * undoes that */
+	RAFT_DATA_PRIMARY,			/* has committed a record of its own timeline,
+								 * and accepts writes */
 	RAFT_DATA_LAST = RAFT_DATA_PRIMARY
 } RaftDataState;
 
@@ -52,135 +56,158 @@ typedef struct RaftData
 {
 	RaftDataState state;
 	RaftPosition position;		/* all zero with NONE and UNKNOWN */
-	bool		is_provisional; /* a standby that has not joined the
-								 * position's timeline, so that a restart
-								 * would remove that WAL; or whose data is not
-								 * consistent yet */
+
+	/*
+	 * True if the standby has not yet recorded the position's timeline
+	 * durably, so that a restart would remove that WAL, or if its data is not
+	 * consistent yet.
+	 */
+	bool		is_provisional;
 } RaftData;
 
 /*
- * Data that is not whole: being rewound or replaced, or lost, or found to be
- * old.  Durable before the first byte of it changes.
+ * The "mark" records that a node's data may lack WAL that the node once
+ * confirmed, because the data is being rewound or replaced, was lost, or was
+ * found to be old.  The mark is made durable before any byte of the data
+ * changes.
  */
 typedef struct RaftDataMark
 {
 	bool		is_set;
-	RaftPosition bound;			/* the node has never told of more than this;
-								 * all zero: not known */
+	RaftPosition bound;			/* the node has never reported more than this;
+								 * all zero if not known */
 } RaftDataMark;
 
 extern bool raft_is_known(const RaftPosition *position);
 
 /*
- * Below, at or above 0 as "one" is behind, level with or ahead of "other": the
- * timeline first, as a longer WAL of an older leader is worth less.
+ * Returns a negative number, 0 or a positive number as "one" is behind, level
+ * with or ahead of "other".  Timelines are compared first, since the longer
+ * WAL of an earlier leader counts for less.
  */
 extern int	raft_compare_positions(const RaftPosition *one,
 								   const RaftPosition *other);
 
-/* What a standby knows of the end of its WAL; all zero: nothing of that kind. */
+/* What a standby knows about the end of its WAL.  A position that it does not know is all zero. */
 typedef struct RaftWalEnds
 {
-	RaftPosition replayed;		/* the end of a whole record */
-	RaftPosition received;		/* in this life of the server */
+	RaftPosition replayed;		/* end of the last whole record replayed */
+	RaftPosition received;		/* end of the WAL received since the server
+								 * started */
 	RaftPosition incomplete;	/* how much of the next record is on disk */
 } RaftWalEnds;
 
 /*
- * A standby's position.  A restart must not set it back to the last whole record:
- * other nodes, and bounds, go on counting the part of the next one.
+ * Returns a standby's position, the furthest of the given ends.  An incomplete
+ * record is included, because a restart must not set the position back: the
+ * positions of other nodes, and the bounds of marks, still count that partial
+ * record.
  */
 extern RaftPosition raft_standby_position(const RaftWalEnds *ends);
 
-/* Has promotion been asked for, in this life of the server? */
+/* Has promotion been requested since the server started? */
 extern bool raft_is_primary(const RaftData *data);
 
 /* May a server with such data be elected? */
 extern bool raft_may_lead(const RaftData *data, const RaftDataMark *mark);
 
 /*
- * By what a node votes: a candidate must not be behind it.  Not known: it does
- * not vote.  A mark's bound is as good as a last record, for it can only refuse
- * too much.
+ * Returns the position by which a node votes: it refuses a candidate that is
+ * behind this position, and does not vote at all if the position is unknown.
+ * For marked data the result is the mark's bound, which is safe because it can
+ * only cause too many refusals.
  */
 extern RaftPosition raft_voting_position(const RaftData *data,
 										 const RaftDataMark *mark);
 
 /*
- * Has data that is not whole by its mark come to that bound again, with WAL that a
- * restart keeps?
+ * Has marked data caught up with the mark's bound, with WAL that a restart
+ * would keep?  If so, the mark can be cleared.
  */
 extern bool raft_is_whole_again(const RaftData *data, const RaftDataMark *mark);
 
 /*
- * The mark for data that was replaced while the node was down.  "cloned_at" is where a
- * primary's WAL ended when the node began to clone it; all zero for any other data.  The node
- * is in that term, and has confirmed at least as far as "confirmed".
+ * Returns the mark for data that was replaced while the node was down.
+ * "cloned_at" is where a primary's WAL ended when the node began to clone it,
+ * or all zero if the data is not such a clone.  "term" is the node's term, and
+ * "confirmed" a position up to which the node is known to have confirmed WAL.
  */
 extern RaftDataMark raft_mark_of_replaced(const RaftPosition *cloned_at, uint64_t term,
 										  const RaftPosition *confirmed);
 
 /*
- * May a node with this mark confirm records?  Not until the mark has been cleared
- * on disk: after a crash it would vote by a bound below what it has confirmed.
+ * May a node with this mark confirm records?  It must wait until the mark has
+ * been cleared on disk, or else after a crash it would vote by a bound below
+ * what it has confirmed.
  */
 extern bool raft_may_confirm(const RaftDataMark *mark);
 
-/* Whose records a standby may confirm; RaftView.confirms. */
+/* The leader and term to which a standby may confirm WAL; see RaftView.confirms. */
 typedef struct RaftAckTarget
 {
-	uint64_t	term;			/* 0: nobody's */
-	int32_t		leader;			/* of that term */
+	uint64_t	term;			/* 0 if the standby may confirm nothing */
+	int32_t		leader;			/* the leader of that term */
 } RaftAckTarget;
 
-/* What a standby receives. */
+/* The WAL stream that a standby is receiving. */
 typedef struct RaftStream
 {
-	int32_t		sender;			/* its node's id */
+	int32_t		sender;			/* ID of the sending node */
 	uint64_t	timeline;
 	bool		is_on_history;	/* the end of the standby's WAL is part of
-								 * what that timeline has grown from */
+								 * that timeline's history */
 } RaftStream;
 
 /*
- * What a standby tells its stream's sender to have on disk; 0: nothing.  Not
- * silence, as the value told before would go on counting.  "ack_target" is read
- * after the flush.  Another than the leader would count the report for its own
- * records, should it be promoted later on.
+ * Returns the flush position that a standby reports to the sender of its
+ * stream.  That is 0 unless the sender is the leader in "ack_target", since
+ * any other server would count the report for its own records if it were
+ * promoted later.  The standby reports 0 rather than staying silent, because
+ * its previous report would go on counting.  The caller must read "ack_target"
+ * after the flush.
  */
 extern uint64_t raft_reported_lsn(const RaftAckTarget *ack_target,
 								  const RaftStream *stream, uint64_t flushed_lsn);
 
-/* What came last through one connection of a standby. */
+/* The latest flush position that came in through one connection of a standby. */
 typedef struct RaftReport
 {
 	int32_t		node_id;
-	uint64_t	connection;		/* grows with each that the primary accepts */
+	uint64_t	connection;		/* grows with each connection that the primary
+								 * accepts */
 	uint64_t	lsn;
 	uint64_t	incarnation;	/* of the node that has connected */
 } RaftReport;
 
-/* Whose reports make a commit. */
+/* The rule that says which standbys' reports make a record committed. */
 typedef struct RaftCommitRule
 {
 	int32_t		primary;
-	int32_t		quorum_count;	/* 0: nothing is committed; 2: the membership
-								 * changes, and both have to be met */
+
+	/*
+	 * Number of quorums that must be met: 0 if nothing can be committed, 2
+	 * during a change of the membership, and otherwise 1.
+	 */
+	int32_t		quorum_count;
+
 	Quorum		quorums[2];		/* the primary is a member of each */
-	uint64_t	incarnations[RAFT_MAX_NODES];	/* others' reports do not
-												 * count */
+	uint64_t	incarnations[RAFT_MAX_NODES];	/* reports of any other
+												 * incarnation of a node do
+												 * not count */
 } RaftCommitRule;
 
-/* The rule of a membership that is settled, and is not being changed. */
+/* Fills in the commit rule of a membership that is settled and is not being changed. */
 extern void raft_commit_rule_of(const RaftMembership *membership, int32_t primary, RaftCommitRule *rule);
 
 /*
- * Up to where a primary's records are committed; 0: none is.  Nothing is before
- * the first record of its own timeline, which ends at own_lsn: a record of a
- * former leader can be on a majority and still be lost (Raft paper, 5.4.2).
- * flushed_lsn is what the primary itself has on disk.  It must have been read before
- * the rule: a change of membership carries over only the WAL that was flushed when
- * the rule changed.
+ * Returns the position up to which a primary's records are committed, or 0 if
+ * none is.  Nothing counts as committed until the first record of the
+ * primary's own timeline does, which ends at own_lsn, because a record of an
+ * earlier leader can be on a majority and still be lost (Raft paper, 5.4.2).
+ *
+ * flushed_lsn is what the primary itself has on disk.  The caller must read it
+ * before the rule, since a change of membership carries over only the WAL that
+ * was flushed when the rule changed.
  */
 extern uint64_t raft_committed_lsn(const RaftReport *reports, int32_t count,
 								   const RaftCommitRule *rule, uint64_t own_lsn,

@@ -6,38 +6,47 @@
  * Sources: Raft paper, 5.2 and 5.4; Raft thesis, 3.4, 4.2.3 (servers that
  * hear a leader disregard vote requests) and 9.6 (pre-vote).
  *
- * What this file never does: spend a term unless a majority said that it
- * would vote; adopt a term that is only proposed; clear a vote within its
- * term; grant while a promise to another leader is in force.
+ * After an election timeout, a node enters a new term only if a majority has
+ * said that it would vote for it.  A node never adopts a term that is only
+ * proposed, never clears a vote within its term, and never grants a vote while
+ * its promise to another leader is in force.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
-/* Failed candidacies double the spread of the next one up to this power. */
+/*
+ * Each failed candidacy doubles the range of the random pause before the next,
+ * up to this many times.
+ */
 #define BACKOFF_LIMIT			5
 
-/* A granted pre-vote puts off one's own candidacy at most this often. */
+/*
+ * A node postpones its own candidacy for another node at most this many times,
+ * until it hears a leader.
+ */
 #define DEFERRALS_LIMIT				2
 
 /*
- * A candidate waits for slow voters for so many election timeouts at first, or for so many
- * times its own write: a voter may have to finish a renewal of two syncs before it writes.
+ * At first, a candidate waits for slow voters for this many election timeouts,
+ * or this many times the duration of its own write, whichever is longer.  A
+ * voter may have to finish a renewal, which takes two syncs, before it can
+ * write its vote.
  */
 #define VOTE_WAIT_TIMEOUTS		2
 #define VOTE_WAIT_WRITES		4
 
-/* That wait doubles up to so many election timeouts. */
+/* The wait for slow voters doubles after each failure, up to this many election timeouts. */
 #define VOTE_WAIT_LIMIT			64
 
-/* A follower's timer, set again whenever the leader is heard. */
+/* Restarts a follower's election timer, as is done whenever the leader is heard. */
 void
 election_arm(RaftNode *node)
 {
 	node->election_deadline_ns = node->now_ns + succession_timeout_ns(node);
 }
 
-/* How long a candidacy may last. */
+/* Returns how long a candidacy may last, unless it waits for slow voters. */
 static uint64_t
 candidacy_duration_ns(const RaftNode *node)
 {
@@ -48,10 +57,10 @@ candidacy_duration_ns(const RaftNode *node)
 }
 
 /*
- * The settings have changed: a timer that was set under longer ones must not
- * outlast them, or who hears no leader, or no voters, waits on as if nothing
- * had been changed.  It only ever comes forward, and no promise moves with it:
- * what that forbids is still forbidden when the timer fires.
+ * Brings the election timers forward after a change of the settings.
+ * Otherwise a node that hears no leader, or no voters, would keep waiting as
+ * long as the old settings said.  Promises are not shortened, so whatever they
+ * forbid is still forbidden when the timer fires.
  */
 void
 election_cap_deadline(RaftNode *node)
@@ -67,9 +76,10 @@ election_cap_deadline(RaftNode *node)
 }
 
 /*
- * The timer of a node that starts.  After a birth there was no leader to be
- * waited for; after a restart there may be one, and nobody may campaign
- * before the silence ends.
+ * Sets the election timer of a node that has just started or become a member.
+ * A node that does not abstain, as in a new cluster, has no leader to wait for
+ * and campaigns soon.  After a restart there may be a leader, and the node
+ * must not campaign before its abstention ends.
  */
 void
 election_arm_first(RaftNode *node)
@@ -90,7 +100,11 @@ election_arm_first(RaftNode *node)
 			raft_random_below(node, spread);
 }
 
-/* During a pause the last leader may return, and a transfer may be completed. */
+/*
+ * Does the membership allow this node to campaign?  It must be a voter.  While
+ * the cluster is paused, it must also be the last leader, the successor named
+ * in a transfer, or a node that was asked to resume.
+ */
 static bool
 is_free_to_campaign(const RaftNode *node)
 {
@@ -104,8 +118,9 @@ is_free_to_campaign(const RaftNode *node)
 }
 
 /*
- * Priority keeps a node from asking for votes; it is never a reason to refuse
- * one.  One's own vote is a vote: a promise forbids it too.
+ * May this node campaign now?  A promise to a leader forbids that, because a
+ * candidate votes for itself.  Priority 0 keeps a node from asking for votes,
+ * but priority is never a reason to refuse a vote.
  */
 bool
 election_may_campaign(const RaftNode *node)
@@ -118,6 +133,10 @@ election_may_campaign(const RaftNode *node)
 		node->wanted.term + 1 < raft_term_limit(node) && is_free_to_campaign(node);
 }
 
+/*
+ * Ends any leadership or candidacy of this node.  The election timer is
+ * restarted only if the role changes.
+ */
 void
 election_become_follower(RaftNode *node, RaftReason reason)
 {
@@ -135,10 +154,10 @@ election_become_follower(RaftNode *node, RaftReason reason)
 }
 
 /*
- * A higher term that was really entered by somebody (never a proposed one).
- * The vote of the old term says nothing about the new one; within a term it
- * is never cleared.  A follower's timer goes on: traffic that is no sign of a
- * leader must not put off an election.
+ * Enters a higher term as a follower.  Some node must really have entered that
+ * term; a proposed one is never adopted.  The vote is cleared, since it
+ * belongs to the old term.  A follower's timer keeps running, because a
+ * message that is no sign of a leader must not postpone an election.
  */
 void
 election_adopt_term(RaftNode *node, uint64_t term, RaftReason reason)
@@ -152,9 +171,10 @@ election_adopt_term(RaftNode *node, uint64_t term, RaftReason reason)
 }
 
 /*
- * Somebody refused us and told a higher term.  Everybody learns it, or two
- * camps, "high term" and "low term", never find together again; a leader
- * hands over to itself rather than waiting for its followers' timeouts.
+ * Reacts to the term in a peer's refusal, if it is higher than ours.  Every
+ * node has to learn such a term, or else the nodes with the high term and
+ * those with the low one would never work together again.  A leader campaigns
+ * above that term at once, rather than waiting for its followers' timeouts.
  */
 static void
 meet_higher_term(RaftNode *node, uint64_t term)
@@ -184,9 +204,12 @@ lease_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message)
  */
 
 /*
- * What stands against granting anything to the sender, whatever the term; the
- * promise is Raft thesis, 4.2.3, made exact: it runs for a stated time, and
- * only a token that names the very leadership that was released lifts it.
+ * Returns the reason to refuse any vote or pre-vote to the sender, whatever
+ * the term, or RAFT_REFUSAL_NONE.
+ *
+ * The promise is an exact form of the rule in the Raft thesis, 4.2.3: it runs
+ * for a stated time, and is lifted early only by a release token that names
+ * the very leader and term to which it was made.
  */
 static RaftRefusal
 refusal_of(const RaftNode *node, const RaftMessage *message)
@@ -208,12 +231,19 @@ refusal_of(const RaftNode *node, const RaftMessage *message)
 	if (promised && node->promise_leader != message->from && !released)
 		return RAFT_REFUSAL_PROMISED;
 
-	/* Both have to agree on who counts, and on who compares positions. */
+	/*
+	 * Voter and candidate must have the same membership, so that they agree
+	 * on which nodes count and which of them compare WAL positions.
+	 */
 	if (!exchange_has_own_stamp(node, &message->stamp) || exchange_role(node, message->from) != RAFT_NODE_VOTER)
 		return RAFT_REFUSAL_MEMBERSHIP;
 	return RAFT_REFUSAL_NONE;
 }
 
+/*
+ * Sends a grant or a refusal.  If a promise or an abstention is the reason,
+ * the reply says how long it lasts, so that the candidate can ask again then.
+ */
 static void
 reply_to_candidate(RaftNode *node, const RaftMessage *message,
 				   RaftMessageType type, RaftRefusal refusal)
@@ -233,6 +263,10 @@ reply_to_candidate(RaftNode *node, const RaftMessage *message,
 	outbox_send(node, &reply);
 }
 
+/*
+ * Tells a pre-candidate whether this node would vote for it in the proposed
+ * term.  Nothing durable changes.
+ */
 void
 election_receive_pre_vote(RaftNode *node, const RaftMessage *message)
 {
@@ -253,8 +287,10 @@ election_receive_pre_vote(RaftNode *node, const RaftMessage *message)
 		node->counters.pre_votes_granted++;
 
 		/*
-		 * Nothing durable, and no sign of a leader: a node that asks over and
-		 * over must not keep us from campaigning, so holds are bounded.
+		 * Postpone our own candidacy to give the sender time.  A pre-vote is
+		 * no sign of a leader, and a node that asks over and over must not
+		 * keep us from campaigning, so this is done only a limited number of
+		 * times.
 		 */
 		if (node->role == RAFT_FOLLOWER && node->deferrals < DEFERRALS_LIMIT &&
 			node->election_deadline_ns < hold_ns)
@@ -271,6 +307,10 @@ election_receive_pre_vote(RaftNode *node, const RaftMessage *message)
 	reply_to_candidate(node, message, RAFT_MESSAGE_PRE_VOTE_REPLY, refusal);
 }
 
+/*
+ * Grants or refuses a vote.  The reply stays in the outbox until the term and
+ * the vote are durable.
+ */
 void
 election_receive_vote(RaftNode *node, const RaftMessage *message)
 {
@@ -287,9 +327,9 @@ election_receive_vote(RaftNode *node, const RaftMessage *message)
 			return;
 
 		/*
-		 * With a promise in force (or a silence that stands for one) the
-		 * request is ignored wholly: its term is not even adopted, or the
-		 * leader that we hear would be deposed by it.
+		 * Adopt the candidate's term only here, where no promise or
+		 * abstention is in force.  Otherwise the request would depose the
+		 * leader that we still hear.
 		 */
 		if (term > node->wanted.term)
 			election_adopt_term(node, term, RAFT_REASON_HIGHER_TERM);
@@ -318,9 +358,9 @@ election_receive_vote(RaftNode *node, const RaftMessage *message)
 		node->counters.votes_granted++;
 
 		/*
-		 * A promise to a leader of a former term has ended or was released.
-		 * One to the leader of this very term, whose request comes late, is
-		 * what its lease rests on.
+		 * Drop a promise to the leader of an earlier term, which has ended or
+		 * was released.  Keep one to the leader of this very term, whose
+		 * request has come late: its lease rests on that promise.
 		 */
 		if (node->promise_term < term)
 			node->promise_leader = RAFT_NO_NODE;
@@ -340,6 +380,7 @@ election_receive_vote(RaftNode *node, const RaftMessage *message)
  * ----------
  */
 
+/* Asks one peer for its vote or pre-vote, with the release token if this node has one. */
 static void
 send_request(RaftNode *node, int32_t to)
 {
@@ -360,8 +401,9 @@ send_request(RaftNode *node, int32_t to)
 }
 
 /*
- * For the sake of a promise, of a silence that stands for one, of a server that
- * restarts or recovers, or of a membership that is on its way: it ends.
+ * Did the peer refuse for a transient reason?  These are a promise, an
+ * abstention after a restart, a server that is restarting or recovering, and a
+ * membership that has yet to arrive.
  */
 static bool
 is_refused_for_a_time(const RaftPeer *peer)
@@ -374,9 +416,9 @@ is_refused_for_a_time(const RaftPeer *peer)
 }
 
 /*
- * Could this candidate still win by voters that were there when it entered its term, and
- * have not answered?  They may be writing their votes.  Another term would only make them
- * write again.
+ * Could this candidate still win with the votes of peers that were alive when
+ * it entered its term, and have not answered yet?  They may be writing their
+ * votes, and a new term would only make them write again.
  */
 static bool
 awaits_slow_voters(const RaftNode *node)
@@ -390,7 +432,10 @@ awaits_slow_voters(const RaftNode *node)
 	{
 		const RaftPeer *peer = &node->peers[i];
 
-		/* A resignation may have been its sender's last word. */
+		/*
+		 * Skip the leader that has just resigned, which may have exited
+		 * since.
+		 */
 		if (i == node->released_leader && node->released_term + 1 == node->wanted.term)
 			continue;
 		if (peer->refusal == RAFT_REFUSAL_NONE && peer->last_heard_ns != 0 &&
@@ -400,6 +445,10 @@ awaits_slow_voters(const RaftNode *node)
 	return exchange_is_majority(node, &possible);
 }
 
+/*
+ * Returns when the present candidacy fails, which is later if slow voters
+ * could still make it win.
+ */
 static uint64_t
 candidacy_end_ns(const RaftNode *node)
 {
@@ -409,6 +458,7 @@ candidacy_end_ns(const RaftNode *node)
 		patient_ns : node->candidacy_deadline_ns;
 }
 
+/* Raises the time for which a candidate waits for slow voters to wait_ns, within the limit. */
 static void
 wait_for_voters(RaftNode *node, uint64_t wait_ns)
 {
@@ -418,6 +468,10 @@ wait_for_voters(RaftNode *node, uint64_t wait_ns)
 		node->vote_wait_ns = wait_ns < limit_ns ? wait_ns : limit_ns;
 }
 
+/*
+ * Restarts the timers after a vote was written slowly, so that they have not
+ * run out before the first message can leave.
+ */
 void
 election_note_vote_written(RaftNode *node, uint64_t took_ns)
 {
@@ -435,11 +489,12 @@ election_note_vote_written(RaftNode *node, uint64_t took_ns)
 }
 
 /*
- * Ask everybody who has neither granted nor refused yet, and again those who
- * refused for a time that is over by now.
+ * Sends the request to every peer that has neither granted nor refused it, and
+ * to those whose transient reason to refuse has ended.
  *
- * A candidacy that drags on asks at the pace of heartbeats, and also those who have
- * granted.  They then keep waiting, instead of starting another election.
+ * A candidacy that drags on because of slow voters repeats its request at the
+ * pace of heartbeats, and also to the peers that have granted it.  That keeps
+ * them waiting, instead of starting another election.
  */
 static void
 send_requests(RaftNode *node)
@@ -465,7 +520,10 @@ send_requests(RaftNode *node)
 	node->resend_ns = node->now_ns + (drags_on ? timings->heartbeat_interval_ns : timings_resend_interval_ns(node));
 }
 
-/* A new candidacy: no answer to an earlier one counts for it. */
+/*
+ * Begins a candidacy or pre-candidacy under a new nonce, so that no answer to
+ * an earlier one counts for it.
+ */
 static void
 begin_round(RaftNode *node, RaftRole role, RaftReason reason)
 {
@@ -492,8 +550,9 @@ has_majority(const RaftNode *node)
 }
 
 /*
- * Is there a primary that may only have been out of reach?  To depose it costs
- * a restart, so it has a moment to say that it is there; not if it has resigned.
+ * Should this pre-candidate still wait for an answer from the primary of its
+ * term?  That primary may only have been unreachable, and deposing it costs a
+ * restart, so it gets a moment to answer, unless it has resigned.
  */
 static bool
 awaits_primary(const RaftNode *node)
@@ -507,6 +566,10 @@ awaits_primary(const RaftNode *node)
 		!(node->released_leader == leader && node->released_term == node->wanted.term);
 }
 
+/*
+ * Asks the peers whether they would vote for this node, without entering a new
+ * term (Raft thesis, 9.6).
+ */
 static void
 begin_pre_vote(RaftNode *node)
 {
@@ -520,8 +583,8 @@ begin_pre_vote(RaftNode *node)
 }
 
 /*
- * Enter the next term and ask for real votes (Raft paper, 5.2).  Our own vote
- * counts when it is durable: election_own_vote_durable().
+ * Enters the next term and asks for real votes (Raft paper, 5.2).  The node's
+ * own vote counts only once it is durable; see election_own_vote_durable().
  */
 void
 election_campaign(RaftNode *node, RaftReason reason)
@@ -537,7 +600,11 @@ election_campaign(RaftNode *node, RaftReason reason)
 	send_requests(node);
 }
 
-/* The spread before the next round grows, which settles duels of equal timers. */
+/*
+ * Ends a failed candidacy, and sets the timer for the next.  The range of the
+ * random pause grows with each failure, so that candidates with equal timers
+ * stop colliding.
+ */
 static void
 fail_round(RaftNode *node)
 {
@@ -559,12 +626,19 @@ fail_round(RaftNode *node)
 	node->counters.candidacies_failed++;
 	election_become_follower(node, RAFT_REASON_ROUND_FAILED);
 
-	/* Who did not answer may not know our session, and then hears nothing. */
+	/*
+	 * Probe the peers now: one that did not answer may not know our session,
+	 * and then drops all our other messages.
+	 */
 	node->probe_ns = node->now_ns;
 	node->election_deadline_ns = node->now_ns + pause_ns +
 		raft_random_below(node, spread + 1);
 }
 
+/*
+ * Counts a granted vote or pre-vote.  With a majority, a pre-candidate becomes
+ * a candidate, and a candidate the leader.
+ */
 static void
 count_grant(RaftNode *node, int32_t from)
 {
@@ -574,7 +648,11 @@ count_grant(RaftNode *node, int32_t from)
 		return;
 	quorum_set_add(&node->granted_by, from);
 
-	/* A network that comes back brings one answer after the other. */
+	/*
+	 * When a network recovers, the answers arrive one after the other.  So
+	 * give the primary's answer a moment to follow those that made the
+	 * majority.
+	 */
 	if (node->config.failover && !had_majority && has_majority(node))
 		node->patient_until_ns = node->now_ns + timings_delta_ns(node);
 	if (!has_majority(node) || awaits_primary(node))
@@ -597,7 +675,7 @@ election_own_vote_durable(RaftNode *node)
 		count_grant(node, node->config.node_id);
 }
 
-/* Has a majority become impossible before this candidacy's end? */
+/* Have so many peers refused that this candidacy cannot get a majority before it ends? */
 static bool
 is_refused_by_too_many(const RaftNode *node)
 {
@@ -619,8 +697,10 @@ is_refused_by_too_many(const RaftNode *node)
 }
 
 /*
- * It leads in this node's term, and can be heard: it gets time to have its lease
- * again.  Not for ever, as a majority may be out of its reach.
+ * Abandons the pre-candidacy if the refusal came from the primary that leads
+ * in this node's term, to give that primary time to regain its lease.  This is
+ * done only a limited number of times, since the primary may be unable to
+ * reach a majority.
  */
 static void
 give_way_to_primary(RaftNode *node, const RaftMessage *message)
@@ -633,6 +713,10 @@ give_way_to_primary(RaftNode *node, const RaftMessage *message)
 	election_become_follower(node, RAFT_REASON_ROUND_FAILED);
 }
 
+/*
+ * Records a refused vote or pre-vote, adopts a higher term, and ends the
+ * candidacy if it cannot succeed any more.
+ */
 static void
 receive_refusal(RaftNode *node, const RaftMessage *message)
 {
@@ -683,6 +767,7 @@ election_receive_vote_reply(RaftNode *node, const RaftMessage *message)
  * ----------
  */
 
+/* Ends a candidacy, a request to resume, or an abstention whose time has run out. */
 void
 election_expire(RaftNode *node)
 {
@@ -708,6 +793,11 @@ election_expire(RaftNode *node)
 	}
 }
 
+/*
+ * Acts on the election timers.  A candidate repeats its requests, and a
+ * follower whose timer has expired begins a pre-vote, or forgets its leader if
+ * it may not campaign.
+ */
 void
 election_tick(RaftNode *node)
 {
@@ -746,6 +836,7 @@ election_tick(RaftNode *node)
 	}
 }
 
+/* Returns when election_tick() or election_expire() next has something to do. */
 uint64_t
 election_deadline(const RaftNode *node)
 {
@@ -760,7 +851,10 @@ election_deadline(const RaftNode *node)
 			deadline = node->resend_ns;
 	}
 
-	/* It goes on to ask for votes once nobody is awaited any more. */
+	/*
+	 * A pre-candidate with a majority campaigns as soon as it stops waiting
+	 * for the primary.
+	 */
 	if (node->role == RAFT_PRE_CANDIDATE && has_majority(node))
 	{
 		if (!awaits_primary(node))

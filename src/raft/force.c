@@ -1,13 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * force.c
- *		When an operator may force a new cluster, and how the former one ends.
+ *		Decides when an operator may force a new cluster, and ends the old
+ *		cluster.
  *
- * Survivors that kept the former membership could elect a lost server that returns.  So the
- * node first stores a last membership of that cluster, by which nobody can be elected, and
- * which travels like any other.  It creates the new cluster when every node that it hears
- * has stored that, too.  The last membership is the durable record of the decision: a node
- * that restarts in between goes on by itself.
+ * Surviving nodes that kept the old membership could elect a lost server that
+ * returns.  So the forced node first "gives up" the old cluster: it stores a
+ * last membership, under which no node can be elected, and which spreads like
+ * any other.  It creates the new cluster when every node that it hears has
+ * stored that membership too.  The last membership is also the durable record
+ * of the decision, so a node that restarts in between continues by itself.
  *
  * restore.c adds what is needed if some of the nodes were restored.
  *
@@ -24,6 +26,7 @@ force_hears(const RaftNode *node, int32_t node_id)
 		node->now_ns - peer->last_heard_ns < RAFT_LISTENING_NS;
 }
 
+/* Has this node given up its cluster, but not yet created the new one? */
 static bool
 is_under_way(const RaftNode *node)
 {
@@ -35,18 +38,25 @@ is_under_way(const RaftNode *node)
  * ----------
  */
 
+/* Has a running peer given up this cluster, and is it about to create a new one? */
 static bool
 is_forced_by_peer(const RaftNode *node)
 {
 	int32_t		author = node->wanted.membership.stamp.author;
 
-	/* Its last message may be older than its membership. */
+	/*
+	 * The author's last message may predate the membership that it has sent.
+	 * So an author with another stamp than ours also counts as still forcing.
+	 */
 	return membership_is_given_up(&node->wanted.membership) && force_hears(node, author) &&
 		(node->peers[author].incarnation == MEMBERSHIP_FORCING_INCARNATION ||
 		 !exchange_has_own_stamp(node, &node->peers[author].stamp));
 }
 
-/* In which role that node would take part in an election now. */
+/*
+ * Returns the role in which a node would take part in an election now, or
+ * RAFT_NODE_NONE if it would not.
+ */
 static RaftNodeRole
 running_role(const RaftNode *node, int32_t node_id)
 {
@@ -56,7 +66,7 @@ running_role(const RaftNode *node, int32_t node_id)
 	return takes_part ? exchange_role(node, node_id) : RAFT_NODE_NONE;
 }
 
-/* As that node tells the others. */
+/* Returns a node's data state and voting position, as that node reports them to its peers. */
 static RaftData
 told_data(const RaftNode *node, int32_t node_id)
 {
@@ -76,8 +86,9 @@ told_data(const RaftNode *node, int32_t node_id)
 }
 
 /*
- * Could the nodes that run elect one of themselves, were there no pause?  Their number
- * alone does not show that: if no voter has usable data, force is the only way out.
+ * Could the running nodes elect a leader, if the cluster were not paused?
+ * Counting them is not enough: if no voter has usable data, a force is the
+ * only way out even with a majority.
  */
 static bool
 could_elect(const RaftNode *node)
@@ -108,7 +119,11 @@ could_elect(const RaftNode *node)
 	return has_candidate && exchange_is_majority(node, &granting);
 }
 
-/* Any role counts: a replica may be the last one that has a commit. */
+/*
+ * Returns the obstacle that a running peer's data puts in the way of forcing
+ * this node, or RAFT_FORCE_FREE.  Peers of any role are compared, since a
+ * replica may be the last node that has a commit.
+ */
 static RaftForceObstacle
 data_obstacle(const RaftNode *node, int32_t peer_id)
 {
@@ -176,11 +191,13 @@ force_objection(const RaftNode *node)
 }
 
 /* ----------
- * Giving up the former cluster
- * ----------
+ * Giving up the old cluster ----------
  */
 
-/* When the last of the running nodes that lack the last membership counts as silent; 0: there is none. */
+/*
+ * Returns the time at which the last running peer that lacks the cluster's
+ * last membership will count as silent, or 0 if there is no such peer.
+ */
 static uint64_t
 survivors_awaited_until_ns(const RaftNode *node)
 {
@@ -198,8 +215,10 @@ survivors_awaited_until_ns(const RaftNode *node)
 }
 
 /*
- * The others become replicas, and are not removed: so they go on offering the membership to
- * nodes that return, and their data can be compared if another force is needed.
+ * Stores the last membership of the present cluster, in which this node is the
+ * only voter.  The other nodes become replicas rather than being removed.
+ * That way they keep offering the membership to nodes that return, and their
+ * data can be compared if another force is needed.
  */
 static void
 give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
@@ -228,7 +247,10 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 	last->stamp.term = last->stamp.changed_term = term;
 	last->stamp.author = self;
 
-	/* If two nodes are forced at once, one of them gives way. */
+	/*
+	 * Make the version depend on the node ID, so that if two nodes are forced
+	 * at once, one membership supersedes the other.
+	 */
 	last->stamp.version += 1 + (uint32_t) self;
 
 	node->wanted.incarnation = MEMBERSHIP_FORCING_INCARNATION;
@@ -236,6 +258,11 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 	standing_become_member(node, term);
 }
 
+/*
+ * Begins a force.  The new cluster is created at once if the old one is
+ * already given up, or if no peer is running.  Otherwise the old cluster is
+ * given up first.
+ */
 void
 force_begin(RaftNode *node, uint64_t address)
 {
@@ -249,6 +276,11 @@ force_begin(RaftNode *node, uint64_t address)
 		give_up_cluster(node, address, term);
 }
 
+/*
+ * Returns when the force under way may create the new cluster, or UINT64_MAX.
+ * That is after this node has listened for peers for a while, and no running
+ * peer lacks the last membership.
+ */
 uint64_t
 force_deadline(const RaftNode *node)
 {

@@ -1,18 +1,19 @@
 /*-------------------------------------------------------------------------
  *
  * handover.c
- *		Giving leadership up: resignation, TimeoutNow, and handing over to
- *		oneself in a higher term.
+ *		Giving up leadership: resignation, TimeoutNow, and a leader's campaign
+ *		above a higher term.
  *
- * Source: Raft thesis, 3.10 (leadership transfer).  What is stricter here: a
- * lease that was given up never starts again in its term, whatever becomes of
- * the transfer; and what lifts a voter's promise is a token that names exactly
- * the leader and the term that were released, not a flag.
+ * Source: Raft thesis, 3.10 (leadership transfer).  Two things are stricter
+ * here.  A lease that was given up never starts again in its term, whatever
+ * becomes of the transfer.  And a voter's promise is lifted not by a flag, but
+ * by a token that names exactly the leader and the term that have resigned.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
+/* Sends TIMEOUT_NOW to the successor, and RESIGN to all other peers. */
 static void
 tell_resignation(RaftNode *node)
 {
@@ -43,7 +44,7 @@ raft_exit_resignation(const RaftMessage *heartbeat, RaftMessage *resign)
 	resign->flags = 0;
 	resign->offers_membership = false;
 
-	/* What only a heartbeat tells. */
+	/* Clear the fields that only a heartbeat carries. */
 	resign->round = 0;
 	resign->promise_ns = 0;
 	resign->rank = RAFT_NO_RANK;
@@ -52,8 +53,9 @@ raft_exit_resignation(const RaftMessage *heartbeat, RaftMessage *resign)
 }
 
 /*
- * Step down for the rest of this term.  The lease is ended first; the caller of
- * the core publishes that before any of the messages leaves.
+ * Resigns for the rest of this term, and notifies the peers.  The lease ends
+ * first, and the caller of the core publishes that before any of the messages
+ * leaves.
  */
 void
 handover_resign(RaftNode *node, int32_t successor, RaftReason reason)
@@ -72,15 +74,19 @@ handover_resign(RaftNode *node, int32_t successor, RaftReason reason)
 	election_become_follower(node, reason);
 	node->awaits_successor = true;
 
-	/* Everybody else goes first; if none succeeds, we are there again. */
+	/*
+	 * Let all other nodes campaign first, and campaign again only if none of
+	 * them wins.
+	 */
 	fallback = 10 * delta + raft_random_below(node, 6 * delta);
 	node->election_deadline_ns = node->now_ns + (fallback < cap ? fallback : cap);
 	tell_resignation(node);
 }
 
 /*
- * Meeting a higher term, a leader releases its voters and campaigns at once
- * above that term: one round trip instead of an election timeout.
+ * Makes a leader that has met a higher term release its voters and campaign
+ * above that term at once.  This takes one round trip instead of an election
+ * timeout.
  */
 void
 handover_to_self(RaftNode *node, uint64_t higher_term)
@@ -91,6 +97,7 @@ handover_to_self(RaftNode *node, uint64_t higher_term)
 		election_campaign(node, RAFT_REASON_HIGHER_TERM);
 }
 
+/* Repeats the resignation when that is due, since a datagram may be lost. */
 void
 handover_tick(RaftNode *node)
 {
@@ -108,8 +115,9 @@ handover_deadline(const RaftNode *node)
 }
 
 /*
- * (leader, term) will never lead again.  Returns whether we were following
- * just that leadership.
+ * Handles the sender's resignation from subject_term: lifts our promise to it,
+ * and keeps the release token.  Returns true if this node was following that
+ * leader in that term.
  */
 static bool
 release(RaftNode *node, const RaftMessage *message)
@@ -117,7 +125,10 @@ release(RaftNode *node, const RaftMessage *message)
 	uint64_t	term = message->subject_term;
 	bool		followed;
 
-	/* The promise may have outlived its term: a higher one does not end it. */
+	/*
+	 * Lift the promise before looking at terms, since it stays in force even
+	 * if we have entered a higher term.
+	 */
 	if (node->promise_leader == message->from && node->promise_term == term)
 		node->promise_leader = RAFT_NO_NODE;
 	if (term < node->wanted.term)
@@ -137,7 +148,10 @@ release(RaftNode *node, const RaftMessage *message)
 		node->leader_id == message->from && node->leader_term == term;
 	if (followed)
 	{
-		/* Its rank goes with the leader, so the timer first. */
+		/*
+		 * Set the timer first: it depends on our rank, which
+		 * raft_set_leader() clears.
+		 */
 		node->election_deadline_ns = node->now_ns +
 			succession_wait_after_resignation_ns(node);
 		raft_set_leader(node, RAFT_NO_NODE, 0, RAFT_REASON_RESIGNED);
@@ -146,8 +160,9 @@ release(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Without a pre-vote, or the next heartbeat of a leader that has not heard of
- * it yet would turn the successor back.
+ * Campaigns at once as the named successor.  The pre-vote is skipped, because
+ * during it a late heartbeat of the old leader would make this node a follower
+ * again.
  */
 static void
 follow_on(RaftNode *node)

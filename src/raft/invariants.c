@@ -1,14 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * invariants.c
- *		raft_check(): what must hold of a node's state between any two
- *		entries, on one page.
+ *		The invariants that a node's state must satisfy between any two steps.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
-/* Which invariant does the state break?  The number is part of the phrase. */
+/* Returns a phrase that names the first broken invariant, with its number, or NULL if all hold. */
 const char *
 raft_check(const RaftNode *node)
 {
@@ -18,7 +17,7 @@ raft_check(const RaftNode *node)
 	bool		active = node->role != RAFT_FOLLOWER;
 	Quorum		majority = membership_majority(&wanted->membership);
 
-	/* Durable state moves one way. */
+	/* Durable state never goes back. */
 	if (wanted->term < durable->term)
 		return "1: the term goes back";
 	if (wanted->term == durable->term && wanted->vote != durable->vote &&
@@ -27,7 +26,7 @@ raft_check(const RaftNode *node)
 	if (node->persist_pending && wanted->generation < durable->generation)
 		return "3: the generation goes back";
 
-	/* Who takes part. */
+	/* Only a node that takes part in elections may campaign or lead. */
 	if (active && (wanted->standing != RAFT_MEMBER || node->storage_failed))
 		return "4: a node that takes no part is not a follower";
 	if (active && node->abstains)
@@ -99,7 +98,7 @@ raft_check(const RaftNode *node)
 	if (node->role != RAFT_LEADER && node->change.phase != RAFT_CHANGE_NONE)
 		return "25: a node changes the membership without leading";
 
-	/* The rings. */
+	/* The ring buffers of messages and events. */
 	if (node->outbox_ahead < 0 || node->outbox_count < node->outbox_ahead || node->outbox_count > RAFT_OUTBOX_SIZE ||
 		node->events_count < 0 || node->events_count > RAFT_EVENTS_SIZE)
 		return "18: a ring is out of bounds";

@@ -11,7 +11,7 @@
  *
  * What must stay true:
  *	1. Nothing here changes node->wanted, which is on its way to the disk.
- *	2. These messages tell only what is durable, so they may overtake those that wait
+ *	2. These messages report only what is durable, so they may overtake those that wait
  *	   in the outbox, and it does not matter whether the write succeeds.
  *	3. No promise is longer than the durable record allows.
  *
@@ -19,12 +19,14 @@
  */
 #include "raft_node.h"
 
-/* A new member list takes so many syncs, with that of a renewal under way. */
+/* Writing a new member list takes this many syncs, counting that of a renewal that is under way. */
 #define SYNCS_PER_WRITE		5
 
 /*
- * Has the write outlasted an election timeout for each sync, and what a disk that is known to be
- * slow needs beyond that?  A leader can act on nothing meanwhile, so it lets its lease run out.
+ * Has the present write taken so long that the disk seems to hang?  Each sync
+ * is allowed an election timeout, plus the duration of a write if the disk is
+ * known to be slow.  A leader can act on nothing during a write, so after that
+ * time it lets its lease run out.
  */
 static bool
 write_hangs(const RaftNode *node)
@@ -33,6 +35,11 @@ write_hangs(const RaftNode *node)
 		SYNCS_PER_WRITE * (node->config.timings.election_timeout_min_ns + node->slow_write_ns);
 }
 
+/*
+ * May heartbeats and acknowledgements go on during the present write?  They
+ * may if the node has a leader, and the write neither hangs nor changes
+ * anything on which the lease rests.
+ */
 bool
 raft_keeps_alive(const RaftNode *node)
 {
@@ -48,7 +55,11 @@ raft_keeps_alive(const RaftNode *node)
 	return node->leader_id != RAFT_NO_NODE && !(node->role == RAFT_LEADER && node->has_lapsed);
 }
 
-/* All other messages have to wait, as they may call for another write. */
+/*
+ * May this message be handled during the present write?  Only probes, and the
+ * heartbeats and acknowledgements of the current term, may.  Any other message
+ * could require another write, and has to wait.
+ */
 bool
 raft_is_keep_alive(const RaftNode *node, const RaftMessage *message)
 {
@@ -56,7 +67,10 @@ raft_is_keep_alive(const RaftNode *node, const RaftMessage *message)
 		message->term != node->durable.term || standing_is_rolled_back(node, message))
 		return false;
 
-	/* A follower heeds heartbeats only while their sender answers its probes. */
+	/*
+	 * Probes are needed too, as a follower accepts heartbeats only while the
+	 * leader answers its probes.
+	 */
 	if (message->type == RAFT_MESSAGE_PROBE || message->type == RAFT_MESSAGE_PROBE_REPLY)
 		return !message->stranger;
 	if (message->subject_term != node->durable.term)
@@ -67,9 +81,11 @@ raft_is_keep_alive(const RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * A marked follower takes the position in a heartbeat for the most that it can have
- * confirmed, so the position has to be a fresh one.  Data that has gone back, or is of a
- * later term, is dealt with after the write.
+ * Sends a leader's next round of heartbeats during a write, if it is due.  The
+ * round must carry a fresh WAL position, because a follower with marked data
+ * takes that position as the most that it can have confirmed.  If the position
+ * has gone back, or is of a later term, nothing is sent, and that is dealt
+ * with after the write.
  */
 static void
 send_round_if_due(RaftNode *node, const RaftData *data)
@@ -87,6 +103,7 @@ send_round_if_due(RaftNode *node, const RaftData *data)
 	lease_tick(node);
 }
 
+/* Handles a message for which raft_is_keep_alive() is true. */
 static void
 receive(RaftNode *node, const RaftMessage *message)
 {
@@ -126,12 +143,21 @@ keep_alive_step(RaftNode *node, const RaftInput *input)
 	return RAFT_OK;
 }
 
+/*
+ * Returns the record that a new message may report.  A message that overtakes
+ * a write reports the durable record; any other waits for the write, and so
+ * reports the wanted one.
+ */
 const RaftDurable *
 keep_alive_told_record(const RaftNode *node)
 {
 	return node->is_keeping_alive ? &node->durable : &node->wanted;
 }
 
+/*
+ * Returns the promise that a new message may make.  During a write it is
+ * limited to what the durable record allows.
+ */
 uint64_t
 keep_alive_promise_ns(const RaftNode *node)
 {

@@ -1,19 +1,20 @@
 /*-------------------------------------------------------------------------
  *
  * lease.c
- *		Heartbeats, promises, check-quorum and the leader's lease: one
- *		quantity.
+ *		Heartbeats, promises and the leader's lease, which also serves as
+ *		Raft's check-quorum.
  *
- * Each heartbeat carries a round.  A voter that processes it promises to
- * grant no other node a vote for a time P, itself included, and tells P in
- * its acknowledgement.  The leader knows for each voter until when that
- * promise surely lasts: from the *sending* of the round, for P less the drift
- * of the two clocks.  What a majority's promises reach is the lease.  When it
- * has passed, the leader steps down by itself (Raft thesis, 6.2 and 6.4.1).
+ * Each heartbeat carries a round number.  A voter that processes it promises
+ * to vote for no other node, not even for itself, for a time P, and reports P
+ * in its acknowledgement.  So the leader knows for each voter until when that
+ * promise certainly lasts: from the *sending* of the round, for P less the
+ * drift of the two clocks.  The lease lasts as long as the promises of a
+ * majority do.  When it has run out, the leader steps down by itself (Raft
+ * thesis, 6.2 and 6.4.1).
  *
- * The leader whose data are open for writes stays one instead, without a
- * lease: its commits need a majority anyway, and a demotion costs a restart.
- * This is a lapse, and a majority that answers again ends it.
+ * A leader whose server is a primary stays the leader instead, without a
+ * lease, because its commits need a majority anyway, and a demotion costs a
+ * restart.  This is called a lapse, and ends when a majority answers again.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,15 +23,16 @@
 #include <string.h>
 
 /*
- * So often, at least, a promise is renewed while it lasts.  Of the least
- * election timeout, five heartbeats, a promise is 3.5.
+ * A promise is renewed at least this many times while it lasts.  With the
+ * shortest election timeout, five heartbeat intervals, a promise lasts 3.5
+ * intervals.
  */
 #define ROUNDS_PER_PROMISE		3
 
-/* A leader whose lease is running out sends so many rounds in place of one. */
+/* A leader whose lease is running out sends this many rounds in place of one. */
 #define HURRIED_ROUNDS_PER_BEAT	4
 
-/* A lease that has begun, has not been given up and has not run out. */
+/* Does this node hold a lease that has begun, has not been given up, and has not run out? */
 bool
 lease_is_valid(const RaftNode *node)
 {
@@ -39,9 +41,10 @@ lease_is_valid(const RaftNode *node)
 }
 
 /*
- * The acting leader, for those that act on it: a leader without a lease can
- * do nothing as one, and another may have been elected.  Of other nodes' leases
- * a node knows nothing.
+ * Returns the leader on which callers may act, or RAFT_NO_NODE.  This node
+ * counts only while it holds the lease, since without one it can do nothing as
+ * a leader, and another may have been elected.  Another node always counts, as
+ * its lease is not known here.
  */
 int32_t
 lease_acting_leader(const RaftNode *node)
@@ -50,7 +53,10 @@ lease_acting_leader(const RaftNode *node)
 		RAFT_NO_NODE : node->leader_id;
 }
 
-/* The q-th greatest of the voters' expiries; it never comes down. */
+/*
+ * Extends the lease to the time up to which a majority has promised, and
+ * queues an event if the lease thereby begins.  The lease is never shortened.
+ */
 static void
 extend_lease(RaftNode *node)
 {
@@ -69,14 +75,19 @@ extend_lease(RaftNode *node)
 		outbox_event(node, &event);
 
 		/*
-		 * Only now is there a successor to be named: tell it at once, so that
-		 * a leader which dies young has an exit resignation that helps.
+		 * Only now can a successor be named.  Send a heartbeat at once, so
+		 * that the resignation which is sent if this leader exits soon names
+		 * that successor.
 		 */
 		node->heartbeat_ns = node->now_ns;
 	}
 	node->lease_end_ns = reached;
 }
 
+/*
+ * Sends a new round of heartbeats to all peers, with their ranks, and renews
+ * the leader's own promise.
+ */
 static void
 send_round(RaftNode *node)
 {
@@ -122,10 +133,10 @@ send_round(RaftNode *node)
 }
 
 /*
- * How long until the next round, once there is a lease.  Voters may have
- * shorter settings than ours, as when these are changed on one node after the
- * other: their promises, and their patience, must not end between two rounds.
- * With one set of settings for all, it is the interval that is set.
+ * Returns the normal interval between rounds, once there is a lease.  That is
+ * heartbeat_interval, unless a voter makes shorter promises, as happens while
+ * the settings are changed on one node after the other.  Such a voter's
+ * promise and election timer must not run out between two rounds.
  */
 static uint64_t
 beat_ns(const RaftNode *node)
@@ -156,7 +167,11 @@ is_running_out(const RaftNode *node)
 		node->lease_end_ns < node->now_ns + raft_promise_ns(&node->config.timings) / 2;
 }
 
-/* The ring of rounds still has to reach back for a whole promise. */
+/*
+ * Returns the shorter interval between rounds that is used while the lease is
+ * running out.  The interval stays long enough for the RAFT_ROUND_HISTORY
+ * remembered rounds to cover a whole promise.
+ */
 static uint64_t
 hurried_beat_ns(const RaftNode *node)
 {
@@ -169,9 +184,11 @@ hurried_beat_ns(const RaftNode *node)
 }
 
 /*
- * Until the lease begins, and while the membership changes, rounds are repeated as
- * requests are: a lost one must not cost a whole heartbeat.  Not faster than the ring of rounds allows,
- * lest an acknowledgement that took long is no longer known.
+ * Returns the interval until the next round.  Until the lease begins, and
+ * while the membership changes, rounds are repeated as quickly as vote
+ * requests, so that a lost one does not cost a whole heartbeat interval.  They
+ * are never so frequent that a round would be forgotten before a slow
+ * acknowledgement of it arrives.
  */
 static uint64_t
 round_interval_ns(const RaftNode *node)
@@ -187,7 +204,10 @@ round_interval_ns(const RaftNode *node)
 	return interval < heartbeat ? interval : heartbeat;
 }
 
-/* A leader's settings, or a voter's, have changed: rounds may be due earlier. */
+/*
+ * Brings the next round forward if the leader's settings, or a voter's, now
+ * call for a shorter interval.
+ */
 void
 lease_cap_heartbeat(RaftNode *node)
 {
@@ -197,7 +217,11 @@ lease_cap_heartbeat(RaftNode *node)
 		node->heartbeat_ns = latest;
 }
 
-/* A majority has voted; the lease begins when a majority has promised. */
+/*
+ * Makes this node the leader after a majority has voted for it, and sends the
+ * first round.  The lease begins only when a majority has acknowledged a
+ * round.
+ */
 void
 lease_begin_leadership(RaftNode *node)
 {
@@ -232,9 +256,9 @@ lease_begin_leadership(RaftNode *node)
 }
 
 /*
- * Check-quorum: a leader without a lease is none.  After a lapse it stays
- * back once, so that a node which wins elections but cannot hold a lease does
- * not win the next one too.
+ * Makes a leader without a lease a follower (Raft's check-quorum).  It ranks
+ * last and delays its next campaign, so that a node which wins elections but
+ * cannot hold a lease does not win the next one too.
  */
 static void
 step_down(RaftNode *node, RaftReason reason)
@@ -248,11 +272,17 @@ step_down(RaftNode *node, RaftReason reason)
 	node->election_deadline_ns = node->now_ns + timings->election_timeout_max_ns +
 		raft_random_below(node, timings->election_timeout_max_ns + 1);
 
-	/* Alone there is nobody to stay back for. */
+	/*
+	 * If no other node has a vote, there is no reason to delay the campaign.
+	 */
 	if (membership_majority(&node->wanted.membership).needed == 1)
 		node->election_deadline_ns = node->now_ns;
 }
 
+/*
+ * Returns when the lease runs out or, if none has begun, by when the new
+ * leader must have got one.
+ */
 static uint64_t
 lapse_ns(const RaftNode *node)
 {
@@ -262,9 +292,10 @@ lapse_ns(const RaftNode *node)
 }
 
 /*
- * A primary that steps down has to restart, which a network that is away for a
- * second must not cause.  So it stays the leader of its term, and has a lease
- * again when a majority acknowledges: nobody else can have been elected then.
+ * Records that a primary's lease has run out.  A primary that steps down has
+ * to restart, which a short network outage must not cause.  So it stays the
+ * leader of its term, and regains the lease when a majority acknowledges it
+ * again, which shows that no other node has been elected.
  */
 static void
 note_lapse(RaftNode *node)
@@ -279,6 +310,10 @@ note_lapse(RaftNode *node)
 	outbox_event(node, &event);
 }
 
+/*
+ * Handles a lease that has run out: a primary stays the leader without it, and
+ * any other leader steps down.
+ */
 void
 lease_expire(RaftNode *node)
 {
@@ -292,6 +327,7 @@ lease_expire(RaftNode *node)
 				  RAFT_REASON_QUORUM_LOST : RAFT_REASON_NO_LEASE);
 }
 
+/* Sends the next round of heartbeats if it is due. */
 void
 lease_tick(RaftNode *node)
 {
@@ -301,8 +337,8 @@ lease_tick(RaftNode *node)
 		return;
 
 	/*
-	 * Heartbeats keep others from being elected.  Whoever has no lease sends
-	 * them only while it could get one.
+	 * Heartbeats keep other nodes from being elected.  So a leader whose
+	 * lease has lapsed sends them only while a majority answers its probes.
 	 */
 	if (node->has_lapsed && !probe_has_majority(node))
 		probe_again(node);
@@ -312,7 +348,7 @@ lease_tick(RaftNode *node)
 		return;
 	interval = round_interval_ns(node);
 
-	/* Keep the beat, unless a whole interval was missed. */
+	/* Keep to the regular schedule, unless a whole interval was missed. */
 	node->heartbeat_ns += interval;
 	if (node->heartbeat_ns <= node->now_ns)
 		node->heartbeat_ns = node->now_ns + interval;
@@ -337,6 +373,10 @@ lease_deadline(const RaftNode *node)
 	return lapse < node->heartbeat_ns ? lapse : node->heartbeat_ns;
 }
 
+/*
+ * Reports that the sender is a second leader of this term, and steps down if
+ * this node is the first.
+ */
 static void
 break_invariant(RaftNode *node, const RaftMessage *message)
 {
@@ -352,9 +392,10 @@ break_invariant(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * A node that does not take part learns who leads, for display; it makes no
- * promise and sends no acknowledgement, for it does not know what its former
- * self has voted since (docs/internals/correctness.md, "Lost state").
+ * Records the leader, for display only, on a node that takes no part in
+ * elections.  Such a node makes no promise and sends no acknowledgement,
+ * because it may have voted in a later term and forgotten that
+ * (docs/internals/correctness.md, "Lost state").
  */
 static void
 learn_leader(RaftNode *node, const RaftMessage *message)
@@ -366,6 +407,7 @@ learn_leader(RaftNode *node, const RaftMessage *message)
 	election_arm(node);
 }
 
+/* Answers a heartbeat of an outdated term, so that its sender learns the present one. */
 static void
 reject(RaftNode *node, const RaftMessage *message)
 {
@@ -377,6 +419,10 @@ reject(RaftNode *node, const RaftMessage *message)
 	outbox_send(node, &reply);
 }
 
+/*
+ * Promises the sender of a heartbeat to vote for no other node for a while,
+ * and acknowledges the round.
+ */
 void
 lease_acknowledge(RaftNode *node, const RaftMessage *message)
 {
@@ -385,9 +431,10 @@ lease_acknowledge(RaftNode *node, const RaftMessage *message)
 	uint64_t	until = node->now_ns + promise;
 
 	/*
-	 * A leader of a higher term ends the promise to the former one: it was
-	 * elected by a majority whose promises had ended.  A promise to the same
-	 * leader is never shortened, also when the settings were.
+	 * A promise to a leader of a higher term replaces the previous one, since
+	 * that leader was elected by a majority whose promises had ended.  A
+	 * promise to the same leader is never shortened, even if the settings
+	 * were.
 	 */
 	if (node->promise_leader != message->from ||
 		node->promise_term != message->subject_term ||
@@ -403,6 +450,10 @@ lease_acknowledge(RaftNode *node, const RaftMessage *message)
 	outbox_send(node, &reply);
 }
 
+/*
+ * Handles a heartbeat.  If it is current, the node follows its sender,
+ * restarts the election timer and acknowledges it.
+ */
 void
 lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 {
@@ -425,18 +476,19 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 	}
 
 	/*
-	 * Heartbeats of a dead leader that somebody has recorded, and brings one
-	 * by one, would keep others from being elected.  A leader that lives, and
-	 * does not hear us, has no use for our promise.
+	 * Ignore a leader that has long answered no probe.  An attacker could
+	 * replay a dead leader's recorded heartbeats one by one, to keep others
+	 * from being elected.  And a live leader that does not hear us has no use
+	 * for our promise.
 	 */
 	if (!probe_is_alive(node, message->from))
 		return;
 
-	/* Late word of a leader that has resigned in the meantime. */
+	/* Ignore a late heartbeat of a leader that has resigned since. */
 	if (message->from == node->released_leader && term == node->released_term)
 		return;
 
-	/* Its acknowledgement tells how far our data has come. */
+	/* The acknowledgement reports our WAL position, so that must be fresh. */
 	if (!primary_has_data(node, message))
 		return;
 
@@ -463,6 +515,10 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 	lease_acknowledge(node, message);
 }
 
+/*
+ * Counts a voter's promise from the time at which the acknowledged round was
+ * sent, and extends the lease.
+ */
 void
 lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *message)
 {
@@ -486,7 +542,10 @@ lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *message)
 	if (node->expiry_ns[message->from] < expiry)
 		node->expiry_ns[message->from] = expiry;
 
-	/* One that comes twice, or after a later one, measures no round trip. */
+	/*
+	 * A duplicate or overtaken acknowledgement does not measure the round
+	 * trip.
+	 */
 	if (peer->acknowledged_ns < sent)
 	{
 		peer->acknowledged_ns = sent;

@@ -46,6 +46,10 @@ membership_is_forced_by(const RaftMembership *membership, int32_t node_id, uint6
 		incarnation == MEMBERSHIP_FORCING_INCARNATION;
 }
 
+/*
+ * Is one entry of the membership well-formed?  A member needs an address of
+ * its own, and a role not above the wanted one.
+ */
 static bool
 member_is_valid(const RaftMembership *membership, int32_t node_id)
 {
@@ -116,6 +120,7 @@ membership_count_wanted(const RaftMembership *membership, RaftNodeRole role)
 	return count;
 }
 
+/* Returns the nodes whose role is at least "least". */
 static QuorumSet
 members_from(const RaftMembership *membership, RaftNodeRole least)
 {
@@ -139,7 +144,11 @@ membership_majority(const RaftMembership *membership)
 	return quorum;
 }
 
-/* A candidate is a voter, so each majority that elects it has one of these copies. */
+/*
+ * Returns the quorum of voters that must have a record so that no election can
+ * lose it.  A candidate is itself a voter, so each majority that elects it
+ * includes a voter with that record.
+ */
 Quorum
 membership_safe_copies(const RaftMembership *membership)
 {
@@ -162,7 +171,11 @@ membership_copies(const RaftMembership *membership)
 	return quorum;
 }
 
-/* Only witnesses that the operator has asked for let a cluster keep fewer copies. */
+/*
+ * Returns how many voters must remain when silent ones are suspended: a
+ * majority less the witnesses, but at least min_copies.  Only witnesses that
+ * the operator has asked for lower this number; suspended voters do not.
+ */
 int32_t
 membership_least_voters(const RaftMembership *membership)
 {
@@ -192,7 +205,11 @@ membership_find_address(const RaftMembership *membership, uint64_t address)
 	return RAFT_NO_NODE;
 }
 
-/* A removed node's ID goes to another host last, as the node is then told nothing more. */
+/*
+ * Returns the ID for a new node: the one that this address had before, or else
+ * the lowest unused one.  The ID of another removed node is the last choice,
+ * since that node can then no longer be notified of its removal.
+ */
 int32_t
 membership_free_id(const RaftMembership *membership, uint64_t address)
 {

@@ -3,16 +3,17 @@
  * membership_change.c
  *		How a leader goes from one membership to the next.
  *
- * A membership is settled when a majority of it has acknowledged its stamp in the leader's
- * term.  From then on no older one can elect anybody.  A new leader settles its membership
- * before it commits or changes anything, as a predecessor may have left a newer one
- * somewhere.  Every change then takes the same steps, so that whichever membership
- * survives an interruption carries all that was promised:
+ * A membership is settled when a majority of it has acknowledged its stamp in
+ * the leader's term.  From then on no older membership can elect a leader.  A
+ * new leader settles its membership before it commits or changes anything, as
+ * a predecessor may have left a newer one somewhere.  Every change then takes
+ * the same steps, so that whichever membership survives an interruption
+ * carries all that was promised:
  *
  *	READS_WAL	commits and lease count by both memberships.  Only then the leader reads
  *				where its WAL ends
  *	CATCHES_UP	it waits until the new membership by itself has that WAL, and promises up
- *				to the end of the lease.  Until here it can give up
+ *				to the end of the lease.  Until here it can abandon the change
  *	SETTLES		the new membership is stored.  When it is settled, it counts alone
  *
  * Sources: Raft thesis, 4.1, with the correction of 2015 to changes of single servers;
@@ -22,22 +23,31 @@
  */
 #include "raft_node.h"
 
-/* The pause after a change that was given up doubles up to this power. */
+/* The pause after an abandoned change doubles with each failure, up to this many times. */
 #define RETRY_BACKOFF_LIMIT		4
 
+/* Is a change under way whose new membership has not been stored yet? */
 static bool
 is_preparing(const RaftChange *change)
 {
 	return change->phase == RAFT_CHANGE_READS_WAL || change->phase == RAFT_CHANGE_CATCHES_UP;
 }
 
+/*
+ * Returns the membership to which the leader is changing, or the present one
+ * if no change is under way.
+ */
 static const RaftMembership *
 new_membership(const RaftNode *node)
 {
 	return is_preparing(&node->change) ? &node->change.other : &node->wanted.membership;
 }
 
-/* A node whose ID is being given to another incarnation no longer answers for it. */
+/*
+ * Returns quorum_of() the membership that is being replaced.  A node whose ID
+ * is being given to another incarnation is left out, since answers under that
+ * ID no longer come from it.
+ */
 static Quorum
 old_quorum(const RaftNode *node, Quorum (*quorum_of) (const RaftMembership *))
 {
@@ -57,6 +67,10 @@ old_quorum(const RaftNode *node, Quorum (*quorum_of) (const RaftMembership *))
  * ----------
  */
 
+/*
+ * Returns the time up to which a majority has promised.  During a change, both
+ * memberships need such a majority.
+ */
 uint64_t
 change_promised_until(const RaftNode *node)
 {
@@ -87,6 +101,7 @@ raft_commit_rule(const RaftNode *node, RaftCommitRule *rule)
  * ----------
  */
 
+/* Starts to collect acknowledgements of the present stamp, with a heartbeat at once. */
 static void
 await_settlement(RaftNode *node)
 {
@@ -95,6 +110,10 @@ await_settlement(RaftNode *node)
 	node->heartbeat_ns = node->now_ns;
 }
 
+/*
+ * Stamps the membership with this leader's term, stores it, and waits for a
+ * majority to acknowledge it.
+ */
 void
 change_stamp(RaftNode *node)
 {
@@ -104,6 +123,10 @@ change_stamp(RaftNode *node)
 	await_settlement(node);
 }
 
+/*
+ * Prepares a new leader.  With a stored membership, it may commit nothing
+ * until a majority has acknowledged its stamp.
+ */
 void
 change_begin_leadership(RaftNode *node)
 {
@@ -118,6 +141,7 @@ change_begin_leadership(RaftNode *node)
 		change_stamp(node);
 }
 
+/* Ends the change under way, and gives a pending request this outcome. */
 static void
 end_change(RaftNode *node, RaftOutcome outcome)
 {
@@ -141,6 +165,7 @@ change_end_leadership(RaftNode *node)
  * ----------
  */
 
+/* Do both memberships have the same voters and witnesses, with the same incarnations? */
 static bool
 keeps_quorums(const RaftMembership *old, const RaftMembership *new)
 {
@@ -156,6 +181,7 @@ keeps_quorums(const RaftMembership *old, const RaftMembership *new)
 	return true;
 }
 
+/* Does the server run as a primary on this term's timeline?  Always true without failover. */
 bool
 change_is_promoted(const RaftNode *node)
 {
@@ -170,8 +196,12 @@ change_may_begin(const RaftNode *node)
 }
 
 /*
- * With the same quorums there is no WAL to wait for.  Such a change has to pass while
- * commits wait, as lowering min_copies is a way to end that wait.
+ * Begins the change to change->other, from which on both memberships count.
+ * Returns false if the change has to wait for the promotion.
+ *
+ * A change that keeps the quorums waits for no WAL.  It has to succeed even
+ * while commits are blocked, since lowering min_copies is a way to unblock
+ * them.
  */
 bool
 change_begin(RaftNode *node)
@@ -190,6 +220,7 @@ change_begin(RaftNode *node)
 	return true;
 }
 
+/* Takes the WAL position that was just fed as the one that the new membership has to reach. */
 void
 change_note_data(RaftNode *node)
 {
@@ -199,6 +230,7 @@ change_note_data(RaftNode *node)
 	node->change.phase = RAFT_CHANGE_CATCHES_UP;
 }
 
+/* Have enough voters of the new membership confirmed the WAL up to change.lsn? */
 static bool
 has_wal(const RaftNode *node)
 {
@@ -210,6 +242,7 @@ has_wal(const RaftNode *node)
 	return quorum_reached(&copies, reached) >= node->change.lsn;
 }
 
+/* Has a majority of the new membership promised up to the end of the present lease? */
 static bool
 has_promises(const RaftNode *node)
 {
@@ -218,6 +251,10 @@ has_promises(const RaftNode *node)
 	return lease_is_valid(node) && quorum_reached(&majority, node->expiry_ns) >= node->lease_end_ns;
 }
 
+/*
+ * Stores the new membership under the next version, and keeps the old one in
+ * change->other until the new one is settled.
+ */
 static void
 store(RaftNode *node)
 {
@@ -231,7 +268,10 @@ store(RaftNode *node)
 	exchange_set_membership(node, &next);
 	await_settlement(node);
 
-	/* A removed node gets no more heartbeats that could bring the membership. */
+	/*
+	 * A removed node gets no more heartbeats, so send it the membership with
+	 * a probe.
+	 */
 	for (int32_t i = 0; i < change->other.count; i++)
 	{
 		if (change->other.members[i].role != RAFT_NODE_NONE && next.members[i].role == RAFT_NODE_NONE)
@@ -239,7 +279,10 @@ store(RaftNode *node)
 	}
 }
 
-/* Does the new membership hold back a lease that is about to end? */
+/*
+ * Is the lease about to end only because the new membership has not promised
+ * as long as the old one?
+ */
 static bool
 endangers_lease(const RaftNode *node)
 {
@@ -249,7 +292,11 @@ endangers_lease(const RaftNode *node)
 		quorum_reached(&majority, node->expiry_ns) > node->lease_end_ns;
 }
 
-/* While both memberships count, a slow node holds up commits. */
+/*
+ * Abandons a change that has not been stored yet, since a slow node holds up
+ * commits for as long as both memberships count.  If the leader began the
+ * change by itself, it pauses before the next attempt.
+ */
 static void
 give_up(RaftNode *node)
 {
@@ -265,6 +312,7 @@ give_up(RaftNode *node)
 	end_change(node, RAFT_OUTCOME_FAILED);
 }
 
+/* Has a majority of the stored membership acknowledged its stamp? */
 static bool
 is_settled(const RaftNode *node)
 {
@@ -275,6 +323,11 @@ is_settled(const RaftNode *node)
 	return quorum_is_met(&majority, &acknowledged_by);
 }
 
+/*
+ * Takes the next steps of a change: ends a settled one, begins the next that
+ * the leader wants, and stores or abandons the one in preparation.  Without
+ * may_write, storing is left to a tick, which is made due at once.
+ */
 static void
 advance(RaftNode *node, bool may_write)
 {
@@ -308,8 +361,10 @@ change_advance(RaftNode *node)
 }
 
 /*
- * The acknowledgement may have extended the lease, which readers see only after a
- * write.  It could run out for them meanwhile, so the next tick writes instead.
+ * Advances the change after an acknowledgement, but leaves any write to the
+ * next tick.  The acknowledgement may have extended the lease, and other
+ * processes would see that only after the write, so the lease could run out
+ * for them in the meantime.
  */
 void
 change_note_ack(RaftNode *node, const RaftMessage *ack)
@@ -320,7 +375,11 @@ change_note_ack(RaftNode *node, const RaftMessage *ack)
 	advance(node, false);
 }
 
-/* Commits may be waiting: for a change, or for a new primary to find that it needs one. */
+/*
+ * Should rounds be sent more often, because commits may be waiting?  They may
+ * wait for a change that is under way, or for a new primary with witnesses to
+ * find out that it needs one.
+ */
 bool
 change_is_urgent(const RaftNode *node)
 {

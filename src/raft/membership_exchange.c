@@ -1,12 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * membership_exchange.c
- *		How a node comes by its membership, and whom that membership lets count.
+ *		How a node obtains its membership, and which nodes count under it.
  *
- * No log brings a membership, and it has to travel while there is no leader.  So every
- * message has its sender's stamp, any node offers its membership to a peer that lacks it,
- * and a newer one is taken from anybody.  A membership is stored before it is used or
- * told of, as the term is.
+ * The membership is not replicated through a log, since it has to spread even
+ * while there is no leader.  Instead, every message carries its sender's
+ * stamp, any node offers its membership to a peer that lacks it, and a newer
+ * one is accepted from any node.  Like the term, a membership is stored before
+ * it is used or reported.
  *
  * Source: the specification MongoRaftReconfig (Schultz et al., OPODIS 2021).
  *
@@ -16,12 +17,11 @@
 
 #include <string.h>
 
-/* How far a forced birth jumps past every generation that was told. */
+/* How far a forced new cluster jumps past every generation that this node has used. */
 #define FORCE_GENERATION_JUMP	(UINT64_C(1) << 20)
 
 /* ----------
- * Who counts
- * ----------
+ * Which nodes count ----------
  */
 
 RaftNodeRole
@@ -35,7 +35,11 @@ exchange_role(const RaftNode *node, int32_t node_id)
 		membership->members[node_id].role : RAFT_NODE_NONE;
 }
 
-/* Nothing rests on a node that has no state, or that its membership has never counted. */
+/*
+ * Is this node free to join another cluster?  It is if it is not a MEMBER, or
+ * if its membership names another incarnation, since then no vote, lease or
+ * commit rests on it.
+ */
 static bool
 is_unattached(const RaftNode *node)
 {
@@ -74,6 +78,7 @@ exchange_has_own_stamp(const RaftNode *node, const RaftStamp *stamp)
  * ----------
  */
 
+/* Is the peer's membership older than ours, in its contents and not only in its stamp? */
 static bool
 lacks_membership(const RaftNode *node, const RaftPeer *peer)
 {
@@ -83,8 +88,11 @@ lacks_membership(const RaftNode *node, const RaftPeer *peer)
 }
 
 /*
- * A peer that is silent may be new, or know none of the present addresses.  It can
- * answer only when it has the membership.
+ * Should this node send its membership to that peer now?  It does so, at a
+ * limited rate, if the peer has an older one.  A silent peer gets it from the
+ * leader, or from any node while there is no leader: that peer may be new or
+ * know none of the present addresses, and can answer only once it has the
+ * membership.
  */
 bool
 exchange_offer_is_due(const RaftNode *node, int32_t peer_id)
@@ -96,8 +104,8 @@ exchange_offer_is_due(const RaftNode *node, int32_t peer_id)
 		return false;
 
 	/*
-	 * Unattached nodes would draw each other from cluster to cluster for
-	 * ever.
+	 * Unattached nodes make no offers, or they would pull each other from
+	 * cluster to cluster forever.
 	 */
 	if (is_unattached(node))
 		return false;
@@ -118,6 +126,10 @@ exchange_offer_is_due(const RaftNode *node, int32_t peer_id)
  * ----------
  */
 
+/*
+ * Makes this the wanted membership and asks for it to be written.  What was
+ * known about nodes that it replaces is forgotten.
+ */
 void
 exchange_set_membership(RaftNode *node, const RaftMembership *membership)
 {
@@ -132,7 +144,10 @@ exchange_set_membership(RaftNode *node, const RaftMembership *membership)
 			own->members[i].incarnation == membership->members[i].incarnation)
 			continue;
 
-		/* All of this was of another node. */
+		/*
+		 * The ID now belongs to another incarnation or cluster, so forget the
+		 * previous node.
+		 */
 		peer->generation = peer->former_generation = node->wanted.peer_generation[i] = 0;
 		peer->acknowledged_ns = node->expiry_ns[i] = 0;
 		peer->confirmed_lsn = 0;
@@ -149,8 +164,9 @@ exchange_set_membership(RaftNode *node, const RaftMembership *membership)
 }
 
 /*
- * Prepare for a membership with that newer stamp.  False: not now, as a primary cannot
- * enter its term.
+ * Prepares for a membership with this newer stamp, by entering its term and
+ * ending any candidacy.  Returns false if this node is a primary, which cannot
+ * enter a higher term.
  */
 static bool
 enter_stamp(RaftNode *node, const RaftStamp *stamp)
@@ -170,7 +186,10 @@ enter_stamp(RaftNode *node, const RaftStamp *stamp)
 	/* A later leader may have paused the cluster, and has named nobody. */
 	node->is_named_successor = false;
 
-	/* Its grants were given for other roles. */
+	/*
+	 * End a candidacy, because its votes were granted under the old
+	 * membership's roles.
+	 */
 	if (was_candidate)
 	{
 		election_become_follower(node, RAFT_REASON_MEMBERSHIP);
@@ -191,8 +210,8 @@ exchange_note_stamp(RaftNode *node, const RaftMessage *message)
 		return true;
 
 	/*
-	 * The message may need the data, which cannot be fed while a write is
-	 * due.
+	 * Get the WAL position first: handling the message may need it, and it
+	 * cannot be fed once a write is pending.
 	 */
 	if (!primary_has_data(node, message))
 		return false;
@@ -216,6 +235,11 @@ draw_nonzero(RaftNode *node)
 	return number;
 }
 
+/*
+ * May this node take the offered membership?  It takes a newer one of its own
+ * cluster.  It takes one of another cluster only if that names it, and if it
+ * is unattached and has no leader.
+ */
 static bool
 is_acceptable(const RaftNode *node, const RaftMembership *membership)
 {
@@ -228,11 +252,19 @@ is_acceptable(const RaftNode *node, const RaftMembership *membership)
 	if (is_own_cluster)
 		return membership_compare_stamps(&membership->stamp, &own->stamp) > 0;
 
-	/* What is left of a former cluster does not take it from a leader. */
+	/*
+	 * While this node hears a leader, the remains of an old cluster must not
+	 * pull it away.
+	 */
 	return is_unattached(node) && membership_role(membership, node->config.node_id) != RAFT_NODE_NONE &&
 		node->leader_id == RAFT_NO_NODE;
 }
 
+/*
+ * Stores a membership that a peer has offered, or returns RAFT_DROPPED.  A
+ * node that is new to that cluster becomes amnesiac, and so starts afresh as a
+ * new incarnation.
+ */
 RaftResult
 exchange_take_membership(RaftNode *node, const RaftMembership *membership)
 {
@@ -245,23 +277,26 @@ exchange_take_membership(RaftNode *node, const RaftMembership *membership)
 		return RAFT_DROPPED;
 
 	/*
-	 * The last membership goes ahead of the resignation, which starts an
-	 * election.
+	 * If the cluster is given up, take its last membership before resigning.
+	 * The peers then get it ahead of the resignation, which would otherwise
+	 * start an election.
 	 */
 	if (node->role == RAFT_LEADER && membership_is_given_up(membership))
 		exchange_set_membership(node, membership);
 
 	/*
-	 * A leader has stamped its membership, so only a later one has a newer.
-	 * But the setting has no stamp, and a predecessor may have begun to store
-	 * it.
+	 * A leader has stamped its membership, so a newer one implies a later
+	 * leader, and this one resigns.  The exception (leads_on) is a leader
+	 * that still uses pg_leader.cluster, which has no stamp: a predecessor
+	 * may have begun to store that same membership.
 	 */
 	if (node->role == RAFT_LEADER && !leads_on)
 		handover_resign(node, RAFT_NO_NODE, RAFT_REASON_MEMBERSHIP);
 
 	/*
-	 * Its force is overtaken, and no later membership must look like its last
-	 * one.
+	 * This node's own force has been superseded.  Draw a new incarnation, so
+	 * that the node does not take a later membership for the last one of its
+	 * force.
 	 */
 	if (node->wanted.incarnation == MEMBERSHIP_FORCING_INCARNATION)
 		node->wanted.incarnation = draw_nonzero(node);
@@ -281,7 +316,10 @@ exchange_take_membership(RaftNode *node, const RaftMembership *membership)
  * ----------
  */
 
-/* The former incarnation's promises do not bind this one. */
+/*
+ * Ends the abstention after a restart, since the previous incarnation's
+ * promises do not bind a new one.
+ */
 static void
 end_abstention(RaftNode *node)
 {
@@ -291,8 +329,10 @@ end_abstention(RaftNode *node)
 }
 
 /*
- * No membership names the new incarnation, so what the former one has voted, promised or
- * confirmed does not matter.  Its data is of unknown age until it has caught up.
+ * Makes an amnesiac node a member again, under a new random incarnation.  No
+ * membership names that incarnation, so what the previous one has voted,
+ * promised or confirmed does not matter.  The data is marked, because its age
+ * is unknown until it has caught up.
  */
 void
 exchange_reincarnate(RaftNode *node)
@@ -306,6 +346,10 @@ exchange_reincarnate(RaftNode *node)
 	node->probe_ns = node->now_ns;
 }
 
+/*
+ * Returns a sentence that says why this node cannot create or force a cluster
+ * now, or NULL if it can.
+ */
 const char *
 exchange_birth_objection(const RaftNode *node, const RaftRequest *request)
 {
@@ -332,8 +376,9 @@ exchange_leave_cluster(RaftNode *node)
 }
 
 /*
- * The new cluster ID keeps the memberships and the nodes of a former cluster out.  A forced
- * birth still waits for the promises that the node may have made there.
+ * Creates a cluster with this node as its only voter.  The new cluster ID
+ * keeps out the memberships and the nodes of the old cluster.  After a force,
+ * the node still honors any promise that it may have made in the old cluster.
  */
 void
 exchange_found(RaftNode *node, uint64_t address, uint64_t term, bool is_forced)

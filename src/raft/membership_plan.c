@@ -1,32 +1,41 @@
 /*-------------------------------------------------------------------------
  *
  * membership_plan.c
- *		Which membership comes next: what an operator asks for, and what the leader does by
- *		itself to give each node its wanted role.
+ *		Chooses the next membership: what an operator asks for, and what the
+ *		leader does by itself to give each node its wanted role.
  *
- * In one change at most one node begins or ceases to count for majorities, so that old
- * and new ones meet.  Any number may change between voter and witness.  The leader
- * stays a voter.  Safety rests on nothing else in this file.
+ * In one change, at most one node begins or ceases to count for majorities, so
+ * that old and new majorities overlap.  Any number of nodes may change between
+ * voter and witness.  The leader stays a voter.  Safety rests on nothing else
+ * in this file.
  *
- * An operator's request lowers a role at once or fails, so that it does not take effect
- * by surprise later.  It raises only the wanted role.
+ * An operator's request to lower a role succeeds at once or fails, so that it
+ * cannot take effect unexpectedly later.  A request to raise a role raises
+ * only the wanted role.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
-/* A request to resume lasts so many election timeouts, lest it take effect by surprise. */
+/*
+ * A request to resume expires after this many election timeouts, so that it
+ * cannot take effect unexpectedly later.
+ */
 #define RESUME_TIMEOUTS		5
 
 /* ----------
- * Who confirms
- * ----------
+ * Which voters confirm WAL ----------
  */
 
 /*
- * The predecessor has been silent for long enough, or has said that it is leaving.  The
- * silence of others also counts from before the election, as they may have been lost with
- * it.  But followers seldom hear each other, so each has time to answer the first round.
+ * Sets, for a new leader, the time from which each peer counts as not
+ * confirming WAL.
+ *
+ * The previous leader counts so at once, since it has been silent for long
+ * enough or has resigned.  The silence of other peers is measured from before
+ * the election, because they may have been lost along with that leader.  But
+ * followers seldom hear each other, so each peer at least gets time to answer
+ * the first round.
  */
 void
 plan_begin_leadership(RaftNode *node)
@@ -47,7 +56,11 @@ plan_begin_leadership(RaftNode *node)
 	}
 }
 
-/* Before the promotion there is nothing to confirm. */
+/*
+ * Records whether the sender of an acknowledgement is confirming WAL, which
+ * means that it has advanced or has all WAL.  Before the promotion there is
+ * nothing to confirm, so any standby counts.
+ */
 void
 plan_note_ack(RaftNode *node, const RaftMessage *ack)
 {
@@ -62,6 +75,7 @@ plan_note_ack(RaftNode *node, const RaftMessage *ack)
 		peer->confirmed_lsn = ack->confirmed_lsn;
 }
 
+/* Has that node confirmed WAL recently enough?  The leader itself always has. */
 static bool
 is_confirming(const RaftNode *node, int32_t node_id)
 {
@@ -81,7 +95,11 @@ is_confirming(const RaftNode *node, int32_t node_id)
  * ----------
  */
 
-/* If too few voters confirm for a commit, but "least" do, the silent ones become witnesses. */
+/*
+ * Suspends the voters that do not confirm WAL, by making them witnesses in
+ * *next, and returns true.  This is done only if too few voters confirm for a
+ * commit, but at least "least" do.
+ */
 static bool
 leave_silent_behind(const RaftNode *node, const RaftMembership *membership, int32_t least, RaftMembership *next)
 {
@@ -102,6 +120,10 @@ leave_silent_behind(const RaftNode *node, const RaftMembership *membership, int3
 	return true;
 }
 
+/*
+ * Is that peer running, with the present stamp, under another incarnation than
+ * the membership names?
+ */
 static bool
 has_new_incarnation(const RaftNode *node, int32_t peer_id)
 {
@@ -113,8 +135,11 @@ has_new_incarnation(const RaftNode *node, int32_t peer_id)
 }
 
 /*
- * A new incarnation takes the place of the former one, as a replica.  Other voters that
- * have lost their state will never confirm again, so the change must not wait for them.
+ * Fills in a membership in which one peer's new incarnation replaces its
+ * previous one, as a replica.  Returns false if no peer has a new incarnation.
+ * Other voters that have lost their state are suspended in the same change:
+ * their old incarnations will never confirm again, so the change must not wait
+ * for them.
  */
 static bool
 enter_incarnation(const RaftNode *node, RaftMembership *next)
@@ -138,6 +163,11 @@ enter_incarnation(const RaftNode *node, RaftMembership *next)
 	return is_entered;
 }
 
+/*
+ * Is that peer ready to be raised to its wanted role?  It must answer with the
+ * present stamp, and to become a voter its stream must also be nearly caught
+ * up.
+ */
 static bool
 is_ready(const RaftNode *node, int32_t peer_id)
 {
@@ -153,8 +183,13 @@ is_ready(const RaftNode *node, int32_t peer_id)
 }
 
 /*
- * Two nodes need each other, and so are less available than one.  The second waits for
- * a third, unless min_copies asks for it.
+ * Fills in a membership in which all suspended voters that are ready, or else
+ * one replica that is ready, get their wanted roles.  Returns false if there
+ * is no role to raise.
+ *
+ * Two nodes with a vote need each other, and so are less available than one.
+ * Therefore the second one waits until a third is ready, unless min_copies
+ * asks for it.
  */
 static bool
 raise_roles(const RaftNode *node, RaftMembership *next)
@@ -187,8 +222,9 @@ raise_roles(const RaftNode *node, RaftMembership *next)
 }
 
 /*
- * If that membership has a new voter, how many more are ready to become one after it.
- * Commits go on waiting until they have.
+ * If "next" adds a voter, returns how many more nodes are ready to become
+ * voters after it; otherwise 0.  Commits go on waiting until those have become
+ * voters too.
  */
 static int32_t
 count_following(const RaftNode *node, const RaftMembership *next)
@@ -204,6 +240,11 @@ count_following(const RaftNode *node, const RaftMembership *next)
 	return following;
 }
 
+/*
+ * Fills in the membership that the leader wants next, or returns false.
+ * Ending a pause comes first, then suspending silent voters, then raising
+ * roles and admitting new incarnations.
+ */
 bool
 plan_next(const RaftNode *node, RaftMembership *next)
 {
@@ -219,14 +260,17 @@ plan_next(const RaftNode *node, RaftMembership *next)
 	if (node->now_ns < node->change.retry_ns)
 		return false;
 
-	/* Either may be unable to pass before the other, so they take turns. */
+	/*
+	 * Raising a role and admitting an incarnation may each be unable to
+	 * succeed before the other, so their order alternates after each failure.
+	 */
 	if (!(node->change.enters_first && enter_incarnation(node, next)) &&
 		!raise_roles(node, next) && !enter_incarnation(node, next))
 		return false;
 
 	/*
-	 * The new membership must not wait for a voter that had to stay until
-	 * now.
+	 * Suspend silent voters in the same change, or the new membership would
+	 * wait for a voter that could not be suspended until now.
 	 */
 	(void) leave_silent_behind(node, next, membership_least_voters(next) - count_following(node, next), next);
 	return true;
@@ -262,7 +306,10 @@ plan_is_valid(const RaftRequest *request)
 	return false;
 }
 
-/* A node that moves is out of reach until it runs at its new address. */
+/*
+ * Do the answering nodes make a majority without that peer?  A node whose
+ * address is changed is unreachable until it runs at the new address.
+ */
 static bool
 can_do_without(const RaftNode *node, int32_t peer_id)
 {
@@ -276,6 +323,10 @@ can_do_without(const RaftNode *node, int32_t peer_id)
 	return exchange_is_majority(node, &others);
 }
 
+/*
+ * Returns a sentence that says why a request to add or alter a node is
+ * refused, or NULL if it is not.
+ */
 static const char *
 node_objection(const RaftNode *node, const RaftRequest *request)
 {
@@ -321,7 +372,7 @@ raft_objection(const RaftNode *node, const RaftRequest *request)
 	return NULL;
 }
 
-/* Returns whether the request changes anything. */
+/* Applies a request to the membership, and returns true if that changes anything. */
 static bool
 apply_request(const RaftRequest *request, RaftMembership *next)
 {
@@ -360,7 +411,11 @@ apply_request(const RaftRequest *request, RaftMembership *next)
 	return member->address != before.address || member->wanted != before.wanted;
 }
 
-/* Without a leader nobody could store the end of the pause, so this node campaigns. */
+/*
+ * Handles a request to resume on a node that does not lead.  Only a leader can
+ * store the end of the pause, so if there is none, this voter campaigns and
+ * returns RAFT_BUSY.
+ */
 static RaftResult
 resume_without_leader(RaftNode *node)
 {
@@ -374,6 +429,10 @@ resume_without_leader(RaftNode *node)
 	return RAFT_BUSY;
 }
 
+/*
+ * Handles an operator's request: creates or forces a cluster, or begins a
+ * change of the membership.
+ */
 RaftResult
 plan_request(RaftNode *node, const RaftRequest *request)
 {

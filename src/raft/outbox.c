@@ -1,12 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * outbox.c
- *		What leaves the core: messages and events, each in a ring of fixed
- *		size.
+ *		The ring buffers for the messages and events that leave the core.
  *
- * Messages stay in the outbox while state waits to be made durable, and are
- * thrown away if that fails: nothing that was promised in them may be told.
- * Only those of keep_alive.c go ahead of them.
+ * Messages stay in the outbox while state waits to be made durable.  They are
+ * discarded if that write fails, since they would report state that is not on
+ * disk.  Only the messages of keep_alive.c overtake them.
  *
  *-------------------------------------------------------------------------
  */
@@ -55,12 +54,20 @@ outbox_prepare(const RaftNode *node, RaftMessage *message,
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 }
 
+/*
+ * Queues a message, and decides whether the membership is to be offered with
+ * it.  A keep-alive message goes to the front, ahead of those that wait for
+ * the write.
+ */
 void
 outbox_send(RaftNode *node, const RaftMessage *message)
 {
 	RaftMessage *place;
 
-	/* Only a PROBE is taken from a node that does not echo the session. */
+	/*
+	 * Without the peer's session, only a PROBE is worth sending: it drops any
+	 * other message.
+	 */
 	if (message->to_session == 0 && message->type != RAFT_MESSAGE_PROBE)
 		return;
 
@@ -95,7 +102,7 @@ raft_next_message(RaftNode *node, RaftMessage *message)
 	*message = node->outbox[node->outbox_first];
 	node->outbox_first = (node->outbox_first + 1) % RAFT_OUTBOX_SIZE;
 	if (--node->outbox_count == 0)
-		node->outbox_first = 0; /* the same few cache lines, mostly */
+		node->outbox_first = 0; /* reuse the same few cache lines */
 	return true;
 }
 

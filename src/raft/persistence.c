@@ -1,17 +1,20 @@
 /*-------------------------------------------------------------------------
  *
  * persistence.c
- *		The handshake with the caller about durable state: what is asked to be
- *		written, and what follows when it was, or could not be.
+ *		Asks the caller to write the durable state, and handles the result of
+ *		the write.
  *
- * Whatever rests on state that is not on disk yet waits in the outbox, and is
- * thrown away if the write fails.
+ * Messages that depend on state that is not on disk yet wait in the outbox,
+ * and are discarded if the write fails.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
-/* A write counts for so many election timeouts at most, so that the waits which it extends have a limit. */
+/*
+ * The duration of a write counts for at most this many election timeouts, so
+ * that the waits which it extends have a limit.
+ */
 #define SLOW_WRITE_TIMEOUTS		5
 
 void
@@ -20,7 +23,10 @@ persistence_want(RaftNode *node)
 	uint64_t	promise = raft_promise_ns(&node->config.timings);
 	int32_t		i;
 
-	/* What we have seen of others is written along, and by renewals. */
+	/*
+	 * Every record, including a renewal, carries the generations seen of the
+	 * peers.
+	 */
 	for (i = 0; i < node->config.node_count; i++)
 		node->wanted.peer_generation[i] = node->peers[i].generation;
 
@@ -39,8 +45,9 @@ persistence_want(RaftNode *node)
 		return;
 
 	/*
-	 * A failed write may have left its record behind, so its generation is
-	 * never used again; nor is one that a peer has seen of a former state.
+	 * Choose a fresh generation.  That of a failed write is never reused,
+	 * since its record may be on disk; nor is one that a peer has seen of a
+	 * state that we have lost.
 	 */
 	if (node->generation_used < node->generation_reported)
 		node->generation_used = node->generation_reported;
@@ -59,8 +66,9 @@ raft_ready(const RaftNode *node, RaftDurable *durable)
 }
 
 /*
- * The duration of the latest write is kept if the disk is slow, and is 0 otherwise.  A leader
- * adds it to waits that include writes.  Renewals keep it up to date.
+ * Keeps the duration of the latest write or renewal in slow_write_ns if the
+ * disk is slow, and sets that to 0 otherwise.  A leader adds this time to the
+ * waits that include a write.
  */
 void
 persistence_note_duration(RaftNode *node, uint64_t took_ns)
@@ -72,6 +80,10 @@ persistence_note_duration(RaftNode *node, uint64_t took_ns)
 	node->slow_write_ns = node->config.tolerates_delays && took_ns >= timeout_ns / 2 ? took_ns : 0;
 }
 
+/*
+ * Makes the wanted record the durable one after a successful write, and
+ * continues with what was waiting for that.
+ */
 void
 persistence_done(RaftNode *node, uint64_t storage_ns)
 {
@@ -111,8 +123,9 @@ persistence_done(RaftNode *node, uint64_t storage_ns)
 	}
 
 	/*
-	 * Before what has expired, as this is no message that waited: a node that
-	 * is alone must be electable however slow its disk is.
+	 * Count our own vote before expiring the candidacy.  Unlike a queued
+	 * message, it cannot be outdated, and a node that is alone must be
+	 * electable however slow its disk is.
 	 */
 	election_own_vote_durable(node);
 	raft_expire(node);
@@ -120,6 +133,11 @@ persistence_done(RaftNode *node, uint64_t storage_ns)
 	change_advance(node);
 }
 
+/*
+ * Falls back to the durable record after a failed write.  The node stops
+ * leading or campaigning, and takes no part in elections until a retry
+ * succeeds.
+ */
 void
 persistence_failed(RaftNode *node)
 {
@@ -127,13 +145,16 @@ persistence_failed(RaftNode *node)
 
 	node->counters.persist_failures++;
 
-	/* What was to be told rests on what is not on disk: forget both. */
+	/* Discard the unwritten state, and the messages that depend on it. */
 	node->persist_pending = false;
 	node->wanted = node->durable;
 	node->config.node_count = node->wanted.membership.count;
 	node->outbox_count = node->outbox_ahead = 0;
 
-	/* But a lost state is lost, and told so, also while that is unwritten. */
+	/*
+	 * But an amnesiac node stays amnesiac, and reports so, even if that could
+	 * not be written.
+	 */
 	if (node->amnesia != RAFT_AMNESIA_NONE)
 		standing_mark_lost(node);
 	node->storage_retry_ns = node->now_ns +
@@ -153,8 +174,9 @@ persistence_failed(RaftNode *node)
 }
 
 /*
- * After a reload that made promises shorter: left as it is, the long one
- * would silence this node after its next restart.
+ * Returns when max_promise_ns can be lowered after a reload has shortened the
+ * promises, or UINT64_MAX if it need not be.  Left as it is, it would make
+ * this node abstain for too long after its next restart.
  */
 static uint64_t
 lower_promise_deadline(const RaftNode *node)
@@ -165,13 +187,17 @@ lower_promise_deadline(const RaftNode *node)
 	return node->promise_lower_ns;
 }
 
+/* Returns when persistence_tick() has to ask for a write, or UINT64_MAX. */
 uint64_t
 persistence_deadline(const RaftNode *node)
 {
 	if (node->storage_failed)
 		return node->storage_retry_ns;
 
-	/* The write has failed that was to tell it, and another one went well. */
+	/*
+	 * The term is below the data's timeline if the write that was to raise it
+	 * has failed, and a later write has succeeded.  Raise it now.
+	 */
 	if (node->data.position.timeline > node->wanted.term)
 		return node->now_ns;
 	return lower_promise_deadline(node);

@@ -1,18 +1,21 @@
 /*-------------------------------------------------------------------------
  *
  * primary.c
- *		Where the leader is the primary of a replicated database: what its data
- *		allows a node to do, and how a primary begins and ends.
+ *		The rules that apply when the leader is the primary of a replicated
+ *		database: what a node's data allows it to do, and how a primary begins
+ *		and ends.
  *
- * The log is PostgreSQL's WAL, which this node does not write, so the core is
- * told how far it has come; data.h has the rules for that.  What PostgreSQL adds
- * to Raft is that a server cannot stop being a primary without a restart, and
- * that it confirms records in processes which the core does not control:
+ * The log is PostgreSQL's WAL, which the core does not write, so the caller
+ * feeds it the WAL position; data.h has the rules for positions.  PostgreSQL
+ * differs from Raft in that a server cannot stop being a primary without a
+ * restart, and that it confirms records in processes which the core does not
+ * control.  Therefore:
  *
- *	- from asking for promotion on, a node neither votes nor enters a higher
- *	  term: what it may have confirmed since would be missing in its vote;
- *	- whoever may vote stops to confirm older records first, and reads only then
- *	  how far its own data has come.
+ * - Once it has asked for promotion, a node neither votes nor enters a higher
+ *   term, since its vote would not cover the commits that it acknowledges
+ *   afterwards.
+ * - A node that is about to vote first stops confirming records of the old
+ *   term, and only then reads its WAL position.
  *
  * docs/internals/correctness.md, "Data", has the reasons.
  *
@@ -20,7 +23,10 @@
  */
 #include "raft_node.h"
 
-/* A promotion, and a standby's turn to the new timeline, take about so many syncs. */
+/*
+ * A promotion, together with a standby's switch to the new timeline, takes
+ * about this many syncs.
+ */
 #define PROMOTION_WRITES	30
 
 bool
@@ -36,8 +42,7 @@ primary_must_stop(const RaftNode *node)
 }
 
 /* ----------
- * What the node is told of its data
- * ----------
+ * What the caller reports about the data ----------
  */
 
 bool
@@ -46,6 +51,11 @@ raft_asks_data(const RaftNode *node)
 	return node->asks_data;
 }
 
+/*
+ * Returns true if the WAL position is fresh or not needed.  Otherwise asks the
+ * caller of the core for it, keeps the message, if any, to be handled again,
+ * and returns false.
+ */
 bool
 primary_has_data(RaftNode *node, const RaftMessage *message)
 {
@@ -59,8 +69,9 @@ primary_has_data(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * A timeline is a term in which somebody led.  Data may be older than the
- * cluster, or come from a copy, and then know of a term that the node does not.
+ * Raises the node's term to the timeline of its data, without a vote in that
+ * term.  A timeline is a term in which some node led, and data that is older
+ * than the cluster, or is a copy, can have one that the node has not heard of.
  */
 void
 primary_learn_term(RaftNode *node)
@@ -74,8 +85,9 @@ primary_learn_term(RaftNode *node)
 }
 
 /*
- * The data is about to change.  Nothing is reported any more by now, so what
- * was read is the most that the node has ever told of.
+ * Marks the data, which is about to be rewound or replaced.  The standby has
+ * stopped confirming by now, so the position that was just read is the most
+ * that it has ever reported, and becomes the bound.
  */
 static void
 begin_mark(RaftNode *node)
@@ -89,7 +101,10 @@ begin_mark(RaftNode *node)
 	persistence_want(node);
 }
 
-/* It has again whatever it can have told of before. */
+/*
+ * Clears the mark if the data again has all the WAL that the node can have
+ * reported before it was marked.
+ */
 static void
 end_mark(RaftNode *node)
 {
@@ -102,6 +117,7 @@ end_mark(RaftNode *node)
 	persistence_want(node);
 }
 
+/* Ends this node's leadership or candidacy. */
 static void
 give_up(RaftNode *node, RaftReason reason)
 {
@@ -111,6 +127,12 @@ give_up(RaftNode *node, RaftReason reason)
 		election_become_follower(node, reason);
 }
 
+/*
+ * Takes the state and position of the data from the caller.  This may raise
+ * the term, set or clear the mark, and end a leadership that the data no
+ * longer allows.  Returns RAFT_INVALID if a primary claims to be a standby
+ * again.
+ */
 RaftResult
 primary_take_data(RaftNode *node, const RaftData *data)
 {
@@ -134,8 +156,9 @@ primary_take_data(RaftNode *node, const RaftData *data)
 }
 
 /*
- * From now on, and for the rest of this life, the node reports nothing, and
- * what is read of its data while that changes ends no mark.
+ * Begins to mark the data; the mark is set when the caller has fed the
+ * position.  From now until its next start the node confirms no WAL, and no
+ * position that is read while the data changes can clear the mark.
  */
 RaftResult
 primary_mark_data(RaftNode *node)
@@ -148,9 +171,12 @@ primary_mark_data(RaftNode *node)
 }
 
 /*
- * Nobody knows what this node has lost, but its leader has whatever was
- * committed of it: the heartbeat was made for this life of ours, after the
- * last word of the former one had arrived or was lost.
+ * Records the sender of a heartbeat as this term's leader.  If the data is
+ * marked without a bound, the leader's position becomes the bound.
+ *
+ * It is not known what this node has lost, but the leader has whatever was
+ * committed of it: the heartbeat was made for our present session, after the
+ * last report of the previous session had arrived or was lost.
  */
 void
 primary_note_leader(RaftNode *node, const RaftMessage *heartbeat)
@@ -171,18 +197,22 @@ primary_note_leader(RaftNode *node, const RaftMessage *heartbeat)
 }
 
 /* ----------
- * What others are told
- * ----------
+ * What is reported to peers ----------
  */
 
+/*
+ * Fills in the data state and position of an outgoing message.  A node with
+ * marked data reports RAFT_DATA_UNKNOWN and its bound, or the real end of its
+ * WAL if it is restored.
+ */
 void
 primary_tell(const RaftNode *node, RaftMessage *message)
 {
 	const RaftDataMark *mark = &node->wanted.data_mark;
 
 	/*
-	 * A mark is told as soon as it is wanted, but its end only when that is
-	 * durable.
+	 * Report a mark as soon as it is wanted, but its removal only when that
+	 * is durable.
 	 */
 	if (!mark->is_set)
 		mark = &keep_alive_told_record(node)->data_mark;
@@ -201,7 +231,10 @@ primary_tell(const RaftNode *node, RaftMessage *message)
 		message->position = node->data.position;
 }
 
-/* Under a term that is durable, and not while a vote in another one is decided. */
+/*
+ * May this standby confirm WAL?  Its term must be durable and its data
+ * unmarked, and it must not be in the middle of deciding on a vote.
+ */
 static bool
 may_confirm(const RaftNode *node)
 {
@@ -212,6 +245,10 @@ may_confirm(const RaftNode *node)
 		!(node->has_waiting && node->waiting.type == RAFT_MESSAGE_VOTE);
 }
 
+/*
+ * Returns the leader and term to which the standby may confirm WAL now; the
+ * term is 0 if there is none.
+ */
 RaftAckTarget
 primary_ack_target(const RaftNode *node)
 {
@@ -230,7 +267,7 @@ primary_ack_target(const RaftNode *node)
  * ----------
  */
 
-/* Is there somebody who is to lead, and lacks nothing that this node has? */
+/* Is there a reachable voter with a priority above 0 that has all the WAL that this node has? */
 static bool
 is_dispensable(const RaftNode *node)
 {
@@ -250,8 +287,10 @@ is_dispensable(const RaftNode *node)
 }
 
 /*
- * A node that is never to lead does so all the same if it has what all others
- * lack, as it would refuse them for ever.  It hands over as soon as it can.
+ * Do the data and the priority allow this node to campaign?  A node of
+ * priority 0 does so if it has WAL that all others lack, since it would refuse
+ * to vote for them forever, and hands over as soon as it can.  During a pause
+ * the priority is ignored.
  */
 bool
 primary_may_campaign(const RaftNode *node)
@@ -261,7 +300,10 @@ primary_may_campaign(const RaftNode *node)
 		(node->config.timings.priority > 0 || !is_dispensable(node) || node->wanted.membership.is_paused);
 }
 
-/* Who refuses for that is the one to ask, and does not wait any longer. */
+/*
+ * Makes this node campaign soon.  It has just refused a candidate that has
+ * less WAL, so it is the better candidate, and need not wait for its timer.
+ */
 static void
 stand_instead(RaftNode *node)
 {
@@ -273,7 +315,11 @@ stand_instead(RaftNode *node)
 		node->election_deadline_ns = soon_ns;
 }
 
-/* Raft paper, 5.4.1; the data must have been read for this. */
+/*
+ * Returns the reason to refuse a candidate because of its WAL position, or
+ * RAFT_REFUSAL_NONE (Raft paper, 5.4.1).  This node's own position must have
+ * been read in the present step.
+ */
 RaftRefusal
 primary_refusal(RaftNode *node, const RaftMessage *message)
 {
@@ -283,8 +329,8 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 		return RAFT_REFUSAL_NONE;
 
 	/*
-	 * No commit rests on a witness, and what it has may be of a dead
-	 * timeline.
+	 * A witness or suspended voter compares no positions: no commit rests on
+	 * it, and any WAL that it has may be of an abandoned timeline.
 	 */
 	if (exchange_role(node, node->config.node_id) == RAFT_NODE_WITNESS)
 		return RAFT_REFUSAL_NONE;
@@ -294,7 +340,10 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 	if (raft_compare_positions(&message->position, &own) >= 0)
 		return RAFT_REFUSAL_NONE;
 
-	/* In a cold start it would wait for this node; so this is a failover. */
+	/*
+	 * After a cold start, the candidate would have waited for our newer data.
+	 * As it did not, this is a failover, and we must not wait either.
+	 */
 	cold_start_end(node);
 	stand_instead(node);
 	return RAFT_REFUSAL_POSITION;
@@ -325,8 +374,9 @@ primary_note_progress(RaftNode *node)
 }
 
 /*
- * The term is the timeline's number, also where others are left out: so nobody
- * else can write that timeline, and a later one is of a later leader.
+ * Returns the timeline to which this leader may be promoted now, or 0.  The
+ * timeline's number is the term, even if that skips numbers.  So no other node
+ * can write that timeline, and a later timeline belongs to a later leader.
  */
 uint64_t
 primary_promote_to(const RaftNode *node)
@@ -337,6 +387,10 @@ primary_promote_to(const RaftNode *node)
 	return node->durable.term;
 }
 
+/*
+ * Takes the standby's final position, and allows the promotion if the node
+ * still leads with a lease.  From then on the node counts as a primary.
+ */
 RaftResult
 primary_promote(RaftNode *node, const RaftData *data)
 {
@@ -350,8 +404,9 @@ primary_promote(RaftNode *node, const RaftData *data)
 }
 
 /*
- * Somebody has entered a higher term.  A primary cannot follow it there: it
- * gives up, and is a voter again after its restart.
+ * Makes a primary resign because some node has entered a higher term.  A
+ * primary cannot enter that term; it votes again only after it has restarted
+ * as a standby.
  */
 void
 primary_meets_higher_term(RaftNode *node)
@@ -360,6 +415,7 @@ primary_meets_higher_term(RaftNode *node)
 		handover_resign(node, succession_first(node), RAFT_REASON_HIGHER_TERM);
 }
 
+/* Returns when a leader that accepts no writes yet has to resign, or UINT64_MAX. */
 uint64_t
 primary_deadline(const RaftNode *node)
 {
@@ -370,8 +426,9 @@ primary_deadline(const RaftNode *node)
 }
 
 /*
- * Has this leader done its part, and could no other do better?  Then its restart
- * would only cut off the standbys that copy from it.
+ * Is this leader promoted, lacking only standbys for its first commit, and
+ * without a successor?  Then resigning would not help, and its restart would
+ * only cut off the standbys that are copying from it.
  */
 static bool
 can_only_wait(const RaftNode *node)
@@ -392,7 +449,11 @@ can_only_wait(const RaftNode *node)
 	return copies + 1 < membership_copies(&node->wanted.membership).needed;
 }
 
-/* A leader that cannot be written to keeps others from being so: it goes last. */
+/*
+ * Makes a leader resign if it has not become writable in time, since it keeps
+ * other nodes from accepting writes.  It then ranks last, and delays its next
+ * campaign.
+ */
 void
 primary_expire(RaftNode *node)
 {
@@ -411,7 +472,10 @@ primary_expire(RaftNode *node)
 		raft_random_below(node, timings->election_timeout_max_ns + 1);
 }
 
-/* Whose turn it is once a node leads that is never to lead. */
+/*
+ * If this primary has priority 0, returns the successor to which it can hand
+ * over now; otherwise RAFT_NO_NODE.
+ */
 int32_t
 primary_hand_over_to(const RaftNode *node)
 {

@@ -1,22 +1,26 @@
 /*-------------------------------------------------------------------------
  *
  * probe.c
- *		Who is there: sessions, probes, round trips, and hearsay about the
- *		leader.
+ *		Tracks the peers: their sessions, round trips, and the leader that they
+ *		report.
  *
- * Messages count only from a session that has echoed ours, so somebody has to
- * speak first, also a node that otherwise keeps silent: every node probes the
- * peers from which it heard nothing for a while.  A PROBE is answered also to
- * a session that is not accepted yet; nothing else of it is believed.
+ * A message counts only if it echoes our session, so one side has to send
+ * first, even a node that is otherwise silent.  Therefore every node probes
+ * the peers from which it has heard nothing for a while.  A PROBE is answered
+ * even if its session is not accepted yet, but nothing else in it is believed.
  *
- * Receiving from a peer does not show that it receives from us.  So every node
- * also measures the round trip to each peer now and then, even to one that it
- * hears all the time.
+ * Receiving from a peer does not show that the peer receives from us.  So
+ * every node also measures the round trip to each peer now and then, even to
+ * one that it hears all the time.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
+/*
+ * Sends a PROBE to the given session of a peer, and remembers its nonce and
+ * time to match the answer.
+ */
 static void
 send_probe(RaftNode *node, int32_t to, uint64_t to_session, uint64_t nonce)
 {
@@ -37,7 +41,7 @@ probe_peer(RaftNode *node, int32_t peer_id)
 	send_probe(node, peer_id, node->peers[peer_id].session, raft_random(node));
 }
 
-/* Note what every message of an accepted session tells of its sender. */
+/* Records what any message of an accepted session reports about its sender. */
 void
 probe_note_peer(RaftNode *node, const RaftMessage *message)
 {
@@ -47,10 +51,10 @@ probe_note_peer(RaftNode *node, const RaftMessage *message)
 	if (peer->session != message->from_session)
 	{
 		/*
-		 * What its former self said was said by somebody else.  But what that
-		 * one had written must not be forgotten: only if we heard it
-		 * ourselves, as a generation from our own record may be of the
-		 * session that begins here.
+		 * The peer has restarted, so its previous session's term report is
+		 * void.  Remember the generation that the previous session reached,
+		 * but only if we heard that session ourselves: a generation loaded
+		 * from our own record may belong to the session that begins here.
 		 */
 		if (peer->session != 0)
 			peer->former_generation = peer->generation;
@@ -92,7 +96,10 @@ probe_note_peer(RaftNode *node, const RaftMessage *message)
 		node->max_known_term = message->known_leader_term;
 }
 
-/* Mean and mean deviation, as in RFC 6298. */
+/*
+ * Records a measured round trip, and updates the smoothed mean and mean
+ * deviation as in RFC 6298.
+ */
 void
 probe_note_round_trip(RaftNode *node, int32_t peer_id,
 					  uint64_t round_trip_ns)
@@ -115,6 +122,7 @@ probe_note_round_trip(RaftNode *node, int32_t peer_id,
 	peer->round_trip_ns = (peer->round_trip_ns * 7 + round_trip_ns) / 8;
 }
 
+/* Answers a PROBE.  If its session is not accepted yet, also sends a PROBE back as a challenge. */
 void
 probe_receive(RaftNode *node, const RaftMessage *message)
 {
@@ -127,9 +135,10 @@ probe_receive(RaftNode *node, const RaftMessage *message)
 	outbox_send(node, &reply);
 
 	/*
-	 * Its answer to the challenge shows that this session is alive now.  A
-	 * stranger's datagram may be a replay, and two strangers could answer
-	 * each other's probes with probes, so this is limited.
+	 * Challenge a session that is not accepted yet; its answer will prove
+	 * that it is alive now.  The rate is limited, because the datagram may be
+	 * a replay, and two such sessions could answer each other's probes with
+	 * probes forever.
 	 */
 	if (message->stranger)
 	{
@@ -149,7 +158,10 @@ probe_receive_reply(RaftNode *node, const RaftMessage *message)
 {
 	RaftPeer   *peer = &node->peers[message->from];
 
-	/* An answer to an earlier probe says nothing about the present way. */
+	/*
+	 * Ignore the answer to an earlier probe, which would give a wrong round
+	 * trip.
+	 */
 	if (peer->probe_sent_ns == 0 || message->nonce != peer->probe_nonce)
 		return;
 	if (node->config.failover)
@@ -161,8 +173,9 @@ probe_receive_reply(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Half an interval of silence is enough to be probed, so that of two nodes
- * which hear nothing else of each other only one needs to speak.
+ * Has the peer been silent for long enough to be probed?  Half a probe
+ * interval suffices, so that of two nodes which exchange nothing else, only
+ * one needs to send probes.
  */
 static bool
 is_quiet(const RaftNode *node, const RaftPeer *peer)
@@ -172,8 +185,10 @@ is_quiet(const RaftNode *node, const RaftPeer *peer)
 }
 
 /*
- * Acknowledgements measure the leader's ways all the time; the others are due
- * at an age that is drawn each time, or all would keep meeting at one tick.
+ * Is it time to measure the round trip to this peer again?  For a leader,
+ * acknowledgements do that all the time.  The age at which a measurement is
+ * due is drawn anew each time, or else all of them would keep falling on the
+ * same tick.
  */
 static bool
 is_measure_due(RaftNode *node, const RaftPeer *peer)
@@ -185,7 +200,7 @@ is_measure_due(RaftNode *node, const RaftPeer *peer)
 		raft_random_below(node, 2 * RAFT_PROBE_INTERVAL_NS);
 }
 
-/* Is an answer still to be expected? */
+/* Was the peer probed so recently that its answer can still be expected? */
 static bool
 is_asked(const RaftNode *node, const RaftPeer *peer)
 {
@@ -193,6 +208,10 @@ is_asked(const RaftNode *node, const RaftPeer *peer)
 		node->config.timings.election_timeout_min_ns / 4;
 }
 
+/*
+ * Once per probe interval, probes the peers that are silent or whose round
+ * trip is due to be measured.
+ */
 void
 probe_tick(RaftNode *node)
 {
@@ -221,6 +240,7 @@ probe_is_in_touch(const RaftNode *node, const RaftPeer *peer)
 		node->now_ns - peer->measured_ns < 2 * RAFT_MEASURE_INTERVAL_NS;
 }
 
+/* Has a majority, counting this node, answered a probe or heartbeat within election_timeout_min? */
 bool
 probe_has_majority(const RaftNode *node)
 {
@@ -239,7 +259,7 @@ probe_has_majority(const RaftNode *node)
 	return exchange_is_majority(node, &answering);
 }
 
-/* Those that have not answered the last one for longer than they should take. */
+/* Probes all peers now, except those whose answer to the last probe can still be expected. */
 void
 probe_again(RaftNode *node)
 {
@@ -255,9 +275,11 @@ probe_again(RaftNode *node)
 }
 
 /*
- * Is it alive, as far as is known?  What is heard of a peer can have been recorded
- * while the network lost it; its answer to a probe cannot.  If it has given none
- * for long, it is asked at once.  A node takes no answers while it writes its votes.
+ * Is the peer alive, as far as is known?  Returns false, and probes it at
+ * once, if it has not answered for a long time.  Other messages are no proof,
+ * since an attacker may have recorded them while the network lost them.  The
+ * limit allows for slow writes, because a node handles no answers while it
+ * writes its votes.
  */
 bool
 probe_is_alive(RaftNode *node, int32_t peer_id)
@@ -273,7 +295,11 @@ probe_is_alive(RaftNode *node, int32_t peer_id)
 	return false;
 }
 
-/* The leader that peers tell of, while we hear none: known, not reachable. */
+/*
+ * While this node hears no leader, returns the newest leader that its peers
+ * report, and its term.  Otherwise, or if they report none, returns
+ * RAFT_NO_NODE and 0.
+ */
 void
 probe_reported_leader(const RaftNode *node, int32_t *leader_id, uint64_t *term)
 {

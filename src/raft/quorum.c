@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * quorum.c
- *		Sets of nodes, majorities and ranking: arithmetic, no Raft.
+ *		Arithmetic on sets of nodes and quorums, independent of Raft's rules.
  *
  *-------------------------------------------------------------------------
  */
@@ -46,7 +46,7 @@ quorum_set_count(const QuorumSet *set)
 	{
 		uint64_t	rest;
 
-		/* Each turn clears the lowest bit that is set. */
+		/* Each iteration clears the lowest bit that is set. */
 		for (rest = set->words[i]; rest != 0; rest &= rest - 1)
 			count++;
 	}
@@ -66,7 +66,10 @@ quorum_kth_greatest(const uint64_t *values, int32_t count, int32_t k)
 	int32_t		kept = 0;
 	int32_t		i;
 
-	/* Insertion into the k greatest so far, in descending order. */
+	/*
+	 * Keep the k greatest values so far in descending order, by insertion
+	 * sort.
+	 */
 	for (i = 0; i < count; i++)
 	{
 		int32_t		place;

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * quorum.h
- *		Sets of nodes, majorities and ranking: arithmetic, no Raft.
+ *		Arithmetic on sets of nodes and quorums, independent of Raft's rules.
  *
  *-------------------------------------------------------------------------
  */
@@ -26,7 +26,7 @@ typedef struct QuorumSet
 	uint64_t	words[RAFT_MAX_NODES / 64];
 } QuorumSet;
 
-/* So many of these nodes. */
+/* A quorum is met by any "needed" nodes out of "members". */
 typedef struct Quorum
 {
 	QuorumSet	members;
@@ -35,26 +35,30 @@ typedef struct Quorum
 
 extern void quorum_set_clear(QuorumSet *set);
 
-/* Returns whether the node was not in the set yet. */
+/* Adds the node, and returns true if it was not in the set yet. */
 extern bool quorum_set_add(QuorumSet *set, int32_t node_id);
 extern void quorum_set_remove(QuorumSet *set, int32_t node_id);
 extern bool quorum_set_has(const QuorumSet *set, int32_t node_id);
 extern int32_t quorum_set_count(const QuorumSet *set);
 
-/* floor(N / 2) + 1: any two such sets of N nodes share a node. */
+/* Returns the size of a majority, floor(N / 2) + 1.  Any two sets of that size share a node. */
 extern int32_t quorum_size(int32_t node_count);
 
 /*
- * The k-th greatest (from 1) of the values: what at least k of them reach.
- * count is at most RAFT_MAX_NODES.
+ * Returns the k-th greatest of the values, counting from 1, which is the
+ * greatest value that at least k of them reach.  "count" must not exceed
+ * RAFT_MAX_NODES.
  */
 extern uint64_t quorum_kth_greatest(const uint64_t *values, int32_t count,
 									int32_t k);
 
-/* Are enough of its members among these nodes? */
+/* Does the set contain enough members of the quorum? */
 extern bool quorum_is_met(const Quorum *quorum, const QuorumSet *nodes);
 
-/* What enough of its members reach, of values by node ID; 0 if it has too few. */
+/*
+ * Returns the greatest value that enough members of the quorum reach, or 0 if
+ * the quorum has too few members.  "values" is indexed by node ID.
+ */
 extern uint64_t quorum_reached(const Quorum *quorum, const uint64_t *values);
 
 #endif							/* RAFT_QUORUM_H */

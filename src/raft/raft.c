@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * raft.c
- *		The node's life: start, time and chance, and the changes of role and
- *		leader that all rules make.
+ *		Starts a node, and provides what all rules share: time, random numbers,
+ *		and changes of role and leader.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,8 +17,7 @@ raft_node_size(void)
 }
 
 /* ----------
- * What every entry begins with
- * ----------
+ * What every step begins with ----------
  */
 
 void
@@ -53,7 +52,10 @@ raft_expire(RaftNode *node)
 	primary_expire(node);
 }
 
-/* SplitMix64 (Steele, Lea, Flood 2014) over the entry's draw. */
+/*
+ * Returns the next random number of this step, derived from its draw by
+ * SplitMix64 (Steele, Lea, Flood 2014).
+ */
 uint64_t
 raft_random(RaftNode *node)
 {
@@ -103,7 +105,7 @@ raft_set_leader(RaftNode *node, int32_t leader_id, uint64_t term,
 	if (node->leader_id == leader_id && node->leader_term == term)
 		return;
 
-	/* A rank is of one leader in one term. */
+	/* A rank is valid only under the leader and term that gave it. */
 	node->rank = RAFT_NO_RANK;
 	node->rank_epoch = 0;
 	event.type = RAFT_EVENT_LEADER;
@@ -134,6 +136,7 @@ config_is_valid(const RaftConfig *config)
 		raft_check_timings(&config->timings) == NULL;
 }
 
+/* Is the record within its ranges, and consistent with the configuration? */
 static bool
 durable_is_valid(const RaftDurable *durable, const RaftConfig *config)
 {
@@ -201,9 +204,9 @@ raft_init(RaftNode *node, const RaftConfig *config, const RaftDurable *durable,
 	}
 
 	/*
-	 * A restarted voter does not remember what it promised and to whom, so it
-	 * keeps silent for the longest promise that its former self can have made
-	 * (also to itself, as a leader).
+	 * A restarted node does not remember what it promised, or to whom.  So it
+	 * abstains from elections for the longest promise that it can have made
+	 * before the restart, including one to itself as a leader.
 	 */
 	node->abstains = durable->max_promise_ns > 0;
 	node->abstains_until_ns = node->now_ns + durable->max_promise_ns;

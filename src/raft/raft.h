@@ -10,22 +10,23 @@
  * inputs.  A node is one block of memory without pointers into
  * itself: a byte copy of it is a copy of the node.
  *
- * How to drive it.  After raft_init() and after each raft_step() the caller
- * drains the node, in this order:
+ * After raft_init() and after each raft_step() the caller drains the node, in
+ * this order:
  *
- *	1. raft_view(): if the lease or "confirms" ended, publish that first; so
- *	   too raft_commit_rule(), if a leader's commit_epoch is new;
- *	2. raft_asks_data(): if it does, read how far the data has come, feed that,
+ *	1. raft_view(): if the lease or "confirms" ended, publish that first, and
+ *	   also raft_commit_rule() if a leader's commit_epoch is new;
+ *	2. raft_asks_data(): if true, read the WAL position, feed it as DATA,
  *	   and begin again at 1;
- *	3. raft_ready(): if something must be made durable, do so, feed what became
- *	   of it, and begin again at 1;
+ *	3. raft_ready(): if something must be made durable, do so, feed the result
+ *	   of the write, and begin again at 1;
  *	4. raft_view(): publish it, raise the lease, let the standby confirm;
  *	5. raft_next_event() and raft_next_message() until they return false.
  *
- * While data is asked for, or something waits to be made durable,
- * raft_next_message() returns nothing and every other input is refused with
- * RAFT_NOT_DRAINED: a message that is sent before its state is durable cannot
- * be written with this interface.  The one exception is raft_keeps_alive().
+ * While the core waits for the WAL position, or for a record to be made
+ * durable, raft_next_message() returns nothing and every other input is
+ * refused with RAFT_NOT_DRAINED.  So this interface makes it impossible to
+ * send a message before the state behind it is durable.  The one exception is
+ * raft_keeps_alive().
  *
  * The node is not safe for use by several threads or processes; it has one
  * owner (in the extension: the ticker).
@@ -46,14 +47,17 @@
 #include "server_report.h"
 
 /*
- * Values of RaftDurable.vote beside a node id.  A spoiled vote: no vote may
- * be cast in this term, as the node cannot know whether it has cast one
- * already.
+ * Values of RaftDurable.vote other than a node ID.  A "spoiled" vote means
+ * that the node must not vote in this term, because it cannot know whether it
+ * has already done so.
  */
 #define RAFT_VOTE_NONE				(-1)
 #define RAFT_VOTE_SPOILED			(-2)
 
-/* Cap of the promises of all nodes. */
+/*
+ * Upper limit of any node's promise, the time for which it assures its leader
+ * to vote for no other.
+ */
 #define RAFT_MAX_PROMISE_NS			(UINT64_C(60) * 1000000000)
 
 /* Terms at or above this one are never adopted. */
@@ -62,24 +66,25 @@
 /* A term further ahead than this is taken for a forgery or a bit error. */
 #define RAFT_TERM_JUMP_LIMIT		(UINT64_C(1) << 40)
 
-/* How far raft_forget_state() jumps past every term that it has heard of. */
+/* How far RAFT_INPUT_FORGET_STATE jumps past every term that the node has heard of. */
 #define RAFT_FORGET_TERM_JUMP		1000
 
 /*
- * The same with RaftConfig.failover, where terms are timelines: these have 32
- * bits, and each that is left out costs a history file on every node.
+ * The same three limits with RaftConfig.failover, where terms are timelines.
+ * They are lower because a timeline ID has 32 bits, and each skipped timeline
+ * costs a history file on every node.
  */
 #define RAFT_TIMELINE_LIMIT			(UINT64_C(1) << 32)
 #define RAFT_TIMELINE_JUMP_LIMIT	1000
 #define RAFT_FORGET_TIMELINE_JUMP	100
 
-/* Rounds of heartbeats whose sending times the leader remembers. */
+/* Number of heartbeat rounds whose sending times the leader remembers. */
 #define RAFT_ROUND_HISTORY			64
 
 /* RaftMessage.rank of an addressee that has none. */
 #define RAFT_NO_RANK				(-1)
 
-/* Acknowledgements older than this many heartbeats do not make a successor. */
+/* A node whose last acknowledgement is older than this many heartbeats cannot be the successor. */
 #define RAFT_FRESH_HEARTBEATS		3
 
 /* election_timeout_min must be at least this many heartbeat intervals. */
@@ -94,17 +99,21 @@ typedef enum RaftRole
 } RaftRole;
 
 /*
- * How far a node belongs to the cluster; durable.  All nodes take the first four
- * in lockstep (docs/internals/correctness.md, "Bootstrap"); only a MEMBER votes,
- * campaigns or acknowledges.  Values are part of the wire and file formats.
+ * The "standing" says how far a node has been admitted to the cluster, and is
+ * durable.  All nodes of a new cluster pass through the first four values in
+ * lockstep (docs/internals/correctness.md, "Bootstrap").  Only a MEMBER votes,
+ * campaigns or acknowledges.  The values are part of the wire and file
+ * formats.
  */
 typedef enum RaftStanding
 {
-	RAFT_NEW = 0,				/* declared new, knows nobody */
+	RAFT_NEW = 0,				/* declared new, and has not heard all other
+								 * nodes yet */
 	RAFT_MET,					/* every other node is at least NEW */
 	RAFT_READY,					/* every other node is at least MET */
 	RAFT_MEMBER,
-	RAFT_AMNESIAC				/* lost its state; counts as a dead node */
+	RAFT_AMNESIAC				/* has lost its state file; counts as a dead
+								 * node */
 } RaftStanding;
 
 /* Message types; values are part of the wire format. */
@@ -135,12 +144,13 @@ typedef enum RaftRefusal
 	RAFT_REFUSAL_TERM,			/* the term asked for is in the past */
 	RAFT_REFUSAL_VOTED,			/* voted for another in this term */
 	RAFT_REFUSAL_SPOILED,		/* may not vote in this term */
-	RAFT_REFUSAL_PROMISED,		/* promised to hear nobody but its leader */
+	RAFT_REFUSAL_PROMISED,		/* has promised its leader to vote for no
+								 * other node */
 	RAFT_REFUSAL_LEADER,		/* is a leader with a valid lease */
-	RAFT_REFUSAL_SILENT,		/* restarted not long ago */
-	RAFT_REFUSAL_STORAGE,		/* cannot write its state */
-	RAFT_REFUSAL_POSITION,		/* is further with the data */
-	RAFT_REFUSAL_DATA,			/* does not know how far its data has come */
+	RAFT_REFUSAL_SILENT,		/* restarted recently, and still abstains */
+	RAFT_REFUSAL_STORAGE,		/* cannot write its state file */
+	RAFT_REFUSAL_POSITION,		/* has more WAL than the candidate */
+	RAFT_REFUSAL_DATA,			/* does not know where its own WAL ends */
 	RAFT_REFUSAL_PRIMARY,		/* runs as a primary */
 	RAFT_REFUSAL_MEMBERSHIP,	/* has another membership, or the candidate is
 								 * no voter */
@@ -154,10 +164,11 @@ typedef enum RaftRefusal
 #define RAFT_FLAG_LEADER			0x04	/* sender leads with a lease */
 #define RAFT_FLAG_HAS_TOKEN			0x08	/* token_leader, token_term are
 											 * set */
-#define RAFT_FLAG_RANKS_LAST		0x10	/* sender has lost a lease, or
-											 * resigned as its disk failed,
-											 * not long ago; or its data is
-											 * marked or foreign */
+#define RAFT_FLAG_RANKS_LAST		0x10	/* The sender recently lost a
+											 * lease or resigned because of
+											 * its disk, or its data is marked
+											 * or foreign. It is to rank last
+											 * as a successor. */
 #define RAFT_FLAGS_ALL				0x1f
 
 /*
@@ -170,129 +181,194 @@ typedef struct RaftMessage
 	int32_t		from;			/* sender's id */
 	int32_t		to;				/* addressee's id */
 	uint64_t	from_session;	/* sender's session, random per start, not 0 */
-	uint64_t	to_session;		/* echo of the addressee's session; 0: not
-								 * known to the sender yet */
-	bool		stranger;		/* not on the wire: set by the receiver on a
-								 * PROBE whose session it has not accepted */
-	uint64_t	challenge;		/* not on the wire: with stranger, the nonce
-								 * that a PROBE back to it must carry */
+	uint64_t	to_session;		/* echo of the addressee's session; 0 if the
+								 * sender does not know it */
+
+	/*
+	 * Not on the wire.  The receiver sets this on a PROBE from a session that
+	 * it has not accepted.
+	 */
+	bool		stranger;
+
+	uint64_t	challenge;		/* not on the wire; with "stranger", the nonce
+								 * for a PROBE in return */
 
 	uint64_t	term;			/* sender's durable term */
-	uint64_t	subject_term;	/* the term that this is about: PRE_VOTE and
-								 * its reply, the proposed one; VOTE and its
-								 * reply, the one voted in; HEARTBEAT, ACK,
-								 * REJECT, the heartbeat's; TIMEOUT_NOW,
-								 * RESIGN, the one that ends */
-	uint64_t	nonce;			/* PRE_VOTE, VOTE and replies: the candidacy;
-								 * PROBE and reply: the challenge; TERM_QUERY
-								 * and report: the query */
+
+	/*
+	 * The term that the message is about.  For PRE_VOTE and its reply, that
+	 * is the proposed term; for VOTE and its reply, the term of the vote; for
+	 * HEARTBEAT, ACK and REJECT, the heartbeat's term; for TIMEOUT_NOW and
+	 * RESIGN, the term that ends.
+	 */
+	uint64_t	subject_term;
+
+	/*
+	 * Matches a reply to its request.  It identifies the candidacy in
+	 * PRE_VOTE and VOTE, the challenge in PROBE, and the query in TERM_QUERY.
+	 */
+	uint64_t	nonce;
+
 	uint64_t	round;			/* HEARTBEAT, ACK: round of heartbeats, from 1 */
-	uint64_t	promise_ns;		/* ACK: for how long after processing the
-								 * heartbeat its sender grants nobody else;
-								 * HEARTBEAT: the leader's own promise, for
-								 * information; refusals: what is left of the
-								 * promise, or of the silence, that forbids
-								 * the vote */
+
+	/*
+	 * In an ACK, for how long after processing the heartbeat the sender will
+	 * vote for no other node.  In a HEARTBEAT, the leader's own promise, for
+	 * information.  In a refusal, the time left of the promise or the
+	 * abstention that forbids the vote.
+	 */
+	uint64_t	promise_ns;
+
 	int32_t		rank;			/* HEARTBEAT: addressee's rank as successor,
 								 * from 0, or RAFT_NO_RANK */
 	uint32_t	rank_epoch;		/* HEARTBEAT: grows whenever ranks change */
-	uint64_t	rank_delay_ns;	/* HEARTBEAT: delta, from rank to rank */
+	uint64_t	rank_delay_ns;	/* HEARTBEAT: delay between the timers of two
+								 * consecutive ranks */
 	int32_t		token_leader;	/* PRE_VOTE, VOTE with RAFT_FLAG_HAS_TOKEN:
 								 * the leader that has released its voters */
-	uint64_t	token_term;		/* and the term in which it led */
-	int32_t		successor;		/* RESIGN, TIMEOUT_NOW: who is to campaign;
-								 * HEARTBEAT: who would, were the leader to
-								 * resign now; or RAFT_NO_NODE */
+	uint64_t	token_term;		/* the term in which token_leader led */
+
+	/*
+	 * In RESIGN and TIMEOUT_NOW, the node that is to campaign; in a
+	 * HEARTBEAT, the node that would if the leader resigned now.  May be
+	 * RAFT_NO_NODE.
+	 */
+	int32_t		successor;
+
 	int32_t		known_leader;	/* leader that the sender knows of, or none */
-	uint64_t	known_leader_term;	/* and its term, or 0 */
+	uint64_t	known_leader_term;	/* the term of known_leader, or 0 */
 	uint64_t	generation;		/* sender's durable generation */
-	uint64_t	generation_seen;	/* the greatest generation that the sender
-									 * has seen of the addressee's */
-	uint64_t	former_generation_seen; /* likewise, as far as it was seen of
-										 * sessions before the addressee's
-										 * present one, or 0 */
-	RaftStanding standing;		/* sender's */
-	RaftRole	role;			/* sender's, for information */
+	uint64_t	generation_seen;	/* greatest generation of the addressee's
+									 * record that the sender has seen */
+
+	/*
+	 * Like generation_seen, but counting only what was seen before the
+	 * addressee's present session; 0 if nothing was.
+	 */
+	uint64_t	former_generation_seen;
+
+	RaftStanding standing;		/* sender's standing */
+	RaftRole	role;			/* sender's role, for information */
 	uint8_t		flags;			/* RAFT_FLAG_... */
 	RaftRefusal refusal;		/* PRE_VOTE_REPLY, VOTE_REPLY */
 	uint64_t	storage_ns;		/* sender's smoothed time to make state
 								 * durable, for information */
-	int32_t		priority;		/* sender's, 0 ... 1000; 0: never leads */
-	RaftDataState data_state;	/* sender's; STANDBY: it could lead.  NONE:
-								 * its RaftConfig.failover is off */
-	RaftPosition position;		/* a candidate's or primary's last record; by
-								 * what others vote; all zero: not known */
-	uint16_t	advertised_port;	/* sender's PostgreSQL port; carried, not
-									 * interpreted */
-	uint8_t		proves_streams; /* sender's; likewise */
-	uint64_t	database;		/* sender's, RaftConfig.database */
-	uint32_t	replay_backlog; /* ACK, set by the caller: bytes before
-								 * "position" that are not replayed yet, up to
-								 * UINT32_MAX; 0 from older versions */
+	int32_t		priority;		/* sender's priority, 0 ... 1000; 0: never
+								 * leads */
 
 	/*
-	 * Of the sender's membership.  Zero, but for the cluster, unless it is
-	 * stored.
+	 * The state of the sender's data.  STANDBY means that the sender could
+	 * lead, and NONE that its RaftConfig.failover is off.
+	 */
+	RaftDataState data_state;
+
+	/*
+	 * For a candidate or a primary, the end of its WAL; for other nodes, the
+	 * position by which they vote.  All zero if not known.
+	 */
+	RaftPosition position;
+
+	uint16_t	advertised_port;	/* sender's PostgreSQL port; carried, not
+									 * interpreted */
+	uint8_t		proves_streams; /* sender's RaftConfig.proves_streams;
+								 * carried, not interpreted */
+	uint64_t	database;		/* sender's RaftConfig.database */
+
+	/*
+	 * In an ACK, the bytes before "position" that are not replayed yet, up to
+	 * UINT32_MAX.  The caller sets this; older versions send 0.
+	 */
+	uint32_t	replay_backlog;
+
+	/*
+	 * The cluster ID and the stamp of the sender's membership.  Unless that
+	 * is stored, stamps and incarnations are zero.
 	 */
 	uint64_t	cluster_id;
 	RaftStamp	stamp;
-	uint64_t	incarnation;	/* sender's own, whatever the membership says */
-	uint64_t	to_incarnation; /* addressee's by the membership; the
-								 * generations seen are of that one */
-	bool		is_witness;		/* sender's RaftConfig.is_witness */
-	bool		is_restored;	/* "position" is where its WAL ends, and it
-								 * does not vote by that */
-	bool		offers_membership;	/* not on the wire: the caller sends
-									 * raft_membership() ahead of this message */
-	uint64_t	confirmed_lsn;	/* not on the wire: set by the caller on an
-								 * ACK that it feeds, to what the stream of
-								 * that incarnation has reported; 0: nothing */
+	uint64_t	incarnation;	/* sender's own incarnation, whatever the
+								 * membership says */
 
-	/* The caller's: the core sends them as zero, and does not read them. */
+	/*
+	 * The addressee's incarnation according to the sender's membership.  The
+	 * generations seen refer to this incarnation.
+	 */
+	uint64_t	to_incarnation;
+
+	bool		is_witness;		/* sender's RaftConfig.is_witness */
+	bool		is_restored;	/* "position" is the end of the sender's WAL,
+								 * but it does not vote by that */
+	bool		offers_membership;	/* not on the wire; the caller is to send
+									 * raft_membership() first */
+
+	/*
+	 * Not on the wire.  Before it feeds an ACK, the caller sets this to the
+	 * position that the sender's incarnation has confirmed through its WAL
+	 * stream, or 0.
+	 */
+	uint64_t	confirmed_lsn;
+
+	/*
+	 * The remaining fields belong to the caller.  The core sends them as
+	 * zero, and reads only of_follower.misfit.
+	 */
 	uint32_t	commit_distance;	/* HEARTBEAT: 1 + the bytes by which the
 									 * commit position is behind "position";
 									 * 0: not known */
-	uint32_t	wal_digest;		/* TERM_REPORT: of the WAL before "position";
-								 * 0: none.  See pipeline/bootstrap.h */
+	uint32_t	wal_digest;		/* TERM_REPORT: digest of the WAL before
+								 * "position", or 0; see pipeline/bootstrap.h */
 	uint8_t		wal_origin;		/* TERM_REPORT: a WalOrigin */
 	uint8_t		conflict;		/* TERM_REPORT: a WalConflict */
-	uint8_t		conflict_node;	/* with which node the sender has it */
+	uint8_t		conflict_node;	/* the node with which the sender has that
+								 * conflict */
 	uint8_t		conditions;		/* all but TERM_REPORT: CONDITION_... */
-	uint8_t		refused_by;		/* likewise: 1 + a node at which the sender
-								 * cannot log in; 0: none */
-	uint8_t		login_round;	/* HEARTBEAT, ACK: of a login check; 0: none */
+	uint8_t		refused_by;		/* all but TERM_REPORT: 1 + a node at which
+								 * the sender cannot log in, or 0 */
+	uint8_t		login_round;	/* HEARTBEAT, ACK: number of a login check; 0:
+								 * none */
 	RaftLeaderReport of_leader; /* HEARTBEAT, RESIGN, TIMEOUT_NOW */
 	RaftFollowerReport of_follower; /* ACK */
-	RaftRestartReport restart;	/* those four */
+	RaftRestartReport restart;	/* HEARTBEAT, RESIGN, TIMEOUT_NOW, ACK */
 } RaftMessage;
 
-/* What must survive every crash; written as one atomic record. */
+/* The "record": the state that must survive every crash, which is written atomically. */
 typedef struct RaftDurable
 {
 	uint64_t	term;			/* never goes back */
 	int32_t		vote;			/* in this term: node id, RAFT_VOTE_NONE or
 								 * RAFT_VOTE_SPOILED */
 	uint64_t	max_promise_ns; /* longest promise that may be in force */
-	uint64_t	generation;		/* of the record: grows with each one */
+	uint64_t	generation;		/* grows with each record that is written */
 	RaftStanding standing;
-	uint64_t	peer_generation[RAFT_MAX_NODES];	/* greatest that was seen
-													 * of each other node's
-													 * records, as of this
-													 * write; 0: none */
+
+	/*
+	 * For each other node, the greatest generation of its record that this
+	 * node had seen at the time of this write, or 0.
+	 */
+	uint64_t	peer_generation[RAFT_MAX_NODES];
+
 	RaftDataMark data_mark;
-	uint64_t	incarnation;	/* 0 until a node with a stored membership
-								 * starts over */
-	RaftMembership membership;	/* unless it is stored, raft_init() takes only
-								 * cluster ID and addresses from it */
+	uint64_t	incarnation;	/* 0 until the node starts afresh under a
+								 * stored membership */
+
+	/*
+	 * If the membership is not a stored one, raft_init() takes only the
+	 * cluster ID and the addresses from it.
+	 */
+	RaftMembership membership;
 } RaftDurable;
 
 /* Settings that may change while the node runs. */
 typedef struct RaftTimings
 {
 	uint64_t	heartbeat_interval_ns;	/* >= 1 ms */
-	uint64_t	election_timeout_min_ns;	/* >= 5 heartbeats, less 1.5
-											 * heartbeats at most the cap of a
-											 * promise */
+
+	/*
+	 * At least 5 heartbeat intervals.  The promise, which is 1.5 intervals
+	 * shorter, must not exceed RAFT_MAX_PROMISE_NS.
+	 */
+	uint64_t	election_timeout_min_ns;
+
 	uint64_t	election_timeout_max_ns;	/* > election_timeout_min_ns */
 	uint32_t	max_clock_drift_ppm;	/* bound on the clocks' rate error, 0
 										 * ... 200000 */
@@ -301,56 +377,89 @@ typedef struct RaftTimings
 
 typedef struct RaftConfig
 {
-	int32_t		node_id;		/* below node_count, if that counts */
-	int32_t		node_count;		/* of the setting, up to RAFT_MAX_NODES; 0:
-								 * the node waits for a membership, and is
-								 * amnesiac.  A stored membership overrides it */
-	uint64_t	session;		/* of this incarnation: random, not 0 */
-	uint16_t	advertised_port;	/* sent with each message */
-	RaftTimings timings;
-	bool		failover;		/* the leader is the primary of a replicated
-								 * database.  Nodes that differ in this do not
-								 * elect each other */
-	uint64_t	promotion_timeout_ns;	/* failover: a leader that accepts no
-										 * writes yet resigns after so long
-										 * without progress, > 0 */
-	uint64_t	database;		/* failover: which it is a copy of.  Nodes of
-								 * two databases do not elect each other */
-	uint8_t		proves_streams; /* failover: 1: who follows this server has to
-								 * prove which node it is, and can do so
-								 * itself.  Sent with each message */
-
-	/* With failover.  Zero in the logs of versions without these rules. */
-	bool		waits_for_standbys; /* a promoted leader that lacks only
-									 * standbys does not resign unless it has
-									 * a successor */
-	uint64_t	cold_start_wait_ns; /* how long a node that has just started
-									 * waits for one with newer data */
-	bool		is_witness;		/* has no data, and is never asked for any */
+	int32_t		node_id;		/* below node_count, if the membership comes
+								 * from the setting */
 
 	/*
-	 * The rules for slow disks and lossy links
-	 * (docs/internals/correctness.md, "Slow disks and links").  False only in
-	 * the logs of versions without them.
+	 * Number of nodes in pg_leader.cluster, up to RAFT_MAX_NODES.  With 0,
+	 * the node is amnesiac and waits for a membership.  A stored membership
+	 * overrides this.
+	 */
+	int32_t		node_count;
+
+	uint64_t	session;		/* identifies this start of the node: random,
+								 * not 0 */
+	uint16_t	advertised_port;	/* sent with each message */
+	RaftTimings timings;
+
+	/*
+	 * True if the leader is the primary of a replicated database.  Nodes that
+	 * differ in this do not elect each other.
+	 */
+	bool		failover;
+
+	/*
+	 * With failover, a leader that accepts no writes yet resigns after this
+	 * time without progress.  Must be greater than 0.
+	 */
+	uint64_t	promotion_timeout_ns;
+
+	/*
+	 * With failover, identifies the database of which this node has a copy.
+	 * Nodes of different databases do not elect each other.
+	 */
+	uint64_t	database;
+
+	/*
+	 * Nonzero if a standby of this server has to prove which node it is, and
+	 * if this server can give such a proof itself.  Sent with each message.
+	 */
+	uint8_t		proves_streams;
+
+	/*
+	 * The next two apply with failover.  They are zero when the algorithm log
+	 * of a version without these rules is replayed.
+	 */
+
+	/*
+	 * A promoted leader that only lacks standbys does not resign unless it
+	 * has a successor.
+	 */
+	bool		waits_for_standbys;
+
+	uint64_t	cold_start_wait_ns; /* how long a node that has just started
+									 * waits for one with newer data */
+	bool		is_witness;		/* the node has no data, and the core never
+								 * asks for its position */
+
+	/*
+	 * Enables the rules for slow disks and lossy links
+	 * (docs/internals/correctness.md, "Slow disks and links").  False only
+	 * when the algorithm log of a version without these rules is replayed.
 	 */
 	bool		tolerates_delays;
 } RaftConfig;
 
-/* Result of an entry or a control call. */
+/* Result of raft_init() and raft_step(). */
 typedef enum RaftResult
 {
 	RAFT_OK = 0,
-	RAFT_DROPPED,				/* MESSAGE: it was refused; see
+	RAFT_DROPPED,				/* the message or membership was refused; see
 								 * RaftCounters.dropped */
 	RAFT_NOT_DRAINED,			/* state waits to be made durable: drain first */
 	RAFT_INVALID,				/* arguments out of range; nothing was changed */
 	RAFT_NOT_LEADER,			/* step down, transfer, promote: this node
 								 * does not lead, or not with a lease */
-	RAFT_NOT_AMNESIAC,			/* forget state: this node has not lost it */
-	RAFT_NOT_ELIGIBLE,			/* transfer: the node asked for cannot follow
-								 * now: no fresh acknowledgement of it, it is
-								 * silent, its priority is 0, or it lacks
-								 * records */
+	RAFT_NOT_AMNESIAC,			/* forget state: this node has not lost its
+								 * state */
+
+	/*
+	 * Transfer: the requested node cannot take over now, because it has not
+	 * acknowledged a recent heartbeat, abstains, has priority 0, or lacks
+	 * WAL.
+	 */
+	RAFT_NOT_ELIGIBLE,
+
 	RAFT_BUSY,					/* request: not now; ask again */
 	RAFT_REFUSED				/* request: raft_objection() says why */
 } RaftResult;
@@ -368,19 +477,20 @@ typedef enum RaftReason
 	RAFT_REASON_NO_LEASE,		/* elected, but no majority acknowledged */
 	RAFT_REASON_HIGHER_TERM,	/* a higher term was met */
 	RAFT_REASON_ROUND_FAILED,	/* no majority answered in time */
-	RAFT_REASON_STEP_DOWN,		/* an operator asked for it */
+	RAFT_REASON_STEP_DOWN,		/* an operator asked the leader to step down */
 	RAFT_REASON_SHUTDOWN,		/* the server stops */
 	RAFT_REASON_STORAGE,		/* state could not be made durable */
 	RAFT_REASON_AMNESIA,		/* the node's state is lost */
-	RAFT_REASON_INVARIANT,		/* another leader in one's own term */
+	RAFT_REASON_INVARIANT,		/* another node claims to lead in the same
+								 * term */
 	RAFT_REASON_TRANSFER,		/* an operator named another leader */
-	RAFT_REASON_TAKES_PART,		/* its state is known, or can be written,
-								 * again */
+	RAFT_REASON_TAKES_PART,		/* the node's state is known, or can be
+								 * written, again */
 	RAFT_REASON_NOT_WRITABLE,	/* elected, but accepted no writes in time */
-	RAFT_REASON_DATA,			/* its data is not fit to lead any more */
+	RAFT_REASON_DATA,			/* the node's data no longer allows it to lead */
 	RAFT_REASON_STALLED,		/* see raft_is_stalled() */
-	RAFT_REASON_UNHEALTHY,		/* its server cannot serve clients */
-	RAFT_REASON_MEMBERSHIP,		/* it has got another membership */
+	RAFT_REASON_UNHEALTHY,		/* the node's server cannot serve clients */
+	RAFT_REASON_MEMBERSHIP,		/* the node has taken another membership */
 	RAFT_REASON_LAST = RAFT_REASON_MEMBERSHIP
 } RaftReason;
 
@@ -390,7 +500,8 @@ typedef enum RaftAmnesia
 	RAFT_AMNESIA_NONE = 0,
 	RAFT_AMNESIA_RECORD,		/* the record handed to raft_init says so */
 	RAFT_AMNESIA_ROLLED_BACK,	/* a peer has seen a greater generation */
-	RAFT_AMNESIA_LEFT_BEHIND	/* a peer's standing is two or more above */
+	RAFT_AMNESIA_LEFT_BEHIND	/* a peer is two or more steps ahead in the
+								 * bootstrap */
 } RaftAmnesia;
 
 typedef enum RaftEventType
@@ -399,42 +510,51 @@ typedef enum RaftEventType
 	RAFT_EVENT_LEADER,			/* known leader changed */
 	RAFT_EVENT_LEASE_BEGUN,		/* this leader's lease began */
 	RAFT_EVENT_STANDING,		/* standing changed */
-	RAFT_EVENT_SILENCE_ENDED,	/* the restarted voter takes part again */
+	RAFT_EVENT_SILENCE_ENDED,	/* the restarted node no longer abstains */
 	RAFT_EVENT_VOTE,			/* this node voted for another */
 	RAFT_EVENT_INVARIANT,		/* another node claims to lead in our term */
 	RAFT_EVENT_STORAGE_FAILED,	/* state could not be made durable */
-	RAFT_EVENT_STORAGE_BACK,	/* and now it can again */
-	RAFT_EVENT_LEASE_LAPSED		/* a primary's lease ran out; it leads on, and
-								 * LEASE_BEGUN tells when it has one again */
+	RAFT_EVENT_STORAGE_BACK,	/* state can be made durable again */
+	RAFT_EVENT_LEASE_LAPSED		/* A primary's lease ran out. The node remains
+								 * the leader, and LEASE_BEGUN follows when it
+								 * has a lease again. */
 } RaftEventType;
 
-/* Something worth a line in the log, in the order in which it happened. */
+/* A change that is worth logging.  Events are returned in the order in which they happened. */
 typedef struct RaftEvent
 {
 	RaftEventType type;
 	uint64_t	at_ns;
-	uint64_t	term;			/* durable or about to be so */
-	RaftRole	old_role;		/* ROLE */
-	RaftRole	role;			/* ROLE, and the present one otherwise */
-	int32_t		old_leader;		/* LEADER */
-	int32_t		leader;			/* LEADER, and the present one otherwise */
-	int32_t		acting_leader;	/* the present one, as in RaftView */
-	int32_t		other;			/* VOTE: for whom; INVARIANT: the other
+	uint64_t	term;			/* the node's term, which is durable or about
+								 * to be */
+	RaftRole	old_role;		/* ROLE: the role before the change */
+	RaftRole	role;			/* ROLE: the new role; otherwise the present
+								 * role */
+	int32_t		old_leader;		/* LEADER: the leader before the change */
+	int32_t		leader;			/* LEADER: the new leader; otherwise the
+								 * present leader */
+	int32_t		acting_leader;	/* the present RaftView.acting_leader */
+	int32_t		other;			/* VOTE: the candidate; INVARIANT: the other
 								 * leader; else RAFT_NO_NODE */
 	RaftStanding standing;
 	RaftReason	reason;
-	RaftAmnesia amnesia;		/* STANDING: if it is RAFT_AMNESIAC */
+	RaftAmnesia amnesia;		/* STANDING: the reason, if the node became
+								 * amnesiac */
 } RaftEvent;
 
-/* Counted since raft_init. */
+/* Statistics since raft_init(). */
 typedef struct RaftCounters
 {
 	uint64_t	pre_votes_begun;
 	uint64_t	elections_begun;
 	uint64_t	elections_won;
-	uint64_t	elections_lost; /* candidacies that ended without winning;
-								 * with those won, and one under way, they are
-								 * those begun */
+
+	/*
+	 * Candidacies that ended without a win.  Those lost, those won and the
+	 * one under way add up to those begun.
+	 */
+	uint64_t	elections_lost;
+
 	uint64_t	candidacies_failed; /* candidacies and pre-candidacies without
 									 * a majority in time */
 	uint64_t	votes_granted;
@@ -450,13 +570,14 @@ typedef struct RaftCounters
 	uint64_t	leader_changes; /* changes of the known leader */
 	uint64_t	dropped;		/* messages refused */
 	uint64_t	outbox_full;	/* messages lost as the outbox was full */
-	uint64_t	events_lost;	/* events lost as nobody fetched them */
+	uint64_t	events_lost;	/* events lost because the caller did not
+								 * fetch them */
 	uint64_t	clock_went_back;
 	uint64_t	invariants_broken;
 	uint64_t	persist_failures;
 } RaftCounters;
 
-/* How far a leader has come with a membership; see membership_change.c. */
+/* The phase of a leader's change of the membership; see membership_change.c. */
 typedef enum RaftChangePhase
 {
 	RAFT_CHANGE_NONE = 0,
@@ -465,22 +586,26 @@ typedef enum RaftChangePhase
 	RAFT_CHANGE_SETTLES
 } RaftChangePhase;
 
-/* What became of the last request to a leader that was answered with RAFT_OK. */
+/* The outcome of the last request that a leader has accepted with RAFT_OK. */
 typedef enum RaftOutcome
 {
 	RAFT_OUTCOME_NONE = 0,
 	RAFT_OUTCOME_PENDING,
-	RAFT_OUTCOME_DONE,			/* settled: it stays */
-	RAFT_OUTCOME_FAILED,		/* given up: it will not happen */
-	RAFT_OUTCOME_UNKNOWN		/* stored, but the leadership has ended */
+	RAFT_OUTCOME_DONE,			/* the new membership is settled, and will
+								 * stay */
+	RAFT_OUTCOME_FAILED,		/* the change was abandoned, and will not
+								 * happen */
+	RAFT_OUTCOME_UNKNOWN		/* the membership was stored, but the
+								 * leadership ended before it settled */
 } RaftOutcome;
 
-/* What the node knows of itself; a snapshot. */
+/* A snapshot of the node's own state. */
 typedef struct RaftView
 {
 	RaftRole	role;
-	RaftReason	role_reason;	/* of the last change of role or leader */
-	uint64_t	since_ns;		/* of the last change of role or leader */
+	RaftReason	role_reason;	/* reason for the last change of role or
+								 * leader */
+	uint64_t	since_ns;		/* time of the last change of role or leader */
 	uint64_t	term;			/* durable */
 	int32_t		vote;			/* durable */
 	uint64_t	generation;		/* durable */
@@ -489,119 +614,180 @@ typedef struct RaftView
 	RaftAmnesia amnesia;
 	int32_t		leader_id;		/* leader that this node follows, or itself
 								 * when it leads, else RAFT_NO_NODE */
-	uint64_t	leader_term;	/* its term; equals term, but on a node that
-								 * is not a MEMBER; 0: no leader */
-	int32_t		acting_leader;	/* the leader that counts: leader_id, but this
-								 * node itself only while it holds a lease */
-	int32_t		reported_leader_id; /* leader that peers tell of while this
+
+	/*
+	 * The term of leader_id, or 0 if there is no leader.  It equals "term"
+	 * except on a node that is not a MEMBER.
+	 */
+	uint64_t	leader_term;
+
+	int32_t		acting_leader;	/* same as leader_id, except that this node
+								 * counts only while it holds a lease */
+	int32_t		reported_leader_id; /* the leader that peers report while this
 									 * node hears none, or RAFT_NO_NODE */
 	uint64_t	reported_leader_term;
 	uint64_t	lease_term;		/* term of lease_end_ns, 0: no lease */
-	uint64_t	lease_end_ns;	/* 0: no lease; in the past: a primary's, that
-								 * may begin again */
+
+	/*
+	 * The end of the lease, or 0 if there is none.  A time in the past means
+	 * that a primary's lease has lapsed, and may begin again.
+	 */
+	uint64_t	lease_end_ns;
+
 	bool		abstains;		/* restarted: neither votes nor campaigns */
 	uint64_t	abstains_until_ns;
-	bool		awaits_successor;	/* resigned: waits for another to lead */
+	bool		awaits_successor;	/* has resigned, and waits for another
+									 * node to lead */
 	bool		storage_failed;
-	uint64_t	forget_at_ns;	/* forget-state was asked for and will be
-								 * carried out then; 0: was not */
+	uint64_t	forget_at_ns;	/* when a requested FORGET_STATE will be
+								 * carried out; 0 if none is requested */
 	int32_t		quorum;			/* a majority of voters and witnesses */
 	int32_t		granted_count;	/* candidates: grants so far, with its own */
-	uint64_t	recover_at_ns;	/* amnesiacs: not before then can asking the
-								 * others bring the node back; 0: is none, or
-								 * asking cannot help (N = 1) */
-	int32_t		rank;			/* followers: as the leader's successor, from
-								 * 0, or RAFT_NO_RANK */
-	uint64_t	rank_delay_ns;	/* from one rank's timer to the next one's */
-	int32_t		successor;		/* leaders: who would follow, or none */
-	uint64_t	vote_wait_ns;	/* how long a candidacy waits for slow voters;
-								 * 0: none since a leader was known */
-	uint64_t	slow_write_ns;	/* that a leader adds to its waits for
-								 * standbys; 0: its disk is not slow */
-	RaftTimings timings;		/* in force */
-	uint64_t	promise_ns;		/* that this node makes with each ack */
-	uint64_t	promised_until_ns;	/* 0: no promise in force */
-	int32_t		promised_to;	/* or RAFT_NO_NODE */
 
-	/* Of the durable membership, raft_membership(). */
+	/*
+	 * The earliest time at which an amnesiac node can be readmitted by asking
+	 * its peers; 0 if it is not amnesiac, or if asking cannot help (N = 1).
+	 */
+	uint64_t	recover_at_ns;
+
+	int32_t		rank;			/* followers: place in the order of
+								 * successors, from 0, or RAFT_NO_RANK */
+	uint64_t	rank_delay_ns;	/* from one rank's timer to the next one's */
+	int32_t		successor;		/* leaders: the node that would take over, or
+								 * RAFT_NO_NODE */
+
+	/*
+	 * How long a candidacy waits for slow voters; 0 if the node has not
+	 * campaigned since it last knew a leader.
+	 */
+	uint64_t	vote_wait_ns;
+
+	uint64_t	slow_write_ns;	/* time that a leader adds to its waits for
+								 * standbys; 0 unless its disk is slow */
+	RaftTimings timings;		/* the settings in force */
+	uint64_t	promise_ns;		/* length of the promise that this node makes
+								 * with each ACK */
+	uint64_t	promised_until_ns;	/* 0: no promise in force */
+	int32_t		promised_to;	/* the leader to which that promise was made,
+								 * or RAFT_NO_NODE */
+
+	/*
+	 * These fields describe the durable membership, which raft_membership()
+	 * returns.
+	 */
 	uint64_t	cluster_id;
 	RaftStamp	stamp;
 	int32_t		node_count;
 	bool		is_paused;
-	uint64_t	incarnation;	/* this node's own */
+	uint64_t	incarnation;	/* this node's own incarnation */
 	RaftNodeRole node_role;		/* NONE also while the membership names
 								 * another incarnation */
-	RaftChangePhase change;		/* leaders */
+	RaftChangePhase change;		/* leaders: phase of the change under way */
 	RaftOutcome outcome;
 	uint32_t	commit_epoch;	/* changes with raft_commit_rule() */
 
-	/* With RaftConfig.failover; else all zero. */
-	RaftData	data;			/* as the node was told last */
+	/* The remaining fields apply only with RaftConfig.failover. */
+	RaftData	data;			/* as last fed to the core */
 	RaftDataMark data_mark;		/* durable */
-	bool		is_restored;	/* only a leader can make it count again */
-	int32_t		newest_node;	/* without a leader: which of the running
-								 * nodes to force, or RAFT_NO_NODE if one of
-								 * them has no final position */
-	RaftAckTarget confirms;		/* a standby: the records of that leader */
-	uint64_t	promote_to;		/* the timeline to which this leader is to be
-								 * promoted, PROMOTE first; 0: not now */
-	bool		must_stop;		/* it runs as a primary, and does not lead */
-	int32_t		hand_over_to;	/* it leads only until that node can, which it
-								 * can now; or RAFT_NO_NODE */
-	int32_t		defers_to;		/* after a cold start: it does not campaign,
-								 * as that node may have newer data; or
-								 * RAFT_NO_NODE */
-	uint64_t	defers_until_ns;	/* but no longer than this */
+	bool		is_restored;	/* the node's state or data is a copy; see
+								 * restore.c */
+
+	/*
+	 * While there is no leader, the running node that an operator should
+	 * force, or RAFT_NO_NODE if some running node has no final position.
+	 */
+	int32_t		newest_node;
+
+	RaftAckTarget confirms;		/* the leader whose records this standby may
+								 * confirm */
+
+	/*
+	 * The timeline to which this leader is to be promoted, or 0 if it must
+	 * not be promoted now.  The caller has to feed PROMOTE first.
+	 */
+	uint64_t	promote_to;
+
+	bool		must_stop;		/* the server runs as a primary, but the node
+								 * no longer leads */
+
+	/*
+	 * If this node leads only until another one can, the node that is now
+	 * ready to take over; otherwise RAFT_NO_NODE.
+	 */
+	int32_t		hand_over_to;
+
+	/*
+	 * After a cold start, the node that may have newer data and for which
+	 * this one delays its campaign; otherwise RAFT_NO_NODE.
+	 */
+	int32_t		defers_to;
+
+	uint64_t	defers_until_ns;	/* the latest end of that delay */
 } RaftView;
 
-/* What the node knows of one peer; a snapshot. */
+/* A snapshot of what the node knows about one peer. */
 typedef struct RaftPeerView
 {
-	uint64_t	session;		/* accepted; 0: none yet */
-	uint64_t	last_heard_ns;	/* 0: never in this incarnation */
+	uint64_t	session;		/* the peer's accepted session; 0: none yet */
+	uint64_t	last_heard_ns;	/* 0: not heard since this node started */
 	uint64_t	round_trip_ns;	/* smoothed; 0: not measured */
-	uint64_t	last_round_trip_ns; /* newest single measurement, from this
-									 * node to the peer and back, by a probe
-									 * or a heartbeat; 0: none */
-	uint64_t	measured_ns;	/* when its answer came: it has heard us not
-								 * long before; 0: never in this incarnation */
-	uint64_t	term;			/* last heard of */
-	RaftRole	role;			/* last heard of */
-	RaftStanding standing;		/* last heard of */
-	int32_t		priority;		/* last heard of; -1: never heard */
-	int32_t		known_leader;	/* last heard of, or RAFT_NO_NODE */
+
+	/*
+	 * The latest single measurement of the round trip to the peer, by a probe
+	 * or a heartbeat; 0 if there is none.
+	 */
+	uint64_t	last_round_trip_ns;
+
+	/*
+	 * When the answer to that measurement came, which proves that the peer
+	 * heard this node shortly before; 0 if none has come since this node
+	 * started.
+	 */
+	uint64_t	measured_ns;
+
+	uint64_t	term;			/* as last reported by the peer */
+	RaftRole	role;			/* as last reported by the peer */
+	RaftStanding standing;		/* as last reported by the peer */
+	int32_t		priority;		/* as last reported by the peer; -1: never
+								 * heard */
+	int32_t		known_leader;	/* as last reported by the peer, or
+								 * RAFT_NO_NODE */
 	uint64_t	known_leader_term;
-	bool		abstains;		/* last heard of */
-	bool		ranks_last;		/* last heard of */
+	bool		abstains;		/* as last reported by the peer */
+	bool		ranks_last;		/* as last reported by the peer */
 	uint64_t	acknowledged_ns;	/* leaders: when the newest acknowledged
 									 * round was sent; 0: none */
 	uint64_t	expiry_ns;		/* leaders: end of this voter's share of the
 								 * lease; 0: none */
-	RaftRefusal refusal;		/* its answer to the latest candidacy */
-	bool		granted;		/* it granted the latest candidacy */
-	uint64_t	generation;		/* greatest seen of it; 0: none */
+	RaftRefusal refusal;		/* the peer's answer to the latest candidacy */
+	bool		granted;		/* the peer granted the latest candidacy */
+	uint64_t	generation;		/* greatest generation seen of the peer's
+								 * record; 0: none */
 	uint16_t	advertised_port;	/* 0: never heard */
-	uint8_t		proves_streams; /* last heard of */
-	bool		awaited;		/* this node, not yet a MEMBER or amnesiac,
-								 * waits for its report */
-	int32_t		rank;			/* leaders: that was told to it, or
+	uint8_t		proves_streams; /* as last reported by the peer */
+	bool		awaited;		/* this node is bootstrapping or amnesiac, and
+								 * waits for the peer's report */
+	int32_t		rank;			/* leaders: the rank last sent to the peer, or
 								 * RAFT_NO_RANK */
-	bool		is_eligible;	/* leaders: it could take over now; its rank
-								 * comes with the next heartbeat */
-	RaftDataState data_state;	/* last heard of */
-	RaftPosition position;		/* last heard of */
-	uint32_t	replay_backlog; /* in its last ACK */
-	uint64_t	still_since_ns; /* primaries: when it last advanced, or lacked
-								 * nothing */
-	bool		differs;		/* heard, and RaftConfig.failover is not the
-								 * same */
-	bool		is_other_database;	/* heard, and RaftConfig.database is not */
-	RaftNodeRole node_role;		/* NONE also if it was last heard of with
-								 * another incarnation than the membership's */
-	RaftStamp	stamp;			/* last heard of; likewise the next two */
+	bool		is_eligible;	/* leaders: the peer could take over now, even
+								 * if it has no rank yet */
+	RaftDataState data_state;	/* as last reported by the peer */
+	RaftPosition position;		/* as last reported by the peer */
+	uint32_t	replay_backlog; /* from the peer's last ACK */
+	uint64_t	still_since_ns; /* primaries: when the peer last received WAL,
+								 * or had all of it */
+	bool		differs;		/* the peer was heard, and its
+								 * RaftConfig.failover differs */
+	bool		is_other_database;	/* the peer was heard, and its
+									 * RaftConfig.database differs */
+	RaftNodeRole node_role;		/* NONE also if the peer's incarnation is not
+								 * the one in the membership */
+	RaftStamp	stamp;			/* as last reported by the peer; likewise the
+								 * next two */
 	uint64_t	incarnation;
 	bool		is_witness;
-	bool		is_restored;	/* as in RaftView; false unless it is heard */
+	bool		is_restored;	/* as in RaftView; false unless the peer is
+								 * heard */
 } RaftPeerView;
 
 /* What can be fed into a node. */
@@ -609,120 +795,131 @@ typedef enum RaftInputType
 {
 	RAFT_INPUT_MESSAGE = 0,		/* authenticated, and of an accepted session;
 								 * or a PROBE */
-	RAFT_INPUT_TICK,			/* time has passed; more often than due does
-								 * no harm */
+	RAFT_INPUT_TICK,			/* time has passed; extra ticks do no harm */
 
-	/* Answers to raft_ready(); RAFT_INVALID: it has not asked. */
+	/*
+	 * The result of the write that raft_ready() asked for.  RAFT_INVALID is
+	 * returned if no write was asked for.
+	 */
 	RAFT_INPUT_PERSISTED,
 	RAFT_INPUT_PERSIST_FAILED,
 
 	/*
-	 * To end the lease permanently, release the voters and name a successor
-	 * (docs/internals/correctness.md, "Resignation and transfer").
+	 * Ends the lease permanently, releases the voters from their promises,
+	 * and names a successor (docs/internals/correctness.md, "Resignation and
+	 * transfer").
 	 */
 	RAFT_INPUT_STEP_DOWN,
 
 	/*
-	 * To hand leadership over to that node (Raft thesis, 3.10): as stepping
-	 * down, with a successor of one's own choice.  RAFT_NOT_ELIGIBLE changes
-	 * nothing.  Once it has begun there is no way back: if the successor
-	 * fails, another node, perhaps this one, wins a later term.
+	 * Hands leadership over to the given node (Raft thesis, 3.10).  This is
+	 * like STEP_DOWN, except that the caller chooses the successor.
+	 * RAFT_NOT_ELIGIBLE changes nothing.  Once begun, a transfer cannot be
+	 * undone: if the successor fails, some node, perhaps this one, wins a
+	 * later term.
 	 */
 	RAFT_INPUT_TRANSFER,
 
 	/*
-	 * An operator accepts the risk that the state which an amnesiac node lost
-	 * mattered (docs/internals/correctness.md, "Lost state").  Carried out
-	 * when RAFT_MAX_PROMISE_NS have passed since the start;
-	 * RaftView.forget_at_ns tells when that is.
+	 * Readmits an amnesiac node at the request of an operator, who accepts
+	 * the risk that the lost state mattered (docs/internals/correctness.md,
+	 * "Lost state").  This takes effect when RAFT_MAX_PROMISE_NS has passed
+	 * since the start, at RaftView.forget_at_ns.
 	 */
 	RAFT_INPUT_FORGET_STATE,
 
-	/* To change the settings; RAFT_INVALID changes nothing. */
+	/* Changes the settings.  RAFT_INVALID changes nothing. */
 	RAFT_INPUT_RECONFIGURE,
 
 	/*
-	 * With RaftConfig.failover (docs/internals/correctness.md, "Data"). DATA:
-	 * what the server's data is good for, and how far it has come.  Fed
-	 * whenever the state changes, and when raft_asks_data() says so.
+	 * With RaftConfig.failover (docs/internals/correctness.md, "Data"):
+	 * reports the state and the WAL position of the server's data.  The
+	 * caller feeds this whenever the state changes, and when raft_asks_data()
+	 * is true.
 	 */
 	RAFT_INPUT_DATA,
 
 	/*
-	 * The server is about to ask for promotion, and does so after RAFT_OK, or
-	 * goes on as a standby after RAFT_NOT_LEADER.  It receives no WAL any
-	 * more, and says where it ends: a record of a later leader would come to
-	 * lie below those of this one.
+	 * Asks whether the server may be promoted.  The server requests promotion
+	 * after RAFT_OK, and remains a standby after RAFT_NOT_LEADER.  It must
+	 * have stopped receiving WAL, and passes its final position; otherwise a
+	 * record of a later leader could end up below the records of this one.
 	 */
 	RAFT_INPUT_PROMOTE,
 
 	/*
-	 * The data is about to be rewound or replaced, or was found lost or old.
-	 * Not a byte of it may change before RaftView.data_mark is set, which is
-	 * durable then; if the write failed, ask again.  RAFT_INVALID while the
-	 * data is a primary's.
+	 * Marks the data, because it is about to be rewound or replaced, or was
+	 * found to be lost or old.  No byte of the data may change until
+	 * RaftView.data_mark is set, which means that the mark is durable.  If
+	 * the write fails, the caller feeds this again.  RAFT_INVALID is returned
+	 * on a primary.
 	 */
 	RAFT_INPUT_MARK_DATA,
 
 	/*
-	 * A renewal of the record begins (RAFT_INVALID unless
-	 * raft_wants_renewal()), and the latest one is durable.  Nothing is fed
-	 * for one that has failed.
+	 * RENEW begins a renewal of the record, and is RAFT_INVALID unless
+	 * raft_wants_renewal().  RENEWED reports that the latest renewal is
+	 * durable.  Nothing is fed for a renewal that has failed.
 	 */
 	RAFT_INPUT_RENEW,
 	RAFT_INPUT_RENEWED,
 
 	/*
-	 * A leader that accepts no writes yet has come closer to that, so
-	 * RaftConfig.promotion_timeout_ns starts again.
+	 * Reports that a leader that accepts no writes yet has made progress,
+	 * which restarts RaftConfig.promotion_timeout_ns.
 	 */
 	RAFT_INPUT_PROGRESS,
 
 	/*
-	 * A primary that writes no more WAL resigns in favor of that node: as
-	 * TRANSFER, for a reason of its choice.  If only the successor's report
-	 * of the last record is missing, the answer is RAFT_NOT_ELIGIBLE, and a
-	 * heartbeat asks for it at once.
+	 * Makes a primary that has stopped writing WAL resign in favor of the
+	 * given node.  This is like TRANSFER, except that the caller gives the
+	 * reason.  If the successor has yet to report the last record, the result
+	 * is RAFT_NOT_ELIGIBLE, and a heartbeat asks for that report at once.
 	 */
 	RAFT_INPUT_SWITCHOVER,
 
 	/*
-	 * A stored membership that some node has sent, whole and authenticated.
-	 * It needs no session.  RAFT_DROPPED: it is not newer, or not for this
-	 * node.
+	 * Offers a stored membership that was received whole and authenticated;
+	 * its sender needs no accepted session.  RAFT_DROPPED means that the
+	 * membership is not newer, or is not meant for this node.
 	 */
 	RAFT_INPUT_MEMBERSHIP,
 
 	/*
-	 * An operator asks for another membership.  After RAFT_OK a birth is
-	 * written at once, unless a forced one waits for the survivors; of all
-	 * else, RaftView.outcome tells.
+	 * An operator's request to change the membership.  After RAFT_OK, a new
+	 * cluster is written at once, unless a force first waits for the
+	 * surviving nodes.  For all other requests, RaftView.outcome gives the
+	 * outcome.
 	 */
 	RAFT_INPUT_REQUEST,
 
 	/*
-	 * Time has passed during a write; only if raft_keeps_alive().  With
-	 * failover a leader is told how far its data has come by now.
+	 * Reports that time has passed during a write; allowed only if
+	 * raft_keeps_alive().  With failover, a leader also passes its current
+	 * WAL position.
 	 */
 	RAFT_INPUT_KEEP_ALIVE
 } RaftInputType;
 
 typedef enum RaftRequestKind
 {
-	RAFT_REQUEST_FOUND = 0,		/* a cluster of this node alone, at "address" */
-	RAFT_REQUEST_FORCE,			/* likewise, leaving its present cluster */
+	RAFT_REQUEST_FOUND = 0,		/* create a cluster of this node alone, at
+								 * "address" */
+	RAFT_REQUEST_FORCE,			/* the same, giving up the node's present
+								 * cluster */
 
-	/* To the leader. */
-	RAFT_REQUEST_STORE,			/* the setting's membership, permanently */
-	RAFT_REQUEST_ADD,			/* "node_id", from membership_free_id(), at
-								 * "address", to have "role" */
-	RAFT_REQUEST_ALTER,			/* likewise; address 0 keeps it, and role NONE
-								 * removes the node */
+	/* The remaining requests go to the leader. */
+	RAFT_REQUEST_STORE,			/* store the membership of pg_leader.cluster
+								 * permanently */
+	RAFT_REQUEST_ADD,			/* add "node_id", from membership_free_id(),
+								 * with "address" and "role" */
+	RAFT_REQUEST_ALTER,			/* change "node_id"; address 0 keeps the
+								 * address, role NONE removes the node */
 	RAFT_REQUEST_MIN_COPIES,
 	RAFT_REQUEST_PAUSE,
-	RAFT_REQUEST_RESUME			/* or to a voter without a leader: that says
-								 * RAFT_BUSY, campaigns, and resumes if it
-								 * wins */
+	RAFT_REQUEST_RESUME			/* This may also go to a voter that has no
+								 * leader. That voter returns RAFT_BUSY,
+								 * campaigns, and ends the pause if it wins. */
 } RaftRequestKind;
 
 typedef struct RaftRequest
@@ -734,16 +931,20 @@ typedef struct RaftRequest
 	int32_t		min_copies;
 } RaftRequest;
 
-/* For a force, a node runs if it was heard within this time: three probes. */
+/*
+ * For a force, a node counts as running if it was heard within this time,
+ * which covers three probes.
+ */
 #define RAFT_LISTENING_NS	UINT64_C(3000000000)
 
-/* Why RAFT_REQUEST_FORCE is needless, or would lose more than it has to. */
+/* Why RAFT_REQUEST_FORCE is unnecessary, or would lose more data than it has to. */
 typedef enum RaftForceObstacle
 {
 	RAFT_FORCE_FREE = 0,
 	RAFT_FORCE_LEADER,
-	RAFT_FORCE_MAJORITY,		/* the running nodes can elect one */
-	RAFT_FORCE_UNKNOWN_DATA,	/* of a running node; likewise the next two */
+	RAFT_FORCE_MAJORITY,		/* the running nodes can elect a leader */
+	RAFT_FORCE_UNKNOWN_DATA,	/* this and the next two concern the data of
+								 * another running node */
 	RAFT_FORCE_OTHER_DATABASE,
 	RAFT_FORCE_NEWER_DATA,
 	RAFT_FORCE_OTHER_FORCE		/* a running node is about to create a cluster */
@@ -777,63 +978,67 @@ typedef struct RaftInput
 
 typedef struct RaftNode RaftNode;
 
-/* Bytes that the caller must provide for a RaftNode, aligned for uint64_t. */
+/* Returns the number of bytes that the caller must provide for a RaftNode, aligned for uint64_t. */
 extern size_t raft_node_size(void);
 
 /*
- * Check settings: NULL if they obey the rules, else a constant English
- * phrase that names the rule which they break.
+ * Returns NULL if the settings are valid, or else a constant English phrase
+ * that names the rule they break.
  */
 extern const char *raft_check_timings(const RaftTimings *timings);
 
-/* The promise that a node with these settings makes. */
+/* Returns the length of the promise that a node with these settings makes. */
 extern uint64_t raft_promise_ns(const RaftTimings *timings);
 
 /*
- * What a leader may use of a promise of that length: promise less the drift
- * of two clocks and their granularity (docs/internals/correctness.md, "The lease").
+ * Returns the part of a promise on which a leader may rely: its length less
+ * the drift and the granularity of the two clocks
+ * (docs/internals/correctness.md, "The lease").
  */
 extern uint64_t raft_usable_promise_ns(uint64_t promise_ns,
 									   uint32_t max_clock_drift_ppm);
 
 /*
- * Bring a node to life from its durable state.  "confirmed" says that the
- * state is what is on disk; if false, it is what ought to be there (a new or
- * an amnesiac node's first record) and raft_ready() asks for it first.
- * RAFT_INVALID if config or state break their ranges.
+ * Initializes a node from its durable state.  "confirmed" says that this state
+ * is what is on disk.  If false, it is the first record of a new or amnesiac
+ * node, and raft_ready() asks for it to be written before anything else.
+ * Returns RAFT_INVALID if the configuration or the state is out of range.
  */
 extern RaftResult raft_init(RaftNode *node, const RaftConfig *config,
 							const RaftDurable *durable, bool confirmed,
 							uint64_t now_ns, uint64_t draw);
 
 /*
- * The one way in: a message, time, what an operator wants, what became of a
- * write.
+ * Feeds one input to the node, such as a message, a tick, an operator's
+ * request or the result of a write.  All input goes through this function.
  */
 extern RaftResult raft_step(RaftNode *node, const RaftInput *input);
 
-/* When a TICK is due; UINT64_MAX: never. */
+/* Returns the time at which the next TICK is due, or UINT64_MAX if none is. */
 extern uint64_t raft_next_deadline(const RaftNode *node);
 
 /*
- * Does the next decision depend on the data?  The caller sees to it that
- * records are confirmed to nobody but RaftView.confirms any more, then reads how
- * far the data has come, and feeds DATA.  In this order: what is confirmed after
- * the reading would be missing in it.
+ * Does the next decision depend on the server's WAL position?  If so, the
+ * caller first makes sure that the standby confirms WAL only to
+ * RaftView.confirms, then reads the position, and feeds DATA.  The order
+ * matters: WAL that was confirmed after the reading would be missing from the
+ * position.
  */
 extern bool raft_asks_data(const RaftNode *node);
 
 /*
- * Must something be made durable?  If so, fill in the record.  The caller
- * writes it, whole, and feeds PERSISTED or PERSIST_FAILED, with the time after
- * the write.
+ * Returns true, and fills in the record, if state must be made durable.  The
+ * caller writes the whole record, and feeds PERSISTED or PERSIST_FAILED with
+ * the time after the write.
  */
 extern bool raft_ready(const RaftNode *node, RaftDurable *durable);
 
 /*
- * While that record is being written: can the lease be kept alive meanwhile?  If so, the caller
- * may feed KEEP_ALIVE, and messages for which raft_is_keep_alive() holds, and drains the node
- * after each with steps 1, 4 and 5.  Other messages have to wait for the end of the write.
+ * Can the lease be kept alive while the record of raft_ready() is being
+ * written?  If so, the caller may feed KEEP_ALIVE, and any message for which
+ * raft_is_keep_alive() is true.  After each it drains the node with steps 1, 4
+ * and 5 at the top of this file.  Other messages have to wait for the end of
+ * the write.
  */
 extern bool raft_keeps_alive(const RaftNode *node);
 extern bool raft_is_keep_alive(const RaftNode *node, const RaftMessage *message);
@@ -847,79 +1052,94 @@ extern bool raft_is_keep_alive(const RaftNode *node, const RaftMessage *message)
 extern bool raft_wants_renewal(const RaftNode *node);
 extern void raft_renewal(const RaftNode *node, RaftDurable *durable);
 
-/* Fetch the oldest message to be sent; false: none (or not durable yet). */
+/*
+ * Fetches the oldest message to be sent.  Returns false if there is none, or
+ * if its state is not durable yet.
+ */
 extern bool raft_next_message(RaftNode *node, RaftMessage *message);
 
 /*
- * The resignation that follows this heartbeat of a leader, for the same peer:
- * "I shall not lead in that term any more".  Whoever sends heartbeats keeps it
- * ready, and sends it when the server ends, without asking the node, after the
- * lease was voided permanently.
+ * Builds, from a leader's heartbeat, a resignation for the same peer and term.
+ * The process that sends heartbeats keeps this message ready, and sends it
+ * when the server exits.  It does so without consulting the core, after
+ * revoking the lease permanently.
  */
 extern void raft_exit_resignation(const RaftMessage *heartbeat, RaftMessage *resign);
 
-/* Fetch the oldest event; false: none. */
+/* Fetches the oldest event.  Returns false if there is none. */
 extern bool raft_next_event(RaftNode *node, RaftEvent *event);
 
 extern void raft_view(const RaftNode *node, RaftView *view);
 
-/* The durable membership; the pointer stays valid as long as the node does. */
+/* Returns the durable membership.  The pointer stays valid as long as the node does. */
 extern const RaftMembership *raft_membership(const RaftNode *node);
 
 /*
- * By which a leader's commits count.  When the leadership ends, the caller keeps the
- * last rule in force.
+ * Fills in the rule by which this leader's commits are counted.  When the
+ * leadership ends, the caller keeps the last rule in force.
  */
 extern void raft_commit_rule(const RaftNode *node, RaftCommitRule *rule);
 
-/* Why a valid request is RAFT_REFUSED, as a constant sentence; NULL: it is not. */
+/*
+ * Returns a constant sentence that says why a well-formed request would be
+ * RAFT_REFUSED, or NULL if it would not.
+ */
 extern const char *raft_objection(const RaftNode *node, const RaftRequest *request);
 
-/* The first one, and the node that it concerns, or RAFT_NO_NODE. */
+/*
+ * Returns the first obstacle to a force, and sets *node_id to the node
+ * concerned, or to RAFT_NO_NODE.
+ */
 extern RaftForceObstacle raft_force_obstacle(const RaftNode *node, int32_t *node_id);
 
-/* peer_id may be the node's own; false if it is out of range. */
+/*
+ * Fills in the view of a peer, or of this node itself.  Returns false if
+ * peer_id is out of range.
+ */
 extern bool raft_peer_view(const RaftNode *node, int32_t peer_id,
 						   RaftPeerView *view);
 
 /*
- * Is this a primary that can commit nothing, while the others could?  A majority
- * of all nodes answers it, but has received none of its records for timeout_ns.
- * Only those count that have come as far as "needed".  The caller then feeds
- * STEP_DOWN, for RAFT_REASON_STALLED.
+ * Is this a primary that can commit nothing, while the other nodes could?
+ * That is so if a majority of all nodes answers its heartbeats but has
+ * received none of its WAL for timeout_ns.  Only standbys that have reached
+ * "needed" count.  The caller then feeds STEP_DOWN with RAFT_REASON_STALLED.
  */
 extern bool raft_is_stalled(const RaftNode *node, uint64_t timeout_ns,
 							const RaftPosition *needed);
 
 /*
- * Could the others elect one of themselves, without this leader's vote?  Only a
- * successor counts that has come as far as "needed".
+ * Could the other nodes elect a leader without this leader's vote?  Only a
+ * successor that has reached "needed" counts.
  */
 extern bool raft_is_replaceable(const RaftNode *node, const RaftPosition *needed);
 
 /*
- * An elected standby still has so many bytes to replay.  To whom should it transfer its
- * leadership now, so that writes resume sooner?  RAFT_NO_NODE: to nobody.  "is_stuck":
- * its replay stands still, so that even a few bytes are too many.
+ * For an elected standby that still has own_backlog bytes to replay, returns
+ * the node to which it should transfer leadership now so that writes resume
+ * sooner, or RAFT_NO_NODE.  "is_stuck" means that its replay has stopped, so
+ * that even a small backlog is too much.
  */
 extern int32_t raft_quicker_successor(const RaftNode *node, RaftMisfit own_misfit, uint64_t own_backlog, bool is_stuck);
 
 /*
- * For whom should an elected standby with that misfit delay its promotion?  RAFT_NO_NODE: for
- * nobody.  With "is_ready", it can transfer its leadership to that node now.  Otherwise that
- * node has yet to answer, or to receive the last WAL; the caller limits the wait.
+ * For an elected standby with the given misfit, returns a better fitting node
+ * for which it should delay its promotion, or RAFT_NO_NODE.  *is_ready is set
+ * if leadership can be transferred to that node now.  Otherwise that node has
+ * yet to answer or to receive the last WAL, and the caller must limit the
+ * wait.
  */
 extern int32_t raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_ready);
 
 extern const RaftCounters *raft_counters(const RaftNode *node);
 
 /*
- * Check every invariant of the node's state that can be checked from within:
- * NULL, or a constant phrase that names the one which is broken.
+ * Checks the invariants of the node's state.  Returns NULL, or a constant
+ * phrase that names the broken one.
  */
 extern const char *raft_check(const RaftNode *node);
 
-/* Words for logs and views: "follower", "quorum lost", ...; constant. */
+/* These return constant words for logs and views, such as "follower" or "quorum lost". */
 extern const char *raft_role_name(RaftRole role);
 extern const char *raft_standing_name(RaftStanding standing);
 extern const char *raft_message_type_name(RaftMessageType type);

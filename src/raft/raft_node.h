@@ -1,10 +1,10 @@
 /*-------------------------------------------------------------------------
  *
  * raft_node.h
- *		The node and what the core's own files call of each other.  Nobody
- *		else includes this.
+ *		The state of a node, and the functions internal to the core.  No
+ *		file outside the core includes this header.
  *
- * Who may change what:
+ * These files may change the following fields:
  *
  *	durable				persistence.c only, when the caller has confirmed the write;
  *						its generation also renewal.c
@@ -17,8 +17,9 @@
  *	change				membership_change.c, membership_plan.c
  *	ranks				succession.c; cleared with the leader by raft_set_leader()
  *
- * "The term" within an entry is wanted.term: until the caller has made it
- * durable no message leaves, so outside of the core only durable.term shows.
+ * An "entry" is one call of raft_init() or raft_step().  Within an entry, the
+ * node's term is wanted.term.  No message leaves until the caller has made
+ * that term durable, so outside the core only durable.term is visible.
  *
  *-------------------------------------------------------------------------
  */
@@ -34,15 +35,16 @@
 #define RAFT_PROBE_INTERVAL_NS	(1000 * RAFT_NS_PER_MS)
 
 /*
- * And those that it hears, when the last round trip to them and back was
- * measured about so long ago: give or take one interval of the above.
+ * A node also probes a peer that it does hear, when the last round trip to
+ * that peer was measured this long ago, give or take one
+ * RAFT_PROBE_INTERVAL_NS.
  */
 #define RAFT_MEASURE_INTERVAL_NS	(5 * RAFT_PROBE_INTERVAL_NS)
 
 /* An unaccepted session of a peer is challenged at most this often. */
 #define RAFT_CHALLENGE_INTERVAL_NS	(10 * RAFT_NS_PER_MS)
 
-/* Resignations are sent this often, so far apart, as any may be lost. */
+/* A resignation is repeated this many times, at this interval, since any datagram may be lost. */
 #define RAFT_RESIGN_REPEATS		2
 #define RAFT_RESIGN_INTERVAL_NS (5 * RAFT_NS_PER_MS)
 
@@ -53,12 +55,12 @@
 #define RAFT_DELTA_MIN_NS		(10 * RAFT_NS_PER_MS)
 
 /*
- * A standby that lacks less than this is in step: about what a busy primary
- * writes from one heartbeat to the next, a segment of WAL.
+ * A standby that lacks less WAL than this counts as "in step".  It is one WAL
+ * segment, about what a busy primary writes between two heartbeats.
  */
 #define RAFT_IN_STEP_BYTES		(UINT64_C(16) << 20)
 
-/* Room for a broadcast, a second one of the same entry, and some replies. */
+/* The outbox has room for two broadcasts from one entry, and for some replies. */
 #define RAFT_OUTBOX_SIZE		(2 * RAFT_MAX_NODES + 8)
 #define RAFT_EVENTS_SIZE		32
 
@@ -67,16 +69,19 @@ typedef struct RaftPeer
 	uint64_t	session;		/* accepted session, 0: none */
 	uint64_t	last_heard_ns;	/* 0: never */
 	uint64_t	round_trip_ns;	/* smoothed, 0: not measured */
-	uint64_t	round_trip_deviation_ns;	/* mean deviation from it,
-											 * smoothed */
-	uint64_t	last_round_trip_ns; /* newest single one, 0: none */
-	uint64_t	measured_ns;	/* when that was, 0: never */
-	uint64_t	storage_ns;		/* its time to make state durable, smoothed */
-	uint64_t	probe_sent_ns;	/* of the probe under way, 0: none */
-	uint64_t	probe_nonce;	/* and its nonce, which the answer echoes */
-	uint64_t	challenged_ns;	/* when a session of it that is not accepted
-								 * was last challenged, 0: never */
-	uint64_t	term;			/* last heard of; likewise the next */
+	uint64_t	round_trip_deviation_ns;	/* smoothed mean deviation of the
+											 * round trip */
+	uint64_t	last_round_trip_ns; /* latest single measurement, 0: none */
+	uint64_t	measured_ns;	/* time of that measurement, 0: never */
+	uint64_t	storage_ns;		/* smoothed time that the peer needs to make
+								 * state durable */
+	uint64_t	probe_sent_ns;	/* when the unanswered probe was sent, 0: none */
+	uint64_t	probe_nonce;	/* nonce of that probe, which the answer
+								 * echoes */
+	uint64_t	challenged_ns;	/* when an unaccepted session of the peer was
+								 * last challenged, 0: never */
+	uint64_t	term;			/* as last reported by the peer; likewise the
+								 * following fields */
 	RaftRole	role;
 	RaftStanding standing;
 	int32_t		priority;		/* -1: never heard */
@@ -87,192 +92,241 @@ typedef struct RaftPeer
 	RaftDataState data_state;
 	uint64_t	database;
 	RaftPosition position;
-	RaftPosition restored_position; /* told in place of that; see restore.c */
-	uint64_t	probed_term;	/* failover: that it told in answer to a
-								 * probe, however far ahead */
+	RaftPosition restored_position; /* reported by a restored peer instead of
+									 * "position"; see restore.c */
+	uint64_t	probed_term;	/* failover: the term in the peer's last
+								 * answer to a probe, however far ahead */
 	uint16_t	advertised_port;
 	uint8_t		proves_streams;
-	uint32_t	replay_backlog; /* in its last ACK; likewise the next two */
+	uint32_t	replay_backlog; /* from the peer's last ACK; likewise the next
+								 * two */
 	uint16_t	misfit;			/* a RaftMisfit */
-	bool		streams;		/* its confirmed_lsn was not 0 */
-	uint64_t	generation;		/* greatest ever seen of it, across its
-								 * sessions and ours */
-	uint64_t	former_generation;	/* greatest seen of it before its present
-									 * session; 0: not known */
+	bool		streams;		/* the ACK's confirmed_lsn was not 0 */
+	uint64_t	generation;		/* greatest generation ever seen of the peer's
+								 * record, in any session */
+	uint64_t	former_generation;	/* greatest generation seen before the
+									 * peer's present session; 0: not known */
 
 	/*
-	 * Last heard of; and when this node's membership was last offered, 0:
-	 * never.
+	 * The peer's membership as it last reported it, and the time at which
+	 * this node last offered it its own (0: never).
 	 */
 	RaftStamp	stamp;
 	uint64_t	incarnation;
 	bool		is_witness;
 	uint64_t	offered_ns;
 
-	/* Answer to a TERM_QUERY of this session of ours, by its present one. */
+	/*
+	 * The answer of the peer's present session to a TERM_QUERY of our present
+	 * session.
+	 */
 	bool		reported;
 	RaftStanding reported_standing;
 	uint64_t	reported_term;
 	RaftPosition reported_position;
-	uint64_t	lost_generation;	/* of its present session's records, the
-									 * newest that was an amnesiac's; 0: none */
+	uint64_t	lost_generation;	/* newest generation that the peer's
+									 * present session sent while amnesiac, or
+									 * 0 */
 
-	/* Answer to the latest candidacy. */
+	/* The peer's answer to our latest candidacy. */
 	RaftRefusal refusal;
-	uint64_t	ask_again_ns;	/* refused as PROMISED or SILENT: that ends
-								 * then */
+	uint64_t	ask_again_ns;	/* when the promise or abstention that caused
+								 * the refusal ends */
 
-	/* Leader's: sending time of the newest acknowledged round, ... */
+	/*
+	 * On a leader: when the newest round that the peer acknowledged was sent.
+	 */
 	uint64_t	acknowledged_ns;
-	uint64_t	promise_ns;		/* and for how long that promises; 0: none yet */
-	int32_t		rank;			/* leader's: that it is told, or RAFT_NO_RANK */
+	uint64_t	promise_ns;		/* length of the promise in that
+								 * acknowledgement; 0: none yet */
+	int32_t		rank;			/* on a leader: the rank sent to the peer, or
+								 * RAFT_NO_RANK */
 
-	/* Primary's: where it has waited for more records, and since when. */
+	/*
+	 * On a primary: the position at which the peer has been waiting for more
+	 * WAL, and since when; see stall.c.
+	 */
 	RaftPosition still_at;
 	uint64_t	still_since_ns;
-	uint64_t	followed_ns;	/* when it was last seen to follow, */
-	uint64_t	followed_session;	/* and in which session */
-	bool		is_away;		/* it has been missed since */
-	uint64_t	back_ns;		/* when its last absence ended */
-	uint64_t	confirmed_lsn;	/* the most that its stream has reported */
-	uint64_t	confirming_until_ns;	/* then it counts as silent */
+	uint64_t	followed_ns;	/* when the peer was last seen to follow this
+								 * primary */
+	uint64_t	followed_session;	/* the peer's session at that time */
+	bool		is_away;		/* the peer has stopped following since then */
+	uint64_t	back_ns;		/* when the peer's last absence ended */
+	uint64_t	confirmed_lsn;	/* greatest position that the peer's WAL
+								 * stream has confirmed */
+	uint64_t	confirming_until_ns;	/* after this time the peer counts as
+										 * not confirming WAL */
 } RaftPeer;
 
 /* A leader's change of the membership. */
 typedef struct RaftChange
 {
 	RaftChangePhase phase;
-	bool		is_joint;		/* "other" counts too */
+	bool		is_joint;		/* both memberships count, the wanted one and
+								 * "other" */
 	bool		may_commit;		/* a membership was settled in this leadership */
 	uint32_t	commit_epoch;
-	uint64_t	lsn;			/* that the new membership has to have */
+	uint64_t	lsn;			/* WAL position that the new membership's
+								 * voters must reach */
 	uint64_t	give_up_ns;
-	QuorumSet	acknowledged_by;	/* with the present stamp */
+	QuorumSet	acknowledged_by;	/* nodes that have acknowledged the
+									 * present stamp */
 	RaftOutcome outcome;
-	uint32_t	failures;		/* of its own changes, in a row */
+	uint32_t	failures;		/* consecutive failures of changes that the
+								 * leader began by itself */
 	uint64_t	retry_ns;
-	bool		enters_first;	/* alternates with each such failure */
-	RaftMembership other;		/* the new one; once that is stored, the old */
+	bool		enters_first;	/* try a new incarnation before raising roles;
+								 * flips with each failure */
+	RaftMembership other;		/* the new membership; once that is stored,
+								 * the old one */
 } RaftChange;
 
 struct RaftNode
 {
 	RaftConfig	config;
 
-	/* Inputs of the present entry. */
+	/* Inputs of the present entry, that is, call of raft_step(). */
 	uint64_t	now_ns;			/* never goes back */
 	uint64_t	draw;
-	uint64_t	draws;			/* numbers derived from it so far */
+	uint64_t	draws;			/* how many random numbers were derived from
+								 * "draw" */
 
 	/* Durable state: what is on disk, and what ought to be. */
 	RaftDurable durable;
 	RaftDurable wanted;
-	bool		persist_pending;	/* wanted waits for the caller */
+	bool		persist_pending;	/* "wanted" has yet to be written by the
+									 * caller */
 	bool		storage_failed; /* the last write failed */
 	uint64_t	storage_retry_ns;
 	uint64_t	storage_ns;		/* smoothed duration of a write */
 	uint64_t	write_began_ns; /* when the pending record was asked for */
 	uint64_t	slow_write_ns;	/* see persistence_note_duration() */
-	bool		is_keeping_alive;	/* within an entry of keep_alive.c */
-	uint64_t	generation_loaded;	/* with which this incarnation began */
-	uint64_t	generation_used;	/* greatest, also of failed writes */
-	uint64_t	generation_reported;	/* greatest of our own that a peer
-										 * told us of */
-	uint64_t	renewal_generation; /* of the latest renewal begun; 0: none */
-	uint64_t	renewal_began_ns;	/* when that was */
-	uint64_t	renew_at_ns;	/* the next one begins no earlier */
+	bool		is_keeping_alive;	/* the present entry is handled by
+									 * keep_alive.c */
+	uint64_t	generation_loaded;	/* generation at the start, or when the
+									 * node last became a member */
+	uint64_t	generation_used;	/* greatest generation used, including
+									 * failed writes */
+	uint64_t	generation_reported;	/* greatest generation of our record
+										 * that a peer has reported */
+	uint64_t	renewal_generation; /* generation of the latest renewal begun;
+									 * 0: none */
+	uint64_t	renewal_began_ns;	/* when that renewal began */
+	uint64_t	renew_at_ns;	/* earliest time for the next renewal */
 
-	/* All. */
+	/* State that is used in every role. */
 	RaftRole	role;
 	RaftReason	role_reason;
 	uint64_t	since_ns;
 	RaftAmnesia amnesia;
 	uint64_t	start_ns;
-	bool		abstains;		/* no votes, no candidacy, until ... */
+	bool		abstains;		/* neither votes nor campaigns until
+								 * abstains_until_ns */
 	uint64_t	abstains_until_ns;
-	bool		awaits_successor;	/* resigned, and none leads since */
-	uint64_t	ranks_last_until_ns;	/* after a lapse or a failed write:
-										 * ranks last */
+	bool		awaits_successor;	/* has resigned, and no node has led since */
+	uint64_t	ranks_last_until_ns;	/* set after a lost lease or a failed
+										 * write */
 	int32_t		leader_id;
 	uint64_t	leader_term;
-	uint64_t	max_known_term; /* greatest that any peer told of */
-	uint64_t	election_deadline_ns;	/* followers: no word by then, and the
-										 * leader counts as lost */
+	uint64_t	max_known_term; /* greatest term that any peer has reported */
+	uint64_t	election_deadline_ns;	/* followers: the leader counts as
+										 * lost unless it is heard by then */
 	uint32_t	failed_candidacies; /* candidacies failed since a leader was
 									 * heard */
 	uint32_t	deferrals;		/* times a granted pre-vote put off our own
 								 * candidacy since a leader was heard */
 	uint64_t	probe_ns;		/* when to probe next */
 	uint64_t	query_ns;		/* not a MEMBER: when to query next */
-	uint64_t	forget_at_ns;	/* forget-state asked for; 0: not */
+	uint64_t	forget_at_ns;	/* when a requested FORGET_STATE takes effect;
+								 * 0: none */
 
 	/*
-	 * Follower: the rank that the present leader gave it.  Leader: the epoch
-	 * of the ranks that it gives.
+	 * On a follower, the rank that the present leader gave it.  On a leader,
+	 * only rank_epoch is used, for the ranks that it gives.
 	 */
 	int32_t		rank;			/* RAFT_NO_RANK: none */
 	uint32_t	rank_epoch;
 	uint64_t	rank_delay_ns;	/* delta, as the leader measured it */
 
-	/* Voter: promise to hear nobody but promise_leader. */
+	/* The promise to vote for no node other than promise_leader. */
 	int32_t		promise_leader; /* RAFT_NO_NODE: none */
 	uint64_t	promise_term;
 	uint64_t	promise_until_ns;
 	uint64_t	promise_lower_ns;	/* max_promise_ns may be lowered then */
 
-	/* Newest leadership known to have been released: the token. */
+	/* The release token: the newest leader and term known to have resigned. */
 	int32_t		released_leader;	/* RAFT_NO_NODE: none */
 	uint64_t	released_term;
 
-	/* (Pre-)candidate. */
-	uint64_t	nonce;			/* of the present candidacy */
+	/* State of a candidate or pre-candidate. */
+	uint64_t	nonce;			/* identifies the present candidacy */
 	QuorumSet	granted_by;
 	uint64_t	candidacy_deadline_ns;
 	uint64_t	campaigned_ns;	/* candidate: when it entered its term */
-	uint64_t	asked_ns;		/* and when its requests could leave */
-	uint64_t	vote_wait_ns;	/* for how long from then on it waits for
-								 * voters that are slow; 0: it has not
-								 * campaigned since it knew a leader */
-	uint64_t	patient_until_ns;	/* pre-candidate: for an answer of a
-									 * primary that has fallen silent */
+	uint64_t	asked_ns;		/* when its vote requests could first be sent */
+
+	/*
+	 * How long after asked_ns a candidate waits for slow voters; 0 if the
+	 * node has not campaigned since it last knew a leader.
+	 */
+	uint64_t	vote_wait_ns;
+
+	uint64_t	patient_until_ns;	/* pre-candidate: end of the wait for an
+									 * answer from a silent primary */
 	uint64_t	resend_ns;
 
-	/* Leader. */
+	/* State of a leader. */
 	uint64_t	elected_ns;
-	uint64_t	round;			/* of heartbeats, from 1 */
-	uint64_t	sent_ns[RAFT_ROUND_HISTORY];	/* by round */
-	uint64_t	expiry_ns[RAFT_MAX_NODES];	/* by voter: its promise lets us
-											 * lead until then; 0: none */
+	uint64_t	round;			/* number of the latest round of heartbeats,
+								 * from 1 */
+	uint64_t	sent_ns[RAFT_ROUND_HISTORY];	/* when each recent round was
+												 * sent */
+	uint64_t	expiry_ns[RAFT_MAX_NODES];	/* by node: until when the leader
+											 * may rely on its promise; 0:
+											 * none */
 	uint64_t	lease_end_ns;	/* 0: no lease (yet, or any more) */
-	bool		lease_ended;	/* given up: never again in this term */
-	bool		has_lapsed;		/* a primary's, that may begin again */
+	bool		lease_ended;	/* the lease was given up, and cannot begin
+								 * again in this term */
+	bool		has_lapsed;		/* a primary's lease ran out, and may begin
+								 * again */
 	uint64_t	heartbeat_ns;	/* when to send the next round */
 
-	/* Former leader: resignations still to be repeated. */
+	/*
+	 * On a node that has resigned: the resignation that is still to be
+	 * repeated.
+	 */
 	int32_t		resigns_left;
 	uint64_t	resign_ns;
 	uint64_t	resign_term;
 	int32_t		resign_successor;
 
-	/* Of a replicated database. */
-	RaftData	data;			/* as told last */
+	/* State for a replicated database (RaftConfig.failover). */
+	RaftData	data;			/* as last fed by the caller */
 	bool		asks_data;
-	bool		is_data_fresh;	/* told in the present entry */
-	bool		has_waiting;	/* this message waits for fresh data */
+	bool		is_data_fresh;	/* "data" was fed in the present entry */
+	bool		has_waiting;	/* the message in "waiting" needs a fresh WAL
+								 * position */
 	RaftMessage waiting;
-	uint64_t	writable_by_ns; /* leader: or it resigns */
-	bool		was_in_transfer;	/* at either end, since it last heard a
-									 * primary */
-	bool		is_data_leaving;	/* marked in this life */
-	int32_t		term_leader;	/* heard in this term, also if it is silent by
-								 * now; or RAFT_NO_NODE */
+	uint64_t	writable_by_ns; /* a leader resigns unless it accepts writes
+								 * by then */
+	bool		was_in_transfer;	/* has made or received a transfer since
+									 * it last heard a primary */
+	bool		is_data_leaving;	/* MARK_DATA was fed since raft_init() */
+	int32_t		term_leader;	/* leader heard in this term, even if silent
+								 * by now; or RAFT_NO_NODE */
 	bool		is_cold;		/* see cold_start.c */
-	uint64_t	cold_until_ns;	/* end of its wait; 0: none has begun */
+	uint64_t	cold_until_ns;	/* end of the wait after a cold start; 0: none
+								 * has begun */
 
-	/* Either lets it campaign during a pause. */
+	/*
+	 * Either of these flags lets the node campaign while the cluster is
+	 * paused.
+	 */
 	bool		is_named_successor;
 	bool		is_resuming;
-	uint64_t	resume_by_ns;	/* or a follower forgets that request */
+	uint64_t	resume_by_ns;	/* a follower drops the request to resume at
+								 * this time */
 
 	RaftChange	change;
 	RaftPeer	peers[RAFT_MAX_NODES];
@@ -281,7 +335,8 @@ struct RaftNode
 	RaftMessage outbox[RAFT_OUTBOX_SIZE];
 	int32_t		outbox_first;
 	int32_t		outbox_count;
-	int32_t		outbox_ahead;	/* the first so many do not wait for the write */
+	int32_t		outbox_ahead;	/* this many messages at the front do not wait
+								 * for the write */
 	RaftEvent	events[RAFT_EVENTS_SIZE];
 	int32_t		events_first;
 	int32_t		events_count;
@@ -289,52 +344,73 @@ struct RaftNode
 
 /* raft.c */
 
-/* Does the node wait for its caller?  Then whatever is due waits, too. */
+/*
+ * Is the node waiting for its caller to write the record or to feed DATA?  If
+ * so, timers wait too.
+ */
 extern bool raft_waits(const RaftNode *node);
 
-/* Terms from there on are never entered. */
+/* Returns the lowest term that the node must never enter. */
 extern uint64_t raft_term_limit(const RaftNode *node);
 
-/* Every step begins with these: time and chance, then what has expired. */
+/*
+ * Every step begins with these two.  The first takes the input's time and
+ * random number, and the second ends whatever has expired by that time.
+ */
 extern void raft_begin_entry(RaftNode *node, uint64_t now_ns, uint64_t draw);
 extern void raft_expire(RaftNode *node);
 
-/* A number of this step's draw; the second one below limit (> 0). */
+/*
+ * Return a random number derived from this step's draw.  raft_random_below()
+ * returns one below "limit", which must be greater than 0.
+ */
 extern uint64_t raft_random(RaftNode *node);
 extern uint64_t raft_random_below(RaftNode *node, uint64_t limit);
 
-/* Set the role, with event. */
+/* Sets the role, and queues an event if it has changed. */
 extern void raft_set_role(RaftNode *node, RaftRole role, RaftReason reason);
 
-/* Set the known leader (RAFT_NO_NODE, 0: none), with event and counter. */
+/*
+ * Sets the known leader and its term, or RAFT_NO_NODE and 0, and queues an
+ * event if they have changed.
+ */
 extern void raft_set_leader(RaftNode *node, int32_t leader_id, uint64_t term,
 							RaftReason reason);
 
 /* persistence.c */
 
 /*
- * Ask for node->wanted to be made durable, under a new generation.  Callers
- * change wanted first.
+ * Asks the caller to make node->wanted durable, under a new generation.
+ * Change node->wanted before calling this.
  */
 extern void persistence_want(RaftNode *node);
 
-/* What was asked for is on disk, after so long; or it may not be. */
+/*
+ * Handle the result of the requested write: it is durable and took storage_ns,
+ * or it has failed and may or may not be on disk.
+ */
 extern void persistence_done(RaftNode *node, uint64_t storage_ns);
 extern void persistence_failed(RaftNode *node);
 
-/* Ask again after a failed write, or for a lower longest promise. */
+/* Asks for a write that is due: a retry after a failure, or one that lowers max_promise_ns. */
 extern void persistence_tick(RaftNode *node);
 extern uint64_t persistence_deadline(const RaftNode *node);
 
-/* A write, or a renewal, has taken so long. */
+/* Records how long a write or a renewal has taken. */
 extern void persistence_note_duration(RaftNode *node, uint64_t took_ns);
 
 /* keep_alive.c */
 
-/* An input that comes during a write; RAFT_NOT_DRAINED if it has to wait. */
+/*
+ * Handles an input that arrives during a write.  Returns RAFT_NOT_DRAINED if
+ * the input has to wait.
+ */
 extern RaftResult keep_alive_step(RaftNode *node, const RaftInput *input);
 
-/* The record that a message made now tells of, and the promise that it may make. */
+/*
+ * Return the record whose contents a message made now may report, and the
+ * promise that it may make.
+ */
 extern const RaftDurable *keep_alive_told_record(const RaftNode *node);
 extern uint64_t keep_alive_promise_ns(const RaftNode *node);
 
@@ -345,15 +421,15 @@ extern void renewal_done(RaftNode *node);
 /* receive.c */
 extern RaftResult receive_message(RaftNode *node, const RaftMessage *message);
 
-/* Does the message count, and is its sender a member whose session the node knows? */
+/* Is the message valid, and from a member whose session this node knows? */
 extern bool receive_is_from_known_peer(const RaftNode *node, const RaftMessage *message);
 
-/* One that waited for the data, which is known now. */
+/* Handles the message that was waiting for the WAL position, now that this has been fed. */
 extern void receive_waiting(RaftNode *node);
 
 /* control.c */
 
-/* Of a request, is its argument one that the node could ever take? */
+/* Is the input's argument valid, and its type allowed by the node's configuration? */
 extern bool control_is_valid(const RaftNode *node, const RaftInput *input);
 
 extern RaftResult control_step_down(RaftNode *node, RaftReason reason);
@@ -364,14 +440,17 @@ extern void control_reconfigure(RaftNode *node, const RaftTimings *timings);
 
 /* timings.c */
 
-/* The step between two ranks (docs/internals/correctness.md, "Successors"). */
+/*
+ * Return "delta", the delay between two ranks (docs/internals/correctness.md,
+ * "Successors"), and its limit.
+ */
 extern uint64_t timings_delta_ns(const RaftNode *node);
 extern uint64_t timings_delta_cap_ns(const RaftNode *node);
 
-/* For how long a node that lost its lease, or cannot write, ranks last. */
+/* Returns for how long a node ranks last after it has lost its lease or failed to write. */
 extern uint64_t timings_last_rank_ns(const RaftNode *node);
 
-/* How often to repeat what is urgent to those who have not answered. */
+/* Returns the interval at which urgent messages are repeated to peers that have not answered. */
 extern uint64_t timings_resend_interval_ns(const RaftNode *node);
 
 /* election.c */
@@ -387,7 +466,10 @@ extern void election_tick(RaftNode *node);
 extern void election_campaign(RaftNode *node, RaftReason reason);
 extern void election_own_vote_durable(RaftNode *node);
 
-/* A vote has become durable after so long, which does not count against any timer. */
+/*
+ * Restarts the election timers after a vote was written slowly, so that the
+ * write does not count against them.
+ */
 extern void election_note_vote_written(RaftNode *node, uint64_t took_ns);
 extern uint64_t election_deadline(const RaftNode *node);
 extern void election_receive_pre_vote(RaftNode *node, const RaftMessage *message);
@@ -403,7 +485,10 @@ extern void lease_expire(RaftNode *node);
 extern void lease_tick(RaftNode *node);
 extern void lease_cap_heartbeat(RaftNode *node);
 
-/* A probe was answered: a lapsed leader that hears a majority again beats at once. */
+/*
+ * Called when a probe was answered.  A leader whose lease has lapsed sends a
+ * heartbeat at once if it hears a majority again.
+ */
 extern void lease_note_answer(RaftNode *node);
 extern uint64_t lease_deadline(const RaftNode *node);
 extern void lease_acknowledge(RaftNode *node, const RaftMessage *message);
@@ -414,18 +499,23 @@ extern void lease_receive_heartbeat_reject(RaftNode *node, const RaftMessage *me
 /* primary.c */
 
 /*
- * Fresh data is needed: for that message, or (NULL) for what is due.  True: it
- * is there.  Else it is asked for, and the caller leaves all as it is.
+ * Returns true if the WAL position is fresh, or is not needed.  Otherwise asks
+ * the caller of the core for it and returns false, after which the calling
+ * function must change nothing.  The core will then handle "message" again, or
+ * repeat the tick if that is NULL.
  */
 extern bool primary_has_data(RaftNode *node, const RaftMessage *message);
 
-/* Does this node run as a primary, whether it leads or not? */
+/* Does the server run as a primary, whether or not this node leads? */
 extern bool primary_runs(const RaftNode *node);
 
-/* And has it lost leadership?  Then it does nothing but wait for its end. */
+/*
+ * Is this a primary that has lost its leadership?  Such a node only waits for
+ * its server to stop.
+ */
 extern bool primary_must_stop(const RaftNode *node);
 
-/* A higher term is known: a primary does not enter it, but gives up. */
+/* Makes a primary resign because a higher term exists.  It does not enter that term. */
 extern void primary_meets_higher_term(RaftNode *node);
 
 extern bool primary_may_campaign(const RaftNode *node);
@@ -446,23 +536,29 @@ extern RaftResult primary_mark_data(RaftNode *node);
 
 /* cold_start.c */
 
-/* It is time to campaign.  True: not yet, and the timer is set again. */
+/*
+ * Called when it is time to campaign.  Returns true, and sets the timer again,
+ * if the node should wait for a peer that may have newer data.
+ */
 extern bool cold_start_defers(RaftNode *node);
 
-/* For whom the node waits, or RAFT_NO_NODE. */
+/* Returns the peer for which the node delays its campaign, or RAFT_NO_NODE. */
 extern int32_t cold_start_awaited(const RaftNode *node);
 
-/* The cluster turns out to be running: wait for nobody in this life. */
+/* Ends that wait until the next start, because the cluster turns out to be running. */
 extern void cold_start_end(RaftNode *node);
 
 /* stall.c */
 
-/* Leaders, before each round: note who has moved on, or has no need to. */
+/* Records which standbys have received WAL or need none.  A leader calls this before each round. */
 extern void stall_watch(RaftNode *node);
 
 /* succession.c */
 
-/* Has the peer all that this leader has?  Or nearly so, as a standby does? */
+/*
+ * Does the peer have all of this leader's WAL?  Is it "in step", that is,
+ * within RAFT_IN_STEP_BYTES of that?
+ */
 extern bool succession_has_all(const RaftNode *node, int32_t peer_id);
 extern bool succession_is_in_step(const RaftNode *node, int32_t peer_id);
 extern bool succession_is_eligible(const RaftNode *node, int32_t peer_id);
@@ -484,14 +580,17 @@ extern void handover_receive_resign(RaftNode *node, const RaftMessage *message);
 
 /* standing.c */
 
-/* A member whose state can be written: the only kind that takes part. */
+/*
+ * May this node vote, campaign and acknowledge?  It must be a member that can
+ * write its state file, and not a primary that has to stop.
+ */
 extern bool standing_takes_part(const RaftNode *node);
 
 extern void standing_mark_lost(RaftNode *node);
 extern void standing_become_amnesiac(RaftNode *node, RaftAmnesia amnesia);
 extern void standing_become_member(RaftNode *node, uint64_t term);
 
-/* A term past any that this node can have forgotten, or not heard of. */
+/* Returns a term well above any that this node can have forgotten or missed. */
 extern uint64_t standing_term_past_all(const RaftNode *node);
 extern void standing_tell_generation(const RaftNode *node, RaftMessage *message);
 extern bool standing_is_rolled_back(const RaftNode *node, const RaftMessage *message);
@@ -506,61 +605,79 @@ extern void standing_receive_term_report(RaftNode *node, const RaftMessage *mess
 
 /* membership_exchange.c */
 
-/* The role of that node, or NONE if it is not the incarnation that the membership names. */
+/*
+ * Returns a node's role, or RAFT_NODE_NONE if it is not the incarnation that
+ * the membership names.
+ */
 extern RaftNodeRole exchange_role(const RaftNode *node, int32_t node_id);
 
-/* Does this node speak to that one unasked?  Not if either has been removed. */
+/* Does this node send to the given one unasked?  It does not if either of them has been removed. */
 extern bool exchange_is_peer(const RaftNode *node, int32_t node_id);
 
-/* Are these nodes, as they were last heard of, a majority? */
+/* Do these nodes make a majority?  A node last heard with the wrong incarnation does not count. */
 extern bool exchange_is_majority(const RaftNode *node, const QuorumSet *nodes);
 extern bool exchange_has_own_stamp(const RaftNode *node, const RaftStamp *stamp);
 extern bool exchange_offer_is_due(const RaftNode *node, int32_t peer_id);
 extern void exchange_set_membership(RaftNode *node, const RaftMembership *membership);
 
-/* Take a newer stamp for the same contents.  False: the message waits for the data. */
+/*
+ * Adopts the message's stamp if that is newer and stands for the same
+ * contents.  Returns false if the message has to wait for the WAL position.
+ */
 extern bool exchange_note_stamp(RaftNode *node, const RaftMessage *message);
 extern RaftResult exchange_take_membership(RaftNode *node, const RaftMembership *membership);
 extern void exchange_reincarnate(RaftNode *node);
 extern const char *exchange_birth_objection(const RaftNode *node, const RaftRequest *request);
 
-/* Neither lead nor campaign in the present cluster any longer. */
+/* Stops leading or campaigning in the present cluster. */
 extern void exchange_leave_cluster(RaftNode *node);
 extern void exchange_found(RaftNode *node, uint64_t address, uint64_t term, bool is_forced);
 
 /* force.c */
 
-/* Does that peer run?  It need not hear this node. */
+/* Was that peer heard recently enough to count as running?  It need not hear this node. */
 extern bool force_hears(const RaftNode *node, int32_t node_id);
 
 extern const char *force_objection(const RaftNode *node);
 extern void force_begin(RaftNode *node, uint64_t address);
 
-/* Found the new cluster once the survivors have given up the former one. */
+/* Creates the new cluster once the surviving nodes have given up the old one. */
 extern void force_tick(RaftNode *node);
 extern uint64_t force_deadline(const RaftNode *node);
 
 /* restore.c */
 
-/* Does this node tell where its WAL ends, although it has no position to vote by? */
+/* Does this node report the end of its WAL, although it has no position to vote by? */
 extern bool restore_tells_position(const RaftNode *node);
 
-/* Is that node restored?  False for one that is not heard. */
+/*
+ * Is that node "restored", that is, is its state or data a copy?  False for a
+ * peer that is not heard.
+ */
 extern bool restore_applies_to(const RaftNode *node, int32_t node_id);
 
-/* Of this node or a peer, restored or not; all zero: not known. */
+/*
+ * Returns the end of the WAL of this node or a peer, restored or not; all zero
+ * if it is not known.
+ */
 extern RaftPosition restore_end_of_wal(const RaftNode *node, int32_t node_id);
 
 /* See RaftView.newest_node. */
 extern int32_t restore_newest_node(const RaftNode *node);
 
-/* Complete the last membership of the present cluster, and the first of the new one. */
+/*
+ * Add the nodes that a force takes along to the last membership of the old
+ * cluster, and to the first membership of the new one.
+ */
 extern void restore_mark_followers(const RaftNode *node, RaftMembership *last);
 extern void restore_add_followers(const RaftNode *node, RaftMembership *first);
 
 /* membership_change.c */
 
-/* Until when a majority's promises reach, of each membership that counts. */
+/*
+ * Returns the time up to which a majority has promised, in each membership
+ * that counts at present.
+ */
 extern uint64_t change_promised_until(const RaftNode *node);
 extern void change_stamp(RaftNode *node);
 extern void change_begin_leadership(RaftNode *node);
@@ -568,7 +685,10 @@ extern void change_end_leadership(RaftNode *node);
 extern bool change_is_promoted(const RaftNode *node);
 extern bool change_may_begin(const RaftNode *node);
 
-/* Towards change.other.  False: not before the promotion. */
+/*
+ * Begins the change to node->change.other.  Returns false if the change has to
+ * wait for the promotion.
+ */
 extern bool change_begin(RaftNode *node);
 extern void change_note_data(RaftNode *node);
 extern void change_note_ack(RaftNode *node, const RaftMessage *ack);
@@ -579,7 +699,7 @@ extern bool change_is_urgent(const RaftNode *node);
 extern void plan_begin_leadership(RaftNode *node);
 extern void plan_note_ack(RaftNode *node, const RaftMessage *ack);
 
-/* Fill in the membership that the leader wants next; false: none. */
+/* Fills in the membership that the leader wants next.  Returns false if it wants no change. */
 extern bool plan_next(const RaftNode *node, RaftMembership *next);
 extern bool plan_is_valid(const RaftRequest *request);
 extern RaftResult plan_request(RaftNode *node, const RaftRequest *request);
@@ -591,10 +711,13 @@ extern void probe_note_round_trip(RaftNode *node, int32_t peer_id,
 extern void probe_tick(RaftNode *node);
 extern void probe_peer(RaftNode *node, int32_t peer_id);
 
-/* Has the peer said something of late, and heard what this node says? */
+/* Was the peer heard recently, and has it recently answered this node? */
 extern bool probe_is_in_touch(const RaftNode *node, const RaftPeer *peer);
 
-/* Does this node hear a majority, that hears it?  If not, ask. */
+/*
+ * Is that peer known to be alive?  Has a majority recently answered this node?
+ * probe_again() probes all peers whose answer is not still expected.
+ */
 extern bool probe_is_alive(RaftNode *node, int32_t peer_id);
 extern bool probe_has_majority(const RaftNode *node);
 extern void probe_again(RaftNode *node);
@@ -606,13 +729,16 @@ extern void probe_reported_leader(const RaftNode *node, int32_t *leader_id,
 /* outbox.c */
 
 /*
- * Start a message of that type: everything that all messages carry is filled
- * in, the rest is zero or "none".
+ * Initializes a message of the given type.  The fields that all messages carry
+ * are filled in, and the rest are zero or "none".
  */
 extern void outbox_prepare(const RaftNode *node, RaftMessage *message,
 						   RaftMessageType type, int32_t to);
 
-/* Put it into the outbox; silently not, if the peer's session is not known. */
+/*
+ * Puts a message into the outbox.  Unless it is a PROBE, it is silently
+ * dropped if the peer's session is not known.
+ */
 extern void outbox_send(RaftNode *node, const RaftMessage *message);
 
 /* Append an event; the fields that all events carry are filled in. */

@@ -1,13 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * receive.c
- *		Messages that come in: which ones count, and whose they are.
+ *		Validates incoming messages, and dispatches them to the rules.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
-/* Messages that are about a term, which somebody has entered or proposes. */
+/* Is this a type of message whose subject_term is a term that some node has entered or proposes? */
 static bool
 is_about_a_term(RaftMessageType type)
 {
@@ -33,10 +33,13 @@ is_about_a_term(RaftMessageType type)
 }
 
 /*
- * A term far ahead of all is forged or damaged, and must not use up the space
- * of terms.  An amnesiac has no term to compare with.  Timelines are few and
- * dear, so the limit is low there; but a node that was away for long is behind
- * by more, and believes what its peer has told in answer to its own probe.
+ * Returns the greatest term that this message may name.  A term far ahead of
+ * ours is forged or damaged, and must not use up the space of terms.  A node
+ * that is not a MEMBER has no term to compare with.
+ *
+ * With failover the allowed jump is small, since timelines are scarce and
+ * costly.  A node that was away for long may be behind by more, so it believes
+ * the term that the peer has reported in answer to this node's own probe.
  */
 static uint64_t
 greatest_plausible_term(const RaftNode *node, const RaftMessage *message)
@@ -58,6 +61,10 @@ greatest_plausible_term(const RaftNode *node, const RaftMessage *message)
 	return known + jump < greatest ? known + jump : greatest;
 }
 
+/*
+ * Is the message addressed to this node, session and cluster, and are its IDs,
+ * terms and generations in range?
+ */
 static bool
 message_is_plausible(const RaftNode *node, const RaftMessage *message)
 {
@@ -80,17 +87,20 @@ message_is_plausible(const RaftNode *node, const RaftMessage *message)
 		message->former_generation_seen > node->generation_used + RAFT_TERM_JUMP_LIMIT)
 		return false;
 
-	/* Terms begin at 1: in 0, where nodes start, nobody campaigns or leads. */
+	/* Nodes start in term 0, but no node campaigns or leads in it. */
 	if (message->subject_term == 0 && is_about_a_term(message->type))
 		return false;
 
-	/* Only a PROBE speaks to a session that its sender does not know. */
+	/* Only a PROBE may come from a sender that does not know our session. */
 	if (message->type == RAFT_MESSAGE_PROBE)
 		return true;
 	return !message->stranger && message->to_session == node->config.session;
 }
 
-/* Messages of the election rules proper; the node takes part. */
+/*
+ * Dispatches a message of the election rules.  The node either takes part in
+ * elections, or has to refuse a vote.
+ */
 static void
 dispatch_to_member(RaftNode *node, const RaftMessage *message)
 {
@@ -126,9 +136,10 @@ dispatch_to_member(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * A member that cannot write its state takes no part, nor does a primary that
- * has lost leadership, but tells candidates why: election_receive_*vote()
- * refuse with that reason.
+ * Is this a request for a vote or pre-vote that the node has to refuse, rather
+ * than ignore?  A member that cannot write its state, or a primary that has
+ * lost its leadership, takes no part in elections, but still tells candidates
+ * why.
  */
 static bool
 must_refuse(const RaftNode *node, const RaftMessage *message)
@@ -141,9 +152,9 @@ must_refuse(const RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Nodes of which one only elects have nothing to do with each other's leaders,
- * nor have those of two databases, whose positions mean nothing to each other.  A
- * witness has none.
+ * Does the sender differ from this node in whether failover is on, or in its
+ * database?  Such nodes ignore each other's elections, as their WAL positions
+ * cannot be compared.  A witness has no database, and so matches any.
  */
 static bool
 differs(const RaftNode *node, const RaftMessage *message)
@@ -161,6 +172,7 @@ receive_is_from_known_peer(const RaftNode *node, const RaftMessage *message)
 		exchange_is_peer(node, message->from);
 }
 
+/* Hands a valid message to its rule, and offers our membership to a sender that lacks it. */
 static void
 dispatch(RaftNode *node, const RaftMessage *message)
 {
@@ -201,6 +213,10 @@ receive_waiting(RaftNode *node)
 	dispatch(node, &message);
 }
 
+/*
+ * Validates a message, records what it reports about its sender, and acts on
+ * it.  Returns RAFT_DROPPED if it is refused.
+ */
 RaftResult
 receive_message(RaftNode *node, const RaftMessage *message)
 {
@@ -219,14 +235,18 @@ receive_message(RaftNode *node, const RaftMessage *message)
 	probe_note_peer(node, message);
 	standing_note_peer(node, message);
 	if (node->persist_pending)
-		return RAFT_OK;			/* it became amnesiac: nothing else counts */
+		return RAFT_OK;			/* the node became amnesiac, so ignore the
+								 * rest */
 	if (is_about_a_term(message->type) && differs(node, message))
 	{
 		node->counters.dropped++;
 		return RAFT_DROPPED;
 	}
 
-	/* A removed node disturbs nobody, and is told of its removal. */
+	/*
+	 * Ignore a removed node's election messages, and send it the membership
+	 * that removes it.
+	 */
 	if (is_about_a_term(message->type) && membership_role(&node->wanted.membership, message->from) == RAFT_NODE_NONE)
 	{
 		if (exchange_offer_is_due(node, message->from))

@@ -13,8 +13,8 @@
  * to know already that a snapshot taken during the idle time is out of date.
  *
  * Nothing waits for a renewal.  It changes neither term nor vote, and the new
- * generation is not told before it is durable, so it does not matter whether a
- * restart finds a renewal that has failed or was cut short.
+ * generation is not reported before it is durable, so it does not matter
+ * whether a restart finds a renewal that has failed or was cut short.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,9 +23,11 @@
 #define RENEWAL_INTERVAL_NS		(1000 * RAFT_NS_PER_MS)
 
 /*
- * Every message says which generation its sender has seen, so none of these peers
- * objects to the record.  A restored node that renewed its record alone would
- * reach the generation that its peers remember, and then pass for up to date.
+ * Has a majority been heard recently?  Only then may the record be renewed.
+ * Every message says which generation its sender has seen, so none of these
+ * peers knows a later record.  A restored node that renewed its record alone
+ * would reach the generation that its peers remember, and then pass for up to
+ * date.
  */
 static bool
 hears_majority(const RaftNode *node)
@@ -74,15 +76,22 @@ raft_renewal(const RaftNode *node, RaftDurable *durable)
 		durable->peer_generation[i] = node->peers[i].generation;
 }
 
+/*
+ * Starts to report the renewal's generation, now that it is durable, and
+ * schedules the next renewal.
+ */
 void
 renewal_done(RaftNode *node)
 {
-	/* Another record may have been written since. */
+	/* A later record may have been written since the renewal began. */
 	if (node->durable.generation < node->renewal_generation)
 		node->durable.generation = node->wanted.generation = node->renewal_generation;
 
 	persistence_note_duration(node, node->now_ns - node->renewal_began_ns);
 
-	/* A slow disk is not kept busy all the time. */
+	/*
+	 * Count the interval from the end of the renewal, so that a slow disk is
+	 * not kept busy all the time.
+	 */
 	node->renew_at_ns = node->now_ns + RENEWAL_INTERVAL_NS;
 }

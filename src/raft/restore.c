@@ -3,13 +3,15 @@
  * restore.c
  *		What a force does for nodes that were restored or moved.
  *
- * A node is "restored" if it does not know what it has voted or confirmed: its state or its data
- * is a copy, or was set back.  Only a leader can make it count again, so a cluster in which a
- * majority is restored elects nobody.  It cannot end that by itself, as no copy can tell whether
- * the originals still run elsewhere.  That takes the operator's word, which is a force.
+ * A node is "restored" if it does not know what it has voted or confirmed: its
+ * state or its data is a copy, or was set back.  Only a leader can make it
+ * count again, so a cluster in which a majority is restored elects no leader.
+ * Such a cluster cannot recover by itself, as no copy can tell whether the
+ * originals still run elsewhere.  An operator has to decide that, by a force.
  *
- * Restored nodes keep their membership, and so hear each other.  While there is no leader, each
- * tells where its WAL ends, so that a force can compare them as it compares other survivors.
+ * Restored nodes keep their membership, and so hear each other.  While there
+ * is no leader, each reports where its WAL ends, so that a force can compare
+ * them as it compares other survivors.
  *
  * A force among restored nodes takes the nodes that it hears along.  The last membership marks
  * these followers by an incarnation that no node has.  So they count for nothing in the former
@@ -21,10 +23,14 @@
 #include "raft_node.h"
 
 /* ----------
- * Who is restored, and who has the newest data
- * ----------
+ * Which nodes are restored, and which has the newest data ----------
  */
 
+/*
+ * Does this node report the real end of its WAL?  It does so for the sake of a
+ * force, while it has no leader and its data is marked without a bound,
+ * provided that the position is final.
+ */
 bool
 restore_tells_position(const RaftNode *node)
 {
@@ -35,6 +41,10 @@ restore_tells_position(const RaftNode *node)
 		node->data.state == RAFT_DATA_STANDBY && !node->data.is_provisional;
 }
 
+/*
+ * Is that node restored?  It is if it runs under another incarnation than the
+ * membership names, or reports a restored position.
+ */
 bool
 restore_applies_to(const RaftNode *node, int32_t node_id)
 {
@@ -59,13 +69,21 @@ restore_end_of_wal(const RaftNode *node, int32_t node_id)
 	return peer->data_state >= RAFT_DATA_STANDBY ? peer->position : peer->restored_position;
 }
 
-/* Among nodes with the same data, a voter stays one, and the last leader keeps its place. */
+/*
+ * Returns a score that breaks ties between nodes with the same data.  It
+ * prefers a wanted voter, and among those the last leader, so that they keep
+ * their places.
+ */
 static int
 preference(const RaftMembership *membership, int32_t node_id)
 {
 	return (int) membership->members[node_id].wanted + (membership->stamp.author == node_id);
 }
 
+/*
+ * Returns the running node with the most WAL, or RAFT_NO_NODE if the position
+ * of some running node with data is not known.
+ */
 int32_t
 restore_newest_node(const RaftNode *node)
 {
@@ -96,6 +114,7 @@ restore_newest_node(const RaftNode *node)
  * ----------
  */
 
+/* Carries min_copies over into "next", limited to the number of its wanted voters. */
 static void
 keep_min_copies(RaftMembership *next, const RaftMembership *former)
 {
@@ -104,6 +123,10 @@ keep_min_copies(RaftMembership *next, const RaftMembership *former)
 	next->min_copies = former->min_copies < voters ? former->min_copies : voters;
 }
 
+/*
+ * If any node is restored, marks the running peers in the old cluster's last
+ * membership as followers, which the force takes along.
+ */
 void
 restore_mark_followers(const RaftNode *node, RaftMembership *last)
 {
@@ -120,7 +143,11 @@ restore_mark_followers(const RaftNode *node, RaftMembership *last)
 		if (i == self || last->members[i].role == RAFT_NODE_NONE)
 			continue;
 
-		/* A copy does not speak for the cluster of the originals. */
+		/*
+		 * Take along the peers that we hear.  If this node is itself
+		 * restored, drop the silent ones: they may be the originals, whose
+		 * cluster a copy must not give up.
+		 */
 		if (force_hears(node, i))
 			last->members[i].incarnation = MEMBERSHIP_FOLLOWING_INCARNATION;
 		else if (restore_applies_to(node, self))
@@ -129,7 +156,12 @@ restore_mark_followers(const RaftNode *node, RaftMembership *last)
 	keep_min_copies(last, &node->wanted.membership);
 }
 
-/* If another node has marked them, it has compared them with its own data, and not with this node's. */
+/*
+ * Adds the followers that the old cluster's last membership has marked to the
+ * first membership of the new one, as replicas.  If another node has marked
+ * them, only those that this node hears are added, since the others' data was
+ * never compared with this node's.
+ */
 void
 restore_add_followers(const RaftNode *node, RaftMembership *first)
 {

@@ -1,13 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * server_report.h
- *		What a message says about its sender's PostgreSQL server.
+ *		The fields in which a message describes its sender's PostgreSQL server.
  *
- * The core carries these fields, but sends them as zero, and reads only a follower's misfit.
- * The ticker fills them in before a message is sent, in any order, and
- * wire/wire.c alone decides which bits they take.  A zero always means that the
- * sender has not told, as a version that does not know a field sends that.
- * None of them matters to safety.
+ * The core carries these fields, but sends them as zero, and reads only a
+ * follower's misfit.  The ticker fills them in before a message is sent, in
+ * any order, and wire/wire.c alone decides which bits they take.  Zero always
+ * means "not reported", since that is what a version that does not know a
+ * field sends.  None of the fields matters to safety.
  *
  * The values of all enums and bits here are part of the wire format.
  *
@@ -26,7 +26,8 @@
 #define CONDITION_READ_ONLY		0x08	/* default_transaction_read_only */
 #define CONDITION_NO_STREAM		0x10	/* the walreceiver could not connect
 										 * to the present leader */
-#define CONDITION_LOGS_IN		0x20	/* at some node other than the leader */
+#define CONDITION_LOGS_IN		0x20	/* the sender can log in at some node
+										 * other than the leader */
 #define CONDITION_RELOADS		0xc0	/* counts reloads, and wraps around */
 #define CONDITION_ONE_RELOAD	0x40
 
@@ -35,13 +36,15 @@ typedef enum RaftQuestion
 {
 	RAFT_QUESTION_NONE = 0,
 	RAFT_QUESTION_TIMES,		/* how long a sync and a round trip take */
-	RAFT_QUESTION_FAULTS		/* that, and whether the server could serve */
+	RAFT_QUESTION_FAULTS		/* those times, and whether the server could
+								 * serve clients */
 } RaftQuestion;
 
-/* How far a follower has come with that question. */
+/* The state of a follower's answer to the leader's RaftQuestion. */
 typedef enum RaftAnswer
 {
-	RAFT_ANSWER_NEVER = 0,		/* its version knows no questions */
+	RAFT_ANSWER_NEVER = 0,		/* the follower's version does not know
+								 * questions */
 	RAFT_ANSWER_PENDING,
 	RAFT_ANSWER_GIVEN
 } RaftAnswer;
@@ -52,8 +55,8 @@ typedef enum RaftRoom
 	RAFT_ROOM_UNTOLD = 0,
 	RAFT_ROOM_ENOUGH,
 	RAFT_ROOM_LOW,
-	RAFT_ROOM_TAKEN,			/* none, but only because of files of the
-								 * server's sessions that no standby has */
+	RAFT_ROOM_TAKEN,			/* full, but only with files of the server's
+								 * sessions, which no standby has */
 	RAFT_ROOM_NONE
 } RaftRoom;
 
@@ -66,35 +69,36 @@ typedef enum RaftRoom
 typedef enum RaftMisfit
 {
 	RAFT_MISFIT_UNTOLD = 0,
-	RAFT_MISFIT_UNASSESSED,		/* only in an ACK: it does not know yet */
+	RAFT_MISFIT_UNASSESSED,		/* only in an ACK: the node has not assessed
+								 * its host yet */
 	RAFT_MISFIT_NONE,
 
-	/* For each program or file that a setting names, and that it lacks. */
+	/* Added for each missing program or file that a setting names. */
 	RAFT_MISFIT_FILE = 1 << 2,
 
-	/* Its sessions get other settings. */
+	/* The node's sessions get other settings than the primary's. */
 	RAFT_MISFIT_SETTINGS = 1 << 5,
 
-	/* It serves a certificate that has expired. */
+	/* The node serves a certificate that has expired. */
 	RAFT_MISFIT_CERTIFICATE = 1 << 6,
 
-	/* Its sessions start slowly, or not at all. */
+	/* The node's sessions start slowly, or not at all. */
 	RAFT_MISFIT_SESSIONS = 1 << 7,
 
-	/* For each library, locale or tablespace that a database lacks. */
+	/* Added for each missing library, locale or tablespace of a database. */
 	RAFT_MISFIT_LIBRARY = 1 << 8,
 
-	/* For each collation version that indexes need, and that it lacks. */
+	/* Added for each missing collation version that indexes need. */
 	RAFT_MISFIT_COLLATION = 1 << 11,
 
 	/* The rest of 16 bits is for later versions. */
 	RAFT_MISFIT_LATER = 1 << 14
 } RaftMisfit;
 
-/* No more faults of one kind are counted. */
+/* At most this many faults of one kind are counted. */
 #define RAFT_MISFIT_MOST		7
 
-/* The two must have no kind of fault in common. */
+/* Returns the combination of two misfits, which must have no kind of fault in common. */
 static inline RaftMisfit
 raft_misfit_sum(RaftMisfit one, RaftMisfit other)
 {
@@ -117,30 +121,42 @@ typedef struct RaftLeaderReport
 	uint64_t	settings_digest;	/* HEARTBEAT of a stored membership: of
 									 * the settings that applications get */
 
-	/* Only with RAFT_QUESTION_FAULTS: whose sessions fail on the leader. */
+	/*
+	 * With RAFT_QUESTION_FAULTS only: the database and role whose sessions
+	 * fail on the leader.
+	 */
 	uint32_t	failing_database;	/* 0: none in particular */
 	uint32_t	failing_role;
 
-	/* Only without it, as those two take their place in a datagram. */
-	bool		cancels_queries;	/* that hold up the addressee's replay */
-	uint8_t		trouble;		/* for which it resigns: a HealthTrouble */
-	uint8_t		end_cause;		/* why it resigns, or would if it exited now;
-								 * see primary_changes.c */
-	uint16_t	misfit;			/* HEARTBEAT: its own RaftMisfit */
+	/*
+	 * The remaining fields are not sent with RAFT_QUESTION_FAULTS, because
+	 * the two above take their place in the datagram.
+	 */
+	bool		cancels_queries;	/* the addressee is to cancel queries that
+									 * hold up its replay */
+	uint8_t		trouble;		/* the HealthTrouble because of which the
+								 * leader resigns */
+	uint8_t		end_cause;		/* why the leader resigns, or would if it
+								 * exited now; see primary_changes.c */
+	uint16_t	misfit;			/* HEARTBEAT: the leader's own RaftMisfit */
 	bool		tells_refusal;
-	uint64_t	refused_ms;		/* if so: for how long it has refused writes */
+	uint64_t	refused_ms;		/* with tells_refusal: for how long the leader
+								 * has refused writes */
 } RaftLeaderReport;
 
 /* What a follower says in a HEARTBEAT_ACK. */
 typedef struct RaftFollowerReport
 {
-	/* Of a node whose membership is not stored yet. */
-	bool		can_store;		/* its version can store one */
+	/* These two are sent only while the membership is not stored yet. */
+	bool		can_store;		/* the follower's version can store a
+								 * membership */
 	bool		says_new;		/* pg_leader.initial_state is "new" */
 
 	uint8_t		login_answer;	/* with a login_round: a LoginAnswer */
-	bool		lacks_slot_copy;	/* of one of the primary's slots */
-	bool		lacks_slot_wal; /* or WAL or mapping files that a copy needs */
+	bool		lacks_slot_copy;	/* lacks a copy of one of the primary's
+									 * replication slots */
+	bool		lacks_slot_wal; /* lacks WAL or mapping files that such a copy
+								 * needs */
 	uint8_t		room;			/* a RaftRoom */
 	uint16_t	misfit;			/* a RaftMisfit */
 
@@ -148,15 +164,22 @@ typedef struct RaftFollowerReport
 	uint64_t	replay_rate;	/* bytes per second, rounded down to whole
 								 * kilobytes; 0: not known */
 
-	/* The WAL segments that it has archived for the leader. */
+	/*
+	 * The range of WAL segments that the follower has archived for the
+	 * leader.
+	 */
 	uint64_t	archived_first;
 	uint32_t	archived_count;
 
-	/* Its answer to the leader's question; the times are up to 4095 ms. */
+	/*
+	 * The follower's answer to the leader's question.  The times are limited
+	 * to 4095 ms.
+	 */
 	uint8_t		answer;			/* a RaftAnswer */
-	uint16_t	sync_ms;		/* of a write to its WAL's disk; 0: not known */
-	uint16_t	link_ms;		/* of a round trip to the voters that would
-								 * confirm its commits; 0: not known */
+	uint16_t	sync_ms;		/* time of a write to the WAL's disk; 0: not
+								 * known */
+	uint16_t	link_ms;		/* round trip to the voters that would confirm
+								 * its commits; 0: not known */
 	uint32_t	severity;		/* with RAFT_ANSWER_GIVEN: see health.h */
 } RaftFollowerReport;
 
@@ -166,7 +189,7 @@ typedef enum RaftRestartAnswer
 	RAFT_RESTART_UNANSWERED = 0,
 	RAFT_RESTART_GRANTED,
 	RAFT_RESTART_AFTER_OTHER,	/* another node has the grant */
-	RAFT_RESTART_AFTER_CHANGE,	/* of the primary */
+	RAFT_RESTART_AFTER_CHANGE,	/* a change of the primary is under way */
 	RAFT_RESTART_LACKS_MAJORITY,
 	RAFT_RESTART_LACKS_STANDBYS,
 	RAFT_RESTART_LACKS_COPIES	/* min_copies needs all voters */
@@ -180,16 +203,18 @@ typedef enum RaftRestartAnswer
 /* Only with a stored membership.  See failover/restart/restart_grant.c. */
 typedef struct RaftRestartReport
 {
-	uint8_t		holder;			/* from a leader: who has the grant */
-	uint8_t		request;		/* ACK: the number of the sender's request, or
-								 * 0; HEARTBEAT: of the one that is answered */
+	uint8_t		holder;			/* from a leader: the node that has the grant,
+								 * as RAFT_HOLDER_... */
+	uint8_t		request;		/* ACK: number of the sender's request, or 0;
+								 * HEARTBEAT: the request answered */
 	uint8_t		answer;			/* HEARTBEAT: a RaftRestartAnswer */
 	bool		is_for_stop;	/* ACK: the request is for a stop */
 
 	/* See failover/restart/contact.c. */
 	uint8_t		others_heard;	/* HEARTBEAT: nodes with a vote that the
 								 * leader hears, without the addressee */
-	bool		misses_peer;	/* ACK: the sender is in touch with fewer */
+	bool		misses_peer;	/* ACK: the sender is in touch with fewer
+								 * nodes than others_heard */
 } RaftRestartReport;
 
 #endif							/* RAFT_SERVER_REPORT_H */

@@ -1,28 +1,35 @@
 /*-------------------------------------------------------------------------
  *
  * stall.c
- *		Finds out that a primary is heard, but that its records reach nobody.
+ *		Detects a primary whose heartbeats arrive, but whose WAL does not.
  *
  * In Raft one message carries both heartbeat and records, so a leader that
- * cannot replicate loses its followers (thesis, 6.2).  Here the records have a
- * connection of their own.  If only that one fails, heartbeats keep a primary
- * in place that can commit nothing.
+ * cannot replicate loses its followers (thesis, 6.2).  Here the WAL has a
+ * connection of its own.  If only that one fails, heartbeats keep a primary in
+ * place that can commit nothing.
  *
- * Giving up costs a restart, and helps only if the others can do without the
- * primary.  So it takes a majority of all nodes that could follow, and get
- * nothing, or are witnesses.  Slow standbys do not count, nor do those that rejoin.
+ * Resigning costs a restart, and helps only if the others can do without the
+ * primary.  So it takes a majority of all nodes, made of witnesses and of
+ * standbys that could follow but receive nothing.  Slow standbys do not count,
+ * nor do those that are rejoining.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
-/* A standby that is back has this part of the timeout to connect, at least. */
+/* A standby that has returned gets at least the timeout divided by this to connect. */
 #define RECONNECT_DIVISOR	5
 
-/* A standby that begins a segment of WAL stands still for so many writes, if its disk is as slow as this one. */
+/*
+ * A standby that begins a WAL segment makes no progress for this many writes,
+ * if its disk is as slow as this node's.
+ */
 #define SEGMENT_WRITES		2
 
-/* A few lost datagrams change nothing. */
+/*
+ * Is the peer a standby that acknowledges this primary's heartbeats?  A whole
+ * election timeout is allowed, so that a few lost datagrams change nothing.
+ */
 static bool
 follows(const RaftNode *node, const RaftPeer *peer)
 {
@@ -31,7 +38,10 @@ follows(const RaftNode *node, const RaftPeer *peer)
 		peer->data_state == RAFT_DATA_STANDBY;
 }
 
-/* A restart can set a position back, which is no progress. */
+/*
+ * Does the peer lack WAL, without having advanced since the last round?  A
+ * position that a restart has set back does not count as progress.
+ */
 static bool
 stands_still(const RaftNode *node, int32_t peer_id)
 {
@@ -42,10 +52,14 @@ stands_still(const RaftNode *node, int32_t peer_id)
 }
 
 /*
- * After a network fault the wait starts again, as TCP may take that long to
- * resume.  A standby that has restarted connects at once, so its wait goes on.
- * The time of its absence counts too, but for no more than it had waited before:
- * any standby of a busy primary lacks some records when it stops.
+ * Adjusts the time for which a standby counts as stalled, when it follows
+ * again after an absence.
+ *
+ * After a network fault (same session) that time starts again, since TCP may
+ * take that long to resume.  A standby that has restarted connects at once, so
+ * its time keeps running.  Its absence counts too, but for no longer than it
+ * had been stalled before, because any standby of a busy primary lacks some
+ * records when it stops.
  */
 static void
 note_return(const RaftNode *node, RaftPeer *peer)

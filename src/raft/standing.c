@@ -1,34 +1,37 @@
 /*-------------------------------------------------------------------------
  *
  * standing.c
- *		How far a node belongs to the cluster: birth by all nodes, lost state,
- *		and the two ways back.
+ *		A node's standing in the cluster: the bootstrap, the loss of its state,
+ *		and the two ways of readmission.
  *
- * Raft lets no node vote that has forgotten its vote.  So a cluster is born
- * once, by all of its nodes, who climb NEW, MET, READY, MEMBER in lockstep;
- * and a node without trustworthy state is AMNESIAC: it counts as a dead one
- * for every quorum, until all others have told it their terms, or an operator
- * accepts the risk.  The reasons are in docs/internals/correctness.md, "Lost state" and
- * "Bootstrap".
+ * Raft lets no node vote that has forgotten its vote.  So a cluster is
+ * bootstrapped once, by all of its nodes, which pass through NEW, MET, READY
+ * and MEMBER in lockstep.  A node without trustworthy state is AMNESIAC: it
+ * counts as dead for every quorum, until all others have reported their terms,
+ * or an operator accepts the risk.  The reasons are in
+ * docs/internals/correctness.md, "Lost state" and "Bootstrap".
  *
- * With a stored membership neither is needed: an amnesiac starts over, as another
- * incarnation (membership_exchange.c).
+ * With a stored membership neither is needed: an amnesiac starts afresh, as
+ * another incarnation (membership_exchange.c).
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
-/* How far an operator's word jumps past every generation that was told. */
+/* How far FORGET_STATE jumps past every generation that this node has used. */
 #define FORGET_GENERATION_JUMP	(UINT64_C(1) << 20)
 
-/* Between MEMBER and the first standing: on the way up. */
+/* Is the node still bootstrapping, that is, NEW, MET or READY? */
 static bool
 is_being_born(const RaftNode *node)
 {
 	return node->wanted.standing < RAFT_MEMBER;
 }
 
-/* Asks the others for their terms: on the way up, or back. */
+/*
+ * Does the node ask its peers for their terms?  It does while it is
+ * bootstrapping or amnesiac, unless the membership is stored.
+ */
 static bool
 is_asking(const RaftNode *node)
 {
@@ -44,7 +47,10 @@ standing_takes_part(const RaftNode *node)
 		!node->storage_failed && !primary_must_stop(node);
 }
 
-/* Neither term nor vote nor promises are known any more. */
+/*
+ * Makes the wanted record that of an amnesiac node, which must assume that it
+ * has voted in its term and has made the longest possible promise.
+ */
 void
 standing_mark_lost(RaftNode *node)
 {
@@ -53,6 +59,10 @@ standing_mark_lost(RaftNode *node)
 	node->wanted.max_promise_ns = RAFT_MAX_PROMISE_NS;
 }
 
+/*
+ * Makes the node amnesiac, durably.  It stops leading or campaigning, and
+ * starts to ask its peers for their terms.
+ */
 void
 standing_become_amnesiac(RaftNode *node, RaftAmnesia amnesia)
 {
@@ -65,7 +75,10 @@ standing_become_amnesiac(RaftNode *node, RaftAmnesia amnesia)
 	node->amnesia = amnesia;
 	node->forget_at_ns = 0;
 
-	/* What was told on the way up was told to somebody else. */
+	/*
+	 * Discard earlier term reports, which may predate a vote that we have
+	 * forgotten.
+	 */
 	for (i = 0; i < node->config.node_count; i++)
 		node->peers[i].reported = false;
 	node->query_ns = node->now_ns;
@@ -73,8 +86,9 @@ standing_become_amnesiac(RaftNode *node, RaftAmnesia amnesia)
 }
 
 /*
- * Tell the addressee what its records were when we saw them.  In every
- * message, as the one that would matter may be lost.
+ * Fills in the generations that we have seen of the addressee's record, by
+ * which it can detect that its state was rolled back.  Every message carries
+ * them, since any single one may be lost.
  */
 void
 standing_tell_generation(const RaftNode *node, RaftMessage *message)
@@ -88,7 +102,10 @@ standing_tell_generation(const RaftNode *node, RaftMessage *message)
 		message->former_generation_seen = peer->generation;
 }
 
-/* Has the sender seen a later record of this node's than it has? */
+/*
+ * Has the sender seen a later generation of this node's record than this node
+ * has?  Then the record was rolled back.
+ */
 bool
 standing_is_rolled_back(const RaftNode *node, const RaftMessage *message)
 {
@@ -98,15 +115,16 @@ standing_is_rolled_back(const RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Ways to learn from a peer that our state is not what it was: it has seen a
- * greater generation of us (a snapshot was restored), or it stands two or more
- * above us, which nobody can reach while we keep our state.
+ * Makes this node amnesiac if a message shows that it has lost state.  That is
+ * so if the peer has seen a greater generation of our record, as after a
+ * restored snapshot, or is two or more bootstrap steps ahead, which cannot
+ * happen while we keep our state.
  *
- * The generation is compared with the present one, not with the one in which
- * the peer was asked, so that two of our own datagrams in the wrong order do
- * no harm.  But our own writes since the start may have caught up with what was
- * seen of the lost state.  So what a peer saw of our former sessions is
- * compared with what we found at the start.
+ * The generation is compared with our present one, not with the one that we
+ * had when we asked the peer, so that reordered datagrams do no harm.  But our
+ * writes since the start may have caught up with the lost state's generation.
+ * So what the peer saw of our previous sessions is compared with the
+ * generation that we loaded at the start.
  */
 void
 standing_note_peer(RaftNode *node, const RaftMessage *message)
@@ -121,9 +139,9 @@ standing_note_peer(RaftNode *node, const RaftMessage *message)
 		node->generation_reported = message->former_generation_seen;
 
 	/*
-	 * What it told before it knew of its loss is worth nothing, nor is what
-	 * comes late of that: whatever it tells as a member again is of a later
-	 * record.
+	 * The peer is amnesiac, so its earlier term report is worthless.
+	 * Remember its generation, to reject such a report if it arrives late; a
+	 * report made after its readmission has a greater generation.
 	 */
 	if (message->standing == RAFT_AMNESIAC)
 	{
@@ -142,10 +160,11 @@ standing_note_peer(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Does this node still wait for that peer?  On the way up, for a standing
- * that is not below our own; on the way back, for the term of one that has
- * kept its state, as only such a one surely knows in which term it asked us
- * for a vote.  And for what it knows of its data, where there is a database.
+ * Does this node still need a term report from that peer?  During the
+ * bootstrap, the peer must report a standing not below ours.  For a
+ * readmission, the peer must have kept its state, since only then does it
+ * certainly know the term in which it asked for our vote.  With failover, the
+ * report must also have a known WAL position.
  */
 bool
 standing_awaits(const RaftNode *node, int32_t peer_id)
@@ -174,7 +193,10 @@ awaits_anybody(const RaftNode *node)
 	return false;
 }
 
-/* How far any other node's data has come, or is known to have come. */
+/*
+ * Returns the greatest WAL position in the peers' term reports.  For a peer
+ * with marked data, that is its bound.
+ */
 static RaftPosition
 greatest_position(const RaftNode *node)
 {
@@ -193,9 +215,11 @@ greatest_position(const RaftNode *node)
 }
 
 /*
- * A cluster is born of one server and of older copies of it.  Whoever has less
- * than another one is not to lead before it has caught up, and nobody else who has
- * less gets its vote.  A member tells of the most that it has heard of.
+ * At the end of the bootstrap, marks this node's data if a peer has more WAL.
+ * A new cluster consists of one server and older copies of it.  The mark keeps
+ * a node with less WAL from leading before it has caught up, and from voting
+ * for another such node.  A member reports the greatest position that it has
+ * heard of, as its bound.
  */
 static void
 compare_copies(RaftNode *node)
@@ -203,14 +227,20 @@ compare_copies(RaftNode *node)
 	RaftDataMark mark = {true, greatest_position(node)};
 	RaftData	data = node->data;
 
-	/* There is no leader yet whose timeline could be joined. */
+	/*
+	 * Accept provisional data here, as there is no leader yet whose timeline
+	 * the standby could have recorded.
+	 */
 	data.is_provisional = false;
 	if (node->config.failover && node->config.node_count > 1 &&
 		!raft_is_whole_again(&data, &mark))
 		node->wanted.data_mark = mark;
 }
 
-/* Take part from that term on, but not in it, if it has existed before. */
+/*
+ * Makes the node a member in the given term.  It must not vote in that term,
+ * unless that is 0, because it may already have done so.
+ */
 void
 standing_become_member(RaftNode *node, uint64_t term)
 {
@@ -222,7 +252,10 @@ standing_become_member(RaftNode *node, uint64_t term)
 	persistence_want(node);
 }
 
-/* One step up, if every other node has reported at least our standing. */
+/*
+ * Takes the next step of the bootstrap, if every peer has reported at least
+ * our standing.  From READY, a report from one MEMBER is enough.
+ */
 static void
 climb(RaftNode *node)
 {
@@ -230,7 +263,10 @@ climb(RaftNode *node)
 	uint64_t	term = node->wanted.term;
 	int32_t		i;
 
-	/* What this node has itself it could not compare, nor tell the others. */
+	/*
+	 * Wait until our own WAL position is known, since we have to compare and
+	 * report it.
+	 */
 	if (node->config.failover && !raft_is_known(&node->data.position))
 		return;
 	for (i = 0; i < node->config.node_count; i++)
@@ -251,7 +287,7 @@ climb(RaftNode *node)
 
 	node->query_ns = node->now_ns;
 
-	/* Alone there is nobody to be waited for. */
+	/* A node that is alone skips the intermediate steps. */
 	if (node->config.node_count == 1 || node->wanted.standing == RAFT_READY)
 	{
 		compare_copies(node);
@@ -265,11 +301,12 @@ climb(RaftNode *node)
 }
 
 /*
- * The way back without an operator.  Our forgotten vote of some term went to a
- * candidate who had made that term durable before it asked; perhaps nobody
- * else knows that term.  So all others have to answer, and no amnesiac's
- * answer counts.  And the longest promise that we may have forgotten has to
- * pass first.
+ * Readmits an amnesiac node without an operator, if that is safe by now.
+ *
+ * A vote that we have forgotten went to a candidate that had made the term
+ * durable before it asked, and perhaps no other node knows that term.  So all
+ * peers have to report their terms, and no amnesiac's report counts.  Also,
+ * the longest promise that we may have forgotten must have run out.
  */
 static void
 recover(RaftNode *node)
@@ -291,14 +328,20 @@ recover(RaftNode *node)
 			term = peer->reported_term;
 	}
 
-	/* What has lost the state may have taken data along. */
+	/*
+	 * Mark the data, since whatever destroyed the state file may have
+	 * destroyed WAL too.
+	 */
 	mark.is_set = node->config.failover;
 	mark.bound = greatest_position(node);
 	node->wanted.data_mark = mark;
 	standing_become_member(node, term);
 }
 
-/* Up, or back, as far as the reports allow. */
+/*
+ * Advances the bootstrap, or the readmission of an amnesiac node, as far as
+ * the peers' reports allow.
+ */
 void
 standing_advance(RaftNode *node)
 {
@@ -312,7 +355,10 @@ standing_advance(RaftNode *node)
 		recover(node);
 }
 
-/* Not before then can an amnesiac recover by asking; 0: never. */
+/*
+ * Returns the earliest time at which an amnesiac node can be readmitted by
+ * asking its peers, or 0 if it cannot.
+ */
 uint64_t
 standing_recover_at_ns(const RaftNode *node)
 {
@@ -336,21 +382,29 @@ standing_term_past_all(const RaftNode *node)
 }
 
 /*
- * The operator's word, after the longest promise that the forgotten state may
- * have held has passed in silence.
+ * Readmits an amnesiac node at an operator's request, in a term well above all
+ * known ones.  This is called only after the longest promise that the node may
+ * have forgotten has run out.
  */
 static void
 forget_state(RaftNode *node)
 {
 	static const RaftDataMark whole = {false, {0, 0}};
 
-	/* A peer that is not here to tell may have seen later records. */
+	/*
+	 * Skip many generations, as an absent peer may have seen later records of
+	 * ours.
+	 */
 	node->generation_used += FORGET_GENERATION_JUMP;
 	node->wanted.data_mark = whole;
 	standing_become_member(node, standing_term_past_all(node));
 }
 
-/* On the way up all are asked, as standings grow; on the way back, the rest. */
+/*
+ * Sends TERM_QUERY messages.  During the bootstrap all peers are asked, since
+ * their standings advance; an amnesiac node asks only those whose report it
+ * still needs.
+ */
 static void
 send_queries(RaftNode *node)
 {
@@ -369,10 +423,14 @@ send_queries(RaftNode *node)
 	}
 }
 
+/* Advances the standing, carries out a FORGET_STATE that is due, and repeats the term queries. */
 void
 standing_tick(RaftNode *node)
 {
-	/* If all others have answered, there is no need to forget. */
+	/*
+	 * Try the safe readmission first, which makes a requested FORGET_STATE
+	 * unnecessary.
+	 */
 	standing_advance(node);
 	if (!node->persist_pending && node->forget_at_ns != 0 &&
 		node->now_ns >= node->forget_at_ns && !node->storage_failed)
@@ -402,7 +460,10 @@ standing_deadline(const RaftNode *node)
 	return deadline;
 }
 
-/* Everybody answers, whatever its standing; the answer tells it. */
+/*
+ * Answers a TERM_QUERY with this node's term, standing and WAL position.  A
+ * node of any standing answers.
+ */
 void
 standing_receive_term_query(RaftNode *node, const RaftMessage *message)
 {
@@ -415,20 +476,30 @@ standing_receive_term_query(RaftNode *node, const RaftMessage *message)
 	outbox_send(node, &report);
 }
 
+/* Records a peer's term report if it can be trusted, and advances this node's standing. */
 void
 standing_receive_term_report(RaftNode *node, const RaftMessage *message)
 {
 	RaftPeer   *peer = &node->peers[message->from];
 
-	/* Asked for in this session, or it may be older than what we forgot. */
+	/*
+	 * The report must answer a query of our present session, or it may
+	 * predate what we have forgotten.
+	 */
 	if (message->nonce != node->config.session)
 		return;
 
-	/* A node with a stored membership sends that instead. */
+	/*
+	 * Ignore a peer with a stored membership; it will send us that membership
+	 * instead.
+	 */
 	if (message->stamp.version != 0)
 		return;
 
-	/* And not made before it found out that its own state is lost. */
+	/*
+	 * Ignore a late report that the peer made before it found that its own
+	 * state was lost.
+	 */
 	if (message->standing != RAFT_AMNESIAC &&
 		message->generation <= peer->lost_generation)
 		return;

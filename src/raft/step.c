@@ -1,19 +1,20 @@
 /*-------------------------------------------------------------------------
  *
  * step.c
- *		The one way into a node.
+ *		Dispatches each input of a node to its rule.
  *
- * Order within each step: time moves (never back), what has expired is dropped,
- * and only then is the input looked at.  A lease that has run out must be gone
- * before an acknowledgement that waited in a queue can extend it.
+ * In each step, the time first advances (it never goes back), then whatever
+ * has expired is dropped, and only then is the input handled.  A lease that
+ * has run out must be gone before an acknowledgement that waited in a queue
+ * can extend it.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
 /*
- * What became of a write.  What has expired is dropped behind it, as this is
- * no message that waited: see persistence_done().
+ * Handles the result of a write.  Unlike other inputs, this one is handled
+ * before expired things are dropped; persistence_done() says why.
  */
 static RaftResult
 end_write(RaftNode *node, const RaftInput *input)
@@ -30,8 +31,8 @@ end_write(RaftNode *node, const RaftInput *input)
 }
 
 /*
- * What is due.  Once state waits to be made durable, the rest waits too; it is
- * still due at the next tick.
+ * Runs the timers that are due.  Once one of them needs a write or the WAL
+ * position, the rest are skipped, and are still due at the next tick.
  */
 static void
 tick(RaftNode *node)
@@ -44,7 +45,10 @@ tick(RaftNode *node)
 	if (!raft_waits(node))
 		probe_tick(node);
 
-	/* A change has no deadline of its own; it moves with the rounds. */
+	/*
+	 * A change of the membership has no timer of its own, and advances with
+	 * each round of heartbeats.
+	 */
 	if (node->now_ns >= node->heartbeat_ns)
 		change_advance(node);
 	if (!raft_waits(node))
@@ -55,7 +59,10 @@ tick(RaftNode *node)
 		election_tick(node);
 }
 
-/* What waited for the data goes on. */
+/*
+ * Takes the WAL position from the caller, and resumes the message or the tick
+ * that was waiting for it.
+ */
 static RaftResult
 take_data(RaftNode *node, const RaftData *data)
 {

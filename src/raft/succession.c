@@ -1,34 +1,43 @@
 /*-------------------------------------------------------------------------
  *
  * succession.c
- *		Who goes first when the leader is gone: ranks.
+ *		Ranks the followers, to decide which campaigns first when the leader is
+ *		gone.
  *
- * Textbook Raft lets followers time out at random, and pays for it with split
- * votes and with a long wait for the first of them.  Here the leader ranks its
- * followers and tells each its rank with every heartbeat; a follower of rank r
- * waits r steps longer than the first, so that one asks alone, and the next
- * one only if it fails.  (The idea is that of ESCAPE, ICDCS 2022: successors
- * prepared by the leader, with a clock that lets stale ranks lose.)
+ * Textbook Raft lets followers time out at random, and pays for that with
+ * split votes and with a long wait for the first of them.  Here the leader
+ * ranks its followers, and sends each its rank with every heartbeat.  A
+ * follower of rank r waits r steps longer than the first, so that one node
+ * campaigns alone, and the next only if that one fails.  (The idea is that of
+ * ESCAPE, ICDCS 2022: successors prepared by the leader, with a clock that
+ * lets stale ranks lose.)
  *
- * A rank only says when to ask.  It is never a reason to grant or to refuse
- * a vote, so a wrong or stale one costs time and nothing else.
+ * A rank only says when to campaign.  It is never a reason to grant or to
+ * refuse a vote, so a wrong or stale rank costs time and nothing else.
  *
  *-------------------------------------------------------------------------
  */
 #include "raft_node.h"
 
-/* Ranked followers wait at most this part of the least timeout longer, ... */
+/*
+ * The timers of ranked followers are spread over at most this percentage of
+ * election_timeout_min.
+ */
 #define RANKED_PERCENT_OF_MIN	30
 
-/* ... or this part of the span between the two timeouts, if that is less. */
+/* That spread is also limited to this percentage of the span between the two election timeouts. */
 #define RANKED_PERCENT_OF_SPAN	60
 
-/* Replay backlogs count in whole steps: milliseconds of replay change no rank. */
+/*
+ * Replay backlogs are compared in steps of this size, so that milliseconds of
+ * replay change no rank.
+ */
 #define BACKLOG_STEP_BYTES		(UINT32_C(1) << 20)
 
-/* To save less replay than this is not worth another election. */
+/* Saving less replay than this is not worth another election. */
 #define WORTHWHILE_BYTES		(4 * BACKLOG_STEP_BYTES)
 
+/* Has the peer acknowledged one of this leader's last few heartbeats? */
 bool
 succession_is_fresh(const RaftNode *node, const RaftPeer *peer)
 {
@@ -50,7 +59,10 @@ succession_is_eligible(const RaftNode *node, int32_t peer_id)
 		exchange_role(node, peer_id) == RAFT_NODE_VOTER && exchange_has_own_stamp(node, &peer->stamp);
 }
 
-/* Then nobody has a reason to refuse it, and nobody has to be rewound. */
+/*
+ * Does the peer have all of this leader's WAL?  Then no voter will refuse it
+ * for its position, and no node has to be rewound if it takes over.
+ */
 bool
 succession_has_all(const RaftNode *node, int32_t peer_id)
 {
@@ -59,6 +71,7 @@ succession_has_all(const RaftNode *node, int32_t peer_id)
 							   &node->data.position) >= 0;
 }
 
+/* Is the peer at most RAFT_IN_STEP_BYTES behind this leader? */
 bool
 succession_is_in_step(const RaftNode *node, int32_t peer_id)
 {
@@ -68,7 +81,10 @@ succession_is_in_step(const RaftNode *node, int32_t peer_id)
 	return raft_compare_positions(&reached, &node->data.position) >= 0;
 }
 
-/* A node that has not told a misfit, as an older version does not, is not taken to have one. */
+/*
+ * Is the misfit "one" worse than "other"?  A node that reports no misfit, such
+ * as an older version, is taken to fit.
+ */
 static bool
 fits_worse(uint16_t one, uint16_t other)
 {
@@ -76,13 +92,21 @@ fits_worse(uint16_t one, uint16_t other)
 }
 
 /*
- * Does one of two eligible peers come before the other?  One that could not hold a
- * lease, or could not write, not long ago comes last; before it one that does not
- * stream from this primary; before that one that fits worse; before that one that
- * lags with the data, and would be refused; and before that one that has yet to
- * assess its host.  Among the others, which are now a few records ahead and now
- * behind, priority decides, then the least WAL left to replay, which a promotion
- * waits for, then that it is known to fit, then the position, then the id.
+ * Does one eligible peer rank before the other?  The first of these criteria
+ * that differs decides, in favor of the peer that:
+ *
+ * 1. has not recently lost a lease or failed to write (ranks_last);
+ * 2. streams from this primary;
+ * 3. fits better;
+ * 4. is in step with the WAL, since one that lags would be refused;
+ * 5. has assessed its host;
+ * 6. has the higher priority;
+ * 7. has less WAL left to replay, which a promotion waits for;
+ * 8. is known to fit;
+ * 9. has more WAL, or else the lower ID.
+ *
+ * The exact position comes last, because standbys that are in step overtake
+ * each other all the time.
  */
 static bool
 comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
@@ -112,7 +136,10 @@ comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
 	return order != 0 ? order > 0 : one_id < other_id;
 }
 
-/* Who is to follow the leader, or RAFT_NO_NODE.  During a pause an operator says that. */
+/*
+ * Returns the first eligible peer in rank, or RAFT_NO_NODE.  During a pause
+ * there is none, since an operator has to name the successor.
+ */
 int32_t
 succession_first(const RaftNode *node)
 {
@@ -131,8 +158,10 @@ succession_first(const RaftNode *node)
 }
 
 /*
- * The standby with the newest data can win, if need be as a caretaker.  A node
- * with marked data votes for it unless its bound is higher, and a witness does.
+ * Could the other nodes elect a leader that has reached "needed", without this
+ * leader's vote?  The standby with the newest data can win, even with priority
+ * 0.  A witness votes for it, and so does a node with marked data unless its
+ * bound is higher.
  */
 bool
 raft_is_replaceable(const RaftNode *node, const RaftPosition *needed)
@@ -164,7 +193,10 @@ raft_is_replaceable(const RaftNode *node, const RaftPosition *needed)
 		raft_compare_positions(&newest, needed) >= 0;
 }
 
-/* Has that voter less than so many bytes of this leader's WAL left to replay? */
+/*
+ * Is that peer an answering voter with fewer than "limit" bytes of this
+ * leader's WAL left to replay?
+ */
 static bool
 has_less_to_replay(const RaftNode *node, int32_t peer_id, uint64_t limit)
 {
@@ -178,12 +210,17 @@ has_less_to_replay(const RaftNode *node, int32_t peer_id, uint64_t limit)
 }
 
 /*
- * Votes go by received WAL, so a few bytes can elect a node that is far behind in replay.  Its
- * followers stream these bytes from it while it replays, and then one of them can be elected.
- * That saves time only if they can commit without this node, because a standby confirms
- * nothing of a new timeline before it has replayed the former one.
+ * Returns the node to which this elected standby should hand over so that
+ * writes resume sooner, or RAFT_NO_NODE.
  *
- * A node tries this once.  Its successor may be unable to win, and then it is elected again.
+ * Votes go by received WAL, so a few bytes can elect a node that is far behind
+ * in replay.  Its followers stream these bytes from it while it replays, and
+ * then one of them can be elected.  That saves time only if they can commit
+ * without this node, because a standby confirms nothing of a new timeline
+ * before it has replayed the previous one.
+ *
+ * A node tries this only once, since its successor may be unable to win, and
+ * then this node is elected again.
  */
 int32_t
 raft_quicker_successor(const RaftNode *node, RaftMisfit own_misfit, uint64_t own_backlog, bool is_stuck)
@@ -205,9 +242,11 @@ raft_quicker_successor(const RaftNode *node, RaftMisfit own_misfit, uint64_t own
 }
 
 /*
- * Might that peer fit better, and does it only have to acknowledge a heartbeat of this term, or to
- * store this leader's stamp?  It may have died with the primary, so only a misfit that breaks queries
- * is worth more than one round of heartbeats.
+ * Is that peer worth waiting for, because it might fit better and only has to
+ * acknowledge a heartbeat of this term, or to store this leader's stamp?  A
+ * peer that has not answered may have died with the primary.  So it is awaited
+ * for more than one round of heartbeats only if this node's misfit breaks
+ * queries.
  */
 static bool
 may_become_eligible(const RaftNode *node, int32_t peer_id, RaftMisfit own_misfit)
@@ -226,11 +265,13 @@ may_become_eligible(const RaftNode *node, int32_t peer_id, RaftMisfit own_misfit
 }
 
 /*
- * A few bytes of WAL can also elect a node that fits worse than another.  It has to give way
- * before its promotion, as its first writes might damage an index.  Meanwhile the other node
- * streams these bytes from it.
+ * Returns a node that fits better, and for which this elected standby should
+ * delay its promotion, or RAFT_NO_NODE.
  *
- * As above, a node tries this once, and never if its predecessor has named it.
+ * A few bytes of WAL can elect a node that fits worse than another.  It has to
+ * hand over before its promotion, since its first writes might damage an
+ * index.  Meanwhile the other node streams these bytes from it.  A node tries
+ * this only once, and never if its predecessor has named it as the successor.
  */
 int32_t
 raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_ready)
@@ -261,7 +302,7 @@ raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_read
 	return RAFT_NO_NODE;
 }
 
-/* Leaders, at the start of a term: nobody has acknowledged anything yet. */
+/* Clears all ranks at the start of a leadership, when no peer has acknowledged anything yet. */
 void
 succession_begin(RaftNode *node)
 {
@@ -272,7 +313,10 @@ succession_begin(RaftNode *node)
 	node->rank_epoch = 0;
 }
 
-/* Leaders, before each round: rank the peers; a change begins an epoch. */
+/*
+ * Ranks the eligible peers, and begins a new rank epoch if any rank has
+ * changed.  A leader calls this before each round.
+ */
 void
 succession_rank_peers(RaftNode *node)
 {
@@ -308,7 +352,7 @@ succession_rank_peers(RaftNode *node)
 		node->rank_epoch++;
 }
 
-/* Followers: the rank that the present leader gave; none of an older epoch. */
+/* Takes this follower's rank from a heartbeat, unless the heartbeat is of an older rank epoch. */
 void
 succession_note_rank(RaftNode *node, const RaftMessage *heartbeat)
 {
@@ -325,7 +369,7 @@ succession_note_rank(RaftNode *node, const RaftMessage *heartbeat)
 		node->rank_delay_ns = cap;
 }
 
-/* Over how long the timers of ranked followers are spread. */
+/* Returns the span of time over which the timers of ranked followers are spread. */
 static uint64_t
 ranked_span_ns(const RaftNode *node)
 {
@@ -339,9 +383,9 @@ ranked_span_ns(const RaftNode *node)
 }
 
 /*
- * How long a follower waits for its leader.  The first ranks have moments of
- * their own; those behind share what is left at random; without a rank it is
- * the whole span.
+ * Returns a follower's election timeout.  The first ranks each have a fixed
+ * timeout of their own.  Later ranks draw one from the rest of the allowed
+ * span, and a node without a rank from the whole span.
  */
 uint64_t
 succession_timeout_ns(RaftNode *node)
@@ -359,10 +403,11 @@ succession_timeout_ns(RaftNode *node)
 }
 
 /*
- * How long a follower waits when its leader has resigned.  The successor asks
- * at once, and the others, each in a step of its own, if it fails: who is first
- * in rank need not be the successor that an operator has named.  On slow disks
- * they give the successor time to write its vote.
+ * Returns how long a follower waits before it campaigns when its leader has
+ * resigned.  The successor campaigns at once, and the others follow one step
+ * apart in case it fails.  Even the first in rank waits a step, since an
+ * operator may have named another successor.  On slow disks, all give the
+ * successor time to write its vote.
  */
 uint64_t
 succession_wait_after_resignation_ns(RaftNode *node)

@@ -1,8 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * timings.c
- *		How long things take: which settings are allowed, and the intervals that
- *		follow from them and from what was measured of the peers.
+ *		Validates the timing settings, and derives intervals from them and from
+ *		the measured round trips and writes.
  *
  *-------------------------------------------------------------------------
  */
@@ -10,7 +10,7 @@
 
 #define PPM UINT64_C(1000000)
 
-/* Clock granularity that a leader allows for, beside the drift. */
+/* The clock granularity that a leader allows for, in addition to the drift. */
 #define CLOCK_GRANULARITY_NS	UINT64_C(1000)
 
 #define TIMEOUT_LIMIT_NS		(UINT64_C(3600000) * RAFT_NS_PER_MS)
@@ -45,8 +45,9 @@ raft_check_timings(const RaftTimings *timings)
 }
 
 /*
- * Shorter than the election timeout, so that voters which heard one heartbeat
- * more than the candidate need not be waited for.
+ * Returns the length of a promise.  It is shorter than the election timeout,
+ * so that a candidate need not wait for voters that heard one more heartbeat
+ * than it did.
  */
 uint64_t
 raft_promise_ns(const RaftTimings *timings)
@@ -56,8 +57,9 @@ raft_promise_ns(const RaftTimings *timings)
 }
 
 /*
- * The voter's clock may run fast and the leader's slow, each by the bound:
- * (1 - drift) / (1 + drift) of the promise is safe to use.
+ * Returns the part of a promise on which a leader may rely.  The voter's clock
+ * may run fast and the leader's slow, each by the maximum drift, so (1 -
+ * drift) / (1 + drift) of the promise is safe to use.
  */
 uint64_t
 raft_usable_promise_ns(uint64_t promise_ns, uint32_t max_clock_drift_ppm)
@@ -75,14 +77,14 @@ raft_usable_promise_ns(uint64_t promise_ns, uint32_t max_clock_drift_ppm)
  * ----------
  */
 
-/* What was measured of a peer that has gone says nothing now. */
+/* Was the peer heard recently?  Measurements of a peer that has gone away are not used. */
 static bool
 is_recent(const RaftNode *node, const RaftPeer *peer)
 {
 	return peer->last_heard_ns + 3 * RAFT_PROBE_INTERVAL_NS >= node->now_ns;
 }
 
-/* The greatest smoothed round trip to any peer; 0: none measured. */
+/* Returns the greatest smoothed round trip to a recently heard peer, or 0 if none was measured. */
 static uint64_t
 longest_round_trip_ns(const RaftNode *node)
 {
@@ -106,9 +108,10 @@ timings_delta_cap_ns(const RaftNode *node)
 }
 
 /*
- * In one step a candidate should get through: three round trips, and a write
- * on both sides.  Means would be too short for half of the cases; mean
- * deviations stand in for a high percentile, as in TCP (RFC 6298).
+ * Returns "delta", the delay between the timers of two ranks.  It is the time
+ * that a candidate needs to win: three round trips, and a write on both sides.
+ * The mean round trip would be too short in half of the cases, so mean
+ * deviations are added to approximate a high percentile, as in TCP (RFC 6298).
  */
 uint64_t
 timings_delta_ns(const RaftNode *node)
@@ -150,7 +153,7 @@ timings_resend_interval_ns(const RaftNode *node)
 	return interval < cap ? interval : cap;
 }
 
-/* For how long a node ranks last that could not do what a leader must. */
+/* Returns for how long a node ranks last after it has failed as a leader or could not write. */
 uint64_t
 timings_last_rank_ns(const RaftNode *node)
 {

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * view.c
- *		What is shown of a node and of what it knows of its peers.
+ *		Makes the snapshots of a node's state, and of what it knows about its
+ *		peers.
  *
  *-------------------------------------------------------------------------
  */
