@@ -100,7 +100,8 @@ EXTENSION = pg_leader
 DATA = $(sort $(wildcard sql/pg_leader--*.sql))
 
 CORE_OBJS = $(patsubst %.c,%.o,$(sort $(wildcard src/raft/*.c src/wire/*.c)))
-SERVER_OBJS = $(filter-out $(CORE_OBJS) src/bin/% src/test/%,$(patsubst %.c,%.o,$(sort $(wildcard src/*.c src/*/*.c src/failover/*/*.c))))
+SERVER_OBJS = $(filter-out $(CORE_OBJS) src/bin/% src/test/%, \
+	$(patsubst %.c,%.o,$(sort $(wildcard src/*.c src/*/*.c src/failover/*/*.c))))
 OBJS = $(CORE_OBJS) $(SERVER_OBJS)
 
 SHLIB_EXPORTS = src/exports.txt
@@ -140,8 +141,9 @@ DEV = script/dev
 # redefining it draws a warning.  So: only goals of ours - PGXS is not needed,
 # and perhaps not installed yet; "check" among others - each goal gets a make
 # of its own, in order; anything else - PGXS.
-OUR_GOALS = bench check check-all check-containers check-core check-data check-deb check-long check-memory check-stand check-systemd check-upgrade \
-	check-versions coverage deb demo dist docs explore failover format fuzz help idle lint mutants replay sim soak
+OUR_GOALS = bench check check-all check-containers check-core check-data check-deb check-long check-memory \
+	check-stand check-systemd check-upgrade check-versions coverage deb demo dist docs explore failover format fuzz \
+	help idle lint mutants replay sim soak
 GOALS := $(or $(MAKECMDGOALS),all)
 .DEFAULT_GOAL := all
 .PHONY: $(OUR_GOALS)
@@ -266,14 +268,18 @@ check:
 
 endif
 
+PEER_SYSTEMS = pg_leader pg_leader_fastest floor patroni patroni_default=3 pg_auto_failover pg_auto_failover_default=3
+
 # Variables of the command line reach bench.sh through the environment.
 bench:
-	@$(DEV)/install_packages.sh $(if $(filter idle peers sick size,$(BENCH)),peers,check) $(if $(filter sick,$(BENCH)),stand)
+	@$(DEV)/install_packages.sh $(if $(filter idle peers sick size,$(BENCH)),peers,check) \
+		$(if $(filter sick,$(BENCH)),stand)
 ifeq ($(BENCH),peers)
-	@CASES=empty FAULTS='kill host' SYSTEMS='pg_leader pg_leader_fastest floor patroni patroni_default=3 pg_auto_failover pg_auto_failover_default=3' \
+	@CASES=empty FAULTS='kill host' SYSTEMS='$(PEER_SYSTEMS)' \
 		$(DEV)/test/bench.sh $(or $(ROUNDS),7) size
 else
-	@$(DEV)/test/bench.sh $(or $(ROUNDS),$(if $(filter sick,$(BENCH)),3),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
+	@$(DEV)/test/bench.sh \
+		$(or $(ROUNDS),$(if $(filter sick,$(BENCH)),3),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
 endif
 
 check-all:
@@ -362,7 +368,8 @@ failover:
 	@$(DEV)/install_packages.sh $(if $(BASE),check,$(if $(filter database,$(WHAT)),peers,check))
 ifeq ($(WHAT),database)
 	@CASES=empty FAULTS="$(or $(FAULTS),kill stop switchover backend immediate host)" \
-		SYSTEMS="$(or $(SYSTEMS),pg_leader $(if $(BASE),base floor,floor patroni))" $(DEV)/test/bench.sh $(or $(KILLS),50) size
+		SYSTEMS="$(or $(SYSTEMS),pg_leader $(if $(BASE),base floor,floor patroni))" \
+		$(DEV)/test/bench.sh $(or $(KILLS),50) size
 else
 	@$(DEV)/test/bench.sh $(or $(KILLS),50) election
 endif
@@ -380,7 +387,8 @@ format:
 	@$(DEV)/lint/list_typedefs.sh > typedefs.list.new && mv typedefs.list.new typedefs.list
 	@$(DEV)/lint/format.sh
 	@$(DEV)/lint/lifecycle_page.sh > lifecycle.md.new && mv lifecycle.md.new docs/internals/lifecycle.md
-	@perl $(DEV)/lint/findings_page.pl docs/reference/findings.md > findings.md.new && mv findings.md.new docs/reference/findings.md
+	@perl $(DEV)/lint/findings_page.pl docs/reference/findings.md > findings.md.new && \
+		mv findings.md.new docs/reference/findings.md
 
 docs:
 	@$(DEV)/install_packages.sh docs

@@ -194,7 +194,8 @@ fill_replicated_database()
 		watcher_rights
 	} | "${as_server_user[@]}" postgres --single -D "$new" -c exit_on_error=true -c lc_messages=C postgres 2>&1) || {
 		rm -rf "$new"
-		die "could not create data directory \"$data\": $(grep -E -m 1 '(ERROR|FATAL|PANIC): ' <<<"$output" || tail -n 1 <<<"$output")"
+		die "could not create data directory \"$data\":" \
+			"$(grep -E -m 1 '(ERROR|FATAL|PANIC): ' <<<"$output" || tail -n 1 <<<"$output")"
 	}
 }
 
@@ -278,7 +279,8 @@ explain_missing_copy()
 	[ -z "$answer" ] || die "node $id could not copy the database of another node: $answer"
 	[ ! -e "$state/state" ] ||
 		die "node $id has lost its data, and there is no primary to clone: start the other nodes first"
-	die "node $id has no data yet, and no running node to clone: start node 0 first, which creates the database (on ${node_address[0]}: script/nodelaunch.sh 0)"
+	die "node $id has no data yet, and no running node to clone:" \
+		"start node 0 first, which creates the database (on ${node_address[0]}: script/nodelaunch.sh 0)"
 }
 
 # Made beside its place and moved there, so that there is a whole one or none.
@@ -364,13 +366,15 @@ pid=$(postmaster_pid "$id")
 check_port udp "$address" "${election_port[id]}"
 check_port tcp "$address" "${server_port[id]}"
 if [ -f "$data/PG_VERSION" ] && ! grep -q "^[[:blank:]]*include.*pg_leader\.conf" "$data/postgresql.conf"; then
-	die "data directory \"$data\" was not made by nodelaunch.sh: add the line \"include = 'pg_leader.conf'\" to its postgresql.conf"
+	die "data directory \"$data\" was not made by nodelaunch.sh:" \
+		"add the line \"include = 'pg_leader.conf'\" to its postgresql.conf"
 fi
 if [ -d "$data" ] && [ ! -f "$data/PG_VERSION" ] && [ -n "$(ls -A "$data")" ]; then
 	die "directory \"$data\" is neither a data directory nor empty"
 fi
 if [ "$FAILOVER" = on ] && [ -f "$data/PG_VERSION" ] && [ ! -f "$data/$standby_password_file" ]; then
-	die "data directory \"$data\" was made with FAILOVER=off, so it is not a copy of the cluster's database: move it away, or set FAILOVER to off"
+	die "data directory \"$data\" was made with FAILOVER=off, so it is not a copy of the cluster's database:" \
+		"move it away, or set FAILOVER to off"
 fi
 check_secret
 cd /

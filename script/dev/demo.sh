@@ -108,7 +108,8 @@ is_replicated()
 	local node row rows=()
 	primary=
 	for node; do
-		row=$(sql "$node" -c "SELECT database_role, term, coalesce(streams_from, node_id) FROM pg_leader_status") || return 1
+		row=$(sql "$node" -c \
+			"SELECT database_role, term, coalesce(streams_from, node_id) FROM pg_leader_status") || return 1
 		rows+=("$row")
 		[ "${row%% *}" != primary ] || primary=$node term=$(cut -d ' ' -f 2 <<<"$row")
 	done
@@ -287,7 +288,8 @@ if [ "${KEEP:-0}" != 0 ] && [ -n "${KEEP-}" ]; then
 	for node in "${nodes[@]}"; do
 		echo "   connect to node $node:  psql -h $folder -p ${ports[node]} -d postgres"
 	done
-	echo "   to the primary:     psql 'host=$folder,$folder,$folder port=$(IFS=, && echo "${ports[*]}") dbname=postgres $client_options'"
+	echo "   to the primary:     psql 'host=$folder,$folder,$folder" \
+		"port=$(IFS=, && echo "${ports[*]}") dbname=postgres $client_options'"
 	echo "   log of a node:      $folder/node0.pg_leader/server.log"
 	echo "   stop and remove:    $folder/stop.sh"
 else
@@ -304,4 +306,5 @@ else
 fi
 
 echo
-echo "demo ok: primary $old_primary (term $old_term) crashed, primary $new_primary (term $new_term) writable after $gap_ms ms, $count rows acknowledged, 0 lost"
+echo "demo ok: primary $old_primary (term $old_term) crashed," \
+	"primary $new_primary (term $new_term) writable after $gap_ms ms, $count rows acknowledged, 0 lost"

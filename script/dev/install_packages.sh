@@ -310,7 +310,8 @@ install_missing()
 	echo "Installed."
 }
 
-[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, coverage, stand, power, systemd, peers, lint, clients, deb, check-deb, containers, dist, versions, upgrade"
+[ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, coverage, stand, power," \
+	"systemd, peers, lint, clients, deb, check-deb, containers, dist, versions, upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 

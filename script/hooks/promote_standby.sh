@@ -55,7 +55,8 @@ fi
 
 schema=$(ask "SELECT extnamespace::regnamespace FROM pg_extension WHERE extname = 'pg_leader'") ||
 	refuse "this server does not answer"
-promoted=$(ask "SELECT CASE WHEN ${schema:-pg_catalog}.pg_leader_fencing_token() = $term THEN pg_promote(true, 60) END") ||
+token="${schema:-pg_catalog}.pg_leader_fencing_token()"
+promoted=$(ask "SELECT CASE WHEN $token = $term THEN pg_promote(true, 60) END") ||
 	refuse "the server has refused"
 case $promoted in
 	t) echo "promoted, as leader in term $term" ;;

@@ -45,7 +45,8 @@ case $format in
 			exit 1
 		fi
 
-		entry='^([[:blank:]]*[^;#=[:space:]]+[[:blank:]]*=[[:blank:]]*)host=[^[:space:]]+[[:blank:]]+port=[0-9]+([[:space:]]|$)'
+		entry='^([[:blank:]]*[^;#=[:space:]]+[[:blank:]]*=[[:blank:]]*)'
+		entry+='host=[^[:space:]]+[[:blank:]]+port=[0-9]+([[:space:]]|$)'
 		if grep -Eqs "$entry" -- "$file"; then
 			target=$(sed -E -e '/^; leader of term /d' -e "s/$entry/\\1host=$host port=$port\\2/" -- "$file")
 		else

@@ -66,11 +66,11 @@ setting_names='N_NODES IPv4_CLUSTER NETWORK PGLD_PORT_START PGLD_DB_PATHNAME_PRE
 	PGLD_ELECTION_TIMEOUT_MIN PGLD_ELECTION_TIMEOUT_MAX PGLD_ON_LEADER_CHANGE
 	PGLD_BRIDGE PGLD_INTERFACE_PREFIX'
 
-# refuse SETTING REASON
+# refuse SETTING REASON...: the parts of the reason are joined by blanks.
 refuse()
 {
 	local line=${config_line[$1]-}
-	die "configuration file \"$config_file\"${line:+, line $line}: $2"
+	die "configuration file \"$config_file\"${line:+, line $line}: ${*:2}"
 }
 
 read_config()
@@ -119,7 +119,8 @@ read_text()
 parse_config()
 {
 	local text line number=0 name value raw
-	local assignment="^[[:blank:]]*([A-Za-z_][A-Za-z0-9_]*)=(\"([^\"]*)\"|'([^']*)'|[^[:blank:]#\"']*)[[:blank:]]*(#.*)?$"
+	local assignment="^[[:blank:]]*([A-Za-z_][A-Za-z0-9_]*)="
+	assignment+="(\"([^\"]*)\"|'([^']*)'|[^[:blank:]#\"']*)[[:blank:]]*(#.*)?$"
 
 	read_text || die "configuration file \"$config_file\": not a text file"
 	config_line=()
@@ -223,12 +224,14 @@ check_cluster()
 		address=${entry%:*}
 		port=${entry##*:}
 		if [[ $entry != *:* ]] || ! is_ipv4 "$address" 4; then
-			refuse IPv4_CLUSTER "IPv4_CLUSTER has \"$entry\" for node $id, but has to have an IPv4 address and a port, such as $NETWORK.$((10 + id)):7400"
+			refuse IPv4_CLUSTER "IPv4_CLUSTER has \"$entry\" for node $id," \
+				"but has to have an IPv4 address and a port, such as $NETWORK.$((10 + id)):7400"
 		fi
 		is_unicast "$address" ||
 			refuse IPv4_CLUSTER "IPv4_CLUSTER has \"$address\" for node $id, but that is not the address of one host"
 		if [[ ! $port =~ ^[1-9][0-9]{0,4}$ ]] || ((port < lowest_user_port || port > highest_user_port)); then
-			refuse IPv4_CLUSTER "IPv4_CLUSTER has \"$port\" for node $id as its port, but ports go from $lowest_user_port to $highest_user_port"
+			refuse IPv4_CLUSTER "IPv4_CLUSTER has \"$port\" for node $id as its port," \
+				"but ports go from $lowest_user_port to $highest_user_port"
 		fi
 		case $seen in
 			*" $address:$port "*) refuse IPv4_CLUSTER "IPv4_CLUSTER has $address:$port twice" ;;
@@ -251,9 +254,11 @@ check_cluster()
 check_names()
 {
 	[[ $PGLD_BRIDGE =~ ^[A-Za-z][A-Za-z0-9_]{0,14}$ ]] ||
-		refuse PGLD_BRIDGE "PGLD_BRIDGE is \"$PGLD_BRIDGE\", but has to be a letter and up to 14 letters, digits or \"_\""
+		refuse PGLD_BRIDGE "PGLD_BRIDGE is \"$PGLD_BRIDGE\"," \
+			"but has to be a letter and up to 14 letters, digits or \"_\""
 	[[ $PGLD_INTERFACE_PREFIX =~ ^[A-Za-z]([A-Za-z0-9_]{0,10}[A-Za-z_])?$ ]] ||
-		refuse PGLD_INTERFACE_PREFIX "PGLD_INTERFACE_PREFIX is \"$PGLD_INTERFACE_PREFIX\", but has to be a letter and up to 11 letters, digits or \"_\", without a digit at its end"
+		refuse PGLD_INTERFACE_PREFIX "PGLD_INTERFACE_PREFIX is \"$PGLD_INTERFACE_PREFIX\"," \
+			"but has to be a letter and up to 11 letters, digits or \"_\", without a digit at its end"
 	[[ $PGLD_BRIDGE =~ ^"$PGLD_INTERFACE_PREFIX"[0-9]+$ ]] &&
 		refuse PGLD_BRIDGE "PGLD_BRIDGE is \"$PGLD_BRIDGE\", but that is a name for the interface of a node"
 	return 0
@@ -269,13 +274,17 @@ check_config()
 
 	check_path PGLD_DB_PATHNAME_PREFIX
 	case $PGLD_DB_PATHNAME_PREFIX in
-		*,*) refuse PGLD_DB_PATHNAME_PREFIX "PGLD_DB_PATHNAME_PREFIX is \"$PGLD_DB_PATHNAME_PREFIX\", but may not hold commas, which separate hosts" ;;
+		*,*)
+			refuse PGLD_DB_PATHNAME_PREFIX "PGLD_DB_PATHNAME_PREFIX is \"$PGLD_DB_PATHNAME_PREFIX\"," \
+				"but may not hold commas, which separate hosts"
+			;;
 	esac
 	: "${PGLD_SECRET_FILE:=$PGLD_DB_PATHNAME_PREFIX.secret}"
 	check_path PGLD_SECRET_FILE
 	socket=$(socket_directory $((N_NODES - 1)))/.s.PGSQL.${server_port[N_NODES - 1]}
 	[ ${#socket} -le 107 ] ||
-		refuse PGLD_DB_PATHNAME_PREFIX "PGLD_DB_PATHNAME_PREFIX is too long: the path of a Unix socket, \"$socket\", may have 107 characters"
+		refuse PGLD_DB_PATHNAME_PREFIX "PGLD_DB_PATHNAME_PREFIX is too long:" \
+			"the path of a Unix socket, \"$socket\", may have 107 characters"
 
 	case $FAILOVER in
 		off | on) ;;

@@ -23,10 +23,12 @@ find_programs()
 	local bindir program
 	command -v postgres >/dev/null && command -v initdb >/dev/null && command -v pg_ctl >/dev/null && return 0
 	bindir=$("${PG_CONFIG:-pg_config}" --bindir 2>/dev/null) ||
-		die "neither PATH nor \"${PG_CONFIG:-pg_config}\" leads to PostgreSQL's programs: install the server, or put them into PATH"
+		die "neither PATH nor \"${PG_CONFIG:-pg_config}\" leads to PostgreSQL's programs:" \
+			"install the server, or put them into PATH"
 	for program in postgres initdb pg_ctl; do
 		[ -x "$bindir/$program" ] ||
-			die "$program is neither in PATH nor in $bindir, which \"${PG_CONFIG:-pg_config}\" names: install the server, or put its programs into PATH"
+			die "$program is neither in PATH nor in $bindir, which \"${PG_CONFIG:-pg_config}\" names:" \
+				"install the server, or put its programs into PATH"
 	done
 	PATH=$bindir:$PATH
 }
@@ -38,7 +40,8 @@ find_psql()
 	command -v psql >/dev/null && return 0
 	bindir=$("${PG_CONFIG:-pg_config}" --bindir 2>/dev/null) || bindir=nowhere
 	[ -x "$bindir/psql" ] ||
-		die "psql is neither in PATH nor where \"${PG_CONFIG:-pg_config}\" says: install PostgreSQL's client, or put it into PATH"
+		die "psql is neither in PATH nor where \"${PG_CONFIG:-pg_config}\" says:" \
+			"install PostgreSQL's client, or put it into PATH"
 	PATH=$bindir:$PATH
 }
 
@@ -55,7 +58,8 @@ find_server_user()
 		id "$server_user" >/dev/null 2>&1 || server_user=nobody
 	fi
 	id "$server_user" >/dev/null 2>&1 || die "$config_file: PGLD_USER is \"$server_user\", but there is no such user"
-	[ "$(id -u "$server_user")" -ne 0 ] || die "$config_file: PGLD_USER is \"$server_user\", but PostgreSQL never runs as root"
+	[ "$(id -u "$server_user")" -ne 0 ] ||
+		die "$config_file: PGLD_USER is \"$server_user\", but PostgreSQL never runs as root"
 	need setpriv util-linux
 	as_server_user=(setpriv "--reuid=$server_user" "--regid=$(id -g "$server_user")" --init-groups)
 }
@@ -75,12 +79,15 @@ make_parent_directory()
 	[ -d "$parent" ] || die "\"$parent\" is not a directory; $config_file has it in PGLD_DB_PATHNAME_PREFIX"
 	read -r owner mode < <(stat -L -c '%u %a' "$parent")
 	if [ "$owner" -ne 0 ] && [ "$owner" -ne "$(id -u "$server_user")" ]; then
-		die "directory \"$parent\" belongs neither to root nor to \"$server_user\": choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
+		die "directory \"$parent\" belongs neither to root nor to \"$server_user\":" \
+			"choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
 	fi
 	((8#$mode & 8#22)) &&
-		die "directory \"$parent\" is writable by group or others: choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
+		die "directory \"$parent\" is writable by group or others:" \
+			"choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
 	"${as_server_user[@]}" test -x "$parent" ||
-		die "user \"$server_user\" cannot enter directory \"$parent\": choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
+		die "user \"$server_user\" cannot enter directory \"$parent\":" \
+			"choose another PGLD_DB_PATHNAME_PREFIX in $config_file"
 }
 
 # make_private_directory DIRECTORY: for the server's user alone.

@@ -70,7 +70,8 @@ command_log()
 		[ ! -s "$file" ] || logs+=("$file")
 	done
 	[ ${#logs[@]} -gt 0 ] ||
-		complain "there is no algorithm log: set ENABLE_LOG in $config_file to on, and start the nodes again" || return 1
+		complain "there is no algorithm log:" \
+			"set ENABLE_LOG in $config_file to on, and start the nodes again" || return 1
 	"$source_top/script/timeline.sh" "${logs[@]}"
 }
 

@@ -52,4 +52,5 @@ case $up in
 	unfinished) remove_network ;;
 esac
 build_network
-echo "The test stand is ready: nodes 0 to $((N_NODES - 1)), $NETWORK.10 to $NETWORK.$((9 + N_NODES)), bridge $PGLD_BRIDGE."
+echo "The test stand is ready: nodes 0 to $((N_NODES - 1))," \
+	"$NETWORK.10 to $NETWORK.$((9 + N_NODES)), bridge $PGLD_BRIDGE."

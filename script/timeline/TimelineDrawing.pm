@@ -52,14 +52,21 @@ my $character = 5.8;
 
 my $contact_colour = '#a6192e';
 
-my $definitions = <<'END';
+# An indented line continues the line before it.
+my $definitions = <<'END' =~ s/\n\t//gr;
 <defs>
-<pattern id="gone" width="7" height="7" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><rect width="7" height="7" fill="#fff"/><rect width="2" height="7" fill="#888"/></pattern>
-<pattern id="asking" width="5" height="5" patternUnits="userSpaceOnUse"><rect width="5" height="5" fill="#fbe3ad"/><circle cx="2.5" cy="2.5" r="1" fill="#8a6100"/></pattern>
-<pattern id="elected" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(-45)"><rect width="6" height="6" fill="#fff"/><rect width="4" height="6" fill="#3b86b8"/></pattern>
-<marker id="voter" viewBox="0 0 6 6" refX="3" refY="3" markerWidth="4" markerHeight="4"><circle cx="3" cy="3" r="2.5" fill="#222"/></marker>
-<marker id="head" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="6" markerHeight="6" orient="auto"><path d="M0,0.5 L8,4 L0,7.5 z" fill="#222"/></marker>
-<marker id="word" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="7" markerHeight="7" orient="auto"><path d="M0,0.5 L8,4 L0,7.5 z" fill="#7a0177"/></marker>
+<pattern id="gone" width="7" height="7" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
+	<rect width="7" height="7" fill="#fff"/><rect width="2" height="7" fill="#888"/></pattern>
+<pattern id="asking" width="5" height="5" patternUnits="userSpaceOnUse">
+	<rect width="5" height="5" fill="#fbe3ad"/><circle cx="2.5" cy="2.5" r="1" fill="#8a6100"/></pattern>
+<pattern id="elected" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(-45)">
+	<rect width="6" height="6" fill="#fff"/><rect width="4" height="6" fill="#3b86b8"/></pattern>
+<marker id="voter" viewBox="0 0 6 6" refX="3" refY="3" markerWidth="4" markerHeight="4">
+	<circle cx="3" cy="3" r="2.5" fill="#222"/></marker>
+<marker id="head" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="6" markerHeight="6" orient="auto">
+	<path d="M0,0.5 L8,4 L0,7.5 z" fill="#222"/></marker>
+<marker id="word" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="7" markerHeight="7" orient="auto">
+	<path d="M0,0.5 L8,4 L0,7.5 z" fill="#7a0177"/></marker>
 </defs>
 <style type="text/css">
 text { font-family: sans-serif; font-size: 12px; fill: #111 }

@@ -110,7 +110,8 @@ int
 PQsendQuery(PGconn *connection, const char *statement)
 {
 	__typeof__(PQsendQuery) * real = dlsym(RTLD_NEXT, "PQsendQuery");
-	const char *change = strstr(statement, "pg_leader_alter_node(") ? "role" : strstr(statement, "pg_leader_transfer(") ? "transfer" : NULL;
+	const char *change = strstr(statement, "pg_leader_alter_node(") ? "role" :
+	strstr(statement, "pg_leader_transfer(") ? "transfer" : NULL;
 
 	return real(connection, change && fails("SQL", change) ? "SELECT 1 / 0" : statement);
 }

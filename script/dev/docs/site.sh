@@ -26,4 +26,5 @@ done
 mkdocs build --strict -f build/docs/mkdocs.yml >build/docs/mkdocs.log 2>&1 || { cat build/docs/mkdocs.log >&2; exit 1; }
 perl "$here/check_links.pl" build/site
 "$here/man_page.sh" >build/docs/pg_leaderctl.1
-echo "The site is in build/site.  Its search needs a web server, such as: python3 -m http.server -b 127.0.0.1 -d build/site"
+echo "The site is in build/site.  Its search needs a web server, such as:" \
+	"python3 -m http.server -b 127.0.0.1 -d build/site"

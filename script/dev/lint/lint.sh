@@ -53,12 +53,14 @@ check_typedefs()
 
 check_lifecycle_page()
 {
-	script/dev/lint/lifecycle_page.sh | diff -u docs/internals/lifecycle.md - || echo "make format renews docs/internals/lifecycle.md"
+	script/dev/lint/lifecycle_page.sh | diff -u docs/internals/lifecycle.md - ||
+		echo "make format renews docs/internals/lifecycle.md"
 }
 
 check_findings_page()
 {
-	perl script/dev/lint/findings_page.pl docs/reference/findings.md | diff -u docs/reference/findings.md - || echo "make format renews docs/reference/findings.md"
+	perl script/dev/lint/findings_page.pl docs/reference/findings.md | diff -u docs/reference/findings.md - ||
+		echo "make format renews docs/reference/findings.md"
 }
 
 check_text()
@@ -71,6 +73,21 @@ check_text()
 		grep -HnE '[[:blank:]]+$' "$file" | sed 's/$/  <- blanks at the end/'
 		[ -z "$(tail -c 1 "$file")" ] || echo "$file: no newline at the end"
 	done
+}
+
+# No line of C, Perl, shell or make is wider than 120 columns.  A tab stop is at every fourth column.
+check_width()
+{
+	printf '%s\n' "${files[@]}" | grep -E '\.([ch]|p[lm]|sh|bash|mk)$|(^|/)Makefile$|^debian/rules$|^\.ci/run$' |
+		perl -wnle '
+			open my $file, "<:utf8", $_ or die "$_: $!\n";
+			while (my $line = <$file>)
+			{
+				chomp $line;
+				next if length($line) + 3 * ($line =~ tr/\t//) <= 120;
+				1 while $line =~ s/\t/" " x (4 - $-[0] % 4)/e;
+				print "$_:$.: ", length $line, " columns" if length $line > 120;
+			}'
 }
 
 # --- layers -----------------------------------------------------------------
@@ -138,7 +155,8 @@ check_core_includes()
 {
 	local file header
 	for file in src/raft/*.[ch] src/wire/*.[ch]; do
-		sed -nE "/<($core_headers)>/d; s!^[[:blank:]]*#[[:blank:]]*include[[:blank:]]+<(.*)>!$file includes <\1>!p" "$file"
+		sed -nE "/<($core_headers)>/d; s!^[[:blank:]]*#[[:blank:]]*include[[:blank:]]+<(.*)>!$file includes <\1>!p" \
+			"$file"
 		for header in $(includes_of "$file"); do
 			case $file:$header in
 				src/raft/quorum.*:raft_node.h) ;;
@@ -157,7 +175,8 @@ check_program_includes()
 	local file header
 	for file in src/bin/*.c src/bin/*/*.[ch]; do
 		for header in $(includes_of "$file"); do
-			[[ $header == bin/* || $header == common/* || ! -f src/$header ]] || echo "$file includes $header, of the extension"
+			[[ $header == bin/* || $header == common/* || ! -f src/$header ]] ||
+				echo "$file includes $header, of the extension"
 			[[ $header != ../* ]] || echo "$file includes $header"
 		done
 	done
@@ -248,8 +267,10 @@ check_cppcheck()
 # Overflow, locale, hidden state, or a shell: each has a better relative.
 check_banned()
 {
-	grep -nHE '\b(strcpy|strcat|strncpy|strncat|sprintf|vsprintf|gets|scanf|sscanf|atoi|atol|atof|strtok|rand|srand|random|srandom|drand48|system|popen|alloca|gethostbyname|tmpnam|mktemp|sleep|usleep|asctime|ctime|localtime|gmtime)[[:blank:]]*\(' \
-		"${product_files[@]}" || true
+	local banned='strcpy|strcat|strncpy|strncat|sprintf|vsprintf|gets|scanf|sscanf|atoi|atol|atof|strtok'
+	banned+='|rand|srand|random|srandom|drand48|system|popen|alloca|gethostbyname|tmpnam|mktemp'
+	banned+='|sleep|usleep|asctime|ctime|localtime|gmtime'
+	grep -nHE "\\b($banned)[[:blank:]]*\\(" "${product_files[@]}" || true
 
 	# A server may lack libxml, and pg_leaderctl has to limit each wait for an answer.
 	grep -nHE '_to_xml|\bxpath\(|\bxmltable\(' "${product_files[@]}" || true
@@ -318,8 +339,10 @@ check_dead()
 	for file in "${files[@]}"; do
 		name=${file##*/}
 		case $file in
-			Makefile | LICENSE | META.json | *.md | .[a-z]* | debian/* | pg_leader.control | t/*.pl | bench/*.pl | src/*.c) continue ;;
-			sql/pg_leader--*.sql | src/test/mutants/*.mutant | src/test/stories/refused/*.txt | script/test_stand/scenarios/*.txt) continue ;;
+			Makefile | LICENSE | META.json | *.md | .[a-z]* | debian/* | pg_leader.control) continue ;;
+			t/*.pl | bench/*.pl | src/*.c) continue ;;
+			sql/pg_leader--*.sql | src/test/mutants/*.mutant) continue ;;
+			src/test/stories/refused/*.txt | script/test_stand/scenarios/*.txt) continue ;;
 			sql/*.sql)
 				[ -f "expected/${name%.sql}.out" ] || echo "$file has no expected output"
 				continue
@@ -340,7 +363,10 @@ check_dead()
 	grep -HowF -f "$scratch/names" -- "${files[@]}" | sort -u |
 		awk -F '\t' '
 			NR == FNR { if (NF == 2) wanted[$2] = $1; next }
-			{ colon = index($0, ":"); names[substr($0, colon + 1)] = names[substr($0, colon + 1)] "\t" substr($0, 1, colon - 1) }
+			{
+				colon = index($0, ":")
+				names[substr($0, colon + 1)] = names[substr($0, colon + 1)] "\t" substr($0, 1, colon - 1)
+			}
 			END {
 				for (file in wanted) {
 					others = names[wanted[file]] "\t"
@@ -358,6 +384,7 @@ run "typedefs.list" check_typedefs
 run "table of states" check_lifecycle_page
 run "tables of findings" check_findings_page
 run "ends of lines and files" check_text
+run "width of lines" check_width
 run "layers: includes of the extension" check_layers
 run "layers: includes within failover/" check_layers failover
 run "layers: includes within bin/" check_layers bin

@@ -14,12 +14,14 @@ CFLAGS := -std=gnu99 -g -O2 $(SANITIZE) -I$(SOURCE) \
 	-Wall -Wextra -Wdeclaration-after-statement -Wno-override-init \
 	$(if $(filter-out 0,$(WERROR)),-Werror)
 
-SOURCES := $(sort $(wildcard $(SOURCE)/raft/*.c $(SOURCE)/wire/*.c $(SOURCE)/test/explore/*.c) $(SOURCE)/test/core/small_cluster.c)
+SOURCES := $(sort $(wildcard $(SOURCE)/raft/*.c $(SOURCE)/wire/*.c $(SOURCE)/test/explore/*.c) \
+	$(SOURCE)/test/core/small_cluster.c)
 OBJS := $(SOURCES:$(SOURCE)/%.c=$(BUILD)/%.o)
 
 $(BUILD)/explore: $(OBJS)
 	$(CC) $(CFLAGS) -o $@ $^
 
-$(BUILD)/%.o: $(SOURCE)/%.c $(wildcard $(SOURCE)/raft/*.h $(SOURCE)/wire/*.h $(SOURCE)/test/core/*.h $(SOURCE)/test/explore/*.h)
+$(BUILD)/%.o: $(SOURCE)/%.c \
+		$(wildcard $(SOURCE)/raft/*.h $(SOURCE)/wire/*.h $(SOURCE)/test/core/*.h $(SOURCE)/test/explore/*.h)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) -c -o $@ $<

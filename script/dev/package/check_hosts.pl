@@ -357,7 +357,8 @@ printf 'etcd:\\n  host: $hosts[0]{address}:2379\\n' >/etc/patroni/dcs.yml
 sed -i -e 's/^#    synchronous_mode: false/    synchronous_mode: true/' -e 's/loop_wait: 10/loop_wait: 2/' \\
 	-e '/^      pg_hba:/a\\      - $hba' /etc/patroni/config.yml.in
 pg_createconfig_patroni --hostip=$host->{address} --network=10.9.0.0/24 $version main
-printf 'VIP_%s\\n' IP=$virtual_ip NETMASK=24 INTERFACE=eth0 DCS_TYPE=etcd DCS_ENDPOINTS=http://$hosts[0]{address}:2379 \\
+printf 'VIP_%s\\n' IP=$virtual_ip NETMASK=24 INTERFACE=eth0 DCS_TYPE=etcd \\
+	DCS_ENDPOINTS=http://$hosts[0]{address}:2379 \\
 	TRIGGER_KEY=/postgresql-common/$version-main/leader TRIGGER_VALUE=$host->{name} >/etc/patroni/$version-main.vip
 systemctl enable --now patroni\@$version-main vip-manager\@$version-main
 END

@@ -76,6 +76,7 @@ step "they become a cluster"
 install -m 0600 -o postgres /dev/null /etc/postgresql/pg_leader.secret
 head -c 32 /dev/urandom | base64 >/etc/postgresql/pg_leader.secret
 for node in "${nodes[@]}"; do
+	hook="$installed/script/hooks/proxy_target.sh haproxy /var/lib/postgresql/leader$node.cfg true"
 	cat >"/etc/postgresql/$version/node$node/conf.d/pg_leader.conf" <<-END_OF_TEXT
 		shared_preload_libraries = 'pg_leader'
 		pg_leader.node_id = $node
@@ -84,7 +85,7 @@ for node in "${nodes[@]}"; do
 		pg_leader.initial_state = 'new'
 		pg_leader.enable_log = on
 		pg_leader.log_file = '/var/log/postgresql/node$node.events'
-		pg_leader.on_leader_change = '$installed/script/hooks/proxy_target.sh haproxy /var/lib/postgresql/leader$node.cfg true'
+		pg_leader.on_leader_change = '$hook'
 	END_OF_TEXT
 	restart "$node"
 done
@@ -113,7 +114,8 @@ readlink -e /usr/share/man/man1/pg_leaderctl.1.gz /usr/bin/pg_leaderctl
 step "the package is upgraded under the running cluster, then the servers, one by one"
 term=$(as_postgres psql -XAtq -p 5440 -c 'SELECT pg_leader_term()')
 dpkg -i /packages/new.deb >/dev/null
-[ "$(as_postgres psql -XAtq -p 5440 -c 'SELECT pg_leader_term()')" = "$term" ] || fail "the upgrade disturbed the cluster"
+[ "$(as_postgres psql -XAtq -p 5440 -c 'SELECT pg_leader_term()')" = "$term" ] ||
+	fail "the upgrade disturbed the cluster"
 for node in "${nodes[@]}"; do
 	restart "$node"
 	as_postgres pg_leaderctl wait --timeout=60 "$servers"
@@ -150,6 +152,7 @@ comm -13 /tmp/before /tmp/after | grep -v '^/var/lib/postgresql/' | tee /tmp/lef
 ! grep -v '^/etc/postgresql/' /tmp/left || fail "the package has left something behind"
 for node in "${nodes[@]}"; do
 	restart "$node"
-	as_postgres psql -XAtq -p "$((5440 + node))" -c "SELECT 'node $node serves, ' || count(*) || ' functions of pg_leader' FROM pg_proc WHERE proname ~ '^pg_leader'"
+	summary="'node $node serves, ' || count(*) || ' functions of pg_leader'"
+	as_postgres psql -XAtq -p "$((5440 + node))" -c "SELECT $summary FROM pg_proc WHERE proname ~ '^pg_leader'"
 done
 echo "ok: installed, elected, upgraded, removed"

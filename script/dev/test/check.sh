@@ -34,7 +34,8 @@ without()
 longest_first()
 {
 	printf '%s\n' "$@" |
-		awk 'NR == FNR { seconds[$2] = $1; next } NF { print ($1 in seconds ? seconds[$1] : 9999), $1 }' $dev/test/times.txt - |
+		awk 'NR == FNR { seconds[$2] = $1; next } NF { print ($1 in seconds ? seconds[$1] : 9999), $1 }' \
+			$dev/test/times.txt - |
 		sort -s -k 1,1nr | cut -d ' ' -f 2
 }
 

@@ -35,8 +35,9 @@ for part; do
 			script/dev/test/fuzz.sh check
 			;;
 		largest)
+			left_out='clone_ppm=0 born=0 attack_ppm=0 part_percent=0'
 			env -u SEED KIND=safe FIRST=4 SEEDS=1 COVERAGE=0 \
-				OPTIONS='membership=0 nodes=128 queue_room=576 steps=200000 clone_ppm=0 born=0 attack_ppm=0 part_percent=0' \
+				OPTIONS="membership=0 nodes=128 queue_room=576 steps=200000 $left_out" \
 				script/dev/test/sim.sh
 			;;
 		*) die "there is no part \"$part\"" ;;

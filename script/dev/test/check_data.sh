@@ -25,7 +25,9 @@ export HISTORY_POWER=${8:-0}
 export HISTORY_LAYOUT=${6:-stored}
 case $HISTORY_POWER in
 	0) ;;
-	1 | unsynced) [[ $HISTORY_LAYOUT =~ ^(stored|witness)$ ]] || die "POWER is for the layouts \"stored\" and \"witness\"" ;;
+	1 | unsynced)
+		[[ $HISTORY_LAYOUT =~ ^(stored|witness)$ ]] || die "POWER is for the layouts \"stored\" and \"witness\""
+		;;
 	*) die "POWER is 0, 1 or \"unsynced\"" ;;
 esac
 case $HISTORY_LAYOUT in

@@ -77,7 +77,8 @@ run()
 		wrap_server "$STAGE_BINDIR" "$command" "$watched"
 		set_test_folders "$copy"
 		mkdir -p tmp_check/log
-		perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -I bench script/dev/test/memory.pl "$tool" "$reports"
+		perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -I bench \
+			script/dev/test/memory.pl "$tool" "$reports"
 	)
 }
 

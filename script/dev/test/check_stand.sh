@@ -35,12 +35,14 @@ private_shm='mount --bind "$TMPDIR" /dev/shm && export TMPDIR=/dev/shm'
 # The shell stays their first process, and reaps orphans.
 if [ "${1-}" = --one ]; then
 	# shellcheck disable=SC2016 # for the inner shell
-	exec "${namespaces[@]}" bash -c "$prepare && $private_shm"' && perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -MPgLeader::Failure "$0"; exit' "$2"
+	run_test='perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -MPgLeader::Failure "$0"'
+	exec "${namespaces[@]}" bash -c "$prepare && $private_shm && $run_test; exit" "$2"
 fi
 
 [ "$(id -u)" -eq 0 ] || leave_out "they make network namespaces"
 for command in ip ebtables unshare setpriv; do
-	command -v "$command" >/dev/null || leave_out "$command is missing; script/dev/install_packages.sh stand installs it"
+	command -v "$command" >/dev/null ||
+		leave_out "$command is missing; script/dev/install_packages.sh stand installs it"
 done
 error=$("${namespaces[@]}" bash -c "$prepare && ip netns add pgld_probe && ebtables -L FORWARD >/dev/null" 2>&1) ||
 	leave_out "this kernel or container does not allow what they do (${error%%$'\n'*})"

@@ -76,7 +76,8 @@ run_tap()
 
 	# shellcheck disable=SC2086 # options are words
 	HARNESS_PERL_SWITCHES=-MPgLeader::Failure \
-		prove -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" --timer -j $((jobs < $# ? jobs : $#)) ${PROVE_FLAGS-} "$@" |
+		prove -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" \
+			--timer -j $((jobs < $# ? jobs : $#)) ${PROVE_FLAGS-} "$@" |
 		tee tmp_check/log/prove.out || {
 		show_failed_checks
 		exit 1

@@ -83,7 +83,8 @@ upgrade_from()
 
 	heading "upgrade from $1"
 	# shellcheck disable=SC2086 # options are words
-	prove -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -I script/dev/upgrade ${PROVE_FLAGS-} "script/dev/upgrade/${tests[$1]}" :: "$top" "$old" "$hosts"
+	prove -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -I script/dev/upgrade ${PROVE_FLAGS-} \
+		"script/dev/upgrade/${tests[$1]}" :: "$top" "$old" "$hosts"
 }
 
 for folder in "$source"/*; do

@@ -56,7 +56,8 @@ our $timeout = 60;
 =item PgLeaderSampler->start($folder, @servers)
 
 Begins to sample.  Each server is a hash with C<node>, C<host> and C<port>,
-and C<user> unless that is the operating system's; the samples go to files in the folder.  Returns once every process has begun.
+and C<user> unless that is the operating system's; the samples go to files
+in the folder.  Returns once every process has begun.
 
 =cut
 

@@ -31,7 +31,8 @@ command_disconnect()
 	take_two disconnect "$@" || return 1
 	one=${nodes[0]} another=${nodes[1]} changed=no
 	change_all cut "$one" "$another" || return 1
-	echo "$([ "$changed" = yes ] || echo 'as before: ')no packets $([ -n "$both" ] && echo "between $one and" || echo "from $one to") $another"
+	echo "$([ "$changed" = yes ] || echo 'as before: ')no packets" \
+		"$([ -n "$both" ] && echo "between $one and" || echo "from $one to") $another"
 }
 
 # Ends a rejection, too.
@@ -42,7 +43,8 @@ command_reconnect()
 	one=${nodes[0]} another=${nodes[1]} changed=no
 	change_all mend "$one" "$another" || return 1
 	change_all unreject "$one" "$another" || return 1
-	echo "$([ "$changed" = yes ] || echo 'as before: ')packets go $([ -n "$both" ] && echo "between $one and" || echo "from $one to") $another"
+	echo "$([ "$changed" = yes ] || echo 'as before: ')packets go" \
+		"$([ -n "$both" ] && echo "between $one and" || echo "from $one to") $another"
 }
 
 command_reject()
@@ -52,7 +54,8 @@ command_reject()
 	take_two reject "$@" || return 1
 	one=${nodes[0]} another=${nodes[1]} changed=no
 	change_all reject "$one" "$another" || return 1
-	echo "$([ "$changed" = yes ] || echo 'as before: ')packets $([ -n "$both" ] && echo "between $one and" || echo "from $one to") $another are answered with an ICMP error"
+	echo "$([ "$changed" = yes ] || echo 'as before: ')packets" \
+		"$([ -n "$both" ] && echo "between $one and" || echo "from $one to") $another are answered with an ICMP error"
 }
 
 command_loss()
@@ -64,7 +67,8 @@ command_loss()
 	take_two loss "$1" "$2" || return 1
 	command -v nft >/dev/null || complain "nft is missing; Debian has it in the package nftables" || return 1
 	error=$(set_loss "${nodes[0]}" "${nodes[1]}" "$((10#$percent))") ||
-		complain "this kernel cannot drop packets at random (${error%%$'\n'*}): nftables of the family bridge with random numbers are needed" || return 1
+		complain "this kernel cannot drop packets at random (${error%%$'\n'*}):" \
+			"nftables of the family bridge with random numbers are needed" || return 1
 	echo "$((10#$percent)) % of the packets from ${nodes[0]} to ${nodes[1]} are lost"
 }
 

@@ -72,7 +72,9 @@ reason_of_silence()
 {
 	local file=/proc/sys/net/bridge/bridge-nf-call-iptables
 	if [ "$(cat "$file" 2>/dev/null)" = 1 ]; then
-		echo "packets do not pass between the nodes; net.bridge.bridge-nf-call-iptables is 1, so look at the chain FORWARD of iptables: rules that accept what comes from interfaces ${PGLD_INTERFACE_PREFIX}+ are needed, or set it to 0"
+		echo "packets do not pass between the nodes; net.bridge.bridge-nf-call-iptables is 1," \
+			"so look at the chain FORWARD of iptables:" \
+			"rules that accept what comes from interfaces ${PGLD_INTERFACE_PREFIX}+ are needed, or set it to 0"
 	else
 		echo "packets do not pass between the nodes: look at the rules of ebtables and nft, family bridge"
 	fi

@@ -69,15 +69,17 @@ set_rule()
 # All cuts: "ONE ANOTHER PACKETS BYTES".
 list_cuts()
 {
+	local rule="-p IPv4 -i $PGLD_INTERFACE_PREFIX([0-9]+) -o $PGLD_INTERFACE_PREFIX([0-9]+) -j DROP"
 	filter -L "$PGLD_BRIDGE" --Lc |
-		sed -nE "s/^-p IPv4 -i $PGLD_INTERFACE_PREFIX([0-9]+) -o $PGLD_INTERFACE_PREFIX([0-9]+) -j DROP ?,? ?pcnt = ([0-9]+) -- bcnt = ([0-9]+).*/\1 \2 \3 \4/p"
+		sed -nE "s/^$rule ?,? ?pcnt = ([0-9]+) -- bcnt = ([0-9]+).*/\1 \2 \3 \4/p"
 }
 
 # cut_rule -A | -D ONE ANOTHER
 # shellcheck disable=SC2034 # for those who source this file
 cut_rule()
 {
-	rule_error=$(filter "$1" "$PGLD_BRIDGE" -p IPv4 -i "$(node_name "$2")" -o "$(node_name "$3")" -j DROP 2>&1) || return 2
+	rule_error=$(filter "$1" "$PGLD_BRIDGE" -p IPv4 -i "$(node_name "$2")" -o "$(node_name "$3")" -j DROP 2>&1) ||
+		return 2
 }
 
 cut()	{ set_rule list_cuts cut_rule -A "$@"; }
@@ -127,7 +129,8 @@ list_rejections()
 # shellcheck disable=SC2034 # for those who source this file
 reject_rule()
 {
-	rule_error=$(in_node "$2" iptables -w "$1" OUTPUT -d "${node_address[$3]}" -j REJECT --reject-with icmp-host-prohibited 2>&1) || return 2
+	rule_error=$(in_node "$2" iptables -w "$1" OUTPUT -d "${node_address[$3]}" \
+		-j REJECT --reject-with icmp-host-prohibited 2>&1) || return 2
 }
 
 reject()	{ set_rule list_rejections reject_rule -A "$@"; }
@@ -148,16 +151,19 @@ remove_loss_table()
 # All losses: "ONE ANOTHER PACKETS BYTES PERCENT HANDLE".
 list_losses()
 {
+	local rule='counter packets ([0-9]+) bytes ([0-9]+) drop comment "loss ([0-9]+) ([0-9]+) ([0-9]+)"'
 	has_loss_table || return 0
 	nft -a list chain bridge "$PGLD_BRIDGE" loss |
-		sed -nE 's/.* counter packets ([0-9]+) bytes ([0-9]+) drop comment "loss ([0-9]+) ([0-9]+) ([0-9]+)" # handle ([0-9]+)$/\3 \4 \1 \2 \5 \6/p'
+		sed -nE 's/.* '"$rule"' # handle ([0-9]+)$/\3 \4 \1 \2 \5 \6/p'
 }
 
 # set_loss ONE ANOTHER PERCENT: 0 ends it.  All of it is done, or nothing.  Prints
 # what keeps the kernel from it.
 set_loss()
 {
-	local one=$1 another=$2 percent=$3 from to handle
+	local one=$1 another=$2 percent=$3 from to handle match
+	match="iifname \"$(node_name "$one")\" oifname \"$(node_name "$another")\" ether type ip"
+	match+=" numgen random mod 100 < $percent"
 	{
 		list_losses | while read -r from to _ _ _ handle; do
 			[ "$from $to" != "$one $another" ] ||
@@ -166,7 +172,7 @@ set_loss()
 		[ "$percent" -eq 0 ] || cat <<-END_OF_TEXT
 			add table bridge $PGLD_BRIDGE
 			add chain bridge $PGLD_BRIDGE loss { type filter hook forward priority -300; }
-			add rule bridge $PGLD_BRIDGE loss iifname "$(node_name "$one")" oifname "$(node_name "$another")" ether type ip numgen random mod 100 < $percent counter drop comment "loss $one $another $percent"
+			add rule bridge $PGLD_BRIDGE loss $match counter drop comment "loss $one $another $percent"
 		END_OF_TEXT
 	} | nft -f - 2>&1
 }

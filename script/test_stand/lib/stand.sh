@@ -37,7 +37,8 @@ check_means()
 	need ip iproute2
 	need perl perl-base
 	command -v ebtables >/dev/null ||
-		die "ebtables is missing; Debian has it in the package iptables (for nf_tables) and, for kernels with the older tables, in ebtables"
+		die "ebtables is missing; Debian has it in the package iptables (for nf_tables)" \
+			"and, for kernels with the older tables, in ebtables"
 	error=$(unshare --net true 2>&1) ||
 		die "this kernel or container allows no network namespaces ($error)"
 	error=$(ebtables -L FORWARD 2>&1 >/dev/null) || die "$(ebtables_advice "${error%%$'\n'*}")"
@@ -48,10 +49,12 @@ ebtables_advice()
 {
 	case $(ebtables -V 2>/dev/null) in
 		*nf_tables*)
-			echo "ebtables, of the kind that uses nf_tables, does not work on this kernel ($1); the older kind may: Debian has it in the package ebtables"
+			echo "ebtables, of the kind that uses nf_tables, does not work on this kernel ($1);" \
+				"the older kind may: Debian has it in the package ebtables"
 			;;
 		*)
-			echo "ebtables, of the older kind, does not work on this kernel ($1); the kind that uses nf_tables may: Debian has it in the package iptables"
+			echo "ebtables, of the older kind, does not work on this kernel ($1);" \
+				"the kind that uses nf_tables may: Debian has it in the package iptables"
 			;;
 	esac
 }
@@ -104,5 +107,6 @@ check_stand()
 	up=$(stand_is_up)
 	[ "$up" = yes ] || die "there is no test stand: make it with script/test_stand/net_init.sh"
 	[ "$(built_names)" = "$PGLD_INTERFACE_PREFIX $N_NODES" ] ||
-		die "the test stand was made for other nodes ($(built_names)) than $config_file has: take it down with net_init.sh --down, and create it again"
+		die "the test stand was made for other nodes ($(built_names)) than $config_file has:" \
+			"take it down with net_init.sh --down, and create it again"
 }

@@ -278,5 +278,6 @@ command_mark()
 	for ((id = 0; id < N_NODES; id++)); do
 		[ "$id" -eq "$found_leader" ] || marked_others+=("$id")
 	done
-	echo "L is node $found_leader, which leads in term $found_term${marked_others:+; F1, F2, ... are ${marked_others[*]}}"
+	printf 'L is node %s, which leads in term %s%s\n' "$found_leader" "$found_term" \
+		"${marked_others:+; F1, F2, ... are ${marked_others[*]}}"
 }

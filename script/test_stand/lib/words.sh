@@ -80,7 +80,8 @@ take_nodes()
 			[ -n "$part" ] || continue
 			case $part in
 				ALL | all)
-					[ "$word $#" = "$part 1" ] || complain "\"$part\" names all nodes: it cannot be combined with others" || return 1
+					[ "$word $#" = "$part 1" ] ||
+						complain "\"$part\" names all nodes: it cannot be combined with others" || return 1
 					take_all_nodes
 					called_all=yes
 					return
@@ -90,7 +91,8 @@ take_nodes()
 					part=$marked_leader
 					;;
 				F[1-9] | F[1-9][0-9])
-					[ "${part#F}" -le "${#marked_others[@]}" ] || complain "\"$part\" has no meaning before \"mark\"" || return 1
+					[ "${part#F}" -le "${#marked_others[@]}" ] ||
+						complain "\"$part\" has no meaning before \"mark\"" || return 1
 					part=${marked_others[${part#F} - 1]}
 					;;
 			esac

@@ -5,7 +5,10 @@
 _pg_leaderctl_values()
 {
 	case $2 in
-	NODE) choices+=" $("$1" list --json --node-timeout=0.5 2>/dev/null | grep -o '"name":"[[:alnum:]_.-]*"' | cut -d '"' -f 4)" ;;
+	NODE)
+		choices+=" $("$1" list --json --node-timeout=0.5 2>/dev/null |
+			grep -o '"name":"[[:alnum:]_.-]*"' | cut -d '"' -f 4)"
+		;;
 	FILE) compopt -o default 2>/dev/null ;;
 	DIR) compopt -o dirnames 2>/dev/null ;;
 	[[:lower:]]*) choices+=" ${2//|/ }" ;;

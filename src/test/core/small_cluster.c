@@ -261,7 +261,10 @@ deliver(SmallCluster *cluster)
 		return;
 	if (message->offers_membership && (cluster->loses_memberships & SMALL_BIT(message->to)) == 0)
 	{
-		RaftInput	offer = {.type = RAFT_INPUT_MEMBERSHIP,.of.membership = &cluster->nodes[message->from].disk.membership};
+		RaftInput	offer = {
+			.type = RAFT_INPUT_MEMBERSHIP,
+			.of.membership = &cluster->nodes[message->from].disk.membership
+		};
 
 		(void) small_feed(cluster, message->to, &offer);
 	}

@@ -112,7 +112,8 @@ static const Case cases[] = {
 	{3, ON_STANDBY, {OLD_TIMELINE}, AT_RISK(1) "; node 2 has no WAL of the leader's timeline"},
 	{3, ON_STANDBY, {SELF_WITHOUT_WORKER}, AT_RISK(1)},
 	{3, ON_STANDBY, {SELF_DIVERGED},
-	"this server (state \"diverged\") has waited 20.0 s for the next attempt to rejoin, another leader, or an operator; " AT_RISK(1)},
+	"this server (state \"diverged\") has waited 20.0 s "
+	"for the next attempt to rejoin, another leader, or an operator; " AT_RISK(1)},
 	{3, ON_PRIMARY, {PRIORITY_0, FIRST_PRIORITY_0}, "all standbys that could take over have priority 0"},
 	{3, ON_STANDBY, {PRIORITY_0, FIRST_PRIORITY_0}, "all standbys that could take over have priority 0"},
 	{3, ON_PRIMARY, {NO_QUORUM_SETTING}, "a failover may lose commits because pg_leader.commit_quorum is off"},
@@ -154,16 +155,20 @@ static const Case cases[] = {
 	"this server accepts no writes because it does not hold the lease; " AT_RISK(0)
 	"; node 1 does not acknowledge heartbeats; node 2 does not acknowledge heartbeats"},
 	{3, ON_STANDBY, {NO_LEADER, MARKED},
-	"this server (state \"awaiting leader\") has waited 20.0 s for an election; node 2 cannot be promoted before its data has caught up"},
+	"this server (state \"awaiting leader\") has waited 20.0 s for an election; "
+	"node 2 cannot be promoted before its data has caught up"},
 	{3, ON_STANDBY, {LEADER_DRAINS}, NOT_YET},
 	{3, ON_STANDBY, {LEADER_AWAITS_QUORUM}, NOT_YET},
 	{3, ON_PRIMARY, {LEADER_DRAINS, NO_PROGRESS},
-	NOT_YET "; this server (state \"draining\") has waited 20.0 s for the replay of all WAL that it has received, without progress for 10.0 s"},
+	NOT_YET "; this server (state \"draining\") has waited 20.0 s "
+	"for the replay of all WAL that it has received, without progress for 10.0 s"},
 	{3, ON_PRIMARY, {LEADER_AWAITS_QUORUM, FIRST_NO_STREAM, NO_STREAM},
-	NOT_YET "; " COMMITS_WAIT "; this server (state \"awaiting quorum\") has waited 20.0 s for enough standbys to confirm its first record; "
+	NOT_YET "; " COMMITS_WAIT "; this server (state \"awaiting quorum\") has waited 20.0 s "
+	"for enough standbys to confirm its first record; "
 	AT_RISK(0) "; node 1 does not stream from this node; node 2 does not stream from this node"},
 	{3, ON_PRIMARY, {SWITCHOVER},
-	"this server (state \"switchover\") has waited 20.0 s for running transactions, and its successor to receive all WAL"},
+	"this server (state \"switchover\") has waited 20.0 s "
+	"for running transactions, and its successor to receive all WAL"},
 };
 
 static RaftView view;

@@ -135,7 +135,8 @@ test_reading_is_of_a_moment_in_the_call(void **state)
 
 		if ((int64) now_ns < begin_ns - (int64) CLOCK_ERROR_NS ||
 			(int64) now_ns > truth() || now_ns < last_ns)
-			fail_msg("PG_LEADER_SEED=" UINT64_FORMAT ", reading %d: " UINT64_FORMAT " after " UINT64_FORMAT ", in a call from " INT64_FORMAT " to " INT64_FORMAT,
+			fail_msg("PG_LEADER_SEED=" UINT64_FORMAT ", reading %d: " UINT64_FORMAT " after " UINT64_FORMAT
+					 ", in a call from " INT64_FORMAT " to " INT64_FORMAT,
 					 seed, i, now_ns, last_ns, begin_ns, truth());
 		last_ns = now_ns;
 	}

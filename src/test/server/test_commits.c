@@ -366,7 +366,9 @@ expect_wait(void)
 static void
 test_every_commit_waits(void **state)
 {
-	static const int levels[] = {SYNCHRONOUS_COMMIT_OFF, SYNCHRONOUS_COMMIT_LOCAL_FLUSH, SYNCHRONOUS_COMMIT_REMOTE_WRITE};
+	static const int levels[] = {
+		SYNCHRONOUS_COMMIT_OFF, SYNCHRONOUS_COMMIT_LOCAL_FLUSH, SYNCHRONOUS_COMMIT_REMOTE_WRITE
+	};
 
 	for (int i = 0; i < lengthof(levels); i++)
 	{

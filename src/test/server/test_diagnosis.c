@@ -104,7 +104,8 @@ test_amnesiac_that_waits(void **state)
 						"this node neither votes nor leads: state lost; waiting for the term of node 1");
 	peers[1].last_heard_ns = NOW_NS - 12 * CLOCK_NS_PER_S;
 	assert_string_equal(diagnose(),
-						"this node neither votes nor leads: state lost; waiting for the term of node 1 (silent for 12.0 s)");
+						"this node neither votes nor leads: state lost; "
+						"waiting for the term of node 1 (silent for 12.0 s)");
 }
 
 static void
@@ -113,7 +114,10 @@ test_amnesiacs_that_wait_for_each_other(void **state)
 	make_amnesiac();
 	peers[1].standing = RAFT_AMNESIAC;
 	assert_string_equal(diagnose(),
-						"this node neither votes nor leads: state lost; waiting for the term of node 1 (has lost its state file); nodes that have lost their state files wait for each other: call pg_leader_forget_state() on one of these");
+						"this node neither votes nor leads: state lost; "
+						"waiting for the term of node 1 (has lost its state file); "
+						"nodes that have lost their state files wait for each other: "
+						"call pg_leader_forget_state() on one of these");
 
 	/* Of one that is silent now, nobody knows. */
 	peers[1].last_heard_ns = NOW_NS - 12 * CLOCK_NS_PER_S;
@@ -126,7 +130,8 @@ test_amnesiac_that_is_alone(void **state)
 	make_amnesiac();
 	view.recover_at_ns = 0;
 	assert_string_equal(diagnose(),
-						"this node neither votes nor leads: state lost; no other node can report the term: call pg_leader_forget_state()");
+						"this node neither votes nor leads: state lost; "
+						"no other node can report the term: call pg_leader_forget_state()");
 }
 
 static void
@@ -162,7 +167,8 @@ test_failover_on_some_nodes_only(void **state)
 						"this node does not take part in elections with node 1: pg_leader.failover is not the same");
 	peers[2].differs = true;
 	assert_string_equal(diagnose(),
-						"this node does not take part in elections with nodes 1, 2: pg_leader.failover is not the same");
+						"this node does not take part in elections with nodes 1, 2: "
+						"pg_leader.failover is not the same");
 	initStringInfo(&text);
 	assert_true(diagnosis_peer(&text, &view, &peers[1], NOW_NS));
 	assert_string_equal(text.data, "differs in pg_leader.failover");
@@ -197,7 +203,8 @@ test_a_pause_is_named(void **state)
 	membership.stamp.author = 2;
 	peers[2].last_heard_ns = 0;
 	assert_string_equal(count_votes(),
-						"the cluster is paused, and elects no other than node 2 until it is resumed; node 2 never heard");
+						"the cluster is paused, and elects no other than node 2 until it is resumed; "
+						"node 2 never heard");
 	membership.stamp.author = SELF;
 	assert_string_equal(count_votes(), "enough nodes can vote; node 2 never heard");
 }

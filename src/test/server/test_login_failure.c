@@ -46,7 +46,8 @@ test_causes(void **state)
 		{AT "FATAL:  08P01: SASL authentication failed\n", LOGIN_FAILURE_PASSWORD},
 		{AT "FATAL:  08P01: no more connections allowed\n", LOGIN_FAILURE_NOT_READY},
 		{REFUSED, LOGIN_FAILURE_NOT_LISTENING},
-		{"connection to server on socket \"/tmp/.s.PGSQL.1\" failed: No such file or directory\n", LOGIN_FAILURE_NOT_LISTENING},
+		{"connection to server on socket \"/tmp/.s.PGSQL.1\" failed: No such file or directory\n",
+		LOGIN_FAILURE_NOT_LISTENING},
 		{"connection to server at \"db\" failed: SSL error: certificate verify failed\n", LOGIN_FAILURE_TLS},
 		{"connection to server at \"certificates\" failed: timeout expired\n", LOGIN_FAILURE_NETWORK},
 		{"", LOGIN_FAILURE_NETWORK},
@@ -69,9 +70,11 @@ test_causes(void **state)
 static void
 test_text_has_no_codes(void **state)
 {
-	char	   *text = login_failure_text(REFUSED AT "FATAL:  57P03: startet\nDETAIL:  Noch nicht.\nORT:  f, file.c:1\n" NO_RULE);
+	char	   *text = login_failure_text(REFUSED AT "FATAL:  57P03: startet\nDETAIL:  Noch nicht.\n"
+										  "ORT:  f, file.c:1\n" NO_RULE);
 
-	assert_string_equal(text, REFUSED AT "FATAL:  startet\nDETAIL:  Noch nicht.\n" AT "FATAL:  kein pg_hba.conf-Eintrag");
+	assert_string_equal(text,
+						REFUSED AT "FATAL:  startet\nDETAIL:  Noch nicht.\n" AT "FATAL:  kein pg_hba.conf-Eintrag");
 	pfree(text);
 }
 

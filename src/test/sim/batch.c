@@ -327,7 +327,8 @@ batch_run(const BatchSettings *settings)
 		print_coverage(settings, &total);
 	if (!total.failed && judge_coverage(settings, &total) > 0)
 		status = 1;
-	printf("%llu seeds from %llu, %llu events, %.2f million events per second of CPU, hash %016llx; claims ended in %llu\n",
+	printf("%llu seeds from %llu, %llu events, %.2f million events per second of CPU, "
+		   "hash %016llx; claims ended in %llu\n",
 		   (unsigned long long) total.seeds, (unsigned long long) settings->first,
 		   (unsigned long long) total.events,
 		   (double) total.events / seconds / 1e6,

@@ -265,7 +265,8 @@ put_back(World *world, Host *host, uint32_t place)
 		return false;
 	oracle_state_lost(world, host);
 	oracle_note_rollback(world, host, former);
-	if (membership_is_forced_by(&former->membership, host->id, former->incarnation) && disk->confirmed.incarnation != former->incarnation)
+	if (membership_is_forced_by(&former->membership, host->id, former->incarnation) &&
+		disk->confirmed.incarnation != former->incarnation)
 		oracle_end_claims(world, "a snapshot from the middle of a force came up, and repeats it");
 	disk->confirmed = *former;
 	disk->has_stray = false;

@@ -69,7 +69,8 @@ fail(World *world, const Host *host, const char *detail)
 		const Host *each = &world->hosts[i];
 		const RaftView *view = &each->view;
 
-		trace_event(world, each, "%s, %s, %s, %s, membership %llu/%u of cluster %04x, change %d, data %d at %llu/%llu%s",
+		trace_event(world, each,
+					"%s, %s, %s, %s, membership %llu/%u of cluster %04x, change %d, data %d at %llu/%llu%s",
 					each->up ? "up" : "down", raft_standing_name(view->standing), raft_role_name(view->role),
 					membership_role_name(view->node_role), (unsigned long long) view->stamp.term, view->stamp.version,
 					(uint16_t) view->cluster_id, (int) view->change, (int) view->data.state,

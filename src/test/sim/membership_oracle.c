@@ -102,7 +102,8 @@ descends(const World *world, uint32_t revision, uint32_t ancestor)
 static int32_t
 majority_of(const RaftMembership *membership)
 {
-	return (membership_count_role(membership, RAFT_NODE_VOTER) + membership_count_role(membership, RAFT_NODE_WITNESS)) / 2 + 1;
+	return (membership_count_role(membership, RAFT_NODE_VOTER) +
+			membership_count_role(membership, RAFT_NODE_WITNESS)) / 2 + 1;
 }
 
 int32_t
@@ -154,7 +155,8 @@ trace_membership(World *world, const Host *host, const RaftMembership *membershi
 	for (int32_t i = 0; world->tracing && i < membership->count; i++)
 		end += sprintf(end, " %c>%c", "-rwV"[membership->members[i].role], "-rwV"[membership->members[i].wanted]);
 	trace_event(world, host, "makes membership %llu/%u of cluster %04x:%s, min_copies %d%s",
-				(unsigned long long) membership->stamp.term, membership->stamp.version, (uint16_t) membership->cluster_id,
+				(unsigned long long) membership->stamp.term, membership->stamp.version,
+				(uint16_t) membership->cluster_id,
 				text, membership->min_copies, membership->is_paused ? ", paused" : "");
 }
 
@@ -260,7 +262,8 @@ check_roles(World *world, Host *host, const RaftMembership *old, const RaftMembe
 		world_cover(world, left_behind == 1 ? COVER_MEMBERSHIP_LEFT_BEHIND : COVER_MEMBERSHIP_LEFT_BEHIND_SEVERAL);
 
 		/* On the way to more voters, commits may wait for the next ones. */
-		if (membership_count_role(new, RAFT_NODE_VOTER) < membership_oracle_least_copies(new) && voter_changes == left_behind)
+		if (membership_count_role(new, RAFT_NODE_VOTER) < membership_oracle_least_copies(new) &&
+			voter_changes == left_behind)
 			fail(world, 20, host, "it leaves too many voters behind");
 	}
 	if (majority_changes > 1)
@@ -391,7 +394,8 @@ membership_oracle_note_answer(World *world, Host *host, const RaftInput *input, 
 	if (input->type != RAFT_INPUT_REQUEST)
 		return;
 	if (result == RAFT_REFUSED)
-		world_cover(world, request->kind == RAFT_REQUEST_FORCE ? COVER_MEMBERSHIP_FORCE_REFUSED : COVER_MEMBERSHIP_REFUSED);
+		world_cover(world,
+					request->kind == RAFT_REQUEST_FORCE ? COVER_MEMBERSHIP_FORCE_REFUSED : COVER_MEMBERSHIP_REFUSED);
 	if (result == RAFT_BUSY && request->kind == RAFT_REQUEST_RESUME && host->view.role != RAFT_LEADER)
 	{
 		host->asked.is_to_resume = true;

@@ -39,7 +39,8 @@ schedule_step(World *world)
 {
 	uint64_t	mean = world_timeout_ns(world) / 100 * (uint64_t) world->options.operator_percent;
 
-	world_schedule(world, world->now_ns + sim_exponential(&world->membership_oracle.random, mean), EVENT_OPERATOR, 0, 0);
+	world_schedule(world, world->now_ns + sim_exponential(&world->membership_oracle.random, mean),
+				   EVENT_OPERATOR, 0, 0);
 }
 
 void
@@ -142,7 +143,8 @@ operator_repair(World *world, const RaftMembership *membership, Host *host)
 	const RaftMembership *own = memberships_of(world, host);
 	const RaftDurable *record = &host->disk.confirmed;
 
-	if (membership_role(membership, host->id) == RAFT_NODE_NONE || membership->cluster_id != world->membership_oracle.cluster_id)
+	if (membership_role(membership, host->id) == RAFT_NODE_NONE ||
+		membership->cluster_id != world->membership_oracle.cluster_id)
 		return;
 	if (own->cluster_id != membership->cluster_id && record->standing == RAFT_MEMBER &&
 		own->members[host->id].incarnation == record->incarnation)

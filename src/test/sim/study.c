@@ -188,7 +188,8 @@ study_failover(uint64_t seed, int64_t deaths, int64_t fixed_nodes)
 
 	if (deaths < 1)
 		return 2;
-	printf("A leader's death to the next valid lease, in ms; timeout 1000 ms, heartbeat 100 ms, 1 %% loss, writes 3 ms\n");
+	printf("A leader's death to the next valid lease, in ms; "
+		   "timeout 1000 ms, heartbeat 100 ms, 1 %% loss, writes 3 ms\n");
 	printf("    N  RTT/ms   deaths      p50      p90      p99      max  p99/T_min\n");
 	for (r = 0; r < ARRAY_SIZE(round_trips_us); r++)
 	{

@@ -56,7 +56,9 @@ deliver(int32_t from, const uint8_t *list, size_t length, int index)
 static void
 test_layout(void **state)
 {
-	static const uint8_t start[] = {'P', 'G', 'L', 'M', 1, 1, 5, 0, 7, 0, 0, 0, 0x71, 0x04, 0, 0, 9, 0, 0, 0, 0, 0, 0, 0};
+	static const uint8_t start[] = {
+		'P', 'G', 'L', 'M', 1, 1, 5, 0, 7, 0, 0, 0, 0x71, 0x04, 0, 0, 9, 0, 0, 0, 0, 0, 0, 0
+	};
 	static const uint8_t hash_of_a[] = {0x8c, 0xec, 0x01, 0x86, 0x4c, 0xdc, 0x63, 0xaf, 'a'};
 	WireConfig	sender = make_joined_config(5);
 	uint8_t		d[PIECE_MAX_SIZE];

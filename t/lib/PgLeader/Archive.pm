@@ -66,9 +66,12 @@ sub new
 		taken   => 0,
 		foreign => {},
 	}, $class;
+	my $copy =
+		qq{echo %f >>"$archive/order" && echo "archiving %f" >&2}
+	  . qq{ && cp "%p" "$there.\$\$" && mv "$there.\$\$" "$there"};
 	my $conf = <<"END";
 archive_mode = $mode
-archive_command = '[ ! -e "$archive/away" ] && if [ -e "$there" ]; then $again; else echo %f >>"$archive/order" && echo "archiving %f" >&2 && cp "%p" "$there.\$\$" && mv "$there.\$\$" "$there"; fi'
+archive_command = '[ ! -e "$archive/away" ] && if [ -e "$there" ]; then $again; else $copy; fi'
 END
 
 	$conf .=

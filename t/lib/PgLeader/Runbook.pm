@@ -687,7 +687,8 @@ configure pg_leader.election_timeout_max 4s
 echo "shared_preload_libraries = 'pg_stat_statements'" >> "$PGDATA/postgresql.auto.conf"
 echo 'host all app,leader_check samenet trust' >> "$CONF/pg_hba.conf"
 pg_ctl -D "$CONF" -l /dev/null start
-psql -c 'CREATE ROLE app LOGIN' -c 'CREATE TABLE written (id bigint, pause text DEFAULT pg_sleep(0.02))' -c 'GRANT ALL ON written TO app'
+psql -c 'CREATE ROLE app LOGIN' -c 'CREATE TABLE written (id bigint, pause text DEFAULT pg_sleep(0.02))' \
+	-c 'GRANT ALL ON written TO app'
 END
 
 	delete local @ENV{qw(PGHOST PGPORT)};
