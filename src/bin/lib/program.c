@@ -132,7 +132,7 @@ end_signal_of(int flags)
 }
 
 /*
- * Starts a program, and returns its process ID, or -1 with errno set if fork() fails.  The program reads the
+ * Starts a program, and returns its process ID, or -1 with errno set if it cannot fork.  The program reads the
  * file "input", and writes to "output_fd" unless that is -1.
  */
 static pid_t
