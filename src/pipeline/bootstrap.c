@@ -16,10 +16,13 @@
 #include "shared/members.h"
 #include "shared/shared_state.h"
 
-/* So many fit into CONFLICT_NOTE_SIZE, with the remedy. */
+/* The descriptions of this many conflicts fit into CONFLICT_NOTE_SIZE, together with the remedy. */
 #define NAMED_CONFLICTS_MAX		3
 
-/* The latest TERM_REPORT of each peer, passed or not; type 0: none yet. */
+/*
+ * The latest TERM_REPORT of each peer, whether admitted or not; its type is 0
+ * if there is none yet.
+ */
 static RaftMessage reports[RAFT_MAX_NODES];
 
 static bool
@@ -28,14 +31,20 @@ is_bootstrapping(const RaftView *view)
 	return view->standing < RAFT_MEMBER;
 }
 
-/* Only a member records a promise, and a change of the cluster's size keeps it. */
+/*
+ * Was this node a member before the present bootstrap?  Only a member records
+ * a promise, and a change of the cluster's size keeps that record.
+ */
 static bool
 was_member(const RaftView *view)
 {
 	return view->max_promise_ns != 0;
 }
 
-/* Positions in another database mean nothing; the core deals with such a node. */
+/*
+ * Is the report from a copy of this database?  Positions in another database
+ * cannot be compared, and the core deals with such a node.
+ */
 static bool
 is_same_database(const RaftMessage *report)
 {
@@ -43,8 +52,9 @@ is_same_database(const RaftMessage *report)
 }
 
 /*
- * What this server's WAL holds at the position of that node.  NULL: the failover
- * worker has been asked, and has not answered yet.
+ * Returns what this server's WAL holds at the given node's position.  The
+ * failover worker reads the WAL, so this returns NULL, after asking it if
+ * necessary, until it has answered.
  */
 static const WalProbe *
 probe_wal(int32 node_id, const RaftPosition *position)
@@ -81,8 +91,9 @@ knows_all_positions(void)
 }
 
 /*
- * Is there a node that is better placed to compare?  It has more WAL, or as much
- * and is the original, whereas a base backup has no WAL from before its start.
+ * Is there a peer that is better placed than this node to compare WAL?  That
+ * is a peer with more WAL, or with as much if it is the original and this node
+ * a base backup, which has no WAL from before its start.
  */
 static bool
 has_better_judge(const WalProbe *own)
@@ -102,8 +113,9 @@ has_better_judge(const WalProbe *own)
 }
 
 /*
- * If a former member is on this node's timeline, an elected leader began it, and had
- * every acknowledged commit.  WAL beyond the fork is what a crash left, and is rewound.
+ * Was this node's timeline begun by an elected leader?  It was if a node that
+ * has been a member is on it.  That leader had every acknowledged commit, so a
+ * peer's WAL beyond the fork is only what a crash left, and will be rewound.
  */
 static bool
 is_timeline_elected(const RaftView *view)
@@ -117,7 +129,10 @@ is_timeline_elected(const RaftView *view)
 	return was_member(view);
 }
 
-/* Compare a peer's latest report with this server's WAL.  False: not possible yet. */
+/*
+ * Compares a peer's latest report with this server's WAL, and sets *conflict.
+ * Returns false if that is not possible yet.
+ */
 static bool
 compare(const RaftView *view, int32 peer_id, WalConflict *conflict)
 {
@@ -132,7 +147,7 @@ compare(const RaftView *view, int32 peer_id, WalConflict *conflict)
 	if (view->data.state != RAFT_DATA_STANDBY)
 		return false;
 	if (order > 0)
-		return true;			/* the peer compares */
+		return true;			/* the peer has more WAL, so it compares */
 
 	own = probe_wal(guc_node_id, &view->data.position);
 	there = order == 0 ? own : probe_wal(peer_id, &report->position);
@@ -145,12 +160,18 @@ compare(const RaftView *view, int32 peer_id, WalConflict *conflict)
 		return true;
 	}
 
-	/* The WAL is gone, but the peer cannot have written any by itself. */
+	/*
+	 * Our WAL at that position is gone, but the peer cannot have written any
+	 * WAL by itself.
+	 */
 	if (there->is_on_history &&
 		(report->wal_origin == WAL_ORIGIN_BASE_BACKUP || report->wal_origin == WAL_ORIGIN_MEMBER))
 		return true;
 
-	/* The rest is for the node whose data the cluster would keep. */
+	/*
+	 * No digest can be compared.  Leave the decision to the node whose data
+	 * the cluster would keep.
+	 */
 	if (has_better_judge(own))
 		return true;
 	if (!knows_all_positions())
@@ -192,7 +213,10 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
 	if (was_member(view))
 		report->wal_origin = WAL_ORIGIN_MEMBER;
 
-	/* Its position is not known, or is the bound of marked data. */
+	/*
+	 * Send no digest if our position is not known, or is only the bound of
+	 * marked data.
+	 */
 	if (report->data_state != RAFT_DATA_STANDBY)
 		return true;
 	own = probe_wal(guc_node_id, &report->position);
@@ -202,7 +226,10 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
 	if (own->is_base_backup && !was_member(view))
 		report->wal_origin = WAL_ORIGIN_BASE_BACKUP;
 
-	/* There is room for one conflict: the addressee's own, if it has one. */
+	/*
+	 * The message has room for one conflict, so prefer one with the
+	 * addressee.
+	 */
 	for (int i = 0; i < members_count() && report->conflict == WAL_CONFLICT_NONE; i++)
 	{
 		int32		id = (report->to + i) % members_count();
@@ -219,7 +246,7 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
  * ----------
  */
 
-/* What "finder", this node or a peer, has found out about "other". */
+/* Returns the conflict that "finder", which is this node or a peer, has found with "other". */
 static WalConflict
 found_by(const RaftView *view, int32 finder, int32 other)
 {
@@ -229,6 +256,10 @@ found_by(const RaftView *view, int32 finder, int32 other)
 		(WalConflict) reports[finder].conflict : WAL_CONFLICT_NONE;
 }
 
+/*
+ * Appends a description of the pairs of nodes whose WAL conflicts, as found by
+ * either node of the pair.
+ */
 static void
 describe_conflicts(const RaftView *view, StringInfo out)
 {

@@ -3,12 +3,13 @@
  * bootstrap.h
  *		Keeps a new cluster from forming while its nodes' data has diverged.
  *
- * The core assumes that a node with a lower position has an older copy of the same
- * WAL.  Positions cannot show that, as a copy may have run as a primary by itself.
- * So until a node is a member, its TERM_REPORTs carry a digest of the WAL before its
- * position, and each node that has at least as much compares that with its own WAL.
- * A report that has not passed is kept from the core, for which it is a lost
- * message.  The cluster forms only when every node has the reports of all others.
+ * The core assumes that a node with a lower position has an older copy of the
+ * same WAL.  Positions cannot show that, as a copy may have run as a primary
+ * by itself.  So until a node is a member, its TERM_REPORTs carry a digest of
+ * the WAL before its position, and each node that has at least as much
+ * compares that with its own WAL.  A report that has not passed this check is
+ * withheld from the core, as if it had been lost.  The cluster forms only when
+ * every node has the reports of all others.
  *
  * For the ticker alone, with pg_leader.failover.  Takes no lock and reads no file.
  *
@@ -19,16 +20,23 @@
 
 #include "shared/published_state.h"
 
-/* RaftMessage.wal_origin; values are part of the wire format. */
+/*
+ * Where a node's WAL comes from (RaftMessage.wal_origin).  The values are part
+ * of the wire format.
+ */
 typedef enum WalOrigin
 {
 	WAL_ORIGIN_UNKNOWN = 0,		/* the node may have written its WAL alone */
-	WAL_ORIGIN_BASE_BACKUP,		/* it has never run as a primary */
-	WAL_ORIGIN_MEMBER			/* it was a member before the cluster's size
-								 * or name changed */
+	WAL_ORIGIN_BASE_BACKUP,		/* the node is a base backup that has never
+								 * run as a primary */
+	WAL_ORIGIN_MEMBER			/* the node was a member before the cluster's
+								 * size or name changed */
 } WalOrigin;
 
-/* RaftMessage.conflict; values are part of the wire format. */
+/*
+ * The result of comparing two nodes' WAL (RaftMessage.conflict).  The values
+ * are part of the wire format.
+ */
 typedef enum WalConflict
 {
 	WAL_CONFLICT_NONE = 0,
@@ -36,13 +44,23 @@ typedef enum WalConflict
 	WAL_CONFLICT_UNVERIFIABLE	/* this node no longer has the WAL to compare */
 } WalConflict;
 
-/* May the core have this message? */
+/*
+ * May this message be fed to the core?  During the bootstrap, a TERM_REPORT is
+ * withheld unless its sender's WAL has been compared and found not to
+ * conflict.
+ */
 extern bool bootstrap_admit(const RaftView *view, const RaftMessage *message);
 
-/* Fill in an outgoing TERM_REPORT.  False: not possible yet, so do not send it. */
+/*
+ * Fills in the WAL digest of an outgoing TERM_REPORT.  Returns false if the
+ * digest is not available yet; then the report must not be sent.
+ */
 extern bool bootstrap_complete(const RaftView *view, RaftMessage *report);
 
-/* Each turn: log the conflicts, and describe them in "note"; empty: none. */
+/*
+ * Logs any conflicts, and describes them in "note", which is left empty if
+ * there are none.  To be called in each iteration of the ticker's loop.
+ */
 extern void bootstrap_report(const RaftView *view, char note[CONFLICT_NOTE_SIZE]);
 
 #endif							/* PG_LEADER_BOOTSTRAP_H */

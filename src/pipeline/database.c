@@ -42,8 +42,9 @@ database_tell_state(Drive *drive, DatabaseCarryOut carry_out)
 	position_read(&input.of.data);
 
 	/*
-	 * WAL may have come after the last heartbeat.  A node that does not vote
-	 * would never read its position again, but a force compares it.
+	 * Without a leader, also feed a changed position.  WAL may have arrived
+	 * after the last heartbeat, and a node that does not vote would never
+	 * read its position again, but a force compares that position.
 	 */
 	is_outdated = view->leader_id == RAFT_NO_NODE && input.of.data.state == RAFT_DATA_STANDBY &&
 		raft_compare_positions(&input.of.data.position, &view->data.position) != 0;
@@ -54,8 +55,9 @@ database_tell_state(Drive *drive, DatabaseCarryOut carry_out)
 }
 
 /*
- * Once a promotion is granted, shared memory says so for the rest of the server's
- * life, which the next ticker has to know.
+ * Answers the failover worker's request to be promoted.  A granted promotion
+ * is recorded in shared memory until the server restarts, because the next
+ * ticker has to know of it too.
  */
 void
 database_serve_promotion(Drive *drive, DatabaseCarryOut carry_out)
@@ -104,8 +106,9 @@ database_resume_mark(Drive *drive, DatabaseCarryOut carry_out)
 }
 
 /*
- * Standbys tell their positions with each heartbeat only, so a shorter time than an
- * election timeout would show nothing.
+ * Returns pg_leader.stall_timeout, but at least an election timeout.  Standbys
+ * report their positions only once per heartbeat, so a shorter time would
+ * prove nothing.
  */
 uint64
 database_stall_timeout_ns(const RaftView *view)
@@ -123,6 +126,10 @@ database_needed_position(const RaftView *view)
 	return needed;
 }
 
+/*
+ * Makes a stalled primary resign.  With pg_leader.commit_quorum off it never
+ * does, and instead records how far WAL has been written without a quorum.
+ */
 void
 database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 {
@@ -156,7 +163,10 @@ database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
 bool
 database_is_replaced(const RaftDurable *durable)
 {
-	/* A node that is alone would have nobody to catch up with. */
+	/*
+	 * Do not mark the data of the only node, which has no other node to catch
+	 * up with.
+	 */
 	if (membership_is_stored(&durable->membership) ?
 		membership_is_only(&durable->membership, guc_node_id) : guc_peers.count == 1)
 		return false;
@@ -165,8 +175,10 @@ database_is_replaced(const RaftDurable *durable)
 }
 
 /*
- * Raft's commitIndex.  It may be too low, never too high: so the heartbeat's own
- * position stands in for a later one, and one too far behind is left out.
+ * Returns RaftMessage.commit_distance, which carries Raft's commitIndex as an
+ * offset from the heartbeat's position.  The index may be too low, but never
+ * too high.  So it is capped at that position, and is left out (0) if it is
+ * too far behind to be expressed.
  */
 static uint32
 commit_distance(const RaftMessage *heartbeat)
@@ -183,6 +195,7 @@ commit_distance(const RaftMessage *heartbeat)
 	return (uint32) distance + 1;
 }
 
+/* Returns how many bytes before the acknowledgement's position this standby has yet to replay. */
 static uint32
 replay_backlog(const RaftMessage *ack)
 {
@@ -206,19 +219,30 @@ database_complete_message(const RaftView *view, RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 		message->replay_backlog = replay_backlog(message);
 
-	/* After a cold start, the others would take it for recovering, and wait. */
+	/*
+	 * A node with marked or foreign data ranks last.  Without that flag, the
+	 * others would take it to be still recovering after a cold start, and
+	 * wait for it.
+	 */
 	if (message->data_state == RAFT_DATA_UNKNOWN &&
 		(view->data_mark.is_set || lifecycle_read().state == SERVER_FOREIGN))
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 
-	/* As the primary, it could not serve every consumer. */
+	/*
+	 * A standby that lacks a slot's copy or WAL ranks last, as it could not
+	 * serve every consumer if it were the primary.
+	 */
 	if (message->data_state == RAFT_DATA_STANDBY &&
 		peer_status_lacks(&shared_state->failover.status_table, guc_node_id) != 0)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 	return message->type != RAFT_MESSAGE_TERM_REPORT || bootstrap_complete(view, message);
 }
 
-/* What a deposed primary says is committed is so all the same. */
+/*
+ * Takes the commit position, and any request to hurry replay, from a
+ * heartbeat.  A commit position stays valid even if the primary that sent it
+ * has been deposed.
+ */
 void
 database_read_message(const RaftMessage *message, RaftPosition *committed)
 {

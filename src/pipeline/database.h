@@ -11,6 +11,8 @@
  * For the ticker alone.  Each function may feed the core; then it calls
  * "carry_out", which does what the core has decided.
  *
+ * A "turn" is one iteration of the ticker's main loop.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_DATABASE_H
@@ -20,58 +22,79 @@
 
 typedef void (*DatabaseCarryOut) (void);
 
-/* For DriveCalls. */
+/* Puts a commit rule into force; this is DriveCalls.set_commit_rule. */
 extern void database_set_commit_rule(void *context, const RaftCommitRule *rule);
 
-/* Set confirmed_lsn in a message that is about to be fed. */
+/*
+ * Sets confirmed_lsn in an acknowledgement that is about to be fed, to what
+ * its sender has confirmed through its WAL stream.
+ */
 extern void database_add_confirmation(RaftMessage *message);
 
 /*
- * Each turn.  Has the server become a standby or a primary?  Whatever else of its data the
- * core needs to know, it asks for.
+ * Feeds the data to the core if its state has changed, or if a standby without
+ * a leader has a new position.  Otherwise the core asks for the position when
+ * it needs it.  To be called in each turn.
  */
 extern void database_tell_state(Drive *drive, DatabaseCarryOut carry_out);
 
-/* Answer the failover worker, if it asks: may the server be promoted? */
+/*
+ * If the failover worker asks whether the server may be promoted, puts that to
+ * the core and answers.
+ */
 extern void database_serve_promotion(Drive *drive, DatabaseCarryOut carry_out);
 
-/* Note durably how far the data has come, if the failover worker asks for it. */
+/*
+ * If the failover worker asks for it, durably marks the data as about to
+ * change, with the position that it has reached.
+ */
 extern void database_mark_data(Drive *drive, DatabaseCarryOut carry_out);
 
 /*
- * At the ticker's start, before the data is read.  If a former ticker has marked the
- * data, the failover worker relies on that mark, and this one must not clear it.
+ * Repeats a pending request to mark the data.  To be called at the ticker's
+ * start, before the data is read: if the previous ticker has set the mark, the
+ * failover worker relies on it, and this ticker must not clear it.
  */
 extern void database_resume_mark(Drive *drive, DatabaseCarryOut carry_out);
 
-/* pg_leader.stall_timeout as it applies, unless it is 0. */
+/*
+ * Returns the effective pg_leader.stall_timeout.  The caller has to check
+ * whether the setting is 0, which turns it off.
+ */
 extern uint64 database_stall_timeout_ns(const RaftView *view);
 
 /*
- * What a successor must have, as it was committed without a quorum and may be on
- * this server alone; all zero: nothing was.
+ * Returns the position that a successor must have reached, because WAL up to
+ * there was committed without a quorum and may be on this server alone.  It is
+ * all zero if there is no such WAL.
  */
 extern RaftPosition database_needed_position(const RaftView *view);
 
-/* Each turn: a primary resigns if pg_leader.stall_timeout has passed. */
+/*
+ * Makes a primary resign if its standbys have received no WAL for
+ * pg_leader.stall_timeout.  To be called in each turn.
+ */
 extern void database_end_stall(Drive *drive, DatabaseCarryOut carry_out);
 
 /*
- * A data directory that was replaced may lack what this node has confirmed with
- * the former one.  The core asks its leader how far it has to come.  What a copy
- * brings along for a node that has never voted is nothing that it has lost.
+ * Has the data directory of this member been replaced by a copy, so that it
+ * has to be marked?  Such data may lack WAL that the node has confirmed with
+ * the old directory, and the core then learns from the leader how far it must
+ * catch up.  A node that has never voted has lost nothing, so the result is
+ * false for it.
  */
 extern bool database_is_replaced(const RaftDurable *durable);
 
 /*
- * Fill in the fields of an outgoing message that the core leaves to its caller.
- * False: the message must not be sent.
+ * Fills in the fields of an outgoing message that the core leaves to its
+ * caller.  Returns false if the message must not be sent.
  */
 extern bool database_complete_message(const RaftView *view, RaftMessage *message);
 
 /*
- * Read those fields of a message that the core has accepted: raise *committed to its
- * commit position, and pass a request to hurry replay on to the failover worker.
+ * Reads those fields from a message that the core has accepted.  Raises
+ * *committed to the message's commit position, and passes a request to hurry
+ * replay on to the failover worker.
  */
 extern void database_read_message(const RaftMessage *message, RaftPosition *committed);
 

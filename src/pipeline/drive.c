@@ -3,8 +3,8 @@
  * drive.c
  *		Feeds the core and drains it, in the order on which the proofs rest.
  *
- * Runs in the ticker, and in the simulator (src/test/sim).  Takes from
- * outside nothing but the clock and the lease cell, and what its caller gives.
+ * Runs in the ticker, and in the simulator (src/test/sim).  It uses nothing
+ * but the clock, the lease cell and the caller's callbacks.
  *
  *-------------------------------------------------------------------------
  */
@@ -13,16 +13,21 @@
 #include "pipeline/drive.h"
 #include "port/clock.h"
 
-/* During a write the inbox is polled, so often and for so many messages at most. */
+/*
+ * During a write, the inbox is polled this many times per heartbeat interval,
+ * for at most this many messages each time.
+ */
 #define KEEP_ALIVES_PER_HEARTBEAT	4
 #define KEEP_ALIVE_MESSAGES			(4 * RAFT_MAX_NODES)
 
 typedef enum DrivePhase
 {
-	PHASE_FED = 0,				/* the core has decided something */
-	PHASE_WRITING,				/* the caller makes it durable */
-	PHASE_TELLING,				/* it is durable, and the lease is up to date */
-	PHASE_DRAINED				/* the next input may come */
+	PHASE_FED = 0,				/* the core was fed, and may have decided
+								 * something */
+	PHASE_WRITING,				/* the caller is making the record durable */
+	PHASE_TELLING,				/* the record is durable and the lease up to
+								 * date; messages may leave */
+	PHASE_DRAINED				/* the next input may be fed */
 } DrivePhase;
 
 void
@@ -64,7 +69,11 @@ drive_feed(Drive *drive, RaftInput *input)
 	return result;
 }
 
-/* Take the lease out of the cell unless the view has it, or a longer one. */
+/*
+ * Takes the lease out of the shared cell, unless the view still has that lease
+ * or a longer one.  If the view has no lease of that term any more, the term
+ * is revoked permanently.
+ */
 static void
 lower_lease(Drive *drive)
 {
@@ -83,7 +92,7 @@ lower_lease(Drive *drive)
 	drive->raised_end_ns = 0;
 }
 
-/* Put the view's lease into the cell, if it has one that is not there. */
+/* Puts the view's lease into the shared cell, unless it has none or the cell is up to date. */
 static void
 raise_lease(Drive *drive)
 {
@@ -100,8 +109,10 @@ raise_lease(Drive *drive)
 }
 
 /*
- * What the core does not claim any more ends first.  The term of an acknowledgement target is
- * durable when the view has it, so that a new one may begin here, too.
+ * Refreshes the view, and withdraws what the core no longer grants: the lease,
+ * and the standby's permission to confirm WAL.  This has to come before any
+ * write.  A new permission may be granted here too, because its term is
+ * durable by the time the view has it.
  */
 static void
 show_less(Drive *drive)
@@ -117,6 +128,7 @@ show_less(Drive *drive)
 	drive->calls->set_ack_target(drive->context, confirms);
 }
 
+/* Puts a leader's commit rule into force if it has changed. */
 static void
 show_commit_rule(Drive *drive)
 {
@@ -130,6 +142,7 @@ show_commit_rule(Drive *drive)
 	drive->calls->set_commit_rule(drive->context, &rule);
 }
 
+/* Checks the core's invariants.  If one is broken, revokes the lease and returns true. */
 static bool
 is_broken(Drive *drive)
 {
@@ -140,7 +153,10 @@ is_broken(Drive *drive)
 	return drive->fault != NULL;
 }
 
-/* Tell the core of the data, if it asks; false: it does not. */
+/*
+ * Reads the WAL position and feeds it, if the core asks for it.  Returns false
+ * if the core does not ask.
+ */
 static bool
 tell_data(Drive *drive)
 {
@@ -154,6 +170,10 @@ tell_data(Drive *drive)
 	return true;
 }
 
+/*
+ * Returns DRIVE_WRITE if the core has a record to be written.  Otherwise
+ * extends the lease in shared memory, and returns DRIVE_PUBLISH.
+ */
 static DriveStep
 carry_out_decision(Drive *drive)
 {
@@ -174,7 +194,11 @@ forget_held(Drive *drive, int place)
 	memmove(&drive->held[place], &drive->held[place + 1], (drive->held_count - place) * sizeof(RaftMessage));
 }
 
-/* Requests are repeated many times during a write, and the last one of a kind will do. */
+/*
+ * Keeps a message until the write has ended.  It replaces an earlier one of
+ * the same type and sender, since requests are repeated many times during a
+ * write and only the last is needed.
+ */
 static void
 hold(Drive *drive, const RaftMessage *message)
 {
@@ -188,6 +212,7 @@ hold(Drive *drive, const RaftMessage *message)
 	drive->held[drive->held_count++] = *message;
 }
 
+/* Takes the oldest held message, or else one from the inbox.  Returns false if there is none. */
 static bool
 take_message(Drive *drive, RaftMessage *message)
 {
@@ -198,7 +223,11 @@ take_message(Drive *drive, RaftMessage *message)
 	return true;
 }
 
-/* Feed what has come for the lease, and then the time; false: that is done. */
+/*
+ * During a write, feeds the next message that keeps the lease alive, and holds
+ * all others.  When no message is left, feeds KEEP_ALIVE.  Returns false once
+ * that has been done.
+ */
 static bool
 feed_keep_alive(Drive *drive)
 {
@@ -225,7 +254,10 @@ feed_keep_alive(Drive *drive)
 	return true;
 }
 
-/* Feed the next of this turn's inputs; false: there is none. */
+/*
+ * Feeds the next input of this turn: first the messages, then a tick.  Returns
+ * false if none is left.
+ */
 static bool
 feed_next(Drive *drive)
 {

@@ -39,7 +39,7 @@ exit_resignation_prepare(ExitResignation *resignation, const WireConfig *wire,
 	Resignation *copy = &resignation->copies[to][next];
 	RaftMessage resign;
 
-	/* Resignations from an earlier term have nothing to say any more. */
+	/* Discard the resignations of an earlier term, which are obsolete. */
 	if (heartbeat->subject_term != resignation->term)
 	{
 		forget_all(resignation);
@@ -52,7 +52,10 @@ exit_resignation_prepare(ExitResignation *resignation, const WireConfig *wire,
 	if (!wire_encode(wire, &resign, sequence, copy->datagram))
 		return;
 
-	/* The signal handler runs in this process. */
+	/*
+	 * Switch to the new copy only when it is complete.  A compiler barrier
+	 * suffices, as the reader is a signal handler in this process.
+	 */
 	pg_compiler_barrier();
 	resignation->current[to] = next;
 }

@@ -15,15 +15,15 @@
  *
  * in this order.  A resignation says that a node will never again lead in a
  * term, and lifts the promises that voters made to just that leadership.  That
- * is true as soon as the term is revoked, whatever the ticker, which may live
- * a little longer, or its lease think of it; so it does no harm either if the
- * term was over long ago.
+ * is true as soon as the term is revoked, even if the ticker lives a little
+ * longer and still believes in its lease.  It also does no harm if the term
+ * was over long ago.
  *
  * What must stay true:
  *	1. exit_resignation_send() is async-signal-safe, waits for nothing, and works on
  *	   data that is complete at any moment;
  *	2. after it no heartbeat is sent, which would ask for a promise again.  One
- *	   whose sending the signal has interrupted may follow; whoever has heard
+ *	   whose sending the signal has interrupted may follow; a peer that has heard
  *	   the resignation ignores it, as that leadership is over;
  *	3. a sequence number is used for one datagram to a peer, or for none.
  *
@@ -43,40 +43,47 @@
 /* One resignation, ready to be sent. */
 typedef struct Resignation
 {
-	uint64		term;			/* that it ends */
+	uint64		term;			/* the term that this resignation ends */
 	PeerAddress address;
 	uint8_t		datagram[WIRE_MAX_SIZE];
 } Resignation;
 
 /*
- * A signal handler finds the newer of two copies complete while the other one
- * is being written.
+ * The resignations for all peers.  Each has two copies, so that a signal
+ * handler finds a complete one while the other is being written.
  */
 typedef struct ExitResignation
 {
 	LeaseCell  *lease;
-	uint64		term;			/* of the latest heartbeat */
+	uint64		term;			/* term of the latest heartbeat */
 	volatile sig_atomic_t is_sent;
-	volatile sig_atomic_t current[RAFT_MAX_NODES];	/* 0, 1, or -1: none */
+	volatile sig_atomic_t current[RAFT_MAX_NODES];	/* by peer: index of the
+													 * complete copy, or -1 */
 	Resignation copies[RAFT_MAX_NODES][2];
 } ExitResignation;
 
-/* Sends wire_length() bytes; false if that failed.  Async-signal-safe. */
+/*
+ * Sends a datagram of wire_length() bytes, and returns false if that fails.
+ * Must be async-signal-safe.
+ */
 typedef bool (*ExitResignationSend) (void *context, const PeerAddress *address,
 									 const uint8_t *datagram);
 
 extern void exit_resignation_begin(ExitResignation *resignation, LeaseCell *lease);
 
 /*
- * Keep the resignation that would follow this heartbeat, which has been sent to
- * that address.  It takes a sequence number of its own, so that it will be new to
- * the peer even then.
+ * Prepares the resignation that would follow this heartbeat, which has been
+ * sent to "address".  It needs a sequence number of its own, so that the peer
+ * will not take it for a duplicate.
  */
 extern void exit_resignation_prepare(ExitResignation *resignation, const WireConfig *wire,
 									 const RaftMessage *heartbeat, uint64 sequence,
 									 const PeerAddress *address);
 
-/* Send the datagrams, once; returns how many have left. */
+/*
+ * Revokes the lease and sends the prepared resignations; later calls do
+ * nothing.  Returns how many were sent.
+ */
 extern int	exit_resignation_send(ExitResignation *resignation, ExitResignationSend send,
 								  void *context);
 

@@ -26,7 +26,10 @@ path_of(uint64 cluster_id)
 	return path;
 }
 
-/* A failure does not hold up the force, which is the last resort. */
+/*
+ * Writes the file for the present cluster if "next" gives it up.  A failure is
+ * only a warning, since a force is the last resort and must not be held up.
+ */
 void
 former_cluster_remember(const RaftMembership *next)
 {
@@ -35,7 +38,12 @@ former_cluster_remember(const RaftMembership *next)
 	const char *line;
 	const char *failed;
 
-	/* A node that counts in a cluster leaves it only by its own force. */
+	/*
+	 * Return unless a force is ending a cluster in which this node counts.
+	 * Either "next" is that cluster's last membership, or it is the first of
+	 * a new cluster that this node has created, which it can only have done
+	 * by its own force.
+	 */
 	if (!membership_is_stored(present) || membership_is_given_up(present) ||
 		shared_state->published.raft.node_role == RAFT_NODE_NONE ||
 		(next->cluster_id == present->cluster_id ? !membership_is_given_up(next) :
@@ -51,6 +59,10 @@ former_cluster_remember(const RaftMembership *next)
 				 errdetail("If the former cluster comes back, this node cannot tell it that it was given up.")));
 }
 
+/*
+ * Reads the file that records a cluster as given up.  Returns false if it is
+ * missing or incomplete.
+ */
 static bool
 recall(uint64 cluster_id, FormerCluster *former)
 {
@@ -70,7 +82,10 @@ recall(uint64 cluster_id, FormerCluster *former)
 	return *at == '\n';
 }
 
-/* What is lost is sent again at the next offer. */
+/*
+ * Sends a member list, in pieces, to the listening port of node "to".  Errors
+ * are ignored, because the list is sent again at that node's next offer.
+ */
 static void
 send_list(const WireConfig *wire, int udp_socket, PeerAddress address, int32 to, const MemberList *list)
 {
@@ -104,7 +119,10 @@ former_cluster_answer(const WireConfig *own, int udp_socket, const PeerAddress *
 	uint64		suppressed;
 	WireDrop	drop = pieces_decode(&wire, datagram, length, &header, &piece);
 
-	/* This node may have had another ID there. */
+	/*
+	 * This node may have had another ID in the old cluster, so accept any
+	 * addressee.
+	 */
 	if (drop == WIRE_DROP_ADDRESSEE)
 	{
 		wire.node_id = header.to;

@@ -3,9 +3,10 @@
  * former_cluster.h
  *		Tells a cluster that it was given up, when it comes back.
  *
- * A force ends the former cluster with a last membership, by which nobody can be elected
- * (raft/force.c).  But that reaches only the nodes that are heard then.  A region that was cut off
- * may have a majority, and go on accepting writes.
+ * A force ends the former cluster with a last membership, by which no node can
+ * be elected (raft/force.c).  But that reaches only the nodes that are heard
+ * then.  A region that was cut off may have a majority, and go on accepting
+ * writes.
  *
  * So each node that gives up a cluster notes that in a file, which outlasts a "join".  The former
  * cluster keeps offering its member list to that node, as to any silent member.  The node turns
@@ -18,7 +19,7 @@
  * * The list has the ID of the cluster that it gave up.  A new cluster has a new ID, so it is
  *   never stopped by the former one, by a second force there, or by an unrelated cluster.
  * * The list still has the forced node, with the state that it had.  A node that was removed, or
- *   has joined again, speaks for nobody.
+ *   has joined again, cannot end that cluster.
  * * Its present cluster has a leader, so that what is left of an abandoned force stops nothing.
  *
  * A copy of a member's disk may have such a file too.  But the original cluster sends it no list,
@@ -35,10 +36,17 @@
 #include "members/peers.h"
 #include "wire/wire.h"
 
-/* Ticker, before it stores a record with that membership.  Touches the disk only if a cluster is being given up. */
+/*
+ * If the membership "next" gives up the present cluster, records that cluster
+ * in a file; otherwise does not touch the disk.  The ticker calls this before
+ * it stores a record with that membership.
+ */
 extern void former_cluster_remember(const RaftMembership *next);
 
-/* Receiver, for each piece of a member list.  Any answer leaves by that socket. */
+/*
+ * Answers a member list of a cluster that this node has given up, through
+ * udp_socket.  The receiver calls this for each piece of any member list.
+ */
 extern void former_cluster_answer(const WireConfig *own, int udp_socket, const PeerAddress *source,
 								  const uint8 *datagram, size_t length);
 

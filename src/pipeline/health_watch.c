@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health_watch.c
- *		A leader that serves its clients badly gives way, if that helps.
+ *		Makes a leader that serves its clients badly resign, if that helps.
  *
  *-------------------------------------------------------------------------
  */
@@ -20,20 +20,27 @@
 
 #define SAMPLE_INTERVAL_NS		(150 * CLOCK_NS_PER_MS)
 
-/* The probes' processes and syncs would slow down the promotion. */
+/*
+ * A new leader waits this long before its first sample, since the probes'
+ * processes and syncs would slow down its promotion.
+ */
 #define FIRST_SAMPLE_NS			CLOCK_NS_PER_S
 
-/* The usual round trips are looked at this often, in any role. */
+/* The usual round trips to the peers are sampled at this interval, in any role. */
 #define LEARN_INTERVAL_NS		CLOCK_NS_PER_S
 
 /* With pg_leader.stall_timeout off, a trouble is still reported after this time. */
 #define REPORT_LIMIT_NS			(10 * CLOCK_NS_PER_S)
 
-/* The others are asked after this part of the limit, so that their answers are there in time; the note follows. */
+/*
+ * The other nodes are asked to measure themselves when a trouble has lasted
+ * for the time limit divided by ASK_DIVISOR, so that their answers arrive in
+ * time.  It is shown in the note after the limit divided by NOTE_DIVISOR.
+ */
 #define ASK_DIVISOR				4
 #define NOTE_DIVISOR			2
 
-/* A follower's trouble counts after this part. */
+/* A follower's own trouble counts when it has lasted for the time limit divided by this. */
 #define ANSWER_DIVISOR			5
 
 #define STATUS_TABLE	(&shared_state->failover.status_table)
@@ -49,18 +56,22 @@ static Watch watch = WATCH_NONE;
 static uint64 began_ns;
 static HealthProbes probes;
 
-/* As the leader.  facts.nodes has the others' latest answers. */
+/* State of a leader. facts.nodes has the other nodes' latest answers. */
 static GiveWayFacts facts;
 static GiveWayMemory memory;
-static bool has_slow_syncs[RAFT_MAX_NODES]; /* of its state file */
-static HealthTrouble logged_trouble;	/* that the log has last told of */
-static uint32 logged_verdicts;	/* a bit for each that it has told with it */
+static bool has_slow_syncs[RAFT_MAX_NODES]; /* by node: syncs of its state
+											 * file are slow */
+static HealthTrouble logged_trouble;	/* the trouble that was last logged */
+static uint32 logged_verdicts;	/* a bit for each verdict logged for that
+								 * trouble */
 static bool has_hastened_shutdown;
-static HealthTrouble resigned_for;	/* until it leads again */
+static HealthTrouble resigned_for;	/* why this node resigned; kept until it
+									 * leads again */
 
-/* As a follower: what the leader has last said, and the answer. */
+/* State of a follower: the leader's latest report, and this node's answer. */
 static RaftLeaderReport heard;
-static HealthTrouble heard_trouble; /* for which it has resigned */
+static HealthTrouble heard_trouble; /* the trouble for which the last leader
+									 * resigned */
 static uint64 heard_ns;
 static SessionTarget asked_target;
 static NodeHealth answer = {.answer = RAFT_ANSWER_PENDING};
@@ -70,6 +81,10 @@ static NodeHealth answer = {.answer = RAFT_ANSWER_PENDING};
  * ----------
  */
 
+/*
+ * Returns what this leader asks the other nodes to measure about themselves,
+ * which depends on its own trouble.
+ */
 static RaftQuestion
 own_question(void)
 {
@@ -99,7 +114,10 @@ health_watch_tell(RaftMessage *message)
 		message->of_follower.link_ms = (uint16) Min(answer.link_ms, PG_UINT16_MAX);
 	}
 
-	/* A standby without room could not finish its promotion. */
+	/*
+	 * A standby without free disk space ranks last, as it could not finish
+	 * its promotion.
+	 */
 	if (message->data_state == RAFT_DATA_STANDBY && peer_status_room(STATUS_TABLE, guc_node_id) >= RAFT_ROOM_TAKEN)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 }
@@ -127,7 +145,12 @@ health_watch_learn(const RaftMessage *message)
 		heard_trouble = (HealthTrouble) message->of_leader.trouble;
 }
 
-/* Being better weighs more than any other reason to rank last, but only if that tells the nodes apart. */
+/*
+ * While this leader is in trouble, makes each peer that would not serve better
+ * rank last.  A peer that would serve better has the flag cleared instead,
+ * whatever it was set for, but only if some other voter is no better, since
+ * otherwise the flag is what tells the peers apart.
+ */
 void
 health_watch_rank(RaftMessage *message)
 {
@@ -148,6 +171,7 @@ health_watch_rank(RaftMessage *message)
  * ----------
  */
 
+/* Shows the trouble, and any reason for staying the leader, in this node's note. */
 static void
 post_note(HealthTrouble trouble, GiveWayVerdict verdict)
 {
@@ -159,8 +183,10 @@ post_note(HealthTrouble trouble, GiveWayVerdict verdict)
 }
 
 /*
- * A trouble counts sooner here than on the leader, as one that passes only makes the leader wait.  The answer is given
- * when the first results are old enough to count.
+ * Samples this follower's health, and prepares the answer to the leader's
+ * question once the first results are old enough to count.  A trouble counts
+ * sooner here than on the leader, since a transient one only makes the leader
+ * wait.
  */
 static void
 watch_for_leader(const Drive *drive, uint64 now_ns, uint64 limit_ns)
@@ -188,6 +214,7 @@ watch_for_leader(const Drive *drive, uint64 now_ns, uint64 limit_ns)
  * ----------
  */
 
+/* Fills in the facts about this leader's own health, for give_way_decide(). */
 static void
 collect_own_facts(uint64 now_ns, uint64 limit_ns)
 {
@@ -210,6 +237,7 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	own->link_ms = probes.link.link_ms;
 }
 
+/* Fills in the facts about the other nodes, for give_way_decide(). */
 static void
 collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 {
@@ -218,8 +246,8 @@ collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 	RaftPeerView peer;
 
 	/*
-	 * A smart shutdown ends in a switchover, by which the successor gets all
-	 * WAL.
+	 * In a smart shutdown the successor need not have any particular WAL yet,
+	 * because the shutdown ends in a switchover that gives it all.
 	 */
 	facts.is_replaceable = facts.trouble != TROUBLE_NONE &&
 		raft_is_replaceable(drive->node, health_is_in_smart_shutdown(&probes.health) ? &nothing : &needed);
@@ -229,7 +257,10 @@ collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 	facts.node_count = 0;
 	for (int32 id = 0; raft_peer_view(drive->node, id, &peer); id++)
 	{
-		/* A lossy link leaves gaps between acknowledgements. */
+		/*
+		 * Allow for old acknowledgements, since a lossy link leaves gaps
+		 * between them.
+		 */
 		bool		follows = peer.data_state == RAFT_DATA_STANDBY && peer.acknowledged_ns != 0 &&
 		clock_elapsed_ns(peer.acknowledged_ns, now_ns) < limit_ns / NOTE_DIVISOR;
 
@@ -239,7 +270,10 @@ collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 	}
 }
 
-/* Does each commit have to wait for a standby whose disk is slow?  The standbys tell that without being asked. */
+/*
+ * Does each commit have to wait for a standby whose disk is slow?  Standbys
+ * report the speed of their disks without being asked.
+ */
 static bool
 standbys_are_slow(void)
 {
@@ -256,7 +290,10 @@ standbys_are_slow(void)
 	return quick < facts.confirmations && quick + slow >= facts.confirmations;
 }
 
-/* A fast shutdown is a switchover: the successor gets all WAL. */
+/*
+ * Turns a smart shutdown into a fast one, once.  A fast shutdown includes a
+ * switchover, in which the successor gets all WAL.
+ */
 static void
 hasten_shutdown(void)
 {
@@ -269,7 +306,10 @@ hasten_shutdown(void)
 			 errdetail("It accepts no connections, and another node can take over.")));
 }
 
-/* The log comes last, as it may be what hangs. */
+/*
+ * Resigns because of the present trouble.  The message is logged last, since
+ * the server log may be what hangs.
+ */
 static void
 resign(Drive *drive, DatabaseCarryOut carry_out)
 {
@@ -287,8 +327,10 @@ resign(Drive *drive, DatabaseCarryOut carry_out)
 }
 
 /*
- * Logs each reason to stay once for each trouble.  Nothing is logged while the log itself is in doubt: the ticker
- * would hang, and lose the lease that it has just decided to keep.
+ * Logs why this leader does not resign, once for each trouble and reason, and
+ * logs when the trouble has ended.  Nothing is logged while the server log
+ * itself may be blocked: the ticker would hang, and lose the lease that it has
+ * just decided to keep.
  */
 static void
 log_staying(GiveWayVerdict verdict)
@@ -315,6 +357,10 @@ log_staying(GiveWayVerdict verdict)
 					   health_words_verdict(facts.trouble, verdict))));
 }
 
+/*
+ * Samples this leader's health, and acts on the verdict: it stays, hastens a
+ * smart shutdown, or resigns.
+ */
 static void
 watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 limit_ns)
 {
@@ -340,7 +386,11 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 
  * ----------
  */
 
-/* The note of a primary that has resigned stays until it restarts. */
+/*
+ * Switches to another kind of watch, and resets the measurements.  The note is
+ * cleared, except on a primary that has resigned, which keeps it until it
+ * restarts.
+ */
 static void
 change_watch(Watch next, const RaftView *view, uint64 now_ns)
 {

@@ -2,16 +2,17 @@
  *
  * launcher.c
  *		Starts receiver, ticker and sender together, and restarts them
- *		together; the hook runner, alone.
+ *		together.  Also starts the hook runner.
  *
  * Runs in the launcher, a static worker, which also keeps the nodes'
  * addresses (addresses.c) and names (name_watch.c).  Waits for nothing but its latch and
  * SharedState.lock; on a member of a replicated database, it also looks at the
  * configuration files and at standby.signal, and keeps the watch of failover/server/dismissal.c.
  *
- * The three workers are one Raft node.  When one of them ends, the others are
- * ended, the death of every one is awaited, and all start again, with a new
- * session and the state from disk.  Who notices whose death:
+ * The three workers, called the pipeline, are one Raft node.  When one of them
+ * exits, the launcher terminates the others, waits until all have exited, and
+ * starts them again, with a new session and the state from disk.  An exit is
+ * noticed as follows:
  *
  *	worker ends		the postmaster tells the launcher, by SIGUSR1.  Its
  *					neighbours find their queue detached, and end as well.
@@ -22,10 +23,11 @@
  *					process with shared memory.
  *	postmaster dies	each notices by itself.
  *
- * The hook runner is no part of that: its end ends nobody, and it is started
- * again alone.  It never takes a slot that the pipeline needs: it starts while
- * the pipeline runs, and has to leave when that finds no slot.  What the pipeline
- * has got it keeps, and asks for the rest.  The failover worker is static, too: see
+ * The hook runner is not part of the pipeline: its exit affects no other
+ * worker, and it is restarted alone.  It never takes a worker slot that the
+ * pipeline needs: it starts only while the pipeline runs, and is terminated
+ * when the pipeline finds no slot.  The pipeline keeps the slots that it has
+ * got while it waits for the rest.  The failover worker is static, too: see
  * worker_register_static().
  *
  * None of this guards against a second ticker; the lock on the state
@@ -60,46 +62,50 @@
 #include "utils/wait_event.h"
 
 /*
- * A pipeline that lived for less has failed.  The next one starts at once,
- * but from the second failure in a row on it waits, longer each time.
+ * A pipeline that ran for less than SHORT_LIFE_NS counts as failed.  After one
+ * failure the next starts at once.  From the second failure in a row on, the
+ * delay grows by RESTART_DELAY_NS each time.
  */
 #define SHORT_LIFE_NS			(5 * CLOCK_NS_PER_S)
 #define RESTART_DELAY_NS		(1 * CLOCK_NS_PER_S)
 #define MAX_RESTART_DELAYS		5
 
 /*
- * Look for free background worker slots.  Parallel queries leave them for
- * moments only, so the pipeline looks often, and later less so: each time after
- * a ten-thousandth of the time that it has waited.
+ * Intervals for retrying when no background worker slot is free.  Parallel
+ * queries free their slots only for moments, so the pipeline retries often at
+ * first, and less often later: each time after a ten-thousandth of the time
+ * that it has waited.
  */
 #define NO_SLOT_INTERVAL_NS		(1 * CLOCK_NS_PER_S)
 #define MIN_SLOT_INTERVAL_NS	(5 * CLOCK_NS_PER_MS)
 #define SLOT_INTERVAL_DIVISOR	10000
 
-/* Look whether the own address can be bound by now. */
+/* Interval for checking whether this node's address can be bound yet. */
 #define LISTEN_INTERVAL_NS		(1 * CLOCK_NS_PER_S)
 
-/* Say again what is being waited for. */
+/* Interval for logging again what the launcher is waiting for. */
 #define SAY_INTERVAL_NS			(10 * CLOCK_NS_PER_S)
 
-/* Look again at a former launcher's workers. */
+/* Interval for checking whether the previous launcher's workers have exited. */
 #define RETRY_INTERVAL_NS		(100 * CLOCK_NS_PER_MS)
 
-/* Where the pipeline is. */
+/* The state of the pipeline, that is, of receiver, ticker and sender. */
 typedef enum Phase
 {
-	PHASE_ORPHANED,				/* workers of a former launcher live */
-	PHASE_STOPPED,				/* none lives */
-	PHASE_STARTING,				/* some have no slot yet */
+	PHASE_ORPHANED,				/* workers of the previous launcher may still
+								 * run */
+	PHASE_STOPPED,				/* no worker runs */
+	PHASE_STARTING,				/* some workers have no slot yet */
 	PHASE_RUNNING,
-	PHASE_STOPPING				/* told to end, some still live */
+	PHASE_STOPPING				/* the workers were terminated, but some still
+								 * run */
 } Phase;
 
 static Phase phase = PHASE_ORPHANED;
 
 /*
- * Who is given a slot first.  Without the ticker, which comes last, the others
- * have nothing to do.
+ * The order in which the workers get their slots.  The ticker comes last, and
+ * the others are idle until it runs.
  */
 static const WorkerKind pipeline_order[] = {
 	WORKER_RECEIVER, WORKER_SENDER, WORKER_TICKER
@@ -108,28 +114,32 @@ static const WorkerKind pipeline_order[] = {
 StaticAssertDecl(lengthof(pipeline_order) == PIPELINE_END - PIPELINE_FIRST,
 				 "each worker of the pipeline has its turn");
 
-/* The workers, by kind; NULL: not started. */
+/* The workers' handles, by kind; NULL for a worker that is not started. */
 static BackgroundWorkerHandle *children[WORKER_KINDS];
 static dsm_segment *segment = NULL;
 
 static uint64 started_ns;		/* RUNNING: since when */
-static uint64 start_at_ns;		/* STOPPED, STARTING: when to try */
-static int	short_lives;		/* of pipelines, one after another */
-static uint64 waiting_since_ns; /* ORPHANED, STOPPING */
-static uint64 say_at_ns;		/* ORPHANED, STOPPING: when to say so */
-static LogLimit no_slot_limit;	/* last_ns 0: slots were not missing */
+static uint64 start_at_ns;		/* STOPPED, STARTING: when to try next */
+static int	short_lives;		/* consecutive pipelines that failed early */
+static uint64 waiting_since_ns; /* ORPHANED, STOPPING: when the wait began */
+static uint64 say_at_ns;		/* ORPHANED, STOPPING: when to log the wait
+								 * next */
+static LogLimit no_slot_limit;	/* last_ns is 0 unless slots are missing */
 static uint64 no_slot_since_ns;
 
-/* The hook runner's handle is among the children. */
+/* State of the hook runner.  Its handle is in children[]. */
 static struct
 {
 	uint64		started_ns;		/* when it was started last; 0: never */
 	uint64		start_at_ns;	/* not running: when to start it */
-	int			short_lives;	/* one after another */
-	LogLimit	slot_limit;		/* last_ns 0: a slot was not missing */
+	int			short_lives;	/* consecutive runners that exited early */
+	LogLimit	slot_limit;		/* last_ns is 0 unless a slot is missing */
 }			hook_runner;
 
-/* How long to wait after a life of that length; counts the short ones. */
+/*
+ * Returns the delay before restarting workers that ran for life_ns.  *count is
+ * the number of consecutive early exits, and is updated.
+ */
 static uint64
 restart_delay_ns(uint64 life_ns, int *count)
 {
@@ -143,8 +153,8 @@ restart_delay_ns(uint64 life_ns, int *count)
 }
 
 /*
- * Void the lease as it stands: the process that held it has ended, or is about
- * to.  The lease would run out by itself, but later.
+ * Revokes the present lease, because the ticker that held it has exited or is
+ * about to.  The lease would run out by itself, but later.
  */
 static void
 revoke_lease(void)
@@ -171,10 +181,11 @@ terminate_hook_runner(void)
 		TerminateBackgroundWorker(children[WORKER_HOOK_RUNNER]);
 }
 
+/* Exit callback: revokes the lease, and terminates the launcher's children and workers. */
 static void
 end_launcher(int code, Datum argument)
 {
-	/* An error may have come in the middle of anything. */
+	/* An error may have been raised while a lock was held. */
 	LWLockReleaseAll();
 
 	revoke_lease();
@@ -187,9 +198,7 @@ end_launcher(int code, Datum argument)
 	}
 }
 
-/*
- * The pipeline
- */
+/* The pipeline: receiver, ticker and sender. */
 
 static bool
 has_ended(WorkerKind kind)
@@ -230,9 +239,10 @@ report_no_slot(uint64 now_ns)
 }
 
 /*
- * STARTING: ask for a slot for each worker that has none.  Those that have one
- * keep it and wait: whatever is given back, a busy server's parallel queries
- * take, and the node would never have all at the same time.
+ * In PHASE_STARTING, registers each worker that has no slot yet.  Workers that
+ * have a slot keep it and wait.  If they gave it back, the parallel queries of
+ * a busy server would take it, and the node would never have all its slots at
+ * the same time.
  */
 static void
 fill_pipeline(uint64 now_ns)
@@ -270,7 +280,10 @@ fill_pipeline(uint64 now_ns)
 	}
 }
 
-/* STOPPED: start again, if the addresses can be used. */
+/*
+ * In PHASE_STOPPED, begins to start the pipeline, provided that this node's
+ * address can be bound.
+ */
 static void
 start_pipeline(uint64 now_ns)
 {
@@ -280,7 +293,7 @@ start_pipeline(uint64 now_ns)
 		return;
 	}
 
-	/* The cell may hold a lease of the pipeline before. */
+	/* The lease cell may still hold a lease of the previous pipeline. */
 	revoke_lease();
 
 	segment = queues_create();
@@ -288,7 +301,7 @@ start_pipeline(uint64 now_ns)
 	started_ns = start_at_ns = now_ns;
 }
 
-/* STARTING, RUNNING: has one of them ended? */
+/* In PHASE_STARTING or PHASE_RUNNING, stops the whole pipeline if one of its workers has exited. */
 static void
 watch_pipeline(uint64 now_ns)
 {
@@ -305,7 +318,10 @@ watch_pipeline(uint64 now_ns)
 	}
 }
 
-/* STOPPING: note which have ended; after the last, plan the next start. */
+/*
+ * In PHASE_STOPPING, reaps the workers that have exited.  After the last one,
+ * schedules the next start.
+ */
 static void
 await_deaths(uint64 now_ns)
 {
@@ -333,7 +349,10 @@ await_deaths(uint64 now_ns)
 		return;
 	}
 
-	/* Nobody is left who could raise the lease. */
+	/*
+	 * Revoke the lease again, now that no worker is left that could extend
+	 * it.
+	 */
 	revoke_lease();
 	dsm_detach(segment);
 	segment = NULL;
@@ -342,7 +361,10 @@ await_deaths(uint64 now_ns)
 	start_at_ns = now_ns + restart_delay_ns(waiting_since_ns - started_ns, &short_lives);
 }
 
-/* ORPHANED: do workers of a former launcher live? */
+/*
+ * In PHASE_ORPHANED, moves on to PHASE_STOPPED once no worker of the previous
+ * launcher is running.
+ */
 static void
 await_orphans(uint64 now_ns)
 {
@@ -364,8 +386,8 @@ await_orphans(uint64 now_ns)
 		orphan = worker_name(kind);
 
 		/*
-		 * The former launcher has told all that it knew of, but an error may
-		 * have kept it from knowing one that it had just registered.
+		 * The previous launcher has terminated all workers that it knew of,
+		 * but an error may have made it miss one that it had just registered.
 		 */
 		if (is_first)
 			(void) kill(pid, SIGTERM);
@@ -433,7 +455,10 @@ start_hook_runner(uint64 now_ns)
 				 errhint("Increase max_worker_processes.")));
 }
 
-/* It has ended: the next one may start at once, but not over and over. */
+/*
+ * Reaps the hook runner after its exit, and schedules the next one: at once,
+ * unless it has exited early several times in a row.
+ */
 static void
 reap_hook_runner(uint64 now_ns)
 {
@@ -446,6 +471,7 @@ reap_hook_runner(uint64 now_ns)
 				(errmsg("pg_leader hook runner has ended, restarting it")));
 }
 
+/* Reaps the hook runner if it has exited, and starts one if none runs while the pipeline does. */
 static void
 advance_hook_runner(uint64 now_ns)
 {
@@ -458,8 +484,9 @@ advance_hook_runner(uint64 now_ns)
 		return;
 
 	/*
-	 * Two of them would run two hooks at a time.  One of a former launcher
-	 * has been told to end; if it was started only then, it has not.
+	 * Wait for the previous launcher's hook runner to exit, or two hooks
+	 * could run at a time.  That launcher has terminated it, unless it was
+	 * only just starting, so signal it again.
 	 */
 	other_pid = pg_atomic_read_u32(&shared_state->workers[WORKER_HOOK_RUNNER].pid);
 	if (other_pid != 0)
@@ -476,7 +503,7 @@ advance_hook_runner(uint64 now_ns)
  * The loop
  */
 
-/* When there is something to be done that no latch tells of. */
+/* Returns when the launcher next has work to do for which its latch will not be set. */
 static uint64
 next_deadline(uint64 now_ns)
 {
@@ -494,6 +521,10 @@ next_deadline(uint64 now_ns)
 	return deadline_ns;
 }
 
+/*
+ * Runs the periodic checks of files and names, and sleeps until the latch is
+ * set, the socket of addresses.c is readable, or work is due.
+ */
 static void
 wait_for_something(uint64 now_ns)
 {
@@ -520,19 +551,23 @@ wait_for_something(uint64 now_ns)
 	else
 		happened = WaitLatchOrSocket(MyLatch, events | WL_SOCKET_READABLE, socket, timeout_ms, PG_WAIT_EXTENSION);
 
-	/* Backends may live on for seconds: they must not believe in the lease. */
+	/*
+	 * Exit, which revokes the lease.  Backends may outlive the postmaster by
+	 * seconds, and must not rely on the lease meanwhile.
+	 */
 	if (happened & WL_POSTMASTER_DEATH)
 		proc_exit(1);
 	ResetLatch(MyLatch);
 }
 
+/* Main function of the launcher. */
 void
 pg_leader_launcher_main(Datum main_arg)
 {
 	worker_begin(WORKER_LAUNCHER);
 	before_shmem_exit(end_launcher, (Datum) 0);
 
-	/* A former launcher may have had no time for this. */
+	/* The previous launcher may have exited without revoking the lease. */
 	revoke_lease();
 	if (guc_failover)
 		dismissal_watch();
@@ -550,7 +585,10 @@ pg_leader_launcher_main(Datum main_arg)
 			addresses_look_again();
 		}
 
-		/* Sockets are bound once in a worker's life. */
+		/*
+		 * Restart the pipeline if this node's address has changed, since the
+		 * receiver binds its socket only when it starts.
+		 */
 		is_running = phase == PHASE_STARTING || phase == PHASE_RUNNING;
 		if (addresses_advance(now_ns, is_running) && is_running)
 			stop_pipeline(now_ns);

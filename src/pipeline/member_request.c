@@ -22,29 +22,40 @@
 
 typedef struct Readiness
 {
-	uint64		session;		/* of the last acknowledgement */
+	uint64		session;		/* the peer's session in its last
+								 * acknowledgement */
 	bool		can_store;
 	bool		says_new;
 } Readiness;
 
 static Readiness readiness[RAFT_MAX_NODES];
 
-/* This process's first turn, or the last in which a new cluster has taken this node in. */
+/*
+ * Since when this node has been listening for a leader: since the ticker
+ * started, or since a new cluster last took this node in.
+ */
 static uint64 listening_since_ns = 0;
 static uint64 listening_cluster_id = 0;
 
-/* Whose outcome the core has still to tell; 0: none. */
+/* The ticket of the request whose outcome the core has yet to report, or 0. */
 static uint64 pending_ticket = 0;
 
-/* The request of that ticket is a force. */
+/* True if the request of pending_ticket is a force. */
 static bool is_force_pending = false;
 
-/* Several sessions may wait for one force; the first of their tickets. */
+/*
+ * The first of the pending tickets.  There can be several, as many sessions
+ * may wait for one force.
+ */
 static uint64 first_pending_ticket = 0;
 
-/* Before the last request. */
+/* The cluster ID from before the last request. */
 static uint64 former_cluster_id;
 
+/*
+ * Puts a detail and a hint for the requesting session into the control slot,
+ * and returns "result".
+ */
 static RaftResult
 answer(RaftResult result, const char *detail, const char *hint)
 {
@@ -59,8 +70,9 @@ answer(RaftResult result, const char *detail, const char *hint)
  */
 
 /*
- * What matters is the next start.  The setting has two values, so a pending change
- * means the other one.
+ * Will pg_leader.initial_state be "new" at the next start?  The setting has
+ * only two values, so a change that waits for a restart means the opposite of
+ * the present one.
  */
 static bool
 says_new(void)
@@ -88,7 +100,11 @@ member_request_learn(const RaftMessage *message)
 	readiness[message->from].says_new = message->of_follower.says_new;
 }
 
-/* Nodes that lose their state with this setting would bootstrap a second cluster. */
+/*
+ * Refuses to store the membership because that node has
+ * pg_leader.initial_state = 'new'.  Nodes that lost their state files with
+ * this setting would bootstrap a second cluster.
+ */
 static RaftResult
 refuse_new(int node_id)
 {
@@ -96,7 +112,11 @@ refuse_new(int node_id)
 				  "Remove the setting on all nodes, and reload their configuration.");
 }
 
-/* An older version could no longer read what the other nodes send. */
+/*
+ * Returns RAFT_OK if all running nodes are ready for the membership to be
+ * stored.  A node of an older version is not, since it could no longer read
+ * what the others send.
+ */
 static RaftResult
 check_readiness(const Drive *drive)
 {
@@ -129,7 +149,7 @@ check_readiness(const Drive *drive)
  * ----------
  */
 
-/* Could that membership work with these nodes alone? */
+/* Could these nodes alone elect a leader and commit under that membership? */
 static bool
 are_enough(const RaftMembership *membership, const QuorumSet *nodes)
 {
@@ -140,8 +160,10 @@ are_enough(const RaftMembership *membership, const QuorumSet *nodes)
 }
 
 /*
- * During an attempt, lease and commits also depend on the new membership.  So one that
- * is bound to fail would cause an outage.
+ * Before a node's role is lowered, returns RAFT_OK if enough of the remaining
+ * nodes are answering.  During the attempt, the lease and commits also depend
+ * on the new membership, so an attempt that is bound to fail would cause an
+ * outage.
  */
 static RaftResult
 check_remaining(const Drive *drive, const RaftRequest *request)
@@ -170,7 +192,11 @@ check_remaining(const Drive *drive, const RaftRequest *request)
 				  "First start or remove the nodes that are down.");
 }
 
-/* The core decides, once it has had the time to learn of the others, and of its own data. */
+/*
+ * Returns RAFT_OK if this node may be forced.  The result is RAFT_BUSY until
+ * the core has had time to hear the other nodes and to learn its own WAL
+ * position.  After that the core decides, and a hint is added to its refusal.
+ */
 static RaftResult
 check_force(const Drive *drive, const RaftRequest *request)
 {
@@ -216,7 +242,11 @@ check_force(const Drive *drive, const RaftRequest *request)
 	return answer(RAFT_REFUSED, objection, hint);
 }
 
-/* If a write has failed, the record may be on disk all the same. */
+/*
+ * Returns the outcome of a request to create or force a cluster.  A failed
+ * write gives RAFT_OUTCOME_UNKNOWN, since the record may be on disk all the
+ * same.
+ */
 static RaftOutcome
 birth_outcome(const Drive *drive)
 {
@@ -227,11 +257,17 @@ birth_outcome(const Drive *drive)
 	if (!membership_is_forced_by(raft_membership(drive->node), guc_node_id, view->incarnation))
 		return RAFT_OUTCOME_UNKNOWN;
 
-	/* A primary goes on after its restart, which no session outlasts. */
+	/*
+	 * A primary completes the force only after its restart, which the waiting
+	 * session would not survive, so report success now.
+	 */
 	return view->must_stop ? RAFT_OUTCOME_DONE : RAFT_OUTCOME_PENDING;
 }
 
-/* What the core does not check. */
+/*
+ * Makes the checks of a requested change that the core leaves to its caller.
+ * Returns RAFT_OK if the change may be fed.
+ */
 static RaftResult
 check_change(const Drive *drive, const ControlChange *change)
 {
@@ -248,6 +284,7 @@ check_change(const Drive *drive, const ControlChange *change)
 	return RAFT_OK;
 }
 
+/* Returns a sentence that explains why the core has answered a request with RAFT_BUSY. */
 static const char *
 why_busy(const RaftView *view)
 {
@@ -277,7 +314,11 @@ member_request_feed(Drive *drive, ControlCall *call)
 	else if (call->result == RAFT_BUSY)
 		(void) answer(RAFT_BUSY, why_busy(&drive->view), "");
 
-	/* Not earlier, as a change in progress may need the former address. */
+	/*
+	 * Remember the new address only now that the request is accepted.  Only
+	 * one is kept, and a change in progress might still have needed the
+	 * previous one.
+	 */
 	if (call->result == RAFT_OK && input.of.request.address != 0)
 		(void) membership_addresses_propose(&call->change.address);
 }
@@ -317,7 +358,10 @@ member_request_watch(const Drive *drive)
 			control_slot_set_outcome(control, control->ticket, RAFT_OUTCOME_UNKNOWN);
 	}
 
-	/* A force that still waits must not take that cluster's leader for dead. */
+	/*
+	 * If a new cluster has just taken this node in, start listening anew, so
+	 * that a waiting force does not take that cluster's leader for dead.
+	 */
 	if (drive->view.cluster_id != listening_cluster_id && drive->view.node_role == RAFT_NODE_NONE)
 		listening_since_ns = clock_now_ns();
 	listening_cluster_id = drive->view.cluster_id;

@@ -23,12 +23,16 @@ extern void member_request_feed(Drive *drive, ControlCall *call);
 /* Issues the ticket, a number under which the requesting session will find the outcome of the change. */
 extern void member_request_issue_ticket(const Drive *drive, const ControlCall *call);
 
-/* Records the outcome of a pending change once it is known.  To be called in each turn, before a request is taken. */
+/*
+ * Records the outcome of a pending change once it is known.  To be called in
+ * each iteration of the ticker's loop, before a request is taken.
+ */
 extern void member_request_watch(const Drive *drive);
 
 /*
- * Until the membership is stored, each acknowledgement tells the leader whether its
- * sender is ready for that.  For each message that is sent, and each that the core
+ * Until the membership is stored, each acknowledgement tells the leader
+ * whether its sender is ready for that.  The first function fills this in, for
+ * each outgoing message; the second reads it, from each message that the core
  * has accepted.
  */
 extern void member_request_tell(RaftMessage *message);

@@ -14,24 +14,32 @@
 #include "members/member_list.h"
 #include "pipeline/drive.h"
 
-/* At the ticker's start: the list that it has loaded, or the setting's. */
+/*
+ * Sets and publishes the durable member list.  At its start, the ticker passes
+ * the list that it has loaded, or that of pg_leader.cluster.
+ */
 extern void membership_addresses_begin(const MemberList *list);
 
 /*
- * Returns the digest for a request.  Only the last address is kept, so do not call this
- * while a request is pending.
+ * Remembers the address in an operator's request, and returns its digest.
+ * Only the last address is kept, so do not call this while a request is
+ * pending.
  */
 extern uint64 membership_addresses_propose(const PeerName *address);
 
-/* Feed a list that another node has sent; the caller then carries out what follows. */
+/*
+ * Feeds a member list from another node to the core.  The caller then carries
+ * out what the core has decided.
+ */
 extern RaftResult membership_addresses_offer(Drive *drive, const MemberList *list);
 
-/* Returns that membership with its addresses; valid until the next call. */
+/* Returns that membership together with its addresses.  The result is valid until the next call. */
 extern const MemberList *membership_addresses_complete(const RaftMembership *membership);
 
 /*
- * If the core's durable membership has changed, show it to all processes.  Returns the former
- * list, valid until the next call, or NULL if nothing has changed.
+ * If the core's durable membership has changed, publishes it to all processes,
+ * and returns the previous list, which is valid until the next call.
+ * Otherwise returns NULL.
  */
 extern const MemberList *membership_addresses_publish(const RaftNode *node);
 

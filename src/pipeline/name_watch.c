@@ -3,8 +3,9 @@
  * name_watch.c
  *		Keeps this server's copies of the nodes' names up to date.
  *
- * A node fetches the names when it learns of a new primary, and when the primary's heartbeats
- * tell of a reload.  The primary counts each change of a name as a reload.
+ * A node fetches the names when it learns of a new primary, and when the
+ * primary's heartbeats report a reload.  The primary counts each change of a
+ * name as a reload.
  *
  *-------------------------------------------------------------------------
  */
@@ -27,10 +28,17 @@
 #define ANSWER_LIMIT_NS		(10 * CLOCK_NS_PER_S)
 #define FIRST_RETRY_NS		(2 * CLOCK_NS_PER_S)
 
-/* For a change that the heartbeats have not shown, and for a login that is never admitted. */
+/*
+ * The names are fetched at least this often, to catch a change that the
+ * heartbeats have not shown.  This also limits the pause between retries of a
+ * login that keeps failing.
+ */
 #define INTERVAL_NS			(600 * CLOCK_NS_PER_S)
 
-/* Everybody may read this, and no version of the extension makes it fail. */
+/*
+ * The query for the names.  Any role may run it, and it works with every
+ * version of the extension.
+ */
 #define NAMES_QUERY \
 "SELECT pg_catalog.array_to_string(srvoptions, E'\\n') FROM pg_catalog.pg_foreign_server" \
 " WHERE srvname OPERATOR(pg_catalog.=) 'pg_leader'"
@@ -45,13 +53,14 @@ typedef struct NameSource
 
 typedef struct NameReport
 {
-	bool		is_fetched;		/* otherwise the names are those of the file */
+	bool		is_fetched;		/* if false, the names were read from the
+								 * local file */
 	NodeNames	names;
 } NameReport;
 
 static Job	job;
 
-/* NULL if that fails. */
+/* Returns the names as the primary has them, one per line, or NULL if it cannot be asked. */
 static const char *
 ask_primary(const NameSource *source)
 {
@@ -69,6 +78,11 @@ ask_primary(const NameSource *source)
 	return lines;
 }
 
+/*
+ * Runs in the child.  Fetches the names from the primary, updates the local
+ * file, and sends them to the launcher.  If the primary cannot be asked, the
+ * file's names are sent.
+ */
 static void
 run_fetch(int socket, const void *argument)
 {
@@ -87,7 +101,11 @@ run_fetch(int socket, const void *argument)
 	(void) child_process_send(socket, &report, sizeof(report));
 }
 
-/* A witness that was set up by hand may have no login. */
+/*
+ * Returns the primary from which to fetch the names.  Its host is NULL if
+ * there is no primary, or if this node has no primary_conninfo to log in with,
+ * as on a witness that was set up by hand.
+ */
 static NameSource
 find_source(void)
 {
@@ -105,6 +123,7 @@ find_source(void)
 	return source;
 }
 
+/* Publishes the names if the child has sent them, and schedules the next fetch. */
 static void
 take_report(uint64 now_ns)
 {
@@ -137,7 +156,10 @@ name_watch(uint64 now_ns)
 	if (source.host != NULL && (source.term != asked.term || source.reloads != asked.reloads))
 		job_retry_now(&job);
 
-	/* After a crash, the file may be newer than the postmaster's copy. */
+	/*
+	 * The first call runs the child even without a primary, because after a
+	 * crash the file may be newer than the postmaster's copy of the names.
+	 */
 	if (has_begun && (source.host == NULL || now_ns < job.retry_at_ns))
 		return IDLE_MS;
 	has_begun = true;

@@ -11,10 +11,13 @@
 #ifndef PG_LEADER_NAME_WATCH_H
 #define PG_LEADER_NAME_WATCH_H
 
-/* Returns in how many milliseconds it is to be called again. */
+/*
+ * Starts or reaps the child that fetches the names, as needed.  Returns the
+ * milliseconds after which it is to be called again.
+ */
 extern long name_watch(uint64 now_ns);
 
-/* At the launcher's end. */
+/* Ends a running child.  To be called when the launcher exits. */
 extern void name_watch_end(void);
 
 #endif							/* PG_LEADER_NAME_WATCH_H */

@@ -2,7 +2,7 @@
  *
  * promotion_watch.c
  *		Tells the core when a leader that accepts no writes yet makes progress, or should
- *		give way to another node.
+ *		hand over to another node.
  *
  * Runs in the ticker.
  *
@@ -27,28 +27,39 @@
 
 #define PROMOTION_TIMEOUT_S		60
 
-/* Lets tests do without a wait of minutes. */
+/* This environment variable shortens the timeout, so that tests need not wait for minutes. */
 #define TEST_TIMEOUT_VARIABLE	"PG_LEADER_TEST_PROMOTION_TIMEOUT"
 
 #define LOOK_INTERVAL_NS		CLOCK_NS_PER_S
 
-/* By then, the queries that held up replay have been terminated. */
+/*
+ * Replay counts as stuck after this time without progress.  By then, any
+ * queries that held it up have been terminated.
+ */
 #define STUCK_NS				(2 * CLOCK_NS_PER_S)
 
-/* For so long, a node that fits better may stand still before the elected one is promoted after all. */
+/*
+ * If a node that fits better receives no WAL for this long, the elected node
+ * stops waiting for it and is promoted.
+ */
 #define FITTER_PATIENCE_NS		(3 * CLOCK_NS_PER_S)
 
-/* A rejoin that fails again and again has no connection of this age. */
+/*
+ * A rejoin counts as progress only if its connection is at least this old,
+ * which that of a rejoin that fails over and over never is.
+ */
 #define LEAST_REJOIN_AGE_MS		2000
 
-/* How far things have come in one leadership. */
+/* The progress of the promotion in one term. */
 typedef struct Promotion
 {
 	uint64		term;
 	uint64		looked_ns;
-	uint64		progress_ns;	/* of the life cycle */
-	uint64		refusing_ns;	/* since when it refuses its standbys; or 0 */
-	XLogRecPtr	goal;			/* what standbys need; 0: not promoted yet */
+	uint64		progress_ns;	/* latest Lifecycle.progress_ns seen */
+	uint64		refusing_ns;	/* since when the standbys cannot log in here,
+								 * or 0 */
+	XLogRecPtr	goal;			/* WAL position that standbys must reach; 0:
+								 * not promoted yet */
 	XLogRecPtr	sent[RAFT_MAX_NODES];
 	XLogRecPtr	reported[RAFT_MAX_NODES];
 } Promotion;
@@ -75,7 +86,11 @@ promotion_watch_timeout_ns(void)
 	return (seconds > 0 && seconds < PROMOTION_TIMEOUT_S ? seconds : PROMOTION_TIMEOUT_S) * CLOCK_NS_PER_S;
 }
 
-/* A standby that gets the same WAL over and over makes no progress. */
+/*
+ * Raises *furthest to "position", and returns true if that is an advance.
+ * Comparing with the furthest position means that a standby which gets the
+ * same WAL over and over makes no progress.
+ */
 static bool
 advances(uint64 *furthest, uint64 position)
 {
@@ -86,8 +101,10 @@ advances(uint64 *furthest, uint64 position)
 }
 
 /*
- * A standby with marked data reports only its bound, hence also what was sent.  WAL
- * beyond the goal does not count, as a checkpoint or a vacuum can add to it for ever.
+ * Has any wanted voter come closer to promotion.goal since the last call?  The
+ * WAL sent to it counts as well as the position that it reports, since a
+ * standby with marked data reports only its bound.  WAL beyond the goal does
+ * not count, as checkpoints or vacuum can add to it forever.
  */
 static bool
 standbys_advance(const Drive *drive)
@@ -98,7 +115,10 @@ standbys_advance(const Drive *drive)
 	{
 		RaftPeerView peer;
 
-		/* No commit will ever rest on the others. */
+		/*
+		 * Look only at wanted voters, since no commit will ever depend on
+		 * other nodes.
+		 */
 		if (id == guc_node_id || members_current()->membership.members[id].wanted != RAFT_NODE_VOTER ||
 			!raft_peer_view(drive->node, id, &peer))
 			continue;
@@ -110,13 +130,21 @@ standbys_advance(const Drive *drive)
 	return any;
 }
 
-/* The server of such a node does not run, so only its connection tells of it. */
+/*
+ * Is a node rewinding or cloning from this server?  The server of such a node
+ * is not running, so its connection here is the only sign of it.
+ */
 static bool
 serves_rejoin(void)
 {
 	return process_table_has_application(REJOIN_APPLICATION_NAME, LEAST_REJOIN_AGE_MS);
 }
 
+/*
+ * Has this leader come closer to accepting writes since the last call?  Replay
+ * counts before the promotion, and after it a standby that catches up or
+ * rejoins.
+ */
 static bool
 has_progressed(const Drive *drive)
 {
@@ -131,8 +159,10 @@ has_progressed(const Drive *drive)
 }
 
 /*
- * Can a majority not log in here, while enough of these nodes can at each other?  If a
- * password is wrong everywhere, another leader would only add a rewind to the trouble.
+ * Do the voters that cannot log in here make a majority with the witnesses,
+ * and can enough of them log in at each other?  The second condition matters
+ * because if a password is wrong everywhere, another leader would only add a
+ * rewind to the trouble.
  */
 static bool
 alone_refuses_standbys(const Drive *drive, uint64 now_ns)
@@ -161,7 +191,11 @@ alone_refuses_standbys(const Drive *drive, uint64 now_ns)
 		admitted_elsewhere >= members_confirmations_needed();
 }
 
-/* It has acknowledged no commit yet, so a successor needs nothing of its timeline. */
+/*
+ * Should this promoted leader resign, because its standbys have been unable to
+ * log in for pg_leader.stall_timeout?  It has acknowledged no commit yet, so a
+ * successor needs none of its timeline's WAL.
+ */
 static bool
 must_give_way(const Drive *drive, uint64 now_ns)
 {
@@ -178,6 +212,7 @@ must_give_way(const Drive *drive, uint64 now_ns)
 		raft_is_replaceable(drive->node, &nothing);
 }
 
+/* Resigns because the standbys cannot log in. */
 static void
 give_way(Drive *drive, DatabaseCarryOut carry_out)
 {
@@ -192,7 +227,7 @@ give_way(Drive *drive, DatabaseCarryOut carry_out)
 	carry_out();
 }
 
-/* In what way this node fits worse than that one. */
+/* Returns a phrase that says in what way this node fits worse than the successor. */
 static const char *
 describe_fault(RaftMisfit own_misfit, int32 successor)
 {
@@ -201,7 +236,11 @@ describe_fault(RaftMisfit own_misfit, int32 successor)
 	return readiness_misfit_phrase(readiness_misfit_beyond(own_misfit, other < own_misfit ? other : RAFT_MISFIT_NONE));
 }
 
-/* The limit leaves half of the core's timeout to the promotion. */
+/*
+ * Should the promotion go on waiting for that better fitting node?  The wait
+ * lasts while that node keeps receiving WAL, but for at most half of the
+ * core's promotion timeout, to leave the other half for the promotion itself.
+ */
 static bool
 is_worth_waiting(FitterWait *wait, const Drive *drive, int32 successor)
 {
@@ -256,6 +295,10 @@ promotion_watch_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out)
 	return wait.is_under_way;
 }
 
+/*
+ * Transfers the leadership of this elected standby to a node that has much
+ * less WAL left to replay, if there is one.
+ */
 static void
 hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
 {
@@ -267,7 +310,10 @@ hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
 	clock_elapsed_ns(Max(life.since_ns, life.progress_ns), clock_now_ns()) > STUCK_NS;
 	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
 
-	/* The others cannot report a greater backlog than that. */
+	/*
+	 * Cap our backlog at what the other nodes can report, to keep the
+	 * comparison fair.
+	 */
 	input.of.successor = raft_quicker_successor(drive->node, availability_facts_own_misfit(&drive->view),
 												Min(backlog, PG_UINT32_MAX), is_stuck);
 	if (input.of.successor == RAFT_NO_NODE)

@@ -4,11 +4,11 @@
  *		Tells the core when a leader that accepts no writes yet makes progress.
  *
  * The core ends a leadership that is stuck (RaftConfig.promotion_timeout_ns).
- * But replay, or a standby's way back, takes as long as the database is large,
+ * But replay, or a standby's rejoin, takes as long as the database is large,
  * and another leader would only start it again.
  *
- * A promoted leader at which the standbys cannot log in makes no progress for certain,
- * and resigns after pg_leader.stall_timeout.
+ * A promoted leader at which the standbys cannot log in certainly makes no
+ * progress, and resigns after pg_leader.stall_timeout.
  *
  *-------------------------------------------------------------------------
  */
@@ -17,16 +17,22 @@
 
 #include "pipeline/database.h"
 
-/* For RaftConfig.promotion_timeout_ns. */
+/* Returns the value for RaftConfig.promotion_timeout_ns. */
 extern uint64 promotion_watch_timeout_ns(void);
 
 /*
- * Each turn of the ticker, before it grants a promotion.  An elected node hands over here if
- * another one fits better.  True: it waits for that node, and is not to be promoted yet.
+ * Makes an elected node hand over to one that fits better.  Returns true while
+ * it waits for that node to catch up, and so must not be promoted.  To be
+ * called in each iteration of the ticker's loop, before a promotion is
+ * granted.
  */
 extern bool promotion_watch_awaits_fitter(Drive *drive, DatabaseCarryOut carry_out);
 
-/* Each turn of the ticker. */
+/*
+ * Watches a leader that accepts no writes yet.  Reports its progress to the
+ * core, and makes it hand over or resign if another node would do better.  To
+ * be called in each iteration of the ticker's loop.
+ */
 extern void promotion_watch(Drive *drive, DatabaseCarryOut carry_out);
 
 #endif							/* PG_LEADER_PROMOTION_WATCH_H */

@@ -23,7 +23,10 @@ publication_begin(Publication *publication, const RaftNode *node)
 	publication->next.committed = shared_state->published.committed;
 }
 
-/* All that the cores of this server have counted. */
+/*
+ * Sets *totals to the sums of the counters of this ticker's core and those of
+ * all previous tickers.
+ */
 static void
 count_up(const Publication *publication, RaftCounters *totals)
 {
@@ -34,7 +37,7 @@ count_up(const Publication *publication, RaftCounters *totals)
 		((uint64 *) totals)[i] = earlier[i] + present[i];
 }
 
-/* Does the view differ in what one would wait for? */
+/* Do the views differ in anything that another process may be waiting for? */
 static bool
 is_change(const RaftView *old, const RaftView *new)
 {
@@ -56,7 +59,10 @@ is_change(const RaftView *old, const RaftView *new)
 		old->outcome != new->outcome;
 }
 
-/* Does it differ in anything but times that move with every heartbeat? */
+/*
+ * Do the views differ in anything that users can see, apart from the times
+ * that advance with every heartbeat?
+ */
 static bool
 is_visible_change(const RaftView *old, const RaftView *new)
 {
@@ -79,11 +85,14 @@ is_visible_change(const RaftView *old, const RaftView *new)
 }
 
 /*
- * A change waits for the lock: the failover worker and the next ticker rely on
- * finding whatever the peers have been told.  A mere refresh is postponed if the
- * lock is busy, so that a reader that has lost its processor delays no heartbeat.
- * Once the published state is so old that the node counts as down, a refresh
- * waits too; then the lease expires and another node takes over.
+ * Copies the view into shared memory if it has changed or is getting old.
+ *
+ * For a change, this waits for the lock, because the failover worker and the
+ * next ticker rely on finding whatever the peers have been sent.  A mere
+ * refresh is postponed if the lock is busy, so that a reader that has lost its
+ * processor delays no heartbeat.  Once the published state is so old that the
+ * node counts as down, a refresh waits too; then the lease expires and another
+ * node takes over.
  */
 void
 publication_publish(Publication *publication, const RaftView *view, bool force)
@@ -104,7 +113,10 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 
 	changed = next->published_ns == 0 || is_change(&next->raft, view);
 
-	/* The wall clock may be set: convert once for each change. */
+	/*
+	 * Convert to wall-clock time only once per change, so that the result
+	 * stays the same if the clock is set.
+	 */
 	if (next->published_ns == 0 || next->raft.since_ns != view->since_ns)
 		next->since = GetCurrentTimestamp() -
 			(TimestampTz) (clock_elapsed_ns(view->since_ns, now_ns) / CLOCK_NS_PER_US);
@@ -124,7 +136,10 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 			next->session_starts[id] = GetCurrentTimestamp();
 	}
 
-	/* Of a former ticker's view, too. */
+	/*
+	 * Compare with the shared state, so that a change from the previous
+	 * ticker's view counts too.
+	 */
 	next->leader_changes = published_leader_changes(shared, view);
 
 	must_wait = must_wait || next->leader_changes != shared->leader_changes ||
@@ -148,13 +163,16 @@ publication_end(Publication *publication)
 {
 	/*
 	 * A ticker that has published nothing may still be waiting for another to
-	 * exit.
+	 * exit, and must leave that one's state alone.
 	 */
 	if (publication->next.published_ns == 0)
 		return;
 	shared_state->ticker_latch = NULL;
 
-	/* Without a postmaster, nothing would end a wait for a killed holder. */
+	/*
+	 * Wait for the lock only if the postmaster is alive.  Without it, nothing
+	 * would end the wait if the lock's holder has been killed.
+	 */
 	if (!shared_state_lock_exclusive(WORKER_TICKER, PostmasterIsAlive()))
 		return;
 	count_up(publication, &shared_state->published.counters);

@@ -14,20 +14,22 @@
 #include "raft/raft.h"
 #include "shared/published_state.h"
 
-/* All zero before publication_begin().  Others write into "next" only. */
+/* All zero before publication_begin().  Code outside publication.c may change only "next". */
 typedef struct Publication
 {
 	const RaftNode *node;
-	int			node_count;		/* the greatest that was published, so that no
-								 * entry of a former cluster stays */
-	RaftCounters earlier_counters;	/* of this process's predecessors */
+	int			node_count;		/* greatest count published, so that a
+								 * previous cluster's entries get cleared */
+	RaftCounters earlier_counters;	/* totals of the previous tickers */
 	bool		is_postponed;	/* the lock was busy: publish again soon */
-	PublishedState next;		/* as published last (published_ns 0: nothing
-								 * yet), but for settings, notes and the
-								 * commit position, which the ticker fills in
-								 * for the next time */
-} Publication;
 
+	/*
+	 * The state as last published; its published_ns is 0 if nothing has been
+	 * yet.  The ticker updates the settings, notes and commit position in it
+	 * for the next publication.
+	 */
+	PublishedState next;
+} Publication;
 
 /*
  * Reads what the previous ticker has published.  To be called once this ticker is the only one;

@@ -7,11 +7,11 @@
  * It has a table of contents with a header, and a queue
  * (shm_mq) for each QueueName.  No locks beyond shm_mq's own.
  *
- * Who notices whose death: when a process ends, however it does so but for a
- * crash of the whole server, it is detached from the segment and with that
- * from its ends of the queues, and its counterparts are woken and told
- * QUEUE_DETACHED.  A process that dies before it has taken its end is not noticed
- * here; the launcher looks for that (launcher.c).
+ * When a process exits, other than in a crash of the whole server, it is
+ * detached from the segment and from its ends of the queues.  The processes at
+ * the other ends are woken, and get QUEUE_DETACHED.  A process that exits
+ * before it has attached to a queue is not noticed here; the launcher watches
+ * for that (launcher.c).
  *
  *-------------------------------------------------------------------------
  */
@@ -27,7 +27,7 @@
 #include "storage/shm_toc.h"
 #include "utils/memutils.h"
 
-/* "PGLQueue" */
+/* The segment's magic number, "PGLQueue" in ASCII. */
 #define QUEUES_MAGIC		UINT64CONST(0x50474c5175657565)
 
 /* Entries of the table of contents; the queues follow, by QueueName. */
@@ -42,15 +42,15 @@
  */
 #define MESSAGES_PER_NODE	4
 
-/* A longer list passes through in parts. */
+/* Size of the ring for member lists.  A longer list passes through it in parts. */
 #define LIST_RING_BYTES		(16 * 1024)
 
-/* Messages since the segment's creation; each end writes its own. */
+/* Counts of a queue's messages since the segment was created.  Each counter has one writer. */
 typedef struct QueueCounts
 {
 	pg_atomic_uint64 written;
 	pg_atomic_uint64 taken;
-	pg_atomic_uint32 is_final;	/* the writer leaves, or has left */
+	pg_atomic_uint32 is_final;	/* the writer is detaching, or has detached */
 } QueueCounts;
 
 typedef struct PipelineHeader
@@ -67,14 +67,18 @@ struct Queue
 	QueueCounts *counts;
 
 	/*
-	 * Writer: once a part of a message is in the ring, the rest must follow,
-	 * so it is kept until there is room.
+	 * On the writing end, the message that is being written.  Once part of a
+	 * message is in the ring, the rest must follow, so it is kept here until
+	 * there is room.
 	 */
 	Size		pending_length; /* 0: nothing is pending */
 	char		pending[FLEXIBLE_ARRAY_MEMBER];
 };
 
-/* Bytes of one queue; nodes may be added while it exists. */
+/*
+ * Returns the size of a queue in bytes.  It allows for RAFT_MAX_NODES, since
+ * nodes may be added while the queue exists.
+ */
 static Size
 choose_queue_size(QueueName name)
 {
@@ -82,7 +86,10 @@ choose_queue_size(QueueName name)
 	Size		message = MAXALIGN(sizeof(Size)) + MAXALIGN(sizeof(RaftMessage));
 	Size		ring = (Size) RAFT_MAX_NODES * MESSAGES_PER_NODE * message;
 
-	/* A reader returns the room that it has read a quarter of a ring late. */
+	/*
+	 * Add slack, since a reader frees the space that it has read only after a
+	 * quarter of the ring.
+	 */
 	ring += ring / 3 + message;
 	return MAXALIGN(shm_mq_minimum_size + (name == QUEUE_LISTS ? LIST_RING_BYTES : ring));
 }
@@ -155,7 +162,10 @@ queues_attach(dsm_handle handle)
 				 errdetail("The launcher that created it has ended.")));
 	dsm_pin_mapping(segment);
 
-	/* A child of this process that hangs must not hold on to it. */
+	/*
+	 * Keep forked children from inheriting the segment, so that one that
+	 * hangs does not hold on to it.
+	 */
 	(void) madvise(dsm_segment_address(segment),
 				   dsm_segment_map_length(segment), MADV_DONTFORK);
 	return segment;
@@ -185,7 +195,11 @@ queues_begin_hearing(dsm_segment *segment)
 {
 	PipelineHeader *header = look_up(segment, QUEUES_KEY_HEADER);
 
-	/* In this order: the sender takes its end of the queue, then looks. */
+	/*
+	 * Set the flag before looking for the sender to wake it.  The sender
+	 * attaches first and checks the flag second, so one side always sees the
+	 * other.
+	 */
 	pg_atomic_write_u32(&header->is_hearing, true);
 	pg_memory_barrier();
 	queue_ends_wake_reader(look_up(segment, QUEUES_KEY_FIRST + QUEUE_OUTBOX));
@@ -239,6 +253,7 @@ queues_attach_reader(dsm_segment *segment, QueueName name)
 	return attach_end(segment, name, mq);
 }
 
+/* Detach callback of a writer: tells the reader that no more messages will come. */
 static void
 end_writing(dsm_segment *segment, Datum argument)
 {
@@ -256,7 +271,10 @@ queues_attach_writer(dsm_segment *segment, QueueName name)
 	queue_ends_take_writer(mq);
 	queue = attach_end(segment, name, mq);
 
-	/* The last callback runs first: before shm_mq's, which wakes the reader. */
+	/*
+	 * Callbacks run in reverse order, so this one runs before that of shm_mq,
+	 * which wakes the reader.
+	 */
 	on_dsm_detach(segment, end_writing, PointerGetDatum(queue->counts));
 	return queue;
 }
@@ -269,7 +287,10 @@ queues_flush(Queue *queue)
 	if (queue->pending_length == 0)
 		return QUEUE_OK;
 
-	/* Flush at once: a message is worth more than the cost of a latch. */
+	/*
+	 * Force a flush: prompt delivery is worth the cost of setting the
+	 * reader's latch.
+	 */
 	result = shm_mq_send(queue->handle, queue->pending_length,
 						 queue->pending, true, true);
 	if (result == SHM_MQ_WOULD_BLOCK)
@@ -278,7 +299,7 @@ queues_flush(Queue *queue)
 	return result == SHM_MQ_DETACHED ? QUEUE_DETACHED : QUEUE_OK;
 }
 
-/* Only one process writes this counter. */
+/* Increments a counter.  No atomic addition is needed, as only one process writes it. */
 static void
 count_one(pg_atomic_uint64 *counter)
 {
@@ -288,13 +309,20 @@ count_one(pg_atomic_uint64 *counter)
 uint64
 queues_depth(const Queue *queue)
 {
-	/* In this order: what is taken was written before. */
+	/*
+	 * Read "taken" first, so that it cannot exceed the value read of
+	 * "written".
+	 */
 	uint64		taken = pg_atomic_read_u64(&queue->counts->taken);
 
 	pg_read_barrier();
 	return pg_atomic_read_u64(&queue->counts->written) - taken;
 }
 
+/*
+ * Queues one message, or drops it and returns QUEUE_FULL if the previous one
+ * is still not completely written.
+ */
 static QueueResult
 send_bytes(Queue *queue, const void *bytes, Size length)
 {
@@ -308,7 +336,10 @@ send_bytes(Queue *queue, const void *bytes, Size length)
 	count_one(&queue->counts->written);
 	result = queues_flush(queue);
 
-	/* A part may be in the ring already: now it is bound to follow. */
+	/*
+	 * The message counts as sent even if it did not fit, since a later flush
+	 * will write the rest.
+	 */
 	return result == QUEUE_FULL ? QUEUE_OK : result;
 }
 
@@ -331,8 +362,10 @@ receive_bytes(Queue *queue, Size *length, void **data)
 	shm_mq_result result;
 
 	/*
-	 * A queue that is asked for more than it has returns its room, and wakes
-	 * the writer for that: after each message, if there is one at a time.
+	 * Do not call shm_mq_receive() on an empty queue, unless to learn that
+	 * the writer has detached.  It would free the space read so far and wake
+	 * the writer, which would happen after every message when they come one
+	 * at a time.
 	 */
 	if (queues_depth(queue) == 0 && !pg_atomic_read_u32(&queue->counts->is_final))
 		return QUEUE_EMPTY;

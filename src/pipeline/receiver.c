@@ -1,22 +1,23 @@
 /*-------------------------------------------------------------------------
  *
  * receiver.c
- *		Takes datagrams from the network, and hands to the ticker what it
- *		believes.
+ *		Receives datagrams from the network, checks them, and passes the valid
+ *		ones to the ticker.
  *
  * Runs in the receiver worker only.  Takes SharedState.lock to copy new
- * addresses or to judge a member list, and otherwise waits only for the network and its latch: what finds
- * the inbox full is dropped and counted.  So it also keeps the watch of
- * failover/server/dismissal.c, which has to work when a disk hangs.
+ * addresses or to judge a member list, and otherwise waits only for the
+ * network and its latch; a message that finds the inbox full is dropped and
+ * counted.  Therefore it also keeps the watch of failover/server/dismissal.c,
+ * which has to work when a disk hangs.
  *
- * Every message passes the same gates, in this order: header, source
- * address, tag and ranges (wire.h), cluster ID, session, socket and sequence number
- * (session.h).  A member list (pieces.h) may come from any address, as it is how
- * a node learns of its peers, but waits for a member to confirm it (offers.h).
- * Nothing that comes in can make the receiver fail.
+ * Every message passes the same checks, in this order: header, source address,
+ * tag and ranges (wire.h), cluster ID, session, socket and sequence number
+ * (session.h).  A member list (pieces.h) may come from any address, as it is
+ * how a node learns of its peers, but waits for a member to confirm it
+ * (offers.h).  No input can make the receiver fail.
  *
- * It ends, and with it the pipeline, if the ticker has gone or the socket
- * does not work any more; the launcher restarts them all.
+ * The receiver exits if the ticker has gone or the socket no longer works.
+ * The launcher then restarts the whole pipeline.
  *
  *-------------------------------------------------------------------------
  */
@@ -49,32 +50,34 @@
 #include "wire/session.h"
 #include "wire/wire.h"
 
-/* Signals are looked at after at most this many datagrams. */
+/* Signals are checked after at most this many datagrams. */
 #define BATCH_SIZE			64
 
-/* So many calls in a row may fail before the socket is given up. */
+/* The receiver exits when more than this many calls of recvfrom() in a row have failed. */
 #define MAX_SOCKET_ERRORS	100
 
-/* Random numbers are drawn by the dozen: a system call is dear. */
+/* Random numbers are fetched in batches of this size, since a system call is expensive. */
 #define DRAWS				64
 
 /*
- * A contested peer is given its next challenge at most this often: less than
- * the second after which a node that hears nothing probes again, so that the
- * one node left needs no more than SESSION_CONTEST_ANSWERS such seconds; and
- * so long that a second one is heard a few times meanwhile.
+ * While two servers contest one node ID, that peer gets a new challenge at
+ * most this often.  The interval is below the second after which a node that
+ * hears nothing probes again, so that the last server left is accepted within
+ * SESSION_CONTEST_ANSWERS seconds.  It is also long enough for a second server
+ * to be heard a few times meanwhile.
  */
 #define CONTEST_INTERVAL_NS		(800 * CLOCK_NS_PER_MS)
 
 /*
- * A member list is followed by a message, which may be refused until the list is
- * stored and its names are resolved.  For so long, that is not worth a log line.
+ * A member list is followed by a message, which may be dropped until the list
+ * is stored and its host names are resolved.  For this long after a list, such
+ * drops are not worth logging.
  */
 #define LIST_GRACE_NS			(2 * CLOCK_NS_PER_S)
 
 StaticAssertDecl(MEMBER_LIST_MAX_SIZE <= PIECES_MAX_LENGTH, "every member list can be sent");
 
-/* A datagram as it came in; one byte more tells of longer ones. */
+/* A received datagram.  The buffer has one extra byte, to detect datagrams that are too long. */
 typedef struct Datagram
 {
 	PeerAddress source;
@@ -88,11 +91,13 @@ static Queue *inbox;
 static Queue *lists;
 static PieceTable pieces;
 static OfferTable offers;
-static uint8 held_list[MEMBER_LIST_MAX_SIZE];	/* the bytes of the one that
-												 * "offers" holds */
+static uint8 held_list[MEMBER_LIST_MAX_SIZE];	/* the encoded member list
+												 * that awaits confirmation in
+												 * "offers" */
 static size_t held_length;
 static uint64 quiet_until_ns;	/* see LIST_GRACE_NS */
-static RaftMembership membership;	/* as published */
+static RaftMembership membership;	/* the membership as the ticker has
+									 * published it */
 static WireConfig wire_config;
 static uint64 opening_end_ns;	/* see SESSION_OPENING_NS */
 static SessionTable sessions;
@@ -101,10 +106,10 @@ static uint64 addresses_changes = 0;
 static LogLimit drop_limits[WIRE_DROP_REASONS];
 static LogLimit catching_up_limit;
 static LogLimit clone_limits[RAFT_MAX_NODES];
-static uint64 contest_ns[RAFT_MAX_NODES];	/* when the last challenge in a
-											 * contest was made */
+static uint64 contest_ns[RAFT_MAX_NODES];	/* by peer: when a challenge was
+											 * last renewed in a contest */
 
-/* A number that nobody else can foretell. */
+/* Returns a cryptographically strong random number. */
 static uint64
 draw_number(void)
 {
@@ -123,9 +128,10 @@ draw_number(void)
 }
 
 /*
- * Whose datagram is it that was refused?  The node that it claims to come
- * from, if the address agrees, or the only one with that address.  A false
- * claim must not put the blame on a peer.
+ * Returns the peer to which a dropped datagram is attributed, or RAFT_NO_NODE.
+ * That is the node that it claims to come from, if the source address agrees,
+ * so that a false claim cannot put the blame on a peer.  If it names no
+ * sender, it is the only node with that address.
  */
 static int32
 find_suspect(const Datagram *datagram, const WireHeader *header)
@@ -148,7 +154,10 @@ find_suspect(const Datagram *datagram, const WireHeader *header)
 	return suspect;
 }
 
-/* What is wrong with it, a palloc'd sentence, and what to do; NULL: nothing. */
+/*
+ * Returns a palloc'd sentence that says why the datagram was dropped, or NULL
+ * for WIRE_OK.  Sets *hint to a remedy, or to NULL.
+ */
 static char *
 explain_drop(WireDrop drop, const Datagram *datagram,
 			 const WireHeader *header, const char **hint)
@@ -235,7 +244,10 @@ explain_drop(WireDrop drop, const Datagram *datagram,
 	return NULL;
 }
 
-/* Does the sender merely know of a membership change sooner than this process? */
+/*
+ * Was the datagram dropped only because its sender learned of a membership
+ * change sooner than this process?
+ */
 static bool
 is_catching_up(WireDrop drop, const Datagram *datagram, const WireHeader *header, uint64 now_ns)
 {
@@ -248,6 +260,10 @@ is_catching_up(WireDrop drop, const Datagram *datagram, const WireHeader *header
 	return (drop == WIRE_DROP_ADDRESS || drop == WIRE_DROP_FINGERPRINT) && now_ns < quiet_until_ns;
 }
 
+/*
+ * Logs a dropped datagram, at a limited rate for each reason.  Drops that are
+ * expected go to DEBUG1.
+ */
 static void
 report_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header,
 			uint64 now_ns)
@@ -266,7 +282,10 @@ report_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header,
 	}
 	else if (drop == WIRE_DROP_SESSION)
 	{
-		/* When a peer restarts, some of its old session are on their way. */
+		/*
+		 * This is expected: when a peer restarts, datagrams of its old
+		 * session may still be under way.
+		 */
 		level = DEBUG1;
 	}
 	else if (is_catching_up(drop, datagram, header, now_ns))
@@ -293,6 +312,10 @@ report_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header,
 	pfree(detail);
 }
 
+/*
+ * Counts and logs a dropped datagram, and records the reason for the peer to
+ * which it is attributed.
+ */
 static void
 count_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 {
@@ -313,7 +336,10 @@ count_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 	report_drop(drop, datagram, header, now_ns);
 }
 
-/* Returns the challenge for a stranger with that node ID.  In a contest it is renewed now and then. */
+/*
+ * Returns the challenge for an unaccepted session with that node ID.  While
+ * two servers contest the ID, the challenge is renewed now and then.
+ */
 static uint64
 next_challenge(int32 id)
 {
@@ -326,8 +352,10 @@ next_challenge(int32 id)
 }
 
 /*
- * Makes the core send that challenge to the node that a dropped message claims to come from.  The
- * sender may believe this node, and then has no reason to send a PROBE by itself.
+ * Makes the core send a challenge to the node that a dropped message claims to
+ * come from, by queuing a PROBE in that node's name.  The sender may have
+ * accepted this node's session, and then has no reason to send a PROBE by
+ * itself.
  */
 static void
 send_challenge(const RaftMessage *dropped, uint64 challenge)
@@ -363,7 +391,11 @@ log_end_of_contest(int32 node_id)
 	memset(&clone_limits[node_id], 0, sizeof(LogLimit));
 }
 
-/* Let a datagram pass all gates; WIRE_OK fills in the message. */
+/*
+ * Runs all checks on a datagram.  Returns WIRE_OK and fills in the message, or
+ * returns the reason to drop it.  A PROBE from a session that is not accepted
+ * yet passes, marked as a stranger's.
+ */
 static WireDrop
 check_datagram(const Datagram *datagram, WireHeader *header,
 			   RaftMessage *message)
@@ -415,13 +447,18 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 	return WIRE_DROP_SESSION;
 }
 
-/* Without a secret, only this host may tell of a membership, and only of one on this host. */
+/*
+ * Must member lists come from a loopback address, and name only such
+ * addresses?  That is so without a secret, unless
+ * pg_leader.allow_unauthenticated is on.
+ */
 static bool
 needs_loopback(void)
 {
 	return !auth_enabled() && !guc_allow_unauthenticated;
 }
 
+/* Queues an encoded member list for the ticker. */
 static WireDrop
 hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 {
@@ -431,8 +468,8 @@ hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 		proc_exit(0);
 
 	/*
-	 * Another cluster's list is refused permanently if this node has one of
-	 * its own.
+	 * Expect transient drops only if the ticker may take the list.  It never
+	 * takes another cluster's list if this node has a cluster of its own.
 	 */
 	if (cluster_id == membership.cluster_id || membership.count == 0)
 		quiet_until_ns = clock_now_ns() + LIST_GRACE_NS;
@@ -440,8 +477,9 @@ hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 }
 
 /*
- * Returns true if the piece is a 0.4 node's answer to an offer.  Version 0.4 sends no tokens.  But
- * only its answers leave by the socket on which it listens, which has a member's address and port.
+ * Is this piece the answer of a node of version 0.4 to an offer?  Version 0.4
+ * sends no tokens.  But its answers, and nothing else, are sent from its
+ * listening socket, which has a member's address and port.
  */
 static bool
 is_answer_without_token(const Datagram *datagram, const WireHeader *header, const Piece *piece)
@@ -452,7 +490,10 @@ is_answer_without_token(const Datagram *datagram, const WireHeader *header, cons
 		peers_port(&datagram->source) == peers_port(member);
 }
 
-/* Hands the list that this piece has completed to the ticker, or holds it, or ignores it. */
+/*
+ * Judges the member list that this piece has completed: passes it to the
+ * ticker, holds it until a member confirms it, or ignores it.
+ */
 static WireDrop
 judge_list(const Datagram *datagram, const WireHeader *header, const Piece *piece, const uint8 *bytes)
 {
@@ -486,7 +527,11 @@ judge_list(const Datagram *datagram, const WireHeader *header, const Piece *piec
 	return WIRE_OK;
 }
 
-/* A real list is unconfirmed for some seconds at most: see rule 3 of offers.h. */
+/*
+ * Logs that an offered member list stays unconfirmed.  Nothing is logged at
+ * first, since even a genuine list can be unconfirmed for some seconds; see
+ * rule 3 of offers.h.
+ */
 static void
 report_unconfirmed(const Datagram *datagram, const RaftMessage *message, uint64 now_ns)
 {
@@ -509,8 +554,10 @@ report_unconfirmed(const Datagram *datagram, const RaftMessage *message, uint64 
 }
 
 /*
- * Hands the list that is held to the ticker if this message confirms it, which a message from any
- * address may do.  "is_accepted" says that the message has passed all gates, and is no stranger's.
+ * Passes the held member list to the ticker if this datagram confirms it,
+ * which one from any address may do.  Otherwise challenges its sender if
+ * necessary.  "is_accepted" says that the message has passed all checks, and
+ * is of an accepted session.
  */
 static void
 confirm_list(const Datagram *datagram, bool is_accepted)
@@ -531,7 +578,10 @@ confirm_list(const Datagram *datagram, bool is_accepted)
 	if (!shared_state_read(&published))
 		return;
 
-	/* A list that finds the queue full is offered again. */
+	/*
+	 * A full queue can be ignored here, since the peer will offer the list
+	 * again.
+	 */
 	if (offers_confirm(&offers, &membership, &published.raft, &message, is_accepted, source, now_ns))
 	{
 		(void) hand_over_list(held_list, held_length, membership.cluster_id);
@@ -547,6 +597,10 @@ confirm_list(const Datagram *datagram, bool is_accepted)
 		send_challenge(&message, challenge);
 }
 
+/*
+ * Handles a datagram that carries a piece of a member list, and judges the
+ * list once it is complete.
+ */
 static void
 handle_piece(const Datagram *datagram)
 {
@@ -565,6 +619,10 @@ handle_piece(const Datagram *datagram)
 		count_drop(drop, datagram, &header);
 }
 
+/*
+ * Checks a datagram that carries a message, and queues it for the ticker or
+ * counts it as dropped.
+ */
 static void
 handle_message(const Datagram *datagram)
 {
@@ -575,7 +633,10 @@ handle_message(const Datagram *datagram)
 
 	drop = check_datagram(datagram, &header, &message);
 
-	/* The ticker has to get the list before the message that follows it. */
+	/*
+	 * Confirm a held member list first, as the ticker has to get it before
+	 * the message that follows it.
+	 */
 	if (offers_is_holding(&offers, &membership))
 		confirm_list(datagram, drop == WIRE_OK && !message.stranger);
 	if (drop == WIRE_OK)
@@ -605,7 +666,7 @@ handle_message(const Datagram *datagram)
 		pg_atomic_write_u32(&counters->peer_drop[header.from], WIRE_OK);
 }
 
-/* Take one datagram; false: there is none. */
+/* Receives one datagram without blocking.  Returns false if there is none. */
 static bool
 receive_datagram(Datagram *datagram)
 {
@@ -627,8 +688,8 @@ receive_datagram(Datagram *datagram)
 		return false;
 
 	/*
-	 * The network reports what became of datagrams that were sent, if at all,
-	 * and a shortage of memory passes.
+	 * Tolerate occasional errors.  They may be the network's reports on
+	 * datagrams that were sent earlier, or a transient shortage of memory.
 	 */
 	if (++errors > MAX_SOCKET_ERRORS)
 		ereport(ERROR,
@@ -637,6 +698,10 @@ receive_datagram(Datagram *datagram)
 	return false;
 }
 
+/*
+ * Adopts the published membership if it has changed, and forgets what was
+ * known about node IDs whose address has changed.
+ */
 static void
 follow_members(void)
 {
@@ -663,7 +728,10 @@ receive_batch(void)
 
 	for (int i = 0; i < BATCH_SIZE && receive_datagram(&datagram); i++)
 	{
-		/* It may answer what was sent after a change a moment ago. */
+		/*
+		 * Refresh membership and addresses for each datagram, since it may be
+		 * the answer to a message that was sent just after a change.
+		 */
 		follow_members();
 		(void) shared_state_read_addresses(&addresses_changes, &addresses);
 
@@ -706,6 +774,7 @@ set_up(void)
 	queues_begin_hearing(segment);
 }
 
+/* Main function of the receiver.  The argument is the handle of the segment with the queues. */
 void
 pg_leader_receiver_main(Datum main_arg)
 {

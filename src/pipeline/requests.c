@@ -25,7 +25,7 @@ requests_current(void)
 	return current;
 }
 
-/* Why the core finds that this peer cannot lead, into the answer. */
+/* Puts the reason why the core finds that this peer cannot lead into the control slot's detail. */
 static void
 tell_ineligibility(const RaftNode *node, int peer_id, uint64 now_ns)
 {
@@ -40,7 +40,10 @@ tell_ineligibility(const RaftNode *node, int peer_id, uint64 now_ns)
 	strlcpy(shared_state->control.detail, detail.data, SHARED_NOTE_SIZE);
 }
 
-/* Without a primary to close, the core answers at once. */
+/*
+ * Handles a request that needs no switchover of a primary, and sets its
+ * result.  The core answers such a request at once.
+ */
 static void
 ask_core(Drive *drive, ControlCall *call, ServerLog *lines, HistoryWriter *history)
 {
@@ -79,7 +82,7 @@ ask_core(Drive *drive, ControlCall *call, ServerLog *lines, HistoryWriter *histo
 			member_request_feed(drive, call);
 			break;
 		case CONTROL_NONE:
-			break;				/* nobody waits any more */
+			break;				/* the session has withdrawn its request */
 	}
 	if (call->result == RAFT_NOT_ELIGIBLE)
 		tell_ineligibility(drive->node, call->argument, clock_now_ns());
@@ -104,13 +107,19 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
 			ask_core(drive, &call, lines, history);
 		else if (!switchover_request_serve(drive, &call, carry_out, &successor, control->detail))
 		{
-			/* While the call has no successor, another switchover may go on. */
+			/*
+			 * The call is not finished.  If it has not started a switchover
+			 * of its own yet, let any other switchover continue.
+			 */
 			if (lifecycle_read().switchover.call_number != call.number)
 				switchover_request_watch(drive, carry_out);
 			return;
 		}
 
-		/* A request that has to wait is repeated, and logged only once. */
+		/*
+		 * Log the request, except after RAFT_BUSY: the session then repeats
+		 * it, and it should be logged only once.
+		 */
 		if (call.request != CONTROL_NONE && call.result != RAFT_BUSY &&
 			!(call.request == CONTROL_CHANGE && call.change.only_checks))
 		{

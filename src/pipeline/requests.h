@@ -16,11 +16,14 @@
 #include "shared/control_slot.h"
 #include "shared/history.h"
 
-/* Each turn: carry out the request that waits, if there is one, and answer it. */
+/*
+ * Carries out the waiting request, if there is one, and answers it.  To be
+ * called in each iteration of the ticker's loop.
+ */
 extern void requests_serve(Drive *drive, DatabaseCarryOut carry_out,
 						   ServerLog *lines, HistoryWriter *history);
 
-/* Within carry_out: the request that has caused what the core does; or NULL. */
+/* While carry_out runs, returns the request that has caused the core's decision, or NULL. */
 extern const ControlCall *requests_current(void);
 
 #endif							/* PG_LEADER_REQUESTS_H */

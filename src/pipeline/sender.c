@@ -1,22 +1,24 @@
 /*-------------------------------------------------------------------------
  *
  * sender.c
- *		Puts the ticker's messages on the network, and sends the node's exit
- *		resignation.
+ *		Sends the ticker's messages to the network, and the node's resignation
+ *		when it exits.
  *
- * Runs in the sender worker only.  Takes SharedState.lock to copy new addresses.
+ * Runs in the sender worker only.  Takes SharedState.lock to copy new
+ * addresses.
  *
- * Its last act, however it ends, is exit_resignation.h's; nothing is sent after it.
+ * However the sender exits, its last act is the resignation of
+ * exit_resignation.h; nothing is sent after that.
  *
- * Failures that pass are not fatal: to the rules of the election, a message was
- * lost.  But if the socket itself does not work any more this process ends, and
- * with it the pipeline; the launcher restarts them all.  Nothing here delays the
- * end of the server.
+ * Transient failures are not fatal: to the election rules, a message was lost.
+ * But if the socket itself no longer works, this process exits, and the
+ * launcher restarts the whole pipeline.  Nothing here delays the server's
+ * shutdown.
  *
- * What the first messages of a new session ask for would find no hearing while
- * the receiver has no socket, and be asked for again a second later.  So until
- * then nothing is sent.  Likewise the first messages between a new node and its
- * peers come before the launcher has their addresses, and wait for these.
+ * Nothing is sent until the receiver has its socket, because the answers to a
+ * new session's first messages would be lost, and be asked for again only a
+ * second later.  Likewise, the first messages between a new node and its peers
+ * come before the launcher has resolved their addresses, and wait for that.
  *
  *-------------------------------------------------------------------------
  */
@@ -47,38 +49,46 @@
 #include "utils/wait_event.h"
 #include "wire/pieces.h"
 
-/* Signals and postmaster are looked at after at most this many messages. */
+/* Signals and the postmaster's death are checked after at most this many messages. */
 #define BATCH_SIZE		64
 
-/* While nothing can be sent, look at most this often whose fault it is. */
+/* While sending fails, check at most this often whether the socket is at fault. */
 #define SOCKET_CHECK_NS	CLOCK_NS_PER_S
 
-/* A PROBE measures the round trip, so one that has waited longer is given up. */
+/*
+ * A postponed PROBE is discarded after this time, since it would falsify the
+ * round trip that it measures.
+ */
 #define PROBE_WAIT_NS	(100 * CLOCK_NS_PER_MS)
 
-/* What waits for a peer's address. */
+/* What is to be sent to a peer once its address is known. */
 typedef struct Postponed
 {
 	bool		has_list;
-	uint64		probe_ns;		/* 0: no PROBE */
+	uint64		probe_ns;		/* when the PROBE was postponed; 0: there is
+								 * none */
 	RaftMessage probe;
 } Postponed;
 
 static Postponed postponed[RAFT_MAX_NODES];
 static int	udp_socket = -1;
-static PeerAddress source;		/* to which that is bound */
+static PeerAddress source;		/* the address to which udp_socket is bound */
 static dsm_segment *segment;
 static Queue *outbox;
 static WireConfig wire_config;
 static KnownAddresses addresses;
 static uint64 addresses_changes = 0;
-static uint64 sequences[RAFT_MAX_NODES];	/* last one used or left free */
+static uint64 sequences[RAFT_MAX_NODES];	/* by peer: last sequence number
+											 * used or reserved */
 static LogLimit send_limit;
 static LogLimit encode_limit;
 
 static ExitResignation exit_resignation;
 
-/* Async-signal-safe.  If it fails, errno says why. */
+/*
+ * Sends one datagram without blocking.  Returns false, with errno set, if that
+ * fails.  Async-signal-safe.
+ */
 static bool
 send_bytes(const PeerAddress *to, const uint8_t *datagram, size_t length)
 {
@@ -93,7 +103,7 @@ send_datagram(void *context, const PeerAddress *to, const uint8_t *datagram)
 	return send_bytes(to, datagram, wire_length(datagram));
 }
 
-/* Async-signal-safe. */
+/* Revokes the lease, and sends the prepared resignations to the peers.  Async-signal-safe. */
 static void
 send_exit_resignation(void)
 {
@@ -102,7 +112,10 @@ send_exit_resignation(void)
 	pg_atomic_fetch_add_u64(&shared_state->sender.exit_resignation, count);
 }
 
-/* Leave them to the postmaster, which sends them when the standbys have all. */
+/*
+ * Leaves a resignation to the postmaster instead of sending it.  The
+ * postmaster sends it when the standbys have received all WAL.
+ */
 static bool
 leave_datagram(void *context, const PeerAddress *to, const uint8_t *datagram)
 {
@@ -117,7 +130,11 @@ leave_exit_resignation(void)
 	(void) exit_resignation_send(&exit_resignation, leave_datagram, NULL);
 }
 
-/* Whatever ends this process: its neighbours may have ended before it. */
+/*
+ * Exit callback: sends the resignations, or leaves them to the postmaster if
+ * this is a primary that has closed for a shutdown.  This covers every exit,
+ * including one caused by another worker's.
+ */
 static void
 send_at_exit(int code, Datum argument)
 {
@@ -128,8 +145,9 @@ send_at_exit(int code, Datum argument)
 }
 
 /*
- * An orderly end: resign here, as the loop may be busy for a while.  But a primary
- * goes on leading until it has closed.
+ * SIGTERM handler.  Resigns right here, since the main loop may be busy for a
+ * while.  A primary does not: it goes on leading until its sessions have ended
+ * and its data is written.
  */
 static void
 handle_sigterm(SIGNAL_ARGS)
@@ -142,7 +160,10 @@ handle_sigterm(SIGNAL_ARGS)
 	SignalHandlerForShutdownRequest(postgres_signal_arg);
 }
 
-/* Immediate shutdown or crash restart: as every process of the server does. */
+/*
+ * SIGQUIT handler, for an immediate shutdown or a crash restart.  Resigns, and
+ * exits at once as every server process does.
+ */
 static void
 handle_sigquit(SIGNAL_ARGS)
 {
@@ -151,8 +172,10 @@ handle_sigquit(SIGNAL_ARGS)
 }
 
 /*
- * All processes of the server wake up together when the postmaster has died, and
- * between two steps of this one others may run.  So it resigns before it looks.
+ * Runs first in the handler of the signal that reports the postmaster's death.
+ * It resigns right here, rather than after the main loop has noticed: all
+ * server processes wake up together, and others may run between any two steps
+ * of this one.
  */
 static bool
 handle_postmaster_death(int signal_number)
@@ -162,6 +185,7 @@ handle_postmaster_death(int signal_number)
 	return true;
 }
 
+/* Counts a datagram that could not be sent, and logs that at a limited rate. */
 static void
 report_failure(int32 to, int send_errno)
 {
@@ -183,8 +207,8 @@ report_failure(int32 to, int send_errno)
 }
 
 /*
- * Do network, firewall or memory refuse it for now?  Then a new socket would do
- * no better.
+ * Is this a transient error of the network, a firewall or memory?  Then a new
+ * socket would do no better.
  */
 static bool
 is_transient(int error)
@@ -211,9 +235,10 @@ is_transient(int error)
 }
 
 /*
- * After a failure that does not look like passing: end if a new socket with the
- * same address has a way to the peer, and this one still fails.  If the address
- * is not this host's any more, say, a new one would not help.
+ * After a failure that does not look transient, raises an error, which
+ * restarts the pipeline, if a new socket would help.  That is so if a new
+ * socket with the same address can reach the peer while this one still fails.
+ * It would not help if, say, the address no longer belongs to this host.
  */
 static void
 check_socket(const PeerAddress *to, const uint8_t *datagram)
@@ -232,7 +257,10 @@ check_socket(const PeerAddress *to, const uint8_t *datagram)
 				 errdetail("All workers of pg_leader restart to open a new socket.")));
 }
 
-/* A fault of this node's own, or memory is short: it costs this message. */
+/*
+ * Counts and logs a message that could not be encoded, because of a bug or a
+ * shortage of memory.  Only that message is lost.
+ */
 static void
 report_unencodable(const RaftMessage *message)
 {
@@ -254,7 +282,10 @@ count_sent(const RaftMessage *message)
 	pg_atomic_fetch_add_u64(&counters->by_peer[message->to], 1);
 }
 
-/* If this fails, so does the message that follows, which is reported. */
+/*
+ * Sends the stored member list to a peer, in pieces.  A failure is not logged
+ * here, since the message that follows will fail too, and is logged.
+ */
 static void
 send_member_list(int32 to)
 {
@@ -284,7 +315,12 @@ can_reach(int32 to)
 	return udp_socket >= 0 && addresses.nodes[to].length > 0;
 }
 
-/* Its name is not resolved yet; the launcher tells if it cannot be. */
+/*
+ * Handles a message for a peer whose host name is not resolved yet.  An offer
+ * of the member list, and the latest PROBE of a stored membership, are kept
+ * until it is; anything else is dropped.  The launcher logs a name that cannot
+ * be resolved.
+ */
 static void
 postpone(const RaftMessage *message)
 {
@@ -302,6 +338,10 @@ postpone(const RaftMessage *message)
 	}
 }
 
+/*
+ * Encodes and sends a message, after the member list if the core offers that.
+ * For a heartbeat, also prepares the resignation to be sent at exit.
+ */
 static void
 send_message(const RaftMessage *message)
 {
@@ -342,10 +382,14 @@ send_message(const RaftMessage *message)
 }
 
 /*
- * Peers know this node by its address in the cluster.  Where that is not this
- * host's own, because it is translated on the way, they see it all the same when
- * datagrams come from where it leads to.  If the node has moved, they still accept
- * its member lists.  A node that knows no cluster has nothing to say, and no socket.
+ * Opens the socket for sending, in place of any previous one.
+ *
+ * The socket is bound to this node's address in the membership, since peers
+ * know the node by that address.  If this host does not have that address,
+ * because of address translation, the listening address is used, and the peers
+ * still see the right one.  If the node has moved, they still accept its
+ * member lists.  A node that knows no cluster has nothing to send, and gets no
+ * socket.
  */
 static void
 open_socket(void)
@@ -360,12 +404,19 @@ open_socket(void)
 	udp_socket = udp_open(&wanted, 0);
 	source = wanted;
 
-	/* A signal handler may send at any moment. */
+	/*
+	 * Switch to the new socket before closing the old one, since a signal
+	 * handler may send at any moment.
+	 */
 	pg_compiler_barrier();
 	if (former >= 0)
 		close(former);
 }
 
+/*
+ * Adopts newly published addresses: reopens the socket if this node's own has
+ * changed, and sends what was postponed.
+ */
 static void
 follow_addresses(void)
 {
@@ -391,7 +442,7 @@ follow_addresses(void)
 	}
 }
 
-/* Send what is in the outbox; true: there may be more. */
+/* Sends a batch of messages from the outbox.  Returns true if more may be waiting. */
 static bool
 drain_outbox(void)
 {
@@ -422,6 +473,7 @@ set_up(void)
 	follow_addresses();
 }
 
+/* Main function of the sender.  The argument is the handle of the segment with the queues. */
 void
 pg_leader_sender_main(Datum main_arg)
 {

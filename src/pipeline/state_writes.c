@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * state_writes.c
- *		When the ticker writes the state file, and what it makes of the outcome.
+ *		Schedules the ticker's writes of the state file, and handles their
+ *		results.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,32 +20,34 @@
 #include "state/state_process.h"
 
 /*
- * How often to look whether the state file is still in its place; and how much later
- * at most, so that a heartbeat comes first and no wake-up is needed for it.
+ * The interval for checking that the state file is still in place, and the
+ * time by which that check may be late.  The slack lets a heartbeat wake the
+ * ticker first, so that the check needs no wake-up of its own.
  */
 #define STORAGE_CHECK_NS		CLOCK_NS_PER_S
 #define STORAGE_SLACK_NS		(200 * CLOCK_NS_PER_MS)
 
 /*
- * The second copy of a record is written so much later, and by twice the time of the write.
- * Most records are votes, and what follows one is the leader's first heartbeat.  That
- * brings another record, which is not to wait for the copy.
+ * The second copy of a record is written after this delay plus twice the
+ * duration of the first write.  Most records are votes, which are soon
+ * followed by the leader's first heartbeat.  That causes another record, which
+ * should not have to wait for the copy.
  */
 #define MIRROR_DELAY_NS			(50 * CLOCK_NS_PER_MS)
 
-/* A renewal of the record that takes longer is worth a line in the log. */
+/* A renewal of the record that takes longer than this is logged. */
 #define SLOW_RENEWAL_NS			(5 * CLOCK_NS_PER_S)
 
 typedef struct StateWrites
 {
-	uint64		mirror_at_ns;	/* when to bring the state file's other slot
-								 * up to date; 0: it is */
-	bool		file_lost;		/* deleted or replaced under our feet */
+	uint64		mirror_at_ns;	/* when to update the state file's other slot;
+								 * 0: it is up to date */
+	bool		file_lost;		/* the state file was deleted or replaced */
 	uint64		storage_checked_ns;
 	LogLimit	write_limit;	/* messages about failed writes */
 	uint64		renewal_ns;		/* when the latest renewal began */
-	LogLimit	renewal_limit;	/* messages about failed and slow ones */
-	SlowSyncs	syncs;			/* of renewals */
+	LogLimit	renewal_limit;	/* messages about failed and slow renewals */
+	SlowSyncs	syncs;			/* durations of the renewals' syncs */
 } StateWrites;
 
 static StateWrites writes;
@@ -99,7 +102,10 @@ state_writes_persist(Drive *drive, void (*keep_alive) (void))
 	drive_write_failed(drive);
 }
 
-/* Nothing depends on a renewal, so the node goes on as before. */
+/*
+ * Logs a renewal that has failed or is slow, at a limited rate.  Nothing
+ * depends on a renewal, so the node goes on as before.
+ */
 static void
 report_renewal(StateRenewal renewal, uint64 now_ns)
 {
@@ -156,7 +162,10 @@ state_writes_slow_sync_ns(uint64 now_ns)
 	return slow_syncs_duration_ns(&writes.syncs, now_ns);
 }
 
-/* The core's own figure is of its last votes, which may be months old. */
+/*
+ * Replaces storage_ns in an acknowledgement by the duration of recent syncs.
+ * The core's own figure comes from its last votes, which may be months old.
+ */
 void
 state_writes_tell(RaftMessage *message)
 {

@@ -1,9 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * state_writes.h
- *		When the ticker writes the state file, and what it makes of the outcome.
+ *		Schedules the ticker's writes of the state file, and handles their
+ *		results.
  *
- * For the ticker alone.  state/state_process.h does the writing.
+ * For the ticker only.  A "turn" is one iteration of its main loop.
+ * state/state_process.h does the writing.
  *
  *-------------------------------------------------------------------------
  */
@@ -12,35 +14,39 @@
 
 #include "pipeline/drive.h"
 
-/* The state has just been loaded. */
+/* Initializes this module.  To be called when the state has just been loaded. */
 extern void state_writes_begin(uint64 now_ns);
 
 /*
- * DRIVE_WRITE: make the record durable, and tell the core whether that went well.  If that takes
- * long, "keep_alive" is called again and again, and has to do what drive_keep_alive() says.
+ * Carries out a DRIVE_WRITE: makes the record durable, and reports the result
+ * to the core.  If the write takes long, "keep_alive" is called repeatedly,
+ * and has to do what drive_keep_alive() describes.
  */
 extern void state_writes_persist(Drive *drive, void (*keep_alive) (void));
 
-/* How long a sync of the state file takes, if that is steadily slow; otherwise 0. */
+/* Returns how long a sync of the state file takes if that is consistently slow, and otherwise 0. */
 extern uint64 state_writes_slow_sync_ns(uint64 now_ns);
 
 /* Puts the present duration of a sync into an acknowledgement, for the leader's estimate of a failover. */
 extern void state_writes_tell(RaftMessage *message);
 
 /*
- * Between two turns: take the result of the last renewal, or begin the next.  This
- * never waits for the disk, and is not worth a wake-up of its own.  drive_next() goes
- * on after it.
+ * Takes the result of the last renewal of the record, or begins the next.
+ * Call this between two turns, and continue with drive_next().  It never waits
+ * for the disk, and needs no wake-up of its own.
  */
 extern void state_writes_renew(Drive *drive, uint64 now_ns);
 
-/* False if it was deleted or replaced.  Looks once a second. */
+/* Returns false if the state file was deleted or replaced.  The file is checked once a second. */
 extern bool state_writes_file_is_in_place(uint64 now_ns);
 
-/* Have the second copy of the record written, if that is due.  Never waits for the disk. */
+/* Has the second copy of the record written, if that is due.  This never waits for the disk. */
 extern void state_writes_mirror(uint64 now_ns);
 
-/* When the last two have to be called again. */
+/*
+ * Returns when state_writes_file_is_in_place() and state_writes_mirror() have
+ * to be called again.
+ */
 extern uint64 state_writes_next_deadline(void);
 
 #endif							/* PG_LEADER_STATE_WRITES_H */

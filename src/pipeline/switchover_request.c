@@ -18,7 +18,7 @@
 /* The longest wait for a successor to become eligible. */
 #define ELIGIBLE_NS		(10 * CLOCK_NS_PER_S)
 
-/* Between the attempts of a node with priority 0. */
+/* The pause before a primary with priority 0 tries again to hand over. */
 #define RETRY_NS		(10 * CLOCK_NS_PER_S)
 
 static bool
@@ -27,13 +27,17 @@ is_primary(const RaftView *view)
 	return view->role == RAFT_LEADER && view->data.state == RAFT_DATA_PRIMARY;
 }
 
+/* Does the call leave the choice of the successor to this node? */
 static bool
 means_any(const ControlCall *call)
 {
 	return call->request == CONTROL_STEP_DOWN || call->argument == CONTROL_ANY_NODE;
 }
 
-/* "call" is NULL if nobody has asked. */
+/*
+ * Asks the failover worker for a switchover with this goal, or withdraws one
+ * with SWITCHOVER_NONE.  "call" is NULL if no session has requested it.
+ */
 static void
 ask(SwitchoverGoal goal, int32 successor, const ControlCall *call)
 {
@@ -52,7 +56,11 @@ ask(SwitchoverGoal goal, int32 successor, const ControlCall *call)
 	ConditionVariableBroadcast(&shared_state->changed);
 }
 
-/* The WAL is complete.  True: the node has resigned, which is still to be carried out. */
+/*
+ * Tries to resign in favor of the successor, once the primary has stopped
+ * writing WAL.  Returns true if the core has resigned, which the caller still
+ * has to carry out, or false if the attempt has to be repeated.
+ */
 static bool
 resign(Drive *drive, int32 successor, RaftReason reason, DatabaseCarryOut carry_out)
 {
@@ -66,7 +74,11 @@ resign(Drive *drive, int32 successor, RaftReason reason, DatabaseCarryOut carry_
 	(void) drive_feed(drive, &data);
 	carry_out();
 
-	/* One extra heartbeat is enough, as the successor has all WAL by now. */
+	/*
+	 * After the first attempt, wait until the successor has reported all WAL.
+	 * Each refused attempt sends an extra heartbeat, and one is enough, as
+	 * the successor has all WAL by now.
+	 */
 	if (polled_for_ns == since_ns &&
 		(!raft_peer_view(drive->node, successor, &peer) ||
 		 raft_compare_positions(&peer.position, &data.of.data.position) < 0))
@@ -102,8 +114,8 @@ bool
 switchover_request_applies(const Drive *drive, const ControlCall *call)
 {
 	/*
-	 * A primary without a lease accepts no writes that a check could
-	 * preserve.
+	 * A primary without a lease steps down without a switchover.  It accepts
+	 * no writes, so a check of the successor would preserve nothing.
 	 */
 	if (call->request == CONTROL_STEP_DOWN && drive->view.lease_term == 0 &&
 		lifecycle_read().switchover.call_number != call->number)
@@ -111,13 +123,18 @@ switchover_request_applies(const Drive *drive, const ControlCall *call)
 	return is_primary(&drive->view) && goal_of(call) != SWITCHOVER_NONE;
 }
 
+/* Does the call allow that node as the successor? */
 static bool
 means(const ControlCall *call, int32 id)
 {
 	return means_any(call) || call->argument == id;
 }
 
-/* A standby that has just restarted, or missed a few heartbeats, is eligible again soon. */
+/*
+ * Is it worth waiting for a successor that the call allows to become eligible?
+ * A standby that has just restarted, or missed a few heartbeats, is eligible
+ * again soon.  The wait for one call is limited.
+ */
 static bool
 may_become_eligible(const Drive *drive, const ControlCall *call)
 {
@@ -143,7 +160,10 @@ may_become_eligible(const Drive *drive, const ControlCall *call)
 	return false;
 }
 
-/* RAFT_NO_NODE, and why, if the node that is meant cannot be elected. */
+/*
+ * Returns the successor for this call.  If that node cannot be elected, or
+ * there is none, returns RAFT_NO_NODE and puts the reason into "detail".
+ */
 static int32
 choose_successor(const Drive *drive, const ControlCall *call, char detail[SHARED_NOTE_SIZE])
 {
@@ -170,7 +190,12 @@ has_slow_sessions(int32 id)
 	return (peer_status_misfit(&shared_state->failover.status_table, id) & RAFT_MISFIT_SESSIONS) != 0;
 }
 
-/* The caller has left the choice to this node, whose first choice has just gone, or has failed its trial session. */
+/*
+ * Should a switchover that is still being checked change to another successor?
+ * It should if the call leaves the choice to this node, and the first choice
+ * is no longer eligible, or has failed its test session while the node now
+ * first in rank has not.
+ */
 static bool
 has_better_successor(const Drive *drive, const ControlCall *call, const Lifecycle *life)
 {
@@ -195,7 +220,10 @@ switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry
 	if (switchover->goal == SWITCHOVER_NONE || switchover->call_number != call->number ||
 		has_better_successor(drive, call, &life))
 	{
-		/* Chosen once, as ranks change with every few records. */
+		/*
+		 * Choose the successor once and keep it, since ranks change with
+		 * every few WAL records.
+		 */
 		*successor = choose_successor(drive, call, detail);
 		if (*successor == RAFT_NO_NODE)
 			return !may_become_eligible(drive, call);
@@ -217,6 +245,12 @@ switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry
 				call->request == CONTROL_STEP_DOWN ? RAFT_REASON_STEP_DOWN : RAFT_REASON_TRANSFER, carry_out));
 }
 
+/*
+ * Continues the switchovers that no session is waiting for.  In order of
+ * precedence: a stopping primary resigns; an abandoned switchover is
+ * withdrawn; a primary of priority 0 begins, retries or completes its
+ * handover.
+ */
 void
 switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out)
 {

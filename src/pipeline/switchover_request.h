@@ -20,16 +20,18 @@
 extern bool switchover_request_applies(const Drive *drive, const ControlCall *call);
 
 /*
- * Advances the switchover that the call asks for.  To be called in each turn of the ticker, until it
- * returns true.  Then call->result is set, and "detail" if that is RAFT_NOT_ELIGIBLE, and the caller
- * has to carry out what the core has decided.
+ * Advances the switchover that the call asks for.  To be called in each
+ * iteration of the ticker's loop, until it returns true.  Then call->result is
+ * set, and "detail" if that is RAFT_NOT_ELIGIBLE, and the caller has to carry
+ * out what the core has decided.
  */
 extern bool switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry_out,
 									 int32 *successor, char detail[SHARED_NOTE_SIZE]);
 
 /*
- * To be called in each turn without such a call.  Withdraws a switchover for which no session waits
- * any more, and hands over if this node has priority 0, or is stopping.
+ * Withdraws a switchover for which no session waits any more, and hands over
+ * if this node has priority 0 or is stopping.  To be called in each iteration
+ * of the ticker's loop that serves no such call.
  */
 extern void switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out);
 

@@ -3,15 +3,17 @@
  * ticker.c
  *		The process that runs the Raft core of this node.
  *
- * drive.c feeds the core, and says what it has decided; this carries it out, and
- * reads changed settings.  Runs in the ticker worker only, the one process that
- * touches the core and the state file (state_writes.h).
- * It sleeps until the next message or the core's own next deadline; there is no
- * fixed rate, but for a look at the state file's place each second.
+ * drive.c feeds the core and says what it has decided.  This file carries that
+ * out, and reads changed settings.  It runs in the ticker worker only, the one
+ * process that touches the core and the state file (state_writes.h).  A "turn"
+ * is one iteration of the main loop.  Between turns the ticker sleeps until
+ * the next message or deadline; there is no fixed rate, except for a check of
+ * the state file each second.
  *
- * Takes SharedState.lock to publish; publication.c says when it waits for that lock.
+ * Takes SharedState.lock to publish; publication.c says when it waits for that
+ * lock.
  *
- * What must stay true: however this process ends, its lease ends before it.
+ * What must stay true: however this process exits, its lease ends first.
  *
  *-------------------------------------------------------------------------
  */
@@ -61,22 +63,29 @@
 #include "utils/guc.h"
 #include "utils/memutils.h"
 
-/* No event tells that another process has released its flock(). */
+/*
+ * Interval for retrying the lock on the state directory, since no event
+ * reports the release of a flock().
+ */
 #define LOCK_RETRY_MS			100
 
-/* Each turn publishes; the next comes this soon if the lock was busy. */
+/* If publishing was postponed because the lock was busy, the ticker retries after this time. */
 #define PUBLISH_RETRY_NS		(2 * CLOCK_NS_PER_MS)
 
-/* The core keeps no more, and most entries bring none. */
+/*
+ * The most events that one input can yield, which is all that the core keeps.
+ * Most inputs yield none.
+ */
 #define EVENTS_PER_ENTRY		32
 
 /*
- * After a cold start, the wait for a node that may have newer data.  It trades the
- * downtime against that node's rewind, after which the cluster lacks a standby.
+ * How long a node waits after a cold start for a peer that may have newer
+ * data.  This trades downtime against a rewind of that peer, during which the
+ * cluster lacks a standby.
  */
 #define COLD_START_WAIT_NS		(15 * CLOCK_NS_PER_S)
 
-/* Messages taken from the inbox before timers get their turn. */
+/* How many messages are taken from the inbox before the timers are run. */
 #define MESSAGES_PER_TURN(node_count)	Max(4 * (node_count), 64)
 
 typedef struct Ticker
@@ -91,13 +100,15 @@ typedef struct Ticker
 	ServerLog	lines;
 	HistoryWriter history;
 	Contact		contact;
-	List	   *member_changes; /* published, but not yet in the server log */
+	List	   *member_changes; /* membership changes that are published, but
+								 * not yet logged */
 
 	bool		is_sender_gone;
-	const char *stop_reason;	/* why this process is to end, if not as it
-								 * was told to, or for an error; else NULL */
-	uint64		overslept_ns;	/* how much too late it woke; 0: told */
-	LogLimit	overslept_limit;	/* messages about that */
+	const char *stop_reason;	/* why this process exits, or NULL if it was
+								 * told to or has raised some other error */
+	uint64		overslept_ns;	/* how late the ticker last woke up; 0 once
+								 * that is reported */
+	LogLimit	overslept_limit;	/* messages about waking up late */
 
 	Publication publication;
 } Ticker;
@@ -120,8 +131,8 @@ step_down(RaftReason reason)
 }
 
 /*
- * At exit, whatever the reason: nothing that this process has raised stays
- * valid.
+ * Exit callback: revokes the lease, records the exit in the history and the
+ * algorithm log, and withdraws the ticker from shared memory.
  */
 static void
 end_at_exit(int code, Datum arg)
@@ -139,11 +150,11 @@ end_at_exit(int code, Datum arg)
 }
 
 /*
- * SIGTERM.  The process that keeps the state file may wait for a sick disk for
- * ever, but the server's shutdown must not: so this process ends from within
- * its wait for an answer, which holds nothing that the end would need (as the
- * startup process does from within restore_command).  The record is on disk or
- * not, as after a crash.
+ * SIGTERM handler.  The process that writes the state file may wait for a
+ * failing disk forever, but the server's shutdown must not.  So the ticker
+ * exits right from its wait for that process, where it holds nothing that the
+ * exit needs; the startup process does the same from within restore_command.
+ * The record may or may not be on disk, as after a crash.
  */
 static void
 handle_shutdown_request(SIGNAL_ARGS)
@@ -153,7 +164,7 @@ handle_shutdown_request(SIGNAL_ARGS)
 	SignalHandlerForShutdownRequest(postgres_signal_arg);
 }
 
-/* Wait, and end if the postmaster has died. */
+/* Waits for the latch or the timeout, and exits if the postmaster has died. */
 static void
 wait_or_exit(long timeout_ms)
 {
@@ -163,7 +174,7 @@ wait_or_exit(long timeout_ms)
 					   WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,
 					   timeout_ms, PG_WAIT_EXTENSION);
 
-	/* Leadership ends at exit; the sender says so to the peers. */
+	/* The exit ends the lease, and the sender notifies the peers. */
 	if (events & WL_POSTMASTER_DEATH)
 	{
 		ticker.stop_reason = "postmaster has died";
@@ -173,8 +184,8 @@ wait_or_exit(long timeout_ms)
 }
 
 /*
- * The sender or the receiver has gone.  While the server stops that is no
- * fault; otherwise the launcher starts all afresh.
+ * Exits because the sender or the receiver has gone.  During a shutdown that
+ * is no failure; otherwise the launcher restarts all workers.
  */
 static void
 leave_broken_pipeline(void)
@@ -184,7 +195,11 @@ leave_broken_pipeline(void)
 	proc_exit(ShutdownRequestPending ? 0 : 1);
 }
 
-/* The next message that the receiver has let in. */
+/*
+ * DriveCalls.take: takes the next message from the receiver, and adds what the
+ * core needs to know about its sender.  Returns false if there is none, or if
+ * the bootstrap withholds it.
+ */
 static bool
 take_message(void *context, RaftMessage *message)
 {
@@ -201,7 +216,10 @@ take_message(void *context, RaftMessage *message)
 			if (!guc_failover || bootstrap_admit(&ticker.drive.view, message))
 				return true;
 
-			/* This ends the turn, and more messages may be waiting. */
+			/*
+			 * Withholding this message ends the turn, so start another at
+			 * once for any that are waiting.
+			 */
 			SetLatch(MyLatch);
 			break;
 		case QUEUE_DETACHED:
@@ -214,6 +232,10 @@ take_message(void *context, RaftMessage *message)
 	return false;
 }
 
+/*
+ * DriveCalls.feed: adds a random number to the input, and records the input in
+ * the algorithm log.
+ */
 static void
 begin_input(void *context, RaftInput *input)
 {
@@ -221,6 +243,10 @@ begin_input(void *context, RaftInput *input)
 	event_log_input(ticker.node, input);
 }
 
+/*
+ * DriveCalls.answered: logs the core's result, and passes an accepted message
+ * to the modules that read its other fields.
+ */
 static void
 end_input(void *context, const RaftInput *input, RaftResult result)
 {
@@ -229,7 +255,10 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 		return;
 	member_request_learn(&input->of.message);
 
-	/* A witness needs only the leader's count of reloads, for name_watch(). */
+	/*
+	 * Of a peer's status, a witness needs only the leader's count of reloads,
+	 * for name_watch().
+	 */
 	if (guc_witness && input->of.message.type == RAFT_MESSAGE_HEARTBEAT && !input->of.message.stranger)
 	{
 		PeerStatus	status = {.conditions = input->of.message.conditions};
@@ -251,13 +280,19 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 		ConditionVariableBroadcast(&shared_state->changed);
 }
 
+/* DriveCalls.set_ack_target: publishes the leader to which the walreceiver may confirm WAL. */
 static void
 set_ack_target(void *context, const RaftAckTarget *ack_target)
 {
 	pg_atomic_write_u64(&shared_state->failover.incarnation, ticker.drive.view.incarnation);
 	failover_state_set_ack_target(&shared_state->failover, ack_target);
 
-	/* What was told last is nothing, and the next report may be far off. */
+	/*
+	 * With a new leader, have the walreceiver report at once, since it last
+	 * reported nothing and its next report may be far off.  Without one, wait
+	 * until it has flushed what it has received, so that our position
+	 * includes that.
+	 */
 	if (ack_target->term != 0)
 		stream_report_again();
 	else
@@ -270,20 +305,29 @@ read_data(void *context, RaftData *data)
 	position_read(data);
 }
 
-/* Without failover, and on a witness, the core does not ask for data. */
+/*
+ * The callbacks for drive.c.  The first set is used without failover and on a
+ * witness, where the core asks for no data.
+ */
 static const DriveCalls drive_calls[] = {
 	{.take = take_message,.feed = begin_input,.answered = end_input},
 	{.take = take_message,.feed = begin_input,.answered = end_input,
 	.set_ack_target = set_ack_target,.read_data = read_data,.set_commit_rule = database_set_commit_rule}
 };
 
-/* Hand a message to the sender. */
+/*
+ * Fills in the fields of a message that the core leaves to its caller, and
+ * queues the message for the sender.
+ */
 static void
 send_message(const RaftMessage *message)
 {
 	RaftMessage completed = *message;
 
-	/* As the core has made it, which is what a replay yields. */
+	/*
+	 * Log the message as the core has made it, so that a replay of the
+	 * algorithm log yields the same.
+	 */
 	event_log_message(message);
 	member_request_tell(&completed);
 	if (guc_failover && !database_complete_message(&ticker.drive.view, &completed))
@@ -307,7 +351,10 @@ send_message(const RaftMessage *message)
 			pg_atomic_fetch_add_u64(&shared_state->ticker.outbox_full, 1);
 			break;
 		case QUEUE_DETACHED:
-			/* What was published has yet to be logged, so the exit waits. */
+
+			/*
+			 * Do not exit yet, as what was published still has to be logged.
+			 */
 			ticker.is_sender_gone = true;
 			break;
 		case QUEUE_OK:
@@ -319,6 +366,7 @@ send_message(const RaftMessage *message)
 	}
 }
 
+/* Publishes the membership if it has changed, and records the changes in the history. */
 static void
 publish_members(void)
 {
@@ -329,7 +377,10 @@ publish_members(void)
 		return;
 	event_log_membership(raft_membership(ticker.node));
 
-	/* What was wrong with the state at the start is over. */
+	/*
+	 * Once a membership is first stored, the note about the state file at the
+	 * start is obsolete.
+	 */
 	if (!membership_is_stored(&former->membership))
 		ticker.publication.next.state_note[0] = '\0';
 	ticker.member_changes = member_changes_describe(former, members_current(), guc_node_id);
@@ -338,8 +389,8 @@ publish_members(void)
 }
 
 /*
- * Show this server's processes what the core has decided; returns how many
- * events there were.
+ * Publishes what the core has decided to this server's processes.  Fetches the
+ * core's events into "events", and returns their number.
  */
 static int
 publish(RaftEvent *events)
@@ -347,10 +398,16 @@ publish(RaftEvent *events)
 	const ControlCall *call = requests_current();
 	int			count = 0;
 
-	/* The sender and the sessions that are woken look up addresses in it. */
+	/*
+	 * Publish the members first, since the sender and any sessions that are
+	 * woken look up addresses there.
+	 */
 	publish_members();
 
-	/* Before it is published, so that a session that waits for that finds it. */
+	/*
+	 * Record the events before publishing the view, so that a session that
+	 * waits for the change finds it in the history.
+	 */
 	while (count < EVENTS_PER_ENTRY &&
 		   raft_next_event(ticker.node, &events[count]))
 	{
@@ -362,7 +419,11 @@ publish(RaftEvent *events)
 	return count;
 }
 
-/* Last of all that an input brings about, as the server's log may be slow. */
+/*
+ * Writes the request, membership changes and events of one input to the server
+ * log.  This is done after all other effects of the input, since the log may
+ * be slow.
+ */
 static void
 write_server_log(const RaftEvent *events, int count)
 {
@@ -374,7 +435,10 @@ write_server_log(const RaftEvent *events, int count)
 		server_log_event(&ticker.lines, ticker.node, &events[i]);
 }
 
-/* A broken invariant: the launcher makes a new start from what is on disk. */
+/*
+ * Raises an error for a broken invariant of the core.  The launcher then
+ * restarts the pipeline from the state on disk.
+ */
 static void
 give_up(const char *broken)
 {
@@ -388,7 +452,10 @@ give_up(const char *broken)
 
 static void carry_out(void);
 
-/* A write of the state file takes long.  This is called from within carry_out(). */
+/*
+ * Keeps the lease alive while a write of the state file takes long.  This runs
+ * within carry_out(), and calls it again.
+ */
 static void
 keep_alive(void)
 {
@@ -398,7 +465,7 @@ keep_alive(void)
 	event_log_flush();
 }
 
-/* Do what the core has decided, and what it decides in the rest of this turn. */
+/* Carries out what the core has decided, and what it decides in the rest of this turn. */
 static void
 carry_out(void)
 {
@@ -436,7 +503,10 @@ carry_out(void)
 	}
 }
 
-/* Before the messages of a turn, as a member list is sent ahead of its message. */
+/*
+ * Feeds the member lists that the receiver has queued.  This comes before the
+ * messages of a turn, since a list is sent ahead of the message that needs it.
+ */
 static void
 take_member_lists(void)
 {
@@ -449,14 +519,14 @@ take_member_lists(void)
 	}
 }
 
-/* Publish also what is no decision of the core's. */
+/* Publishes the state now, even if the core's view has not changed. */
 static void
 publish_at_once(void)
 {
 	publication_publish(&ticker.publication, &ticker.drive.view, true);
 }
 
-/* The previous settings stay in effect; say why. */
+/* Logs and publishes that the new settings conflict, so that the previous ones stay in effect. */
 static void
 report_conflict(const char *detail, const char *hint)
 {
@@ -469,7 +539,7 @@ report_conflict(const char *detail, const char *hint)
 			 errhint("%s", hint)));
 }
 
-/* Read the settings again; ignore them if they conflict. */
+/* Reloads the configuration, and gives the core the new timings unless they conflict. */
 static void
 reload(void)
 {
@@ -498,12 +568,12 @@ reload(void)
 		report_conflict(detail, hint);
 	publish_at_once();
 
-	/* The settings in force are the core's. */
+	/* Log the timings that the core has, since those are the ones in force. */
 	raft_view(ticker.node, &view);
 	event_log_settings(ticker.node, &view.timings);
 }
 
-/* The settings to start with. */
+/* Chooses the timings with which the core starts. */
 static void
 choose_first_timings(RaftTimings *timings)
 {
@@ -517,8 +587,8 @@ choose_first_timings(RaftTimings *timings)
 	}
 
 	/*
-	 * A reload has brought a contradiction.  What the last ticker had in
-	 * force stays so.
+	 * A reload has made the settings conflict.  Keep those that the previous
+	 * ticker had in force, or else those of the server's start.
 	 */
 	if (shared_state->published.valid)
 		*timings = shared_state->published.raft.timings;
@@ -528,7 +598,7 @@ choose_first_timings(RaftTimings *timings)
 	report_conflict(detail, hint);
 }
 
-/* Open and lock the state directory, however long another holds it. */
+/* Opens and locks the state directory, waiting for as long as another process holds the lock. */
 static void
 open_state(void)
 {
@@ -551,7 +621,7 @@ open_state(void)
 	}
 }
 
-/* Bring the core to life. */
+/* Loads the state file, initializes the core, and carries out its first decisions. */
 static void
 start_node(uint64 session)
 {
@@ -567,8 +637,9 @@ start_node(uint64 session)
 	open_state();
 
 	/*
-	 * From here on this is the only ticker: what tickers alone write into the
-	 * shared state does not change while it is read.
+	 * The directory's lock makes this the only ticker from here on.  So the
+	 * parts of the shared state that only tickers write can be read without a
+	 * lock.
 	 */
 	choose_first_timings(&config.timings);
 	status = state_recovery_load(&durable, &list, note, sizeof(note));
@@ -579,7 +650,10 @@ start_node(uint64 session)
 
 	membership_addresses_begin(&list);
 
-	/* A node that knows no cluster has nothing to write. */
+	/*
+	 * Any state that is not valid on disk has to be written first, except on
+	 * a node that knows no cluster.
+	 */
 	is_confirmed = status == STATE_VALID || list.membership.count == 0;
 	if (guc_failover && database_is_replaced(&durable))
 	{
@@ -602,7 +676,10 @@ start_node(uint64 session)
 	config.is_witness = guc_witness;
 	config.tolerates_delays = true;
 
-	/* Also without data or failover, or anybody could stream under its name. */
+	/*
+	 * Announce proofs even without data or failover, or else any client could
+	 * stream WAL under this node's name.
+	 */
 	config.proves_streams = auth_enabled() ? PROOFS_FOR_ONE_USE : PROOFS_NONE;
 	config.promotion_timeout_ns = promotion_watch_timeout_ns();
 	if (guc_failover)
@@ -628,9 +705,9 @@ start_node(uint64 session)
 }
 
 /*
- * The state file was deleted or replaced.  What this process would vote could
- * no longer be remembered, so it ends; the next one finds that the state is
- * lost and says so.
+ * Resigns and exits, because the state file was deleted or replaced and this
+ * process could no longer remember its votes.  The next ticker finds that the
+ * state is lost, and reports that.
  */
 static void
 abandon_lost_file(void)
@@ -645,7 +722,7 @@ abandon_lost_file(void)
 					state_process_path(), guc_node_id)));
 }
 
-/* Which peers are lost, or back? */
+/* Logs the peers that have been lost, or have come back. */
 static void
 check_contact(uint64 now_ns)
 {
@@ -661,26 +738,37 @@ check_contact(uint64 now_ns)
 }
 
 /*
- * The server stops.  The sender gets the same signal at the same time and has
- * an exit resignation of its own, so nothing is waited for, a disk least of all.
+ * Resigns and exits because the server is shutting down.  Nothing is waited
+ * for, least of all a disk: the sender gets the same signal at the same time,
+ * and sends a resignation of its own.
  */
 static void
 leave_orderly(void)
 {
 	RaftDurable durable;
 
-	/* A primary's resignation comes when the standbys have all of its WAL. */
+	/*
+	 * A primary that has closed does not resign here.  The postmaster sends
+	 * its resignation when the standbys have all of its WAL.
+	 */
 	if (shutdown_has_closed())
 		proc_exit(0);
 	if (step_down(RAFT_REASON_SHUTDOWN) == RAFT_OK &&
 		!raft_ready(ticker.node, &durable))
 		carry_out();
 
-	/* Status 0, as with 1 the server would log an end that is no fault. */
+	/*
+	 * Exit with status 0, since with 1 the server would log this normal exit
+	 * as a failure.
+	 */
 	proc_exit(0);
 }
 
-/* Sleep until something is to be done; "hurry": there is something already. */
+/*
+ * Sleeps until the latch is set or the next deadline comes, and records how
+ * late the ticker woke.  With "hurry", work is already waiting, so it does not
+ * sleep.
+ */
 static void
 sleep_until_needed(bool hurry)
 {
@@ -695,7 +783,10 @@ sleep_until_needed(bool hurry)
 	timeout_ms = hurry ? 0 : worker_timeout_ms(now_ns, deadline_ns);
 	wait_or_exit(timeout_ms);
 
-	/* Slept past the deadline: the machine is busy, or was suspended. */
+	/*
+	 * Waking after the deadline means that the machine is busy, or was
+	 * suspended.
+	 */
 	now_ns = clock_now_ns();
 	if (hurry || now_ns <= deadline_ns)
 		return;
@@ -705,8 +796,9 @@ sleep_until_needed(bool hurry)
 }
 
 /*
- * Say that this process stood still for long enough to lose what it had: the
- * lease or the leader.  Otherwise it would seem that its peers were silent.
+ * Logs that this process was not scheduled for long enough to lose its lease
+ * or its leader.  Without this message it would seem that the peers had been
+ * silent.
  */
 static void
 report_oversleeping(uint64 now_ns)
@@ -725,6 +817,7 @@ report_oversleeping(uint64 now_ns)
 			 errhint("Peers reported as silent during that time may have been healthy.")));
 }
 
+/* Main function of the ticker.  The argument is the handle of the segment with the queues. */
 void
 pg_leader_ticker_main(Datum main_arg)
 {
@@ -734,7 +827,10 @@ pg_leader_ticker_main(Datum main_arg)
 	worker_begin(WORKER_TICKER);
 	pqsignal(SIGTERM, handle_shutdown_request);
 
-	/* Before all else, as this ends the lease of the ticker before. */
+	/*
+	 * Call drive_begin() before anything else, since it ends the previous
+	 * ticker's lease.
+	 */
 	ticker.node = MemoryContextAllocZero(TopMemoryContext, raft_node_size());
 	drive_begin(&ticker.drive, ticker.node, &shared_state->lease, &drive_calls[guc_failover ? 1 : 0], NULL);
 	before_shmem_exit(end_at_exit, (Datum) 0);
