@@ -269,7 +269,8 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 
 		if (!value || pg_strcasecmp(value, transient[i].usual) == 0 || ctl_setup_given(setup, passing[i].name))
 			continue;
-		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary", transient[i].name, value);
+		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary",
+					   transient[i].name, value);
 		pg_log_warning_hint("If it is meant to last, give it with --set, or set it on this node later.");
 	}
 }
@@ -320,7 +321,8 @@ choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
 	ctl_new_data_keep_tls_file(local, own);
 	ctl_new_data_keep_tls_file(local, path);
 	if (path && !given &&
-		(!own || !ctl_plan_exists(own) || (strstr(own, "snakeoil") && ctl_primary_get(joiner->primary, "setting", name))))
+		(!own || !ctl_plan_exists(own) ||
+		 (strstr(own, "snakeoil") && ctl_primary_get(joiner->primary, "setting", name))))
 	{
 		if (below ? ctl_plan_exists(path) : access(path, R_OK) == 0)
 			return true;

@@ -337,7 +337,8 @@ link_probe_poll(const RaftNode *node, bool is_wanted, int confirmations)
 		find_targets(node, &present);
 	while (job.is_running && (job_status = job_receive(&job, &received, sizeof(received))) == JOB_HAS_REPORTED)
 		report = received;
-	if (job.is_running && (!is_wanted || job_status == JOB_HAS_ENDED || memcmp(&present, &targets, sizeof(targets)) != 0))
+	if (job.is_running &&
+		(!is_wanted || job_status == JOB_HAS_ENDED || memcmp(&present, &targets, sizeof(targets)) != 0))
 	{
 		job_stop(&job);
 		memset(&report, 0, sizeof(report));
