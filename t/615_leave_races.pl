@@ -97,6 +97,37 @@ is( $cluster->value(
 	3,
 	'... and failover goes on');
 
+sub give_standbys_role
+{
+	my ($role) = @_;
+
+	$cluster->value($primary,
+		"SELECT pg_leader_alter_node($_, NULL, '$role')")
+	  foreach $cluster->standbys($primary);
+	$cluster->wait_for_sql($primary,
+		'SELECT bool_and(role = wanted_role) FROM pg_leader_nodes');
+	return;
+}
+
+# The primary's run has seen that failover has ended.  Then a node gets its role back, as from a standby's
+# run that fails.  That node is still a replica at the stop, so the primary does not hand over.
+give_standbys_role('replica');
+like(
+	leave_with_pause(
+		$primary,
+		'PQfinish',
+		sub {
+			$cluster->value($primary,
+				"SELECT pg_leader_alter_node($standby, NULL, 'voter')");
+		}),
+	qr/^1 .*paused before.*did not stop as the only voter.*were undone/s,
+	'the primary does not leave if a node gets its role back before the stop'
+);
+$cluster->note_whether_running($primary);
+$cluster->wait_for_sql($primary, 'SELECT takes_writes FROM pg_leader_status');
+give_standbys_role('voter');
+$primary = $cluster->wait_until_healthy;
+
 # While one standby's run asks the primary for the membership, the two other nodes leave.
 my ($early, $late) = $cluster->standbys($primary);
 my $others_leave = sub {

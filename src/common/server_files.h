@@ -105,11 +105,14 @@
  */
 #define CLIENT_VERSION_SETTING	"pg_leaderctl.version"
 
-/* Offsets of the fields that say which node and cluster a state file belongs to; see state/state_record.h. */
+/* Offsets of the fields of the state file that pg_leaderctl reads; see state/state_record.h. */
 #define STATE_SLOT_SPACING		4096
 #define STATE_AT_NODE_ID		12
+#define STATE_AT_NODE_COUNT		16
 #define STATE_AT_CLUSTER_ID		24
 #define STATE_AT_GENERATION		48
+#define STATE_AT_STAMP_VERSION	1136
+#define STATE_AT_LIST_NUMBER	1145
 
 /* Files in the state directory. */
 #define STATE_FILE_NAME			"state"

@@ -6,7 +6,8 @@
  * The program loads this by LD_PRELOAD, and its children do not.  Only statements for the server
  * at port PAUSE_PORT count.  PAUSE_AT is the number of a statement, from 1, or a part of its text.
  * Before it sends the first such statement, the program prints a line that begins with "paused",
- * and waits for a byte on its standard input.
+ * and waits for a byte on its standard input.  With PAUSE_AT=PQfinish, it does so before it closes
+ * its first connection to that server.
  *
  *-------------------------------------------------------------------------
  */
@@ -61,4 +62,14 @@ PQsendQueryParams(PGconn *connection, const char *statement, int count, const Oi
 
 	pause_if_due(connection, statement);
 	return real(connection, statement, count, types, values, lengths, formats, format);
+}
+
+void
+PQfinish(PGconn *connection)
+{
+	__typeof__(PQfinish) * real = dlsym(RTLD_NEXT, "PQfinish");
+
+	if (strcmp(getenv("PAUSE_AT"), "PQfinish") == 0)
+		pause_if_due(connection, "PQfinish");
+	real(connection);
 }

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * found_data.c
- *		Judges the data and the state that "join" finds on its host.
+ *		Judges the data and the state that "join" or "leave" finds on its host.
  *
  *-------------------------------------------------------------------------
  */
@@ -19,6 +19,7 @@
 #include "bin/server/trial.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/new_data.h"
+#include "common/member_layout.h"
 #include "common/timeline_history.h"
 
 /* ----------
@@ -181,19 +182,58 @@ little_endian(const char *bytes, int size)
 	return number;
 }
 
+/* Returns the newer of the two records of the state file in that directory, or NULL if the file is missing or short. */
+static const char *
+read_newest_record(const char *directory)
+{
+	size_t		length = 0;
+	const char *first = ctl_file_read(ctl_path(directory, STATE_FILE_NAME), &length);
+	const char *second;
+
+	if (length <= STATE_SLOT_SPACING + STATE_AT_LIST_NUMBER)
+		return NULL;
+	second = first + STATE_SLOT_SPACING;
+	return little_endian(second + STATE_AT_GENERATION, 8) > little_endian(first + STATE_AT_GENERATION, 8) ?
+		second : first;
+}
+
 FoundState
 ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id)
 {
-	size_t		length = 0;
-	const char *record = ctl_file_read(ctl_path(directory, STATE_FILE_NAME), &length);
+	const char *record = read_newest_record(directory);
 
-	if (length < STATE_SLOT_SPACING + STATE_AT_GENERATION + sizeof(uint64))
+	if (!record)
 		return FOUND_NO_STATE;
-	if (little_endian(record + STATE_SLOT_SPACING + STATE_AT_GENERATION, 8) >
-		little_endian(record + STATE_AT_GENERATION, 8))
-		record += STATE_SLOT_SPACING;
 	return little_endian(record + STATE_AT_CLUSTER_ID, 8) == strtou64(primary->owner, NULL, 10) &&
 		little_endian(record + STATE_AT_NODE_ID, 4) == (uint64) node_id ? FOUND_OWN_STATE : FOUND_OTHER_STATE;
+}
+
+bool
+ctl_found_only_replicas(const char *directory)
+{
+	const char *record = read_newest_record(directory);
+	size_t		length = 0;
+	size_t		at = MEMBER_LIST_HEADER_SIZE;
+	const uint8 *list;
+
+	if (!record)
+		return false;
+	if (little_endian(record + STATE_AT_STAMP_VERSION, 4) == 0)
+		return little_endian(record + STATE_AT_NODE_COUNT, 4) == 1;
+
+	list = (uint8 *) ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, record[STATE_AT_LIST_NUMBER]),
+								   &length);
+	if (length < MEMBER_LIST_HEADER_SIZE)
+		return false;
+	for (uint64 id = 0; id < list[MEMBER_LIST_AT_COUNT]; id++)
+	{
+		if (at + MEMBER_FIXED_SIZE > length ||
+			(list[at + MEMBER_AT_WANTED_ROLE] > MEMBER_ROLE_REPLICA &&
+			 id != little_endian(record + STATE_AT_NODE_ID, 4)))
+			return false;
+		at += MEMBER_FIXED_SIZE + list[at + MEMBER_AT_HOST_LENGTH];
+	}
+	return true;
 }
 
 /*

@@ -45,6 +45,12 @@ extern FoundData ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary
  */
 extern FoundState ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id);
 
+/*
+ * Returns whether all other nodes are to be replicas, in the membership that a stopped server has left in that
+ * state directory.  Returns false if the files cannot be read.
+ */
+extern bool ctl_found_only_replicas(const char *directory);
+
 /* Returns whether the local data has the primary's system identifier. */
 extern bool ctl_found_same_database(const CtlLocal *local, const CtlPrimary *primary);
 

@@ -4,8 +4,8 @@
  *		"pg_leaderctl leave": returns a node to plain streaming replication.
  *
  * The first run, on any host, makes the primary the only voter.  After that, the nodes can leave in
- * any order.  A server leaves as the primary only if it holds the lease as the only voter, and then
- * shuts down as the primary.  Any other server with data gets standby.signal first.
+ * any order.  A server leaves as the primary only if it holds the lease as the only voter, and is still
+ * both when it has shut down.  Any other server with data gets standby.signal first.
  *
  * The command may run on all hosts at once, so the primary may restart, or leave, between any two
  * statements of a standby's run.  A statement that fails for that reason says nothing about the
@@ -43,6 +43,7 @@
 #include "bin/server/trial.h"
 #include "bin/server/unit.h"
 #include "bin/setup/commands.h"
+#include "bin/setup/found_data.h"
 #include "bin/setup/leave.h"
 #include "bin/setup/setup.h"
 #include "common/hba_sharing.h"
@@ -161,13 +162,22 @@ plan_files(const Leave *leave, bool is_node)
 /*
  * Fails unless the server has shut down cleanly as the primary.  One that has meanwhile handed over, been
  * demoted or restarted stops as a standby instead, and must not be started as a plain primary.
+ *
+ * Also fails unless it was still the only voter.  The membership can change until the server has stopped: a run
+ * that fails on another host gives the nodes their roles back, and they could then elect a second primary.
  */
 static void
-check_stopped_primary(const CtlLocal *local)
+check_stopped_primary(const Leave *leave)
 {
+	const CtlLocal *local = leave->local;
+
 	if (ctl_local_is_standby(local) ||
 		strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
 		ctl_fail("the server did not stop as the primary, so it still runs pg_leader", NULL, NULL);
+	if (!ctl_found_only_replicas(leave->state_directory))
+		ctl_fail("the server did not stop as the only voter, so it still runs pg_leader",
+				 "The membership was changed meanwhile, possibly by a \"leave\" that has failed on another host.",
+				 "Run the command again.");
 }
 
 /*
@@ -184,7 +194,7 @@ switch_off(const Leave *leave, bool is_node)
 	if (is_role(leave, AS_STANDBY) && !ctl_file_exists(ctl_local_data_file(local, "standby.signal")))
 		ctl_file_write(ctl_local_data_file(local, "standby.signal"), "");
 	if (is_role(leave, AS_PRIMARY) && is_node)
-		check_stopped_primary(local);
+		check_stopped_primary(leave);
 	ctl_plan_apply(NULL);
 	ctl_unit_apply();
 	ctl_setup_remove_slot_copies(local, is_role(leave, AS_STANDBY));

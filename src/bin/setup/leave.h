@@ -24,6 +24,7 @@ typedef struct Leave
 	CtlLocal   *local;
 	const char *role;
 	CtlPrimary *primary;		/* set only if the server is a standby */
+	const char *state_directory;	/* set only if it is the primary */
 	CtlEditor  *editor;
 
 	/*

@@ -220,8 +220,11 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 	}
 	if (ctl_sql_equals(status, "server_state", "primary"))
 	{
+		const PGresult *setting = ctl_sql_try(own, "SELECT current_setting('pg_leader.state_directory') AS path", NULL);
+
 		leave->role = AS_PRIMARY;
-		if (ctl_leave_plan_end_of_failover(leave, own))
+		leave->state_directory = ctl_local_data_file(leave->local, ctl_sql_text(setting, "path"));
+		if (setting && ctl_leave_plan_end_of_failover(leave, own))
 			return true;
 		*problems = ctl_answer_error(own);
 		return false;
