@@ -99,15 +99,15 @@ as_root('systemctl', 'stop', $unit);
 
 # --- A plain directory, whose name systemd must not expand, and a unit with a Restart= of its own
 
+# systemd does not wait for the server of a simple unit, which here is slow to write postmaster.pid.
 my $folder     = PostgreSQL::Test::Utils::tempdir_short();
 my $plain      = "$folder/50%n off";
 my ($programs) = run_command([qw(pg_config --bindir)]);
 symlink $plain, "$folder/link" or die "could not create a link: $!";
 append_to_file("$folder/plain.service", <<"END");
 [Service]
-Type=notify
 User=postgres
-ExecStart=$programs/postgres -D $folder/link
+ExecStart=/bin/sh -c 'sleep 0.3; exec $programs/postgres -D $folder/link'
 KillSignal=SIGINT
 KillMode=mixed
 Restart=on-abort

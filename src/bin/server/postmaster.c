@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/lib/clock.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
@@ -36,6 +37,9 @@
  * to exit.
  */
 #define HIDDEN_SERVER_PAUSES	60
+
+/* How long a start waits for the server to accept connections. */
+#define START_WAIT_S	10
 
 #define LOG_TAIL_BYTES	1500
 
@@ -154,6 +158,22 @@ quote_options(const CtlLocal *local)
 }
 
 /*
+ * Starts the server's unit, and returns what systemctl has printed.  If systemd does not wait for the server,
+ * this function waits as pg_ctl does, since the server may not even have written postmaster.pid yet.
+ */
+static char *
+start_unit(const CtlLocal *local)
+{
+	char	   *output = ctl_unit_start();
+	int64		end_us = ctl_clock_now_us() + START_WAIT_S * INT64CONST(1000000);
+
+	while ((!ctl_postmaster_is_running(local) || ctl_postmaster_is_starting(local)) && ctl_unit_may_be_starting() &&
+		   ctl_clock_now_us() < end_us)
+		ctl_steps_pause();
+	return output;
+}
+
+/*
  * Starts the server with its usual tool.  Success is judged by whether the postmaster is running afterwards,
  * because the tools also report a failure if recovery merely takes long.
  */
@@ -163,8 +183,8 @@ ctl_postmaster_start(const CtlLocal *local)
 	const char *options = quote_options(local);
 	const char *const debian[] = {"pg_ctlcluster", local->cluster, "start", options ? "-o" : NULL, options, NULL};
 	const char *const plain[] = {
-		ctl_installation_program(local, "pg_ctl"), "start", "-s", "-w", "-t", "10", "-D", local->config_directory,
-		"-l", local->log_file, options ? "-o" : NULL, options, NULL
+		ctl_installation_program(local, "pg_ctl"), "start", "-s", "-w", "-t", CppAsString2(START_WAIT_S),
+		"-D", local->config_directory, "-l", local->log_file, options ? "-o" : NULL, options, NULL
 	};
 	char	   *output;
 
@@ -179,7 +199,7 @@ ctl_postmaster_start(const CtlLocal *local)
 		return;
 	ctl_say("starting the server, with log \"%s\"", local->log_file);
 	if (local->unit)
-		output = ctl_unit_start();
+		output = start_unit(local);
 	else
 		(void) ctl_program_run(local->cluster ? debian : plain, 0, &output);
 	if (!ctl_postmaster_is_running(local))

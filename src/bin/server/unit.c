@@ -159,7 +159,7 @@ set_drop_in(const char *text, char **output)
 static bool
 carry_out(UnitRequest request, char **output)
 {
-	const char *const show[] = {"systemctl", "show", "--property=LoadState,Restart", "--", name, NULL};
+	const char *const show[] = {"systemctl", "show", "--property=LoadState,Restart,Type,MainPID", "--", name, NULL};
 	const char *const control[] = {"systemctl", request == UNIT_START ? "restart" : "stop", "--", name, NULL};
 	const char *const forget[] = {"systemctl", "reset-failed", "--", name, NULL};
 
@@ -284,6 +284,15 @@ char *
 ctl_unit_start(void)
 {
 	return ask(UNIT_START)->output;
+}
+
+bool
+ctl_unit_may_be_starting(void)
+{
+	const char *state = ask(UNIT_SHOW)->output;
+
+	return (strstr(state, "Type=simple") || strstr(state, "Type=exec") || strstr(state, "Type=idle")) &&
+		!strstr(state, "MainPID=0");
 }
 
 char *

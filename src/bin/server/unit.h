@@ -30,6 +30,12 @@ extern char *ctl_unit_start(void);
 extern char *ctl_unit_stop(void);
 
 /*
+ * Returns whether the unit has a process, and is of a type such as "simple", for which systemd reports success
+ * without waiting for the server to start.
+ */
+extern bool ctl_unit_may_be_starting(void);
+
+/*
  * Plans to write or remove the unit's drop-in, and fails if that could not be done.  The drop-in removes
  * empty lock files before each start (lock_files.h), and restarts a server that was killed, unless the unit
  * has a Restart= of its own.
