@@ -394,6 +394,7 @@ my %changes = map { $_->{name} => other_value($_) } grep {
 	  && $_->{context} ne 'internal'
 	  && $_->{source} ne 'override'
 	  && !(defined $_->{min_val} && $_->{min_val} eq $_->{max_val})
+	  && !($_->{vartype} eq 'enum' && @{ $_->{enumvals} } == 1)
 } @$settings;
 cmp_ok(scalar keys %changes, '>', 280, 'nearly all settings are changed');
 
