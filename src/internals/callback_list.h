@@ -8,7 +8,7 @@
 #ifndef PG_LEADER_CALLBACK_LIST_H
 #define PG_LEADER_CALLBACK_LIST_H
 
-/* The longest list, that of the filters of the log, has nine entries. */
+/* The capacity of a list.  The longest one, that of the log filters, has nine entries. */
 #define CALLBACK_LIST_MAX	12
 
 /* The type of a list.  A static variable of this type begins empty. */

@@ -21,10 +21,11 @@ static CALLBACK_LIST(MessageCallback) message_callbacks;
 static CALLBACK_LIST(TurnCallback) turn_callbacks;
 static const StreamHolder *stream_holder = NULL;
 
-/* The table that the server had; NULL until it is replaced by the second. */
+/* The server's original PqCommMethods, which is NULL until own_methods has replaced it. */
 static const PQcommMethods *socket_methods = NULL;
 static PQcommMethods own_methods;
 
+/* Replaces PqCommMethods->putmessage: runs the callbacks, and then sends the message. */
 static int
 put_message(char type, const char *body, size_t length)
 {
@@ -33,6 +34,11 @@ put_message(char type, const char *body, size_t length)
 	return socket_methods->putmessage(type, body, length);
 }
 
+/*
+ * Replaces PqCommMethods->is_send_pending, which a walsender calls in each
+ * iteration of its loops.  Runs the callbacks, and counts held output as
+ * pending.
+ */
 static bool
 is_send_pending(void)
 {

@@ -22,14 +22,18 @@ typedef void (*TurnCallback) (void);
 extern void client_output_before_message(MessageCallback callback);
 
 /*
- * Calls "callback" in each turn of any loop in which a streaming walsender waits.  In the main loop, that is right
- * after the walsender has read its client's replies.  Other code that asks whether output is pending calls it, too.
+ * Calls "callback" in each iteration of any loop in which a streaming
+ * walsender waits.  In the main loop, that is right after the walsender has
+ * read its client's replies.  Other code that asks whether output is pending
+ * calls it, too.
  */
 extern void client_output_on_turn(TurnCallback callback);
 
 /*
- * Functions that stand between a streaming walsender and its socket.  While is_holding() returns true, the walsender
- * believes that output is pending: it reads no more WAL, but goes on with replies, keepalives and timeouts.
+ * A "holder" consists of functions that stand between a streaming walsender
+ * and its socket.  While is_holding() returns true, the walsender believes
+ * that output is pending: it reads no more WAL, but goes on with replies,
+ * keepalives and timeouts.
  */
 typedef struct StreamHolder
 {
@@ -41,10 +45,17 @@ typedef struct StreamHolder
 	bool		(*is_holding) (void);
 } StreamHolder;
 
-/* A process can have one holder, which has to last as long as the process. */
+/*
+ * Installs the holder of this process's stream.  There can be only one, and it
+ * has to last as long as the process.
+ */
 extern void client_output_hold_stream(const StreamHolder *holder);
 
-/* The holder's way to the socket.  None of these blocks, and the second returns 0 or EOF. */
+/*
+ * The holder uses these to queue a message on the socket, to flush it, and to
+ * ask whether output is pending.  None of them blocks, and the flush returns 0
+ * or EOF.
+ */
 extern void client_output_socket_put(char type, const char *body, size_t length);
 extern int	client_output_socket_flush(void);
 extern bool client_output_socket_is_pending(void);

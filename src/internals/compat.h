@@ -13,7 +13,10 @@
 #ifndef PG_LEADER_COMPAT_H
 #define PG_LEADER_COMPAT_H
 
-/* Another version might compile, and yet differ in the internals that README.md lists. */
+/*
+ * Refuse other versions.  They might compile, and yet differ in the internals
+ * that README.md lists.
+ */
 #if PG_VERSION_NUM < 150000 || PG_VERSION_NUM >= 190000
 #error "pg_leader needs PostgreSQL 15, 16, 17 or 18"
 #endif

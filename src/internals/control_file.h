@@ -17,8 +17,9 @@
 extern ControlFileData control_file_read(void);
 
 /*
- * Sets "redo" to where the last checkpoint or restartpoint begins.  If ControlFileLock is taken, as it is
- * while the checkpointer syncs the file, the function does not wait, and leaves "redo" as it is.
+ * Sets "redo" to the redo point of the last checkpoint or restartpoint.  If
+ * ControlFileLock is taken, as it is while the checkpointer syncs the file,
+ * the function does not wait, and leaves "redo" as it is.
  */
 extern void control_file_try_redo_point(XLogRecPtr *redo);
 
@@ -49,7 +50,10 @@ extern void control_file_attach(void);
 extern DBState control_file_shared_state(void);
 extern int	control_file_limit(StandbyLimit limit);
 
-/* Recovery compares the server's setting with this value, and later writes the value to the file. */
+/*
+ * Changes a limit in the shared copy.  Recovery compares the server's setting
+ * with this value, and later writes the value to the file.
+ */
 extern void control_file_set_limit(StandbyLimit limit, int value);
 
 #endif							/* PG_LEADER_CONTROL_FILE_H */

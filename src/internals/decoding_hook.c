@@ -21,11 +21,14 @@
 
 typedef void (*DecodeFunction) (LogicalDecodingContext *context, XLogRecordBuffer *buffer);
 
-/* The own function of each resource manager; NULL if its records are not decoded. */
+/* The original decode function of each resource manager; NULL if its records are not decoded. */
 static DecodeFunction server_decode[RM_MAX_ID + 1];
 static DecodingGate record_gate = NULL;
 
-/* The decode function of all resource managers. */
+/*
+ * Replaces the decode function of every resource manager: asks the gate, and
+ * then decodes the record as usual.
+ */
 static void
 decode_record(LogicalDecodingContext *context, XLogRecordBuffer *buffer)
 {
@@ -64,9 +67,11 @@ decoding_hook_has_client(const LogicalDecodingContext *context)
 }
 
 /*
- * A walsender serves its client in update_progress, the callback by which a plugin reports progress within a
- * transaction.  But it does so only when half of wal_sender_timeout has passed since the last reply.  So the timeout is
- * set to 0 for this call if a reply is waiting to be read.
+ * Lets a waiting walsender serve its client, by calling update_progress, the
+ * callback by which a plugin reports progress within a transaction.  The
+ * walsender reads replies there only when half of wal_sender_timeout has
+ * passed since the last one.  So the timeout is set to 0 for this call if a
+ * reply is waiting to be read.
  */
 void
 decoding_hook_serve_client(LogicalDecodingContext *context, bool has_reply)

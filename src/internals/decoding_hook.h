@@ -15,10 +15,16 @@
 
 struct LogicalDecodingContext;
 
-/* Is called for the record that ends at "end", and may wait.  Returns false to leave that record out. */
+/*
+ * A "gate" is called before the record that ends at "end" is decoded, and may
+ * wait.  It returns false to skip that record.
+ */
 typedef bool (*DecodingGate) (struct LogicalDecodingContext *context, XLogRecPtr end);
 
-/* Postmaster, once, when all libraries have registered their resource managers. */
+/*
+ * Installs the gate.  To be called once, in the postmaster, when all libraries
+ * have registered their resource managers.
+ */
 extern void decoding_hook_install(DecodingGate gate);
 
 /* Is this a walsender that streams what it decodes, so that its client has to be served during a wait? */

@@ -20,7 +20,7 @@ static CALLBACK_LIST(LogFilter) filters;
 static CALLBACK_LIST(LogObserver) observers;
 static emit_log_hook_type previous_hook = NULL;
 
-/* Returns false as soon as a filter does. */
+/* Runs the filters, the newest first.  Returns false as soon as one of them does. */
 static bool
 passes_filters(ErrorData *message)
 {
@@ -32,6 +32,7 @@ passes_filters(ErrorData *message)
 	return true;
 }
 
+/* The emit_log_hook: runs the filters, the hooks of earlier libraries, and the observers. */
 static void
 handle_message(ErrorData *message)
 {

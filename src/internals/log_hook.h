@@ -36,8 +36,9 @@ extern void log_hook_add_observer(LogObserver observer);
 extern void log_hook_see_all_warnings(void);
 
 /*
- * Puts "handler", which may be NULL, in the place of all callbacks of this process, those of other libraries
- * included.  Returns what another call needs to bring them back.
+ * Puts "handler", which may be NULL, in the place of all callbacks of this
+ * process, those of other libraries included.  Returns the previous handler;
+ * passing that to another call restores them.
  */
 extern LogHandler log_hook_replace(LogHandler handler);
 

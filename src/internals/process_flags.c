@@ -65,7 +65,10 @@ process_flags_leave_server(void)
 	PGSharedMemoryDetach();
 }
 
-/* The children watch a pipe whose other end only the postmaster holds, so that end is closed. */
+/*
+ * Makes the postmaster's children believe that it has died, by closing its end
+ * of the pipe that they watch.
+ */
 void
 process_flags_feign_postmaster_death(void)
 {

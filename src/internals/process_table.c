@@ -61,7 +61,10 @@ process_table_own_index(void)
 	return (int) (MyProc - ProcGlobal->allProcs);
 }
 
-/* The WAL writer announces itself in ProcGlobal when it has started, so that backends can wake it. */
+/*
+ * Has the WAL writer started?  It announces itself in ProcGlobal when it has,
+ * so that backends can wake it.
+ */
 bool
 process_table_has_wal_writer(void)
 {

@@ -21,7 +21,8 @@
 typedef struct ServerProcess
 {
 	pid_t		pid;
-	Oid			database;		/* invalid: it is connected to none */
+	Oid			database;		/* invalid if the process is connected to no
+								 * database */
 	LocalTransactionId transaction; /* 0 outside of a transaction */
 	TransactionId xmin;			/* of its oldest snapshot; invalid: none */
 	uint32		wait_event;		/* as in utils/wait_event.h; 0: none */

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * recovery_conflict.c
- *		What the startup process of a standby waits for, and how a query is made to give it up.
+ *		What the startup process of a standby waits for, and how to cancel the
+ *		query that holds it up.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,7 +15,11 @@
 #include "storage/procsignal.h"
 #include "utils/wait_event.h"
 
-/* Only the startup process has these two wait events, so the events identify it. */
+/*
+ * Returns the ID of the process that waits for a conflicting snapshot or
+ * tablespace, or 0.  Only the startup process has these two wait events, so
+ * they identify it.
+ */
 pid_t
 recovery_conflict_find_sleeper(ConflictKind *kind)
 {
@@ -33,7 +38,10 @@ recovery_conflict_find_sleeper(ConflictKind *kind)
 	return 0;
 }
 
-/* Of the processes without a database, only the startup process ever waits for a lock on a relation. */
+/*
+ * Does the startup process wait for a lock on a relation?  Of the processes
+ * without a database, it is the only one that ever does.
+ */
 bool
 recovery_conflict_awaits_lock(void)
 {

@@ -1,7 +1,8 @@
 /*-------------------------------------------------------------------------
  *
  * recovery_conflict.h
- *		What the startup process of a standby waits for, and how a query is made to give it up.
+ *		What the startup process of a standby waits for, and how to cancel the
+ *		query that holds it up.
  *
  *-------------------------------------------------------------------------
  */
@@ -25,7 +26,10 @@ typedef enum ConflictKind
  */
 extern pid_t recovery_conflict_find_sleeper(ConflictKind *kind);
 
-/* Does the startup process wait for a lock on a relation, or for a buffer's pin?  Neither takes a lock. */
+/*
+ * Does the startup process wait for a lock on a relation, or for a buffer's
+ * pin?  Neither function takes a lock.
+ */
 extern bool recovery_conflict_awaits_lock(void);
 extern bool recovery_conflict_awaits_pin(void);
 

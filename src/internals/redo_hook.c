@@ -50,7 +50,10 @@ typedef struct RedoCallbacks
 
 static RedoCallbacks callbacks[REDO_KINDS];
 
-/* PostgreSQL's own function of each resource manager that is intercepted; NULL for the others. */
+/*
+ * PostgreSQL's own redo function of each resource manager that is intercepted;
+ * NULL for the others.
+ */
 static RedoCallback server_redo[RM_N_BUILTIN_IDS];
 
 /* ----------
@@ -72,7 +75,10 @@ callbacks_for(XLogReaderState *record)
 	return NULL;
 }
 
-/* The redo function of each resource manager that is intercepted. */
+/*
+ * Replaces the redo function of each intercepted resource manager: replays the
+ * record, with the callbacks for its kind.
+ */
 static void
 redo_record(XLogReaderState *record)
 {

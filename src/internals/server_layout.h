@@ -12,7 +12,10 @@
 #ifndef PG_LEADER_SERVER_LAYOUT_H
 #define PG_LEADER_SERVER_LAYOUT_H
 
-/* Postmaster, when it has created shared memory, before any other use of those arrays.  A mismatch is fatal. */
+/*
+ * Checks the layout of those arrays; a mismatch is fatal.  The postmaster
+ * calls this when it has created shared memory, before any other use of them.
+ */
 extern void server_layout_check(void);
 
 #endif							/* PG_LEADER_SERVER_LAYOUT_H */

@@ -285,7 +285,11 @@ server_slot_create(const ServerSlot *wanted, void (*prepare) (const char *name))
 	ReplicationSlotRelease();
 }
 
-/* A temporary slot stays marked with its creator's process ID after it is released, so this function clears the ID. */
+/*
+ * Creates a temporary physical slot without an owner.  Such a slot stays
+ * marked with its creator's process ID after it is released, so the ID is
+ * cleared here.
+ */
 void
 server_slot_create_unowned(const char *name)
 {

@@ -13,7 +13,10 @@
 
 #include "access/xlogdefs.h"
 
-/* ServerSlot.invalidated; the other causes are those of ReplicationSlotInvalidationCause, from 16 on. */
+/*
+ * The value of ServerSlot.invalidated for removed WAL.  From 16 on, the other
+ * values are those of ReplicationSlotInvalidationCause.
+ */
 #define SLOT_WAL_REMOVED	1
 
 /* A copy of a slot's fields. */

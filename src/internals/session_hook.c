@@ -138,7 +138,7 @@ session_hook_before_function(FunctionCallback callback)
 
 struct UtilityCall
 {
-	int			wrappers_left;	/* those that have not been entered yet */
+	int			wrappers_left;	/* number of wrappers not entered yet */
 
 	/* The arguments of ProcessUtility(). */
 	PlannedStmt *statement;

@@ -24,20 +24,26 @@ typedef void (*FunctionCallback) (Oid function);
 typedef void (*UtilityWrapper) (Node *statement, const UtilityCall *call);
 
 /*
- * After a successful authentication, and before the client is told of it.  Earlier libraries' hooks have run.
- * client_port.h tells who the client is.
+ * Calls "callback" after a successful authentication, before the client is
+ * told of it.  The hooks of earlier libraries have run by then, and
+ * client_port.h identifies the client.
  */
 extern void session_hook_after_login(LoginCallback callback);
 
-/* When a query has been planned, and before the snapshot for its execution is taken. */
+/*
+ * Calls "callback" when a query has been planned, before the snapshot for its
+ * execution is taken.
+ */
 extern void session_hook_after_planning(PlanCallback callback);
 
-/* Before the executor starts a plan, and before the hooks of earlier libraries. */
+/* Calls "callback" before the executor starts a plan, and before the hooks of earlier libraries. */
 extern void session_hook_before_execution(ExecutorCallback callback);
 
 /*
- * Before a function is executed, when the privilege to call it has been checked.  This includes fast-path calls and
- * PL/pgSQL's simple expressions, which need no executor.  Earlier libraries' hooks have run.
+ * Calls "callback" before a function is executed, when the privilege to call
+ * it has been checked.  This includes fast-path calls and PL/pgSQL's simple
+ * expressions, which need no executor.  The hooks of earlier libraries have
+ * run by then.
  */
 extern void session_hook_before_function(FunctionCallback callback);
 

@@ -81,7 +81,11 @@ setting_hook_divert_restore_command(char **command)
 	recoveryRestoreCommand = nothing;
 }
 
-/* The wait for standbys goes by a private variable of syncrep.c, which the setting's assign hook sets. */
+/*
+ * Sets synchronous_commit for this process.  The assign hook has to be called
+ * too, because the wait for standbys goes by a private variable of syncrep.c
+ * that the hook sets.
+ */
 void
 setting_hook_force_synchronous_commit(int level)
 {

@@ -23,7 +23,10 @@ extern void setting_hook_show(const char *name, SettingShower shower);
 /* Has "check" judge each new value of application_name, from whatever source, after PostgreSQL has cleaned it. */
 extern void setting_hook_check_application_name(SettingCheck check);
 
-/* Stops the server from reporting the value of a setting to clients when they connect, and when it changes. */
+/*
+ * Stops the server from reporting the value of a Boolean setting to clients
+ * when they connect, and when it changes.
+ */
 extern void setting_hook_stop_reporting(const char *name);
 
 /*

@@ -32,7 +32,8 @@ typedef struct SettingInfo
 	bool		is_restart_pending; /* a reload could not apply a change */
 
 	/* The built-in default, called boot_val in pg_settings. */
-	bool		has_boot_value; /* is in force; always false for a string */
+	bool		has_boot_value; /* the default is in force; always false for a
+								 * string */
 	int			boot_integer;	/* only for an integer */
 	const char *boot_string;	/* only for a string, and may be NULL */
 } SettingInfo;

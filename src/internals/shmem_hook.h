@@ -20,10 +20,13 @@ typedef void (*ShmemCallback) (void);
 /* Calls "request" once, when RequestAddinShmemSpace() is allowed. */
 extern void shmem_hook_on_request(ShmemCallback request);
 
-/* For step 1, which may refuse the start or restart the server before other libraries have done any work. */
+/*
+ * Adds a callback for step 1, where it may refuse the start or restart the
+ * server before other libraries have done any work.
+ */
 extern void shmem_hook_before_startup(ShmemCallback early);
 
-/* For step 3, which initializes pg_leader's parts of shared memory. */
+/* Adds a callback for step 3, where it initializes pg_leader's parts of shared memory. */
 extern void shmem_hook_on_startup(ShmemCallback startup);
 
 #endif							/* PG_LEADER_SHMEM_HOOK_H */

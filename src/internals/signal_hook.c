@@ -13,11 +13,15 @@
 #include "internals/expectation.h"
 #include "internals/signal_hook.h"
 
-/* By the number of a signal: its filter, and what the server had set for it. */
+/* By signal number: the filter, and the action that the server had set. */
 static SignalFilter volatile filters[NSIG];
 static struct sigaction server_actions[NSIG];
 
-/* The handler of each signal that has a filter.  Another library may have set a handler of either form before. */
+/*
+ * The handler of each signal that has a filter.  Runs the filter and then, if
+ * that allows it, the previous handler, which another library may have set
+ * with or without SA_SIGINFO.
+ */
 static void
 handle_signal(int signal_number, siginfo_t *information, void *context)
 {
@@ -34,7 +38,10 @@ handle_signal(int signal_number, siginfo_t *information, void *context)
 	errno = saved_errno;
 }
 
-/* The new handler keeps the mask and the flags of the server's. */
+/*
+ * Installs a filter in front of the server's handler, keeping that handler's
+ * signal mask and flags.
+ */
 void
 signal_hook_filter(int signal_number, SignalFilter filter)
 {

@@ -20,7 +20,7 @@ typedef bool (*SignalFilter) (int signal_number);
  */
 extern void signal_hook_filter(int signal_number, SignalFilter filter);
 
-/* Replaces PostgreSQL's handler, and any filter, for good.  "flags" are those of sigaction(). */
+/* Replaces PostgreSQL's handler, and any filter, permanently.  "flags" are those of sigaction(). */
 extern void signal_hook_replace(int signal_number, void (*handler) (int), int flags);
 
 /*

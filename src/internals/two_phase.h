@@ -9,8 +9,9 @@
 #define PG_LEADER_TWO_PHASE_H
 
 /*
- * Postmaster, in _PG_init().  Without this, a server of version 17 or later can lose a prepared transaction after a
- * rewind, a clone or a crash.  On older versions it does nothing.
+ * Installs the workaround; to be called in the postmaster, in _PG_init().
+ * Without it, a server of version 17 or later can lose a prepared transaction
+ * after a rewind, a clone or a crash.  On older versions this does nothing.
  */
 extern void two_phase_install(void);
 

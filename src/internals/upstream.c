@@ -200,8 +200,10 @@ route_send(WalReceiverConn *connection, const char *message, int size)
 }
 
 /*
- * The library libpqwalreceiver sets the table when it is loaded.  It is loaded here, so a walreceiver that asks for it
- * later finds it loaded, and the table stays as it is.
+ * Replaces WalReceiverFunctions by a table that routes the walreceiver's calls
+ * to the driver.  The library libpqwalreceiver sets that table when it is
+ * loaded.  So it is loaded here first; a walreceiver that asks for it later
+ * finds it loaded, and the table stays as it is.
  */
 void
 upstream_install(const UpstreamDriver *driver)

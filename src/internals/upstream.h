@@ -35,7 +35,10 @@ typedef struct UpstreamDriver
 	void		(*send) (const char *message, int size);
 } UpstreamDriver;
 
-/* Postmaster, once, in _PG_init().  The driver has to last as long as the process. */
+/*
+ * Installs the driver, which has to last as long as the process.  To be called
+ * once, in the postmaster, in _PG_init().
+ */
 extern void upstream_install(const UpstreamDriver *driver);
 
 /*

@@ -29,7 +29,11 @@ wal_locks_is_write_wait(uint32 wait_event)
 	return wait_event == (PG_WAIT_LWLOCK | WALWriteLock->tranche);
 }
 
-/* InstallXLogFileSegment() takes this lock to find a free name in pg_wal and to rename a file to it. */
+/*
+ * Keeps other processes from installing WAL segments.
+ * InstallXLogFileSegment() takes ControlFileLock to find a free name in pg_wal
+ * and to rename a file to it.
+ */
 void
 wal_locks_block_new_segments(void)
 {

@@ -44,7 +44,10 @@ wal_receiver_timeout_ms(void)
 	return wal_receiver_timeout;
 }
 
-/* The field does not change while the walreceiver streams, so this function takes no spinlock. */
+/*
+ * Does the walreceiver use a temporary slot?  That does not change while it
+ * streams, so no spinlock is needed.
+ */
 bool
 wal_receiver_has_temporary_slot(void)
 {

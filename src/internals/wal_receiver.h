@@ -18,7 +18,8 @@ typedef struct WalReceiverStatus
 {
 	pid_t		pid;			/* 0: no walreceiver runs */
 	bool		is_displayed;	/* pg_stat_wal_receiver has a row for it */
-	bool		is_waiting;		/* until the startup process wants a stream */
+	bool		is_waiting;		/* it idles until the startup process asks for
+								 * a stream */
 	XLogRecPtr	requested_lsn;	/* where recovery wants a stream to begin */
 	XLogRecPtr	sender_end;		/* the end of WAL that the sender reported */
 } WalReceiverStatus;

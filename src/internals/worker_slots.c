@@ -18,7 +18,10 @@
 /* Set by note_refusal(). */
 static bool is_refused;
 
-/* Takes any message for the refusal of a worker, and keeps it out of the server log. */
+/*
+ * Log handler that takes any message as the refusal of a worker, and keeps it
+ * out of the server log.
+ */
 static void
 note_refusal(ErrorData *message)
 {
@@ -26,7 +29,11 @@ note_refusal(ErrorData *message)
 	message->output_to_server = false;
 }
 
-/* The server reports a refusal only by a message of level LOG, so all such messages are caught meanwhile. */
+/*
+ * Registers a static worker, and returns false if the server refuses it.  The
+ * server reports that only by a message of level LOG, so all such messages are
+ * caught meanwhile.
+ */
 bool
 worker_slots_register(BackgroundWorker *worker)
 {
@@ -42,8 +49,9 @@ worker_slots_register(BackgroundWorker *worker)
 }
 
 /*
- * Raises the limit, and counts how many more workers fit.  Once the libraries are loaded, the server accepts only
- * workers of the library "postgres".
+ * Counts the slots that are taken, by raising the limit and registering
+ * workers until no more fit.  These belong to the library "postgres", the only
+ * one that the server accepts once the libraries are loaded.
  */
 int
 worker_slots_count_taken(const BackgroundWorker *model)
