@@ -4,14 +4,14 @@
  *		What the ticker does for a replicated database, whose leader is the
  *		primary (pg_leader.failover).
  *
- * It tells the core of the data, and stands between the core and the failover
- * worker: that one asks whether the server may be promoted, or its data marked.  The
- * requests and answers are in shared/lifecycle_state.h.
+ * The ticker reports the state of the data to the core, and stands between the
+ * core and the failover worker, which asks whether the server may be promoted,
+ * or to have its data marked.  The requests and answers are in
+ * shared/lifecycle_state.h.
  *
- * For the ticker alone.  Each function may feed the core; then it calls
- * "carry_out", which does what the core has decided.
- *
- * A "turn" is one iteration of the ticker's main loop.
+ * For the ticker only.  A "turn" is one iteration of its main loop.  A function
+ * that feeds the core then calls "carry_out", which does what the core has
+ * decided.
  *
  *-------------------------------------------------------------------------
  */
