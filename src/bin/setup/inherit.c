@@ -267,7 +267,7 @@ ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, C
 	{
 		const char *value = inherited_value(setup, primary, transient[i].name);
 
-		if (!value || pg_strcasecmp(value, transient[i].usual) == 0 || ctl_setup_given(setup, passing[i].name))
+		if (!value || pg_strcasecmp(value, transient[i].usual) == 0 || ctl_setup_given(setup, transient[i].name))
 			continue;
 		pg_log_warning("the primary's setting %s = '%s' is not copied, as it may be temporary",
 					   transient[i].name, value);
