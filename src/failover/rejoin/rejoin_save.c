@@ -289,8 +289,10 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 
 		ereport(WARNING,
 				(errmsg("node %d could not save the WAL that a rejoin discards", guc_node_id),
-				 errdetail("Commits in that WAL: " UINT64_FORMAT ".", all_commits),
+				 errdetail("Commits in that WAL: " UINT64_FORMAT ".%s", all_commits,
+						   has_unread_wal ? "  There may be more, as a part of it could not be read." : ""),
 				 !may_have_commits ? 0 :
+				 has_unread_wal ? errhint("Make the file readable that the log names above.") :
 				 errhint("Make room in the data directory, or lower pg_leader.max_saved_wal_size.")));
 		return !may_have_commits;
 	}

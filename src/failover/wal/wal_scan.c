@@ -86,13 +86,13 @@ static bool
 may_have_wal(List *history, XLogSegNo segment)
 {
 	WalReader	reader = {.history = history};
-	PGAlignedXLogBlock page;
-	bool		is_read = wal_reader_page(&reader, segment * wal_segment_size, page.data);
+	PGAlignedXLogBlock page = {0};
 
+	/* A file that ends within its first page can still have records. */
+	(void) wal_reader_page(&reader, segment * wal_segment_size, page.data);
 	wal_reader_close(&reader);
-	if (!is_read)
-		return reader.result == WAL_READ_FAILED;
-	return ((const XLogPageHeaderData *) page.data)->xlp_pageaddr == segment * wal_segment_size;
+	return reader.result == WAL_READ_FAILED ||
+		((const XLogPageHeaderData *) page.data)->xlp_pageaddr == segment * wal_segment_size;
 }
 
 static int

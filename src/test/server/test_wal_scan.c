@@ -68,6 +68,15 @@ test_recycled_segment_is_not_listed(void **state)
 	assert_int_equal(count_segments(), 1);
 }
 
+static void
+test_short_segment_is_listed_if_it_has_a_header(void **state)
+{
+	assert_int_equal(truncate(wal_path(PAGE(8)), XLOG_BLCKSZ / 2), 0);
+	assert_int_equal(count_segments(), 2);
+	assert_int_equal(truncate(wal_path(PAGE(8)), 0), 0);
+	assert_int_equal(count_segments(), 1);
+}
+
 int
 main(void)
 {
@@ -75,6 +84,7 @@ main(void)
 		TEST(test_end_of_wal_is_no_failure),
 		TEST(test_failure_is_not_the_end),
 		TEST(test_recycled_segment_is_not_listed),
+		TEST(test_short_segment_is_listed_if_it_has_a_header),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
