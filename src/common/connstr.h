@@ -3,7 +3,8 @@
  * connstr.h
  *		Reads and edits the connection strings of libpq, for the server and for pg_leaderctl.
  *
- * libpq parses the strings, so each input may also be a URI.  Each result is a palloc'd string of
+ * libpq parses the strings, so each input but that of connstr_add() may also be a URI.
+ * Each result is a palloc'd string of
  * keywords and values.  libpq's message about an invalid string is never passed on, because it
  * may quote a password.
  *

@@ -36,9 +36,10 @@ write_hangs(const RaftNode *node)
 }
 
 /*
- * May heartbeats and acknowledgements go on during the present write?  They
- * may if the node has a leader, and the write neither hangs nor changes
- * anything on which the lease rests.
+ * May heartbeats and acknowledgements go on during the present write?  Only if
+ * the node is configured to tolerate delays, awaits no answer about its data
+ * and has a leader, and the write neither hangs nor changes anything on which
+ * the lease rests.
  */
 bool
 raft_keeps_alive(const RaftNode *node)

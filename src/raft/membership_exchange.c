@@ -317,8 +317,9 @@ exchange_take_membership(RaftNode *node, const RaftMembership *membership)
  */
 
 /*
- * Ends the abstention after a restart, since the previous incarnation's
- * promises do not bind a new one.
+ * Lets the node vote at once.  After a restart it abstains, in order to keep
+ * the promises that it may have made before.  But it has now taken a new random
+ * identity, an incarnation, which has promised nothing.
  */
 static void
 end_abstention(RaftNode *node)

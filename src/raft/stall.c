@@ -39,8 +39,8 @@ follows(const RaftNode *node, const RaftPeer *peer)
 }
 
 /*
- * Does the peer lack WAL, without having advanced since the last round?  A
- * position that a restart has set back does not count as progress.
+ * Does the peer lack WAL, without having advanced since the leader's last
+ * round of heartbeats?  A position that a restart has set back does not count as progress.
  */
 static bool
 stands_still(const RaftNode *node, int32_t peer_id)

@@ -144,8 +144,8 @@ list_changes(const ForeignServer *server, int node_id, char *name)
 static bool has_renamed = false;
 
 /*
- * Transaction callback that counts a rename in shared memory when it commits, so that the nodes
- * fetch the names again.  They could not see the new name any earlier.
+ * Transaction callback that counts the renaming of a node in shared memory when it commits, so that
+ * all nodes fetch the names again.  They could not see the new name any earlier.
  */
 static void
 announce_rename(XactEvent event, void *argument)

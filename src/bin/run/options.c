@@ -144,7 +144,8 @@ ctl_run_options_announce(const Run *run)
 /* The context of remove_setting() for one configuration file. */
 typedef struct Removal
 {
-	const CtlSetup *given;		/* a setup with all options that are given now */
+	const CtlSetup *given;		/* the options of this start, whose settings
+								 * stay */
 	const SimpleStringList *lines;
 	bool		is_own_file;
 } Removal;

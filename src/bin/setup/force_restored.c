@@ -231,8 +231,8 @@ await_newest(Restore *restore, int id)
 }
 
 /*
- * Returns whether another command has made the force first.  This waits a few seconds for the local server to
- * learn so.
+ * Returns whether an "init --force" on another host has already formed the new cluster.  This waits a few
+ * seconds for the local server to learn so.
  */
 static bool
 is_overtaken(Restore *restore)

@@ -96,7 +96,7 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 
 /*
  * Pauses and returns true if another node is on its way back, so that it is worth asking again whether the
- * cluster can do without this one.  Returns false otherwise.
+ * cluster can do without this one.  Returns false if none has advanced for five minutes, or the time is up.
  */
 static bool
 await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)

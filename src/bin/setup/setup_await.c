@@ -224,6 +224,7 @@ is_about_to_be_ready(PGconn *connection)
 /*
  * Waits until this node is ready, and then until it has exchanged a further message with each reachable node.
  * Every message carries its sender's state, but standbys send to each other only once a second.
+ * The wait ends silently after NEWS_LIMIT_US.
  */
 void
 ctl_setup_await_peers(PGconn *connection)

@@ -331,8 +331,9 @@ have_verdicts(const Ctl *ctl, const ConfigChange *change)
 }
 
 /*
- * Stops querying the servers that have timed out before the commit, since each
- * further wait for them would use up the proposal's lifetime.
+ * Stops querying the servers that have already timed out.  The primary stores
+ * a change of the configuration as a proposal, which expires unless this
+ * command confirms it in time, so further waits for them could undo the change.
  */
 static void
 exclude_silent_nodes(Ctl *ctl)

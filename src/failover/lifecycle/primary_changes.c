@@ -357,9 +357,10 @@ primary_changes_learn(const RaftMessage *message)
 	heard.id = message->from;
 
 	/*
-	 * Take the times from the message, unless it is the resignation at an
-	 * exit.  That one only repeats the last heartbeat, so the times of the
-	 * heartbeat are kept, if it was heard.
+	 * Note when the leader was heard, and for how long it has refused writes.
+	 * The resignation that a leader sends as it exits only repeats its last
+	 * heartbeat, so then the values of that heartbeat are kept, if it was
+	 * heard.
 	 */
 	if (heard.cause != CAUSE_ENDED)
 	{

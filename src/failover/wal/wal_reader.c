@@ -96,8 +96,9 @@ read_page(WalReader *reader, XLogRecPtr address, char *buffer)
 }
 
 /*
- * The page_read callback of xlogreader.c.  Returns how many bytes of the page are within the limit, or
- * -1 if the first "needed" bytes cannot be supplied.
+ * The page_read callback of xlogreader.c.  Returns how many bytes of the page lie before the
+ * position at which the caller has asked the reader to stop, if any.  Returns -1 if the first "needed"
+ * bytes cannot be supplied.
  */
 static int
 supply_page(XLogReaderState *state, XLogRecPtr address, int needed, XLogRecPtr record, char *buffer)
