@@ -103,9 +103,10 @@ waits_for_any_primary(const Ctl *ctl, const CtlCommand *command)
 }
 
 /*
- * Calls ctl_local_node_find() until it finds the node of this host, and returns its last result.  A node that
- * has yet to join its cluster is not found, as it has no login for the other nodes.  The time spent here is
- * deducted from --timeout.
+ * Calls ctl_local_node_find() until it finds the node of this host, or the time is up, and returns its last
+ * result, the addresses of the other servers.  It waits only if PGDATA is set and at most one server was
+ * named.  A node that has yet to join its cluster is not found, as it has no login for the other nodes.  The
+ * time spent here is deducted from --timeout.
  */
 static SimpleStringList
 await_login(Ctl *ctl)

@@ -79,8 +79,8 @@ write_all(int fd, const char *bytes, size_t size)
 }
 
 /*
- * Syncs a descriptor, and returns whether that succeeded.  With fsync = off, only ATOMIC_FILE_ALWAYS_SYNC does
- * so.
+ * Syncs a descriptor, and returns whether that succeeded.  In a server with fsync = off, nothing is synced
+ * unless the flag ATOMIC_FILE_ALWAYS_SYNC is given.
  */
 static bool
 sync_as_asked(int fd, int flags)

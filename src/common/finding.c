@@ -52,7 +52,10 @@ findings_add(Findings *findings, FindingCode code, int node_id, const char *text
 	return &findings->items[findings->count - 1];
 }
 
-/* Returns the texts of all findings except the notices, separated by "; ", with or without their details. */
+/*
+ * Returns the texts of all findings, the problems found with a node or its cluster, except those that are only
+ * notices, separated by "; ", with or without their details.
+ */
 static char *
 render(const Findings *findings, bool with_details)
 {

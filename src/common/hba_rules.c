@@ -84,7 +84,7 @@ next_field(const char **place)
 
 /*
  * Reads the address of a "host" rule, and its mask if that follows as a separate field.  A numeric address is
- * stored in the rule.  Returns a normalized spelling of the address for the rule's key.
+ * stored in the rule.  Returns a normalized spelling of the address by which rules can be compared.
  */
 static char *
 parse_address(HbaRule *rule, const char **place)
@@ -113,9 +113,9 @@ parse_address(HbaRule *rule, const char **place)
 }
 
 /*
- * Returns the length of the beginning of the rule's text that cannot contain a password.  That part ends at
- * "limit", or before the first option, which a malformed rule may have too early.  It is empty if the line has
- * no known type, since such a line may be the rest of the previous one.
+ * Returns the length of the beginning of the text of a pg_hba.conf rule that cannot contain a password.  That
+ * part ends at "limit", or before the first option, which a malformed rule may have too early.  It is empty if
+ * the line has no known type, since such a line may be the rest of the previous one.
  */
 static int
 find_public_end(const HbaRule *rule, const char *limit)
@@ -131,7 +131,10 @@ find_public_end(const HbaRule *rule, const char *limit)
 	return (int) (end - rule->text);
 }
 
-/* Fills in the fields of a rule from rule->text.  The key stays NULL if the line is empty or only a comment. */
+/*
+ * Fills in the fields of a pg_hba.conf rule from rule->text.  The key, a normalized text by which rules are
+ * compared, stays NULL if the line is empty or only a comment.
+ */
 static void
 parse_fields(HbaRule *rule)
 {
@@ -298,7 +301,10 @@ are_opposites(const char *one, const char *other)
 		 strcmp(one + strlen("hostno"), other + strlen("host")) == 0);
 }
 
-/* Returns whether one client address could match both rules.  It could unless both have numeric addresses. */
+/*
+ * Returns whether one client address could match both rules.  That is assumed unless both have numeric
+ * addresses, in networks that do not overlap.
+ */
 static bool
 may_share_address(const HbaRule *one, const HbaRule *other)
 {
@@ -393,8 +399,9 @@ without_word(char *message, const char *word)
 }
 
 /*
- * Returns the message with all passwords masked that occur in the line at "place".  A password that lacks its
- * quotes is split at spaces and commas, so every word up to the next option counts as a part of it.
+ * Returns the message with all passwords masked that occur in the line of pg_hba.conf at "place".  A password
+ * that lacks its quotes is split at spaces and commas, so every word up to the next option counts as a part of
+ * it.
  */
 static char *
 without_passwords(char *message, const char *place)

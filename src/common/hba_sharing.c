@@ -59,7 +59,10 @@ is_comment_of(const HbaRule *line, const char *lines)
 	return false;
 }
 
-/* Returns whether a line is one of the comments that pg_leader writes around the shared rules. */
+/*
+ * Returns whether a line is one of the comments that pg_leader writes into pg_hba.conf around the rules that
+ * all nodes share.
+ */
 static bool
 is_mark(const HbaRule *line)
 {
@@ -101,8 +104,9 @@ hba_sharing_split(const char *text)
 }
 
 /*
- * Returns the lines as one text, without the marks.  With "as_saved", each line is copied exactly, with its
- * line end and continuation lines; otherwise each is joined into one line.
+ * Returns the lines as one text, without the comment lines that enclose the cluster-wide rules of pg_hba.conf.
+ * With "as_saved", each line is copied exactly, with its line end and continuation lines; otherwise each is
+ * joined into one line.
  */
 static char *
 without_marks(HbaRules rules, bool as_saved)
@@ -138,7 +142,10 @@ hba_sharing_enclosed(const char *text)
 	return parts.has_pair ? without_marks(parts.shared, false) : NULL;
 }
 
-/* Returns a whole file: the text "before", the shared rules between their marks, and the text "after". */
+/*
+ * Returns a whole pg_hba.conf: the text "before", the rules that all nodes share between the comment lines
+ * that enclose them, and the text "after".
+ */
 static char *
 assemble(const char *before, const char *shared, const char *after)
 {
@@ -146,7 +153,10 @@ assemble(const char *before, const char *shared, const char *after)
 					before, without_marks(hba_rules_parse(shared), false), after);
 }
 
-/* Returns whether a line is a rule for the nodes' role alone, or the heading of such rules. */
+/*
+ * Returns whether a line of pg_hba.conf is a rule only for "role", with which the nodes log in at each other,
+ * or the comment that heads such rules.
+ */
 static bool
 is_of_nodes(const HbaRule *line, const char *role)
 {
@@ -181,8 +191,9 @@ typedef struct Kept
 } Kept;
 
 /*
- * Returns whether keeping the line at "index" above the shared rules would put it ahead of an earlier line that
- * conflicts with it.  An earlier line that is kept whole stays ahead, and so does not count.
+ * Returns whether keeping the line of pg_hba.conf at "index" above the cluster-wide rules would put it ahead
+ * of an earlier line that decides some of the same logins differently.  An earlier line that is kept there
+ * too, unchanged, stays ahead, and so does not count.
  */
 static bool
 would_overtake(HbaRules rules, const Kept *kept, int index)
@@ -196,8 +207,9 @@ would_overtake(HbaRules rules, const Kept *kept, int index)
 }
 
 /*
- * Returns whether the line at "index" is needed for the nodes' own logins.  It is if a later line that is kept
- * for their role could match the same login, and only one of the two rejects it.
+ * Returns whether the line of pg_hba.conf at "index" is needed for the logins of the nodes at each other, as
+ * "role".  It is if a later line that is kept for that role could match the same login, and only one of the
+ * two rejects it.
  */
 static bool
 is_needed_for_nodes(HbaRules rules, const Kept *kept, int index, const char *role)
@@ -216,8 +228,9 @@ is_needed_for_nodes(HbaRules rules, const Kept *kept, int index, const char *rol
 }
 
 /*
- * Returns the lines that stay above the shared rules when a node first gets such rules.  These are the lines
- * for the nodes' own logins, and the rejections that preceded them, which must go on preceding them.
+ * Returns the lines of a node's pg_hba.conf that stay above the cluster-wide (shared) rules when the node
+ * first gets such rules.  These are the lines for the logins of the nodes at each other, and the rejections
+ * that preceded them, which must go on preceding them.
  *
  * A rejection is not kept whole if it would then overtake an earlier rule that admits the same login, or if it
  * is among the shared rules, since it would outlast its removal from those.  Where the nodes' logins depend on
@@ -260,7 +273,10 @@ keep_at_first_sharing(const HbaNode *node, HbaRules shared)
  * ----------
  */
 
-/* Returns how often a rule occurs outside the marks, that is, among the node's own rules. */
+/*
+ * Returns how often a rule occurs in pg_hba.conf outside the two comments that enclose the cluster-wide rules,
+ * that is, among the node's own rules.
+ */
 static int
 count_outside(const HbaParts *parts, const HbaRule *rule)
 {
@@ -277,9 +293,9 @@ has_any_rule(HbaRules rules)
 }
 
 /*
- * Returns whether the present file has no pair of marks, or a rule has moved across a mark, in either
- * direction, since the file "last" was written.  A rule that was only copied across does not count, as its
- * original is still in place.
+ * Returns whether the present pg_hba.conf lacks the pair of comments that enclose the cluster-wide rules, or a
+ * rule has moved across one of them, in either direction, since pg_leader wrote the version "last".  A rule
+ * that was only copied across does not count, as its original is still in place.
  */
 static bool
 is_rearranged(const HbaParts *present, const HbaParts *last)
@@ -311,9 +327,9 @@ hba_sharing_is_rearranged(const HbaNode *node)
 }
 
 /*
- * Returns where a comment line of a rearranged file goes.  Empty lines, pg_leader's own comments and the
- * comments of the shared rules are dropped; others stay at the top.  A comment at the end of a shared rule
- * counts too, since tools move it to a line of its own.
+ * Returns where a comment line goes when a pg_hba.conf that a tool has rearranged is put back in order.  Empty
+ * lines, pg_leader's own comments and the comments of the cluster-wide (shared) rules are dropped; others stay
+ * at the top.  A comment at the end of a shared rule counts too, since tools move it to a line of its own.
  */
 static Place
 place_comment(const HbaRule *line, const HbaParts *last)
@@ -333,8 +349,10 @@ place_comment(const HbaRule *line, const HbaParts *last)
 }
 
 /*
- * Returns where a line of a rearranged file goes, which for a rule is the part that had it in the file "last".
- * A new rule goes to the top if it is for the nodes' role, and otherwise gets PLACE_OPEN.
+ * Returns where a line goes when a pg_hba.conf that a tool has rearranged is put back in order: before, among
+ * or after the cluster-wide rules.  A rule goes where it was in "last", the version that pg_leader wrote last.
+ * A new rule goes to the top if it is only for the nodes' login role, and otherwise gets PLACE_OPEN, which
+ * means undecided.
  */
 static Place
 place_known_line(const HbaRule *line, const HbaParts *last, const char *role)
@@ -351,9 +369,10 @@ place_known_line(const HbaRule *line, const HbaParts *last, const char *role)
 }
 
 /*
- * Returns where a rule goes that was added to a rearranged file.  It becomes one of the node's own, after or
- * before the shared rules, wherever it passes no rule that conflicts with it.  If neither side will do, or if
- * it has replaced a shared rule, it counts as an edit of the shared rules, and is dropped.
+ * Returns where a rule goes that a tool has added while rearranging pg_hba.conf.  It becomes one of the node's
+ * own, after or before the cluster-wide (shared) rules, wherever it passes no rule that conflicts with it.  If
+ * neither side will do, or if it has replaced a shared rule, it counts as an edit of the shared rules, and is
+ * dropped.
  */
 static Place
 place_new_rule(HbaRules rules, const Place *places, int index, HbaRules shared)
@@ -378,8 +397,9 @@ place_new_rule(HbaRules rules, const Place *places, int index, HbaRules shared)
 }
 
 /*
- * Returns the text of the lines that go to "place", without duplicate rules.  The rules for the nodes' role get
- * back their heading, and the spelling that they have in "known", because "init" recognizes its lines by both.
+ * Returns the text of the lines of pg_hba.conf that go to "place", one part of the file, without duplicate
+ * rules.  The rules for the nodes' login role get back the comment that heads them, and the spelling that they
+ * have in "known", because "pg_leaderctl init" recognizes its lines by both.
  */
 static char *
 collect(HbaRules rules, const Place *places, Place place, HbaRules known, const char *role)
@@ -414,9 +434,10 @@ has_rule_of_nodes(const char *text, const char *role)
 }
 
 /*
- * Returns the node's file put back in order after a tool has rearranged it, with the given shared rules.  If
- * the file has lost the rules for the nodes' own logins, all of the node's own rules are taken from "last".  A
- * file without any mark is assumed to come from a template that is unaware of the sharing, so of its new rules
+ * Returns the node's pg_hba.conf put back in order after a tool has rearranged it, with the given cluster-wide
+ * rules.  If the file has lost the rules for the nodes' own logins, all of the node's own rules are taken from
+ * "last", the version that pg_leader wrote last.  A file without any of the comments that enclose the
+ * cluster-wide rules is assumed to come from a template that is unaware of the sharing, so of its new rules
  * only rejections are kept.
  */
 static char *
@@ -454,9 +475,10 @@ hba_sharing_compose(const HbaNode *node, const char *shared)
 		return assemble(keep_at_first_sharing(node, hba_rules_parse(shared)), shared, "");
 
 	/*
-	 * A node that has just joined has written no file yet, but has a copy of
-	 * the primary's.  If that has no rules between marks, recognize the
-	 * shared rules by comparing with the cluster's.
+	 * A node that has just joined has written no pg_hba.conf yet, but has a
+	 * copy of the primary's.  If that has no rules between the two comments
+	 * that should enclose the cluster-wide ones, recognize those rules by
+	 * comparing with "shared".
 	 */
 	if (!last.has_pair && !has_any_rule(present.shared))
 		last.shared = hba_rules_parse(shared);
@@ -466,8 +488,10 @@ hba_sharing_compose(const HbaNode *node, const char *shared)
 }
 
 /*
- * Returns the saved file, but with the present lines for the nodes' own logins, since "init" may have changed
- * these while rules were shared.  Without a saved file, the present rules simply become the node's own.
+ * Returns a node's pg_hba.conf for when the cluster stops sharing rules.  That is "saved", the file from
+ * before the sharing, but with the present lines for the logins of the nodes at each other, since
+ * "pg_leaderctl init" may have changed these meanwhile.  Without a saved file, or if the present one has no
+ * comments that enclose shared rules, the present rules simply become the node's own.
  */
 char *
 hba_sharing_end(const HbaNode *node, const char *saved)
@@ -506,9 +530,9 @@ is_in_order(HbaRules rules, const HbaRule *first, const HbaRule *second)
 }
 
 /*
- * Returns whether "later" is a rule for the nodes' role alone, and the future file has before it a copy of
- * "earlier" that is narrowed to that role.  If so, the nodes' logins are decided as before, even if "later"
- * moves ahead of "earlier" itself.
+ * Returns whether "later" is a rule of pg_hba.conf only for the nodes' login role, and the future file has
+ * before it a copy of "earlier" that is narrowed to that role.  If so, the nodes' logins are decided as
+ * before, even if "later" moves ahead of "earlier" itself.
  */
 static bool
 has_copy_before(HbaRules future, const HbaRule *earlier, const HbaRule *later, const char *role)

@@ -142,7 +142,7 @@ end_of_error(const char *first)
 	return next_line(first);
 }
 
-/* Returns the failure that a server's error stands for.  "error" begins with the SQLSTATE. */
+/* Returns the kind of login failure that a server's error stands for.  "error" begins with the SQLSTATE. */
 static LoginFailure
 judge_server(const char *error, bool has_sent_password)
 {
@@ -164,10 +164,10 @@ judge_server(const char *error, bool has_sent_password)
 }
 
 /*
- * Returns the failure that a line written by libpq itself stands for.  Such a line has no SQLSTATE, so its
- * words are matched.  System errors are recognized in any language, because strerror() gives libpq the same
- * text in this process.  TLS errors are recognized in English only.  That suffices, as only pg_leaderctl needs
- * them, and it never has libpq's messages translated.
+ * Returns the kind of login failure that a line of an error message, written by libpq itself, stands for.
+ * Such a line has no SQLSTATE, so its words are matched.  System errors are recognized in any language,
+ * because strerror() gives libpq the same text in this process.  TLS errors are recognized in English only.
+ * That suffices, as only pg_leaderctl needs them, and it never has libpq's messages translated.
  */
 static LoginFailure
 judge_libpq(const char *line)

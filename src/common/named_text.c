@@ -66,7 +66,10 @@ name_at(const char *text, const NodeNames *names)
 		node_name_is_valid(names->of[id]) ? names->of[id] : NULL;
 }
 
-/* Appends the node whose ID is at "place" in the given style, and returns the rest of the text. */
+/*
+ * Appends the node whose ID is at "place" in the given style, by its name alone or by its ID and name, and
+ * returns the rest of the text.
+ */
 static const char *
 append_node(StringInfo out, const char *place, const NodeNames *names, NameStyle style)
 {

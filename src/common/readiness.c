@@ -61,9 +61,9 @@ readiness_misfit_phrase(RaftMisfit kind)
 }
 
 /*
- * Counts the nodes that would be ready without the leader, and finds what they would lack.  The next primary
- * needs a majority for its election.  It also needs enough voters for its commits, after it has taken the vote
- * from the nodes that do not answer.
+ * Counts the nodes that could take part in a failover if the leader were lost, and finds what they would lack
+ * for it.  The next primary needs a majority for its election.  It also needs enough voters for its commits,
+ * after it has taken the vote from the nodes that do not answer.
  */
 Readiness
 readiness_judge(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, bool has_database)
@@ -111,8 +111,9 @@ find_bar(const RaftMember *member, const ReadinessFacts *node)
 }
 
 /*
- * Returns the worst kind of fault that counts against the node as a successor, or RAFT_MISFIT_NONE.  A fault
- * that the leader has too does not count, unless another electable node is free of it.
+ * Returns the worst kind of fault of the node's host or configuration, such as a missing library, that counts
+ * against it as the next leader, or RAFT_MISFIT_NONE.  A fault that the leader has too does not count, unless
+ * another electable node is free of it.
  */
 static RaftMisfit
 find_fault(const RaftMembership *membership, int leader_id, const ReadinessFacts *facts, int node_id)
@@ -163,8 +164,8 @@ supports(const ReadinessFacts *node)
 }
 
 /*
- * Returns whether the node can be counted on to confirm commits.  It must be in contact as well as streaming,
- * because the stream to a host that has died can appear to be alive for a minute.
+ * Returns whether the node can be counted on to confirm commits.  Besides streaming WAL, it must be in contact
+ * by the election's messages, because the stream to a host that has died can appear to be alive for a minute.
  */
 static bool
 keeps_copies(const ReadinessFacts *node)
@@ -173,9 +174,10 @@ keeps_copies(const ReadinessFacts *node)
 }
 
 /*
- * Returns what the present leader would lack without the given follower.  Votes and copies of commits are
- * counted separately: a node may vote although it does not stream, and min_copies may ask for more than a
- * majority.
+ * Returns what the present leader would lack without the given follower: a majority of the votes, enough
+ * voters to confirm commits, or nothing.  Votes and copies of commits are counted separately: a node may vote
+ * although it does not stream, and min_copies, the least number of voters for which a commit waits, may ask
+ * for more than a majority.
  */
 static ReadinessLack
 find_lack_without(const RaftMembership *membership, const ReadinessFacts *facts, bool has_database, int node_id)

@@ -234,7 +234,10 @@ ctl_address_of_host(void)
 		score += each->ifa_addr->sa_family == AF_INET ? 2 : 0;
 		score += routes && strstr(routes, psprintf("\n%s\t00000000\t", each->ifa_name)) ? 1 : 0;
 
-		/* Skip an address with a scope, which other hosts cannot use. */
+		/*
+		 * Skip an address with an IPv6 scope, such as "%eth0", which other
+		 * hosts cannot use.
+		 */
 		if (score > best_score && !strchr(number, '%'))
 		{
 			best = number;

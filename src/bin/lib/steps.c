@@ -47,7 +47,7 @@ print_unfinished(void)
 		return;
 }
 
-/* Handler for SIGINT and SIGTERM: terminates the children, and exits without undoing any step. */
+/* Handler for SIGINT and SIGTERM: terminates the children, and exits without undoing the command's changes. */
 static void
 handle_interrupt(int number)
 {
@@ -57,9 +57,10 @@ handle_interrupt(int number)
 }
 
 /*
- * Undoes the registered steps, the last one first, unless the point of no return has been passed.  This is an
- * exit handler, because PostgreSQL's own functions also call exit() on errors.  If the undoing itself calls
- * exit(), glibc continues with the remaining handlers.
+ * Undoes the changes of a failed command, by calling the registered undo functions, the last one first, unless
+ * the command has declared its changes final.  This is an exit handler, because PostgreSQL's own functions
+ * also call exit() on errors.  If the undoing itself calls exit(), glibc continues with the remaining
+ * handlers.
  */
 static void
 undo_steps(void)

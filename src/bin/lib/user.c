@@ -109,9 +109,9 @@ ctl_user_take_groups(const struct passwd *entry)
 }
 
 /*
- * Returns a directory for the file of users, which only this user can change, and creates it if need be.
- * The file has to outlast this command, as a server goes on using it.  A container's root may be read-only,
- * and /tmp with it, but every container has a /dev/shm of its own.
+ * Returns a directory that only this user can change, for the substitute of /etc/passwd that gives this user
+ * ID a name, and creates it if need be.  The file has to outlast this command, as a server goes on using it.
+ * A container's root may be read-only, and /tmp with it, but every container has a /dev/shm of its own.
  */
 static char *
 make_private_directory(void)
@@ -145,8 +145,8 @@ append_user(PQExpBuffer text, const char *name, uid_t user, gid_t group, const c
 
 /*
  * Writes the file in which nss_wrapper looks up all users, and returns its path.  The file has the users of
- * /etc/passwd, and then this process's ID with the usual name.  Commands that run at the same time write the
- * same text, each by way of a file of its own.
+ * /etc/passwd, and then this process's ID with the name "postgres".  Commands that run at the same time write
+ * the same text, each by way of a file of its own.
  */
 static char *
 write_passwd_file(void)

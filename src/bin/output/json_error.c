@@ -43,7 +43,10 @@ ctl_json_error_append(PQExpBuffer json)
 	appendPQExpBufferChar(json, ']');
 }
 
-/* Exit handler that prints the recorded error as a JSON object, unless that has been disabled. */
+/*
+ * Exit handler that prints the recorded error as a JSON object, unless that has been disabled, or this is a
+ * child process.
+ */
 static void
 print_error(void)
 {

@@ -34,7 +34,7 @@ ctl_message_server(const char *address, int node_id)
 }
 
 /*
- * Formats a message, and adds the names of the nodes that it mentions.  The format may contain "%m".  The
+ * Formats a message, and adds the name of each node that it mentions by ID.  The format may contain "%m".  The
  * caller frees the result.
  */
 static char *
@@ -76,7 +76,7 @@ ctl_message_print(const char *format,...)
 	va_end(arguments);
 }
 
-/* Logs a message through PostgreSQL's own function, without adding names. */
+/* Logs a message through PostgreSQL's own function, without adding the names of nodes to their IDs. */
 static void
 log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,...)
 {
@@ -88,8 +88,9 @@ log_plainly(enum pg_log_level level, enum pg_log_part part, const char *format,.
 }
 
 /*
- * Logs a message with the names of its nodes added, and records it for --json.  The Makefile renames
- * pg_log_generic() to this function, so common/logging.h declares it, and all of that header's macros call it.
+ * Logs a message with the name added to each node ID that it mentions, and records it for --json.  The
+ * Makefile renames pg_log_generic() to this function, so common/logging.h declares it, and all of that
+ * header's macros call it.
  */
 void
 ctl_message_log(enum pg_log_level level, enum pg_log_part part, const char *pg_restrict format,...)

@@ -60,7 +60,10 @@ is_unreaped(const Child *child)
 	return waitid(kind, (id_t) abs(child->process), &found, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
-/* Reaps the children that were asked to exit and have done so, and removes all reaped children from the list. */
+/*
+ * Reaps the child processes that were asked to exit and have done so, and removes all reaped children from the
+ * list.
+ */
 static void
 forget_reaped(void)
 {
@@ -76,7 +79,10 @@ forget_reaped(void)
 	child_count = kept;
 }
 
-/* Asks a child to exit, by shutting down its socket and sending its end signal, as far as it has these. */
+/*
+ * Asks a child to exit, by shutting down its socket and sending it the signal that was chosen for that
+ * purpose, as far as it has these.
+ */
 static void
 tell_to_end(Child *child)
 {
@@ -150,7 +156,10 @@ ctl_child_die(int signal_number)
 	(void) sigprocmask(SIG_UNBLOCK, &only, NULL);
 	(void) raise(signal_number);
 
-	/* Process 1 is not killed by a signal that it sends itself. */
+	/*
+	 * This is reached as process 1 of a container, which is not killed by a
+	 * signal that it sends itself.
+	 */
 	_exit(128 + signal_number);
 }
 

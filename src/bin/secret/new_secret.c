@@ -30,8 +30,9 @@
 
 /*
  * Fills in *ctl for the cluster whose node on this host uses the secret file, and waits until earlier runs on
- * other hosts have finished (cluster/turn.h).  Returns the turn, or NULL if no node of this host uses the file.
- * Only runs with the same "purpose" share the memo of their turns.
+ * other hosts have finished (cluster/turn.h).  Returns this run's place in that queue, its turn, or NULL if no
+ * node of this host uses the file.  Only runs with the same "purpose" see the short text, the memo, that each
+ * run leaves for the next.
  */
 static CtlTurn *
 take_turn(Ctl *ctl, const char *path, const char *purpose)
@@ -56,8 +57,9 @@ take_turn(Ctl *ctl, const char *path, const char *purpose)
 }
 
 /*
- * Returns the secret that is to be added to a file which has "secrets" so far; this is a CtlNewSecret.  Runs on
- * several hosts get the same result, as they sign the same random number with the same old secrets.
+ * Returns the secret that is to be added to a file which has "secrets" so far; this is a CtlNewSecret.  Runs
+ * on several hosts get the same result, as they sign the same random number, which the first run leaves at the
+ * servers, with the same old secrets.
  */
 static char *
 make_secret(const char *path, char *const *secrets, int count)
@@ -78,8 +80,9 @@ make_secret(const char *path, char *const *secrets, int count)
 	secret = ctl_hex_sign(key->data, key->len, psprintf("new secret %s", turn->memo));
 
 	/*
-	 * The number has to be stored at a majority of the servers.  Only then is
-	 * a later run that reaches a majority certain to find it.
+	 * The random number from which the secret is derived has to be stored at
+	 * a majority of the servers.  Only then is a later run that reaches a
+	 * majority certain to find it.
 	 */
 	if (2 * ctl_turn_end(turn) <= ctl.member_count)
 	{
@@ -90,8 +93,9 @@ make_secret(const char *path, char *const *secrets, int count)
 }
 
 /*
- * Runs "secret STEP FILE".  After the steps "use" and "drop", it takes an empty turn only to replace the note
- * at the servers, which still has the random number of "add".
+ * Runs "secret STEP FILE".  After the steps "use" and "drop", it joins the queue in which runs on several
+ * hosts wait for each other, and leaves it at once.  That only replaces the note that the last run has left at
+ * the servers, which still has the random number from which "add" has derived the secret.
  */
 CtlExit
 ctl_commands_secret(Ctl *ctl)

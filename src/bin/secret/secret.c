@@ -114,7 +114,8 @@ read_secrets(SecretFile *file, const char *path)
 
 	/*
 	 * Refuse a single secret that spans several lines.  That includes a lone
-	 * secret after empty lines, which the server takes as a part of it.
+	 * secret after empty lines, since the server takes those lines as a part
+	 * of the secret.
 	 */
 	if (secret_is_wrapped(file->lines, file->count) || (file->count == 1 && file->lines[0] != file->text))
 	{
@@ -144,7 +145,7 @@ write_secrets(const SecretFile *file)
 	return !failed;
 }
 
-/* Step "add": appends a secret from "make_secret".  Reports an error and returns false if the file is full. */
+/* Does "secret add": appends a secret from "make_secret".  Reports an error and returns false if the file is full. */
 static bool
 add_secret(SecretFile *file, const char *given_path, CtlNewSecret make_secret)
 {
@@ -160,7 +161,10 @@ add_secret(SecretFile *file, const char *given_path, CtlNewSecret make_secret)
 	return true;
 }
 
-/* Step "use": moves the last secret to the top.  Reports an error and returns false if that cannot be done. */
+/*
+ * Does "secret use": moves the last secret to the top of the file, which makes it the one that signs messages.
+ * Reports an error and returns false if that cannot be done.
+ */
 static bool
 use_newest(SecretFile *file)
 {

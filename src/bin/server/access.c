@@ -84,7 +84,10 @@ ctl_access_role_statements(PGconn *connection, const char *password)
 	return memcpy(pg_malloc(sizeof(statements)), statements, sizeof(statements));
 }
 
-/* Adds what the lines of one file say to *summary.  The text is destroyed. */
+/*
+ * Adds to *summary what the lines of one pg_hba.conf file say about the nodes' database role and about TLS.
+ * The text is destroyed.
+ */
 static void
 summarize(char *text, HbaSummary *summary)
 {
@@ -113,9 +116,9 @@ skip(const char **text, const char *expected)
 }
 
 /*
- * Advances *text past the lines that an earlier run has written, and stops at the first line that is different
- * or has been edited.  Adds the networks of the skipped lines to "networks", and returns the number of those
- * lines.
+ * Advances *text past the lines of pg_hba.conf that an earlier run of pg_leaderctl has written for the nodes'
+ * logins, and stops at the first line that is different or has been edited.  Adds the networks of the skipped
+ * lines to "networks", and returns the number of those lines.
  */
 static int
 skip_own_lines(const char **text, SimpleStringList *networks)
@@ -133,7 +136,10 @@ skip_own_lines(const char **text, SimpleStringList *networks)
 	}
 }
 
-/* Returns the lines that admit the role from the networks, and appends a description of them to "sentence". */
+/*
+ * Returns the lines of pg_hba.conf that admit the nodes' database role from the networks, and appends a
+ * description of them to "sentence".
+ */
 static char *
 make_lines(const SimpleStringList *networks, bool demands_tls, PQExpBuffer sentence)
 {
@@ -151,8 +157,9 @@ make_lines(const SimpleStringList *networks, bool demands_tls, PQExpBuffer sente
 }
 
 /*
- * Plans the role's lines; see access.h.  They replace those of an earlier run, or else go to the top of the
- * file, because the first line that matches a login decides.
+ * Plans the lines of pg_hba.conf that admit the database role with which the nodes log in at each other; see
+ * access.h.  They replace those of an earlier run, or else go to the top of the file, because the first line
+ * that matches a login decides.
  */
 char *
 ctl_access_plan(const CtlLocal *local, const CtlJoinFile *file, const CtlLocalOptions *options)

@@ -33,8 +33,8 @@ ctl_changes_lock(CtlLocal *local)
 }
 
 /*
- * Undoes the creation of the node directory.  The directory stays if it has other files, such as the server's
- * log.
+ * Undoes the creation of the directory for the node's secrets and state.  The directory stays if it has other
+ * files, such as the server's log.
  */
 static void
 remove_node_directory(void *argument)

@@ -135,9 +135,9 @@ read_included(CtlEditor *editor, const File *file, Line *line, int depth)
 	path = ctl_path(ctl_path_parent(file->path), line->value);
 
 	/*
-	 * Recognize the file of shared settings by its name alone.  The directive
-	 * may spell the data directory differently, through a link or because it
-	 * has been moved.
+	 * Recognize the file of the cluster-wide settings by its name alone.  The
+	 * directive may spell the data directory differently, through a link or
+	 * because it has been moved.
 	 */
 	if (pg_str_endswith(path, "/" SHARED_CONFIG_FILE))
 		path = editor->shared_path;
@@ -286,8 +286,8 @@ find_without(const CtlEditor *editor, const File *skipped, const char *name, Fil
 }
 
 /*
- * Returns the line that decides a parameter's value if the shared settings are ignored, or NULL.  Sets *file
- * too.
+ * Returns the line that decides a parameter's value if the file of cluster-wide settings is ignored, or NULL.
+ * Sets *file to the file that has the line.
  */
 static Line *
 find(const CtlEditor *editor, const char *name, File **file)
@@ -338,8 +338,8 @@ ctl_editor_has_own_file(const CtlEditor *editor)
 }
 
 /*
- * Appends to "others" the entries of the node's own shared_preload_libraries other than pg_leader, as they are
- * spelled.  Returns whether pg_leader is in that setting.
+ * Appends to "others" the entries of shared_preload_libraries other than pg_leader, as they are spelled.  Only
+ * the node's own value counts, not a cluster-wide one.  Returns whether pg_leader is in that setting.
  */
 static bool
 list_other_libraries(const CtlEditor *editor, PQExpBuffer others)
@@ -390,7 +390,7 @@ ctl_editor_libraries(const CtlEditor *editor, bool with_pg_leader)
 
 /*
  * Adds an empty line to a file, and returns it.  The line goes at the end, but before any line that includes
- * pg_leader.conf or the shared settings, since those have to come last.
+ * pg_leader.conf or the file of cluster-wide settings, since those have to come last.
  */
 static Line *
 add_line(const CtlEditor *editor, File *file)
@@ -535,8 +535,8 @@ put_line(const CtlEditor *editor, File *file, const char *name, const char *valu
 
 /*
  * Repeats a line of pg_leader.conf in postgresql.auto.conf, marks the original with a comment, and returns the
- * copy.  This is for the settings in "limits": a backup cannot be recovered with lower values than the server
- * had, and postgresql.auto.conf is the only configuration file that is certain to be in the backup.
+ * copy.  This is for limits such as max_connections: a backup cannot be recovered with lower values than the
+ * server had, and postgresql.auto.conf is the only configuration file that is certain to be in the backup.
  */
 static Line *
 repeat_for_backups(const CtlEditor *editor, Line *line)
@@ -574,9 +574,10 @@ ctl_editor_set_in(CtlEditor *editor, const char *path, const char *name, const c
 }
 
 /*
- * Sets a parameter in pg_leader.conf or, if the value has to override a different shared value, in
- * postgresql.auto.conf with SET_OPTION_MARK.  shared_preload_libraries always goes to pg_leader.conf, where it
- * does not override: the node needs its own list only for when the shared one is reset.
+ * Sets a parameter in pg_leader.conf or, if the value has to override a different cluster-wide (shared) value,
+ * in postgresql.auto.conf, with the comment SET_OPTION_MARK at the end of the line.  shared_preload_libraries
+ * always goes to pg_leader.conf, where it does not override: the node needs its own list only for when the
+ * shared one is reset.
  */
 void
 ctl_editor_set(CtlEditor *editor, const char *name, const char *value)
@@ -656,7 +657,7 @@ ctl_editor_unset(CtlEditor *editor, const char *name)
  * ----------
  */
 
-/* Disables the lines that include the file of shared settings, and drops that file from the editor. */
+/* Disables the lines that include the file of the cluster-wide settings, and drops that file from the editor. */
 static void
 exclude_shared(CtlEditor *editor)
 {
@@ -678,9 +679,9 @@ exclude_shared(CtlEditor *editor)
 }
 
 /*
- * Removes from postgresql.auto.conf the copy of a setting that repeat_for_backups() has made, since the copy
- * would override the shared value.  If the copy has been changed or removed since, only the comment on the
- * original is dropped.
+ * Removes from postgresql.auto.conf the copy of a setting that repeat_for_backups() has made of its line in
+ * pg_leader.conf, since the copy would override the cluster-wide value.  If the copy has been changed or
+ * removed since, only the comment that marks the original line as repeated is dropped.
  */
 static void
 end_repetition(CtlEditor *editor, const char *name)
@@ -697,8 +698,9 @@ end_repetition(CtlEditor *editor, const char *name)
 }
 
 /*
- * Includes the shared settings at the end of pg_leader.conf.  If that file is in the data directory, the path
- * is relative, so that it is also right in a copy of the data directory.
+ * Includes the file of cluster-wide settings, whose contents are "text", at the end of pg_leader.conf.  If
+ * pg_leader.conf is in the data directory, the path is relative, so that it is also right in a copy of the
+ * data directory.
  */
 void
 ctl_editor_share(CtlEditor *editor, const char *text)
@@ -775,9 +777,9 @@ ctl_editor_save(CtlEditor *editor)
 }
 
 /*
- * Returns the lines of pg_leader.conf that are to move into "target", without any for the setting "dropped".  A
- * value that "target" would disclose to more users is set in postgresql.auto.conf instead, and in such a target
- * the comments are left out.
+ * Returns the lines of pg_leader.conf that are to move into the file "target" when the server leaves its
+ * cluster, without any for the setting "dropped".  A value that "target" would disclose to more users is set
+ * in postgresql.auto.conf instead, and in such a target the comments are left out.
  */
 static char *
 lines_to_keep(CtlEditor *editor, const File *target, const char *dropped)

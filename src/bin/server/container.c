@@ -37,8 +37,8 @@ ctl_container_lock_volume(const char *node_directory, const char *data_directory
 }
 
 /*
- * Turns the exclusive lock into a shared one.  Linux does that in one step, so no other process gets it in
- * between.
+ * Turns the exclusive lock on the container's volume into a shared one, which shows that a server runs there.
+ * Linux does that in one step, so no other process gets it in between.
  */
 void
 ctl_container_begin_service(int lock)
@@ -59,7 +59,10 @@ conflicts(const char *path, int kind)
 	return is_refused;
 }
 
-/* Returns whether RUN_LOCK_FILE has a shared lock, which shows that "run" has started a server that still runs. */
+/*
+ * Returns whether RUN_LOCK_FILE has a shared lock, which shows that "pg_leaderctl run" has started a server
+ * that still runs.
+ */
 static bool
 is_served_by_run(const char *node_directory)
 {
@@ -116,8 +119,9 @@ ctl_container_may_be_server(pid_t process)
 
 /*
  * Returns whether the postmaster is itself the main command of a container, as in an image that does not use
- * "run".  Its parent is then either the runtime, which is outside the container and shows as process 0, or an
- * init process in the same session.  A server started by pg_ctl or systemd has a session of its own.
+ * "pg_leaderctl run".  Its parent is then either the runtime, which is outside the container and shows as
+ * process 0, or an init process in the same session.  A server started by pg_ctl or systemd has a session of
+ * its own.
  */
 static bool
 is_command_of_container(pid_t postmaster)

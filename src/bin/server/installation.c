@@ -53,8 +53,8 @@ ctl_installation_find(CtlLocal *local, int version)
 	} while (local->version == 0 || (version != 0 && local->version != version));
 
 	/*
-	 * pg_leaderctl is installed together with the library, so its presence
-	 * shows that the library is there too.
+	 * pg_leaderctl is installed together with pg_leader's shared library, so
+	 * its presence among these programs shows that the library is there too.
 	 */
 	if (!ctl_file_exists(ctl_installation_program(local, "pg_leaderctl")))
 		pg_fatal("pg_leader is not installed for the PostgreSQL in \"%s\"", local->bin_directory);

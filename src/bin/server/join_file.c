@@ -31,7 +31,10 @@ ctl_join_file_checksum(const CtlJoinFile *file)
 	return psprintf("%d", (int32) hash_bytes((const unsigned char *) text, (int) strlen(text)));
 }
 
-/* Stores the value of one line in *file, and returns whether the value is valid.  An unknown key is ignored. */
+/*
+ * Stores the value of one KEY=VALUE line of a join file in *file, and returns whether the value is valid.  An
+ * unknown key is ignored.
+ */
 static bool
 take_value(CtlJoinFile *file, const char *key, const char *value)
 {

@@ -122,7 +122,7 @@ find_directories(CtlLocal *local, const CtlLocalOptions *options)
 
 		/*
 		 * Also accept "15-main", the spelling in the name of the cluster's
-		 * unit.
+		 * systemd unit.
 		 */
 		local->cluster = pg_strdup(cluster);
 		if (cluster[digits] == '-')
@@ -141,9 +141,9 @@ find_directories(CtlLocal *local, const CtlLocalOptions *options)
 }
 
 /*
- * Returns the node directory that the configuration uses, which is the directory of its secret file.  Returns
- * NULL if there is none, or if it belongs to another server; in that case local->has_copied_configuration is
- * set.
+ * Returns the node directory, in which pg_leaderctl keeps a node's secrets and state, as the configuration has
+ * it: the directory of its secret file.  Returns NULL if there is none, or if it belongs to another server; in
+ * that case local->has_copied_configuration is set.
  */
 static char *
 configured_node_directory(CtlLocal *local)
@@ -154,18 +154,18 @@ configured_node_directory(CtlLocal *local)
 	ctl_file_read(ctl_path(directory, NODE_OWNER_FILE), NULL) : NULL;
 
 	/*
-	 * The node directory belongs to another server only if the data directory
-	 * that it names still exists.  Otherwise this server's data directory has
-	 * been moved.
+	 * The directory of the secret file belongs to another server only if the
+	 * other data directory that it has recorded, "owner", still exists.
+	 * Otherwise this server's data directory has been moved.
 	 */
 	local->has_copied_configuration = owner && strcmp(owner, local->data_directory) != 0 && ctl_file_exists(owner);
 	return owner && !local->has_copied_configuration ? directory : NULL;
 }
 
 /*
- * Returns the default node directory: one that exists already, or else DATA_DIRECTORY.pg_leader.  It goes
- * inside the data directory if the parent is not writable, or if the data directory is a mount point, since
- * files beside a mount point may not persist, as in a container.
+ * Returns the default directory for the node's secrets and state: one that exists already, or else
+ * DATA_DIRECTORY.pg_leader.  It goes inside the data directory if the parent is not writable, or if the data
+ * directory is a mount point, since files beside a mount point may not persist, as in a container.
  */
 static char *
 choose_node_directory(const CtlLocal *local)
@@ -185,7 +185,10 @@ choose_node_directory(const CtlLocal *local)
  * ----------
  */
 
-/* Returns the name of the Debian cluster in the form "15-main", as used in the names of its unit and its log. */
+/*
+ * Returns the name of the Debian cluster in the form "15-main", as used in the names of its systemd unit and
+ * its log.
+ */
 static char *
 debian_instance(const CtlLocal *local)
 {
@@ -258,7 +261,10 @@ ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
  * ----------
  */
 
-/* Returns whether the file is one of pg_leader's guards against a start without it, not a real signal file. */
+/*
+ * Returns whether the signal file, such as standby.signal, is only a guard: pg_leader writes and ignores such
+ * a file, so that a server which is started without pg_leader accepts no writes.
+ */
 static bool
 is_guard(const char *path)
 {

@@ -68,8 +68,9 @@ note_server(HostNode *node, const char *server)
 }
 
 /*
- * Adds the other members to node->servers, from the stored member list numbered "file", which is 0 or 1.  The
- * list is not verified.  It may be outdated or damaged, but it only suggests which servers to ask.
+ * Adds the other members to node->servers, from the stored member list numbered "file", which is 0 or 1.  A
+ * node stores its membership in two such files.  The list is not verified.  It may be outdated or damaged, but
+ * it only suggests which servers to ask.
  */
 static void
 note_members(HostNode *node, const CtlLocal *local, int file)
@@ -193,8 +194,9 @@ examine(const Ctl *ctl, const CtlLocalOptions *options, bool is_named)
  */
 
 /*
- * Returns the node in a directory, which may be NULL.  Returns NULL if there is no usable node, or if the user
- * has chosen a port or socket directory other than the node's.
+ * Returns the description of the node that has this data or configuration directory, which may be NULL.
+ * Returns NULL if there is no usable node, or if the user has chosen a port or socket directory other than the
+ * node's.
  */
 static HostNode *
 try_directory(const Ctl *ctl, const char *directory)
@@ -336,7 +338,10 @@ find_node(const Ctl *ctl)
 	return node ? node : find_only_node(ctl);
 }
 
-/* Returns a way to connect to the node at "host", with a login, as a system user.  If it fails, "next" is tried. */
+/*
+ * Returns one way to connect to the node: at "host", with the connection parameters in "login", and as the
+ * operating system's user "user", where 0 means the present one.  If that way fails, "next" is tried.
+ */
 static CtlServer *
 make_route(const char *host, const HostNode *node, const char *login, uid_t user, const CtlServer *next)
 {
@@ -365,8 +370,9 @@ ctl_local_node_find(Ctl *ctl)
 
 	/*
 	 * Build the list of ways to connect, from the last one to be tried to the
-	 * first.  The last resort is the nodes' role over TCP, since a superuser
-	 * may need a password that is not stored anywhere.
+	 * first.  The last resort is a login over TCP with the database role that
+	 * the nodes use among themselves, since a superuser may need a password
+	 * that is not stored anywhere.
 	 */
 	if (!servers->has_user && !servers->has_database)
 	{
@@ -376,8 +382,8 @@ ctl_local_node_find(Ctl *ctl)
 
 	/*
 	 * Also try the role with the name of the server's owner.  That is the
-	 * superuser of data that was created elsewhere, and of a witness made by
-	 * version 0.4.
+	 * superuser of data that was created elsewhere, and of a witness, a node
+	 * without data, that pg_leader 0.4 has made.
 	 */
 	if (!servers->has_user && ctl_user_chosen_role())
 		routes = make_route(node->host, node,
@@ -435,8 +441,8 @@ ctl_local_node_find_user_of(const Ctl *ctl, const char *secret_file)
 
 	/*
 	 * Also try the data directory that the secret file's path suggests.  By
-	 * default, a node directory has the name of its data directory plus a
-	 * suffix.
+	 * default, the directory of the secret file has the name of its data
+	 * directory plus a suffix.
 	 */
 	if (beside)
 		get_parent_directory(beside);

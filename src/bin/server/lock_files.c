@@ -95,9 +95,10 @@ refuse_server(const CtlLocal *local)
 }
 
 /*
- * Removes one lock file if it is empty and has no owner.  The order of the checks matters: the server that
- * has created the file existed before the file was seen, and no other server replaces an empty file.  So if
- * no server is found afterwards, and the file is still empty, its creator has ended without writing it.
+ * Removes one lock file if it is empty and no server works in the data directory.  The order of the checks
+ * matters: the server that has created the file existed before the file was seen, and no other server replaces
+ * an empty file.  So if no server is found afterwards, and the file is still empty, its creator has ended
+ * without writing it.
  */
 static void
 remove_if_abandoned(const CtlLocal *local, const char *path)

@@ -14,7 +14,10 @@
 #include "bin/server/node_secrets.h"
 #include "pqexpbuffer.h"
 
-/* Returns the password of the nodes' role from the node's password file, or NULL if it has none. */
+/*
+ * Returns the password of the database role with which the nodes log in at each other, from the node's
+ * password file, or NULL if it has none.
+ */
 static char *
 read_password(const CtlLocal *local)
 {

@@ -63,14 +63,20 @@ find_change(const char *path)
 	return last;
 }
 
-/* Returns whether the path lies in the directory that ctl_plan_empty() has declared as replaced. */
+/*
+ * Returns whether the path lies in the directory that ctl_plan_empty() has declared as about to be replaced,
+ * so that its present files count as gone.
+ */
 static bool
 is_emptied(const char *path)
 {
 	return emptied && ctl_path_below(emptied, path);
 }
 
-/* Returns the contents of a file without the planned changes.  In a directory to be replaced, no file exists. */
+/*
+ * Returns the contents of a file without the planned changes.  A file in a directory that the command is going
+ * to replace counts as missing.
+ */
 static FileContents
 read_present(const char *path)
 {
@@ -119,7 +125,10 @@ ctl_plan_exists(const char *path)
 	return !is_emptied(path) && ctl_file_exists(path);
 }
 
-/* Returns the names of the files that a directory will have, sorted as the server sorts those of include_dir. */
+/*
+ * Returns the names of the files that a directory will have after the command's planned changes, sorted as the
+ * server sorts those of include_dir.
+ */
 char	  **
 ctl_plan_list(const char *directory)
 {
@@ -172,7 +181,11 @@ has_same_bytes(FileContents one, FileContents other)
 	return one.length == other.length && memcmp(one.bytes, other.bytes, one.length) == 0;
 }
 
-/* Returns the change of a path in the current stage, and appends a new one if there is none to reuse. */
+/*
+ * Returns the entry for a path in the list of planned file changes.  Its last entry is reused if it is no link
+ * and belongs to the current stage, the group of changes in which a later one replaces an earlier one.
+ * Otherwise a new entry is appended.
+ */
 static FileChange *
 add_change(const char *path)
 {
@@ -361,7 +374,10 @@ undo_change(void *argument)
 		ctl_file_write_bytes(change->path, change->former.bytes, change->former.length, change->former.mode);
 }
 
-/* Removes from the plan, and returns, its first change below "directory", or anywhere if that is NULL. */
+/*
+ * Removes from the list of planned file changes, and returns, the first one below "directory", or anywhere if
+ * that is NULL.
+ */
 static FileChange *
 take_change(const char *directory)
 {

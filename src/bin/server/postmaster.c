@@ -96,8 +96,9 @@ ctl_postmaster_port(const CtlLocal *local)
 }
 
 /*
- * Fails if the volume or the state directory stays locked by a server.  The state directory counts only if it
- * lies in this server's data or node directory, because a copy of a node may still name that of its source.
+ * Fails if the lock file of "pg_leaderctl run", or that in the directory of pg_leader's state, stays locked by
+ * a server that is not visible otherwise, as in another container.  The state directory counts only if it lies
+ * in this server's data or node directory, because a copy of a node may still name that of its source.
  */
 void
 ctl_postmaster_refuse_hidden_server(const CtlLocal *local)
@@ -158,8 +159,8 @@ quote_options(const CtlLocal *local)
 }
 
 /*
- * Starts the server's unit, and returns what systemctl has printed.  If systemd does not wait for the server,
- * this function waits as pg_ctl does, since the server may not even have written postmaster.pid yet.
+ * Starts the server's systemd unit, and returns what systemctl has printed.  If systemd does not wait for the
+ * server, this function waits as pg_ctl does, since the server may not even have written postmaster.pid yet.
  */
 static char *
 start_unit(const CtlLocal *local)
@@ -243,9 +244,9 @@ ctl_postmaster_stop(const CtlLocal *local)
 		ctl_say("stopping the server");
 
 	/*
-	 * Stop the unit even if no server is running, since it may be about to
-	 * restart one.  Then use pg_ctl if a server remains, as one that was not
-	 * started by the unit does.
+	 * Stop the systemd unit even if no server is running, since it may be
+	 * about to restart one.  Then use pg_ctl if a server remains, as one that
+	 * was not started by the unit does.
 	 */
 	if (local->unit)
 		(void) ctl_unit_stop();
@@ -262,7 +263,10 @@ ctl_postmaster_reload(const CtlLocal *local)
 		(void) kill(postmaster, SIGHUP);
 }
 
-/* Undoes the steps on a server that was running: reloads it, or starts it with the options that it had. */
+/*
+ * Called when a command fails, for a server that was running before the command: reloads it, or starts it with
+ * the options that it had.
+ */
 static void
 run_as_before(void *argument)
 {

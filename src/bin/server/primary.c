@@ -67,7 +67,10 @@ typedef struct Search
  * ----------
  */
 
-/* Adds a server to the candidates, unless its address is incomplete or it is listed already. */
+/*
+ * Adds a server to those that the search for the primary will ask, unless its address is incomplete or it is
+ * listed already.
+ */
 static void
 add_server(Search *search, const char *host, int port)
 {
@@ -109,8 +112,9 @@ add_from_file(Search *search, const CtlJoinFile *file)
 }
 
 /*
- * Adds the node with the given UDP address to the candidates, by guessing its TCP port.  Most nodes have the
- * same port as this server, or the one just below their UDP port, which is the default of "init".
+ * Adds the node with the given UDP address to the servers that the search for the primary will ask, by
+ * guessing its TCP port.  Most nodes have the same port as this server, or the one just below their UDP port,
+ * which is the default of "init".
  */
 static void
 add_node(Search *search, const char *address, int own_port)
@@ -123,8 +127,9 @@ add_node(Search *search, const char *address, int own_port)
 }
 
 /*
- * Lists the candidates for a standby: the leader that the local server knows, and the servers of -h.  Only if
- * there are none of these, it lists all servers that the node's files and views name.  "own" may be NULL.
+ * Lists the servers at which a standby is to look for its primary: the leader that the local server knows, and
+ * the servers of -h.  Only if there are none of these, it lists all servers that the node's files and views
+ * name.  "own" is a connection to the local server, or NULL.
  */
 static void
 add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
@@ -141,8 +146,8 @@ add_for_standby(Search *search, const CtlLocalOptions *options, PGconn *own)
 		add_server(search, ctl_sql_text(rows, "leader_host"), ctl_sql_integer(rows, "leader_port"));
 
 	/*
-	 * The known leader stays a candidate beside the given servers, so that a
-	 * given server which is another primary is noticed.
+	 * The known leader stays a candidate beside the servers of option -h, so
+	 * that a given server which is another primary is noticed.
 	 */
 	if (options->hosts)
 		add_given(search, options->hosts, options->ports, port);
@@ -194,8 +199,8 @@ identify_system(PGconn *connection, CtlPrimary *candidate)
  */
 
 /*
- * Connects to the candidate, and returns its row of pg_leader_status.  On failure, returns NULL, and records
- * the error in the search if it is the most informative one so far.
+ * Connects to a server that may be the primary, and returns its row of pg_leader_status.  On failure, returns
+ * NULL, and records the error in the search if it is the most informative one so far.
  */
 static PGresult *
 ask_status(Search *search, CtlPrimary *candidate)
@@ -223,8 +228,8 @@ ask_status(Search *search, CtlPrimary *candidate)
 }
 
 /*
- * Asks the candidate for the leader, and points the candidate at that leader.  Returns whether the leader
- * confirms that it is the primary.  Fails if it belongs to another cluster.
+ * Asks the server in *candidate for the leader, and changes *candidate to that leader.  Returns whether the
+ * leader confirms that it is the primary.  Fails if it belongs to another cluster.
  */
 static bool
 ask_for_join(Search *search, CtlPrimary *candidate)
@@ -253,8 +258,8 @@ ask_for_join(Search *search, CtlPrimary *candidate)
 }
 
 /*
- * Reads the primary's system identifier, timeline and timeline history over a replication connection, or fails.
- * This also proves that the join file's login may replicate.
+ * Reads the primary's system identifier, timeline and timeline history over a replication connection, or
+ * fails.  This also proves that the role and password with which the new node joins may replicate.
  */
 static void
 read_history(const Search *search, CtlPrimary *primary)
@@ -281,8 +286,8 @@ read_history(const Search *search, CtlPrimary *primary)
 }
 
 /*
- * Fails unless the join file's secret is among the primary's.  Only checksums are compared, since the
- * connection may not be encrypted.
+ * Fails unless the cluster secret in the file from which this node joins is among the primary's secrets.  Only
+ * checksums are compared, since the connection may not be encrypted.
  */
 static void
 check_secret(const CtlJoinFile *file, const CtlPrimary *primary)
@@ -416,8 +421,8 @@ find_problem(const Search *search, CtlPrimary *candidate)
 
 	/*
 	 * A primary with this node's ID is the local server itself.  But if the
-	 * local server is running as a standby, it is the host that has replaced
-	 * this one.
+	 * local server is running as a standby, that primary is another host,
+	 * which has taken over this node's ID.
 	 */
 	if (candidate->node_id == ctl_editor_get_integer(ctl_local_editor(search->local), "pg_leader.node_id", -1) &&
 		(!ctl_local_is_standby(search->local) || !ctl_postmaster_is_running(search->local)))
@@ -460,7 +465,10 @@ choose(CtlPrimary *one, CtlPrimary *other)
  * ----------
  */
 
-/* Asks the candidates once, and returns the primary or NULL.  The search for a standby always asks all of them. */
+/*
+ * Asks each listed server once, and returns the primary or NULL.  The search for a node that joins ends at the
+ * first primary; that for an existing standby always asks all servers.
+ */
 static CtlPrimary *
 search_once(Search *search)
 {

@@ -95,7 +95,8 @@ ctl_start_options_read(CtlLocal *local)
 
 			/*
 			 * If -D names another server, this data directory is a copy, and
-			 * the file describes a start of its source.  Ignore it.
+			 * postmaster.opts describes a start of its source.  Ignore the
+			 * file.
 			 */
 			if (strcmp(ctl_local_data_directory_of(value), local->data_directory) != 0)
 				return;

@@ -99,8 +99,8 @@ mirror(const char *path, const char *bytes, size_t length)
 }
 
 /*
- * Copies a file, as it is planned, to the temporary directory, and returns the copy's path.  A path that ends
- * with a slash gives an empty directory.
+ * Copies a file, with the contents that the command is going to give it, to the temporary directory, and
+ * returns the copy's path.  A path that ends with a slash gives an empty directory.
  */
 static char *
 mirror_planned(const char *path)
@@ -112,8 +112,9 @@ mirror_planned(const char *path)
 }
 
 /*
- * Returns the path at which the trial is to read a file: a temporary copy if the file is to be changed or is
- * missing, or else the file itself, so that its permissions are checked too.
+ * Returns the path at which the test of the new configuration is to read a file: a temporary copy if the
+ * command is going to change the file or it is missing, or else the file itself, so that its permissions are
+ * checked too.
  */
 static const char *
 usable_path(const char *path)
@@ -152,8 +153,9 @@ ctl_trial_database(const CtlLocal *local)
  */
 
 /*
- * An HbaVisitor that appends each existing path to the list in "context", and reads the files as they are
- * planned.
+ * A callback for each file or directory that pg_hba.conf or pg_ident.conf consists of.  Appends the path to
+ * the list in "context", and returns the file's text or the directory's entries as they will be after the
+ * command's planned changes.  Returns NULL if the path will not exist.
  */
 static const char *
 collect_path(const char *path, bool is_directory, void *context)
@@ -196,8 +198,9 @@ redirect_command(const CtlLocal *local, const char *command)
 }
 
 /*
- * A CtlRewriter for the temporary copies of the configuration files.  It points absolute include directives at
- * the copies, and has ssl_passphrase_command run in the real data directory.
+ * A callback that returns the value for each line in the temporary copies of the configuration files, on which
+ * a new configuration is tested.  It points absolute include directives at the copies, and has
+ * ssl_passphrase_command run in the real data directory.
  */
 static const char *
 redirect(const char *name, const char *value, void *local)
@@ -257,7 +260,10 @@ add_setting(SimpleStringList *arguments, const char *name, const char *value)
 	simple_string_list_append(arguments, psprintf("--%s=%s", name, value));
 }
 
-/* Adds an option with the absolute path of each of the server's files for TLS, or of its planned copy. */
+/*
+ * Adds an option with the absolute path of each of the server's files for TLS, or of a temporary copy if the
+ * command is yet to write that file.
+ */
 static void
 add_tls_files(SimpleStringList *arguments, const CtlLocal *local, const CtlEditor *editor)
 {
@@ -303,8 +309,8 @@ check_directories(const CtlLocal *local, const CtlEditor *editor, bool keeps_dat
 
 /*
  * Returns the names of pg_leader's own parameters among the settings of --set, each followed by a space.  The
- * trial checks that these exist, since PostgreSQL takes a mistyped name with a dot for a setting of some other
- * extension.
+ * test of the new configuration checks that these exist, since PostgreSQL takes a mistyped name with a dot for
+ * a setting of some other extension.
  */
 static char *
 list_own_names(const SimpleStringList *settings)
@@ -347,8 +353,8 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 	add_setting(&arguments, "log_destination", "stderr");
 
 	/*
-	 * If the server does not load pg_leader, load it for the trial anyway,
-	 * inactive, only to have pg_hba.conf checked.
+	 * If the server does not load pg_leader, load it for this test run
+	 * anyway, inactive, only to have pg_hba.conf checked.
 	 */
 	if (!ctl_editor_is_preloaded(editor))
 	{
@@ -361,7 +367,7 @@ ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList
 				 "Correct that, and run the command again.  Line numbers count the lines that the command would add.");
 }
 
-/* Plans to make pg_leader.conf include the file of shared settings, whose text is to be "settings". */
+/* Plans to make pg_leader.conf include the file of the cluster-wide settings, whose text is to be "settings". */
 static void
 plan_inclusion(const CtlLocal *local, const char *settings)
 {
@@ -372,8 +378,9 @@ plan_inclusion(const CtlLocal *local, const char *settings)
 }
 
 /*
- * Plans to append the shared lines of the settings in "winners" to postgresql.auto.conf.  That file is read
- * last, so the trial then uses the shared values even where the node overrides them.
+ * For a test of the configuration, plans to append to postgresql.auto.conf those lines of the cluster-wide
+ * "settings" whose names are in "winners".  That file is read last, so the test then uses the cluster-wide
+ * values even where the node overrides them.
  */
 static void
 plan_winners(const CtlLocal *local, const char *settings, const char *winners)
@@ -392,9 +399,10 @@ plan_winners(const CtlLocal *local, const char *settings, const char *winners)
 }
 
 /*
- * Tests the shared settings and the pg_hba.conf that a running server is about to adopt, and fails if it would
- * not start with them.  With TRY_CONFIG_AND_INCLUDE, it also makes pg_leader.conf include the shared settings.
- * The two files themselves are left for the server to write, as it may have to revert them.
+ * Tests the cluster-wide (shared) settings and the pg_hba.conf that a running server is about to adopt, and
+ * fails if it would not start with them.  With TRY_CONFIG_AND_INCLUDE, it also makes pg_leader.conf include
+ * the shared settings.  The two files themselves are left for the server to write, as it may have to revert
+ * them.
  */
 CtlExit
 ctl_trial_for_server(const char *program, char **arguments)

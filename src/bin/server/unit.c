@@ -90,8 +90,9 @@ append_word(PQExpBuffer line, const char *word)
 }
 
 /*
- * Returns the line of the drop-in that runs this program to remove empty lock files.  With the prefix "-",
- * the server also starts if that fails, as it does after pg_leader was downgraded or uninstalled.
+ * Returns the line of the systemd drop-in that runs this program before the server starts, to remove empty
+ * lock files.  With the prefix "-", the server also starts if that fails, as it does after pg_leader was
+ * downgraded or uninstalled.
  */
 static char *
 make_cleanup(const char *directory)
@@ -108,7 +109,10 @@ make_cleanup(const char *directory)
 	return line->data;
 }
 
-/* Returns the text of a drop-in with "cleanup" in place of any older such line.  All other lines are kept. */
+/*
+ * Returns the text of a systemd drop-in with "cleanup", the line that removes empty lock files before a start,
+ * in place of any older such line.  All other lines are kept.
+ */
 static char *
 add_cleanup(const char *text)
 {
@@ -129,8 +133,8 @@ add_cleanup(const char *text)
 }
 
 /*
- * Writes the drop-in, or removes it if "text" is NULL, and makes systemd reload.  Returns whether the reload
- * succeeded.
+ * Writes pg_leader's drop-in for the server's systemd unit, or removes it if "text" is NULL, and makes systemd
+ * reload.  Returns whether the reload succeeded.
  */
 static bool
 set_drop_in(const char *text, char **output)
@@ -153,8 +157,9 @@ set_drop_in(const char *text, char **output)
 }
 
 /*
- * Carries out one request in the privileged child.  Returns whether it succeeded or, for a question, the
- * answer.  *output is set to what systemctl has printed, if it was run.
+ * Carries out one request about the server's systemd unit, in the child process that has stayed root.  Returns
+ * whether it succeeded or, for a question, the answer.  *output is set to what systemctl has printed, if it
+ * was run.
  */
 static bool
 carry_out(UnitRequest request, char **output)
@@ -200,8 +205,9 @@ carry_out(UnitRequest request, char **output)
 }
 
 /*
- * The main loop of the privileged child, which answers requests until the command closes the socket.  The child
- * has a session of its own, so that a signal from the command's terminal does not reach it.
+ * The main loop of the child process that stays root, which answers requests about the server's systemd unit
+ * until the command closes the socket.  The child has a session of its own, so that a signal from the
+ * command's terminal does not reach it.
  */
 static void
 serve(int fd)
@@ -255,8 +261,8 @@ ctl_unit_is_controlled(void)
 }
 
 /*
- * Sends a request to the privileged child, and returns its answer.  If the child has exited, the answer is a
- * failure.
+ * Sends a request to the child process that has stayed root in order to run systemctl, and returns its answer.
+ * If the child has exited, the answer is a failure.
  */
 static UnitAnswer *
 ask(UnitRequest request)
@@ -302,8 +308,9 @@ ctl_unit_stop(void)
 }
 
 /*
- * Plans to add the removal of empty lock files to a unit that restarts its server already, by an older drop-in
- * or by its own setting.  That is no reason to fail where the units are read-only, so it only warns there.
+ * Plans to add the removal of empty lock files to a systemd unit that restarts its server already, by an older
+ * drop-in or by its own setting.  Where the unit files are read-only, this only warns, as the addition is not
+ * worth a failure.
  */
 static void
 plan_cleanup(void)

@@ -39,8 +39,8 @@ typedef struct Watch
 } Watch;
 
 /*
- * The callback of ctl_program_watch().  Asks the source for the backup's progress, and returns false, with
- * watch->stall set, if the source does not answer or has sent nothing for too long.
+ * Called periodically while pg_basebackup runs.  Asks the source server for the backup's progress, and returns
+ * false, with watch->stall set, if the source does not answer or has sent nothing for too long.
  */
 static bool
 goes_on(void *argument)
@@ -57,8 +57,9 @@ goes_on(void *argument)
 	else if (!row || strcmp(ctl_sql_text(row, "mark"), watch->mark) != 0)
 	{
 		/*
-		 * Reconnect if the connection is lost.  That is no stall: if the
-		 * source is really gone, pg_basebackup notices it by itself.
+		 * Reconnect if this monitoring connection is lost.  That does not
+		 * mean that the backup has stalled: if the source is really gone,
+		 * pg_basebackup notices it by itself.
 		 */
 		if (PQstatus(watch->source) == CONNECTION_BAD)
 			PQreset(watch->source);

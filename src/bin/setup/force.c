@@ -42,8 +42,9 @@ ctl_force_fail_if(const CtlForceRefusal *refusal)
 }
 
 /*
- * Returns whether any row of "reached" has the value in the given column.  "reached" lists the nodes that the
- * forced server reaches, with the columns node_id and host, and may be NULL.
+ * Returns whether any row of "reached" has the value in the given column.  "reached" lists the nodes that are
+ * in contact with the server from which "init --force" is to form a new cluster, with the columns node_id and
+ * host, and may be NULL.
  */
 static bool
 is_among(const PGresult *reached, int column, const char *value)
@@ -57,8 +58,9 @@ is_among(const PGresult *reached, int column, const char *value)
 }
 
 /*
- * Returns whether a server is running at HOST:PORT that is not among the nodes in "reached".  A server that
- * rejects connections counts as running, since it may be replaying its WAL, and have no pg_leader workers yet.
+ * Returns whether a server is running at HOST:PORT that is not among the nodes in "reached", which are those
+ * in contact with the server from which a new cluster is to be formed.  A server that rejects connections
+ * counts as running, since it may be replaying its WAL, and have no pg_leader workers yet.
  */
 static bool
 runs_unreached(const CtlSetup *setup, const char *server, const PGresult *reached)
@@ -89,9 +91,9 @@ runs_unreached(const CtlSetup *setup, const char *server, const PGresult *reache
 }
 
 /*
- * Returns a refusal if any server in "servers" or in the join file is running, but is not in "reached";
- * otherwise NULL.  The forced server cannot check this itself: it knows only the nodes that it reaches by UDP,
- * and a closed UDP port hides them.
+ * Returns a reason to refuse "init --force" if any server in "servers" or in the node's join file is running,
+ * but is not in "reached"; otherwise NULL.  The server from which the new cluster is to be formed cannot check
+ * this itself: it knows only the nodes that it reaches by UDP, and a closed UDP port hides them.
  */
 static const CtlForceRefusal *
 check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PGresult *reached)
@@ -115,8 +117,9 @@ check_all_are_reached(const CtlSetup *setup, SimpleStringList *servers, const PG
 }
 
 /*
- * Asks the server whether it would accept a force, by calling pg_leader_init() without an address, which
- * changes nothing.  Returns NULL if it would, or else a refusal.
+ * Asks the server whether it would agree to form a new cluster, as for "init --force", by calling
+ * pg_leader_init() without an address, which changes nothing.  Returns NULL if it would, or else the reason
+ * for its refusal.
  */
 static const CtlForceRefusal *
 ask_server(PGconn *connection)
@@ -159,8 +162,8 @@ ctl_force_check(const CtlSetup *setup, PGconn *connection)
 
 	/*
 	 * Check again that the server does not lead.  Another command may have
-	 * forced it meanwhile, after which all other nodes would appear to be
-	 * silent.
+	 * formed a new cluster from it meanwhile, after which all other nodes
+	 * would appear to be silent.
 	 */
 	if (ctl_sql_is(ctl_sql(connection, "SELECT is_leader FROM pg_leader_status", NULL), "is_leader"))
 		return refuse(NULL, NULL, "the cluster has a leader");
@@ -177,8 +180,9 @@ ctl_force_check(const CtlSetup *setup, PGconn *connection)
 	}
 
 	/*
-	 * Count the forced server itself as reached, since the join file may name
-	 * it by another of its addresses.
+	 * Count the server from which the new cluster is to be formed as reached
+	 * too, since the list of servers in the join file may name it by another
+	 * of its addresses.
 	 */
 	return check_all_are_reached(setup, &servers,
 								 ctl_sql(connection, "SELECT node_id, host FROM pg_leader_peers"
@@ -210,8 +214,9 @@ ctl_force_shared_settings(const CtlLocal *local)
 }
 
 /*
- * Warns that the new cluster keeps the shared settings in this data, if there are any.  A restored backup
- * brings them back, and they may name the archive of a cluster that is still running.
+ * Warns that the cluster that "init --force" forms keeps the cluster-wide settings that are stored in this
+ * data, if there are any.  A restored backup brings them back, and they may name the archive of a cluster that
+ * is still running.
  */
 static void
 show_shared_settings(const CtlLocal *local)

@@ -122,8 +122,8 @@ connect_as_node(const CtlSetup *setup, const char *host, int port, char **error)
 
 /*
  * Waits until the local server has had time to hear from the other nodes.  A server that has just started does
- * not know yet whether they were restored too.  The check-only form of pg_leader_init() waits for that, so it
- * is called here, and its result is ignored.
+ * not know yet whether they were restored from backups too.  pg_leader_init() without an address, which
+ * changes nothing, waits for that, so it is called here, and its result is ignored.
  */
 static void
 await_listening(Restore *restore)
@@ -132,7 +132,10 @@ await_listening(Restore *restore)
 	(void) ctl_sql_try(restore->connection, "SELECT pg_leader_init(NULL::text, true)", NULL);
 }
 
-/* Returns whether, by a row of STATE_QUERY, another node has begun a force that the local node is to follow. */
+/*
+ * Returns whether, by a row of STATE_QUERY, another node has begun to form a new cluster ("init --force") that
+ * is yet to admit the local node.
+ */
 static bool
 is_follower(const PGresult *state)
 {
@@ -140,8 +143,8 @@ is_follower(const PGresult *state)
 }
 
 /*
- * Waits until another node has finished its force.  Returns false if it has not in time, as that node may be
- * lost.
+ * Waits until another node has finished forming a new cluster by "init --force".  Returns false if it has not
+ * in time, as that node may be lost.
  */
 static bool
 await_other_force(Restore *restore)
@@ -155,7 +158,10 @@ await_other_force(Restore *restore)
 	return true;
 }
 
-/* Waits until all nodes that can be compared have been, or the time is up, and returns the row of STATE_QUERY. */
+/*
+ * After the nodes were restored from backups, waits until those that are running have found out which of them
+ * has the newest data, or the time is up, and returns the row of STATE_QUERY.
+ */
 static PGresult *
 await_comparison(Restore *restore)
 {
@@ -177,9 +183,9 @@ await_comparison(Restore *restore)
 }
 
 /*
- * Connects to node "id", which has the newest data, or fails.  Where the nodes are copies, a host name may lead
- * to the original server instead.  So the server must also be waiting for a force, and be in contact with the
- * local node; if it is not, the result is NULL.
+ * Connects to node "id", which has the newest data, or fails.  Where the nodes are copies, a host name may
+ * lead to the original server instead.  So the server must also be a restored node that waits for "init
+ * --force", and be in contact with the local node; if it is not, the result is NULL.
  */
 static PGconn *
 connect_to_newest(Restore *restore, int id)
@@ -212,8 +218,9 @@ connect_to_newest(Restore *restore, int id)
 }
 
 /*
- * Like connect_to_newest(), but tries again for a while.  If the local node has just started, the other node
- * may hear from it a moment later than it hears from the other.
+ * Connects to node "id", which has the newest data, and tries again for a while if that node is not in contact
+ * with the local one; returns NULL if it never is.  If the local node has just started, it may hear from node
+ * "id" a moment before that node hears from it.
  */
 static PGconn *
 await_newest(Restore *restore, int id)
@@ -249,8 +256,9 @@ is_overtaken(Restore *restore)
 }
 
 /*
- * Checks and forces node "id", which has the newest data.  Also returns if another command has made the force
- * first, and otherwise fails.  A dry run exits here.
+ * Forms a new cluster from node "id", which has the newest data, after checking that this is allowed.  Also
+ * returns if an "init --force" on another host has formed the cluster first, and otherwise fails.  A dry run
+ * exits here.
  */
 static void
 force_newest(Restore *restore, int id)
@@ -311,8 +319,8 @@ takes_writes(const CtlSetup *setup, const PGresult *progress)
 }
 
 /*
- * Waits until the new cluster accepts writes and all nodes have their roles.  When the time is up, it fails if
- * there is no primary, and only warns of missing roles.
+ * Waits until the new cluster accepts writes and all nodes have their roles, such as voter.  When the time is
+ * up, it fails if there is no primary, and only warns of missing roles.
  */
 static void
 await_cluster(Restore *restore)
@@ -346,8 +354,9 @@ await_cluster(Restore *restore)
  */
 
 /*
- * Returns whether the options would change the local node's settings or addresses.  Then only this node may be
- * forced, as any other would run without those changes, such as a copy's own archive_command.
+ * Returns whether the options would change the local node's settings or addresses.  Then "init --force" may
+ * form the new cluster only from this node, as any other would run without those changes, such as a copy's own
+ * archive_command.
  */
 static bool
 changes_this_node(const CtlSetup *setup, const PGresult *self)
@@ -408,9 +417,10 @@ ctl_force_restored(CtlSetup *setup)
 	setup->pg_port = ctl_postmaster_port(setup->local);
 
 	/*
-	 * Decide whether this is a force among restored nodes.  It also is if an
-	 * earlier run, or one on another host, has made the force already; then
-	 * this run only waits for the result.
+	 * Decide whether this run is to form a new cluster from several nodes
+	 * that were restored from backups.  That also applies if an earlier run,
+	 * or one on another host, has formed the cluster already; then this run
+	 * only waits for the result.
 	 */
 	if (ctl_sql_is(state, "needs_force"))
 		applies = ctl_sql_is(state, "hears_others");
@@ -428,8 +438,8 @@ ctl_force_restored(CtlSetup *setup)
 	}
 
 	/*
-	 * If no node has been found to be the newest, try the local one.  Its
-	 * server will refuse, and say why.
+	 * If no node has been found to have the newest data, try to form the
+	 * cluster from the local one.  Its server will refuse, and say why.
 	 */
 	if (ctl_sql_is(state, "needs_force"))
 		force_newest(&restore, ctl_sql_text(state, "newest")[0] != '\0' ?

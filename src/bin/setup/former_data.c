@@ -29,8 +29,8 @@
 #define RECORD_SUFFIX	".replacing"
 
 /*
- * The entries of a data directory that belong to the database server.  All others belong to the host, as in a
- * rejoin.
+ * The entries of a data directory that belong to the database server.  All others belong to the host, as when
+ * a server is rewound or cloned to follow the primary again.
  */
 static const char *const of_server[] = {
 	DATABASE_FILES, EMPTIED_DIRECTORIES, "global", "pg_wal", "PG_VERSION", "backup_*", "tablespace_map*",
@@ -140,8 +140,10 @@ is_shared(const CtlLocal *local, const char *link)
 }
 
 /*
- * Plans to make room for the clone on one volume; see former_data.h.  pg_basebackup needs an empty directory.
- * If the link's target has other files, or cannot be set aside, the clone gets a subdirectory of it.
+ * Plans to make room for a new base backup in the directory to which "link" leads, which is pg_wal or a
+ * tablespace's link in the old data directory.  Returns the directory that the backup is to fill, or NULL if
+ * the link leads to no outside directory that this server alone uses.  pg_basebackup needs an empty directory.
+ * If the link's target has other files, or cannot be set aside, the backup gets a subdirectory of it.
  */
 const char *
 ctl_former_data_vacate(CtlFormerData *former, const char *link)
@@ -217,8 +219,8 @@ ctl_former_data_read(const CtlLocal *local)
 }
 
 /*
- * Returns the directory in which a volume's old files are kept for as long as the data is set aside.  "link" is
- * the first of the volume's three entries in former->volumes.
+ * Returns the directory in which the old files of an external pg_wal or tablespace are kept while the data
+ * directory is being replaced.  "link" is the first of that location's three entries in former->volumes.
  */
 static char *
 aside_of(const CtlFormerData *former, const SimpleStringListCell *link)
@@ -227,8 +229,9 @@ aside_of(const CtlFormerData *former, const SimpleStringListCell *link)
 }
 
 /*
- * Fails if the directory with a volume's old files is missing.  A volume that is not mounted looks empty, and
- * would otherwise be taken to have nothing to move back.
+ * Fails if an interrupted run has set the old data directory aside, but the directory with its old WAL or
+ * tablespace files, on another volume, is missing.  A volume that is not mounted looks empty, and would
+ * otherwise be taken to have nothing to move back.
  */
 void
 ctl_former_data_check_volumes(const CtlFormerData *former)
@@ -242,7 +245,10 @@ ctl_former_data_check_volumes(const CtlFormerData *former)
 	}
 }
 
-/* Removes the directories that were made on the volumes, which are empty once the old data is back in its place. */
+/*
+ * Removes the directories that were made on the volumes of pg_wal and the tablespaces in order to replace the
+ * data.  They are empty once the old data is back in its place.
+ */
 static void
 remove_directories(const CtlFormerData *former)
 {
@@ -280,8 +286,9 @@ ctl_former_data_set_aside(const CtlFormerData *former)
 	PQExpBuffer text = createPQExpBuffer();
 
 	/*
-	 * Check again for WAL that is held for the archive, as the server may
-	 * have set some aside since the plan was made.
+	 * Check again that this node keeps no WAL segments which the archive may
+	 * lack.  The server may have set some aside since the command's first
+	 * check.
 	 */
 	ctl_held_wal_check(former->local);
 	appendPQExpBuffer(text, "%s\n%s\n", former->suffix, former->kept);
@@ -295,8 +302,9 @@ ctl_former_data_set_aside(const CtlFormerData *former)
 }
 
 /*
- * Moves the old data back, and removes the record of the moves.  The data is not moved if the user has deleted
- * it meanwhile, or has put other data in its place.
+ * Moves the old data directory, which was renamed to make room for new data, back to its place, and removes
+ * the file that records those moves.  The data is not moved if the user has deleted it meanwhile, or has put
+ * other data in its place.
  */
 void
 ctl_former_data_put_back(const CtlFormerData *former)

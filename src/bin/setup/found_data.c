@@ -159,8 +159,9 @@ check_standby(const CtlLocal *local, const CtlPrimary *primary)
  */
 
 /*
- * Compares the system identifiers.  The local one is read directly from the first bytes of pg_control, where it
- * is in every version of PostgreSQL, so that this also works if the rest of the file is damaged.
+ * Returns whether the local data has the primary's system identifier.  The local one is read directly from the
+ * first bytes of pg_control, where it is in every version of PostgreSQL, so that this also works if the rest
+ * of the file is damaged.
  */
 bool
 ctl_found_same_database(const CtlLocal *local, const CtlPrimary *primary)
@@ -182,7 +183,10 @@ little_endian(const char *bytes, int size)
 	return number;
 }
 
-/* Returns the newer of the two records of the state file in that directory, or NULL if the file is missing or short. */
+/*
+ * Returns the newer of the two records in the directory's state file, which stores the node's term and vote,
+ * or NULL if the file is missing or short.
+ */
 static const char *
 read_newest_record(const char *directory)
 {
@@ -237,9 +241,10 @@ ctl_found_only_replicas(const char *directory)
 }
 
 /*
- * Returns whether the local data belongs to the primary's cluster, or to one that this cluster has replaced by
- * a force.  OWNER_FILE has the ID of the cluster, two numbers that identify the file, and the IDs of the
- * replaced clusters.  A node of a cluster with a fixed pg_leader.cluster has no such file, and is accepted.
+ * Returns whether the local data belongs to the primary's cluster, or to one that this cluster has replaced
+ * when it was formed by "init --force".  OWNER_FILE has the ID of the cluster, two numbers that identify the
+ * file, and the IDs of the replaced clusters; primary->owner is the primary's copy.  A node of a cluster with
+ * a fixed pg_leader.cluster has no such file, and is accepted.
  */
 static bool
 is_of_cluster(const CtlLocal *local, const CtlPrimary *primary)
@@ -256,9 +261,10 @@ is_of_cluster(const CtlLocal *local, const CtlPrimary *primary)
 }
 
 /*
- * Fails if the data of a former node may contain WAL of another cluster.  Two surviving nodes that were each
- * forced can get the same timeline from the same position on, and then neither the server nor pg_rewind could
- * tell their WAL apart.  Also, a cluster that a force has replaced may have gone on running.
+ * Fails if the data of a former node may contain WAL of another cluster.  If "init --force" has formed a new
+ * cluster from each of two surviving nodes, they can get the same timeline from the same position on, and then
+ * neither the server nor pg_rewind could tell their WAL apart.  Also, a cluster that was replaced in that way
+ * may have gone on running.
  */
 static void
 check_former_node(const CtlLocal *local, const CtlPrimary *primary)
@@ -277,10 +283,10 @@ check_former_node(const CtlLocal *local, const CtlPrimary *primary)
 }
 
 /*
- * Fails unless the data of a node that is not a member comes from this very cluster, as its secret shows.  The
- * cluster IDs do not suffice: a cluster that was made from a backup also records its source as replaced, but
- * has another secret.  If the secret is lost, the data must be a standby's, or the node must take a member's
- * place.
+ * Fails unless the data of a node that is not a member comes from this very cluster, as the cluster's shared
+ * secret shows.  The cluster IDs do not suffice: a cluster that was made from a backup also records its source
+ * as replaced, but has another secret.  If the secret is lost, the data must be a standby's, or the node must
+ * take an existing member's place.
  */
 static void
 check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
@@ -320,8 +326,9 @@ ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 		return DATA_REPLACED;
 
 	/*
-	 * Unused data can be replaced whatever its system identifier is.  Hosts
-	 * made from one image even have the same one.
+	 * Data in which no user has created anything can be replaced whatever its
+	 * system identifier is.  Hosts made from one image even have the same
+	 * one.
 	 */
 	if (is_unused(local))
 		return DATA_UNUSED;

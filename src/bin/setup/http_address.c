@@ -117,9 +117,9 @@ ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 		pg_fatal("options --http-address and --set=%s differ", HTTP_SETTING);
 
 	/*
-	 * Use the configured address, unless a joining server is not a node of
-	 * its own yet.  Its files may then be a copy of the primary's, with the
-	 * primary's address.
+	 * If no option gives an address, use the configured one, unless a joining
+	 * server is not a node of its own yet.  Its files may then be a copy of
+	 * the primary's, with the primary's address.
 	 */
 	if (!value && (!primary || ctl_identity_node_id(setup->local) >= 0))
 		value = ctl_editor_get(ctl_local_editor(setup->local), HTTP_SETTING, NULL);

@@ -59,7 +59,10 @@ typedef struct Joiner
 	const char *path;			/* local path of the file that is being copied */
 } Joiner;
 
-/* Returns whether the setting is one of those that are changed only temporarily, for a repair. */
+/*
+ * Returns whether the setting is one of those that are changed only temporarily, for a repair, and so are not
+ * copied from the primary.
+ */
 static bool
 is_transient(const char *name)
 {
@@ -112,8 +115,8 @@ settings_counterpart(const CtlLocal *local, const CtlPrimary *primary, const cha
 }
 
 /*
- * Returns the mode of a file on the primary, without any write access for others.  An unknown file counts as
- * private.
+ * Returns the mode of a file on the primary, reduced to read access for all but its owner.  If the mode is
+ * unknown, only the owner gets access.
  */
 static mode_t
 mode_on_primary(const CtlPrimary *primary, const char *path)
@@ -196,8 +199,9 @@ ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
 
 /*
  * Returns the value of the primary's setting that this node is to copy, or NULL.  That is the value in the
- * primary's own files, since a copy of a shared value would outlast its reset.  A witness gets no shared
- * settings, so it copies the value in force, as does any node if the primary is too old to report both.
+ * primary's own files, not any cluster-wide (shared) value that overrides it, since a copy of that would
+ * outlast its reset.  A witness, a node without data, gets no shared settings, so it copies the value in
+ * force, as does any node if the primary is too old to report both.
  */
 static const char *
 inherited_value(const CtlSetup *setup, const CtlPrimary *primary, const char *name)
@@ -237,8 +241,9 @@ differing_name(const CtlSetup *setup, const CtlPrimary *primary, int row, const 
 }
 
 /*
- * Plans to copy the primary's file of shared settings, and to include it.  The server would fetch it by itself,
- * but would then need another restart, and the trial start would not have covered those settings.
+ * Plans to copy the primary's file of the settings that apply to the whole cluster, and to include it.  The
+ * server would fetch it by itself, but would then need another restart, and the test of the configuration
+ * before the first start would not have covered those settings.
  */
 static void
 take_shared_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
@@ -286,8 +291,9 @@ decline_with_warning(Joiner *joiner, const char *name)
 }
 
 /*
- * Declines the primary's settings that name a directory which this host lacks.  Relative paths are not checked,
- * since such a directory comes with the base backup or is created by the server.
+ * Marks as not to be copied, with a warning, those of the primary's settings that name a directory which this
+ * host lacks.  Relative paths are not checked, since such a directory comes with the base backup or is created
+ * by the server.
  */
 static void
 check_directories(Joiner *joiner)
@@ -302,9 +308,9 @@ check_directories(Joiner *joiner)
 }
 
 /*
- * Chooses the file for one of the server's TLS settings, and returns whether this host will have one.  The
- * host's own file is preferred, then a local file at the primary's path, then a copy of the primary's file.
- * Debian's self-signed default comes last.
+ * Chooses the file for one of the TLS settings of a server that joins, and returns whether this host will have
+ * one.  The host's own file is preferred, then a local file at the primary's path, then a copy of the
+ * primary's file.  Debian's self-signed default comes last.
  */
 static bool
 choose_tls_file(Joiner *joiner, const char *name, bool uses_tls)
@@ -380,7 +386,11 @@ copy_directive(const Joiner *joiner, const char *name, const char *value)
 	return moved ? moved : value;
 }
 
-/* A CtlRewriter that comments out the settings which are specific to the primary, temporary or declined. */
+/*
+ * A callback for each line in the copy of a primary's configuration file.  Returns the value to write, or NULL
+ * to comment out a setting that is specific to the primary, is meant only for a repair, or does not suit this
+ * host.
+ */
 static const char *
 copy_line(const char *name, const char *value, void *context)
 {
@@ -409,8 +419,9 @@ is_wanted(const CtlLocal *local, const char *path)
 
 /*
  * Plans to copy the primary's files of settings that this host lacks, and returns an editor in which they are
- * all included.  Debian's tools have to read all of the configuration as any user.  So in a Debian cluster, a
- * private file is created empty, and the caller places its settings one by one.
+ * all included.  Debian's tools have to read all of the configuration as any user.  So in a Debian cluster,
+ * the copy of a file that not all users can read on the primary is created empty, and the caller places its
+ * settings one by one.
  */
 static CtlEditor *
 copy_settings_files(Joiner *joiner)
@@ -470,7 +481,8 @@ copy_settings_files(Joiner *joiner)
 
 /*
  * Warns of the rules that this host's pg_hba.conf loses or has reordered when the primary's file, which has
- * shared rules, replaces it.  The same warnings are given when rules are first shared in a running cluster.
+ * rules that are shared by the whole cluster, replaces it.  The same warnings are given when rules are first
+ * shared in a running cluster.
  */
 static void
 warn_of_lost_rules(const char *path, const char *former, const char *text)

@@ -40,8 +40,8 @@
 #include "common/shared_config.h"
 
 /*
- * A file in the node directory that lists Patroni's unused slots, which are dropped after the point of no
- * return.
+ * A file in the node directory that lists Patroni's unused slots, which are dropped after the command's point
+ * of no return.
  */
 #define UNUSED_SLOTS_FILE	"unused_slots"
 
@@ -64,9 +64,10 @@ has_member_list(const char *directory)
 }
 
 /*
- * Fails if the node directory or state directory shows that this host has been a member, unless its data is
- * being forced.  Missing data does not make a host new, since its volume may not be mounted.  The state
- * directory may be on that volume too, so the join file also counts as a sign.
+ * Fails if pg_leader's files on this host show that it has been a member of a cluster, unless "init --force"
+ * is forming a new cluster from its data.  Missing data does not make a host new, since its volume may not be
+ * mounted.  The stored member list may be on that volume too, so the join file, with the cluster's secrets,
+ * also counts as a sign, unless an unfinished "init" has written it.
  */
 static void
 check_host(const CtlSetup *setup, bool has_data)
@@ -167,7 +168,7 @@ plan_slots(const CtlSetup *setup, PGconn *connection)
 	}
 }
 
-/* Makes the checks, and the part of the plan, that need a connection to the running server. */
+/* Makes the checks of "init", and plans the changes, for which a connection to the running server is needed. */
 static void
 examine_server(const CtlSetup *setup, PGconn *connection)
 {
@@ -212,7 +213,10 @@ check_server(const CtlSetup *setup)
 	return NULL;
 }
 
-/* Fills in the password, the secret and the cluster name of the new cluster's join file. */
+/*
+ * Fills in the password, the secret and the cluster name of the file with which other nodes will join the new
+ * cluster.
+ */
 static void
 choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool keeps_secret)
 {
@@ -282,9 +286,9 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 }
 
 /*
- * Starts a stopped server without pg_leader, examines it, and returns a connection.  Outside Debian's clusters,
- * the planned port and socket directory are given as options, since those in its present files may be
- * unavailable.
+ * Starts a stopped server without pg_leader, examines it, and returns a connection.  Outside Debian's
+ * clusters, the port and socket directory that the node is going to have are given as options, since those in
+ * its present files may be unavailable.
  */
 static PGconn *
 start_plain_server(const CtlSetup *setup)
@@ -332,9 +336,10 @@ create_extension(const CtlSetup *setup, PGconn *connection)
 		ctl_sql(connection, "ALTER EXTENSION pg_leader UPDATE", NULL);
 
 		/*
-		 * Unless this is a force, drop the shared configuration of an earlier
-		 * cluster.  "leave" has copied it into the files, which may have been
-		 * edited since.
+		 * Drop the settings that an earlier cluster has stored in this
+		 * database for all its nodes, except under --force.  "pg_leaderctl
+		 * leave" has copied them into the configuration files, which may have
+		 * been edited since.
 		 */
 		ctl_sql(connection, "SET client_min_messages = warning", NULL);
 		if (!setup->options->force)
@@ -349,8 +354,8 @@ create_extension(const CtlSetup *setup, PGconn *connection)
 }
 
 /*
- * Applies the plan, runs initdb if there is no data, and restarts the server as a node.  The node has no
- * cluster yet, unless an interrupted run has created one.
+ * Writes the planned changes of files, runs initdb if there is no data, and restarts the server as a node.
+ * The node has no cluster yet, unless an interrupted run has created one.
  */
 static void
 make_node(const CtlSetup *setup, CtlNewData *new_data, bool is_configured)
@@ -393,7 +398,8 @@ create_cluster(const CtlSetup *setup, PGconn *connection)
 
 /*
  * Prepares the primary for nodes that join: stores the membership if it comes from pg_leader.cluster, and
- * creates or renews the nodes' role.  A password that other nodes may be using is not replaced.
+ * creates or renews the database role with which the nodes log in.  Its password is set only if this run has
+ * made a new one, if the role cannot log in, or if there is no other node that may be using it.
  */
 static void
 prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_password)
@@ -489,7 +495,7 @@ check_login(const CtlSetup *setup, const PGresult *self)
 /*
  * Plans and verifies the changes for a node that is set up already.  The node is started if it is down, since
  * it has to be asked for its state, and *connection is set.  Returns whether a new cluster is to be created
- * from it.
+ * from it, as --force asks.
  */
 static bool
 plan_node(CtlSetup *setup, PGconn **connection)
@@ -512,8 +518,10 @@ plan_node(CtlSetup *setup, PGconn **connection)
 		ctl_fail("this node has lost its state file, or was removed from its cluster", NULL, FORCE_HINT);
 
 	/*
-	 * If the stored address is not this host's, the node is a copy that still
-	 * has its original's address.  Choose a new one.
+	 * If the stored address is not this host's, and the node has lost its
+	 * place in the cluster, it is a copy that still has its original's
+	 * address.  Choose a new one, unless pg_leader.listen_addresses explains
+	 * the difference.
 	 */
 	if (ctl_sql_is(self, "is_lost") && !ctl_address_is_local(ctl_address_split(address, &port)) &&
 		!ctl_editor_get(editor, "pg_leader.listen_addresses", NULL))
@@ -521,8 +529,9 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	ctl_setup_choose_address(setup, address[0] != '\0' ? address : ctl_address_of_host());
 
 	/*
-	 * A node that is alone in its cluster needs no force.  An interrupted run
-	 * may have forced it already.
+	 * --force forms a new cluster from this node, which is not needed if the
+	 * node is the only member of its cluster.  An interrupted run may have
+	 * formed that cluster already.
 	 */
 	creates = setup->options->force && !ctl_sql_is(self, "is_alone");
 	if (creates)
@@ -548,7 +557,10 @@ plan_node(CtlSetup *setup, PGconn **connection)
 	return creates;
 }
 
-/* Does the work of "init".  "secrets" is NULL, except for "run", which supplies them and wants a private server. */
+/*
+ * Does the work of "init".  "secrets" is NULL, except for "pg_leaderctl run", which supplies them, and wants a
+ * server without TCP connections or archiving.
+ */
 static CtlExit
 init(const Ctl *ctl, const CtlJoinFile *secrets)
 {
@@ -580,8 +592,9 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	ctl_setup_choose_tls(setup, NULL);
 
 	/*
-	 * A node's configuration without its secrets does not count as set up for
-	 * a force.  That is what a restored backup has.
+	 * With --force, a server that is configured as a node but lacks the
+	 * cluster's secret does not count as set up.  That is what a restored
+	 * backup looks like.
 	 */
 	is_set_up = is_configured && !is_resumed && (setup->file->secret || !setup->options->force);
 	ctl_setup_check_cluster_name(setup, is_set_up ? setup->file->cluster_name : NULL);

@@ -131,7 +131,7 @@ is_running(const Join *join, const PGresult *node)
 	return false;
 }
 
-/* A CtlNodeRuns that returns whether a member is the leader or is running. */
+/* Returns whether the member with that ID is the leader or is running.  This is a callback of type CtlNodeRuns. */
 static bool
 node_runs(int node_id, const void *join)
 {
@@ -154,7 +154,8 @@ is_configured_as_witness(const CtlLocal *local)
 
 /*
  * Returns the row of NODES_QUERY for the member that the local server is, or NULL if it is no member of this
- * cluster.  Its configured ID and address have to match, and so do its state and its database.
+ * cluster.  Its configured ID and address have to match, and so do the cluster and node that its state file
+ * names, and its database's system identifier.
  */
 static PGresult *
 find_self(const Join *join)
@@ -171,8 +172,9 @@ find_self(const Join *join)
 		return NULL;
 
 	/*
-	 * Check the state and the database too, since another cluster may list
-	 * the same ID and address.
+	 * Also check the cluster and node that the local state file names, and
+	 * the system identifier, since another cluster may list the same ID and
+	 * address.
 	 */
 	if (ctl_found_state(ctl_local_data_file(local, configured_state_directory(local)), join->primary,
 						ctl_identity_node_id(local)) == FOUND_OTHER_STATE ||
@@ -181,9 +183,9 @@ find_self(const Join *join)
 		return NULL;
 
 	/*
-	 * An ordinary base backup of a node on the same host passes all those
-	 * checks.  It is not that node if the node is running while this server
-	 * is not.
+	 * An ordinary base backup of a node on the same host passes all the
+	 * checks above.  It is not that node if the node is running while this
+	 * server is not.
 	 */
 	if (!ctl_postmaster_is_running(local) && ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
 		!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && is_running(join, node))
@@ -194,7 +196,7 @@ find_self(const Join *join)
 
 /*
  * Fails if the other nodes would be no majority without this member.  The member is down during the command,
- * and if it loses its state, only a leader can give it a vote again.
+ * and if it loses its stored term and vote, only a leader can give it a vote again.
  */
 static void
 check_majority_without(const Join *join, int node_id)
@@ -206,10 +208,10 @@ check_majority_without(const Join *join, int node_id)
 }
 
 /*
- * Chooses the member that this server becomes, and its role.  That is the one of --replace, or "self", or one
- * at the same address; otherwise the server is a new node, and its ID stays -1.  A stopped member at this very
- * address can only be this server, after it has lost its data or state.  Fails if the member is the primary, or
- * is another server that is still running.
+ * Chooses the member that this server becomes, and its role.  That is the one of --replace, or "self", the
+ * member that the local server is configured as, or one at the same address; otherwise the server is a new
+ * node, and its ID stays -1.  A stopped member at this very address can only be this server, after it has lost
+ * its data or state.  Fails if the member is the primary, or is another server that is still running.
  */
 static void
 choose_node(Join *join, const PGresult *self)
@@ -272,9 +274,10 @@ is_entered(const Join *join)
 }
 
 /*
- * Decides whether the node keeps its state file, and chooses the state directory.  A member keeps its state
- * even if its data is replaced.  As after any clone, its server then records how far its old data may have
- * reached, and takes that position into account when it votes (raft_mark_of_replaced()).
+ * Decides whether the node keeps its state file, which has its term and its vote, and chooses the directory
+ * for that file.  A member keeps the file even if its data is replaced.  As after any clone, its server then
+ * records how far the WAL of its old data may have reached, and takes that position into account when it votes
+ * (raft_mark_of_replaced()).
  */
 static void
 check_state(Join *join)
@@ -306,7 +309,10 @@ check_former_slot(const Join *join, const char *name)
 				 "Take the slot out of that setting, and reload.");
 }
 
-/* Classifies the local data, and finds the programs of the PostgreSQL version that the node needs, or fails. */
+/*
+ * Stores in join->data what the local data directory holds, and finds the programs of the PostgreSQL version
+ * that the node needs, or fails.
+ */
 static void
 check_data(Join *join, bool is_member)
 {
@@ -360,8 +366,8 @@ plan_new_data(Join *join)
 }
 
 /*
- * Returns whether the user has put a backup of another node here.  Such data comes with that node's own
- * settings.
+ * Returns whether the user has put a backup of another node into the local data directory.  Such data comes
+ * with that node's own settings.
  */
 static bool
 is_copy_of_other(const Join *join)
@@ -401,9 +407,10 @@ plan_settings(const Join *join, bool inherits_all)
 	ctl_setup_configure(setup, editor);
 
 	/*
-	 * Use the primary's max_worker_processes if this node started from that
-	 * number, which includes pg_leader's workers already, or would end up
-	 * with less.
+	 * Use the primary's max_worker_processes if this node had the same number
+	 * before pg_leader's workers were added above, since the primary's
+	 * includes them already.  Also use it if this node would end up with
+	 * less.
 	 */
 	if (workers && !setup->is_witness && !ctl_setup_given(setup, "max_worker_processes") &&
 		(before == of_primary || ctl_editor_get_integer(editor, "max_worker_processes", 0) < of_primary))
@@ -412,7 +419,10 @@ plan_settings(const Join *join, bool inherits_all)
 	ctl_editor_save(editor);
 }
 
-/* Plans to record the slot of a standby that joins with its own data, so that the slot is dropped in the end. */
+/*
+ * Plans to record the primary_slot_name of an existing standby that joins with its own data, so that this
+ * replication slot is dropped at the end of the command.
+ */
 static void
 plan_adoption(const Join *join)
 {
@@ -426,7 +436,8 @@ plan_adoption(const Join *join)
 
 /*
  * Returns whether the configuration in the old data directory is this server's own, and so is worth keeping.
- * It is not if the data came from elsewhere, or if the node changes between witness and a role with data.
+ * It is not if the data came from elsewhere, or if the node changes between witness, which has no data, and a
+ * role with data.
  */
 static bool
 has_own_configuration(const Join *join)
@@ -439,7 +450,10 @@ has_own_configuration(const Join *join)
 		(local->configured_node_directory && ctl_found_same_database(local, join->primary));
 }
 
-/* Plans and verifies all changes for a server that joins.  "self" is its row if it is a member already, or NULL. */
+/*
+ * Plans and verifies all changes for a server that joins.  "self" is its row in the list of nodes if it is a
+ * member already, or NULL.
+ */
 static void
 plan(Join *join, const PGresult *self)
 {
@@ -457,8 +471,8 @@ plan(Join *join, const PGresult *self)
 		ctl_udp_check_sending(join->primary, setup, join->udp_socket);
 
 	/*
-	 * Guess the ID of a new node for the trial start.  The leader assigns the
-	 * real one later.
+	 * Guess the ID of a new node for the test of its configuration.  The
+	 * leader assigns the real one later.
 	 */
 	if (setup->node_id < 0)
 		setup->node_id = ctl_sql_integer(ctl_sql(join->primary->connection,
@@ -466,8 +480,9 @@ plan(Join *join, const PGresult *self)
 												 NULL), "id");
 
 	/*
-	 * A member that keeps its state and its configuration gets none of the
-	 * primary's files, as in any other clone.
+	 * A member that keeps its state file and its own configuration gets none
+	 * of the primary's configuration files, as when a member clones the
+	 * primary for any other reason.
 	 */
 	join->new_data.keeps_files = has_own_configuration(join);
 	join->new_data.takes_files = !(self && join->new_data.keeps_files && join->keeps_state);
@@ -499,7 +514,7 @@ plan(Join *join, const PGresult *self)
  * ----------
  */
 
-/* Returns the lines that tell the user of a node which an unfinished run leaves in the membership. */
+/* Returns the lines that tell the user of a node which a failed or interrupted "join" leaves in the membership. */
 static char *
 describe_membership(int node_id)
 {
@@ -573,8 +588,8 @@ make_data(Join *join)
 	}
 
 	/*
-	 * Create the extension and the role along with the database, since a
-	 * witness refuses writes once it runs.
+	 * Create the extension and the nodes' login role along with the database,
+	 * since a witness, a node that only votes, refuses writes once it runs.
 	 */
 	simple_string_list_append(&statements, "CREATE EXTENSION pg_leader");
 	for (const char **statement = ctl_access_role_statements(join->primary->connection, setup->file->password);
@@ -594,9 +609,10 @@ release_port(void *argument)
 }
 
 /*
- * An undo step for a standby that has been stopped: raises its limits to those in its WAL, so that it can start
- * again.  "init" has raised max_worker_processes on the primary.  With a lower value, a running standby only
- * pauses its replay, but a stopped one does not start.
+ * Called when "join" fails and undoes its changes.  If the standby has been stopped, raises its limits, such
+ * as max_connections, to the primary's values in its control file, so that it can start again.  "init" has
+ * raised max_worker_processes on the primary.  With a lower value, a running standby only pauses its replay,
+ * but a stopped one does not start.
  */
 static void
 keep_standby_startable(void *argument)
@@ -650,8 +666,9 @@ apply(Join *join)
 	ctl_plan_apply(NULL);
 
 	/*
-	 * For a former node, this is the point of no return.  Once it may have
-	 * run with its new state, it must never get its old state back.
+	 * If the data has run as a node before, a failure is no longer undone
+	 * from here on.  Once the node may have run with its new state file, it
+	 * must never get its old term and vote back.
 	 */
 	if (join->data == DATA_NODE)
 		ctl_steps_keep();
@@ -673,9 +690,10 @@ apply(Join *join)
 " FROM (" NODES_QUERY ") AS nodes"
 
 /*
- * A CtlReached that returns whether the node follows the leader and has its role.  The third node also waits
- * until the second has its role, so that the cluster can fail over when the command ends.  The second node
- * stays a replica until there is a third; that counts as success, and sets join->awaits_third.
+ * Returns whether, by its row of pg_leader_status, the joining node follows the leader and has the role that
+ * it is to have, such as voter.  The third node of a cluster also waits until the second has its role, so that
+ * the cluster can fail over when the command ends.  The second node stays a replica, without a vote, until
+ * there is a third; that counts as success, and sets join->awaits_third.
  */
 static bool
 has_role(const PGresult *status, void *about)
@@ -696,7 +714,10 @@ has_role(const PGresult *status, void *about)
 	return join->awaits_third;
 }
 
-/* After a standby has joined with its own data, drops Patroni's slots on it, and its old slot on the primary. */
+/*
+ * After a standby has joined with its own data, drops Patroni's replication slots on it, and its old slot on
+ * the primary.
+ */
 static void
 drop_former_slots(const Join *join, PGconn *connection)
 {
@@ -724,9 +745,9 @@ drop_former_slots(const Join *join, PGconn *connection)
  */
 
 /*
- * Finds the primary, and chooses the options for TLS.  If the primary uses other options than the join file, as
- * when TLS was turned on since the file was written, it connects again with those, and discards all that it had
- * learned without them.
+ * Finds the primary, and chooses the options for TLS.  If the primary uses other options than the file from
+ * which this node joins, as when TLS was turned on since the file was written, it connects again with those,
+ * and discards all that it had learned without them.
  */
 static void
 find_primary(Join *join)
@@ -762,9 +783,9 @@ is_unfinished(const CtlLocal *local)
 }
 
 /*
- * Returns whether the server is the wanted member already, so that only its options and secrets need renewing.
- * After an interrupted run, that is so only if it is running as that member: it may have been started since,
- * and other nodes may count on it.
+ * Returns whether the server is already the member that the command is to make of it, so that only its options
+ * and secrets need renewing.  After an interrupted run, that is so only if it is running as that member: it
+ * may have been started since, and other nodes may count on it.
  */
 static bool
 is_set_up(const Join *join, const PGresult *self)
@@ -808,8 +829,8 @@ CtlExit
 ctl_commands_join(Ctl *ctl)
 {
 	/*
-	 * Read the join file first, before the program changes its user and its
-	 * working directory.
+	 * Read the file with the cluster's secrets and addresses first, before
+	 * the program changes its user and its working directory.
 	 */
 	CtlJoinFile *file = ctl_join_file_read(ctl->local->join_file);
 	CtlSetup   *setup = ctl_setup_begin(ctl);
@@ -863,8 +884,8 @@ ctl_commands_join(Ctl *ctl)
 	}
 
 	/*
-	 * This is the point of no return, as the node may now vote and confirm
-	 * commits at any moment.
+	 * From here on a failure is no longer undone, as the node may now vote
+	 * and confirm commits at any moment.
 	 */
 	ctl_steps_keep();
 	ctl_new_data_end(local);
@@ -885,9 +906,9 @@ ctl_commands_join(Ctl *ctl)
 }
 
 /*
- * Joins for "run", without starting the server.  The server is started only after JOINING_FILE is gone.  So a
- * node that still needs a primary to finish joining has never voted, and the cluster cannot need it to elect
- * one.
+ * Joins the cluster on behalf of "pg_leaderctl run", without starting the server.  The server is started only
+ * after JOINING_FILE, the sign of an unfinished join, is gone.  So a node that still needs a primary to finish
+ * joining has never voted, and the cluster cannot need it to elect one.
  */
 void
 ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument)

@@ -75,9 +75,9 @@ is_role(const Leave *leave, const char *role)
  */
 
 /*
- * Edits the settings that plain replication needs.  Those that pg_leader has been overriding would take effect
- * again, and are removed; wal_keep_size gets a default, since pg_leader no longer keeps WAL for the standbys.
- * A witness is only made read-only.
+ * Edits the settings that replication needs once the server runs without pg_leader.  Those that pg_leader has
+ * been overriding would take effect again, and are removed; wal_keep_size gets a default, since pg_leader no
+ * longer keeps WAL for the standbys.  A witness, which has no data, is only made read-only.
  */
 static void
 plan_settings(const Leave *leave)
@@ -100,7 +100,10 @@ plan_settings(const Leave *leave)
 		ctl_editor_set(editor, "primary_conninfo", ctl_primary_conninfo(leave->local, leave->primary));
 }
 
-/* Plans to turn the shared settings and the shared rules of pg_hba.conf into this server's own. */
+/*
+ * Plans to turn the settings and the rules of pg_hba.conf that the cluster shares among its nodes into this
+ * server's own.
+ */
 static void
 plan_unsharing(const CtlLocal *local, CtlEditor *editor)
 {
@@ -113,8 +116,9 @@ plan_unsharing(const CtlLocal *local, CtlEditor *editor)
 }
 
 /*
- * Plans all changes of the configuration, in stages that are each safe if the run is interrupted.  "is_node"
- * says that the configuration still runs pg_leader, which it may not after an interrupted run.
+ * Plans all changes of the configuration that remove pg_leader, in stages that are each safe if the run is
+ * interrupted.  "is_node" says that the configuration still runs pg_leader, which it may not after an
+ * interrupted run.
  */
 static void
 plan_files(const Leave *leave, bool is_node)
@@ -129,8 +133,9 @@ plan_files(const Leave *leave, bool is_node)
 	if (is_node)
 	{
 		/*
-		 * Change the other settings first.  They may be in several files, and
-		 * the changes do no harm while pg_leader still runs.
+		 * Change all other settings before shared_preload_libraries.  They
+		 * may be in several files, and the changes do no harm while pg_leader
+		 * still runs.
 		 */
 		plan_settings(leave);
 		ctl_editor_save(editor);
@@ -163,8 +168,9 @@ plan_files(const Leave *leave, bool is_node)
  * Fails unless the server has shut down cleanly as the primary.  One that has meanwhile handed over, been
  * demoted or restarted stops as a standby instead, and must not be started as a plain primary.
  *
- * Also fails unless it was still the only voter.  The membership can change until the server has stopped: a run
- * that fails on another host gives the nodes their roles back, and they could then elect a second primary.
+ * Also fails unless it was still the only voter.  The membership can change until the server has stopped: a
+ * "leave" that fails on another host gives the other nodes their votes back, and they could then elect a
+ * second primary.
  */
 static void
 check_stopped_primary(const Leave *leave)
@@ -181,8 +187,8 @@ check_stopped_primary(const Leave *leave)
 }
 
 /*
- * Stops the server, applies the plan, and starts it without pg_leader, unless it is a witness.  The end of this
- * function is the point of no return.
+ * Stops the server, writes the planned configuration, and starts the server without pg_leader.  A witness,
+ * which has no data, stays stopped.  After this function, a failure of the command is no longer undone.
  */
 static void
 switch_off(const Leave *leave, bool is_node)
@@ -238,7 +244,8 @@ remove_state(const char *directory)
 
 /*
  * Removes pg_leader's files from the state, data and node directories.  The password file stays, since
- * replication still needs it, and so does any WAL that a rejoin has saved.
+ * replication still needs it, and so does any WAL that pg_leader has saved before it rewound or cloned the
+ * server.
  */
 static void
 remove_files(const Leave *leave)
@@ -267,8 +274,8 @@ drop_extension(PGconn *own)
 
 	/*
 	 * Keep the extension if the database has logical slots.  pg_upgrade
-	 * refuses a slot that has not consumed all changes, such as this one, and
-	 * the slot's consumer may be stopped by now.
+	 * refuses a slot that has not consumed all changes, such as the removal
+	 * of the extension, and the slot's consumer may be stopped by now.
 	 */
 	if (PQserverVersion(own) >= 170000 &&
 		PQntuples(ctl_sql(own, "SELECT FROM pg_replication_slots WHERE database = current_database()", NULL)) > 0)
@@ -308,7 +315,10 @@ await_stream(const Leave *leave, PGconn *own)
 	}
 }
 
-/* Removes what remains of pg_leader after the point of no return, and waits until a standby streams. */
+/*
+ * Removes what remains of pg_leader once the server no longer loads it.  If the server is a standby, waits
+ * until it streams.
+ */
 static void
 finish(const Leave *leave)
 {
@@ -370,7 +380,7 @@ ctl_commands_leave(Ctl *ctl)
 
 		/*
 		 * Remove a pg_leader.conf that is no longer included, if a run was
-		 * interrupted just before it would have done so.
+		 * interrupted just before it would have removed the file.
 		 */
 		if (!ctl->dry_run && !ctl_editor_has_own_file(editor) && (left = ctl_file_read(own_file, NULL)) != NULL &&
 			strstr(left, LEAVING))

@@ -107,7 +107,7 @@ connect_to_own_primary(const Leave *leave)
 }
 
 /*
- * Connects a standby's run to whichever node is the primary by now, and waits for one if necessary.
+ * For "leave" on a standby, connects to whichever node is the primary by now, and waits for one if necessary.
  * Returns NULL if the primary has left the cluster.
  */
 static PGconn *
@@ -138,7 +138,11 @@ connect_to_current_primary(const Leave *leave)
 	}
 }
 
-/* A CtlUndo for ctl_leave_end_failover().  Once the primary has left, there is no membership to restore. */
+/*
+ * Called if "leave" fails after it has begun to take the votes from the other nodes.  Gives them their roles
+ * back, and restores min_copies.  If the primary has left the cluster already, there is no membership to
+ * restore.
+ */
 static void
 restore_failover(void *argument)
 {
@@ -185,7 +189,10 @@ ctl_leave_has_ended_elsewhere(const Leave *leave)
 	return has_ended;
 }
 
-/* Makes all other nodes replicas, after lowering min_copies to 1.  Returns false at the first change that fails. */
+/*
+ * Makes all nodes other than the leader replicas, which have no vote, after lowering min_copies, the number of
+ * nodes for which a commit waits, to 1.  Returns false at the first change that fails.
+ */
 static bool
 demote_others(const Leave *leave, PGconn *leader)
 {

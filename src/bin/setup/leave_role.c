@@ -33,9 +33,9 @@
 "Run CREATE EXTENSION pg_leader, or ALTER EXTENSION pg_leader UPDATE, in database \"postgres\" of the primary."
 
 /*
- * Decides that the server stays a witness, and fails if the cluster may still need its vote.  A witness has no
- * login at the primary to end failover with, so with --yes it waits a little for a run on another host to do
- * that.
+ * Records that the server that leaves the cluster is a witness, a node without data, and fails if the cluster
+ * may still need its vote.  A witness has no login at the primary with which to take the votes from the other
+ * nodes, so with --yes it waits a little for "leave" on another host to do that.
  */
 static void
 prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
@@ -107,10 +107,10 @@ is_outside(PGconn *own, PGconn *leader)
 }
 
 /*
- * Waits until the local node knows the primary as its leader, or failover has ended already; otherwise fails.
- * Returns false if either connection is lost first.  This exposes a copy of a node's disk, which has that
- * node's ID, address and password and so can log in at the original primary, but does not get the primary's
- * datagrams.
+ * Waits until the local node knows the primary as its leader, or "leave" has already made the primary the only
+ * voter; otherwise fails.  Returns false if either connection is lost first.  This exposes a copy of a node's
+ * disk, which has that node's ID, address and password and so can log in at the original primary, but does not
+ * get the primary's datagrams.
  */
 static bool
 check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
@@ -133,8 +133,9 @@ check_is_heard(const Leave *leave, PGconn *own, PGconn *leader)
 }
 
 /*
- * Finds out at the primary whether this standby's run has to end failover, and plans that.  "leader" is
- * NULL if the primary does not admit the standby's role.  Returns false if the primary has failed to answer.
+ * Finds out at the primary whether "leave" on this standby has to end automatic failover, by taking the votes
+ * from all nodes but the primary, and plans that.  "leader" is a connection to the primary, or NULL if it does
+ * not admit the standby's database role.  Returns false if the primary has failed to answer.
  */
 static bool
 consult_primary(Leave *leave, PGconn *own, PGconn *leader)
@@ -163,8 +164,9 @@ consult_primary(Leave *leave, PGconn *own, PGconn *leader)
 }
 
 /*
- * Plans that this server follows leave->primary as a plain standby.  Failover has to end first: the primary
- * needs a standby that is a voter, and a failover would leave a plain standby behind.
+ * Plans that this server follows leave->primary as a plain standby, without pg_leader.  Automatic failover has
+ * to end first for the whole cluster: until then, the primary needs a standby that is a voter, and a failover
+ * would leave a plain standby behind.
  *
  * Returns false, with the reason in *problems, if the primary has failed to answer.
  */
@@ -202,7 +204,10 @@ prepare_standby(Leave *leave, PGconn *own, const PGresult *status, char **proble
 	return has_answered;
 }
 
-/* Makes one attempt to decide leave->role.  Returns whether it has succeeded; if not, *problems says why. */
+/*
+ * Makes one attempt to decide leave->role, which says whether the server leaves the cluster as the primary, a
+ * standby or a witness.  Returns whether it has succeeded; if not, *problems says why.
+ */
 static bool
 try_to_prepare(Leave *leave, PGconn *own, char **problems)
 {
@@ -245,8 +250,8 @@ try_to_prepare(Leave *leave, PGconn *own, char **problems)
 }
 
 /*
- * Waits until the node has no unarchived WAL set aside, or fails.  A former primary sets WAL aside at each
- * start, usually only until it hears from its successor.
+ * Waits until the node has no unarchived WAL set aside, or fails.  A former primary preserves such WAL for the
+ * archive at each start, usually only until it hears from the new primary.
  */
 static void
 await_release(const Leave *leave)

@@ -56,7 +56,10 @@ ctl_name_check(const CtlSetup *setup, PGconn *connection)
 		pg_fatal("node %d is named \"%s\" already", holder, name);
 }
 
-/* Returns the name that the node is to get, or NULL if it is to keep its present one. */
+/*
+ * Returns the name that the node is to get, from --name or else from the host's name, or NULL if it is to keep
+ * its present one.
+ */
 static const char *
 choose(const CtlSetup *setup, PGconn *primary, bool has_moved)
 {
@@ -77,8 +80,8 @@ choose(const CtlSetup *setup, PGconn *primary, bool has_moved)
 }
 
 /*
- * Chooses the node's name, and stores it on the primary.  Returns NULL on success, or else the reason for the
- * failure.
+ * Chooses the node's name, and stores it on the primary.  Returns NULL on success or if there is no name to
+ * store, or else the reason for the failure.
  */
 static char *
 store(const CtlSetup *setup, PGconn *primary, bool has_moved)

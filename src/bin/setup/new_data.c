@@ -86,8 +86,10 @@ static void
 remove_work(const CtlLocal *local)
 {
 	/*
-	 * Remove PLACES first.  If it outlasted COMPLETE, the next run would take
-	 * it for the record of an unfinished backup, and clear those directories.
+	 * First remove PLACES, the list of the directories for WAL and
+	 * tablespaces.  If it outlasted COMPLETE, the sign of a finished base
+	 * backup, the next run would take it for the record of an unfinished one,
+	 * and clear those directories.
 	 */
 	ctl_file_remove(ctl_local_data_file(local, PLACES));
 	ctl_file_remove(ctl_local_data_file(local, WORK));
@@ -116,8 +118,8 @@ ctl_new_data_is_fresh(const CtlLocal *local)
 }
 
 /*
- * Removes the working directory, but only if this module has completed data in it.  A server that clones itself
- * uses a directory of the same name.
+ * Removes the subdirectory of the data directory in which new data is made, but only if pg_leaderctl has
+ * completed an initdb or a base backup there.  A server that clones itself uses a directory of the same name.
  */
 void
 ctl_new_data_end(const CtlLocal *local)
@@ -126,7 +128,10 @@ ctl_new_data_end(const CtlLocal *local)
 		remove_work(local);
 }
 
-/* Returns whether the working directory has complete data that has not been moved into place entirely. */
+/*
+ * Returns whether an initdb or base backup has been completed in a subdirectory of the data directory, but its
+ * files have not all been moved up yet.
+ */
 static bool
 is_complete(const CtlLocal *local)
 {
@@ -148,8 +153,9 @@ ctl_new_data_is_interrupted(const CtlLocal *local)
 }
 
 /*
- * Moves complete data into place, or else restores the old data.  PG_VERSION is moved last, so that no server
- * can start before all other files are there.
+ * If an initdb or base backup has been completed in a subdirectory, moves its files up into the data
+ * directory.  Otherwise removes its remains, and restores any old data that was set aside.  PG_VERSION is
+ * moved last, so that no server can start before all other files are there.
  */
 void
 ctl_new_data_resume(const CtlLocal *local)
@@ -325,8 +331,9 @@ find_obstacle(CtlNewData *data, const char *place)
 }
 
 /*
- * Returns the directory in which the old data has its WAL or a tablespace, and plans to make room there.
- * Returns NULL if the old data has no such link, or if the user has named another directory in "given".
+ * Returns the directory in which the old data directory has its WAL or a tablespace, by way of "link", and
+ * plans to make room there for a new base backup.  Returns NULL if the old data has no such link to a usable
+ * directory, or if the user has named another directory in "given".
  */
 static const char *
 own_place(const CtlNewData *data, const char *link, const char *given)
@@ -337,9 +344,9 @@ own_place(const CtlNewData *data, const char *link, const char *given)
 }
 
 /*
- * Chooses the directory for the clone's WAL: "given", or that of the old data, or the primary's.  If the
- * primary's is unusable here, the WAL stays in the data directory, with a warning.  Missing parents of the
- * primary's directory are not created, since their volume may just not be mounted.
+ * Chooses the directory for the WAL of a new base backup: "given", or that of the old data, or the primary's.
+ * If the primary's is unusable here, the WAL stays in the data directory, with a warning.  Missing parents of
+ * the primary's directory are not created, since their volume may just not be mounted.
  */
 static void
 place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
@@ -365,7 +372,7 @@ place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 	}
 }
 
-/* Chooses the directory for the clone's copy of the tablespace that the primary has at "path", or fails. */
+/* Chooses the directory for a new base backup's copy of the tablespace that the primary has at "path", or fails. */
 static void
 place_tablespace(CtlNewData *data, const char *oid, const char *path, const char *given)
 {
@@ -374,9 +381,9 @@ place_tablespace(CtlNewData *data, const char *oid, const char *path, const char
 	const char *obstacle;
 
 	/*
-	 * If the primary keeps this tablespace inside its data directory, for
-	 * lack of the real location, put it inside this node's data directory
-	 * too.
+	 * If the primary keeps this tablespace inside its data directory, because
+	 * the tablespace's real location is unusable on its host, and the user
+	 * has named no directory, put it inside this node's data directory too.
 	 */
 	if (!place && !given && stand_in)
 		place = ctl_local_data_file(data->local, stand_in + 1);
@@ -486,7 +493,10 @@ begin(CtlNewData *data)
 	return ctl_local_data_file(local, UNFINISHED);
 }
 
-/* Gives the new data its configuration, passes the point of no return, and moves the data into place. */
+/*
+ * Gives the new data its configuration, passes the point after which a failure is no longer undone, and moves
+ * the data from its subdirectory into the data directory.
+ */
 static void
 finish(const CtlNewData *data)
 {
@@ -581,8 +591,8 @@ void
 ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 {
 	/*
-	 * The files that describe the source as a node, or as a server of
-	 * Patroni's.  They are removed from the clone.
+	 * The files that belong to the server that is being cloned, as a node of
+	 * pg_leader or a server of Patroni's.  They are removed from the clone.
 	 */
 	static const char *const of_source[] = {
 		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", TABLESPACE_STAND_INS, "postgresql.auto.conf",
@@ -620,8 +630,9 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 	ctl_base_backup_run(ctl_program_arguments(&arguments), primary->connection);
 
 	/*
-	 * Sync the parents of those directories.  pg_basebackup syncs what is in
-	 * the directories that it creates, but not their own entries.
+	 * Sync the parents of the directories for WAL and tablespaces.
+	 * pg_basebackup syncs what is in the directories that it creates, but not
+	 * their own entries.
 	 */
 	for (const SimpleStringListCell *cell = data->places.head; cell; cell = cell->next)
 	{

@@ -30,8 +30,9 @@ ctl_patroni_configure(const CtlLocal *local, CtlEditor *editor)
 }
 
 /*
- * Plans to write "auto" into start.conf if the cluster is "manual" because Debian's Patroni has made it so.  In
- * a cluster that Patroni has not managed, "manual" is the operator's choice, and only gets a warning.
+ * Plans to write "auto" into the start.conf of a Debian cluster, so that it starts at boot, if it is "manual"
+ * because Debian's Patroni has made it so.  In a cluster that Patroni has not managed, "manual" is the
+ * operator's choice, and only gets a warning.
  */
 void
 ctl_patroni_start_at_boot(const CtlLocal *local)
@@ -135,8 +136,9 @@ ctl_patroni_check_gone(const CtlLocal *local, PGconn *connection)
 }
 
 /*
- * Lists the inactive physical slots, except those that Patroni's configuration names, which an operator has
- * asked for.
+ * On a server that Patroni has managed, returns the inactive physical slots that are to be dropped, separated
+ * by commas, or NULL.  That leaves out those that Patroni's configuration names, which an operator has asked
+ * for.
  */
 char *
 ctl_patroni_find_slots(const CtlLocal *local, PGconn *connection)

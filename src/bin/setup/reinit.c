@@ -63,8 +63,8 @@ typedef struct CloneQueue
 } CloneQueue;
 
 /*
- * Fails if the server is running as the primary.  A stopped server is accepted, as a member always starts as a
- * standby.
+ * Fails if the server is running as the primary.  A stopped server is accepted, as a member of the cluster
+ * always starts as a standby.
  */
 static void
 refuse_primary(const CtlLocal *local)
@@ -95,8 +95,9 @@ find_primary(const Ctl *ctl, const CtlLocal *local, PGconn *own)
 }
 
 /*
- * Pauses and returns true if another node is on its way back, so that it is worth asking again whether the
- * cluster can do without this one.  Returns false if none has advanced for five minutes, or the time is up.
+ * Pauses and returns true if another node is restarting or being cloned, so that it is worth asking again
+ * whether the cluster can do without this one.  Returns false if none has advanced for five minutes, or the
+ * time is up.
  */
 static bool
 await_others(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
@@ -131,8 +132,8 @@ connect_to_own(const CtlLocal *local)
 
 /*
  * Returns the primary once the cluster can do without this node, or --yes was given; otherwise fails.  The
- * permission of await_grant() would not suffice.  It is also given to a node that is needed in any case, which
- * is acceptable for a restart, but a clone takes much longer.
+ * primary's permission to stop a node, which await_grant() asks for, would not suffice.  That is also given to
+ * a node that is needed in any case, which is acceptable for a restart, but a clone takes much longer.
  */
 static CtlPrimary *
 check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
@@ -156,8 +157,8 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 
 /*
  * Waits for the primary's permission to stop this node, or fails.  The primary serializes such stops, which
- * matters if the command runs on several hosts at once, and each has found that the cluster can do without its
- * node.
+ * matters if the command runs on several hosts at once, and each run has found that the cluster can do without
+ * its node.
  */
 static void
 await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, CloneQueue *queue)
@@ -182,7 +183,7 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 
 /*
  * Waits until the server has cloned itself, prints the progress, and fails if the clone has failed.  "primary"
- * is NULL if an earlier run has made the request, and then no progress is shown.
+ * is NULL if an earlier run of the command has requested the clone, and then no progress is shown.
  */
 static void
 await_clone(const CtlLocal *local, const CtlPrimary *primary)
@@ -242,8 +243,9 @@ await_stream(const Ctl *ctl, CtlLocal *local, const CtlPrimary *primary)
 }
 
 /*
- * An undo step that stops the undoing if the server has begun its clone.  A server that dies during the clone
- * looks like one that could not start, but it has to finish the clone.
+ * Called when the command fails and undoes its changes.  Stops that undoing if the server has begun to replace
+ * its data by a clone of the primary.  A server that dies during the clone looks like one that could not
+ * start, but it has to finish the clone.
  */
 static void
 undo_start(void *local)
@@ -289,8 +291,9 @@ ctl_commands_reinit(Ctl *ctl)
 	ctl_say("cloning %s; the old data stays until the clone is complete", primary ? primary->name : "again");
 
 	/*
-	 * Stop the server before writing the request.  A running server would
-	 * carry out a leftover request at any later restart, unattended.
+	 * Stop the server before writing the file that asks it to clone the
+	 * primary.  A running server would carry out a leftover request at any
+	 * later restart, unattended.
 	 */
 	if (primary)
 	{

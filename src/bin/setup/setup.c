@@ -50,8 +50,9 @@
 #define AUTO_RESTART_FILE	"auto_restart"
 
 /*
- * Fails if the server is running as a node although its postgresql.conf no longer includes pg_leader.conf.  The
- * command would otherwise take the files for those of a plain server, and the running node for another one.
+ * Fails if the server is running as a node although its postgresql.conf no longer includes pg_leader.conf.
+ * The command would otherwise take the files for those of a plain server, and the running node for a different
+ * server.
  */
 static void
 check_lost_inclusion(const CtlLocal *local)
@@ -151,9 +152,9 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 		setup->udp_port = setup->pg_port % PG_UINT16_MAX + 1;
 
 	/*
-	 * The address has to be this host's, unless pg_leader.listen_addresses is
-	 * set.  Behind address translation, a node listens at another address
-	 * than the one at which it is reached.
+	 * The node's address has to be this host's, unless
+	 * pg_leader.listen_addresses is set.  Behind address translation, a node
+	 * listens at another address than the one at which it is reached.
 	 */
 	if (!ctl_address_is_local(setup->host) && !ctl_setup_given(setup, "pg_leader.listen_addresses") &&
 		!ctl_editor_get(ctl_local_editor(setup->local), "pg_leader.listen_addresses", NULL))
@@ -281,9 +282,9 @@ with_tls(const CtlSetup *setup, const char *conninfo)
 }
 
 /*
- * Returns the node's primary_conninfo: the login of the nodes' role and the options for TLS, without any
- * server.  Other parameters of the old value, such as timeouts, are kept.  Fails if --set gives a server or
- * another login.
+ * Returns the node's primary_conninfo: the login of the database role that all nodes use and the options for
+ * TLS, without any server.  Other parameters of the old value, such as timeouts, are kept.  Fails if --set
+ * gives a server or another login.
  */
 static char *
 make_conninfo(const CtlSetup *setup, const char *former)
@@ -310,8 +311,9 @@ make_conninfo(const CtlSetup *setup, const char *former)
 }
 
 /*
- * Removes synchronized_standby_slots, unless --set gives it.  Members use no slots, so logical decoding would
- * wait for those forever.  Under pg_leader it waits for a majority of the nodes instead.
+ * Removes synchronized_standby_slots, unless --set gives it.  The members of a cluster use no replication
+ * slots, so logical decoding would wait forever for the slots that it names.  Under pg_leader it waits for a
+ * majority of the nodes instead.
  */
 static void
 configure_slots(const CtlSetup *setup, CtlEditor *editor)
@@ -425,8 +427,8 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 	int			workers = ctl_editor_get_integer(editor, "max_worker_processes", DEFAULT_WORKERS);
 
 	/*
-	 * Count the worker for HTTP only in "init".  A node that joins has to
-	 * arrive at the primary's number.
+	 * Count the background worker for HTTP only in "init", not in "join".  A
+	 * node that joins has to arrive at the primary's max_worker_processes.
 	 */
 	int			own_workers = OWN_WORKERS + (setup->http_address[0] != '\0' && !setup->options->join_file);
 
@@ -440,8 +442,8 @@ ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
 		configure_replication(setup, editor);
 
 	/*
-	 * A witness needs primary_conninfo too, since it logs in to fetch the
-	 * names of the nodes.
+	 * A witness, which replicates no data, needs primary_conninfo too, since
+	 * it logs in to fetch the names of the nodes.
 	 */
 	ctl_editor_set(editor, "primary_conninfo", make_conninfo(setup, ctl_editor_get(editor, "primary_conninfo", "")));
 
@@ -516,7 +518,10 @@ has_given_tls(const CtlSetup *setup)
 	return setup->options->tls[0] != '\0' || ctl_setup_given(setup, "primary_conninfo");
 }
 
-/* Adds a setting to setup->changed if the editor changes its value and the server is running. */
+/*
+ * Adds a setting to setup->changed if "editor" has another value for it than the configuration had, and the
+ * server is running.  The user is told later if such a setting needs a restart.
+ */
 static void
 note_change(CtlSetup *setup, const CtlEditor *editor, const char *name)
 {
@@ -613,8 +618,8 @@ ctl_setup_check_networks(const CtlSetup *setup, PGconn *connection)
  */
 
 /*
- * Plans to write a file in the node directory.  A new file is readable only by its owner; an old one keeps its
- * mode.
+ * Plans to write a file in the node directory, which holds the node's secrets.  A new file is readable only by
+ * its owner; an old one keeps its mode.
  */
 static void
 plan_private(const CtlLocal *local, const char *name, const char *bytes, size_t length)
@@ -625,9 +630,9 @@ plan_private(const CtlLocal *local, const char *name, const char *bytes, size_t 
 }
 
 /*
- * Plans to write the secret file.  A node that was set up by hand has its secret outside the node directory,
- * and only a restart could change that.  It gets a link there instead of a copy, since with a copy an operator
- * might rotate the wrong file.
+ * Plans to write the file with the cluster's secret.  A node that was set up by hand has that file elsewhere
+ * than in the node directory, its usual place, and only a restart could change that.  It gets a link in the
+ * node directory instead of a copy, since with a copy an operator might rotate the wrong file.
  */
 static void
 plan_secret(const CtlSetup *setup)
@@ -664,8 +669,9 @@ ctl_setup_plan_secrets(const CtlSetup *setup)
 	plan_secret(setup);
 
 	/*
-	 * List this server first in the node's copy of the join file.  A host
-	 * that can fetch the file from here can probably reach this server too.
+	 * List this server first in the node's copy of the join file, which tells
+	 * new nodes where to find the cluster.  A host that can fetch the file
+	 * from here can probably reach this server too.
 	 */
 	copy.servers.head = copy.servers.tail = NULL;
 	simple_string_list_append(&copy.servers, ctl_address_join(setup->host, setup->pg_port));
@@ -684,7 +690,10 @@ ctl_setup_plan_secrets(const CtlSetup *setup)
  * ----------
  */
 
-/* Plans the unit's drop-in, according to --auto-restart or the value that an earlier run has recorded. */
+/*
+ * Plans the systemd drop-in that restarts a killed server, or its removal, according to --auto-restart or the
+ * value that an earlier run has recorded.
+ */
 static void
 plan_auto_restart(const CtlSetup *setup)
 {
@@ -700,8 +709,8 @@ plan_auto_restart(const CtlSetup *setup)
 }
 
 /*
- * Fails if an option names an address or a file that this host lacks.  The trial start would not find these
- * mistakes, as the server starts in spite of them.
+ * Fails if an option names an address or a file that this host lacks.  A test of the configuration with the
+ * server's own program would not find these mistakes, as the server starts in spite of them.
  */
 static void
 check_given_places(const CtlSetup *setup)

@@ -69,8 +69,9 @@ typedef struct Progress
 } Progress;
 
 /*
- * Connects to the local server.  As the nodes' role, it tries once, and returns NULL and sets *error on
- * failure.  As the superuser, it waits for the server, or fails.
+ * Connects to the local server.  With "as_node", it uses the database role with which the nodes log in at each
+ * other, tries once, and returns NULL and sets *error on failure.  Otherwise it logs in as the superuser, and
+ * waits for the server, or fails.
  */
 static PGconn *
 try_to_connect(const CtlSetup *setup, bool as_node, char **error)
@@ -85,8 +86,9 @@ try_to_connect(const CtlSetup *setup, bool as_node, char **error)
 }
 
 /*
- * Returns whether a failed login of the nodes' role is permanent.  On a standby, only a missing rule in
- * pg_hba.conf is, since the standby may have yet to replay the role or its password.
+ * Returns whether a failure to log in at the local server, with the database role that the nodes use, is
+ * permanent.  On a standby, which is any node but a witness, only a missing rule in pg_hba.conf is, since the
+ * standby may have yet to replay the role or its password.
  */
 static bool
 is_refused_for_good(const CtlSetup *setup, LoginFailure failure)
@@ -117,9 +119,10 @@ observe(Progress *progress, const PGresult *status)
 }
 
 /*
- * Returns whether the node refuses to rejoin because that would discard acknowledged commits.  This uses the
- * findings if they can be read, and otherwise the note.  An extension older than 0.4 has no findings, and a
- * role that an older "init" has made may not read them.
+ * Returns whether the node refuses to be rewound or cloned because that would discard acknowledged commits.
+ * This uses the node's coded list of problems, its findings, if they can be read, and otherwise "note", their
+ * summary in one line.  An extension older than 0.4 has no findings, and a role that an older "init" has made
+ * may not read them.
  */
 static bool
 refuses_to_rejoin(PGconn *connection, const char *note)
@@ -139,8 +142,9 @@ refuses_to_rejoin(PGconn *connection, const char *note)
 }
 
 /*
- * Fails if the node refuses to rejoin, since only an operator can end that wait.  It does not fail if
- * pg_leader.allow_discard is set, because the finding stays for a moment after that permission is given.
+ * Fails if the node refuses to be rewound or cloned because it would lose acknowledged commits, since only an
+ * operator can end that wait.  It does not fail if pg_leader.allow_discard is set, because the node still
+ * reports its refusal for a moment after that permission is given.
  */
 static void
 check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
@@ -152,8 +156,8 @@ check_refusal(const CtlLocal *local, PGconn *connection, const char *note)
 		return;
 
 	/*
-	 * Read the note again for the message, as the finding may be newer than
-	 * the caller's note.
+	 * Read the node's summary of its problems again for the message, as the
+	 * refusal may be newer than the caller's copy of that summary.
 	 */
 	status = ctl_sql_try(connection, "SELECT note FROM pg_leader_status", NULL);
 	ctl_fail("this server has acknowledged commits that the cluster lacks",
@@ -222,9 +226,9 @@ is_about_to_be_ready(PGconn *connection)
 }
 
 /*
- * Waits until this node is ready, and then until it has exchanged a further message with each reachable node.
- * Every message carries its sender's state, but standbys send to each other only once a second.
- * The wait ends silently after NEWS_LIMIT_US.
+ * Waits until this node has caught up and votes, and then until it has exchanged a further message with each
+ * reachable node.  Every message carries its sender's state, but standbys send to each other only once a
+ * second.  The wait ends silently after NEWS_LIMIT_US.
  */
 void
 ctl_setup_await_peers(PGconn *connection)
@@ -251,8 +255,8 @@ ctl_setup_await_peers(PGconn *connection)
 	}
 
 	/*
-	 * Wait two more heartbeats, as the other nodes' views may show the new
-	 * state only after the next one.
+	 * Wait two more heartbeats, as the SQL views of the other nodes may show
+	 * this node's new state only after the next one.
 	 */
 	(void) ctl_sql_try(connection, "SELECT pg_sleep_for(2 * current_setting('pg_leader.heartbeat_interval')::interval)",
 					   NULL);

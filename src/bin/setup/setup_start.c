@@ -39,7 +39,10 @@ ctl_setup_apply_update(const CtlSetup *setup)
 	ctl_postmaster_reload(setup->local);
 }
 
-/* Moves the state file and the member lists from one directory to another. */
+/*
+ * Moves a node's state file, which has its term and vote, and its stored member lists from one directory to
+ * another.
+ */
 static void
 move_state(const char *from, const char *to)
 {
@@ -54,7 +57,10 @@ move_state(const char *from, const char *to)
 	}
 }
 
-/* Undoes ctl_setup_forget_cluster(), by moving the old state back into the state directory. */
+/*
+ * Undoes ctl_setup_forget_cluster(), by moving the node's old term, vote and member lists from the
+ * subdirectory FORGOTTEN back into their directory.
+ */
 static void
 remember_cluster(void *directory)
 {
@@ -63,8 +69,9 @@ remember_cluster(void *directory)
 }
 
 /*
- * Moves the state files into the subdirectory FORGOTTEN.  They are renamed rather than copied, because the undo
- * has to restore the very same files: a node does not trust a copy of its state.
+ * Makes the node forget its cluster, by moving the files with its term, vote and member lists into the
+ * subdirectory FORGOTTEN.  They are renamed rather than copied, because a failure of the command has to
+ * restore the very same files: a node does not trust a copy of its state.
  */
 void
 ctl_setup_forget_cluster(const CtlSetup *setup)
@@ -77,8 +84,8 @@ ctl_setup_forget_cluster(const CtlSetup *setup)
 }
 
 /*
- * Removes a standby's copies of the primary's slots, which nothing would advance without pg_leader.  Any other
- * slot only loses pg_leader's mark.
+ * Removes a standby's copies of the primary's replication slots, which nothing would advance without
+ * pg_leader.  Any other slot only loses the file in which pg_leader records whose slot it is.
  */
 void
 ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
@@ -95,8 +102,8 @@ ctl_setup_remove_slot_copies(const CtlLocal *local, bool is_standby)
 		if (is_standby && strcmp(mark, SLOT_COPY_MARK) == 0)
 		{
 			/*
-			 * Rename the slot first.  The server would not start with a
-			 * partly removed slot, but it removes a ".tmp" directory.
+			 * Rename the slot's directory first.  The server would not start
+			 * with a partly removed slot, but it removes a ".tmp" directory.
 			 */
 			const char *dropped = psprintf("%s.tmp", slot);
 
@@ -202,8 +209,8 @@ ctl_setup_end(const CtlSetup *setup, PGconn *connection)
 										  " FROM pg_settings WHERE lower(name) = lower($1)", cell->val, NULL);
 
 		/*
-		 * A setting without a row gets a vaguer warning, since the nodes'
-		 * role cannot see all settings.
+		 * A setting without a row in pg_settings gets a vaguer warning, since
+		 * this session's role may be unable to see all settings.
 		 */
 		if (PQntuples(row) == 0 || ctl_sql_is(row, "needs_restart") || ctl_sql_is(row, "is_overridden"))
 			pg_log_warning("the new value of %s %s when the server is restarted%s", cell->val,
