@@ -35,9 +35,8 @@ put_message(char type, const char *body, size_t length)
 }
 
 /*
- * Replaces PqCommMethods->is_send_pending, which a walsender calls in each
- * iteration of its loops.  Runs the callbacks, and counts held output as
- * pending.
+ * Replaces PqCommMethods->is_send_pending, which a walsender calls in each iteration of its loops.  Runs the
+ * callbacks, and counts output that pg_leader holds back from the client as pending.
  */
 static bool
 is_send_pending(void)

@@ -108,7 +108,10 @@ control_file_try_redo_point(XLogRecPtr *redo)
 	}
 }
 
-/* PostgreSQL does not export its pointer to the copy, so this function looks the copy up by its name. */
+/*
+ * PostgreSQL does not export its pointer to the copy of pg_control in shared memory, so this function looks the
+ * copy up by its name.
+ */
 void
 control_file_attach(void)
 {

@@ -26,8 +26,8 @@ static DecodeFunction server_decode[RM_MAX_ID + 1];
 static DecodingGate record_gate = NULL;
 
 /*
- * Replaces the decode function of every resource manager: asks the gate, and
- * then decodes the record as usual.
+ * Replaces the decode function of every resource manager: asks the callback record_gate whether the record may
+ * be decoded, and if so decodes the record as usual.
  */
 static void
 decode_record(LogicalDecodingContext *context, XLogRecordBuffer *buffer)

@@ -96,7 +96,10 @@ rank_of(int level)
 	return level == LOG || level == LOG_SERVER_ONLY ? 2 * ERROR + 1 : 2 * level;
 }
 
-/* The assign hook of the setting: passes a new level on to the server, but no level above WARNING. */
+/*
+ * The assign hook of log_min_messages: passes a new level on to the server, but no level above WARNING, so that
+ * emit_log_hook sees every warning.
+ */
 static void
 assign_level(int level, void *extra)
 {

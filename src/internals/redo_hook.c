@@ -61,7 +61,7 @@ static RedoCallback server_redo[RM_N_BUILTIN_IDS];
  * ----------
  */
 
-/* Returns the callbacks for the kind of this record, or NULL if it is of none of the kinds. */
+/* Returns the callbacks for the kind of this record, or NULL if it is of none of the kinds in record_types. */
 static const RedoCallbacks *
 callbacks_for(XLogReaderState *record)
 {
@@ -161,8 +161,8 @@ redo_hook_instead(RedoKind kind, RedoSubstitute substitute)
 }
 
 /*
- * Replays a change of the primary's limits without comparing them with this server's.  PostgreSQL makes that
- * comparison only on a hot standby, so hot_standby is off for this one record.
+ * Replays a change of the primary's max_connections and related limits without comparing them with this
+ * server's.  PostgreSQL makes that comparison only on a hot standby, so hot_standby is off for this one record.
  */
 static bool
 redo_without_comparison(XLogReaderState *record)

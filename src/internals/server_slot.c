@@ -392,9 +392,9 @@ server_slot_keep_wal(const char *name, XLogRecPtr position)
 }
 
 /*
- * Returns the unowned slot of that name, which it creates if necessary.  The caller then holds
- * ReplicationSlotControlLock exclusively, so that no process computes a horizon from the slots meanwhile.  The
- * slot reserves no WAL, so nothing invalidates it.
+ * Returns the slot of that name, which belongs to no process and only keeps catalog rows, after creating it if
+ * necessary.  The caller then holds ReplicationSlotControlLock exclusively, so that no process computes a
+ * horizon from the slots meanwhile.  The slot reserves no WAL, so nothing invalidates it.
  */
 static ReplicationSlot *
 lock_catalog_keeper(const char *name)

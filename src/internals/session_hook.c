@@ -154,7 +154,10 @@ struct UtilityCall
 static CALLBACK_LIST(UtilityWrapper) utility_wrappers;
 static ProcessUtility_hook_type next_process_utility;
 
-/* Enters the next wrapper; after the last one, hands the command to earlier libraries and to the server. */
+/*
+ * Enters the next of pg_leader's wrappers around a utility command; after the last one, hands the command to
+ * earlier libraries and to the server.
+ */
 void
 session_hook_run_utility(const UtilityCall *call)
 {

@@ -71,7 +71,11 @@ upstream_identify(TimeLineID *timeline)
 	return (server_functions.walrcv_identify_system) (upstream, timeline);
 }
 
-/* Forgets the position that the upstream has reported.  Older releases lack that variable, so it is found by name. */
+/*
+ * Forgets the WAL position that the upstream server has reported in IDENTIFY_SYSTEM, so that the walreceiver
+ * does not wait for that server to catch up.  Older releases of PostgreSQL lack that variable, so it is found by
+ * name.
+ */
 void
 upstream_skip_wait(void)
 {
@@ -200,10 +204,9 @@ route_send(WalReceiverConn *connection, const char *message, int size)
 }
 
 /*
- * Replaces WalReceiverFunctions by a table that routes the walreceiver's calls
- * to the driver.  The library libpqwalreceiver sets that table when it is
- * loaded.  So it is loaded here first; a walreceiver that asks for it later
- * finds it loaded, and the table stays as it is.
+ * Replaces WalReceiverFunctions by a table that routes the walreceiver's calls to the functions in "driver".
+ * The library libpqwalreceiver sets that table when it is loaded.  So it is loaded here first; a walreceiver
+ * that asks for it later finds it loaded, and the table stays as it is.
  */
 void
 upstream_install(const UpstreamDriver *driver)

@@ -49,9 +49,9 @@ worker_slots_register(BackgroundWorker *worker)
 }
 
 /*
- * Counts the slots that are taken, by raising the limit and registering
- * workers until no more fit.  These belong to the library "postgres", the only
- * one that the server accepts once the libraries are loaded.
+ * Counts the background worker slots that are taken, by raising max_worker_processes and registering workers
+ * until no more fit.  These belong to the library "postgres", the only one that the server accepts once the
+ * libraries are loaded.
  */
 int
 worker_slots_count_taken(const BackgroundWorker *model)

@@ -66,9 +66,9 @@ static uint64 primary_since_ns = 0;
  */
 
 /*
- * Returns whether a report comes from another node that became the primary after this server last was.  Only
- * such a report shows that its author has the segments that this server holds.  An earlier primary may since
- * have released its files, relying on this server having them.
+ * Returns whether a report on what is archived comes from another node that became the primary after this server
+ * last was.  Only such a report shows that its author has the segments that this server keeps for the archive.
+ * An earlier primary may since have released its files, relying on this server having them.
  */
 static bool
 is_successor(const ArchiveProgress *report)
@@ -77,7 +77,10 @@ is_successor(const ArchiveProgress *report)
 		report->timeline >= timelines_joined();
 }
 
-/* Returns the last report that was stored, as far as it is valid for the timeline that is being replayed. */
+/*
+ * Returns the primary's last stored report on what is archived, as far as it is valid for the timeline that is
+ * being replayed.
+ */
 static ArchiveProgress
 read_replayed(void)
 {
@@ -88,8 +91,9 @@ read_replayed(void)
 }
 
 /*
- * Applies the primary's report on the archive: holds or releases segments as it requires, and then stores it.
- * If this is interrupted, recovery replays the record again.
+ * Applies the primary's report on the archive: preserves ("holds") the unarchived segments that the primary
+ * lacks, releases those that this server need not keep any longer, and then stores the report.  If this is
+ * interrupted, recovery replays the record again.
  */
 static void
 replay_report(XLogReaderState *record)
@@ -103,9 +107,9 @@ replay_report(XLogReaderState *record)
 }
 
 /*
- * Separates the held segments from pg_wal if the checkpoint record can lead to a restartpoint, which might
- * recycle their files.  That is not so for the checkpoint from which recovery has begun, at which no
- * restartpoint is made.
+ * Unarchived segments are preserved ("held") by hard links to their files in pg_wal.  This gives them files of
+ * their own if the checkpoint record can lead to a restartpoint, which might recycle the shared files.  That is
+ * not so for the checkpoint from which recovery has begun, at which no restartpoint is made.
  */
 static void
 replay_checkpoint(XLogReaderState *record)
@@ -166,9 +170,9 @@ archive_install(void)
 /*
  * Hands a file that this new primary has inherited to the archiver.
  *
- * Its status is cleared first.  A standby marks all that it receives as archived, unless it has an archiver
- * of its own, and pg_basebackup does so even then.  A history file that has only a comment is not handed over
- * yet; see offer_comments().
+ * Its status is cleared first.  A standby marks all that it receives as archived, unless it has an archiver of
+ * its own, and pg_basebackup does so even then.  A history file that has only a comment, as a placeholder for a
+ * skipped timeline, is not handed over yet; see offer_comments().
  */
 static void
 inherit(const char *name)
@@ -179,13 +183,13 @@ inherit(const char *name)
 }
 
 /*
- * Corrects the archive status of the files in pg_wal, according to the report "known".  On a primary, this
- * also hands the unarchived files of earlier timelines to the archiver, and returns the first segment among
- * them, or 0.
+ * Corrects the archive status of the files in pg_wal, according to "known", the last report of a primary on what
+ * is archived.  On a primary, this also hands the unarchived files of earlier timelines to the archiver, and
+ * returns the first segment among them, or 0.
  *
- * The status needs correcting because a checkpoint would archive any segment that has none, such as the
- * partial one at the end of a timeline, and because a former primary or a rewind leaves ".ready" for files
- * that have been archived since.
+ * The status needs correcting because a checkpoint would archive any segment that has none, such as the partial
+ * one at the end of a timeline, and because a former primary or a rewind leaves ".ready" for files that have
+ * been archived since.
  */
 static XLogSegNo
 survey(TimeLineID timeline, List *history, const ArchiveProgress *known, bool is_primary)
@@ -390,8 +394,8 @@ take_segments(List *history, SegmentRange missing)
 }
 
 /*
- * Takes the segments that the running child has fetched, and ends the attempt if the child has exited or
- * stalled.
+ * Takes the segments that the running child has fetched into pg_wal, and ends the attempt if the child has
+ * exited or stalled.
  */
 static void
 watch_attempt(List *history, SegmentRange missing)
@@ -433,8 +437,8 @@ fetch_missing(List *history, SegmentRange missing)
 
 /*
  * Sees to it that pg_wal has the "wanted" segments, which are unarchived and precede the replay position, by
- * fetching those that are missing.  Returns a sentence for the note if some have been missing for a while,
- * and otherwise "".
+ * fetching those that are missing from the leader.  Returns a sentence for the node's status note if some have
+ * been missing for a while, and otherwise "".
  */
 static const char *
 watch_backlog(List *history, SegmentRange wanted)
@@ -480,9 +484,9 @@ watch_backlog(List *history, SegmentRange wanted)
  */
 
 /*
- * Keeps restartpoints from removing the segments from "first" on, but no more than the limit allows.  Returns
- * the range of replayed segments that is kept.  This is needed because restartpoints ignore the archive
- * status, unless archive_mode is "always".
+ * Keeps restartpoints from removing the segments from "first" on, but no more than max_slot_wal_keep_size, or a
+ * multiple of max_wal_size if that is not set.  Returns the range of replayed segments that is kept.  This is
+ * needed because restartpoints ignore the archive status, unless archive_mode is "always".
  */
 static SegmentRange
 keep_unarchived(XLogSegNo first, XLogRecPtr replayed)
@@ -526,8 +530,8 @@ watch_standby(void)
 	kept = keep_unarchived(known.segment, replayed);
 
 	/*
-	 * If no report of a primary has been replayed, no segment is known to be
-	 * unarchived, so fetch none.
+	 * If no primary's report on the archive has been replayed, no segment is
+	 * known to be unarchived, so fetch none.
 	 */
 	if (known.segment == 0)
 		kept.begin = kept.end = 0;
@@ -550,9 +554,9 @@ watch_standby(void)
  */
 
 /*
- * Looks for unarchived segments before "end" that this new primary does not have, and records them as the
- * gap, with a warning.  A report has room for only one gap, so any gap of an earlier primary is widened to
- * include them.
+ * Looks for unarchived segments before "end" that this new primary does not have, and records them as a gap in
+ * the archive, with a warning.  The primary's report to its standbys has room for only one gap, so any gap of an
+ * earlier primary is widened to include them.
  */
 static void
 check_gap(List *history, XLogSegNo end)
@@ -623,7 +627,10 @@ is_backed_up(void)
 	return is_found;
 }
 
-/* Moves the beginning of the gap past the segments that the nodes report to have archived from their held files. */
+/*
+ * Moves the beginning of a gap in the archive past the segments that the nodes report to have archived from
+ * copies that they had kept.
+ */
 static void
 narrow_gap(SegmentRange *gap)
 {
@@ -638,8 +645,9 @@ narrow_gap(SegmentRange *gap)
 }
 
 /*
- * Narrows the gap in the archive, or gives it up after a base backup or a day.  Returns a sentence for the
- * note while a gap remains, and otherwise "".
+ * Narrows the gap in the archive, the unarchived segments that this primary lacks, as other nodes archive them.
+ * Stops tracking the gap after a base backup or a day.  Returns a sentence for the node's status note while a
+ * gap remains, and otherwise "".
  */
 static const char *
 watch_gap(void)
@@ -669,9 +677,9 @@ watch_gap(void)
  */
 
 /*
- * Stores a first report for a server that has so far run as a plain primary.  Its progress begins at the
- * first file that PostgreSQL has yet to archive, so that the files which are already archived are not offered
- * again; the archive might refuse them.
+ * Stores a first report on what is archived, for a server that has so far run as a primary without failover.
+ * The unarchived part begins at the first file that PostgreSQL has yet to archive, so that the files which are
+ * already archived are not offered again; the archive might refuse them.
  *
  * The status files of a standby mean nothing, so this is done only for a primary.  And it is done before
  * recovery, because only then does the control file tell which of the two the server was.
@@ -718,7 +726,10 @@ archive_prepare(void)
 	archive_progress_store(&begun);
 }
 
-/* Takes charge of the archive on a new primary: hands the inherited files to the archiver, and finds any gap. */
+/*
+ * Takes charge of the archive on a new primary: hands the inherited files to the archiver, and finds any
+ * unarchived segments that this server lacks.
+ */
 static void
 take_over(TimeLineID timeline, List *history)
 {
@@ -730,9 +741,9 @@ take_over(TimeLineID timeline, List *history)
 	first = survey(timeline, history, &progress, true);
 
 	/*
-	 * If no report was ever replayed, no segment is known to be archived.
-	 * Begin with the first inherited segment, or else with the first of this
-	 * timeline.
+	 * If no primary's report on the archive was ever replayed, no segment is
+	 * known to be archived.  Begin with the first inherited segment, or else
+	 * with the first of this timeline.
 	 */
 	if (progress.segment == 0)
 		progress.first = progress.segment = first != 0 ? first : own;
@@ -765,12 +776,13 @@ is_history_pending(TimeLineID timeline, bool *is_comment)
 }
 
 /*
- * Hands the history files that have only a comment to the archiver, each as soon as that is safe.
+ * Hands the history files that have only a comment, which are placeholders for skipped timelines, to the
+ * archiver, each as soon as that is safe.
  *
  * A restore tries the timelines in ascending order until a history file is missing, and fails if the last one
- * found is a comment.  So a comment is archived only once all later files are, or while the comment just
- * below it is still missing, and so hides it.  A later file that the archive has refused is not waited for:
- * if the archive lacks that file, it is tried again as soon as the comment is accepted.
+ * found is a comment.  So a comment is archived only once all later files are, or while the comment just below
+ * it is still missing, and so hides it.  A later file that the archive has refused is not waited for: if the
+ * archive lacks that file, it is tried again as soon as the comment is accepted.
  */
 static void
 offer_comments(TimeLineID timeline)
@@ -817,11 +829,12 @@ publish_queue(List *history)
 }
 
 /*
- * Advances "progress" past the files that have been archived, and writes it into the WAL if it has changed.
- * The report is also repeated in each new segment, for standbys that were cloned meanwhile.
+ * Advances "progress" past the files that have been archived, and writes it into the WAL, as a report for the
+ * standbys, if it has changed.  The report is also repeated in each new segment, for standbys that were cloned
+ * meanwhile.
  *
- * A segment that is not in pg_wal is passed over too: it was either removed after it was archived, or is part
- * of the gap.
+ * A segment that is not in pg_wal is passed over too: it was either removed after it was archived, or was
+ * already missing when this server became the primary.
  */
 static void
 report_progress(List *history)
@@ -848,8 +861,9 @@ report_progress(List *history)
 }
 
 /*
- * Does the periodic work of a primary: retries refused files, watches the gap, and reports the progress to
- * the standbys.  Returns the milliseconds until the next call.
+ * Does the periodic work of a primary: retries the files that the archive has refused, tracks the unarchived
+ * segments that this server lacks, and reports the progress of archiving to the standbys.  Returns the
+ * milliseconds until the next call.
  */
 static long
 watch_primary(void)
@@ -877,8 +891,8 @@ watch_primary(void)
 }
 
 /*
- * Does the periodic work while archive_mode is off, which is only to report segments that are still held from
- * the time when it was on.  Returns the milliseconds until the next call.
+ * Does the periodic work while archive_mode is off, which is only to report unarchived segments that are still
+ * preserved ("held") from the time when it was on.  Returns the milliseconds until the next call.
  */
 static long
 watch_held(void)

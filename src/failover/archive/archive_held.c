@@ -168,7 +168,10 @@ append_segments(List *segments, const char *path)
 	return segments;
 }
 
-/* Returns the held segments of both directories, the oldest first. */
+/*
+ * Returns the unarchived segments that are preserved ("held") in either of the two directories for that purpose,
+ * the oldest first.
+ */
 static List *
 list_held(void)
 {
@@ -213,9 +216,9 @@ is_on_history(const HeldSegment *segment, List *history)
 }
 
 /*
- * Returns whether this server has to archive a held segment itself, because the primary lacks it.  With
- * archive_mode = always that is true of every segment, since each node may have an archive of its own, about
- * which the primary's report says nothing.
+ * Returns whether this server has to archive a preserved ("held") segment itself, because the primary lacks it.
+ * With archive_mode = always that is true of every segment, since each node may have an archive of its own,
+ * about which the primary's report says nothing.
  */
 static bool
 is_orphan(const HeldSegment *segment, const ArchiveProgress *report)
@@ -224,9 +227,9 @@ is_orphan(const HeldSegment *segment, const ArchiveProgress *report)
 }
 
 /*
- * Returns whether PostgreSQL may overwrite a held segment, because it shares its file with a name in pg_wal.
- * With recycling off, the file is safe only if it still has its original name there: an earlier start may
- * already have recycled it under another.
+ * Returns whether PostgreSQL may overwrite a preserved ("held") segment, because it is a hard link that shares
+ * its file with a name in pg_wal.  With recycling off, the file is safe only if it still has its original name
+ * there: an earlier start may already have recycled it under another.
  */
 static bool
 is_exposed(const HeldSegment *segment)
@@ -235,8 +238,8 @@ is_exposed(const HeldSegment *segment)
 }
 
 /*
- * Returns the held segments that this server is to archive now: those of the data's history that the primary
- * lacks, and whose files cannot be overwritten.
+ * Returns the preserved ("held") segments that this server is to archive now: those of the data's history that
+ * the primary lacks, and whose files cannot be overwritten.
  */
 static List *
 list_orphans(const ArchiveProgress *known)
@@ -262,9 +265,9 @@ list_orphans(const ArchiveProgress *known)
  */
 
 /*
- * Holds the given segments of pg_wal, by linking them into the directory of held segments.  A segment is
- * copied if the link fails, as some file systems have no hard links.  Returns whether all of them are durably
- * held.
+ * Preserves ("holds") the given segments of pg_wal for the archive, by linking them into the directory of held
+ * segments.  A segment is copied if the link fails, as some file systems have no hard links.  Returns whether
+ * all of them are durably held.
  */
 static bool
 hold(List *segments)
@@ -299,9 +302,9 @@ has_status(const HeldSegment *segment, const char *suffix)
 }
 
 /*
- * Returns whether a segment lies wholly before the last commit position that this server has recorded.  In
- * foreign data only such segments are the cluster's.  A server outside the cluster may have written the later
- * ones, under the same names.
+ * Returns whether a segment lies wholly before the last commit position that this server has recorded.  If a
+ * server outside the cluster has written to this data, only such segments are the cluster's.  That server may
+ * have written the later ones, under the same names.
  */
 static bool
 is_committed(const HeldSegment *segment)
@@ -312,8 +315,9 @@ is_committed(const HeldSegment *segment)
 }
 
 /*
- * Releases the held segments that may contain foreign WAL.  An earlier start may have held them, before the
- * data was known to be foreign.  Returns false if one could not be removed.
+ * Removes the segments that are preserved ("held") for the archive, but may contain foreign WAL, that is, WAL
+ * written outside the cluster.  An earlier start may have preserved them, before the data was known to be
+ * foreign.  Returns false if one could not be removed.
  */
 static bool
 release_foreign(void)
@@ -331,8 +335,8 @@ release_foreign(void)
 }
 
 /*
- * Holds the complete segments in pg_wal that are not known to be archived.  Returns false if one could not be
- * held.
+ * Preserves ("holds") the complete segments in pg_wal that are not known to be archived, by hard links in
+ * another directory.  Returns false if one could not be held.
  */
 static bool
 hold_unarchived(HeldOccasion occasion)
@@ -370,8 +374,8 @@ hold_unarchived(HeldOccasion occasion)
 		 * A segment without a status file may be one whose archiving was
 		 * deferred (archive_retry.h).  But a segment that is still being
 		 * written has no status either, nor has any from before a primary
-		 * first archived.  So it counts only if it is complete, and a report
-		 * exists.
+		 * first archived.  So it counts only if it is complete, and a
+		 * primary's report on the archive is stored here.
 		 */
 		bool		is_complete = segment->timeline < timeline ||
 		segment->number < control->checkPointCopy.redo / wal_segment_size;
@@ -385,7 +389,10 @@ hold_unarchived(HeldOccasion occasion)
 	return hold(unarchived);
 }
 
-/* Turns wal_recycle off if there is no space to copy the held segments that share their files with pg_wal. */
+/*
+ * Turns wal_recycle off if there is no space to copy the preserved ("held") segments that share their files with
+ * pg_wal, since recycling would overwrite them.
+ */
 static void
 protect_links(void)
 {
@@ -417,8 +424,9 @@ archive_held_collect(HeldOccasion occasion)
 }
 
 /*
- * Holds the unarchived segments that a new report shows the primary to lack.  This standby may have the last
- * copies: the former primary may be gone for ever, and the new one may be a recent clone.
+ * Preserves ("holds") the unarchived segments that a new report on the archive shows the primary to lack.  This
+ * standby may have the last copies: the former primary may be gone for ever, and the new one may be a recent
+ * clone.
  */
 void
 archive_held_adopt(const ArchiveProgress *former, const ArchiveProgress *report)
@@ -430,7 +438,8 @@ archive_held_adopt(const ArchiveProgress *former, const ArchiveProgress *report)
 	/*
 	 * There is nothing to do with archive_mode = always, where this server's
 	 * own archiver takes care of the segments.  Nor is there unless the
-	 * report comes from a new primary, or has given up more segments.
+	 * report comes from a new primary, or names more segments that the
+	 * primary is not going to archive.
 	 */
 	if (!XLogArchivingActive() || XLogArchivingAlways() || former->segment == 0 ||
 		(former->timeline == report->timeline && former->first >= report->first))
@@ -512,9 +521,9 @@ is_linked(const HeldSegment *segment)
 }
 
 /*
- * Gives a held segment a file of its own, so that recycling in pg_wal cannot overwrite it, and returns
- * whether it has one now.  The name in pg_wal is removed if nothing needs it, and otherwise the file is
- * copied.  With "is_urgent", the copy is tried even if it takes the last free space.
+ * Gives a file of its own to a segment that is preserved ("held") by a hard link, so that recycling in pg_wal
+ * cannot overwrite it, and returns whether it has one now.  The name in pg_wal is removed if nothing needs it,
+ * and otherwise the file is copied.  With "is_urgent", the copy is tried even if it takes the last free space.
  *
  * A file that is recycled meanwhile is overwritten from its beginning.  So the copy is sound if the original
  * still has the right header afterwards.
@@ -540,8 +549,9 @@ part_from_wal(const HeldSegment *segment, bool is_urgent)
 }
 
 /*
- * Makes sure that pg_wal has a held segment, by linking it back if necessary, and returns whether it has.  In
- * pg_wal, a primary archives the segment, and a standby keeps it, like any other.
+ * Makes sure that pg_wal has a segment that was preserved ("held") in another directory, by linking it back if
+ * necessary, and returns whether it has.  In pg_wal, a primary archives the segment, and a standby keeps it,
+ * like any other.
  */
 static bool
 give_back(const HeldSegment *segment)
@@ -553,8 +563,8 @@ give_back(const HeldSegment *segment)
 }
 
 /*
- * Removes a directory of held segments if it has no segments left.  rmtree() is not used on the directory
- * itself, as it would also remove segments that merely could not be listed.
+ * Removes a directory of preserved ("held") segments if it has no segments left.  rmtree() is not used on the
+ * directory itself, as it would also remove segments that merely could not be listed.
  */
 static void
 remove_empty(const char *directory)
@@ -634,8 +644,8 @@ static SendReport last_report;
 static List *archived = NIL;
 
 /*
- * Passes a held segment to archive_command or archive_library, and returns whether it was accepted.  An error
- * in the library is logged, and counts as a refusal.
+ * Passes a preserved ("held") segment to archive_command or archive_library, and returns whether it was
+ * accepted.  An error in the library is logged, and counts as a refusal.
  */
 static bool
 offer(const HeldSegment *segment)
@@ -661,8 +671,8 @@ offer(const HeldSegment *segment)
 }
 
 /*
- * Tries to archive a held segment.  Returns true if the archive has accepted it, or if restore_command
- * returns an equal file; archive_retry.h accepts the same evidence.
+ * Tries to archive a preserved ("held") segment.  Returns true if the archive has accepted it, or if
+ * restore_command returns an equal file; archive_retry.h accepts the same evidence.
  */
 static bool
 archive_segment(const HeldSegment *segment)
@@ -684,7 +694,10 @@ archive_segment(const HeldSegment *segment)
 	return is_archived;
 }
 
-/* The main function of the child: archives the given segments in order and releases each, until one fails. */
+/*
+ * The main function of the child: archives the given segments in order and removes the preserved copy of each,
+ * until one fails.
+ */
 static void
 run_child(int socket, const void *argument)
 {
@@ -729,8 +742,9 @@ run_child(int socket, const void *argument)
  */
 
 /*
- * Starts a child that archives the orphans.  It begins after the segment that was tried last, and takes the
- * earlier ones at the end, so that a segment which always fails does not hold up all others.
+ * Starts a child that archives the orphans, the segments that this server has preserved and the primary lacks.
+ * It begins after the segment that was tried last, and takes the earlier ones at the end, so that a segment
+ * which always fails does not hold up all others.
  */
 static void
 begin_attempt(List *orphans)
@@ -800,8 +814,9 @@ watch_attempt(void)
 }
 
 /*
- * Publishes how many consecutive segments at the beginning of the primary's gap this worker has archived.
- * The primary closes its gap from the beginning, so that several nodes can share the work.
+ * Publishes how many consecutive segments at the beginning of the primary's gap this worker has archived.  The
+ * gap is the range of unarchived segments that the primary lacks.  The primary closes its gap from the
+ * beginning, so that several nodes can share the work.
  */
 static void
 tell_primary(SegmentRange gap)
@@ -826,8 +841,9 @@ tell_primary(SegmentRange gap)
 }
 
 /*
- * Returns a sentence for the note about the held segments, or "" if there is nothing to report.  A segment
- * that is only a second link to a file in pg_wal is not worth reporting, unless the primary lacks it.
+ * Returns a sentence for the node's status note about the segments that are preserved ("held") for the archive,
+ * or "" if there is nothing to report.  A segment that is only a second link to a file in pg_wal is not worth
+ * reporting, unless the primary lacks it.
  */
 static const char *
 describe(const ArchiveProgress *known)

@@ -28,8 +28,8 @@
 #define OLD_SIZE			offsetof(ArchiveProgress, first)
 
 /*
- * Returns the first segment that is in the gap or not archived yet, which is the value of the field
- * "without_gap".
+ * Returns the first segment that is not archived yet, counting those of the gap, which the primary lacks and has
+ * skipped.  That is the value of the field "without_gap".
  */
 static XLogSegNo
 end_without_gap(const ArchiveProgress *progress)
@@ -39,11 +39,12 @@ end_without_gap(const ArchiveProgress *progress)
 }
 
 /*
- * Returns the report that is stored in the given bytes, which may have been written by version 0.3.
+ * Returns the primary's report on the archive that is stored in the given bytes, which may have been written by
+ * version 0.3 of pg_leader.
  *
- * That version skips the segments that a new primary lacks, without saying so.  Its report therefore confirms
- * no segment by itself.  It also overwrites only the beginning of the file, so a file of full length is
- * recognized as its work if the first field disagrees with the rest.
+ * That version skips the segments that a new primary lacks, without saying so.  Its report therefore confirms no
+ * segment by itself.  It also overwrites only the beginning of the file, so a file of full length is recognized
+ * as its work if the first field disagrees with the rest.
  */
 static ArchiveProgress
 parse(const void *bytes, size_t length)
@@ -61,8 +62,8 @@ parse(const void *bytes, size_t length)
 }
 
 /*
- * Overwrites the file with a report.  The file is not synced, and errors are ignored, because an older
- * report, or none at all, only makes some files be archived again.
+ * Overwrites this server's copy of the primary's report on what is archived.  The file is not synced, and errors
+ * are ignored, because an older report, or none at all, only makes some files be archived again.
  */
 void
 archive_progress_store(const ArchiveProgress *progress)
@@ -97,11 +98,11 @@ archive_progress_decode(XLogReaderState *record, const ArchiveProgress *former)
 		return report;
 
 	/*
-	 * Work out what a report of version 0.3 confirms.  Such a primary has
-	 * really archived the segments that it has written itself.  But it may
-	 * lack any that it has inherited, and may skip those in any report.  So
-	 * if this report passes inherited segments, nothing before them counts as
-	 * confirmed.
+	 * Work out which segments a report from pg_leader 0.3 confirms as
+	 * archived.  Such a primary has really archived the segments that it has
+	 * written itself.  But it may lack any that it has inherited, and may
+	 * skip those in any report.  So if this report passes inherited segments,
+	 * nothing before them counts as confirmed.
 	 */
 	own = ((TimeLineHistoryEntry *) linitial(readTimeLineHistory(report.timeline)))->begin / wal_segment_size;
 	report.first = former->segment < Min(report.segment, own) ?

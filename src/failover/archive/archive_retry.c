@@ -99,7 +99,10 @@ notify(const char *name)
 	PgArchForceDirScan();
 }
 
-/* Marks a refused file as archived, and wakes the archiver, so that it goes on with later files. */
+/*
+ * Marks a file that the archiver has failed on as archived, and wakes the archiver, so that it goes on with
+ * later files.
+ */
 static void
 mark_done(Refused *file)
 {
@@ -122,8 +125,9 @@ try_again(Refused *file)
  */
 
 /*
- * Takes all deferred files away from the archiver, by removing their ".ready" files.  Withdrawing only the
- * file that has just failed is not enough, because a checkpoint hands all of them to the archiver again.
+ * Takes all files that the archive has refused, and that wait for a later attempt, away from the archiver, by
+ * removing their ".ready" files.  Only the history file of this server's own timeline stays.  Withdrawing only
+ * the file that has just failed is not enough, because a checkpoint hands all of them to the archiver again.
  */
 static void
 withdraw_waiting(void)
@@ -140,8 +144,9 @@ withdraw_waiting(void)
 }
 
 /*
- * Records that the archiver has failed on a file.  A file of an earlier timeline is deferred.  One of this
- * server's own "timeline" stays with the archiver, and is only remembered, for the note or for a comparison.
+ * Records that the archiver has failed on a file.  A file of an earlier timeline is withdrawn from the archiver
+ * until a later attempt.  One of this server's own "timeline" stays with the archiver, and is only remembered,
+ * for the node's status note or for a comparison with the archive's version.
  */
 static void
 note_failure(const char *name, TimeLineID timeline)
@@ -175,7 +180,10 @@ note_failure(const char *name, TimeLineID timeline)
 		withdraw_waiting();
 }
 
-/* Makes the next attempt at a refused file, and doubles the pause before the one after it. */
+/*
+ * Makes the next attempt at archiving a file that the archive has refused, and doubles the pause before the one
+ * after it.
+ */
 static void
 retry(Refused *file)
 {
@@ -193,8 +201,9 @@ retry(Refused *file)
 }
 
 /*
- * Reacts to the archiver's success with the file "name".  An outage of the archive may be over, so each
- * deferred file is retried at once, but only the first time that another file passes it.
+ * Reacts to the archiver's success with the file "name".  An outage of the archive may be over, so each file
+ * that waits after a failure is retried at once, but only the first time that another file is archived ahead of
+ * it.
  */
 static void
 note_success(const char *name)
@@ -205,8 +214,9 @@ note_success(const char *name)
 			continue;
 
 		/*
-		 * The accepted file may be a deferred one, because the archiver makes
-		 * two more attempts after a file has been withdrawn.
+		 * The accepted file may be one of those that wait, because the
+		 * archiver makes two more attempts after a file has been withdrawn
+		 * from it.
 		 */
 		if (strcmp(name, file->name) == 0)
 			mark_done(file);
@@ -216,7 +226,10 @@ note_success(const char *name)
 	}
 }
 
-/* Retries the refused file whose attempt is the most overdue, but at most one file every TURN_NS. */
+/*
+ * Of the files that the archive has refused, retries the one whose attempt is the most overdue, but at most one
+ * file every TURN_NS.
+ */
 static void
 give_turn(void)
 {
@@ -234,8 +247,9 @@ give_turn(void)
 }
 
 /*
- * After a reload, makes all refused files due for another attempt and comparison.  The operator may have
- * removed a file from the archive, or changed the commands.
+ * After a reload, makes all files that the archive has refused due for another attempt, and for another
+ * comparison with the archive's version.  The operator may have removed a file from the archive, or changed the
+ * commands.
  */
 static void
 notice_reload(void)
@@ -323,8 +337,8 @@ compare(Refused *file)
 }
 
 /*
- * Collects the result of the restore_command that is running, if any, and then starts the next one for a
- * refused file that is to be compared.  Does not wait.
+ * Collects the result of the restore_command that is running, if any, and then starts the next one for a file
+ * that the archive has refused, and that is to be compared with the archive's version.  Does not wait.
  */
 static void
 ask_archive(void)
@@ -367,7 +381,7 @@ ask_archive(void)
  * ----------
  */
 
-/* Forgets the refused files that have been archived or removed since. */
+/* Forgets the files that the archiver had failed on, but that have been archived or removed since. */
 static void
 forget_archived(void)
 {
@@ -398,7 +412,10 @@ forget_archived(void)
 #define WAL_WAITS			"The archive refuses file \"%s\", and WAL waits behind it: the server log has the error"
 #define ASK_FOR_COMPARISON	"; set restore_command, which shows whether the archive has that file already"
 
-/* Returns a sentence for the note about a refused file, or NULL if there is nothing to report yet. */
+/*
+ * Returns a sentence for the node's status note about a file that the archive has refused, or NULL if there is
+ * nothing to report yet.
+ */
 static const char *
 describe(const Refused *file)
 {

@@ -108,9 +108,9 @@ static bool is_exempt = false;
 static bool has_read = false;
 
 /*
- * Returns whether a commit whose record ends at "end" may stop waiting.  That is so if a quorum has the
- * record, or if pg_leader.commit_quorum has been turned off.  A process cannot reload its settings while it
- * waits, so it learns of the latter from the ticker.
+ * Returns whether a commit whose record ends at "end" may stop waiting.  That is so if a quorum has the record,
+ * or if pg_leader.commit_quorum has been turned off.  A process cannot reload its settings while it waits, so it
+ * learns of the latter from the ticker process, through shared memory.
  */
 static bool
 is_settled(XLogRecPtr end)
@@ -153,7 +153,10 @@ is_certain(void)
 	if (!is_settled(doubt))
 		return false;
 
-	/* Clear the doubt, unless a later commit has come into doubt meanwhile. */
+	/*
+	 * Clear the position of the last visible but unconfirmed commit, unless a
+	 * later such commit has been recorded meanwhile.
+	 */
 	(void) pg_atomic_compare_exchange_u64(&failover->doubt, &doubt, 0);
 	return true;
 }
@@ -363,8 +366,9 @@ abandon(void)
 }
 
 /*
- * If the current commit was abandoned, stops counting it as such, wakes the sessions that wait for it, and
- * has this process exit.  To be called once the commit is visible.
+ * If the current commit was abandoned, that is, its client was disconnected during the wait for a quorum, stops
+ * counting it as such, wakes the sessions that wait for it, and has this process exit.  To be called once the
+ * commit is visible.
  */
 static void
 end_abandoned(void)
@@ -382,7 +386,8 @@ end_abandoned(void)
  *
  * An interrupt, whether it comes now or has already ended PostgreSQL's wait ("was_interrupted"), only
  * disconnects the client.  The process keeps its locks and goes on waiting.  It gives up only when the server
- * shuts down, which it recognizes by the launcher being gone; the commit is then marked as in doubt.
+ * shuts down, which it recognizes by pg_leader's launcher process being gone; the commit is then recorded as
+ * visible but unconfirmed.
  */
 static void
 await_copies(XLogRecPtr end, bool was_interrupted)
@@ -529,8 +534,9 @@ begin_end(bool prepares)
 }
 
 /*
- * The transaction callback, which takes each commit through the steps that the head of this file describes.
- * The separate events of parallel workers are ignored, since their leader process commits for them.
+ * The transaction callback, which takes each commit through the check of the leader's lease beforehand, and the
+ * wait for a quorum afterwards.  The separate events of parallel workers are ignored, since their leader process
+ * commits for them.
  */
 static void
 handle_event(XactEvent event, void *arg)
@@ -547,16 +553,18 @@ handle_event(XactEvent event, void *arg)
 			has_read = false;
 
 			/*
-			 * Mark the session as one that needs the primary.  Its statements
-			 * may not have done so, as even a query can write, for example by
-			 * nextval().
+			 * Mark the session as one that needs the primary, so that it is
+			 * disconnected if this primary may have been replaced.  Its
+			 * statements may not have done so, as even a query can write, for
+			 * example by nextval().
 			 */
 			if (has_written)
 				dismissal_mark();
 
 			/*
-			 * If the primary is closing, flush even an asynchronous commit,
-			 * because a switchover hands over only the WAL that is flushed.
+			 * If the primary is ceasing to accept writes, flush even an
+			 * asynchronous commit, because a switchover hands over only the
+			 * WAL that is flushed.
 			 */
 			if (has_written && (lifecycle_has(GATE_ENDING) || !lifecycle_has(GATE_WRITE)))
 				XLogFlush(XactLastCommitEnd);
@@ -633,12 +641,12 @@ commit_queue_release(void)
 }
 
 /*
- * Releases the commits that the present rule allows, unless the ticker has done so since the rule was set.
- * If the lock of the queues is taken, the next call tries again.
+ * Releases the waiting commits that have enough copies by the present quorum rule, unless the ticker, the
+ * process that calls this, has done so since the rule was set.  If SyncRepLock is taken, the next call tries
+ * again.
  *
- * While the primary's own copy is enough, no standby's report would wake a backend.  So all commits,
- * including future ones, are released in that case.  Only the ticker does that, and only the ticker takes it
- * back.
+ * While the primary's own copy is enough, no standby's report would wake a backend.  So all commits, including
+ * future ones, are released in that case.  Only the ticker does that, and only the ticker takes it back.
  */
 void
 commit_queue_follow_rule(void)
@@ -658,8 +666,9 @@ commit_queue_follow_rule(void)
 }
 
 /*
- * Switches to a new commit rule.  The commit position is first brought up to date by the old rule: a commit
- * that has passed without waiting is already visible, and by the new rule it would be in doubt.
+ * Switches to a new rule for which nodes must have a commit.  The commit position is first brought up to date by
+ * the old rule: a commit that has passed without waiting is already visible, and by the new rule it might count
+ * as unconfirmed.
  */
 void
 commit_queue_set_rule(const RaftCommitRule *rule)

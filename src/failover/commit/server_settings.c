@@ -104,8 +104,8 @@ refuse(const char *problem, const char *reason, const char *hint)
 
 /*
  * Deals with a setting whose value keeps failover from working.  A start by an operator is refused.  In a
- * restart in place, where the cluster may need this node, the setting is forced to the value "needed", with a
- * warning.
+ * restart in place, which pg_leader makes by itself, and after which the cluster may need this node, the setting
+ * is forced to the value "needed", with a warning.
  */
 static void
 reject(const char *name, const char *needed, const char *problem, const char *reason,
@@ -184,7 +184,8 @@ check_for_members(const RaftMembership *membership)
 
 	/*
 	 * Warn only for a fixed list.  A stored membership always begins with one
-	 * node, and "note" already reports that it is too small.
+	 * node, and the column "note" of pg_leader_status already reports that it
+	 * is too small.
 	 */
 	if (!membership_is_stored(membership) && membership->count > 0 && membership->count < LEAST_NODES)
 		ereport(WARNING,

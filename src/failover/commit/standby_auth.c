@@ -106,8 +106,8 @@ take_turn(void)
 }
 
 /*
- * Counts the standby's last report when the walsender exits.  That report may have arrived together with the
- * end of the connection.  If it were not counted now, its commits would wait, or be in doubt, until a standby
+ * Counts the standby's last report when the walsender exits.  That report may have arrived together with the end
+ * of the connection.  If it were not counted now, its commits would wait, or stay unconfirmed, until a standby
  * returns.
  */
 static void
@@ -241,8 +241,9 @@ replace_walsender(int32 node_id, uint64 incarnation)
 }
 
 /*
- * Raises FATAL unless the membership contains this incarnation of the node.  This has to come before the
- * connection can displace the stream of the server that now has the same node ID.
+ * Raises FATAL unless the membership contains this incarnation of the node, that is, the random identity that
+ * tells it from other servers with the same ID.  This has to come before the connection can displace the stream
+ * of the server that now has the same node ID.
  */
 static void
 refuse_former_member(int32 node_id, uint64 incarnation)
@@ -259,9 +260,10 @@ refuse_former_member(int32 node_id, uint64 incarnation)
 }
 
 /*
- * Returns whether the name proves that the connection comes from its member, and retries for a short time if
- * not.  A proof is bound to the current session of the member's workers, and the leader may hear of a new
- * session only after the connection has arrived. *published is refreshed meanwhile.
+ * Returns whether the application_name proves, by the signature in it, that the connection comes from its
+ * member, and retries for a short time if not.  A proof is bound to the current session of the member's workers,
+ * a random number that changes with each start, and the leader may hear of a new session only after the
+ * connection has arrived.  *published is refreshed meanwhile.
  */
 static bool
 await_proof(PublishedState *published, const char *name)
@@ -278,9 +280,9 @@ await_proof(PublishedState *published, const char *name)
 }
 
 /*
- * Admits a connection that has a member's name as that member's stream, or raises FATAL.  This node has to be
- * the leader, though it need not be promoted yet, because members take WAL only from the leader.  And the
- * connection has to prove that it is the member's, because its reports count towards commits.
+ * Admits a connection whose application_name is that of a member as that member's stream, or raises FATAL.  This
+ * node has to be the leader, though it need not be promoted yet, because members take WAL only from the leader.
+ * And the connection has to prove that it is the member's, because its reports count towards commits.
  */
 static void
 admit_member(const char *name)
@@ -306,8 +308,9 @@ admit_member(const char *name)
 }
 
 /*
- * Admits a connection by which another node only tests its login, or raises FATAL.  The proof is checked, so
- * that the test fails if that node's walreceiver would, but the connection does not count towards commits.
+ * Admits a connection by which another node only tests its login, or raises FATAL.  The signature in its
+ * application_name is checked, so that the test fails if that node's walreceiver would, but the connection does
+ * not count towards commits.
  */
 static void
 admit_probe(const char *name)
@@ -327,7 +330,7 @@ standby_auth_admit(void)
 {
 	/*
 	 * "name" points to the connection's own string, so it changes when the
-	 * proof is cut off below.
+	 * signature that proves the node's identity is cut off below.
 	 */
 	const char *name = client_port_application_name();
 

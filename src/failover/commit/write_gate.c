@@ -87,8 +87,8 @@ refuse_stale_read(void)
 }
 
 /*
- * During a switchover, makes a transaction that began after the switchover did read-only, and ends its
- * session.  A session may stay if it started as read-only because of the switchover, or if the statement only
+ * During a switchover, makes a transaction that began after the switchover did read-only, and ends its session.
+ * A session may stay if it started as read-only because the server accepted no writes, or if the statement only
  * asks about the server.
  */
 static void
@@ -165,7 +165,10 @@ reach_of_relation(Oid relation)
 	}
 }
 
-/* Returns the greatest reach of the tables that a plan uses. */
+/*
+ * Returns the most that reading any of a plan's tables can reveal: facts about the server, the catalogs, or
+ * users' data.
+ */
 static Reach
 reach_of_plan(const PlannedStmt *statement)
 {
@@ -229,7 +232,10 @@ reads_data(Oid function)
 	}
 }
 
-/* Runs before a function is executed, and has one that reads data checked like a query. */
+/*
+ * Runs before a function is executed, and has one that reads data checked like a query, so that it reveals no
+ * commit that a failover could lose.
+ */
 static void
 check_function(Oid function)
 {
@@ -238,9 +244,10 @@ check_function(Oid function)
 }
 
 /*
- * Runs after planning, and checks a query that reads users' data.  A wait at the start of the executor would
- * come too late, since the snapshot has been taken by then.  In READ COMMITTED, a query that waits here takes
- * its snapshot afterwards, and so sees the commits that it has waited for.
+ * Runs after planning, and makes a query that reads users' data wait until the commits that it could see are
+ * safe.  A wait at the start of the executor would come too late, since the snapshot has been taken by then.  In
+ * READ COMMITTED, a query that waits here takes its snapshot afterwards, and so sees the commits that it has
+ * waited for.
  */
 static void
 check_plan(const PlannedStmt *statement)
@@ -250,8 +257,8 @@ check_plan(const PlannedStmt *statement)
 }
 
 /*
- * Runs before a plan is executed, and checks it.  A statement that writes or locks rows also marks its
- * session as one to disconnect if this primary may have been replaced.
+ * Runs before a plan is executed, and lets pass_gate() refuse or delay it.  A statement that writes or locks
+ * rows also marks its session as one to disconnect if this primary may have been replaced.
  */
 static void
 start_executor(const QueryDesc *query, int flags)
@@ -294,7 +301,10 @@ needs_primary(Node *statement)
 		GetCommandLogLevel(statement) <= LOGSTMT_MOD;
 }
 
-/* Checks a utility command, and runs it.  COMMIT PREPARED and ROLLBACK PREPARED also wait for a quorum here. */
+/*
+ * Runs a utility command, once pass_gate() has had the chance to refuse or delay it.  COMMIT PREPARED and
+ * ROLLBACK PREPARED also wait for a quorum here.
+ */
 static void
 process_utility(Node *statement, const UtilityCall *call)
 {
@@ -365,8 +375,8 @@ admit(void)
 
 	/*
 	 * A walsender reports itself as read-only only while this primary
-	 * disconnects its clients, so that a disconnected consumer goes on to the
-	 * other primary.
+	 * disconnects its clients for lack of the lease, so that a disconnected
+	 * reader of WAL goes on to the node that may have replaced it.
 	 */
 	is_starting = !am_walsender || dismissal_is_due();
 	if (am_walsender)
@@ -406,8 +416,9 @@ static bool is_first_statement = true;
 static bool is_administering = false;
 
 /*
- * Makes the current transaction on a witness read-only, unless it runs a permitted administrative command.
- * default_transaction_read_only is not enough, because drivers override it with BEGIN READ WRITE.
+ * Makes the current transaction on a witness, a node that votes but has no data, read-only, unless it runs a
+ * permitted administrative command.  default_transaction_read_only is not enough, because drivers override it
+ * with BEGIN READ WRITE.
  */
 static void
 refuse_writes(void)
@@ -424,8 +435,9 @@ is_own_extension(const char *name)
 }
 
 /*
- * Returns whether a witness permits this command although it writes.  Such commands manage roles, privileges
- * and the extension, which are needed to log in at a witness and to monitor it.
+ * Returns whether a witness, a node that votes but has no data, permits this command although it writes.  Such
+ * commands manage roles, privileges and the extension, which are needed to log in at a witness and to monitor
+ * it.
  */
 static bool
 is_administration(Node *statement)
@@ -451,8 +463,8 @@ is_administration(Node *statement)
 }
 
 /*
- * Runs a utility command on a witness: read-only, unless it is a permitted administrative command or part of
- * one.
+ * Runs a utility command on a witness, a node that votes but has no data: read-only, unless it is a permitted
+ * administrative command or part of one.
  */
 static void
 witness_process_utility(Node *statement, const UtilityCall *call)
@@ -515,9 +527,10 @@ has_database(const char *name)
 }
 
 /*
- * Refuses a connection to a witness if its role or database does not exist, as is usual for those of an
- * application.  After PostgreSQL's own error for that, libpq would give up.  It tries the next host only
- * after ERRCODE_CANNOT_CONNECT_NOW, and only if that comes before authentication has succeeded.
+ * Refuses a connection to a witness, a node that votes but has no data, if its role or database does not exist,
+ * as is usual for those of an application.  After PostgreSQL's own error for that, libpq would give up.  It
+ * tries the next host only after ERRCODE_CANNOT_CONNECT_NOW, and only if that comes before authentication has
+ * succeeded.
  */
 static void
 check_login(void)
@@ -537,8 +550,9 @@ check_login(void)
 }
 
 /*
- * A filter of log messages on a witness.  Changes the code of a failed authentication, such as a wrong
- * password or a refusal by pg_hba.conf, to ERRCODE_CANNOT_CONNECT_NOW, so that libpq tries the next host.
+ * A filter of log messages on a witness, a node that votes but has no data.  Changes the code of a failed
+ * authentication, such as a wrong password or a refusal by pg_hba.conf, to ERRCODE_CANNOT_CONNECT_NOW, so that
+ * libpq tries the next host.
  */
 static bool
 soften_refusal(ErrorData *error)

@@ -157,7 +157,8 @@ certificates_read_revocations(const char *path)
 
 /*
  * Returns the loopback address if the server listens on all addresses, and otherwise the address by which the
- * other nodes know this one.  Loopback is preferred because the latter may be the address of a router.
+ * other nodes know this one, or "" if that is not known.  Loopback is preferred because the latter may be the
+ * address of a router.
  */
 const char *
 certificates_own_address(void)

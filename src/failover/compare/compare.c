@@ -112,7 +112,10 @@ read_authorities(Report *report)
 	report->ends_at[EXPIRY_OF_REVOCATIONS] = revocations.first_end;
 }
 
-/* Returns whether the digests in shared memory are at least as recent as this process's last reload. */
+/*
+ * Returns whether the digests of the authentication files, which are kept in shared memory, are at least as
+ * recent as this process's last reload.
+ */
 static bool
 is_reload_examined(void)
 {
@@ -197,9 +200,9 @@ publish(const Report *report)
 }
 
 /*
- * Collects the child's report, if it has finished, and schedules the next examination: soon if something is
- * still unanswered, periodically if primary_conninfo names certificate files, and otherwise not before the
- * next reload.
+ * Collects the child's report on the certificates and authentication files, if it has finished, and schedules
+ * the next examination: soon if something is still unanswered, periodically if primary_conninfo names
+ * certificate files, and otherwise not before the next reload.
  */
 static void
 take_report(void)
@@ -291,8 +294,9 @@ compare_note_password(void)
 	HeapTuple	tuple;
 
 	/*
-	 * Give up if pg_authid is locked.  Listing the findings must work
-	 * whatever is wrong with the server, so it waits for no lock.
+	 * Give up if pg_authid is locked.  Listing a node's problems, which calls
+	 * this, must work whatever is wrong with the server, so it waits for no
+	 * lock.
 	 */
 	if (!IsTransactionState() || !ConditionalLockRelationOid(AuthIdRelationId, AccessShareLock))
 		return;
@@ -316,7 +320,10 @@ compare_note_password(void)
  * ----------
  */
 
-/* Returns whether the item of the given kind has expired, or will within that many seconds. */
+/*
+ * Returns whether the certificate, revocation list or password of the given kind has expired, or will within
+ * that many seconds.
+ */
 static bool
 ends_within(ExpiryKind kind, int seconds)
 {

@@ -329,9 +329,9 @@ setting_list_keyed_digest(const char *text)
 }
 
 /*
- * Returns whether a setting is to be compared at all.  A placeholder is left out if nothing sets it any more,
- * as it outlasts the line that created it.  PostgreSQL's hidden settings are left out because they belong to
- * sessions.
+ * Returns whether a setting is to be compared at all.  A placeholder, the setting of a library that is not
+ * loaded, is left out if nothing sets it any more, as it outlasts the line that created it.  PostgreSQL's hidden
+ * settings are left out because they belong to sessions.
  */
 static bool
 is_listed(const SettingInfo *setting)
@@ -342,8 +342,8 @@ is_listed(const SettingInfo *setting)
 }
 
 /*
- * Returns a palloc'd description of a setting for comparison.  Of a setting of the host, it has only the name
- * and the kind.
+ * Returns a palloc'd description of a setting for comparison.  Of a setting that may differ between hosts, the
+ * description has only the name and the kind.
  */
 static ListedSetting *
 describe(const SettingInfo *setting)

@@ -69,8 +69,9 @@
 #define REPORT_INTERVAL_MS	5
 
 /*
- * Consumers are held if commits wait for a quorum, and also if slots fail over: such a slot would otherwise
- * let its consumer resume beyond WAL that the failover has lost.
+ * Consumers, the readers of WAL that are not members, are held back at the commit position if commits wait for a
+ * quorum, and also if slots fail over: such a slot would otherwise let its consumer resume beyond WAL that the
+ * failover has lost.
  */
 bool
 consumer_gate_is_on(void)
@@ -90,9 +91,9 @@ consumer_gate_timeline(void)
 }
 
 /*
- * Returns the latest commit position that this server knows, with its timeline.  A primary counts its
- * standbys' reports.  A standby, or a primary without a committed record of its own, uses what the ticker has
- * published.
+ * Returns the latest commit position that this server knows, with its timeline.  A primary counts its standbys'
+ * reports.  A standby, or a primary without a committed record of its own, uses what the ticker, the process
+ * that runs Raft, has published.
  */
 static RaftPosition
 read_committed(void)
@@ -174,9 +175,9 @@ consumer_gate_refuse(TimeLineID timeline)
 }
 
 /*
- * Raises an error if the server is shutting down, and the consumer has already waited for as long as it may
- * delay a shutdown.  Otherwise a smart shutdown would wait for this session, and the session for standbys
- * that may be gone.
+ * Raises an error if the server is shutting down, and the reader of WAL that this process serves has already
+ * waited for as long as it may delay a shutdown.  Otherwise a smart shutdown would wait for this session, and
+ * the session for standbys that may be gone.
  */
 static void
 check_shutdown(uint64 waited_ns)
@@ -209,7 +210,8 @@ consumer_gate_is_holding(void)
 }
 
 /*
- * Returns the condition variable that is signaled when the consumer's limit, now at "limit", may have grown.
+ * Returns the condition variable that is signaled when the position up to which a consumer of WAL may read, now
+ * "limit", may have grown.
  *
  * That is normally a change of the commit position.  But if all flushed WAL is committed, the consumer lacks
  * only the rest of a record that is not flushed yet.  Then it waits for a flush, because no standby's report

@@ -117,9 +117,9 @@ begin_stream(void)
 	stream.timeline = consumer_gate_timeline();
 
 	/*
-	 * Have the consumer disconnected if this primary loses its lease for
-	 * long.  But a consumer that connects while clients are already being
-	 * disconnected has found no other primary, and so may stay.
+	 * Have the client disconnected if this primary loses its lease for long.
+	 * But a client that connects while others are already being disconnected
+	 * has found no other primary, and so may stay.
 	 */
 	if (!is_exempt() && !dismissal_is_due())
 		dismissal_mark();
@@ -148,7 +148,7 @@ hold_wal(const char *message, size_t length)
 	stream.held_end = stream.held_start + held.len;
 }
 
-/* Sends the client as much of the held WAL as consists of records that end at or before "limit". */
+/* Sends the client as much of the WAL that was held back as consists of records that end at or before "limit". */
 static void
 release_wal(XLogRecPtr limit)
 {
@@ -169,8 +169,8 @@ release_wal(XLogRecPtr limit)
 }
 
 /*
- * Sends a keepalive while WAL is held back.  The keepalive overtakes that WAL, so its position is lowered to
- * where the held WAL begins: the client must not learn of a position beyond what it may have.
+ * Sends a keepalive while uncommitted WAL is held back.  The keepalive overtakes that WAL, so its position is
+ * lowered to where the held WAL begins: the client must not learn of a position beyond what it may have.
  */
 static void
 put_keepalive(const char *message, size_t length)
@@ -185,8 +185,8 @@ put_keepalive(const char *message, size_t length)
 }
 
 /*
- * Waits until a record of the timeline is committed, or the cluster has left it, so that a client may have
- * its history.
+ * Waits until a record of the timeline is committed, or the cluster has left that timeline.  Only then may a
+ * client have its history file.
  */
 static void
 await_timeline(TimeLineID timeline)
@@ -208,9 +208,9 @@ await_timeline(TimeLineID timeline)
 }
 
 /*
- * Runs before the walsender sends a result set, by when the command has been parsed.  Hides the guard
- * standby.signal from a base backup, and delays the answer to TIMELINE_HISTORY until that timeline has a
- * committed record.
+ * Runs before the walsender sends a result set, by when the command has been parsed.  Hides from a base backup
+ * the standby.signal that keeps a primary from starting without pg_leader, and delays the answer to
+ * TIMELINE_HISTORY until that timeline has a committed record.
  */
 static void
 begin_result(void)
@@ -247,8 +247,8 @@ watch_message(char type, const char *message)
 }
 
 /*
- * Takes each message that the walsender sends within a stream.  WAL is held back, a keepalive is adjusted
- * while WAL is held, and anything else is passed on.  CopyDone discards the held WAL.
+ * Takes each message that the walsender sends within a stream.  WAL is held back until it is committed, a
+ * keepalive is adjusted while WAL is held, and anything else is passed on.  CopyDone discards the held WAL.
  */
 static void
 put_message_noblock(char type, const char *message, size_t length)
@@ -273,8 +273,8 @@ put_message_noblock(char type, const char *message, size_t length)
 }
 
 /*
- * Replaces the walsender's flush of its output.  Passes on the held WAL that has become committed, and sleeps
- * once if some remains held.  Returns 0, or EOF if the connection has failed.
+ * Replaces the walsender's flush of its output.  Passes on the WAL that was held back and has become committed,
+ * and sleeps once if some remains held.  Returns 0, or EOF if the connection has failed.
  */
 static int
 flush_if_writable(void)

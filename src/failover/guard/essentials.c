@@ -45,8 +45,9 @@ essentials_has_library(const char *value)
 }
 
 /*
- * Returns false if a value of pg_leader.node_id is negative, which means that the server is no node.  A value
- * that cannot be parsed passes, since that is an error of another kind, which makes a start fail.
+ * Returns false if a value of pg_leader.node_id is negative, which means that the server is not a node of a
+ * cluster.  A value that cannot be parsed passes, since that is an error of another kind, which makes a start
+ * fail.
  */
 static bool
 is_node_id(const char *value)
@@ -133,11 +134,12 @@ essentials_remember(void)
 }
 
 /*
- * Returns whether this server depends on an essential setting, so that the files must keep it.
+ * Returns whether this server depends on one of the settings that make it a member, so that the configuration
+ * files must keep it.
  *
- * After a failed restart in place (PgStartTime is still 0), the current values are the very ones that made it
- * fail, and removing such a value corrects the configuration.  So a setting is then needed only if it was
- * also in force at the previous start.
+ * After a failed restart in place (a re-execution of the postmaster, in which PgStartTime is still 0), the
+ * current values are the very ones that made it fail, and removing such a value corrects the configuration.  So
+ * a setting is then needed only if it was also in force at the previous start.
  */
 static bool
 is_needed(int essential)
@@ -147,7 +149,10 @@ is_needed(int essential)
 	return is_in_force(essential) && (former == NULL || strstr(former, essentials[essential].name) != NULL);
 }
 
-/* Returns whether the server would lose an essential setting if the files gave it "value"; NULL means no value. */
+/*
+ * Returns whether the server would lose a setting that it needs as a member if the configuration files gave it
+ * "value"; NULL means no value.
+ */
 static bool
 is_lost(int essential, const char *value)
 {
@@ -193,8 +198,9 @@ essentials_find_loss(void)
 }
 
 /*
- * Checks a change by ALTER SYSTEM.  After a RESET, the value from the files other than postgresql.auto.conf
- * applies.  Resetting a parameter that is not in postgresql.auto.conf changes nothing, and so loses nothing.
+ * Returns the name of a setting that this server needs as a member and would lose by an ALTER SYSTEM, or NULL.
+ * After a RESET, the value from the files other than postgresql.auto.conf applies.  Resetting a parameter that
+ * is not in postgresql.auto.conf changes nothing, and so loses nothing.
  */
 const char *
 essentials_find_loss_by(const char *name, const char *value)

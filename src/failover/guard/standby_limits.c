@@ -61,7 +61,10 @@ const char *const standby_limit_names[STANDBY_LIMIT_COUNT] = {
 	[LIMIT_LOCKS] = "max_locks_per_transaction"
 };
 
-/* Returns the value that this server has for one of these settings. */
+/*
+ * Returns the value that this server has for one of the settings that size a standby's shared tables, such as
+ * max_connections.
+ */
 static int
 own_value(StandbyLimit limit)
 {
@@ -93,7 +96,7 @@ static volatile SharedLimits *limits;
  * ----------
  */
 
-/* Removes the file that keeps the primary's limits, if it exists. */
+/* Removes the file that keeps the primary's values of max_connections and the related limits, if it exists. */
 static void
 forget_announced(void)
 {
@@ -102,11 +105,12 @@ forget_announced(void)
 }
 
 /*
- * Determines the limits that the primary has announced, from pg_control and LIMITS_FILE.  Then writes that
- * file if pg_control is going to have lower values, and otherwise removes it.
+ * Determines the values of max_connections and the related limits that the primary has announced in the WAL,
+ * from pg_control and LIMITS_FILE.  Then writes that file if pg_control is going to have lower values, and
+ * otherwise removes it.
  *
- * The file is ignored if the server has last run as a primary, since it has then announced its own values
- * after the file was written.
+ * The file is ignored if the server has last run as a primary, since it has then announced its own values after
+ * the file was written.
  */
 static void
 recall_announced(void)
@@ -159,9 +163,9 @@ try_to_recall_announced(void)
 }
 
 /*
- * Lowers the primary's limits in the shared copy of pg_control to this server's own values.  Recovery begins
- * by comparing the settings with that copy, so its check passes.  Recovery also writes the copy to disk, so
- * the file has the lower values until the primary's limits change again.
+ * Lowers the primary's max_connections and related limits in the shared copy of pg_control to this server's own
+ * values.  Recovery begins by comparing the settings with that copy, so its check passes.  Recovery also writes
+ * the copy to disk, so the file has the lower values until the primary's limits change again.
  */
 static void
 lower_control_file(void)
@@ -184,8 +188,8 @@ lower_control_file(void)
 }
 
 /*
- * Runs after a record with new limits of the primary has been replayed, and notes these limits.  pg_control
- * now has them too, so the file that kept the previous ones is removed.
+ * Runs after a record with the primary's new values of max_connections and the related limits has been replayed,
+ * and notes these limits.  pg_control now has them too, so the file that kept the previous ones is removed.
  */
 static void
 note_announced(XLogReaderState *record)
@@ -201,12 +205,12 @@ note_announced(XLogReaderState *record)
  */
 
 /*
- * Returns whether an error reports the overflow of the table that the given limit sizes.
+ * Returns whether an error reports the overflow of the table in shared memory that the given setting sizes.
  *
  * The tables of locks and of prepared transactions name their setting in the hint, whatever its wording and
- * language.  The error code alone is not enough: other failures to get memory have it too, and no higher
- * limit would help with those.  The table of running transactions can be recognized only by its message,
- * which is never translated.
+ * language.  The error code alone is not enough: other failures to get memory have it too, and no higher limit
+ * would help with those.  The table of running transactions can be recognized only by its message, which is
+ * never translated.
  */
 static bool
 is_overflow(const ErrorData *error, StandbyLimit limit)
@@ -218,8 +222,9 @@ is_overflow(const ErrorData *error, StandbyLimit limit)
 }
 
 /*
- * If the error is an overflow that is about to end the startup process, returns the limit that has to be
- * raised.  Returns LIMIT_NONE for other errors, and if the limit cannot grow any more.
+ * If the error is an overflow of a table in shared memory that is about to end the startup process, returns the
+ * setting, such as max_connections, that has to be raised.  Returns LIMIT_NONE for other errors, and if the
+ * setting cannot grow any more.
  */
 static StandbyLimit
 find_exhausted_limit(const ErrorData *error)
@@ -235,9 +240,9 @@ find_exhausted_limit(const ErrorData *error)
 }
 
 /*
- * Tells the failover worker that a limit is too low, and waits in the startup process until the worker's
- * restart ends that process.  If the startup process exited with its error instead, the server would shut
- * down.  Returns, and so lets that happen, if no restart comes in time.
+ * Tells the failover worker that a limit such as max_connections is too low, and waits in the startup process
+ * until the worker's restart ends that process.  If the startup process exited with its error instead, the
+ * server would shut down.  Returns, and so lets that happen, if no restart comes in time.
  */
 static void
 await_restart(StandbyLimit limit)
@@ -262,7 +267,10 @@ await_restart(StandbyLimit limit)
 	}
 }
 
-/* A filter of log messages, which holds the startup process back when it reports an overflow. */
+/*
+ * A filter of log messages, which makes the startup process wait for a restart when it reports that a setting
+ * such as max_connections is too low for replay.
+ */
 static bool
 catch_overflow(ErrorData *error)
 {
@@ -279,14 +287,20 @@ standby_limits_need_restart(void)
 	return limits->exhausted != LIMIT_NONE;
 }
 
-/* Returns the name of the environment variable that passes a raised limit to the next start. */
+/*
+ * Returns the name of the environment variable that passes the raised value of a setting such as max_connections
+ * to the next start.
+ */
 static char *
 raised_variable(StandbyLimit limit)
 {
 	return psprintf(RAISED_VARIABLE "%s", standby_limit_names[limit]);
 }
 
-/* Stores in the environment the value that a limit is to have after the restart in place. */
+/*
+ * Stores in the environment the value that a limit such as max_connections is to have after the postmaster has
+ * re-executed itself.
+ */
 static void
 remember(StandbyLimit limit, int value)
 {
@@ -294,8 +308,8 @@ remember(StandbyLimit limit, int value)
 }
 
 /*
- * Arranges for a limit to be raised to the primary's value at the restart.  Returns false, and does nothing,
- * if that value is no higher than this server's.
+ * Arranges for a limit such as max_connections to be raised to the primary's value at the restart.  Returns
+ * false, and does nothing, if that value is no higher than this server's.
  */
 static bool
 remember_announced(StandbyLimit limit)
@@ -307,8 +321,9 @@ remember_announced(StandbyLimit limit)
 }
 
 /*
- * Forgets the raised limits if an operator has asked for this restart, directly or by a switchover, so that
- * the configured values apply again.  Runs in the postmaster when it discards shared memory.
+ * Forgets the values to which max_connections and the related limits were raised for replay, if an operator has
+ * asked for this restart, directly or by a switchover, so that the configured values apply again.  Runs in the
+ * postmaster when it discards shared memory.
  */
 static void
 forget_raised(int code, Datum argument)
@@ -322,8 +337,8 @@ forget_raised(int code, Datum argument)
 }
 
 /*
- * If a table has overflowed, chooses the higher limits for the restart.  Runs in the postmaster, just before
- * it discards shared memory.
+ * If a table in shared memory has overflowed during replay, chooses higher values of max_connections or the
+ * related limits for the restart.  Runs in the postmaster, just before it discards shared memory.
  */
 static void
 remember_overflow(int code, Datum argument)

@@ -114,8 +114,9 @@ put(const char *path, SignalForm form)
 }
 
 /*
- * Creates a guard at the path, and returns whether that worked.  A link is preferred, because it needs no
- * disk space and one fsync less.  A file is the fallback, because not every file system has links.
+ * Creates a guard at the path, and returns whether that worked.  A guard is a signal file that keeps the server
+ * from accepting writes if it is started without pg_leader.  A link is preferred, because it needs no disk space
+ * and one fsync less.  A file is the fallback, because not every file system has links.
  */
 static bool
 put_guard(const char *path)
@@ -132,8 +133,9 @@ report_failure(int level, const char *path)
 }
 
 /*
- * Locks the data directory against the other processes that change a guard, and returns the descriptor to
- * pass to unlock_guard().  The lock is released automatically if its holder dies.
+ * Locks the data directory against the other processes that change a guard (the signal file that keeps a primary
+ * from accepting writes without pg_leader), and returns the descriptor to pass to unlock_guard().  The lock is
+ * released automatically if its holder dies.
  */
 static int
 lock_guard(void)
@@ -201,8 +203,9 @@ standby_signal_begin_promotion(void)
 }
 
 /*
- * Renames the guard from recovery.conf to standby.signal.  This needs no fsync, because either name protects
- * the server after a crash.  A failure is ignored, because the launcher tries again.
+ * Renames the guard, the file that keeps this server from accepting writes if it is started without pg_leader,
+ * from recovery.conf to standby.signal.  This needs no fsync, because either name protects the server after a
+ * crash.  A failure is ignored, because the launcher process tries again.
  */
 void
 standby_signal_end_promotion(void)
@@ -220,9 +223,9 @@ standby_signal_end_promotion(void)
  */
 
 /*
- * Turns the guard from a file into a link, so that the base backup which this walsender is about to send
- * leaves it out.  The launcher does not undo that meanwhile, because wal_sender_any_sends_backup() already
- * counts the caller.
+ * Turns a primary's protective standby.signal (the "guard") from a file into a link, so that the base backup
+ * which this walsender is about to send leaves it out.  The launcher does not undo that meanwhile, because
+ * wal_sender_any_sends_backup() already counts the caller.
  */
 void
 standby_signal_hide(void)
@@ -235,8 +238,8 @@ standby_signal_hide(void)
 }
 
 /*
- * A filter of log messages that suppresses a base backup's warning about skipping standby.signal.  The guard
- * is a link precisely in order to be skipped.
+ * A filter of log messages that suppresses a base backup's warning about skipping standby.signal.  A primary's
+ * protective standby.signal is made a link precisely in order to be skipped.
  */
 static bool
 drop_warning(ErrorData *message)
@@ -252,8 +255,8 @@ drop_warning(ErrorData *message)
 }
 
 /*
- * Turns a guard that is a link back into a file when the postmaster exits.  Users run commands such as cp and
- * chown on the directory of a stopped server, and those may follow the link.
+ * Turns a protective standby.signal (a "guard") that is a link back into a file when the postmaster exits.
+ * Users run commands such as cp and chown on the directory of a stopped server, and those may follow the link.
  */
 static void
 leave_no_link(int code, Datum postmaster)
@@ -270,8 +273,9 @@ standby_signal_install(void)
 }
 
 /*
- * Keeps the guard of a primary or a witness in place.  The guard may be missing because an operator has taken
- * a standby.signal on a primary for a mistake, and has removed it.
+ * Keeps the guard of a primary or a witness in place: the standby.signal that keeps it from accepting writes if
+ * it is started without pg_leader.  The guard may be missing because an operator has taken a standby.signal on a
+ * primary for a mistake, and has removed it.
  */
 long
 standby_signal_watch(void)
@@ -302,8 +306,9 @@ standby_signal_watch(void)
  */
 
 /*
- * Puts back the guard that was removed for this start, if any.  Such a server is often run because the disk
- * is full, so a link is created if a file cannot be.
+ * Puts back the protective standby.signal (the "guard") that was removed for this start, if any.  A server that
+ * starts without recovery, as in single-user mode, is often run because the disk is full, so a link is created
+ * if a file cannot be.
  */
 static void
 restore_guard(void)
@@ -319,7 +324,10 @@ restore_guard(void)
 	unlock_guard(lock);
 }
 
-/* Puts the guard back before the first commit of this process, by when PostgreSQL has looked for standby.signal. */
+/*
+ * Puts the protective standby.signal (the "guard") back before the first commit of this process, by when
+ * PostgreSQL has looked for standby.signal.
+ */
 static void
 restore_in_session(XactEvent event, void *argument)
 {
@@ -331,7 +339,10 @@ restore_in_session(XactEvent event, void *argument)
 	restore_guard();
 }
 
-/* Puts the guard back when the process that removed it exits, in case the start has failed before doing so. */
+/*
+ * Puts the protective standby.signal (the "guard") back when the process that removed it exits, in case the
+ * start has failed before doing so.
+ */
 static void
 restore_at_exit(int code, Datum argument)
 {
@@ -340,8 +351,9 @@ restore_at_exit(int code, Datum argument)
 }
 
 /*
- * Removes any guard, so that the server does not start as a standby.  Runs right before recovery, both at the
- * start and after a crash of one of the server's processes.
+ * Removes any signal file that pg_leader has left as a protection (a "guard"), so that the server does not start
+ * as a standby.  Runs right before recovery, both at the start and after a crash of one of the server's
+ * processes.
  */
 static void
 lift_guard(void)
@@ -362,9 +374,9 @@ standby_signal_lift(void)
 	redo_hook_at_start(restore_guard);
 
 	/*
-	 * Only pg_upgrade and single-user mode need a session to put the guard
-	 * back.  On a witness the launcher does it, so that no session has to
-	 * wait for the disk.
+	 * Only pg_upgrade and single-user mode need a session to put the
+	 * protective standby.signal back.  On a witness the launcher process does
+	 * it, so that no session has to wait for the disk.
 	 */
 	if (IsBinaryUpgrade || !IsPostmasterEnvironment)
 		RegisterXactCallback(restore_in_session, NULL);

@@ -131,9 +131,9 @@ start_check_trial(void)
 }
 
 /*
- * Returns whether a line belongs to the shared configuration, or comes into effect because a shared value was
- * removed.  Such a change is no risk for a restart: it has been tried beforehand, and a start that fails
- * falls back to the previous settings.
+ * Returns whether a line belongs to the configuration that all nodes share, or comes into effect because a
+ * shared value was removed.  Such a change is no risk for a restart: it has been tried beforehand, and a start
+ * that fails falls back to the previous settings.
  */
 static bool
 is_or_was_shared(const ConfigVariable *item)

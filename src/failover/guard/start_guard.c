@@ -113,9 +113,9 @@ process_utility(Node *statement, const UtilityCall *call)
  */
 
 /*
- * Asks the launcher whether the configuration files have lost an essential setting, and returns true if so.
- * The wait for the answer is limited, and skipped if no launcher runs, because reloads must remain possible
- * without one.  Always returns false outside the postmaster.  Async-signal-safe.
+ * Asks the launcher process whether the configuration files have lost a setting that makes this server a member,
+ * and returns true if so.  The wait for the answer is limited, and skipped if no launcher runs, because reloads
+ * must remain possible without one.  Always returns false outside the postmaster.  Async-signal-safe.
  */
 static bool
 is_reload_refused(void)

@@ -100,8 +100,8 @@
 
 /*
  * Returns why this standby needs a rewind or a clone, if it does.  The walreceiver reports that.  But if the
- * check of the data has given the node no WAL position by now, the data is foreign, that is, written outside
- * the cluster.
+ * check of the data at the start has not given the node a WAL position to vote by, the data is foreign, that is,
+ * written outside the cluster.
  */
 static RejoinNeed
 find_need(const Turn *turn)
@@ -109,7 +109,10 @@ find_need(const Turn *turn)
 	return lifecycle_has(GATE_POSITION) ? turn->life.receiver.rejoin_need : REJOIN_FOREIGN;
 }
 
-/* Returns whether this standby needs a rejoin, and may begin it now, with the present leader as its source. */
+/*
+ * Returns whether this standby needs a rewind or a clone (a "rejoin"), and may begin it now, with the present
+ * leader as its source.
+ */
 static bool
 demote_may_rejoin(const Turn *turn)
 {
@@ -128,8 +131,8 @@ demote_may_rejoin(const Turn *turn)
 
 	/*
 	 * Wait until this node has the leader's membership.  That records a pause
-	 * of the cluster, which may have begun while this node was away, and
-	 * which forbids a rejoin.
+	 * of automatic failover, which may have begun while this node was away,
+	 * and which forbids a rewind or a clone.
 	 */
 	if (!membership_same_contents(&turn->published.peers[turn->leader_id].stamp, &members_current()->membership.stamp))
 		return false;
@@ -137,11 +140,11 @@ demote_may_rejoin(const Turn *turn)
 }
 
 /*
- * The action of the state "marking".  Waits until the ticker has recorded in the state file that the data is
- * incomplete or about to be replaced, then plans the rejoin if one is wanted and may still begin, and goes on
- * to the restart.
+ * The action of the state "marking".  Waits until the ticker process has recorded in the state file that the
+ * data is incomplete or about to be replaced, then plans the rewind or clone if one is wanted and may still
+ * begin, and goes on to the restart.
  *
- * The node confirms no more WAL until it has restarted, so it restarts even if no rejoin is planned.
+ * The node confirms no more WAL until it has restarted, so it restarts even if neither is planned.
  */
 static long
 demote_await_mark(const Turn *turn)
@@ -155,9 +158,9 @@ demote_await_mark(const Turn *turn)
 }
 
 /*
- * Waits until the ticker of a node that has just lost its leadership has finished its turn.  The ticker
- * publishes the end of the leadership before it logs the reason, and a restart could kill it in between.  The
- * wait lasts at most a second, as the ticker may hang on a disk.
+ * Waits until the ticker process of a node that has just lost its leadership has finished the current iteration
+ * of its loop.  The ticker publishes the end of the leadership before it logs the reason, and a restart could
+ * kill it in between.  The wait lasts at most a second, as the ticker may hang on a disk.
  */
 static void
 await_ticker(const Turn *turn)
@@ -256,8 +259,8 @@ watch_progress(Turn *turn)
 }
 
 /*
- * Declares a rejoin finished, if there was one, and returns true, once this server has been promoted, or is
- * consistent and confirms WAL of the leader's timeline.  Returns false until then.
+ * Declares a rewind or a clone finished, if there was one, and returns true, once this server has been promoted,
+ * or is consistent and confirms WAL of the leader's timeline.  Returns false until then.
  */
 static bool
 finish_rejoin(const Turn *turn)
@@ -279,8 +282,8 @@ finish_rejoin(const Turn *turn)
  */
 
 /*
- * Advances the check of this standby's data, and returns its result as an event, or no event if there is none
- * yet.
+ * Advances the check of whether this standby's data is complete and the cluster's own, and returns its result as
+ * an event, or no event if there is none yet.
  */
 static ServerSet
 observe_data(const Turn *turn)
@@ -300,7 +303,7 @@ observe_data(const Turn *turn)
 	return 0;
 }
 
-/* Returns the events that hold for a standby in this turn. */
+/* Returns the events that hold for a standby in this iteration of the worker's loop. */
 static ServerSet
 observe_standby(const Turn *turn)
 {
@@ -322,9 +325,10 @@ observe_standby(const Turn *turn)
 }
 
 /*
- * Returns true for one second after this node has learned that another node has forced a new cluster, and so
- * has given this one up.  A primary has no lease any more then, but delays its restart: its ticker has yet to
- * inform the other nodes, and a restart would make them elect a successor instead.
+ * Returns true for one second after this node has learned that another node has forced a new cluster (as with
+ * "init --force"), and so has given this cluster up.  A primary has no lease any more then, but delays its
+ * restart: its ticker process has yet to inform the other nodes, and a restart would make them elect a successor
+ * instead.
  */
 static bool
 is_telling_of_force(const Turn *turn)
@@ -337,7 +341,10 @@ is_telling_of_force(const Turn *turn)
 	return turn->now_ns < until_ns;
 }
 
-/* Returns the set of events that hold in this turn, from which the table of transitions chooses. */
+/*
+ * Returns the set of events that hold in this iteration of the worker's loop, from which the table of
+ * transitions chooses the server's next state.
+ */
 static ServerSet
 observe(const Turn *turn)
 {
@@ -348,7 +355,8 @@ observe(const Turn *turn)
 
 	/*
 	 * While a request for promotion is pending, report no further events,
-	 * since the ticker may be granting it at this moment.
+	 * since the ticker, the process that runs Raft, may be granting it at
+	 * this moment.
 	 */
 	if (turn->life.asked_timeline != 0)
 		return events;
@@ -393,7 +401,10 @@ follow(const Turn *turn)
 	return Min(wait_ms, REPLAY_NOW_MS);
 }
 
-/* Runs the action of the present state, and returns the milliseconds until the next turn. */
+/*
+ * Runs the action of the present state, and returns the milliseconds until the next iteration of the worker's
+ * loop.
+ */
 static long
 act(const Turn *turn)
 {
@@ -446,11 +457,11 @@ act(const Turn *turn)
  */
 
 /*
- * Copies into *turn the shared state that a turn works with.  Returns false if the ticker's published state
- * is not available.
+ * Copies into *turn the shared state that one iteration of the worker's loop works with.  Returns false if the
+ * state that the ticker, the process that runs Raft, publishes is not available.
  *
- * The request for promotion has to be read before the granted timeline.  The ticker grants a promotion before
- * it clears the request, so in this order a request that is seen as cleared cannot hide a grant.
+ * The request for promotion has to be read before the granted timeline.  The ticker grants a promotion before it
+ * clears the request, so in this order a request that is seen as cleared cannot hide a grant.
  */
 static bool
 begin_turn(Turn *turn)
@@ -468,7 +479,7 @@ begin_turn(Turn *turn)
 
 /*
  * Observes the events, and either makes a transition or runs the action of the present state.  Returns the
- * milliseconds until the next turn, which is 0 after a transition.
+ * milliseconds until the next call, which is 0 after a transition.
  */
 static long
 take_turn(Turn *turn)
@@ -477,9 +488,9 @@ take_turn(Turn *turn)
 	long		wait_ms;
 
 	/*
-	 * Without the ticker's state, only a restart is possible.  That must
-	 * still work, because the very reason why a start has failed may be that
-	 * no ticker could run.
+	 * Without the Raft state that the ticker process publishes, only a
+	 * restart is possible.  That must still work, because the very reason why
+	 * a start has failed may be that no ticker could run.
 	 */
 	if (!begin_turn(turn))
 	{
@@ -543,8 +554,9 @@ pg_leader_failover_main(Datum main_arg)
 		switchover_note_successor(&turn->published);
 
 		/*
-		 * Do the periodic work of the other features only if the life cycle
-		 * has nothing to do at once, so that it never delays a transition.
+		 * Do the periodic work of the other features only if the server's
+		 * state machine has nothing to do at once, so that it never delays a
+		 * transition.
 		 */
 		if (wait_ms > 0)
 		{

@@ -98,9 +98,10 @@ follow_is_confirming(const Turn *turn)
  * Returns whether the server has to restart because recovery waits for the rest of a torn record, having read
  * past the beginning of the new timeline; see start_at_fork() in stream.c.
  *
- * The restart is put off until the new timeline's files would survive it.  That requires both that the data
- * has joined the timeline, and that some of its WAL has been received, since after a rewind the timeline is
- * joined before any has arrived.  A node that has been elected cannot wait for either, and restarts at once.
+ * The restart is put off until the new timeline's files would survive it.  That requires both that the new
+ * timeline is recorded on disk as this data's own ("joined"), and that some of its WAL has been received, since
+ * after a rewind the timeline is joined before any has arrived.  A node that has been elected cannot wait for
+ * either, and restarts at once.
  */
 bool
 follow_meets_torn_record(const Turn *turn)
@@ -147,8 +148,8 @@ end_orphaned_stream(const Turn *turn, pid_t pid)
 }
 
 /*
- * Sets the note if this standby should be streaming, but has had no walreceiver for a while.  If walreceivers
- * fail, as on a full disk, PostgreSQL starts one after the other, and only its log says why.
+ * Sets the node's status note if this standby should be streaming, but has had no walreceiver for a while.  If
+ * walreceivers fail, as on a full disk, PostgreSQL starts one after the other, and only its log says why.
  */
 static void
 report_missing_receiver(const Turn *turn, pid_t pid)
@@ -195,8 +196,8 @@ leave_former_leader(const ReceiverReport *receiver, uint64 waited_ns)
 }
 
 /*
- * Writes the spare WAL segment, piece by piece, with which the next timeline can begin without delay.
- * Returns the milliseconds until the next turn.
+ * Writes a spare, empty WAL segment, piece by piece, with which the next timeline can begin without delay.
+ * Returns the milliseconds until the next call.
  */
 static long
 prepare_next_timeline(const Turn *turn)

@@ -158,8 +158,8 @@ static SharedChanges *shared = NULL;
  */
 
 /*
- * Inserts a line into the list, in the order of terms.  It replaces a line of the same term.  If the list is
- * full, the oldest line is dropped, which may be the new one.
+ * Inserts a line, which describes one change of primary, into the list, in the order of terms.  It replaces a
+ * line of the same term.  If the list is full, the oldest line is dropped, which may be the new one.
  */
 static void
 put_line(PrimaryChanges *list, const PrimaryChange *line)
@@ -181,7 +181,7 @@ put_line(PrimaryChanges *list, const PrimaryChange *line)
 	lines[place] = *line;
 }
 
-/* Returns the stored form of the list, for the WAL and the file. */
+/* Returns the stored form of the list of changes of primary, for the WAL and the file. */
 static StringInfo
 encode(const PrimaryChanges *list)
 {
@@ -195,7 +195,10 @@ encode(const PrimaryChanges *list)
 	return bytes;
 }
 
-/* Adds the lines of a list in its stored form to "list".  Returns false if the bytes are damaged. */
+/*
+ * Adds the lines of a list of changes of primary in its stored form to "list".  Returns false if the bytes are
+ * damaged.
+ */
 static bool
 merge(PrimaryChanges *list, const char *bytes, size_t size)
 {
@@ -247,8 +250,8 @@ primary_changes_reason(const PrimaryChange *line)
 static uint64 accepted_ns = 0;
 
 /*
- * Brings accepted_ns up to date.  If the server accepted writes at the previous call, it has done so until
- * now, or until its lease ended.  That holds because whatever else ends writes wakes the ticker, which then
+ * Brings accepted_ns up to date.  If the server accepted writes at the previous call, it has done so until now,
+ * or until its lease ended.  That holds because whatever else ends writes wakes the ticker process, which then
  * calls this at once.
  */
 void
@@ -268,7 +271,10 @@ is_resignation(const RaftMessage *message)
 	return message->type == RAFT_MESSAGE_RESIGN || message->type == RAFT_MESSAGE_TIMEOUT_NOW;
 }
 
-/* Translates the core's reason for this node's resignation into a cause for the history. */
+/*
+ * Translates the Raft code's reason for this node's resignation into a cause for the history of changes of
+ * primary.
+ */
 static ChangeCause
 cause_of_resignation(RaftReason reason)
 {
@@ -294,9 +300,10 @@ void
 primary_changes_tell(const RaftView *view, RaftMessage *message)
 {
 	/*
-	 * A heartbeat carries the cause "aborted".  Its report is repeated in the
-	 * resignation that the sender process sends if it exits, and only there
-	 * does the cause count.
+	 * A heartbeat carries "primary aborted" as the cause of a change of
+	 * primary.  That part of it is repeated in the resignation that
+	 * pg_leader's sender process sends if it exits, and only there does the
+	 * cause count.
 	 */
 	ChangeCause cause = CAUSE_ENDED;
 
@@ -308,9 +315,10 @@ primary_changes_tell(const RaftView *view, RaftMessage *message)
 	primary_changes_observe(view);
 
 	/*
-	 * Report how long ago writes stopped, except after a stall or a fault. In
-	 * those two cases the server has accepted writes for a while without
-	 * completing them, so the time would be misleading.
+	 * Report how long ago writes stopped, except after a resignation because
+	 * replication has stalled, or because clients cannot be served.  In those
+	 * two cases the server has accepted writes for a while without completing
+	 * them, so the time would be misleading.
 	 */
 	if (accepted_ns != 0 && cause != CAUSE_STALLED && cause != CAUSE_UNHEALTHY)
 	{
@@ -320,12 +328,12 @@ primary_changes_tell(const RaftView *view, RaftMessage *message)
 }
 
 /*
- * Returns the cause that a resignation reports.
+ * Returns the cause of the change of primary that a leader's resignation reports.
  *
- * A resignation that is sent at the sender's exit repeats the report of the last heartbeat, which may have no
- * cause.  If that report has the question about faults instead, the primary was giving up because it could
- * not serve, and its restart has overtaken the real resignation.  And a heartbeat of version 0.4 has no cause
- * if it asks to hurry replay.
+ * A resignation that is sent when the leader's sender process exits repeats the report of the last heartbeat,
+ * which may have no cause.  If that report asks the standbys about their own faults instead, the primary was
+ * giving up because it could not serve its clients, and its restart has overtaken the real resignation.  And a
+ * heartbeat of version 0.4 has no cause if it asks to hurry replay.
  */
 static uint32
 told_cause(const RaftLeaderReport *report)
@@ -406,8 +414,8 @@ primary_changes_note_shutdown(void)
 }
 
 /*
- * Fills in the line's old primary, its cause, and the time without writes, as far as this node knows how the
- * primary of the "parent" timeline has ended.
+ * Fills in a line of the history of primaries with the old primary, the cause of the change, and the time
+ * without writes, as far as this node knows how the primary of the "parent" timeline has ended.
  */
 static void
 describe_end(PrimaryChange *line, TimeLineID parent, const RaftView *view)
@@ -477,8 +485,8 @@ primary_changes_add(const RaftView *view, uint32 term)
 }
 
 /*
- * Runs after a logical message is replayed.  Stores it if it is a primary's farewell, and merges it into the
- * history if it is a list of changes.
+ * Runs after a logical message is replayed.  Stores it if it is a primary's farewell, which says why that
+ * primary stops, and merges it into the history if it is a list of changes of primary.
  */
 static void
 redo_message(XLogReaderState *record)
@@ -502,8 +510,8 @@ redo_message(XLogReaderState *record)
  */
 
 /*
- * Loads the history from its file, if that exists.  Errors are only logged, because nothing here may keep the
- * server from starting.  That is why whole_file_read() is not used.
+ * Loads the history of changes of primary from its file, if that exists.  Errors are only logged, because
+ * nothing here may keep the server from starting.  That is why whole_file_read() is not used.
  */
 static void
 load_list(void)
@@ -544,7 +552,10 @@ primary_changes_prepare(void)
 	redo_hook_after(REDO_LOGICAL_MESSAGE, redo_message);
 }
 
-/* The main function of the child: writes the list to the file, and sends the worker an errno, or 0 for success. */
+/*
+ * The main function of the child: writes the list of changes of primary to the file, and sends the worker an
+ * errno, or 0 for success.
+ */
 static void
 write_file(int socket, const void *list)
 {

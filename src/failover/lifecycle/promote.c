@@ -76,8 +76,8 @@ static uint64 requested_ns = 0;
  * Returns whether no more WAL can arrive, and replay has gone as far as it can.  If that is not so yet, this
  * ends the walreceiver and hurries replay.
  *
- * An idle walreceiver may stay.  It ceases to be idle only under the lock, and only while GATE_RECEIVE is
- * open, which it is not during a promotion.
+ * An idle walreceiver, one that is still waiting for a leader, may stay.  It ceases to be idle only under the
+ * lock of the shared state, and only while the flag GATE_RECEIVE is set, which it is not during a promotion.
  */
 static bool
 has_stopped_receiving(const Turn *turn)
@@ -93,9 +93,9 @@ has_stopped_receiving(const Turn *turn)
 }
 
 /*
- * Gives up the promotion because this server's WAL is damaged, and has the data marked as incomplete.  The
- * mark makes the node resign, and go on voting by the position that it had received.  After a restart the
- * node streams the damaged part again, which clears the mark.
+ * Gives up the promotion because this server's WAL is damaged, and has the data marked as incomplete in the
+ * node's state file.  The mark makes the node resign, and go on voting by the position that it had received.
+ * After a restart the node streams the damaged part again, which clears the mark.
  */
 static void
 decline_promotion(const char *damage)
@@ -153,9 +153,9 @@ signal_promotion(void)
 }
 
 /*
- * Provides the new timeline's next WAL segment from the spare one, if the promotion would otherwise have to
- * create it.  PostgreSQL does that before a promotion ends if three quarters of the last segment are used.
- * If the promotion does not happen, timelines_clean() removes the file.
+ * Provides the new timeline's next WAL segment from a spare file that was written in advance, if the promotion
+ * would otherwise have to create it.  PostgreSQL does that before a promotion ends if three quarters of the last
+ * segment are used.  If the promotion does not happen, timelines_clean() removes the file.
  */
 static void
 provide_next_segment(TimeLineID timeline)

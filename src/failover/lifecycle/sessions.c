@@ -33,9 +33,10 @@ typedef struct WatchedTransaction
 static WatchedTransaction *watched = NULL;
 
 /*
- * Returns whether the process at that index of the process table could write, and so is a session in the
- * sense of sessions.h.  The entry of a process that has exited keeps its process ID and its database, so the
- * process has to be found among the live backends too.
+ * Returns whether the process at that index of the process table could write, and so is a session in the sense
+ * of sessions.h.  The process "requester", which has asked for the switchover, does not count.  The entry of a
+ * process that has exited keeps its process ID and its database, so the process has to be found among the live
+ * backends too.
  */
 static bool
 is_session(int index, const ServerProcess *process, pid_t requester)

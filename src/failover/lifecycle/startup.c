@@ -60,9 +60,9 @@ static MemberReader member_reader;
 static bool has_started = false;
 
 /*
- * Creates an ordinary standby.signal when the postmaster exits cleanly, if another node has taken over or
- * could.  A primary that is stopped after its standbys keeps only its guard (standby_signal.h), which
- * pg_upgrade and "pg_leaderctl leave" can remove.
+ * Creates an ordinary standby.signal when the postmaster exits cleanly, if another node has taken over or could.
+ * A primary that is stopped after its standbys keeps only its protective standby.signal, which pg_leader ignores
+ * (standby_signal.h) and which pg_upgrade and "pg_leaderctl leave" can remove.
  */
 static void
 stay_standby(int code, Datum argument)
@@ -86,8 +86,8 @@ request_memory(void)
 }
 
 /*
- * Returns whether the configuration files are valid.  If they are not and "may_fall_back" is set, first tries
- * to make them so by going back to earlier versions of the shared settings.
+ * Returns whether the configuration files are valid.  If they are not and "may_fall_back" is set, first tries to
+ * make them so by going back to earlier versions of the settings that all nodes share.
  */
 static bool
 make_valid(bool may_fall_back)
@@ -128,8 +128,9 @@ await_valid_configuration(void)
 }
 
 /*
- * An exit callback of the postmaster that tries a failed restart in place again, after a pause, instead of
- * exiting.  No operator attends such a restart, so the server would otherwise stay down.
+ * An exit callback of the postmaster that tries a failed restart in place (a re-execution of the postmaster)
+ * again, after a pause, instead of exiting.  No operator attends such a restart, so the server would otherwise
+ * stay down.
  *
  * The restart has failed if PgStartTime is not set yet, which happens when the last configuration file,
  * pg_hba.conf, has been accepted.
@@ -159,9 +160,10 @@ retry_restart(int code, Datum argument)
 }
 
 /*
- * An exit callback of the postmaster, which runs before retry_restart().  If the start has failed and there
- * are earlier shared settings to go back to, it restarts the server with those.  For the first start with new
- * settings, a failure after PgStartTime was set counts too, because recovery can still refuse a setting.
+ * An exit callback of the postmaster, which runs before retry_restart().  If the start has failed and there are
+ * earlier versions of the settings that all nodes share to go back to, it restarts the server with those.  For
+ * the first start with new settings, a failure after PgStartTime was set counts too, because recovery can still
+ * refuse a setting.
  */
 static void
 retry_with_earlier_settings(int code, Datum is_restart)
@@ -193,8 +195,9 @@ startup_begin(void)
 }
 
 /*
- * Runs before any library initializes its shared memory.  Carries out a pending rejoin, and restarts the server in
- * place after that, or if this postmaster has run a server before.  Returns only if the start is to go on.
+ * Runs before any library initializes its shared memory.  Carries out a pending rewind or clone, and re-executes
+ * the postmaster after that, or if this postmaster has run a server before.  Returns only if the start is to go
+ * on.
  */
 static void
 restart_if_needed(void)
@@ -206,10 +209,11 @@ restart_if_needed(void)
 	shared_state_forget();
 
 	/*
-	 * After a crash, make the server ready for a restart.  Any rejoin is
-	 * carried out here, while no other process can see the incomplete data.
-	 * It comes before the restart, because a postmaster that restarts again
-	 * before it has reached its main loop can lose a request to stop.
+	 * After a crash, make the server ready for a restart.  Any rewind or
+	 * clone is carried out here, while no other process can see the
+	 * incomplete data.  It comes before the restart, because a postmaster
+	 * that restarts again before it has reached its main loop can lose a
+	 * request to stop.
 	 */
 	if (has_started)
 	{

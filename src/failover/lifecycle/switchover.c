@@ -82,7 +82,10 @@ freeze_wal(void)
 	return InvalidXLogRecPtr;
 }
 
-/* Tells the ticker that the successor has all WAL, so that it resigns.  "switchover" is NULL in a shutdown. */
+/*
+ * Tells the ticker, the process that runs Raft, that the successor has all WAL, so that this node resigns.
+ * "switchover" is NULL in a shutdown.
+ */
 static void
 ask_for_resignation(int32 successor, const Switchover *switchover)
 {
@@ -104,8 +107,8 @@ with_writes_ns(uint64 wait_ns, const PublishedState *published)
 }
 
 /*
- * Ends the running transactions, stops writing WAL, waits until the successor has all of it, and has the
- * ticker resign.  "switchover" is NULL if the server is shutting down.
+ * Ends the running transactions, stops writing WAL, waits until the successor has all of it, and has the ticker,
+ * the process that runs Raft, resign.  "switchover" is NULL if the server is shutting down.
  *
  * Returns true if the node has resigned; WALWriteLock is then still held.  Returns false, with WAL writes
  * possible again, if the time has run out or the request was withdrawn.
@@ -143,7 +146,7 @@ hand_over(int32 successor, const Switchover *switchover, PublishedState *publish
 
 	/*
 	 * Withdraw the request to resign before releasing the lock, or the ticker
-	 * might resign after a record that the successor lacks.
+	 * process might resign after a record that the successor lacks.
 	 */
 	LIFECYCLE_SET(stop_successor, 0);
 	(void) transition_make(SET_OF(ON_SWITCHOVER_FAILED));
@@ -178,8 +181,8 @@ knows_leader(PublishedState *published)
 
 /*
  * Restarts the server after a switchover, and does not return.  First it ends the sessions, and gives the
- * requester time to report the new leader.  Then it exits with status 2, so that PostgreSQL ends the
- * remaining processes and restarts, as after a crash.
+ * session that has requested the switchover time to report the new leader.  Then it exits with status 2, so that
+ * PostgreSQL ends the remaining processes and restarts, as after a crash.
  */
 static void
 restart(const Switchover *switchover, PublishedState *published)
@@ -231,7 +234,8 @@ switchover_prepare(const Turn *turn)
 
 	/*
 	 * Wait only for the transactions that began during the last stage of the
-	 * checks.  The older ones have already had their time to finish.
+	 * checks before the switchover.  The older ones have already had their
+	 * time to finish.
 	 */
 	sessions_watch_transactions(true);
 	return 0;
@@ -301,9 +305,9 @@ await_promotion(PublishedState *published)
 }
 
 /*
- * Hands over during a shutdown, if the other nodes can go on by themselves, and then makes the shutdown an
- * immediate one.  Returns only if no other node has taken over.  To be called in the state "stopping", when
- * all sessions have ended.
+ * Hands the leadership over to a successor during a shutdown, if the other nodes can go on by themselves, and
+ * then makes the shutdown an immediate one.  Returns only if no other node has taken over.  To be called in the
+ * state "stopping", when all sessions have ended.
  */
 static void
 hand_over_at_shutdown(void)
@@ -323,8 +327,9 @@ hand_over_at_shutdown(void)
 }
 
 /*
- * Returns whether the server is shutting down, as opposed to only this process having been told to exit.  In
- * a shutdown the launcher exits at once and is not replaced, so this waits a moment for it to be gone.
+ * Returns whether the server is shutting down, as opposed to only this process having been told to exit.  In a
+ * shutdown pg_leader's launcher process exits at once and is not replaced, so this waits a moment for it to be
+ * gone.
  */
 static bool
 is_stopping(void)

@@ -179,9 +179,9 @@ others_can_elect(const PublishedState *published)
 }
 
 /*
- * Checks that the successor streams, that the others can elect it, and that it would have enough standbys.
- * In a cluster with witnesses, the successor can suspend this node as a voter, and then needs fewer copies of
- * a commit.
+ * Checks that the successor streams, that the others can elect it, and that it would have enough standbys.  In a
+ * cluster with witnesses, the successor can suspend this node as a voter, which makes it count like a witness,
+ * and then needs fewer copies of a commit.
  */
 bool
 switchover_check_others_suffice(const PublishedState *published, int32 successor)
@@ -196,8 +196,8 @@ switchover_check_others_suffice(const PublishedState *published, int32 successor
 }
 
 /*
- * Returns whether a node's login at the successor works.  A node whose version cannot try it is assumed to
- * log in.
+ * Returns whether a node's login at the successor, the node that is to take over in a switchover, works.  A node
+ * whose version cannot try it is assumed to log in.
  */
 static bool
 logs_in(int32 id)
@@ -241,8 +241,9 @@ has_standbys(const Turn *turn, bool must_keep_up)
  */
 
 /*
- * Returns the verdict on whether the successor can take over.  Its lag and its failed logins are ignored,
- * because the stages measure lag themselves, and try exactly the logins that this successor would need.
+ * Returns the verdict on whether the successor can take over in a switchover.  Its lag and its failed logins are
+ * ignored, because the stages of the switchover's checks measure lag themselves, and try exactly the logins that
+ * this successor would need.
  */
 static Verdict
 judge_successor(const Turn *turn, int32 successor)
@@ -258,8 +259,9 @@ judge_successor(const Turn *turn, int32 successor)
 }
 
 /*
- * Returns an obstacle if the core does not consider the successor eligible, or if the verdict says that it
- * cannot take over.  This is checked in every stage but the first.
+ * Returns an obstacle to the switchover if the Raft code does not consider the successor eligible, or if the
+ * leader's assessment of its health says that it cannot take over.  This is checked in every stage of the
+ * switchover's checks but the first.
  */
 static StageObstacle
 check_successor(const Turn *turn)
@@ -333,11 +335,12 @@ has_slow_sessions(int32 id)
 }
 
 /*
- * Returns an obstacle unless the successor has started a trial session on its own server.
+ * Returns an obstacle to the switchover unless the successor has started a trial session on its own server, as a
+ * test that clients could connect.
  *
- * If the session is slow or fails, and the ticker is free to choose a better successor, the obstacle gives it
- * the time to do so.  Otherwise a failure is final, but a slow successor is accepted as a last resort, since
- * all hosts may be slow.
+ * If the session is slow or fails, and the ticker process is free to choose a better successor, the obstacle
+ * gives it the time to do so.  Otherwise a failure is final, but a slow successor is accepted as a last resort,
+ * since all hosts may be slow.
  */
 static StageObstacle
 check_sessions(const Turn *turn)
@@ -361,11 +364,12 @@ check_sessions(const Turn *turn)
 }
 
 /*
- * Returns a flushed WAL position that a standby is able to reach in the present stage.
+ * Returns a flushed WAL position that a standby is able to reach in the present stage of the checks before a
+ * switchover.
  *
- * The WAL writer flushes whole pages, and so may stop within a record.  No standby can replay up to there
- * before the rest follows, which takes long if the clients are paused.  So in the stage of replay, the rest
- * is flushed here.
+ * The WAL writer flushes whole pages, and so may stop within a record.  No standby can replay up to there before
+ * the rest follows, which takes long if the clients are paused.  So in the stage of replay, the rest is flushed
+ * here.
  */
 static XLogRecPtr
 flushed_records(void)
@@ -381,8 +385,8 @@ flushed_records(void)
 }
 
 /*
- * Returns how far a node has received WAL, or in the stage of replay how far it has replayed it, according to
- * its last acknowledgement.  Returns 0 if the node is not on this primary's timeline.
+ * Returns how far a node has received WAL, or in the replay stage of a switchover's checks how far it has
+ * replayed it, according to its last acknowledgement.  Returns 0 if the node is not on this primary's timeline.
  */
 static XLogRecPtr
 reached_by(const Turn *turn, int32 id)
@@ -464,8 +468,9 @@ check_slots(const Switchover *switchover)
 }
 
 /*
- * Returns an obstacle while another node holds the grant for a restart.  This needs checking only in the
- * first stage, because the ticker grants no further restart once it has asked for a switchover.
+ * Returns an obstacle while another node holds the leader's permission to restart.  This needs checking only in
+ * the first stage of a switchover's checks, because the ticker process grants no further restart once it has
+ * asked for a switchover.
  */
 static StageObstacle
 check_restart(const RestartGrant *grant)
@@ -478,8 +483,8 @@ check_restart(const RestartGrant *grant)
 }
 
 /*
- * Returns what keeps the present stage from passing, if anything.  This includes the conditions of earlier
- * stages that must go on holding.
+ * Returns what keeps the present stage of the checks before a switchover from passing, if anything.  This
+ * includes the conditions of earlier stages that must go on holding.
  */
 static StageObstacle
 check_stage(const Turn *turn)
@@ -538,7 +543,10 @@ check_stage(const Turn *turn)
 	return obstacle;
 }
 
-/* Makes "next" the present stage, and starts what it waits for, unless a recent preparation has done so already. */
+/*
+ * Makes "next" the present stage of the checks before a switchover, and starts what it waits for, unless a
+ * recent request to prepare the same switchover has done so already.
+ */
 static void
 enter_stage(const Turn *turn, SwitchoverStage next)
 {
@@ -590,8 +598,8 @@ is_last_stage(SwitchoverGoal goal)
 }
 
 /*
- * Cleans up while no switchover is requested: clears the note, and ends the login checks unless a preparation
- * is still valid.
+ * Cleans up while no switchover is requested: clears the switchover's status note, and ends the login checks
+ * unless a switchover that was prepared in advance may still use their results.
  */
 static void
 end_attempt(const Turn *turn)

@@ -39,8 +39,9 @@ StaticAssertDecl(sizeof(MEMBER_NAME_PREFIX "999: ") + INCARNATION_DIGITS + AUTH_
 #define PROBE_PREFIX	"probe_pg_leader_"
 
 /*
- * Returns the sentence that a proof signs.  An incarnation of 0 is left out, so that the sentence matches
- * that of the released versions, which know no other incarnation.
+ * Returns the sentence that a standby signs with the cluster's secret, as proof that it is a member.  An
+ * incarnation (the node's random identity) of 0 is left out, so that the sentence matches that of the released
+ * versions, which know no other incarnation.
  */
 static char *
 make_statement(int32 follower, uint64 incarnation, int32 leader, uint64 term)
@@ -52,14 +53,17 @@ make_statement(int32 follower, uint64 incarnation, int32 leader, uint64 term)
 	return incarnation == 0 ? statement : psprintf("%s as incarnation " UINT64_FORMAT, statement, incarnation);
 }
 
-/* Returns the statement extended by a session and a serial number, which make its proof valid only once. */
+/*
+ * Returns the statement that a standby signs, extended by the random number of its current start ("session") and
+ * a serial number, which make the signature valid only once.
+ */
 static char *
 for_one_use(const char *statement, uint64 session, uint32 serial)
 {
 	return psprintf("%s by proof %u of session " UINT64_FORMAT, statement, serial, session);
 }
 
-/* Returns the serial number for this node's next proof. */
+/* Returns the serial number for this node's next single-use proof of membership. */
 static uint32
 next_serial(void)
 {
@@ -72,10 +76,10 @@ next_serial(void)
 }
 
 /*
- * Uses up the serial number of a node's proof.  Returns false if that or a greater number was already
- * accepted in the same session, or if "session" is not the node's current one.  The session is checked again
- * under the lock, because the caller's copy may be stale, and must not displace the record of a later
- * session.
+ * Uses up the serial number of a node's single-use proof of membership.  Returns false if that or a greater
+ * number was already accepted in the same session, or if "session", the random number of one start of the node,
+ * is not the node's current one.  The session is checked again under the lock, because the caller's copy may be
+ * stale, and must not displace the record of a later session.
  */
 static bool
 take_serial(int32 node_id, uint64 session, uint32 serial)
@@ -108,9 +112,9 @@ has_secret(void)
 }
 
 /*
- * Returns this node's name for a connection to "leader" in "term": the prefix, the node ID, the incarnation
- * unless it is 0, and the best kind of proof that the other node knows.  The proof is left out if there is no
- * secret.
+ * Returns this node's application_name for a connection to "leader" in "term": the prefix, the node ID, the
+ * incarnation (the node's random identity) unless it is 0, and the best kind of proof of membership, a signature
+ * with the cluster's secret, that the other node can check.  The proof is left out if there is no secret.
  */
 static char *
 make_name(const char *prefix, uint64 incarnation, const PublishedState *published, int32 leader, uint64 term)
@@ -141,8 +145,9 @@ member_name_make(const PublishedState *published)
 }
 
 /*
- * Makes the name of a probe.  It has no incarnation: the longer prefix leaves no room for one, and none is
- * needed, as a probe does not count towards commits.
+ * Makes the application_name of a probe, a connection that only tests the login.  It has no incarnation (the
+ * node's random identity): the longer prefix leaves no room for one, and none is needed, as a probe does not
+ * count towards commits.
  */
 char *
 member_name_make_probe(const PublishedState *published, int32 target)
@@ -151,8 +156,8 @@ member_name_make_probe(const PublishedState *published, int32 target)
 }
 
 /*
- * Returns the bound below which node IDs are reserved for members' names.  With a stored membership that
- * covers all IDs, because any of them may come into use.
+ * Returns the bound below which node IDs are reserved for members' application names.  With a stored membership,
+ * as opposed to a fixed list in pg_leader.cluster, that covers all IDs, because any of them may come into use.
  */
 static int32
 id_limit(void)
@@ -163,8 +168,8 @@ id_limit(void)
 }
 
 /*
- * Returns the node ID in a name that consists of "prefix", an ID, and optionally an incarnation and a proof.
- * Returns RAFT_NO_NODE for any other name.
+ * Returns the node ID in an application_name that consists of "prefix", an ID, and optionally the node's random
+ * identity (incarnation) and a proof of membership.  Returns RAFT_NO_NODE for any other name.
  */
 static int32
 parse_name(const char *prefix, const char *name)
@@ -185,7 +190,10 @@ parse_name(const char *prefix, const char *name)
 	return (int32) node_id;
 }
 
-/* Returns the length of a name without its incarnation and proof, that is, of a part such as "pg_leader_2". */
+/*
+ * Returns the length of a member's application_name without the node's random identity and the proof of
+ * membership, that is, of a part such as "pg_leader_2".
+ */
 static size_t
 short_length(const char *name)
 {
@@ -215,8 +223,8 @@ member_name_probing_node(const char *name)
 }
 
 /*
- * Checks a single-use proof of the statement, and uses up its serial number.  Returns whether it is valid and
- * new.
+ * Checks a single-use signature ("proof") of the statement, and uses up its serial number.  Returns whether it
+ * is valid and new.
  */
 static bool
 take_proof(int32 node_id, uint64 session, const char *statement, const char *proof)
@@ -231,9 +239,10 @@ take_proof(int32 node_id, uint64 session, const char *statement, const char *pro
 }
 
 /*
- * Checks a name by the kind of proof that its member has announced.  A member that has never been heard from
- * (its priority is negative) may be down, so that an impostor could take its name.  It therefore has to give
- * the strongest kind.  If it really runs an earlier version, it is heard from soon, and its next attempt
+ * Returns whether an application_name really comes from the member that it names, by checking the signature in
+ * it ("proof").  The kind of proof is the one that the member has announced.  A member that has never been heard
+ * from (its priority is negative) may be down, so that an impostor could take its name.  It therefore has to
+ * give the strongest kind.  If it really runs an earlier version, it is heard from soon, and its next attempt
  * succeeds.
  */
 bool

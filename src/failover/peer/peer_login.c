@@ -134,8 +134,8 @@ start_probe(int32 node_id, LoginCheck check, uint64 now_ns)
 }
 
 /*
- * Stores the result of a probe, and schedules the next probe of that node.  Logs when the login begins to
- * fail repeatedly, and when it works again.
+ * Stores the result of a probe, a trial login at another node, and schedules the next probe of that node.  Logs
+ * when the login begins to fail repeatedly, and when it works again.
  */
 static void
 record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
@@ -169,7 +169,7 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 
 	/*
 	 * Report the failure of a probe for a switchover at once, so that the log
-	 * and the note explain why the switchover is refused.
+	 * and the node's status note explain why the switchover is refused.
 	 */
 	if (peer->failures < FAILURES_TO_REPORT && attempt.check != 0)
 		peer->failures = FAILURES_TO_REPORT - 1;
@@ -181,8 +181,8 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 }
 
 /*
- * Collects the result of the running probe, if it has finished, and passes it on to the primary if it answers
- * a check.
+ * Collects the result of the running trial login, if it has finished, and passes it on to the primary if the
+ * primary has asked for it.
  */
 static void
 take_result(uint64 now_ns)
@@ -238,7 +238,7 @@ find_refusing_node(void)
 
 /*
  * Updates the status that this node sends to the others: whether it accepts connections, how often it has
- * reloaded, and where its login fails.  Also posts or clears the note about a failing login.
+ * reloaded, and where its login fails.  Also posts or clears the status note about a failing login.
  */
 static void
 report_status(bool has_reloaded)
@@ -282,8 +282,8 @@ report_status(bool has_reloaded)
 }
 
 /*
- * Appends the values that the nodes have for one of the limits, as in "100 on nodes 0, 2 but 200 on node 1".
- * Returns the number of distinct values.
+ * Appends the values that the nodes have for one of the settings like max_connections, as in "100 on nodes 0, 2
+ * but 200 on node 1".  Returns the number of distinct values.
  */
 static int
 describe_limit(StringInfo text, int limit)
@@ -312,7 +312,7 @@ describe_limit(StringInfo text, int limit)
 	return values;
 }
 
-/* Sets the note about max_connections and the related limits that differ between the nodes, or clears it. */
+/* Sets the status note about max_connections and the related limits that differ between the nodes, or clears it. */
 static void
 report_differences(void)
 {
@@ -343,9 +343,9 @@ report_differences(void)
  */
 
 /*
- * Returns whether a node has this database, is reachable, and accepts connections, so that a probe is
- * meaningful.  A node that is silent, starting or stopping is not probed, as other parts of the note already
- * report it.
+ * Returns whether a node has this database, is reachable, and accepts connections, so that a trial login
+ * ("probe") is meaningful.  A node that is silent, starting or stopping is not probed, as other parts of the
+ * status note already report it.
  */
 static bool
 accepts_connections(int32 node_id, uint64 now_ns)
@@ -362,9 +362,9 @@ accepts_connections(int32 node_id, uint64 now_ns)
 }
 
 /*
- * Updates what is known about a node, and returns whether it may be probed.  A probe becomes due at once if
- * the node has restarted or reloaded its configuration, or if "is_doubtful" says that something has changed
- * on this side.
+ * Updates what is known about a node, and returns whether it may be probed by a trial login.  A probe becomes
+ * due at once if the node has restarted or reloaded its configuration, or if "is_doubtful" says that something
+ * has changed on this side.
  */
 static bool
 observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
@@ -393,7 +393,10 @@ observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
 	return is_up;
 }
 
-/* Returns whether this server has been a primary or a following standby for long enough to run routine probes. */
+/*
+ * Returns whether this server has been a primary or a following standby for long enough to run routine trial
+ * logins at the other nodes.
+ */
 static bool
 is_settled(const Lifecycle *life, uint64 now_ns)
 {
@@ -403,8 +406,8 @@ is_settled(const Lifecycle *life, uint64 now_ns)
 }
 
 /*
- * Updates what is known about all other nodes, reports failures and differences, and starts the routine probe
- * that is most overdue, if none is running.
+ * Updates what is known about all other nodes, reports failed logins and differing settings, and starts the
+ * routine trial login ("probe") that is most overdue, if none is running.
  */
 static void
 look_around(uint64 now_ns)
@@ -415,8 +418,9 @@ look_around(uint64 now_ns)
 	bool		has_reloaded = reload_time != PgReloadTime;
 
 	/*
-	 * Probe all nodes again after a reload, and when the walreceiver's login
-	 * begins or ceases to fail, since the cause may apply to all nodes.
+	 * Try the login at all nodes again after a reload, and when the
+	 * walreceiver's login begins or ceases to fail, since the cause may apply
+	 * to all nodes.
 	 */
 	bool		is_doubtful = has_reloaded || refused_term != known_refused_term;
 	Lifecycle	life = lifecycle_read();
@@ -431,9 +435,9 @@ look_around(uint64 now_ns)
 			continue;
 
 		/*
-		 * Do not probe the leader until this node streams from it.  The
-		 * walreceiver needs the free walsender there, and its own errors are
-		 * more informative.
+		 * Do not try the login at the leader until this node streams from it.
+		 * The walreceiver needs the free walsender there, and its own errors
+		 * are more informative.
 		 */
 		if (id == published.raft.leader_id && life.state != SERVER_STREAMING)
 			peers[id].failures = 0;
@@ -459,8 +463,9 @@ serve_check(LoginCheck check, uint64 now_ns)
 	bool		needs_probe = check != 0 && target != guc_node_id && members_role(target) != RAFT_NODE_NONE;
 
 	/*
-	 * Clear any old answer, because the numbers of rounds are reused.  If
-	 * this node is the target, leave its answer alone: the ticker gives it.
+	 * Clear any old answer, because the numbers of the primary's requests are
+	 * reused.  If this node is the target, leave its answer alone: the ticker
+	 * process gives it.
 	 */
 	if (check == 0 || target != guc_node_id)
 		peer_status_answer(STATUS_TABLE, guc_node_id, check, ANSWER_NONE);

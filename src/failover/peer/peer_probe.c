@@ -90,9 +90,9 @@ set_error(PeerProbeResult *result, const char *error)
 }
 
 /*
- * Tries the login once, reads the other node's limits if they are wanted, and fills in *result.  The
- * connection is made as by the walreceiver's libpqrcv_connect(), except that target_session_attrs is
- * overridden, because the other node need not be a primary yet.
+ * Tries the login once, reads the other node's max_connections and related limits if they are wanted, and fills
+ * in *result.  The connection is made as by the walreceiver's libpqrcv_connect(), except that
+ * target_session_attrs is overridden, because the other node need not be a primary yet.
  */
 static void
 attempt(const char *conninfo, bool wants_limits, uint64 deadline_ns, PeerProbeResult *result)

@@ -23,8 +23,9 @@ availability_facts_own_misfit(const RaftView *view)
 
 	/*
 	 * With a fixed list of nodes (version 0), the other nodes can report only
-	 * their worst kind of fault.  So this node's misfit is reduced to its
-	 * worst kind as well, to keep the comparison fair.
+	 * their worst kind of fault.  So this node's misfit, the sum of the
+	 * faults that would make it a poor primary, is reduced to its worst kind
+	 * as well, to keep the comparison fair.
 	 */
 	return view->stamp.version == 0 ? Min(misfit, readiness_misfit_beyond(misfit, RAFT_MISFIT_NONE)) : misfit;
 }

@@ -144,9 +144,9 @@ is_lapsed(void)
 }
 
 /*
- * Returns whether the lease has been missing for long enough to dismiss clients.  The wait is short if the
- * primary knows that it was deposed.  While the cluster is paused, no other node can be elected, so clients
- * are best off waiting, and are not dismissed.
+ * Returns whether the lease has been missing for long enough to disconnect ("dismiss") clients.  The wait is
+ * short if the primary knows that it was deposed.  While the cluster is paused, no other node can be elected, so
+ * clients are best off waiting, and are not dismissed.
  */
 bool
 dismissal_is_due(void)
@@ -172,8 +172,9 @@ dismissal_is_due(void)
 static ClientConnection *own = NULL;
 
 /*
- * Handles SIGTERM before PostgreSQL's own handler does.  Shuts the client's socket down if a watcher has
- * asked for that, in the second step of a dismissal.
+ * Handles SIGTERM before PostgreSQL's own handler does.  Shuts the client's socket down if another process has
+ * asked for that, because a primary without its lease is disconnecting this client, and an earlier SIGTERM has
+ * not ended the session.
  */
 static bool
 handle_termination(int signal_number)
@@ -238,8 +239,8 @@ dismissal_check_write(void)
 }
 
 /*
- * Replaces the code and the texts of an error by those of a dismissal.  The texts are copied, because
- * PostgreSQL frees them.
+ * Replaces the code and the texts of an error by those of a dismissal, the disconnection of a client by a
+ * primary that has lost its lease.  The texts are copied, because PostgreSQL frees them.
  */
 static void
 explain_dismissal(ErrorData *message)
@@ -254,9 +255,9 @@ explain_dismissal(ErrorData *message)
  * A filter of log messages that rewords two errors, so that they tell the client to look for the primary.
  *
  * The first is the refusal of a write while the lease is missing.  It reveals a write that could not be seen
- * from the statement, such as nextval() or COMMIT PREPARED, so the session is also marked as one that needs
- * the primary.  The second is the error after the SIGTERM of a dismissal, which would otherwise blame an
- * administrator.
+ * from the statement, such as nextval() or COMMIT PREPARED, so the session is also marked as one that needs the
+ * primary.  The second is the error after the SIGTERM by which a primary without its lease ends a session.  That
+ * error would otherwise blame an administrator.
  */
 static bool
 handle_message(ErrorData *message)
@@ -285,7 +286,10 @@ dismissal_install(void)
  * ----------
  */
 
-/* Takes the first step of a dismissal: sends the session SIGTERM, unless it has been sent already. */
+/*
+ * Takes the first step of disconnecting a client from a primary without its lease: sends the session SIGTERM,
+ * unless it has been sent already.
+ */
 static void
 tell(ClientConnection *connection, pid_t pid)
 {
@@ -326,8 +330,9 @@ shut_down_from_outside(ClientConnection *connection, pid_t pid)
 }
 
 /*
- * Takes the second step of a dismissal: has the session's signal handler shut its socket down, and also tries
- * to do so from outside, in case the process cannot run the handler.
+ * Takes the second step of disconnecting a client from a primary without its lease, after SIGTERM has not been
+ * enough: has the session's signal handler shut its socket down, and also tries to do so from outside, in case
+ * the process cannot run the handler.
  */
 static void
 cut(ClientConnection *connection, pid_t pid)
@@ -337,7 +342,7 @@ cut(ClientConnection *connection, pid_t pid)
 	shut_down_from_outside(connection, pid);
 }
 
-/* Returns whether the ticker is running, but has not published its state recently. */
+/* Returns whether the ticker, the process that runs Raft, is running, but has not published its state recently. */
 static bool
 ticker_hangs(void)
 {
@@ -346,8 +351,8 @@ ticker_hangs(void)
 
 /*
  * Returns whether the process is the session that has requested the switchover by which this primary has
- * resigned.  That session is not dismissed: it still has to report the successor to its client, and the
- * restart waits for that.
+ * resigned.  That session is not disconnected like the others: it still has to report the successor to its
+ * client, and the restart waits for that.
  */
 static bool
 is_requester(pid_t pid)
@@ -357,12 +362,13 @@ is_requester(pid_t pid)
 
 /*
  * Returns whether a session that is not marked as a writer waits for something that may never come, and so
- * should be dismissed too.  It must have been in the same transaction for STUCK_NS.
+ * should be disconnected too, now that this primary has lost its lease.  It must have been in the same
+ * transaction for STUCK_NS.
  *
- * Normally only waits for a lock or for the standbys count, because commits that no standby confirms keep
- * their locks.  On a server that has failed to restart, or whose ticker hangs, every state counts except
- * waiting for the client.  There, anything may block a statement before it is known to write; it is written
- * to the log first, for example.
+ * Normally only waits for a lock or for the standbys count, because commits that no standby confirms keep their
+ * locks.  On a server that has failed to restart, or whose ticker process hangs, every state counts except
+ * waiting for the client.  There, anything may block a statement before it is known to write; it is written to
+ * the log first, for example.
  */
 static bool
 is_stuck(ClientConnection *connection, ServerProcess process, uint64 now_ns)
@@ -386,8 +392,9 @@ is_stuck(ClientConnection *connection, ServerProcess process, uint64 now_ns)
 }
 
 /*
- * Takes the next step of dismissal for each connection that needs it.  New dismissals begin only if "is_due".
- * A dismissal that has begun is completed, even if the lease has returned.
+ * Takes the next step of dismissal, the disconnection of clients by a primary without its lease, for each
+ * connection that needs it.  New dismissals begin only if "is_due".  A dismissal that has begun is completed,
+ * even if the lease has returned.
  */
 static void
 look_at_connections(bool is_due, uint64 now_ns)
@@ -414,10 +421,11 @@ look_at_connections(bool is_due, uint64 now_ns)
 }
 
 /*
- * The handler of SIGALRM: notes when the lease has lapsed, dismisses clients, and sets the timer again.
+ * The handler of SIGALRM: notes when the lease has lapsed, disconnects clients if that has lasted too long, and
+ * sets the timer again.
  *
- * A lapse counts from the first check that sees it, not from the end of the lease.  That gives a host that
- * was suspended the time to renew its lease.
+ * A lapse counts from the first check that sees it, not from the end of the lease.  That gives a host that was
+ * suspended the time to renew its lease.
  */
 static void
 look(SIGNAL_ARGS)
@@ -476,9 +484,10 @@ tell_waiting_commits(void)
 }
 
 /*
- * Gives the sessions whose commits wait a moment to tell their clients.  Then disconnects the clients of all
- * processes that may be waiting for a disk, because the restart cannot end those.  A process without a wait
- * event counts too, since not every wait for a disk is reported.
+ * Gives the sessions whose commits wait a moment to tell their clients that the outcome is unknown.  Then
+ * disconnects the clients of all processes that may be waiting for a disk, because the coming restart of this
+ * deposed primary cannot end those.  A process without a wait event counts too, since not every wait for a disk
+ * is reported.
  */
 void
 dismissal_finish(void)

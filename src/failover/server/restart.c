@@ -165,8 +165,9 @@ stop_listening(int fd)
 }
 
 /*
- * Handles a request to stop while the postmaster works alone: removes the PID file, and exits.  A program
- * that the postmaster is running, such as pg_rewind, is killed, and the next start resumes the work.
+ * Handles a request to stop while the postmaster works alone, without its usual children: removes the PID file,
+ * and exits.  A program that the postmaster is running, such as pg_rewind, is killed, and the next start resumes
+ * the work.
  */
 static void
 exit_at_once(int signal_number)

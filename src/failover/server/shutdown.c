@@ -48,7 +48,8 @@ shutdown_has_closed(void)
 
 /*
  * Returns whether a worker that has received SIGTERM may exit.  Whether the server is shutting down has to be
- * checked, because the launcher also sends SIGTERM, when it restarts its workers, and then waits for them.
+ * checked, because pg_leader's launcher process also sends SIGTERM, when it restarts its workers, and then waits
+ * for them.
  */
 bool
 shutdown_may_exit(void)
@@ -125,8 +126,8 @@ shutdown_notice_size(void)
 }
 
 /*
- * Sends the datagrams that the sender has left.  This is an exit callback, which acts only in the postmaster,
- * when all other processes have ended.
+ * Sends the stopped primary's resignation, whose datagrams pg_leader's sender process has left in shared memory.
+ * This is an exit callback, which acts only in the postmaster, when all other processes have ended.
  */
 static void
 send_notice(int code, Datum argument)

@@ -25,8 +25,8 @@ typedef struct StreamProgress
 } StreamProgress;
 
 /*
- * Returns the progress of the walsender that serves a node, with the incarnation as which the node has
- * connected.
+ * Returns the progress of the walsender that serves a node, with the incarnation (the node's random identity) as
+ * which the node has connected.
  */
 static StreamProgress
 read_stream(int32 node_id)
@@ -40,15 +40,19 @@ read_stream(int32 node_id)
 		return none;
 
 	/*
-	 * The incarnation belongs to the walsender that was just read only if no
-	 * other walsender has replaced it meanwhile, so check that afterwards.
+	 * The incarnation, the random identity of the connected node, belongs to
+	 * the walsender that was just read only if no other walsender has
+	 * replaced it meanwhile, so check that afterwards.
 	 */
 	stream.incarnation = pg_atomic_read_u64(&failover->incarnations[node_id]);
 	pg_read_barrier();
 	return (pid_t) pg_atomic_read_u32(&failover->followers[node_id]) == pid ? stream : none;
 }
 
-/* Like read_stream(), but ignores the stream of an incarnation that the membership does not contain. */
+/*
+ * Like read_stream(), but ignores the stream of an incarnation (a node's random identity) that the membership
+ * does not contain.
+ */
 static StreamProgress
 read_member_stream(int32 node_id)
 {

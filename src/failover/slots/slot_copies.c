@@ -68,9 +68,9 @@ static bool starts_from_backup = false;
  */
 
 /*
- * Raises the positions in *entry to those of the existing copy, "present", where that is further
- * ahead.  A former primary's slot can be ahead of the list, and the WAL behind it may have been
- * removed.  Its position is valid, because consumers only get WAL that every later primary has.
+ * Raises the positions in *entry, a slot from the primary's list, to those of this server's copy of that slot,
+ * "present", where that is further ahead.  A former primary's slot can be ahead of the list, and the WAL behind
+ * it may have been removed.  Its position is valid, because consumers only get WAL that every later primary has.
  */
 static void
 keep_progress(SlotEntry *entry, const SlotEntry *present)
@@ -94,8 +94,8 @@ exceeds_wal_limit(const SlotEntry *entry)
 }
 
 /*
- * Creates the copy of a listed slot.  Raises an error if wal_level or max_replication_slots is too low
- * for it.
+ * Creates this standby's copy of a slot that the primary has listed.  Raises an error if wal_level or
+ * max_replication_slots is too low for it.
  */
 static void
 create_copy(const ListedSlot *slot)
@@ -116,8 +116,8 @@ create_copy(const ListedSlot *slot)
 }
 
 /*
- * Updates an existing copy, "present", to the state of the listed slot.  Raises an error if the copy
- * has been invalidated and the list cannot make it valid again.
+ * Updates this standby's copy of a replication slot, "present", to the state in the primary's list of slots.
+ * Raises an error if the copy has been invalidated and the list cannot make it valid again.
  */
 static void
 move_copy(CopyTask *task, const SlotEntry *present)
@@ -136,18 +136,18 @@ move_copy(CopyTask *task, const SlotEntry *present)
 		keep_progress(&entry, present);
 
 	/*
-	 * Write the snapshot file even if the copy does not move.  A restartpoint
-	 * that ran while the copy was being created has not seen the copy, and
-	 * may have removed the file.
+	 * Write the slot's snapshot file for logical decoding even if the copy
+	 * does not move.  A restartpoint that ran while the copy was being
+	 * created has not seen the copy, and may have removed the file.
 	 */
 	task->is_stale = true;
 	if (entry.restart_lsn == slot->entry.restart_lsn)
 		slot_table_write_snapshot(slot);
 
 	/*
-	 * From the stored list, update the copy only if one of these fields
-	 * differs.  That file lacks the later records that carry only positions,
-	 * so its other fields may be outdated.
+	 * From the list of slots that is stored in a file, update the copy only
+	 * if one of these fields differs.  That file lacks the later WAL records
+	 * that carry only positions, so its other fields may be outdated.
 	 */
 	if (task->source == FROM_RECORD || entry.invalidated != present->invalidated ||
 		entry.restart_lsn != present->restart_lsn || entry.catalog_xmin != present->catalog_xmin ||
@@ -156,8 +156,9 @@ move_copy(CopyTask *task, const SlotEntry *present)
 }
 
 /*
- * Creates, updates or replaces the copy of a listed slot, as far as the list's source allows.  Raises
- * an error if the standby is left without a usable copy.
+ * Creates, updates or replaces this standby's copy of a slot that the primary has listed, as far as the list's
+ * source, a WAL record or a file that may be outdated, allows.  Raises an error if the standby is left without a
+ * usable copy.
  */
 static void
 make_copy(CopyTask *task)
@@ -183,7 +184,8 @@ make_copy(CopyTask *task)
 
 		/*
 		 * This server was the primary, and the slot is the listed one itself,
-		 * which it had not yet marked as copied.  Leave it alone.
+		 * which it had not yet marked as logged for the standbys to copy.
+		 * Leave it alone.
 		 */
 		if (task->source == FROM_OLD_FILE && mark == SLOT_FORMER)
 			return;
@@ -203,7 +205,10 @@ make_copy(CopyTask *task)
 	create_copy(task->slot);
 }
 
-/* Drops a slot that is not in the list, if it is a copy and the list is known to be current. */
+/*
+ * Drops a slot that is not in the primary's list of slots, if it is a copy of a slot of the primary and the list
+ * is known to be current.
+ */
 static void
 drop_copy(CopyTask *task)
 {
@@ -213,8 +218,8 @@ drop_copy(CopyTask *task)
 }
 
 /*
- * Returns whether the copies may be changed to match the stored list that was read when
- * slot_store->writes was "writes": the file has not changed since, replay is not changing the copies,
+ * Returns whether this standby's copies of the primary's slots may be changed to match the stored list that was
+ * read when slot_store->writes was "writes": the file has not changed since, replay is not changing the copies,
  * and no later list has been missed.  The caller holds slot_store->lock.
  */
 static bool
@@ -224,8 +229,9 @@ is_file_in_force(uint64 writes)
 }
 
 /*
- * Carries out one CopyTask under slot_store->lock, unless its list has become outdated.  The lock is
- * taken for each slot, and not for the whole list, because an error in one task releases it.
+ * Carries out one CopyTask, the update of one copy of a primary's slot, under slot_store->lock, unless the list
+ * of slots that it comes from has become outdated.  The lock is taken for each slot, and not for the whole list,
+ * because an error in one task releases it.
  */
 static void
 run_task(void *argument)
@@ -257,8 +263,8 @@ describe_lack(const char *name, const char *reason)
 }
 
 /*
- * Runs one CopyTask and catches its error.  Returns NULL on success, and otherwise a sentence for the
- * node's note.
+ * Runs one CopyTask and catches its error.  Returns NULL on success, and otherwise a sentence for the node's
+ * status note.
  */
 static const char *
 attempt_task(CopyTask task)
@@ -275,9 +281,9 @@ attempt_task(CopyTask task)
 }
 
 /*
- * Makes the copies agree with a list of the primary's slots.  It first drops the copies that are not
- * listed, which frees slots, and then creates or updates the listed ones.  Returns a sentence about
- * the last failure, or NULL.
+ * Makes this standby's copies of replication slots agree with a list of the primary's slots.  It first drops the
+ * copies that are not listed, which frees slots, and then creates or updates the listed ones.  Returns a
+ * sentence about the last failure, or NULL.
  */
 static const char *
 apply_list(const SlotList *list, ListSource source, uint64 writes)
@@ -317,8 +323,8 @@ check_plugins(const SlotList *list)
 }
 
 /*
- * Makes the copies agree with the stored list of slots, and checks their plugins.  "argument" is the
- * FileOutcome to fill in.
+ * Makes this standby's copies of the primary's slots agree with the stored list of those slots, and checks their
+ * plugins.  "argument" is the FileOutcome to fill in.
  */
 static void
 apply_file(void *argument)
@@ -340,7 +346,7 @@ apply_file(void *argument)
 	LWLockRelease(slot_store->lock);
 }
 
-/* Advances the valid copies to the positions in a list of the kind SLOT_LIST_POSITIONS. */
+/* Advances the valid copies of the primary's slots to the positions in a list of the kind SLOT_LIST_POSITIONS. */
 static void
 apply_positions(const SlotList *list)
 {
@@ -380,9 +386,9 @@ invalidate_copies(void *argument)
 }
 
 /*
- * Applies the list of slots in a WAL record, given as a ReplayTask, and stores it if it is a complete
- * list.  A record that the stored list already reflects is skipped.  If the record cannot be decoded,
- * all copies are invalidated.
+ * Applies the primary's list of slots in a WAL record, given as a ReplayTask, to this standby's copies of them,
+ * and stores it if it is a complete list.  A record that the stored list already reflects is skipped.  If the
+ * record cannot be decoded, all copies are invalidated.
  */
 static void
 replay_list(void *argument)
@@ -418,9 +424,9 @@ replay_list(void *argument)
 }
 
 /*
- * Runs an action during replay, in a memory context of its own.  An error in it is logged as a warning
- * and marks the stored list as broken, but does not stop replay.  The error context stack is emptied
- * meanwhile, because replay's callback would print the whole record.
+ * Runs an action during replay, in a memory context of its own.  An error in it is logged as a warning and marks
+ * the stored list of the primary's slots as broken, but does not stop replay.  The error context stack is
+ * emptied meanwhile, because replay's callback would print the whole record.
  */
 static void
 attempt_in_replay(void (*action) (void *argument), void *argument)
@@ -461,8 +467,9 @@ redo_message(XLogReaderState *record)
 }
 
 /*
- * Sets whether replay is changing the copies.  It also advances the count of writes, so that a process
- * that has read the stored list before has to read it again.
+ * Sets whether replay is changing this standby's copies of the primary's slots.  It also advances the count of
+ * writes to the stored list of slots, so that a process that has read the stored list before has to read it
+ * again.
  */
 static void
 set_replaying(bool is_replaying)
@@ -474,8 +481,8 @@ set_replaying(bool is_replaying)
 }
 
 /*
- * Removes the slots of a dropped database from the stored list; "argument" is the record of the drop.
- * The primary has dropped these slots, but its next list may not come for a long time.
+ * Removes the slots of a dropped database from the stored list of the primary's slots; "argument" is the record
+ * of the drop.  The primary has dropped these slots, but its next list may not come for a long time.
  */
 static void
 unlist_slots_of_database(void *argument)
@@ -501,10 +508,10 @@ unlist_slots_of_database(void *argument)
 }
 
 /*
- * Before DROP DATABASE is replayed: keeps the failover worker away from the copies, and takes the database's slots
- * off the list.  Replay drops these slots, and fails if one is active, as it is while the failover worker creates
- * it.  ALTER DATABASE SET TABLESPACE writes the same record, but without a transaction ID, and the primary keeps its
- * slots.
+ * Before DROP DATABASE is replayed: keeps the failover worker away from this standby's copies of the primary's
+ * slots, and takes the database's slots off the stored list.  Replay drops these slots, and fails if one is
+ * active, as it is while the failover worker creates it.  ALTER DATABASE SET TABLESPACE writes the same record,
+ * but without a transaction ID, and the primary keeps its slots.
  */
 static void
 begin_database_drop(XLogReaderState *record)
@@ -514,7 +521,10 @@ begin_database_drop(XLogReaderState *record)
 		attempt_in_replay(unlist_slots_of_database, record);
 }
 
-/* After DROP DATABASE is replayed: brings back the copies that are still on the list. */
+/*
+ * After DROP DATABASE is replayed: brings back the copies of the primary's slots that are still on the stored
+ * list, since replay has dropped all slots of that database.
+ */
 static void
 end_database_drop(XLogReaderState *record)
 {
@@ -525,8 +535,9 @@ end_database_drop(XLogReaderState *record)
 }
 
 /*
- * At the start of replay: creates and updates the copies from the stored list.  That has to happen
- * before a restartpoint can remove files that the slots need, or replay can invalidate the slots.
+ * At the start of replay: creates and updates this standby's copies of the primary's slots from the stored list
+ * of them.  That has to happen before a restartpoint can remove files that the slots need, or replay can
+ * invalidate the slots.
  */
 static void
 begin_replay(void)
@@ -559,8 +570,8 @@ slot_copies_prepare(void)
  */
 
 /*
- * Keeps the catalog rows that the stored list needs, by means of the temporary slot SLOT_HOLD_NAME, or
- * drops that slot if the list is empty.
+ * Keeps the catalog rows that the primary's slots need according to their stored list, by means of the temporary
+ * slot SLOT_HOLD_NAME, or drops that slot if the list is empty.
  */
 static void
 hold_catalog_rows(void *argument)
@@ -579,15 +590,16 @@ hold_catalog_rows(void *argument)
 }
 
 /*
- * Invalidates the copies of logical slots if the stored list has another cluster ID than this node,
- * which means that the cluster was forced to go on without its majority.
+ * Invalidates this standby's copies of the primary's logical slots if the stored list of slots has another
+ * cluster ID than this node, which means that the cluster was forced to go on without its majority, as by "init
+ * --force".
  *
- * A forced cluster may lack WAL that a consumer has received.  A logical consumer would resume beyond
- * the fork, and skip new commits without an error.  The list stays until the new primary has logged
- * its slots as invalid, so this is repeated after a crash.
+ * A forced cluster may lack WAL that a consumer has received.  A logical consumer would resume beyond the fork,
+ * and skip new commits without an error.  The list stays until the new primary has logged its slots as invalid,
+ * so this is repeated after a crash.
  *
- * A forced cluster always has a stored membership.  A node without one, such as a node that is
- * joining, does not know its cluster's ID, and does nothing here.
+ * A forced cluster always has a stored membership.  A node without one, such as a node that is joining, does not
+ * know its cluster's ID, and does nothing here.
  */
 static void
 invalidate_after_force(void *argument)
@@ -640,9 +652,9 @@ slot_copies_check(void)
 }
 
 /*
- * Invalidates each logical slot of this standby's own that has the name of a slot in the stored list.
- * The list is used even if it is not known to be current, because no other will come before the
- * promotion.
+ * Invalidates each logical slot of this standby's own that has the name of a slot in the stored list of the
+ * primary's slots.  The list is used even if it is not known to be current, because no other will come before
+ * the promotion.
  */
 static void
 invalidate_namesakes(void *argument)

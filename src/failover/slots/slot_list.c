@@ -157,9 +157,9 @@ slot_store_prepare(void)
 }
 
 /*
- * Reads the file of slots into *list, which is empty if the file is missing or invalid.  An invalid
- * file is only logged: a base backup can copy the file while it is being replaced, and replay then
- * brings the next list.
+ * Reads the stored list of the primary's replication slots into *list, which is empty if the file is missing or
+ * invalid.  An invalid file is only logged: a base backup can copy the file while it is being replaced, and
+ * replay then brings the next list.
  */
 static void
 load_list(SlotList *list)

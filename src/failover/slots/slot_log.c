@@ -45,9 +45,9 @@ slot_log_payload(XLogReaderState *record, size_t *size)
  */
 
 /*
- * Returns the list of this primary's slots that is to be logged, without snapshots, and keeps the
- * catalog rows that they need.  A slot that was left on this server when another node became the
- * primary is omitted: it may have lost its catalog rows, and must not be copied to other nodes.
+ * Returns the list of this primary's slots that is to be logged, without their snapshot files, and keeps vacuum
+ * from removing the catalog rows that the slots need.  A slot that was left on this server when another node
+ * became the primary is omitted: it may have lost its catalog rows, and must not be copied to other nodes.
  */
 static SlotList
 read_slots(void)
@@ -94,9 +94,9 @@ add_snapshots(SlotList *list)
 }
 
 /*
- * Returns whether the last logged list is older than the latest redo point, or of another timeline, so
- * that it has to be logged again.  A complete list follows each redo point, except that of a shutdown
- * checkpoint, so that every recovery meets one.
+ * Returns whether the last list of slots that was written to WAL is older than the latest redo point, or of
+ * another timeline, so that it has to be logged again.  A complete list follows each redo point, except that of
+ * a shutdown checkpoint, so that every recovery meets one.
  */
 static bool
 precedes_checkpoint(const SlotList *logged)
@@ -104,7 +104,7 @@ precedes_checkpoint(const SlotList *logged)
 	return logged->timeline != GetWALInsertionTimeLine() || logged->lsn <= GetRedoRecPtr();
 }
 
-/* Writes a complete list to WAL, flushes it, and then stores it in the file. */
+/* Writes a complete list of the replication slots to WAL, flushes it, and then stores it in the file. */
 static void
 log_and_store(SlotList *list)
 {
@@ -116,8 +116,9 @@ log_and_store(SlotList *list)
 }
 
 /*
- * Logs and stores a complete list of the slots, marks the new ones as copied, and keeps the catalog
- * rows that the list needs.  Returns the end of the record.  The caller holds slot_store->lock.
+ * Writes a complete list of the replication slots to WAL and to its file, marks the new slots as ones that the
+ * standbys copy, and keeps the catalog rows that the list needs.  Returns the end of the record.  The caller
+ * holds slot_store->lock.
  */
 static XLogRecPtr
 log_complete(void)
@@ -152,12 +153,12 @@ slot_log_now(void)
 }
 
 /*
- * Logs an empty list of slots, upon which the standbys drop their copies, and stops keeping catalog
- * rows.  This server's slots are first marked as its own.  Otherwise it would drop them too, if it
+ * Writes an empty list of replication slots to WAL, upon which the standbys drop their copies, and stops keeping
+ * catalog rows.  This server's slots are first marked as its own.  Otherwise it would drop them too, if it
  * replayed the record after a crash.
  *
- * The empty list is repeated after each checkpoint, like any other.  A standby that has replayed it
- * without pg_leader would otherwise trust its old file forever.
+ * The empty list is repeated after each checkpoint, like any other.  A standby that has replayed it without
+ * pg_leader would otherwise trust its old file forever.
  */
 static void
 withdraw(void *argument)
@@ -229,9 +230,9 @@ differs_in_positions_only(const SlotList *present, const SlotList *logged)
 }
 
 /*
- * Returns whether a slot has moved in a way that is worth logging.  An advance does not count if the
- * logged position was already past the last important record.  Consumers also confirm the records with
- * the lists, and if that counted, an idle cluster would never stop writing them.
+ * Returns whether a slot has moved in a way that is worth writing to WAL for the standbys.  An advance does not
+ * count if the logged position was already past the last important record.  Consumers also confirm the records
+ * with these positions, and if that counted, an idle cluster would never stop writing them.
  */
 static bool
 has_moved(const SlotEntry *entry, const SlotEntry *before, XLogRecPtr last_important)
@@ -241,8 +242,8 @@ has_moved(const SlotEntry *entry, const SlotEntry *before, XLogRecPtr last_impor
 }
 
 /*
- * Logs a list with only the slots' positions, if any slot has moved.  "logged" is this process's
- * cached copy of the stored list; the new positions are written into it, but not into the file.
+ * Writes to WAL a list with only the slots' positions, if any slot has moved.  "logged" is this process's cached
+ * copy of the stored list; the new positions are written into it, but not into the file.
  */
 static void
 log_positions(SlotList *present, SlotList *logged)
@@ -270,9 +271,9 @@ log_positions(SlotList *present, SlotList *logged)
 }
 
 /*
- * Logs a complete list of the slots if one is due, and otherwise their positions if these have moved.
- * It does nothing if the lock is taken: the session that holds it is logging a complete list already,
- * and may be waiting for the disk.
+ * Writes a complete list of the replication slots to WAL if one is due, and otherwise their positions if these
+ * have moved.  It does nothing if the lock is taken: the session that holds it is logging a complete list
+ * already, and may be waiting for the disk.
  */
 static void
 log_what_is_due(void *argument)
@@ -302,8 +303,9 @@ slot_log_changes(void)
 		return "";
 
 	/*
-	 * If the slot that keeps the catalog rows does not exist, the standbys'
-	 * copies are no longer valid, so withdraw them.
+	 * If the internal slot that keeps catalog rows for the standbys' copies
+	 * of slots does not exist, those copies are no longer valid, so have them
+	 * dropped.
 	 */
 	if (guc_failover_slots && !slot_table_find(SLOT_HOLD_NAME, &hold))
 	{

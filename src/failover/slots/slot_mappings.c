@@ -18,9 +18,9 @@
 #include "storage/fd.h"
 
 /*
- * Writes the mappings of one record into their file, as heap_xlog_logical_rewrite() does, but without
- * truncating the file, to which replay may have added.  The next checkpoint syncs the file, and if the
- * server restarts before that, the mappings are rebuilt again.
+ * Writes the logical rewrite mappings of one WAL record into their file, as heap_xlog_logical_rewrite() does,
+ * but without truncating the file, to which replay may have added.  The next checkpoint syncs the file, and if
+ * the server restarts before that, the mappings are rebuilt again.
  */
 static void
 write_mappings(XLogReaderState *reader, const xl_heap_rewrite_mapping *record)

@@ -285,9 +285,9 @@ parent_of(TimeLineID timeline)
 }
 
 /*
- * Reads a slot's mark file, and returns its meaning for a server on the timeline "present".  A former
- * primary's slot counts as left behind if a later timeline has begun, unless this server is the
- * primary of the directly following one.
+ * Reads a slot's mark file, which says where the slot comes from, and returns its meaning for a server on the
+ * timeline "present".  A former primary's slot counts as left behind if a later timeline has begun, unless this
+ * server is the primary of the directly following one.
  */
 static SlotMark
 read_mark(const char *name, TimeLineID present, bool is_primary)

@@ -178,8 +178,8 @@ report_progress(void)
 }
 
 /*
- * Sets "path" to the file of a segment, which is FIRST_FILE for the withheld one.  It also reports
- * progress to the worker.
+ * Sets "path" to the file of a segment, which is FIRST_FILE for the one that is fetched but withheld from
+ * pg_wal.  It also reports progress to the worker.
  */
 static void
 segment_path(char *path, XLogSegNo segment)
@@ -359,8 +359,8 @@ compare_needs(const void *one, const void *other)
 }
 
 /*
- * Fetches the missing segments, and rebuilds the mapping files, for all slots of the job, beginning
- * with the slot that is least behind.  Slots that begin in the same segment are completed together.
+ * Fetches the missing segments, and rebuilds the logical rewrite mapping files, for all slots of the job,
+ * beginning with the slot that is least behind.  Slots that begin in the same segment are completed together.
  */
 static void
 complete_slots(void)
@@ -389,8 +389,8 @@ complete_slots(void)
 }
 
 /*
- * The main function of the child: repairs the slots, and sends a final report with the error, if there
- * was one.
+ * The main function of the child: restores the WAL and the mapping files that replication slots lack, and sends
+ * a final report with the error, if there was one.
  */
 static void
 run_child(int socket, const void *argument)
@@ -442,9 +442,9 @@ find_slot(const SlotEntry *entry)
 }
 
 /*
- * Rebuilds the array of watched slots from the server's valid slots, and keeps the state of those that
- * were known.  A new copy has to be checked.  Any other new slot was created on this server, has
- * always held its files, and so is complete.
+ * Rebuilds the array of watched slots from the server's valid slots, and keeps the state of those that were
+ * known.  A new copy of a primary's slot has to be checked for missing WAL.  Any other new slot was created on
+ * this server, has always held its files, and so is complete.
  */
 static void
 read_slots(void *argument)
@@ -484,8 +484,8 @@ read_slots(void *argument)
 }
 
 /*
- * Returns whether an unrepaired slot has advanced beyond the gap in the WAL that the last attempt has
- * found, so that it no longer needs the missing segments.
+ * Returns whether a slot that may lack WAL has advanced beyond the gap in the WAL that the last attempt to fetch
+ * it has found, so that it no longer needs the missing segments.
  */
 static bool
 has_passed_gap(const WatchedSlot *slot)
@@ -533,8 +533,8 @@ list_sources(const Turn *turn, RepairJob *repair)
 }
 
 /*
- * Stops the child, and resets the slots that it has not completed.  "reason" is why it has failed, or
- * ""; after a failure, the next attempt is delayed.
+ * Stops the child that fetches WAL for slots, and resets the slots that it has not completed.  "reason" is why
+ * it has failed, or ""; after a failure, the next attempt is delayed.
  */
 static void
 end_attempt(const char *reason)
@@ -553,7 +553,7 @@ end_attempt(const char *reason)
 		job_back_off(&attempt, FIRST_PAUSE_NS, LONGEST_PAUSE_NS);
 }
 
-/* Starts a child that checks and repairs all unchecked slots. */
+/* Starts a child that checks all unchecked slots for missing WAL and mapping files, and restores those. */
 static void
 begin_attempt(const Turn *turn)
 {
@@ -587,7 +587,10 @@ begin_attempt(const Turn *turn)
 		end_attempt(psprintf("could not start a process: %m"));
 }
 
-/* Handles the child's final report: marks the slots that it has completed, and ends the attempt. */
+/*
+ * Handles the child's final report: marks the slots that now have all of their WAL and mapping files, and ends
+ * the attempt.
+ */
 static void
 conclude_attempt(void)
 {
@@ -602,8 +605,8 @@ conclude_attempt(void)
 }
 
 /*
- * Returns whether every slot of the running attempt has been dropped or has advanced beyond the gap,
- * so that the child is fetching WAL that no slot needs.
+ * Returns whether every slot of the running attempt has been dropped or has advanced beyond the missing
+ * segments, so that the child is fetching WAL that no slot needs.
  */
 static bool
 is_attempt_useless(void)
@@ -669,10 +672,10 @@ is_lacking(const WatchedSlot *slot, uint64 now_ns)
 }
 
 /*
- * On a primary, lowers slot_store->mapped_from, the position from which logical slots have their
- * mapping files; sessions wait for that in slots.c.  A complete logical slot has kept the files for
- * all later positions too.  A standby publishes nothing, because only a primary gets no further
- * copies, and has written all newer mapping files itself.
+ * On a primary, lowers slot_store->mapped_from, the position from which logical slots have their logical rewrite
+ * mapping files; sessions wait for that in slots.c.  A logical slot that has all of its files has kept those for
+ * all later positions too.  A standby publishes nothing, because only a primary gets no further copies of slots,
+ * and has written all newer mapping files itself.
  */
 static void
 publish_mappings(void)
@@ -699,8 +702,8 @@ publish_mappings(void)
 }
 
 /*
- * Updates the node's note, and its status for the leader, on whether a slot lacks WAL.  The note names
- * the slot that is furthest behind.
+ * Updates the node's status note, and what it reports to the leader, on whether a slot lacks WAL.  The note
+ * names the slot that is furthest behind.
  */
 static void
 publish(uint64 now_ns)
@@ -738,8 +741,8 @@ publish(uint64 now_ns)
  */
 
 /*
- * Returns whether a node has become available as a source, or the configuration was reloaded, since
- * the last call.  Either may have removed the cause of a failure.
+ * Returns whether a node has become available as a source of WAL, or the configuration was reloaded, since the
+ * last call.  Either may have removed the cause of a failure.
  */
 static bool
 has_news(const Turn *turn)
@@ -760,8 +763,8 @@ has_news(const Turn *turn)
 }
 
 /*
- * Rereads the slots, and starts an attempt if a slot is unchecked, no child exists, and the pause
- * after a failure is over or has lost its reason.
+ * Rereads the slots, and starts an attempt to fetch their missing WAL if a slot is unchecked, no child exists,
+ * and the pause after a failure is over or has lost its reason.
  */
 static void
 look(const Turn *turn)
@@ -769,8 +772,8 @@ look(const Turn *turn)
 	bool		is_wanted = false;
 
 	/*
-	 * An error, such as an unreadable mark file, is ignored here, because
-	 * slot_copies.c reports it.
+	 * An error, such as an unreadable file that says where a slot comes from,
+	 * is ignored here, because slot_copies.c reports it.
 	 */
 	(void) server_slot_attempt(read_slots, NULL);
 	if (!job_is_idle(&attempt))
@@ -796,9 +799,9 @@ slot_wal_watch(const Turn *turn)
 	bool		is_idle;
 
 	/*
-	 * A running attempt is watched in any state of the server.  It may go on
-	 * through an election, because it only adds WAL that has been replayed
-	 * already.
+	 * A running attempt to fetch WAL for slots is watched in any state of the
+	 * server.  It may go on through an election, because it only adds WAL
+	 * that has been replayed already.
 	 */
 	if (attempt.is_running)
 	{

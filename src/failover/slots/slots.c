@@ -61,8 +61,9 @@ note_primary(void *argument)
 }
 
 /*
- * Marks the slots of a former primary, and initializes the shared state for slots.  A failure to write
- * the marks is only a warning, because a full disk must not keep the server from starting.
+ * Marks the slots of a former primary as such, by a file in each slot's directory, and initializes the shared
+ * state for slots.  A failure to write the marks is only a warning, because a full disk must not keep the server
+ * from starting.
  */
 void
 slots_prepare(void)
@@ -77,9 +78,9 @@ slots_prepare(void)
 }
 
 /*
- * Returns whether a slot of this primary holds more WAL than max_wal_size, while
- * max_slot_wal_keep_size sets no limit.  That deserves a warning because the slot's copies hold as
- * much, so the disks of all nodes fill together.
+ * Returns whether a slot of this primary holds more WAL than max_wal_size, while max_slot_wal_keep_size sets no
+ * limit.  That deserves a warning because the slot's copies on the standbys hold as much, so the disks of all
+ * nodes fill together.
  */
 static bool
 is_forgotten(const SlotEntry *entry)
@@ -123,9 +124,9 @@ find_unused_slots(void *argument)
 }
 
 /*
- * Drops the slots that PostgreSQL's sync_replication_slots has created on this standby before it
- * became a member.  Nothing advances them any more, so they would hold up vacuum on the primary, and
- * their names would conflict with the copies.  PostgreSQL lets no user drop them.
+ * Drops the slots that PostgreSQL's sync_replication_slots has created on this standby before it became a
+ * member.  Nothing advances them any more, so they would hold up vacuum on the primary, and their names would
+ * conflict with pg_leader's copies of the primary's slots.  PostgreSQL lets no user drop them.
  */
 static void
 drop_synced_slots(void *argument)
@@ -146,8 +147,8 @@ drop_synced_slots(void *argument)
 }
 
 /*
- * Sets the node's note on that topic to "sentence", or clears it if that is empty.  The sentence is
- * also logged, but only when it changes.
+ * Sets the node's status note on that topic to "sentence", or clears it if that is empty.  The sentence is also
+ * logged, but only when it changes.
  */
 static void
 report(NoteTopic topic, FindingCode code, const char *sentence)
@@ -286,11 +287,11 @@ may_have_segment_at(XLogRecPtr position)
 }
 
 /*
- * Waits until slot_wal.c has checked the mapping files of a logical slot's copy, whose restart_lsn is
- * "begin".  Raises an error if that takes too long.  An unchecked copy may lack such files, and
- * decoding would then read the wrong catalog rows without an error.  There is no wait if the slot's
- * first segment is missing: that segment is installed after the mapping files, and without it decoding
- * fails by itself.
+ * Waits until slot_wal.c has checked the logical rewrite mapping files of a logical slot that was copied from a
+ * former primary, and whose restart_lsn is "begin".  Raises an error if that takes too long.  An unchecked copy
+ * may lack such files, and decoding would then read the wrong catalog rows without an error.  There is no wait
+ * if the slot's first segment is missing: that segment is installed after the mapping files, and without it
+ * decoding fails by itself.
  */
 static void
 await_mappings(const char *name, XLogRecPtr begin)
@@ -385,7 +386,10 @@ confirm(SlotChange change)
  * ----------
  */
 
-/* Before a function is executed: notes the change that the end of the transaction has to confirm. */
+/*
+ * Before a function is executed: notes whether it creates or drops a replication slot, which a majority then has
+ * to confirm at the end of the transaction.
+ */
 static void
 note_function(Oid function)
 {
@@ -428,9 +432,9 @@ end_transaction(XactEvent event, void *arg)
  */
 
 /*
- * Returns the change of a slot that has to be confirmed before a walsender sends this protocol
- * message.  Replication commands have no hook, so they are recognized by their responses.  A temporary
- * slot needs no confirmation, since a clone needs such a slot while its primary has no standby.
+ * Returns the change of a slot that a majority has to confirm before a walsender sends this protocol message.
+ * Replication commands have no hook, so they are recognized by their responses.  A temporary slot needs no
+ * confirmation, since a clone needs such a slot while its primary has no standby.
  */
 static SlotChange
 change_before(char type, const char *message)
@@ -444,8 +448,9 @@ change_before(char type, const char *message)
 
 	/*
 	 * START_REPLICATION can turn on a slot's two_phase.  If a failover lost
-	 * that change, a PREPARE would be sent twice.  But if the slot that keeps
-	 * catalog rows does not exist, there are no copies to update.
+	 * that change, a PREPARE would be sent twice.  But if the internal slot
+	 * that keeps catalog rows for the standbys' copies of slots does not
+	 * exist, there are no copies to update.
 	 */
 	if (type == COPY_BOTH_RESPONSE && server_slot_read_own(&own) && own.has_two_phase &&
 		server_slot_find(SLOT_HOLD_NAME, &hold))
@@ -460,7 +465,10 @@ change_before(char type, const char *message)
 	return CHANGE_NONE;
 }
 
-/* Before a walsender sends a message: checks the slot of a new stream, and confirms a change of a slot. */
+/*
+ * Before a walsender sends a message: checks that the slot of a new stream may be used, and waits until a
+ * majority has any change of a slot that the message would acknowledge.
+ */
 static void
 check_answer(char type, const char *message)
 {

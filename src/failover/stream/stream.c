@@ -232,8 +232,8 @@ leave_sender(const char *reason)
 }
 
 /*
- * Returns the connection string for pg_stat_wal_receiver, or NULL.  The proof of membership is removed from
- * it, because roles that do not have the cluster's secret can read that view.
+ * Returns the connection string for pg_stat_wal_receiver, or NULL.  The signature that proves this node's
+ * membership is removed from it, because roles that do not have the cluster's secret can read that view.
  */
 static char *
 describe_connection(void)
@@ -459,11 +459,12 @@ write_position(char *report, int offset, uint64 value)
 }
 
 /*
- * Returns whether this node has got a new incarnation since it connected, because it has lost its state file.
- * It must then confirm nothing over this connection.  The sender would count the reports for the old
- * incarnation, which may have cast a vote in a later term that the new incarnation has forgotten.
+ * Returns whether this node has got a new incarnation, that is, a new random identity, since it connected,
+ * because it has lost its state file.  It must then confirm nothing over this connection.  The sender would
+ * count the reports for the old incarnation, which may have cast a vote in a later term that the new incarnation
+ * has forgotten.
  *
- * To be called after the acknowledgement target was read.
+ * To be called after "ack_target", the leader to which this node may confirm WAL, was read.
  */
 static bool
 is_reincarnated(const RaftAckTarget *ack_target)
@@ -526,9 +527,10 @@ receive_or_leave(char **buffer, pgsocket *wait_fd)
  * stream.
  *
  * The stream ends as soon as this node votes for another leader.  That leader may lack WAL that this node
- * accepts afterwards, and the data would then have diverged.  The ticker first clears the acknowledgement
- * target, and then reads how much WAL was taken.  This function first publishes what it takes, and then reads
- * the target.  So at least one of the two sees the other's change.
+ * accepts afterwards, and the data would then have diverged.  The ticker, the process that runs Raft, first
+ * clears the acknowledgement target (the leader to which this node may confirm WAL), and then reads how much WAL
+ * was taken.  This function first publishes what it takes, and then reads the target.  So at least one of the
+ * two sees the other's change.
  */
 static int
 receive(char **buffer, pgsocket *wait_fd)
@@ -553,7 +555,8 @@ receive(char **buffer, pgsocket *wait_fd)
 
 	/*
 	 * Publish how far WAL has been taken.  The first WAL of a stream shows
-	 * that the sender has what this server needs, so no rejoin is necessary.
+	 * that the sender has what this server needs, so no rewind or clone is
+	 * necessary.
 	 */
 	begin = read_position(*buffer, WAL_BEGIN);
 	is_first = pg_atomic_exchange_u64(&failover->taken, begin + length - WAL_HEADER_SIZE) == 0;
@@ -563,9 +566,10 @@ receive(char **buffer, pgsocket *wait_fd)
 		return leave_sender(psprintf("node %d is no longer the leader", stream.sender));
 
 	/*
-	 * Provide the new timeline's first file from the spare segment.  Do that
-	 * no sooner than PostgreSQL would create the file, because recovery
-	 * prefers it to the previous timeline's file even while it is empty.
+	 * Provide the new timeline's first file from a spare segment that was
+	 * written in advance.  Do that no sooner than PostgreSQL would create the
+	 * file, because recovery prefers it to the previous timeline's file even
+	 * while it is empty.
 	 */
 	if (is_first && !is_joined && length > WAL_HEADER_SIZE)
 		spare_segment_install((TimeLineID) stream.timeline, begin / wal_segment_size);
@@ -573,9 +577,9 @@ receive(char **buffer, pgsocket *wait_fd)
 }
 
 /*
- * Returns the position that this node may confirm to the sender now that it has flushed up to "flushed", or 0
- * if it may confirm nothing.  Before the first WAL of a timeline is confirmed, this records on disk that the
- * data has joined that timeline.
+ * Returns the position that this node may confirm to the sender now that it has flushed up to "flushed", or 0 if
+ * it may confirm nothing.  Before the first WAL of a timeline is confirmed, this records on disk that the data
+ * now belongs to that timeline.
  */
 static uint64
 confirmed_lsn(uint64 flushed)

@@ -96,11 +96,11 @@ wait_for_change(long timeout_ms)
 }
 
 /*
- * Publishes that this walreceiver is no longer idle, and is going to receive from "source".  Returns false,
- * and changes nothing, if the server's state does not allow receiving.
+ * Publishes that this walreceiver is no longer idly waiting for a leader, and is going to receive from "source".
+ * Returns false, and changes nothing, if the server's state does not allow receiving.
  *
- * When this node is to be promoted, the failover worker closes GATE_RECEIVE, and then relies on an idle
- * walreceiver to receive nothing.  So the gate is checked under the same lock under which the idleness ends.
+ * When this node is to be promoted, the failover worker clears the flag GATE_RECEIVE, and then relies on an idle
+ * walreceiver to receive nothing.  So the flag is checked under the same lock under which the idleness ends.
  */
 static bool
 choose(const StreamSource *source)
@@ -147,13 +147,13 @@ stream_source_note_attempt(const StreamSource *source, bool has_connected)
 }
 
 /*
- * Returns the milliseconds until the next attempt to connect to that source.  "began_ns" is when the
- * walreceiver began to wait.
+ * Returns the milliseconds until the next attempt to connect to that source.  "began_ns" is when the walreceiver
+ * began to wait.
  *
- * A second connection to the same leader waits until this node has heard that leader again.  A copy
- * of this machine that is resumed with its memory loses its connection, and could make a valid proof
- * for a new one.  It would displace the real standby, and confirm commits in its name.  But the
- * leader's messages do not reach such a copy.
+ * A second connection to the same leader waits until this node has heard that leader again.  A copy of this
+ * machine that is resumed with its memory loses its connection, and could make a valid proof of membership for a
+ * new one.  It would displace the real standby, and confirm commits in its name.  But the leader's messages do
+ * not reach such a copy.
  */
 static long
 retry_delay_ms(const StreamSource *source, uint64 began_ns)
@@ -268,8 +268,9 @@ await_other_leader(int32 sender, uint64 last_term)
 }
 
 /*
- * Reports in the note and the log that this server has WAL which the sender lacks, and asks the failover
- * worker for a rejoin.  Then waits for another leader, and raises an error; it does not return.
+ * Reports in the node's status note and the log that this server has WAL which the sender lacks, and asks the
+ * failover worker for a rewind or a clone.  Then waits for another leader, and raises an error; it does not
+ * return.
  */
 static void
 report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_timeline,
@@ -300,9 +301,9 @@ report_divergence(int32 sender, TimeLineID sender_timeline, TimeLineID replayed_
 	need_rejoin(REJOIN_DIVERGED);
 
 	/*
-	 * If a rejoin is being refused, the history of a later timeline may lift
-	 * the refusal.  So in that case connect again for each new term, even of
-	 * the same leader, to fetch its history.
+	 * If a rewind or a clone is being refused, the history of a later
+	 * timeline may lift the refusal.  So in that case connect again for each
+	 * new term, even of the same leader, to fetch its history.
 	 */
 	await_other_leader(sender, is_held_up ? sender_timeline : PG_UINT64_MAX);
 }
@@ -379,12 +380,13 @@ divergence_is_removed_wal(const char *message)
 }
 
 /*
- * After the first error about removed WAL, this fetches the WAL from the archive, if there is one.  If the
- * error comes again at the same replay position, the archive has not helped, and a clone is requested.
+ * After the first error that the leader has removed WAL which this standby needs, this fetches the WAL from the
+ * archive, if there is one.  If the error comes again at the same replay position, the archive has not helped,
+ * and a clone is requested.
  *
- * The error is ignored while the sender is not yet on the timeline of its term.  A server that archives
- * renames its last segment to ".partial" during its promotion, and until that is over its walsenders take the
- * segment for removed.
+ * The error is ignored while the sender is not yet on the timeline of its term.  A server that archives renames
+ * its last segment to ".partial" during its promotion, and until that is over its walsenders take the segment
+ * for removed.
  */
 void
 divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
