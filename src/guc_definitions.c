@@ -339,7 +339,7 @@ assign_initial_state(int newval, void *extra)
 
 /*
  * Assign hook for pg_leader.commit_quorum.  It runs in every process that reads the configuration,
- * and updates that process's names of the synchronous standbys.
+ * and updates that process's value of synchronous_standby_names.
  */
 static void
 assign_commit_quorum(bool newval, void *extra)
@@ -348,8 +348,8 @@ assign_commit_quorum(bool newval, void *extra)
 }
 
 /*
- * Defines the settings that identify this node and its cluster, and say where its secret and its
- * state are.
+ * Defines the settings that identify this node and its cluster, and say where the secret that signs
+ * datagrams and the file with its term and vote are.
  */
 static void
 define_identity(void)
@@ -723,7 +723,8 @@ check_witness(void)
 
 /*
  * Raises FATAL unless pg_leader.cluster or pg_leader.port says where this node listens, and they
- * agree.  This applies only to a node without a stored membership.
+ * agree.  The caller skips this check if the node has a stored membership, that is, a list of the
+ * nodes in its state file.
  */
 static void
 check_own_entry(void)
@@ -821,9 +822,10 @@ demand_secret(const char *reason)
 }
 
 /*
- * Raises FATAL if there is no secret, although a node of the list is not on the loopback interface.
- * "origin" names the list in the message.  This node's own entry counts too, so that a list gets
- * the same verdict on every node.  A single node needs no secret, because it sends no datagrams.
+ * Raises FATAL if there is no secret to sign datagrams with, although one of "peers" is not on the
+ * loopback interface, unless pg_leader.allow_unauthenticated is on.  "origin" names the list in the
+ * message.  This node's own entry counts too, so that a list gets the same verdict on every node.
+ * A single node needs no secret, because it sends no datagrams.
  */
 static void
 check_unsigned_peers(const PeerName *peers, const char *origin)
@@ -843,8 +845,8 @@ check_unsigned_peers(const PeerName *peers, const char *origin)
 }
 
 /*
- * Loads the secret if there is one.  Otherwise raises FATAL unless all traffic stays on this host,
- * or pg_leader.allow_unauthenticated is on.
+ * Loads the secret that signs datagrams, if pg_leader.secret_file is set.  Otherwise raises FATAL
+ * unless all traffic stays on this host, or pg_leader.allow_unauthenticated is on.
  */
 static void
 check_authentication(void)
@@ -866,8 +868,9 @@ check_authentication(void)
 }
 
 /*
- * Checks the settings against the stored membership, or against its absence.  This runs when shared
- * memory has been created, because the membership is not known earlier.
+ * Checks the settings against the list of nodes that is stored in the state file.  Without such a
+ * list, checks that the settings give this node's own address.  This runs when shared memory has
+ * been created, because the membership is not known earlier.
  */
 static void
 check_membership(void)
@@ -877,8 +880,8 @@ check_membership(void)
 	PeerList   *members;
 
 	/*
-	 * Check only at the first start, so that the restart after a crash cannot
-	 * fail here.
+	 * Check only when the postmaster first creates shared memory, so that its
+	 * restart after a crash cannot fail here.
 	 */
 	if (is_checked)
 		return;

@@ -55,10 +55,11 @@ PG_FUNCTION_INFO_V1(pg_leader_version);
 extern PGDLLEXPORT void _PG_init(void);
 
 /*
- * Warns at the start if max_worker_processes can never provide a slot for each worker.  That is
- * normally not fatal, because the server still serves without elections, and the launcher keeps
- * trying.  But in a trial start by pg_leaderctl it is fatal if more than one slot is missing, so
- * that no node is set up that lacks more than the hook runner.
+ * Warns at the start if max_worker_processes can never provide a slot for each background worker of
+ * pg_leader.  That is normally not fatal, because the server still serves without elections, and
+ * pg_leader keeps trying to start its workers.  But if pg_leaderctl has started the server only to
+ * test its configuration, it is fatal if more than one slot is missing.  So no node is set up that
+ * lacks more than the worker that runs pg_leader.on_leader_change.
  */
 static void
 warn_of_missing_slots(void)
@@ -67,8 +68,9 @@ warn_of_missing_slots(void)
 	int			needed = worker_count() + taken;
 
 	/*
-	 * Skip the warning in the trial start of a shared configuration, which
-	 * makes its own count that includes the workers of other libraries.
+	 * Skip the warning if the server was started only to test a change of the
+	 * cluster-wide configuration.  That test makes its own count, which
+	 * includes the workers of other libraries.
 	 */
 	if (max_worker_processes < needed && getenv(SHARED_TRIAL_VARIABLE) == NULL)
 		ereport(getenv(TRIAL_VARIABLE) != NULL && max_worker_processes < needed - 1 ? FATAL : WARNING,
@@ -100,9 +102,9 @@ _PG_init(void)
 
 	/*
 	 * A single-user server, which cannot start workers, and a server that
-	 * pg_upgrade has started take no part in elections.  Skip the checks for
-	 * them, so that a setting that is about to be corrected does not keep
-	 * them from starting.
+	 * pg_upgrade has started take no part in elections.  Skip the checks of
+	 * the settings for them, so that a setting that is about to be corrected
+	 * does not keep them from starting.
 	 */
 	if (!IsPostmasterEnvironment)
 		origin_enter_single_user_mode();
@@ -111,8 +113,9 @@ _PG_init(void)
 		standby_signal_lift();
 
 		/*
-		 * A single-user server replays WAL before a rewind, and has to place
-		 * tablespaces as a normal one does.
+		 * A single-user server replays WAL before pg_rewind runs.  When it
+		 * replays CREATE TABLESPACE, it has to choose the same directory as a
+		 * normal server would.
 		 */
 		if (guc_failover)
 			tablespace_place_install();
@@ -151,7 +154,10 @@ _PG_init(void)
 	if (guc_failover || guc_witness)
 		start_guard_install();
 
-	/* This callback is added last, so that it runs before all others. */
+	/*
+	 * This callback is added last, so that it runs before all others when
+	 * shared memory is set up.
+	 */
 	shmem_hook_before_startup(server_layout_check);
 	if (!worker_register_static())
 		config_start_without_workers();

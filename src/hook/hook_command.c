@@ -122,7 +122,7 @@ hook_command_expand(const char *command, const LeaderChange *change)
 }
 
 /*
- * Returns the PGHOST by which the command reaches this server: the first of
+ * Returns the PGHOST by which the user's hook command reaches this server: the first of
  * unix_socket_directories, or "localhost" if there is none.
  */
 static char *

@@ -79,8 +79,10 @@ write_line(const HookOutput *output, const char *line, int length)
 }
 
 /*
- * Logs the first "length" bytes of output->line, or holds them back if the run's output is held.
- * Beyond the limits for one run, the bytes are only counted.  They enter the digest in any case.
+ * Logs the first "length" bytes of output->line, a line of the hook command's output.  If
+ * output->is_held, saves them for later instead.  Beyond the limits for one run of the command, the
+ * bytes are only counted.  In any case they enter the digest by which the output of two runs is
+ * compared.
  */
 static void
 log_line(HookOutput *output, int length)

@@ -80,8 +80,8 @@ static int	command_status;
  */
 
 /*
- * Sends the command's exit status to the hook runner.  An error is ignored, because it means that
- * the hook runner has exited.
+ * Sends the command's exit status to the hook runner, the worker that has forked this process.  An
+ * error is ignored, because it means that the hook runner has exited.
  */
 static void
 tell_status(int status_fd, int status)
@@ -102,8 +102,9 @@ fail_in_command(const char *what)
 }
 
 /*
- * Prepares the supervisor's child, and replaces it with the shell that runs the command.  The shell
- * gets a process group of its own, so that "kill 0" in a script does not signal the supervisor.
+ * Prepares this process, and replaces it with the shell that runs the user's hook command.  Its
+ * parent is the supervisor, which terminates the command when necessary.  The shell gets a process
+ * group of its own, so that "kill 0" in a script does not signal the supervisor.
  */
 static void
 run_command(const HookWork *work, pid_t supervisor)
@@ -112,8 +113,9 @@ run_command(const HookWork *work, pid_t supervisor)
 	sigset_t	none;
 
 	/*
-	 * Die with the supervisor.  If that is gone already, exit with status 0,
-	 * because the postmaster may have adopted this process.
+	 * Die with the parent process, the supervisor.  If that is gone already,
+	 * exit with status 0, because the postmaster may have adopted this
+	 * process.
 	 */
 	if (!child_process_ends_with(supervisor, SIGKILL))
 		_exit(0);
@@ -132,10 +134,10 @@ run_command(const HookWork *work, pid_t supervisor)
 }
 
 /*
- * Sends a signal to all descendants of the supervisor.  If they cannot be listed, signals the
- * shell's process group instead, but only while the shell is not reaped (shell != 0), since the
- * group's ID could be reused after that.  SIGTERM is followed by SIGCONT, so that stopped processes
- * can act on it.
+ * Sends a signal to all descendants of this process, which supervises the shell of a hook command.
+ * If they cannot be listed, signals the shell's process group instead, but only while the shell is
+ * not reaped (shell != 0), since the group's ID could be reused after that.  SIGTERM is followed by
+ * SIGCONT, so that stopped processes can act on it.
  */
 static void
 signal_descendants(int signal_number, pid_t shell)
@@ -177,9 +179,9 @@ fetch_signal(const sigset_t *signals, uint64 deadline_ns)
 }
 
 /*
- * The supervisor's main loop, which returns when no descendant is left.  Reaps children, and sends
- * the shell's exit status to the hook runner.  When the shell exits, or on request, terminates the
- * remaining descendants.
+ * The main loop of the process that supervises a hook command's shell.  It returns when no
+ * descendant is left.  Reaps children, and sends the shell's exit status to the hook runner.  When
+ * the shell exits, or on request, terminates the remaining descendants.
  */
 static void
 supervise(pid_t shell, int status_fd)
@@ -241,7 +243,8 @@ supervise(pid_t shell, int status_fd)
 }
 
 /*
- * Main function of the supervisor: forks the shell, and waits until all its descendants are gone.
+ * Main function of the process that supervises a hook command: forks the command's shell, and waits
+ * until all its descendants are gone.
  */
 static void
 run_supervisor(int status_fd, const void *work)
@@ -261,8 +264,9 @@ run_supervisor(int status_fd, const void *work)
 	}
 
 	/*
-	 * Give up the supervisor's ends of the output pipe, so that the hook
-	 * runner sees end of file once the command's processes have exited.
+	 * Give up the supervisor's ends of the output pipe, so that the worker
+	 * that reads the command's output sees end of file once the command's
+	 * processes have exited.
 	 */
 	(void) dup2(STDIN_FILENO, STDOUT_FILENO);
 	(void) dup2(STDIN_FILENO, STDERR_FILENO);
@@ -322,7 +326,10 @@ hook_process_start(const char *command, char *const *environment,
 	return true;
 }
 
-/* Asks a supervisor to terminate its command, and resumes the supervisor in case it was stopped. */
+/*
+ * Asks the process that supervises a hook command to terminate that command, and resumes the
+ * supervisor in case it was stopped.
+ */
 static void
 tell_supervisor(pid_t supervisor, HookEnd how)
 {
@@ -332,8 +339,9 @@ tell_supervisor(pid_t supervisor, HookEnd how)
 }
 
 /*
- * Forwards the request to the supervisor.  If that was killed, there is nothing to do here, because
- * hook_process_look() kills the processes that it has left behind.
+ * Asks the process that supervises the current hook command to terminate it.  If the supervisor was
+ * killed, there is nothing to do here, because hook_process_look() kills the processes that it has
+ * left behind.
  */
 void
 hook_process_end(HookEnd how)
@@ -342,7 +350,10 @@ hook_process_end(HookEnd how)
 		tell_supervisor(supervisor_pid, how);
 }
 
-/* Sets command_status if the supervisor has sent the shell's exit status.  Does not block. */
+/*
+ * Sets command_status if the process that supervises the hook command has sent the exit status of
+ * its shell.  Does not block.
+ */
 static void
 read_status(void)
 {
@@ -370,8 +381,8 @@ hook_process_look(int *status)
 	}
 
 	/*
-	 * Read the status after reaping, so that it is not missed if the
-	 * supervisor has just sent it and exited.
+	 * Read the command's exit status after reaping, so that it is not missed
+	 * if the supervising child has just sent it and exited.
 	 */
 	read_status();
 	if (ended < 0)
@@ -386,8 +397,8 @@ hook_process_look(int *status)
 		return command_status == STATUS_UNKNOWN ? HOOK_AT_WORK : HOOK_ENDING;
 
 	/*
-	 * The supervisor was killed.  Kill its descendants, which this process
-	 * has adopted.
+	 * The child that supervised the command was killed.  Kill its
+	 * descendants, which this process has adopted.
 	 */
 	(void) process_tree_signal(getpid(), SIGKILL);
 	return HOOK_ENDING;

@@ -182,8 +182,9 @@ note_survivor(Ending *ending, uint64 now_ns, const ProcessSurvivor *survivor,
 }
 
 /*
- * Begins to listen for changes where the previous hook runner has stopped.  If that runner had
- * finished the newest change, records the change as this runner's last run, so that it is repeated
+ * Makes this worker, the hook runner that runs pg_leader.on_leader_change, listen for changes of
+ * the leader where the previous runner has stopped.  If that runner had finished the newest change,
+ * records the change as this runner's last run, so that the command is repeated for it
  * periodically.  The command that the previous runner used is not known, so run.command stays NULL.
  */
 static void
@@ -200,8 +201,8 @@ take_over(uint64 now_ns)
 }
 
 /*
- * Handles a failure to start the command: counts it, schedules another attempt, and logs a warning
- * unless one was logged recently.
+ * Handles a failure to start the hook command: counts it, schedules another attempt, and logs a
+ * warning unless one was logged recently.
  */
 static void
 report_not_started(uint64 now_ns, int start_errno)
@@ -222,7 +223,7 @@ report_not_started(uint64 now_ns, int start_errno)
 			 errdetail("It is retried every second.")));
 }
 
-/* Counts the current run in the statistics. */
+/* Counts the current run of the hook command in the statistics. */
 static void
 count_start(void)
 {
@@ -243,7 +244,7 @@ remember_command(void)
 									  guc_on_leader_change);
 }
 
-/* Starts the configured command for run.change. */
+/* Starts the command of pg_leader.on_leader_change for the change of the leader in run.change. */
 static void
 start_run(uint64 now_ns)
 {
@@ -289,7 +290,10 @@ is_command_known(void)
 		strcmp(run.command, guc_on_leader_change) == 0;
 }
 
-/* Records the end of a run, and marks its change as handled. */
+/*
+ * Records the end of a run of the hook command, and marks the change of the leader that it was for
+ * as handled.
+ */
 static void
 finish_change(uint64 now_ns, bool has_failed)
 {
@@ -297,17 +301,18 @@ finish_change(uint64 now_ns, bool has_failed)
 	run.has_failed = has_failed;
 
 	/*
-	 * If a failed run is to be retried, leave the change unfinished in shared
-	 * memory, so that a next hook runner would run it again.
+	 * If a failed run is to be retried, leave the change of the leader
+	 * unfinished in shared memory, so that this worker would run the command
+	 * for it again after a restart.
 	 */
 	leader_change_finish(&watch,
 						 !has_failed || guc_hook_retry_interval_ms == 0);
 }
 
 /*
- * Returns when to run the command again for the same change, as a retry or a periodic repetition,
- * or NEVER.  The time is computed from the current settings, so that a new interval takes effect at
- * once.
+ * Returns when to run the hook command again for the same change of the leader, as a retry or a
+ * periodic repetition, or NEVER.  The time is computed from the current settings, so that a new
+ * interval takes effect at once.
  */
 static uint64
 again_at_ns(void)
@@ -324,8 +329,9 @@ again_at_ns(void)
 }
 
 /*
- * Returns when to start the next run, given that none is active.  While the newest change may be
- * out of date, the result is NEVER; a later leader_change_look() settles that question.
+ * Returns when to start the next run of the hook command, given that none is active.  While the
+ * newest recorded change of the leader may be out of date, the result is NEVER; a later
+ * leader_change_look() settles that question.
  */
 static uint64
 next_start_ns(void)
@@ -338,8 +344,8 @@ next_start_ns(void)
 }
 
 /*
- * Returns whether no command of a previous hook runner is left.  Otherwise schedules the next
- * check, and now and then warns of the remaining process.
+ * Returns whether no hook command is left that this worker has started before its last restart.
+ * Otherwise schedules the next check, and now and then warns of the remaining process.
  */
 static bool
 await_former(uint64 now_ns)
@@ -361,7 +367,10 @@ await_former(uint64 now_ns)
 	return false;
 }
 
-/* Starts the first run for the newest change, which this hook runner has not handled yet. */
+/*
+ * Starts the first run of the hook command for the newest change of the leader, which this process
+ * has not handled yet.
+ */
 static void
 begin_untold_change(uint64 now_ns)
 {
@@ -381,7 +390,10 @@ begin_untold_change(uint64 now_ns)
 	start_run(now_ns);
 }
 
-/* Starts a run for a new change, a retry or a repetition, if one is due.  No run may be active. */
+/*
+ * Starts the hook command if it is due: for a new change of the leader, as a retry after a failure,
+ * or as a periodic repetition.  No run may be active.
+ */
 static void
 start_if_due(uint64 now_ns)
 {
@@ -400,8 +412,8 @@ start_if_due(uint64 now_ns)
 }
 
 /*
- * Adds the result of the finished run to the statistics.  A periodic repetition was not counted at
- * its start, and is counted here only if it has failed.
+ * Adds the result of the finished run of the hook command to the statistics.  A periodic repetition
+ * was not counted at its start, and is counted here only if it has failed.
  */
 static void
 count_end(uint64 took_ns, int status)
@@ -423,14 +435,14 @@ count_end(uint64 took_ns, int status)
 	pg_atomic_write_u32(&hook->last_status, (uint32) status);
 
 	/*
-	 * Write the sequence number last, so that a reader that sees it also sees
-	 * the other results.
+	 * Write the sequence number of the change of the leader last, so that a
+	 * reader that sees it also sees the other results.
 	 */
 	pg_write_barrier();
 	pg_atomic_write_u64(&hook->last_sequence, run.change.sequence);
 }
 
-/* Returns how the run has failed, as words for the log. */
+/* Returns how the run of the hook command has failed, as words for the log. */
 static const char *
 describe_failure(void)
 {
@@ -438,16 +450,16 @@ describe_failure(void)
 		return "failed";
 
 	/*
-	 * If there was a warning that the command could not be killed, it has
-	 * ended by itself.
+	 * A nonzero note_again_ns means that there was a warning that the command
+	 * could not be killed.  In that case, it has ended by itself.
 	 */
 	return run.ending.note_again_ns == 0 ? "took too long and was ended" :
 		"took too long and has ended";
 }
 
 /*
- * Logs the result of a run.  A successful periodic repetition is not logged, unless there was a
- * warning that it would not end.
+ * Logs the result of a run of the hook command.  A successful periodic repetition is not logged,
+ * unless there was a warning that it would not end.
  */
 static void
 log_end(uint64 now_ns, int status)
@@ -491,8 +503,8 @@ read_output(void)
 }
 
 /*
- * Completes a run whose processes have all exited: logs its remaining output and its result, and
- * counts it.
+ * Completes a run of the hook command whose processes have all exited: logs its remaining output
+ * and its result, and counts it.
  */
 static void
 finish_run(uint64 now_ns, int status)
@@ -520,7 +532,10 @@ timeout_at_ns(void)
 		run.started_ns + guc_hook_timeout_ms * CLOCK_NS_PER_MS;
 }
 
-/* Has the supervisor terminate a command that has exceeded its time limit. */
+/*
+ * Asks for the termination of a hook command that has exceeded its time limit, and logs the output
+ * that was held back.
+ */
 static void
 time_out(uint64 now_ns)
 {
@@ -542,7 +557,10 @@ note_stuck_run(uint64 now_ns)
 								 leader_change_describe(&run.change));
 	ProcessSurvivor survivor;
 
-	/* Signal the supervisor again, which also resumes it if it was stopped. */
+	/*
+	 * Signal the process that supervises the command again, which also
+	 * resumes it if it was stopped.
+	 */
 	hook_process_end(HOOK_END_NOW);
 	if (hook_process_survivor(&survivor))
 		note_survivor(&run.ending, now_ns, &survivor, whose);
@@ -551,8 +569,8 @@ note_stuck_run(uint64 now_ns)
 }
 
 /*
- * Attends to the active run: reads its output, enforces the timeout, and finishes it when it is
- * over.
+ * Attends to the running hook command: reads its output, enforces the timeout, and finishes it when
+ * it is over.
  */
 static void
 watch_run(uint64 now_ns)
@@ -605,8 +623,8 @@ await_end(void)
 
 /*
  * Exit callback that terminates the active command, so that it does not outlive the hook runner.
- * The command's change stays unfinished, for the next hook runner.  The waits are short, so as not
- * to delay a shutdown of the server.
+ * The change of the leader that the command was run for stays unfinished, so that the next hook
+ * runner runs it again.  The waits are short, so as not to delay a shutdown of the server.
  */
 static void
 end_run_at_exit(int code, Datum argument)
@@ -635,8 +653,8 @@ end_run_at_exit(int code, Datum argument)
 	}
 
 	/*
-	 * Kill the command.  If it outlasts the wait, the supervisor goes on
-	 * killing it.
+	 * Kill the command.  If it outlasts the wait, the process that supervises
+	 * it goes on killing it.
 	 */
 	hook_process_end(HOOK_END_NOW);
 	if (!await_end() && hook_process_survivor(&survivor))
@@ -682,7 +700,7 @@ wait_for_something(void)
 	ResetLatch(MyLatch);
 }
 
-/* Entry point of the hook runner, a background worker. */
+/* Entry point of the hook runner, the background worker that runs pg_leader.on_leader_change. */
 void
 pg_leader_hook_runner_main(Datum main_arg)
 {

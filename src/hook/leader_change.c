@@ -61,7 +61,7 @@ leader_change_listen(LeaderWatch *watch, LeaderListener *listener)
 	watch->told_sequence = listener->finished_sequence;
 }
 
-/* Returns this node's role as the word that the hook gets. */
+/* Returns this node's role as the word that the command of pg_leader.on_leader_change gets. */
 static const char *
 role_word(const RaftView *view)
 {
@@ -73,8 +73,9 @@ role_word(const RaftView *view)
 }
 
 /*
- * Fills *known from the published state, but names no leader if the ticker is down or this node's
- * lease has expired.  Returns false if nothing has been published yet.
+ * Fills *known from the Raft state in shared memory, but names no leader if the worker that
+ * publishes that state is down or this node's lease has expired.  Returns false if nothing has been
+ * published yet.
  */
 static bool
 look(Known *known)
@@ -123,9 +124,9 @@ look(Known *known)
 }
 
 /*
- * Keeps the delivered term from decreasing.  If the known term is below that of the last change,
- * its leader is outdated, and is replaced by "no leader".  A node that has lost its state file may
- * still follow such a leader.
+ * Keeps the term that is passed to the hook command from decreasing.  If the known term is below
+ * that of the last recorded change of the leader, its leader is outdated, and is replaced by "no
+ * leader".  A node that has lost its state file may still follow such a leader.
  */
 static void
 keep_term(Known *known, const LeaderChange *change)
@@ -138,8 +139,9 @@ keep_term(Known *known, const LeaderChange *change)
 }
 
 /*
- * Records *known as the listener's newest change.  "changes" is how many changes the ticker has
- * counted since the previous one was recorded.
+ * Records *known as the newest change of the leader, for delivery to the listening worker.
+ * "changes" is how many such changes the election worker has counted since the previous one was
+ * recorded.
  */
 static void
 set_change(LeaderListener *listener, const Known *known, uint64 changes)
@@ -189,13 +191,17 @@ leader_change_look(LeaderWatch *watch, uint64 now_ns)
 	if (known.leader_id == RAFT_NO_NODE)
 	{
 		/*
-		 * A shutdown of this server is not delivered.  If the server keeps
-		 * running, another change will follow.
+		 * The loss of the leader through a shutdown of this server is not
+		 * recorded as a change.  If the server keeps running, another change
+		 * will follow.
 		 */
 		if (known.is_shutdown && known.believe_after_ns == 0)
 			return false;
 
-		/* "No leader" is not delivered before the first leader is known. */
+		/*
+		 * "No leader" is not recorded as a change before the first leader is
+		 * known.
+		 */
 		if (change->sequence == 0)
 			return false;
 	}

@@ -52,8 +52,9 @@ json_open(StringInfo out, const char *key, char bracket)
 }
 
 /*
- * Appends a JSON string, with a question mark for each byte that is not valid UTF-8.  A node's note
- * can quote paths in any encoding, and may have been cut off within a character.
+ * Appends a JSON string, with a question mark for each byte that is not valid UTF-8.  The text may
+ * be a node's summary of its problems, which can quote paths in any encoding, and may have been cut
+ * off within a character.
  */
 static void
 json_add_text(StringInfo out, const char *key, const char *text)
@@ -350,8 +351,9 @@ describe_peer(const NodeStatus *status, int id)
 						 peer->position, false, &member.receive_lag);
 
 	/*
-	 * Only the leader knows how far a peer has replayed, because the backlog
-	 * comes in acknowledgements, which only the leader gets.
+	 * Only the leader knows how far a peer has replayed, because the amount
+	 * of WAL that awaits replay comes in acknowledgements of heartbeats,
+	 * which only the leader gets.
 	 */
 	if (status->is_leader)
 		member.replayed = peer->position.lsn - Min(peer->replay_backlog, peer->position.lsn);
@@ -371,9 +373,9 @@ member_role(const NodeStatus *status, int id)
 }
 
 /*
- * Appends the "api_url" of a member, if it can be told.  Nodes do not send each other their HTTP
- * ports.  A peer is assumed to use this node's HTTP port only if it also uses the same ports for
- * PostgreSQL and for pg_leader.
+ * Appends the "api_url" of a member, the URL of its HTTP endpoint, if that is known.  Nodes do not
+ * send each other their HTTP ports.  A peer is assumed to use this node's HTTP port only if it also
+ * uses the same ports for PostgreSQL and for pg_leader.
  */
 static void
 add_api_url(StringInfo out, int id, const MemberStatus *member)

@@ -27,8 +27,8 @@
 static uint64 attempt_due_ns = 0;
 
 /*
- * Puts the reason why the worker cannot listen into the node's note, and logs it at most once a
- * minute.
+ * Publishes the reason why this worker cannot listen for HTTP, so that the status views show it,
+ * and logs it at most once a minute.
  */
 static void
 report_failure(const char *problem)
@@ -80,8 +80,8 @@ begin_attempt(void)
 }
 
 /*
- * Listens on the address if the resolver's answer has arrived, or else begins a new attempt if one is
- * due.
+ * Listens on pg_leader.http_address if the child process that resolves its host name has answered,
+ * or else begins a new attempt to listen if one is due.
  */
 static void
 try_to_listen(void)
@@ -103,7 +103,10 @@ try_to_listen(void)
 	}
 }
 
-/* Sleeps until there is a request, an answer of the resolver, a timeout or a signal. */
+/*
+ * Sleeps until there is a request, an answer of the child process that resolves the host name, a
+ * timeout or a signal.
+ */
 static void
 wait_for_work(void)
 {

@@ -211,8 +211,8 @@ write_patroni_role(SeriesWriter *out, const NodeStatus *status)
 }
 
 /*
- * Writes Patroni's series on the WAL's timeline and positions.  A witness reports 0, because its WAL
- * is that of another database.
+ * Writes Patroni's series on the WAL's timeline and positions.  A witness, which only votes,
+ * reports 0, because its WAL is not that of the cluster's database.
  */
 static void
 write_wal(SeriesWriter *out, const NodeStatus *status)
@@ -266,8 +266,9 @@ static void
 write_rejoins(SeriesWriter *out, const NodeStatus *status)
 {
 	/*
-	 * Without shared memory, this is the postmaster's child during a rejoin.
-	 * Read the counts again, since the postmaster may have updated them after
+	 * Without shared memory, this is a child that answers HTTP while the
+	 * postmaster rewinds or clones the data directory.  Read the counts of
+	 * such rejoins again, since the postmaster may have updated them after
 	 * the fork.
 	 */
 	if (status->published == NULL)

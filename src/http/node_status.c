@@ -156,8 +156,8 @@ node_status_read(NodeStatus *status)
 		read_role(status);
 
 	/*
-	 * Check the lease last, because it may run out while this process waits
-	 * for a lock above.
+	 * Check the leader's lease last, because it may run out while this
+	 * process waits for a lock above.
 	 */
 	status->is_leader = lease_cell_valid_term(&shared_state->lease, NULL) != 0;
 	status->is_primary = guc_failover && lifecycle_write_status() == WRITES_TAKEN;

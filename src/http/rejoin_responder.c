@@ -54,8 +54,9 @@ try_to_listen(void)
 }
 
 /*
- * The main function of the child: answers requests, and takes new server states from the postmaster,
- * until the socket is closed.
+ * The main function of the child that answers HTTP requests while the postmaster has no workers.
+ * It also receives the server's state, such as "rewinding", from the postmaster through the socket,
+ * and returns when that is closed.
  */
 static void
 serve(int socket, const void *argument)
@@ -84,7 +85,10 @@ serve(int socket, const void *argument)
  * ----------
  */
 
-/* Ends the child before the server restarts in place, so that its port is free for the HTTP worker. */
+/*
+ * Ends the child that answers HTTP requests before the server restarts, so that its port is free
+ * for the HTTP worker.
+ */
 static void
 end_child(void)
 {
@@ -92,8 +96,9 @@ end_child(void)
 }
 
 /*
- * Called while the postmaster waits or works alone: sends the server's state to the child, and starts
- * the child if none runs.
+ * Called while the postmaster waits or works without shared memory and workers, as during
+ * pg_rewind.  Sends the server's state to the child that answers HTTP requests meanwhile, and
+ * starts that child if none runs.
  */
 static void
 tell_state(ServerState state)
@@ -112,8 +117,8 @@ tell_state(ServerState state)
 		return;
 
 	/*
-	 * Parse the setting here, because the start may have failed before
-	 * guc_http_name was filled in.
+	 * Parse the setting here, because the server's start may have failed
+	 * before guc_http_name was filled in.
 	 */
 	if (!peers_parse_listener(guc_http_address, &name, &detail))
 		return;

@@ -46,8 +46,8 @@ typedef struct Route
  */
 
 /*
- * Handles a parameter tag_NAME=value: sets request->lacks_tag unless this node has that tag with that
- * value.
+ * Handles a parameter tag_NAME=value: sets request->lacks_tag unless this node has that tag with
+ * that value in pg_leader.tags.  Only the first parameter for each tag counts.
  */
 static void
 test_tag(HttpRequest *request, const char *name, const char *value)
@@ -189,7 +189,8 @@ is_async(const NodeStatus *status, const HttpRequest *request)
 
 /*
  * Returns whether this node is the primary, for the /read-only paths.  A standby that is being
- * promoted counts too, because its sessions go on through the promotion.
+ * promoted counts too, because its sessions go on through the promotion.  The node must also have
+ * the tags that the request asks for.
  */
 static bool
 is_readable_primary(const NodeStatus *status, const HttpRequest *request)
@@ -222,9 +223,10 @@ is_healthy(const NodeStatus *status, const HttpRequest *request)
 }
 
 /*
- * The condition of /liveness, whose failure makes an orchestrator restart the server.  It fails only
- * if the running ticker has published a state and then stopped renewing it.  A restart cures a ticker
- * that hangs, but not one that is waiting for something in order to start.
+ * The condition of /liveness, whose failure makes an orchestrator restart the server.  It fails
+ * only if the running ticker, the worker that runs the elections, has published its state and then
+ * stopped renewing it.  A restart cures a ticker that hangs, but not one that is waiting for
+ * something in order to start.
  */
 static bool
 is_alive(const NodeStatus *status, const HttpRequest *request)
@@ -257,8 +259,9 @@ is_ready(const NodeStatus *status, const HttpRequest *request)
 		return status->is_running && status->leader_id != RAFT_NO_NODE;
 
 	/*
-	 * The leader is ready even before it accepts writes, because its standbys
-	 * may have to reach it through a service for that.
+	 * The leader is ready even before it accepts writes, because it needs its
+	 * standbys for that, and they may reach it only through a service that
+	 * routes to ready nodes, as in Kubernetes.
 	 */
 	if (status->is_leader)
 		return true;
@@ -342,9 +345,9 @@ routes_answer(const HttpRequest *request, HttpAnswer *answer)
 		route->write(&answer->body, &status);
 
 	/*
-	 * Check the lease again.  Writing the body takes locks, and so may take
-	 * long, and a positive status must not be sent after the lease has run
-	 * out.
+	 * Check the leader's lease again.  Writing the body takes locks, and so
+	 * may take long, and a positive status must not be sent after the lease
+	 * has run out.
 	 */
 	status.is_primary = status.is_primary && lifecycle_write_status() == WRITES_TAKEN;
 	status.is_leader = status.is_leader && lease_cell_valid_term(&shared_state->lease, NULL) != 0;

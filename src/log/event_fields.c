@@ -721,7 +721,10 @@ event_field_is_none(const EventField *field, const void *value)
  */
 #define SPARSE_HAS_CHANGED	(UINT64_C(1) << 63)
 
-/* Returns whether any logged field of that table differs between the two views. */
+/*
+ * Returns whether any logged field in "fields" differs between the two snapshots of the Raft node's
+ * state.
+ */
 static bool
 any_differs(const EventField *fields, size_t count, const RaftView *old, const RaftView *new_view)
 {

@@ -197,7 +197,12 @@ append_field(Line *line, const EventField *field, const void *value)
 	}
 }
 
-/* Appends those fields of one part of an event that the part's form selects. */
+/*
+ * Appends the fields of one part of an event, which is a group of its fields, to the line.  The
+ * part's form says which are omitted: a sparse part omits those without a value, a "shown" part
+ * those that are not in the event's mask, and a "stored" part is sparse, and is omitted entirely
+ * without a stored membership.
+ */
 static void
 append_part(Line *line, const LogEvent *event, const EventPart *part)
 {

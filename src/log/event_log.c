@@ -35,7 +35,7 @@ static LogEvent event;			/* the event that is being built */
 
 /*
  * Begins a new event in "event": fills in the fields that all events have, from the clocks and the
- * core's last view.
+ * last snapshot of the Raft node's state.
  */
 static void
 begin_event(LogEventType type)
@@ -52,7 +52,10 @@ begin_event(LogEventType type)
 	event.leader = seen.leader_id;
 }
 
-/* Logs that a lease, a silence or a failure of the storage has begun or ended. */
+/*
+ * Logs that a leader's lease, a node's abstention from elections after a restart (a "silence"), or
+ * a failure of the storage has begun or ended.
+ */
 static void
 put_state(LogEventType type, bool begun, uint64 until_ns)
 {
@@ -205,8 +208,8 @@ event_log_init(RaftNode *node, const RaftConfig *config,
 }
 
 /*
- * Returns whether a message is a heartbeat, a probe, or the reply to one.  These are exchanged all the
- * time, so they get no SEND or RECEIVE event.
+ * Returns whether a message is a heartbeat, a probe of whether a peer is alive, or the reply to one
+ * of these.  These are exchanged all the time, so they get no SEND or RECEIVE event.
  */
 static bool
 is_routine(const RaftMessage *message)
@@ -296,8 +299,9 @@ event_log_put_view(const RaftView *view)
 	}
 
 	/*
-	 * Derive the events for the lease, and for the silence after a start,
-	 * from the view.  The core has no events for these, or none with all the
+	 * Derive the events for the lease, and for the "silence" in which a node
+	 * does not vote after a start, from this snapshot of the Raft node's
+	 * state.  The Raft core has no events for these, or none with all the
 	 * details.
 	 */
 	if (old.lease_term != 0 && view->lease_term != old.lease_term)
@@ -317,8 +321,9 @@ event_log_put_ready(const RaftDurable *durable)
 }
 
 /*
- * Logs an event of the Raft core, with the term, role and leader that the event itself carries.  One
- * input can cause several events, each with a different state, so the last view would not do.
+ * Logs an event of the Raft core, with the term, role and leader that the event itself carries.
+ * One input can cause several events, each with a different state, so the last snapshot of the
+ * node's state would not do.
  */
 static void
 put_core_event(LogEventType type, const RaftEvent *core_event)

@@ -216,8 +216,8 @@ format_events(char *text, uint32 room)
 }
 
 /*
- * Writes a batch of the received events, removes those that were written, and fills in the answer for
- * the ticker.  Returns false if there was no complete event to write.
+ * Writes a batch of the received events, removes those that were written, and fills in the answer
+ * for the worker that has sent them.  Returns false if there was no complete event to write.
  */
 static bool
 write_events(LogWriterAnswer *answer)
@@ -253,8 +253,8 @@ write_events(LogWriterAnswer *answer)
 
 /*
  * After a failure, closes the log file and waits for RETRY_MS.  Returns whether to try again.  It
- * returns false at once if the ticker has shut down the socket, since the ticker then has another
- * logger write what this one has not.
+ * returns false at once if the worker that sends the events has shut down the socket, since that
+ * worker then has another process write what this one has not.
  */
 static bool
 may_retry(int socket)
@@ -354,7 +354,10 @@ logger_put(const LogEvent *event)
 	append(event, size);
 }
 
-/* Discards the events in the buffer, which no logger is going to write, and counts them as lost. */
+/*
+ * Discards the events in the buffer, which no process is going to write to the log, and counts them
+ * as lost.
+ */
 static void
 lose_events(void)
 {
@@ -381,9 +384,10 @@ lose_events(void)
 /* Managing the logger process */
 
 /*
- * Ends and reaps the logger; see child_process_end() for since_ns.  The events that it has not
- * confirmed stay in the buffer for the next logger.  But if the log is off, and this logger has been
- * sent all events, they are counted as lost.
+ * Ends and reaps the logger, the child process that writes events to the log, waiting for it until
+ * shortly after since_ns.  The events that it has not confirmed as written stay in the buffer for
+ * the next logger.  But if the log is off, and this logger was asked to exit and has been sent all
+ * events, they are counted as lost.
  */
 static void
 reap_logger(uint64 since_ns)
@@ -421,7 +425,10 @@ report_failure(const char *what, uint64 now_ns, int error_number)
 					   " and are lost when there is no more room for them.")));
 }
 
-/* Reports in the server log that the file can be written again, if it had been failing. */
+/*
+ * Reports in the server log that the file of pg_leader.log_file can be written again, if it had
+ * been failing.
+ */
 static void
 report_success(uint64 now_ns)
 {
@@ -485,8 +492,8 @@ expect_answer(uint64 now_ns)
 }
 
 /*
- * Reads the logger's answers, removes the confirmed events from the buffer, and reaps the logger if it
- * has exited.
+ * Reads the answers of the logger, the child process that writes events to the log, removes from
+ * the buffer the events that it has written, and reaps the logger if it has exited.
  */
 static void
 take_answers(uint64 now_ns)
@@ -519,7 +526,10 @@ take_answers(uint64 now_ns)
 	reap_logger(now_ns);
 }
 
-/* Sends the logger as much of the unsent events as its socket takes without waiting. */
+/*
+ * Sends the child process that writes the log as much of the buffer's unsent events as its socket
+ * takes without waiting.
+ */
 static void
 hand_over(uint64 now_ns)
 {
@@ -535,7 +545,10 @@ hand_over(uint64 now_ns)
 		handed += (uint32) sent;
 }
 
-/* Reports in the server log, from time to time, if the logger has not answered for long. */
+/*
+ * Reports in the server log, from time to time, if the child process that writes the log file has
+ * not confirmed for long the events that it was sent.
+ */
 static void
 watch_logger(uint64 now_ns)
 {
@@ -550,8 +563,8 @@ watch_logger(uint64 now_ns)
 }
 
 /*
- * Shuts down the socket to the logger, which then exits when it has written the events that it has
- * got.
+ * Shuts down the socket to the child process that writes the log, which then exits when it has
+ * written the events that it has got.
  */
 static void
 close_logger(uint64 now_ns)
@@ -597,9 +610,10 @@ logger_turn(bool more)
 }
 
 /*
- * The ticker's exit callback: waits a moment for the last events to be written, unless the disk is
- * slow already, and counts the rest as lost.  It runs before the ticker's slot is freed, so that the
- * next ticker sees the count of lost events.
+ * Exit callback of the ticker, the worker that runs the elections.  Waits a moment for its last
+ * events to be written to the log, unless the disk is slow already, and counts the rest as lost.
+ * It runs before shared memory shows the ticker as gone, so that the next ticker sees the count of
+ * lost events.
  */
 static void
 end_logger(int code, Datum argument)

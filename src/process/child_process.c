@@ -49,9 +49,9 @@ end_well(SIGNAL_ARGS)
 }
 
 /*
- * The child's handler for a fault such as SIGSEGV, and for abort(): exits with status 1.  Dying of the
- * signal would leave a core file, but a postmaster that has adopted the child would restart the
- * server.
+ * The child's handler for a fault such as SIGSEGV, and for abort(): exits with status 1.  This
+ * forgoes a core file, because if the postmaster has adopted the child, and the child died of the
+ * signal, the postmaster would restart the server.
  */
 static void
 end_badly(SIGNAL_ARGS)
@@ -64,8 +64,8 @@ static const int faults[] = {
 };
 
 /*
- * Replaces the signal handlers that the child has inherited from the worker by those that "end" calls
- * for.
+ * Replaces the signal handlers that the child has inherited from the worker by its own.  "end" says
+ * whether the child exits on SIGTERM, ignores it, or fetches its signals itself.
  */
 static void
 set_signal_handlers(ChildEnd end)
@@ -92,7 +92,8 @@ set_signal_handlers(ChildEnd end)
 }
 
 /*
- * Unblocks all signals in the child, or only those of faults if the child fetches its signals itself.
+ * Unblocks all signals in the child, or only those of faults such as SIGSEGV if the child fetches
+ * its signals itself with sigwaitinfo().
  */
 static void
 unblock_signals(ChildEnd end)
@@ -274,7 +275,10 @@ child_process_end(pid_t child, uint64 since_ns)
 			(void) poll(NULL, 0, GRACE_STEP_MS);
 	}
 
-	/* Reap earlier children that were left behind, and have exited since. */
+	/*
+	 * Reap earlier children that did not exit in time when they were ended,
+	 * and have exited since.
+	 */
 	while (waitpid(-1, NULL, WNOHANG) > 0)
 		;
 }

@@ -84,7 +84,10 @@ handle_sigusr1(SIGNAL_ARGS)
 	errno = saved_errno;
 }
 
-/* An exit callback that removes this worker's process ID from its slot in shared memory. */
+/*
+ * An exit callback that removes this worker's process ID from the slot that its kind of worker has
+ * in shared memory.
+ */
 static void
 clear_slot(int code, Datum argument)
 {
@@ -100,13 +103,13 @@ clear_slot(int code, Datum argument)
 /*
  * Asks the kernel for a short time slice, so that this worker is scheduled sooner after a wakeup.
  *
- * When a postmaster dies, all of its processes wake up together, and each needs milliseconds to exit.
- * The sender needs only microseconds to notify the other nodes, but would have to wait behind them.
- * From Linux 6.12 on, a process with a shorter time slice runs earlier; it gets no more processor
- * time, and needs no privilege.
+ * When a postmaster dies, all of its processes wake up together, and each needs milliseconds to
+ * exit.  The worker that sends datagrams needs only microseconds to notify the other nodes of that
+ * death, but would have to wait behind them.  From Linux 6.12 on, a process with a shorter time
+ * slice runs earlier; it gets no more processor time, and needs no privilege.
  *
- * The nice value is not changed.  Nothing happens if the kernel lacks the feature, or if an operator
- * has chosen another scheduling policy than the normal one.
+ * The nice value is not changed.  Nothing happens if the kernel lacks the feature, or if an
+ * operator has chosen another scheduling policy than the normal one.
  */
 static void
 shorten_time_slice(void)
@@ -146,9 +149,9 @@ worker_begin(WorkerKind kind)
 											   resource_owner_names[kind]);
 
 	/*
-	 * Clear the slot late in the exit.  The worker's queues and other
-	 * resources must be gone by the time that the slot shows the worker as
-	 * gone.
+	 * Remove the process ID from this worker's slot in shared memory late in
+	 * the exit.  The worker's queues and other resources must be gone by the
+	 * time that the slot shows the worker as gone.
 	 */
 	on_shmem_exit(clear_slot, Int32GetDatum(kind));
 	pg_atomic_write_u32(&slot->pid, MyProcPid);
@@ -244,12 +247,13 @@ register_static(WorkerKind kind)
 }
 
 /*
- * Registers the launcher, the failover worker and the HTTP worker as static workers, and returns
- * whether the first two have got their slots.
+ * Registers the launcher, which starts the other workers, and if they are configured, the failover
+ * worker and the HTTP worker.  They are static workers, which the postmaster starts.  Returns
+ * whether the first two have got their background worker slots.
  *
  * A static worker keeps its slot while it restarts, unless it exits with status 0.  The failover
- * worker is static because it must never lack a slot: its node could win an election, and then not be
- * promoted.  A node that lacks another worker is simply not elected.
+ * worker is static because it must never lack a slot: its node could win an election, and then not
+ * be promoted.  A node that lacks another worker is simply not elected.
  */
 bool
 worker_register_static(void)

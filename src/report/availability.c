@@ -64,7 +64,7 @@ has_condition(const AvailabilityFacts *facts, int id, uint8 condition)
 
 /*
  * Returns whether a node's disk is known to be full.  Whatever has filled it, such a standby can
- * neither store WAL nor be promoted.
+ * neither store WAL nor be promoted.  Only the leader knows the disks of other nodes.
  */
 static bool
 lacks_room(const AvailabilityFacts *facts, int id)
@@ -133,9 +133,9 @@ stream_problem(const AvailabilityFacts *facts, int id)
 }
 
 /*
- * Returns a phrase for why a peer's server is not a working standby, or NULL if it is one.  A peer
- * whose data state is unknown but that reports a position has marked its data as incomplete, and
- * that position is the one it has to reach.
+ * Returns a phrase for why a peer's server is not a working standby, or NULL if it is one.  If a
+ * peer reports the state of its data as unknown, but reports a WAL position, its data lacks WAL
+ * that it has once confirmed, and that position is the one it has to reach.
  */
 static const char *
 data_problem(const AvailabilityFacts *facts, const RaftPeerView *peer)
@@ -221,8 +221,8 @@ own_fault(const AvailabilityFacts *facts)
 }
 
 /*
- * Returns a phrase for why this node would be of no help in a failover, or NULL.  Other findings
- * give the details.
+ * Returns a phrase for why this node would be of no help in a failover, or NULL.  The phrase is
+ * brief, because other findings (reports of problems to the user) give the details.
  */
 static const char *
 own_problem(const AvailabilityFacts *facts)
@@ -235,9 +235,9 @@ own_problem(const AvailabilityFacts *facts)
 }
 
 /*
- * Returns a phrase for why a standby ranks last among the successors, or NULL if it does not.  A
- * peer reports that it ranks last, but not always why, so the phrase may list several possible
- * reasons.
+ * Returns a phrase for why a standby ranks last in the order in which nodes would succeed the
+ * leader, or NULL if it does not.  A peer reports that it ranks last, but not always why, so the
+ * phrase may list several possible reasons.
  */
 static const char *
 find_handicap(const AvailabilityFacts *facts, int id)
@@ -281,7 +281,10 @@ can_vote(const AvailabilityFacts *facts, int id)
 	return !diagnosis_peer(&problem, view, &facts->peers[id], facts->now_ns);
 }
 
-/* Returns the ReadinessFacts of a member, except for "obstacle", which the caller fills in. */
+/*
+ * Returns the facts by which a member's readiness for a failover is judged, except for "obstacle",
+ * which the caller fills in.
+ */
 static ReadinessFacts
 facts_of(const AvailabilityFacts *facts, int id)
 {
@@ -341,8 +344,8 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 		node->obstacle = is_self ? own_problem(facts) : problem;
 
 		/*
-		 * If the node has lost its wanted role and cannot vote, diagnosis.c
-		 * has already reported it.
+		 * Skip a peer that cannot vote and lacks the role that the user has
+		 * assigned to it, because diagnosis.c has already reported it.
 		 */
 		if (member->role != member->wanted && !is_self && !node->votes)
 			continue;
@@ -368,7 +371,8 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 
 /*
  * Adds a finding that says what this server is waiting for, unless it is the primary or is
- * streaming.  The words come from the life cycle's table, so that every state has some.
+ * streaming.  The words come from the table of all server states, so that no state lacks a
+ * description.
  */
 static void
 describe_state(Findings *findings, const AvailabilityFacts *facts)
@@ -511,10 +515,13 @@ availability_verdicts(const AvailabilityFacts *facts, Verdict *verdicts)
 }
 
 /*
- * Judges this standby as if it and the leader were the only nodes.  An update may well change
- * settings or files, and a certificate concerns only some clients, so those misfits are ignored.
- * But without the primary's libraries and collations, queries fail or give wrong results.  So a
- * host that has not been assessed yet is not sound.
+ * Returns whether this standby is healthy enough for a rolling update to go on to the next node,
+ * which is whether it could take over if it and the leader were the only nodes.  A misfit is a way
+ * in which a host would serve differently from the primary.  An update may well change settings or
+ * files, and a certificate concerns only some clients, so those misfits are ignored.  But without
+ * the primary's libraries and collations, queries fail or give wrong results.  So a host that has
+ * not been checked for misfits yet is not sound, unless the leader reports nothing about its own
+ * host either.
  */
 bool
 availability_is_sound(const AvailabilityFacts *facts)
@@ -533,7 +540,8 @@ availability_is_sound(const AvailabilityFacts *facts)
 
 	/*
 	 * Hold a missing library or collation against this node only if the
-	 * leader reports a milder misfit.  Otherwise the leader may lack it too.
+	 * leader reports fewer or milder faults of that kind in its own host.
+	 * Otherwise the leader may lack it too.
 	 */
 	if (facts->leader_misfit != RAFT_MISFIT_UNTOLD)
 	{
@@ -562,7 +570,10 @@ availability_lag(const RaftView *view, const RaftPeerView *peers, int node_id,
 	if (position.lsn == 0 || end.lsn == 0)
 		return false;
 
-	/* A standby can be ahead of the leader's last heartbeat. */
+	/*
+	 * A standby can be ahead of the WAL position in the leader's last
+	 * heartbeat.  Its lag is then 0.
+	 */
 	*bytes = end.lsn > position.lsn ? end.lsn - position.lsn : 0;
 	return position.timeline == end.timeline || (is_following && *bytes > 0);
 }

@@ -98,8 +98,8 @@ diagnosis_peer(StringInfo out, const RaftView *view, const RaftPeerView *peer,
 			 peer->refusal != RAFT_REFUSAL_NONE)
 	{
 		/*
-		 * A peer's refusal to vote concerns the latest candidacy, so it is
-		 * shown only while there is no leader.
+		 * A peer's refusal to vote concerns this node's latest request for
+		 * votes, so it is shown only while there is no leader.
 		 */
 		appendStringInfo(out, "refuses: %s", raft_refusal_name(peer->refusal));
 	}
@@ -166,7 +166,10 @@ diagnosis_nodes(StringInfo out, const int *ids, int count)
 		appendStringInfo(out, " and %d more", count - NAMED_NODES_MAX);
 }
 
-/* Stores in "ids" the peers whose reports this node is waiting for, and returns their number. */
+/*
+ * Stores in "ids" the peers whose reports this node is waiting for, in order to form a new cluster
+ * or to recover from the loss of its state file.  Returns their number.
+ */
 static int
 list_awaited(const RaftPeerView *peers, int node_count, int *ids)
 {
@@ -405,7 +408,10 @@ can_vote_for_itself(const RaftView *view)
 		!view->storage_failed && view->timings.priority > 0;
 }
 
-/* Returns whether this node could vote for itself, and its data, if any, allows it to lead. */
+/*
+ * Returns whether this node could vote for itself, and the state of its database, if it has one,
+ * allows it to become the primary.
+ */
 static bool
 can_be_elected(const RaftView *view)
 {
@@ -480,8 +486,8 @@ is_heard(const MemberFacts *facts, int id)
 }
 
 /*
- * Returns the role with which a node counts in elections.  That is RAFT_NODE_NONE if the node's
- * state file is not the one that the membership names.
+ * Returns the role with which a node counts in elections.  That is RAFT_NODE_NONE if the node has
+ * got a new state file (the file with its term and vote) that no leader has admitted yet.
  */
 static RaftNodeRole
 counted_role(const MemberFacts *facts, int id)
@@ -505,7 +511,10 @@ count_heard(const MemberFacts *facts, RaftNodeRole least)
  * ----------
  */
 
-/* Returns a phrase for why a node is not ready for a higher role, or NULL if no reason is known. */
+/*
+ * Returns a phrase for why a node is not ready to get a higher role in the membership, such as that
+ * of a voter, or NULL if no reason is known.
+ */
 static const char *
 obstacle(const MemberFacts *facts, int id)
 {
@@ -527,8 +536,8 @@ obstacle(const MemberFacts *facts, int id)
 }
 
 /*
- * Returns whether the leader of a one-node cluster is postponing a second node's vote until a third
- * node is ready.  This mirrors raise_roles() in raft/membership_plan.c.
+ * Returns whether the leader of a one-node cluster is postponing giving a second node the right to
+ * vote until a third node is ready too.  This mirrors raise_roles() in raft/membership_plan.c.
  */
 static bool
 waits_for_third(const MemberFacts *facts)
@@ -541,7 +550,10 @@ waits_for_third(const MemberFacts *facts)
 	return membership_majority(membership).needed == 1 && membership->min_copies == 1 && ready < 2;
 }
 
-/* Returns a finding that says why a node does not have its wanted role yet. */
+/*
+ * Returns a finding that says why a node does not yet have the role that the user has assigned to
+ * it, its "wanted" role.
+ */
 static Finding
 why_not_raised(const MemberFacts *facts, int id)
 {
@@ -570,7 +582,10 @@ member_notes_node(StringInfo text, const MemberFacts *facts, int id)
 		appendStringInfoString(text, NOT_ADMITTED);
 }
 
-/* Adds a finding for each member that does not have its wanted role. */
+/*
+ * Adds a finding for each member whose role differs from the one that the user has assigned to it.
+ * Beyond ROLES_MAX, such members are only counted.
+ */
 static void
 describe_roles(Findings *findings, const MemberFacts *facts)
 {
@@ -599,8 +614,8 @@ describe_roles(Findings *findings, const MemberFacts *facts)
  */
 
 /*
- * Adds a finding if there are fewer voters than min_copies, or if commits are guaranteed on fewer
- * nodes than intended.
+ * Adds a finding if there are fewer voters than min_copies, the least number of nodes that must
+ * have each commit, or if commits are guaranteed on fewer nodes than intended.
  */
 static void
 describe_copies(Findings *findings, const RaftMembership *membership)
@@ -630,8 +645,9 @@ is_restored(const MemberFacts *facts, int id)
 }
 
 /*
- * Adds a finding about the nodes that were restored or moved, if the running nodes that were not
- * restored cannot elect a leader.  The finding's node ID is that of the node with the newest data.
+ * Adds a finding about the nodes that were restored from a backup or moved to other storage, if the
+ * running nodes that were not restored cannot elect a leader.  The finding's node ID is that of the
+ * node with the newest data.
  */
 static void
 describe_restored(Findings *findings, const MemberFacts *facts)
@@ -712,7 +728,10 @@ describe_leaderless(Findings *findings, const MemberFacts *facts)
 							  force));
 }
 
-/* Adds the finding that the cluster is paused, and without a leader also how to get one. */
+/*
+ * Adds the finding that the cluster is paused, which turns automatic failover off.  If there is no
+ * leader, the finding also says how to get one.
+ */
 static void
 describe_pause(Findings *findings, const MemberFacts *facts, bool has_leader)
 {
@@ -730,8 +749,9 @@ describe_pause(Findings *findings, const MemberFacts *facts, bool has_leader)
 }
 
 /*
- * Adds findings for a cluster that was given up because a node has forced a new one.  They depend
- * on whether this node forces the new cluster, will follow it, or is left out.
+ * Adds findings for a cluster that was abandoned because one of its nodes has forced a new cluster,
+ * as with "pg_leaderctl init --force".  They depend on whether this node forces the new cluster,
+ * will follow it, or is left out.
  */
 static void
 describe_given_up(Findings *findings, const MemberFacts *facts)
@@ -768,7 +788,11 @@ member_notes_cluster(Findings *findings, const MemberFacts *facts)
 	const RaftView *view = facts->view;
 	bool		has_leader = view->leader_id != RAFT_NO_NODE || view->reported_leader_id != RAFT_NO_NODE;
 
-	/* For a removed node, diagnosis_self() reports all that matters. */
+	/*
+	 * Report nothing if the nodes are a fixed list in the settings, or if
+	 * this node was removed.  For a removed node, diagnosis_self() reports
+	 * all that matters.
+	 */
 	if (!membership_is_stored(facts->membership) ||
 		membership_role(facts->membership, facts->node_id) == RAFT_NODE_NONE)
 		return;

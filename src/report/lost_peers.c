@@ -33,8 +33,8 @@ lost_peers_heard(Contact *contact, int32 peer_id)
 }
 
 /*
- * Returns whether the rate limit allows logging another loss of this peer now.  If so, counts that
- * line against the limit.
+ * Returns whether the rate limit allows logging another loss of contact with this peer now.  If so,
+ * counts that line against the limit.
  */
 static bool
 take_line(ContactPeer *peer, uint64 now_ns)
@@ -50,8 +50,8 @@ take_line(ContactPeer *peer, uint64 now_ns)
 }
 
 /*
- * Decides whether a peer's loss is logged now, and fills in *change accordingly.  If the rate limit
- * forbids it, a later call for the same loss tries again.
+ * Decides whether the loss of contact with a peer is logged now, and fills in *change accordingly.
+ * If the rate limit forbids it, a later call for the same loss tries again.
  */
 static void
 tell_loss(ContactPeer *peer, ContactChange *change, uint64 now_ns)
@@ -65,7 +65,8 @@ tell_loss(ContactPeer *peer, ContactChange *change, uint64 now_ns)
 
 /*
  * Updates the state of the contact with one peer.  Returns true, with *change filled in, if the
- * peer was lost or is back, or if its postponed loss may be logged now.
+ * peer was lost or is back, or if a loss whose log message the rate limit has postponed may be
+ * logged now.
  */
 static bool
 look_at_peer(ContactPeer *peer, const RaftView *view,

@@ -93,8 +93,10 @@ compare_member(List **changes, const MemberList *before, const MemberList *after
 							  peers_format_name(&after->addresses[id])), NULL);
 
 	/*
-	 * A node is added before its incarnation is known, so a replica's first
-	 * incarnation means that it has joined.
+	 * An incarnation is the random identity of a node's state file.  A node
+	 * is added before that is known, so a replica's first incarnation means
+	 * that it has joined, and any other change that its state file was
+	 * replaced.
 	 */
 	if (was->incarnation != is->incarnation && was->incarnation == 0 && was->role == RAFT_NODE_REPLICA)
 		add(changes, psprintf("node %d has joined the cluster", id), NULL);

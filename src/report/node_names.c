@@ -76,8 +76,8 @@ node_names_publish(const NodeNames *names)
 }
 
 /*
- * Returns this process's copy of the names, after updating it from shared memory where that is
- * possible.  The logging collector has detached from shared memory, and the postmaster must not
+ * Returns this process's copy of the nodes' names, after updating it from shared memory where that
+ * is possible.  The logging collector has detached from shared memory, and the postmaster must not
  * trust its contents.
  */
 static const NodeNames *
@@ -114,8 +114,8 @@ is_of_this_library(const ErrorData *message)
 }
 
 /*
- * Replaces one text of a message of this library with a copy that has the nodes' names.  The client
- * gets the changed text too, and PostgreSQL frees it.
+ * Replaces one text of a message of this library with a copy in which the nodes that it mentions by
+ * ID have their names.  The client gets the changed text too, and PostgreSQL frees it.
  */
 static void
 add_to(char **text, const ErrorData *message)

@@ -29,8 +29,9 @@
 #define RIVALS_NOTE_NS		(60 * CLOCK_NS_PER_S)
 
 /*
- * Schedules the next periodic message of server_log_note().  None is needed while a leader is known
- * and this node has its state file.
+ * Schedules the next periodic message of server_log_note(), which says why there is no leader, or
+ * why this node takes no part in elections.  None is needed while a leader is known and this node
+ * has its state file.
  */
 static void
 schedule_note(ServerLog *lines, const RaftView *view, uint64 now_ns)
@@ -167,8 +168,8 @@ server_log_next_deadline(const ServerLog *lines)
 }
 
 /*
- * Ends the time without a leader, and returns a suffix for the log such as " after 3.2 s without a
- * leader".  Returns "" if a leader was known already.
+ * Notes that a leader is known again, and returns a suffix for the log such as " after 3.2 s
+ * without a leader".  Returns "" if a leader was known already.
  */
 static const char *
 end_leaderless_time(ServerLog *lines, uint64 now_ns)
@@ -321,8 +322,9 @@ log_leader(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 		RaftView	view;
 
 		/*
-		 * Take the leader's term from the view, because a former primary
-		 * stays in its own term until it has restarted.
+		 * Take the leader's term from the Raft node's current state instead
+		 * of the event, because a former primary stays in its own term until
+		 * it has restarted.
 		 */
 		raft_view(node, &view);
 		lines->followed_term = view.leader_id == event->leader ? view.leader_term : event->term;
@@ -361,8 +363,9 @@ log_membership(const ServerLog *lines, const RaftEvent *event)
 }
 
 /*
- * Logs that this node, which has a stored membership, has created a new state file and waits to be
- * admitted.  Nothing is logged if it needs no admission, like the first node of a cluster.
+ * Logs that this node, which the stored list of members names, has created a new file for its term
+ * and vote, and waits to be admitted.  Nothing is logged if it needs no admission, like the first
+ * node of a cluster.
  */
 static void
 log_incarnation(const ServerLog *lines, const RaftNode *node)
@@ -376,8 +379,8 @@ log_incarnation(const ServerLog *lines, const RaftNode *node)
 }
 
 /*
- * Logs a change of this node's standing: it has become a member, has lost its state file, or has
- * taken a step in forming a new cluster.
+ * Logs a change of this node's standing, which says how far it belongs to its cluster: it has
+ * become a member, has lost its state file, or has taken a step in forming a new cluster.
  */
 static void
 log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
@@ -407,8 +410,8 @@ log_standing(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 		lines->next_note_ns = event->at_ns + AMNESIA_NOTE_NS;
 
 		/*
-		 * If the loss was found in the state file, the ticker has reported it
-		 * already.
+		 * If the loss was found when the state file was read at the start, it
+		 * has been logged already.
 		 */
 		if (event->amnesia != RAFT_AMNESIA_RECORD)
 			ereport(WARNING,
@@ -497,7 +500,8 @@ server_log_event(ServerLog *lines, const RaftNode *node, const RaftEvent *event)
 		case RAFT_EVENT_STORAGE_FAILED:
 
 			/*
-			 * The ticker has already logged the error, so only note the time.
+			 * The failed write of the state file has been logged already, so
+			 * only note when the failures began.
 			 */
 			if (lines->storage_failed_since_ns == 0)
 				lines->storage_failed_since_ns = event->at_ns;

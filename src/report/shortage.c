@@ -57,7 +57,10 @@ amount_in_words(uint64 amount, bool is_inodes)
 	return psprintf(UINT64_FORMAT " %s", amount, is_inodes ? "inodes" : units[unit]);
 }
 
-/* Returns the kind of sessions' files that uses the most of a volume's bytes or inodes. */
+/*
+ * Returns which kind of the files that database sessions create, such as temporary files or
+ * unlogged tables, uses the most of a volume's bytes or inodes.
+ */
 static SessionFileKind
 largest_kind(const Supply *supply)
 {
@@ -84,9 +87,9 @@ describe_volume(Findings *findings, const Volume *volume, int node_id)
 		return;
 
 	/*
-	 * A full volume that holds only the state directory is not critical as
-	 * long as the space reserved there exists.  A missing reserve has a
-	 * finding of its own.
+	 * A full volume that holds only the directory of Raft's state file is not
+	 * critical as long as the space that pg_leader has reserved there for
+	 * that file exists.  A missing reserve has a finding of its own.
 	 */
 	if (supply->level > RAFT_ROOM_LOW && volume->uses != VOLUME_STATE)
 		code = FINDING_DISK_FULL;
@@ -112,8 +115,8 @@ shortage_describe_volumes(Findings *findings, const VolumeList *volumes, int nod
 }
 
 /*
- * Adds a finding if few or no IDs of one kind are left.  "writes" names the operations that need
- * them.
+ * Adds a finding if few or no transaction or multixact IDs, as "kind" says, are left before a
+ * wraparound.  "writes" names the operations that need them.
  */
 static void
 describe_ids(Findings *findings, uint32 left, const char *kind, const char *writes, int node_id)

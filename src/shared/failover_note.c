@@ -10,8 +10,9 @@
 #include "shared/shared_state.h"
 
 /*
- * Appends text to a note as far as it fits, with newlines turned into spaces and tabs removed.
- * Error messages of libpq have several lines, and a monitoring tool may read only the first.
+ * Appends text to a one-line buffer as far as it fits, with newlines turned into spaces and tabs
+ * removed.  Error messages of libpq have several lines, and a monitoring tool may read only the
+ * first.
  */
 static void
 append_to_line(char line[SHARED_NOTE_SIZE], const char *text)
@@ -59,8 +60,9 @@ failover_note_read(NoteTopic topic)
 }
 
 /*
- * Returns the finding code that failover_note_set() uses for a topic.  This is a switch instead of
- * a table, so that the compiler warns of a topic without a code.
+ * Returns the code under which a problem is shown to users when failover_note_set() posts it under
+ * the given topic.  This is a switch instead of a table, so that the compiler warns of a topic
+ * without a code.
  */
 static FindingCode
 code_of_topic(NoteTopic topic)

@@ -60,9 +60,10 @@ failover_state_init(FailoverState *state)
 }
 
 /*
- * Publishes the target.  The exchange is a full barrier, and the reader has one too.  So either the
- * walreceiver sees the new target, or a process that reads the WAL position after this call sees
- * all that the walreceiver has flushed under the old one.
+ * Publishes the leader and the term to which this standby may confirm WAL.  The exchange is a full
+ * barrier, and the reader has one too.  So either the walreceiver sees the new target, or a process
+ * that reads the WAL position after this call sees all that the walreceiver has flushed under the
+ * old one.
  */
 void
 failover_state_set_ack_target(FailoverState *state, const RaftAckTarget *ack_target)
@@ -95,8 +96,9 @@ failover_state_set_rule(FailoverState *state, const RaftCommitRule *rule)
 }
 
 /*
- * Copies the rule in force.  The copy is repeated only if the ticker has completed another change
- * meanwhile.
+ * Returns a static copy of the current rule that says which standbys have to confirm a commit.  The
+ * writer alternates between two buffers, so the copy is repeated only if it has completed another
+ * change meanwhile.
  */
 const RaftCommitRule *
 failover_state_rule(FailoverState *state)

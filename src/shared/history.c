@@ -68,7 +68,7 @@ history_role(RaftRole role)
  *-------------------------------------------------------------------------
  */
 
-/* Writes an entry into its slot of the ring, over whatever is there. */
+/* Writes an entry into its slot of the history's ring buffer, over whatever is there. */
 static void
 store(History *history, const HistoryEntry *entry)
 {
@@ -108,7 +108,9 @@ history_read(History *history, HistoryEntry *entries)
 	{
 		HistorySlot *slot = &history->slots[(number - 1) % HISTORY_SIZE];
 
-		/* Skip the entry if the ticker has overwritten it meanwhile. */
+		/*
+		 * Skip the entry if the writing process has overwritten it meanwhile.
+		 */
 		if (change_copy(&slot->changes, &entries[count], &slot->entry,
 						sizeof(HistoryEntry)) &&
 			entries[count].number == number)
@@ -130,7 +132,10 @@ is_leaderless(const HistoryEntry *entry)
 		entry->leader_id == RAFT_NO_NODE;
 }
 
-/* Returns whether the entry records a failed round of votes. */
+/*
+ * Returns whether the entry records that this node has asked for votes in vain, while no leader was
+ * known.
+ */
 static bool
 is_failed_round(const HistoryEntry *entry)
 {
@@ -172,8 +177,9 @@ count_failed_round(HistoryWriter *writer)
  */
 
 /*
- * Writes a complete transition to the history.  The start of a round of votes that follows a failed
- * one is deferred.  If that round fails too, it is only counted in the earlier entry.
+ * Writes a change of this node's role or leader to the history.  An entry that only begins another
+ * round of asking for votes, after a failed round, is deferred.  If that round fails too, it is
+ * only counted in the earlier entry.
  */
 static void
 tell(HistoryWriter *writer, HistoryEntry *entry)
@@ -207,8 +213,9 @@ history_flush(HistoryWriter *writer)
 }
 
 /*
- * Flushes the pending entry, and begins a new one for an event at "at_ns".  The new entry starts
- * out with the current role and leader as both its old and its new values.
+ * Writes the pending history entry, in which simultaneous events are collected, and begins a new
+ * one for an event at "at_ns".  The new entry starts out with the current role and leader as both
+ * its old and its new values.
  */
 static void
 begin_pending(HistoryWriter *writer, uint64 at_ns, uint64 term,
@@ -245,7 +252,7 @@ history_begin(HistoryWriter *writer, History *history, const RaftView *view)
 	writer->has_membership = (view->stamp.version != 0);
 	if (number > 0)
 	{
-		/* No lock is needed, because only the ticker writes the history. */
+		/* No lock is needed, because only this process writes the history. */
 		writer->last = history->slots[(number - 1) % HISTORY_SIZE].entry;
 		writer->role = writer->last.new_role;
 		writer->leader_id = writer->last.leader_id;
@@ -268,8 +275,8 @@ tell_standing(HistoryWriter *writer, const RaftEvent *event)
 	if (event->standing == RAFT_AMNESIAC)
 	{
 		/*
-		 * A node that was already amnesiac when the ticker started gets no
-		 * entry.
+		 * Add no entry if the loss of the state file is known already, as
+		 * when it was lost before this process started.
 		 */
 		if (writer->is_amnesiac)
 			return;
@@ -295,8 +302,9 @@ tell_standing(HistoryWriter *writer, const RaftEvent *event)
 }
 
 /*
- * Records a change of this node's role or of the acting leader, if the event is one.  The change is
- * merged into the pending entry if both happened at the same moment.
+ * Records a change of this node's role or of the leader that it knows, if the event is one.  The
+ * change is merged into the history entry that is not written yet, if both happened at the same
+ * moment.
  */
 static void
 tell_role_or_leader(HistoryWriter *writer, const RaftEvent *event,
@@ -308,9 +316,10 @@ tell_role_or_leader(HistoryWriter *writer, const RaftEvent *event,
 	bool		other_leader = leader_id != writer->leader_id;
 
 	/*
-	 * The same leader in another term counts as a new leader, but only on a
-	 * member.  Any other node keeps its own term, so nothing limits how often
-	 * it hears of a higher one.
+	 * The same leader in another term counts as a new leader, but only if
+	 * this node is a full member of its cluster.  A node that is not, such as
+	 * one that has lost its state file, keeps its own term, so nothing limits
+	 * how often it hears of a higher one.
 	 */
 	if (event->type == RAFT_EVENT_LEADER && leader_id != RAFT_NO_NODE &&
 		event->leader == event->old_leader && event->standing == RAFT_MEMBER)

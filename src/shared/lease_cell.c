@@ -51,8 +51,8 @@ lease_cell_init(LeaseCell *cell)
 }
 
 /*
- * Stores the lease's term and end while the sequence counter is odd.  A ticker that dies in the
- * middle leaves the counter odd, so the next one does not assume that it is even.
+ * Stores the lease's term and end while the sequence counter is odd.  A writing process that dies
+ * in the middle leaves the counter odd, so this function does not assume that it is even.
  */
 static void
 write_pair(LeaseCell *cell, uint64 lease_term, uint64 lease_end_ns)
@@ -133,7 +133,10 @@ lease_cell_valid_term(LeaseCell *cell, uint64 *remaining_ns)
 	if (remaining_ns != NULL)
 		*remaining_ns = 0;
 
-	/* If no consistent pair can be read, assume that there is no lease. */
+	/*
+	 * If the lease's term and end cannot be read consistently, assume that
+	 * there is no lease.
+	 */
 	if (!read_pair(cell, &lease_term, &lease_end_ns))
 		return 0;
 

@@ -21,8 +21,9 @@ lifecycle_read(void)
 }
 
 /*
- * Locks the life cycle for a change.  Changes are rare, so every caller uses the failover worker's
- * bit of waiting_writers.
+ * Locks the shared state exclusively, and returns its Lifecycle, the state of this server, for a
+ * change.  A writer announces its wait for the lock by a flag for its kind of worker, so that
+ * readers yield.  Changes are rare, so every caller uses the failover worker's flag.
  */
 Lifecycle *
 lifecycle_lock(void)

@@ -63,8 +63,8 @@ members_publish(const MemberList *list)
 
 	/*
 	 * In shared memory that was created anew after a crash, continue counting
-	 * from the postmaster's copy, so that a new list never has the count of
-	 * an old one.
+	 * from the postmaster's copy, so that a new list of members never has the
+	 * change count of an old one.
 	 */
 	if (pg_atomic_read_u64(&shared->changes.value) == 0)
 		pg_atomic_write_u64(&shared->changes.value, copy_changes);
@@ -79,7 +79,10 @@ members_publish(const MemberList *list)
 	(void) members_current();
 }
 
-/* Returns whether the view was taken under the given membership. */
+/*
+ * Returns whether a snapshot of the Raft node's state was taken while the given membership was in
+ * force.
+ */
 static bool
 is_of_view(const RaftMembership *membership, const RaftView *view)
 {
@@ -103,8 +106,9 @@ members_is_alone(const RaftView *view)
 }
 
 /*
- * Decides whether another member has data.  Only that node's own messages say whether it is a
- * witness, so until it has been heard, its wanted role decides.
+ * Returns whether another member has the database, unlike a witness, which only votes.  Only that
+ * node's own messages say whether it is a witness, so until it has been heard, the role that the
+ * user has assigned to it decides.  Returns false if either node is not a member.
  */
 bool
 members_other_has_data(const PublishedState *published, int32 node_id)

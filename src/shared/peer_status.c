@@ -151,8 +151,8 @@ peer_status_leader_misfit(PeerStatusTable *status_table)
 }
 
 /*
- * Returns a node's answer to the given check, or ANSWER_NONE if its last answer was to another
- * check.
+ * Returns a node's answer to the given check, in which the leader asks whether a login at a certain
+ * node works.  Returns ANSWER_NONE if its last answer was to another check.
  */
 static LoginAnswer
 answer_to(PeerStatusTable *status_table, int32 node_id, LoginCheck check)
@@ -205,8 +205,9 @@ peer_status_tell(PeerStatusTable *status_table, RaftMessage *message)
 }
 
 /*
- * Stores the settings digest, misfit and login check of a leader's heartbeat.  Returns whether the
- * login check has changed.
+ * Stores what a leader's heartbeat carries: the digest of its settings, its misfit (the faults of
+ * its host, such as missing libraries), and its login check (a request to try a login at a certain
+ * node).  Returns whether the login check has changed.
  */
 static bool
 learn_heartbeat(PeerStatusTable *status_table, const RaftMessage *heartbeat)
@@ -214,15 +215,16 @@ learn_heartbeat(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 	LoginCheck	check = 0;
 
 	/*
-	 * Take the digest only from a primary.  A node that is merely elected may
-	 * yet hand over because its settings differ.
+	 * Take the digest of the settings only from a primary.  A node that is
+	 * merely elected may yet hand over because its settings differ.
 	 */
 	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
 		pg_atomic_write_u64(&status_table->leader_settings, heartbeat->of_leader.settings_digest);
 
 	/*
-	 * A heartbeat with RAFT_QUESTION_FAULTS carries no misfit, because the
-	 * question takes its place in the datagram.
+	 * A heartbeat with RAFT_QUESTION_FAULTS does not report the faults of the
+	 * leader's host, because that question to the followers takes their place
+	 * in the datagram.
 	 */
 	if (heartbeat->of_leader.question != RAFT_QUESTION_FAULTS)
 		pg_atomic_write_u32(&status_table->leader_misfit, heartbeat->of_leader.misfit);
@@ -232,8 +234,9 @@ learn_heartbeat(PeerStatusTable *status_table, const RaftMessage *heartbeat)
 }
 
 /*
- * Stores the report in a follower's acknowledgement.  Returns whether it has a new answer to the
- * current login check.
+ * Stores what a follower reports about its server in its acknowledgement of a heartbeat.  Returns
+ * whether that includes a new answer to this leader's current login check, which asks whether a
+ * login at a certain node works.
  */
 static bool
 learn_answer(PeerStatusTable *status_table, const RaftMessage *ack)
@@ -262,8 +265,9 @@ peer_status_learn(PeerStatusTable *status_table, const RaftMessage *message)
 	bool		has_news;
 
 	/*
-	 * Ignore a message from a session that this node has not accepted,
-	 * because it may be a replay of an old one.
+	 * Ignore a message from a run of the sender's workers that this node has
+	 * not verified as the current one, because it may be a replay of an old
+	 * message.
 	 */
 	if (message->stranger || message->type == RAFT_MESSAGE_TERM_REPORT)
 		return false;
@@ -298,8 +302,10 @@ peer_status_answer_of(PeerStatusTable *status_table, int32 node_id)
 		return ANSWER_NONE;
 
 	/*
-	 * The target of a check tries a session at its own server.  A version
-	 * that reports no misfit does not do that, so assume that it works.
+	 * In a login check, the other nodes try to log in at the target node,
+	 * which itself tries to start a session at its own server.  An older
+	 * version of pg_leader, which is recognized by not reporting the faults
+	 * of its host, does not do that, so assume that it works.
 	 */
 	if (node_id == CHECK_TARGET(check) && peer_status_misfit(status_table, node_id) == RAFT_MISFIT_UNTOLD)
 		return ANSWER_WORKS;
@@ -309,7 +315,8 @@ peer_status_answer_of(PeerStatusTable *status_table, int32 node_id)
 }
 
 /*
- * Returns the newer of the check that this node has asked for and the one that it has received.
+ * Returns the current login check, which is a leader's request to try a login at a certain node.
+ * That is the newer of the check that this node has asked for and the one that it has received.
  * Both may be set, since they are kept when leadership changes.  The term is in the high bits, so
  * the greater word is the newer check.
  */

@@ -226,8 +226,9 @@ void
 shared_state_lock_shared(void)
 {
 	/*
-	 * Backends and the HTTP worker first yield to waiting writers.  The other
-	 * workers do not, because they are few, and a failover depends on them.
+	 * Backends and the HTTP worker first yield, for up to YIELD_MS, to
+	 * processes that wait to take the lock exclusively.  The other workers do
+	 * not, because they are few, and a failover depends on them.
 	 */
 	if (OidIsValid(MyDatabaseId) || serves_clients)
 	{
@@ -306,7 +307,10 @@ shared_state_wake_ticker(void)
 bool
 shared_state_read_addresses(uint64 *changes, KnownAddresses *copy)
 {
-	/* Addresses rarely change, so most calls return here without the lock. */
+	/*
+	 * The nodes' addresses rarely change, so most calls return here without
+	 * the lock.
+	 */
 	if (pg_atomic_read_u64(&shared_state->addresses_changes) == *changes)
 		return false;
 

@@ -78,8 +78,9 @@ statistics_read(Statistics *statistics)
 	const uint64 *base = (const uint64 *) &baseline->totals;
 
 	/*
-	 * Hold the lock throughout.  Otherwise a concurrent reset could raise the
-	 * baseline above the totals that were read.
+	 * Hold the lock throughout.  Otherwise a concurrent reset of the
+	 * statistics could raise the baseline, which holds the counters as of the
+	 * last reset, above the totals that were read.
 	 */
 	LWLockAcquire(baseline->lock, LW_SHARED);
 	read_totals(&statistics->totals);

@@ -84,8 +84,9 @@ put_row(SqlRow *row, const char *kind, const char *place, const char *value)
 }
 
 /*
- * Adds the rows about pg_hba.conf and pg_ident.conf.  The keyed digests are computed here and not
- * in the query, because any user can have a query's plan shown, which would reveal the key.
+ * Adds the rows about pg_hba.conf and pg_ident.conf.  Each rule is shown only as a keyed digest,
+ * since it may hold a password.  The digests are computed here and not in the query, because any
+ * user can have a query's plan shown, which would reveal the key.
  */
 static void
 put_rules(SqlRow *row)
@@ -134,8 +135,8 @@ judge_certificate(const ServedCertificate *served, const char *path)
 		return "not served, although ssl is on";
 
 	/*
-	 * The last reload has seen this file but not loaded it, as when the key
-	 * does not match.  A start of the server would then fail.
+	 * The last reload has seen the certificate's file but not loaded it, as
+	 * when the key does not match.  A start of the server would then fail.
 	 */
 	if (!served->is_as_in_file && is_older_than_reload(path))
 		return "not served, as the last reload has failed to load it";
@@ -146,7 +147,7 @@ judge_certificate(const ServedCertificate *served, const char *path)
 
 /*
  * Adds the rows about the server's certificate, which is fetched by a TLS handshake with this
- * server unless it is the default one.
+ * server unless it is the default certificate.
  */
 static void
 put_certificate(SqlRow *row)

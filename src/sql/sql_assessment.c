@@ -51,7 +51,8 @@ static uint64 continues_until_ns = 0;
 static uint64 called_ns;
 
 /*
- * Returns whether a round began after this session's request, so that its result is fresh enough.
+ * Returns whether a round of checking this host's libraries and collations in all databases began
+ * after this session asked for one, so that its result is fresh enough.
  */
 static bool
 is_answer(const FitRound *round)
@@ -77,8 +78,8 @@ sql_assessment_ask(void)
 }
 
 /*
- * Polls until the requested assessment is complete, has lacked a worker slot for too long, or the
- * deadline has passed.
+ * Polls until the check of this host's files, libraries and collations that this session has asked
+ * for is complete, has lacked a background worker slot for too long, or the deadline has passed.
  */
 static void
 wait_for_answer(uint64 deadline_ns)
@@ -106,8 +107,8 @@ wait_for_answer(uint64 deadline_ns)
 }
 
 /*
- * Adds a finding that a check could not be made.  It belongs to the same check as the code
- * "of_check".
+ * Adds a finding that a check could not be made.  The finding is listed under the check that would
+ * have produced the finding code "of_check".
  */
 static void
 add_unknown(Findings *findings, FindingCode of_check, const char *text)
@@ -118,7 +119,10 @@ add_unknown(Findings *findings, FindingCode of_check, const char *text)
 	finding->remedy = UNKNOWN_REMEDY;
 }
 
-/* Returns the text of a finding about a database that could not be assessed. */
+/*
+ * Returns the text of a finding about a database whose libraries and collations could not be
+ * checked.
+ */
 static const char *
 describe_miss(Oid database, const char *obstacle)
 {
@@ -129,9 +133,10 @@ describe_miss(Oid database, const char *obstacle)
 }
 
 /*
- * Adds a finding for a round that has not finished in time.  If the visit of a database has begun
- * in the second half of this call, the round is advancing, and the finding invites another call.
- * Otherwise it reports that the check could not be made.
+ * Adds a finding for a round of checking all databases that has not finished in time.  If the check
+ * of a database has begun in the second half of the current SQL function call, the round is
+ * advancing, and the finding invites another call.  Otherwise it reports that the check could not
+ * be made.
  */
 static void
 add_unfinished(Findings *findings, const FitProgress *progress)

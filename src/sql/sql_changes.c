@@ -16,8 +16,9 @@
 #include "utils/formatting.h"
 
 /*
- * Parses the JSON object by calling json_each_text() directly.  A query is avoided because
- * auto_explain would log its plan and parameters, which may hold passwords.
+ * Converts a JSON object of settings to a list of SharedSetting, with the names in lower case.  It
+ * calls json_each_text() directly.  A query is avoided because auto_explain would log its plan and
+ * parameters, which may hold passwords.
  */
 List *
 sql_changes_parse(Datum changes)

@@ -216,9 +216,9 @@ check_worker_slots(Findings *findings)
 }
 
 /*
- * Adds a finding for each of the primary's output plugins, given as a comma-separated list, that
- * would not work here.  A name with a path is refused, because the caller could use it to find out
- * which files exist.
+ * Adds a finding for each of the primary's logical decoding output plugins, given as a
+ * comma-separated list, that would not work here.  A name with a path is refused, because the
+ * caller could use it to find out which files exist.
  */
 static void
 check_plugins(Findings *findings, const char *plugins)
@@ -240,9 +240,9 @@ check_plugins(Findings *findings, const char *plugins)
 }
 
 /*
- * Adds findings if this server lacks the walsenders or the replication slot to serve a clone.  A
- * clone takes two walsenders.  Counting one for each node with data covers that, because neither
- * the cloned node nor this one streams from this server.
+ * Adds findings if this server lacks the walsenders or the replication slot to serve a clone, that
+ * is, a base backup for another node.  A clone takes two walsenders.  Counting one for each node
+ * with data covers that, because neither the cloned node nor this one streams from this server.
  */
 static void
 check_room_for_clone(Findings *findings, const PublishedState *state)
@@ -260,8 +260,9 @@ check_room_for_clone(Findings *findings, const PublishedState *state)
 }
 
 /*
- * Adds a finding if a file would make a clone or a rewind from this server fail.  Every node is
- * checked, because any may be the next primary, and so the source of a rejoin.
+ * Adds a finding if a file would make pg_basebackup or pg_rewind from this server fail.  Every node
+ * is checked, because any may be the next primary, and so the source from which other nodes are
+ * copied or rewound.
  */
 static void
 check_files(Findings *findings)
@@ -278,7 +279,7 @@ check_files(Findings *findings)
 
 /*
  * Returns the remedy for a failed login.  For a slow login it adds how to allow more time, since
- * the caller of the check has chosen the limit.
+ * the user who runs the check has chosen the login's timeout.
  */
 static char *
 advise_on_login(LoginFailure failure, int port)
@@ -287,7 +288,9 @@ advise_on_login(LoginFailure failure, int port)
 					"  To allow more time, use --node-timeout of pg_leaderctl, or the function's timeout.");
 }
 
-/* Adds a finding if pg_rewind could not log in at the probe's node, or lacks privileges there. */
+/*
+ * Adds a finding if pg_rewind could not log in at node probe->node_id, or lacks privileges there.
+ */
 static void
 check_rewind_login(Findings *findings, const PeerProbe *probe)
 {
@@ -425,9 +428,9 @@ put_finding(SqlRow *row, const Finding *finding, bool with_code)
 }
 
 /*
- * Runs all checks, and returns their findings as the function's rows.  The host's assessment runs
- * in the background during the other checks.  Its deadline is the time that the logins may take at
- * worst.
+ * Runs all checks, and returns their findings as the function's rows.  The check of this host's
+ * files, libraries and collations runs in the background during the other checks.  Its deadline is
+ * the time that the logins may take at worst.
  */
 static void
 check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)

@@ -80,8 +80,9 @@ PG_FUNCTION_INFO_V1(pg_leader_undo_config);
  */
 
 /*
- * Returns whether the stored version is recent enough to be undone, and has its predecessor saved.
- * The time difference may be negative, because after a failover it spans the clocks of two hosts.
+ * Returns whether the stored version of the cluster-wide configuration is recent enough to be
+ * undone, and has its predecessor saved.  The time difference may be negative, because after a
+ * failover it spans the clocks of two hosts.
  */
 static bool
 may_undo(const StoredConfig *stored)
@@ -97,8 +98,8 @@ to_utf8(const char *text)
 }
 
 /*
- * Returns the contents that this node's files would have with the given shared configuration, in
- * UTF-8.
+ * Returns the contents that this node's configuration files would have with the given cluster-wide
+ * settings and pg_hba.conf rules, in UTF-8.
  */
 static ConfigFiles
 files_of(const SharedConfig *config)
@@ -143,8 +144,9 @@ pg_leader_fetch_config(PG_FUNCTION_ARGS)
 }
 
 /*
- * SQL function that returns the current version, the time left to confirm it if it is a proposal,
- * and whether this node still treats it as unconfirmed.
+ * SQL function that returns the current version of the cluster-wide configuration, the time left to
+ * confirm it if it is a proposal (a change that expires unless it is confirmed), and whether this
+ * node still treats it as unconfirmed.
  */
 Datum
 pg_leader_get_proposal(PG_FUNCTION_ARGS)
@@ -162,9 +164,9 @@ pg_leader_get_proposal(PG_FUNCTION_ARGS)
 		sql_row_add_null(&row);
 
 	/*
-	 * The finding about a proposal disappears a moment after the files are
-	 * confirmed.  Test both, so that a command that waits for this column
-	 * does not see the finding afterwards.
+	 * The warning about an unconfirmed change disappears a moment after this
+	 * node has made its new configuration files final.  Test both, so that a
+	 * command that waits for this column does not see the warning afterwards.
 	 */
 	sql_row_add_datum(&row, BoolGetDatum(config_store_is_on_probation() ||
 										 failover_note_read(NOTE_PROPOSAL).sentence[0] != '\0'));
@@ -220,8 +222,9 @@ deny(void)
 }
 
 /*
- * Returns the text that is signed to authorize a change.  It includes the version to be changed, so
- * a signature is good for only one commit.  Raises an error if the cluster has no secret.
+ * Returns the text that is signed to authorize a change of the cluster-wide configuration.  It
+ * includes the version to be changed, so a signature is good for only one commit.  Raises an error
+ * if the cluster has no secret.
  */
 static const char *
 signed_statement(const char *changes, int64 version)
@@ -233,8 +236,8 @@ signed_statement(const char *changes, int64 version)
 }
 
 /*
- * SQL function by which a superuser signs a change, so that another role can deliver it.  Returns
- * "version:proof".
+ * SQL function by which a superuser signs a change of the cluster-wide configuration with the
+ * cluster's secret, so that another role can submit it to the primary.  Returns "version:proof".
  */
 Datum
 pg_leader_sign_config(PG_FUNCTION_ARGS)
@@ -251,8 +254,8 @@ pg_leader_sign_config(PG_FUNCTION_ARGS)
 
 /*
  * Raises an error unless the caller is a superuser, or has a valid signature for the changes.
- * Returns the version that the signature allows to be changed, or -1 for a superuser, who may
- * change any.
+ * Returns the version of the cluster-wide configuration that the signature allows to be changed, or
+ * -1 for a superuser, who may change any.
  */
 static int64
 check_rights(const char *changes, const char *signature)
@@ -270,8 +273,8 @@ check_rights(const char *changes, const char *signature)
 
 /*
  * Raises an error unless the caller may execute pg_leader_alter_config().  The functions that
- * propose and confirm use that privilege, because privileges of their own would need new grants
- * after an update of the extension.
+ * propose and confirm a change of the configuration use that privilege, because privileges of their
+ * own would need new grants after an update of the extension.
  */
 static void
 check_may_alter(FunctionCallInfo fcinfo)
@@ -295,7 +298,7 @@ pause_briefly(void)
 	AcceptInvalidationMessages();
 }
 
-/* Returns whether the current transaction has made the stored version. */
+/* Returns whether the current transaction has made the stored version of the configuration. */
 static bool
 is_own(const StoredConfig *stored)
 {
@@ -304,8 +307,9 @@ is_own(const StoredConfig *stored)
 }
 
 /*
- * Waits, for a limited time, until this node has applied or refused the stored version, as long as
- * a refusal could still undo that version.
+ * Waits, for a limited time, until this node has applied or refused the stored version of the
+ * cluster-wide configuration, as long as a refusal could still undo that version.  It does not wait
+ * for a version that this transaction has made, or that awaits a confirmation.
  */
 static void
 await_verdict(void)
@@ -391,8 +395,9 @@ have_same_contents(const SharedConfig *one, const SharedConfig *other)
 }
 
 /*
- * Returns whether the request would have produced exactly the stored proposal, as when one command
- * runs on several hosts.
+ * Returns whether the request would have produced exactly the stored proposal, which is a change of
+ * the configuration that is not confirmed yet.  That happens when one command runs on several
+ * hosts.
  */
 static bool
 repeats_proposal(const ConfigRequest *request, const StoredConfig *stored)
@@ -406,9 +411,10 @@ repeats_proposal(const ConfigRequest *request, const StoredConfig *stored)
 }
 
 /*
- * Takes the lock for a change, and returns the stored configuration.  A change must not build on
- * another transaction's proposal, because it would make that final.  So this waits until such a
- * proposal is confirmed or has expired, unless the request merely repeats it.
+ * Takes the lock for a change of the cluster-wide configuration, and returns the stored one.  A
+ * change must not build on another transaction's proposal (a change that expires unless it is
+ * confirmed), because it would make that final.  So this waits until such a proposal is confirmed
+ * or has expired, unless the request merely repeats it.
  */
 static StoredConfig
 await_turn(const ConfigRequest *request)
@@ -432,8 +438,8 @@ await_turn(const ConfigRequest *request)
 }
 
 /*
- * If the error "reason" names pg_hba.conf, adds an errhint() that says where the shared rules would
- * begin in that file.
+ * If the error "reason" names pg_hba.conf, adds an errhint() that says where the rules that all
+ * nodes share would begin in that file.
  */
 static int
 hint_at_lines(const char *hba, const char *reason)
@@ -445,7 +451,10 @@ hint_at_lines(const char *hba, const char *reason)
 	return errhint("The shared rules would begin after line %d of that file.", lines);
 }
 
-/* Raises an error if this server could not start with the given files. */
+/*
+ * Raises an error if this server could not start with the given contents of its configuration
+ * files.
+ */
 static void
 check_start(const ConfigFiles *files)
 {
@@ -468,10 +477,11 @@ sql_config_check_start(void)
 }
 
 /*
- * Reports at "level" if this node overrides a changed setting, and could not start without the
- * override.  The shared value would otherwise take effect untried when the override is removed.
- * But the override may exist because the value does not suit this host.  Only the caller can ask
- * the other nodes, so for a proposal this is only a warning.
+ * Reports at "level" if this node's own files override a changed cluster-wide setting, and the
+ * server could not start without the override.  The shared value would otherwise take effect
+ * untried when the override is removed.  But the override may exist because the value does not suit
+ * this host.  Only the client can ask the other nodes, so for a change that the client has yet to
+ * confirm, "level" is only a warning.
  */
 static void
 check_overridden(const ConfigFiles *files, List *names, int level)
@@ -486,7 +496,10 @@ check_overridden(const ConfigFiles *files, List *names, int level)
 				 err_generic_string(PG_DIAG_CONSTRAINT_NAME, REFUSAL_OVERRIDDEN)));
 }
 
-/* Raises an error if clients' sessions would not work with the given files. */
+/*
+ * Raises an error if clients' sessions would not work with the given contents of the configuration
+ * files.
+ */
 static void
 check_session(const ConfigFiles *files)
 {
@@ -523,9 +536,9 @@ verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 }
 
 /*
- * Initializes *config from the shared parts of this node's files, when the database has no shared
- * configuration.  The nodes keep those files if the extension is dropped or downgraded to 0.3, and
- * the next change has to build on them.
+ * Initializes *config from the cluster-wide parts of this node's configuration files, when the
+ * database has no shared configuration.  The nodes keep those files if the extension is dropped or
+ * downgraded to 0.3, and the next change has to build on them.
  */
 static void
 adopt_files(SharedConfig *config)
@@ -542,7 +555,8 @@ adopt_files(SharedConfig *config)
 /*
  * Applies the request to the stored configuration, verifies the result, and saves it unless the
  * request only checks.  Returns the number of the version that has the change, which is the current
- * one if nothing differs.
+ * one if nothing differs and no new version is forced.  Raises an error if the configuration has
+ * been changed since the request was signed.
  */
 static int64
 make_version(const ConfigRequest *request, StoredConfig stored, int64 signed_version)
@@ -568,8 +582,9 @@ make_version(const ConfigRequest *request, StoredConfig stored, int64 signed_ver
 				 errhint("Try again.")));
 
 	/*
-	 * Begin a new version unless this transaction has already made one, so
-	 * that all changes of a transaction are undone together.
+	 * Begin a new version of the configuration unless this transaction has
+	 * already made one that can be undone, so that all changes of a
+	 * transaction are undone together.
 	 */
 	if (request->check_only || !is_own(&stored) || stored.former_settings == NULL)
 	{
@@ -594,8 +609,8 @@ make_version(const ConfigRequest *request, StoredConfig stored, int64 signed_ver
 }
 
 /*
- * Carries out a call that alters or proposes the shared configuration, and returns the version that
- * has the change.
+ * Carries out a call that changes the cluster-wide configuration, either finally or subject to a
+ * later confirmation, and returns the version that has the change.
  */
 static int64
 change(const ConfigRequest *request)
@@ -612,8 +627,8 @@ change(const ConfigRequest *request)
 
 	/*
 	 * Continue as the superuser.  SECURITY DEFINER would not do, because it
-	 * would hide the caller from the check above.  An error restores the
-	 * user.
+	 * would hide the caller from the check of rights above.  An error
+	 * restores the user.
 	 */
 	GetUserIdAndSecContext(&caller, &context);
 	SetUserIdAndSecContext(BOOTSTRAP_SUPERUSERID, context | SECURITY_LOCAL_USERID_CHANGE);
@@ -621,9 +636,9 @@ change(const ConfigRequest *request)
 	if (!request->check_only && stored.lifetime_us != 0 && !is_own(&stored))
 	{
 		/*
-		 * The request repeats another session's proposal.  Restart its
-		 * lifetime, because this caller needs as much time to confirm it as
-		 * the first.
+		 * The request repeats another session's change, which expires unless
+		 * it is confirmed.  Restart its lifetime, because this caller needs
+		 * as much time to confirm it as the first.
 		 */
 		stored.changed_at = GetCurrentTimestamp();
 		stored.lifetime_us = Max(stored.lifetime_us, request->lifetime_us);
@@ -678,10 +693,11 @@ pg_leader_propose_config(PG_FUNCTION_ARGS)
 }
 
 /*
- * Writes a WAL record, and waits until a quorum has confirmed it.  Returns false if the proposal
- * "version" expires first.  This shows that commits still work under the proposal.  If they do not,
- * the commit of its confirmation would wait until the nodes have undone the proposal, and would
- * then make it final.
+ * Writes a WAL record, and waits until a quorum has confirmed it.  "version" is a proposal, a
+ * change of the configuration that expires unless it is confirmed.  Returns false if it expires
+ * first.  A true result shows that commits still work under the proposal.  If they do not, the
+ * commit of its confirmation would wait until the nodes have undone the proposal, and would then
+ * make it final.
  */
 static bool
 await_quorum(int64 version)
@@ -699,7 +715,8 @@ await_quorum(int64 version)
 }
 
 /*
- * SQL function that makes a proposal final.  This server must have applied it, and commits must
+ * SQL function that confirms a proposal, a change of the cluster-wide configuration that would
+ * otherwise expire, and so makes it final.  This server must have applied it, and commits must
  * reach a quorum with it.  Raises an error if the proposal was undone.
  */
 Datum
@@ -756,8 +773,8 @@ pg_leader_confirm_config(PG_FUNCTION_ARGS)
 }
 
 /*
- * SQL function that undoes the given version, for a given reason.  Returns false if that is not the
- * current version, or can no longer be undone.
+ * SQL function that undoes the given version of the cluster-wide configuration, for a given reason.
+ * Returns false if that is not the current version, or can no longer be undone.
  */
 Datum
 pg_leader_undo_config(PG_FUNCTION_ARGS)
@@ -796,7 +813,8 @@ add_row(SqlRow *row, const char *name, const char *value, const char *state, con
 
 /*
  * Adds the row for a shared setting that this node's files do not have as stored.  Its state is
- * "refused" or "waiting", by the node's posted finding.
+ * "refused" if this node has posted in shared memory why it refuses the configuration, and
+ * otherwise "waiting".
  */
 static void
 add_missing(SqlRow *row, const char *name, const char *value)
@@ -834,9 +852,9 @@ add_settings(SqlRow *row, const char *wanted, const char *present)
 }
 
 /*
- * Adds rows for the settings that are not in the stored configuration, but that this node's files
- * still have, or that await a restart.  A reset is a change too, and is not complete until the old
- * value is gone.
+ * Adds rows for the settings that are not in the stored configuration, but that this node's file of
+ * cluster-wide settings still has, or that await a restart.  The reset of a setting is a change
+ * too, and is not complete until the old value is gone.
  */
 static void
 add_other_settings(SqlRow *row, const char *wanted, const char *present)
@@ -875,8 +893,9 @@ pg_leader_get_config(PG_FUNCTION_ARGS)
 	sql_row_begin_set(fcinfo, &row);
 
 	/*
-	 * Note that a shared configuration exists.  A node that has never managed
-	 * to fetch it would otherwise not know that its failures to do so matter.
+	 * Record in shared memory that the cluster has a shared configuration.  A
+	 * node that has never managed to fetch it would otherwise not know that
+	 * its failures to do so matter.
 	 */
 	if (stored.config.version != 0 && !lifecycle_read().has_shared_config)
 		LIFECYCLE_SET(has_shared_config, true);
@@ -884,9 +903,9 @@ pg_leader_get_config(PG_FUNCTION_ARGS)
 	present = config_files_read();
 
 	/*
-	 * Show this node's files if the database has nothing newer.  A standby's
-	 * replay may be behind them, and only database "postgres" has the
-	 * configuration.
+	 * Show the configuration in this node's files if the database has none,
+	 * or on a standby an older one.  A standby's replay may be behind its
+	 * files, and only database "postgres" has the configuration.
 	 */
 	if (stored.config.version == 0 ||
 		(RecoveryInProgress() && config_files_version(present.settings) > stored.config.version))

@@ -128,10 +128,11 @@ add_number(List **options, const char *name, int64 value)
  */
 
 /*
- * Returns whether a proposal, with the given version, has not expired.  The primary decides by its
- * clock, which after a failover is another host's and may be behind.  A standby that has fetched
- * this or a later version goes by that instead, because its replay may have stopped before the
- * confirmation.
+ * Returns whether a proposal with the given version has not expired.  A proposal is a change of the
+ * configuration that lasts only for "lifetime_us" unless it is confirmed.  The primary decides by
+ * its clock, which after a failover is another host's and may be behind.  A standby that has
+ * fetched this or a later version from the primary goes by the fetched version instead, because its
+ * replay may have stopped before the confirmation.
  */
 static bool
 is_in_force(int64 version, TimestampTz proposed_at, int64 lifetime_us)
@@ -160,8 +161,9 @@ sql_config_store_load(void)
 	};
 
 	/*
-	 * A proposal is stored as the version that undoes it.  While it is in
-	 * force, return the proposal itself.
+	 * A proposal, which is a change that expires unless it is confirmed, is
+	 * stored as the following version, which undoes it.  Until it expires,
+	 * return the proposal itself.
 	 */
 	if (lifetime_us != 0 && is_in_force(stored.config.version - 1, stored.changed_at, lifetime_us))
 	{
@@ -210,8 +212,8 @@ sql_config_store_undo(const StoredConfig *stored, const char *reason)
 
 /*
  * Transaction callback.  When a change of the shared configuration commits, makes the server
- * reload, which sets off the fetching.  Refuses PREPARE TRANSACTION, because this session would not
- * see that commit.
+ * reload, upon which the nodes fetch the new configuration.  Refuses PREPARE TRANSACTION, because
+ * this session would not see that commit.
  */
 static void
 end_transaction(XactEvent event, void *argument)
@@ -237,8 +239,9 @@ sql_config_store_announce(void)
 }
 
 /*
- * Converts a configuration to the options of the user mapping.  A proposal becomes the version that
- * undoes it, with the proposed contents in extra options.
+ * Converts a configuration to the options of the user mapping.  A proposal, which is a change that
+ * expires unless it is confirmed, becomes the following version, which undoes it.  The proposed
+ * contents go into extra options.
  */
 static List *
 make_options(StoredConfig stored)
@@ -334,7 +337,8 @@ creates_extension(const Node *statement)
 
 /*
  * Before DROP EXTENSION, saves the nodes' names and the shared configuration in this session's
- * memory, and drops the user mapping.
+ * memory, and drops the user mapping that stores that configuration, which would keep the extension
+ * from being dropped.
  */
 static void
 set_aside(void)
@@ -354,8 +358,8 @@ set_aside(void)
 }
 
 /*
- * After CREATE EXTENSION, restores the names and the configuration that this session has saved, if
- * any.
+ * After CREATE EXTENSION, restores the nodes' names and the cluster-wide configuration, if this
+ * session has saved them at DROP EXTENSION.
  */
 static void
 put_back(void)
@@ -373,9 +377,9 @@ put_back(void)
 }
 
 /*
- * Utility hook that carries the names and the shared configuration from DROP EXTENSION to CREATE
- * EXTENSION.  A DROP by another user than a superuser, or in a read-only transaction, is left to
- * PostgreSQL to refuse.
+ * Utility hook that carries the nodes' names and the shared configuration from DROP EXTENSION to
+ * CREATE EXTENSION.  A DROP by another user than a superuser, or in a read-only transaction, is
+ * left to PostgreSQL to refuse.
  */
 static void
 process_utility(Node *statement, const UtilityCall *call)

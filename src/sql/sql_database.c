@@ -101,9 +101,10 @@ sql_database_standby(const PublishedState *state)
 	replayed.timeline = timeline;
 
 	/*
-	 * Leave the lag unknown if the data is unchecked or has diverged.
-	 * Unchecked data may have been written outside the cluster, whatever its
-	 * timeline ID is.
+	 * Leave the lag unknown if this standby's data has diverged from the
+	 * leader's, or if it does not follow the leader and has not passed the
+	 * check of who has written its data.  Unchecked data may have been
+	 * written outside the cluster, whatever its timeline ID is.
 	 */
 	if ((!is_following && state->raft.data.state != RAFT_DATA_STANDBY) ||
 		receiver.rejoin_need == REJOIN_DIVERGED ||
@@ -126,7 +127,10 @@ sql_database_standby(const PublishedState *state)
 	return facts;
 }
 
-/* Adds this standby's source, lag and replay delay as the last columns of the row. */
+/*
+ * Adds the node from which this standby streams, its lag in bytes, and its replay delay as the last
+ * columns of the row.
+ */
 static void
 add_standby(SqlRow *row, const PublishedState *state)
 {
@@ -142,8 +146,9 @@ add_standby(SqlRow *row, const PublishedState *state)
 }
 
 /*
- * SQL function that returns a node's role in the database, and its source, lag and delay.  For
- * another node, the values are those of its last message.
+ * SQL function that returns a node's role in the database, such as primary or standby, the node
+ * from which it streams, its lag in bytes, and its replay delay.  For another node, the values are
+ * those of its last message.
  */
 Datum
 pg_leader_get_database(PG_FUNCTION_ARGS)
@@ -191,8 +196,9 @@ pg_leader_get_database(PG_FUNCTION_ARGS)
 }
 
 /*
- * SQL function that returns this server's state in the life cycle, since when it is in it, and
- * whether it accepts writes.  It works even while the ticker is down.
+ * SQL function that returns this server's state, such as "streaming" or "primary", since when it is
+ * in it, and whether it accepts writes.  It works even while the worker that runs the elections is
+ * down.
  */
 Datum
 pg_leader_get_server_state(PG_FUNCTION_ARGS)
@@ -327,8 +333,8 @@ pg_leader_commit_outcome(PG_FUNCTION_ARGS)
 		PG_RETURN_TEXT_P(cstring_to_text("in progress"));
 
 	/*
-	 * Run the hook for a call of pg_xact_status(), in which pg_leader's write
-	 * gate waits until this primary's history is final.
+	 * Run the hook for a call of pg_xact_status(), in which pg_leader waits
+	 * until no failover can lose this primary's WAL history anymore.
 	 */
 	InvokeFunctionExecuteHook(F_PG_XACT_STATUS);
 	if (present > term && !timelines_include((TimeLineID) present, (TimeLineID) term, PG_GETARG_LSN(1), &begin))

@@ -99,9 +99,9 @@ sql_findings_drop_reason(int peer_id, uint64 now_ns)
 		default:
 
 			/*
-			 * Drops because of old sessions, duplicates or full queues are
-			 * normal, and the remaining reasons cannot be attributed to a
-			 * peer.
+			 * Datagrams that are dropped as duplicates, for a full queue, or
+			 * as being from an earlier run of the peer's workers are normal,
+			 * and the remaining reasons cannot be attributed to a peer.
 			 */
 			return NULL;
 	}
@@ -136,7 +136,10 @@ add_sentence(Findings *findings, FindingCode code, int node_id, const char *sent
 		findings_add(findings, code, node_id, as_phrase(sentence));
 }
 
-/* Adds the finding that another process has posted under a topic, if there is one. */
+/*
+ * Adds the finding that another process has left in shared memory under the given topic, if there
+ * is one.
+ */
 static void
 add_posted(Findings *findings, NoteTopic topic)
 {
@@ -155,7 +158,10 @@ add_posted(Findings *findings, NoteTopic topic)
 	findings_append(findings, finding);
 }
 
-/* Returns a phrase for why the published state is not current. */
+/*
+ * Returns a phrase for why the Raft state in shared memory, which the ticker process publishes
+ * there, is not current.
+ */
 static const char *
 describe_ticker(const PublishedState *state, uint64 now_ns)
 {
@@ -218,9 +224,9 @@ add_drops(Findings *findings, const RaftMembership *membership, uint64 now_ns)
 }
 
 /*
- * Adds a finding if no replication slot is free for a clone.  A session's temporary slot counts as
- * free, because it most likely belongs to a clone.  The slots are read without their lock, which is
- * good enough for a warning.
+ * Adds a finding if no replication slot is free for a clone, that is, a base backup for another
+ * node.  A session's temporary slot counts as free, because it most likely belongs to a clone.  The
+ * slots are read without their lock, which is good enough for a warning.
  */
 void
 sql_findings_add_clone_slot(Findings *findings)
@@ -232,7 +238,10 @@ sql_findings_add_clone_slot(Findings *findings)
 						  server_slot_capacity()));
 }
 
-/* Collects all findings of this node, with nodes named only by their IDs. */
+/*
+ * Collects all findings of this node, which are the problems that it knows of itself and its
+ * cluster, with nodes named only by their IDs.
+ */
 static Findings
 gather(const PublishedState *state, bool live, uint64 now_ns)
 {
@@ -267,8 +276,8 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 	for (NoteTopic topic = 0; topic < NOTE_TOPICS; topic++)
 	{
 		/*
-		 * The finding about why this standby did not follow is obsolete once
-		 * it is the primary.
+		 * Skip the finding about why this server, as a standby, did not
+		 * follow the leader, once it is the primary.
 		 */
 		if (topic != NOTE_STANDBY || state->raft.data.state != RAFT_DATA_PRIMARY)
 			add_posted(&findings, topic);
@@ -288,7 +297,7 @@ gather(const PublishedState *state, bool live, uint64 now_ns)
 		assessment_describe(&findings);
 
 		/*
-		 * Having no slots at all is taken as deliberate, and only
+		 * Having no replication slots at all is taken as deliberate, and only
 		 * pg_leader_check() reports it.
 		 */
 		if (state->raft.data.state == RAFT_DATA_PRIMARY && server_slot_capacity() > 0)
@@ -320,8 +329,9 @@ sql_findings_gather(const PublishedState *state, bool live, uint64 now_ns)
 	Findings	findings = gather(state, live, now_ns);
 
 	/*
-	 * Add no names for pg_leaderctl 0.4, which replaces each ID with the name
-	 * itself, and so would show it twice.
+	 * Add no node names to the texts for pg_leaderctl 0.4, which is
+	 * recognized by not setting its version.  It adds the name to each node
+	 * ID itself, and so would show the name twice.
 	 */
 	if (is_set(INVOKER_SETTING) && !is_set(CLIENT_VERSION_SETTING))
 		return findings;

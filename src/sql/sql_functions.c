@@ -319,7 +319,10 @@ report_no_ticker(void)
 			 errhint("It restarts automatically.  The server log says why it ended.")));
 }
 
-/* Returns whether the ticker that runs now has published its state. */
+/*
+ * Returns whether the ticker, the worker that runs the elections, has published its state in shared
+ * memory since its current process started.
+ */
 static bool
 ticker_has_started(void)
 {
@@ -341,8 +344,9 @@ sql_functions_await_ticker(void)
 		pause_for_a_turn();
 
 	/*
-	 * A ticker that exists but hangs at its start is reported later, when it
-	 * does not answer the request.
+	 * Raise an error only if the ticker, the worker that runs the elections,
+	 * does not exist.  A ticker that exists but hangs at its start is
+	 * reported later, when it does not answer the request.
 	 */
 	if (shared_state_worker_pid(WORKER_TICKER) == 0)
 		report_no_ticker();
@@ -386,8 +390,8 @@ describe_client(void)
 
 /*
  * Returns a palloc'd description of this session, as the requester of an action, for the log and
- * the history.  The application name and the invoking user come last, because the client can choose
- * them freely.
+ * the history.  The application name and the operating system user who runs pg_leaderctl come last,
+ * because the client can choose them freely.
  */
 static char *
 describe_requester(void)
@@ -422,8 +426,9 @@ describe_requester(void)
 }
 
 /*
- * Acquires the control slot's lock, or raises an error at the deadline.  Interrupts stay enabled,
- * both during the wait and while the lock is held.
+ * Acquires the lock of the control slot, the place in shared memory for one request to the election
+ * worker, or raises an error at the deadline.  Interrupts stay enabled, both during the wait and
+ * while the lock is held.
  */
 static void
 lock_control_slot(uint64 deadline_ns)
@@ -453,7 +458,10 @@ unlock_control_slot(void)
 	LWLockRelease(shared_state->control.lock);
 }
 
-/* Error cleanup callback that withdraws the request whose word the argument points to. */
+/*
+ * Error cleanup callback that withdraws this session's request to the election worker.  The
+ * argument points to the 64-bit word that identifies the request.
+ */
 static void
 withdraw_request(int code, Datum argument)
 {
@@ -462,8 +470,8 @@ withdraw_request(int code, Datum argument)
 }
 
 /*
- * Sends a request to the ticker, waits for its answer, and copies that to *answer.  If no answer
- * comes in time, withdraws the request and raises an error.
+ * Sends a request to the ticker, the worker that runs the elections, waits for its answer, and
+ * copies that to *answer.  If no answer comes in time, withdraws the request and raises an error.
  */
 static void
 send_request(ControlRequest request, int32 argument, const ControlChange *change, Answer *answer)
@@ -499,8 +507,8 @@ send_request(ControlRequest request, int32 argument, const ControlChange *change
 											   PG_WAIT_EXTENSION);
 
 			/*
-			 * A ticker that has restarted meanwhile has not been woken for
-			 * this request yet.
+			 * Wake the worker that answers again, because if it has restarted
+			 * meanwhile, it has not been woken for this request yet.
 			 */
 			shared_state_wake_ticker();
 		}
@@ -652,9 +660,9 @@ wait_for_next_leader(uint64 term)
 }
 
 /*
- * On a primary, warns the client if the successor should take over only as a last resort.  A
- * successor that cannot take over at all is not reported here.  The primary's own checks refuse it,
- * after waiting in case it is about to become ready.
+ * On a primary, warns the client if the leader's judgment is that the given successor should take
+ * over only as a last resort.  A successor that cannot take over at all is not reported here.  The
+ * checks of the switchover itself refuse it, after waiting in case it is about to become ready.
  */
 static void
 warn_of_last_resort(int successor)
@@ -747,8 +755,9 @@ pg_leader_prepare_switchover(PG_FUNCTION_ARGS)
 }
 
 /*
- * SQL function that lets a node of a fixed list take part in elections again although it has lost
- * its state file.  Returns the time until it does.
+ * SQL function that lets this node take part in elections again although it has lost the file with
+ * its term and vote.  Returns the time until it takes part.  It applies only to a cluster whose
+ * nodes are listed in pg_leader.cluster.
  */
 Datum
 pg_leader_forget_state(PG_FUNCTION_ARGS)

@@ -108,7 +108,10 @@ add_file(const char *path, bool is_directory, void *context)
 	return text.data;
 }
 
-/* Returns whether a parsed line sets a parameter, and is not a part of the shared configuration. */
+/*
+ * Returns whether a parsed line sets a parameter, and is this node's own instead of a part of the
+ * configuration that all nodes share.
+ */
 static bool
 is_own(const ConfigVariable *item)
 {
@@ -116,8 +119,8 @@ is_own(const ConfigVariable *item)
 }
 
 /*
- * Adds the rows for this node's own settings, with the last value and source of each, and for the
- * files that hold them.
+ * Adds the rows for this node's own settings, as opposed to those that all nodes share, with the
+ * last value and source of each, and for the files that hold them.
  */
 static void
 add_settings(LayoutRows *rows)
@@ -126,8 +129,8 @@ add_settings(LayoutRows *rows)
 	ConfigVariable *last = NULL;
 
 	/*
-	 * Ignore errors in the files, which the server has reported at its last
-	 * reload.
+	 * Ignore errors in the configuration files, which the server has reported
+	 * at its last reload.
 	 */
 	(void) ParseConfigFile(ConfigFileName, true, NULL, 0, 0, DEBUG1, &first, &last);
 	(void) ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG1, &first, &last);

@@ -69,7 +69,10 @@ typedef struct Change
 	uint64		deadline_ns;
 } Change;
 
-/* Waits for the ticker to be running, and returns a new Change of the given kind. */
+/*
+ * Waits for the worker that runs the elections to be running, and returns the state for a new
+ * change of the membership of the given kind.
+ */
 static Change *
 begin_change(RaftRequestKind kind)
 {
@@ -153,9 +156,9 @@ describe_purpose(const Change *change)
 }
 
 /*
- * Raises an error unless this node may create a new cluster at the given address.  Without force,
- * the node must not have been part of a cluster, so that a node that has lost its state file does
- * not create a second cluster unnoticed.
+ * Raises an error unless this node may create a new cluster at the given address.  Unless the user
+ * forces the new cluster, the node must not have been part of a cluster, so that a node that has
+ * lost its state file does not create a second cluster unnoticed.
  */
 static void
 prepare_birth(const Change *change)
@@ -241,8 +244,8 @@ report_not_leader(const Change *change)
 }
 
 /*
- * Bases the request on the current membership and state, for the next attempt.  Raises an error if
- * it is already clear that the change cannot be made.
+ * Bases the request to change the membership on the current membership and Raft state, for the next
+ * attempt.  Raises an error if it is already clear that the change cannot be made.
  */
 static void
 prepare(Change *change)
@@ -268,7 +271,8 @@ prepare(Change *change)
 }
 
 /*
- * Raises the error for a change that the core has refused, with a fitting REFUSAL_ code and hint.
+ * Raises the error for a change of the membership that the Raft node has refused, with a fitting
+ * REFUSAL_ code and hint.
  */
 static void
 report_objection(const Change *change)
@@ -299,7 +303,9 @@ report_objection(const Change *change)
  * ----------
  */
 
-/* Returns whether the change may still take effect, even if this call fails now. */
+/*
+ * Returns whether the change of the membership may still take effect, even if this call fails now.
+ */
 static bool
 may_happen(const Change *change)
 {
@@ -307,9 +313,9 @@ may_happen(const Change *change)
 }
 
 /*
- * Error context callback that says whether the change may still take effect, and what the call has
- * already changed.  A callback also covers errors that are raised elsewhere, such as a
- * cancellation.
+ * Error context callback that says whether the change of the membership may still take effect, and
+ * what the SQL function call has already changed.  A callback also covers errors that are raised
+ * elsewhere, such as a cancellation.
  */
 static void
 tell_progress(void *argument)
@@ -325,8 +331,8 @@ tell_progress(void *argument)
 }
 
 /*
- * Waits for the outcome of a change that the core has accepted.  Returns RAFT_OUTCOME_PENDING if
- * time runs out.
+ * Waits for the outcome of a change of the membership that the Raft node has accepted under the
+ * number "ticket".  Returns RAFT_OUTCOME_PENDING if time runs out.
  */
 static RaftOutcome
 await_outcome(const Change *change, uint64 ticket)
@@ -386,8 +392,9 @@ pause_before_retry(const Change *change, long pause_ms, const char *obstacle)
 }
 
 /*
- * Makes one attempt at the change.  Returns true if the change is made, and false, after a pause,
- * if it should be tried again.  Raises an error if it is refused, or its outcome is unknown.
+ * Makes one attempt at a change of the membership.  Returns true if the change is made, and false,
+ * after a pause, if it should be tried again.  Raises an error if it is refused, or its outcome is
+ * unknown.
  */
 static bool
 attempt(Change *change)
@@ -411,8 +418,9 @@ attempt(Change *change)
 
 		/*
 		 * A node that was stopped just before this call still counts as
-		 * running for a moment, so retry a refused force until that time has
-		 * passed.
+		 * running for a moment, and a running node can cause the refusal to
+		 * force a new cluster.  So retry that request until RAFT_LISTENING_NS
+		 * has passed.
 		 */
 		if (answer->result == RAFT_REFUSED && change->control.request.kind == RAFT_REQUEST_FORCE &&
 			asked_ns <= change->began_ns + RAFT_LISTENING_NS)
@@ -447,8 +455,8 @@ attempt(Change *change)
 }
 
 /*
- * Repeats attempts at the change until it is made.  Raises an error if it is refused, or time runs
- * out.
+ * Repeats attempts at a change of the membership until it is made.  Raises an error if it is
+ * refused, or time runs out.
  */
 static void
 make_change(Change *change)
@@ -519,9 +527,9 @@ require_either(FunctionCallInfo fcinfo, int first, const char *names)
 }
 
 /*
- * SQL function that creates a new cluster with this node, optionally by force, and waits for the
- * node to lead it.  If that takes too long, there is only a warning, because the cluster exists by
- * then.
+ * SQL function that creates a new cluster with this node, optionally by force, which abandons the
+ * node's former cluster, and waits for the node to lead it.  If that takes too long, there is only
+ * a warning, because the cluster exists by then.
  */
 Datum
 pg_leader_init(PG_FUNCTION_ARGS)
@@ -531,9 +539,9 @@ pg_leader_init(PG_FUNCTION_ARGS)
 	PublishedState *now = palloc(sizeof(PublishedState));
 
 	/*
-	 * A force with a null address only checks whether it would succeed.  This
-	 * is not a separate function, because a cluster without a primary could
-	 * not update the extension to get one.
+	 * A request to force a new cluster with a null address only checks
+	 * whether it would succeed.  This is not a separate function, because a
+	 * cluster without a primary could not update the extension to get one.
 	 */
 	if (change->control.request.kind == RAFT_REQUEST_FORCE && PG_ARGISNULL(0))
 	{
@@ -611,9 +619,10 @@ pg_leader_remove_node(PG_FUNCTION_ARGS)
 }
 
 /*
- * SQL function that pauses or resumes the cluster, sets min_copies, or both.  These are two
- * separate changes.  min_copies is set first, because it may be refused.  But if there is no
- * leader, the cluster is resumed first, because only that can bring one.
+ * SQL function that pauses or resumes automatic failover, sets min_copies (the least number of
+ * nodes that must have each commit), or both.  These are two separate changes.  min_copies is set
+ * first, because it may be refused.  But if there is no leader, the cluster is resumed first,
+ * because only that can bring one.
  */
 Datum
 pg_leader_alter_cluster(PG_FUNCTION_ARGS)

@@ -106,8 +106,8 @@ change_option(int node_id, char *name, DefElemAction action)
 
 /*
  * Returns the changes of the foreign server's options that give a node a new name.  Raises an error
- * if another member has that name.  A removed node keeps its name, for the history, until another
- * node takes it.
+ * if another member has that name.  A removed node keeps its name, for the list of past primaries,
+ * until another node takes it.
  */
 static List *
 list_changes(const ForeignServer *server, int node_id, char *name)
@@ -158,7 +158,8 @@ announce_rename(XactEvent event, void *argument)
 
 /*
  * SQL function that sets a node's name.  It is SECURITY DEFINER, because only the owner may alter
- * the foreign server.  It runs no SQL that a caller could subvert.
+ * the foreign server, in whose options the names are stored.  It runs no SQL that a caller could
+ * subvert.
  */
 Datum
 pg_leader_rename_node(PG_FUNCTION_ARGS)
@@ -180,7 +181,10 @@ pg_leader_rename_node(PG_FUNCTION_ARGS)
 				 errdetail("Names are stored in the replicated database.")));
 	PreventCommandIfReadOnly("pg_leader_rename_node()");
 
-	/* Serialize renames, so that each one sees all names that are taken. */
+	/*
+	 * Serialize the renaming of nodes, so that each call sees all names that
+	 * are taken.
+	 */
 	LockDatabaseObject(ForeignServerRelationId, GetForeignServerByName(SERVER_NAME, false)->serverid, 0,
 					   ShareUpdateExclusiveLock);
 	statement.options = list_changes(GetForeignServerByName(SERVER_NAME, false), PG_GETARG_INT32(0), name);

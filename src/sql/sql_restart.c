@@ -51,8 +51,8 @@ refuse_replaceable_primary(bool is_standby)
 
 /*
  * Makes a checkpoint, and waits for the primary's permission to restart.  The checkpoint saves most
- * of the replay after a restart in place, and shortens a shutdown.  It comes first, so that the
- * permission is fresh when the server goes down.
+ * of the replay after a restart in place, which PostgreSQL treats like a crash, and shortens a
+ * shutdown.  It comes first, so that the permission is fresh when the server goes down.
  */
 static void
 await_turn(bool is_standby)
@@ -62,7 +62,10 @@ await_turn(bool is_standby)
 	restart_grant_await(is_standby);
 }
 
-/* SQL function that returns when this server may be restarted by other means, such as pg_ctl. */
+/*
+ * SQL function that waits until the primary permits this server to be restarted by other means,
+ * such as pg_ctl.
+ */
 Datum
 pg_leader_prepare_restart(PG_FUNCTION_ARGS)
 {
@@ -95,8 +98,9 @@ pg_leader_prepare_stop(PG_FUNCTION_ARGS)
 }
 
 /*
- * SQL function that restarts this server in place, once the primary permits it.  If the argument is
- * true, it only checks that the server could start again.
+ * SQL function that restarts this server in place, that is, without a new postmaster process, once
+ * the primary permits it.  If the argument is true, it only checks that the server could start
+ * again.
  */
 Datum
 pg_leader_restart(PG_FUNCTION_ARGS)
@@ -117,8 +121,8 @@ pg_leader_restart(PG_FUNCTION_ARGS)
 			 errhidestmt(true)));
 
 	/*
-	 * The request names the server's role, so that a standby that has been
-	 * elected meanwhile ignores it.
+	 * The restart request says whether it is for a standby or for the
+	 * primary, so that a standby that has been elected meanwhile ignores it.
 	 */
 	LIFECYCLE_SET(restart_request, is_standby ? ON_STANDBY_RESTART : ON_PRIMARY_RESTART);
 	ConditionVariableBroadcast(&shared_state->changed);

@@ -22,7 +22,10 @@
 
 PG_FUNCTION_INFO_V1(pg_leader_run_note);
 
-/* Checks a new note, and stores it in shared memory, where it expires after NOTE_LIFE_NS. */
+/*
+ * Checks a new note, the text that one run of pg_leaderctl leaves for the next, and stores it in
+ * shared memory, where it expires after NOTE_LIFE_NS.
+ */
 static void
 replace_note(const char *words)
 {
@@ -47,8 +50,9 @@ replace_note(const char *words)
 }
 
 /*
- * SQL function that replaces the note unless its argument is null, and returns the current note, or
- * NULL if there is none.
+ * SQL function that replaces the note that one run of pg_leaderctl leaves for the next, unless its
+ * argument is null, and returns the current note, or NULL if there is none or the caller lacks the
+ * privilege.
  */
 Datum
 pg_leader_run_note(PG_FUNCTION_ARGS)
@@ -58,9 +62,10 @@ pg_leader_run_note(PG_FUNCTION_ARGS)
 	sql_functions_check_running();
 
 	/*
-	 * Restrict access, because a note can keep a command from acting.  The
-	 * REPLICATION attribute is enough, so that the nodes' role needs no
-	 * grant, which an upgraded cluster would lack.
+	 * Restrict access, because a note can keep a later run of pg_leaderctl
+	 * from acting.  The REPLICATION attribute is enough, so that the role
+	 * with which the nodes log in needs no grant, which an upgraded cluster
+	 * would lack.
 	 */
 	if (!superuser() && !has_rolreplication(GetUserId()))
 		PG_RETURN_NULL();

@@ -59,8 +59,8 @@ pg_noreturn extern PGDLLEXPORT void pg_leader_settings_main(Datum main_arg);
 PG_FUNCTION_INFO_V1(pg_leader_get_settings);
 
 /*
- * Entry point of the background worker, which lists its own settings in the segment that main_arg
- * names.
+ * Entry point of the background worker, which lists its own settings in the segment of dynamic
+ * shared memory whose handle is main_arg.
  */
 void
 pg_leader_settings_main(Datum main_arg)
@@ -97,8 +97,9 @@ wait_briefly(uint64 deadline_ns)
 }
 
 /*
- * Starts the worker, and waits for it to exit.  Raises an error at the deadline.  The worker never
- * blocks, so it need not be terminated if the backend gives up.
+ * Starts the background worker that lists the server's settings in the given segment, and waits for
+ * it to exit.  Raises an error at the deadline.  The worker never blocks, so it need not be
+ * terminated if the backend gives up.
  */
 static void
 run_worker(dsm_segment *segment, uint64 deadline_ns)
@@ -117,7 +118,10 @@ run_worker(dsm_segment *segment, uint64 deadline_ns)
 	BackgroundWorkerHandle *handle;
 	pid_t		pid;
 
-	/* Parallel queries, or another check, may hold all slots for a while. */
+	/*
+	 * Parallel queries, or another such worker, may hold all background
+	 * worker slots for a while.
+	 */
 	while (!RegisterDynamicBackgroundWorker(&worker, &handle))
 	{
 		if (!wait_briefly(deadline_ns))

@@ -48,7 +48,7 @@ role_word(RaftRole role)
 	return history_role_word(history_role(role));
 }
 
-/* Adds the column "note", which has this node's findings in one line. */
+/* Adds the column "note", which has this node's warnings and critical problems in one line. */
 static void
 add_note(SqlRow *row, const PublishedState *state, bool live, uint64 now_ns)
 {
@@ -106,8 +106,8 @@ add_awaited(SqlRow *row, const PublishedState *state)
 }
 
 /*
- * Adds this node's rank among the successors, the nodes whose reports it awaits, and the time until
- * it can be readmitted.
+ * Adds this node's rank in the order of the leader's successors, the nodes whose reports it awaits
+ * before it may vote, and the time until it can be readmitted after the loss of its state file.
  */
 static void
 add_prospects(SqlRow *row, const PublishedState *state, uint64 now_ns)
@@ -447,7 +447,8 @@ pg_leader_get_nodes(PG_FUNCTION_ARGS)
 
 /*
  * Returns the name of this node's role in the membership.  Returns NULL if that is not known yet,
- * or while the membership names an earlier state file of this node.
+ * or while this node has a new state file (the file with its term and vote) that no leader has
+ * admitted yet.
  */
 static const char *
 own_role(const PublishedState *state, const RaftMembership *membership)
@@ -461,7 +462,8 @@ own_role(const PublishedState *state, const RaftMembership *membership)
 
 /*
  * SQL function that returns the columns of pg_leader_status about the membership: this node's role,
- * the copies of a commit, min_copies, the pause and the version.
+ * the number of nodes that have each commit, the configured minimum of that number, whether
+ * automatic failover is paused, and the membership's version.
  */
 Datum
 pg_leader_get_membership(PG_FUNCTION_ARGS)
@@ -567,8 +569,9 @@ add_hook(SqlRow *row, const Statistics *statistics)
 	sql_row_add_ms(row, statistics->hook_run_max_ns);
 
 	/*
-	 * The remaining columns describe the last finished run, even if it was
-	 * before a reset of the statistics.
+	 * The remaining columns describe the last finished run of
+	 * pg_leader.on_leader_change, even if it was before a reset of the
+	 * statistics.
 	 */
 	pg_read_barrier();
 	if (last_sequence == 0)

@@ -33,7 +33,8 @@ PG_FUNCTION_INFO_V1(pg_leader_note_zone_move);
 
 /*
  * Raises an error unless the calling role may execute pg_leader_alter_node().  A role that may
- * change the voters thus needs no further grant to store the plan.
+ * change the voters thus needs no further grant to store the plan of "pg_leaderctl switchover
+ * --zone", which changes them.
  */
 static void
 check_privilege(Oid own_function)
@@ -52,9 +53,9 @@ check_privilege(Oid own_function)
 }
 
 /*
- * SQL function that stores the plan, or removes it if the argument is empty.  It is SECURITY
- * DEFINER, because only the owner may alter the foreign server.  It runs no SQL that a caller could
- * subvert.
+ * SQL function that stores the plan of "pg_leaderctl switchover --zone" as an option of the
+ * extension's foreign server, or removes it if the argument is empty.  It is SECURITY DEFINER,
+ * because only the owner may alter the foreign server.  It runs no SQL that a caller could subvert.
  */
 Datum
 pg_leader_note_zone_move(PG_FUNCTION_ARGS)
