@@ -101,9 +101,10 @@ has_replayed_all(void)
  */
 
 /*
- * Returns whether the cluster is being created, in which case it accepts whatever data it is given.  That this
- * node alone is not yet a member proves nothing, as a restored backup can bring along the setting that says
- * so.  A majority of the nodes must report that they are not members yet, and no node that it is one.
+ * Returns whether the cluster is being created, in which case it accepts whatever data it is given.
+ * That this node alone is not yet a member proves nothing, as a restored backup can bring along the
+ * setting that lets a node start as a new one.  A majority of the nodes must report that they are not
+ * members yet, and no node that it is one.
  */
 static bool
 is_cluster_new(const PublishedState *published)
@@ -146,11 +147,12 @@ count_same_database(const PublishedState *published, RaftNodeRole role)
 }
 
 /*
- * Returns whether this node's database is evidently the cluster's: either the node has a leader, or a majority
- * of the intended voters have that database.  Nodes of different databases do not elect each other, but a
- * witness votes for any node.  So without this check, a witness could elect a voter whose data directory was
- * recreated by initdb.  The majority is taken of all intended voters, including those that have lost their
- * vote by falling behind; otherwise the only remaining voter would confirm itself.
+ * Returns whether this node's database is evidently the cluster's: either the node has a leader, or a
+ * majority of the intended voters have that database.  Nodes of different databases do not elect each
+ * other, but a witness, which has no data, votes for any node.  So without this check, a witness could
+ * elect a voter whose data directory was recreated by initdb.  The majority is taken of all intended
+ * voters, including those that have lost their vote by falling behind; otherwise the only remaining
+ * voter would confirm itself.
  */
 static bool
 is_database_of_cluster(const PublishedState *published)
@@ -164,8 +166,8 @@ is_database_of_cluster(const PublishedState *published)
 }
 
 /*
- * Sets the node's note to "obstacle", a sentence that says what the check is waiting for.  Returns
- * DATA_UNCHECKED, or DATA_SOUND if the sentence is empty.
+ * Sets the node's status note to "obstacle", a sentence that says what the check of the data directory
+ * is waiting for.  Returns DATA_UNCHECKED, or DATA_SOUND if the sentence is empty.
  */
 static DataVerdict
 await_unless_empty(const char *obstacle)
@@ -175,8 +177,8 @@ await_unless_empty(const char *obstacle)
 }
 
 /*
- * Returns DATA_UNCHECKED, with an explanation in the node's note, until this node's database is evidently the
- * cluster's.
+ * Returns DATA_UNCHECKED, with an explanation in the node's status note, until this node's database is
+ * evidently the cluster's.
  */
 static DataVerdict
 await_same_database(const PublishedState *published)
@@ -187,10 +189,10 @@ await_same_database(const PublishedState *published)
 }
 
 /*
- * Checks that the data directory is the one that this node has had in its cluster.  If not, the wrong volume
- * may be mounted, so the data is neither used nor replaced: the result is DATA_UNCHECKED, and the note says
- * why.  pg_upgrade also leaves another database, but then the other nodes get the same one, and so it is
- * accepted once a majority has it.
+ * Checks that the data directory is the one that this node has had in its cluster.  If not, the wrong
+ * volume may be mounted, so the data is neither used nor replaced: the result is DATA_UNCHECKED, and
+ * the node's status note says why.  pg_upgrade also leaves another database, but then the other nodes
+ * get the same one, and so it is accepted once a majority has it.
  */
 static DataVerdict
 check_owner(const PublishedState *published)
@@ -217,9 +219,10 @@ check_owner(const PublishedState *published)
 }
 
 /*
- * Judges data on which pg_leader has never run.  Such data is normal in a new cluster, and for a member that
- * has never had this database, as after pg_upgrade or when failover has just been enabled.  In all other cases
- * it is foreign.
+ * Judges data on which pg_leader has never run.  Such data is normal in a new cluster, and for a
+ * member that has never had this database, as after pg_upgrade or when failover has just been enabled.
+ * In all other cases it is foreign, that is, unusable for the cluster.  The result is DATA_UNCHECKED
+ * while that cannot be decided.
  */
 static DataVerdict
 check_unclaimed(const PublishedState *published)
@@ -238,8 +241,8 @@ check_unclaimed(const PublishedState *published)
 		return DATA_SOUND;
 
 	/*
-	 * A node that has lost its state and has no leader waits, since the
-	 * operator may yet accept its data by pg_leader_init() or
+	 * A node that has lost its Raft state file and has no leader waits, since
+	 * the operator may yet accept its data by pg_leader_init() or
 	 * pg_leader_forget_state().
 	 */
 	if (view->standing == RAFT_AMNESIAC && view->leader_id == RAFT_NO_NODE)
@@ -252,10 +255,11 @@ check_unclaimed(const PublishedState *published)
 }
 
 /*
- * Decides about data that something other than pg_leader has written.  A node that is the only member accepts
- * it, as there is no other data to prefer.  Otherwise only a new cluster does.  A cluster whose size is
- * changed by pg_leader.cluster also looks new, but must keep to its own data; its nodes are recognized by
- * max_promise_ns, which is set only if a node has been a member before.
+ * Decides about data that something other than pg_leader has written.  A node that is the only member
+ * accepts it, as there is no other data to prefer.  Otherwise only a new cluster does.  A cluster
+ * whose size is changed in the setting pg_leader.cluster also looks new, but must keep to its own
+ * data; its nodes are recognized by max_promise_ns, which is set only if a node has been a member
+ * before.
  */
 static DataVerdict
 check_foreign(const PublishedState *published)
@@ -297,10 +301,11 @@ has_all_confirmed(bool is_alone)
 }
 
 /*
- * Returns whether this node has been elected in the term of that timeline or a later one, which shows in its
- * being the author of the membership's stamp.  If so, it has every commit of that timeline, whichever node has
- * written it.  The stamp counts only for a full member that has lost no data: a node that has lost its state
- * may have got the stamp from another node, and its loss is recorded only later.
+ * Returns whether this node has been elected in the term of that timeline or a later one, which shows
+ * in the member list's stamp, which names the last leader that has issued the list, and that leader's
+ * term.  If so, it has every commit of that timeline, whichever node has written it.  The stamp counts
+ * only for a full member that has lost no data: a node that has lost its state may have got the stamp
+ * from another node, and its loss is recorded only later.
  */
 static bool
 was_elected_since(const RaftView *view, uint64 timeline)
@@ -322,8 +327,9 @@ check_at_start(const PublishedState *published)
 	bool		is_alone = members_is_alone(view);
 
 	/*
-	 * After a failed write of the state file, the view may show a record of
-	 * lost data that is not durable, so nothing is decided then.
+	 * After a failed write of the Raft state file, the copy of the state in
+	 * "view" may show a record of lost data that is not durable, so nothing
+	 * is decided then.
 	 */
 	if (view->storage_failed || !members_are_of_view(view) || check_owner(published) != DATA_SOUND)
 		return DATA_UNCHECKED;
@@ -337,8 +343,9 @@ check_at_start(const PublishedState *published)
 		return DATA_UNCHECKED;
 
 	/*
-	 * Only a member must have all that it has confirmed.  A node that is not
-	 * a member yet compares its data with all others before it votes.
+	 * Only a member must have all WAL that it has confirmed to a leader.  A
+	 * node that is not a member yet compares its data with all others before
+	 * it votes.
 	 */
 	first_position = replayed_position();
 	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set && !has_all_confirmed(is_alone))
@@ -352,9 +359,10 @@ check_at_start(const PublishedState *published)
 		progress_limit_confirmed(Max(view->term, first_position.timeline));
 
 	/*
-	 * Count the part of an incomplete record in the position, but not in a
-	 * new cluster.  There the nodes compare digests of their WAL up to that
-	 * position, and those bytes are not protected by a checksum.
+	 * Count the stored part of an incomplete last WAL record in this node's
+	 * position, but not in a new cluster.  There the nodes compare digests of
+	 * their WAL up to that position, and those bytes are not protected by a
+	 * checksum.
 	 */
 	if (view->standing >= RAFT_MEMBER)
 		wal_tail_recover(&view->data_mark, was_elected_since(view, first_position.timeline));
@@ -403,10 +411,10 @@ is_ahead_of_leader(const RaftPeerView *leader)
 }
 
 /*
- * Checks whether replay is stuck at a damaged record.  PostgreSQL reads such a record again and again, and
- * fetches a new copy only after a restart, so the first time the result is DATA_INCOMPLETE.  If replay is
- * stuck at the same place again, the leader's copy does not continue this node's WAL either, and the result is
- * DATA_FOREIGN.
+ * Checks whether replay is stuck at a damaged record.  PostgreSQL reads such a record again and again,
+ * and fetches a new copy only after a restart, so the first time the result is DATA_INCOMPLETE, which
+ * causes that restart.  If replay is stuck at the same place again, the leader's copy does not
+ * continue this node's WAL either, and the result is DATA_FOREIGN.
  */
 static DataVerdict
 check_replay(void)
@@ -452,7 +460,10 @@ check_while_following(const PublishedState *published)
  * ----------
  */
 
-/* Says in the node's note, and once in the log, why the data cannot be used and what is to happen with it. */
+/*
+ * Says in the node's status note, and once in the log, why the data directory cannot be used by the
+ * cluster and what is to happen with it.
+ */
 static void
 report_foreign(const PublishedState *published)
 {
@@ -493,9 +504,10 @@ data_check(const PublishedState *published)
 }
 
 /*
- * On a primary, records the flushed WAL as confirmed, and the part that a quorum has as committed.  On a
- * standby, records how much of the replayed WAL its leader has reported as committed, unless the walreceiver
- * does that.
+ * Updates the file in which this node records its WAL progress, by which a later start detects lost
+ * WAL.  On a primary, records the flushed WAL as confirmed, and the part that a quorum has as
+ * committed.  On a standby, records how much of the replayed WAL its leader has reported as committed,
+ * unless the walreceiver does that.
  */
 void
 data_check_record_progress(const PublishedState *published)

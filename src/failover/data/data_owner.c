@@ -21,14 +21,20 @@ state_note_path(void)
 	return psprintf("%s/" STATE_DATABASE_NAME, guc_state_directory);
 }
 
-/* Returns the text by which the state directory's marker identifies this database. */
+/*
+ * Returns the text that identifies this database, as it is stored in a small file beside the Raft
+ * state.
+ */
 static char *
 present_database(void)
 {
 	return psprintf(" " UINT64_FORMAT, GetSystemIdentifier());
 }
 
-/* Returns whether this node is a full member of a cluster with a stored membership. */
+/*
+ * Returns whether this node is a full member of a cluster whose member list is stored with the Raft
+ * state, rather than fixed by a setting.
+ */
 static bool
 is_stored_member(const RaftView *view)
 {
@@ -46,15 +52,19 @@ data_owner_judge(const RaftView *view)
 		return OWNER_UNDISPUTED;
 
 	/*
-	 * A marker that is a copy is ignored here, because a backup may be older
-	 * than the cluster.  origin.h deals with copied data.
+	 * The file that names the data directory's cluster is ignored here if it
+	 * is a copy, as from a backup, because a backup may be older than the
+	 * cluster.  origin.h deals with copied data.
 	 */
 	if (marker_file_read(OWNER_FILE, &of_data) && !of_data.is_copy && of_data.number != view->cluster_id)
 		return OWNER_OTHER_CLUSTER;
 	return strcmp(of_state.rest, present_database()) == 0 ? OWNER_UNDISPUTED : OWNER_OTHER_DATABASE;
 }
 
-/* Writes a marker file, unless it is the original and has that content already. */
+/*
+ * Writes a one-line file that names a cluster, unless the file has that content already and is not a
+ * copy, as from a backup.
+ */
 static void
 renew_note(const char *path, uint64 cluster_id, const char *rest)
 {
@@ -66,9 +76,9 @@ renew_note(const char *path, uint64 cluster_id, const char *rest)
 }
 
 /*
- * Returns the IDs of the earlier clusters of this data, as the text for its marker: those that the marker
- * lists, preceded by the marker's own cluster if that is not the given one.  The oldest IDs are dropped if the
- * list grows too long.
+ * Returns the IDs of the earlier clusters of this data, as the text for OWNER_FILE, which names the
+ * data's cluster: those that the file lists, preceded by the file's own cluster if that is not the
+ * given one.  The oldest IDs are dropped if the list grows too long.
  */
 static char *
 list_former_clusters(uint64 cluster_id)
@@ -91,8 +101,9 @@ data_owner_record(const RaftView *view)
 	MemoryContext context = CurrentMemoryContext;
 
 	/*
-	 * After a failed write of the state file, the view may show a cluster
-	 * whose ID is not durable, so nothing is recorded then.
+	 * After a failed write of the Raft state file, the copy of the state in
+	 * "view" may show a cluster whose ID is not durable, so nothing is
+	 * recorded then.
 	 */
 	if (!is_stored_member(view) || view->data_mark.is_set || view->storage_failed || view->cluster_id == recorded_id)
 		return;

@@ -35,7 +35,10 @@
 #define CHECKPOINT_SPAN	\
 	(SizeOfXLogLongPHD + MAXALIGN(SizeOfXLogRecord + SizeOfXLogRecordDataHeaderShort + sizeof(CheckPoint)))
 
-/* Reads the record from TIMELINE_FILE.  Returns whether that file is a copy of the one that was written. */
+/*
+ * Reads pg_leader's record of who has written the data directory from TIMELINE_FILE.  Returns whether
+ * that file is a copy of the one that was written.
+ */
 static bool
 read_record(OriginRecord *record)
 {
@@ -48,8 +51,9 @@ read_record(OriginRecord *record)
 }
 
 /*
- * Durably writes the record.  The file is overwritten in place if possible, so that a server with a full disk
- * can still restart.  A copied file, or one with another timeline, has to be replaced instead.
+ * Durably writes pg_leader's record of who has written the data directory.  The file is overwritten in
+ * place if possible, so that a server with a full disk can still restart.  A copied file, or one with
+ * another timeline, has to be replaced instead.
  */
 static void
 write_record(const OriginRecord *record)
@@ -91,9 +95,10 @@ read_control(void)
 }
 
 /*
- * Scans the WAL of the joined timeline, for what another server may have written after the WAL that pg_leader
- * is known to have had.  The scan begins early enough to see whether the last known record is a shutdown
- * checkpoint.  The result's "end" stays 0 unless all of that WAL could be read.
+ * Scans the WAL of "joined", the timeline that pg_leader has recorded for this data, for what another
+ * server may have written after the WAL that pg_leader is known to have had.  The scan begins early
+ * enough to see whether the last known record is a shutdown checkpoint.  The result's "end" stays 0
+ * unless all of that WAL could be read.
  */
 static OriginWal
 examine_wal(const ControlFileData *control, TimeLineID joined)
@@ -117,8 +122,9 @@ examine_wal(const ControlFileData *control, TimeLineID joined)
 }
 
 /*
- * Reads the record, judges the data by the evidence in the data directory, and updates *record for the given
- * phase.  It does not write the record.
+ * Reads what pg_leader has recorded of its last run, and compares that with PostgreSQL's files, to
+ * judge who has written the data.  It stores the verdict in *record, along with "phase", which says
+ * whether the server is starting or has stopped.  It does not write the record.
  */
 static void
 examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
@@ -141,18 +147,20 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 		found.wal = examine_wal(control, record->joined);
 
 	/*
-	 * At a clean stop, assume that the shutdown was announced.  The failover
-	 * worker, which records that, may have been down when the shutdown began.
+	 * At a clean stop, act as if the beginning of the shutdown had been
+	 * recorded.  The failover worker, which normally records it, may have
+	 * been down when the shutdown began.
 	 */
 	if (phase == PHASE_STOPPED && record->phase == PHASE_RUNNING)
 		record->phase = PHASE_STOPPING;
 	record->origin = origin_rules_judge(record, &found);
 
 	/*
-	 * Adopt the timeline of pg_control if it is later than the joined one.
-	 * Also adopt an earlier one if a foreign primary has written to it: the
-	 * later timeline does not continue that WAL, and recovery would refuse to
-	 * start.  timelines_clean() then removes the later timeline's files.
+	 * Adopt the timeline of pg_control if it is later than the one that
+	 * pg_leader has recorded ("joined").  Also adopt an earlier one if a
+	 * primary outside the cluster has written to it: the later timeline does
+	 * not continue that WAL, and recovery would refuse to start.
+	 * timelines_clean() then removes the later timeline's files.
 	 */
 	if (found.timeline > record->joined ||
 		(origin_rules_is_foreign(record->origin) &&
@@ -165,8 +173,9 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 }
 
 /*
- * Records a clean stop of the server.  This is an exit callback of the postmaster, and runs when all other
- * processes have ended.
+ * Records a clean stop of the server, so that the next start can tell whether anything has written the
+ * data since.  This is an exit callback of the postmaster, and runs when all other processes have
+ * ended.
  */
 static void
 record_stop(int code, Datum argument)
@@ -207,8 +216,8 @@ publish(Origin origin)
 }
 
 /*
- * If the data is a base backup that pg_leader has just taken of a primary, publishes the position at which the
- * backup started, and what this node had confirmed before.
+ * If the data is a base backup that pg_leader has just taken of a primary, publishes the position at
+ * which the backup started, and the WAL position that this node had confirmed before.
  *
  * A member is always stopped before it is cloned, whether by its own postmaster or by pg_leaderctl.  So such a
  * backup starts no earlier than any WAL that the primary has sent to the node, and the node can go on voting.
@@ -253,7 +262,8 @@ origin_begin(void)
 
 	/*
 	 * The file by which "pg_leaderctl join" vouches for the data is valid for
-	 * this start only.  Remove it, now that the verdict is recorded.
+	 * this start only.  Remove it, now that the verdict on who has written
+	 * the data is recorded.
 	 */
 	if (access(JOIN_VERIFIED_FILE, F_OK) == 0)
 		(void) durable_unlink(JOIN_VERIFIED_FILE, ERROR);
@@ -291,8 +301,9 @@ origin_accept(TimeLineID timeline)
 	OriginRecord record;
 
 	/*
-	 * The modification time of postmaster.opts is recorded as evidence, so
-	 * sync the file, or a power failure could change that time.
+	 * The modification time of postmaster.opts is recorded as evidence, by
+	 * which a later start detects that another postmaster has run, so sync
+	 * the file, or a power failure could change that time.
 	 */
 	fsync_fname(OPTIONS_FILE, false);
 	(void) read_record(&record);

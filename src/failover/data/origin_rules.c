@@ -25,9 +25,9 @@ is_in_recovery(DBState state)
 }
 
 /*
- * Returns whether a postmaster has started since the recorded run, which shows in the modification time of
- * postmaster.opts.  A time without nanoseconds is compared by its seconds only, because some backup programs
- * keep only whole seconds.
+ * Returns whether a postmaster has started since the last run that pg_leader has recorded, which shows
+ * in the modification time of postmaster.opts.  A time without nanoseconds is compared by its seconds
+ * only, because some backup programs keep only whole seconds.
  */
 static bool
 has_other_postmaster_run(const OriginRecord *record, const OriginEvidence *found)
@@ -38,8 +38,8 @@ has_other_postmaster_run(const OriginRecord *record, const OriginEvidence *found
 }
 
 /*
- * Returns whether the recorded run has ended without a clean stop.  A base backup also has the record of a
- * running server, but is not such a case.
+ * Returns whether the last run of the server that pg_leader has recorded has ended without a clean
+ * stop.  A base backup also has a record that says "running", but is not such a case.
  */
 static bool
 was_interrupted(const OriginRecord *record, const OriginEvidence *found)
@@ -48,9 +48,10 @@ was_interrupted(const OriginRecord *record, const OriginEvidence *found)
 }
 
 /*
- * Returns whether standby.signal has stayed in place since the recorded run, in which case no server can have
- * accepted writes.  A file that was removed and put back is younger than the recorded start.  pg_leader's
- * guard against a start without it is a standby.signal that pg_leader rewrites, so it is recognized by its
+ * Returns whether standby.signal has stayed in place since the last run that pg_leader has recorded,
+ * in which case no server can have accepted writes.  A file that was removed and put back is younger
+ * than the recorded start.  The "guard" is a standby.signal that keeps a former primary from accepting
+ * writes if it is started without pg_leader.  pg_leader rewrites that file, so it is recognized by its
  * content instead of its age.
  */
 static bool
@@ -65,10 +66,11 @@ has_kept_signal(const OriginRecord *record, const OriginEvidence *found)
 }
 
 /*
- * Returns whether the WAL has to decide: the recorded run has crashed, and another postmaster has run since,
- * but apparently as a standby on the same timeline.  This never applies to a copy of the data, because its
- * standby.signal is that of its source, and the position that this node has confirmed says nothing about the
- * copy's WAL.
+ * Returns whether only the WAL can show who has written the data.  That is so if the last run that
+ * pg_leader has recorded has crashed, and another postmaster has run since, but apparently as a
+ * standby on the same timeline.  This never applies to a copy of the data, because its standby.signal
+ * is that of its source, and the position that this node has confirmed says nothing about the copy's
+ * WAL.
  */
 bool
 origin_rules_depends_on_wal(const OriginRecord *record, const OriginEvidence *found)
@@ -94,12 +96,13 @@ is_wal_of_leader(const OriginWal *wal)
 }
 
 /*
- * Returns the verdict on data whose recorded run has crashed, and to which no other postmaster has written
- * since.
+ * Returns who has written the data, given that the last run that pg_leader has recorded has crashed,
+ * and that no other postmaster has written since.
  *
- * A timeline that pg_leader has not granted can then stem only from a manual promotion, or from the leader: a
- * standby can replay a little of its leader's new timeline before it has recorded it.  The two differ in
- * standby.signal, which a promotion removes before pg_control shows anything.
+ * A new timeline that is not from a promotion by pg_leader can then stem only from a manual promotion,
+ * or from the leader: a standby can replay a little of its leader's new timeline before it has
+ * recorded it.  The two differ in standby.signal, which a promotion removes before pg_control shows
+ * anything.
  */
 static Origin
 judge_interrupted_run(const OriginRecord *record, const OriginEvidence *found)
@@ -119,8 +122,9 @@ judge_interrupted_run(const OriginRecord *record, const OriginEvidence *found)
 }
 
 /*
- * Returns whether a server may have run as a primary since the record was written.  Such a server shows in the
- * state in pg_control or, once it has stopped or has recovered from a crash, in a new checkpoint.
+ * Returns whether a server may have run as a primary since pg_leader last recorded the data's state in
+ * *record.  Such a server shows in the state in pg_control or, once it has stopped or has recovered
+ * from a crash, in a new checkpoint.
  */
 static bool
 has_been_written(const OriginRecord *record, const OriginEvidence *found)
@@ -128,9 +132,10 @@ has_been_written(const OriginRecord *record, const OriginEvidence *found)
 	bool		is_same_checkpoint = found->checkpoint == record->checkpoint;
 
 	/*
-	 * A base backup has the record of its source, which is normally running,
-	 * and has no postmaster.opts.  If the record says "stopped" instead, and
-	 * the checkpoint has changed since, the source ran without pg_leader.
+	 * A base backup has pg_leader's record of the server that it was taken
+	 * from, which normally says "running", and has no postmaster.opts.  If
+	 * the record says "stopped" instead, and the checkpoint has changed
+	 * since, that server ran without pg_leader.
 	 */
 	if (found->has_backup_label)
 		return record->phase == PHASE_STOPPED && !is_same_checkpoint;
@@ -152,7 +157,10 @@ has_been_written(const OriginRecord *record, const OriginEvidence *found)
 	return false;
 }
 
-/* Returns ORIGIN_OWN if only pg_leader has written the data since the record was made, and otherwise what has. */
+/*
+ * Returns ORIGIN_OWN if only pg_leader has written the data since it made *record, and otherwise a
+ * value that says what else has written it.
+ */
 static Origin
 judge_writer(const OriginRecord *record, const OriginEvidence *found)
 {

@@ -29,8 +29,9 @@
 
 /*
  * Reads the page at the given address, and returns false if the file has no WAL there.  After a WAL
- * switch a position is the end of the segment.  The primary fills the rest of that segment with zeros,
- * but a standby may have stopped before it received them, and have the pages of a recycled file instead.
+ * switch, a server's WAL position is the end of the segment.  The primary fills the rest of that
+ * segment with zeros, but a standby may have stopped before it received them, and have the pages of a
+ * recycled file instead.
  */
 static bool
 read_page(WalReader *reader, XLogRecPtr address, PGAlignedXLogBlock *page)
@@ -119,8 +120,9 @@ is_base_backup(TimeLineID own_timeline)
 }
 
 /*
- * Fills in the answer to one request: whether the position is on this server's history, its digest, and
- * whether the data is an unchanged base backup.
+ * Fills in the answer to one request for comparing this node's WAL with another node's: whether the
+ * position is on this server's history, a hash of the WAL up to it, and whether the data is an
+ * unchanged base backup.
  */
 static void
 answer(WalProbe *probe)

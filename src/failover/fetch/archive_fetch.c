@@ -79,9 +79,9 @@ restore(const char *name, const char *path)
 }
 
 /*
- * Returns whether the fetched file begins with the same bytes that this server has already replayed of that
- * segment, if any.  Recovery will prefer the fetched file to the local one, so it must have all of that WAL,
- * which this node may have confirmed.
+ * Returns whether the segment file that was fetched from the archive begins with the same bytes that
+ * this server has already replayed of that segment, if any.  Recovery will prefer the fetched file to
+ * the local one, so it must have all of that WAL, which this node may have confirmed.
  */
 static bool
 has_replayed_part(TimeLineID timeline, XLogSegNo segment)
@@ -101,8 +101,9 @@ has_replayed_part(TimeLineID timeline, XLogSegNo segment)
 }
 
 /*
- * Restores one segment from the archive, verifies it, and durably installs it in pg_wal.  Returns false if the
- * archive lacks the segment, or if the file does not fit.  "checked" is as for wal_fetch_from_archive().
+ * Restores one segment from the archive, verifies it, and durably installs it in pg_wal.  Returns
+ * false if the archive lacks the segment, or if the file does not fit.  *checked remembers the last
+ * timeline whose history file in the archive was verified.
  */
 static bool
 fetch_segment(TimeLineID *checked, TimeLineID timeline, XLogSegNo segment)
@@ -135,8 +136,8 @@ fetch_segment(TimeLineID *checked, TimeLineID timeline, XLogSegNo segment)
 
 	/*
 	 * All WAL that precedes the fork of this timeline is on disk now, so
-	 * record that the data has joined the timeline, as the streaming code
-	 * does.
+	 * record that the data now belongs to this timeline, as the streaming
+	 * code does.
 	 */
 	timelines_join(timeline);
 	ereport(LOG, (errmsg("restored log file \"%s\" from archive", name)));
@@ -199,8 +200,9 @@ archive_fetch_prepare(void)
 	bool		is_sound;
 
 	/*
-	 * This is done even without a restore_command, because one may have been
-	 * set while the rewind ran, and removed since.
+	 * Only data that pg_rewind has just rewound is prepared for fetching from
+	 * the archive.  That is done even without a restore_command, because one
+	 * may have been set while the rewind ran, and removed since.
 	 */
 	if (!is_rewound())
 		return;

@@ -73,8 +73,8 @@ describe(PGresult *result)
 
 	/*
 	 * Shorten the server's message about a removed segment to one word, since
-	 * the text goes into the node's note, which has little room, and the
-	 * caller names the segment anyway.
+	 * the text goes into the node's one-line status note, which has little
+	 * room, and the caller names the segment anyway.
 	 */
 	if (state != NULL && strcmp(state, "58P01") == 0)
 		message = "removed";
@@ -87,8 +87,8 @@ describe(PGresult *result)
 }
 
 /*
- * Connects to the source, and starts physical replication at the given position, in place of any open stream.
- * Returns why that has failed, or NULL.
+ * Connects to the node from which WAL is fetched, and starts physical replication at the given
+ * position, in place of any open stream.  Returns why that has failed, or NULL.
  */
 static const char *
 open_stream(const WalSource *source, TimeLineID timeline, XLogRecPtr position)

@@ -75,8 +75,9 @@ describe_error(const char *path, Reader reader)
 static char *check_directory(const char *path, Reader reader, bool is_copied);
 
 /*
- * Checks one entry of a directory, recursively.  Returns a clause about the first obstacle, or NULL.
- * "is_copied" is false within a directory that the program only lists, without reading its files.
+ * Checks one entry of a directory, recursively.  Returns a clause about the first file that would make
+ * pg_rewind or pg_basebackup fail, or NULL.  "is_copied" is false within a directory that the program
+ * only lists, without reading its files.
  */
 static char *
 check_entry(const char *directory, const char *name, Reader reader, bool is_copied)
@@ -96,8 +97,9 @@ check_entry(const char *directory, const char *name, Reader reader, bool is_copi
 		return check_directory(path, reader, is_copied);
 
 	/*
-	 * A file that is not copied is no obstacle.  Nor are the links of
-	 * standby_signal.h, which lead to a device that reads as an empty file.
+	 * A file that is not copied is no obstacle.  Nor are the symbolic links
+	 * that pg_leader creates as standby.signal and recovery.conf, which lead
+	 * to a device that reads as an empty file.
 	 */
 	if (!is_copied || (S_ISCHR(found.st_mode) &&
 					   (strcmp(path, "./" STANDBY_SIGNAL_FILE) == 0 || strcmp(path, "./recovery.conf") == 0)))
@@ -108,8 +110,9 @@ check_entry(const char *directory, const char *name, Reader reader, bool is_copi
 }
 
 /*
- * Checks a directory and all that is in it.  Returns a clause about the first obstacle, or NULL.  A loop of
- * symbolic links does not recurse for ever, as it ends with ELOOP.
+ * Checks a directory and all that is in it.  Returns a clause about the first file that would make
+ * pg_rewind or pg_basebackup fail, or NULL.  A loop of symbolic links does not recurse for ever, as it
+ * ends with ELOOP.
  */
 static char *
 check_directory(const char *path, Reader reader, bool is_copied)
@@ -127,8 +130,9 @@ check_directory(const char *path, Reader reader, bool is_copied)
 		const char *name = entry->d_name;
 
 		/*
-		 * On the source, skip the files of relations: a running server can
-		 * evidently read them, and there can be millions.
+		 * On the server from which data is to be copied, skip the files of
+		 * relations: a running server can evidently read them, and there can
+		 * be millions.
 		 */
 		if (reader != REWIND_TARGET && entry->d_type == DT_REG && name[strspn(name, "0123456789._fsmv")] == '\0')
 			continue;
@@ -167,9 +171,9 @@ file_obstacles_rewind_target(const char *directory)
  * pg_rewind reads files, raises an error if some file would make the rewind fail or hang.  Each session checks
  * that once.
  *
- * pg_rewind reads files by SQL, to which a named pipe looks like an empty file.  A backend that opens a named
- * pipe cannot be terminated, and the server can then neither stop nor hand over.  Only the source itself can
- * see the type of the file.
+ * pg_rewind reads files by SQL, to which a named pipe looks like an empty file.  A backend that opens
+ * a named pipe cannot be terminated, and the server can then neither stop nor hand its role over to a
+ * standby.  Only the source itself can see the type of the file.
  *
  * PostgreSQL has already checked the privilege to call the function, so the error shows file names to no other
  * user.

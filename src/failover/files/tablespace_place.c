@@ -32,9 +32,10 @@
  */
 
 /*
- * Returns the node's real data directory.  That differs from DataDir in the single-user server that replays
- * data which was set aside in a subdirectory for a rewind.  That data is moved back afterwards and the
- * subdirectory is removed, but its links are not changed, so they must not lead into the subdirectory.
+ * Returns the node's real data directory.  That differs from DataDir in the single-user server that
+ * replays data which was set aside in a subdirectory for a rewind.  That data is moved back afterwards
+ * and the subdirectory is removed, but its tablespace links are not changed, so they must not lead
+ * into the subdirectory.
  */
 static char *
 home_directory(void)
@@ -63,8 +64,9 @@ tablespace_place_is_stand_in(const char *path)
 }
 
 /*
- * Returns why a location is unusable, or NULL.  A location that has the directory of this PostgreSQL version
- * counts as being in use even if that directory is empty, because another server on the same host may own it.
+ * Returns why a directory is unusable as the location of a new tablespace, or NULL.  A location that
+ * has the directory of this PostgreSQL version counts as being in use even if that directory is empty,
+ * because another server on the same host may own it.
  */
 const char *
 tablespace_place_obstacle(const char *location)

@@ -92,8 +92,8 @@ static uint64 asked_ns = 0;
  */
 
 /*
- * The main function of the child: checks the files, and sends the list of what is lacking to the
- * worker.
+ * The main function of a child process: checks that this host has the programs, files and libraries
+ * that the settings name, and sends the list of what is lacking to the failover worker.
  */
 static void
 run_files(int socket, const void *argument)
@@ -105,8 +105,8 @@ run_files(int socket, const void *argument)
 }
 
 /*
- * Takes the child's report if it has arrived.  Stops the child if it has reported, ended or run out of
- * time.
+ * Takes the report of the child process that looks for files missing on this host, if it has arrived.
+ * Stops the child if it has reported, ended or run out of time.
  */
 static void
 take_files(uint64 now_ns)
@@ -124,8 +124,8 @@ take_files(uint64 now_ns)
 }
 
 /*
- * Collects the result of a running check of the files, and starts a new check if one is due.  Returns
- * the milliseconds until the next call is due.
+ * Collects the result of a running check that this host has the files which the settings name, and
+ * starts a new check if one is due.  Returns the milliseconds until the next call is due.
  */
 static long
 watch_files(uint64 now_ns)
@@ -151,8 +151,9 @@ watch_files(uint64 now_ns)
  */
 
 /*
- * Begins a round of visits to the catalogs if one is due, and advances the round that is under way.
- * Returns the milliseconds until the next call is due.
+ * Drives the check that this host has the locales, libraries and tablespaces that the catalogs name.
+ * A "round" checks all databases in turn.  This begins a round if one is due, and advances the round
+ * that is under way.  Returns the milliseconds until the next call is due.
  *
  * A user's request for a check restarts a running round only if no earlier request is waiting for that
  * round.  An awaited round is finished first, because requests could otherwise starve each other.
@@ -196,9 +197,10 @@ watch_catalogs(const Turn *turn)
  */
 
 /*
- * Adds to "summary" what the previous round and the current round have found lacking in the catalogs.
- * A finding of the current round counts at once.  A finding of the previous round is kept, because
- * only the end of the current round can show that it no longer holds.
+ * Adds to "summary" what this host lacks for its databases, as found by the previous and the current
+ * round, or pass, over their catalogs.  A finding of the current round counts at once.  A finding of
+ * the previous round is kept, because only the end of the current round can show that it no longer
+ * holds.
  */
 static void
 summarize_catalogs(FitList *summary)
@@ -218,7 +220,10 @@ summarize_catalogs(FitList *summary)
 	}
 }
 
-/* Logs a message if the summary's misfit differs from the one that was last logged. */
+/*
+ * Logs a message if the summary's misfit, a number that says how much this host lacks to be the
+ * primary, differs from the one that was last logged.
+ */
 static void
 log_change(const FitList *summary)
 {
@@ -239,9 +244,9 @@ log_change(const FitList *summary)
 }
 
 /*
- * Copies the results for the files and the catalogs to shared memory.  If the failover worker has been
- * restarted, the summary of the previous worker stays there until this one has a complete result, or a
- * worse one.
+ * Copies to shared memory what this host has been found to lack, of the things that the settings and
+ * the catalogs name.  If the failover worker has been restarted, the summary of the previous worker
+ * stays there until this one has a complete result, or a worse one.
  */
 static void
 publish(void)
@@ -271,9 +276,10 @@ publish(void)
 }
 
 /*
- * Stores this node's misfit in the status table, from which it is sent to the other nodes.  "Nothing
- * is lacking" is stored only after the assessment is complete.  The summary is read without a lock,
- * because only this worker writes it.
+ * Stores this node's misfit, a number that says how much its host lacks to be the primary, in the
+ * status table, from which it is sent to the other nodes.  "Nothing is lacking" is stored only after
+ * the examination of the host is complete.  The summary is read without a lock, because only this
+ * worker writes it.
  */
 static void
 tell_misfit(void)
@@ -285,10 +291,10 @@ tell_misfit(void)
 }
 
 /*
- * Returns whether the leader's misfit has dropped since the last call, after it had reported a missing
- * library or worse.  A repair on the primary, such as REINDEX, is replicated and may have repaired
- * this standby too.  The standby should then assess itself again, since it does not count as ready
- * until it has.
+ * Returns whether the leader's misfit, a number that says how much its host lacks, has dropped since
+ * the last call, after it had reported a missing library or worse.  A repair on the primary, such as
+ * REINDEX, is replicated and may have repaired this standby too.  The standby should then examine its
+ * own host again, since it does not count as ready for a failover until it has.
  */
 static bool
 has_leader_recovered(void)
@@ -313,8 +319,9 @@ assessment_watch(const Turn *turn)
 	reload_time = PgReloadTime;
 
 	/*
-	 * A request made after this iteration began is left for the next
-	 * iteration.  It has set the latch, so that iteration follows at once.
+	 * A user's request for a new examination of this host that was made after
+	 * this iteration began is left for the next iteration.  It has set the
+	 * latch, so that iteration follows at once.
 	 */
 	shared_state_lock_shared();
 	if (shared_state->fit.asked_ns < turn->now_ns)

@@ -37,8 +37,8 @@
 #define LEAST_DATABASES			5
 
 /*
- * Returns whether all listed databases have been visited, so that the current visit is one to the
- * shared catalogs, which lists further databases.
+ * Returns whether all listed databases have been checked, so that the current worker reads the shared
+ * catalogs in order to list further databases.
  */
 static bool
 is_listing(const CatalogRound *round)
@@ -53,11 +53,12 @@ wal_position(void)
 }
 
 /*
- * Returns whether a transaction may have changed a catalog since the round read it.
+ * Returns whether a transaction may have changed a catalog since this round of checks of all databases
+ * read it.
  *
  * A catalog is changed only by a transaction that has an ID and writes WAL, so both must have
- * advanced.  New WAL alone is not enough: a visit can write WAL itself, by setting hint bits, and each
- * round would then cause the next.
+ * advanced.  New WAL alone is not enough: the check of a database can write WAL itself, by setting
+ * hint bits, and each round would then cause the next.
  */
 static bool
 may_be_stale(const CatalogRound *round)
@@ -90,7 +91,10 @@ catalog_round_begin(CatalogRound *round, bool has_templates, uint64 now_ns)
 	round->is_worker_unwanted = round->worker != NULL;
 }
 
-/* Finishes the current visit, and moves on to the next database if the visit was to a database. */
+/*
+ * Finishes the current visit, which is one worker's check of a database or of the shared catalogs.
+ * After a database, it moves on to the next one.
+ */
 static void
 end_visit(CatalogRound *round)
 {
@@ -103,9 +107,9 @@ end_visit(CatalogRound *round)
 }
 
 /*
- * Ends a visit that has given no result, and records "obstacle" as the reason if this is the round's
- * first such visit.  If the visit was to list the databases, there is nothing more to visit, and the
- * round ends.
+ * Ends a visit, which is one worker's check of a database's catalogs, that has given no result.  It
+ * records "obstacle" as the reason if this is the first such visit in this round over all databases.
+ * If the visit was to list the databases, there is nothing more to visit, and the round ends.
  */
 static void
 miss_visit(CatalogRound *round, const char *obstacle)
@@ -120,8 +124,9 @@ miss_visit(CatalogRound *round, const char *obstacle)
 }
 
 /*
- * Ends a visit that has failed through a fault of this host, and records the error as a finding, since
- * a client would get the same error.
+ * Ends a visit, which is one worker's check of a database's catalogs, that has failed through a fault
+ * of this host.  The error is recorded as a problem to report, since a client would get the same
+ * error.
  */
 static void
 fail_visit(CatalogRound *round, const char *error)
@@ -134,9 +139,10 @@ fail_visit(CatalogRound *round, const char *error)
 }
 
 /*
- * Reads the result of the visit whose worker has just exited, and updates the round with it.  A failed
- * visit is repeated, up to VISIT_ENTRANCES attempts in all, because DROP DATABASE or a conflict with
- * recovery may have ended it.
+ * Reads the result of a visit, which is one worker's check of a database or of the shared catalogs,
+ * after that worker has exited.  It updates the round, the pass over all databases, with the result.
+ * A failed visit is repeated, up to VISIT_ENTRANCES attempts in all, because DROP DATABASE or a
+ * conflict with recovery may have ended it.
  */
 static void
 take_result(CatalogRound *round)
@@ -175,9 +181,9 @@ take_result(CatalogRound *round)
 }
 
 /*
- * Takes the result of the visit's worker if it has exited, and terminates it if its time is up.
- * Returns whether the worker has exited.  A worker that is blocked on a device keeps its slot even
- * after termination, so no other is started until it has gone.
+ * Takes the result of the background worker that checks one database's catalogs if it has exited, and
+ * terminates it if its time is up.  Returns whether the worker has exited.  A worker that is blocked
+ * on a device keeps its slot even after termination, so no other is started until it has gone.
  */
 static bool
 watch_worker(CatalogRound *round, uint64 now_ns)

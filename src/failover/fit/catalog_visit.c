@@ -212,9 +212,9 @@ check_tablespaces(void)
 }
 
 /*
- * Checks the locales of the databases and the tablespaces' directories, and lists the databases to be
- * visited in visit.databases.  If that list fills up, a later visit continues after its last OID; the
- * tablespaces are checked only by the first visit.
+ * Checks the locales of the databases and the tablespaces' directories, and lists the databases whose
+ * own catalogs are to be checked in visit.databases.  If that list fills up, a later worker continues
+ * after its last OID; the tablespaces are checked only by the first worker.
  */
 static void
 check_shared_catalogs(VisitPlan plan)
@@ -237,7 +237,7 @@ check_shared_catalogs(VisitPlan plan)
  */
 
 /*
- * Maps the SQLSTATE of an error in this worker to the outcome of the visit.
+ * Maps the SQLSTATE of an error in this worker to the outcome of its check of a database, the "visit".
  *
  * Connecting to a database that is being dropped raises "object not in prerequisite state".
  * "Undefined object" is raised if an object is dropped while a query asks for its collation version.
@@ -269,9 +269,10 @@ classify_error(int code)
 }
 
 /*
- * The worker's log hook: records the first error as the outcome of the visit, and keeps all messages
- * but a PANIC out of the server log.  The error is reported as a finding instead.  In the log it would
- * be repeated in each round, as would the plans and audit lines that other extensions write.
+ * The log hook of the worker that checks a database's catalogs: records the first error as the outcome
+ * of that check, and keeps all messages but a PANIC out of the server log.  The error is reported in
+ * the node's status instead.  In the log it would be repeated with each periodic check, as would the
+ * plans and audit lines that other extensions write.
  */
 static void
 take_error(ErrorData *error)
@@ -284,9 +285,9 @@ take_error(ErrorData *error)
 }
 
 /*
- * An exit callback that copies the visit's result to shared memory, unless a later visit has been
- * started.  It runs after the transaction has ended, so the worker holds no other lock when it takes
- * SharedState.lock.
+ * An exit callback that copies the result of this worker's check of a database to shared memory,
+ * unless the worker for a later check has been started.  It runs after the transaction has ended, so
+ * the worker holds no other lock when it takes SharedState.lock.
  */
 static void
 hand_over(int code, Datum argument)
@@ -304,8 +305,8 @@ hand_over(int code, Datum argument)
 }
 
 /*
- * Overrides the settings that could disturb the visit or leave traces of it, and connects to the
- * planned database.
+ * Overrides the settings that could disturb this worker's check of the catalogs or leave traces of it,
+ * and connects to the planned database.
  */
 static void
 connect_to_database(void)
@@ -320,7 +321,7 @@ connect_to_database(void)
 
 	/*
 	 * Without this, pg_stat_statements would evict the users' entries to make
-	 * room for the visit's queries in each database.
+	 * room for this worker's queries in each database.
 	 */
 	SetConfigOption("compute_query_id", "off", PGC_SUSET, PGC_S_OVERRIDE);
 	(void) log_hook_replace(take_error);
@@ -332,7 +333,10 @@ connect_to_database(void)
 		BackgroundWorkerInitializeConnection(entrances[order.plan.entrance], NULL, BGWORKER_BYPASS_ALLOWCONN);
 }
 
-/* The main function of a visit's worker.  hand_over() publishes the result when the worker exits. */
+/*
+ * The main function of the background worker that checks whether this host has what one database's
+ * catalogs, or the shared catalogs, name.  hand_over() publishes the result when the worker exits.
+ */
 void
 pg_leader_visit_main(Datum main_arg)
 {

@@ -42,9 +42,9 @@ find_kind(FindingCode code)
 }
 
 /*
- * Appends an item to the list if there is room for it.  Otherwise the item is only counted, in the
- * field "more" of the last item with the same cause, or else of the last item with the same code.  A
- * summary has room for only one item of each code.
+ * Appends an item to a list of things that this host lacks, if there is room for it.  Otherwise the
+ * item is only counted, in the field "more" of the last item with the same cause, or else of the last
+ * item with the same code.  A summary has room for only one item of each code.
  */
 static void
 add_item(FitList *list, const FitItem *item, bool is_summary)
@@ -143,8 +143,9 @@ fit_list_report(const FitList *list, Findings *findings)
 }
 
 /*
- * Appends each item of a summary to "findings".  All get the severity of a warning: a lack is critical
- * only if the primary does not have the same lack, and this node cannot tell that.
+ * Appends each item of a summary of what this host lacks to "findings", the problems that are reported
+ * to users.  All get the severity of a warning: a lack is critical only if the primary does not have
+ * the same lack, and this node cannot tell that.
  */
 void
 fit_list_report_own(const FitList *summary, Findings *findings, int node_id)

@@ -99,9 +99,9 @@ judge_path(const char *path, bool is_directory, int mode, bool as_other_user)
 }
 
 /*
- * Searches the need's PATH for its program, and sets *path to the file that a shell would run.
- * Returns NULL if there is one, and otherwise the problem as a phrase.  An empty entry of PATH means
- * the working directory.
+ * Searches the PATH in need->search_path for the program need->name, and sets *path to the file that a
+ * shell would run.  Returns NULL if there is one, and otherwise the problem as a phrase.  An empty
+ * entry of PATH means the working directory.
  */
 static const char *
 search_program(const ShellNeed *need, const char **path)

@@ -110,8 +110,9 @@ base_name(const char *path)
  */
 
 /*
- * Appends a need to the reader's list, unless the list has it already, or its name is not fully known,
- * or it is a relative path and the working directory may have changed.
+ * Appends a program, file or directory that the parsed shell command needs to the reader's list,
+ * unless the list has it already, or its name is not fully known, or it is a relative path and the
+ * working directory may have changed.
  */
 static void
 add_need(Reader *reader, const Scope *scope, ShellNeedKind kind, const char *name, const char *search_path)
@@ -134,8 +135,8 @@ add_need(Reader *reader, const Scope *scope, ShellNeedKind kind, const char *nam
 }
 
 /*
- * Records that the command needs a program, along with the PATH in which the shell would search it.
- * Nothing is recorded if the program has to be searched and that PATH is not known.
+ * Records that the parsed shell command needs a program, along with the PATH in which the shell would
+ * search it.  Nothing is recorded if the program has to be searched and that PATH is not known.
  */
 static void
 need_program(Reader *reader, const Scope *scope, const char *name)
@@ -159,8 +160,8 @@ need_program(Reader *reader, const Scope *scope, const char *name)
 }
 
 /*
- * Records that the command needs the script "name", which may be NULL.  Options are skipped.  So are
- * names without a slash, because the interpreter may search for those in PATH.
+ * Records that the parsed shell command needs the script "name", which may be NULL.  Options are
+ * skipped.  So are names without a slash, because the interpreter may search for those in PATH.
  */
 static void
 need_script(Reader *reader, const Scope *scope, const char *name)
@@ -170,9 +171,9 @@ need_script(Reader *reader, const Scope *scope, const char *name)
 }
 
 /*
- * Records that the command needs the directory of an absolute path, up to the first part that is
- * unknown or a placeholder.  Nothing is recorded for /dev, or if the command may have created
- * directories.
+ * Records that the parsed shell command needs the directory of an absolute path, up to the first part
+ * that is unknown or a placeholder such as %f.  Nothing is recorded for /dev, or if the command may
+ * have created directories.
  */
 static void
 need_directory_of(Reader *reader, const Scope *scope, const char *path)
@@ -194,9 +195,9 @@ need_directory_of(Reader *reader, const Scope *scope, const char *path)
  */
 
 /*
- * Handles a test of what the host has, such as "test -x program".  If the rest of the line can go on
- * when the test fails, what it names is optional, so parsing stops.  Parsing continues if the whole
- * command fails with the test.
+ * Handles a shell command's test of what the host has, such as "test -x program".  If the rest of the
+ * line can go on when the test fails, the programs and files that the line names are optional, so
+ * parsing stops.  Parsing continues if the whole command fails with the test.
  */
 static void
 take_test_of_host(Reader *reader)
@@ -205,8 +206,8 @@ take_test_of_host(Reader *reader)
 }
 
 /*
- * Handles "test", "[" and "[[".  A test that has a placeholder is about the WAL file, and not about
- * the host.
+ * Handles "test", "[" and "[[" in a shell command such as archive_command.  A test that has a
+ * placeholder such as %f is about the WAL file, and not about what the host has installed.
  */
 static void
 take_test(Reader *reader, char **words)
@@ -225,8 +226,8 @@ take_test(Reader *reader, char **words)
 }
 
 /*
- * If "word" is an assignment, adds it to the scope.  A conditional assignment makes the variable's
- * value unknown.
+ * If "word" assigns a shell variable, adds that to the known variables in *scope.  A conditional
+ * assignment makes the variable's value unknown.
  */
 static void
 take_assignment(const Reader *reader, Scope *scope, const char *word)
@@ -237,8 +238,8 @@ take_assignment(const Reader *reader, Scope *scope, const char *word)
 }
 
 /*
- * If the command is a builtin of the shell, applies its effect to the reader and the scope, and
- * returns true.  Returns false for any other command.
+ * If the command is a builtin of the shell, applies its effect to the parser's state, and to the known
+ * variables and working directory in *scope, and returns true.  Returns false for any other command.
  */
 static bool
 take_builtin(Reader *reader, Scope *scope, char **words)
@@ -306,8 +307,8 @@ take_shell(Reader *reader, Scope scope, char **words)
 }
 
 /*
- * Skips a wrapper's options.  Returns the words after them, or NULL if an option is not known or lacks
- * its value.
+ * Skips the options of a wrapper, which is a program such as env or sudo that starts another.  Returns
+ * the words after them, or NULL if an option is not known or lacks its value.
  */
 static char **
 skip_options(const Wrapper *wrapper, Scope *scope, char **words)
@@ -341,8 +342,9 @@ skip_options(const Wrapper *wrapper, Scope *scope, char **words)
 }
 
 /*
- * Handles the arguments of a wrapper such as env or sudo, and applies their effect to the scope.
- * Returns the words of the command that the wrapper starts, or NULL if these cannot be told.
+ * Handles the arguments of a wrapper such as env or sudo, and applies their effect on the user and the
+ * variables to *scope.  Returns the words of the command that the wrapper starts, or NULL if these
+ * cannot be told.
  */
 static char **
 unwrap(Reader *reader, Scope *scope, const Wrapper *wrapper, char **words)
@@ -365,7 +367,7 @@ unwrap(Reader *reader, Scope *scope, const Wrapper *wrapper, char **words)
 
 /*
  * Records that a command's program is needed, and what its arguments need if it is a shell, an
- * interpreter, a program that copies files, or a wrapper.
+ * interpreter, a program that copies files, or a wrapper such as env or sudo.
  */
 static void
 take_program(Reader *reader, Scope scope, char **words)
@@ -387,7 +389,8 @@ take_program(Reader *reader, Scope scope, char **words)
 	{
 		/*
 		 * The directories of absolute paths are needed.  But rsync creates a
-		 * missing directory, so there only paths with a placeholder count.
+		 * missing directory, so there only paths with a placeholder such as
+		 * %f count.
 		 */
 		for (int i = 1; words[i] != NULL; i++)
 		{
@@ -406,8 +409,8 @@ take_program(Reader *reader, Scope scope, char **words)
 }
 
 /*
- * Handles one simple command: skips the keywords and applies the assignments before it, and then
- * records what it needs.
+ * Handles one simple command of a shell's command line: skips the keywords and applies the assignments
+ * before it, and then records the programs and files that it needs.
  */
 static void
 take_command(Reader *reader, Scope *scope, char **words)
@@ -454,8 +457,8 @@ append_words(char **words, int count, char *text)
 }
 
 /*
- * Parses one simple command from *line, records what it needs, and advances *line.  Returns the token
- * that ends the command.
+ * Parses one simple shell command from *line, records the programs and files that it needs, and
+ * advances *line.  Returns the token that ends the command.
  */
 static ShellToken
 read_command(Reader *reader, Scope *scope, const char **line)
@@ -496,7 +499,10 @@ read_command(Reader *reader, Scope *scope, const char **line)
 	return token;
 }
 
-/* Parses a command line, and records what each of its simple commands needs. */
+/*
+ * Parses a shell's command line, and records the programs and files that each of its simple commands
+ * needs.
+ */
 static void
 read_line(Reader *reader, Scope scope, const char *line)
 {

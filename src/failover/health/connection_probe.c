@@ -36,9 +36,9 @@ port_of(const struct sockaddr_storage *address)
 }
 
 /*
- * Returns whether this backend's client is the ticker's probe: it comes from this host, and from the
- * port that the probe has published.  No other client can have that port while the probe is bound to
- * it.
+ * Returns whether this backend's client is the test connection, or probe, that pg_leader makes to its
+ * own server: it comes from this host, and from the port that the probe has published.  No other
+ * client can have that port while the probe is bound to it.
  */
 static bool
 is_probe(void)
@@ -53,9 +53,9 @@ is_probe(void)
 }
 
 /*
- * A log filter that suppresses the LOG messages of a backend whose client is the probe, and returns
- * false for them.  Only backends that have not received a startup packet are examined, since a probe
- * never sends one.
+ * A log filter that suppresses the LOG messages of a backend whose client is pg_leader's test
+ * connection to its own server (the probe), and returns false for them.  Only backends that have not
+ * received a startup packet are examined, since a probe never sends one.
  */
 static bool
 hide_probe(ErrorData *error)
@@ -75,7 +75,10 @@ connection_probe_install(void)
 	log_hook_add_filter(hide_probe);
 }
 
-/* Closes the probe's socket, if it is open, and records "outcome" as the result. */
+/*
+ * Closes the socket of the test connection to this node's own server, if it is open, and records
+ * "outcome" as the result.
+ */
 static void
 end_attempt(HealthConnection outcome)
 {
@@ -113,7 +116,7 @@ begin_attempt(void)
 
 	/*
 	 * A failure to set up the socket says nothing about the postmaster, so it
-	 * counts as no attempt.
+	 * counts as if no test connection had been tried.
 	 */
 	if (probe_socket < 0 ||
 		bind(probe_socket, (struct sockaddr *) &own.address, own.length) != 0 ||
@@ -131,8 +134,8 @@ begin_attempt(void)
 }
 
 /*
- * Checks, without waiting, whether the TCP connection is established.  If so, shuts down the sending
- * half, upon which a backend exits.
+ * Checks, without waiting, whether the test connection to this node's own server is established.  If
+ * so, shuts down the sending half, upon which a backend exits.
  */
 static void
 await_connection(void)
@@ -159,8 +162,9 @@ await_connection(void)
 }
 
 /*
- * Checks, without waiting, how the server has reacted.  End of file means that a backend has started
- * and exited.  Any data is the postmaster's message that it could not fork.
+ * Checks, without waiting, how the server has reacted to a test connection that has sent nothing and
+ * has shut down its sending half.  End of file means that a backend has started and exited.  Any data
+ * is the postmaster's message that it could not fork.
  */
 static void
 await_answer(void)
@@ -180,8 +184,8 @@ HealthConnection
 connection_probe_poll(bool begin)
 {
 	/*
-	 * Start no new attempt in the call that may finish the current one, so
-	 * that each result is returned at least once.
+	 * Start no new test connection in the call that may finish the current
+	 * one, so that each result is returned at least once.
 	 */
 	if (probe_socket >= 0 && is_connected)
 	{
@@ -194,8 +198,8 @@ connection_probe_poll(bool begin)
 		return result;
 
 	/*
-	 * If the last attempt has not connected yet, replace it, because TCP
-	 * retransmits a dropped request less and less often.
+	 * If the last test connection is not established yet, replace it, because
+	 * TCP retransmits a dropped request less and less often.
 	 */
 	end_attempt(result);
 	begin_attempt();

@@ -76,8 +76,8 @@ static bool has_open_files = false;
 static List *files = NIL;
 
 /*
- * Counts one step of progress, and sends the probe's state to the ticker.  Exits if the ticker has
- * gone.
+ * Counts one step of progress in the child process that tests the disks, and sends its state to its
+ * parent, the ticker process.  Exits if the ticker has gone.
  */
 static void
 report(int socket)
@@ -87,7 +87,10 @@ report(int socket)
 		_exit(0);
 }
 
-/* Marks a directory to be probed in this round, and adds it to the list of files if it is new. */
+/*
+ * Marks a directory to get a test write in this round of disk checks, and adds it to the list of files
+ * if it is new.
+ */
 static void
 want_directory(const char *directory)
 {
@@ -111,9 +114,9 @@ want_directory(const char *directory)
 }
 
 /*
- * Marks each tablespace that has a symbolic link in pg_tblspc to be probed.  An entry that is a real
- * directory is skipped: it is part of the data directory, and a probe file in it could keep it from
- * being removed.
+ * Marks each tablespace that has a symbolic link in pg_tblspc to get a test write.  An entry that is a
+ * real directory is skipped: it is part of the data directory, and a test file in it could keep it
+ * from being removed.
  */
 static void
 want_tablespaces(void)
@@ -168,8 +171,9 @@ write_bytes(int fd, uint64 *sync_ns)
 }
 
 /*
- * Writes and syncs the probe file of one directory, and first creates it if it is not open.  Returns 0
- * or an errno, and sets *sync_ns as write_bytes() does.
+ * Writes and syncs the file by which one directory's disk is tested, and first creates it if it is not
+ * open.  Returns 0 or an errno, and sets *sync_ns, unless that is NULL, to the time that the disk has
+ * taken.
  */
 static int
 write_file(ProbeFile *file, uint64 *sync_ns)
@@ -185,7 +189,8 @@ write_file(ProbeFile *file, uint64 *sync_ns)
 
 		/*
 		 * Only these two errors of open() show a fault of the disk.  Others
-		 * may come from some other object that has the file's name.
+		 * may come from some other object that has the test file's name, and
+		 * are ignored.
 		 */
 		if (file->fd < 0)
 			return errno == EROFS || errno == EIO ? errno : 0;
@@ -222,9 +227,9 @@ is_tablespace(const ProbeFile *file)
 }
 
 /*
- * Runs one round in the child: writes a file in each directory, and reads the kernel's I/O counters of
- * the given processes.  It reports to the ticker before each step that may block, so that the ticker
- * knows which directory hangs.
+ * Runs one round of disk checks in a child process: writes a test file in each directory, and reads
+ * the kernel's I/O counters of the given processes.  It reports to its parent, the ticker process,
+ * before each step that may block, so that the ticker knows which directory hangs.
  */
 static void
 probe_disks(int socket, const CountedProcess *processes, int process_count)
@@ -286,7 +291,10 @@ probe_disks(int socket, const CountedProcess *processes, int process_count)
 	report(socket);
 }
 
-/* The main function of the child: serves the ticker's requests until the socket is closed. */
+/*
+ * The main function of the child process that tests the disks: serves the requests of its parent, the
+ * ticker process, until the socket is closed.
+ */
 static void
 run_child(int socket, const void *argument)
 {
@@ -313,8 +321,8 @@ run_child(int socket, const void *argument)
  */
 
 /*
- * Ends and reaps the child, and forgets its unfinished round and its last error.  It is also the
- * ticker's exit callback.
+ * Ends and reaps the child process that tests the disks, and forgets its unfinished round of test
+ * writes and its last error.  It is also the exit callback of the parent.
  */
 static void
 end_child(int code, Datum argument)
@@ -325,8 +333,8 @@ end_child(int code, Datum argument)
 }
 
 /*
- * Starts the child, and returns whether that has succeeded.  A failure is logged at most once a
- * minute.
+ * Starts the child process that tests the disks, and returns whether that has succeeded.  A failure is
+ * logged at most once a minute.
  */
 static bool
 start_child(void)

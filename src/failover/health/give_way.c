@@ -40,8 +40,8 @@ give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns)
 }
 
 /*
- * Returns whether "trouble" is the one for which the former primary has resigned, and is still
- * remembered.
+ * Returns whether "trouble", a kind of failure or slowness of the server, is the one for which the
+ * former primary has resigned, and is still remembered.
  */
 static bool
 is_inherited(const GiveWayMemory *memory, HealthTrouble trouble)
@@ -50,8 +50,8 @@ is_inherited(const GiveWayMemory *memory, HealthTrouble trouble)
 }
 
 /*
- * Tracks the trouble for which the former primary has resigned: notes when it appears on this primary
- * too, and forgets it when it has stayed away for long enough.
+ * Tracks the trouble, a kind of failure or slowness, for which the former primary has resigned: notes
+ * when it appears on this primary too, and forgets it when it has stayed away for long enough.
  */
 static void
 watch_inheritance(GiveWayMemory *memory, const GiveWayFacts *facts)
@@ -59,8 +59,8 @@ watch_inheritance(GiveWayMemory *memory, const GiveWayFacts *facts)
 	uint64		limits = memory->has_followed ? FORGOTTEN_LIMITS : FOLLOWS_LIMITS;
 
 	/*
-	 * The workload can arrive only after the promotion, so the time counts
-	 * from then.
+	 * The workload can arrive only after the promotion, so the time for which
+	 * the former primary's trouble is remembered counts from then.
 	 */
 	if (facts->is_opening)
 		memory->inherited_ns = facts->now_ns;
@@ -68,9 +68,10 @@ watch_inheritance(GiveWayMemory *memory, const GiveWayFacts *facts)
 		memory->inherited = TROUBLE_NONE;
 
 	/*
-	 * Once clients have been served well for the time limit, the trouble has
-	 * not come back with them, and is forgotten.  A lack of disk space is an
-	 * exception, because it takes time to fill a disk.
+	 * Once clients have been served well for pg_leader.stall_timeout, and the
+	 * former primary's trouble has not come back with them, it is forgotten.
+	 * A lack of disk space is an exception, because it takes time to fill a
+	 * disk.
 	 */
 	if (facts->serves_well && facts->nascent == TROUBLE_NONE)
 		memory->served_ns += facts->now_ns - memory->decided_ns;
@@ -128,9 +129,9 @@ has_times(const NodeHealth *node)
 }
 
 /*
- * Returns whether that node would serve clients better than this primary does: its trouble is less
- * severe, or it is equally severe and the node would commit much faster.  A node whose measurements
- * are not known is not better.
+ * Returns whether that node would serve clients better than this primary does: its trouble, that is,
+ * its failure or slowness, is less severe, or it is equally severe and the node would commit much
+ * faster.  A node whose measurements are not known is not better.
  */
 static bool
 is_better(const GiveWayFacts *facts, int32 id)
@@ -160,9 +161,9 @@ is_better(const GiveWayFacts *facts, int32 id)
 }
 
 /*
- * Returns the verdict from a comparison with the standbys, once no other reason keeps the primary from
- * resigning.  The primary resigns only if the node that would succeed it has been found better, and
- * that is confirmed.
+ * Returns whether a primary that is failing or slow resigns, or why it stays, by comparing it with the
+ * standbys.  It is called once no other reason keeps the primary from resigning.  The primary resigns
+ * only if the node that would succeed it has been found better, and a later measurement confirms that.
  */
 static GiveWayVerdict
 compare(const GiveWayMemory *memory, const GiveWayFacts *facts)
@@ -175,11 +176,11 @@ compare(const GiveWayMemory *memory, const GiveWayFacts *facts)
 		bool		is_only_faster = facts->nodes[facts->successor].severity == facts->nodes[facts->own_id].severity;
 
 		/*
-		 * The primary's trouble has to be measured once more after the
-		 * successor was found better, because a replicated repair can show on
-		 * a standby first.  And a successor that is merely faster has to stay
-		 * so for half of the limit, because a node can be faster for a moment
-		 * by chance.
+		 * The primary's failure or slowness has to be measured once more
+		 * after the successor was found better, because a replicated repair
+		 * can show on a standby first.  And a successor that is merely faster
+		 * has to stay so for half of pg_leader.stall_timeout, because a node
+		 * can be faster for a moment by chance.
 		 */
 		if (facts->measured_ns <= since_ns || (is_only_faster && facts->now_ns - since_ns < facts->limit_ns / 2))
 			return STAY_UNCONFIRMED;
@@ -188,9 +189,9 @@ compare(const GiveWayMemory *memory, const GiveWayFacts *facts)
 	for (int32 id = 0; id < facts->node_count; id++)
 	{
 		/*
-		 * Another node than the current successor is better.  Wait, since the
-		 * order of successors is updated with that node's next
-		 * acknowledgement.
+		 * Another node than the current successor would serve clients better
+		 * than this primary.  Wait, since the order of successors is updated
+		 * with that node's next acknowledgement.
 		 */
 		if (memory->better_since_ns[id] != 0)
 			return STAY_UNCONFIRMED;

@@ -82,7 +82,10 @@ health_commits_are_quick(const Health *health)
 	return health->commits >= 1 && health->idle_ns < COMMIT_MEMORY_NS && health_commit_ms(health) < HEALTH_SLOW_MS;
 }
 
-/* Returns whether the sample shows that the server does not accept connections. */
+/*
+ * Returns whether the result of the test connection in the sample shows that the server does not
+ * accept connections.
+ */
 static bool
 takes_no_connections(const Health *health, const HealthSample *sample)
 {
@@ -93,8 +96,8 @@ takes_no_connections(const Health *health, const HealthSample *sample)
 			break;
 
 			/*
-			 * In a storm of connections the probe may not be served.  If a
-			 * new session has begun, the server works.
+			 * In a storm of connections the test connection may not be
+			 * served. If a new session has begun, the server works.
 			 */
 		case HEALTH_CONNECTION_IGNORED:
 		case HEALTH_CONNECTION_NO_PROCESS:
@@ -103,8 +106,9 @@ takes_no_connections(const Health *health, const HealthSample *sample)
 			return !sample->has_new_session && health->has_connected;
 
 			/*
-			 * A refusal counts only if the probe has connected before.
-			 * Behind a proxy, the server may never listen at this address.
+			 * A refusal counts only if a test connection has succeeded
+			 * before. Behind a proxy, the server may never listen at this
+			 * address.
 			 */
 		case HEALTH_CONNECTION_REFUSED:
 			return health->has_connected;
@@ -113,15 +117,15 @@ takes_no_connections(const Health *health, const HealthSample *sample)
 }
 
 /*
- * Returns whether the disk probe's write has been failing or hanging in both samples.  "in_tablespace"
- * selects whether this is asked of the tablespaces or of the other directories.
+ * Returns whether the test write to the disks has been failing or hanging in both samples.
+ * "in_tablespace" selects whether this is asked of the tablespaces or of the other directories.
  */
 static bool
 write_fails(const HealthSample *last, const HealthSample *sample, bool in_tablespace)
 {
 	/*
 	 * A disk that is writing WAL, or is busy with the sessions' data, works
-	 * even if the probe has to wait.
+	 * even if the test write has to wait.
 	 */
 	bool		works = sample->disk_is_busy || (sample->is_wal_disk && sample->flushed != last->flushed);
 
@@ -131,7 +135,10 @@ write_fails(const HealthSample *last, const HealthSample *sample, bool in_tables
 		sample->is_tablespace == in_tablespace && !works;
 }
 
-/* Returns whether one and the same trial session has been at that step in both samples. */
+/*
+ * Returns whether one and the same trial session, a background worker that tests whether sessions can
+ * start and log, has been at that step in both samples.
+ */
 static bool
 trial_waits(const HealthSample *last, const HealthSample *sample, HealthTrial step)
 {
@@ -139,8 +146,8 @@ trial_waits(const HealthSample *last, const HealthSample *sample, HealthTrial st
 }
 
 /*
- * Returns whether the server has had that trouble all the time since the last sample, as far as the
- * samples show.
+ * Returns whether the server has had that kind of trouble (a failure or a slowness) all the time since
+ * the last sample, as far as the samples show.
  */
 static bool
 persists(const Health *health, const HealthSample *sample, HealthTrouble trouble)
@@ -192,9 +199,10 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 }
 
 /*
- * Takes a new sample, and updates for how long each trouble has lasted.  A step that succeeds once
- * resets its trouble's time to 0.  Slowness is treated differently, because a lossy link has good
- * moments: these are only subtracted from the time, which in turn is capped a little above limit_ns.
+ * Takes a new sample, and updates for how long each kind of trouble, such as a failing disk, has
+ * lasted.  One sample without a failure resets that failure's time to 0.  Slowness is treated
+ * differently, because a lossy link has good moments: these are only subtracted from the time, which
+ * in turn is capped a little above limit_ns.
  */
 void
 health_observe(Health *health, const HealthSample *sample, uint64 limit_ns)
@@ -244,8 +252,9 @@ health_is_in_smart_shutdown(const Health *health)
 }
 
 /*
- * Returns the most severe trouble that has lasted for lasted_ns, or TROUBLE_NONE.  A smart shutdown is
- * not a transient condition, so it already counts after SMART_SHUTDOWN_NS.
+ * Returns the most severe trouble, that is, failure or slowness of the server, that has lasted for
+ * lasted_ns, or TROUBLE_NONE.  A smart shutdown is not a transient condition, so it already counts
+ * after SMART_SHUTDOWN_NS.
  */
 HealthTrouble
 health_trouble(const Health *health, uint64 lasted_ns)

@@ -67,10 +67,10 @@ static ProbeTimes sync_times;
 static DiskLoad disk_load;
 
 /*
- * Returns whether the session in that slot has used no processor time since the last sample.  The
- * caller passes "is_of_interest" for a session that has no wait event, and the result is true only if
- * it has done so both times.  Such a session is blocked on something that PostgreSQL does not track,
- * such as a write to the log.
+ * Returns whether the session in that process slot has used no processor time since the last sample.
+ * The caller passes "is_of_interest" for a session that has no wait event, and the result is true only
+ * if the caller has passed it for both samples.  Such a session is blocked on something that
+ * PostgreSQL does not track, such as a write to the log.
  */
 static bool
 stands_still(SessionSlot *slot, bool is_of_interest)
@@ -87,8 +87,8 @@ stands_still(SessionSlot *slot, bool is_of_interest)
 
 /*
  * Reads the wait events of the server's processes into the sample, and lists the processes in
- * "counted".  Returns whether a session is blocked without a wait event shortly after a line of the
- * log was begun.
+ * "counted".  Returns whether a session is blocked without a wait event shortly after some session has
+ * begun to write a message to the server log.
  *
  * A hanging write of WAL is told by wait events.  Unflushed WAL would be no evidence, because the WAL
  * of an open transaction may stay unflushed for a long time.
@@ -129,7 +129,10 @@ observe_processes(HealthSample *sample)
 	return one_stands_still;
 }
 
-/* Polls the disk probe, with "begin" starts its next round, and copies its results into the sample. */
+/*
+ * Polls the child process that makes test writes to the disks, and copies its results into the sample.
+ * With "begin", it also starts the next round of test writes.
+ */
 static void
 observe_disk(HealthProbes *probes, HealthSample *sample, bool begin)
 {
@@ -207,8 +210,10 @@ health_probes_sample(HealthProbes *probes, const RaftNode *node, uint64 now_ns, 
 	sample.connection = connection_probe_poll(is_due);
 
 	/*
-	 * A trial session's result stays valid for half of the limit, so that a
-	 * single result can never last for the whole limit.
+	 * The result of a trial session, which tests whether sessions can start
+	 * and log, stays valid for half of limit_ns.  A fault has to last for all
+	 * of limit_ns to make the primary resign, so a single result is not
+	 * enough.
 	 */
 	probes->session = session_probe_poll(is_due, one_stands_still, limit_ns / 2);
 	sample.trial = probes->session.trial;

@@ -73,7 +73,7 @@ typedef struct LinkReport
 
 /*
  * Begins a nonblocking connection to "target", and returns its socket, or -1.  The socket is bound to
- * this node's own address, so that the packets take the same path as the WAL.
+ * this node's own address, so that the packets take the same path as the replication stream.
  */
 static int
 begin_attempt(const PeerAddress *own, const PeerAddress *target)
@@ -190,8 +190,9 @@ measure_traffic(Traffic *traffic, const PeerAddress *own)
 }
 
 /*
- * The main function of the child: connects to all targets at once, pauses, reports the mean times, and
- * repeats that until the ticker closes the socket.
+ * The main function of the child process that measures the network: connects to all target nodes at
+ * once, pauses, reports the mean round-trip times, and repeats that until its parent closes the
+ * socket.
  */
 static void
 run_child(int socket, const void *argument)
@@ -295,15 +296,15 @@ start_child(void)
 	ends_at_exit = true;
 
 	/*
-	 * If the child cannot be started, the times stay unknown, and the next
-	 * poll tries again.
+	 * If the child process that measures the network cannot be started, the
+	 * round-trip times stay unknown, and the next poll tries again.
 	 */
 	(void) job_start(&job, &plan);
 }
 
 /*
- * Returns the count-th smallest of times_ms, among the nodes that the child has measured.  Returns 0
- * if it has measured fewer nodes than that.
+ * Returns the count-th smallest of times_ms, among the nodes whose round-trip time has been measured.
+ * Returns 0 if fewer nodes than that have been measured.
  */
 static uint32
 quorum_ms(const uint32 *times_ms, int count)

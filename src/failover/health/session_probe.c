@@ -181,8 +181,9 @@ is_failed_start(HealthTrial outcome)
 }
 
 /*
- * Records the result of a finished trial of the whole server.  If the session has failed to start, the
- * doubt stays, so that the trial is repeated.
+ * Records the result of a finished trial session, a background worker that tests whether any session
+ * can start and log.  If it has failed to start, the suspicion ("doubt") that sessions cannot start
+ * stays, so that the trial is repeated.
  */
 static void
 conclude_general(uint64 now_ns)
@@ -197,16 +198,17 @@ conclude_general(uint64 now_ns)
 	general.doubts_start &= is_failed_start(outcome) || !general.trial.plan.starts;
 
 	/*
-	 * On a standby that the leader has asked, repeat a trial that did not
-	 * succeed.  A standby may have no clients that would raise the doubt
-	 * again.
+	 * On a standby that the leader has asked to test itself, repeat a trial
+	 * session that did not succeed.  A standby may have no clients whose
+	 * failures would cause another trial.
 	 */
 	general.doubts_log |= suspect.is_given && outcome != HEALTH_TRIAL_WORKS;
 }
 
 /*
- * Drives the trial sessions of the whole server: collects a finished trial, updates the doubts from
- * what clients' sessions have recorded, and with "begin" starts a trial if there is a doubt.
+ * Drives the trial sessions, background workers that test whether any session can start and log.  It
+ * collects a finished trial, and updates the suspicions ("doubts") that sessions cannot start or log
+ * from what clients' sessions have recorded.  With "begin", it starts a trial if there is a doubt.
  */
 static void
 poll_general(bool begin, bool stands_still, uint64 now_ns)
@@ -243,8 +245,9 @@ poll_general(bool begin, bool stands_still, uint64 now_ns)
 }
 
 /*
- * Returns the state of the trials of the whole server: the last result if that is bad and still holds,
- * and otherwise the progress of the running trial, or HEALTH_TRIAL_WORKS if none runs.
+ * Returns the state of the trial sessions, which test whether any session can start and log: the last
+ * result if that is bad and still holds, and otherwise the progress of the running trial, or
+ * HEALTH_TRIAL_WORKS if none runs.
  */
 static HealthTrial
 general_state(uint64 now_ns, uint64 recent_ns)
@@ -258,17 +261,18 @@ general_state(uint64 now_ns, uint64 recent_ns)
 		return HEALTH_TRIAL_WORKS;
 
 	/*
-	 * A running trial that is past its start is writing to the log.  That
-	 * includes one that has met an error, which it logs before it exits.
+	 * A running trial session that is past its start is writing to the log.
+	 * That includes one that has met an error, which it logs before it exits.
 	 */
 	return trial_session_outcome(&general.trial) == HEALTH_TRIAL_STARTING ?
 		HEALTH_TRIAL_STARTING : HEALTH_TRIAL_LOGGING;
 }
 
 /*
- * Returns whether this standby has yet to replay the WAL that it had when the leader asked for a trial
- * of a target.  The trial has to wait for that.  Otherwise it could succeed only because the setting
- * that makes sessions fail has not been replayed yet.
+ * Returns whether this standby has yet to replay the WAL that it had when the leader asked it to test
+ * whether sessions of a certain database and role can start.  The test has to wait for that.
+ * Otherwise it could succeed only because the setting that makes sessions fail has not been replayed
+ * yet.
  */
 static bool
 awaits_replay(void)
@@ -277,9 +281,10 @@ awaits_replay(void)
 }
 
 /*
- * Drives the trial sessions for one database and role: collects a finished trial, and starts the next
- * when it is due.  An inconclusive result must not cause a failover.  So it counts as a success on the
- * leader, and as a failure on a standby that the leader has asked.
+ * Drives the trial sessions, background workers that test whether sessions of one database and role
+ * can start: collects a finished trial, and starts the next when it is due.  An inconclusive result
+ * must not cause a failover.  So it counts as a success on the leader, and as a failure on a standby
+ * that the leader has asked for the test.
  */
 static void
 poll_suspect(bool begin)
@@ -309,8 +314,9 @@ poll_suspect(bool begin)
 	}
 
 	/*
-	 * If no worker could be started, try again at the next poll.  The trial
-	 * of the whole server may have taken the last slot.
+	 * If no worker could be started, try again at the next poll.  The other
+	 * trial session, which tests the server as a whole, may have taken the
+	 * last worker slot.
 	 */
 	suspect.is_due = suspect.awaits_worker = OidIsValid(suspect.target.database) && suspect.trial.handle == NULL;
 }

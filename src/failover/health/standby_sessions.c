@@ -34,7 +34,10 @@
 static LoginCheck known_check = 0;
 static bool is_asked = false;
 
-/* Publishes whether sessions start here, if a switchover's login check awaits this node's answer. */
+/*
+ * Publishes whether sessions start here, if a switchover has asked that of this node, its target, and
+ * still awaits the answer.
+ */
 static void
 answer(bool works)
 {
@@ -44,9 +47,9 @@ answer(bool works)
 }
 
 /*
- * Looks for a new login check, and returns whether a switchover has just chosen this node as its
- * target.  The node's answer is then cleared, because the numbers of checks are reused, and an old
- * answer could pass for the new one.
+ * Looks for a new login check, by which a switchover asks whether sessions start on its target, and
+ * returns whether a switchover has just chosen this node as its target.  The node's answer is then
+ * cleared, because the numbers of checks are reused, and an old answer could pass for the new one.
  */
 static bool
 take_question(void)
@@ -63,8 +66,8 @@ take_question(void)
 }
 
 /*
- * Publishes the result of a trial session, logs it if it has changed, and answers a pending login
- * check.
+ * Publishes the result of a test of whether sessions start on this standby, logs it if it has changed,
+ * and answers a switchover that has asked for that test.
  */
 static void
 conclude(bool is_slow, bool fails)
@@ -87,8 +90,9 @@ standby_sessions_watch(const RaftView *view, bool is_probe_busy, uint64 now_ns)
 	StartProbeResult result;
 
 	/*
-	 * Only a promotion clears the report of slow sessions.  A standby that is
-	 * merely elected keeps it, since it may yet hand over to a better node.
+	 * Only a promotion clears this node's report that its sessions start
+	 * slowly or not at all.  A standby that is merely elected keeps it, since
+	 * it may yet hand over to a better node.
 	 */
 	if (view->data.state == RAFT_DATA_PRIMARY)
 		(void) peer_status_set_slow_sessions(STATUS_TABLE, guc_node_id, false);
@@ -102,9 +106,10 @@ standby_sessions_watch(const RaftView *view, bool is_probe_busy, uint64 now_ns)
 	result = session_probe_poll_start(begin, is_new || is_unfit);
 
 	/*
-	 * Conclude if the trial has ended or hangs.  If none runs, as when no
-	 * worker slot is free, nothing can be found out, and a login check is
-	 * answered with success.
+	 * Publish the result if the trial session, which tests whether sessions
+	 * start, has ended or hangs.  If none runs, as when no worker slot is
+	 * free, nothing can be found out, and a switchover that has asked is told
+	 * that they do.
 	 */
 	if (result.has_ended)
 		conclude(result.outcome == HEALTH_TRIAL_STARTS_SLOWLY, result.outcome == HEALTH_TRIAL_FAILS);

@@ -57,8 +57,8 @@
 #define WORKER_TYPE		"pg_leader trial session"
 
 /*
- * Returns the shared variable for the outcome of a trial with that plan.  Trials with and without a
- * target have separate ones.
+ * Returns the shared variable for the outcome of a trial session, which tests whether sessions can
+ * start.  Trials with and without a target database have separate ones.
  */
 static pg_atomic_uint32 *
 outcome_of(const TrialPlan *plan)
@@ -74,10 +74,10 @@ outcome_of(const TrialPlan *plan)
 static TrialPlan own_plan;
 
 /*
- * Returns the trial's outcome for an error that it has met.  The trial runs no user's code, so a user
- * can make it fail in three ways only: by using up a resource that sessions share, by blocking or
- * canceling it, and through the settings of a role or database.  Any other error is a fault of the
- * host.
+ * Returns the outcome of a trial session, which tests whether sessions can start, for an error that it
+ * has met.  The trial runs no user's code, so a user can make it fail in three ways only: by using up
+ * a resource that sessions share, by blocking or canceling it, and through the settings of a role or
+ * database.  Any other error is a fault of the host.
  */
 static HealthTrial
 classify_error(const ErrorData *error)
@@ -98,8 +98,8 @@ classify_error(const ErrorData *error)
 		return HEALTH_TRIAL_VOID;
 
 	/*
-	 * If the trial has not reached its target database, that database has
-	 * been dropped, or its creation is not replayed yet.
+	 * If this trial session has not reached its target database, that
+	 * database has been dropped, or its creation is not replayed yet.
 	 */
 	if (OidIsValid(own_plan.target.database) && !OidIsValid(MyDatabaseId))
 		return HEALTH_TRIAL_VOID;
@@ -107,8 +107,8 @@ classify_error(const ErrorData *error)
 }
 
 /*
- * A log filter that records the meaning of an error as the trial's outcome.  It lets all messages
- * pass.
+ * A log filter that records the meaning of an error as the outcome of this trial session, which tests
+ * whether sessions can start.  It lets all messages pass.
  */
 static bool
 watch_error(ErrorData *error)
@@ -126,8 +126,9 @@ fix_setting(const char *name, const char *value)
 }
 
 /*
- * An exit callback: if this trial has not reached its database, makes the next trial use the other of
- * "postgres" and "template1".  Either of them may have been dropped.
+ * An exit callback: if this worker, which tests whether sessions can start, has not reached its
+ * database, makes the next one use the other of "postgres" and "template1".  Either of them may have
+ * been dropped.
  */
 static void
 choose_next_database(int code, Datum argument)
@@ -163,7 +164,7 @@ start_in_any_database(void)
 
 /*
  * Goes through the steps of a session's start in the target's database, with the settings of the
- * target's role.  The trial does not log in as that role, since the role's privileges and limits are
+ * target's role.  This test does not log in as that role, since the role's privileges and limits are
  * no faults of the host.  It applies the role's settings for the sake of session_preload_libraries,
  * which only a superuser can set.
  */
@@ -180,7 +181,7 @@ start_in_target(SessionTarget target)
 	snapshot = RegisterSnapshot(GetCatalogSnapshot(DbRoleSettingRelationId));
 
 	/*
-	 * The target lacks the two highest bits of the role's OID, so apply the
+	 * target.role lacks the two highest bits of the role's OID, so apply the
 	 * settings of all four OIDs that it can stand for.
 	 */
 	for (uint64 role = target.role; role <= OID_MAX; role += 1 << RAFT_ROLE_OID_BITS)
@@ -196,8 +197,8 @@ start_in_target(SessionTarget target)
 
 /*
  * Writes a line to the server log, and returns whether that was quick or slow.  A full pipe may still
- * accept a short line, in the rest of its last page, while the sessions' longer lines block.  So the
- * trial first waits until poll() says that a line of any length would be accepted.
+ * accept a short line, in the rest of its last page, while the sessions' longer lines block.  So this
+ * test first waits until poll() says that a line of any length would be accepted.
  */
 static HealthTrial
 write_line(void)
@@ -220,9 +221,9 @@ trial_session_is_late(uint64 excused_ns)
 }
 
 /*
- * Returns whether this trial session has taken too long to start.  Its processor time is not counted,
- * because users can raise that by bloating the catalogs.  Nor is the time that it has waited for a
- * processor.
+ * Returns whether this trial session, a worker that imitates a client's session, has taken too long to
+ * start.  Its processor time is not counted, because users can raise that by bloating the catalogs.
+ * Nor is the time that it has waited for a processor.
  */
 static bool
 has_started_slowly(void)
@@ -233,8 +234,8 @@ has_started_slowly(void)
 }
 
 /*
- * The main function of a trial session's worker.  It records its progress and its outcome in shared
- * memory.
+ * The main function of a trial session, the background worker that tests whether a session can start
+ * and write to the log.  It records its progress and its outcome in shared memory.
  */
 void
 pg_leader_trial_main(Datum main_arg)
@@ -252,8 +253,8 @@ pg_leader_trial_main(Datum main_arg)
 	log_hook_add_filter(watch_error);
 
 	/*
-	 * Keep the trial from waiting for standbys, or for long on a client's
-	 * lock, since that would look like a start that hangs.
+	 * Keep this test session from waiting for standbys, or for long on a
+	 * client's lock, since that would look like a start that hangs.
 	 */
 	commits_exempt_worker();
 	fix_setting("lock_timeout", "200ms");

@@ -19,8 +19,9 @@
 #include "storage/fd.h"
 
 /*
- * Reads the primary's ID, term and port from the request into the plan.  Returns false if there is no request.
- * The numbers are not validated, since a wrong one only makes the search for a source fail.
+ * Reads the primary's ID, term and port from the request file of "pg_leaderctl reinit" into the plan
+ * for a clone.  Returns false if there is no request.  The numbers are not validated, since a wrong
+ * one only makes the search for a node to clone fail.
  */
 static bool
 read_request(RejoinPlan *plan)
@@ -42,8 +43,8 @@ read_request(RejoinPlan *plan)
 }
 
 /*
- * Writes the plan of a clone if there is a request.  If an earlier rejoin is still under way, that one goes on
- * first.
+ * If "pg_leaderctl reinit" has left a request, writes the plan to replace this node's data by a base
+ * backup.  If an earlier rewind or clone is still under way, that one goes on first.
  */
 void
 reinit_request_take(void)
@@ -59,7 +60,7 @@ reinit_request_take(void)
 			return;
 
 		/*
-		 * If the last rejoin was a rewind, its data may not be consistent
+		 * If the data was last repaired by a rewind, it may not be consistent
 		 * yet, and so cannot be fallen back on if the clone fails.
 		 */
 		plan.is_lost = former.step == STEP_DONE && former.is_lost;
@@ -97,8 +98,9 @@ write_failure(const RejoinPlan *plan)
 }
 
 /*
- * Removes the request, after writing the reason of a failure.  If the plan was a rewind that had been under
- * way before the request, the request stays for the next start.
+ * Removes the request file of "pg_leaderctl reinit", after writing the reason to another file if the
+ * requested clone has failed.  If the plan was a rewind that had been under way before the request,
+ * the request stays for the next start.
  */
 void
 reinit_request_answer(void)

@@ -71,7 +71,7 @@ static uint64 no_primary_since_ns;
 /* The total of all pauses of this rejoin, in seconds. */
 static int	paused_s;
 
-/* Durably records the next step in the plan. */
+/* Durably records the next step in the plan of the rewind or clone. */
 static void
 go_on_with(RejoinPlan *plan, RejoinStep step)
 {
@@ -82,8 +82,8 @@ go_on_with(RejoinPlan *plan, RejoinStep step)
 }
 
 /*
- * Returns whether "error" is not NULL, and if so stores it in the plan, from where the node's note will show
- * it.
+ * Returns whether "error" is not NULL, and if so stores it in the plan, from where the node's status
+ * note will show it.
  */
 static bool
 has_failed(RejoinPlan *plan, const char *error)
@@ -94,9 +94,10 @@ has_failed(RejoinPlan *plan, const char *error)
 }
 
 /*
- * Sleeps before the next attempt.  If a reload was requested, or the pauses add up to an hour, it restarts the
- * server in place instead, which resumes the rejoin.  The operator's remedy may be in the configuration, which
- * at this stage only a restart reads.  A restart also frees the memory that the attempts have allocated.
+ * Sleeps before the next attempt at a rewind or clone.  If a reload was requested, or the pauses add
+ * up to an hour, it restarts the server instead, keeping the postmaster's process ID, which resumes
+ * the attempts.  The operator's remedy may be in the configuration, which at this stage only a restart
+ * reads.  A restart also frees the memory that the attempts have allocated.
  */
 static void
 pause_for(int seconds)
@@ -115,8 +116,9 @@ pause_for(int seconds)
  */
 
 /*
- * Returns whether the source has all WAL that this node has confirmed, and all that it knows to be committed.
- * This is the same test by which the node would vote for that server.
+ * Returns whether the server from which data would be copied has all WAL that this node has confirmed,
+ * and all that it knows to be committed.  This is the same test by which the node would vote for that
+ * server.
  */
 static bool
 is_far_enough(const RejoinPlan *plan, const RejoinSource *source)
@@ -128,8 +130,9 @@ is_far_enough(const RejoinPlan *plan, const RejoinSource *source)
 }
 
 /*
- * Returns whether the source is a primary of the planned leader's term or a later one.  A primary of an
- * earlier term does not count, as it is about to become a standby.
+ * Returns whether the server from which data would be copied is a primary, of the leader's term that
+ * the plan names or a later one.  A primary of an earlier term does not count, as it is about to
+ * become a standby.
  */
 static bool
 is_primary(const RejoinPlan *plan, const RejoinSource *source)
@@ -138,9 +141,10 @@ is_primary(const RejoinPlan *plan, const RejoinSource *source)
 }
 
 /*
- * Asks the other nodes, the leader first, and sets *best to a primary, or else to the standby that has the
- * most WAL.  A primary counts even if it cannot commit without this node.  Returns false if no node answers.
- * For a node whose port is unknown, the leader's port is assumed, or else this node's.
+ * Looks for a server to rewind from or to clone.  It asks the other nodes, the leader first, and sets
+ * *best to a primary, or else to the standby that has the most WAL.  A primary counts even if it
+ * cannot commit without this node.  Returns false if no node answers.  For a node whose port is
+ * unknown, the leader's port is assumed, or else this node's.
  */
 static bool
 find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
@@ -182,10 +186,10 @@ find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 }
 
 /*
- * Waits for a primary, and returns true with *source set to it.  The other nodes may be unable to elect a
- * primary without this node's vote, so the wait changes after "patience_ns".  If this node can still start
- * with its old data, the function then returns false.  Otherwise it goes on waiting, but also accepts a
- * standby that has enough WAL.
+ * Waits for a primary to rewind from or to clone, and returns true with *source set to it.  The other
+ * nodes may be unable to elect a primary without this node's vote, so the wait changes after
+ * "patience_ns".  If this node can still start with its old data, the function then returns false.
+ * Otherwise it goes on waiting, but also accepts a standby that has enough WAL.
  */
 static bool
 await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
@@ -232,8 +236,9 @@ await_source(RejoinPlan *plan, uint64 patience_ns, RejoinSource *source)
 }
 
 /*
- * Returns whether the source still answers, in the same role and on the same timeline.  If it does not, a
- * failed attempt is not counted, since the failure says nothing about what the next source can do.
+ * Returns whether the server that was used for a rewind or clone still answers, in the same role and
+ * on the same timeline.  If it does not, the callers do not count a failed attempt, since the failure
+ * says nothing about what the next source can do.
  */
 static bool
 is_still_there(const RejoinSource *source)
@@ -245,10 +250,11 @@ is_still_there(const RejoinSource *source)
 }
 
 /*
- * Returns whether data with the given history may replace the old data, which is so unless acknowledged
- * commits would be lost without the operator's consent.  If not, plan->obstacle says why.  With "is_final",
- * the old data is about to change, so this also saves the WAL that will be discarded, and returns false if it
- * cannot.
+ * Returns whether data with the given history may replace the old data, which is so unless
+ * acknowledged commits would be lost without the operator's consent.  If not, plan->obstacle says why.
+ * With "is_final", the old data is about to change, so this also saves the WAL that will be discarded,
+ * and returns false if it cannot.  Old data that a rewind has already overwritten may always be
+ * replaced.
  */
 static bool
 may_replace(RejoinPlan *plan, List *history, bool is_final)
@@ -343,10 +349,10 @@ prepare_rewind(RejoinPlan *plan)
 }
 
 /*
- * After pg_rewind has succeeded, checks that the source's WAL after the fork has arrived.  Returns the next
- * step, which is a clone if it has not.  Without the source's segment of the fork, recovery would replay this
- * server's own records again, on top of the source's pages.  If there is an archive, recovery fetches that
- * segment instead; see archive_fetch_prepare().
+ * After pg_rewind has succeeded, checks that the source's WAL after the fork, where the two histories
+ * part, has arrived.  Returns the next step, which is a clone if it has not.  Without the source's
+ * segment of the fork, recovery would replay this server's own records again, on top of the source's
+ * pages.  If there is an archive, recovery fetches that segment instead; see archive_fetch_prepare().
  */
 static RejoinStep
 finish_rewind(RejoinPlan *plan, const RejoinSource *source)
@@ -506,8 +512,8 @@ clone_data(RejoinPlan *plan)
  */
 
 /*
- * Carries out the plan's present step, and durably records the next one.  While the old data is still intact,
- * it first puts aside the segments that are not archived yet.
+ * Carries out the present step of a rewind or clone, and durably records the next one.  While the old
+ * data is still intact, it first puts aside the WAL segments that are not archived yet.
  */
 static void
 carry_out_step(RejoinPlan *plan)

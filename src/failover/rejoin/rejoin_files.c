@@ -219,8 +219,8 @@ belongs_to_wal(const char *name)
 }
 
 /*
- * Returns whether an entry of pg_wal is removed together with the old database.  The directory of segments
- * that are held for the archive is not, as it belongs to the node.
+ * Returns whether an entry of pg_wal is removed together with the old database.  The directory of WAL
+ * segments that are preserved until they are archived is not, as it belongs to the node.
  */
 static bool
 goes_with_wal(const char *name)
@@ -315,10 +315,11 @@ is_in_list(List *places, const char *place)
 }
 
 /*
- * Chooses the location for one of the leader's tablespaces in a clone.  A tablespace that this server already
- * has stays at its location, whatever the leader's path is.  Otherwise it gets the leader's path if that is
- * usable here and not needed for another tablespace, and else a substitute folder in the data directory (a
- * stand-in).  So a clone also moves a tablespace out of a stand-in once the path exists.
+ * Chooses the location for one of the leader's tablespaces in a clone.  A tablespace that this server
+ * already has stays at its location, whatever the leader's path is.  Otherwise it gets the leader's
+ * path if that is usable here and not needed for another tablespace, and else a substitute folder in
+ * the data directory (a stand-in).  So a clone also moves a tablespace out of such a folder once the
+ * path exists.
  */
 static char *
 place_of_copy(const TablespacePlace *wanted, List *leaders_places)
@@ -372,9 +373,9 @@ make_mapping(const char *leaders_place, const char *place)
 }
 
 /*
- * Returns a mapping for each of the leader's tablespaces.  Mappings of this server's own locations to
- * themselves follow, for the case that the leader could not be asked for its tablespaces.  pg_basebackup uses
- * the first mapping that matches.
+ * Returns the arguments for pg_basebackup's option -T: a mapping for each of the leader's tablespaces.
+ * Mappings of this server's own locations to themselves follow, for the case that the leader could not
+ * be asked for its tablespaces.  pg_basebackup uses the first mapping that matches.
  */
 List *
 rejoin_files_tablespaces(List *leaders_places)
@@ -410,8 +411,9 @@ rejoin_files_add_tablespaces(List *leaders_places)
 }
 
 /*
- * For each link in the given pg_tblspc that leads to a copy, which lies in the subdirectory REJOIN_COPY of a
- * location, moves the copy up into the location itself, and changes the link to that.
+ * For each link in the given pg_tblspc that leads to a base backup's copy of a tablespace, which lies
+ * in the subdirectory REJOIN_COPY of a location, moves the copy up into the location itself, and
+ * changes the link to that.
  */
 static void
 settle_tablespaces(const char *tablespaces)
@@ -534,8 +536,9 @@ rejoin_files_check_rewind(void)
  */
 
 /*
- * Copies a file into REJOIN_FORMER, unless it is there already.  The copy is made under another name first,
- * because after a crash half of a file would be taken for the whole.
+ * Copies a file into REJOIN_FORMER, the directory in which the old data is set aside for a rewind,
+ * unless it is there already.  The copy is made under another name first, because after a crash half
+ * of a file would be taken for the whole.
  */
 static void
 copy_aside(const char *path)
@@ -580,8 +583,9 @@ rejoin_files_set_aside(void)
 	copy_aside("PG_VERSION");
 
 	/*
-	 * pg_wal is not moved, as it may be a file system of its own.  A link
-	 * takes its place, which pg_rewind follows.
+	 * pg_wal is not moved, as it may be a file system of its own.  The
+	 * directory with the data that is set aside gets a link to it, which
+	 * pg_rewind follows.
 	 */
 	if (!exists(link_to_wal) &&
 		symlink(psprintf("%s/" XLOGDIR, DataDir), link_to_wal) != 0)

@@ -27,8 +27,9 @@ read_control_file(void)
 }
 
 /*
- * Returns whether this server has written or replayed WAL beyond the fork, or may have because the
- * WAL there cannot be read.  The control file shows that even if the WAL at the fork has been removed.
+ * Returns whether this server has written or replayed WAL beyond "fork", where its history parts from
+ * another server's, or may have because the WAL there cannot be read.  The control file shows that
+ * even if the WAL at the fork has been removed.
  */
 static bool
 has_passed(List *history, XLogRecPtr fork)
@@ -64,9 +65,10 @@ committed_end(List *own, bool is_foreign, List *other,
 		return InvalidXLogRecPtr;
 
 	/*
-	 * Foreign data can have a timeline of its own with the same number as one
-	 * of the cluster's.  The recorded position then refers to the cluster's
-	 * timeline, and not to this server's.
+	 * Data that was written outside the cluster ("foreign") can have a
+	 * timeline of its own with the same number as one of the cluster's.  The
+	 * recorded position then refers to the cluster's timeline, and not to
+	 * this server's.
 	 */
 	if (is_foreign && entry->tli > fork->timeline && wal_history_find(other, entry->tli) != NULL)
 		return InvalidXLogRecPtr;
@@ -94,10 +96,10 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 	loss->has_own_wal = true;
 
 	/*
-	 * Look for commits between the fork and the committed position.  That
-	 * this position is beyond the fork is no loss by itself: a quorum may
-	 * have had only the first part of a record, and the next timeline then
-	 * begins before that record.
+	 * Look for commits between the fork of the two histories and the position
+	 * that is known to be committed.  That this position is beyond the fork
+	 * is no loss by itself: a quorum may have had only the first part of a
+	 * record, and the next timeline then begins before that record.
 	 */
 	committed = committed_end(loss->history, is_foreign, other, &fork);
 	if (committed <= fork.lsn)

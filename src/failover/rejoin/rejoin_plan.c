@@ -106,9 +106,9 @@ rejoin_plan_write(const RejoinPlan *plan)
  */
 
 /*
- * Returns the old data's timeline and the position of the fork, as the value for pg_leader.allow_discard.  The
- * position alone would not do: if the same backup is restored twice, the fork is the same, and the first
- * permission must not cover the second loss.
+ * Returns the old data's timeline and the position at which it forks from the leader's history, as the
+ * value for pg_leader.allow_discard.  The position alone would not do: if the same backup is restored
+ * twice, the fork is the same, and the first permission must not cover the second loss.
  */
 char *
 rejoin_plan_name_fork(const RejoinPlan *plan)
@@ -132,12 +132,13 @@ rejoin_plan_describe_commits(const RejoinPlan *plan)
 }
 
 /*
- * Returns whether the last rejoin has failed, and that failure still applies to the leader of the given term.
+ * Returns whether the last rewind or clone has failed, and that failure still applies to the leader of
+ * the given term.
  *
- * A new term normally allows a new attempt.  But the nodes that refuse to discard commits may be the majority,
- * and the same leader is then elected again and again.  So a refusal continues to apply until the walreceiver
- * has fetched a history with another fork.  With foreign data no walreceiver runs, so there a new term always
- * allows a new attempt.
+ * A new term normally allows a new attempt.  But the nodes that refuse to discard commits may be the
+ * majority, and the same leader is then elected again and again.  So a refusal continues to apply
+ * until the walreceiver has fetched a history with another fork.  With data that was written outside
+ * the cluster ("foreign") no walreceiver runs, so there a new term always allows a new attempt.
  */
 static bool
 has_failed(const RejoinPlan *plan, uint64 leader_term)
@@ -201,8 +202,8 @@ rejoin_plan_obstacle(uint64 leader_term)
  */
 
 /*
- * Returns whether the pause after a failed rejoin is over.  If the clock was set back to before the failure,
- * the pause counts as over.
+ * Returns whether the pause before a failed rewind or clone is retried is over.  If the clock was set
+ * back to before the failure, the pause counts as over.
  */
 static bool
 has_paused(const RejoinPlan *plan)
@@ -228,8 +229,9 @@ rejoin_plan_may_begin(uint64 leader_term)
 }
 
 /*
- * Returns whether the plan is that of a rewind whose data recovery has not yet made consistent on the source's
- * timeline.  Until then the data may have pages of any age, and can neither be rewound again nor be kept.
+ * Returns whether the plan is that of a rewind that has ended, but whose data is not yet consistent on
+ * the source's timeline.  Until then the data may have pages of any age, and can neither be rewound
+ * again nor be kept.
  */
 static bool
 is_rewind_unfinished(const RejoinPlan *plan)
@@ -296,9 +298,9 @@ rejoin_plan_finish(void)
 		return;
 
 	/*
-	 * Remove the plan durably.  If it came back after a power failure, the
-	 * next start would take data that is merely being recovered for the
-	 * result of an unfinished rewind.
+	 * Durably remove the plan file of the finished rewind or clone.  If it
+	 * came back after a power failure, the next start would take data that is
+	 * merely being recovered for the result of an unfinished rewind.
 	 */
 	(void) durable_unlink(REJOIN_PLAN_FILE, ERROR);
 	ereport(LOG,

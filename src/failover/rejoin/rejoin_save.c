@@ -134,8 +134,8 @@ copy_content(int from, int to)
 }
 
 /*
- * Copies a file of pg_wal into the directory INCOMPLETE.  Logs a failure, and returns false.  A history file
- * that does not exist is skipped.
+ * Copies a file of pg_wal into INCOMPLETE, the temporary directory in which discarded WAL is being
+ * saved.  Logs a failure, and returns false.  A history file that does not exist is skipped.
  */
 static bool
 copy_wal_file(const char *name)
@@ -209,8 +209,8 @@ store(List *history, const XLogSegNo *segments, int count, int64 limit,
  */
 
 /*
- * Returns the path of the directory for the WAL of one rejoin.  Its name begins with the time of the plan, so
- * that the names sort by age.
+ * Returns the path of the directory in which the WAL that one rewind or clone discards is saved.  Its
+ * name begins with the time at which that was planned, so that the names sort by age.
  */
 static char *
 directory_path(int64 planned_at_s, XLogRecPtr from)
@@ -251,8 +251,9 @@ count_commits(List *history, XLogRecPtr from, const XLogSegNo *segments, int cou
 }
 
 /*
- * Saves the WAL from the given position on in the directory "path", as far as pg_leader.max_saved_wal_size
- * allows, and logs the result.  Returns false if a copy that has or may have commits could not be written.
+ * Saves the WAL that a rewind or clone will discard, from the given position on, in the directory
+ * "path", as far as pg_leader.max_saved_wal_size allows, and logs the result.  Returns false if a copy
+ * that has or may have commits could not be written.
  */
 static bool
 save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
@@ -275,9 +276,9 @@ save(const RejoinLoss *loss, XLogRecPtr from, const char *path)
 	commits = all_commits = count_commits(history, from, segments, total, &has_unread_wal);
 
 	/*
-	 * If not all segments fit, those next to the fork are saved, as they
-	 * continue what the new data has.  If the fork is unknown, the newest
-	 * segments are saved instead.
+	 * If not all segments fit, those next to the fork from the leader's
+	 * history are saved, as they continue what the new data has.  If the fork
+	 * is unknown, the newest segments are saved instead.
 	 */
 	if (loss->is_fork_unknown)
 		segments += total - count;

@@ -60,8 +60,10 @@
 	"SELECT encode(pg_read_binary_file('" XLOG_CONTROL_FILE "'), 'hex')"
 
 /*
- * Returns wal_receiver_timeout in seconds, doubled for each timeout so far.  A healthy source is also silent
- * during the checkpoint that begins a base backup, so the limit has to grow until that checkpoint fits in.
+ * Returns for how many seconds the source of a rewind or clone may be silent: wal_receiver_timeout, or
+ * a default if that is disabled, doubled for each timeout so far.  A healthy source is also silent
+ * during the checkpoint that begins a base backup, so the limit has to grow until that checkpoint fits
+ * in.
  */
 int
 rejoin_source_timeout_s(const RejoinSource *source)
@@ -84,8 +86,8 @@ ignore_notice(void *argument, const char *message)
 }
 
 /*
- * Runs a query on the source with a time limit.  Returns false, with session->error set, if this or an earlier
- * step of the session has failed.
+ * Runs a query on the source of a rewind or clone, with a time limit.  Returns false, with
+ * session->error set, if this or an earlier step of the session has failed.
  */
 static bool
 ask(Client *session, const char *query, int timeout_s)
@@ -102,7 +104,10 @@ make_conninfo(const RejoinSource *source, bool is_replication, char **password)
 							   source->port, is_replication, password);
 }
 
-/* Connects to the source.  A failure is left in the session's "error", and makes later queries fail. */
+/*
+ * Connects to the source of a rewind or clone.  A failure is left in the session's "error", and makes
+ * later queries fail.
+ */
 static Client
 open_session(const RejoinSource *source, bool is_replication)
 {
@@ -131,7 +136,8 @@ ask_position(Client *session, RaftPosition *position)
 }
 
 /*
- * Gets the source's identity, position and history by replication commands, which need no privilege beyond
+ * Gets the identity, WAL position and timeline history of a possible source of a rewind or clone.
+ * Returns NULL or an error message.  It uses replication commands, which need no privilege beyond
  * those that a standby has anyway.
  */
 char *
@@ -166,8 +172,9 @@ rejoin_source_identify(RejoinSource *source)
 }
 
 /*
- * Waits until the source has completed a checkpoint on its present timeline, and sets the session's error if
- * that takes too long.  pg_rewind of PostgreSQL 15 takes the source's timeline from its last checkpoint.
+ * Waits until the source of a rewind has completed a checkpoint on its present timeline, and sets the
+ * session's error if that takes too long.  pg_rewind of PostgreSQL 15 takes the source's timeline from
+ * its last checkpoint.
  */
 static void
 await_checkpoint(Client *session, const RejoinSource *source)
@@ -212,8 +219,8 @@ compare_data_format(Client *session, const RejoinSource *source)
 }
 
 /*
- * Returns a TablespacePlace for each of the source's tablespaces that has an absolute location, or NIL if the
- * query fails.
+ * Returns a TablespacePlace for each tablespace of the connected server that has an absolute location,
+ * or NIL if the query fails.
  */
 static List *
 ask_places(Client *session)
@@ -273,9 +280,10 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 	await_checkpoint(&session, source);
 
 	/*
-	 * Check that the source still has the segment of the fork, unless the
-	 * archive can supply it.  pg_rewind would succeed without that WAL, but
-	 * leave data that cannot be recovered.
+	 * Check that the source still has the WAL segment in which the two
+	 * servers' histories fork, unless the archive can supply it.  pg_rewind
+	 * would succeed without that WAL, but leave data that cannot be
+	 * recovered.
 	 */
 	if (!archive_restore_is_configured() &&
 		ask(&session, psprintf("SELECT size FROM pg_stat_file('" XLOGDIR "/%s', true)", segment),

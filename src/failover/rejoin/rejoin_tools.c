@@ -131,8 +131,8 @@ run(Program *program, const RejoinSource *source, Output *output)
 }
 
 /*
- * Prepares the command line of a program that connects to the source, with the password and a time limit on
- * its silence.
+ * Prepares the command line of a program that connects to the source of a rewind or clone, with the
+ * password and a time limit on its silence.
  */
 static void
 begin_client(Program *program, const char *name, const RejoinSource *source)
@@ -195,9 +195,10 @@ find_end_without_replay(const char *directory, const ControlFileData *control, T
 }
 
 /*
- * Tries to mark the database as shut down without replaying its WAL, by recording the end of WAL in the
- * control file as a standby's shutdown does.  Returns whether it has.  It does not if the WAL ends at or
- * before the fork: pg_rewind would then do nothing, whereas recovery adds a checkpoint record beyond the fork.
+ * Tries to mark the database as shut down without replaying its WAL, by recording the end of WAL in
+ * the control file as a standby's shutdown does.  Returns whether it has.  It does not if the WAL ends
+ * at or before "fork", where the source's history parts from it: pg_rewind would then do nothing,
+ * whereas recovery adds a checkpoint record beyond the fork.
  */
 static bool
 close_without_replay(const char *directory, ControlFileData *control, TimeLineID timeline,
@@ -238,10 +239,11 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 	leftovers_remove(directory);
 
 	/*
-	 * Remove the lock file of an interrupted earlier recovery, which may be
-	 * empty, or name what is now another process.  That is safe: the earlier
-	 * recovery has ended together with its postmaster, and PostgreSQL would
-	 * also detect a surviving one by its shared memory.
+	 * Remove the postmaster.pid of an interrupted earlier single-user
+	 * recovery, which may be empty, or name what is now another process.
+	 * That is safe: the earlier recovery has ended together with its
+	 * postmaster, and PostgreSQL would also detect a surviving one by its
+	 * shared memory.
 	 */
 	(void) unlink(psprintf("%s/postmaster.pid", directory));
 	program_begin(&postgres, "postgres");
@@ -298,8 +300,8 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 
 	/*
 	 * A failure to connect counts as transient, since the same login has just
-	 * worked.  If the failure persists, the next check of the source will
-	 * show that.
+	 * worked in the check before the rewind.  If the failure persists, the
+	 * next check of the source will show that.
 	 */
 	source->is_busy = error != NULL && strncmp(error, REWIND_LOGIN_FAILS, strlen(REWIND_LOGIN_FAILS)) == 0;
 

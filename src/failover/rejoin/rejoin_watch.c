@@ -96,8 +96,8 @@ check_role(void)
 }
 
 /*
- * Makes the checks, the most serious first, and returns a sentence about the first obstacle, or "" if there is
- * none.
+ * Checks what would make a restart, a rewind or a clone fail, the most serious first, and returns a
+ * sentence about the first obstacle, or "" if there is none.
  */
 static char *
 find_obstacle(const Checks *checks, Outcome *outcome)
@@ -122,7 +122,10 @@ find_obstacle(const Checks *checks, Outcome *outcome)
 	return "";
 }
 
-/* The main function of the child: makes the checks, and sends their outcome to the worker. */
+/*
+ * The main function of a child process: looks for obstacles to a restart, a rewind or a clone, and
+ * sends the outcome to the failover worker.
+ */
 static void
 run_checks(int socket, const void *argument)
 {
@@ -139,8 +142,8 @@ run_checks(int socket, const void *argument)
  */
 
 /*
- * Puts the sentence about an obstacle, which is empty if there is none, into the node's note, and logs it if
- * it has changed.
+ * Puts the sentence about an obstacle to a restart, a rewind or a clone, which is empty if there is
+ * none, into the node's status note, and logs it if it has changed.
  */
 static void
 report(const char *sentence)
@@ -160,7 +163,10 @@ report(const char *sentence)
 				 errdetail_internal("%s", sentence)));
 }
 
-/* Takes the child's outcome, if it has arrived, reports it, and schedules the next checks. */
+/*
+ * Takes the outcome of the child process that looks for obstacles to a rewind or clone, if it has
+ * arrived, reports it, and schedules the next checks.
+ */
 static void
 take_outcome(uint64 now_ns)
 {
@@ -179,8 +185,9 @@ take_outcome(uint64 now_ns)
 }
 
 /*
- * Starts the child.  Only a primary that has other members, and has pg_leader.rejoin on, is checked as a
- * source.
+ * Starts the child process that looks for obstacles to a restart, a rewind or a clone.  Only a primary
+ * that has other members, and has pg_leader.rejoin on, is checked as a source for other nodes' rewinds
+ * and clones.
  */
 static void
 start_checks(uint64 now_ns)
@@ -208,8 +215,9 @@ rejoin_watch(void)
 	uint64		now_ns = clock_now_ns();
 
 	/*
-	 * Schedule the first checks after the worker's start, and again when the
-	 * server has become a primary or has ceased to be one.
+	 * Schedule the first checks for obstacles to a rewind or clone after the
+	 * failover worker's start, and again when the server has become a primary
+	 * or has ceased to be one.
 	 */
 	if (due_ns == 0 || was_open != lifecycle_has(GATE_OPEN))
 	{
@@ -223,8 +231,9 @@ rejoin_watch(void)
 		return;
 
 	/*
-	 * After a reload, make all checks at once, so that the operator need not
-	 * wait to see that a fix has worked.
+	 * After a reload, make all checks immediately, including that of the
+	 * role's privileges, so that the operator need not wait to see that a fix
+	 * has worked.
 	 */
 	if (reload_time != PgReloadTime)
 	{

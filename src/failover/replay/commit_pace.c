@@ -58,9 +58,10 @@ commit_pace_set(double pace, XLogRecPtr replayed)
 }
 
 /*
- * Returns the current pace in bytes per nanosecond, or 0 if commits are not to be delayed.  The pace
- * applies only while the primary accepts writes.  So it ends with the lease if the ticker has died,
- * and it does not delay the running transactions in a switchover, which gives them little time.
+ * Returns the current pace, the rate to which commits limit the writing of WAL, in bytes per
+ * nanosecond, or 0 if commits are not to be delayed.  The pace applies only while the primary accepts
+ * writes.  So if the process that sets it has died, it ends with the leader's lease, and it does not
+ * delay the running transactions in a switchover, which gives them little time.
  */
 static double
 read_pace(CommitPace *pace)
@@ -71,8 +72,9 @@ read_pace(CommitPace *pace)
 }
 
 /*
- * Takes up to wanted_ns from the idle time that has been saved up, and returns how much it got.  It
- * gets nothing while other commits are waiting.
+ * Takes up to wanted_ns from the time in which no commit was delayed, which is saved up for later
+ * commits to spend instead of waiting, and returns how much it got.  It gets nothing while other
+ * commits are waiting.
  */
 static uint64
 take_saved_time(CommitPace *pace, uint64 wanted_ns, uint64 now_ns)
@@ -91,8 +93,9 @@ take_saved_time(CommitPace *pace, uint64 wanted_ns, uint64 now_ns)
 }
 
 /*
- * Returns whether the calling commit may stop waiting because no commit has passed for a long time.
- * The compare-and-exchange makes this true for only one of the waiting commits.
+ * Returns whether the calling commit, which is being delayed for the standbys' sake, may stop waiting
+ * because no commit has passed for a long time.  The compare-and-exchange makes this true for only one
+ * of the waiting commits.
  */
 static bool
 ends_gap(CommitPace *pace, uint64 limit_ns, uint64 now_ns)
@@ -104,8 +107,9 @@ ends_gap(CommitPace *pace, uint64 limit_ns, uint64 now_ns)
 }
 
 /*
- * Sleeps until this commit's share of the pace has covered "bytes" of WAL, or until an interrupt is
- * pending or a time limit is reached.
+ * Sleeps until this commit's share of the pace, the permitted rate of WAL that all waiting commits
+ * divide equally, has covered "bytes" of WAL, or until an interrupt is pending or a time limit is
+ * reached.
  *
  * Nothing here may raise an error, because that would leave this process counted as waiting.  It uses
  * pg_usleep() and not a latch, because most waits are shorter than a millisecond.
@@ -156,8 +160,9 @@ commit_pace_wait(void)
 	bytes = Min(bytes, XactLastRecEnd - Min(XactLastRecEnd, replayed));
 
 	/*
-	 * Limit the time owed.  Waiting for all of a huge transaction would come
-	 * too late to help, since its WAL has been written already.
+	 * Limit the time for which this commit has to wait for its WAL.  Waiting
+	 * for all of a huge transaction would come too late to help, since its
+	 * WAL has been written already.
 	 */
 	owed_ns = (uint64) Min(bytes / rate, Max(limit_ns, LONGEST_GAP_NS));
 	owed_ns -= take_saved_time(pace, owed_ns, clock_now_ns());

@@ -86,10 +86,10 @@ oldest_snapshot(void)
 }
 
 /*
- * Cancels the queries that may be the cause of a conflict of that kind.  Only the startup process knows which snapshots
- * conflict, but they are the oldest of their database, so with "is_sparing" the oldest ones are tried first.  Of the
- * backends that are signaled about a buffer pin, only its holder reacts.  A tablespace conflicts with every
- * transaction.
+ * Cancels the queries that may be the cause of a recovery conflict of that kind.  Only the startup
+ * process knows which snapshots conflict, but they are the oldest of their database, so with
+ * "is_sparing" the oldest ones are tried first.  Of the backends that are signaled about a buffer pin,
+ * only its holder reacts.  A tablespace conflicts with every transaction.
  */
 static void
 cancel_readers(ConflictKind kind, uint64 blocked_ns, bool is_sparing)

@@ -74,8 +74,8 @@ static ReplayPlan plan;
  */
 
 /*
- * Feeds this standby's replay position, backlog and state into the meter, unless the last look was too
- * recent.
+ * Feeds this standby's replay position, backlog and state into the meter that measures its rate of
+ * replay, unless the last sample was too recent.
  */
 static void
 look_at_replay(XLogRecPtr received)
@@ -107,8 +107,9 @@ replay_lag_tell(RaftMessage *message)
 	}
 
 	/*
-	 * A standby whose replay is stuck asks to be ranked last among the
-	 * successors.  Its backlog alone may be too small to lower its rank.
+	 * A standby whose replay is stuck asks to be ranked last in the order in
+	 * which standbys may succeed the primary.  Its backlog alone may be too
+	 * small to lower its rank.
 	 */
 	if (message->data_state == RAFT_DATA_STANDBY && meter.is_stuck && GetXLogReplayRecPtr(NULL) == meter.last.replayed)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
@@ -116,7 +117,10 @@ replay_lag_tell(RaftMessage *message)
 		message->of_leader.cancels_queries = plan.cancels[message->to];
 }
 
-/* On the primary, passes the replay statistics in a standby's acknowledgement to the plan. */
+/*
+ * On the primary, passes the replay statistics in a standby's acknowledgement to the code that
+ * estimates and limits the replay lag.
+ */
 static void
 learn_report(const RaftMessage *ack)
 {
@@ -171,7 +175,7 @@ replay_lag_watch(PublishedState *next)
 	/*
 	 * Unless this node is a writable primary in an unpaused cluster,
 	 * node_count stays 0.  The plan then sees no standbys, and ends all
-	 * pacing and canceling.
+	 * delaying of commits and canceling of standbys' queries.
 	 */
 	if (next->raft.role == RAFT_LEADER && lifecycle_has(GATE_WRITE) && !next->raft.is_paused)
 	{
@@ -216,8 +220,8 @@ replay_lag_estimate(const PublishedState *state, FailoverEstimate *estimate)
 }
 
 /*
- * Adds a finding for each standby whose replay or receipt stands still, and so cannot be kept within
- * the limit.
+ * Adds a finding, which is a problem that is reported to users, for each standby whose replay or
+ * receipt stands still, and so cannot be kept within pg_leader.max_replay_lag.
  */
 static void
 describe_halts(Findings *findings, const PublishedState *state)

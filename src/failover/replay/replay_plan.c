@@ -68,9 +68,9 @@
  */
 
 /*
- * Records a standby's report, and notes when its receipt and replay have advanced.  The standby is
- * missing whatever the next primary would have beyond its own position.  That is at least the
- * committed WAL, and most likely all that any voter has.
+ * Records a standby's report, and notes when its receipt and replay have advanced.  The WAL that
+ * counts as "missing" on the standby is whatever the next primary would have beyond its own position.
+ * That is at least the committed WAL, and most likely all that any voter has.
  */
 void
 replay_plan_hear(ReplayPlan *plan, int32 node_id, ReplayReport report,
@@ -206,7 +206,7 @@ receipt_wait_of(const ReplayFacts *facts, const ReplayPeer *peer, bool is_succes
 
 /*
  * Returns the seconds that a failover would wait for the standby to replay its WAL, or -1 if that is
- * not known.  While replay is running, its rate is unknown for two reports at most.
+ * not known.  While replay is running, its rate is unknown for two of the standby's reports at most.
  */
 static double
 replay_wait_of(const ReplayFacts *facts, const ReplayPeer *peer)
@@ -263,7 +263,8 @@ wait_for(const ReplayPlan *plan, const ReplayFacts *facts, int32 id, bool is_suc
 /*
  * Returns the cost, in seconds, of having a failover wait for that standby; the cheapest standbys are
  * chosen.  The cost is adjusted so that as few queries as possible are canceled.  It is raised for a
- * standby on which queries hold up replay, and capped for one that is already canceling its queries.
+ * standby on which queries hold up replay, and capped for one that has recently been asked to cancel
+ * its queries.
  */
 static double
 cost_of(const ReplayPlan *plan, const ReplayFacts *facts, int32 id)
@@ -279,8 +280,8 @@ cost_of(const ReplayPlan *plan, const ReplayFacts *facts, int32 id)
 }
 
 /*
- * Returns whether standby "one" is a better choice than "other": by what halts them, if anything, and
- * then by cost.
+ * Returns whether standby "one" would delay a failover less than "other".  They are compared by why
+ * they make no progress, if that is so, and then by the expected wait.
  */
 static bool
 comes_before(const ReplayPlan *plan, const ReplayFacts *facts, int32 one, int32 other)
@@ -294,7 +295,8 @@ comes_before(const ReplayPlan *plan, const ReplayFacts *facts, int32 one, int32 
 
 /*
  * Fills "order" with the IDs of the voting standbys that have reported recently, the best first, and
- * returns their number.  It also updates their timestamps and halts, and forgets all other nodes.
+ * returns their number.  It also updates their timestamps and the reasons why any of them makes no
+ * progress, and forgets all other nodes.
  */
 static int
 list_standbys(ReplayPlan *plan, const ReplayFacts *facts, int32 *order)
@@ -332,9 +334,10 @@ list_standbys(ReplayPlan *plan, const ReplayFacts *facts, int32 *order)
 /*
  * Returns the index in "order" of the standby that would probably be elected, or -1 if there is none.
  *
- * That is normally the standby with the first rank.  But ranks follow the backlogs with a delay, and
- * under load they change by chance.  So if that standby lags, and is not among those that a failover
- * waits for anyway, it is chosen only after it has kept the first rank for a while.
+ * That is normally the standby with the first rank, that is, the first in the leader's order of
+ * successors.  But ranks follow the backlogs with a delay, and under load they change by chance.  So
+ * if that standby lags, and is not among those that a failover waits for anyway, it is chosen only
+ * after it has kept the first rank for a while.
  */
 static int
 find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *order, int count)
@@ -346,8 +349,8 @@ find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *or
 		first++;
 
 	/*
-	 * No standby has the first rank if all have priority 0, but one of them
-	 * would be promoted nevertheless.
+	 * No standby is first in the order of successors if all have priority 0,
+	 * but one of them would be promoted nevertheless.
 	 */
 	if (first == count)
 		return count > 0 ? 0 : -1;
@@ -371,10 +374,11 @@ find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *or
  */
 
 /*
- * Returns the pace of commits, in bytes per second, for a stage (receipt or replay) that has "bytes"
- * to do at "rate".  If the stage's lag equals "target", the pace is the stage's rate.  With a larger
- * lag the pace is lower, and with a smaller one higher, so that the difference fades.  The fading must
- * take longer than the standby's reports do, or the lag would oscillate.
+ * Returns the pace, the bytes of WAL per second to which commits are limited, for a stage of a standby
+ * (receipt or replay) that has "bytes" to do at "rate".  If the stage's lag equals "target", the pace
+ * is the stage's rate.  With a larger lag the pace is lower, and with a smaller one higher, so that
+ * the difference fades.  The fading must take longer than the standby's reports do, or the lag would
+ * oscillate.
  */
 static double
 pace_of_stage(const ReplayFacts *facts, double bytes, double rate, double target)
@@ -385,8 +389,9 @@ pace_of_stage(const ReplayFacts *facts, double bytes, double rate, double target
 }
 
 /*
- * Returns the target lag for receipt.  It is lower than the general target, but at least half of it,
- * to leave time for the part of a segment that a standby receives again in a failover.
+ * Returns the lag, in seconds, at which a standby's receipt of WAL is to be kept.  It is lower than
+ * the general target, but at least half of it, to leave time for the part of a segment that a standby
+ * receives again in a failover.
  */
 static double
 receipt_target_of(const ReplayFacts *facts, const ReplayPeer *peer)
@@ -395,8 +400,8 @@ receipt_target_of(const ReplayFacts *facts, const ReplayPeer *peer)
 }
 
 /*
- * Returns the pace of commits that suits the standby, which is the lower of those for its replay and
- * its receipt.
+ * Returns the pace, the bytes of WAL per second to which commits are limited, that suits the standby,
+ * which is the lower of those for its replay and its receipt.
  */
 static double
 pace_for(const ReplayFacts *facts, const ReplayPeer *peer)
@@ -410,9 +415,10 @@ pace_for(const ReplayFacts *facts, const ReplayPeer *peer)
 }
 
 /*
- * Returns whether commits have to be paced for this standby.  A lag that is caused by queries counts
- * only once it has lasted, so that canceling them is tried first.  While a pace is in force, half of
- * the target suffices to renew it, because a pace that works keeps the lag just below the target.
+ * Returns whether commits have to be slowed down ("paced") to keep this standby's lag at the target, a
+ * fraction of pg_leader.max_replay_lag.  A lag that is caused by queries counts only once it has
+ * lasted, so that canceling them is tried first.  While a pace is in force, half of the target
+ * suffices to renew it, because a pace that works keeps the lag just below the target.
  */
 static bool
 needs_pace(const ReplayFacts *facts, const ReplayPeer *peer)
@@ -429,8 +435,8 @@ needs_pace(const ReplayFacts *facts, const ReplayPeer *peer)
 }
 
 /*
- * Decides whether the standby has to cancel queries, and lowers the plan's pace if the standby needs
- * that.
+ * Decides whether the standby has to cancel queries, and lowers the plan's pace, the rate of WAL to
+ * which commits are limited, if that is needed to keep the standby within pg_leader.max_replay_lag.
  */
 static void
 keep_within_limit(ReplayPlan *plan, const ReplayFacts *facts, int32 id)
@@ -460,8 +466,9 @@ keep_within_limit(ReplayPlan *plan, const ReplayFacts *facts, int32 id)
  */
 
 /*
- * Returns whether the longest wait of a failover is long enough to be reported as a finding.  If its
- * length is not known, the time for which the standby has been lagging or stalled is used instead.
+ * Returns whether a failover would wait so long for its slowest standby that users are to be warned.
+ * If its length is not known, the time for which the standby has been lagging or stalled is used
+ * instead.
  */
 static bool
 is_excessive(const ReplayPlan *plan, const ReplayFacts *facts)
@@ -477,8 +484,8 @@ is_excessive(const ReplayPlan *plan, const ReplayFacts *facts)
 		return false;
 
 	/*
-	 * If a limit is set, a standby that stands still is reported by another
-	 * finding.
+	 * If pg_leader.max_replay_lag is set, a standby that stands still gets a
+	 * warning of its own, and does not count here.
 	 */
 	if (facts->limit > 0)
 		return lag > facts->limit && !is_stuck;
@@ -486,8 +493,9 @@ is_excessive(const ReplayPlan *plan, const ReplayFacts *facts)
 }
 
 /*
- * Sets the forecast's "excess", which says whether a failover's wait is too long now, or was so
- * recently.  "former" is the excessive wait of the previous forecast.
+ * Sets the forecast's "excess", which says whether the time that a failover would wait for the
+ * standbys is too long now, or was so recently.  "former" is the excessive wait of the previous
+ * forecast.
  */
 static void
 judge_excess(ReplayPlan *plan, const ReplayFacts *facts, ReplayWait former)

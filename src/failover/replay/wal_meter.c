@@ -98,9 +98,9 @@ measure(WalRate *rate)
 	rate->is_measured = true;
 
 	/*
-	 * If the rate has halved or doubled, start counting the evidence again:
-	 * WAL that was processed at a very different rate does not support this
-	 * one.
+	 * If the rate has halved or doubled, start counting the evidence, the
+	 * bytes on which the rate is based, again: WAL that was processed at a
+	 * very different rate does not support this one.
 	 */
 	if (rate->value < rate->basis / 2 || rate->value > rate->basis * 2)
 	{
@@ -110,9 +110,9 @@ measure(WalRate *rate)
 }
 
 /*
- * Ages a rate by "seconds": moves it toward "assumed", the value that would be used without a
- * measurement.  A lower rate rises with the given time constant, and a higher one falls with
- * HIGH_RATE_AGING_S.
+ * Lets a measured rate of WAL fade over "seconds": moves it toward "assumed", the value that would be
+ * used without a measurement.  A lower rate rises with the given time constant, and a higher one falls
+ * with HIGH_RATE_AGING_S.
  */
 static void
 age(WalRate *rate, double assumed, double time_constant, double seconds)
@@ -202,9 +202,10 @@ wal_meter_add_replay(ReplayMeter *meter, ReplayReport *look, uint64 segment_size
  */
 
 /*
- * Updates the meter with a new observation of the standby's position.  The current sample ends in one
- * of two ways.  If the standby has received all WAL that the primary had at the sample's start, it has
- * kept up, and its rate ages.  If that WAL is queuing, the sample measures the rate.
+ * Updates the measurement of how fast a standby receives WAL with a new observation of its position.
+ * The current sample ends in one of two ways.  If the standby has received all WAL that the primary
+ * had at the sample's start, it has kept up, and its measured rate drifts toward "unlimited".  If much
+ * of that WAL is still missing after some time, the sample measures the rate.
  */
 void
 wal_meter_add_receipt(ReceiptMeter *meter, ReceiptLook look, uint64 now_ns)
@@ -254,8 +255,8 @@ wal_meter_is_queuing(const ReceiptMeter *meter)
 
 /*
  * Returns for how long the standby may receive nothing before that counts as a standstill: twice its
- * longest recent sample, within fixed bounds.  A standby with a slow disk advances in rare steps, and
- * so has long samples.
+ * longest recent sample of the rate of receipt, within fixed bounds.  A standby with a slow disk
+ * advances in rare steps, and so has long samples.
  */
 uint64
 wal_meter_receipt_patience_ns(const ReceiptMeter *meter)

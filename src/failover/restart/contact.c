@@ -74,8 +74,8 @@ contact_is_lacking(int32 node_id)
 }
 
 /*
- * Notes which nodes with a vote were heard from recently, and fills in the facts that follow from
- * that.
+ * Notes which other nodes with a vote were heard from recently, and fills in the facts that follow
+ * from that.
  */
 static void
 count_peers(const PublishedState *published, ContactFacts *facts)
@@ -123,8 +123,9 @@ contact_watch(const PublishedState *published)
 	ContactState contact;
 
 	/*
-	 * The leader counts as unheard after only half of the patience, so that
-	 * its loss is noticed before the stream counts as lost.
+	 * The leader counts as unheard after only half of the time for which a
+	 * node may be silent (patience_ns), so that its loss is noticed before
+	 * the replication stream counts as lost.
 	 */
 	facts.hears_leader = !facts.leads && view->leader_id != RAFT_NO_NODE && heartbeat_ns != 0 &&
 		clock_elapsed_ns(heartbeat_ns, facts.now_ns) <= facts.patience_ns / 2;

@@ -11,10 +11,10 @@
 #include "failover/restart/grant_rules.h"
 
 /*
- * Returns whether a grant is over: it has timed out, or its holder has left the cluster or is back.  A
- * node keeps sending its request until it restarts, and has forgotten the request afterwards.  So a
- * holder that no longer asks, and that votes and streams as it did before, has either come back or
- * never gone.
+ * Returns whether a grant, the leader's permission for one node to restart, is over: it has timed out,
+ * or its holder has left the cluster or is back.  A node keeps sending its request until it restarts,
+ * and has forgotten the request afterwards.  So a holder that no longer asks, and that votes and
+ * streams as it did before, has either come back or never gone.
  */
 static bool
 has_ended(const RestartGrant *grant, const GrantFacts *facts)
@@ -46,8 +46,8 @@ all_stop(const GrantFacts *facts)
 }
 
 /*
- * Returns the answer to that node's request, and makes the node the holder of the grant if it may
- * restart now.
+ * Returns the answer to that node's request for a restart, and makes the node the holder of the grant,
+ * the permission that only one node has at a time, if it may restart now.
  */
 static RaftRestartAnswer
 answer(RestartGrant *grant, const GrantFacts *facts, int32 id)
@@ -81,9 +81,9 @@ grant_rules_decide(RestartGrant *grant, const GrantFacts *facts, uint8 answers[R
 		memset(grant, 0, sizeof(*grant));
 
 	/*
-	 * Forget the request's number once the holder no longer sends it.  After
-	 * its restart, the holder may use the same number for a new request,
-	 * which must be judged anew.
+	 * Forget the number of the granted request once the node that may restart
+	 * (the holder) no longer sends it.  After its restart, the holder may use
+	 * the same number for a new request, which must be judged anew.
 	 */
 	if (grant->is_held && facts->nodes[grant->holder].request == 0)
 		grant->request = 0;

@@ -141,11 +141,11 @@ describe(const Lifecycle *life)
 
 /*
  * Begins a request for a restart or stop of this node, or renews the current one.  Returns a copy of
- * the Lifecycle after that.
+ * the server's shared state (Lifecycle) after that.
  *
- * The cluster may have changed since an earlier caller got its grant, so for a new caller the request
- * gets a new number, and is judged again.  The request's expiry is never shortened, so the earlier
- * caller keeps its time to go down.
+ * The cluster may have changed since an earlier caller got the leader's permission, so for a new
+ * caller the request gets a new number, and is judged again.  The request's expiry is never shortened,
+ * so the earlier caller keeps its time to go down.
  */
 static Lifecycle
 renew_request(bool is_of_standby, bool is_stop, bool is_new_caller)
@@ -171,8 +171,8 @@ renew_request(bool is_of_standby, bool is_stop, bool is_new_caller)
 }
 
 /*
- * Reads the published state into *published, and returns whether this node is a member that knows a
- * leader.
+ * Reads the Raft state from shared memory into *published, and returns whether this node is a member
+ * that knows a leader.
  */
 static bool
 has_leader_to_ask(PublishedState *published)
@@ -197,9 +197,9 @@ refuse(const Lifecycle *life)
 }
 
 /*
- * Renews this node's request until the leader grants it, or until there has been no leader for so long
- * that the node goes ahead without a grant.  Raises an error if the request is refused for good or for
- * too long, or at the deadline.
+ * Renews this node's request for permission to restart or stop until the leader grants it, or until
+ * there has been no leader for so long that the node goes ahead without a grant.  Raises an error if
+ * the request is refused for good or for too long, or at the deadline.
  */
 static void
 await_grant(bool is_standby, bool is_stop, uint64 deadline_ns)
@@ -245,9 +245,9 @@ restart_grant_await(bool is_standby)
 }
 
 /*
- * The cleanup after a failed or canceled wait for a stop: withdraws the request at once, so that the
- * leader no longer counts this node among those that are stopping.  The request stays if an earlier
- * caller has been granted it.
+ * The cleanup after a failed or canceled wait for the leader's permission to stop: withdraws the
+ * request at once, so that the leader no longer counts this node among those that are stopping.  The
+ * request stays if an earlier caller has been granted it.
  */
 static void
 withdraw_stop(int code, Datum argument)
@@ -275,8 +275,8 @@ restart_grant_await_stop(uint64 deadline_ns)
  */
 
 /*
- * Stores the leader's answer for the waiting backend, if it is to the current request.  A grant is
- * never replaced by a later refusal, because the backend may have acted on it.
+ * Stores the leader's answer for the waiting backend, if it is to this node's current request for a
+ * restart.  A grant is never replaced by a later refusal, because the backend may have acted on it.
  */
 static void
 take_answer(uint8 number, uint8 answer)
@@ -289,8 +289,8 @@ take_answer(uint8 number, uint8 answer)
 }
 
 /*
- * Records the holder of the grant that a leader's message names.  If this node is elected, it will
- * then honor that grant.
+ * Records which node has the permission to restart (the grant), as a leader's message says.  If this
+ * node is elected, it will then honor that grant, and permit no other restart meanwhile.
  */
 static void
 learn_holder(const RaftMessage *message)
@@ -360,8 +360,9 @@ restart_grant_tell(RaftMessage *message)
  */
 
 /*
- * Takes a new mark of the time and the primary's WAL position if the newest is a period old.  Returns
- * the older of the two marks, which a node that keeps up has had the time to reach.
+ * Keeps two marks, each a time and the primary's WAL position at that time, and takes a new one if the
+ * newer is period_ns old.  Returns the older of the two marks, which a node that keeps up has had the
+ * time to reach.
  */
 static Mark
 advance_marks(const RaftView *view, uint64 now_ns)
@@ -380,8 +381,8 @@ advance_marks(const RaftView *view, uint64 now_ns)
 
 /*
  * Returns why the cluster cannot do without node "id", or RAFT_RESTART_GRANTED if it can.  The caller
- * may have marked lagging standbys as absent in "facts".  This node's real status, "own_stream", is
- * put back, because its restart takes its stream away even if that lags.
+ * may have marked lagging standbys as absent in "facts".  The real status of node "id", "own_stream",
+ * is put back, because its restart takes its stream away even if that lags.
  */
 static RaftRestartAnswer
 find_objection(AvailabilityFacts facts, int32 id, FollowerStatus own_stream)
@@ -400,11 +401,12 @@ find_objection(AvailabilityFacts facts, int32 id, FollowerStatus own_stream)
 }
 
 /*
- * Fills in facts->nodes for the rules, including the objection to each request.
+ * Fills in facts->nodes for the decision on which node may restart, including the reason, if any, why
+ * the cluster cannot do without each node that asks.
  *
- * The findings tolerate a node that has just begun to hang or to lag.  But during another node's
- * restart, commits would wait for it.  So here a node counts only if it has answered since the mark,
- * which is a recent time and WAL position, and has confirmed the WAL up to that position.
+ * The reports for users tolerate a node that has just begun to hang or to lag.  But during another
+ * node's restart, commits would wait for it.  So here a node counts only if it has answered since the
+ * mark, which is a recent time and WAL position, and has confirmed the WAL up to that position.
  */
 static void
 gather_nodes(const PublishedState *published, GrantFacts *facts)
@@ -445,9 +447,9 @@ gather_nodes(const PublishedState *published, GrantFacts *facts)
 	}
 
 	/*
-	 * The leader's own restart meets no objection, because
-	 * pg_leader_restart() has made sure that no other node may take over.
-	 * Only its stop is judged, below.
+	 * The leader's own restart is never refused for the cluster's sake,
+	 * because pg_leader_restart() has made sure that no other node may take
+	 * over.  Only its stop is judged, below.
 	 */
 	own->is_member = own->votes = own->confirms = true;
 	own->heard_ns = facts->now_ns;
@@ -493,7 +495,8 @@ has_requests(void)
 }
 
 /*
- * The leader's part in each iteration: decides on all requests, and stores the grant in shared memory.
+ * The leader's part in each iteration: decides on all nodes' requests for a restart, and stores which
+ * node may restart (the grant) in shared memory.
  */
 static void
 lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
@@ -502,8 +505,8 @@ lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 	RestartGrant former = life->grant;
 
 	/*
-	 * Drop the request of a node that has been silent for long, or it would
-	 * be judged again in every iteration.
+	 * Drop the restart request of a node that has been silent for long, or it
+	 * would be judged again in every iteration.
 	 */
 	for (int32 id = 0; id < members_count(); id++)
 	{
@@ -530,8 +533,8 @@ lead(const PublishedState *published, Lifecycle *life, uint64 now_ns)
 }
 
 /*
- * Returns the holder of the grant as messages encode it.  A primary that is handing over names itself,
- * as it will restart.
+ * Returns the node that has the permission to restart, as messages encode it.  A primary that is
+ * handing over in a switchover names itself, as it will restart.
  */
 static uint8
 name_holder(const Lifecycle *life)
@@ -545,9 +548,9 @@ name_holder(const Lifecycle *life)
 }
 
 /*
- * Updates this node's note: why its own request waits, or on the leader which node has the grant.  A
- * grant to the former primary of a switchover is not mentioned, because other findings report that
- * node.
+ * Updates this node's status note: why its own request for a restart waits, or on the leader which
+ * node has been granted a restart.  A grant to the former primary of a switchover is not mentioned,
+ * because other findings report that node.
  */
 static void
 post_note(const Lifecycle *life, bool leads)

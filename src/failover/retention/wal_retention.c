@@ -105,7 +105,10 @@ first_within(const Wal *wal, uint64 bytes)
  * ----------
  */
 
-/* Returns the redo point of the last checkpoint, or the one seen before while the control file is being synced. */
+/*
+ * Returns the redo point of the last checkpoint, without waiting.  While the control file is being
+ * synced, it returns the result of the previous call.
+ */
 static XLogRecPtr
 read_redo_point(void)
 {
@@ -180,9 +183,9 @@ common_position(const Member *member, const Wal *wal)
 }
 
 /*
- * Takes over the position that a member has reported.  If the member has now received the checkpoint that was
- * awaited, its WAL is kept from that checkpoint's redo point on, and this server's latest checkpoint is
- * awaited next.
+ * Records the WAL position that another node has reported.  If that member has now received the
+ * checkpoint that was awaited (member->next), its WAL is kept from that checkpoint's redo point on,
+ * and this server's latest checkpoint is awaited next.
  */
 static void
 update_member(Member *member, const RaftPeerView *peer, const Wal *wal)
@@ -242,9 +245,10 @@ first_for_members(const Wal *wal)
 }
 
 /*
- * On a primary, returns the oldest segment that a quorum or a streaming voter has yet to flush, or NO_SEGMENT.
- * This WAL is kept even beyond pg_leader.member_wal_keep_size.  Otherwise a bulk load could outrun the
- * standbys, and all commits would stop until one of them was cloned.
+ * On a primary, returns the oldest segment that is not yet flushed by a quorum, or by some voting
+ * standby that is streaming, or NO_SEGMENT.  This WAL is kept even beyond
+ * pg_leader.member_wal_keep_size.  Otherwise a bulk load could outrun the standbys, and all commits
+ * would stop until one of them was cloned.
  */
 static XLogSegNo
 first_for_streams(void)
@@ -302,9 +306,9 @@ reason_to_give_up(XLogSegNo needed, const Wal *wal)
 }
 
 /*
- * On a primary, logs a warning once for each member that does not stream and whose WAL is no longer kept.
- * Returns a sentence about one such member for the node's note, or "".  "first" is the oldest segment that the
- * slot keeps.
+ * On a primary, logs a warning once for each member that does not stream and whose WAL is no longer
+ * kept.  Returns a sentence about one such member for this node's status note, or "".  "first" is the
+ * oldest segment that pg_leader's replication slot keeps.
  */
 static const char *
 report_members(const Wal *wal, XLogSegNo first)
@@ -312,8 +316,8 @@ report_members(const Wal *wal, XLogSegNo first)
 	const char *note = "";
 
 	/*
-	 * Add what PostgreSQL keeps regardless of the slot: wal_keep_size, and
-	 * all WAL since the last checkpoint.
+	 * Add what PostgreSQL keeps regardless of pg_leader's replication slot:
+	 * wal_keep_size, and all WAL since the last checkpoint.
 	 */
 	first = Min(first, first_within(wal, wal_keep_size_mb * BYTES_PER_MB));
 	first = Max(wal->oldest, Min(first, segment_of(wal->checkpoint.redo)));
@@ -370,9 +374,9 @@ drop_slot(void *argument)
 }
 
 /*
- * Runs an action on the slot, catches its error, and returns whether it has succeeded.  Only the first failure
- * in a row is logged.  Neither a full disk nor a lack of slots may end the failover worker, without which
- * there is no failover.
+ * Runs an action on the replication slot by which pg_leader keeps WAL, catches its error, and returns
+ * whether it has succeeded.  Only the first failure in a row is logged.  Neither a full disk nor a
+ * lack of slots may end the failover worker, without which there is no failover.
  */
 static bool
 attempt(void (*action) (void *argument), const char *verb)
@@ -390,9 +394,9 @@ attempt(void (*action) (void *argument), const char *verb)
 }
 
 /*
- * Keeps the WAL from the given position on, which may be lower than the previous one, and creates the slot for
- * that if need be.  InvalidXLogRecPtr drops the slot.  Returns false if the slot could not be created or
- * dropped.  Call this only after replay has begun.
+ * Keeps the WAL from the given position on, which may be lower than the previous one, and creates
+ * pg_leader's replication slot for that if need be.  InvalidXLogRecPtr drops the slot.  Returns false
+ * if the slot could not be created or dropped.  Call this only after replay has begun.
  */
 static bool
 set_slot(XLogRecPtr position)
@@ -419,8 +423,9 @@ set_slot(XLogRecPtr position)
  */
 
 /*
- * Computes the oldest segment that the archive or any member needs, within the limits, moves the slot there,
- * and updates the node's note.
+ * Computes the oldest segment that the archive or any member needs, within the limits of disk space
+ * and settings.  Moves pg_leader's replication slot there, and reports any problem in the node's
+ * status note.
  */
 static void
 keep_wal(bool is_primary)
@@ -439,8 +444,9 @@ keep_wal(bool is_primary)
 	}
 
 	/*
-	 * A node that has not learned its membership yet keeps as much as it may,
-	 * since any of its WAL may be needed.
+	 * A node that has not learned the cluster's members yet keeps as much WAL
+	 * as pg_leader.member_wal_keep_size allows, since any of its WAL may be
+	 * needed.
 	 */
 	if (members_count() == 0 && guc_member_wal_keep_mb > 0)
 		first = Min(first, wal.by_member_limit);
@@ -475,8 +481,8 @@ wal_retention_watch(void)
 
 	/*
 	 * Do nothing while the server is being promoted or is otherwise between
-	 * two roles, so that this work never delays a promotion.  The slot stays
-	 * where it is.
+	 * two roles, so that the choice of WAL to keep never delays a promotion.
+	 * The replication slot that keeps it stays where it is.
 	 */
 	if (is_primary ? !lifecycle_has(GATE_OPEN) :
 		lifecycle_has(GATE_POSITION) && !lifecycle_has(GATE_RECEIVE))

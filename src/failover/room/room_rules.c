@@ -25,8 +25,9 @@ typedef struct SupplyLimits
 } SupplyLimits;
 
 /*
- * Computes the thresholds for a supply from its total size.  Each is the smaller of a fraction of the
- * total and a fixed amount, and "none" is at least "least".
+ * Computes the thresholds below which a volume's free bytes or inodes count as "low" and as used up
+ * ("none"), from their total.  Each is the smaller of a fraction of the total and a fixed amount, and
+ * "none" is at least "least".
  *
  * A fraction alone would call a large volume low while it has room for months, and an amount alone
  * would never accept a small volume.  So the fraction applies to small volumes, and the amount to
@@ -59,8 +60,8 @@ inode_limits(const Volume *volume)
 }
 
 /*
- * Returns whether a free amount counts as used up.  If the supply was used up before, it takes half as
- * much again to leave that level, so that the level does not come and go with one file.
+ * Returns whether a volume's free bytes or inodes count as used up.  If they were used up before, it
+ * takes half as much again to leave that level, so that the level does not come and go with one file.
  */
 static bool
 is_gone(uint64 amount, SupplyLimits limits, const SupplyPast *past)
@@ -69,8 +70,8 @@ is_gone(uint64 amount, SupplyLimits limits, const SupplyPast *past)
 }
 
 /*
- * Returns whether a free amount counts as low.  If the supply was low before, it takes a quarter more
- * to leave that level.
+ * Returns whether a volume's free bytes or inodes count as low.  If they were low before, it takes a
+ * quarter more to leave that level.
  */
 static bool
 is_low(uint64 amount, SupplyLimits limits, const SupplyPast *past)
@@ -92,10 +93,10 @@ room_rules_is_short(const Volume *volume, const VolumePast *past, uint64 segment
 }
 
 /*
- * Returns whether the files of the server's own sessions have caused the lack, that is, whether there
- * would be room without them.  Many servers always have some unlogged tables and some log, and these
- * must not hide what else has filled the volume.  So these two kinds count only if the volume would
- * not even be low without the sessions' files.
+ * Returns whether the files of the server's own sessions have caused a volume's lack of space or
+ * inodes, that is, whether there would be room without them.  Many servers always have some unlogged
+ * tables and some log, and these must not hide what else has filled the volume.  So these two kinds
+ * count only if the volume would not even be low without the sessions' files.
  */
 static bool
 is_taken(const Supply *supply, SupplyLimits limits, const SupplyPast *past)
@@ -109,7 +110,7 @@ is_taken(const Supply *supply, SupplyLimits limits, const SupplyPast *past)
 }
 
 /*
- * Returns the level of a volume's bytes or inodes, and updates *past.
+ * Returns how short a volume is of bytes or inodes, as a level, and updates *past.
  *
  * A sample is not taken at one instant.  A session can fill the volume, remove its files before they
  * are counted, and fill it again; and some file systems free the space of a removed file only after
@@ -156,14 +157,16 @@ room_rules_volume_level(const Volume *volume)
 }
 
 /*
- * Returns the node's level, which is the worst level of its volumes, with two exceptions.
+ * Returns how short the node is of disk space, which is the worst level of its volumes, with two
+ * exceptions.
  *
- * The state file is overwritten in place, and the space for the next member list is reserved.  So a
- * volume that holds only the state directory hinders neither clients nor a failover while that reserve
- * exists, and counts as low at worst.
+ * The Raft state file is overwritten in place, and the space for the next member list is reserved.  So
+ * a volume that holds only the state directory hinders neither clients nor a failover while that
+ * reserve exists, and counts as low at worst.
  *
  * Datasets of ZFS and subvolumes of btrfs share their free space.  So if sessions have filled one
- * volume, they may have filled the others too, and the result is RAFT_ROOM_TAKEN.
+ * volume, they may have filled the others too, and the result is RAFT_ROOM_TAKEN, which blames the
+ * sessions and not the host.
  */
 RaftRoom
 room_rules_node_level(const VolumeList *volumes, bool has_reserve)

@@ -69,8 +69,8 @@ static uint64 had_ids_ns = 0;
 static uint64 accepted_until_ns = PG_UINT64_MAX;
 
 /*
- * The main function of the child: measures the volumes and sends the result, each time that the ticker
- * sends a byte.
+ * The main function of a child process: measures the free space of the server's volumes and sends the
+ * result, each time that its parent sends a byte.
  */
 static void
 run_child(int socket, const void *argument)
@@ -90,8 +90,8 @@ run_child(int socket, const void *argument)
 }
 
 /*
- * The ticker's exit callback: ends and reaps the child, without waiting for one whose answer is
- * overdue.
+ * An exit callback: ends and reaps the child process that measures free disk space.  It does not wait
+ * for a child whose answer is overdue.
  */
 static void
 end_child(int code, Datum argument)
@@ -100,9 +100,10 @@ end_child(int code, Datum argument)
 }
 
 /*
- * Asks the child for a new sample, and first starts the child if necessary.  If the last request is
- * still unanswered, it only counts another interval of waiting.  A failure to start the child needs no
- * handling: the sample becomes overdue, and a finding reports that.
+ * Asks the child process for a new sample of the free disk space, and first starts the child if
+ * necessary.  If the last request is still unanswered, it only counts another interval of waiting.  A
+ * failure to start the child needs no handling: the sample becomes overdue, and the node's status
+ * reports that.
  */
 static void
 ask_child(uint64 now_ns)
@@ -123,8 +124,8 @@ ask_child(uint64 now_ns)
 }
 
 /*
- * Copies the child's sample to *room if it has arrived.  If a volume is short of room, the next sample
- * is taken sooner.
+ * Copies the child process's sample of the free disk space to *room if it has arrived.  If a volume is
+ * short of room, the next sample is taken sooner.
  */
 static void
 take_answer(RoomReport *room)
@@ -148,8 +149,8 @@ take_answer(RoomReport *room)
 }
 
 /*
- * Updates *ids with the numbers of remaining IDs, at most once in IDS_INTERVAL_NS, and notes the time
- * if they allow writes.
+ * Updates *ids with the numbers of remaining transaction and multixact IDs, at most once in
+ * IDS_INTERVAL_NS, and notes the time if they allow writes.
  */
 static void
 read_ids(IdsLeft *ids, uint64 now_ns)
@@ -166,8 +167,9 @@ read_ids(IdsLeft *ids, uint64 now_ns)
 
 /*
  * Updates accepted_until_ns, the time until which PostgreSQL could accept writes.  If it refuses them
- * now, that began at some time after the last measurement that was good.  The earliest possible time
- * is used, so that the history never understates the time without writes.
+ * now, for lack of disk space or of transaction or multixact IDs, that began at some time after the
+ * last measurement that was good.  The earliest possible time is used, so that the cluster's history
+ * never understates the time without writes.
  */
 static void
 judge_writes(const RoomReport *room)
@@ -244,9 +246,9 @@ room_watch_accepted_until_ns(void)
 }
 
 /*
- * Returns whether PostgreSQL refuses writes for lack of space or of IDs.  The space is taken from the
- * ticker's last sample.  The IDs are read afresh if possible, because a promotion may have finished
- * since the ticker last read them.
+ * Returns whether PostgreSQL refuses writes for lack of space or of transaction or multixact IDs.  The
+ * space is taken from the last sample of the ticker process.  The IDs are read afresh if possible,
+ * because a promotion may have finished since the ticker last read them.
  */
 bool
 room_watch_refuses_writes(void)

@@ -193,9 +193,9 @@ count_log_file(const FileCount *count, const char *path)
 }
 
 /*
- * Counts the server log, since any session can write to it at will.  The log is the postmaster's
- * standard error, and the files of the logging collector.  Those are told from other files in
- * log_directory by the fixed beginning of log_filename.
+ * Counts the server log as space that sessions have used, since any session can write to it at will.
+ * The log is the postmaster's standard error, and the files of the logging collector.  Those are told
+ * from other files in log_directory by the fixed beginning of log_filename.
  */
 static void
 count_log(const FileCount *count)

@@ -79,8 +79,8 @@ find_volume(dev_t device, const struct statvfs *space)
 }
 
 /*
- * Stores a result of statvfs() in the volume.  If it is called several times within one sample, the
- * largest free amounts are kept.
+ * Stores a result of statvfs() in the volume.  If it is called several times within one sample of all
+ * volumes, the largest free amounts are kept.
  */
 static void
 note_space(Volume *volume, const struct statvfs *space)
@@ -93,8 +93,8 @@ note_space(Volume *volume, const struct statvfs *space)
 
 /*
  * Records that a directory with that use is on its volume, and measures the volume if this is the
- * first such directory in this sample.  A missing or broken directory is skipped; the disk probe
- * reports it.
+ * first such directory in this sample.  A missing or broken directory is skipped; the test writes of
+ * the health checks report it.
  */
 static void
 add_directory(const char *path, uint8 use, Oid tablespace)
@@ -133,8 +133,9 @@ add_tablespaces(void)
 }
 
 /*
- * Sets a volume's levels, for which it first counts the sessions' files if the volume is nearly full.
- * It also sets the directory by which messages name the volume.
+ * Sets the levels that say how short a volume is of bytes and of inodes, for which it first counts the
+ * files that sessions have created if the volume is nearly full.  It also sets the directory by which
+ * messages name the volume.
  */
 static void
 judge_volume(KnownVolume *known)
@@ -146,8 +147,8 @@ judge_volume(KnownVolume *known)
 	if (room_rules_is_short(volume, &known->past, wal_segment_size))
 	{
 		/*
-		 * Measure again after counting.  A file that was removed before it
-		 * could be counted then shows as free space.
+		 * Measure again after counting the sessions' files.  A file that was
+		 * removed before it could be counted then shows as free space.
 		 */
 		session_files_count(known->device, volume);
 		if (statvfs(known->path, &space) == 0)
@@ -161,7 +162,7 @@ judge_volume(KnownVolume *known)
 
 /*
  * Appends a volume to the list.  If the list is full, the volume replaces the last of those with the
- * best level, provided that its own level is worse.
+ * least shortage of space, provided that its own shortage is worse.
  */
 static void
 report_volume(VolumeList *list, const Volume *volume)

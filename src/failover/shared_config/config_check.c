@@ -128,7 +128,10 @@ is_of_other_extension(const char *name)
 		*dot == '.' && dot[1 + strspn(dot + 1, NAME_CHARACTERS)] == '\0';
 }
 
-/* For use within ereport(): adds a hint on where a setting that cannot be shared can be set instead. */
+/*
+ * For use within ereport(): adds a hint on where a setting that cannot be shared among all nodes can
+ * be set instead.
+ */
 static int
 hint_at_other_places(const SettingInfo *setting)
 {
@@ -141,8 +144,8 @@ hint_at_other_places(const SettingInfo *setting)
 }
 
 /*
- * Raises an error if a setting of that name cannot be shared.  Only warns if it may belong to a
- * library that is not loaded.
+ * Raises an error if a setting of that name cannot be part of the configuration that all nodes share.
+ * Only warns if it may belong to a library that is not loaded.
  */
 static void
 check_name(const char *name, const SettingInfo *setting)
@@ -192,9 +195,9 @@ check_floor(const char *name, const char *value, int number)
  * Checks a value of wal_level, or of the limit on replication origins, against the slots and origins
  * that exist now.  Returns a sentence that says why the value is too low, or NULL.
  *
- * A trial would not find this, since a standby starts well with such a value.  It would make the
- * logical slots useless only after its promotion, and its replay would fail only at the next commit of
- * a replication origin.
+ * A trial start with the value would not find this, since a standby starts well with such a value.  It
+ * would make the logical slots useless only after its promotion, and its replay would fail only at the
+ * next commit of a replication origin.
  */
 static const char *
 find_shortage(const char *name, const char *value)
@@ -289,9 +292,9 @@ config_check_reset(const char *name)
  */
 
 /*
- * Collects the reason for a failed trial start from one line of pg_leaderctl's output, without labels
- * and hints.  A "detail" line has the message of postgres itself, and replaces pg_leaderctl's own
- * error.
+ * Collects the reason for a failed trial start, which tests a configuration without touching the
+ * running server, from one line of pg_leaderctl's output, without labels and hints.  A "detail" line
+ * has the message of postgres itself, and replaces pg_leaderctl's own error.
  */
 static void
 take_line(Program *program, const char *line)
@@ -468,9 +471,9 @@ number_of(const char *name)
 }
 
 /*
- * An exit callback of the trial start: fails if the shared memory would not fit into this host's
- * memory or huge pages.  Without huge pages, a size that the running server has already (present_mb)
- * is always accepted.
+ * An exit callback of the trial start, the process that tests a new configuration: fails if the shared
+ * memory would not fit into this host's memory or huge pages.  Without huge pages, a size that the
+ * running server has already (present_mb) is always accepted.
  *
  * The size is known only at the exit.  It is compared, and not allocated, because the running server
  * holds the huge pages, and the kernel might kill that server to make room.
@@ -491,9 +494,9 @@ check_memory(int code, Datum present_mb)
 }
 
 /*
- * An exit callback of the trial start: fails if another extension rejects the shared value of one of
- * its settings.  All libraries are loaded by the time of the exit.  A real start would only warn of
- * such a value.
+ * An exit callback of the trial start, the process that tests a new configuration: fails if another
+ * extension rejects the value that the cluster's shared configuration gives to one of its settings.
+ * All libraries are loaded by the time of the exit.  A real start would only warn of such a value.
  */
 static void
 check_settings_of_libraries(int code, Datum argument)
@@ -511,9 +514,10 @@ check_settings_of_libraries(int code, Datum argument)
 }
 
 /*
- * An exit callback of the trial start: fails if max_worker_processes is too low for pg_leader and the
- * other libraries.  One slot may be missing if the value is not lower than the running server's
- * ("present"), since a server that now runs without its hook runner may continue to do so.
+ * An exit callback of the trial start, the process that tests a new configuration: fails if
+ * max_worker_processes is too low for pg_leader and the other libraries.  One slot may be missing if
+ * the value is not lower than the running server's ("present"), since a server that now runs without
+ * the worker for pg_leader.on_leader_change may continue to do so.
  */
 static void
 check_worker_slots(int code, Datum present)

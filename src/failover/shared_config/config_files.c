@@ -168,9 +168,10 @@ config_files_compose(const SharedConfig *config)
 }
 
 /*
- * Saves the current settings and pg_hba.conf for config_files_take_back(), and then writes the new
- * ones.  The two can depend on each other, as a rule's clientcert does on ssl_ca_file.  If the server
- * has to start between the two writes and cannot, both are restored; see config_files_fall_back().
+ * Saves the current settings and pg_hba.conf so that the change can be reverted, and then writes the
+ * new ones.  The two can depend on each other, as a rule's clientcert does on ssl_ca_file.  If the
+ * server has to start between the two writes and cannot, both are restored; see
+ * config_files_fall_back().
  */
 void
 config_files_install(const ConfigFiles *files)
@@ -277,8 +278,8 @@ with_values_for_start(const char *settings, const char *started)
 }
 
 /*
- * If earlier settings are in place because a start has failed, returns the settings of that failed
- * start.  Otherwise returns NULL.
+ * If earlier values of the cluster's shared settings are in place because a start has failed, returns
+ * the settings of that failed start.  Otherwise returns NULL.
  */
 static const char *
 read_failed_settings(void)
@@ -295,14 +296,14 @@ has_fallen_back(void)
 }
 
 /*
- * After a failed start, puts the next earlier settings in place.  Returns false if none are left to
- * try.
+ * After a failed start, puts the next earlier values of the cluster's shared settings in place.
+ * Returns false if none are left to try.
  *
- * A change that is on probation is reverted first.  Otherwise there are two attempts.  The first
- * resets only the settings that are read at a start to their values at the last good start.  That
- * start may be months ago, so it keeps what reloads have changed since.  The second resets all
- * settings.  If that fails too, the shared configuration is not the cause, and the settings that first
- * failed are put back.
+ * A change that is on probation, that is, not yet accepted for good, is reverted first.  Otherwise
+ * there are two attempts.  The first resets only the settings that are read at a start to their values
+ * at the last good start.  That start may be months ago, so it keeps what reloads have changed since.
+ * The second resets all settings.  If that fails too, the shared configuration is not the cause, and
+ * the settings that first failed are put back.
  */
 static bool
 fall_back(void)
@@ -339,9 +340,9 @@ fall_back(void)
 }
 
 /*
- * Handles a start that has been judged a failure, and returns whether the server has to restart.  If
- * other values have arrived since the start, they are tried as they are: they have not failed, and may
- * be the correction.  Otherwise it falls back to earlier values.
+ * Handles a server start with new shared settings that has been judged a failure, and returns whether
+ * the server has to restart.  If other values have arrived since the start, they are tried as they
+ * are: they have not failed, and may be the correction.  Otherwise it falls back to earlier values.
  */
 bool
 config_files_give_up_start(void)

@@ -63,9 +63,9 @@ are_equal(const char *one, const char *other)
 
 /*
  * Collects what hba_sharing.h needs to know of this node: its current pg_hba.conf, the last one that
- * it has written itself, and the nodes' role.  A file that the node has written recently is taken as
- * the last one even if its probation is not finished, so that the node's own change is never mistaken
- * for an operator's edit.
+ * it has written itself, and the database role as which the nodes log in to each other.  A file that
+ * the node has written recently is taken as the last one even if that change may still be reverted, so
+ * that the node's own change is never mistaken for an operator's edit.
  */
 static HbaNode
 this_node(const char *present)
@@ -180,9 +180,9 @@ warn_of_changes(const char *present, const char *future)
 }
 
 /*
- * Raises an error if the new shared rules are empty, or would remove all access through Unix-domain
- * sockets.  The logins that are tried after the reload would find these mistakes too, but only after
- * clients had been refused.
+ * Raises an error if the new pg_hba.conf rules for all nodes are empty, or would remove all access
+ * through Unix-domain sockets.  The logins that are tried after the reload would find these mistakes
+ * too, but only after clients had been refused.
  */
 static void
 check_completeness(const char *shared, const char *present, const char *future)
@@ -200,8 +200,8 @@ check_completeness(const char *shared, const char *present, const char *future)
 }
 
 /*
- * Returns whether the proposed file "hba" has a rule for the nodes' role that this node's current file
- * lacks.
+ * Returns whether the proposed pg_hba.conf, "hba", has a rule that this node's current file lacks, and
+ * that is only for the role as which the nodes log in to each other.
  */
 static bool
 has_foreign_rule_of_nodes(const char *hba, const char *present, const char *role)
@@ -270,7 +270,7 @@ has_any_loss(const HbaChange *changes)
 
 /*
  * Queues a warning for the server log, with the changed rules as its detail.  The queue is a file, so
- * that the warning survives if this child is killed after it has replaced pg_hba.conf.
+ * that the warning survives if this process is killed after it has replaced pg_hba.conf.
  */
 static void
 leave_news(const char *message, const HbaChange *changes, const char *hint)
@@ -308,8 +308,8 @@ config_rules_log_news(char *news)
 }
 
 /*
- * Queues a warning if the rules in pg_hba.conf change because the sharing begins ("is_first") or ends.
- * The warning names a copy of the previous file.
+ * Queues a warning if the rules in pg_hba.conf change because the sharing of those rules among all
+ * nodes begins ("is_first") or ends.  The warning names a copy of the previous file.
  */
 static void
 note_transition(const HbaNode *node, const char *future, bool is_first)
@@ -327,8 +327,8 @@ note_transition(const HbaNode *node, const char *future, bool is_first)
 /*
  * If replacing pg_hba.conf by "future" would revert an operator's edit, keeps a copy of the file and
  * queues a warning.  Edits are found by comparing with the last file that the node has written.  A
- * node that has just joined has no such file, and takes the shared rules that it finds for an earlier
- * version, not for an edit.
+ * node that has just joined has no such file, and takes the cluster-wide rules that it finds in
+ * pg_hba.conf for an earlier version, not for an edit.
  */
 static void
 note_reversal(const HbaNode *node, const char *future)
@@ -359,8 +359,8 @@ config_rules_save(const char *present, const char *future)
 		note_transition(&node, future, will_be_marked);
 
 	/*
-	 * Save the last good file now, since the node returns to it if the new
-	 * file is reverted.
+	 * Save the last good pg_hba.conf now, unless an earlier change may still
+	 * be reverted.  The node returns to it if the new file is reverted.
 	 */
 	if (!config_store_is_on_probation())
 		config_store_write(LAST_FILE, node.last[0] != '\0' ? node.last : NULL);
@@ -388,9 +388,10 @@ config_rules_remember(const ConfigFiles *files)
 }
 
 /*
- * Restores the shared rules from the last good pg_hba.conf if a tool has replaced or reordered the
- * file, and that affects the rules for the nodes' own role.  Returns whether it has rewritten the
- * file.  Any other edit is left for the next fetch, which tests the file before it writes it.
+ * Restores the rules that all nodes share from the last good pg_hba.conf if a tool has replaced or
+ * reordered the file, and that affects the rules for the role as which the nodes log in to each other.
+ * Returns whether it has rewritten the file.  Any other edit is left for the next fetch of the shared
+ * configuration from the primary, which tests the file before it writes it.
  */
 bool
 config_rules_repair(void)

@@ -52,7 +52,10 @@ typedef struct SessionPlan
 								 * session has to pause */
 } SessionPlan;
 
-/* Builds the options of the test session from the changed settings that any session may set. */
+/*
+ * Builds the startup options of a session that tests new configuration values, from the changed
+ * settings that any session may set.
+ */
 static SessionPlan
 make_plan(const ConfigFiles *files)
 {
@@ -101,10 +104,10 @@ shows(Client *client, const char *name, const char *value)
 }
 
 /*
- * Does the work of the test session, and leaves any failure in client->error.  The session reads
- * pg_leader_status, which the administrator needs.  It also rejects defaults that would break only a
- * primary or only a standby: each node may get the other role, and there may be no node in that role
- * to try the values now.
+ * Does the work of a session that tests new values of the settings for all nodes, and leaves any
+ * failure in client->error.  The session reads pg_leader_status, which the administrator needs.  It
+ * also rejects defaults that would break only a primary or only a standby: each node may get the other
+ * role, and there may be no node in that role to try the values now.
  */
 static void
 work(Client *client, const SessionPlan *plan)
@@ -120,9 +123,9 @@ work(Client *client, const SessionPlan *plan)
 }
 
 /*
- * Runs one test session on this server, as a walsender if "is_walsender".  Returns its error, or NULL,
- * and sets *has_started to whether the login has succeeded.  Callers ignore a failed login, since
- * logins are tested after the reload (config_sync.c).
+ * Runs one session on this server that tests new values of settings, as a walsender if "is_walsender".
+ * Returns its error, or NULL, and sets *has_started to whether the login has succeeded.  Callers
+ * ignore a failed login, since logins are tested after the reload (config_sync.c).
  *
  * The session turns default_transaction_read_only off before it applies the new values.  If the node's
  * own default were read-only, every test would otherwise fail, and nothing could be found out.
@@ -159,9 +162,9 @@ try_session_as(const SessionPlan *plan, bool is_walsender, bool *has_started)
 }
 
 /*
- * Runs a test session, and returns its error or NULL.  If the login fails, it tries again as a
- * walsender, which can run SQL too, and is admitted even when max_connections is reached.  The nodes
- * fetch changes in the same way.
+ * Runs a session that tests new values of settings, and returns its error or NULL.  If the login
+ * fails, it tries again as a walsender, which can run SQL too, and is admitted even when
+ * max_connections is reached.  The nodes fetch changes of the shared configuration in the same way.
  */
 static const char *
 try_session(const SessionPlan *plan, bool *has_started)

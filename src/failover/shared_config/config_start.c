@@ -80,8 +80,8 @@ config_start_begin(void)
 /*
  * Handles a start with new shared settings in which pg_leader has got no worker slot.  No process
  * would be there to judge such a start, so it fails at once, and lifecycle/startup.c tries earlier
- * values at the exit.  If the start already uses earlier values, the next step of the fallback is
- * prepared instead.
+ * values at the exit.  If the start already uses earlier values, the values to be tried after those
+ * are put in place for the next start instead.
  */
 void
 config_start_without_workers(void)
@@ -97,9 +97,9 @@ config_start_without_workers(void)
 }
 
 /*
- * The postmaster's callback for the end of shared memory: notes a crash if the start had not been
- * judged yet, and the server was not stopping on purpose.  It reads without the lock, because a killed
- * process may have been holding that.
+ * The postmaster's callback for the end of shared memory: notes a crash if this start with new shared
+ * settings had not been judged good or bad yet, and the server was not stopping on purpose.  It reads
+ * without the lock, because a killed process may have been holding that.
  */
 static void
 note_end(int code, Datum argument)
@@ -152,8 +152,8 @@ takes_part(const Turn *turn, const StartLogins *logins)
 }
 
 /*
- * Returns whether there is a problem with resolving the nodes' addresses.  That is not blamed on the
- * settings, because at boot the network may come up after the server.
+ * Returns whether there is a problem with resolving the nodes' addresses.  That is not blamed on new
+ * settings that the server has started with, because at boot the network may come up after the server.
  */
 static bool
 lacks_address(void)

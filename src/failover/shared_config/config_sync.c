@@ -254,8 +254,9 @@ log_in_to_fetch(Client *client, const char *host, int port)
 }
 
 /*
- * Sets fetched->expires_at_ns if the version that fetch_version() has fetched still awaits its
- * confirmation.  Returns false on an error, or if the primary has another version by now.
+ * Sets fetched->expires_at_ns if the fetched version of the shared configuration is a change that
+ * expires unless its author confirms it in time.  Returns false on an error, or if the primary has
+ * another version by now.
  */
 static bool
 fetch_expiry(Client *client, Fetched *fetched)
@@ -278,7 +279,8 @@ fetch_expiry(Client *client, Fetched *fetched)
 
 /*
  * Fetches the current version of the shared configuration into *fetched.  Returns whether that version
- * can still be undone, which is true of every unconfirmed change.  Returns false on an error.
+ * can still be undone, which is true of every change that its author has yet to confirm.  Returns
+ * false on an error.
  */
 static bool
 fetch_version(Client *client, Fetched *fetched)
@@ -302,9 +304,9 @@ fetch_version(Client *client, Fetched *fetched)
 }
 
 /*
- * Fetches the shared configuration and its expiry into *fetched.  Returns false on an error.  If the
- * server stores no shared configuration, the functions that read it are not called, and the version is
- * 0, unless "insists" is set.
+ * Fetches the shared configuration into *fetched, and the time at which it expires if its author has
+ * yet to confirm it.  Returns false on an error.  If the server stores no shared configuration, the
+ * functions that read it are not called, and the version is 0, unless "insists" is set.
  */
 static bool
 fetch(Client *client, bool insists, Fetched *fetched)
@@ -387,8 +389,8 @@ try_login(const SyncTask *task, const Fetched *fetched, Login login, const char 
 }
 
 /*
- * Tries each kind of login after a reload.  Returns NULL if each gets as far as it did "before", and
- * otherwise a message about the first that does not.
+ * Tries each kind of login after a reload of changed configuration files.  Returns NULL if each gets
+ * as far as it did "before", and otherwise a message about the first that does not.
  *
  * A new request for a password is acceptable for the administrator's logins in two cases, since the
  * administrator may know a password that is not known here.  The author of an unconfirmed change
@@ -431,7 +433,8 @@ reload(void)
 }
 
 /*
- * Restores the files from before the change on probation, reloads the server, and ends the probation.
+ * Restores the configuration files from before the last change, which was still being tested, reloads
+ * the server, and drops the saved state of that change.
  */
 static void
 take_back(void)
@@ -442,9 +445,10 @@ take_back(void)
 }
 
 /*
- * Installs new files, reloads the server, and checks that all logins still work.  Returns NULL if they
- * do; the files are then still on probation.  Otherwise it restores the previous files, and returns
- * why the new ones are refused.  It raises an error if it cannot tell whether the files are at fault.
+ * Installs new configuration files, reloads the server, and checks that all logins still work.
+ * Returns NULL if they do; the files are then still on probation, which means that they may yet be
+ * reverted.  Otherwise it restores the previous files, and returns why the new ones are refused.  It
+ * raises an error if it cannot tell whether the files are at fault.
  */
 static const char *
 install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
@@ -476,8 +480,8 @@ install(const SyncTask *task, const Fetched *fetched, const ConfigFiles *files)
 }
 
 /*
- * Returns whether the node has exactly these files, and its configuration includes the shared settings
- * if there are any.
+ * Returns whether the node has exactly these files of shared settings and pg_hba.conf, and its
+ * configuration includes the shared settings if there are any.
  */
 static bool
 is_installed(const ConfigFiles *wanted)
@@ -489,10 +493,11 @@ is_installed(const ConfigFiles *wanted)
 }
 
 /*
- * Compares the unconfirmed change that is on probation here with what the primary has now.  If the
- * change still awaits confirmation, nothing happens.  If it was confirmed, its files are kept, and
- * otherwise the previous ones are restored.  A directly following version that does not undo the
- * change proves that it was confirmed, since only a confirmed version gets such a successor.
+ * Compares a change of the shared configuration that is on probation here, that is, installed but not
+ * yet confirmed by its author, with what the primary has now.  If the change still awaits
+ * confirmation, nothing happens.  If it was confirmed, its files are kept, and otherwise the previous
+ * ones are restored.  A directly following version that does not undo the change proves that it was
+ * confirmed, since only a confirmed version gets such a successor.
  */
 static void
 review_probation(const Fetched *fetched, SyncReport *report)
@@ -535,8 +540,9 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 	}
 
 	/*
-	 * Install nothing while a change is on probation.  A second installation
-	 * would save that change's files as the ones to return to.
+	 * Install nothing while a change is on probation, that is, may still be
+	 * reverted.  A second installation would save that change's files as the
+	 * ones to return to.
 	 */
 	wanted = config_files_compose(&fetched.config);
 	if (report->probation.end_ns == 0 && !is_installed(&wanted) &&
@@ -549,9 +555,10 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 		note_text_copy(report->problem, refusal, sizeof(report->problem));
 
 		/*
-		 * Have the primary undo the change, but only if this node has the
-		 * version just before it.  If the node lacks earlier versions too,
-		 * the cause may lie in one of those.
+		 * Have the primary undo the change that this node refuses, but only
+		 * if it can still be undone, was made while this server ran, and this
+		 * node has the version just before it.  If the node lacks earlier
+		 * versions too, the cause may lie in one of those.
 		 */
 		primary->deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS;
 		if (fetched.is_new && own_version == fetched.config.version - 1 &&
@@ -595,8 +602,8 @@ can_fetch_from(const char *host, int port)
 }
 
 /*
- * Tries the logins by which a start with new values is judged, and records their results.  A login to
- * this node's own server that has worked once is not tried again.
+ * Tries the logins that show whether the server works after a start with new shared settings, and
+ * records their results.  A login to this node's own server that has worked once is not tried again.
  */
 static void
 probe_start(const SyncTask *task, StartLogins *logins)
@@ -613,8 +620,9 @@ probe_start(const SyncTask *task, StartLogins *logins)
 }
 
 /*
- * The child's part in judging a start: tries the logins while there is no verdict, and otherwise
- * confirms the settings or falls back to earlier ones.
+ * A child process's part in judging whether a server start with new shared settings has succeeded:
+ * tries test logins while there is no verdict, and otherwise confirms the settings or falls back to
+ * earlier ones.
  */
 static void
 attend_to_start(const SyncTask *task, SyncReport *report)
@@ -632,8 +640,10 @@ attend_to_start(const SyncTask *task, SyncReport *report)
 }
 
 /*
- * The main function of the child.  It reverts an expired or interrupted change, repairs pg_hba.conf,
- * helps to judge a start, fetches and installs the shared configuration, and sends one report.
+ * The main function of the child process that keeps this node's shared configuration up to date.  It
+ * reverts a change that was interrupted or not confirmed in time, repairs pg_hba.conf, helps to judge
+ * a server start with new settings, fetches and installs the shared configuration, and sends one
+ * report to the failover worker.
  */
 static void
 run_sync(int socket, const void *argument)
@@ -681,7 +691,7 @@ run_sync(int socket, const void *argument)
  * ----------
  */
 
-/* Puts a problem with the shared configuration into the node's note, and logs it if it is new. */
+/* Puts a problem with the shared configuration into the node's status note, and logs it if it is new. */
 static void
 post(FindingCode code, const char *text, const char *detail)
 {
@@ -697,8 +707,9 @@ post(FindingCode code, const char *text, const char *detail)
 }
 
 /*
- * Replaces the worker's record of the change on probation by the child's, and logs if the child has
- * reverted that change.  If the child has died, the report is empty, and the worker forgets its
+ * Replaces the failover worker's record of the configuration change that is on probation, that is,
+ * installed but not yet confirmed, by the one that its child process reports, and logs if the child
+ * has reverted that change.  If the child has died, the report is empty, and the worker forgets its
  * record: such a child may have left other files on probation than the worker knows of.
  */
 static void
@@ -715,8 +726,8 @@ take_news_of_probation(const SyncReport *report)
 }
 
 /*
- * Updates the note about a change that awaits its confirmation.  All nodes wait for the same
- * confirmation, so only the primary reports it.
+ * Updates the node's status note about a change of the shared configuration that expires unless its
+ * author confirms it.  All nodes wait for the same confirmation, so only the primary reports it.
  */
 static void
 note_proposal(const Turn *turn)
@@ -733,8 +744,8 @@ note_proposal(const Turn *turn)
 }
 
 /*
- * Takes the results of the child's test logins, and publishes the verdict on this start once the child
- * has acted on it.
+ * Takes the results of the child process's test logins, and publishes whether this server start with
+ * new shared settings has succeeded, once the child has acted on that verdict.
  */
 static void
 take_news_of_start(const SyncReport *report)
@@ -751,8 +762,8 @@ take_news_of_start(const SyncReport *report)
 }
 
 /*
- * Takes the child's report if it has arrived, updates the note and the log, and schedules the next
- * fetch.
+ * Takes the report of the child process that fetches the shared configuration, if it has arrived,
+ * updates the node's status note and the log, and schedules the next fetch.
  */
 static void
 take_report(const Turn *turn)
@@ -770,9 +781,9 @@ take_report(const Turn *turn)
 	if (report.version < 0 && report.problem[0] != '\0')
 	{
 		/*
-		 * Retry with growing pauses.  They grow longer if nothing is known to
-		 * be shared, because a cluster that was set up by hand may never
-		 * admit this login.
+		 * Retry fetching the shared configuration with growing pauses.  They
+		 * grow longer if the cluster is not known to have one, because a
+		 * cluster that was set up by hand may never admit this login.
 		 */
 		job_back_off(&job, FIRST_RETRY_NS, report.is_shared ? INTERVAL_NS : 10 * INTERVAL_NS);
 		repeat_at_ns = job.retry_at_ns;
@@ -798,9 +809,9 @@ take_report(const Turn *turn)
 }
 
 /*
- * Collects the input for the child, and updates the verdict on a start with new values.  The leader is
- * named as the source only once it is the primary, because before its promotion it may not have
- * replayed the last change.
+ * Collects the input for the child process that fetches the shared configuration, and updates the
+ * verdict on whether a start with new settings has succeeded.  The leader is named as the source only
+ * once it is the primary, because before its promotion it may not have replayed the last change.
  */
 static SyncTask
 make_task(const Turn *turn)
@@ -833,8 +844,8 @@ make_task(const Turn *turn)
 }
 
 /*
- * Returns whether something has changed since the last call that calls for a new fetch, such as a
- * reload here or on the primary, or a change of leader.
+ * Returns whether something has changed since the last call that calls for a new fetch of the shared
+ * configuration, such as a reload here or on the primary, or a change of leader.
  */
 static bool
 has_news(const Turn *turn, const SyncTask *task)
@@ -853,8 +864,9 @@ has_news(const Turn *turn, const SyncTask *task)
 }
 
 /*
- * Returns whether the child has to run every second: a change on probation may expire or be confirmed,
- * or a start with new values needs test logins or has a verdict to be acted on.
+ * Returns whether the child process that maintains the shared configuration has to run every second:
+ * an installed change may yet expire or be confirmed, or a server start with new settings needs test
+ * logins or has a verdict to be acted on.
  */
 static bool
 needs_watching(const SyncTask *task)
@@ -879,8 +891,9 @@ config_sync_watch(const Turn *turn)
 		take_report(turn);
 
 		/*
-		 * The report may have changed the Lifecycle, of which "turn" has an
-		 * older copy, so go on in the next iteration.
+		 * The child's report may have changed the server's shared state
+		 * (Lifecycle), of which "turn" has an older copy, so go on in the
+		 * next iteration.
 		 */
 		if (!job.is_running)
 			return TURN_URGENT_MS;

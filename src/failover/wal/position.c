@@ -34,9 +34,9 @@ position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end)
 		return;
 
 	/*
-	 * If this is another record than before, clear the old end first.  A
-	 * concurrent reader must never combine the new record's beginning with
-	 * the old record's end.
+	 * If the incomplete WAL record is another one than that noted before,
+	 * clear the old end first.  A concurrent reader must never combine the
+	 * new record's beginning with the old record's end.
 	 */
 	if (pg_atomic_read_u64(&failover->incomplete_begin) != replayed)
 	{
@@ -47,9 +47,9 @@ position_note_incomplete(XLogRecPtr replayed, XLogRecPtr end)
 }
 
 /*
- * Returns the end of the incomplete record that begins at "replayed", or "replayed" if none was recorded
- * there.  The two values are read without a lock, so the beginning is read again afterwards to detect a
- * concurrent change.
+ * Returns the end of the received part of the incomplete WAL record that begins at "replayed", or
+ * "replayed" if none was recorded there.  The two values are read without a lock, so the beginning is
+ * read again afterwards to detect a concurrent change.
  */
 XLogRecPtr
 position_caught_up(XLogRecPtr replayed)
@@ -124,8 +124,9 @@ read_standby(RaftData *data)
 
 	/*
 	 * The position is provisional on a timeline that the server has not yet
-	 * durably joined.  unjoined_timeline is set before any WAL of that
-	 * timeline arrives, so it must be read after the position.
+	 * durably recorded as its own ("joined").  unjoined_timeline is set
+	 * before any WAL of that timeline arrives, so it must be read after the
+	 * position.
 	 */
 	pg_read_barrier();
 	unjoined = pg_atomic_read_u32(&shared_state->failover.unjoined_timeline);
@@ -133,8 +134,8 @@ read_standby(RaftData *data)
 
 	/*
 	 * Data that is not consistent yet could not be promoted.  So its position
-	 * is provisional, and does not count as having caught up with the data
-	 * that the node has lost.
+	 * is provisional, and does not count as having caught up after a loss of
+	 * data, such as by a rewind.
 	 */
 	if (pg_atomic_read_u32(&shared_state->failover.is_consistent) == 0)
 		data->is_provisional = true;
@@ -162,8 +163,9 @@ position_read(RaftData *data)
 		}
 
 		/*
-		 * No promotion was granted, so the server was promoted by hand.  Its
-		 * timeline is not the number of a term, and must not be reported.
+		 * pg_leader has not ordered any promotion, so the server was promoted
+		 * by hand.  Its timeline is not the number of a Raft term, and must
+		 * not be reported.
 		 */
 		if (granted == 0)
 			return;

@@ -45,7 +45,10 @@ make_path(char *path)
 	snprintf(path, MAXPGPATH, "%s/" STATE_PROGRESS_NAME, guc_state_directory);
 }
 
-/* Writes one line of the file, with its checksum, into "text", which has LINE_LENGTH + 1 bytes. */
+/*
+ * Formats one line of the file that records this node's WAL progress, with its checksum, into "text",
+ * which has LINE_LENGTH + 1 bytes.
+ */
 static void
 format_line(char *text, int node_id, const RaftPosition *position)
 {
@@ -59,9 +62,9 @@ format_line(char *text, int node_id, const RaftPosition *position)
 }
 
 /*
- * Reads the position in one line of the file.  Returns false, with *position zeroed, if the line is missing,
- * damaged, or not meant for this database and node.  The line is verified by formatting its position again and
- * comparing the text.
+ * Reads the WAL position in one line of the file that records this node's progress.  Returns false,
+ * with *position zeroed, if the line is missing, damaged, or not meant for this database and node.
+ * The line is verified by formatting its position again and comparing the text.
  */
 static bool
 read_line(ProgressLine line, RaftPosition *position)
@@ -99,8 +102,8 @@ read_line(ProgressLine line, RaftPosition *position)
 }
 
 /*
- * Overwrites one line of the file, without a sync.  A failure raises no error, and only the first of several
- * in a row is logged.
+ * Overwrites one line of the file that records this node's WAL progress, without a sync.  A failure
+ * raises no error, and only the first of several in a row is logged.
  */
 static void
 write_line(ProgressLine line, const RaftPosition *position)
@@ -134,7 +137,10 @@ write_line(ProgressLine line, const RaftPosition *position)
 	has_failed = true;
 }
 
-/* Returns the position in one line, for which the file is read only on this process's first call. */
+/*
+ * Returns the WAL position in one line of the file that records this node's progress.  The line is
+ * read from disk only on this process's first call.
+ */
 static const RaftPosition *
 load_line(ProgressLine line)
 {

@@ -59,8 +59,9 @@ has_room(void)
 }
 
 /*
- * Writes and syncs one piece of zeros at the given offset of the partial file.  The first piece truncates any
- * file that an earlier worker has left.  Logs a failure, and returns false.
+ * Writes and syncs one piece of zeros at the given offset of the spare WAL segment that is being
+ * prepared.  The first piece truncates any file that an earlier worker has left.  Logs a failure, and
+ * returns false.
  */
 static bool
 write_piece(int offset)
@@ -91,7 +92,7 @@ spare_segment_prepare(uint64 now_ns)
 
 	/*
 	 * Without wal_init_zero, PostgreSQL does not fill new segments, so a
-	 * spare would save no time.
+	 * segment that is prepared in advance would save no time.
 	 */
 	if (!wal_init_zero || now_ns < due_ns || has_spare())
 		return false;

@@ -39,8 +39,8 @@ timelines_joined(void)
 }
 
 /*
- * Stores the timeline as the number in TIMELINE_FILE.  The rest of that file's line is the record of origin.c,
- * and is preserved.
+ * Stores the timeline as the number in TIMELINE_FILE, unless that has a later one.  The rest of that
+ * file's line is origin.c's record of who has written the data, and is preserved.
  */
 void
 timelines_join(TimeLineID timeline)
@@ -66,8 +66,9 @@ timeline_of_file(const char *name)
 }
 
 /*
- * Returns the greater of the joined timeline and those in pg_control.  A primary that crashed right after its
- * promotion may not have recorded its new timeline, but its checkpoint shows that timeline.
+ * Returns the greater of the timeline that pg_leader has recorded for this data and those in
+ * pg_control.  A primary that crashed right after its promotion may not have recorded its new
+ * timeline, but its checkpoint shows that timeline.
  */
 TimeLineID
 timelines_of_data(void)
@@ -158,9 +159,10 @@ read_history_file(TimeLineID timeline)
 }
 
 /*
- * Derives the ancestors' history files from that of the joined timeline, and fills the numbers between them
- * with comment files.  A history file consists of its parent's file, an empty line, and a line that names the
- * parent.  So each ancestor's file can be recreated byte for byte, as an archive requires.
+ * Derives the ancestors' history files from that of the timeline which pg_leader has recorded for this
+ * data.  The unused timeline numbers between them get history files that hold only a comment.  A
+ * history file consists of its parent's file, an empty line, and a line that names the parent.  So
+ * each ancestor's file can be recreated byte for byte, as an archive requires.
  */
 void
 timelines_complete(void)

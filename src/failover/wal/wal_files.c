@@ -156,9 +156,10 @@ wal_files_match(const char *path, const char *other_path, off_t length)
 }
 
 /*
- * Returns half of the room that is left after max_wal_size has been subtracted.  Only a checkpoint frees WAL,
- * and up to max_wal_size more is written until the next one.  The other half is left for the tables, which
- * grow along with the WAL.
+ * Returns how many bytes of extra WAL may be kept on the disk of "path": half of what is left of its
+ * free space and the "reusable" bytes after max_wal_size has been subtracted.  Only a checkpoint frees
+ * WAL, and up to max_wal_size more is written until the next one.  The other half is left for the
+ * tables, which grow along with the WAL.
  */
 uint64
 wal_files_room(const char *path, uint64 reusable)
@@ -189,7 +190,7 @@ copy_beginning(int source, int target, int length)
 			is_copied = false;
 		else
 		{
-			errno = ENOSPC;		/* nor does a short write */
+			errno = ENOSPC;		/* a short write does not set errno */
 			is_copied = pwrite(target, piece, PIECE_SIZE, offset) == PIECE_SIZE;
 		}
 	}

@@ -27,8 +27,9 @@ wal_message_insert(const char *prefix, const void *bytes, size_t size)
 	XLogRegisterData(unconstify(void *, bytes), size);
 
 	/*
-	 * Mark the record as unimportant.  Otherwise these records alone would
-	 * make an idle server write checkpoints and switch segments for ever.
+	 * Mark the record as unimportant.  Otherwise pg_leader's messages to its
+	 * standbys alone would make an idle server write checkpoints and switch
+	 * segments for ever.
 	 */
 	XLogSetRecordFlags(XLOG_MARK_UNIMPORTANT);
 	return XLogInsert(RM_LOGICALMSG_ID, XLOG_LOGICAL_MESSAGE);

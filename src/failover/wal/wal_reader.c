@@ -31,7 +31,10 @@ stop(WalReader *reader, WalReadResult result, const char *problem)
 	return false;
 }
 
-/* Calls stop() for the error in errno.  Only a file that does not exist is known to have no WAL. */
+/*
+ * Records the error in errno as the reason why the read cannot go on, and returns false.  Only a file
+ * that does not exist is known to have no WAL.
+ */
 static bool
 stop_at_error(WalReader *reader)
 {

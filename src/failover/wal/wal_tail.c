@@ -108,9 +108,9 @@ wal_tail_examine_to(const RaftPosition *end, char **damage)
 }
 
 /*
- * Returns whether the header that follows the last replayed record really belongs to the next record,
- * which shows in its link (xl_prev) to the replayed one.  A standby writes into recycled files, so
- * the header could as well be that of an old record.
+ * Returns whether the WAL record header that follows the last replayed record really belongs to the
+ * next record, which shows in its link (xl_prev) to the replayed one.  A standby writes into recycled
+ * files, so the header could as well be that of an old record.
  */
 static bool
 has_next_header(WalReader *reader, XLogRecPtr replayed)
@@ -121,7 +121,7 @@ has_next_header(WalReader *reader, XLogRecPtr replayed)
 	XLogRecPtr	previous;
 
 	/*
-	 * A right link proves that the header's length is right only if both
+	 * A correct xl_prev proves that the header's length is right only if both
 	 * fields lie in one sector, and so were written at once.
 	 */
 	if (offset % SECTOR_SIZE + offsetof(XLogRecord, xl_prev) + sizeof(previous) > SECTOR_SIZE)
@@ -148,9 +148,9 @@ has_next_header(WalReader *reader, XLogRecPtr replayed)
  * page is there, the proof is the record's own header (has_next_header()), and none is needed if the
  * node is known to have all commits.
  *
- * The data may be marked as incomplete because that very length is damaged, and reaching the mark's
- * bound would clear the mark.  So on marked data the first page alone counts only if its end is
- * exactly the bound.
+ * "mark" records that the data may lack WAL which this node has confirmed, and is cleared when the
+ * position reaches its "bound".  The mark may have been set because that very length is damaged.  So
+ * on marked data the first page alone counts only if its end is exactly the bound.
  */
 void
 wal_tail_recover(const RaftDataMark *mark, bool has_all_commits)
