@@ -231,7 +231,7 @@ read_secrets(const char *path, int elevel, Secrets *found)
 	return is_taken;
 }
 
-/* Frees all signers, which hold the previous secrets as their keys. */
+/* Frees all HMAC contexts, which hold the previous secrets as their keys. */
 static void
 forget_signers(void)
 {
@@ -338,7 +338,7 @@ auth_enabled(void)
 	return secrets.count > 0;
 }
 
-/* Computes the tag of the data with the secret that has this index.  Returns false if out of memory. */
+/* Computes the tag (HMAC) of the data with the secret that has this index.  Returns false if out of memory. */
 static bool
 sign_by(int index, const uint8_t *data, size_t length, uint8_t tag[WIRE_TAG_SIZE])
 {
@@ -371,7 +371,7 @@ is_same(const uint8_t *one, const uint8_t *other, size_t length)
 	return difference == 0;
 }
 
-/* Returns true if any of the secrets gives this tag for the datagram; this is a WireVerifyFunction. */
+/* Returns true if any of the secrets gives this tag (HMAC) for the datagram; this is a WireVerifyFunction. */
 static bool
 verify(void *context, const uint8_t *data, size_t length, const uint8_t *tag)
 {
@@ -392,9 +392,9 @@ verify(void *context, const uint8_t *data, size_t length, const uint8_t *tag)
  */
 
 /*
- * Computes the proof of a statement with that secret, as hexadecimal text.  Returns false if out of
- * memory.  No statement begins as a datagram does, so the tag of a captured datagram can never serve as
- * a proof.
+ * Computes the proof of a statement, which is its HMAC with that secret, as hexadecimal text.
+ * Returns false if out of memory.  No statement begins as a datagram does, so the tag of a captured
+ * datagram can never serve as a proof.
  */
 static bool
 prove_by(const Secret *secret, const char *statement, char proof[AUTH_PROOF_LENGTH + 1])

@@ -40,8 +40,8 @@ is_key_kept(pg_hmac_ctx *hmac, const uint8 *data, size_t length,
 }
 
 /*
- * Creates the signer's context, computes the first tag, and tests whether the context keeps its key.
- * Returns false on failure.
+ * Creates the signer's HMAC context, computes the first tag (the HMAC of the data), and tests
+ * whether the context keeps its key.  Returns false on failure.
  */
 static bool
 sign_first(Signer *signer, const uint8 *key, size_t key_length,

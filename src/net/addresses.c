@@ -515,8 +515,9 @@ choose_other(int key, const Surroundings *around, const PeerAddress *own)
 }
 
 /*
- * Sets the address of a key, to be published later.  Returns true if the workers have to restart,
- * because one of their sockets is bound to the previous address.
+ * Sets the address for a key, which is a node ID or LISTEN_KEY, to be published later.  Returns
+ * true if the workers have to restart, because one of their sockets is bound to the previous
+ * address.
  */
 static bool
 use_address(int key, const PeerAddress *address)
@@ -530,8 +531,8 @@ use_address(int key, const PeerAddress *address)
 	publish_due = true;
 
 	/*
-	 * With pg_leader.port, only the sender binds to the own address, and it
-	 * opens a new socket by itself.
+	 * With pg_leader.port, only the sender process binds to this node's
+	 * address, and it opens a new socket by itself.
 	 */
 	if (key == guc_node_id && guc_port != 0)
 	{
@@ -610,13 +611,16 @@ publish(void)
 	pg_atomic_fetch_add_u64(&shared_state->addresses_changes, 1);
 	shared_state_unlock();
 
-	/* The sender may hold messages for a peer whose address was not known. */
+	/*
+	 * The sender process may hold messages for a peer whose address was not
+	 * known.
+	 */
 	worker_wake(WORKER_SENDER);
 }
 
 /*
- * Takes the names from the membership.  If they have changed, forgets the problems of the old names,
- * and schedules a check of the routes.
+ * Takes the nodes' host names from the membership.  If they have changed, forgets the problems of
+ * the old names, and schedules a check of the routes.
  */
 static void
 follow_members(uint64 now_ns)
@@ -681,9 +685,9 @@ addresses_can_listen(uint64 now_ns)
 }
 
 /*
- * Checks, while the workers run, that the addresses to which they are bound still belong to this host,
- * and reports it if not.  Returns true if this node's address has newly become one of this host's.  The
- * sender is bound to another address then, so the workers have to restart.
+ * Checks, while the workers run, that the addresses to which they are bound still belong to this
+ * host, and reports it if not.  Returns true if this node's address has newly become one of this
+ * host's.  The sender process is bound to another address then, so the workers have to restart.
  */
 static bool
 watch_sockets(uint64 now_ns)

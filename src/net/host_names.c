@@ -93,8 +93,9 @@ host_names_is_silent(int node_id, const PublishedState *published, uint64 now_ns
  */
 
 /*
- * Sets the host of a key, or clears it if the host is empty, and returns true if that is a change.  An
- * address literal is converted at once; a name is left to the resolver.
+ * Sets the host for a key, which is a node ID or LISTEN_KEY, or clears it if the host is empty, and
+ * returns true if that is a change.  An address literal is converted at once; a name is left to the
+ * resolver.
  */
 static bool
 set_name(int key, const PeerName *name)
@@ -353,9 +354,9 @@ host_names_take_answers(uint64 now_ns)
 }
 
 /*
- * Returns true if, since the names were last due, a datagram with that peer's node ID has come from
- * another address, and nothing from the known address after it.  Such a datagram is not authenticated,
- * so it is only a reason to resolve the peer's name again.
+ * Returns true if, since host names were last due to be resolved, a datagram with that peer's node
+ * ID has come from another address, and nothing from the known address after it.  Such a datagram
+ * is not authenticated, so it is only a reason to resolve the peer's name again.
  */
 static bool
 seems_moved(int key)
@@ -368,9 +369,9 @@ seems_moved(int key)
 }
 
 /*
- * Returns true if the name of that key should be resolved in this round: it has no address, a reload
- * has asked for it, this node cannot bind its address, or the peer is silent or seems to have moved.
- * "published" may be NULL.
+ * Returns true if the host name for that key, a node ID or LISTEN_KEY, should be resolved in this
+ * run of the resolver: it has no address, a reload has asked for it, this node cannot bind its
+ * address, or the peer is silent or seems to have moved.  "published" may be NULL.
  */
 static bool
 is_question(int key, bool cannot_bind, const PublishedState *published, uint64 now_ns)
@@ -416,7 +417,7 @@ choose_preferred(int key, const PublishedState *published, uint64 now_ns)
 	return hosts[key].found;
 }
 
-/* Starts the resolver for all names that need it (see is_question()), and schedules the next round. */
+/* Starts the resolver for all names that need it (see is_question()), and schedules the next run. */
 static void
 start_resolver(bool cannot_bind, uint64 now_ns)
 {

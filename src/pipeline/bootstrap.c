@@ -32,8 +32,8 @@ is_bootstrapping(const RaftView *view)
 }
 
 /*
- * Was this node a member before the present bootstrap?  Only a member records
- * a promise, and a change of the cluster's size keeps that record.
+ * Was this node a member before the cluster began to form anew?  Only a member stores the length of
+ * its promises to a leader, and a change of the cluster's size keeps that record.
  */
 static bool
 was_member(const RaftView *view)
@@ -147,7 +147,8 @@ compare(const RaftView *view, int32 peer_id, WalConflict *conflict)
 	if (view->data.state != RAFT_DATA_STANDBY)
 		return false;
 	if (order > 0)
-		return true;			/* the peer has more WAL, so it compares */
+		return true;			/* the peer has more WAL, so it makes the
+								 * comparison */
 
 	own = probe_wal(guc_node_id, &view->data.position);
 	there = order == 0 ? own : probe_wal(peer_id, &report->position);
@@ -169,8 +170,8 @@ compare(const RaftView *view, int32 peer_id, WalConflict *conflict)
 		return true;
 
 	/*
-	 * No digest can be compared.  Leave the decision to the node whose data
-	 * the cluster would keep.
+	 * We have no hash of our WAL at that position to compare with the peer's.
+	 * Leave the decision to the node whose data the cluster would keep.
 	 */
 	if (has_better_judge(own))
 		return true;
@@ -214,8 +215,9 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
 		report->wal_origin = WAL_ORIGIN_MEMBER;
 
 	/*
-	 * Send no digest if our position is not known, or is only the bound of
-	 * marked data.
+	 * Send no hash of our WAL if our position is not known, or if our data is
+	 * marked as possibly incomplete, so that the reported position is not the
+	 * real one.
 	 */
 	if (report->data_state != RAFT_DATA_STANDBY)
 		return true;
@@ -227,8 +229,8 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
 		report->wal_origin = WAL_ORIGIN_BASE_BACKUP;
 
 	/*
-	 * The message has room for one conflict, so prefer one with the
-	 * addressee.
+	 * The message has room for one node whose WAL conflicts with ours, so
+	 * prefer one with the addressee.
 	 */
 	for (int i = 0; i < members_count() && report->conflict == WAL_CONFLICT_NONE; i++)
 	{
@@ -246,7 +248,10 @@ bootstrap_complete(const RaftView *view, RaftMessage *report)
  * ----------
  */
 
-/* Returns the conflict that "finder", which is this node or a peer, has found with "other". */
+/*
+ * Returns the conflict that "finder", which is this node or a peer, has found between its WAL and
+ * that of "other".
+ */
 static WalConflict
 found_by(const RaftView *view, int32 finder, int32 other)
 {
@@ -305,7 +310,7 @@ bootstrap_report(const RaftView *view, char note[CONFLICT_NOTE_SIZE])
 		return;
 	}
 
-	/* Have the digest ready when the first peer asks. */
+	/* Have the hash of the end of our WAL ready when the first peer asks. */
 	if (view->data.state == RAFT_DATA_STANDBY)
 		(void) probe_wal(guc_node_id, &view->data.position);
 

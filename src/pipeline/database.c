@@ -42,9 +42,10 @@ database_tell_state(Drive *drive, DatabaseCarryOut carry_out)
 	position_read(&input.of.data);
 
 	/*
-	 * Without a leader, also feed a changed position.  WAL may have arrived
-	 * after the last heartbeat, and a node that does not vote would never
-	 * read its position again, but a force compares that position.
+	 * Without a leader, also tell the Raft core of a changed WAL position.
+	 * WAL may have arrived after the last heartbeat, and a node that does not
+	 * vote would never read its position again, but that position is compared
+	 * when an operator forces a new cluster.
 	 */
 	is_outdated = view->leader_id == RAFT_NO_NODE && input.of.data.state == RAFT_DATA_STANDBY &&
 		raft_compare_positions(&input.of.data.position, &view->data.position) != 0;
@@ -55,9 +56,8 @@ database_tell_state(Drive *drive, DatabaseCarryOut carry_out)
 }
 
 /*
- * Answers the failover worker's request to be promoted.  A granted promotion
- * is recorded in shared memory until the server restarts, because the next
- * ticker has to know of it too.
+ * Answers the failover worker's request to be promoted.  A granted promotion is recorded in shared
+ * memory until the server restarts, because a successor of this process has to know of it too.
  */
 void
 database_serve_promotion(Drive *drive, DatabaseCarryOut carry_out)
@@ -127,8 +127,9 @@ database_needed_position(const RaftView *view)
 }
 
 /*
- * Makes a stalled primary resign.  With pg_leader.commit_quorum off it never
- * does, and instead records how far WAL has been written without a quorum.
+ * Makes a primary resign if its standbys have received no WAL for pg_leader.stall_timeout, although
+ * they answer.  With pg_leader.commit_quorum off it never does, and instead records how far WAL has
+ * been written without a quorum.
  */
 void
 database_end_stall(Drive *drive, DatabaseCarryOut carry_out)
@@ -164,8 +165,8 @@ bool
 database_is_replaced(const RaftDurable *durable)
 {
 	/*
-	 * Do not mark the data of the only node, which has no other node to catch
-	 * up with.
+	 * Do not mark the data of the only node as possibly incomplete, since it
+	 * has no other node to catch up with.
 	 */
 	if (membership_is_stored(&durable->membership) ?
 		membership_is_only(&durable->membership, guc_node_id) : guc_peers.count == 1)
@@ -220,17 +221,19 @@ database_complete_message(const RaftView *view, RaftMessage *message)
 		message->replay_backlog = replay_backlog(message);
 
 	/*
-	 * A node with marked or foreign data ranks last.  Without that flag, the
-	 * others would take it to be still recovering after a cold start, and
-	 * wait for it.
+	 * A node whose data may be incomplete, or was written outside the
+	 * cluster, asks to rank last among the successors.  Without that flag,
+	 * the others would take it to be still recovering after a start of all
+	 * nodes, and wait for it.
 	 */
 	if (message->data_state == RAFT_DATA_UNKNOWN &&
 		(view->data_mark.is_set || lifecycle_read().state == SERVER_FOREIGN))
 		message->flags |= RAFT_FLAG_RANKS_LAST;
 
 	/*
-	 * A standby that lacks a slot's copy or WAL ranks last, as it could not
-	 * serve every consumer if it were the primary.
+	 * A standby that lacks the copy of a replication slot, or WAL that a slot
+	 * needs, ranks last among the successors.  It could not serve every
+	 * slot's client if it were the primary.
 	 */
 	if (message->data_state == RAFT_DATA_STANDBY &&
 		peer_status_lacks(&shared_state->failover.status_table, guc_node_id) != 0)

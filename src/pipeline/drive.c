@@ -70,8 +70,8 @@ drive_feed(Drive *drive, RaftInput *input)
 }
 
 /*
- * Takes the lease out of the shared cell, unless the view still has that lease
- * or a longer one.  If the view has no lease of that term any more, the term
+ * Removes the lease from shared memory, unless the latest snapshot of the Raft state (the view)
+ * still has that lease or a longer one.  If the view has no lease of that term any more, the term
  * is revoked permanently.
  */
 static void
@@ -92,7 +92,10 @@ lower_lease(Drive *drive)
 	drive->raised_end_ns = 0;
 }
 
-/* Puts the view's lease into the shared cell, unless it has none or the cell is up to date. */
+/*
+ * Copies the lease from the latest snapshot of the Raft state (the view) into shared memory, unless
+ * there is none or shared memory is up to date.
+ */
 static void
 raise_lease(Drive *drive)
 {
@@ -109,10 +112,10 @@ raise_lease(Drive *drive)
 }
 
 /*
- * Refreshes the view, and withdraws what the core no longer grants: the lease,
- * and the standby's permission to confirm WAL.  This has to come before any
- * write.  A new permission may be granted here too, because its term is
- * durable by the time the view has it.
+ * Takes a new snapshot of the Raft state (the view), and withdraws what that state no longer
+ * grants: the lease, and the standby's permission to confirm WAL.  This has to come before any
+ * write of the state file.  A new permission may be granted here too, because its term is durable
+ * by the time the view has it.
  */
 static void
 show_less(Drive *drive)
@@ -128,7 +131,10 @@ show_less(Drive *drive)
 	drive->calls->set_ack_target(drive->context, confirms);
 }
 
-/* Puts a leader's commit rule into force if it has changed. */
+/*
+ * Puts a leader's commit rule, which says which standbys must confirm a commit, into force if it
+ * has changed.
+ */
 static void
 show_commit_rule(Drive *drive)
 {
@@ -142,7 +148,7 @@ show_commit_rule(Drive *drive)
 	drive->calls->set_commit_rule(drive->context, &rule);
 }
 
-/* Checks the core's invariants.  If one is broken, revokes the lease and returns true. */
+/* Checks the invariants of the Raft state.  If one is broken, revokes the lease and returns true. */
 static bool
 is_broken(Drive *drive)
 {
@@ -154,8 +160,8 @@ is_broken(Drive *drive)
 }
 
 /*
- * Reads the WAL position and feeds it, if the core asks for it.  Returns false
- * if the core does not ask.
+ * Reads the WAL position and passes it to the Raft core, if the core asks for it.  Returns false if
+ * the core does not ask.
  */
 static bool
 tell_data(Drive *drive)
@@ -171,8 +177,8 @@ tell_data(Drive *drive)
 }
 
 /*
- * Returns DRIVE_WRITE if the core has a record to be written.  Otherwise
- * extends the lease in shared memory, and returns DRIVE_PUBLISH.
+ * Returns DRIVE_WRITE if the Raft core has a state record to be written, unless a write is already
+ * under way.  Otherwise extends the lease in shared memory, and returns DRIVE_PUBLISH.
  */
 static DriveStep
 carry_out_decision(Drive *drive)
@@ -195,9 +201,9 @@ forget_held(Drive *drive, int place)
 }
 
 /*
- * Keeps a message until the write has ended.  It replaces an earlier one of
- * the same type and sender, since requests are repeated many times during a
- * write and only the last is needed.
+ * Keeps a message until the present write of the state file has ended.  It replaces an earlier one
+ * of the same type and sender, since requests are repeated many times during a write and only the
+ * last is needed.
  */
 static void
 hold(Drive *drive, const RaftMessage *message)
@@ -212,7 +218,10 @@ hold(Drive *drive, const RaftMessage *message)
 	drive->held[drive->held_count++] = *message;
 }
 
-/* Takes the oldest held message, or else one from the inbox.  Returns false if there is none. */
+/*
+ * Takes the oldest message that was put aside during a write of the state file, or else a newly
+ * received one.  Returns false if there is none.
+ */
 static bool
 take_message(Drive *drive, RaftMessage *message)
 {
@@ -224,9 +233,9 @@ take_message(Drive *drive, RaftMessage *message)
 }
 
 /*
- * During a write, feeds the next message that keeps the lease alive, and holds
- * all others.  When no message is left, feeds KEEP_ALIVE.  Returns false once
- * that has been done.
+ * During a write of the state file, passes the next message that keeps the lease alive to the Raft
+ * core, and puts all others aside.  When no message is left, passes KEEP_ALIVE, which lets a leader
+ * send its heartbeats.  Returns false once that has been done.
  */
 static bool
 feed_keep_alive(Drive *drive)
@@ -255,8 +264,8 @@ feed_keep_alive(Drive *drive)
 }
 
 /*
- * Feeds the next input of this turn: first the messages, then a tick.  Returns
- * false if none is left.
+ * Passes the next input of this iteration of the main loop to the Raft core: first the messages,
+ * then a tick.  Returns false if none is left.
  */
 static bool
 feed_next(Drive *drive)

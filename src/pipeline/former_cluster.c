@@ -27,8 +27,9 @@ path_of(uint64 cluster_id)
 }
 
 /*
- * Writes the file for the present cluster if "next" gives it up.  A failure is
- * only a warning, since a force is the last resort and must not be held up.
+ * If "next" ends the present cluster, because a new one is being forced, records that in a file, so
+ * that nodes of the old cluster can be told when they come back.  A failure is only a warning,
+ * since forcing a cluster is the last resort and must not be held up.
  */
 void
 former_cluster_remember(const RaftMembership *next)
@@ -39,10 +40,10 @@ former_cluster_remember(const RaftMembership *next)
 	const char *failed;
 
 	/*
-	 * Return unless a force is ending a cluster in which this node counts.
-	 * Either "next" is that cluster's last membership, or it is the first of
-	 * a new cluster that this node has created, which it can only have done
-	 * by its own force.
+	 * Return unless "init --force" is ending a cluster in which this node
+	 * counts.  Either "next" is that cluster's last membership, or it is the
+	 * first of a new cluster that this node has created, which it can only
+	 * have done by forcing it.
 	 */
 	if (!membership_is_stored(present) || membership_is_given_up(present) ||
 		shared_state->published.raft.node_role == RAFT_NODE_NONE ||
@@ -60,8 +61,8 @@ former_cluster_remember(const RaftMembership *next)
 }
 
 /*
- * Reads the file that records a cluster as given up.  Returns false if it is
- * missing or incomplete.
+ * Reads the file that records that a forced new cluster has replaced the one with this ID.  Returns
+ * false if it is missing or incomplete.
  */
 static bool
 recall(uint64 cluster_id, FormerCluster *former)
@@ -83,8 +84,8 @@ recall(uint64 cluster_id, FormerCluster *former)
 }
 
 /*
- * Sends a member list, in pieces, to the listening port of node "to".  Errors
- * are ignored, because the list is sent again at that node's next offer.
+ * Sends a member list, in pieces, to the listening port of node "to".  Errors are ignored, because
+ * the list is sent again when that node next offers its own.
  */
 static void
 send_list(const WireConfig *wire, int udp_socket, PeerAddress address, int32 to, const MemberList *list)

@@ -82,8 +82,8 @@ static NodeHealth answer = {.answer = RAFT_ANSWER_PENDING};
  */
 
 /*
- * Returns what this leader asks the other nodes to measure about themselves,
- * which depends on its own trouble.
+ * Returns what this leader asks the other nodes to measure about themselves, which depends on the
+ * trouble that this leader has in serving clients.
  */
 static RaftQuestion
 own_question(void)
@@ -115,8 +115,8 @@ health_watch_tell(RaftMessage *message)
 	}
 
 	/*
-	 * A standby without free disk space ranks last, as it could not finish
-	 * its promotion.
+	 * A standby without free disk space ranks last among the successors, as
+	 * it could not finish its promotion.
 	 */
 	if (message->data_state == RAFT_DATA_STANDBY && peer_status_room(STATUS_TABLE, guc_node_id) >= RAFT_ROOM_TAKEN)
 		message->flags |= RAFT_FLAG_RANKS_LAST;
@@ -146,10 +146,10 @@ health_watch_learn(const RaftMessage *message)
 }
 
 /*
- * While this leader is in trouble, makes each peer that would not serve better
- * rank last.  A peer that would serve better has the flag cleared instead,
- * whatever it was set for, but only if some other voter is no better, since
- * otherwise the flag is what tells the peers apart.
+ * While this leader has trouble serving clients, sets the flag in a peer's message that makes the
+ * peer the last choice as a successor, if it would not serve them better.  A peer that would serve
+ * better has the flag cleared instead, whatever it was set for, but only if some other voter is no
+ * better, since otherwise the flag is what tells the peers apart.
  */
 void
 health_watch_rank(RaftMessage *message)
@@ -171,7 +171,10 @@ health_watch_rank(RaftMessage *message)
  * ----------
  */
 
-/* Shows the trouble, and any reason for staying the leader, in this node's note. */
+/*
+ * Shows the trouble that this node has in serving clients, and any reason for staying the leader,
+ * in the column "note" of pg_leader_status.
+ */
 static void
 post_note(HealthTrouble trouble, GiveWayVerdict verdict)
 {
@@ -183,10 +186,9 @@ post_note(HealthTrouble trouble, GiveWayVerdict verdict)
 }
 
 /*
- * Samples this follower's health, and prepares the answer to the leader's
- * question once the first results are old enough to count.  A trouble counts
- * sooner here than on the leader, since a transient one only makes the leader
- * wait.
+ * Samples this follower's health, and prepares the answer to a troubled leader's question whether
+ * this node would serve clients better, once the first results are old enough to count.  A trouble
+ * counts sooner here than on the leader, since a transient one only makes the leader wait.
  */
 static void
 watch_for_leader(const Drive *drive, uint64 now_ns, uint64 limit_ns)
@@ -214,7 +216,10 @@ watch_for_leader(const Drive *drive, uint64 now_ns, uint64 limit_ns)
  * ----------
  */
 
-/* Fills in the facts about this leader's own health, for give_way_decide(). */
+/*
+ * Fills in the facts about this leader's own health, for give_way_decide(), which decides whether
+ * it should resign.
+ */
 static void
 collect_own_facts(uint64 now_ns, uint64 limit_ns)
 {
@@ -237,7 +242,10 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	own->link_ms = probes.link.link_ms;
 }
 
-/* Fills in the facts about the other nodes, for give_way_decide(). */
+/*
+ * Fills in the facts about the other nodes, for give_way_decide(), which decides whether this
+ * leader should resign.
+ */
 static void
 collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 {
@@ -307,8 +315,8 @@ hasten_shutdown(void)
 }
 
 /*
- * Resigns because of the present trouble.  The message is logged last, since
- * the server log may be what hangs.
+ * Resigns because of this node's present trouble in serving clients.  The message is logged last,
+ * since the server log may be what hangs.
  */
 static void
 resign(Drive *drive, DatabaseCarryOut carry_out)
@@ -327,10 +335,10 @@ resign(Drive *drive, DatabaseCarryOut carry_out)
 }
 
 /*
- * Logs why this leader does not resign, once for each trouble and reason, and
- * logs when the trouble has ended.  Nothing is logged while the server log
- * itself may be blocked: the ticker would hang, and lose the lease that it has
- * just decided to keep.
+ * Logs why this leader does not resign although it has trouble serving clients, once for each
+ * trouble and reason, and logs when the trouble has ended.  Nothing is logged while the server log
+ * itself may be blocked: the ticker would hang, and lose the lease that it has just decided to
+ * keep.
  */
 static void
 log_staying(GiveWayVerdict verdict)
@@ -387,9 +395,9 @@ watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 
  */
 
 /*
- * Switches to another kind of watch, and resets the measurements.  The note is
- * cleared, except on a primary that has resigned, which keeps it until it
- * restarts.
+ * Switches between watching this node's health as the leader, watching it at the leader's request,
+ * and not watching it, and resets the measurements.  The warning in the column "note" is cleared,
+ * except on a primary that has resigned, which keeps it until it restarts.
  */
 static void
 change_watch(Watch next, const RaftView *view, uint64 now_ns)

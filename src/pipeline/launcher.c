@@ -153,7 +153,7 @@ restart_delay_ns(uint64 life_ns, int *count)
 }
 
 /*
- * Revokes the present lease, because the ticker that held it has exited or is
+ * Revokes the present lease, because the election worker (ticker) that held it has exited or is
  * about to.  The lease would run out by itself, but later.
  */
 static void
@@ -239,10 +239,10 @@ report_no_slot(uint64 now_ns)
 }
 
 /*
- * In PHASE_STARTING, registers each worker that has no slot yet.  Workers that
- * have a slot keep it and wait.  If they gave it back, the parallel queries of
- * a busy server would take it, and the node would never have all its slots at
- * the same time.
+ * In PHASE_STARTING, registers each of the receiver, the sender and the ticker that has no
+ * background worker slot yet.  Workers that have a slot keep it and wait.  If they gave it back,
+ * the parallel queries of a busy server would take it, and the node would never have all its slots
+ * at the same time.
  */
 static void
 fill_pipeline(uint64 now_ns)
@@ -281,8 +281,8 @@ fill_pipeline(uint64 now_ns)
 }
 
 /*
- * In PHASE_STOPPED, begins to start the pipeline, provided that this node's
- * address can be bound.
+ * In PHASE_STOPPED, begins to start the pipeline (receiver, ticker and sender), provided that this
+ * node's address can be bound.
  */
 static void
 start_pipeline(uint64 now_ns)
@@ -293,7 +293,10 @@ start_pipeline(uint64 now_ns)
 		return;
 	}
 
-	/* The lease cell may still hold a lease of the previous pipeline. */
+	/*
+	 * Shared memory may still hold a lease that the previous workers have
+	 * left.
+	 */
 	revoke_lease();
 
 	segment = queues_create();
@@ -301,7 +304,10 @@ start_pipeline(uint64 now_ns)
 	started_ns = start_at_ns = now_ns;
 }
 
-/* In PHASE_STARTING or PHASE_RUNNING, stops the whole pipeline if one of its workers has exited. */
+/*
+ * In PHASE_STARTING or PHASE_RUNNING, stops all of the receiver, the ticker and the sender if one
+ * of them has exited.
+ */
 static void
 watch_pipeline(uint64 now_ns)
 {
@@ -456,8 +462,8 @@ start_hook_runner(uint64 now_ns)
 }
 
 /*
- * Reaps the hook runner after its exit, and schedules the next one: at once,
- * unless it has exited early several times in a row.
+ * Reaps the hook runner, the worker that runs pg_leader.on_leader_change, after its exit, and
+ * schedules the next one: at once, unless it has exited early several times in a row.
  */
 static void
 reap_hook_runner(uint64 now_ns)
@@ -471,7 +477,10 @@ reap_hook_runner(uint64 now_ns)
 				(errmsg("pg_leader hook runner has ended, restarting it")));
 }
 
-/* Reaps the hook runner if it has exited, and starts one if none runs while the pipeline does. */
+/*
+ * Reaps the hook runner, the worker that runs pg_leader.on_leader_change, if it has exited.  Starts
+ * one if none runs while the election workers do.
+ */
 static void
 advance_hook_runner(uint64 now_ns)
 {
@@ -522,8 +531,8 @@ next_deadline(uint64 now_ns)
 }
 
 /*
- * Runs the periodic checks of files and names, and sleeps until the latch is
- * set, the socket of addresses.c is readable, or work is due.
+ * Runs the periodic checks of the configuration files, standby.signal and the nodes' names, and
+ * sleeps until the latch is set, the socket of addresses.c is readable, or work is due.
  */
 static void
 wait_for_something(uint64 now_ns)
@@ -586,8 +595,9 @@ pg_leader_launcher_main(Datum main_arg)
 		}
 
 		/*
-		 * Restart the pipeline if this node's address has changed, since the
-		 * receiver binds its socket only when it starts.
+		 * Restart the receiver, the ticker and the sender if this node's
+		 * address has changed, since the receiver binds its socket only when
+		 * it starts.
 		 */
 		is_running = phase == PHASE_STARTING || phase == PHASE_RUNNING;
 		if (addresses_advance(now_ns, is_running) && is_running)

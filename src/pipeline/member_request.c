@@ -53,8 +53,7 @@ static uint64 first_pending_ticket = 0;
 static uint64 former_cluster_id;
 
 /*
- * Puts a detail and a hint for the requesting session into the control slot,
- * and returns "result".
+ * Puts a detail and a hint for the requesting session into shared memory, and returns "result".
  */
 static RaftResult
 answer(RaftResult result, const char *detail, const char *hint)
@@ -101,9 +100,9 @@ member_request_learn(const RaftMessage *message)
 }
 
 /*
- * Refuses to store the membership because that node has
- * pg_leader.initial_state = 'new'.  Nodes that lost their state files with
- * this setting would bootstrap a second cluster.
+ * Refuses to replace pg_leader.cluster by a stored membership, because that node has
+ * pg_leader.initial_state = 'new'.  Nodes that lost their state files with this setting would
+ * bootstrap a second cluster.
  */
 static RaftResult
 refuse_new(int node_id)
@@ -113,9 +112,9 @@ refuse_new(int node_id)
 }
 
 /*
- * Returns RAFT_OK if all running nodes are ready for the membership to be
- * stored.  A node of an older version is not, since it could no longer read
- * what the others send.
+ * Returns RAFT_OK if all running nodes are ready for pg_leader.cluster to be replaced by a stored
+ * membership.  A node of an older version is not, since it could no longer read what the others
+ * send.
  */
 static RaftResult
 check_readiness(const Drive *drive)
@@ -193,9 +192,9 @@ check_remaining(const Drive *drive, const RaftRequest *request)
 }
 
 /*
- * Returns RAFT_OK if this node may be forced.  The result is RAFT_BUSY until
- * the core has had time to hear the other nodes and to learn its own WAL
- * position.  After that the core decides, and a hint is added to its refusal.
+ * Returns RAFT_OK if a new cluster may be forced from this node.  The result is RAFT_BUSY until the
+ * node has had time to hear the other nodes and to learn its own WAL position.  After that the Raft
+ * core decides, and a hint is added to its refusal.
  */
 static RaftResult
 check_force(const Drive *drive, const RaftRequest *request)
@@ -243,9 +242,8 @@ check_force(const Drive *drive, const RaftRequest *request)
 }
 
 /*
- * Returns the outcome of a request to create or force a cluster.  A failed
- * write gives RAFT_OUTCOME_UNKNOWN, since the record may be on disk all the
- * same.
+ * Returns the outcome of a request to create or force a cluster.  A failed write of the state file
+ * gives RAFT_OUTCOME_UNKNOWN, since the record may be on disk all the same.
  */
 static RaftOutcome
 birth_outcome(const Drive *drive)
@@ -258,15 +256,15 @@ birth_outcome(const Drive *drive)
 		return RAFT_OUTCOME_UNKNOWN;
 
 	/*
-	 * A primary completes the force only after its restart, which the waiting
-	 * session would not survive, so report success now.
+	 * A primary creates the forced new cluster only after its restart, which
+	 * the waiting session would not survive, so report success now.
 	 */
 	return view->must_stop ? RAFT_OUTCOME_DONE : RAFT_OUTCOME_PENDING;
 }
 
 /*
- * Makes the checks of a requested change that the core leaves to its caller.
- * Returns RAFT_OK if the change may be fed.
+ * Makes those checks of a requested change of the membership that the Raft core leaves to its
+ * caller.  Returns RAFT_OK if the request may be passed to the core.
  */
 static RaftResult
 check_change(const Drive *drive, const ControlChange *change)
@@ -284,7 +282,10 @@ check_change(const Drive *drive, const ControlChange *change)
 	return RAFT_OK;
 }
 
-/* Returns a sentence that explains why the core has answered a request with RAFT_BUSY. */
+/*
+ * Returns a sentence that explains why the Raft core has answered a request to change the
+ * membership with RAFT_BUSY.
+ */
 static const char *
 why_busy(const RaftView *view)
 {
@@ -352,15 +353,19 @@ member_request_watch(const Drive *drive)
 
 	if (listening_since_ns == 0)
 	{
-		/* The previous ticker may have left a change unfinished. */
+		/*
+		 * The previous election worker may have left a change of the
+		 * membership unfinished.
+		 */
 		listening_since_ns = clock_now_ns();
 		if (control_slot_outcome(control, control->ticket) == RAFT_OUTCOME_PENDING)
 			control_slot_set_outcome(control, control->ticket, RAFT_OUTCOME_UNKNOWN);
 	}
 
 	/*
-	 * If a new cluster has just taken this node in, start listening anew, so
-	 * that a waiting force does not take that cluster's leader for dead.
+	 * If a new cluster has just taken this node in, restart the time for
+	 * which it listens for a leader, so that a waiting "init --force" does
+	 * not take that cluster's leader for dead.
 	 */
 	if (drive->view.cluster_id != listening_cluster_id && drive->view.node_role == RAFT_NODE_NONE)
 		listening_since_ns = clock_now_ns();

@@ -60,7 +60,7 @@ typedef struct NameReport
 
 static Job	job;
 
-/* Returns the names as the primary has them, one per line, or NULL if it cannot be asked. */
+/* Returns the nodes' names as the primary has them, one per line, or NULL if it cannot be asked. */
 static const char *
 ask_primary(const NameSource *source)
 {
@@ -79,9 +79,8 @@ ask_primary(const NameSource *source)
 }
 
 /*
- * Runs in the child.  Fetches the names from the primary, updates the local
- * file, and sends them to the launcher.  If the primary cannot be asked, the
- * file's names are sent.
+ * Runs in the child.  Fetches the nodes' names from the primary, updates the local file, and sends
+ * them to the launcher.  If the primary cannot be asked, the file's names are sent.
  */
 static void
 run_fetch(int socket, const void *argument)
@@ -102,9 +101,9 @@ run_fetch(int socket, const void *argument)
 }
 
 /*
- * Returns the primary from which to fetch the names.  Its host is NULL if
- * there is no primary, or if this node has no primary_conninfo to log in with,
- * as on a witness that was set up by hand.
+ * Returns the primary from which to fetch the nodes' names.  Its host is NULL if there is no
+ * primary, or if this node has no primary_conninfo to log in with, as on a witness that was set up
+ * by hand.
  */
 static NameSource
 find_source(void)
@@ -123,7 +122,10 @@ find_source(void)
 	return source;
 }
 
-/* Publishes the names if the child has sent them, and schedules the next fetch. */
+/*
+ * Publishes the nodes' names in shared memory if the child process has sent them, and schedules the
+ * next fetch.
+ */
 static void
 take_report(uint64 now_ns)
 {
@@ -158,7 +160,8 @@ name_watch(uint64 now_ns)
 
 	/*
 	 * The first call runs the child even without a primary, because after a
-	 * crash the file may be newer than the postmaster's copy of the names.
+	 * crash the local file with the nodes' names may be newer than the
+	 * postmaster's copy of them.
 	 */
 	if (has_begun && (source.host == NULL || now_ns < job.retry_at_ns))
 		return IDLE_MS;

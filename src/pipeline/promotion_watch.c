@@ -101,10 +101,11 @@ advances(uint64 *furthest, uint64 position)
 }
 
 /*
- * Has any wanted voter come closer to promotion.goal since the last call?  The
- * WAL sent to it counts as well as the position that it reports, since a
- * standby with marked data reports only its bound.  WAL beyond the goal does
- * not count, as checkpoints or vacuum can add to it forever.
+ * Has any node that is meant to be a voter come closer to promotion.goal, the end of this server's
+ * WAL just after its promotion, since the last call?  The WAL sent to it counts as well as the
+ * position that it reports, since a standby whose data is marked as possibly incomplete reports a
+ * fixed position.  WAL beyond the goal does not count, as checkpoints or vacuum can add to it
+ * forever.
  */
 static bool
 standbys_advance(const Drive *drive)
@@ -116,8 +117,8 @@ standbys_advance(const Drive *drive)
 		RaftPeerView peer;
 
 		/*
-		 * Look only at wanted voters, since no commit will ever depend on
-		 * other nodes.
+		 * Look only at nodes that are meant to be voters, since no commit
+		 * will ever depend on other nodes.
 		 */
 		if (id == guc_node_id || members_current()->membership.members[id].wanted != RAFT_NODE_VOTER ||
 			!raft_peer_view(drive->node, id, &peer))
@@ -227,7 +228,10 @@ give_way(Drive *drive, DatabaseCarryOut carry_out)
 	carry_out();
 }
 
-/* Returns a phrase that says in what way this node fits worse than the successor. */
+/*
+ * Returns a phrase that says in what way this node is less fit to be the primary than the
+ * successor, such as a library that its host lacks.
+ */
 static const char *
 describe_fault(RaftMisfit own_misfit, int32 successor)
 {
@@ -237,9 +241,10 @@ describe_fault(RaftMisfit own_misfit, int32 successor)
 }
 
 /*
- * Should the promotion go on waiting for that better fitting node?  The wait
- * lasts while that node keeps receiving WAL, but for at most half of the
- * core's promotion timeout, to leave the other half for the promotion itself.
+ * Should the promotion go on waiting for that node, which is fitter to be the primary and could
+ * take over once it has all WAL?  The wait lasts while that node keeps receiving WAL, but for at
+ * most half of the time within which a leader has to accept writes, to leave the other half for the
+ * promotion itself.
  */
 static bool
 is_worth_waiting(FitterWait *wait, const Drive *drive, int32 successor)
@@ -311,8 +316,8 @@ hand_over_if_slower(Drive *drive, DatabaseCarryOut carry_out)
 	RaftInput	input = {.type = RAFT_INPUT_TRANSFER};
 
 	/*
-	 * Cap our backlog at what the other nodes can report, to keep the
-	 * comparison fair.
+	 * Cap the amount of WAL that we have left to replay at what the other
+	 * nodes can report, to keep the comparison fair.
 	 */
 	input.of.successor = raft_quicker_successor(drive->node, availability_facts_own_misfit(&drive->view),
 												Min(backlog, PG_UINT32_MAX), is_stuck);

@@ -24,8 +24,8 @@ publication_begin(Publication *publication, const RaftNode *node)
 }
 
 /*
- * Sets *totals to the sums of the counters of this ticker's core and those of
- * all previous tickers.
+ * Sets *totals to the sums of the Raft counters of this process, the ticker, and those of all
+ * previous tickers since the server's start.
  */
 static void
 count_up(const Publication *publication, RaftCounters *totals)
@@ -37,7 +37,7 @@ count_up(const Publication *publication, RaftCounters *totals)
 		((uint64 *) totals)[i] = earlier[i] + present[i];
 }
 
-/* Do the views differ in anything that another process may be waiting for? */
+/* Do the two snapshots of the Raft state differ in anything that another process may be waiting for? */
 static bool
 is_change(const RaftView *old, const RaftView *new)
 {
@@ -60,8 +60,8 @@ is_change(const RaftView *old, const RaftView *new)
 }
 
 /*
- * Do the views differ in anything that users can see, apart from the times
- * that advance with every heartbeat?
+ * Do the two snapshots of the Raft state differ in anything that users can see, apart from the
+ * times that advance with every heartbeat?
  */
 static bool
 is_visible_change(const RaftView *old, const RaftView *new)
@@ -85,14 +85,14 @@ is_visible_change(const RaftView *old, const RaftView *new)
 }
 
 /*
- * Copies the view into shared memory if it has changed or is getting old.
+ * Copies the view, a snapshot of the Raft state, into shared memory if it has changed or is getting
+ * old.
  *
- * For a change, this waits for the lock, because the failover worker and the
- * next ticker rely on finding whatever the peers have been sent.  A mere
- * refresh is postponed if the lock is busy, so that a reader that has lost its
- * processor delays no heartbeat.  Once the published state is so old that the
- * node counts as down, a refresh waits too; then the lease expires and another
- * node takes over.
+ * For a change, this waits for the lock, because the failover worker and a successor of this
+ * process rely on finding whatever the peers have been sent.  A mere refresh is postponed if the
+ * lock is busy, so that a reader that has lost its processor delays no heartbeat.  Once the
+ * published state is so old that the node counts as down, a refresh waits too; then the lease
+ * expires and another node takes over.
  */
 void
 publication_publish(Publication *publication, const RaftView *view, bool force)
@@ -137,8 +137,8 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 	}
 
 	/*
-	 * Compare with the shared state, so that a change from the previous
-	 * ticker's view counts too.
+	 * Compare with the shared state, so that a change from the state that the
+	 * previous election worker has published counts too.
 	 */
 	next->leader_changes = published_leader_changes(shared, view);
 
@@ -162,8 +162,8 @@ void
 publication_end(Publication *publication)
 {
 	/*
-	 * A ticker that has published nothing may still be waiting for another to
-	 * exit, and must leave that one's state alone.
+	 * An election worker (ticker) that has published nothing may still be
+	 * waiting for another to exit, and must leave that one's state alone.
 	 */
 	if (publication->next.published_ns == 0)
 		return;

@@ -196,9 +196,9 @@ queues_begin_hearing(dsm_segment *segment)
 	PipelineHeader *header = look_up(segment, QUEUES_KEY_HEADER);
 
 	/*
-	 * Set the flag before looking for the sender to wake it.  The sender
-	 * attaches first and checks the flag second, so one side always sees the
-	 * other.
+	 * Set the flag before looking for the sender process to wake it.  The
+	 * sender attaches first and checks the flag second, so one side always
+	 * sees the other.
 	 */
 	pg_atomic_write_u32(&header->is_hearing, true);
 	pg_memory_barrier();

@@ -337,8 +337,8 @@ count_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 }
 
 /*
- * Returns the challenge for an unaccepted session with that node ID.  While
- * two servers contest the ID, the challenge is renewed now and then.
+ * Returns the random number that a sender with that node ID has to echo before its messages are
+ * accepted.  While two servers contest the ID, this challenge is renewed now and then.
  */
 static uint64
 next_challenge(int32 id)
@@ -352,10 +352,10 @@ next_challenge(int32 id)
 }
 
 /*
- * Makes the core send a challenge to the node that a dropped message claims to
- * come from, by queuing a PROBE in that node's name.  The sender may have
- * accepted this node's session, and then has no reason to send a PROBE by
- * itself.
+ * Makes this node send a challenge, a number that has to be echoed, to the node that a dropped
+ * message claims to come from.  This is done by queuing a PROBE in that node's name for the Raft
+ * core, which answers it.  The sender may already accept this node's messages, and then has no
+ * reason to send a PROBE by itself.
  */
 static void
 send_challenge(const RaftMessage *dropped, uint64 challenge)
@@ -392,9 +392,9 @@ log_end_of_contest(int32 node_id)
 }
 
 /*
- * Runs all checks on a datagram.  Returns WIRE_OK and fills in the message, or
- * returns the reason to drop it.  A PROBE from a session that is not accepted
- * yet passes, marked as a stranger's.
+ * Runs all checks on a datagram.  Returns WIRE_OK and fills in the message, or returns the reason
+ * to drop it.  A PROBE from a sender that has not yet proved to be alive passes, marked as a
+ * stranger's.
  */
 static WireDrop
 check_datagram(const Datagram *datagram, WireHeader *header,
@@ -458,7 +458,7 @@ needs_loopback(void)
 	return !auth_enabled() && !guc_allow_unauthenticated;
 }
 
-/* Queues an encoded member list for the ticker. */
+/* Queues an encoded member list for the ticker, the process that runs the elections. */
 static WireDrop
 hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 {
@@ -468,8 +468,10 @@ hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 		proc_exit(0);
 
 	/*
-	 * Expect transient drops only if the ticker may take the list.  It never
-	 * takes another cluster's list if this node has a cluster of its own.
+	 * Datagrams may be dropped until a new list is in force, which is not
+	 * worth logging.  Expect that only if the ticker may take the list.  It
+	 * never takes another cluster's list if this node has a cluster of its
+	 * own.
 	 */
 	if (cluster_id == membership.cluster_id || membership.count == 0)
 		quiet_until_ns = clock_now_ns() + LIST_GRACE_NS;
@@ -477,9 +479,10 @@ hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 }
 
 /*
- * Is this piece the answer of a node of version 0.4 to an offer?  Version 0.4
- * sends no tokens.  But its answers, and nothing else, are sent from its
- * listening socket, which has a member's address and port.
+ * Is this piece of a member list the answer of a node of version 0.4 to a list that this node has
+ * offered?  Later versions mark an answer by echoing the offer's token, but 0.4 sends no tokens.
+ * Its answers, and nothing else, are sent from its listening socket, which has a member's address
+ * and port.
  */
 static bool
 is_answer_without_token(const Datagram *datagram, const WireHeader *header, const Piece *piece)
@@ -491,8 +494,8 @@ is_answer_without_token(const Datagram *datagram, const WireHeader *header, cons
 }
 
 /*
- * Judges the member list that this piece has completed: passes it to the
- * ticker, holds it until a member confirms it, or ignores it.
+ * Judges the member list that this piece has completed: passes it to the election worker (ticker),
+ * holds it until a member confirms it, or ignores it.
  */
 static WireDrop
 judge_list(const Datagram *datagram, const WireHeader *header, const Piece *piece, const uint8 *bytes)
@@ -528,9 +531,9 @@ judge_list(const Datagram *datagram, const WireHeader *header, const Piece *piec
 }
 
 /*
- * Logs that an offered member list stays unconfirmed.  Nothing is logged at
- * first, since even a genuine list can be unconfirmed for some seconds; see
- * rule 3 of offers.h.
+ * Logs that an offered member list stays unconfirmed, as its sender has not shown that it is a real
+ * member rather than a copy.  Nothing is logged at first, since even a genuine list can be
+ * unconfirmed for some seconds; see rule 3 of offers.h.
  */
 static void
 report_unconfirmed(const Datagram *datagram, const RaftMessage *message, uint64 now_ns)
@@ -554,10 +557,10 @@ report_unconfirmed(const Datagram *datagram, const RaftMessage *message, uint64 
 }
 
 /*
- * Passes the held member list to the ticker if this datagram confirms it,
- * which one from any address may do.  Otherwise challenges its sender if
- * necessary.  "is_accepted" says that the message has passed all checks, and
- * is of an accepted session.
+ * Passes the offered member list that awaits confirmation to the election worker, if this datagram
+ * confirms it, which one from any address may do.  Otherwise asks its sender, if necessary, to echo
+ * a random number.  "is_accepted" says that the message has passed all checks, and that its sender
+ * has proved to be alive.
  */
 static void
 confirm_list(const Datagram *datagram, bool is_accepted)
@@ -591,7 +594,10 @@ confirm_list(const Datagram *datagram, bool is_accepted)
 		return;
 	report_unconfirmed(datagram, &message, now_ns);
 
-	/* A sender on the member's own host is challenged by check_datagram(). */
+	/*
+	 * A sender on the host that the membership has for this node ID gets its
+	 * challenge from check_datagram() instead.
+	 */
 	if (!peers_same_host(&datagram->source, &addresses.nodes[message.from]) &&
 		(challenge = offers_challenge(&offers, &message, source, now_ns, draw_number())) != 0)
 		send_challenge(&message, challenge);
@@ -620,7 +626,7 @@ handle_piece(const Datagram *datagram)
 }
 
 /*
- * Checks a datagram that carries a message, and queues it for the ticker or
+ * Checks a datagram that carries a message, and queues it for the election worker (ticker), or
  * counts it as dropped.
  */
 static void
@@ -634,8 +640,8 @@ handle_message(const Datagram *datagram)
 	drop = check_datagram(datagram, &header, &message);
 
 	/*
-	 * Confirm a held member list first, as the ticker has to get it before
-	 * the message that follows it.
+	 * First see whether this message confirms an offered member list, as the
+	 * election worker has to get the list before the message that follows it.
 	 */
 	if (offers_is_holding(&offers, &membership))
 		confirm_list(datagram, drop == WIRE_OK && !message.stranger);

@@ -25,7 +25,10 @@ requests_current(void)
 	return current;
 }
 
-/* Puts the reason why the core finds that this peer cannot lead into the control slot's detail. */
+/*
+ * Puts the reason why this peer cannot lead into shared memory, as the detail of the error that the
+ * requesting session reports.
+ */
 static void
 tell_ineligibility(const RaftNode *node, int peer_id, uint64 now_ns)
 {
@@ -41,8 +44,8 @@ tell_ineligibility(const RaftNode *node, int peer_id, uint64 now_ns)
 }
 
 /*
- * Handles a request that needs no switchover of a primary, and sets its
- * result.  The core answers such a request at once.
+ * Handles an SQL function's request that needs no switchover of a primary, and sets its result.
+ * The Raft core answers such a request at once.
  */
 static void
 ask_core(Drive *drive, ControlCall *call, ServerLog *lines, HistoryWriter *history)
@@ -108,8 +111,9 @@ requests_serve(Drive *drive, DatabaseCarryOut carry_out, ServerLog *lines, Histo
 		else if (!switchover_request_serve(drive, &call, carry_out, &successor, control->detail))
 		{
 			/*
-			 * The call is not finished.  If it has not started a switchover
-			 * of its own yet, let any other switchover continue.
+			 * The SQL function's request is not finished.  If it has not
+			 * started a switchover of its own yet, let any other switchover
+			 * continue.
 			 */
 			if (lifecycle_read().switchover.call_number != call.number)
 				switchover_request_watch(drive, carry_out);

@@ -103,7 +103,10 @@ send_datagram(void *context, const PeerAddress *to, const uint8_t *datagram)
 	return send_bytes(to, datagram, wire_length(datagram));
 }
 
-/* Revokes the lease, and sends the prepared resignations to the peers.  Async-signal-safe. */
+/*
+ * Revokes the lease, and sends each peer the resignation that was prepared with its last heartbeat.
+ * Async-signal-safe.
+ */
 static void
 send_exit_resignation(void)
 {
@@ -131,9 +134,9 @@ leave_exit_resignation(void)
 }
 
 /*
- * Exit callback: sends the resignations, or leaves them to the postmaster if
- * this is a primary that has closed for a shutdown.  This covers every exit,
- * including one caused by another worker's.
+ * Exit callback: sends the resignations, or leaves them to the postmaster if this is a primary that
+ * is shutting down and has written its data.  This covers every exit, including one caused by
+ * another worker's.
  */
 static void
 send_at_exit(int code, Datum argument)
@@ -235,10 +238,10 @@ is_transient(int error)
 }
 
 /*
- * After a failure that does not look transient, raises an error, which
- * restarts the pipeline, if a new socket would help.  That is so if a new
- * socket with the same address can reach the peer while this one still fails.
- * It would not help if, say, the address no longer belongs to this host.
+ * After a failure that does not look transient, raises an error, which restarts the election
+ * workers, if a new socket would help.  That is so if a new socket with the same address can reach
+ * the peer while this one still fails.  It would not help if, say, the address no longer belongs to
+ * this host.
  */
 static void
 check_socket(const PeerAddress *to, const uint8_t *datagram)
@@ -339,8 +342,8 @@ postpone(const RaftMessage *message)
 }
 
 /*
- * Encodes and sends a message, after the member list if the core offers that.
- * For a heartbeat, also prepares the resignation to be sent at exit.
+ * Encodes and sends a message, after the member list if the message is flagged to offer that.  For
+ * a heartbeat, also prepares the resignation to be sent at exit.
  */
 static void
 send_message(const RaftMessage *message)
@@ -442,7 +445,10 @@ follow_addresses(void)
 	}
 }
 
-/* Sends a batch of messages from the outbox.  Returns true if more may be waiting. */
+/*
+ * Sends a batch of messages from the queue that the election worker fills.  Returns true if more
+ * may be waiting.
+ */
 static bool
 drain_outbox(void)
 {

@@ -103,8 +103,8 @@ state_writes_persist(Drive *drive, void (*keep_alive) (void))
 }
 
 /*
- * Logs a renewal that has failed or is slow, at a limited rate.  Nothing
- * depends on a renewal, so the node goes on as before.
+ * Logs that a renewal, the periodic rewrite of the state file, has failed or is slow, at a limited
+ * rate.  Nothing depends on a renewal, so the node goes on as before.
  */
 static void
 report_renewal(StateRenewal renewal, uint64 now_ns)
@@ -163,8 +163,8 @@ state_writes_slow_sync_ns(uint64 now_ns)
 }
 
 /*
- * Replaces storage_ns in an acknowledgement by the duration of recent syncs.
- * The core's own figure comes from its last votes, which may be months old.
+ * Replaces storage_ns in an acknowledgement by the duration of recent syncs.  The Raft core's own
+ * figure comes from the writes of its last votes, which may be months old.
  */
 void
 state_writes_tell(RaftMessage *message)

@@ -27,7 +27,7 @@ is_primary(const RaftView *view)
 	return view->role == RAFT_LEADER && view->data.state == RAFT_DATA_PRIMARY;
 }
 
-/* Does the call leave the choice of the successor to this node? */
+/* Does the SQL function's request leave the choice of the successor to this node? */
 static bool
 means_any(const ControlCall *call)
 {
@@ -57,9 +57,9 @@ ask(SwitchoverGoal goal, int32 successor, const ControlCall *call)
 }
 
 /*
- * Tries to resign in favor of the successor, once the primary has stopped
- * writing WAL.  Returns true if the core has resigned, which the caller still
- * has to carry out, or false if the attempt has to be repeated.
+ * Tries to resign in favor of the successor, once the primary has stopped writing WAL.  Returns
+ * true if the Raft core has decided to resign, which the caller still has to carry out, or false if
+ * the attempt has to be repeated.
  */
 static bool
 resign(Drive *drive, int32 successor, RaftReason reason, DatabaseCarryOut carry_out)
@@ -123,7 +123,7 @@ switchover_request_applies(const Drive *drive, const ControlCall *call)
 	return is_primary(&drive->view) && goal_of(call) != SWITCHOVER_NONE;
 }
 
-/* Does the call allow that node as the successor? */
+/* Does the SQL function's request allow that node as the successor? */
 static bool
 means(const ControlCall *call, int32 id)
 {
@@ -131,9 +131,9 @@ means(const ControlCall *call, int32 id)
 }
 
 /*
- * Is it worth waiting for a successor that the call allows to become eligible?
- * A standby that has just restarted, or missed a few heartbeats, is eligible
- * again soon.  The wait for one call is limited.
+ * Is it worth waiting for a successor that the SQL function's request allows to become eligible for
+ * election?  A standby that has just restarted, or missed a few heartbeats, is eligible again soon.
+ * The wait for one request is limited.
  */
 static bool
 may_become_eligible(const Drive *drive, const ControlCall *call)
@@ -161,8 +161,8 @@ may_become_eligible(const Drive *drive, const ControlCall *call)
 }
 
 /*
- * Returns the successor for this call.  If that node cannot be elected, or
- * there is none, returns RAFT_NO_NODE and puts the reason into "detail".
+ * Returns the successor for the SQL function's request to hand over.  If that node cannot be
+ * elected, or there is none, returns RAFT_NO_NODE and puts the reason into "detail".
  */
 static int32
 choose_successor(const Drive *drive, const ControlCall *call, char detail[SHARED_NOTE_SIZE])
@@ -191,10 +191,10 @@ has_slow_sessions(int32 id)
 }
 
 /*
- * Should a switchover that is still being checked change to another successor?
- * It should if the call leaves the choice to this node, and the first choice
- * is no longer eligible, or has failed its test session while the node now
- * first in rank has not.
+ * Should a switchover that is still being checked change to another successor?  It should if the
+ * request leaves the choice to this node, and the first choice is no longer eligible, or reports
+ * that its sessions start slowly or not at all, while the node that is now first in the order of
+ * successors does not.
  */
 static bool
 has_better_successor(const Drive *drive, const ControlCall *call, const Lifecycle *life)
@@ -221,8 +221,8 @@ switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry
 		has_better_successor(drive, call, &life))
 	{
 		/*
-		 * Choose the successor once and keep it, since ranks change with
-		 * every few WAL records.
+		 * Choose the successor once and keep it, since the order of
+		 * successors changes with every few WAL records.
 		 */
 		*successor = choose_successor(drive, call, detail);
 		if (*successor == RAFT_NO_NODE)

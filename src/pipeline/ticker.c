@@ -131,8 +131,8 @@ step_down(RaftReason reason)
 }
 
 /*
- * Exit callback: revokes the lease, records the exit in the history and the
- * algorithm log, and withdraws the ticker from shared memory.
+ * Exit callback: revokes the lease, records the exit in the history of events and in the log of the
+ * election algorithm, and withdraws the ticker from shared memory.
  */
 static void
 end_at_exit(int code, Datum arg)
@@ -174,7 +174,7 @@ wait_or_exit(long timeout_ms)
 					   WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH,
 					   timeout_ms, PG_WAIT_EXTENSION);
 
-	/* The exit ends the lease, and the sender notifies the peers. */
+	/* The exit ends the lease, and the sender process notifies the peers. */
 	if (events & WL_POSTMASTER_DEATH)
 	{
 		ticker.stop_reason = "postmaster has died";
@@ -184,8 +184,8 @@ wait_or_exit(long timeout_ms)
 }
 
 /*
- * Exits because the sender or the receiver has gone.  During a shutdown that
- * is no failure; otherwise the launcher restarts all workers.
+ * Exits because the worker that sends datagrams, or the one that receives them, has gone.  During a
+ * shutdown that is no failure; otherwise the launcher restarts all workers.
  */
 static void
 leave_broken_pipeline(void)
@@ -196,9 +196,9 @@ leave_broken_pipeline(void)
 }
 
 /*
- * DriveCalls.take: takes the next message from the receiver, and adds what the
- * core needs to know about its sender.  Returns false if there is none, or if
- * the bootstrap withholds it.
+ * DriveCalls.take: takes the next message from the receiver process, and adds what the Raft core
+ * needs to know about its sender.  Returns false if there is none, or if it is withheld because a
+ * new cluster is forming and the peer's WAL is not known to agree with ours.
  */
 static bool
 take_message(void *context, RaftMessage *message)
@@ -217,8 +217,8 @@ take_message(void *context, RaftMessage *message)
 				return true;
 
 			/*
-			 * Withholding this message ends the turn, so start another at
-			 * once for any that are waiting.
+			 * Withholding this message ends this iteration of the main loop,
+			 * so start another at once for any messages that are waiting.
 			 */
 			SetLatch(MyLatch);
 			break;
@@ -233,8 +233,8 @@ take_message(void *context, RaftMessage *message)
 }
 
 /*
- * DriveCalls.feed: adds a random number to the input, and records the input in
- * the algorithm log.
+ * DriveCalls.feed: adds a random number to an input of the Raft core, and records the input in the
+ * log from which the core's steps can be replayed.
  */
 static void
 begin_input(void *context, RaftInput *input)
@@ -244,8 +244,8 @@ begin_input(void *context, RaftInput *input)
 }
 
 /*
- * DriveCalls.answered: logs the core's result, and passes an accepted message
- * to the modules that read its other fields.
+ * DriveCalls.answered: logs the Raft core's result for an input, and passes an accepted message to
+ * the modules that read its other fields.
  */
 static void
 end_input(void *context, const RaftInput *input, RaftResult result)
@@ -257,7 +257,7 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 
 	/*
 	 * Of a peer's status, a witness needs only the leader's count of reloads,
-	 * for name_watch().
+	 * which tells name_watch() when to fetch the nodes' names again.
 	 */
 	if (guc_witness && input->of.message.type == RAFT_MESSAGE_HEARTBEAT && !input->of.message.stranger)
 	{
@@ -316,8 +316,8 @@ static const DriveCalls drive_calls[] = {
 };
 
 /*
- * Fills in the fields of a message that the core leaves to its caller, and
- * queues the message for the sender.
+ * Fills in the fields of a message that the Raft core leaves to its caller, and queues the message
+ * for the sender process.
  */
 static void
 send_message(const RaftMessage *message)
@@ -353,7 +353,9 @@ send_message(const RaftMessage *message)
 		case QUEUE_DETACHED:
 
 			/*
-			 * Do not exit yet, as what was published still has to be logged.
+			 * The sender process has gone.  Do not exit yet, as the changes
+			 * that were just published in shared memory still have to be
+			 * logged.
 			 */
 			ticker.is_sender_gone = true;
 			break;
@@ -378,8 +380,8 @@ publish_members(void)
 	event_log_membership(raft_membership(ticker.node));
 
 	/*
-	 * Once a membership is first stored, the note about the state file at the
-	 * start is obsolete.
+	 * Once a membership is first stored, any warning in the column "note"
+	 * about what was found in the state file at the start is obsolete.
 	 */
 	if (!membership_is_stored(&former->membership))
 		ticker.publication.next.state_note[0] = '\0';
@@ -389,8 +391,8 @@ publish_members(void)
 }
 
 /*
- * Publishes what the core has decided to this server's processes.  Fetches the
- * core's events into "events", and returns their number.
+ * Publishes what the Raft core has decided to this server's processes.  Fetches the core's events
+ * into "events", and returns their number.
  */
 static int
 publish(RaftEvent *events)
@@ -405,8 +407,8 @@ publish(RaftEvent *events)
 	publish_members();
 
 	/*
-	 * Record the events before publishing the view, so that a session that
-	 * waits for the change finds it in the history.
+	 * Record the events before publishing the new state, so that a session
+	 * that waits for the change finds it in the history.
 	 */
 	while (count < EVENTS_PER_ENTRY &&
 		   raft_next_event(ticker.node, &events[count]))
@@ -420,9 +422,9 @@ publish(RaftEvent *events)
 }
 
 /*
- * Writes the request, membership changes and events of one input to the server
- * log.  This is done after all other effects of the input, since the log may
- * be slow.
+ * Writes the operator's request, the membership changes and the events that belong to one input of
+ * the Raft core to the server log.  This is done after all other effects of the input, since the
+ * log may be slow.
  */
 static void
 write_server_log(const RaftEvent *events, int count)
@@ -436,8 +438,8 @@ write_server_log(const RaftEvent *events, int count)
 }
 
 /*
- * Raises an error for a broken invariant of the core.  The launcher then
- * restarts the pipeline from the state on disk.
+ * Raises an error for a broken invariant of the Raft state.  The launcher then restarts the
+ * election workers from the state on disk.
  */
 static void
 give_up(const char *broken)
@@ -465,7 +467,10 @@ keep_alive(void)
 	event_log_flush();
 }
 
-/* Carries out what the core has decided, and what it decides in the rest of this turn. */
+/*
+ * Carries out what the Raft core has decided, and what it decides on the remaining inputs of this
+ * iteration of the main loop: writes the state file, publishes the state, sends messages and logs.
+ */
 static void
 carry_out(void)
 {
@@ -504,8 +509,8 @@ carry_out(void)
 }
 
 /*
- * Feeds the member lists that the receiver has queued.  This comes before the
- * messages of a turn, since a list is sent ahead of the message that needs it.
+ * Passes the member lists that the receiver process has queued to the Raft core.  The main loop
+ * does this before it handles messages, since a list is sent ahead of the message that needs it.
  */
 static void
 take_member_lists(void)
@@ -519,7 +524,7 @@ take_member_lists(void)
 	}
 }
 
-/* Publishes the state now, even if the core's view has not changed. */
+/* Publishes the Raft state in shared memory now, even if it has not changed. */
 static void
 publish_at_once(void)
 {
@@ -539,7 +544,7 @@ report_conflict(const char *detail, const char *hint)
 			 errhint("%s", hint)));
 }
 
-/* Reloads the configuration, and gives the core the new timings unless they conflict. */
+/* Reloads the configuration, and gives the Raft core the new timings unless they conflict. */
 static void
 reload(void)
 {
@@ -573,7 +578,7 @@ reload(void)
 	event_log_settings(ticker.node, &view.timings);
 }
 
-/* Chooses the timings with which the core starts. */
+/* Chooses the timings with which the Raft core starts. */
 static void
 choose_first_timings(RaftTimings *timings)
 {
@@ -588,7 +593,7 @@ choose_first_timings(RaftTimings *timings)
 
 	/*
 	 * A reload has made the settings conflict.  Keep those that the previous
-	 * ticker had in force, or else those of the server's start.
+	 * election worker had in force, or else those of the server's start.
 	 */
 	if (shared_state->published.valid)
 		*timings = shared_state->published.raft.timings;
@@ -621,7 +626,7 @@ open_state(void)
 	}
 }
 
-/* Loads the state file, initializes the core, and carries out its first decisions. */
+/* Loads the state file, initializes the Raft core, and carries out its first decisions. */
 static void
 start_node(uint64 session)
 {
@@ -637,9 +642,9 @@ start_node(uint64 session)
 	open_state();
 
 	/*
-	 * The directory's lock makes this the only ticker from here on.  So the
-	 * parts of the shared state that only tickers write can be read without a
-	 * lock.
+	 * The directory's lock makes this the only ticker (election worker) from
+	 * here on.  So the parts of the shared state that only tickers write can
+	 * be read without a lock.
 	 */
 	choose_first_timings(&config.timings);
 	status = state_recovery_load(&durable, &list, note, sizeof(note));
@@ -677,8 +682,9 @@ start_node(uint64 session)
 	config.tolerates_delays = true;
 
 	/*
-	 * Announce proofs even without data or failover, or else any client could
-	 * stream WAL under this node's name.
+	 * Announce that this node proves its identity with the secret when it
+	 * streams WAL.  Do so even without data or failover, or else any client
+	 * could stream WAL under this node's name.
 	 */
 	config.proves_streams = auth_enabled() ? PROOFS_FOR_ONE_USE : PROOFS_NONE;
 	config.promotion_timeout_ns = promotion_watch_timeout_ns();
@@ -705,9 +711,9 @@ start_node(uint64 session)
 }
 
 /*
- * Resigns and exits, because the state file was deleted or replaced and this
- * process could no longer remember its votes.  The next ticker finds that the
- * state is lost, and reports that.
+ * Resigns and exits, because the state file was deleted or replaced and this process could no
+ * longer remember its votes.  The process that replaces this one finds that the state is lost, and
+ * reports that.
  */
 static void
 abandon_lost_file(void)
@@ -738,9 +744,9 @@ check_contact(uint64 now_ns)
 }
 
 /*
- * Resigns and exits because the server is shutting down.  Nothing is waited
- * for, least of all a disk: the sender gets the same signal at the same time,
- * and sends a resignation of its own.
+ * Resigns and exits because the server is shutting down.  Nothing is waited for, least of all a
+ * disk: the sender process gets the same signal at the same time, and sends a resignation of its
+ * own.
  */
 static void
 leave_orderly(void)
@@ -748,8 +754,9 @@ leave_orderly(void)
 	RaftDurable durable;
 
 	/*
-	 * A primary that has closed does not resign here.  The postmaster sends
-	 * its resignation when the standbys have all of its WAL.
+	 * A primary that has already written its data for the shutdown does not
+	 * resign here.  The postmaster sends its resignation when the standbys
+	 * have all of its WAL.
 	 */
 	if (shutdown_has_closed())
 		proc_exit(0);
@@ -828,8 +835,8 @@ pg_leader_ticker_main(Datum main_arg)
 	pqsignal(SIGTERM, handle_shutdown_request);
 
 	/*
-	 * Call drive_begin() before anything else, since it ends the previous
-	 * ticker's lease.
+	 * Call drive_begin() before anything else, since it ends any lease that
+	 * this process's predecessor has left.
 	 */
 	ticker.node = MemoryContextAllocZero(TopMemoryContext, raft_node_size());
 	drive_begin(&ticker.drive, ticker.node, &shared_state->lease, &drive_calls[guc_failover ? 1 : 0], NULL);

@@ -16,12 +16,12 @@
 #include "raft_node.h"
 
 /*
- * Might this peer have newer data than this node?  That is so if it is further
- * ahead, or is still recovering.
+ * Might this peer have newer data than this node?  That is so if it is further ahead, or is still
+ * recovering.
  *
- * A peer whose data is marked or foreign also reports RAFT_DATA_UNKNOWN, but
- * waits for a leader, so it must not be waited for.  It can be recognized
- * because it reports a bound or ranks last.
+ * A peer whose data is marked as possibly incomplete, or was written outside the cluster, also
+ * reports RAFT_DATA_UNKNOWN, but waits for a leader, so it must not be waited for.  It can be
+ * recognized because it still reports a position, or asks to rank last among the successors.
  */
 static bool
 may_be_newer(const RaftNode *node, const RaftPeer *peer)
@@ -36,9 +36,9 @@ may_be_newer(const RaftNode *node, const RaftPeer *peer)
 }
 
 /*
- * Returns the peer for which this node delays its campaign, or RAFT_NO_NODE.
- * A peer that is still recovering is preferred, since a peer with newer data
- * waits for that one too.
+ * Returns the peer for which this node delays its campaign after a start, because that peer may
+ * have newer data, or RAFT_NO_NODE.  A peer that is still recovering is preferred, since a peer
+ * with newer data waits for that one too.
  */
 int32_t
 cold_start_awaited(const RaftNode *node)

@@ -69,8 +69,8 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 }
 
 /*
- * Resigns in favor of the first node in rank.  A node that resigns because of
- * its disk or its health then ranks last for a while.
+ * Resigns in favor of the peer that is first in the order of successors.  A node that resigns
+ * because of its disk or its health then comes last in that order for a while.
  */
 RaftResult
 control_step_down(RaftNode *node, RaftReason reason)
@@ -98,8 +98,9 @@ control_transfer(RaftNode *node, int32_t successor)
 }
 
 /*
- * Like control_transfer(), for a primary that has stopped writing.  If the
- * successor has not yet reported all WAL, a heartbeat asks it at once.
+ * Makes a primary that has stopped writing resign in favor of the given successor, provided that
+ * the successor can be elected and has all WAL.  If the successor has not yet reported all WAL, a
+ * heartbeat asks it at once.
  */
 RaftResult
 control_switchover(RaftNode *node, const RaftSwitchover *switchover)
@@ -122,8 +123,9 @@ control_switchover(RaftNode *node, const RaftSwitchover *switchover)
 }
 
 /*
- * Schedules the readmission of an amnesiac node for the time when any promise
- * that it may have forgotten has run out.
+ * Handles an operator's request to readmit this node, which has lost its state file.  The
+ * readmission is scheduled for the time when any promise to a leader that the node may have
+ * forgotten has run out.
  */
 RaftResult
 control_forget_state(RaftNode *node)
@@ -144,7 +146,8 @@ control_reconfigure(RaftNode *node, const RaftTimings *timings)
 	node->config.timings = *timings;
 
 	/*
-	 * Promises already made keep their length, so the durable max_promise_ns
+	 * Promises to vote for no other node that were already made keep their
+	 * length, so the stored length of the longest promise, max_promise_ns,
 	 * may be lowered only when the last of them has run out.
 	 */
 	promise_over_ns = node->now_ns + old_promise;

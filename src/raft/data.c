@@ -76,10 +76,12 @@ raft_is_whole_again(const RaftData *data, const RaftDataMark *mark)
 }
 
 /*
- * Returns the mark for replaced data.  The clone's position becomes the bound
- * only if it covers everything that the node can have confirmed, which is what
- * leaders up to its own term had sent it.  A primary of an earlier term may
- * lack some of that WAL, and so may a clone that was kept for a while.
+ * Returns the mark which records that a node's data was replaced by a clone, and so may lack WAL
+ * that the node has confirmed.  The mark's bound is the position that the node has to reach again.
+ * The clone's position becomes the bound only if it covers everything that the node can have
+ * confirmed, which is what leaders up to its own term had sent it; otherwise the bound stays
+ * unknown.  A primary of an earlier term may lack some of that WAL, and so may a clone that was
+ * kept for a while.
  */
 RaftDataMark
 raft_mark_of_replaced(const RaftPosition *cloned_at, uint64_t term, const RaftPosition *confirmed)

@@ -57,10 +57,10 @@ candidacy_duration_ns(const RaftNode *node)
 }
 
 /*
- * Brings the election timers forward after a change of the settings.
- * Otherwise a node that hears no leader, or no voters, would keep waiting as
- * long as the old settings said.  Promises are not shortened, so whatever they
- * forbid is still forbidden when the timer fires.
+ * Brings the election timers forward after a change of the settings.  Otherwise a node that hears
+ * no leader, or no voters, would keep waiting as long as the old settings said.  Promises to a
+ * leader to vote for no other node are not shortened, so whatever they forbid is still forbidden
+ * when the timer fires.
  */
 void
 election_cap_deadline(RaftNode *node)
@@ -76,10 +76,10 @@ election_cap_deadline(RaftNode *node)
 }
 
 /*
- * Sets the election timer of a node that has just started or become a member.
- * A node that does not abstain, as in a new cluster, has no leader to wait for
- * and campaigns soon.  After a restart there may be a leader, and the node
- * must not campaign before its abstention ends.
+ * Sets the election timer of a node that has just started or become a member.  After a restart, a
+ * node abstains from elections for a while, because there may be a leader to which it has promised
+ * that, so the timer is set past that time.  A node that does not abstain, as in a new cluster, has
+ * no leader to wait for and campaigns soon.
  */
 void
 election_arm_first(RaftNode *node)
@@ -101,9 +101,9 @@ election_arm_first(RaftNode *node)
 }
 
 /*
- * Does the membership allow this node to campaign?  It must be a voter.  While
- * the cluster is paused, it must also be the last leader, the successor named
- * in a transfer, or a node that was asked to resume.
+ * Does the membership allow this node to campaign?  It must be a voter, and no forced new cluster
+ * may have replaced this one.  While the cluster is paused, it must also be the last leader, the
+ * successor named in a transfer, or a node that was asked to resume.
  */
 static bool
 is_free_to_campaign(const RaftNode *node)
@@ -118,9 +118,9 @@ is_free_to_campaign(const RaftNode *node)
 }
 
 /*
- * May this node campaign now?  A promise to a leader forbids that, because a
- * candidate votes for itself.  Priority 0 keeps a node from asking for votes,
- * but priority is never a reason to refuse a vote.
+ * May this node campaign now?  A promise to a leader to vote for no other node forbids that,
+ * because a candidate votes for itself.  Priority 0 keeps a node from asking for votes, but
+ * priority is never a reason to refuse a vote.
  */
 bool
 election_may_campaign(const RaftNode *node)
@@ -171,10 +171,10 @@ election_adopt_term(RaftNode *node, uint64_t term, RaftReason reason)
 }
 
 /*
- * Reacts to the term in a peer's refusal, if it is higher than ours.  Every
- * node has to learn such a term, or else the nodes with the high term and
- * those with the low one would never work together again.  A leader campaigns
- * above that term at once, rather than waiting for its followers' timeouts.
+ * Reacts to the term in a peer's refusal, if it is higher than ours.  Every node has to learn such
+ * a term, or else the nodes with the high term and those with the low one would never work together
+ * again.  A leader whose server is a primary only resigns.  Any other leader campaigns above that
+ * term at once, rather than waiting for its followers' timeouts.
  */
 static void
 meet_higher_term(RaftNode *node, uint64_t term)
@@ -204,12 +204,12 @@ lease_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message)
  */
 
 /*
- * Returns the reason to refuse any vote or pre-vote to the sender, whatever
- * the term, or RAFT_REFUSAL_NONE.
+ * Returns the reason to refuse any vote or pre-vote to the sender, whatever the term, or
+ * RAFT_REFUSAL_NONE.
  *
- * The promise is an exact form of the rule in the Raft thesis, 4.2.3: it runs
- * for a stated time, and is lifted early only by a release token that names
- * the very leader and term to which it was made.
+ * A node promises its leader to vote for no other node.  That promise is an exact form of the rule
+ * in the Raft thesis, 4.2.3: it runs for a stated time, and is lifted early only by a token in the
+ * request, which says that the very leader to which it was made has resigned from that term.
  */
 static RaftRefusal
 refusal_of(const RaftNode *node, const RaftMessage *message)
@@ -241,8 +241,9 @@ refusal_of(const RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Sends a grant or a refusal.  If a promise or an abstention is the reason,
- * the reply says how long it lasts, so that the candidate can ask again then.
+ * Sends a grant or a refusal.  If the reason is a promise to a leader, or the abstention from
+ * elections after a restart, the reply says how long it lasts, so that the candidate can ask again
+ * then.
  */
 static void
 reply_to_candidate(RaftNode *node, const RaftMessage *message,
@@ -327,9 +328,9 @@ election_receive_vote(RaftNode *node, const RaftMessage *message)
 			return;
 
 		/*
-		 * Adopt the candidate's term only here, where no promise or
-		 * abstention is in force.  Otherwise the request would depose the
-		 * leader that we still hear.
+		 * Adopt the candidate's term only here, where neither a promise to
+		 * another leader nor the abstention after a restart is in force.
+		 * Otherwise the request would depose the leader that we still hear.
 		 */
 		if (term > node->wanted.term)
 			election_adopt_term(node, term, RAFT_REASON_HIGHER_TERM);
@@ -358,9 +359,10 @@ election_receive_vote(RaftNode *node, const RaftMessage *message)
 		node->counters.votes_granted++;
 
 		/*
-		 * Drop a promise to the leader of an earlier term, which has ended or
-		 * was released.  Keep one to the leader of this very term, whose
-		 * request has come late: its lease rests on that promise.
+		 * Drop a promise to vote for no other node that was made to the
+		 * leader of an earlier term, since it has ended or that leader has
+		 * resigned.  Keep one to the leader of this very term, whose request
+		 * has come late: its lease rests on that promise.
 		 */
 		if (node->promise_term < term)
 			node->promise_leader = RAFT_NO_NODE;
@@ -380,7 +382,10 @@ election_receive_vote(RaftNode *node, const RaftMessage *message)
  * ----------
  */
 
-/* Asks one peer for its vote or pre-vote, with the release token if this node has one. */
+/*
+ * Asks one peer for its vote or pre-vote.  If this node knows that a leader has resigned, the
+ * request names that leader and its term, which releases the peer from its promise to that leader.
+ */
 static void
 send_request(RaftNode *node, int32_t to)
 {
@@ -401,9 +406,9 @@ send_request(RaftNode *node, int32_t to)
 }
 
 /*
- * Did the peer refuse for a transient reason?  These are a promise, an
- * abstention after a restart, a server that is restarting or recovering, and a
- * membership that has yet to arrive.
+ * Did the peer refuse for a transient reason?  These are a promise to a leader, the abstention from
+ * elections after a restart, a server that is restarting or recovering, and a membership that has
+ * yet to arrive.
  */
 static bool
 is_refused_for_a_time(const RaftPeer *peer)
@@ -469,8 +474,8 @@ wait_for_voters(RaftNode *node, uint64_t wait_ns)
 }
 
 /*
- * Restarts the timers after a vote was written slowly, so that they have not
- * run out before the first message can leave.
+ * If the node is configured to tolerate delays, restarts the election timers after a vote was
+ * written to disk slowly, so that they have not run out before the first message can leave.
  */
 void
 election_note_vote_written(RaftNode *node, uint64_t took_ns)
@@ -489,12 +494,12 @@ election_note_vote_written(RaftNode *node, uint64_t took_ns)
 }
 
 /*
- * Sends the request to every peer that has neither granted nor refused it, and
- * to those whose transient reason to refuse has ended.
+ * Sends the request for a vote or pre-vote to every voter or witness that has neither granted nor
+ * refused it, and to those whose transient reason to refuse has ended.
  *
- * A candidacy that drags on because of slow voters repeats its request at the
- * pace of heartbeats, and also to the peers that have granted it.  That keeps
- * them waiting, instead of starting another election.
+ * A candidacy that drags on because of slow voters repeats its request at the pace of heartbeats,
+ * and also to the peers that have granted it.  That keeps them waiting, instead of starting another
+ * election.
  */
 static void
 send_requests(RaftNode *node)
@@ -521,8 +526,8 @@ send_requests(RaftNode *node)
 }
 
 /*
- * Begins a candidacy or pre-candidacy under a new nonce, so that no answer to
- * an earlier one counts for it.
+ * Begins a candidacy or pre-candidacy under a new random number, the nonce, so that no answer to an
+ * earlier one counts for it.
  */
 static void
 begin_round(RaftNode *node, RaftRole role, RaftReason reason)
@@ -628,7 +633,8 @@ fail_round(RaftNode *node)
 
 	/*
 	 * Probe the peers now: one that did not answer may not know our session,
-	 * and then drops all our other messages.
+	 * the random number that identifies this start of our node, and then
+	 * drops all our other messages.
 	 */
 	node->probe_ns = node->now_ns;
 	node->election_deadline_ns = node->now_ns + pause_ns +
@@ -767,7 +773,10 @@ election_receive_vote_reply(RaftNode *node, const RaftMessage *message)
  * ----------
  */
 
-/* Ends a candidacy, a request to resume, or an abstention whose time has run out. */
+/*
+ * Ends a candidacy, a request to resume a paused cluster, or the abstention from elections after a
+ * restart, if its time has run out.
+ */
 void
 election_expire(RaftNode *node)
 {

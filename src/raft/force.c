@@ -26,7 +26,10 @@ force_hears(const RaftNode *node, int32_t node_id)
 		node->now_ns - peer->last_heard_ns < RAFT_LISTENING_NS;
 }
 
-/* Has this node given up its cluster, but not yet created the new one? */
+/*
+ * Is this node forcing a new cluster?  That is so if it has stored the membership that ends its old
+ * cluster, but has not yet created the new one.
+ */
 static bool
 is_under_way(const RaftNode *node)
 {
@@ -38,7 +41,10 @@ is_under_way(const RaftNode *node)
  * ----------
  */
 
-/* Has a running peer given up this cluster, and is it about to create a new one? */
+/*
+ * Is a running peer forcing a new cluster?  That is so if it is the author of the membership that
+ * ends this cluster, and has not yet created the new one.
+ */
 static bool
 is_forced_by_peer(const RaftNode *node)
 {
@@ -46,7 +52,8 @@ is_forced_by_peer(const RaftNode *node)
 
 	/*
 	 * The author's last message may predate the membership that it has sent.
-	 * So an author with another stamp than ours also counts as still forcing.
+	 * So an author that reports another term or version of the membership
+	 * than ours also counts as still forcing.
 	 */
 	return membership_is_given_up(&node->wanted.membership) && force_hears(node, author) &&
 		(node->peers[author].incarnation == MEMBERSHIP_FORCING_INCARNATION ||
@@ -66,7 +73,10 @@ running_role(const RaftNode *node, int32_t node_id)
 	return takes_part ? exchange_role(node, node_id) : RAFT_NODE_NONE;
 }
 
-/* Returns a node's data state and voting position, as that node reports them to its peers. */
+/*
+ * Returns a node's data state and the WAL position by which it votes, as that node reports them to
+ * its peers.
+ */
 static RaftData
 told_data(const RaftNode *node, int32_t node_id)
 {
@@ -86,9 +96,9 @@ told_data(const RaftNode *node, int32_t node_id)
 }
 
 /*
- * Could the running nodes elect a leader, if the cluster were not paused?
- * Counting them is not enough: if no voter has usable data, a force is the
- * only way out even with a majority.
+ * Could the running nodes elect a leader, if the cluster were not paused?  Counting them is not
+ * enough: if no voter has usable data, forcing a new cluster is the only way out even with a
+ * majority.
  */
 static bool
 could_elect(const RaftNode *node)
@@ -120,9 +130,9 @@ could_elect(const RaftNode *node)
 }
 
 /*
- * Returns the obstacle that a running peer's data puts in the way of forcing
- * this node, or RAFT_FORCE_FREE.  Peers of any role are compared, since a
- * replica may be the last node that has a commit.
+ * Returns the obstacle that a running peer's data puts in the way of forcing a new cluster from
+ * this node, or RAFT_FORCE_FREE.  Peers of any role are compared, since a replica may be the last
+ * node that has a commit.
  */
 static RaftForceObstacle
 data_obstacle(const RaftNode *node, int32_t peer_id)
@@ -195,8 +205,9 @@ force_objection(const RaftNode *node)
  */
 
 /*
- * Returns the time at which the last running peer that lacks the cluster's
- * last membership will count as silent, or 0 if there is no such peer.
+ * Returns until when a node that forces a new cluster has to wait for running peers that have not
+ * yet stored the membership which ends the old one.  That is the time at which the last of them
+ * will count as silent, or 0 if there is no such peer.
  */
 static uint64_t
 survivors_awaited_until_ns(const RaftNode *node)
@@ -215,10 +226,10 @@ survivors_awaited_until_ns(const RaftNode *node)
 }
 
 /*
- * Stores the last membership of the present cluster, in which this node is the
- * only voter.  The other nodes become replicas rather than being removed.
- * That way they keep offering the membership to nodes that return, and their
- * data can be compared if another force is needed.
+ * Ends the present cluster, before a new one is forced, by storing a last membership, in which this
+ * node is the only voter.  The other nodes become replicas rather than being removed.  That way
+ * they keep offering the membership to nodes that return, and their data can be compared if a new
+ * cluster has to be forced again.
  */
 static void
 give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
@@ -248,8 +259,8 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 	last->stamp.author = self;
 
 	/*
-	 * Make the version depend on the node ID, so that if two nodes are forced
-	 * at once, one membership supersedes the other.
+	 * Make the version depend on the node ID, so that if two nodes force a
+	 * new cluster at once, one membership supersedes the other.
 	 */
 	last->stamp.version += 1 + (uint32_t) self;
 
@@ -259,9 +270,9 @@ give_up_cluster(RaftNode *node, uint64_t address, uint64_t term)
 }
 
 /*
- * Begins a force.  The new cluster is created at once if the old one is
- * already given up, or if no peer is running.  Otherwise the old cluster is
- * given up first.
+ * Begins to force a new cluster from this node, as for "init --force".  The new cluster is created
+ * at once if the old one has already been ended, or if no peer is running.  Otherwise this node
+ * first stores a last membership, which ends the old cluster and spreads to the peers.
  */
 void
 force_begin(RaftNode *node, uint64_t address)
@@ -277,9 +288,9 @@ force_begin(RaftNode *node, uint64_t address)
 }
 
 /*
- * Returns when the force under way may create the new cluster, or UINT64_MAX.
- * That is after this node has listened for peers for a while, and no running
- * peer lacks the last membership.
+ * If this node is forcing a new cluster, returns when it may create that cluster; otherwise
+ * UINT64_MAX.  That is after this node has listened for peers for a while, and every running peer
+ * has stored the membership that ends the old cluster.
  */
 uint64_t
 force_deadline(const RaftNode *node)

@@ -53,9 +53,8 @@ raft_exit_resignation(const RaftMessage *heartbeat, RaftMessage *resign)
 }
 
 /*
- * Resigns for the rest of this term, and notifies the peers.  The lease ends
- * first, and the caller of the core publishes that before any of the messages
- * leaves.
+ * Resigns for the rest of this term, and notifies the peers.  The lease ends first, and the process
+ * that runs this state machine publishes that before any of the messages leaves.
  */
 void
 handover_resign(RaftNode *node, int32_t successor, RaftReason reason)
@@ -84,8 +83,8 @@ handover_resign(RaftNode *node, int32_t successor, RaftReason reason)
 }
 
 /*
- * Makes a leader that has met a higher term release its voters and campaign
- * above that term at once.  This takes one round trip instead of an election
+ * Makes a leader that has met a higher term resign, which frees its voters from their promises to
+ * it, and campaign above that term at once.  This takes one round trip instead of an election
  * timeout.
  */
 void
@@ -115,9 +114,10 @@ handover_deadline(const RaftNode *node)
 }
 
 /*
- * Handles the sender's resignation from subject_term: lifts our promise to it,
- * and keeps the release token.  Returns true if this node was following that
- * leader in that term.
+ * Handles the sender's resignation from subject_term: lifts our promise to it to vote for no other
+ * node.  Unless that term is outdated, the resignation is remembered, so that our requests for
+ * votes can lift the promises of others.  Returns true if this node was following that leader in
+ * that term.
  */
 static bool
 release(RaftNode *node, const RaftMessage *message)
@@ -149,8 +149,8 @@ release(RaftNode *node, const RaftMessage *message)
 	if (followed)
 	{
 		/*
-		 * Set the timer first: it depends on our rank, which
-		 * raft_set_leader() clears.
+		 * Set the timer first: it depends on our rank among the successors,
+		 * which raft_set_leader() clears.
 		 */
 		node->election_deadline_ns = node->now_ns +
 			succession_wait_after_resignation_ns(node);

@@ -58,7 +58,7 @@ raft_check(const RaftNode *node)
 		node->released_term == wanted->term)
 		return "13: a leader that resigned leads on in its term";
 
-	/* Promises. */
+	/* The promises to a leader to vote for no other node. */
 	if (node->promise_leader != RAFT_NO_NODE &&
 		node->promise_until_ns > node->now_ns + RAFT_MAX_PROMISE_NS)
 		return "14: a promise exceeds its cap";
@@ -76,7 +76,7 @@ raft_check(const RaftNode *node)
 		(node->leader_id == RAFT_NO_NODE || node->leader_id == self))
 		return "17: a rank without a leader that gave it";
 
-	/* The data. */
+	/* The data in PostgreSQL. */
 	if (node->config.failover && active && !primary_runs(node) &&
 		!raft_may_lead(&node->data, &wanted->data_mark))
 		return "19: a node campaigns or leads without the data for it";

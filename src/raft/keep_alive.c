@@ -23,10 +23,9 @@
 #define SYNCS_PER_WRITE		5
 
 /*
- * Has the present write taken so long that the disk seems to hang?  Each sync
- * is allowed an election timeout, plus the duration of a write if the disk is
- * known to be slow.  A leader can act on nothing during a write, so after that
- * time it lets its lease run out.
+ * Has the present write of the state file taken so long that the disk seems to hang?  Each sync is
+ * allowed an election timeout, plus the duration of a write if the disk is known to be slow.  A
+ * leader can act on nothing during a write, so after that time it lets its lease run out.
  */
 static bool
 write_hangs(const RaftNode *node)
@@ -36,10 +35,9 @@ write_hangs(const RaftNode *node)
 }
 
 /*
- * May heartbeats and acknowledgements go on during the present write?  Only if
- * the node is configured to tolerate delays, awaits no answer about its data
- * and has a leader, and the write neither hangs nor changes anything on which
- * the lease rests.
+ * May heartbeats and acknowledgements go on during the present write of the state file?  Only if
+ * the node is configured to tolerate delays, awaits no answer about its data and has a leader, and
+ * the write neither hangs nor changes anything on which the lease rests.
  */
 bool
 raft_keeps_alive(const RaftNode *node)
@@ -57,9 +55,9 @@ raft_keeps_alive(const RaftNode *node)
 }
 
 /*
- * May this message be handled during the present write?  Only probes, and the
- * heartbeats and acknowledgements of the current term, may.  Any other message
- * could require another write, and has to wait.
+ * May this message be handled during the present write of the state file?  Only probes, and the
+ * heartbeats and acknowledgements of the current term, may.  Any other message could require
+ * another write, and has to wait.
  */
 bool
 raft_is_keep_alive(const RaftNode *node, const RaftMessage *message)
@@ -82,11 +80,10 @@ raft_is_keep_alive(const RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Sends a leader's next round of heartbeats during a write, if it is due.  The
- * round must carry a fresh WAL position, because a follower with marked data
- * takes that position as the most that it can have confirmed.  If the position
- * has gone back, or is of a later term, nothing is sent, and that is dealt
- * with after the write.
+ * Sends a leader's next round of heartbeats during a write of the state file, if it is due.  The
+ * round must carry a fresh WAL position, because a follower whose data is marked as possibly
+ * incomplete takes that position as the most that it can have confirmed.  If the position has gone
+ * back, or is of a later term, nothing is sent, and that is dealt with after the write.
  */
 static void
 send_round_if_due(RaftNode *node, const RaftData *data)
@@ -104,7 +101,10 @@ send_round_if_due(RaftNode *node, const RaftData *data)
 	lease_tick(node);
 }
 
-/* Handles a message for which raft_is_keep_alive() is true. */
+/*
+ * Handles a probe, a heartbeat or an acknowledgement that arrives during a write of the state file,
+ * and for which raft_is_keep_alive() is true.
+ */
 static void
 receive(RaftNode *node, const RaftMessage *message)
 {
@@ -145,9 +145,9 @@ keep_alive_step(RaftNode *node, const RaftInput *input)
 }
 
 /*
- * Returns the record that a new message may report.  A message that overtakes
- * a write reports the durable record; any other waits for the write, and so
- * reports the wanted one.
+ * Returns the state record that a new message may report.  A message that keeps the lease alive is
+ * sent before the pending write of the state file has ended, so it reports the record that is on
+ * disk.  Any other waits for the write, and so reports the record that is to be written.
  */
 const RaftDurable *
 keep_alive_told_record(const RaftNode *node)
@@ -156,8 +156,8 @@ keep_alive_told_record(const RaftNode *node)
 }
 
 /*
- * Returns the promise that a new message may make.  During a write it is
- * limited to what the durable record allows.
+ * Returns for how long a new message may promise to vote for no other node.  During a write of the
+ * state file, that is limited to the longest promise that is recorded on disk.
  */
 uint64_t
 keep_alive_promise_ns(const RaftNode *node)

@@ -54,7 +54,7 @@ lease_acting_leader(const RaftNode *node)
 }
 
 /*
- * Extends the lease to the time up to which a majority has promised, and
+ * Extends the lease to the time up to which a majority has promised to elect no other node, and
  * queues an event if the lease thereby begins.  The lease is never shortened.
  */
 static void
@@ -85,8 +85,8 @@ extend_lease(RaftNode *node)
 }
 
 /*
- * Sends a new round of heartbeats to all peers, with their ranks, and renews
- * the leader's own promise.
+ * Sends a new round of heartbeats to all peers, with their ranks in the order of successors, and
+ * renews the leader's own promise to vote for no other node.
  */
 static void
 send_round(RaftNode *node)
@@ -104,8 +104,9 @@ send_round(RaftNode *node)
 	node->sent_ns[node->round % RAFT_ROUND_HISTORY] = node->now_ns;
 
 	/*
-	 * The leader's own promise is renewed here and nowhere else: if its
-	 * ticker hangs, its lease runs out by itself, also with N = 1.
+	 * The leader's own promise is renewed here and nowhere else: if this
+	 * process hangs, its lease runs out by itself, even in a cluster of one
+	 * node.
 	 */
 	if (node->expiry_ns[self] < expiry)
 		node->expiry_ns[self] = expiry;
@@ -133,10 +134,10 @@ send_round(RaftNode *node)
 }
 
 /*
- * Returns the normal interval between rounds, once there is a lease.  That is
- * heartbeat_interval, unless a voter makes shorter promises, as happens while
- * the settings are changed on one node after the other.  Such a voter's
- * promise and election timer must not run out between two rounds.
+ * Returns the normal interval between rounds of heartbeats, once there is a lease.  That is
+ * heartbeat_interval, unless a voter promises its support for a shorter time, as happens while the
+ * settings are changed on one node after the other.  Such a voter's promise and election timer must
+ * not run out between two rounds.
  */
 static uint64_t
 beat_ns(const RaftNode *node)
@@ -159,7 +160,7 @@ beat_ns(const RaftNode *node)
 	return beat < heartbeat ? beat : heartbeat;
 }
 
-/* Is half of the lease gone?  Then rounds are being lost, and more of them may save it. */
+/* Is half of the lease gone?  Then heartbeats are being lost, and more of them may save it. */
 static bool
 is_running_out(const RaftNode *node)
 {
@@ -168,9 +169,9 @@ is_running_out(const RaftNode *node)
 }
 
 /*
- * Returns the shorter interval between rounds that is used while the lease is
- * running out.  The interval stays long enough for the RAFT_ROUND_HISTORY
- * remembered rounds to cover a whole promise.
+ * Returns the shorter interval between rounds of heartbeats that is used while the lease is running
+ * out.  The interval stays long enough for the RAFT_ROUND_HISTORY remembered rounds to cover the
+ * whole time for which a follower promises its support.
  */
 static uint64_t
 hurried_beat_ns(const RaftNode *node)
@@ -184,11 +185,10 @@ hurried_beat_ns(const RaftNode *node)
 }
 
 /*
- * Returns the interval until the next round.  Until the lease begins, and
- * while the membership changes, rounds are repeated as quickly as vote
- * requests, so that a lost one does not cost a whole heartbeat interval.  They
- * are never so frequent that a round would be forgotten before a slow
- * acknowledgement of it arrives.
+ * Returns the interval until the next round of heartbeats.  Until the lease begins, and while the
+ * membership changes, rounds are repeated as quickly as vote requests, so that a lost one does not
+ * cost a whole heartbeat interval.  They are never so frequent that a round would be forgotten
+ * before a slow acknowledgement of it arrives.
  */
 static uint64_t
 round_interval_ns(const RaftNode *node)
@@ -205,8 +205,8 @@ round_interval_ns(const RaftNode *node)
 }
 
 /*
- * Brings the next round forward if the leader's settings, or a voter's, now
- * call for a shorter interval.
+ * Brings the next round of heartbeats forward if the leader's settings, or a voter's, now call for
+ * a shorter interval.
  */
 void
 lease_cap_heartbeat(RaftNode *node)
@@ -218,9 +218,8 @@ lease_cap_heartbeat(RaftNode *node)
 }
 
 /*
- * Makes this node the leader after a majority has voted for it, and sends the
- * first round.  The lease begins only when a majority has acknowledged a
- * round.
+ * Makes this node the leader after a majority has voted for it, and sends the first round of
+ * heartbeats.  The lease begins only when a majority has acknowledged a round.
  */
 void
 lease_begin_leadership(RaftNode *node)
@@ -256,8 +255,8 @@ lease_begin_leadership(RaftNode *node)
 }
 
 /*
- * Makes a leader without a lease a follower (Raft's check-quorum).  It ranks
- * last and delays its next campaign, so that a node which wins elections but
+ * Makes a leader without a lease a follower (Raft's check-quorum).  It comes last in the order of
+ * successors for a while, and delays its next campaign, so that a node which wins elections but
  * cannot hold a lease does not win the next one too.
  */
 static void
@@ -392,10 +391,9 @@ break_invariant(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Records the leader, for display only, on a node that takes no part in
- * elections.  Such a node makes no promise and sends no acknowledgement,
- * because it may have voted in a later term and forgotten that
- * (docs/internals/correctness.md, "Lost state").
+ * Records the leader, for display only, on a node that takes no part in elections.  Such a node
+ * promises the leader nothing and sends no acknowledgement, because it may have voted in a later
+ * term and forgotten that (docs/internals/correctness.md, "Lost state").
  */
 static void
 learn_leader(RaftNode *node, const RaftMessage *message)
@@ -420,8 +418,8 @@ reject(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Promises the sender of a heartbeat to vote for no other node for a while,
- * and acknowledges the round.
+ * Promises the sender of a heartbeat to vote for no other node for a while, and acknowledges the
+ * heartbeat.
  */
 void
 lease_acknowledge(RaftNode *node, const RaftMessage *message)
@@ -479,7 +477,7 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 	 * Ignore a leader that has long answered no probe.  An attacker could
 	 * replay a dead leader's recorded heartbeats one by one, to keep others
 	 * from being elected.  And a live leader that does not hear us has no use
-	 * for our promise.
+	 * for our promise to vote for no other node.
 	 */
 	if (!probe_is_alive(node, message->from))
 		return;
@@ -516,8 +514,8 @@ lease_receive_heartbeat(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Counts a voter's promise from the time at which the acknowledged round was
- * sent, and extends the lease.
+ * Counts a voter's promise to elect no other node from the time at which the acknowledged heartbeat
+ * was sent, and extends the lease.
  */
 void
 lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *message)

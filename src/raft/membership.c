@@ -145,9 +145,8 @@ membership_majority(const RaftMembership *membership)
 }
 
 /*
- * Returns the quorum of voters that must have a record so that no election can
- * lose it.  A candidate is itself a voter, so each majority that elects it
- * includes a voter with that record.
+ * Returns the quorum of voters that must have a WAL record so that no election can lose it.  A
+ * candidate is itself a voter, so each majority that elects it includes a voter with that record.
  */
 Quorum
 membership_safe_copies(const RaftMembership *membership)
@@ -172,9 +171,9 @@ membership_copies(const RaftMembership *membership)
 }
 
 /*
- * Returns how many voters must remain when silent ones are suspended: a
- * majority less the witnesses, but at least min_copies.  Only witnesses that
- * the operator has asked for lower this number; suspended voters do not.
+ * Returns how many voters must remain when the leader suspends silent ones by making them
+ * witnesses: a majority less the witnesses, but at least min_copies.  Only witnesses that the
+ * operator has asked for lower this number; suspended voters do not.
  */
 int32_t
 membership_least_voters(const RaftMembership *membership)

@@ -44,9 +44,9 @@ new_membership(const RaftNode *node)
 }
 
 /*
- * Returns quorum_of() the membership that is being replaced.  A node whose ID
- * is being given to another incarnation is left out, since answers under that
- * ID no longer come from it.
+ * Returns quorum_of() the membership that is being replaced.  A node whose ID is being given to
+ * another incarnation, that is, to a node with a new random identity, is left out, since answers
+ * under that ID no longer come from it.
  */
 static Quorum
 old_quorum(const RaftNode *node, Quorum (*quorum_of) (const RaftMembership *))
@@ -68,8 +68,8 @@ old_quorum(const RaftNode *node, Quorum (*quorum_of) (const RaftMembership *))
  */
 
 /*
- * Returns the time up to which a majority has promised.  During a change, both
- * memberships need such a majority.
+ * Returns the time up to which a majority has promised to elect no other node.  While the
+ * membership is being changed, both the old and the new one need such a majority.
  */
 uint64_t
 change_promised_until(const RaftNode *node)
@@ -101,7 +101,10 @@ raft_commit_rule(const RaftNode *node, RaftCommitRule *rule)
  * ----------
  */
 
-/* Starts to collect acknowledgements of the present stamp, with a heartbeat at once. */
+/*
+ * Starts to collect the peers' acknowledgements that they have the present version of the
+ * membership, and makes a heartbeat due at once.
+ */
 static void
 await_settlement(RaftNode *node)
 {
@@ -124,8 +127,8 @@ change_stamp(RaftNode *node)
 }
 
 /*
- * Prepares a new leader.  With a stored membership, it may commit nothing
- * until a majority has acknowledged its stamp.
+ * Prepares a new leader.  If the membership is stored, rather than fixed by pg_leader.cluster, the
+ * leader marks it with its own term, and may commit nothing until a majority has acknowledged that.
  */
 void
 change_begin_leadership(RaftNode *node)
@@ -141,7 +144,7 @@ change_begin_leadership(RaftNode *node)
 		change_stamp(node);
 }
 
-/* Ends the change under way, and gives a pending request this outcome. */
+/* Ends the change of the membership that is under way, and gives an operator's pending request this outcome. */
 static void
 end_change(RaftNode *node, RaftOutcome outcome)
 {
@@ -165,7 +168,7 @@ change_end_leadership(RaftNode *node)
  * ----------
  */
 
-/* Do both memberships have the same voters and witnesses, with the same incarnations? */
+/* Do both memberships have the same voters and witnesses, with the same incarnations (random identities)? */
 static bool
 keeps_quorums(const RaftMembership *old, const RaftMembership *new)
 {
@@ -196,12 +199,12 @@ change_may_begin(const RaftNode *node)
 }
 
 /*
- * Begins the change to change->other, from which on both memberships count.
- * Returns false if the change has to wait for the promotion.
+ * Begins to change the membership to change->other.  From now on, the lease and commits need
+ * quorums of both the old and the new one.  Returns false if the change has to wait for this
+ * server's promotion.
  *
- * A change that keeps the quorums waits for no WAL.  It has to succeed even
- * while commits are blocked, since lowering min_copies is a way to unblock
- * them.
+ * A change that keeps the quorums waits for no WAL.  It has to succeed even while commits are
+ * blocked, since lowering min_copies is a way to unblock them.
  */
 bool
 change_begin(RaftNode *node)
@@ -220,7 +223,10 @@ change_begin(RaftNode *node)
 	return true;
 }
 
-/* Takes the WAL position that was just fed as the one that the new membership has to reach. */
+/*
+ * If a change of the membership is waiting for this leader's WAL position, takes the one that was
+ * just read as the position that the voters of the new membership have to reach.
+ */
 void
 change_note_data(RaftNode *node)
 {
@@ -242,7 +248,7 @@ has_wal(const RaftNode *node)
 	return quorum_reached(&copies, reached) >= node->change.lsn;
 }
 
-/* Has a majority of the new membership promised up to the end of the present lease? */
+/* Has a majority of the new membership promised to elect no other node up to the end of the present lease? */
 static bool
 has_promises(const RaftNode *node)
 {
@@ -252,8 +258,8 @@ has_promises(const RaftNode *node)
 }
 
 /*
- * Stores the new membership under the next version, and keeps the old one in
- * change->other until the new one is settled.
+ * Stores the new membership under the next version, and keeps the old one in change->other until a
+ * majority has acknowledged the new one.
  */
 static void
 store(RaftNode *node)
@@ -280,8 +286,8 @@ store(RaftNode *node)
 }
 
 /*
- * Is the lease about to end only because the new membership has not promised
- * as long as the old one?
+ * Is the lease about to end only because the nodes of the new membership have not promised their
+ * support for as long as those of the old one?
  */
 static bool
 endangers_lease(const RaftNode *node)
@@ -293,9 +299,9 @@ endangers_lease(const RaftNode *node)
 }
 
 /*
- * Abandons a change that has not been stored yet, since a slow node holds up
- * commits for as long as both memberships count.  If the leader began the
- * change by itself, it pauses before the next attempt.
+ * Abandons a change of the membership that has not been stored yet, since a slow node holds up
+ * commits for as long as they need quorums of both the old and the new membership.  If the leader
+ * began the change by itself, it pauses before the next attempt.
  */
 static void
 give_up(RaftNode *node)
@@ -312,7 +318,7 @@ give_up(RaftNode *node)
 	end_change(node, RAFT_OUTCOME_FAILED);
 }
 
-/* Has a majority of the stored membership acknowledged its stamp? */
+/* Has a majority of the stored membership acknowledged that membership's term and version? */
 static bool
 is_settled(const RaftNode *node)
 {
@@ -324,8 +330,8 @@ is_settled(const RaftNode *node)
 }
 
 /*
- * Takes the next steps of a change: ends a settled one, begins the next that
- * the leader wants, and stores or abandons the one in preparation.  Without
+ * Takes the next steps of a change of the membership: ends one that a majority has acknowledged,
+ * begins the next that the leader wants, and stores or abandons the one in preparation.  Without
  * may_write, storing is left to a tick, which is made due at once.
  */
 static void
@@ -361,10 +367,10 @@ change_advance(RaftNode *node)
 }
 
 /*
- * Advances the change after an acknowledgement, but leaves any write to the
- * next tick.  The acknowledgement may have extended the lease, and other
- * processes would see that only after the write, so the lease could run out
- * for them in the meantime.
+ * Advances a change of the membership after a heartbeat was acknowledged, but leaves any write of
+ * the state file to the next tick.  The acknowledgement may have extended the lease, and other
+ * processes would see that only after the write, so the lease could run out for them in the
+ * meantime.
  */
 void
 change_note_ack(RaftNode *node, const RaftMessage *ack)
@@ -376,9 +382,9 @@ change_note_ack(RaftNode *node, const RaftMessage *ack)
 }
 
 /*
- * Should rounds be sent more often, because commits may be waiting?  They may
- * wait for a change that is under way, or for a new primary with witnesses to
- * find out that it needs one.
+ * Should heartbeats be sent more often, because commits may be waiting?  They may wait for a change
+ * of the membership that is under way, or for a new primary with witnesses to find out that it
+ * needs such a change.
  */
 bool
 change_is_urgent(const RaftNode *node)

@@ -36,9 +36,9 @@ exchange_role(const RaftNode *node, int32_t node_id)
 }
 
 /*
- * Is this node free to join another cluster?  It is if it is not a MEMBER, or
- * if its membership names another incarnation, since then no vote, lease or
- * commit rests on it.
+ * Is this node free to join another cluster?  It is if it is not a MEMBER, or if its membership has
+ * another incarnation (random identity) under its ID, since then no vote, lease or commit rests on
+ * it.
  */
 static bool
 is_unattached(const RaftNode *node)
@@ -78,7 +78,10 @@ exchange_has_own_stamp(const RaftNode *node, const RaftStamp *stamp)
  * ----------
  */
 
-/* Is the peer's membership older than ours, in its contents and not only in its stamp? */
+/*
+ * Is the peer's membership older than ours, in its contents and not only in the term with which a
+ * leader has stamped it?
+ */
 static bool
 lacks_membership(const RaftNode *node, const RaftPeer *peer)
 {
@@ -104,8 +107,8 @@ exchange_offer_is_due(const RaftNode *node, int32_t peer_id)
 		return false;
 
 	/*
-	 * Unattached nodes make no offers, or they would pull each other from
-	 * cluster to cluster forever.
+	 * Nodes that count in no cluster make no offers, or they would pull each
+	 * other from cluster to cluster forever.
 	 */
 	if (is_unattached(node))
 		return false;
@@ -127,8 +130,8 @@ exchange_offer_is_due(const RaftNode *node, int32_t peer_id)
  */
 
 /*
- * Makes this the wanted membership and asks for it to be written.  What was
- * known about nodes that it replaces is forgotten.
+ * Makes this the node's membership, and asks for it to be written to disk.  What was known about
+ * nodes that it replaces is forgotten.
  */
 void
 exchange_set_membership(RaftNode *node, const RaftMembership *membership)
@@ -145,8 +148,8 @@ exchange_set_membership(RaftNode *node, const RaftMembership *membership)
 			continue;
 
 		/*
-		 * The ID now belongs to another incarnation or cluster, so forget the
-		 * previous node.
+		 * The ID now belongs to a node with another random identity, or to
+		 * another cluster, so forget the previous node.
 		 */
 		peer->generation = peer->former_generation = node->wanted.peer_generation[i] = 0;
 		peer->acknowledged_ns = node->expiry_ns[i] = 0;
@@ -164,9 +167,9 @@ exchange_set_membership(RaftNode *node, const RaftMembership *membership)
 }
 
 /*
- * Prepares for a membership with this newer stamp, by entering its term and
- * ending any candidacy.  Returns false if this node is a primary, which cannot
- * enter a higher term.
+ * Prepares for a membership with this newer stamp (term and version), by entering its term if that
+ * is higher, and ending any candidacy.  Returns false if the term is higher and this node is a
+ * primary, which cannot enter it.
  */
 static bool
 enter_stamp(RaftNode *node, const RaftStamp *stamp)
@@ -183,7 +186,10 @@ enter_stamp(RaftNode *node, const RaftStamp *stamp)
 		election_adopt_term(node, stamp->term, RAFT_REASON_HIGHER_TERM);
 	}
 
-	/* A later leader may have paused the cluster, and has named nobody. */
+	/*
+	 * Forget that a resigning leader has named this node as its successor.  A
+	 * later leader may have paused the cluster without naming one.
+	 */
 	node->is_named_successor = false;
 
 	/*
@@ -210,8 +216,8 @@ exchange_note_stamp(RaftNode *node, const RaftMessage *message)
 		return true;
 
 	/*
-	 * Get the WAL position first: handling the message may need it, and it
-	 * cannot be fed once a write is pending.
+	 * Get the WAL position first: handling the message may need it, and this
+	 * node accepts no such input once a write of the state file is pending.
 	 */
 	if (!primary_has_data(node, message))
 		return false;
@@ -236,9 +242,9 @@ draw_nonzero(RaftNode *node)
 }
 
 /*
- * May this node take the offered membership?  It takes a newer one of its own
- * cluster.  It takes one of another cluster only if that names it, and if it
- * is unattached and has no leader.
+ * May this node take the offered membership?  It takes a newer one of its own cluster.  It takes
+ * one of another cluster only if that names it, and if this node counts in no cluster so far and
+ * has no leader.
  */
 static bool
 is_acceptable(const RaftNode *node, const RaftMembership *membership)
@@ -261,9 +267,8 @@ is_acceptable(const RaftNode *node, const RaftMembership *membership)
 }
 
 /*
- * Stores a membership that a peer has offered, or returns RAFT_DROPPED.  A
- * node that is new to that cluster becomes amnesiac, and so starts afresh as a
- * new incarnation.
+ * Stores a membership that a peer has offered, or returns RAFT_DROPPED.  A node that is new to that
+ * cluster is treated as having lost its state, and so starts afresh under a new random identity.
  */
 RaftResult
 exchange_take_membership(RaftNode *node, const RaftMembership *membership)
@@ -277,26 +282,27 @@ exchange_take_membership(RaftNode *node, const RaftMembership *membership)
 		return RAFT_DROPPED;
 
 	/*
-	 * If the cluster is given up, take its last membership before resigning.
-	 * The peers then get it ahead of the resignation, which would otherwise
-	 * start an election.
+	 * If this membership ends the cluster, because a node is forcing a new
+	 * one, take it before resigning.  The peers then get it ahead of the
+	 * resignation, which would otherwise start an election.
 	 */
 	if (node->role == RAFT_LEADER && membership_is_given_up(membership))
 		exchange_set_membership(node, membership);
 
 	/*
-	 * A leader has stamped its membership, so a newer one implies a later
-	 * leader, and this one resigns.  The exception (leads_on) is a leader
-	 * that still uses pg_leader.cluster, which has no stamp: a predecessor
-	 * may have begun to store that same membership.
+	 * A leader has stamped its membership with its own term, so a newer one
+	 * implies a later leader, and this one resigns.  The exception (leads_on)
+	 * is a leader that still uses pg_leader.cluster, which has no stamp: a
+	 * predecessor may have begun to store that same membership.
 	 */
 	if (node->role == RAFT_LEADER && !leads_on)
 		handover_resign(node, RAFT_NO_NODE, RAFT_REASON_MEMBERSHIP);
 
 	/*
-	 * This node's own force has been superseded.  Draw a new incarnation, so
-	 * that the node does not take a later membership for the last one of its
-	 * force.
+	 * This node was forcing a new cluster, but another membership has
+	 * superseded the one by which it ended the old cluster.  Draw a new
+	 * random identity, so that the node does not mistake a later membership
+	 * for its own.
 	 */
 	if (node->wanted.incarnation == MEMBERSHIP_FORCING_INCARNATION)
 		node->wanted.incarnation = draw_nonzero(node);
@@ -330,10 +336,10 @@ end_abstention(RaftNode *node)
 }
 
 /*
- * Makes an amnesiac node a member again, under a new random incarnation.  No
- * membership names that incarnation, so what the previous one has voted,
- * promised or confirmed does not matter.  The data is marked, because its age
- * is unknown until it has caught up.
+ * Makes a node that has lost its state a member again, under a new random identity, an incarnation.
+ * No membership names that incarnation, so what the previous one has voted, promised or confirmed
+ * does not matter.  The data is marked as possibly incomplete, because its age is unknown until it
+ * has caught up.
  */
 void
 exchange_reincarnate(RaftNode *node)
@@ -377,9 +383,9 @@ exchange_leave_cluster(RaftNode *node)
 }
 
 /*
- * Creates a cluster with this node as its only voter.  The new cluster ID
- * keeps out the memberships and the nodes of the old cluster.  After a force,
- * the node still honors any promise that it may have made in the old cluster.
+ * Creates a cluster with this node as its only voter.  The new cluster ID keeps out the memberships
+ * and the nodes of the old cluster.  If the operator has forced the new cluster, the node still
+ * abstains from elections for as long as it may have promised that to a leader of the old one.
  */
 void
 exchange_found(RaftNode *node, uint64_t address, uint64_t term, bool is_forced)

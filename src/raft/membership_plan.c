@@ -28,14 +28,12 @@
  */
 
 /*
- * Sets, for a new leader, the time from which each peer counts as not
- * confirming WAL.
+ * Sets, for a new leader, the time from which each peer counts as not confirming WAL.
  *
- * The previous leader counts so at once, since it has been silent for long
- * enough or has resigned.  The silence of other peers is measured from before
- * the election, because they may have been lost along with that leader.  But
- * followers seldom hear each other, so each peer at least gets time to answer
- * the first round.
+ * The previous leader counts so at once, since it has been silent for long enough or has resigned.
+ * The silence of other peers is measured from before the election, because they may have been lost
+ * along with that leader.  But followers seldom hear each other, so each peer at least gets time to
+ * answer the first heartbeat.
  */
 void
 plan_begin_leadership(RaftNode *node)
@@ -57,9 +55,9 @@ plan_begin_leadership(RaftNode *node)
 }
 
 /*
- * Records whether the sender of an acknowledgement is confirming WAL, which
- * means that it has advanced or has all WAL.  Before the promotion there is
- * nothing to confirm, so any standby counts.
+ * Records whether the sender of an acknowledgement is confirming WAL, which means that it has
+ * advanced or has all WAL.  Before this leader's promotion there is nothing to confirm, so any
+ * standby counts.
  */
 void
 plan_note_ack(RaftNode *node, const RaftMessage *ack)
@@ -121,8 +119,9 @@ leave_silent_behind(const RaftNode *node, const RaftMembership *membership, int3
 }
 
 /*
- * Is that peer running, with the present stamp, under another incarnation than
- * the membership names?
+ * Is that peer running as a member, with the present version of the membership, but under another
+ * incarnation (random identity) than the membership names?  A node draws a new one after it has
+ * lost its state.
  */
 static bool
 has_new_incarnation(const RaftNode *node, int32_t peer_id)
@@ -135,11 +134,10 @@ has_new_incarnation(const RaftNode *node, int32_t peer_id)
 }
 
 /*
- * Fills in a membership in which one peer's new incarnation replaces its
- * previous one, as a replica.  Returns false if no peer has a new incarnation.
- * Other voters that have lost their state are suspended in the same change:
- * their old incarnations will never confirm again, so the change must not wait
- * for them.
+ * Fills in a membership in which one peer's new incarnation, the random identity that it has drawn
+ * after losing its state, replaces its previous one, as a replica.  Returns false if no peer has a
+ * new incarnation.  Other voters that have lost their state are made witnesses in the same change:
+ * their old incarnations will never confirm again, so the change must not wait for them.
  */
 static bool
 enter_incarnation(const RaftNode *node, RaftMembership *next)
@@ -164,9 +162,8 @@ enter_incarnation(const RaftNode *node, RaftMembership *next)
 }
 
 /*
- * Is that peer ready to be raised to its wanted role?  It must answer with the
- * present stamp, and to become a voter its stream must also be nearly caught
- * up.
+ * Is that peer ready to be raised to its wanted role?  It must answer with the present version of
+ * the membership, and to become a voter its stream must also be nearly caught up.
  */
 static bool
 is_ready(const RaftNode *node, int32_t peer_id)
@@ -183,13 +180,12 @@ is_ready(const RaftNode *node, int32_t peer_id)
 }
 
 /*
- * Fills in a membership in which all suspended voters that are ready, or else
- * one replica that is ready, get their wanted roles.  Returns false if there
- * is no role to raise.
+ * Fills in a membership in which all suspended voters (which are witnesses for the time being) that
+ * are ready, or else one replica that is ready, get their wanted roles.  Returns false if there is
+ * no role to raise.
  *
- * Two nodes with a vote need each other, and so are less available than one.
- * Therefore the second one waits until a third is ready, unless min_copies
- * asks for it.
+ * Two nodes with a vote need each other, and so are less available than one.  Therefore the second
+ * one waits until a third is ready, unless min_copies asks for it.
  */
 static bool
 raise_roles(const RaftNode *node, RaftMembership *next)
@@ -241,9 +237,9 @@ count_following(const RaftNode *node, const RaftMembership *next)
 }
 
 /*
- * Fills in the membership that the leader wants next, or returns false.
- * Ending a pause comes first, then suspending silent voters, then raising
- * roles and admitting new incarnations.
+ * Fills in the membership that the leader wants next, or returns false.  Ending a pause comes
+ * first, then making silent voters witnesses, then raising roles and readmitting nodes that have
+ * lost their state and drawn a new identity.
  */
 bool
 plan_next(const RaftNode *node, RaftMembership *next)
@@ -261,16 +257,17 @@ plan_next(const RaftNode *node, RaftMembership *next)
 		return false;
 
 	/*
-	 * Raising a role and admitting an incarnation may each be unable to
-	 * succeed before the other, so their order alternates after each failure.
+	 * Raising a role and admitting a node's new identity may each be unable
+	 * to succeed before the other, so their order alternates after each
+	 * failure.
 	 */
 	if (!(node->change.enters_first && enter_incarnation(node, next)) &&
 		!raise_roles(node, next) && !enter_incarnation(node, next))
 		return false;
 
 	/*
-	 * Suspend silent voters in the same change, or the new membership would
-	 * wait for a voter that could not be suspended until now.
+	 * Make silent voters witnesses in the same change, or the new membership
+	 * would wait for a voter that could not be made a witness until now.
 	 */
 	(void) leave_silent_behind(node, next, membership_least_voters(next) - count_following(node, next), next);
 	return true;
@@ -412,9 +409,8 @@ apply_request(const RaftRequest *request, RaftMembership *next)
 }
 
 /*
- * Handles a request to resume on a node that does not lead.  Only a leader can
- * store the end of the pause, so if there is none, this voter campaigns and
- * returns RAFT_BUSY.
+ * Handles a request to resume a paused cluster on a node that does not lead.  Only a leader can
+ * store the end of the pause, so if there is none, this voter campaigns and returns RAFT_BUSY.
  */
 static RaftResult
 resume_without_leader(RaftNode *node)

@@ -55,9 +55,9 @@ outbox_prepare(const RaftNode *node, RaftMessage *message,
 }
 
 /*
- * Queues a message, and decides whether the membership is to be offered with
- * it.  A keep-alive message goes to the front, ahead of those that wait for
- * the write.
+ * Queues a message, and decides whether the membership is to be offered with it.  A message that
+ * keeps the lease alive during a write of the state file goes to the front, ahead of those that
+ * wait for the write.
  */
 void
 outbox_send(RaftNode *node, const RaftMessage *message)
@@ -65,8 +65,9 @@ outbox_send(RaftNode *node, const RaftMessage *message)
 	RaftMessage *place;
 
 	/*
-	 * Without the peer's session, only a PROBE is worth sending: it drops any
-	 * other message.
+	 * Until we know the peer's session, the random number that identifies its
+	 * present start, only a PROBE is worth sending.  The peer drops any other
+	 * message that lacks that number.
 	 */
 	if (message->to_session == 0 && message->type != RAFT_MESSAGE_PROBE)
 		return;

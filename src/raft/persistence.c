@@ -24,15 +24,17 @@ persistence_want(RaftNode *node)
 	int32_t		i;
 
 	/*
-	 * Every record, including a renewal, carries the generations seen of the
-	 * peers.
+	 * Every write of the state record also stores the generations, that is,
+	 * the serial numbers of their records, that the peers have last reported.
 	 */
 	for (i = 0; i < node->config.node_count; i++)
 		node->wanted.peer_generation[i] = node->peers[i].generation;
 
 	/*
-	 * The longest promise is raised before the first such promise is given,
-	 * and lowered only when every longer one has run out.
+	 * The record has the longest time for which this node may have promised a
+	 * leader to vote for no other node.  That time is raised before the first
+	 * such promise is given, and lowered only when every longer one has run
+	 * out.
 	 */
 	if (node->wanted.standing == RAFT_MEMBER)
 	{
@@ -45,9 +47,9 @@ persistence_want(RaftNode *node)
 		return;
 
 	/*
-	 * Choose a fresh generation.  That of a failed write is never reused,
-	 * since its record may be on disk; nor is one that a peer has seen of a
-	 * state that we have lost.
+	 * Choose a fresh generation, which is the serial number of the record.
+	 * That of a failed write is never reused, since its record may be on
+	 * disk; nor is one that a peer has seen of a state that we have lost.
 	 */
 	if (node->generation_used < node->generation_reported)
 		node->generation_used = node->generation_reported;
@@ -66,9 +68,8 @@ raft_ready(const RaftNode *node, RaftDurable *durable)
 }
 
 /*
- * Keeps the duration of the latest write or renewal in slow_write_ns if the
- * disk is slow, and sets that to 0 otherwise.  A leader adds this time to the
- * waits that include a write.
+ * Keeps the duration of the latest write of the state file in slow_write_ns if the disk is slow,
+ * and sets that to 0 otherwise.  A leader adds this time to the waits that include a write.
  */
 void
 persistence_note_duration(RaftNode *node, uint64_t took_ns)
@@ -81,8 +82,8 @@ persistence_note_duration(RaftNode *node, uint64_t took_ns)
 }
 
 /*
- * Makes the wanted record the durable one after a successful write, and
- * continues with what was waiting for that.
+ * Notes that the pending state record is on disk after a successful write, and continues with what
+ * was waiting for that.
  */
 void
 persistence_done(RaftNode *node, uint64_t storage_ns)
@@ -134,9 +135,8 @@ persistence_done(RaftNode *node, uint64_t storage_ns)
 }
 
 /*
- * Falls back to the durable record after a failed write.  The node stops
- * leading or campaigning, and takes no part in elections until a retry
- * succeeds.
+ * Falls back to the state record that is on disk after a failed write.  The node stops leading or
+ * campaigning, and takes no part in elections until a retry succeeds.
  */
 void
 persistence_failed(RaftNode *node)
@@ -152,8 +152,8 @@ persistence_failed(RaftNode *node)
 	node->outbox_count = node->outbox_ahead = 0;
 
 	/*
-	 * But an amnesiac node stays amnesiac, and reports so, even if that could
-	 * not be written.
+	 * But a node that has found its state to be lost keeps that status, and
+	 * reports it, even if that could not be written.
 	 */
 	if (node->amnesia != RAFT_AMNESIA_NONE)
 		standing_mark_lost(node);
@@ -174,9 +174,9 @@ persistence_failed(RaftNode *node)
 }
 
 /*
- * Returns when max_promise_ns can be lowered after a reload has shortened the
- * promises, or UINT64_MAX if it need not be.  Left as it is, it would make
- * this node abstain for too long after its next restart.
+ * Returns when max_promise_ns, the stored length of the longest promise to vote for no other node,
+ * can be lowered after a reload has shortened the promises, or UINT64_MAX if it need not be.  Left
+ * as it is, it would make this node abstain from elections for too long after its next restart.
  */
 static uint64_t
 lower_promise_deadline(const RaftNode *node)

@@ -52,9 +52,8 @@ raft_asks_data(const RaftNode *node)
 }
 
 /*
- * Returns true if the WAL position is fresh or not needed.  Otherwise asks the
- * caller of the core for it, keeps the message, if any, to be handled again,
- * and returns false.
+ * Returns true if the WAL position is fresh or not needed.  Otherwise asks the process that runs
+ * this state machine to read it, keeps the message, if any, to be handled again, and returns false.
  */
 bool
 primary_has_data(RaftNode *node, const RaftMessage *message)
@@ -85,9 +84,10 @@ primary_learn_term(RaftNode *node)
 }
 
 /*
- * Marks the data, which is about to be rewound or replaced.  The standby has
- * stopped confirming by now, so the position that was just read is the most
- * that it has ever reported, and becomes the bound.
+ * Records durably that the data, which is about to be rewound or replaced, may lack WAL that this
+ * node has confirmed.  The standby has stopped confirming by now, so the position that was just
+ * read is the most that it has ever reported.  That becomes the bound, the position that the data
+ * has to reach again.
  */
 static void
 begin_mark(RaftNode *node)
@@ -102,8 +102,8 @@ begin_mark(RaftNode *node)
 }
 
 /*
- * Clears the mark if the data again has all the WAL that the node can have
- * reported before it was marked.
+ * Clears the mark which says that the data may be incomplete, if the data again has all the WAL
+ * that the node can have reported before it was marked.
  */
 static void
 end_mark(RaftNode *node)
@@ -128,10 +128,9 @@ give_up(RaftNode *node, RaftReason reason)
 }
 
 /*
- * Takes the state and position of the data from the caller.  This may raise
- * the term, set or clear the mark, and end a leadership that the data no
- * longer allows.  Returns RAFT_INVALID if a primary claims to be a standby
- * again.
+ * Takes the state and position of the data from the caller.  This may raise the term, set or clear
+ * the mark which says that the data may lack confirmed WAL, and end a leadership that the data no
+ * longer allows.  Returns RAFT_INVALID if a primary claims to be a standby again.
  */
 RaftResult
 primary_take_data(RaftNode *node, const RaftData *data)
@@ -156,9 +155,9 @@ primary_take_data(RaftNode *node, const RaftData *data)
 }
 
 /*
- * Begins to mark the data; the mark is set when the caller has fed the
- * position.  From now until its next start the node confirms no WAL, and no
- * position that is read while the data changes can clear the mark.
+ * Begins to mark the data as possibly incomplete, before a rewind or a clone.  The mark is set when
+ * the caller has supplied the WAL position.  From now until its next start the node confirms no
+ * WAL, and no position that is read while the data changes can clear the mark.
  */
 RaftResult
 primary_mark_data(RaftNode *node)
@@ -171,12 +170,13 @@ primary_mark_data(RaftNode *node)
 }
 
 /*
- * Records the sender of a heartbeat as this term's leader.  If the data is
- * marked without a bound, the leader's position becomes the bound.
+ * Records the sender of a heartbeat as this term's leader.  If the data is marked as possibly
+ * incomplete, and the position that it has to reach again (the bound) is unknown, the leader's
+ * position becomes the bound.
  *
- * It is not known what this node has lost, but the leader has whatever was
- * committed of it: the heartbeat was made for our present session, after the
- * last report of the previous session had arrived or was lost.
+ * It is not known what this node has lost, but the leader has whatever was committed of it: the
+ * heartbeat was made for this node's present start, after the last report from before that start
+ * had arrived or was lost.
  */
 void
 primary_note_leader(RaftNode *node, const RaftMessage *heartbeat)
@@ -201,9 +201,9 @@ primary_note_leader(RaftNode *node, const RaftMessage *heartbeat)
  */
 
 /*
- * Fills in the data state and position of an outgoing message.  A node with
- * marked data reports RAFT_DATA_UNKNOWN and its bound, or the real end of its
- * WAL if it is restored.
+ * Fills in the data state and position of an outgoing message.  A node whose data is marked as
+ * possibly incomplete reports RAFT_DATA_UNKNOWN, and the most WAL that it can have confirmed.  If
+ * it was restored from a copy and has no leader, it reports the real end of its WAL instead.
  */
 void
 primary_tell(const RaftNode *node, RaftMessage *message)
@@ -211,8 +211,8 @@ primary_tell(const RaftNode *node, RaftMessage *message)
 	const RaftDataMark *mark = &node->wanted.data_mark;
 
 	/*
-	 * Report a mark as soon as it is wanted, but its removal only when that
-	 * is durable.
+	 * Report that the data may be incomplete even before that mark is on
+	 * disk, but report the mark's removal only when that is durable.
 	 */
 	if (!mark->is_set)
 		mark = &keep_alive_told_record(node)->data_mark;
@@ -232,8 +232,8 @@ primary_tell(const RaftNode *node, RaftMessage *message)
 }
 
 /*
- * May this standby confirm WAL?  Its term must be durable and its data
- * unmarked, and it must not be in the middle of deciding on a vote.
+ * May this standby confirm WAL?  Its term must be durable, its data must not be marked as possibly
+ * incomplete, and it must not be in the middle of deciding on a vote.
  */
 static bool
 may_confirm(const RaftNode *node)
@@ -287,10 +287,9 @@ is_dispensable(const RaftNode *node)
 }
 
 /*
- * Do the data and the priority allow this node to campaign?  A node of
- * priority 0 does so if it has WAL that all others lack, since it would refuse
- * to vote for them forever, and hands over as soon as it can.  During a pause
- * the priority is ignored.
+ * Do the data and the priority allow this node to campaign?  A node of priority 0 does so if it has
+ * WAL that all others lack, since it would refuse to vote for them forever, and hands over as soon
+ * as it can.  While the cluster is paused, the priority is ignored.
  */
 bool
 primary_may_campaign(const RaftNode *node)
@@ -316,9 +315,8 @@ stand_instead(RaftNode *node)
 }
 
 /*
- * Returns the reason to refuse a candidate because of its WAL position, or
- * RAFT_REFUSAL_NONE (Raft paper, 5.4.1).  This node's own position must have
- * been read in the present step.
+ * Returns the reason to refuse a candidate because of its WAL position, or RAFT_REFUSAL_NONE (Raft
+ * paper, 5.4.1).  This node's own position must have been read while handling the present input.
  */
 RaftRefusal
 primary_refusal(RaftNode *node, const RaftMessage *message)
@@ -341,8 +339,9 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 		return RAFT_REFUSAL_NONE;
 
 	/*
-	 * After a cold start, the candidate would have waited for our newer data.
-	 * As it did not, this is a failover, and we must not wait either.
+	 * After a start of all nodes, the candidate would have waited for our
+	 * newer data.  As it did not, this is a failover, and we must not wait
+	 * either.
 	 */
 	cold_start_end(node);
 	stand_instead(node);
@@ -450,9 +449,9 @@ can_only_wait(const RaftNode *node)
 }
 
 /*
- * Makes a leader resign if it has not become writable in time, since it keeps
- * other nodes from accepting writes.  It then ranks last, and delays its next
- * campaign.
+ * Makes a leader resign if it has not become writable in time, since it keeps other nodes from
+ * accepting writes.  It then comes last in the order of successors, and delays its next campaign.
+ * A leader that only lacks standbys, and has no successor, gets more time instead.
  */
 void
 primary_expire(RaftNode *node)

@@ -18,8 +18,8 @@
 #include "raft_node.h"
 
 /*
- * Sends a PROBE to the given session of a peer, and remembers its nonce and
- * time to match the answer.
+ * Sends a PROBE to the given session of a peer, which is the random number of one of its starts,
+ * and remembers its nonce and time to match the answer.
  */
 static void
 send_probe(RaftNode *node, int32_t to, uint64_t to_session, uint64_t nonce)
@@ -41,7 +41,10 @@ probe_peer(RaftNode *node, int32_t peer_id)
 	send_probe(node, peer_id, node->peers[peer_id].session, raft_random(node));
 }
 
-/* Records what any message of an accepted session reports about its sender. */
+/*
+ * Records what a message reports about its sender.  The caller has verified that the message comes
+ * from the sender's present start, which a random number, the session, identifies.
+ */
 void
 probe_note_peer(RaftNode *node, const RaftMessage *message)
 {
@@ -51,10 +54,11 @@ probe_note_peer(RaftNode *node, const RaftMessage *message)
 	if (peer->session != message->from_session)
 	{
 		/*
-		 * The peer has restarted, so its previous session's term report is
-		 * void.  Remember the generation that the previous session reached,
-		 * but only if we heard that session ourselves: a generation loaded
-		 * from our own record may belong to the session that begins here.
+		 * The peer has restarted, so the term that it reported in its
+		 * previous session is void.  Remember the generation (the serial
+		 * number of its state record) that the previous session reached, but
+		 * only if we heard that session ourselves: a generation loaded from
+		 * our own record may belong to the session that begins here.
 		 */
 		if (peer->session != 0)
 			peer->former_generation = peer->generation;
@@ -122,7 +126,10 @@ probe_note_round_trip(RaftNode *node, int32_t peer_id,
 	peer->round_trip_ns = (peer->round_trip_ns * 7 + round_trip_ns) / 8;
 }
 
-/* Answers a PROBE.  If its session is not accepted yet, also sends a PROBE back as a challenge. */
+/*
+ * Answers a PROBE.  If the sender's session, the random number of its present start, is not
+ * verified yet, also sends a PROBE back as a challenge.
+ */
 void
 probe_receive(RaftNode *node, const RaftMessage *message)
 {
@@ -135,10 +142,10 @@ probe_receive(RaftNode *node, const RaftMessage *message)
 	outbox_send(node, &reply);
 
 	/*
-	 * Challenge a session that is not accepted yet; its answer will prove
-	 * that it is alive now.  The rate is limited, because the datagram may be
-	 * a replay, and two such sessions could answer each other's probes with
-	 * probes forever.
+	 * Challenge a sender whose session is not verified yet; its answer will
+	 * prove that it is alive now.  The rate is limited, because the datagram
+	 * may be a replay, and two such sessions could answer each other's probes
+	 * with probes forever.
 	 */
 	if (message->stranger)
 	{

@@ -53,8 +53,8 @@ raft_expire(RaftNode *node)
 }
 
 /*
- * Returns the next random number of this step, derived from its draw by
- * SplitMix64 (Steele, Lea, Flood 2014).
+ * Returns the next random number for the present input, derived from the random number that came
+ * with that input by SplitMix64 (Steele, Lea, Flood 2014).
  */
 uint64_t
 raft_random(RaftNode *node)
@@ -105,7 +105,10 @@ raft_set_leader(RaftNode *node, int32_t leader_id, uint64_t term,
 	if (node->leader_id == leader_id && node->leader_term == term)
 		return;
 
-	/* A rank is valid only under the leader and term that gave it. */
+	/*
+	 * A rank in the order of successors is valid only under the leader and
+	 * term that gave it.
+	 */
 	node->rank = RAFT_NO_RANK;
 	node->rank_epoch = 0;
 	event.type = RAFT_EVENT_LEADER;
@@ -136,7 +139,7 @@ config_is_valid(const RaftConfig *config)
 		raft_check_timings(&config->timings) == NULL;
 }
 
-/* Is the record within its ranges, and consistent with the configuration? */
+/* Is the state record from disk within its ranges, and consistent with the configuration? */
 static bool
 durable_is_valid(const RaftDurable *durable, const RaftConfig *config)
 {
@@ -204,9 +207,10 @@ raft_init(RaftNode *node, const RaftConfig *config, const RaftDurable *durable,
 	}
 
 	/*
-	 * A restarted node does not remember what it promised, or to whom.  So it
-	 * abstains from elections for the longest promise that it can have made
-	 * before the restart, including one to itself as a leader.
+	 * A restarted node does not remember to which leader it has promised to
+	 * vote for no other node, or until when.  So it abstains from elections
+	 * for the longest promise that it can have made before the restart,
+	 * including one to itself as a leader.
 	 */
 	node->abstains = durable->max_promise_ns > 0;
 	node->abstains_until_ns = node->now_ns + durable->max_promise_ns;

@@ -62,8 +62,8 @@ greatest_plausible_term(const RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Is the message addressed to this node, session and cluster, and are its IDs,
- * terms and generations in range?
+ * Is the message addressed to this node, its present start (session) and its cluster, and are its
+ * node IDs, its terms and the serial numbers of state records in range?
  */
 static bool
 message_is_plausible(const RaftNode *node, const RaftMessage *message)
@@ -91,7 +91,10 @@ message_is_plausible(const RaftNode *node, const RaftMessage *message)
 	if (message->subject_term == 0 && is_about_a_term(message->type))
 		return false;
 
-	/* Only a PROBE may come from a sender that does not know our session. */
+	/*
+	 * Only a PROBE may come from a sender that does not know our session, the
+	 * random number that identifies this start of our node.
+	 */
 	if (message->type == RAFT_MESSAGE_PROBE)
 		return true;
 	return !message->stranger && message->to_session == node->config.session;
@@ -172,7 +175,7 @@ receive_is_from_known_peer(const RaftNode *node, const RaftMessage *message)
 		exchange_is_peer(node, message->from);
 }
 
-/* Hands a valid message to its rule, and offers our membership to a sender that lacks it. */
+/* Hands a valid message to the handler for its type, and offers our membership to a sender that lacks it. */
 static void
 dispatch(RaftNode *node, const RaftMessage *message)
 {
@@ -235,8 +238,8 @@ receive_message(RaftNode *node, const RaftMessage *message)
 	probe_note_peer(node, message);
 	standing_note_peer(node, message);
 	if (node->persist_pending)
-		return RAFT_OK;			/* the node became amnesiac, so ignore the
-								 * rest */
+		return RAFT_OK;			/* the node found its state lost, so ignore
+								 * the rest */
 	if (is_about_a_term(message->type) && differs(node, message))
 	{
 		node->counters.dropped++;

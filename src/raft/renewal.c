@@ -23,11 +23,11 @@
 #define RENEWAL_INTERVAL_NS		(1000 * RAFT_NS_PER_MS)
 
 /*
- * Has a majority been heard recently?  Only then may the record be renewed.
- * Every message says which generation its sender has seen, so none of these
- * peers knows a later record.  A restored node that renewed its record alone
- * would reach the generation that its peers remember, and then pass for up to
- * date.
+ * Has a majority been heard recently?  Only then may the state record be renewed, that is, written
+ * again with the next generation (serial number).  Every message says which generation its sender
+ * has seen, so none of these peers knows a later record.  A node that was restored from a snapshot,
+ * and renewed its record alone, would reach the generation that its peers remember, and then pass
+ * for up to date.
  */
 static bool
 hears_majority(const RaftNode *node)
@@ -77,8 +77,9 @@ raft_renewal(const RaftNode *node, RaftDurable *durable)
 }
 
 /*
- * Starts to report the renewal's generation, now that it is durable, and
- * schedules the next renewal.
+ * Finishes a renewal, the periodic rewrite of the state record under a new serial number
+ * (generation).  Starts to report that generation, now that it is durable, and schedules the next
+ * renewal.
  */
 void
 renewal_done(RaftNode *node)

@@ -27,9 +27,9 @@
  */
 
 /*
- * Does this node report the real end of its WAL?  It does so for the sake of a
- * force, while it has no leader and its data is marked without a bound,
- * provided that the position is final.
+ * Does this node report the real end of its WAL?  It does so while it has no leader, and its data
+ * is marked as possibly incomplete with no known position to catch up to, provided that the end is
+ * final.  An operator who forces a new cluster needs that report to find the newest data.
  */
 bool
 restore_tells_position(const RaftNode *node)
@@ -42,8 +42,9 @@ restore_tells_position(const RaftNode *node)
 }
 
 /*
- * Is that node restored?  It is if it runs under another incarnation than the
- * membership names, or reports a restored position.
+ * Was that node restored from a copy, so that it does not know what it has voted or confirmed?  It
+ * counts as restored if it runs under another random identity than the membership names, or reports
+ * its WAL position as that of restored data.  A peer that is not heard never does.
  */
 bool
 restore_applies_to(const RaftNode *node, int32_t node_id)
@@ -70,9 +71,8 @@ restore_end_of_wal(const RaftNode *node, int32_t node_id)
 }
 
 /*
- * Returns a score that breaks ties between nodes with the same data.  It
- * prefers a wanted voter, and among those the last leader, so that they keep
- * their places.
+ * Returns a score that breaks ties between nodes with the same data.  It prefers a node that is
+ * meant to be a voter, and among those the last leader, so that they keep their places.
  */
 static int
 preference(const RaftMembership *membership, int32_t node_id)
@@ -124,8 +124,9 @@ keep_min_copies(RaftMembership *next, const RaftMembership *former)
 }
 
 /*
- * If any node is restored, marks the running peers in the old cluster's last
- * membership as followers, which the force takes along.
+ * While a new cluster is being forced, marks the running peers in "last", the membership that ends
+ * the old cluster, so that they are taken along into the new one.  This is done only if some node
+ * was restored from a copy.
  */
 void
 restore_mark_followers(const RaftNode *node, RaftMembership *last)
@@ -144,9 +145,9 @@ restore_mark_followers(const RaftNode *node, RaftMembership *last)
 			continue;
 
 		/*
-		 * Take along the peers that we hear.  If this node is itself
-		 * restored, drop the silent ones: they may be the originals, whose
-		 * cluster a copy must not give up.
+		 * Take along the peers that we hear.  If this node was itself
+		 * restored from a copy, drop the silent ones: they may be the
+		 * originals, whose cluster a copy must not end.
 		 */
 		if (force_hears(node, i))
 			last->members[i].incarnation = MEMBERSHIP_FOLLOWING_INCARNATION;
@@ -157,10 +158,10 @@ restore_mark_followers(const RaftNode *node, RaftMembership *last)
 }
 
 /*
- * Adds the followers that the old cluster's last membership has marked to the
- * first membership of the new one, as replicas.  If another node has marked
- * them, only those that this node hears are added, since the others' data was
- * never compared with this node's.
+ * When a new cluster is forced, adds the nodes that the old cluster's last membership has marked to
+ * be taken along to "first", the first membership of the new one, as replicas.  If another node has
+ * marked them, only those that this node hears are added, since the others' data was never compared
+ * with this node's.
  */
 void
 restore_add_followers(const RaftNode *node, RaftMembership *first)

@@ -52,14 +52,12 @@ stands_still(const RaftNode *node, int32_t peer_id)
 }
 
 /*
- * Adjusts the time for which a standby counts as stalled, when it follows
- * again after an absence.
+ * Adjusts the time for which a standby counts as stalled, when it follows again after an absence.
  *
- * After a network fault (same session) that time starts again, since TCP may
- * take that long to resume.  A standby that has restarted connects at once, so
- * its time keeps running.  Its absence counts too, but for no longer than it
- * had been stalled before, because any standby of a busy primary lacks some
- * records when it stops.
+ * After a network fault (the standby has not restarted) that time starts again, since TCP may take
+ * that long to resume.  A standby that has restarted connects at once, so its time keeps running.
+ * Its absence counts too, but for no longer than it had been stalled before, because any standby of
+ * a busy primary lacks some records when it stops.
  */
 static void
 note_return(const RaftNode *node, RaftPeer *peer)

@@ -21,7 +21,10 @@
 /* How far FORGET_STATE jumps past every generation that this node has used. */
 #define FORGET_GENERATION_JUMP	(UINT64_C(1) << 20)
 
-/* Is the node still bootstrapping, that is, NEW, MET or READY? */
+/*
+ * Is the node still bootstrapping, that is, in one of the steps NEW, MET and READY by which the
+ * nodes form a new cluster?
+ */
 static bool
 is_being_born(const RaftNode *node)
 {
@@ -29,8 +32,8 @@ is_being_born(const RaftNode *node)
 }
 
 /*
- * Does the node ask its peers for their terms?  It does while it is
- * bootstrapping or amnesiac, unless the membership is stored.
+ * Does the node ask its peers for their terms?  It does while a new cluster is forming, or after it
+ * has lost its state, provided that it has peers and the membership comes from pg_leader.cluster.
  */
 static bool
 is_asking(const RaftNode *node)
@@ -48,8 +51,9 @@ standing_takes_part(const RaftNode *node)
 }
 
 /*
- * Makes the wanted record that of an amnesiac node, which must assume that it
- * has voted in its term and has made the longest possible promise.
+ * Makes the state record that is to be written that of an amnesiac node, one that has lost its
+ * state.  Such a node must assume that it has voted in its term, and has made the longest possible
+ * promise to vote for no other node.
  */
 void
 standing_mark_lost(RaftNode *node)
@@ -60,8 +64,8 @@ standing_mark_lost(RaftNode *node)
 }
 
 /*
- * Makes the node amnesiac, durably.  It stops leading or campaigning, and
- * starts to ask its peers for their terms.
+ * Records durably that the node is amnesiac, that is, has lost its state.  It stops leading or
+ * campaigning, and starts to ask its peers for their terms.
  */
 void
 standing_become_amnesiac(RaftNode *node, RaftAmnesia amnesia)
@@ -86,9 +90,9 @@ standing_become_amnesiac(RaftNode *node, RaftAmnesia amnesia)
 }
 
 /*
- * Fills in the generations that we have seen of the addressee's record, by
- * which it can detect that its state was rolled back.  Every message carries
- * them, since any single one may be lost.
+ * Fills in the generations (serial numbers) that we have seen of the addressee's state record, by
+ * which it can detect that its state was rolled back.  Every message carries them, since any single
+ * one may be lost.
  */
 void
 standing_tell_generation(const RaftNode *node, RaftMessage *message)
@@ -103,7 +107,7 @@ standing_tell_generation(const RaftNode *node, RaftMessage *message)
 }
 
 /*
- * Has the sender seen a later generation of this node's record than this node
+ * Has the sender seen a later generation (serial number) of this node's state record than this node
  * has?  Then the record was rolled back.
  */
 bool
@@ -115,16 +119,15 @@ standing_is_rolled_back(const RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Makes this node amnesiac if a message shows that it has lost state.  That is
- * so if the peer has seen a greater generation of our record, as after a
- * restored snapshot, or is two or more bootstrap steps ahead, which cannot
- * happen while we keep our state.
+ * Declares this node amnesiac if a message shows that it has lost state.  That is so if the peer
+ * has seen a greater generation (serial number) of our state record, as after a restored snapshot,
+ * or is two or more steps ahead in forming a new cluster, which cannot happen while we keep our
+ * state.
  *
- * The generation is compared with our present one, not with the one that we
- * had when we asked the peer, so that reordered datagrams do no harm.  But our
- * writes since the start may have caught up with the lost state's generation.
- * So what the peer saw of our previous sessions is compared with the
- * generation that we loaded at the start.
+ * The generation is compared with our present one, not with the one that we had when we asked the
+ * peer, so that reordered datagrams do no harm.  But our writes since the start may have caught up
+ * with the lost state's generation.  So what the peer saw from before our start is compared with
+ * the generation that we loaded at the start.
  */
 void
 standing_note_peer(RaftNode *node, const RaftMessage *message)
@@ -139,9 +142,10 @@ standing_note_peer(RaftNode *node, const RaftMessage *message)
 		node->generation_reported = message->former_generation_seen;
 
 	/*
-	 * The peer is amnesiac, so its earlier term report is worthless.
-	 * Remember its generation, to reject such a report if it arrives late; a
-	 * report made after its readmission has a greater generation.
+	 * The peer has lost its state, so the term that it reported earlier is
+	 * worthless.  Remember the serial number (generation) of its state
+	 * record, to reject such a report if it arrives late; a report made after
+	 * its readmission has a greater generation.
 	 */
 	if (message->standing == RAFT_AMNESIAC)
 	{
@@ -160,11 +164,11 @@ standing_note_peer(RaftNode *node, const RaftMessage *message)
 }
 
 /*
- * Does this node still need a term report from that peer?  During the
- * bootstrap, the peer must report a standing not below ours.  For a
- * readmission, the peer must have kept its state, since only then does it
- * certainly know the term in which it asked for our vote.  With failover, the
- * report must also have a known WAL position.
+ * Does this node still need that peer to report its term?  While a new cluster is forming, the peer
+ * must be at least as far as we are in the steps of that (its standing).  For the readmission of
+ * this node after it has lost its state, the peer must have kept its own, since only then does it
+ * certainly know the term in which it asked for our vote.  With failover, the report must also have
+ * a known WAL position.
  */
 bool
 standing_awaits(const RaftNode *node, int32_t peer_id)
@@ -194,8 +198,8 @@ awaits_anybody(const RaftNode *node)
 }
 
 /*
- * Returns the greatest WAL position in the peers' term reports.  For a peer
- * with marked data, that is its bound.
+ * Returns the greatest WAL position that the peers have reported together with their terms.  A peer
+ * whose data may be incomplete reports the most WAL that it can have confirmed.
  */
 static RaftPosition
 greatest_position(const RaftNode *node)
@@ -215,11 +219,11 @@ greatest_position(const RaftNode *node)
 }
 
 /*
- * At the end of the bootstrap, marks this node's data if a peer has more WAL.
- * A new cluster consists of one server and older copies of it.  The mark keeps
- * a node with less WAL from leading before it has caught up, and from voting
- * for another such node.  A member reports the greatest position that it has
- * heard of, as its bound.
+ * When a new cluster has formed, marks this node's data as incomplete if a peer has more WAL.  A
+ * new cluster consists of one server and older copies of it.  The mark keeps a node with less WAL
+ * from leading before it has caught up, and from voting for another such node.  The greatest
+ * position that a peer has reported becomes the mark's bound, which this node has to reach, and
+ * reports from now on.
  */
 static void
 compare_copies(RaftNode *node)
@@ -228,8 +232,8 @@ compare_copies(RaftNode *node)
 	RaftData	data = node->data;
 
 	/*
-	 * Accept provisional data here, as there is no leader yet whose timeline
-	 * the standby could have recorded.
+	 * Accept a position that is still provisional, as there is no leader yet
+	 * whose timeline the standby could have recorded.
 	 */
 	data.is_provisional = false;
 	if (node->config.failover && node->config.node_count > 1 &&
@@ -253,8 +257,8 @@ standing_become_member(RaftNode *node, uint64_t term)
 }
 
 /*
- * Takes the next step of the bootstrap, if every peer has reported at least
- * our standing.  From READY, a report from one MEMBER is enough.
+ * Takes the next step in forming a new cluster, along NEW, MET, READY and MEMBER, if every peer has
+ * reported being at least as far as this node.  From READY, a report from one MEMBER is enough.
  */
 static void
 climb(RaftNode *node)
@@ -301,12 +305,12 @@ climb(RaftNode *node)
 }
 
 /*
- * Readmits an amnesiac node without an operator, if that is safe by now.
+ * Readmits this node, which has lost its state, without an operator, if that is safe by now.
  *
- * A vote that we have forgotten went to a candidate that had made the term
- * durable before it asked, and perhaps no other node knows that term.  So all
- * peers have to report their terms, and no amnesiac's report counts.  Also,
- * the longest promise that we may have forgotten must have run out.
+ * A vote that we have forgotten went to a candidate that had made the term durable before it asked,
+ * and perhaps no other node knows that term.  So all peers have to report their terms, and the
+ * report of a peer that has lost its own state does not count.  Also, the longest promise to a
+ * leader that we may have forgotten must have run out.
  */
 static void
 recover(RaftNode *node)
@@ -329,8 +333,8 @@ recover(RaftNode *node)
 	}
 
 	/*
-	 * Mark the data, since whatever destroyed the state file may have
-	 * destroyed WAL too.
+	 * Mark the data as possibly incomplete, since whatever destroyed the
+	 * state file may have destroyed WAL too.
 	 */
 	mark.is_set = node->config.failover;
 	mark.bound = greatest_position(node);
@@ -339,8 +343,8 @@ recover(RaftNode *node)
 }
 
 /*
- * Advances the bootstrap, or the readmission of an amnesiac node, as far as
- * the peers' reports allow.
+ * Advances the forming of a new cluster, or this node's readmission after it has lost its state, as
+ * far as the peers' reports allow.
  */
 void
 standing_advance(RaftNode *node)
@@ -356,8 +360,8 @@ standing_advance(RaftNode *node)
 }
 
 /*
- * Returns the earliest time at which an amnesiac node can be readmitted by
- * asking its peers, or 0 if it cannot.
+ * Returns the earliest time at which this node, having lost its state, can be readmitted by asking
+ * its peers for their terms, or 0 if it cannot.
  */
 uint64_t
 standing_recover_at_ns(const RaftNode *node)
@@ -375,16 +379,16 @@ standing_term_past_all(const RaftNode *node)
 	uint64_t	jump = node->config.failover ?
 	RAFT_FORGET_TIMELINE_JUMP : RAFT_FORGET_TERM_JUMP;
 
-	/* A record must not name a term that raft_init() would refuse. */
+	/* The state record must not name a term that raft_init() would refuse. */
 	if (term >= raft_term_limit(node) - jump)
 		term = raft_term_limit(node) - jump - 1;
 	return term + jump;
 }
 
 /*
- * Readmits an amnesiac node at an operator's request, in a term well above all
- * known ones.  This is called only after the longest promise that the node may
- * have forgotten has run out.
+ * Readmits this node, which has lost its state, at an operator's request, in a term well above all
+ * known ones.  This is called only after the longest promise to a leader that the node may have
+ * forgotten has run out.
  */
 static void
 forget_state(RaftNode *node)
@@ -392,8 +396,8 @@ forget_state(RaftNode *node)
 	static const RaftDataMark whole = {false, {0, 0}};
 
 	/*
-	 * Skip many generations, as an absent peer may have seen later records of
-	 * ours.
+	 * Skip many serial numbers of the state record, as an absent peer may
+	 * have seen later records of ours.
 	 */
 	node->generation_used += FORGET_GENERATION_JUMP;
 	node->wanted.data_mark = whole;
@@ -401,9 +405,9 @@ forget_state(RaftNode *node)
 }
 
 /*
- * Sends TERM_QUERY messages.  During the bootstrap all peers are asked, since
- * their standings advance; an amnesiac node asks only those whose report it
- * still needs.
+ * Asks peers for their terms.  While a new cluster is forming, all peers are asked, since their
+ * answers also tell how far they have come.  A node that has lost its state asks only those whose
+ * report it still needs.
  */
 static void
 send_queries(RaftNode *node)
@@ -423,13 +427,16 @@ send_queries(RaftNode *node)
 	}
 }
 
-/* Advances the standing, carries out a FORGET_STATE that is due, and repeats the term queries. */
+/*
+ * Advances the forming of a new cluster or this node's readmission, carries out an operator's
+ * request to accept the lost state once that is due, and asks the peers for their terms again.
+ */
 void
 standing_tick(RaftNode *node)
 {
 	/*
-	 * Try the safe readmission first, which makes a requested FORGET_STATE
-	 * unnecessary.
+	 * Try the safe readmission, by the peers' reports, first.  It makes the
+	 * one that an operator has requested unnecessary.
 	 */
 	standing_advance(node);
 	if (!node->persist_pending && node->forget_at_ns != 0 &&
@@ -461,8 +468,8 @@ standing_deadline(const RaftNode *node)
 }
 
 /*
- * Answers a TERM_QUERY with this node's term, standing and WAL position.  A
- * node of any standing answers.
+ * Answers a TERM_QUERY with this node's term, its WAL position, and how far it belongs to the
+ * cluster.  A node answers even if it is no member yet, or has lost its state.
  */
 void
 standing_receive_term_query(RaftNode *node, const RaftMessage *message)
@@ -476,15 +483,18 @@ standing_receive_term_query(RaftNode *node, const RaftMessage *message)
 	outbox_send(node, &report);
 }
 
-/* Records a peer's term report if it can be trusted, and advances this node's standing. */
+/*
+ * Records the term that a peer has reported, if the report can be trusted, and advances the forming
+ * of the cluster or this node's readmission.
+ */
 void
 standing_receive_term_report(RaftNode *node, const RaftMessage *message)
 {
 	RaftPeer   *peer = &node->peers[message->from];
 
 	/*
-	 * The report must answer a query of our present session, or it may
-	 * predate what we have forgotten.
+	 * The report must answer a query that was sent since this node's start,
+	 * or it may predate what we have forgotten.
 	 */
 	if (message->nonce != node->config.session)
 		return;

@@ -13,8 +13,8 @@
 #include "raft_node.h"
 
 /*
- * Handles the result of a write.  Unlike other inputs, this one is handled
- * before expired things are dropped; persistence_done() says why.
+ * Handles the result of a write of the state file.  Unlike other inputs, this one is handled before
+ * an expired lease or candidacy is ended; persistence_done() says why.
  */
 static RaftResult
 end_write(RaftNode *node, const RaftInput *input)
@@ -31,7 +31,7 @@ end_write(RaftNode *node, const RaftInput *input)
 }
 
 /*
- * Runs the timers that are due.  Once one of them needs a write or the WAL
+ * Runs the timers that are due.  Once one of them needs a write of the state file or the WAL
  * position, the rest are skipped, and are still due at the next tick.
  */
 static void

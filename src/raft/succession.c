@@ -82,8 +82,9 @@ succession_is_in_step(const RaftNode *node, int32_t peer_id)
 }
 
 /*
- * Is the misfit "one" worse than "other"?  A node that reports no misfit, such
- * as an older version, is taken to fit.
+ * Is the misfit "one" worse than "other"?  A misfit is the set of reasons why a node is not fit to
+ * be the primary, and a greater value is worse.  A node that reports none, such as an older
+ * version, is taken to fit.
  */
 static bool
 fits_worse(uint16_t one, uint16_t other)
@@ -92,8 +93,8 @@ fits_worse(uint16_t one, uint16_t other)
 }
 
 /*
- * Does one eligible peer rank before the other?  The first of these criteria
- * that differs decides, in favor of the peer that:
+ * Does one eligible peer come before the other in the order of successors?  The first of these
+ * criteria that differs decides, in favor of the peer that:
  *
  * 1. has not recently lost a lease or failed to write (ranks_last);
  * 2. streams from this primary;
@@ -137,8 +138,8 @@ comes_before(const RaftNode *node, int32_t one_id, int32_t other_id)
 }
 
 /*
- * Returns the first eligible peer in rank, or RAFT_NO_NODE.  During a pause
- * there is none, since an operator has to name the successor.
+ * Returns the peer that is first in the order of successors, or RAFT_NO_NODE if none could be
+ * elected.  While the cluster is paused there is none, since an operator has to name the successor.
  */
 int32_t
 succession_first(const RaftNode *node)
@@ -158,10 +159,10 @@ succession_first(const RaftNode *node)
 }
 
 /*
- * Could the other nodes elect a leader that has reached "needed", without this
- * leader's vote?  The standby with the newest data can win, even with priority
- * 0.  A witness votes for it, and so does a node with marked data unless its
- * bound is higher.
+ * Could the other nodes elect a leader that has reached the WAL position "needed", without this
+ * leader's vote?  The standby with the newest data can win, even with priority 0.  A witness votes
+ * for it, and so does a node whose data may be incomplete, unless that node may have confirmed more
+ * WAL.
  */
 bool
 raft_is_replaceable(const RaftNode *node, const RaftPosition *needed)
@@ -242,11 +243,11 @@ raft_quicker_successor(const RaftNode *node, RaftMisfit own_misfit, uint64_t own
 }
 
 /*
- * Is that peer worth waiting for, because it might fit better and only has to
- * acknowledge a heartbeat of this term, or to store this leader's stamp?  A
- * peer that has not answered may have died with the primary.  So it is awaited
- * for more than one round of heartbeats only if this node's misfit breaks
- * queries.
+ * Should this elected node delay its promotion for that peer?  It should if the peer's host might
+ * be fitter for a primary, and the peer only has to acknowledge a heartbeat of this term, or to
+ * store this leader's membership.  A peer that has not answered may have died with the primary.  So
+ * it is awaited for more than one round of heartbeats only if what this node's host lacks
+ * (own_misfit) breaks queries.
  */
 static bool
 may_become_eligible(const RaftNode *node, int32_t peer_id, RaftMisfit own_misfit)
@@ -265,13 +266,14 @@ may_become_eligible(const RaftNode *node, int32_t peer_id, RaftMisfit own_misfit
 }
 
 /*
- * Returns a node that fits better, and for which this elected standby should
- * delay its promotion, or RAFT_NO_NODE.
+ * Returns a node that is fitter to be the primary, as its host lacks less of what the databases
+ * need, and for which this elected standby should delay its promotion, or RAFT_NO_NODE.  *is_ready
+ * tells whether that node can take over now.
  *
- * A few bytes of WAL can elect a node that fits worse than another.  It has to
- * hand over before its promotion, since its first writes might damage an
- * index.  Meanwhile the other node streams these bytes from it.  A node tries
- * this only once, and never if its predecessor has named it as the successor.
+ * A few bytes of WAL can elect a node that fits worse than another.  It has to hand over before its
+ * promotion, since its first writes might damage an index.  Meanwhile the other node streams these
+ * bytes from it.  A node tries this only once, and never if its predecessor has named it as the
+ * successor.
  */
 int32_t
 raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_ready)
@@ -302,7 +304,10 @@ raft_fitter_successor(const RaftNode *node, RaftMisfit own_misfit, bool *is_read
 	return RAFT_NO_NODE;
 }
 
-/* Clears all ranks at the start of a leadership, when no peer has acknowledged anything yet. */
+/*
+ * Clears the peers' ranks in the order of successors at the start of a leadership, when no peer has
+ * acknowledged anything yet.
+ */
 void
 succession_begin(RaftNode *node)
 {
@@ -314,8 +319,9 @@ succession_begin(RaftNode *node)
 }
 
 /*
- * Ranks the eligible peers, and begins a new rank epoch if any rank has
- * changed.  A leader calls this before each round.
+ * Ranks the peers that could be elected in the order of successors.  If any rank has changed,
+ * increments rank_epoch, by which followers recognize outdated ranks.  A leader calls this before
+ * each round of heartbeats.
  */
 void
 succession_rank_peers(RaftNode *node)
@@ -352,7 +358,10 @@ succession_rank_peers(RaftNode *node)
 		node->rank_epoch++;
 }
 
-/* Takes this follower's rank from a heartbeat, unless the heartbeat is of an older rank epoch. */
+/*
+ * Takes this follower's rank in the order of successors from a heartbeat, unless the follower
+ * already has a newer ranking.
+ */
 void
 succession_note_rank(RaftNode *node, const RaftMessage *heartbeat)
 {
@@ -369,7 +378,10 @@ succession_note_rank(RaftNode *node, const RaftMessage *heartbeat)
 		node->rank_delay_ns = cap;
 }
 
-/* Returns the span of time over which the timers of ranked followers are spread. */
+/*
+ * Returns the span of time over which the election timers of followers with a rank in the order of
+ * successors are spread.
+ */
 static uint64_t
 ranked_span_ns(const RaftNode *node)
 {
@@ -383,9 +395,9 @@ ranked_span_ns(const RaftNode *node)
 }
 
 /*
- * Returns a follower's election timeout.  The first ranks each have a fixed
- * timeout of their own.  Later ranks draw one from the rest of the allowed
- * span, and a node without a rank from the whole span.
+ * Returns a follower's election timeout.  The first ranks in the order of successors each have a
+ * fixed timeout of their own.  Later ranks draw one from the rest of the allowed span, and a node
+ * without a rank from the whole span.
  */
 uint64_t
 succession_timeout_ns(RaftNode *node)
@@ -403,11 +415,10 @@ succession_timeout_ns(RaftNode *node)
 }
 
 /*
- * Returns how long a follower waits before it campaigns when its leader has
- * resigned.  The successor campaigns at once, and the others follow one step
- * apart in case it fails.  Even the first in rank waits a step, since an
- * operator may have named another successor.  On slow disks, all give the
- * successor time to write its vote.
+ * Returns how long a follower waits before it campaigns when its leader has resigned.  The
+ * successor campaigns at once, and the others follow in the order of their ranks, one step
+ * (rank_delay_ns) apart, in case it fails.  Even the first in rank waits a step, since an operator
+ * may have named another successor.  On slow disks, all give the successor time to write its vote.
  */
 uint64_t
 succession_wait_after_resignation_ns(RaftNode *node)

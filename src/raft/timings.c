@@ -45,9 +45,9 @@ raft_check_timings(const RaftTimings *timings)
 }
 
 /*
- * Returns the length of a promise.  It is shorter than the election timeout,
- * so that a candidate need not wait for voters that heard one more heartbeat
- * than it did.
+ * Returns for how long a follower promises its leader to vote for no other node.  That is shorter
+ * than the election timeout, so that a candidate need not wait for voters that heard one more
+ * heartbeat than it did.
  */
 uint64_t
 raft_promise_ns(const RaftTimings *timings)
@@ -57,9 +57,9 @@ raft_promise_ns(const RaftTimings *timings)
 }
 
 /*
- * Returns the part of a promise on which a leader may rely.  The voter's clock
- * may run fast and the leader's slow, each by the maximum drift, so (1 -
- * drift) / (1 + drift) of the promise is safe to use.
+ * Returns the part of a voter's promise to elect no other node on which a leader may rely.  The
+ * voter's clock may run fast and the leader's slow, each by the maximum drift, so (1 - drift) / (1
+ * + drift) of the promise is safe to use.
  */
 uint64_t
 raft_usable_promise_ns(uint64_t promise_ns, uint32_t max_clock_drift_ppm)
@@ -108,10 +108,10 @@ timings_delta_cap_ns(const RaftNode *node)
 }
 
 /*
- * Returns "delta", the delay between the timers of two ranks.  It is the time
- * that a candidate needs to win: three round trips, and a write on both sides.
- * The mean round trip would be too short in half of the cases, so mean
- * deviations are added to approximate a high percentile, as in TCP (RFC 6298).
+ * Returns "delta", the delay between the election timers of two consecutive successors.  It is the
+ * time that a candidate needs to win: three round trips, and a write on both sides.  The mean round
+ * trip would be too short in half of the cases, so mean deviations are added to approximate a high
+ * percentile, as in TCP (RFC 6298).
  */
 uint64_t
 timings_delta_ns(const RaftNode *node)
@@ -153,7 +153,10 @@ timings_resend_interval_ns(const RaftNode *node)
 	return interval < cap ? interval : cap;
 }
 
-/* Returns for how long a node ranks last after it has failed as a leader or could not write. */
+/*
+ * Returns for how long a node comes last in the order of successors after it has failed as a leader
+ * or could not write.
+ */
 uint64_t
 timings_last_rank_ns(const RaftNode *node)
 {

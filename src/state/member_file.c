@@ -82,9 +82,9 @@ member_file_read(int directory_fd, const StateRecord *record, MemberList *list)
 }
 
 /*
- * Opens or creates a member file for writing, and returns its descriptor, or -1 with errno set.  A file
- * that is not regular or not accessible is removed first.  An existing file is not truncated, because a
- * full disk might not give its blocks back.
+ * Opens or creates a file to which the member list is to be written, and returns its descriptor, or
+ * -1 with errno set.  A file that is not regular or not accessible is removed first.  An existing
+ * file is not truncated, because a full disk might not give its blocks back.
  */
 static int
 open_for_writing(int directory_fd, const char *name)

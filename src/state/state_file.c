@@ -305,8 +305,8 @@ open_existing(StateFile *file)
 }
 
 /*
- * Reads the state file into "image", and decodes both slots.  Returns the file's length, up to
- * STATE_FILE_SIZE, or -1 with errno set.
+ * Reads the state file into "image", and decodes both slots, each of which holds a copy of the
+ * state record.  Returns the file's length, up to STATE_FILE_SIZE, or -1 with errno set.
  */
 static ssize_t
 read_slots(const StateFile *file, uint8 *image, StateSlot *slots)
@@ -323,9 +323,10 @@ read_slots(const StateFile *file, uint8 *image, StateSlot *slots)
 }
 
 /*
- * Makes the newest record, which has just been read, durable, and then copies it to the other slot.
- * Raises an error if the first step fails.  The record is written to its own slot first: if it was only
- * in the page cache, the other slot holds the last confirmed record, which must not be overwritten yet.
+ * Makes the newest record, which has just been read, durable, and then copies it to the other of
+ * the file's two slots.  Raises an error if the first step fails.  The record is written to its own
+ * slot first: if it was only in the page cache, the other slot holds the last confirmed record,
+ * which must not be overwritten yet.
  */
 static void
 confirm_existing(StateFile *file)
@@ -375,9 +376,9 @@ load_list(StateFile *file, StateRecord *record, char *note, size_t note_size)
 }
 
 /*
- * Gives *durable the stored membership of a copied state file, if pg_leader.cluster is empty and the
- * list is readable.  The list only tells the node whom to contact.  The node still starts without its
- * state, as if a peer had sent it the list.
+ * Gives *durable the stored membership of a copied state file, if pg_leader.cluster is empty and
+ * the file with that member list is readable.  The list only tells the node whom to contact.  The
+ * node still starts without its state, as if a peer had sent it the list.
  */
 static void
 keep_copied_list(StateFile *file, StateRecord *record, RaftDurable *durable)
@@ -461,10 +462,11 @@ state_file_load(StateFile *file, int node_id, int node_count,
 		status = load_list(file, newest, note, note_size);
 
 	/*
-	 * A node that is declared new, and whose ID is beyond the cluster in
-	 * another node's record, has been added, and has got this file with its
-	 * base backup.  The file holds no vote of this node, and none in a
-	 * cluster of the present size, so the node counts as new.
+	 * A node that is declared new, and that finds another node's record of a
+	 * cluster too small to include its ID, has been added to that cluster,
+	 * and has got this file with its base backup.  The file holds no vote of
+	 * this node, and none in a cluster of the present size, so the node
+	 * counts as new.
 	 */
 	if (status == STATE_FOREIGN && declared_new && node_count > 0 &&
 		!membership_is_stored(&newest->durable.membership) && newest->node_count <= node_id)
@@ -489,9 +491,9 @@ state_file_load(StateFile *file, int node_id, int node_count,
 			/*
 			 * The cluster's name or size has changed, so the node starts as a
 			 * new one, but keeps its term and its promise not to vote.  Node
-			 * IDs may now mean other nodes, so the vote and the peers'
-			 * generations are void.  A node that has lost its state does not
-			 * regain it by this change.
+			 * IDs may now mean other nodes, so the vote and the serial
+			 * numbers seen of the peers' records (generations) are void.  A
+			 * node that has lost its state does not regain it by this change.
 			 */
 			*durable = newest->durable;
 			memset(durable->peer_generation, 0,
@@ -583,8 +585,8 @@ state_file_in_place(const StateFile *file)
 }
 
 /*
- * Builds the record to be written from the core's durable state, this node's ID, and the identity of
- * the file.
+ * Builds the record to be written from the Raft state in *durable, this node's ID, and the identity
+ * of the file.
  */
 static void
 fill_record(const StateFile *file, const RaftDurable *durable,
@@ -655,9 +657,9 @@ replace_file(StateFile *file, StateRecord *record)
 }
 
 /*
- * Writes the record to the slot that does not hold the newest confirmed record, and syncs it.  Returns
- * false and sets errno on failure.  The same slot is used until a write to it succeeds, so repeated
- * failures never touch the confirmed record.
+ * Writes the record to that one of the file's two slots which does not hold the newest record known
+ * to be durable, and syncs it.  Returns false and sets errno on failure.  The same slot is used
+ * until a write to it succeeds, so repeated failures never touch the durable record.
  */
 static bool
 change_in_place(StateFile *file, const StateRecord *record)
@@ -668,8 +670,8 @@ change_in_place(StateFile *file, const StateRecord *record)
 	state_record_encode(record, bytes);
 
 	/*
-	 * Even a failed write destroys the slot's old contents, so the slot needs
-	 * the mirror write in any case.
+	 * Even a failed write destroys the slot's old contents, so the newest
+	 * record has to be copied there later in any case.
 	 */
 	file->mirror_pending = true;
 	if (!write_bytes(file->fd, bytes, sizeof(bytes),
@@ -690,8 +692,9 @@ write_record(StateFile *file, StateRecord *record)
 }
 
 /*
- * Writes a changed member list, and then the record that names it.  Returns false on failure.  The list
- * goes to the member file that the confirmed record does not name.
+ * Writes a changed member list, and then the record that names it.  Returns false on failure.
+ * There are two files for the list, and it goes to the one that the last durable record does not
+ * name.
  */
 static bool
 write_list_and_record(StateFile *file, StateRecord *record, const PeerName *addresses)
@@ -705,9 +708,10 @@ write_list_and_record(StateFile *file, StateRecord *record, const PeerName *addr
 	memcpy(list.addresses, addresses, list.membership.count * sizeof(PeerName));
 
 	/*
-	 * First put the confirmed record into both slots.  The other slot may
-	 * name the member file that is about to be overwritten, and after a
-	 * failed write it may even hold the record that a restart would choose.
+	 * First put the last durable record into both slots of the state file.
+	 * The other slot may name the member file that is about to be
+	 * overwritten, and after a failed write it may even hold the record that
+	 * a restart would choose.
 	 */
 	state_file_mirror(file);
 	if (!file->replace && file->mirror_pending)
@@ -759,8 +763,9 @@ state_file_write(StateFile *file, const RaftDurable *durable, const PeerName *ad
 }
 
 /*
- * Copies the newest record to the other slot, if that is still pending.  A failed or torn write does no
- * harm, because the first slot has the same record.  The copy then stays pending for the next call.
+ * Copies the newest record to the other of the state file's two slots, if that is still pending.  A
+ * failed or torn write does no harm, because the first slot has the same record.  The copy then
+ * stays pending for the next call.
  */
 void
 state_file_mirror(StateFile *file)
@@ -776,7 +781,10 @@ state_file_mirror(StateFile *file)
 int
 state_file_reserve(StateFile *file)
 {
-	/* Until the mirror is written, the other slot may name the spare file. */
+	/*
+	 * Until the newest record is in both slots of the state file, the older
+	 * slot may still name the spare file for the member list.
+	 */
 	if (file->replace || file->mirror_pending || !membership_is_stored(&file->list.membership))
 		return 0;
 	return member_file_reserve(file->directory_fd, 1 - file->place.number) ? 0 : errno;

@@ -16,9 +16,10 @@ larger(uint64_t a, uint64_t b)
 }
 
 /*
- * Returns true if the previous ticker knew that the node's state is lost, but could not write that to
- * the record.  The record is then no newer than the one that this ticker knew.  A newer record belongs
- * to a node that has become a member again since.
+ * Returns true if the previous ticker, the process that runs the elections, knew that the node's
+ * state is lost, but could not write that to the record.  The record is then no newer than the one
+ * that the previous ticker knew.  A newer record belongs to a node that has become a member again
+ * since.
  */
 static bool
 loss_is_unwritten(const RaftView *past, const RaftDurable *durable)
@@ -30,9 +31,10 @@ loss_is_unwritten(const RaftView *past, const RaftDurable *durable)
 }
 
 /*
- * Returns true if the previous ticker had the same membership.  Only then can its generations of the
- * peers (the serial numbers of their state records) be used, because each belongs to the incarnation of
- * a node that the membership names.
+ * Returns true if the previous ticker, the process that runs the elections, had the same
+ * membership.  Only then can its generations of the peers (the serial numbers of their state
+ * records) be used, because each belongs to the random identity of a node that the membership
+ * names.
  */
 static bool
 has_same_members(const RaftView *past, const RaftMembership *membership)
@@ -61,8 +63,9 @@ state_past_merge(const StatePast *past, bool is_valid, RaftDurable *durable)
 			objection = STATE_LOSS_IS_UNWRITTEN;
 
 		/*
-		 * The peers' generations on disk date from the last write of the
-		 * record, and the previous ticker may have seen later ones.
+		 * The peers' generations on disk, the serial numbers seen of their
+		 * state records, date from the last write of the record, and the
+		 * previous election worker (ticker) may have seen later ones.
 		 */
 		if (has_same_members(past->published, &durable->membership))
 		{

@@ -14,8 +14,8 @@
 #include "state/state_preload.h"
 
 /*
- * Returns the stored membership, or that of pg_leader.cluster if none can be read.  Problems with the
- * files are not reported here, because the ticker reports them later.
+ * Returns the stored membership, or that of pg_leader.cluster if none can be read.  Problems with
+ * the files are not reported here, because the election worker (ticker) reports them later.
  */
 const MemberList *
 state_preload_read(void)

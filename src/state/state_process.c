@@ -138,9 +138,9 @@ size_of_addresses(const RaftDurable *durable)
 static PeerName received_addresses[RAFT_MAX_NODES];
 
 /*
- * Does the writes for which the ticker does not wait: copies the newest record to the second slot, and
- * reserves space for the next member list unless another request is waiting.  A failure to reserve
- * space is reported by the next DISK_IN_PLACE, which tries again.
+ * Does the writes for which the parent process does not wait: copies the newest record to the state
+ * file's second slot, and reserves space for the next member list unless another request is
+ * waiting.  A failure to reserve space is reported by the next DISK_IN_PLACE, which tries again.
  */
 static void
 tidy_up(int fd, StateFile *file)
@@ -185,8 +185,9 @@ carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 			answer->took_ns = clock_now_ns() - began_ns;
 
 			/*
-			 * Skip the copy to the second slot if a request is waiting.  That
-			 * may be a vote, which goes to that slot anyway.
+			 * Skip the copy of the record to the file's second slot if a
+			 * request is waiting.  That may be a vote, which goes to that
+			 * slot anyway.
 			 */
 			if (!is_readable(fd))
 				tidy_up(fd, *file);
@@ -202,7 +203,10 @@ carry_out_request(int fd, StateFile **file, const DiskRequest *request,
 	}
 }
 
-/* Carries out the ticker's requests in order, and answers each, until the ticker closes its socket. */
+/*
+ * Carries out the requests of the parent process, the ticker, in order, and answers each, until the
+ * ticker closes its socket.
+ */
 static void
 serve_requests(int fd)
 {
@@ -232,8 +236,8 @@ serve_requests(int fd)
 }
 
 /*
- * Sends the error that the child has just caught to the ticker, which reports it.  The child has no
- * access to the server's log.
+ * Sends the error that the child has just caught to its parent, the ticker, which reports it.  The
+ * child has no access to the server's log.
  */
 static void
 send_error(int fd)
@@ -255,8 +259,8 @@ send_error(int fd)
 }
 
 /*
- * The main function of the child.  Serves requests until the ticker exits; after an error, sends that
- * error and exits.
+ * The main function of the child.  Serves requests until its parent, the ticker, exits; after an
+ * error, sends that error and exits.
  */
 static void
 run_child(int fd, const void *argument)
@@ -329,7 +333,7 @@ leave(int code)
 	proc_exit(code);
 }
 
-/* Exits if SIGTERM has come and the ticker may exit. */
+/* Exits if SIGTERM has come, and the callback may_end() allows this process to exit now. */
 static void
 leave_if_told(void)
 {
@@ -337,7 +341,10 @@ leave_if_told(void)
 		leave(0);
 }
 
-/* Allows SIGTERM to end the ticker from now on, and acts on a SIGTERM that has come before. */
+/*
+ * Allows SIGTERM to end this process from now on, as it begins to wait for the disk, and acts on a
+ * SIGTERM that has come before.
+ */
 static void
 begin_to_wait(void)
 {
@@ -444,7 +451,10 @@ take_answer(DiskAnswer *answer, PeerName *addresses)
 				 error.hint[0] != '\0' ? errhint("%s", error.hint) : 0));
 }
 
-/* Waits for the answer to the pending renewal, and keeps its result for state_process_renewal(). */
+/*
+ * Waits for the answer to the pending renewal, the periodic rewrite of the state record, and keeps
+ * its result for state_process_renewal().
+ */
 static void
 end_renewal(void)
 {
@@ -457,8 +467,8 @@ end_renewal(void)
 }
 
 /*
- * Waits for the answer to the pending copy to the second slot.  A renewal that is queued behind the
- * copy begins now.
+ * Waits until the child has copied the newest record to the state file's second slot.  A periodic
+ * rewrite of the record (renewal) that is queued behind the copy begins now.
  */
 static void
 end_mirror(void)
@@ -472,8 +482,8 @@ end_mirror(void)
 }
 
 /*
- * Returns true if a copy to the second slot is still under way, after taking its answer if that has
- * come.  Never waits.
+ * Returns true if the child is still copying the newest record to the state file's second slot,
+ * after taking its answer if that has come.  Never waits.
  */
 static bool
 mirror_goes_on(void)

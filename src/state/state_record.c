@@ -142,8 +142,9 @@ has_membership(const StateRecord *record)
 }
 
 /*
- * Returns true if the record is valid for a cluster that pg_leader.cluster describes: the node is in
- * that list, has no incarnation, and has generations only for its peers.
+ * Returns true if the record is valid for a cluster that pg_leader.cluster describes: the node is
+ * in that list, has no incarnation (random identity), and has stored serial numbers of state
+ * records only for its peers.
  */
 static bool
 fits_setting(const StateRecord *record)
@@ -158,7 +159,11 @@ fits_setting(const StateRecord *record)
 	return record->node_id < record->node_count && record->durable.incarnation == 0;
 }
 
-/* Returns true if the record's stamp, standing and member file are valid for a stored membership. */
+/*
+ * Returns true if the record is valid for a stored membership: the membership's term and author are
+ * in range, the node is past forming a new cluster, and one of the two files for the member list is
+ * named.
+ */
 static bool
 fits_membership(const StateRecord *record)
 {
@@ -328,19 +333,19 @@ are_same_record(const StateRecord *first, const StateRecord *second)
 }
 
 /*
- * Chooses the slot with the newer record, or the only readable one.
+ * Of the state file's two slots, chooses the one with the newer record, or the only readable one.
  *
- * One unreadable slot looks ambiguous.  It may be an unconfirmed write that a crash has torn, and then
- * the other slot is right.  Or it may be the newest confirmed record, corrupted since, and then the
- * other slot is outdated and would let the node vote twice.  The mirror write resolves this: some
- * milliseconds after a record is confirmed, it is written to the other slot as well, and from then
- * until the next change, one unreadable slot hides nothing.  What remains is corruption of the newest
- * record before its mirror write.  Peers that have seen the lost generation report that to the node,
- * which then counts as having lost its state.
+ * One unreadable slot looks ambiguous.  It may be an unconfirmed write that a crash has torn, and
+ * then the other slot is right.  Or it may be the newest confirmed record, corrupted since, and
+ * then the other slot is outdated and would let the node vote twice.  The mirror write resolves
+ * this: some milliseconds after a record is confirmed, it is written to the other slot as well, and
+ * from then until the next change, one unreadable slot hides nothing.  What remains is corruption
+ * of the newest record before its mirror write.  Peers that have seen the lost record's serial
+ * number (generation) report that to the node, which then counts as having lost its state.
  *
- * Two readable slots that this code cannot both have written prove that something else has written to
- * the file, so neither is trusted with a vote.  That is the case if one generation has two contents,
- * the records belong to different files, or the term goes back.
+ * Two readable slots that this code cannot both have written prove that something else has written
+ * to the file, so neither is trusted with a vote.  That is the case if one generation has two
+ * contents, the records belong to different files, or the term goes back.
  */
 StateChoice
 state_record_choose(const StateSlot *first, const StateSlot *second)

@@ -18,8 +18,9 @@
 #include "state/state_recovery.h"
 
 /*
- * Merges what the previous ticker has left in shared memory into *durable.  If that shows the record on
- * disk to be out of date, sets *status to STATE_COPIED, and explains why in "note".
+ * Merges what the previous ticker, the process that runs the elections, has left in shared memory
+ * into *durable.  If that shows the record on disk to be out of date, sets *status to STATE_COPIED,
+ * and explains why in "note".
  */
 static void
 remember_past(StateFileStatus *status, RaftDurable *durable,
@@ -91,8 +92,9 @@ log_unattached(StateFileStatus on_disk, const char *note)
 }
 
 /*
- * Logs what was found on disk, unless it is simply a member's valid state.  "on_disk" is the status of
- * the file alone, and "status" also reflects what the previous ticker knew.
+ * Logs what was found on disk, unless it is simply a member's valid state.  "on_disk" is the status
+ * of the file alone, and "status" also reflects what the previous election worker had left in
+ * shared memory.
  */
 static void
 log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *durable,

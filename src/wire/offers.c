@@ -38,8 +38,9 @@ offers_token(const OfferTable *table)
 }
 
 /*
- * Replaces the token by a different one.  A copy of this node's memory has the same random numbers,
- * but not the same clock, so both go into the token.
+ * Replaces the token, which this node sends with its member list and which an answer has to echo,
+ * by a different one.  A copy of this node's memory has the same random numbers, but not the same
+ * clock, so both go into the token.
  */
 static void
 renew_token(OfferTable *table, uint64_t now_ns, uint64_t draw)
@@ -55,8 +56,8 @@ offers_answer_token(uint16_t offer_token)
 }
 
 /*
- * Returns true if the list belongs to this node's cluster, and has a later stamp than this node's
- * membership.
+ * Returns true if the list belongs to this node's cluster, and has a later term and version than
+ * this node's membership.
  */
 static bool
 is_newer(const RaftMembership *list, const RaftMembership *own)
@@ -132,8 +133,9 @@ is_known_there(const RaftMembership *own, const RaftMembership *list, int32_t no
 
 /*
  * Returns true if the message's sender has seen one of the last state records that this node has
- * written, as rule 3 of offers.h demands.  A node that has lost its state has another incarnation than
- * its membership names, and has no such records; for that node, the result is always true.
+ * written, which shows that it is no old copy of a member (rule 3 of offers.h).  A node that has
+ * lost its state has another random identity than its membership names, and has no such records;
+ * for that node, the result is always true.
  */
 static bool
 has_seen_last_records(const OfferTable *table, const RaftMembership *own, const RaftView *view,
@@ -146,7 +148,10 @@ has_seen_last_records(const OfferTable *table, const RaftMembership *own, const 
 		view->generation <= message->generation_seen + OFFERS_GENERATION_SLACK;
 }
 
-/* Returns true if the message has the stamp of the list that is held. */
+/*
+ * Returns true if the message has the cluster ID, term and version of the offered member list that
+ * awaits confirmation.
+ */
 static bool
 has_held_stamp(const OfferTable *table, const RaftMessage *message)
 {
@@ -175,9 +180,10 @@ offers_confirm(OfferTable *table, const RaftMembership *own, const RaftView *vie
 		 has_fresh_challenge(table, now_ns));
 
 	/*
-	 * A proven sender confirms the list only from the socket that has offered
-	 * the list.  Copies count terms and versions as the cluster does, so a
-	 * real member's message may have the same stamp as a copy's list.
+	 * A sender that has proved to receive this node's messages confirms the
+	 * offered member list only from the socket that has offered the list.
+	 * Copies of nodes count terms and versions as the cluster does, so a real
+	 * member's message may have the same term and version as a copy's list.
 	 */
 	if (is_proven)
 		is_confirmed = source == table->held_source;
@@ -191,10 +197,11 @@ offers_confirm(OfferTable *table, const RaftMembership *own, const RaftView *vie
 }
 
 /*
- * Returns the challenge for the sender of the held list, and draws a new one if the last is no longer
- * fresh.  A sender that does not even echo this node's session receives nothing from this node, and is
- * not challenged.  The clock goes into the challenge because a copy of this node's memory has the same
- * random numbers, but not the same clock.
+ * Returns a random number, the challenge, that the sender of the unconfirmed member list has to
+ * echo, or 0 if the message is not from that sender.  Draws a new one if the last is no longer
+ * fresh.  A sender that does not even echo this node's session, the random number of its start,
+ * receives nothing from this node, and is not challenged.  The clock goes into the challenge
+ * because a copy of this node's memory has the same random numbers, but not the same clock.
  */
 uint64_t
 offers_challenge(OfferTable *table, const RaftMessage *message, uint64_t source, uint64_t now_ns, uint64_t draw)
@@ -210,12 +217,14 @@ offers_challenge(OfferTable *table, const RaftMessage *message, uint64_t source,
 }
 
 /*
- * Rewrites the offered list so that the forced node is its only voter, which tells the old cluster that
- * a force has replaced it.  Returns false if the list needs no answer.
+ * Makes the answer to a member list that was offered by a cluster which "init --force" has
+ * replaced.  The list is rewritten so that the node which has forced the new cluster is its only
+ * voter, which tells the old cluster that it has ended.  Returns false if the list needs no answer.
  *
- * Two answers are needed.  The first stays in the list's term, because a primary stores no membership
- * of a later term, and would only hand over.  The second has the term of the force, so that it outranks
- * any election among nodes that have not received the first.
+ * Two answers are needed.  The first stays in the list's term, because a primary stores no
+ * membership of a later term, and would only hand over.  The second has the term in which the new
+ * cluster was forced, so that it outranks any election among nodes that have not received the
+ * first.
  */
 bool
 offers_make_answer(RaftMembership *list, const FormerCluster *former)

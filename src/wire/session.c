@@ -44,10 +44,11 @@ mix_bits(uint64_t value)
 }
 
 /*
- * Gives the peer a new challenge, which is neither 0 nor the previous one.  Each pair of peer and count
- * has an offset of its own, so that one random number gives different challenges to different peers and
- * at different times.  A challenge is no secret, and is sent in the clear.  What matters is that no
- * session can have received the challenge before it was made.
+ * Gives the peer a new challenge, the number that it has to echo in order to prove that it is
+ * alive.  The challenge is neither 0 nor the previous one.  Each pair of peer and count has an
+ * offset of its own, so that one random number gives different challenges to different peers and at
+ * different times.  A challenge is no secret, and is sent in the clear.  What matters is that no
+ * process of the peer can have received the challenge before it was made.
  */
 static void
 renew_challenge(SessionPeer *peer, int32_t peer_id, uint64_t draw)
@@ -64,7 +65,10 @@ renew_challenge(SessionPeer *peer, int32_t peer_id, uint64_t draw)
 	} while (peer->challenge == 0 || peer->challenge == former);
 }
 
-/* Returns the word of the window's bitmap that holds the bit of this sequence number. */
+/*
+ * Returns the word of the bitmap of recently seen sequence numbers that holds the bit of this
+ * sequence number.
+ */
 static uint64_t *
 find_word(SessionPeer *peer, uint64_t sequence)
 {
@@ -72,8 +76,8 @@ find_word(SessionPeer *peer, uint64_t sequence)
 }
 
 /*
- * Returns true if the sequence number has not been seen, and is recent enough for the window to show
- * that.
+ * Returns true if the sequence number has not been seen, and is recent enough for the sliding
+ * window of seen numbers to show that.
  */
 static bool
 is_new_sequence(SessionPeer *peer, uint64_t sequence)
@@ -85,8 +89,8 @@ is_new_sequence(SessionPeer *peer, uint64_t sequence)
 }
 
 /*
- * Marks a sequence number as seen, and moves the window if needed.  Returns false if the number is used
- * or too old.
+ * Marks a sequence number as seen, and moves the sliding window of seen numbers if needed.  Returns
+ * false if the number is used or too old.
  */
 static bool
 take_sequence(SessionPeer *peer, uint64_t sequence)
@@ -111,7 +115,10 @@ take_sequence(SessionPeer *peer, uint64_t sequence)
 	return true;
 }
 
-/* Resets the window so that all sequence numbers up to and including this one count as used. */
+/*
+ * Resets the sliding window of seen numbers so that all sequence numbers up to and including this
+ * one count as used.
+ */
 static void
 begin_window_above(SessionPeer *peer, uint64_t sequence)
 {
@@ -121,8 +128,8 @@ begin_window_above(SessionPeer *peer, uint64_t sequence)
 }
 
 /*
- * Returns the entry of that session among the peer's previous sessions, or NULL if the session is not
- * remembered.
+ * Returns the entry of that session among the peer's previous sessions, or NULL if the session is
+ * not remembered.  A session is the random number that identifies one start of a node.
  */
 static SessionFormer *
 find_former(SessionPeer *peer, uint64_t session)
@@ -138,8 +145,8 @@ find_former(SessionPeer *peer, uint64_t session)
 }
 
 /*
- * Puts a session first among the peer's remembered sessions.  If the list is full, the oldest entry is
- * dropped.
+ * Puts a session, the random number of one start of the peer, first in the list of its previous
+ * sessions.  If the list is full, the oldest entry is dropped.
  */
 static void
 remember_former(SessionPeer *peer, uint64_t session, uint64_t highest)
@@ -156,7 +163,10 @@ remember_former(SessionPeer *peer, uint64_t session, uint64_t highest)
 	peer->former[0].highest = highest;
 }
 
-/* Binds the accepted session to that source socket, and draws the next challenge. */
+/*
+ * Records the socket from which the peer's messages are accepted from now on, and draws the next
+ * challenge, which another socket or a restarted peer would have to echo.
+ */
 static void
 accept_source(SessionPeer *peer, int32_t peer_id, uint64_t source, uint64_t draw)
 {
@@ -166,8 +176,9 @@ accept_source(SessionPeer *peer, int32_t peer_id, uint64_t source, uint64_t draw
 }
 
 /*
- * Makes the message's session the peer's accepted one, with a new window, and remembers the session
- * that it replaces.
+ * Accepts the peer's messages from now on under this message's session, the random number of the
+ * peer's start.  No other sequence number counts as seen, and the session that is replaced is
+ * remembered.
  */
 static void
 accept_session(SessionPeer *peer, const RaftMessage *message, uint64_t source,
@@ -183,9 +194,9 @@ accept_session(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 }
 
 /*
- * Marks the peer as contested, which means that two servers use its node ID: a session that was
- * replaced has just proved to be alive.  Both sessions are remembered, and neither is accepted any
- * more.
+ * Marks the peer as contested, which means that two servers use its node ID: a session (one start
+ * of the node) that was replaced by another has just proved to be alive.  Both sessions are
+ * remembered, and neither is accepted any more.
  */
 static void
 begin_contest(SessionPeer *peer, const RaftMessage *message,
@@ -202,8 +213,8 @@ begin_contest(SessionPeer *peer, const RaftMessage *message,
 }
 
 /*
- * Ends a contest by accepting the message's session, which is the only one left.  Sequence numbers up
- * to that of this message count as used.
+ * Ends a contest, in which two servers used one node ID, by accepting the sender of this message,
+ * which is the only one left.  Sequence numbers up to that of this message count as used.
  */
 static void
 end_contest(SessionPeer *peer, const RaftMessage *message, uint64_t source,
@@ -216,9 +227,9 @@ end_contest(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 }
 
 /*
- * Counts that a session of a contested peer has sent back the present challenge.  Each challenge counts
- * once.  If the previous answer came from another session, both sessions are alive, so the count starts
- * again.
+ * While two servers contest one node ID, counts that the one with this session number has sent back
+ * the present challenge.  Each challenge counts once.  If the previous answer came from another
+ * session, both servers are alive, so the count starts again.
  */
 static void
 take_answer(SessionPeer *peer, uint64_t session)
@@ -236,9 +247,10 @@ take_answer(SessionPeer *peer, uint64_t session)
 }
 
 /*
- * Restarts the count of answers in a contest if a remembered session other than the candidate shows
- * that it is alive.  Only a sequence number above all previous ones shows that, because it cannot be a
- * replay.
+ * While two servers contest one node ID, the candidate among them is accepted after it has answered
+ * several challenges in a row.  This restarts that count if another known session (server) shows
+ * that it is alive.  Only a sequence number above all previous ones shows that, because it cannot
+ * be a replay.
  */
 static void
 note_sign_of_life(SessionPeer *peer, uint64_t session, uint64_t sequence)
@@ -253,8 +265,9 @@ note_sign_of_life(SessionPeer *peer, uint64_t session, uint64_t sequence)
 }
 
 /*
- * Judges a message of a contested peer.  The message is accepted only if it is the answer that ends the
- * contest.  Otherwise a PROBE counts as a stranger's, and any other message is dropped.  "is_proof"
+ * Judges a message with a node ID that two servers have been using.  The message is accepted only
+ * if it is the last of the answers that show that only one is left.  Otherwise a PROBE counts as a
+ * stranger's, which is answered but not believed, and any other message is dropped.  "is_proof"
  * says that the message sends back the present challenge.
  */
 static SessionResult
@@ -277,10 +290,12 @@ check_contested(SessionPeer *peer, const RaftMessage *message, uint64_t source,
 }
 
 /*
- * Judges a message of the accepted session that comes from another socket, by rule 5 of session.h.  An
- * answer to the present challenge ("is_proof") moves the session to that socket.  A message that is not
- * believed does not use up its sequence number, because a copy of a machine uses the same numbers as
- * its original.
+ * Judges a message that has the session number by which the peer is known, but comes from another
+ * socket than before, by rule 5 of session.h.  An answer to the present challenge ("is_proof")
+ * moves the session to that socket.  A resignation, which a leader sends as it exits, is believed
+ * without that if it is the first message from another socket.  A message that is not believed does
+ * not use up its sequence number, because a copy of a machine uses the same numbers as its
+ * original.
  */
 static SessionResult
 check_other_source(SessionPeer *peer, const RaftMessage *message, uint64_t source,
@@ -347,8 +362,9 @@ session_check(SessionTable *table, const RaftMessage *message, uint64_t source,
 	if (message->from_session == peer->accepted)
 	{
 		/*
-		 * Only a PROBE may lack the echo of our session: its sender may not
-		 * have heard this node yet, and answering it does no harm.
+		 * Only a PROBE may lack the echo of our session, the random number of
+		 * this node's start: its sender may not have heard this node yet, and
+		 * answering it does no harm.
 		 */
 		if (!echoes_us && !is_probe)
 			return SESSION_DROP_SESSION;

@@ -222,7 +222,10 @@ static const RaftMisfit misfit_kinds[] = {
 	RAFT_MISFIT_SESSIONS, RAFT_MISFIT_LIBRARY, RAFT_MISFIT_COLLATION
 };
 
-/* Returns the index in misfit_kinds of the misfit's worst reason, shifted to the bit field's position. */
+/*
+ * Returns the worst of the reasons why a node is not fit to be the primary ("misfit"), as an index
+ * into misfit_kinds that is shifted to the bit field's position.
+ */
 static uint64_t
 put_misfit(Bits bits, uint16_t misfit)
 {
@@ -240,7 +243,10 @@ has_leader_report(RaftMessageType type)
 	return type == RAFT_MESSAGE_HEARTBEAT || type == RAFT_MESSAGE_RESIGN || type == RAFT_MESSAGE_TIMEOUT_NOW;
 }
 
-/* Packs a leader's report into the nonce field of the datagram "d". */
+/*
+ * Packs what a leader reports to its followers beyond Raft's own fields into the nonce field of the
+ * datagram "d".
+ */
 static void
 put_leader_report(uint8_t *d, RaftMessageType type, const RaftLeaderReport *report)
 {
@@ -431,7 +437,8 @@ check_ranges(const RaftMessage *message, int32_t node_count)
 	if ((message->flags & RAFT_FLAG_HAS_TOKEN) != 0)
 	{
 		/*
-		 * The token names a leader and its term, and no node leads in term 0.
+		 * The token names a leader that has resigned, and its term, and no
+		 * node leads in term 0.
 		 */
 		if (!is_node(message->token_leader, node_count) ||
 			message->token_term == 0 ||
@@ -470,8 +477,8 @@ wire_length(const uint8_t *datagram)
 }
 
 /*
- * Writes the fields that only version 2 of the layout has, such as the cluster ID and the membership's
- * stamp.
+ * Writes the fields that only version 2 of the layout has, such as the cluster ID and the
+ * membership's term and version.
  */
 static void
 put_membership(uint8_t *d, const RaftMessage *message)
@@ -528,7 +535,10 @@ get_membership(const uint8_t *d, RaftMessage *message)
 		message->of_follower.misfit = (uint16_t) get_number(d + OFFSET_MISFIT, 2);
 }
 
-/* Returns true if the stamp is valid for a stored membership, as every datagram of version 2 requires. */
+/*
+ * Returns true if the stamp, a membership's term and version, is valid for a stored membership, as
+ * every datagram of version 2 requires.
+ */
 static bool
 is_stored_stamp(const RaftStamp *stamp)
 {
@@ -617,9 +627,9 @@ wire_encode(const WireConfig *config, const RaftMessage *message,
 }
 
 /*
- * Returns true if the datagram's fingerprint is that of this node's cluster.  In version 2 that is the
- * fingerprint of the cluster's name.  In version 1 it is that of pg_leader.cluster, or the ID of the
- * stored membership.
+ * Returns true if the datagram's fingerprint, the hash that identifies a cluster, is that of this
+ * node's cluster.  In version 2 that is the fingerprint of the cluster's name.  In version 1 it is
+ * that of pg_leader.cluster, or the ID of the stored membership.
  */
 static bool
 has_own_fingerprint(const WireConfig *config, const WireHeader *header)
@@ -776,9 +786,9 @@ wire_put_tag(const WireConfig *config, uint8_t *datagram, size_t length)
 }
 
 /*
- * Returns true if the datagram's tag is right.  A node without a secret refuses a signed datagram, and
- * does not just ignore the tag: a peer that signs while this node does not is a mistake in the
- * configuration, which must show.
+ * Returns true if the datagram's tag, its signature, is right.  A node without a secret refuses a
+ * signed datagram, and does not just ignore the tag: a peer that signs while this node does not is
+ * a mistake in the configuration, which must show.
  */
 bool
 wire_check_tag(const WireConfig *config, const uint8_t *datagram, size_t length)
