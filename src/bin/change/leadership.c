@@ -16,8 +16,9 @@
 #include "common/logging.h"
 
 /*
- * Returns how long to wait for the leader's handover: --timeout, or else its
- * own limit plus the time for one answer.
+ * Returns how long to wait for the leader to hand over to another node:
+ * --timeout, or else the limit that the leader reports for a handover, plus
+ * the time for one answer.
  */
 static int64
 handover_limit(const Ctl *ctl, const CtlNode *leader)
@@ -54,8 +55,8 @@ find_reporter(const CtlNode *nodes, int count, int64 former_term)
 }
 
 /*
- * A CtlSettled: does some node know a leader of a later term than the one that
- * "about" points to?
+ * Callback that ends the wait for answers: does some node know a leader of a
+ * later term than the one that "about" points to?
  */
 static bool
 is_followed(const CtlNode *nodes, int count, const void *about)
@@ -85,8 +86,9 @@ ask_for_next_leader(const Ctl *ctl, int64 former_term, int64 end_us, bool *still
 	int			i;
 
 	/*
-	 * Use separate nodes, so that the leader's last error can still be
-	 * reported if no new leader appears.
+	 * Query through a copy of ctl->nodes, so that the old leader's last
+	 * error, which is kept there, can still be reported if no new leader
+	 * appears.
 	 */
 	for (i = 0; i < ctl->count; i++)
 		nodes[i].server = ctl->nodes[i].server;
@@ -123,9 +125,9 @@ hand_over(Ctl *ctl, const CtlSummary *summary, const char *statement,
 	next_id = (int) ctl_view_number(leader, 0, -1);
 
 	/*
-	 * A primary whose vote is needed for the election answers before it, with
-	 * a warning that no node leads.  Wait for the election, and drop that
-	 * warning if it succeeds.
+	 * A primary whose vote is needed for the election answers before that
+	 * election, with a warning that no node leads.  Wait for the election,
+	 * and drop that warning if it succeeds.
 	 */
 	if (awaits_election && restarts && leader->state == CTL_ANSWERED && next_id < 0 &&
 		(next_id = ask_for_next_leader(ctl, summary->term, end_us, &still_leads)) >= 0)
@@ -197,14 +199,15 @@ ctl_commands_transfer(Ctl *ctl)
 }
 
 /*
- * Checks whether the leader has already stepped down for a concurrent run of
- * "step-down" on another host.  Returns true, with *outcome filled in, if this
- * run has nothing left to do.
+ * Checks whether the leader has already stepped down because "step-down" was
+ * run on another host at the same time.  Returns true, with *outcome filled
+ * in, if this invocation has nothing left to do.
  *
- * When a script runs the command on all hosts, perhaps only the run on the
- * leader's host has the leader among its servers, and that run need not be the
- * first.  So an unattended run on another host waits for the time limit of one
- * answer, to let that run begin.
+ * The command acts only on the servers that it was given.  When a script runs
+ * it on all hosts, perhaps only the invocation on the leader's host was given
+ * the leader, and that one need not start first.  So an invocation without a
+ * terminal on another host waits for up to ctl->limit_us, to let that one
+ * begin.
  */
 static bool
 has_stepped_down(Ctl *ctl, CtlTurn *turn, Outcome *outcome)
@@ -241,9 +244,10 @@ ctl_commands_step_down(Ctl *ctl)
 	int			next_id;
 
 	/*
-	 * Find the other members, because the runs on other hosts announce
-	 * themselves there.  They are dropped again below, since only a server
-	 * that was given is to step down.
+	 * Add the servers of the other members to ctl->nodes, because invocations
+	 * of this command on other hosts register there, in order to run one
+	 * after the other.  These servers are dropped again below, since only a
+	 * server that the user has given is to step down.
 	 */
 	if (ctl->local_node)
 		(void) ctl_members_find(ctl);

@@ -91,7 +91,7 @@ quote(const char *text)
 
 /*
  * Returns how long to wait for a change of the membership: --timeout, or else
- * a little longer than the server does.
+ * a little longer than the server itself tries to make the change.
  */
 static int64
 limit_of(const Ctl *ctl, const CtlNode *node)
@@ -117,7 +117,10 @@ fail(const Ctl *ctl, Outcome *outcome, CtlNode *node, bool has_failover)
 	outcome->status = Max(outcome->status, status);
 	outcome->message = node->message;
 
-	/* After this error, unlike any other, the change may still take effect. */
+	/*
+	 * The server does not know the outcome.  After this error, unlike any
+	 * other, the requested change may still take effect.
+	 */
 	if (strcmp(node->sqlstate, COMPLETION_UNKNOWN) == 0)
 		outcome->status = CTL_CANNOT_TELL;
 }
@@ -130,9 +133,11 @@ fail(const Ctl *ctl, Outcome *outcome, CtlNode *node, bool has_failover)
 typedef const CtlNode *(*MadeBefore) (const Ctl *ctl, const CtlNode *leader);
 
 /*
- * Finds the leader, and runs the statement there.  Returns the node that holds
- * the answer, or NULL if the change has failed, as *outcome then describes.
- * "made_before" may be NULL.
+ * Finds the leader, and runs the statement there.  Returns the node that
+ * holds the answer, or NULL if the change has failed, as *outcome then
+ * describes.  If the leader refuses, made_before(), unless it is NULL, may
+ * supply the answer instead, because another invocation has made the same
+ * change already.
  */
 static const CtlNode *
 ask_leader(Ctl *ctl, const char *statement, MadeBefore made_before, Outcome *outcome)
@@ -199,8 +204,10 @@ role_to_add(const Ctl *ctl)
 }
 
 /*
- * The MadeBefore of "add".  Looks for a member with the same address and role
- * that has not started yet, and returns a node whose answer has its ID.
+ * Called when the leader has refused "add", to see whether another invocation
+ * has added the node already.  Looks for a member with the same address and
+ * role that has not started yet, and returns a node whose answer has its ID,
+ * or NULL.
  */
 static const CtlNode *
 was_added(const Ctl *ctl, const CtlNode *leader)
@@ -275,7 +282,7 @@ ctl_commands_alter(Ctl *ctl)
 								"; \"nodes\" shows when it has its role" : ""));
 }
 
-/* Was the node that the command names a member when this run began? */
+/* Was the node that the command names a member when this program read the list of members at its start? */
 static bool
 was_member(const Ctl *ctl)
 {
@@ -283,9 +290,10 @@ was_member(const Ctl *ctl)
 }
 
 /*
- * The MadeBefore of "remove".  If the leader knows no such node, another run
- * has removed it, provided that the node was a member when this run began, or
- * that its name is still stored.
+ * Called when the leader has refused "remove".  Returns the leader if another
+ * invocation has removed the node already, and otherwise NULL.  We conclude
+ * so if the leader knows no such node, although the node was a member when
+ * this program began, or the servers still store its name.
  */
 static const CtlNode *
 was_removed(const Ctl *ctl, const CtlNode *leader)
@@ -302,9 +310,10 @@ ctl_commands_remove(Ctl *ctl)
 	CtlTurn    *turn = ctl_request_take_turn(ctl, "remove");
 
 	/*
-	 * Succeed at once if the previous run's memo says that it has removed the
-	 * node.  For a run that begins after the removal, a node without a stored
-	 * name leaves no other trace.
+	 * Succeed at once if this command was run on several hosts together, the
+	 * previous invocation has left word in turn->memo that it has removed the
+	 * node, and the node is no longer a member.  Once it is removed, a node
+	 * without a stored name leaves no other trace.
 	 */
 	if ((turn->is_shared && turn->memo[0] != '\0' && !was_member(ctl)) ||
 		ask_leader(ctl, psprintf("SELECT pg_leader_remove_node(%d)", ctl->node_id), was_removed, &outcome))
@@ -350,7 +359,10 @@ await_verdict(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	return false;
 }
 
-/* A CtlSettled: has some node returned a value, which means that it has ended the pause? */
+/*
+ * Callback that ends the wait for answers: has some node returned a value,
+ * which means that it has resumed the paused cluster?
+ */
 static bool
 has_voter_resumed(const CtlNode *nodes, int count, const void *about)
 {
@@ -363,10 +375,11 @@ has_voter_resumed(const CtlNode *nodes, int count, const void *about)
 }
 
 /*
- * Ends the pause of a cluster that has no leader.  The request goes to all
- * voters at once, because only a voter that gets it campaigns, and only one
- * with the newest data can win.  Returns true if *outcome is final, and false
- * if the leader is to be asked instead.
+ * Resumes a paused cluster, one whose automatic failover is suspended, while
+ * it has no leader.  The request goes to all voters at once, because only a
+ * voter that gets it campaigns, and only one with the newest data can win.
+ * Returns true if *outcome is final, and false if the leader is to be asked
+ * instead.
  */
 static bool
 ask_voters(Ctl *ctl, const CtlNode *told_by, Outcome *outcome)

@@ -50,7 +50,8 @@ ctl_commands_forget_state(Ctl *ctl)
 }
 
 /*
- * Waits until the server may be stopped.  A primary that is deposed during the
+ * The command "prepare-stop": waits until the cluster can do without the
+ * server, so that it may be stopped.  A primary that is deposed during the
  * wait ends its sessions, so the call is repeated if the connection is lost.
  */
 CtlExit

@@ -26,10 +26,10 @@
 #define WITH_CLUSTER_ID			"SELECT *, nullif(" CTL_CLUSTER_ID ", '0') AS cluster_id FROM (%s) AS leader"
 
 /*
- * A CtlSettled: have a leader and a majority of the servers answered?  The
- * leader's answer alone is not enough, as its server might have been named by
- * mistake.  We do not wait for all, because a hung server may be the very
- * reason for the command.
+ * Callback that ends the wait for answers: have a leader and a majority of
+ * the servers answered?  The leader's answer alone is not enough, as its
+ * server might have been named by mistake.  We do not wait for all, because a
+ * hung server may be the very reason for the command.
  */
 static bool
 have_leader_and_majority_answered(const CtlNode *nodes, int count, const void *about)
@@ -54,8 +54,9 @@ ctl_request_ask_who_leads(Ctl *ctl, CtlSummary *summary, Outcome *outcome)
 	if ((message = ctl_view_find_second_cluster(ctl, summary->told_by)) == NULL)
 	{
 		/*
-		 * Judge again without the nodes of a cluster that was given up, since
-		 * one of them may have the leader's ID.
+		 * Summarize the answers again without the servers of another cluster,
+		 * such as one that "init --force" has replaced, since one of them may
+		 * have the same node ID as our leader.
 		 */
 		ctl_view_exclude_foreign(ctl->nodes, ctl->count, ctl_view_text(summary->told_by, "cluster_id"));
 		*summary = ctl_view_judge(ctl->nodes, ctl->count);

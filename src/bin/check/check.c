@@ -90,7 +90,7 @@ identify_server(CtlCheck *check, int server, const CtlSummary *summary)
 
 /*
  * Adds a finding if there is no leader, if the leader lacks the lease, or if
- * its server is not an open primary.
+ * failover is on and its server is not a primary that is open for writes.
  */
 static void
 check_leader(CtlCheck *check, const CtlSummary *summary)
@@ -113,9 +113,9 @@ check_leader(CtlCheck *check, const CtlSummary *summary)
 }
 
 /*
- * Reads the status and the findings of all servers, matches servers with
- * nodes, and checks the leader.  Returns false if the membership could not be
- * read.
+ * Reads the status and the findings (reported problems) of all servers,
+ * determines which node of the cluster each server is, and checks the leader.
+ * Returns false if the membership could not be read.
  */
 static bool
 check_status(CtlCheck *check)
@@ -204,9 +204,10 @@ drop_reason(const CtlCheck *check, int server, int peer)
 }
 
 /*
- * Adds a finding if the server does not hear the peer, or drops its datagrams.
- * This can be checked for any pair, as each node sends to each other node
- * about once a second, even between standbys.
+ * Adds a finding if the server reports the peer as unreachable: either it
+ * drops the peer's datagrams, or it receives none although the peer is not
+ * known to be down.  This can be checked for any pair, as each node sends to
+ * each other node about once a second, even between standbys.
  */
 static void
 check_udp(CtlCheck *check, int server, int peer)
@@ -293,8 +294,9 @@ check_absent(CtlCheck *check, int id)
 }
 
 /*
- * Checks one node: whether it is there, whether the others hear it, its
- * standing, and its priority.
+ * Checks one node: whether it is there, whether the others hear it, whether
+ * it is admitted as a full member (its "standing"), and whether its priority
+ * of 0 keeps it from leading.
  */
 static void
 check_node(CtlCheck *check, int id)
@@ -319,9 +321,9 @@ check_node(CtlCheck *check, int id)
 /* --- one finding for a node that is down ---------------------------------- */
 
 /*
- * Guesses the node of an unreachable server.  The user may have named the
- * server by another address than the membership has, but if only one server
- * and one node are missing, they belong together.
+ * Guesses the node ID of an unreachable server, or returns CTL_NONE.  The
+ * user may have named the server by another address than the membership has,
+ * but if only one server and one node are missing, they belong together.
  */
 int
 ctl_check_guess_node(const CtlCheck *check, int server)
@@ -373,9 +375,9 @@ merge_findings(CtlCheck *check)
 	}
 
 	/*
-	 * If the cluster was given up (replaced by "init --force") and has no
-	 * leader, keep only that finding.  All others follow from it, and their
-	 * remedies would mislead.
+	 * If the cluster has no leader, and a finding says that it was given up
+	 * (replaced by a new cluster, as with "init --force"), keep only that
+	 * finding.  All others follow from it, and their remedies would mislead.
 	 */
 	for (int i = 0; check->leader_id == CTL_NONE && i < check->finding_count; i++)
 	{
@@ -399,8 +401,9 @@ ctl_check_leader_server(const CtlCheck *check)
 }
 
 /*
- * Allocates a check, and makes the checks that "list" and "check" share.
- * is_probing says that the caller will go on to the remaining checks.
+ * Allocates the state of a health check, and makes the checks that the
+ * commands "list" and "check" share.  is_probing says that the caller will go
+ * on to the remaining checks.
  */
 static CtlCheck *
 make_overview(Ctl *ctl, bool is_probing)
@@ -476,9 +479,9 @@ ctl_commands_check(Ctl *ctl)
 	ctl_check_find_probes(check);
 
 	/*
-	 * Check the access rules first.  Reading pg_file_settings, as later
-	 * checks do, counts as a reload in that session, and would hide that a
-	 * file of rules has changed since it was loaded.
+	 * Check pg_hba.conf and pg_ident.conf first.  Reading pg_file_settings,
+	 * as later checks do, counts as a reload in that session, and would hide
+	 * that a file of rules has changed since it was loaded.
 	 */
 	if (check->has_failover)
 		ctl_check_access(check);

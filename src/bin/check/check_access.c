@@ -67,7 +67,8 @@ ctl_check_may_become_primary(const CtlCheck *check, int server)
  */
 
 /*
- * Returns the server's next rule of this kind after "row", or CTL_NONE.
+ * Returns the next row after "row" in the server's answer that has an
+ * authentication rule of this kind ("hba" or "ident"), or CTL_NONE.
  * Duplicates of an earlier rule are skipped, since they have no effect.
  */
 static int
@@ -80,8 +81,9 @@ next_rule(const CtlCheck *check, int server, int row, const char *kind)
 }
 
 /*
- * Describes the first difference between the rules of "server" and those of
- * "model".  Returns NULL if there is none.
+ * Describes the first difference between the authentication rules of "server"
+ * and those of "model", of this kind ("hba" or "ident").  Returns NULL if
+ * there is none.
  */
 static const char *
 find_difference(CtlCheck *check, int server, int model, const char *kind)
@@ -135,9 +137,10 @@ add_unloaded(CtlCheck *check, FindingCode code, int server, int row)
 }
 
 /*
- * Adds a finding if one of the server's files of rules has an error, or has
- * changed since it was loaded.  In each case, the rules that the server
- * applies are not the ones that we compare.
+ * Adds a finding if the server's pg_hba.conf or pg_ident.conf has an error,
+ * or has changed since it was loaded.  In each case, the rules that the
+ * server applies are not the ones in the file, which we compare between the
+ * nodes.
  */
 static void
 check_files(CtlCheck *check, int server)
@@ -161,7 +164,10 @@ check_files(CtlCheck *check, int server)
  * ----------
  */
 
-/* Does the certificate of some voter have this verdict, such as "own"? */
+/*
+ * Does the certificate of some voter get this verdict from its server?  For
+ * example, "own" means that the certificate is for the node's own name.
+ */
 static bool
 does_voter_have(const CtlCheck *check, const char *verdict)
 {
@@ -176,10 +182,12 @@ does_voter_have(const CtlCheck *check, const char *verdict)
 
 /*
  * Adds a finding about the server's certificate, by the verdict that the
- * server has returned.  We do not know what clients verify.  If no node has a
- * certificate for its own name, they probably use a shared name, or verify
- * none.  So a wrong name is a warning only if some voter has a better
- * certificate.
+ * server has returned: "own" if it is for the node's own name, "other" if it
+ * is for another name, "default" for Debian's self-signed one, "" if unknown,
+ * and otherwise a phrase for its defect.  We do not know what clients verify.
+ * If no node has a certificate for its own name, they probably use a shared
+ * name, or verify none.  So a wrong name is a warning only if some voter has
+ * a better certificate.
  */
 static void
 check_certificate(CtlCheck *check, int server, const char *path, const char *verdict)
@@ -230,8 +238,9 @@ check_unloaded_files(CtlCheck *check, int server)
 
 /*
  * Adds a finding for each of the server's "trust" rows, which describe how it
- * verifies client certificates, that differs from the model's.  The rows can
- * be compared in pairs, as a server has either none or all, in a fixed order.
+ * verifies client certificates, that differs from that of the reference
+ * server "model".  The rows can be compared in pairs, as a server has either
+ * none or all, in a fixed order.
  */
 static void
 compare_trust(CtlCheck *check, int server, int model)
@@ -256,9 +265,9 @@ compare_trust(CtlCheck *check, int server, int model)
 }
 
 /*
- * Checks the rules for logins and the certificates of all servers.  They are
- * compared with those of a model: the leader, or if that does not answer, the
- * first server that does.
+ * Checks the authentication rules and the TLS certificates of all servers.
+ * They are compared with those of a reference server, "model": the leader, or
+ * if that does not answer, the first server that does.
  */
 void
 ctl_check_access(CtlCheck *check)

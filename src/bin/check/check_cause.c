@@ -130,8 +130,9 @@ static const FindingCode twins[][2] = {
  */
 
 /*
- * Returns the finding's depth in the chain of consequences.  A notice is
- * neither a cause nor a consequence.
+ * Returns how far down a chain of causes and consequences the finding is: the
+ * lesser its depth, the more basic the problem.  A mere notice gets
+ * DEPTH_NONE, as it is neither a cause nor a consequence.
  */
 static Depth
 depth_of(const CtlFinding *finding)
@@ -139,8 +140,10 @@ depth_of(const CtlFinding *finding)
 	const Finding *record = &finding->record;
 
 	/*
-	 * A shortage of the cluster that has a special remedy is due to how the
-	 * cluster was planned, and not to a fault, so it is always shown.
+	 * If the cluster as a whole lacks something, such as nodes, and the
+	 * finding has another remedy than the default for its code, then the lack
+	 * is due to how the cluster was planned, and not to a fault.  So it
+	 * counts as no consequence, and is always shown.
 	 */
 	if (depths[record->code] == DEPTH_CLUSTER && record->code != FINDING_TOO_FEW_VOTERS &&
 		finding->server == CTL_NONE && record->remedy != finding_kinds[record->code].remedy)
@@ -234,7 +237,11 @@ attach(CtlCheck *check, const CtlFinding *consequence, const CtlFinding *cause)
 	}
 }
 
-/* Are the two findings the same problem of one server, as listed in "twins"? */
+/*
+ * Are the two findings the same problem of one server, once as the server
+ * reports it and once as a check has found it?  The array "twins" lists such
+ * pairs of codes.
+ */
 static bool
 is_twin(const CtlFinding *cause, const CtlFinding *finding)
 {
@@ -294,8 +301,9 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 		return true;
 
 	/*
-	 * That a node was not checked follows from an unidentified server that
-	 * gives no answer, if this may be its server.
+	 * The finding that a node was not checked is a consequence of the finding
+	 * that a server has given no answer, if we do not know which node that
+	 * server is, and it may be this one.
 	 */
 	if (finding->record.code == FINDING_NODE_NOT_ASKED && cause->record.code == FINDING_NOT_CHECKED)
 		return cause->server != CTL_NONE && check->servers[cause->server].node_id == CTL_NONE &&
@@ -323,8 +331,9 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 		return false;
 
 	/*
-	 * One failed link explains another only if it involves both ends of the
-	 * other.  Otherwise each may have its own fault.
+	 * A failure of datagrams or of a login between two nodes explains another
+	 * such failure only if it involves both nodes of the other.  Otherwise
+	 * each may have its own fault.
 	 */
 	if (depth <= DEPTH_LOGIN && depth_of(cause) >= DEPTH_DATAGRAMS)
 		return involves(check, cause, place_of(check, finding)) &&
@@ -336,8 +345,9 @@ follows_from(const CtlCheck *check, const CtlFinding *finding, const CtlFinding 
 
 /*
  * Finds the cause of each finding that has none yet.  The findings are
- * processed in the order of their depths, and each is attached to the possible
- * cause with the least depth.
+ * processed in the order of their depths, which say how far down a chain of
+ * consequences they are, and each is attached to the possible cause with the
+ * least depth.
  */
 static void
 attach_consequences(CtlCheck *check)
@@ -396,9 +406,10 @@ find_first(const CtlCheck *check, FindingCode code)
  */
 
 /*
- * If one node receives no datagrams from any other, moves that finding to the
- * front and rewords it.  The fault is then at that node, whatever the other
- * nodes report.
+ * If one of three or more nodes receives no datagrams from any other, and its
+ * first finding about that is critical, moves that finding to the front and
+ * rewords it.  The fault is then at that node, whatever the other nodes
+ * report.
  */
 static void
 single_out_deaf_node(CtlCheck *check)
@@ -455,7 +466,10 @@ describe_down(CtlCheck *check)
 		ctl_check_text(check, "%s and node %d are", others, last) : ctl_check_text(check, "node %d is", last);
 }
 
-/* Counts the nodes that are not down, and whose role is "least" or higher. */
+/*
+ * Counts the nodes that are not down, and whose role is "least" or higher, in
+ * the order replica, witness, voter.
+ */
 static int
 count_up(const CtlCheck *check, RaftNodeRole least)
 {
@@ -468,8 +482,9 @@ count_up(const CtlCheck *check, RaftNodeRole least)
 
 /*
  * Returns a sentence on how to go on without nodes that are permanently lost,
- * or "".  It may suggest any node with data, because "init --force" itself
- * refuses a node that is not the best one.
+ * or "".  It may suggest any node with data, because "init --force", which
+ * forms a new cluster from one node, itself refuses a node that is not the
+ * best one.
  */
 static const char *
 describe_force(CtlCheck *check)
@@ -502,9 +517,10 @@ describe_silence(CtlCheck *check)
 }
 
 /*
- * Looks for the reason why no leader can be elected: too few nodes, restored
- * nodes, or a pause.  Rewords a finding to give that reason, moves it to the
- * front, and returns it.  Returns NULL if none of these applies.
+ * Looks for the reason why no leader can be elected: too few nodes are up,
+ * nodes were restored from a backup, or the cluster is paused.  Rewords a
+ * finding to give that reason, moves it to the front, and returns it.
+ * Returns NULL if none of these applies.
  */
 static CtlFinding *
 explain_outage(CtlCheck *check)
@@ -619,9 +635,9 @@ judge_writes(const CtlCheck *check)
 		return CTL_WRITES_TAKEN;
 
 	/*
-	 * Without a leader, writes are refused.  But nodes that answer neither us
-	 * nor the other nodes may be the majority on the other side of a
-	 * partition, and then we can only speak for the servers that answer.
+	 * Without a leader that is up, writes are refused.  But nodes that answer
+	 * neither us nor the other nodes may be the majority on the other side of
+	 * a partition, and then we can only speak for the servers that answer.
 	 */
 	if (is_gone || find_first(check, FINDING_LEADER_MISSING) ||
 		(leader == CTL_NONE && find_first(check, FINDING_CLUSTER_GIVEN_UP)))

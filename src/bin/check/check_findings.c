@@ -51,8 +51,9 @@ static const struct
 "(troubleshooting.md)."
 
 /*
- * Converts one phrase of an older server's note into a finding.  An unknown
- * phrase gets the code FINDING_CODES.
+ * Converts one phrase of the status note, in which an older server lists its
+ * problems as text, into a finding.  An unknown phrase gets the code
+ * FINDING_CODES.
  */
 static Finding
 recognize(const char *phrase)
@@ -82,8 +83,8 @@ ctl_check_old_code(const Finding *finding)
 }
 
 /*
- * Returns the length of the first phrase of a note, which ends at a semicolon
- * outside of parentheses.
+ * Returns the length of the first phrase of a server's status note, a list of
+ * problems.  A phrase ends at a semicolon outside of parentheses.
  */
 static size_t
 phrase_length(const char *note)
@@ -95,7 +96,10 @@ phrase_length(const char *note)
 	return length;
 }
 
-/* Splits an older server's note into phrases, and appends them to the server's own findings. */
+/*
+ * Splits the status note, in which an older server lists its problems as
+ * text, into phrases, and appends each to the server's own findings.
+ */
 static void
 take_note(CtlCheck *check, CtlCheckedServer *server, const char *note)
 {
@@ -167,8 +171,9 @@ has_rows(const CtlNode *node)
 }
 
 /*
- * Reads the findings of each server, as rows if possible, and otherwise from
- * its note.  This uses separate connections, because the status in ctl->nodes
+ * Reads the findings (problems) that each server reports: as rows if
+ * possible, and otherwise by parsing the text in the column "note" of its
+ * status.  This uses separate connections, because the status in ctl->nodes
  * is still needed.
  */
 void
@@ -231,7 +236,11 @@ do_all_answer(const CtlCheck *check)
 	return true;
 }
 
-/* Does another check report this problem, once for the cluster instead of once for each server? */
+/*
+ * Given a finding that a server has reported itself, does one of this
+ * program's checks report the same problem, once for the cluster instead of
+ * once for each server?
+ */
 static bool
 is_covered(const CtlCheck *check, const Finding *finding)
 {
@@ -271,7 +280,7 @@ is_covered(const CtlCheck *check, const Finding *finding)
  * Has another server already reported the same finding about the cluster, or
  * about a third node?  The texts are usually not compared, since they may
  * differ in a duration.  They are for a failed login, whose text names the
- * node that refuses it, and for limits that differ.
+ * node that refuses it, and for max_* settings that differ between nodes.
  */
 static bool
 is_repeated(const CtlCheck *check, int server, const Finding *finding, bool is_about_self)
@@ -311,9 +320,9 @@ ctl_check_note(CtlCheck *check, int server)
 }
 
 /*
- * Reads the leader's estimates from pg_leader_next_failover.  If the leader
- * has returned its findings as rows, its extension is new enough to have that
- * view too.
+ * Reads the leader's estimates of how long a failover would take, from the
+ * view pg_leader_next_failover.  If the leader has returned its findings as
+ * rows, its extension is new enough to have that view too.
  */
 void
 ctl_check_read_estimate(CtlCheck *check)

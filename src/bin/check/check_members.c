@@ -68,8 +68,8 @@ ctl_check_loss_remedy(CtlCheck *check, int id)
 }
 
 /*
- * Records the roles of the member in this row, and adds a finding if it does
- * not have its wanted role.
+ * Records the present role of the member in this row, and the "wanted" role
+ * that it is configured to have.  Adds a finding if they differ.
  */
 static void
 take_node(CtlCheck *check, int told_by, const PGresult *rows, int row)
@@ -184,8 +184,8 @@ voter_remedy(CtlCheck *check, const char *what_to_add)
 /*
  * Reports that the cluster has too few nodes for something.  A remedy of NULL
  * means that it is enough to bring nodes back.  If a voting node is reported
- * as down then, the text is appended to that finding, as its consequence,
- * instead of becoming a finding of its own.
+ * as down in that case, the text is appended to that finding, as its
+ * consequence, instead of becoming a finding of its own.
  */
 static void
 add_shortage(CtlCheck *check, FindingCode code, const char *text, const char *remedy)
@@ -242,9 +242,10 @@ judge(const CtlCheck *check)
 }
 
 /*
- * Adds a finding if the other nodes could not elect a successor to the leader.
- * That all successors have priority 0 matters only without failover: with
- * failover, such a node takes over if no other can.
+ * Adds a finding if the other nodes could not elect a successor to the
+ * leader.  That all possible successors have priority 0, and so are not meant
+ * to lead, matters only if pg_leader.failover is off: with failover, such a
+ * node takes over if no other can.
  */
 void
 ctl_check_quorum(CtlCheck *check)
@@ -287,8 +288,9 @@ ctl_check_quorum(CtlCheck *check)
  */
 
 /*
- * Adds a finding if the loss of "zone" would stop the cluster or lose commits.
- * "zones" has each node's zone, by ID.
+ * Adds a finding if the loss of "zone", a set of nodes that may fail
+ * together, would stop the cluster or lose commits.  "zones" has each node's
+ * zone, by ID.
  */
 static void
 check_zone(CtlCheck *check, const char *const *zones, const char *zone)

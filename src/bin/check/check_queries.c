@@ -166,9 +166,10 @@ is_chosen(const CtlCheckedServer *server, int flags)
 }
 
 /*
- * Sends the query to the chosen servers, and turns each failure into a finding
- * of the check "name".  An unreachable server gets no further queries.  The
- * limit is extended by a second, for which the check of replay may sleep.
+ * Sends the query to the chosen servers, and turns each failure into a
+ * finding of the check "name".  An unreachable server gets no further
+ * queries.  limit_us is extended by a second, because the query that checks a
+ * standby's replay lag may sleep for that long.
  */
 static void
 ask_chosen(CtlCheck *check, const bool *chosen, const char *name, const char *query, int64 limit_us)
@@ -220,8 +221,8 @@ ctl_check_ask_probed(CtlCheck *check, const char *name, const char *query)
 
 /*
  * Reports that "what" could not be checked, because the user may not call the
- * function or, unless "exists" is true, because the extension is too old to
- * have it.
+ * SQL function (if "exists" is true), or because the extension is too old to
+ * have it (if "exists" is false).
  */
 static void
 add_obstacle(CtlCheck *check, int server, const char *what, bool exists, const char *function, const char *version)
@@ -265,8 +266,9 @@ ctl_check_find_probes(CtlCheck *check)
  */
 
 /*
- * Converts a row of FindingColumn into a finding.  "code" is used unless the
- * row comes from a check function.
+ * Converts a row of FindingColumn into a finding.  "code" is its code, unless
+ * the row has the further columns that pg_leader_check() and
+ * pg_leader_probe() return.
  */
 static Finding
 read_finding(CtlCheck *check, FindingCode code, const PGresult *rows, int row)
@@ -314,8 +316,8 @@ is_repeated(const CtlCheck *check, const Finding *finding)
 			return true;
 
 		/*
-		 * One GRANT on the primary fixes this for all pairs of nodes, so
-		 * report it once.
+		 * Report missing privileges for pg_rewind only once, since one GRANT
+		 * on the primary fixes them for all pairs of nodes.
 		 */
 		if (finding->code == FINDING_REWIND_RIGHTS && strcmp(other->remedy, finding->remedy) == 0)
 			return true;
@@ -339,8 +341,9 @@ take_rows(CtlCheck *check, int server, const PGresult *rows, FindingCode code)
 
 		/*
 		 * What the primary's own host lacks is not critical for a failover. A
-		 * missing plugin is only a notice, since a consumer's role may have
-		 * settings by which it finds the plugin.
+		 * missing output plugin is only a notice there, since the role of the
+		 * logical replication client may have settings by which it finds the
+		 * plugin.
 		 */
 		if (server == ctl_check_leader_server(check) && is_lack_of_host(finding.code))
 			finding.severity = finding.code == FINDING_PLUGIN_MISSING ? SEVERITY_NOTICE : SEVERITY_WARNING;
@@ -385,9 +388,11 @@ is_still_checking(const PGresult *rows)
 }
 
 /*
- * Runs the query of pg_leader_probe() on the members, and adds the findings.
- * A server with many databases may not finish in one call, so it is queried
- * again as long as it reports progress (sql/sql_assessment.c).
+ * Runs "query", a call of the health check pg_leader_probe(), on the members
+ * that have that function, and adds the findings.  A server with many
+ * databases may not finish in one call, so it is queried again until
+ * PROBES_LIMIT_US, as long as it reports that it is still checking
+ * (sql/sql_assessment.c).
  */
 static void
 call_probes(CtlCheck *check, const char *query, int64 limit_us)

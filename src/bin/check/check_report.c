@@ -148,8 +148,9 @@ node_of(const CtlCheck *check, const CtlFinding *finding)
 }
 
 /*
- * Is the node a replica, which a failover does not need?  That includes a node
- * that is still joining, since it cannot be elected either.
+ * Is the node a replica, that is, a standby without a vote, which a failover
+ * does not need?  That includes a node that is still joining, since it cannot
+ * be elected either.
  */
 static bool
 is_dispensable(const CtlCheck *check, int id)
@@ -160,8 +161,8 @@ is_dispensable(const CtlCheck *check, int id)
 
 /*
  * Returns the finding's sort key.  Nodes that are down come first, then other
- * problems, and last the shortages that follow from those, and what is unknown
- * or harmless.  Each group is ordered by severity.
+ * problems, and last the shortages of nodes or copies that follow from those,
+ * and what is unknown or harmless.  Each group is ordered by severity.
  */
 static int
 rank_of(const Finding *finding)
@@ -178,9 +179,9 @@ rank_of(const Finding *finding)
 }
 
 /*
- * Lowers critical findings about replicas to warnings, and sorts the findings.
- * An insertion sort is used, so that findings of the same rank keep their
- * order.
+ * Lowers critical findings about replicas, which have no vote, to warnings
+ * (except that a node is down), and sorts the findings.  An insertion sort is
+ * used, so that findings of the same rank keep their order.
  */
 void
 ctl_check_rank(CtlCheck *check)
@@ -363,9 +364,10 @@ print_line(FILE *file, PQExpBuffer line, bool is_brief)
 }
 
 /*
- * Prints each finding with its remedy.  Consequences are only counted, unless
- * --verbose was given, and so are notices during an outage.  The brief form
- * omits most notices altogether.
+ * Prints each finding with its remedy.  Unless --verbose was given, findings
+ * that follow from another finding are only counted, and so are notices while
+ * the database takes no writes.  The brief form omits most notices
+ * altogether.
  */
 static void
 print_findings(const CtlCheck *check, FILE *file, bool is_brief)

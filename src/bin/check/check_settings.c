@@ -180,9 +180,9 @@ do_agree(const Comparison *comparison, int one, int other)
 }
 
 /*
- * Appends the server's value of the setting, as in: "100" on node 2.  A secret
- * value is only described as equal to that of the server "first", or as
- * different.
+ * Appends the server's value of the setting, as in: "100" on node 2.  A value
+ * that may contain a password is only described as equal to that of the
+ * server "first", or as different.
  */
 static void
 append_value(PQExpBuffer text, const Comparison *comparison, int server, int first)
@@ -254,8 +254,10 @@ compare_setting(Comparison *comparison, int first, int row)
 											ctl_check_text(check, "%s differs: %s", name, text->data), NULL);
 
 		/*
-		 * Tuning may differ.  So may the settings for applications if only
-		 * replicas deviate, as those may serve other applications.
+		 * A difference is only a notice for a setting that merely tunes
+		 * performance.  The same holds for a setting that affects
+		 * applications, if all nodes that may become the primary agree, as
+		 * the other nodes may serve other applications.
 		 */
 		if (strcmp(kind, "tuning") == 0 || (strcmp(kind, "applications") == 0 && !do_voters_differ))
 			finding->severity = SEVERITY_NOTICE;
@@ -265,9 +267,9 @@ compare_setting(Comparison *comparison, int first, int row)
 
 /*
  * Have some servers listed their settings by pg_leader_get_settings(), and
- * others as the session sees them?  That happens while a standby lags behind
- * an update of the extension.  The two kinds of lists cannot be compared,
- * because they spell strings differently.
+ * others from pg_settings, as our session sees them?  That happens while a
+ * standby lags behind an update of the extension.  The two kinds of lists
+ * cannot be compared, because they spell strings differently.
  */
 static bool
 are_lists_mixed(const CtlCheck *check)

@@ -98,8 +98,10 @@ ctl_check_facts(const CtlCheck *check, ReadinessFacts *facts)
 		const CtlCheckedNode *node = &check->nodes[id];
 
 		/*
-		 * A node that is not a voter, such as a suspended one, counts for
-		 * votes only if it has no obstacle, that is, once it streams again.
+		 * A node that is not a voter, such as one that the leader has set
+		 * aside because it was down or behind, counts for votes only if
+		 * nothing keeps it from being ready (no "obstacle"), that is, once it
+		 * streams again.
 		 */
 		facts[id].votes = !node->lacks_vote &&
 			(!node->obstacle || check->membership.members[id].role == RAFT_NODE_VOTER);
@@ -139,7 +141,11 @@ reason_in(CtlCheck *check, const PGresult *rows, int row, VerdictColumn column)
 	return PQgetisnull(rows, row, column) ? NULL : ctl_check_text(check, "%s", PQgetvalue(rows, row, column));
 }
 
-/* Stores the leader's verdict in this row of verdicts_query in check->nodes. */
+/*
+ * Stores one row of verdicts_query in check->nodes.  The row is the leader's
+ * verdict on whether a node can take over, and on whether the cluster needs
+ * that node.
+ */
 static void
 take_verdict(CtlCheck *check, const PGresult *rows, int row)
 {
@@ -159,15 +165,18 @@ take_verdict(CtlCheck *check, const PGresult *rows, int row)
 	verdict->needed_reason = reason_in(check, rows, row, VERDICT_NEEDED_REASON);
 
 	/*
-	 * Record the obstacle without adding a finding, since the leader's own
-	 * findings report it.
+	 * Record why a voter cannot take over, but without adding a finding,
+	 * since the leader's own findings report it.
 	 */
 	if (verdict->takeover == TAKEOVER_NO && !node->obstacle && id != check->leader_id &&
 		check->membership.members[id].role == RAFT_NODE_VOTER)
 		node->obstacle = verdict->takeover_reason;
 }
 
-/* Queries the leader for its verdicts on all nodes, if it answers and failover is on. */
+/*
+ * Queries the leader for its verdicts on which nodes can take over and which
+ * are needed, if the leader answers and failover is on.
+ */
 static void
 read_verdicts(CtlCheck *check)
 {
@@ -210,8 +219,8 @@ ctl_check_verdicts(CtlCheck *check)
 		verdict->is_dispensable = !verdict->needed_reason;
 
 		/*
-		 * Report a node that is only a last resort, unless the reason is
-		 * priority 0, which has its own finding.
+		 * Report a node that takes over only if no other can, unless the
+		 * reason is priority 0, which has its own finding.
 		 */
 		if (verdict->takeover == TAKEOVER_LAST_RESORT && !node->never_leads && id != check->leader_id)
 			ctl_check_add(check, FINDING_NODE_LAST_RESORT, CTL_NONE, id,

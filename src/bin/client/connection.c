@@ -70,9 +70,9 @@ ctl_connection_end(CtlNode *node)
 
 /*
  * Is this the error of a Unix socket at which no server listens, for a server
- * that is displayed with a TCP address?  The local node is displayed that way,
- * although it is reached through its socket, so its error message has to keep
- * the socket's path.
+ * that our messages call by a TCP address?  The server of this host is called
+ * that way, although it is reached through its socket, so its error message
+ * has to keep the socket's path.
  */
 static bool
 is_of_unshown_socket(const CtlNode *node, const char *message)
@@ -106,11 +106,13 @@ ctl_connection_give_up(CtlNode *node, const char *message)
 static void take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route);
 
 /*
- * Decides what to try after a failed login.  The same route is retried without
- * startup options if the server is a pooler, or with transaction_timeout
- * turned off if that setting ended the login.  Otherwise the next route is
- * tried.  If none is left, the node becomes unreachable with the error of the
- * first route.
+ * Decides what to try after a failed login.  A server may have several
+ * "routes", which are alternative ways to connect to it.  The same route is
+ * retried without startup options if the server is a connection pooler that
+ * rejects them (unless the caller needs a session of its own), or with
+ * transaction_timeout turned off if that setting ended the login.  Otherwise
+ * the next route is tried.  If none is left, the node becomes unreachable
+ * with the error of the first route.
  */
 static void
 handle_failed_login(const CtlServers *servers, CtlNode *node)
@@ -147,7 +149,10 @@ handle_failed_login(const CtlServers *servers, CtlNode *node)
 	}
 }
 
-/* Starts the connection by the node's current route.  hostaddr is the resolved host, or NULL. */
+/*
+ * Starts the connection by node->route, the current one of the alternative
+ * ways to reach the server.  hostaddr is the resolved host, or NULL.
+ */
 static void
 connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 {
@@ -169,8 +174,8 @@ connect_to(const CtlServers *servers, CtlNode *node, const char *hostaddr)
 }
 
 /*
- * Closes any connection of the node, and starts a new one by this route,
- * resolving its host name first.
+ * Closes any connection of the node, and starts a new one by this route (one
+ * of the ways to reach its server), resolving its host name first.
  */
 static void
 take_route(const CtlServers *servers, CtlNode *node, const CtlServer *route)

@@ -49,9 +49,10 @@ begins_with(const char *text, const char *prefix)
 }
 
 /*
- * Builds the query that describes the extension.  It reads only pg_extension
- * and pg_namespace, because a primary without a quorum lets those catalogs be
- * read, but not pg_depend or pg_proc.
+ * Builds the query that returns the extension's schema and version, and
+ * whether the user may use that schema and call each of "functions".  It
+ * reads only pg_extension and pg_namespace, because a primary without a
+ * quorum lets those catalogs be read, but not pg_depend or pg_proc.
  */
 char *
 ctl_extension_query(void)
@@ -147,8 +148,10 @@ token_length(const char *text)
 }
 
 /*
- * Returns the index in "functions" of the function that a CTL_IF_MARK tests,
- * and adds the function if it is new.  Returns -1 if the mark tests a version.
+ * "mark" is a comment in an SQL text that begins a conditional part, and
+ * names the function or the version that this part needs.  Returns the
+ * function's index in "functions", adding it if it is new, or -1 for a
+ * version.
  */
 static int
 note_function(const char *mark)
@@ -181,7 +184,11 @@ ctl_extension_prepare(const PGresult *extension, const char *statement)
 	return tells_all;
 }
 
-/* Evaluates the condition of a CTL_IF_MARK: a minimum version, or the right to call a function. */
+/*
+ * Evaluates the condition in "mark", a comment that begins a conditional part
+ * of an SQL text: a minimum version of the extension, or the right to call a
+ * function.
+ */
 static bool
 condition_holds(const PGresult *extension, const char *mark)
 {
@@ -192,17 +199,18 @@ condition_holds(const PGresult *extension, const char *mark)
 		return installed_version(extension) >= version_number(condition);
 
 	/*
-	 * If the installed version lacks the function, then one of that name was
-	 * created by another role, and must not be used.
+	 * If the installed version of the extension lacks the function, then one
+	 * of that name was created by another role, and must not be used.
 	 */
 	return (begins_with(condition, CATALOG_PREFIX) || is_member(extension, condition, strcspn(condition, "("))) &&
 		PQgetvalue(extension, 0, CTL_EXTENSION_FUNCTIONS + function)[0] == 't';
 }
 
 /*
- * Returns the length of one branch of a choice, from the start of the mark
- * that opens it to the end of the mark that closes it.  Nested choices are
- * skipped.
+ * Returns the length of one branch of a conditional part of an SQL text.
+ * Special comments ("marks") stand for if, else and end.  The length goes
+ * from the start of the mark that opens the branch to the end of the mark
+ * that closes it.  Nested conditionals are skipped.
  */
 static size_t
 piece_length(const char *mark)

@@ -109,7 +109,10 @@ forget_answer(CtlNode *node)
 	node->sqlstate[0] = '\0';
 	node->state = CTL_IDLE;
 
-	/* An excluded node (known_failure) keeps the kind of its failure. */
+	/*
+	 * A node that the caller has excluded from all queries, by setting
+	 * known_failure, keeps the kind of its failure.
+	 */
 	if (!node->known_failure)
 	{
 		node->has_timed_out = false;
@@ -119,7 +122,7 @@ forget_answer(CtlNode *node)
 
 /*
  * Could the server's transaction_timeout end this new session before the
- * preamble has turned the setting off?
+ * statements that we put in front of each query have turned the setting off?
  */
 static bool
 may_time_out(const CtlNode *node)
@@ -184,9 +187,11 @@ invoker(void)
 }
 
 /*
- * Sends the next message on the node's connection: the preamble, and then
- * either the lookup of the extension, if that is still needed, or the
- * assertions and the query itself.
+ * Sends the next message on the node's connection.  It begins with statements
+ * that set up the transaction.  If we do not know the extension's schema,
+ * version and privileges yet, it then only looks them up.  Otherwise it has
+ * expressions that fail if the extension has changed or the server is not the
+ * expected node, and then the query itself.
  */
 static void
 send_query(const CtlServers *servers, CtlNode *node)
@@ -250,7 +255,7 @@ error_field(const PGresult *result, int field)
 /*
  * libpq's notice receiver.  Keeps the last warning in the node, and drops all
  * other notices.  It also drops the shutdown warnings (SQLSTATE 57P..), which
- * a primary sends when it restarts after a handover.
+ * a primary sends when it restarts after it has handed over to another node.
  */
 static void
 receive_notice(void *arg, const PGresult *notice)
@@ -287,9 +292,10 @@ take_error(CtlNode *node, const PGresult *result)
 }
 
 /*
- * Processes one result of the current message.  Keeps the description of the
- * extension, the rows of the query, or the first error, and frees any other
- * result.
+ * Processes one result of the current message.  A message has several
+ * statements, so this keeps only the row that describes the installed
+ * extension, the rows of the caller's query, or the first error, and frees
+ * any other result.
  */
 static void
 take_result(CtlNode *node, PGresult *result)
@@ -300,9 +306,10 @@ take_result(CtlNode *node, PGresult *result)
 	node->results += rows;
 
 	/*
-	 * The preamble found transaction_timeout set, and may only just have
-	 * beaten it.  Treat the connection as lost, so that we log in again with
-	 * the setting turned off.
+	 * The first result comes from our statement that turns
+	 * transaction_timeout off.  A non-null value shows that the setting was
+	 * on, and may have been about to end the session.  Treat the connection
+	 * as lost, so that we log in again with the setting turned off.
 	 */
 	if (rows && node->results == 1 && may_time_out(node) && !PQgetisnull(result, 0, 0))
 		node->lost = true;
@@ -359,9 +366,10 @@ explain_error(CtlNode *node)
 }
 
 /*
- * Called when all results of a message have arrived.  Sends the next message
- * if this one was only a lookup, or found the extension changed.  Otherwise
- * sets the node's final state.
+ * Called when all results of a message have arrived.  Sends the caller's
+ * query next if this message only looked up the extension's schema and
+ * version, and repeats that lookup if the extension has changed since.
+ * Otherwise sets the node's final state.
  */
 static void
 conclude(const CtlServers *servers, CtlNode *node)
@@ -387,8 +395,9 @@ conclude(const CtlServers *servers, CtlNode *node)
 		node->state = CTL_REFUSED;
 
 		/*
-		 * The text of the query may have been chosen for a privilege that has
-		 * since been revoked, so look up the privileges again next time.
+		 * Parts of a query are included only if the user has certain
+		 * privileges.  One of these may have been revoked since we looked
+		 * them up, so look them up again next time.
 		 */
 		if (strcmp(node->sqlstate, INSUFFICIENT_PRIVILEGE) == 0)
 			ctl_connection_forget_extension(node);
@@ -437,7 +446,8 @@ start(const CtlServers *servers, CtlNode *node, const char *query,
 	else if (node->connection && PQstatus(node->connection) == CONNECTION_OK)
 	{
 		/*
-		 * Register the node again, since its array may have been reallocated.
+		 * Give libpq the node's address again, since the array that holds the
+		 * node may have been reallocated.
 		 */
 		(void) PQsetNoticeReceiver(node->connection, receive_notice, node);
 		node->reused = is_repeatable;
@@ -478,7 +488,7 @@ awaited_of(const CtlNode *node)
 	return await;
 }
 
-/* Advances the node's lookup, login or query after poll() has found its descriptor ready. */
+/* Advances the node's host name lookup, login or query after poll() has found its descriptor ready. */
 static void
 go_on(const CtlServers *servers, CtlNode *node)
 {
@@ -540,8 +550,8 @@ is_any_under_way(const CtlNode *nodes, int count)
 
 /*
  * Waits briefly for the outstanding answers after the caller has learned
- * enough; see PARTING_US.  Answers that arrive in this time are recorded as
- * usual.
+ * enough, because a server logs a message if its client disconnects during a
+ * query.  Answers that arrive in this time are recorded as usual.
  */
 static void
 drain_pending(const CtlServers *servers, CtlNode *nodes, int count)
@@ -576,8 +586,10 @@ end_question(CtlNode *node, int64 limit_us)
 }
 
 /*
- * The common code of ctl_query_ask(), ctl_query_ask_some() and
- * ctl_query_act().  If "chosen" is NULL, all nodes are queried.
+ * Sends a query to several nodes at once, and waits until all have answered,
+ * settled() is satisfied, or the deadline passes.  This is the common code of
+ * ctl_query_ask(), ctl_query_ask_some() and ctl_query_act().  If "chosen" is
+ * NULL, all nodes are queried.
  */
 static void
 ask(const CtlServers *servers, CtlNode *nodes, int count, const bool *chosen,
@@ -671,11 +683,12 @@ take_answer(CtlNode *known, CtlNode *asked)
 }
 
 /*
- * One step of ctl_query_repeat() for one node: ends a query that is overdue,
- * moves a finished answer from "asked" to "known", and starts the next query
- * if that is due.  Returns true if "known" has a new answer or failure.  The
- * answer is collected before the next query starts, or else an answer that
- * took longer than the interval would be lost.
+ * One step of polling a node.  "asked" runs the queries, and "known" is the
+ * caller's copy of the node, with the last answer.  This ends a query that is
+ * overdue, moves a finished answer from "asked" to "known", and starts the
+ * next query if that is due.  Returns true if "known" has a new answer or
+ * failure.  The answer is collected before the next query starts, or else an
+ * answer that took longer than the interval would be lost.
  */
 static bool
 take_turn(const CtlServers *servers, CtlNode *known, CtlNode *asked,
@@ -700,8 +713,9 @@ take_turn(const CtlServers *servers, CtlNode *known, CtlNode *asked,
 }
 
 /*
- * Cancels the node's first_query if that is running, or replaces it by the
- * regular query if it is still unsent.
+ * Withdraws first_query, the statement that a node gets once before it is
+ * polled with the regular query.  Cancels it if it is running, or replaces it
+ * by the regular query if it is still unsent.
  */
 static void
 withdraw(CtlNode *asked, const CtlRepetition *repetition)

@@ -34,8 +34,9 @@ ctl_resolver_is_host_name(const char *host)
 }
 
 /*
- * Runs in the child: resolves the host, writes as many addresses as fit into
- * one answer to fd, and exits.
+ * Runs in a child process: resolves the host name, and exits.  Writes "+" and
+ * as many addresses as fit into the buffer to fd, or "-" and an error
+ * message.
  */
 static void
 look_up(const char *host, int fd)

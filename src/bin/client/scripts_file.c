@@ -500,9 +500,9 @@ read_place(CtlConfigFile *file, Place *places, int id, const char *item)
 }
 
 /*
- * Fills in each node's place from IPv4_CLUSTER.  If that is empty, the nodes
- * get the addresses of the test stand, the local cluster that the scripts set
- * up in network namespaces.
+ * Fills in each node's address and UDP port from the setting IPv4_CLUSTER.
+ * If that is empty, the nodes get the addresses of the test stand, the local
+ * cluster that pg_leader's shell scripts set up in network namespaces.
  */
 static void
 read_cluster(CtlConfigFile *file, Place *places, int count)
@@ -613,7 +613,10 @@ is_letter(char c)
 	return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 }
 
-/* Checks the names of the test stand's bridge and network interfaces. */
+/*
+ * Checks the names of the bridge and the network interfaces with which
+ * pg_leader's shell scripts set up a local test cluster.
+ */
 static void
 check_names(CtlConfigFile *file)
 {
@@ -645,8 +648,9 @@ check_names(CtlConfigFile *file)
 /* --- servers -------------------------------------------------------------- */
 
 /*
- * Do the nodes have the addresses of the scripts' test stand, which are
- * NETWORK.10, NETWORK.11 and so on?
+ * Do the nodes have the addresses of the local test cluster that pg_leader's
+ * shell scripts set up (the "stand")?  These are NETWORK.10, NETWORK.11 and
+ * so on.
  */
 static bool
 is_stand(const CtlConfigFile *file, const Place *places, int count)
@@ -667,8 +671,9 @@ is_stand(const CtlConfigFile *file, const Place *places, int count)
 
 /*
  * Appends the host of one node to the list.  A node on this host is reached
- * through its Unix socket, which needs no password.  For a node of the
- * scripts' test stand, the socket is the only way in.
+ * through its Unix socket, which needs no password.  If on_stand is true, the
+ * node belongs to a local test cluster in network namespaces, where the
+ * socket is the only way in.
  */
 static void
 append_host(PQExpBuffer hosts, const char *prefix, int id, const char *address,

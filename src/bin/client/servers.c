@@ -203,8 +203,9 @@ make_list(CtlServers *servers, const char *host, const char *hostaddr,
 }
 
 /*
- * Sets the hosts and ports in "options" from the scripts' configuration file.
- * Returns false, with a message in *error, if that fails.
+ * Sets the hosts and ports in "options" from the file of option --config,
+ * which describes a cluster for pg_leader's shell scripts.  Returns false,
+ * with a message in *error, if that fails.
  */
 static bool
 add_config(PQconninfoOption *options, const char *path, char **error)
@@ -223,8 +224,8 @@ add_config(PQconninfoOption *options, const char *path, char **error)
 	set_unless_given(options, "port", servers.ports);
 
 	/*
-	 * Default to the scripts' superuser, and to the database in which they
-	 * create the extension.
+	 * Default to the superuser of the shell scripts that set up such a
+	 * cluster, and to the database in which they create the extension.
 	 */
 	if (!connstr_option(options, "service") && !getenv("PGSERVICE"))
 	{
@@ -395,7 +396,7 @@ begin_as_user(const CtlServer *server)
 		pg_fatal("could not become the user with ID %ld: %m", (long) server->user);
 }
 
-/* Undoes begin_as_user(). */
+/* Becomes root again, with root's groups and HOME, after begin_as_user() has switched to server->user. */
 static void
 end_as_user(const CtlServer *server)
 {

@@ -123,7 +123,11 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 	return connection;
 }
 
-/* Adapts the statement to the installed extension, runs it, and returns its result or error. */
+/*
+ * Adapts the statement to the schema and the version of the installed
+ * extension, runs it with the NULL-terminated parameters, and returns its
+ * result or error.
+ */
 static PGresult *
 execute(PGconn *connection, const char *statement, va_list arguments)
 {

@@ -101,10 +101,11 @@ ctl_members_lookup(const Ctl *ctl, const char *name)
 }
 
 /*
- * Searches the names of the given kind that the servers have stored
- * (sql/sql_names.c), and returns the ID of a matching node, or -1. of_member
- * selects whether that node must be a member, or must have been removed.  A
- * node_id of -1 and a name of NULL match any node.
+ * Searches the node names that the servers have stored (sql/sql_names.c), of
+ * the kind "node" for current names or "former" for earlier ones, and returns
+ * the ID of a matching node, or -1.  of_member selects whether that node must
+ * be a member, or must have been removed.  A node_id of -1 and a name of NULL
+ * match any node.
  */
 static int
 find_stored_name(const Ctl *ctl, const char *kind, bool of_member, int node_id, const char *name)
@@ -186,9 +187,10 @@ number_in(const PGresult *rows, int row, int column)
 }
 
 /*
- * Guesses a node's PostgreSQL port.  Either both nodes have the same UDP port,
- * and so probably the same PostgreSQL port, or they follow the default of
- * "init", by which the UDP port is the PostgreSQL port plus one.
+ * Guesses a node's PostgreSQL port from its UDP port and the two ports of
+ * another node, or returns 0.  Either both nodes have the same UDP port, and
+ * so probably the same PostgreSQL port, or they follow the default of
+ * "pg_leaderctl init", by which the UDP port is the PostgreSQL port plus one.
  */
 int
 ctl_members_infer_port(int udp_port, int other_udp_port, int other_port)
@@ -251,8 +253,8 @@ text_of(const CtlNode *node, int column)
 }
 
 /*
- * Rates the node's answer to ctl_members_query, from OF_NOBODY (useless) to
- * OF_LEADER (most reliable).
+ * Rates how reliable the list of the cluster's members in this node's answer
+ * is, from OF_NOBODY (useless) to OF_LEADER (most reliable).
  */
 static int
 worth_of(const CtlNode *node)
@@ -358,8 +360,9 @@ identify_given(const Ctl *ctl, const CtlNode *reporter)
 }
 
 /*
- * Makes the local node's server appear under its member address instead of its
- * Unix socket, which would be useless to others such as PgBouncer.
+ * Makes the local node's server appear under the node's address in the
+ * membership instead of its Unix socket, which would be useless to others
+ * such as PgBouncer.
  */
 static void
 show_local_address(const Ctl *ctl)
@@ -378,7 +381,8 @@ show_local_address(const Ctl *ctl)
 }
 
 /*
- * Removes each added server that is not at a member's address, or that
+ * Removes from ctl->nodes each server that this program has added to those
+ * that the user gave, if it is no longer at its member's address, or
  * duplicates another server.
  */
 static void
@@ -463,11 +467,12 @@ is_good_enough(const Ctl *ctl, const CtlNode *reporter)
 }
 
 /*
- * The CtlSettled callback of ctl_members_find(); "about" is the Ctl.  If
- * members have to be added, we wait for all given servers, since we must first
- * know which nodes those are.  If a server knows a leader but shows no
- * members, the user's role lacks the privilege, and there is no point in
- * waiting for the other servers.
+ * Callback that returns true if the answers so far give a good enough list of
+ * the members, so that the rest need not be awaited; "about" is the Ctl.  If
+ * some members are not among the servers that the user gave, we wait for all
+ * of these servers, since we must first know which nodes those are.  If a
+ * server knows a leader but shows no members, the user's role lacks the
+ * privilege, and there is no point in waiting for the other servers.
  */
 static bool
 is_settled(const CtlNode *nodes, int count, const void *about)

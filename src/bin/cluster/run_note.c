@@ -38,9 +38,9 @@
 #define MEMO_CHARACTERS	DIGITS "abcdefghijklmnopqrstuvwxyz"
 
 /*
- * Tests whether the output goes to a terminal.  Standard input is not tested,
- * since Ansible gives a terminal to its own program on the host, and only
- * redirects the output of the command.
+ * Tests whether the output goes to a terminal.  If so, a user is probably
+ * watching.  Standard input is not tested, since Ansible gives a terminal to
+ * its own program on the host, and only redirects the output of the command.
  */
 bool
 ctl_run_note_is_attended(void)

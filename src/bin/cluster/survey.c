@@ -207,9 +207,11 @@ have_verdicts(const Ctl *ctl)
 }
 
 /*
- * Waits until two consecutive surveys show that all nodes have dealt with the
- * primary's configuration.  One survey is not enough, because its answers are
- * not simultaneous: the primary may have undone the change after it answered.
+ * Waits until two consecutive surveys (status queries of all nodes) show that
+ * all nodes have applied or refused the primary's version of the shared
+ * configuration.  Returns false at end_us.  One survey is not enough, because
+ * its answers are not simultaneous: the primary may have undone a change of
+ * the configuration after it answered.
  */
 bool
 ctl_survey_await_verdicts(Ctl *ctl, int64 end_us)

@@ -92,11 +92,15 @@ find_leader(const CtlTurn *turn)
 }
 
 /*
- * Parses the other runs' announcements in one server's answer, and updates
- * *others.  From runs with the same purpose that are ahead, this run adopts
- * the earliest start and the leader at that time.  Another run's age is
- * counted back from the present instead of from the server's answer, so that
- * an age never grows by being passed from run to run.
+ * Runs of a command on several hosts queue by ticket numbers, and each
+ * announces at the servers its ticket, its "purpose" (a digest of its
+ * arguments), when it began and which node led then.  This parses the other
+ * runs' announcements in one server's answer, and updates *others.
+ *
+ * From runs with the same purpose that are ahead in the queue, this run
+ * adopts the earliest start and the leader at that time.  Another run's age
+ * is counted back from the present instead of from the server's answer, so
+ * that an age never grows by being passed from run to run.
  */
 static void
 read_others(CtlTurn *turn, const CtlNode *node, Others *others)
@@ -133,8 +137,10 @@ read_others(CtlTurn *turn, const CtlNode *node, Others *others)
 }
 
 /*
- * Announces this run at the servers, and summarizes the announcements of the
- * other runs in *others.  Returns the number of servers that have answered.
+ * Announces this run of the command, and its place in the queue of runs, in
+ * the application_name of a session at each server.  Summarizes in *others
+ * what the runs on other hosts have announced.  Returns the number of servers
+ * that have answered.
  */
 static int
 announce(CtlTurn *turn, int64 limit_us, Others *others)
@@ -152,8 +158,8 @@ announce(CtlTurn *turn, int64 limit_us, Others *others)
 
 		/*
 		 * Stop using a server that has timed out or refused.  Do not use a
-		 * pooler either, which would give the session, with our announcement,
-		 * to another client.
+		 * connection pooler either, which would give the session, with the
+		 * application_name that announces our run, to another client.
 		 */
 		turn->is_asked[i] &= !node->is_pooler && !node->has_timed_out && node->state != CTL_REFUSED;
 		answered += node->state == CTL_ANSWERED;
@@ -181,7 +187,10 @@ digest_purpose(const Ctl *ctl)
 	return digest;
 }
 
-/* The atexit() handler, which ends all turns of this run. */
+/*
+ * The atexit() handler, which leaves all queues in which this program has
+ * lined up with its runs on other hosts.
+ */
 static void
 end_all(void)
 {
@@ -190,8 +199,9 @@ end_all(void)
 }
 
 /*
- * Allocates a turn, which has its own connections to the servers, and arranges
- * for it to end at exit.
+ * Allocates a CtlTurn, the state with which this run of a command queues with
+ * its runs on other hosts.  It has its own connections to the servers.  Also
+ * arranges to leave the queue at exit.
  */
 static CtlTurn *
 make_turn(const Ctl *ctl, const char *queue)
@@ -221,7 +231,8 @@ make_turn(const Ctl *ctl, const char *queue)
 
 	/*
 	 * Keep query.c from setting application_name in each query, which would
-	 * hide the announcement for a moment.
+	 * for a moment hide the name by which other runs see this one in the
+	 * queue.
 	 */
 	turn->servers = *ctl->servers;
 	turn->servers.has_application_name = true;
@@ -234,9 +245,12 @@ make_turn(const Ctl *ctl, const char *queue)
 }
 
 /*
- * Sets the turn's public fields from what the runs ahead have announced, and
- * from the newest note in the servers' last answers.  The note's start and
- * leader are used only if this run is late (run_note.h).
+ * Records in *turn when the first of the runs of this command on several
+ * hosts began, which node led then, and the data ("memo") that the previous
+ * run has left.  The sources are what the runs ahead in the queue have
+ * announced, and the newest of the notes that finished runs leave at the
+ * servers.  The note's start and leader are used only if this run is a
+ * latecomer that still belongs to those runs (run_note.h).
  */
 static void
 adopt(CtlTurn *turn)
@@ -281,8 +295,8 @@ ctl_turn_take(const Ctl *ctl, const char *queue, int64 limit_us, bool (*is_inter
 		return turn;
 
 	/*
-	 * If no majority of the servers answers within the short limit, they may
-	 * all be slow rather than hung.  Try again with the normal limit.
+	 * If no majority of the servers answers within ANSWER_LIMIT_US, they may
+	 * all be slow rather than hung.  Try again with ctl->limit_us.
 	 */
 	if (2 * announce(turn, answer_us, &others) <= turn->count)
 	{
@@ -341,10 +355,12 @@ ctl_turn_renew(CtlTurn *turn)
 }
 
 /*
- * Writes the run's note, withdraws its announcement, and closes the
- * connections.  Closing alone would not do: a session outlives its connection
- * by a moment, in which the next command could mistake itself for part of this
- * run.
+ * Leaves the queue of runs of this command: stores a note about this run at
+ * the servers, for later runs, resets the application_name by which other
+ * runs see this one, and closes the connections.  Returns how many servers
+ * have stored the note.  Closing alone would not do: a session outlives its
+ * connection by a moment, in which the next command could mistake itself for
+ * part of this run.
  */
 int
 ctl_turn_end(CtlTurn *turn)

@@ -294,7 +294,7 @@ ctl_view_is_foreign(const CtlNode *node, const char *cluster_id)
 	return own[0] != '\0' && cluster_id[0] != '\0' && strcmp(own, cluster_id) != 0;
 }
 
-/* Does a second node of the reporter's cluster name the same leader as the reporter? */
+/* Does another node of the same cluster as the node "reporter" name the same leader as that one? */
 static bool
 is_seconded(const CtlNode *nodes, int count, const CtlNode *reporter)
 {
@@ -309,10 +309,11 @@ is_seconded(const CtlNode *nodes, int count, const CtlNode *reporter)
 }
 
 /*
- * Has the node's cluster been replaced by the reporter's?  That is so if the
- * node reports that its cluster was given up, and lists the reporter as a
- * member, at the same address.  This uses separate connections, so that both
- * nodes keep their current answers.
+ * Has the cluster of "node" been replaced by that of "reporter"?  That is so
+ * if the node reports that its cluster was given up, because one of its
+ * members has forced a new cluster, and if it lists the reporter as a member,
+ * at the same address.  This uses separate connections, so that both nodes
+ * keep their current answers.
  */
 static bool
 is_replaced_by(const Ctl *ctl, const CtlNode *node, const CtlNode *reporter)
@@ -383,8 +384,9 @@ ctl_view_same_cluster(const CtlNode *node, const CtlSummary *summary)
 	told = ctl_view_field(summary->told_by, CTL_STATUS_CLUSTER_NAME);
 
 	/*
-	 * The numbers of nodes must match only at the same membership version,
-	 * since a node may not have heard of a change yet.
+	 * The cluster names must match.  The numbers of nodes must match only if
+	 * both servers have the same version of the membership, since one may not
+	 * have heard of an added or removed node yet.
 	 */
 	return strcmp(name ? name : "", told ? told : "") == 0 &&
 		(ctl_view_number(node, CTL_STATUS_NODE_COUNT, 0) == summary->cluster_size ||
@@ -470,11 +472,12 @@ ctl_view_has_failover(const CtlNode *node)
 }
 
 /*
- * Returns whether the node's server is an open primary.  A server before
- * version 0.3 does not report this, so it is inferred: with failover, a former
- * primary refuses writes until it is a standby, and a new one until it has the
- * database role "primary".  Writes that PostgreSQL itself refuses, as for lack
- * of space, do not count, as in CTL_IS_PRIMARY.
+ * Returns whether the node's server is a primary that is open for writes.  A
+ * server before version 0.3 does not report this, so it is inferred: with
+ * failover, a former primary refuses writes until it is a standby, and a new
+ * one until it has the database role "primary".  A primary still counts as
+ * open if PostgreSQL itself refuses writes, as for lack of disk space, as in
+ * CTL_IS_PRIMARY.
  */
 bool
 ctl_view_is_open_primary(const CtlNode *node)
@@ -493,8 +496,9 @@ ctl_view_is_open_primary(const CtlNode *node)
 }
 
 /*
- * Returns a field from the node's answer to plain_query if it has one, and
- * otherwise from its status.
+ * Returns a field of the node's status, or NULL.  A server that does not run
+ * pg_leader has answered a simpler query instead, whose result is
+ * node->plain; then plain_column of that is returned.
  */
 static const char *
 either_field(const CtlNode *node, CtlStatusColumn column, PlainColumn plain_column)

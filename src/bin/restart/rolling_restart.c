@@ -94,8 +94,9 @@ static bool is_done = false;
  */
 
 /*
- * Has the node started since the first concurrent run of the command began,
- * with no setting still pending?
+ * Has the node's server started since this command began, with no setting
+ * that still awaits a restart?  If the command runs on several hosts at once,
+ * the beginning of the first one counts.
  */
 static bool
 has_restarted(const CtlNode *node)
@@ -118,8 +119,10 @@ is_one_restarting(const Ctl *ctl)
 }
 
 /*
- * Renews this run's announcement, which a restarted server has lost, and
- * repeats the survey.  Returns false at end_us.
+ * Queries the status of all nodes again, after a pause.  Returns false at
+ * end_us.  First it registers this run of the command again at all servers,
+ * where runs on other hosts see it and wait, because a restarted server has
+ * lost that entry.
  */
 static bool
 ask_again(Ctl *ctl, int64 end_us)
@@ -136,7 +139,10 @@ is_wanted(const Ctl *ctl, const CtlNode *node)
 		(!ctl->only_pending || ctl_survey_is(node, "is_pending"));
 }
 
-/* Counts the nodes in one of the primary's lists, such as "voters". */
+/*
+ * Counts the nodes in one of the lists of node IDs that the primary has
+ * returned, such as its column "voters".
+ */
 static int
 count_listed(const Ctl *ctl, const char *column)
 {
@@ -158,8 +164,8 @@ has_successor(const Ctl *ctl)
 }
 
 /*
- * Does the node stream from the primary?  If the node has not answered, the
- * primary's list of successors decides.
+ * Does the node stream from the primary?  If the node has not answered, we
+ * assume so if the primary lists it among its possible successors.
  */
 static bool
 streams(const Ctl *ctl, int node_id)
@@ -174,8 +180,9 @@ streams(const Ctl *ctl, int node_id)
 
 /*
  * Returns the reason why the cluster cannot do without this node now, or NULL
- * if the node may restart.  This is judged here from the survey, because a
- * primary of an older version does not grant restarts.
+ * if the node may restart.  This is judged here from the nodes' last answers,
+ * because a primary of an older version does not itself decide whether a node
+ * may restart.
  */
 static const char *
 find_objection(const Ctl *ctl, const CtlNode *node)
@@ -189,8 +196,9 @@ find_objection(const Ctl *ctl, const CtlNode *node)
 		return "there is no primary";
 
 	/*
-	 * Ignore min_copies for a primary that restarts without a switchover,
-	 * since writes stop in any case.
+	 * Ignore min_copies, the least number of voters that must have a commit,
+	 * for a primary that restarts without a switchover, since writes stop in
+	 * any case.
 	 */
 	membership.min_copies = node == primary && !has_successor(ctl) ? 1 : (int) ctl_survey_number(primary, "min_copies");
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
@@ -218,8 +226,9 @@ find_objection(const Ctl *ctl, const CtlNode *node)
 
 /*
  * Has the node restarted and resumed its role?  It must have another start
- * time than former_start, and the current configuration.  A standby must also
- * stream, and a voter must be able to vote and take over again.
+ * time than former_start, and the primary's version of the shared
+ * configuration.  A standby must also stream, and a voter must be able to
+ * vote and take over again.
  */
 static bool
 is_back(const Ctl *ctl, const CtlNode *node, const char *former_start, bool was_voter)
@@ -268,8 +277,9 @@ print_json(void)
 }
 
 /*
- * Composes the texts that the signal handler prints.  "name" is the node whose
- * restart is beginning, or NULL between two restarts.
+ * Composes the texts that the signal handler prints if the rolling restart is
+ * interrupted.  "name" is the node whose restart is beginning, or NULL
+ * between two restarts.
  */
 static void
 prepare_parting(const char *name)
@@ -283,8 +293,9 @@ prepare_parting(const char *name)
 }
 
 /*
- * The handler of SIGINT and SIGTERM: prints the prepared texts, and then ends
- * the program by that signal.
+ * The handler of SIGINT and SIGTERM: prints the error message and the JSON
+ * output that were composed in advance, and then ends the program by that
+ * signal.
  */
 static void
 handle_interrupt(int number)
@@ -303,8 +314,9 @@ handle_interrupt(int number)
 
 /*
  * Waits until the cluster can do without the node.  Ends the program if that
- * takes too long, or if min_copies rules it out.  The wait is extended while
- * another node is restarting.
+ * takes too long, or if commits would need the node because of min_copies,
+ * the least number of voters that must have a commit.  The wait is extended
+ * while another node is restarting.
  */
 static void
 await_dispensable(Ctl *ctl, const CtlNode *node)
@@ -355,9 +367,10 @@ has_become_leader(const CtlNode *node, bool was_primary)
 }
 
 /*
- * Asks the node's server to restart, and ends the program if it refuses.  A
- * lost connection is no failure, since the restart may end the session before
- * the answer is sent.
+ * Asks the node's server to restart, and ends the program if it refuses.  It
+ * does return if the node has been elected or restarted meanwhile.  A lost
+ * connection is no failure, since the restart may end the session before the
+ * answer is sent.
  */
 static void
 call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_primary)
@@ -381,8 +394,8 @@ call_restart(Ctl *ctl, const CtlNode *node, const char *former_start, bool is_pr
 /*
  * Restarts the primary by a switchover, and ends the program if that fails.
  * The switchover installs its own signal handlers, so ours are restored
- * afterwards.  With poolers it also returns in a child process, which exits
- * here.
+ * afterwards.  If it has to pause connection poolers, it forks, and returns
+ * in the child process too, which exits here.
  */
 static void
 switch_over(Ctl *ctl, const CtlNode *primary)
@@ -412,8 +425,9 @@ switch_over(Ctl *ctl, const CtlNode *primary)
 }
 
 /*
- * Updates the time without writes from the latest survey.  The result is an
- * upper bound, as that of a switchover is.
+ * Updates *pause, the total time for which the primary could not commit, from
+ * the nodes' latest answers.  The result is an upper bound, like the time
+ * that a switchover reports.
  */
 static void
 measure_pause(const Ctl *ctl, Pause *pause)
@@ -432,9 +446,9 @@ measure_pause(const Ctl *ctl, Pause *pause)
 }
 
 /*
- * Waits until the node is back and the primary can commit, and ends the
- * program at the time limit.  Returns false if the node was elected instead,
- * and so has not restarted.
+ * Waits until the node has restarted and resumed its role, and the primary
+ * can commit, and ends the program at the time limit.  Returns false if the
+ * node was elected instead, and so has not restarted.
  */
 static bool
 await_return(Ctl *ctl, const CtlNode *node, const char *former_start, bool was_voter, bool was_primary)
@@ -520,8 +534,8 @@ choose_nodes(const Ctl *ctl)
 		const CtlNode *node = &ctl->nodes[i];
 
 		/*
-		 * If one node refuses the shared configuration, restart none, since
-		 * the others might fail in the same way.
+		 * If one node refuses the configuration that all nodes share, restart
+		 * none, since the others might fail in the same way.
 		 */
 		if (ctl->node_id < 0 && ctl_view_text(node, "refuses")[0] != '\0')
 			ctl_fail(psprintf("%s refuses the shared configuration: %s", ctl_survey_name(ctl, node),
@@ -574,7 +588,7 @@ await_missing(Ctl *ctl)
 	}
 }
 
-/* Counts the nodes whose status has a note, that is, which report a problem. */
+/* Counts the nodes that report a problem in the column "note" of their status. */
 static int
 count_notes(const Ctl *ctl)
 {
@@ -586,10 +600,10 @@ count_notes(const Ctl *ctl)
 }
 
 /*
- * Waits briefly until no more nodes report a problem than before the restarts.
- * Standbys learn of each other's return later than the primary does, and a
- * "check" right after this command would otherwise show their outdated
- * findings.
+ * Waits briefly until at most former_notes nodes report a problem, which is
+ * how many did before the restarts.  Standbys learn of each other's return
+ * later than the primary does, and a "check" right after this command would
+ * otherwise show their outdated findings.
  */
 static void
 await_news(Ctl *ctl, int former_notes)
@@ -658,8 +672,8 @@ ctl_commands_restart(Ctl *ctl)
 	for (int next; (next = choose_next(ctl, is_due)) >= 0;)
 	{
 		/*
-		 * Survey again before each node, since a failover may have changed
-		 * the primary.
+		 * Query the status of all nodes again before each restart, since a
+		 * failover may have changed the primary.
 		 */
 		ctl_survey_ask(ctl);
 		await_dispensable(ctl, &ctl->nodes[next]);

@@ -53,8 +53,8 @@ variable(const char *name, const char *otherwise)
 
 /*
  * Sets the environment variable from the file that NAME_FILE names, or to its
- * default if it has no value.  An error is kept in "mistake", to be reported
- * only if a database is created.
+ * default if it has no value.  An error is kept in the static variable
+ * "mistake", to be reported only if a database is created.
  */
 static void
 read_variable(const char *name, const char *by_default)
@@ -99,9 +99,10 @@ check_variables(void)
 }
 
 /*
- * Runs initdb, and admits remote clients in pg_hba.conf.  initdb needs an empty
- * directory, so it works in a subdirectory.  Its files are then moved up,
- * because scripts expect the database in its final place.
+ * Runs initdb, and admits remote clients in pg_hba.conf.  initdb needs an
+ * empty directory, so it works in a subdirectory.  Its files are then moved
+ * up, because the user's initialization scripts expect the database in its
+ * final place.
  */
 static void
 make_database(const CtlLocal *local)
@@ -135,9 +136,10 @@ make_database(const CtlLocal *local)
 }
 
 /*
- * Starts the draft's server, runs the user's initialization scripts, stops the
- * server, and syncs the files.  This precedes "init", which then verifies and
- * completes whatever the scripts have done to the configuration.
+ * Starts the server of the newly created database, runs the user's
+ * initialization scripts, stops the server, and syncs the files.  This
+ * precedes "pg_leaderctl init", which makes the server a node, and verifies
+ * and completes whatever the scripts have done to the configuration.
  */
 static void
 fill_database(const Run *run)
@@ -162,8 +164,9 @@ fill_database(const Run *run)
 }
 
 /*
- * Adds the other listed nodes to the membership.  With three or more voters it
- * also sets min_copies to 2, as their commits need two copies anyway.  A
+ * Adds the other nodes that PG_LEADER_NODES lists to the membership.  With
+ * three or more voters it also sets min_copies, the least number of voters
+ * that must have a commit, to 2, as their commits need two copies anyway.  A
  * smaller cluster is meant to go on with one copy.
  */
 static void

@@ -67,8 +67,9 @@ has_line(const char *text, const char *line)
 }
 
 /*
- * Returns the options in the format of RUN_OPTIONS_FILE.  If a setting is
- * given several times, only its last value is included.
+ * Returns the command-line options as text, one on each line, as
+ * RUN_OPTIONS_FILE records them for the next start.  If a setting is given
+ * several times, only its last value is included.
  */
 static char *
 describe_options(const CtlLocalOptions *options)
@@ -93,7 +94,10 @@ read_record(const Run *run)
 	return text ? text : "\n";
 }
 
-/* Writes RUN_OPTIONS_FILE, unless it has this text already. */
+/*
+ * Writes RUN_OPTIONS_FILE, the record of the command-line options that are in
+ * effect, unless it has this text already.
+ */
 static void
 write_record(const Run *run, const char *text)
 {
@@ -102,8 +106,10 @@ write_record(const Run *run, const char *text)
 }
 
 /*
- * Returns the option lines of "record", including the unsure ones without
- * their prefix, except for those that "other" has as certain.
+ * Returns the lines of "record" that "other" does not have.  Both texts have
+ * a command-line option on each line.  The prefix UNSURE_LINE marks an option
+ * that may or may not have been applied.  It is stripped from the lines of
+ * "record", while a line of "other" that has it does not count.
  */
 static SimpleStringList
 subtract(const char *record, const char *other)
@@ -166,8 +172,9 @@ find_value(const SimpleStringList *lines, const char *beginning)
 }
 
 /*
- * Returns conninfo without the parameters that these lines have set through
- * TLS options or primary_conninfo.  The user and the password are always kept.
+ * Returns conninfo without the parameters that were set by the command-line
+ * options in "lines", which are TLS options or a value for primary_conninfo.
+ * The user and the password are always kept.
  */
 static const char *
 remove_parameters(const char *conninfo, const SimpleStringList *lines)
@@ -191,10 +198,11 @@ remove_parameters(const char *conninfo, const SimpleStringList *lines)
 }
 
 /*
- * A CtlRewriter that removes a setting whose option is no longer given:
- * returns NULL to drop the setting, or else the value to keep.  A value that
- * was changed by other means in the meantime stays, and so do the settings
- * that identify the node.
+ * Callback for each setting of a configuration file, which removes a setting
+ * that came from a command-line option that is no longer given.  Returns NULL
+ * to drop the setting, or else the value to keep.  A value that was changed
+ * by other means in the meantime stays, and so do the settings that identify
+ * the node.
  */
 static const char *
 remove_setting(const char *name, const char *value, void *context)
@@ -205,8 +213,8 @@ remove_setting(const char *name, const char *value, void *context)
 	};
 
 	/*
-	 * Setup appends to these settings, so the file need not have exactly the
-	 * value that was given.
+	 * This program appends its own items to these settings, so the file need
+	 * not have exactly the value that the option gave.
 	 */
 	static const char *const extended[] = {"shared_preload_libraries", "listen_addresses", NULL};
 	const Removal *removal = context;
@@ -227,8 +235,9 @@ remove_setting(const char *name, const char *value, void *context)
 }
 
 /*
- * Plans the removal of the settings in these option lines from the
- * configuration files.  pg_leader stays preloaded.
+ * Removes from the configuration files the settings that came from the
+ * command-line options in "lines".  The edits are only planned here, and
+ * written later.  pg_leader stays preloaded.
  */
 static void
 remove_settings(const CtlSetup *given, const SimpleStringList *lines)
@@ -329,8 +338,9 @@ ctl_run_options_apply(Run *run)
 	ctl_http_choose_address(setup, NULL);
 
 	/*
-	 * Remove the dropped TLS parameters from the join file too, or its copy
-	 * would bring them back.
+	 * Remove the TLS parameters whose options are no longer given from the
+	 * join file too, in which the node keeps its secrets and login
+	 * parameters.  Otherwise they would be restored from there.
 	 */
 	setup->file->tls = remove_parameters(setup->file->tls ? setup->file->tls : "", &removed);
 	ctl_setup_update(setup);

@@ -83,9 +83,10 @@ kill_children(void)
 }
 
 /*
- * Ends all remaining descendants when "run" exits: they get GRACE_US to
- * finish, and are then killed.  The kernel does this only for process 1, and a
- * survivor would keep the volume locked.
+ * Ends all remaining descendants when the main process of the container's
+ * command "run" exits: they get GRACE_US to finish, and are then killed.  The
+ * kernel does this only for process 1, and a survivor would keep holding the
+ * lock on the data volume.
  */
 static void
 end_descendants(void)
@@ -144,7 +145,8 @@ begin_child(void)
 /*
  * Waits for a signal other than SIGCHLD, and returns its number.  Returns 0
  * instead when "child" has exited, with *status as from waitpid().  Meanwhile
- * it reaps orphans, and processes the datagrams of a roll call.
+ * it reaps orphans, and processes the UDP datagrams by which starting nodes
+ * ask each other whether they have data.
  */
 static int
 await_signal(Run *run, pid_t child, int *status)
@@ -228,9 +230,9 @@ ctl_run_process_serve(Run *run)
 
 	/*
 	 * In the child, the signals stay blocked until the server has installed
-	 * its handlers.  The descriptor of the volume's lock is passed on, so
-	 * that all the server's processes hold the lock, since they can outlive a
-	 * killed "run".
+	 * its handlers.  The descriptor of the lock that keeps other containers
+	 * off the data volume is passed on, so that all the server's processes
+	 * hold the lock, since they can outlive this program if it is killed.
 	 */
 	if (server == 0)
 	{

@@ -95,7 +95,7 @@ is_signed(const Run *run, const char *text, const char *signature)
 
 /*
  * Is there a database in this directory, or up to "depth" levels below it?
- * Warns of one that is not our own clone.
+ * Warns of one that is not a base backup that this program has made.
  */
 static bool
 holds_database(const CtlLocal *local, const char *directory, int depth)
@@ -131,9 +131,11 @@ has_data_elsewhere(const Run *run)
 }
 
 /*
- * Classifies the volume, and opens the socket.  A node without data is still
- * bound to its cluster if its node directory shows that, since that directory
- * outlasts a data directory that is lost or not mounted.
+ * Records in run->volume what this node's storage holds, and opens the UDP
+ * socket on which starting nodes ask each other about that.  A node without
+ * data is still bound to its cluster if its node directory, which holds its
+ * secrets and its state, shows that, since that directory outlasts a data
+ * directory that is lost or not mounted.
  */
 void
 ctl_roll_call_open(Run *run)
@@ -154,8 +156,9 @@ ctl_roll_call_open(Run *run)
 }
 
 /*
- * Returns the ID of the creation of a cluster that this node is making, or has
- * pledged itself to, or else NOTHING.
+ * Returns the ID of the attempt to create a cluster that this node is making,
+ * or to which it has durably agreed (its "pledge").  Returns NOTHING if there
+ * is none.
  */
 static const char *
 own_creation(const Run *run)
@@ -166,9 +169,10 @@ own_creation(const Run *run)
 }
 
 /*
- * Returns this node's answer about its volume, for the given creation.  An
- * empty node that has made a pledge is ANSWER_PLEDGED for that creation, and
- * ANSWER_BOUND for any other.
+ * Returns what this node answers when asked whether its storage is empty.
+ * "creation" is the ID of an attempt to create a cluster.  An empty node that
+ * has durably agreed to such an attempt (a "pledge") is ANSWER_PLEDGED for
+ * that one, and ANSWER_BOUND for any other.
  */
 static RunAnswer
 judge_volume(const Run *run, const char *creation)
@@ -202,9 +206,11 @@ ctl_roll_call_ask(const Run *run)
 }
 
 /*
- * Returns this node's answer to a question.  If the node is empty and the
- * question carries its current token, the question is a request for a pledge,
- * which the node then stores durably.
+ * Returns this node's answer to another node's question whether its storage
+ * is empty.  If it is, and the question carries the random token that this
+ * node has sent since its start, the sender is asking for a "pledge": the
+ * agreement that it creates the cluster.  This node then stores the pledge
+ * durably.
  */
 static RunAnswer
 answer_question(Run *run, char *const *fields)

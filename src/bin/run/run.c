@@ -58,8 +58,9 @@
  */
 
 /*
- * Parses PG_LEADER_NODES into run->nodes, and mixes the list into run->key.
- * Exits if the list is invalid.
+ * Parses PG_LEADER_NODES into run->nodes, and mixes the list into run->key,
+ * the key that signs the datagrams between starting nodes.  Exits if the list
+ * is invalid.
  */
 static void
 read_nodes(Run *run)
@@ -93,18 +94,18 @@ read_nodes(Run *run)
 	}
 
 	/*
-	 * A single node could not distinguish its first start from the loss of
-	 * its volume.
+	 * A single node has no other to ask, so it could not distinguish its
+	 * first start from the loss of its data volume.
 	 */
 	if (run->count < 2)
 		refuse(hint, "PG_LEADER_NODES must list at least two nodes");
 }
 
 /*
- * Finds this node's entry in the list, by PG_LEADER_ADDRESS or the host name,
- * and exits unless exactly one matches.  A node that the list lacks would not
- * be asked in a roll call, so a second cluster could be created beside its
- * data.
+ * Finds this node's entry in PG_LEADER_NODES, by PG_LEADER_ADDRESS or the
+ * host name, and exits unless exactly one matches.  A node that the list
+ * lacks would not be asked whether it has data before a cluster is created,
+ * so a second cluster could be created beside its data.
  */
 static void
 find_self(Run *run)
@@ -151,8 +152,9 @@ check_settings(const Run *run)
 }
 
 /*
- * Reads PG_LEADER_SECRET_FILE, which is a one-line secret or a join file, into
- * run->file, and derives run->key.
+ * Reads PG_LEADER_SECRET_FILE, which is a one-line secret or a join file (the
+ * secret and the password that "init" writes for new nodes), into run->file.
+ * Derives run->key, which signs the datagrams between starting nodes.
  */
 static void
 read_secret(Run *run)
@@ -195,9 +197,9 @@ is_set_up(const CtlLocal *local)
 }
 
 /*
- * Records in the pledge file that this node belongs to a cluster.  The file is
- * written only if it differs, because an ordinary start must not need free
- * disk space.
+ * Records in a file that this node belongs to a cluster, so that it never
+ * agrees to the creation of another.  The file is written only if it differs,
+ * because an ordinary start must not need free disk space.
  */
 static void
 note_membership(const Run *run)
@@ -241,10 +243,10 @@ await_round(Run *run)
 
 /*
  * Runs in a child: one round of looking for the cluster.  Exits with
- * FOUND_SERVER if a server runs on another listed node.  Otherwise it sends
- * the questions of a roll call, and sleeps while the parent collects the
- * answers.  The servers are looked for first, because a running server would
- * complain of such a datagram.
+ * FOUND_SERVER if a server runs on another listed node.  Otherwise it asks
+ * the other nodes by UDP whether they have data, and sleeps while the parent
+ * collects the answers.  The servers are looked for first, because a running
+ * server would complain of such a datagram.
  */
 static void
 look_around(Run *run)
@@ -264,9 +266,9 @@ look_around(Run *run)
 }
 
 /*
- * The callback of "join" after its first login, which records that this node
- * belongs to a cluster.  Finding a server is not enough for that, since an
- * outdated address may lead to a server of any cluster.
+ * Called when a joining node has first logged in at the cluster.  Records
+ * that this node belongs to a cluster.  Finding a server is not enough for
+ * that, since an outdated address may lead to a server of any cluster.
  */
 static void
 note_login(void *run)
@@ -300,9 +302,10 @@ say_obstacles(const Run *run, const char *obstacles)
 }
 
 /*
- * Repeats roll calls until there is something to do.  Returns FOUND_SERVER if
- * there is a server to join, or MAY_FOUND if this node may take the next step
- * of creating the cluster.
+ * Repeats roll calls, in which this node looks for a running server and asks
+ * all nodes whether they have data, until there is something to do.  Returns
+ * FOUND_SERVER if there is a server to join, or MAY_FOUND if this node may
+ * take the next step of creating the cluster.
  */
 static int
 call_roll(Run *run)
@@ -330,10 +333,12 @@ call_roll(Run *run)
 }
 
 /*
- * Returns the ID under which this node, the first of the list, would create
- * the cluster.  It reuses the ID in its pledge file, since other nodes may
- * have pledged themselves to that at an earlier start.  A pledge that names
- * another creator, as it can after a change of the list, is not reused.
+ * Returns the ID under which this node, the first in PG_LEADER_NODES, would
+ * create the cluster.  Each other node has to agree durably to that ID, and
+ * this agreement is called a pledge.  So the ID in this node's own pledge
+ * file is reused, since others may have agreed to it at an earlier start.  An
+ * ID that names another creator, as it can after a change of the list, is not
+ * reused.
  */
 static const char *
 choose_creation(const Run *run)
@@ -345,8 +350,9 @@ choose_creation(const Run *run)
 }
 
 /*
- * Creates the first database in a child, and records its creation ID.  If that
- * fails, cleans up and ends the program.
+ * Creates the cluster's first database in a child process, as a draft that no
+ * client can reach yet, and records the ID of this attempt to create the
+ * cluster.  If that fails, cleans up and ends the program.
  */
 static void
 make_draft(Run *run)
@@ -398,9 +404,10 @@ set_up(Run *run)
  */
 
 /*
- * Ends the program if the volume belongs to another entry of the list: the
- * server would pose as that node, at an address where no other node looks for
- * it.  Also warns if the volume's secret differs from the given one.
+ * Ends the program if the data volume belongs to another entry of
+ * PG_LEADER_NODES: the server would pose as that node, at an address where no
+ * other node looks for it.  Also warns if the volume's secret differs from
+ * that of PG_LEADER_SECRET_FILE.
  */
 static void
 check_identity(const Run *run)

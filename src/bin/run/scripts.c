@@ -97,11 +97,12 @@ begins_with(const char *text, const char *beginning)
 }
 
 /*
- * Returns the next item of a dump's prologue: a comment, a psql command, an
- * empty line or a whole statement.  Returns NULL at the end of the file.
- * Quotes are tracked, because a name or a string may contain lines that look
- * like any of these.  That is simple, as a prologue has no dollar quotes, and
- * escapes a quote by doubling it.
+ * Returns the next item of the prologue of a dump, the part of pg_dump's
+ * output before the first object: a comment, a psql command, an empty line or
+ * a whole statement.  Returns NULL at the end of the file.  Quotes are
+ * tracked, because a name or a string may contain lines that look like any of
+ * these.  That is simple, as a prologue has no dollar quotes, and escapes a
+ * quote by doubling it.
  */
 static char *
 read_item(FILE *stream)
@@ -132,10 +133,10 @@ is_setting(const char *item)
 }
 
 /*
- * Is this a statement of the prologue that may fail on a new server?  These
- * are the statements that --clean writes before the first object, including
- * the replacement of a view that is part of a dependency cycle, and the CREATE
- * ROLE of pg_dumpall.
+ * Is this a statement at the beginning of a dump that may fail on a new
+ * server without harm?  These are the statements that --clean writes before
+ * the first object, including the replacement of a view that is part of a
+ * dependency cycle, and the CREATE ROLE of pg_dumpall.
  */
 static bool
 is_optional(const Dump *dump, const char *item)
@@ -148,9 +149,11 @@ is_optional(const Dump *dump, const char *item)
 }
 
 /*
- * Reads the dump's prologue, and divides it into dump->kept and
- * dump->optional.  The prologue ends at the first statement of pg_dump that
- * creates an object, or at the first database of pg_dumpall.
+ * Reads the dump's prologue, and divides it: the statements that may fail
+ * without harm go to dump->optional, with the SET commands that they need,
+ * and dump->kept gets the text without those statements.  The prologue ends
+ * at the first statement of pg_dump that creates an object, or at the first
+ * database of pg_dumpall.
  */
 static void
 read_prologue(FILE *stream, Dump *dump)
@@ -249,7 +252,8 @@ create_database(const CtlLocal *local)
 }
 
 /*
- * Makes sure that the nodes' role exists before a script runs, because a dump
+ * Makes sure that the database role with which the nodes log in at each other
+ * exists before one of the user's initialization scripts runs, because a dump
  * of the database "postgres" grants privileges to it, however that dump is
  * restored.  If the script creates the role itself, the role is dropped
  * instead.
@@ -333,8 +337,9 @@ run_bash(const CtlLocal *local, const char *const *arguments, const char *path)
 }
 
 /*
- * Restores a dump: first runs its optional statements, ignoring errors, and
- * then the rest through psql.
+ * Restores a dump: first runs those of its leading statements that may fail
+ * on a new server, such as DROP, ignoring errors, and then the rest through
+ * psql.
  */
 static void
 run_dump(const CtlLocal *local, const char *path, const Dump *dump, const char *prologue_file)

@@ -99,10 +99,11 @@ ask(const Run *run, const RunNode *node, const char *tls, char **error)
 }
 
 /*
- * Returns the reason why this node cannot change from the TLS parameters
- * "present" to "wanted" yet, or NULL if it can.  The primary must accept
- * "wanted", and no node may accept only "present", except for a witness, which
- * needs no certificate.
+ * Returns the reason why this node cannot change its connections to other
+ * nodes from libpq's TLS parameters "present" to "wanted" yet, or NULL if it
+ * can.  The primary must accept "wanted", and no node may accept only
+ * "present", except for a witness, which only votes, and needs no
+ * certificate.
  */
 static const char *
 find_obstacle(const Run *run, const char *present, const char *wanted)
@@ -137,10 +138,12 @@ report_obstacle(const char *present, const char *wanted, const char *obstacle)
  */
 
 /*
- * Plans to write the TLS parameters into primary_conninfo and the join file,
- * and to set AWAITED_SSLMODE_SETTING to the mode of "awaited", or unset it if
- * that is NULL.  Also puts the sslmode into the options, so that a later plan
- * for pg_hba.conf follows it.
+ * Plans to write the TLS parameters "tls" into primary_conninfo, and into the
+ * join file, which has the login data for new nodes.  "awaited" has the
+ * parameters to change to once the other nodes accept them; their sslmode
+ * goes into AWAITED_SSLMODE_SETTING, which is unset if "awaited" is NULL.
+ * Also puts the sslmode of "tls" into run->options, so that a later plan for
+ * pg_hba.conf follows it.
  */
 static void
 plan_parameters(Run *run, CtlSetup *setup, const char *tls, const char *awaited)
@@ -161,8 +164,9 @@ plan_parameters(Run *run, CtlSetup *setup, const char *tls, const char *awaited)
 }
 
 /*
- * Returns the TLS parameters to use until all nodes accept "wanted", or NULL
- * if "wanted" can be used at once.
+ * For a change of libpq's TLS parameters from "former" to "wanted", returns
+ * the parameters to use until all nodes accept "wanted", or NULL if "wanted"
+ * can be used at once.
  */
 static const char *
 choose_interim(const char *former, const char *wanted)
@@ -200,9 +204,10 @@ ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const
 	}
 
 	/*
-	 * If ssl is off here, drop a demand for TLS that the options do not make.
-	 * It may have come from the primary, or from an earlier option that
-	 * version 0.4 did not undo.
+	 * If ssl is off here, drop a configured sslmode of "require" or stricter,
+	 * unless the command-line options give an sslmode.  That mode may have
+	 * come from the primary, or from an earlier option that version 0.4 did
+	 * not undo.
 	 */
 	if (!has_ssl && !setup->is_witness && ctl_conninfo_get(given, "sslmode")[0] == '\0' &&
 		ctl_tls_demands(wanted, "require"))
@@ -228,10 +233,11 @@ ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const
  */
 
 /*
- * Switches to the awaited sslmode, and reloads the server, if the other nodes
- * accept that mode now.  Returns whether it did.  The resulting configuration
- * was verified at the start.  AWAITED_SSLMODE_SETTING is removed last, so that
- * an interrupted attempt is repeated.
+ * Switches to the sslmode of the command-line options, and reloads the
+ * server, if the other nodes accept that mode now.  Returns whether it did.
+ * The resulting configuration was verified before the server started.
+ * AWAITED_SSLMODE_SETTING, which says that such a switch is pending, is
+ * removed last, so that an interrupted attempt is repeated.
  */
 static bool
 try_to_finish(Run *run, bool reports)
@@ -259,9 +265,9 @@ try_to_finish(Run *run, bool reports)
 }
 
 /*
- * Tries to finish the change of sslmode until that succeeds.  Each attempt
- * runs in a child of its own, because it frees no memory, and exits at any
- * error.
+ * Keeps trying to switch to a new sslmode, which had to wait for the other
+ * nodes to accept it, until that succeeds.  Each attempt runs in a child of
+ * its own, because it frees no memory, and exits at any error.
  */
 void
 ctl_tls_change_await(Run *run)

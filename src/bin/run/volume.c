@@ -139,15 +139,15 @@ ctl_run_volume_clear_sockets(const Run *run)
 /*
  * Removes postmaster.pid if it is stale.
  *
- * A server that this container can see keeps its file: the server of an
- * unfinished creation is stopped next, and beside any other, "run" refuses to
- * start.  A node in another container is detected by the lock on its state
- * directory.  PostgreSQL finds surviving backends by their shared memory, for
- * which it does not need the file.
+ * A server that this container can see keeps its file: if it is left from an
+ * interrupted creation of the cluster, it is stopped next, and beside any
+ * other, this program refuses to start.  A node in another container is
+ * detected by the lock on its state directory.  PostgreSQL finds surviving
+ * backends by their shared memory, for which it does not need the file.
  *
  * A database without pg_leader keeps its file too.  Its server, in another
- * container, would hold neither of our locks, and would shut down if it lost
- * the file.
+ * container, would hold neither that lock nor the one on the volume, and
+ * would shut down if it lost the file.
  */
 void
 ctl_run_volume_clear_data(const Run *run)

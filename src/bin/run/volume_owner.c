@@ -72,9 +72,10 @@ hand_over(char *directory)
 }
 
 /*
- * Gives the directories of a new volume to the user "postgres".  Root later
- * continues as the owner of the data directory, and an ordinary user may be
- * unable to write to a new volume.
+ * Gives the directories of a new volume to the user "postgres", if they are
+ * still unused.  This program later drops root's privileges, and continues as
+ * the owner of the data directory, who might otherwise be unable to write to
+ * the volume.
  */
 static void
 prepare_as_root(char *data_directory, char *node_directory)
@@ -107,7 +108,10 @@ is_foreign(const char *path)
 	return lstat(path, &found) == 0 && !S_ISLNK(found.st_mode) && found.st_uid != geteuid();
 }
 
-/* Does the directory belong to another user, or was its replacement interrupted? */
+/*
+ * Does the directory belong to another user, or was an attempt to replace it
+ * by a directory of our own interrupted?
+ */
 static bool
 needs_replacing(const char *directory)
 {
@@ -128,8 +132,9 @@ check_access(const char *path, const struct stat *found, int kind, struct FTW *p
 }
 
 /*
- * Ends the program if the directory has to be replaced, but this user could
- * not do that, or could not use its files.
+ * Ends the program if the directory belongs to another user, and so has to be
+ * replaced by one of our own, but this user could not do that, or could not
+ * use its files.
  */
 static void
 check_replaceable(const char *directory)

@@ -44,7 +44,11 @@
 #define TEXT_EXPRESSION \
 "convert_from(substr(bit_send(X'%s' # ('x' || current_setting('" PAD_SETTING "'))::varbit), 5), 'UTF8')"
 
-/* Returns an SQL expression for the text, which is encoded with the pad in "answer". */
+/*
+ * Returns an SQL expression that yields the text without showing it in the
+ * server's log.  The expression has the text XORed with a one-time pad, which
+ * the server has returned in "answer", and keeps in a setting for decoding.
+ */
 static char *
 express(const char *text, const CtlNode *answer)
 {

@@ -80,10 +80,11 @@ quote(const char *text)
  */
 
 /*
- * Returns a superuser's signature for the changes at this version, or "" if
- * all our logins are superusers.  A server at which we are logged in as the
- * nodes' role accepts the change only with that signature.  Ends the program
- * if no server has accepted us as a superuser.
+ * Returns a superuser's signature for these changes of the shared
+ * configuration at this version of it, or "" if all our logins are
+ * superusers.  A server at which we are logged in with the less privileged
+ * role that the nodes use among themselves accepts the change only with that
+ * signature.  Ends the program if no server has accepted us as a superuser.
  */
 static const char *
 sign(const Ctl *ctl, const char *changes, int64 version)
@@ -117,9 +118,10 @@ sign(const Ctl *ctl, const char *changes, int64 version)
 }
 
 /*
- * Calls a function on the node with the changes, "arguments" and the
- * signature, in this order, and returns the answer.  The changes are concealed
- * from the server's log.
+ * Calls an SQL function on the node with the changes of the shared
+ * configuration, "arguments" and a superuser's signature of the changes, in
+ * this order, and returns the answer.  The changes are concealed from the
+ * server's log.
  */
 static const CtlNode *
 send_change(const Ctl *ctl, const CtlNode *node, const ConfigChange *change, const char *function,
@@ -138,8 +140,9 @@ has_reason(const CtlNode *answer, const char *reason)
 }
 
 /*
- * Has each node with data verify the change, beginning with the primary, and
- * collects warnings.  Returns the answer that forbids the change, or NULL.
+ * Has each node with data verify a change of the shared configuration,
+ * beginning with the primary, and collects warnings.  Returns the answer that
+ * forbids the change, or NULL.
  *
  * A standby that does not answer only causes a warning, as it verifies the
  * change when it returns.  A node may override a value precisely because the
@@ -186,8 +189,9 @@ verify(const Ctl *ctl, const ConfigChange *change, SimpleStringList *warnings)
 }
 
 /*
- * Warns if a setting of the election's timing changes, since witnesses do not
- * get the shared configuration.
+ * Warns if a setting of the election's timing changes, since witnesses, which
+ * vote but have no data, do not get the configuration that the other nodes
+ * share.
  */
 static void
 warn_of_witnesses(const Ctl *ctl, const SimpleStringList *names)
@@ -216,9 +220,9 @@ note_interrupt(int signal_number)
 }
 
 /*
- * Makes a signal to end only set is_interrupted, so that the change can be
- * withdrawn.  A second signal ends the program at once.  Signals that are
- * ignored stay so.
+ * Makes SIGHUP, SIGINT and SIGTERM only set is_interrupted, so that a change
+ * of the configuration that is in progress can be withdrawn.  A second signal
+ * ends the program at once.  Signals that are ignored stay so.
  */
 static void
 catch_interrupts(void)
@@ -236,9 +240,11 @@ catch_interrupts(void)
 }
 
 /*
- * Has the primary store the change, as a proposal if it supports that, and
- * returns its answer.  Values that are shared already make no new version,
- * unless a node has refused them and is to try again.
+ * Has the primary store a change of the shared configuration, and returns its
+ * answer.  If the primary supports that, it stores a proposal, which expires
+ * unless this command confirms it.  Values that are shared already make no
+ * new version of the configuration, unless a node has refused them and is to
+ * try again.
  */
 static const CtlNode *
 commit(const Ctl *ctl, ConfigChange *change)
@@ -263,9 +269,11 @@ commit(const Ctl *ctl, ConfigChange *change)
 }
 
 /*
- * Verifies the change and, except in a dry run, commits it.  Ends the program
- * if that fails.  A signature is valid for one version only, so all steps are
- * repeated if another change has come first.
+ * Has the nodes verify a change of the shared configuration and, except in a
+ * dry run, commits it.  Ends the program if that fails.  The superuser's
+ * signature that authorizes the change is valid for one version of the
+ * configuration only, so all steps are repeated if another change has come
+ * first.
  */
 static void
 verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
@@ -309,8 +317,8 @@ verify_and_commit(Ctl *ctl, ConfigChange *change, const SimpleStringList *names)
  */
 
 /*
- * Has the node, which may be NULL, applied or refused the version of this
- * change, or a later one?
+ * Has the node, which may be NULL, applied or refused the version of the
+ * shared configuration that this change has made, or a later one?
  */
 static bool
 has_verdict(const CtlNode *node, const ConfigChange *change)
@@ -318,7 +326,10 @@ has_verdict(const CtlNode *node, const ConfigChange *change)
 	return node && ctl_survey_number(node, "node_version") >= change->version;
 }
 
-/* Is there a primary, and has each answering node with data applied or refused the change? */
+/*
+ * Is there a primary, and has each answering node with data applied or
+ * refused this change of the shared configuration?
+ */
 static bool
 have_verdicts(const Ctl *ctl, const ConfigChange *change)
 {
@@ -346,9 +357,10 @@ exclude_silent_nodes(Ctl *ctl)
 }
 
 /*
- * Waits until the nodes have applied or refused the change.  Standbys get
- * until end_us, and at most PATIENCE_S.  The primary gets the proposal's whole
- * lifetime, whatever --timeout says, because a test of a login proves nothing
+ * Waits until the nodes have applied or refused a change of the shared
+ * configuration.  Standbys get until end_us, and at most PATIENCE_S.  The
+ * primary gets all of LIFETIME_S, after which an unconfirmed change expires,
+ * whatever --timeout says, because the test login that follows proves nothing
  * until the primary has the change.
  */
 static void
@@ -366,8 +378,9 @@ await_verdicts(Ctl *ctl, const ConfigChange *change, int64 end_us)
 
 /*
  * Logs in at the node with a new session.  Returns NULL if that works as well
- * as before the change, and otherwise the reason.  The loss of superuser
- * rights counts too, as the login may have fallen back on another role.
+ * as before the change of the configuration, and otherwise the reason.  The
+ * loss of superuser rights counts too, as the login may have fallen back on
+ * another role.
  */
 static const char *
 try_login(const Ctl *ctl, const ConfigChange *change, const CtlNode *node)
@@ -383,8 +396,9 @@ try_login(const Ctl *ctl, const ConfigChange *change, const CtlNode *node)
 }
 
 /*
- * Tests a new login at each node with data.  Returns the reason why the change
- * must not be confirmed, or NULL.
+ * Tests a new login at each node with data, after a change of the shared
+ * configuration that is undone unless it is confirmed.  Returns the reason
+ * why it must not be confirmed, or NULL.
  */
 static const char *
 find_objection(Ctl *ctl, const ConfigChange *change)
@@ -398,8 +412,9 @@ find_objection(Ctl *ctl, const ConfigChange *change)
 
 		/*
 		 * The login has failed, but the node may merely have stopped.  That
-		 * would have ended the survey's older session too, so blame the
-		 * change only if that session still answers.
+		 * would have ended our older session too, which ctl_survey_ask()
+		 * uses, so blame the change of the configuration only if that session
+		 * still answers.
 		 */
 		ctl_survey_ask(ctl);
 		if (node->state == CTL_ANSWERED && (reason = try_login(ctl, change, node)) != NULL)
@@ -409,8 +424,8 @@ find_objection(Ctl *ctl, const ConfigChange *change)
 }
 
 /*
- * Reports that the primary was lost before the outcome of the change was
- * known, and ends the program.
+ * Reports that the primary was lost before the outcome of a change of the
+ * shared configuration was known, and ends the program.
  */
 static void
 give_up(const ConfigChange *change)
@@ -426,8 +441,8 @@ give_up(const ConfigChange *change)
 
 /*
  * Runs a statement on the primary, and ends the program unless it succeeds.
- * This uses the survey's session, which dates from before the change, and so
- * works even if new logins do not.
+ * This uses the session that we opened before the configuration was changed,
+ * and so works even if new logins do not.
  */
 static void
 tell_primary(Ctl *ctl, const ConfigChange *change, const char *statement)
@@ -453,8 +468,9 @@ tell_primary(Ctl *ctl, const ConfigChange *change, const char *statement)
 }
 
 /*
- * Confirms the change if new logins work, and withdraws it otherwise.  Returns
- * only if the change is final.  If a withdrawal finds the proposal gone, the
+ * Makes a tentative change of the shared configuration final if new logins
+ * still work, and withdraws it otherwise.  Returns only if the change is
+ * final.  If the change has already expired when we try to withdraw it, the
  * attempt to confirm it reports the error.
  */
 static void
@@ -492,8 +508,9 @@ decide(Ctl *ctl, const ConfigChange *change)
 }
 
 /*
- * Does some node still regard the change as unconfirmed?  If such a node
- * stopped now, it would start with its previous values.
+ * Does some node still regard this change of the shared configuration as
+ * unconfirmed?  If such a node stopped now, it would start with its previous
+ * values.
  */
 static bool
 is_on_probation(const Ctl *ctl, const ConfigChange *change)

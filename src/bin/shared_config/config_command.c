@@ -97,8 +97,9 @@ ctl_commands_config(Ctl *ctl)
 		return refuse_words("\"config hba\" takes one file");
 
 	/*
-	 * Wait for earlier runs, since a change must not build on one that
-	 * another run has yet to confirm or undo.
+	 * Wait for invocations of "config" that began earlier, on any host, since
+	 * a change of the configuration must not build on one that another
+	 * invocation has yet to confirm or undo.
 	 */
 	if (!shows && ctl->word_count > 1)
 		(void) ctl_turn_take(ctl, "config", ctl_survey_deadline(ctl, TURN_LIMIT_S) - ctl_clock_now_us(), NULL);

@@ -59,7 +59,10 @@ find_row(const CtlNode *answer, const char *name)
 	return -1;
 }
 
-/* Returns the setting's shared value in a node's answer to STATES_QUERY, or NULL if it has none. */
+/*
+ * Returns the value that the cluster's shared configuration has for the
+ * setting, from a node's answer to STATES_QUERY, or NULL if it has none.
+ */
 static const char *
 value_of(const CtlNode *answer, const char *name)
 {
@@ -70,8 +73,9 @@ value_of(const CtlNode *answer, const char *name)
 }
 
 /*
- * Like value_of(), but appends the setting's unit to a bare number.  Zero and
- * negative numbers stay as they are, since they often mean "off".
+ * Returns the setting's value in the shared configuration, or NULL, with the
+ * setting's unit appended to a bare number.  Zero and negative numbers stay
+ * as they are, since they often mean "off".
  */
 static const char *
 meaning_of(const CtlNode *answer, const char *name)
@@ -99,10 +103,11 @@ meaning_of(const CtlNode *answer, const char *name)
 }
 
 /*
- * Returns the state of one setting on one node.  A standby whose replay lags
- * may still report an earlier version than the primary.  Its own state is then
- * ignored, and it counts as waiting, or as refusing if it has seen the current
- * version.
+ * Returns the state of one shared setting on one node, such as applied or
+ * refused.  A standby whose replay lags may still report an earlier version
+ * of the shared configuration than the primary.  Its own state is then
+ * ignored, and it counts as waiting, or as refusing if it has seen the
+ * current version.
  */
 static SettingState
 state_of(const Ctl *ctl, const CtlNode *node, const CtlNode *answer, const CtlNode *of_primary, const char *name)
@@ -208,9 +213,9 @@ add_name(SimpleStringList *names, const char *name)
 }
 
 /*
- * Sends STATES_QUERY to each node with data.  Returns an array with the answer
- * or failure for each of ctl->nodes, and NULL for a witness.  If "names" is
- * empty, fills it with all settings that occur.
+ * Asks each node with data for the state of the shared settings.  Returns an
+ * array with the answer or failure for each of ctl->nodes, and NULL for a
+ * witness.  If "names" is empty, fills it with all settings that occur.
  */
 static const CtlNode **
 ask_states(const Ctl *ctl, SimpleStringList *names)
@@ -231,7 +236,10 @@ ask_states(const Ctl *ctl, SimpleStringList *names)
 	return answers;
 }
 
-/* Prints a line of advice for each state in "seen" that needs an action. */
+/*
+ * Prints a line of advice for each state of a shared setting that is listed
+ * in "seen", and needs an action by the user.
+ */
 static void
 print_advice(SimpleStringList *seen)
 {

@@ -67,8 +67,9 @@ ask_primary(Ctl *ctl)
 }
 
 /*
- * Returns the shared rules from the primary's answer.  If none are shared yet,
- * returns the primary's own pg_hba.conf, as the text to begin with.
+ * Returns the rules of pg_hba.conf that all nodes share, from the primary's
+ * answer.  If none are shared yet, returns the primary's own pg_hba.conf, as
+ * the text to begin with.
  */
 static char *
 rules_of(const CtlNode *answer)
@@ -106,8 +107,8 @@ print_rules(Ctl *ctl)
  */
 
 /*
- * Is this line a rule that "future" lacks?  Rules that are only for the nodes'
- * role do not count.
+ * Is this line of pg_hba.conf a rule that "future" lacks?  Rules that are
+ * only for "role", with which the nodes log in at each other, do not count.
  */
 static bool
 is_removed(const HbaRule *rule, HbaRules future, const char *role)
@@ -116,9 +117,10 @@ is_removed(const HbaRule *rule, HbaRules future, const char *role)
 }
 
 /*
- * Warns of each of a node's own rules that can match the same clients as a
- * removed rule, with the same effect.  The author expects that those clients
- * are now locked out, or no longer rejected.
+ * Warns of each rule of pg_hba.conf that only this node has, if it can match
+ * the same clients, with the same effect, as a rule that the change removes
+ * from those that all nodes share.  The user expects that those clients are
+ * now locked out, or no longer rejected.
  */
 static void
 warn_of_remains(const RulesChange *change, const char *name, HbaRules own, const char *role)
@@ -145,10 +147,11 @@ warn_of_remains(const RulesChange *change, const char *name, HbaRules own, const
 }
 
 /*
- * Composes the future pg_hba.conf of one node, and warns of effects that the
- * author may not expect.  Returns true if the node would lose or reorder
- * rules.  Gaining the primary's rules does not count, as that is the purpose
- * of sharing them.
+ * Composes the pg_hba.conf that one node will have after a change of the
+ * rules that all nodes share, and warns of effects that the user may not
+ * expect.  Returns true if the node gets shared rules for the first time, and
+ * would lose or reorder its own.  Gaining the primary's rules does not count,
+ * as that is the purpose of sharing them.
  */
 static bool
 foresee(const RulesChange *change, const char *name, const CtlNode *answer)
@@ -160,9 +163,10 @@ foresee(const RulesChange *change, const char *name, const CtlNode *answer)
 	bool		has_risk = false;
 
 	/*
-	 * Reconstruct the shared part of the file that the node wrote last.  That
-	 * does not apply to a node of version 0.4, which takes whatever is
-	 * between the marker lines for the shared rules.
+	 * Reconstruct the part with the shared rules, between its two marker
+	 * lines, as the node last wrote it to pg_hba.conf.  That does not apply
+	 * to a node of version 0.4, which takes whatever is between the marker
+	 * lines for the shared rules.
 	 */
 	if (!is_first && !node.is_of_0_4)
 		node.last = psprintf(SHARED_HBA_BEGIN "%s" SHARED_HBA_END,
@@ -180,7 +184,10 @@ foresee(const RulesChange *change, const char *name, const CtlNode *answer)
 	return has_risk;
 }
 
-/* Is the node among the surveyed servers, or a witness, whose rules do not matter? */
+/*
+ * Is the node among the servers that we have queried, or a witness, which has
+ * no data, and whose rules in pg_hba.conf do not matter?
+ */
 static bool
 is_in_survey(const Ctl *ctl, int node_id)
 {
@@ -193,8 +200,8 @@ is_in_survey(const Ctl *ctl, int node_id)
 }
 
 /*
- * Warns, at the first sharing, that the rules of this node could not be read.
- * Always returns true.
+ * Warns that this node's pg_hba.conf could not be read, if the nodes are
+ * about to share their rules for the first time.  Always returns true.
  */
 static bool
 warn_of_unknown(const RulesChange *change, const char *name)
@@ -205,9 +212,9 @@ warn_of_unknown(const RulesChange *change, const char *name)
 }
 
 /*
- * Warns of the change's side effects on each node.  Ends the program if this
- * is the first sharing, and it would or might take rules from a node, unless
- * --yes was given.
+ * Warns of the side effects that new shared rules for pg_hba.conf have on
+ * each node.  Ends the program if no rules were shared before, and a node
+ * would or might lose rules of its own, unless --yes was given.
  */
 static void
 examine_nodes(const Ctl *ctl, const RulesChange *change)
@@ -240,8 +247,8 @@ examine_nodes(const Ctl *ctl, const RulesChange *change)
 }
 
 /*
- * Prints the rules that the change removes, so that the user notices one that
- * was left out by mistake, and can put it back.
+ * Prints the rules of pg_hba.conf that the change removes, so that the user
+ * notices one that was left out by mistake, and can put it back.
  */
 static void
 print_removed(const Ctl *ctl, const RulesChange *change)
@@ -265,10 +272,10 @@ print_removed(const Ctl *ctl, const RulesChange *change)
  */
 
 /*
- * Returns the line of a rule as valid UTF-8.  Invalid bytes in its comment
- * become "?".  Invalid bytes in the rule itself end the program: the nodes
- * write the rules in UTF-8, so a name in another encoding would no longer
- * match.
+ * Returns the line of a rule of pg_hba.conf as valid UTF-8.  Invalid bytes in
+ * its comment become "?".  Invalid bytes in the rule itself end the program:
+ * the nodes write the rules in UTF-8, so a name in another encoding would no
+ * longer match.
  */
 static char *
 to_utf8(const HbaRule *rule, const char *path)
@@ -291,8 +298,8 @@ to_utf8(const HbaRule *rule, const char *path)
 }
 
 /*
- * Reads the user's file of rules, and returns it as UTF-8 without a byte order
- * mark.  Ends the program if it is unusable.
+ * Reads the user's file of rules for pg_hba.conf, and returns it as UTF-8
+ * without a byte order mark.  Ends the program if it is unusable.
  */
 static const char *
 read_rules(const char *path)

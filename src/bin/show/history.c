@@ -187,9 +187,9 @@ merge(const Ctl *ctl, const CtlNode *nodes, int order_column, bool is_replicated
 }
 
 /*
- * Queries the changes of primary at the servers that have that view, if
- * are_wanted is true.  Returns a new array of nodes, so that ctl->nodes keep
- * their answers.
+ * Queries the history of changes of primary at the servers that have the view
+ * pg_leader_primary_changes, if are_wanted is true.  Returns a new array of
+ * nodes, so that ctl->nodes keep their answers.
  */
 static CtlNode *
 ask_for_primaries(const Ctl *ctl, bool are_wanted)
@@ -207,7 +207,7 @@ ask_for_primaries(const Ctl *ctl, bool are_wanted)
 
 	/*
 	 * An error is only a warning, as a role may have been granted only the
-	 * older view.
+	 * older view pg_leader_history.
 	 */
 	for (int i = 0; i < ctl->count; i++)
 	{

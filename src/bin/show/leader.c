@@ -178,7 +178,10 @@ judge_node(const Ctl *ctl, const CtlSummary *summary)
 	return summary->answered_count == ctl->count ? CTL_NO : CTL_CANNOT_TELL;
 }
 
-/* A CtlSettled, where "about" is the Ctl: is it known yet whether ctl->node_id leads? */
+/*
+ * Callback that ends the wait for answers, where "about" is the Ctl: is it
+ * known yet whether ctl->node_id leads?
+ */
 static bool
 is_node_judged(const CtlNode *nodes, int count, const void *about)
 {
@@ -254,7 +257,10 @@ find_writable(const CtlNode *nodes, int count)
 
 /* --- waiting -------------------------------------------------------------- */
 
-/* A CtlSettled, where "about" is the Ctl: has the goal of "wait" been reached? */
+/*
+ * Callback that ends the polling, where "about" is the Ctl: do the answers
+ * show the condition that the command "wait" waits for?
+ */
 static bool
 is_reached(const CtlNode *nodes, int count, const void *about)
 {
@@ -293,8 +299,9 @@ is_reached(const CtlNode *nodes, int count, const void *about)
 }
 
 /*
- * Polls the nodes until the goal is reached, and returns true, or until the
- * time is up.  ctl->nodes then hold the last answers.
+ * Polls the nodes until the condition that the command "wait" waits for
+ * holds, and returns true, or until the time is up.  ctl->nodes then hold the
+ * last answers.
  */
 static bool
 wait_for_goal(Ctl *ctl)
@@ -331,7 +338,7 @@ wait_for_goal(Ctl *ctl)
 	return reached;
 }
 
-/* Returns an allocated sentence on the state at the end of the wait. */
+/* Returns an allocated sentence on which node leads, or accepts writes, when the command "wait" ends. */
 static char *
 describe_end(const Ctl *ctl, const CtlSummary *summary, const CtlNode *writable)
 {

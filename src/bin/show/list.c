@@ -120,8 +120,9 @@ ask_nodes(Ctl *ctl)
 }
 
 /*
- * Makes the checks whose findings "list" shows.  Servers that have just been
- * unreachable are not tried again, which would double the wait.
+ * Makes the health checks whose findings the command "list" shows.  Servers
+ * that have just been unreachable are not tried again, which would double the
+ * wait.
  */
 static CtlCheck *
 make_overview(Ctl *ctl)
@@ -140,8 +141,9 @@ make_overview(Ctl *ctl)
 }
 
 /*
- * Returns the word for the column "Role", by the node's wanted role.  If the
- * node has a lesser role at present, a finding says so.
+ * Returns the word for the column "Role", by the role that the node is
+ * configured to have.  If the node has a lesser role at present, a finding
+ * below the table says so.
  */
 static const char *
 role_of(const CtlCheck *check, int id)
@@ -184,7 +186,7 @@ format_tags(const Tags *tags)
 	return text.data;
 }
 
-/* Fills in the remaining cells of a node's line. */
+/* Fills in the remaining cells of a node's line in the table of "list". */
 static void
 complete(ListedNode *listed, const CtlCheck *check)
 {
@@ -250,8 +252,9 @@ narrow(int *width, int least, int *excess)
 }
 
 /*
- * Prints the table within WIDTH columns.  The tags get a column only if
- * everything fits, and are otherwise printed below their node.
+ * Prints the table within WIDTH columns.  The tags, a node's NAME=VALUE
+ * labels, get a column only if everything fits, and are otherwise printed
+ * below their node.
  */
 static void
 print_table(FILE *file, const ListedNode *listed, int count)
@@ -351,7 +354,10 @@ print_json(FILE *file, const ListedNode *listed, int count, const CtlCheck *chec
 	ctl_print_json(file, json);
 }
 
-/* The CtlLook of "list": queries the nodes, and prints the table and the findings once. */
+/*
+ * Produces the output of "list" once, which --watch repeats: queries the
+ * nodes, and prints the table and the problems that were found.
+ */
 static CtlExit
 look(Ctl *ctl, FILE *file, int width)
 {

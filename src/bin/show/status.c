@@ -20,7 +20,11 @@
 
 /* --- words ---------------------------------------------------------------- */
 
-/* Returns the word for how a node's view relates to the summary.  Scripts rely on these words. */
+/*
+ * Returns the word for whether a node agrees with the summary of all answers
+ * about the leader and the term, or for why it has not answered.  Scripts
+ * rely on these words.
+ */
 static const char *
 view_word(const CtlNode *node, const CtlSummary *summary)
 {
@@ -37,7 +41,10 @@ view_word(const CtlNode *node, const CtlSummary *summary)
 	}
 }
 
-/* Returns an allocated copy of view_word(), in capitals unless the node agrees. */
+/*
+ * Returns an allocated copy of the word for whether the node agrees with the
+ * others about the leader, in capitals unless the node agrees.
+ */
 static char *
 view_mark(const CtlNode *node, const CtlSummary *summary)
 {
@@ -50,8 +57,9 @@ view_mark(const CtlNode *node, const CtlSummary *summary)
 }
 
 /*
- * Appends the names of the servers for which ctl_view_compare_primaries()
- * returns "how" with some other server.
+ * Appends the names of the servers that accept writes along with some other
+ * server.  "how" selects whether the two are known to have the same database,
+ * or that is unknown.
  */
 static void
 append_primaries(PQExpBuffer text, const CtlNode *nodes, int count,
@@ -186,8 +194,9 @@ kind_of(const CtlNode *nodes, int count, int role_column)
 }
 
 /*
- * Removes the column "node_role" unless some node has a stored membership,
- * since all nodes are voters otherwise.  Returns the new number of columns.
+ * Removes the column "node_role" unless some node reports a stored membership
+ * instead of the fixed list in pg_leader.cluster, since all nodes are voters
+ * otherwise.  Returns the new number of columns.
  */
 static int
 drop_node_role(CtlColumn *columns, int column_count, const CtlNode *nodes, int count)

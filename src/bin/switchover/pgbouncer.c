@@ -124,9 +124,9 @@ next_line(const char **rest)
 }
 
 /*
- * Locks the file's directory, waiting until deadline_us at most.  Returns an
- * error message, or NULL.  The file itself cannot carry the lock, because it
- * is replaced when it is written.
+ * Locks the directory of PgBouncer's file of database entries, waiting until
+ * deadline_us at most.  Returns an error message, or NULL.  The file itself
+ * cannot carry the lock, because it is replaced when it is written.
  */
 static char *
 lock_directory(CtlPoolerFile *file, int64 deadline_us)
@@ -148,9 +148,10 @@ lock_directory(CtlPoolerFile *file, int64 deadline_us)
 }
 
 /*
- * Parses one line of the file.  Records the target of the first entry, and the
- * line number of an entry with another target.  Returns false if the line is
- * not an entry, a comment, a blank line or "[databases]".
+ * Parses one line of PgBouncer's file of database entries.  Records the host
+ * and port (the "target") of the first entry, and the line number of an entry
+ * with another target.  Returns false if the line is not an entry, a comment,
+ * a blank line or "[databases]".
  */
 static bool
 take_line(CtlPoolerFile *file, const char *line, int number)
@@ -172,8 +173,9 @@ take_line(CtlPoolerFile *file, const char *line, int number)
 }
 
 /*
- * Reads and checks all lines of the file, and stores them in file->text.
- * Returns an error message, or NULL.
+ * Reads and checks all lines of PgBouncer's file of database entries, and
+ * stores them in file->text, except for temporary test entries that this
+ * program has left behind.  Returns an error message, or NULL.
  */
 static char *
 read_entries(CtlPoolerFile *file, FILE *stream)
@@ -202,8 +204,8 @@ read_entries(CtlPoolerFile *file, FILE *stream)
 }
 
 /*
- * Locks and reads the file.  Returns an error message, or NULL.  The caller
- * must call file_close() in either case.
+ * Locks and reads PgBouncer's file of database entries.  Returns an error
+ * message, or NULL.  The caller must call file_close() in either case.
  */
 static char *
 file_open(CtlPoolerFile *file, const char *path, int64 deadline_us)
@@ -237,7 +239,7 @@ file_close(CtlPoolerFile *file)
 	pg_free(file->text);
 }
 
-/* Does an entry of the file, perhaps "*", apply to this database? */
+/* Does an entry of PgBouncer's file of databases, perhaps the wildcard "*", apply to this database? */
 static bool
 file_covers(const CtlPoolerFile *file, const char *database)
 {
@@ -276,8 +278,8 @@ file_write(const CtlPoolerFile *file, const char *text)
 }
 
 /*
- * Rewrites the file so that all entries have the target's host and port.
- * Returns an error message, or NULL.
+ * Rewrites PgBouncer's file of database entries so that all entries have the
+ * target's host and port.  Returns an error message, or NULL.
  */
 static char *
 file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *target)
@@ -305,9 +307,9 @@ file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *target)
 }
 
 /*
- * Runs the user's command that repoints a pooler, with the target in its
- * environment, and kills it at the deadline.  Returns an error message, or
- * NULL.
+ * Runs the user's command that points a connection pooler at another server,
+ * with that server's address in its environment, and kills it at the
+ * deadline.  Returns an error message, or NULL.
  */
 static char *
 run_shell_command(const char *command, const CtlPoolerTarget *target, int64 deadline_us)
@@ -399,8 +401,8 @@ disconnect(PGconn **connection)
 }
 
 /*
- * Opens pooler->console, and remembers its address for later connections.
- * Returns false after an error.
+ * Connects to PgBouncer's admin console, as pooler->console, and remembers
+ * its address for later connections.  Returns false after an error.
  */
 static bool
 connect_console(CtlPooler *pooler)
@@ -422,7 +424,8 @@ connect_console(CtlPooler *pooler)
 
 	/*
 	 * Begin with defaults that override the environment, whose values for
-	 * these parameters are meant for the servers.
+	 * these parameters are meant for the PostgreSQL servers, and not for
+	 * PgBouncer.
 	 */
 	ADD("dbname", "dbname=pgbouncer hostaddr='' options='' port=" DEFAULT_PORT);
 	for (option = pooler->options; option->keyword; option++)
@@ -490,9 +493,9 @@ await_console(CtlPooler *pooler, int64 deadline_us)
 }
 
 /*
- * Runs a command on the console, and returns its result, or NULL after an
- * error.  The command must be safe to repeat, since it is sent again if a
- * reused connection turns out to be lost.
+ * Runs a command on PgBouncer's admin console, and returns its result, or
+ * NULL after an error.  The command must be safe to repeat, since it is sent
+ * again if a reused connection turns out to be lost.
  */
 static PGresult *
 ask(CtlPooler *pooler, const char *command)
@@ -521,7 +524,7 @@ ask(CtlPooler *pooler, const char *command)
 	return !result && reused && !pooler->console ? ask(pooler, command) : result;
 }
 
-/* Like ask(), but returns only whether the command has succeeded. */
+/* Runs a command on PgBouncer's admin console, and returns whether it has succeeded. */
 static bool
 order(CtlPooler *pooler, const char *command)
 {
@@ -590,7 +593,11 @@ reload(CtlPooler *pooler)
 	return databases;
 }
 
-/* Did this database point at the primary when the pooler was checked? */
+/*
+ * Did this database of PgBouncer point at the primary when we recorded its
+ * databases, before the switchover?  Then it has to point at the new primary
+ * afterwards.
+ */
 static bool
 has_to_follow(const CtlPooler *pooler, const char *name)
 {
@@ -600,9 +607,10 @@ has_to_follow(const CtlPooler *pooler, const char *name)
 }
 
 /*
- * Checks that at least one of the databases points at the target.  Once the
- * pooler has been checked, all databases that pointed at the primary then must
- * do so.  Returns false, with an error in the pooler, otherwise.
+ * Checks that at least one row of PgBouncer's SHOW DATABASES points at the
+ * target server.  Once the databases from before the switchover are recorded
+ * in pooler->databases, all that pointed at the primary then must do so.
+ * Returns false, with an error in the pooler, otherwise.
  */
 static bool
 verify(CtlPooler *pooler, const PGresult *databases, const CtlPoolerTarget *target)
@@ -688,9 +696,9 @@ may_pause(CtlPooler *pooler)
 }
 
 /*
- * Do all entries of the file point at the primary, or at one of "addresses"?
- * If not, sets an error: the file may be for another cluster, or for a pool of
- * standbys, and must not be changed.
+ * Do all entries of PgBouncer's file of databases point at the primary, or at
+ * one of "addresses"?  If not, sets an error: the file may be for another
+ * cluster, or for a pool of standbys, and must not be changed.
  */
 static bool
 is_for_primary(CtlPooler *pooler, const CtlPoolerFile *file, const CtlPoolerTarget *primary,
@@ -749,8 +757,9 @@ probe_file(CtlPooler *pooler, const CtlPoolerFile *file)
 }
 
 /*
- * Checks that the file has an entry for each database that points at the
- * primary.  Sets an error if it lacks one.
+ * Checks that the file that we are going to rewrite has an entry for each
+ * database of PgBouncer that points at the primary.  Sets an error if it
+ * lacks one.
  */
 static bool
 file_covers_all(CtlPooler *pooler, const CtlPoolerFile *file)
@@ -768,8 +777,9 @@ file_covers_all(CtlPooler *pooler, const CtlPoolerFile *file)
 }
 
 /*
- * Reloads the pooler, records its databases for verify(), and checks that some
- * of them point at "former".
+ * Reloads the pooler, records its databases for a comparison after the
+ * switchover, and checks that some of them point at "former", the primary
+ * that is to be replaced.
  */
 static bool
 note_databases(CtlPooler *pooler, const CtlPoolerTarget *former)
@@ -828,9 +838,9 @@ await_logins(CtlPooler *pooler)
 }
 
 /*
- * Opens two connections to the console: one for PAUSE, and one for RESUME.
- * Both are made before the pause, so that RESUME does not depend on a new
- * login.
+ * Opens two connections to PgBouncer's admin console: one for PAUSE, and one
+ * for RESUME.  Both are made before the pause, so that RESUME does not depend
+ * on a new login.
  */
 static bool
 connect_pauser(CtlPooler *pooler)

@@ -31,7 +31,11 @@ ctl_supervisor_share(size_t size)
 	return NULL;
 }
 
-/* Records a request to end.  In the supervisor, also passes it on to the worker. */
+/*
+ * Signal handler that records a request to end.  In the parent process, which
+ * only supervises the switchover, it also passes the request on to the child
+ * that does the work.
+ */
 static void
 handle_signal(int signal_number)
 {
@@ -74,7 +78,8 @@ ctl_supervisor_fork(int *wait_status)
 
 		/*
 		 * Take another process name, so that killing the program by its name
-		 * does not hit both processes.
+		 * does not hit both this child and its parent, which cleans up if the
+		 * child dies.
 		 */
 		(void) prctl(PR_SET_NAME, "switchover");
 		return FORK_IN_WORKER;

@@ -46,8 +46,9 @@ ctl_switchover_deadline(const Ctl *ctl, int64 default_us)
 }
 
 /*
- * Has the primary that was to be replaced already been replaced, while this
- * run waited for its turn?
+ * Has the primary that this switchover was to replace already been replaced,
+ * while we waited for earlier runs of the command on other hosts?  This is
+ * always false if the user has named a successor.
  */
 static bool
 is_replaced(const Switchover *run)
@@ -60,9 +61,11 @@ is_replaced(const Switchover *run)
 }
 
 /*
- * Carries out the switchover, in the steps that the head of this file lists.
- * If the successor is the primary already, only the poolers are pointed at it.
- * Failures are recorded in *run.
+ * Carries out the switchover: finds the primary, checks the connection
+ * poolers, has the primary choose a successor, pauses the poolers, requests
+ * the transfer, and then repoints and resumes them.  If the successor is the
+ * primary already, only the poolers are pointed at it.  Failures are recorded
+ * in *run.
  */
 static void
 change_primary(Switchover *run)
@@ -114,9 +117,10 @@ fail_at_move(Switchover *run, const CtlZoneMove *move)
 }
 
 /*
- * Carries out "switchover --zone": gives votes to the zone's nodes, changes
- * the primary, and then takes the votes of the other nodes.  If the primary
- * has not moved, the new votes are taken back instead.  Either way the votes
+ * Carries out "switchover --zone", which moves the primary to another zone,
+ * such as a data center.  Gives votes to the zone's nodes, changes the
+ * primary, and then takes the votes of the other nodes.  If the primary has
+ * not moved, the new votes are taken back instead.  Either way the votes
  * should end up where the primary is, because the cluster depends on both
  * zones while both vote.
  */
@@ -165,7 +169,10 @@ change_zone(Switchover *run)
 								   "Run the command again with --yes, and with the same zone or the former one.");
 }
 
-/* Waits for this run's turn, and carries out the switchover, with or without a change of zone. */
+/*
+ * Waits for earlier runs of the command, on any host, and then carries out
+ * the switchover, with or without --zone.
+ */
 static void
 switch_over(Switchover *run)
 {
@@ -180,9 +187,11 @@ switch_over(Switchover *run)
 }
 
 /*
- * Runs in the supervisor after the worker has died: waits for a primary if the
- * transfer was requested, and repoints and resumes the poolers.  The answer to
- * the request was lost with the worker's connections.
+ * Runs in the parent process after the child that carried out the switchover
+ * has died.  If the child had asked the primary to hand over, waits for a
+ * primary, and points the connection poolers at it if it is a new one.  Then
+ * resumes the poolers.  The answer to that request was lost with the child's
+ * connections.
  */
 static void
 clean_up(Switchover *run)
@@ -200,9 +209,10 @@ clean_up(Switchover *run)
 }
 
 /*
- * Carries out the switchover in a worker process (supervisor.h), and returns
- * in both processes.  Returns true if this process has to print the result,
- * which the supervisor does only if the worker has not finished.
+ * Carries out the switchover in a child process, the worker, so that the
+ * parent can resume the connection poolers if the worker dies (supervisor.h).
+ * Returns in both processes.  Returns true if this process has to print the
+ * result, which the parent does only if the worker has not finished.
  */
 static bool
 switch_over_supervised(Switchover *run)

@@ -63,7 +63,9 @@ ctl_switchover_look(Switchover *run, CtlNode *nodes, int count)
 
 /*
  * Checks that all servers belong to the primary's cluster, and records a
- * failure if not.  Servers of a cluster that was given up are only excluded.
+ * failure if not.  "rival" is a second primary, or NULL.  Servers of a former
+ * cluster that "init --force" has replaced are no failure, and are only
+ * excluded from further queries.
  */
 static bool
 is_one_cluster(Switchover *run, const CtlNode *primary, const CtlNode *rival)

@@ -46,9 +46,9 @@ failure_of(const Ctl *ctl, int node_id)
 }
 
 /*
- * Returns the parameters for polling with the look_query until end_us.  If
- * "statement" is not NULL, each server gets that first, and it is canceled at
- * a signal or at end_us.
+ * Returns the parameters for polling the servers' status until end_us.  If
+ * "statement" is not NULL, each server gets that statement first, and it is
+ * canceled at a signal or at end_us.
  */
 static CtlRepetition
 make_repetition(const Switchover *run, const char *statement, int64 end_us)
@@ -65,7 +65,7 @@ make_repetition(const Switchover *run, const char *statement, int64 end_us)
 	};
 }
 
-/* A CtlSettled that is satisfied with the first answer or failure. */
+/* Callback that ends the polling at the first answer or failure. */
 static bool
 is_any_answer(const CtlNode *nodes, int count, const void *about)
 {
@@ -122,8 +122,8 @@ ctl_switchover_prepare(Switchover *run)
 								   "\"peers\" shows what the primary knows about the others.");
 
 	/*
-	 * Pass on the primary's warning, as of a successor that is only a last
-	 * resort.
+	 * Pass on the primary's warning, such as that the successor takes over
+	 * only because no better node can.
 	 */
 	if (former->warning && !ctl->quiet)
 		pg_log_warning("%s", former->warning);
@@ -153,8 +153,8 @@ ctl_switchover_prepare(Switchover *run)
 }
 
 /*
- * Records the former primary's answer to the request for the transfer, or the
- * loss of its connection.
+ * Records the former primary's answer to our request to hand over to the
+ * successor, or the loss of its connection.
  */
 static void
 take_answer(Switchover *run, const CtlNode *former)
@@ -168,9 +168,10 @@ take_answer(Switchover *run, const CtlNode *former)
 }
 
 /*
- * Might the former primary still carry out our request?  That is so until it
- * has answered.  If the connection was lost, it is so for IN_FLIGHT_US, and as
- * long as the request is seen running there.
+ * Might the former primary still carry out our request to hand over to the
+ * successor?  That is so until it has answered.  If the connection was lost,
+ * it is so for IN_FLIGHT_US, and as long as the request is seen running
+ * there.
  */
 static bool
 is_request_pending(const Switchover *run, const CtlNode *former)
@@ -181,10 +182,10 @@ is_request_pending(const Switchover *run, const CtlNode *former)
 }
 
 /*
- * The CtlSettled of ctl_switchover_await_primary(); "about" points to a
- * pointer to the Switchover.  Sets run->primary and returns true if there is a
- * primary that is going to stay.  The former primary does not count while our
- * request may still be pending.
+ * Callback that ends the polling for a primary during a switchover; "about"
+ * points to a pointer to the Switchover.  Sets run->primary and returns true
+ * if there is a primary that is going to stay.  The former primary does not
+ * count while our request that it hand over may still be pending.
  */
 static bool
 has_settled(const CtlNode *nodes, int count, const void *about)
@@ -244,8 +245,8 @@ ctl_switchover_request(Switchover *run, int64 end_us)
 		run->canceled = "timed out";
 
 	/*
-	 * Poolers need a primary to point at, so keep waiting for one even after
-	 * a signal.
+	 * Paused connection poolers need a primary to point at, so keep waiting
+	 * for one even after a signal.
 	 */
 	if (!found && run->ctl->pooler_count > 0)
 	{

@@ -101,7 +101,7 @@ refuse(CtlZoneMove *move, const char *detail, const char *hint, const char *form
 
 /*
  * Sleeps briefly, and returns whether to retry a failed step: not after a
- * signal, a permanent refusal, or end_us.
+ * signal, a failure that a retry cannot mend (is_final), or end_us.
  */
 static bool
 may_try_again(CtlZoneMove *move, int64 end_us)
@@ -136,10 +136,10 @@ has_primary(const CtlNode *asked, int count, const void *about)
 }
 
 /*
- * Enters each server's answer and zone into nodes[]. Returns false if the
- * servers belong to several clusters, or two of them are the same node.
- * Servers of a region that was given up may be among them, and are only
- * excluded.
+ * Enters each server's answer and its zone, from its tags, into nodes[], by
+ * node ID.  Returns false if the servers belong to several clusters, or two
+ * of them are the same node.  Servers of a former cluster that "init --force"
+ * has replaced are no error, and are only excluded from further queries.
  */
 static bool
 take_answers(CtlZoneMove *move)
@@ -171,8 +171,9 @@ take_answers(CtlZoneMove *move)
 }
 
 /*
- * Queries all servers, and updates the static variables above.  Returns false,
- * with an error in *move, unless there is exactly one primary.
+ * Queries all servers, and updates this file's picture of the cluster: the
+ * primary, the membership and nodes[].  Returns false, with an error in
+ * *move, unless there is exactly one primary.
  */
 static bool
 look(CtlZoneMove *move, CtlSettled settled)
@@ -230,8 +231,10 @@ look(CtlZoneMove *move, CtlSettled settled)
  */
 
 /*
- * Parses one end of a move's note into "roles", by node ID, and advances
- * *text.  Returns false if no end follows.
+ * While votes are being moved to another zone, the primary stores a note with
+ * the roles before and after the move, its two "ends".  This parses one end,
+ * a space and a digit for each node ID, into "roles", and advances *text.
+ * Returns false if no end follows.
  */
 static bool
 read_end(const char **text, RaftNodeRole *roles)
@@ -244,8 +247,10 @@ read_end(const char **text, RaftNodeRole *roles)
 }
 
 /*
- * Does the plan lead toward this end of a noted move?  That is so if each node
- * that the plan demotes gets its role at that end.
+ * Does the planned change of roles, from move->before to move->after, lead
+ * toward "end", the roles at the start or the goal of an earlier move of the
+ * votes between zones?  That is so if each node that the plan demotes gets
+ * the role that it has in "end".
  */
 static bool
 leads_to(const CtlZoneMove *move, const RaftNodeRole *end)
@@ -259,9 +264,11 @@ leads_to(const CtlZoneMove *move, const RaftNodeRole *end)
 }
 
 /*
- * Does the plan finish or undo an interrupted move?  That requires a recent
- * note, and present roles that lie between its two ends.  If so, sets
- * move->origin to the end that the plan leads away from.
+ * Does the planned change of roles finish or undo an interrupted move of the
+ * votes between zones?  Such a move leaves a note at the primary, with its
+ * time and the roles at its start and its goal, the two "ends".  The note
+ * must be recent, and the present roles must lie between its ends.  If so,
+ * sets move->origin to the end that the plan leads away from.
  */
 static bool
 continues_move(CtlZoneMove *move)
@@ -283,7 +290,8 @@ continues_move(CtlZoneMove *move)
 	for (int i = 0; i < 2; i++)
 	{
 		/*
-		 * If the roles are exactly those of one end, no move is in progress.
+		 * If the roles are exactly those from before or after the recorded
+		 * move, that move is not in progress.
 		 */
 		if (memcmp(move->before, ends[i], sizeof(move->before)) == 0)
 			return false;
@@ -298,7 +306,11 @@ continues_move(CtlZoneMove *move)
 	return false;
 }
 
-/* Formats roles as one end of a move's note: a digit for each node ID, up to the last member. */
+/*
+ * Formats the roles of all nodes for the record that the primary keeps while
+ * votes are moved between zones: a digit for each node ID, up to the last
+ * member.
+ */
 static char *
 format_end(const RaftNodeRole *roles)
 {
@@ -313,7 +325,8 @@ format_end(const RaftNodeRole *roles)
 }
 
 /*
- * Stores the note of a move at the primary, retrying until end_us.  "plan" is
+ * Stores a note at the primary that votes are being moved between zones, so
+ * that an interrupted move can be finished.  Retries until end_us.  "plan" is
  * an SQL expression for its text; an empty text removes the note.  Before
  * version 0.5 of the extension, nothing is stored.
  */
@@ -339,7 +352,10 @@ write_note(CtlZoneMove *move, const char *plan, int64 end_us)
  * ----------
  */
 
-/* Does this zone have a node whose wanted role is "least" or higher? */
+/*
+ * Does this zone have a node whose configured role is "least" or higher, in
+ * the order replica, witness, voter?
+ */
 static bool
 zone_has(const char *zone, RaftNodeRole least)
 {
@@ -352,9 +368,10 @@ zone_has(const char *zone, RaftNodeRole least)
 }
 
 /*
- * Returns the role that the node is to have after a move.  Nodes of the target
- * zones vote, and the others become replicas.  A node that does not answer
- * keeps its role, and so does a witness in a zone without voters.
+ * Returns the role that the node is to have after the votes have moved to the
+ * zones that --zone names.  Nodes of those zones vote, and the others become
+ * replicas, which do not.  A node that does not answer keeps its role, and so
+ * does a witness in a zone without voters.
  */
 static RaftNodeRole
 choose_role(Ctl *ctl, int id)
@@ -379,11 +396,12 @@ is_in_zone(Ctl *ctl, int id)
 static const char *find_needed_zone(const RaftNodeRole *roles);
 
 /*
- * Fills in the roles of the plan, and decides whether votes move: they do if
- * the zone has no voter, or if an interrupted move is to be finished.  An
- * older extension keeps no note of a move, so there the user has to say so
- * with --yes.  Even then, roles that survive the loss of any zone are assumed
- * to be the wanted layout.
+ * Computes each node's role before and after "switchover --zone", and decides
+ * whether votes move to the target zone: they do if it has no voter, or if an
+ * interrupted move is to be finished.  An older extension keeps no record of
+ * a move in progress, so there the user has to ask for finishing it with
+ * --yes.  Even then, roles with which the cluster survives the loss of any
+ * zone are assumed to be the wanted layout.
  */
 static void
 plan_roles(CtlZoneMove *move)
@@ -407,9 +425,9 @@ plan_roles(CtlZoneMove *move)
 }
 
 /*
- * Checks that each node that is to vote after the move is ready, and sets
- * move->has_new_voters.  A voting node that does not answer is an error too,
- * since it may be in any zone.
+ * Checks that each node that is to vote after the votes have moved to another
+ * zone is ready, and sets move->has_new_voters.  A voting node that does not
+ * answer is an error too, since it may be in any zone.
  */
 static bool
 check_nodes(CtlZoneMove *move)
@@ -432,7 +450,10 @@ check_nodes(CtlZoneMove *move)
 	return true;
 }
 
-/* Returns the node's priority if it is to be a voter of the target zone, and otherwise 0. */
+/*
+ * Returns the node's pg_leader.priority if it is to be a voter in the zone to
+ * which the primary moves, and otherwise 0.
+ */
 static int64
 priority_of(const CtlZoneMove *move, int id)
 {
@@ -455,8 +476,9 @@ merit_of(const CtlZoneMove *move, int id)
 
 /*
  * Chooses the next primary: the node that the user has named, or the present
- * primary if it qualifies, or else the best node of the zone.  Returns false
- * if that node cannot become the primary.
+ * primary if it is a voter of the target zone with a priority above 0, or
+ * else the best node of that zone.  Returns false if that node cannot become
+ * the primary.
  */
 static bool
 plan_successor(CtlZoneMove *move)
@@ -477,7 +499,11 @@ plan_successor(CtlZoneMove *move)
 			   "node %d cannot become the primary", move->successor_id);
 }
 
-/* Checks that enough nodes vote during and after the move, for min_copies and for a failover. */
+/*
+ * Checks that enough nodes vote during and after the move of the votes to
+ * another zone: for min_copies, the least number of voters that must have a
+ * commit, and for a failover.
+ */
 static bool
 check_numbers(CtlZoneMove *move)
 {
@@ -496,8 +522,9 @@ check_numbers(CtlZoneMove *move)
 					  "the zone would have fewer voters than min_copies, which is %d", membership.min_copies);
 
 	/*
-	 * The leader never gives a vote to a second node alone; see raise_roles()
-	 * in raft/membership_plan.c.
+	 * The leader never lets a cluster with one voting node grow to exactly
+	 * two, unless min_copies needs that; see raise_roles() in
+	 * raft/membership_plan.c.
 	 */
 	if (meanwhile == 2 && move->has_new_voters && membership.min_copies == 1)
 		return refuse(move, NULL, "Add a node to the zone.", "a second node gets its vote only along with a third");
@@ -559,9 +586,10 @@ find_needed_zone(const RaftNodeRole *roles)
 }
 
 /*
- * Refuses a move after which the cluster would survive fewer failures, unless
- * --yes was given.  A resumed move is not checked, since the run that began it
- * has done that, against the original roles.
+ * Refuses a move of the votes to another zone after which the cluster would
+ * survive fewer failures, unless --yes was given.  A move that continues an
+ * interrupted one is not checked, since the run that began it has done that,
+ * against the original roles.
  */
 static bool
 check_strength(CtlZoneMove *move)
@@ -580,8 +608,9 @@ check_strength(CtlZoneMove *move)
 }
 
 /*
- * Makes one attempt to plan and check the move.  Returns false, with an error
- * in *move, if the move is refused.
+ * Makes one attempt to plan and check a move of the primary, and if necessary
+ * of the votes, to another zone.  Returns false, with an error in *move, if
+ * the move is refused.
  */
 static bool
 try_plan(CtlZoneMove *move)
@@ -595,8 +624,9 @@ try_plan(CtlZoneMove *move)
 		return refuse(move, NULL, NULL, "another switchover or change of roles is in progress");
 
 	/*
-	 * The refusals below are permanent only if all members have answered.
-	 * Otherwise a replica that is still starting may be what the zone lacks.
+	 * The refusals below are permanent, and so not retried, only if all
+	 * members have answered.  Otherwise a replica that is still starting may
+	 * be the node that the target zone lacks.
 	 */
 	is_final = true;
 	for (int id = 0; id < RAFT_MAX_NODES; id++)
@@ -658,8 +688,9 @@ ctl_zone_move_show(const CtlZoneMove *move)
 }
 
 /*
- * Asks the current primary to give the node this wanted role, unless it has
- * that already.  Returns false on failure.  The call can safely be repeated.
+ * Asks the current primary to set the role that the node is configured to
+ * have, unless that is this role already.  Returns false on failure.  The
+ * call can safely be repeated.
  */
 static bool
 try_role(CtlZoneMove *move, int id, RaftNodeRole role, int64 end_us)
@@ -700,8 +731,9 @@ set_roles(CtlZoneMove *move, const RaftNodeRole *low, const RaftNodeRole *high, 
 }
 
 /*
- * Do all nodes that are to vote after the move have their roles yet?  The
- * leader gives a node its vote only when the node has caught up.
+ * Do all nodes that are to vote after the move to another zone have their
+ * roles yet?  The leader gives a node its vote only when the node has caught
+ * up.
  */
 static bool
 have_votes(CtlZoneMove *move)
@@ -738,9 +770,10 @@ ctl_zone_move_raise(CtlZoneMove *move, int64 end_us)
 }
 
 /*
- * Takes the votes of the nodes outside the zone, witnesses first.  It first
- * waits again until the zone's nodes have their votes, since the new primary
- * may have suspended voters that were slow to follow it.
+ * After the primary has moved to another zone, makes the voting nodes outside
+ * that zone replicas, witnesses first.  Before that it waits again until the
+ * zone's nodes have their votes, since the new primary may have temporarily
+ * demoted voters that were slow to follow it.
  */
 bool
 ctl_zone_move_lower(CtlZoneMove *move, int64 end_us)
@@ -754,9 +787,10 @@ bool
 ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 {
 	/*
-	 * Take the new votes back only if the primary is one of the previous
-	 * voters.  If the successor was a voter before this run, an interrupted
-	 * run may have made it one, so the move does not count as undone.
+	 * Take back the votes that the target zone's nodes have got only if the
+	 * primary is one of the previous voters.  If the successor was a voter
+	 * before this run, an interrupted run may have made it one, so the move
+	 * does not count as undone.
 	 */
 	return look(move, has_primary) && move->before[primary_id] == RAFT_NODE_VOTER &&
 		set_roles(move, move->before, move->after, RAFT_NODE_WITNESS, RAFT_NODE_REPLICA, end_us) &&
@@ -766,8 +800,9 @@ ctl_zone_move_undo(CtlZoneMove *move, int64 end_us)
 }
 
 /*
- * Removes the note of the move.  A failure is ignored, since a leftover note
- * does no harm while the roles are at one of its ends.
+ * Removes the primary's record of a move of the votes between zones.  A
+ * failure is ignored, since a leftover record does no harm while the roles
+ * are those from before or after that move.
  */
 void
 ctl_zone_move_forget(CtlZoneMove *move)

@@ -445,7 +445,7 @@ read_options(int argc, char **argv, CtlArguments *arguments)
 
 /*
  * Exits if the command does not accept one of the given options, or lacks a
- * --yes that it always needs.
+ * --yes that it always needs, as "forget-state" does.
  */
 static void
 check_options(const CtlArguments *arguments, SimpleStringList *given)
@@ -586,8 +586,8 @@ ctl_arguments_read(int argc, char **argv)
 	read_words(argv + optind + 1, &parsed);
 
 	/*
-	 * Do not check the options of "secret", since scripts may rely on its
-	 * ignoring them all.
+	 * Do not check the options of the command "secret", since scripts may
+	 * rely on its ignoring them all.
 	 */
 	if (parsed.command->scope != CTL_SCOPE_FILE)
 		check_options(&parsed, &given);
