@@ -393,7 +393,7 @@ my %changes = map { $_->{name} => other_value($_) } grep {
 	  && !$is_fixed{ $_->{name} }
 	  && $_->{context} ne 'internal'
 	  && $_->{source} ne 'override'
-	  && !(defined $_->{min_val} && $_->{min_val} eq $_->{max_val})
+	  && !(defined $_->{min_val}   && $_->{min_val} eq $_->{max_val})
 	  && !($_->{vartype} eq 'enum' && @{ $_->{enumvals} } == 1)
 } @$settings;
 cmp_ok(scalar keys %changes, '>', 280, 'nearly all settings are changed');

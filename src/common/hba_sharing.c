@@ -399,7 +399,8 @@ place_new_rule(HbaRules rules, const Place *places, int index, HbaRules shared)
 /*
  * Returns the text of the lines of pg_hba.conf that go to "place", one part of the file, without duplicate
  * rules.  The rules for the nodes' login role get back the comment that heads them, and the spelling that they
- * have in "known", because "pg_leaderctl init" recognizes its lines by both.
+ * have in "known", which is that part as pg_leader last wrote it.  "pg_leaderctl init" recognizes its lines by
+ * both.
  */
 static char *
 collect(HbaRules rules, const Place *places, Place place, HbaRules known, const char *role)

@@ -69,7 +69,8 @@ raft_ready(const RaftNode *node, RaftDurable *durable)
 
 /*
  * Keeps the duration of the latest write of the state file in slow_write_ns if the disk is slow,
- * and sets that to 0 otherwise.  A leader adds this time to the waits that include a write.
+ * and sets that to 0 otherwise.  The duration is capped.  It is added to the timeouts within which
+ * this node, or another one whose disk is assumed to be alike, has to write that file.
  */
 void
 persistence_note_duration(RaftNode *node, uint64_t took_ns)

@@ -112,7 +112,7 @@ login_problem(const AvailabilityFacts *facts, int id)
 
 /*
  * On the leader, returns a phrase for what is wrong with a standby's WAL stream, or NULL if the
- * standby confirms WAL.
+ * standby confirms WAL.  If the facts admit slow streams, any standby that streams at all passes.
  */
 static const char *
 stream_problem(const AvailabilityFacts *facts, int id)

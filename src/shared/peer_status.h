@@ -27,8 +27,8 @@ typedef struct PeerStatus
 	uint8		conditions;
 
 	/*
-	 * 1 plus the ID of a node at which the replication login fails, or 0.
-	 * The leader is named only if the login works at all other nodes.
+	 * 1 plus the ID of a node at which the replication login fails, or 0. The
+	 * leader is named only if the login works at all other nodes.
 	 */
 	uint8		refused_by;
 } PeerStatus;

@@ -204,10 +204,11 @@ ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const
 	}
 
 	/*
-	 * If ssl is off here, drop a configured sslmode of "require" or stricter,
-	 * unless the command-line options give an sslmode.  That mode may have
-	 * come from the primary, or from an earlier option that version 0.4 did
-	 * not undo.
+	 * If ssl is off on a node with data whose configured sslmode is "require"
+	 * or stricter, use only the TLS parameters of the command line, unless
+	 * that gives an sslmode.  The configured ones may have come from the
+	 * primary, or from an earlier command line, since version 0.4 kept them
+	 * when their option was removed.
 	 */
 	if (!has_ssl && !setup->is_witness && ctl_conninfo_get(given, "sslmode")[0] == '\0' &&
 		ctl_tls_demands(wanted, "require"))

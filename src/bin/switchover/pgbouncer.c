@@ -838,8 +838,8 @@ await_logins(CtlPooler *pooler)
 }
 
 /*
- * Opens two connections to PgBouncer's admin console: one for PAUSE, and one
- * for RESUME.  Both are made before the pause, so that RESUME does not depend
+ * Sets the connection to PgBouncer's admin console aside for PAUSE, and opens
+ * a second one for RESUME.  Both exist before the pause, so that RESUME does not depend
  * on a new login.
  */
 static bool

@@ -57,7 +57,10 @@ typedef enum SignalForm
 	SIGNAL_GUARD_LINK
 } SignalForm;
 
-/* True if a guard was removed on behalf of standby_signal_lift(), in this process or its parent. */
+/*
+ * True if this process or its parent has removed, as standby_signal_lift() asks, the signal file that keeps
+ * the server from accepting writes after a start without pg_leader.
+ */
 static bool is_lifted = false;
 
 /* Returns what kind of signal file is at the path.  A file that cannot be read counts as an ordinary one. */

@@ -240,10 +240,9 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 
 	/*
 	 * Remove the postmaster.pid of an interrupted earlier single-user
-	 * recovery, which may be empty, or name what is now another process.
-	 * That is safe: the earlier recovery has ended together with its
-	 * postmaster, and PostgreSQL would also detect a surviving one by its
-	 * shared memory.
+	 * recovery, which may be empty, or name what is now another process. That
+	 * is safe: the earlier recovery has ended together with its postmaster,
+	 * and PostgreSQL would also detect a surviving one by its shared memory.
 	 */
 	(void) unlink(psprintf("%s/postmaster.pid", directory));
 	program_begin(&postgres, "postgres");

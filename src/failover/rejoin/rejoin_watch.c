@@ -48,7 +48,7 @@ typedef struct Checks
 /* What the child sends to the worker. */
 typedef struct Outcome
 {
-	/* The privileges were checked, and none was found to be missing. */
+	/* The role was tried, and no missing privilege came to light. */
 	bool		are_privileges_settled;
 	char		sentence[SHARED_NOTE_SIZE]; /* the obstacle, or empty */
 } Outcome;
