@@ -131,6 +131,7 @@ control_file_shared_state(void)
 static int *
 field_of(StandbyLimit limit)
 {
+	/* cppcheck-suppress constVariable; the caller writes through the result */
 	int		   *const fields[LIMIT_NONE] = {
 		[LIMIT_CONNECTIONS] = &shared_copy->MaxConnections,
 		[LIMIT_WORKERS] = &shared_copy->max_worker_processes,

@@ -228,7 +228,7 @@ static const char *
 spell_list(const char *name, const char *value)
 {
 	bool		has_libraries = pg_str_endswith(name, "_libraries");
-	List	   *items;
+	List	   *items = NIL;
 	ListCell   *cell;
 	StringInfoData text;
 

@@ -57,7 +57,9 @@ cancel_lock_holders(uint64 blocked_ns)
 	ListCell   *cell;
 
 	foreach(cell, holders)
+	{
 		cancel(lfirst_int(cell), CONFLICT_WITH_LOCK, blocked_ns);
+	}
 }
 
 bool
