@@ -396,6 +396,14 @@ my %changes = map { $_->{name} => other_value($_) } grep {
 	  && !(defined $_->{min_val}   && $_->{min_val} eq $_->{max_val})
 	  && !($_->{vartype} eq 'enum' && @{ $_->{enumvals} } == 1)
 } @$settings;
+
+# A build for an old C library allows no size of huge pages but the default.
+delete $changes{huge_page_size}
+  unless run_log(
+	[
+		qw(postgres -C huge_page_size -c huge_page_size=1 -D),
+		$database->node($one)->data_dir
+	]);
 cmp_ok(scalar keys %changes, '>', 280, 'nearly all settings are changed');
 
 # These conflict with others, or slow everything down.  A reload changes them for new sessions.
