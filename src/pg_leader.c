@@ -13,7 +13,7 @@
 #include "postgres.h"
 
 #include "common/server_files.h"
-#include "failover/commit/write_gate.h"
+#include "failover/commit/witness.h"
 #include "failover/data/origin.h"
 #include "failover/files/tablespace_place.h"
 #include "failover/guard/standby_signal.h"

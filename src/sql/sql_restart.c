@@ -13,7 +13,7 @@
 
 #include "access/xlog.h"
 #include "failover/guard/setting_status.h"
-#include "failover/lifecycle/promote.h"
+#include "failover/lifecycle/unlogged.h"
 #include "failover/restart/restart_grant.h"
 #include "fmgr.h"
 #include "guc_values.h"

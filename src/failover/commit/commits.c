@@ -39,8 +39,8 @@
  *
  *	all processes with	this file		the end of a transaction
  *	transactions
- *	backends			write_gate.c	before a statement: whether it may write, and read; also
- *										on a witness
+ *	backends			write_gate.c	before a statement: whether it may write, and read
+ *						witness.c		takes the place of write_gate.c on a witness
  *	backends, workers	dismissal.c		ends the connections that a former primary cannot serve
  *	walsenders			standby_auth.c	admits a member, and acts on its reports
  *						member_name.c	the name and its proof, which the walreceiver makes

@@ -3,16 +3,13 @@
  * write_gate.c
  *		Checks each statement of a client, so that only a primary that holds the lease writes.
  *
- * Runs in backends and walsenders, also those of a witness.  On a primary that leads, a statement costs one
- * check of the lease (lease_cell.h), which takes no lock.
+ * Runs in the backends and walsenders of a server with data; a witness has witness.c instead.  On a primary
+ * that leads, a statement costs one check of the lease (lease_cell.h), which takes no lock.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
-#include "access/genam.h"
-#include "access/htup_details.h"
-#include "access/table.h"
 #include "access/transam.h"
 #include "access/xact.h"
 #include "access/xlog.h"
@@ -29,17 +26,12 @@
 #include "failover/commit/write_gate.h"
 #include "failover/server/dismissal.h"
 #include "guc_values.h"
-#include "internals/client_port.h"
-#include "internals/log_hook.h"
 #include "internals/process_flags.h"
 #include "internals/session_hook.h"
-#include "internals/setting_hook.h"
 #include "miscadmin.h"
-#include "postmaster/postmaster.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
 #include "tcop/utility.h"
-#include "utils/acl.h"
 #include "utils/fmgroids.h"
 #include "utils/guc.h"
 
@@ -394,184 +386,4 @@ write_gate_install(void)
 	RegisterXactCallback(finish_startup, NULL);
 	commits_install();
 	dismissal_install();
-}
-
-/* ----------
- * A witness (pg_leader.witness), which clients must not take for the database
- *
- * A witness is a server of its own, without the cluster's data.  To PostgreSQL it is a primary, so a client
- * that has it among its hosts could write data that no other node will ever have.  Therefore a witness
- * refuses writes, and makes libpq try the next host.
- *
- * A witness has the following hooks instead of those above.
- * ----------
- */
-
-/* The query by which libpq tells a primary from a standby if the server does not report in_hot_standby. */
-#define LIBPQ_QUESTION		"SELECT pg_catalog.pg_is_in_recovery()"
-
-#define WITNESS_DETAIL		"This server is a witness, and holds none of the cluster's data."
-
-static bool is_first_statement = true;
-static bool is_administering = false;
-
-/*
- * Makes the current transaction on a witness, a node that votes but has no data, read-only, unless it runs a
- * permitted administrative command.  default_transaction_read_only is not enough, because drivers override it
- * with BEGIN READ WRITE.
- */
-static void
-refuse_writes(void)
-{
-	is_first_statement = false;
-	if (!is_administering)
-		process_flags_set_read_only(true);
-}
-
-static bool
-is_own_extension(const char *name)
-{
-	return strcmp(name, "pg_leader") == 0;
-}
-
-/*
- * Returns whether a witness, a node that votes but has no data, permits this command although it writes.  Such
- * commands manage roles, privileges and the extension, which are needed to log in at a witness and to monitor
- * it.
- */
-static bool
-is_administration(Node *statement)
-{
-	switch (nodeTag(statement))
-	{
-		case T_CreateExtensionStmt:
-			return is_own_extension(castNode(CreateExtensionStmt, statement)->extname);
-		case T_AlterExtensionStmt:
-			return is_own_extension(castNode(AlterExtensionStmt, statement)->extname);
-		case T_DropStmt:
-			return castNode(DropStmt, statement)->removeType == OBJECT_EXTENSION;
-		case T_CreateRoleStmt:
-		case T_AlterRoleStmt:
-		case T_AlterRoleSetStmt:
-		case T_DropRoleStmt:
-		case T_GrantRoleStmt:
-		case T_GrantStmt:
-			return true;
-		default:
-			return false;
-	}
-}
-
-/*
- * Runs a utility command on a witness, a node that votes but has no data: read-only, unless it is a permitted
- * administrative command or part of one.
- */
-static void
-witness_process_utility(Node *statement, const UtilityCall *call)
-{
-	bool		was_administering = is_administering;
-
-	if (is_administration(statement))
-	{
-		is_administering = true;
-		process_flags_set_read_only(false);
-	}
-	refuse_writes();
-	PG_TRY();
-	{
-		session_hook_run_utility(call);
-	}
-	PG_FINALLY();
-	{
-		is_administering = was_administering;
-	}
-	PG_END_TRY();
-}
-
-/*
- * Runs before each query on a witness, and makes it read-only.  If the session's first statement is libpq's
- * question whether the server is in recovery, raises an error.  Either answer would attract some clients,
- * whereas after an error libpq tries the next host.
- */
-static void
-witness_start_executor(const QueryDesc *query, int flags)
-{
-	if (is_first_statement && query->sourceText != NULL && strcmp(query->sourceText, LIBPQ_QUESTION) == 0)
-	{
-		is_first_statement = false;
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("this server is a witness, and neither a primary nor a standby"),
-				 errhint("Remove it from the client's list of hosts.")));
-	}
-	refuse_writes();
-}
-
-/*
- * Returns whether a database of that name exists.  pg_database is scanned without an index, because the first
- * session after a start cannot open one this early.
- */
-static bool
-has_database(const char *name)
-{
-	Relation	databases = table_open(DatabaseRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(databases, InvalidOid, false, NULL, 0, NULL);
-	HeapTuple	row;
-	bool		is_found = false;
-
-	while (!is_found && (row = systable_getnext(scan)) != NULL)
-		is_found = strcmp(NameStr(((Form_pg_database) GETSTRUCT(row))->datname), name) == 0;
-	systable_endscan(scan);
-	table_close(databases, AccessShareLock);
-	return is_found;
-}
-
-/*
- * Refuses a connection to a witness, a node that votes but has no data, if its role or database does not exist,
- * as is usual for those of an application.  After PostgreSQL's own error for that, libpq would give up.  It
- * tries the next host only after ERRCODE_CANNOT_CONNECT_NOW, and only if that comes before authentication has
- * succeeded.
- */
-static void
-check_login(void)
-{
-	if (am_walsender)
-		return;
-	if (!OidIsValid(get_role_oid(client_port_user(), true)))
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("role \"%s\" does not exist", client_port_user()),
-				 errdetail(WITNESS_DETAIL)));
-	if (!has_database(client_port_database()))
-		ereport(FATAL,
-				(errcode(ERRCODE_CANNOT_CONNECT_NOW),
-				 errmsg("database \"%s\" does not exist", client_port_database()),
-				 errdetail(WITNESS_DETAIL)));
-}
-
-/*
- * A filter of log messages on a witness, a node that votes but has no data.  Changes the code of a failed
- * authentication, such as a wrong password or a refusal by pg_hba.conf, to ERRCODE_CANNOT_CONNECT_NOW, so that
- * libpq tries the next host.
- */
-static bool
-soften_refusal(ErrorData *error)
-{
-	if (error->elevel == FATAL && ClientAuthInProgress &&
-		ERRCODE_TO_CATEGORY(error->sqlerrcode) == ERRCODE_INVALID_AUTHORIZATION_SPECIFICATION)
-		error->sqlerrcode = ERRCODE_CANNOT_CONNECT_NOW;
-	return true;
-}
-
-void
-witness_install(void)
-{
-	SetConfigOption("default_transaction_read_only", "on", PGC_POSTMASTER, PGC_S_OVERRIDE);
-	setting_hook_stop_reporting("in_hot_standby");
-
-	session_hook_before_execution(witness_start_executor);
-	session_hook_around_utility(witness_process_utility);
-	session_hook_after_login(check_login);
-	log_hook_see_all_warnings();
-	log_hook_add_filter(soften_refusal);
 }

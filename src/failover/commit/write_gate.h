@@ -16,7 +16,4 @@
 /* Installs the hooks that check the statements and commits of a server with data.  For _PG_init(). */
 extern void write_gate_install(void);
 
-/* Installs the hooks that keep clients from using a witness as a database.  For _PG_init(). */
-extern void witness_install(void);
-
 #endif							/* PG_LEADER_WRITE_GATE_H */

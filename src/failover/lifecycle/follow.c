@@ -19,7 +19,6 @@
 #include "failover/wal/position.h"
 #include "failover/wal/spare_segment.h"
 #include "failover/wal/timelines.h"
-#include "internals/summarizer.h"
 #include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -51,29 +50,6 @@
  */
 #define SETTLE_NS				(1 * CLOCK_NS_PER_S)
 #define SPARE_INTERVAL_MS		10
-
-/* ----------
- * Replay
- * ----------
- */
-
-uint64
-replay_progress(void)
-{
-	return GetXLogReplayRecPtr(NULL) + summarizer_position();
-}
-
-void
-replay_wake(void)
-{
-	WakeupRecovery();
-	summarizer_wake();
-}
-
-/* ----------
- * The walreceiver
- * ----------
- */
 
 void
 follow_end_receiver(void)

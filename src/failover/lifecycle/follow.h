@@ -34,10 +34,4 @@ extern long follow_leader(const Turn *turn);
 /* The action of the state "recovering", in which the server replays its own WAL.  Returns the same. */
 extern long follow_recovery(const Turn *turn);
 
-/* Returns a number that grows whenever replay or the WAL summarizer advances. */
-extern uint64 replay_progress(void);
-
-/* Wakes the startup process, and the WAL summarizer, for which the end of recovery may wait. */
-extern void replay_wake(void);
-
 #endif							/* PG_LEADER_FOLLOW_H */

@@ -14,8 +14,6 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "common/relpath.h"
-#include "common/string.h"
 #include "failover/data/origin.h"
 #include "failover/guard/standby_limits.h"
 #include "failover/guard/standby_signal.h"
@@ -23,6 +21,7 @@
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/replay/conflicts.h"
+#include "failover/replay/replay.h"
 #include "failover/server/transition.h"
 #include "failover/server/walsenders.h"
 #include "failover/slots/slot_copies.h"
@@ -66,11 +65,6 @@
 
 /* When PostgreSQL was last asked for promotion; 0: never. */
 static uint64 requested_ns = 0;
-
-/* ----------
- * The promotion
- * ----------
- */
 
 /*
  * Returns whether no more WAL can arrive, and replay has gone as far as it can.  If that is not so yet, this
@@ -322,77 +316,4 @@ promote_await_end(void)
 						 TURN_URGENT_MS, PG_WAIT_EXTENSION);
 		ResetLatch(MyLatch);
 	}
-}
-
-/* ----------
- * The unlogged tables that a promotion has emptied
- *
- * Every member starts as a standby, so even a clean restart of the primary empties them.
- *
- * The worker cannot read the catalogs, so it looks for initialization forks.  That is cheap, because the
- * promotion has just read the same directories, which are therefore cached.
- * ----------
- */
-
-/* Returns whether "test" is true for the path of any entry of the directory whose name begins like an OID. */
-static bool
-any_entry(const char *path, bool (*test) (const char *path))
-{
-	DIR		   *directory = AllocateDir(path);
-	const struct dirent *entry;
-	bool		found = false;
-
-	/*
-	 * Errors are ignored, because a database or a tablespace can be dropped
-	 * at any time.
-	 */
-	while (!found && (entry = ReadDirExtended(directory, path, DEBUG1)) != NULL)
-	{
-		char		child[MAXPGPATH * 2];
-
-		snprintf(child, sizeof(child), "%s/%s", path, entry->d_name);
-		found = entry->d_name[0] >= '1' && entry->d_name[0] <= '9' && test(child);
-	}
-	FreeDir(directory);
-	return found;
-}
-
-static bool
-is_init_fork(const char *path)
-{
-	return pg_str_endswith(path, "_init");
-}
-
-static bool
-database_has_unlogged(const char *path)
-{
-	return any_entry(path, is_init_fork);
-}
-
-static bool
-tablespace_has_unlogged(const char *path)
-{
-	return any_entry(psprintf("%s/%s", path, TABLESPACE_VERSION_DIRECTORY), database_has_unlogged);
-}
-
-bool
-unlogged_exists(void)
-{
-	return any_entry("base", database_has_unlogged) || any_entry("pg_tblspc", tablespace_has_unlogged);
-}
-
-void
-unlogged_warn(void)
-{
-	static bool has_looked = false;
-
-	if (has_looked)
-		return;
-	has_looked = true;
-	if (unlogged_exists())
-		ereport(WARNING,
-				(errmsg("unlogged tables and sequences have been reset"),
-				 errdetail("With pg_leader.failover, every failover, "
-						   "switchover or restart of the primary resets them."),
-				 errhint("Use ALTER TABLE ... SET LOGGED for tables whose rows must be kept.")));
 }

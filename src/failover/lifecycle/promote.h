@@ -29,13 +29,4 @@ extern long promote_open(const Turn *turn);
 /* Waits, for a limited time, until no promotion is under way.  To be called before a restart. */
 extern void promote_await_end(void);
 
-/* Returns whether any database has an unlogged table or sequence.  For any process. */
-extern bool unlogged_exists(void);
-
-/*
- * Logs a warning if the promotion has emptied unlogged tables.  The failover worker calls this once the
- * primary accepts writes; only the first call does anything.
- */
-extern void unlogged_warn(void);
-
 #endif							/* PG_LEADER_PROMOTE_H */
