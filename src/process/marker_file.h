@@ -1,23 +1,18 @@
 /*-------------------------------------------------------------------------
  *
  * marker_file.h
- *		Reads and writes small files in one piece.
- *
- *-------------------------------------------------------------------------
- */
-#ifndef PG_LEADER_MARKER_FILE_H
-#define PG_LEADER_MARKER_FILE_H
-
-/* ----------
- * Marker files
+ *		Reads and writes marker files, whose contents show whether they are copies.
  *
  * A marker file is one line of text: a number, the identity of the file itself (its inode and time of
  * creation), and any further text, called the rest.  The identity shows whether the file is a copy.
  * In a copied data directory, a marker's contents are about another server.
  *
  * No locks are taken, so only one process at a time may write a file.
- * ----------
+ *
+ *-------------------------------------------------------------------------
  */
+#ifndef PG_LEADER_MARKER_FILE_H
+#define PG_LEADER_MARKER_FILE_H
 
 #define MARKER_MAX_LENGTH		2048
 
@@ -44,22 +39,5 @@ extern void marker_file_write(const char *path, uint64 number, const char *rest)
  * on failure.
  */
 extern void marker_file_update(const char *path, const char *rest);
-
-/* ----------
- * Any other small file
- * ----------
- */
-
-/*
- * Returns the contents of a file in palloc'd memory, and sets *size to their length.  Returns NULL if
- * the file does not exist, and raises an error if it cannot be read.
- */
-extern char *whole_file_read(const char *path, size_t *size);
-
-/*
- * Creates or replaces a file durably and atomically, by writing "path.tmp" and renaming it.  Raises an
- * error on failure.
- */
-extern void whole_file_write(const char *path, const char *bytes, size_t size);
 
 #endif							/* PG_LEADER_MARKER_FILE_H */

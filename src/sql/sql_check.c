@@ -17,7 +17,7 @@
 #include "failover/guard/essentials.h"
 #include "failover/peer/peer_probe.h"
 #include "failover/server/note_text.h"
-#include "failover/slots/slot_table.h"
+#include "failover/slots/slot_plugins.h"
 #include "guc_values.h"
 #include "internals/compat.h"
 #include "internals/process_table.h"

@@ -12,7 +12,7 @@
 #include "failover/consumers/consumer_decoding.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/consumers/consumer_stream.h"
-#include "failover/slots/slots.h"
+#include "failover/slots/slot_sessions.h"
 #include "internals/decoding_hook.h"
 #include "internals/server_slot.h"
 

@@ -31,7 +31,7 @@
 #include "failover/fit/catalog_visit.h"
 #include "failover/fit/fit_list.h"
 #include "failover/server/conninfo.h"
-#include "failover/slots/slot_table.h"
+#include "failover/slots/slot_plugins.h"
 #include "internals/compat.h"
 #include "internals/log_hook.h"
 #include "miscadmin.h"

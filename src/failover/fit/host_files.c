@@ -18,7 +18,7 @@
 #include "failover/fit/fit_list.h"
 #include "failover/fit/host_files.h"
 #include "failover/fit/shell_needs.h"
-#include "failover/slots/slot_table.h"
+#include "failover/slots/slot_plugins.h"
 #include "internals/setting_info.h"
 #include "utils/guc.h"
 #include "utils/varlena.h"

@@ -11,7 +11,7 @@
 
 #include "common/atomic_file.h"
 #include "failover/shared_config/config_store.h"
-#include "process/marker_file.h"
+#include "process/whole_file.h"
 #include "storage/fd.h"
 
 char *

@@ -16,6 +16,9 @@
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
+#include "failover/slots/slot_mark.h"
+#include "failover/slots/slot_plugins.h"
+#include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "internals/redo_hook.h"
 #include "internals/server_slot.h"
@@ -112,7 +115,7 @@ create_copy(const ListedSlot *slot)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
 				 errmsg("max_replication_slots is too low")));
-	slot_table_create(&slot->entry, slot_table_mark_copy);
+	slot_table_create(&slot->entry, slot_mark_set_copy);
 }
 
 /*
@@ -169,7 +172,7 @@ make_copy(CopyTask *task)
 
 	if (slot_table_find(name, &present))
 	{
-		SlotMark	mark = slot_table_get_mark(name);
+		SlotMark	mark = slot_mark_get(name);
 
 		if (mark == SLOT_COPY && present.database == entry->database &&
 			(task->source != FROM_RECORD || (entry->flags & SLOT_NEW) == 0))
@@ -212,7 +215,7 @@ make_copy(CopyTask *task)
 static void
 drop_copy(CopyTask *task)
 {
-	if (task->source == FROM_OLD_FILE || slot_table_get_mark(task->name) != SLOT_COPY)
+	if (task->source == FROM_OLD_FILE || slot_mark_get(task->name) != SLOT_COPY)
 		return;
 	slot_table_drop(task->name);
 }
@@ -356,7 +359,7 @@ apply_positions(const SlotList *list)
 		SlotEntry	entry;
 
 		if (!slot_table_find(NameStr(listed->name), &entry) || entry.invalidated != 0 ||
-			listed->invalidated != 0 || slot_table_get_mark(NameStr(listed->name)) != SLOT_COPY)
+			listed->invalidated != 0 || slot_mark_get(NameStr(listed->name)) != SLOT_COPY)
 			continue;
 		entry.xmin = listed->xmin;
 		entry.confirmed_flush = Max(entry.confirmed_flush, listed->confirmed_flush);
@@ -380,7 +383,7 @@ invalidate_copies(void *argument)
 	{
 		const char *name = NameStr(present.slots[i].entry.name);
 
-		if (slot_table_get_mark(name) == SLOT_COPY)
+		if (slot_mark_get(name) == SLOT_COPY)
 			slot_table_invalidate(name);
 	}
 }
@@ -616,7 +619,7 @@ invalidate_after_force(void *argument)
 		{
 			const SlotEntry *entry = &list->slots[i].entry;
 
-			if (slot_is_logical(entry) && slot_table_get_mark(NameStr(entry->name)) == SLOT_COPY)
+			if (slot_is_logical(entry) && slot_mark_get(NameStr(entry->name)) == SLOT_COPY)
 				slot_table_invalidate(NameStr(entry->name));
 		}
 	}
@@ -668,7 +671,7 @@ invalidate_namesakes(void *argument)
 		const char *name = NameStr(list->slots[i].entry.name);
 		SlotEntry	own;
 
-		if (!slot_table_find(name, &own) || !slot_is_logical(&own) || slot_table_get_mark(name) != SLOT_OWN)
+		if (!slot_table_find(name, &own) || !slot_is_logical(&own) || slot_mark_get(name) != SLOT_OWN)
 			continue;
 		ereport(WARNING,
 				(errmsg("invalidating replication slot \"%s\""
@@ -698,7 +701,7 @@ slot_copies_own_catalog_xmin(void)
 		const SlotEntry *entry = &slots.slots[i].entry;
 
 		if (entry->invalidated == 0 && TransactionIdIsValid(entry->catalog_xmin) &&
-			strcmp(NameStr(entry->name), SLOT_HOLD_NAME) != 0 && slot_table_get_mark(NameStr(entry->name)) != SLOT_COPY)
+			strcmp(NameStr(entry->name), SLOT_HOLD_NAME) != 0 && slot_mark_get(NameStr(entry->name)) != SLOT_COPY)
 			oldest = TransactionIdOlder(oldest, entry->catalog_xmin);
 	}
 	MemoryContextSwitchTo(former);

@@ -8,12 +8,8 @@
  */
 #include "postgres.h"
 
-#include "common/server_files.h"
 #include "failover/slots/slot_list.h"
 #include "port/checksum.h"
-#include "process/marker_file.h"
-#include "storage/shmem.h"
-#include "utils/memutils.h"
 
 #define LIST_VERSION		1
 
@@ -127,79 +123,4 @@ slot_list_find(const SlotList *list, const char *name)
 			return &list->slots[i];
 	}
 	return NULL;
-}
-
-/* ----------
- * The last complete list of slots that this server has logged or replayed
- * ----------
- */
-
-#define STORE_NAME			"pg_leader slots"
-
-SlotStore  *slot_store = NULL;
-
-void
-slot_store_request(void)
-{
-	RequestAddinShmemSpace(sizeof(SlotStore));
-	RequestNamedLWLockTranche(STORE_NAME, 1);
-}
-
-void
-slot_store_prepare(void)
-{
-	bool		found;
-
-	slot_store = ShmemInitStruct(STORE_NAME, sizeof(SlotStore), &found);
-	memset(slot_store, 0, sizeof(SlotStore));
-	slot_store->lock = &GetNamedLWLockTranche(STORE_NAME)->lock;
-	pg_atomic_init_u64(&slot_store->mapped_from, PG_UINT64_MAX);
-}
-
-/*
- * Reads the stored list of the primary's replication slots into *list, which is empty if the file is missing or
- * invalid.  An invalid file is only logged: a base backup can copy the file while it is being replaced, and
- * replay then brings the next list.
- */
-static void
-load_list(SlotList *list)
-{
-	size_t		size;
-	const char *bytes = whole_file_read(SLOT_LIST_FILE, &size);
-	const char *problem;
-
-	memset(list, 0, sizeof(*list));
-	if (bytes != NULL && (problem = slot_list_decode(bytes, size, list)) != NULL)
-		ereport(LOG, (errmsg("ignoring file \"%s\" because %s", SLOT_LIST_FILE, problem)));
-}
-
-SlotList *
-slot_store_read(void)
-{
-	static MemoryContext context = NULL;
-	static uint64 loaded_writes = PG_UINT64_MAX;
-	static SlotList list;
-	MemoryContext former;
-
-	if (loaded_writes == slot_store->writes)
-		return &list;
-	if (context == NULL)
-		context = AllocSetContextCreate(TopMemoryContext, "pg_leader list of slots", ALLOCSET_SMALL_SIZES);
-	MemoryContextReset(context);
-	former = MemoryContextSwitchTo(context);
-	load_list(&list);
-	MemoryContextSwitchTo(former);
-	loaded_writes = slot_store->writes;
-	return &list;
-}
-
-void
-slot_store_write(const SlotList *list)
-{
-	StringInfoData bytes;
-
-	initStringInfo(&bytes);
-	slot_list_encode(list, &bytes);
-	slot_store->writes++;
-	whole_file_write(SLOT_LIST_FILE, bytes.data, bytes.len);
 }

@@ -16,7 +16,6 @@
 #include "access/xlogdefs.h"
 #include "internals/server_slot.h"
 #include "lib/stringinfo.h"
-#include "storage/lwlock.h"
 
 /* SlotEntry.flags */
 #define SLOT_TWO_PHASE		0x01
@@ -25,7 +24,7 @@
 #define SLOT_NEW			0x04	/* the slot replaces any earlier slot of
 									 * this name */
 #define SLOT_PLUGIN_BARRED	0x08	/* the primary does not allow the slot's
-									 * plugin; see slot_table.h */
+									 * plugin; see slot_plugins.h */
 #define SLOT_PLUGIN_MISSING 0x10	/* the primary lacks the slot's plugin */
 
 /*
@@ -99,65 +98,5 @@ slot_is_logical(const SlotEntry *entry)
 {
 	return OidIsValid(entry->database);
 }
-
-/* ----------
- * The stored list: the last complete list of slots that this server has logged or replayed
- *
- * It is kept in a file that base backups and pg_rewind copy, unlike pg_replslot.  Like a data page,
- * the file is written after its WAL record, and replay skips the records that it already reflects.
- * ----------
- */
-
-typedef struct SlotStore
-{
-	/*
-	 * Taken exclusively.  It protects these fields and the file, and keeps
-	 * the WAL records of lists in order.
-	 */
-	LWLock	   *lock;
-
-	uint64		writes;			/* incremented when the file is written, and
-								 * when replay drops slots */
-
-	/*
-	 * True once replay has shown that the file belongs to this WAL.  Until
-	 * then the file may be left over from before a time in which the server
-	 * ran without pg_leader, so no copy is created or dropped because of it.
-	 * It is still used to report the copies that this node may lack.
-	 */
-	bool		is_current;
-
-	/*
-	 * True while replay is changing the copies, and has not yet written the
-	 * file.
-	 */
-	bool		is_replaying;
-
-	/* True if replay has met a list that it could not read or store. */
-	bool		is_broken;
-
-	/*
-	 * On a primary, a logical slot whose restart_lsn is at or after this
-	 * position has all of its files in pg_logical/mappings.  The lock does
-	 * not protect this field.  Only slot_wal.c lowers it.
-	 */
-	pg_atomic_uint64 mapped_from;
-} SlotStore;
-
-extern SlotStore *slot_store;
-
-/* The postmaster calls these to request the SlotStore's shared memory, and to initialize it. */
-extern void slot_store_request(void);
-extern void slot_store_prepare(void);
-
-/*
- * Returns the stored list of slots.  If there is no valid file, the list is empty, and its lsn is 0.
- * The result is this process's cached copy, which stays valid until the file is written again.  The
- * caller holds slot_store->lock.
- */
-extern SlotList *slot_store_read(void);
-
-/* Durably replaces the stored list of slots, or raises an error.  The caller holds slot_store->lock. */
-extern void slot_store_write(const SlotList *list);
 
 #endif							/* PG_LEADER_SLOT_LIST_H */

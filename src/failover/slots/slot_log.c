@@ -10,6 +10,9 @@
 #include "access/xlog.h"
 #include "failover/slots/slot_list.h"
 #include "failover/slots/slot_log.h"
+#include "failover/slots/slot_mark.h"
+#include "failover/slots/slot_plugins.h"
+#include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/wal/wal_message.h"
 #include "guc_values.h"
@@ -57,7 +60,7 @@ read_slots(void)
 
 	for (int i = 0; i < list.count; i++)
 	{
-		SlotMark	mark = slot_table_get_mark(NameStr(list.slots[i].entry.name));
+		SlotMark	mark = slot_mark_get(NameStr(list.slots[i].entry.name));
 
 		if (mark != SLOT_COPY)
 			list.slots[i].entry.flags |= SLOT_NEW;
@@ -135,7 +138,7 @@ log_complete(void)
 		SlotEntry	present;
 
 		if ((list.slots[i].entry.flags & SLOT_NEW) != 0 && slot_table_find(name, &present))
-			slot_table_mark_copy(name);
+			slot_mark_set_copy(name);
 	}
 	slot_table_hold(slot_table_oldest_xmin(&list));
 	return list.lsn;
@@ -173,8 +176,8 @@ withdraw(void *argument)
 
 		for (int i = 0; i < list.count; i++)
 		{
-			if (slot_table_get_mark(NameStr(list.slots[i].entry.name)) == SLOT_COPY)
-				slot_table_mark_own(NameStr(list.slots[i].entry.name));
+			if (slot_mark_get(NameStr(list.slots[i].entry.name)) == SLOT_COPY)
+				slot_mark_set_own(NameStr(list.slots[i].entry.name));
 		}
 		list.count = 0;
 		log_and_store(&list);

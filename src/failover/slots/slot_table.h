@@ -2,7 +2,7 @@
  *
  * slot_table.h
  *		Reads and changes this server's replication slots as the entries of a list, and handles their
- *		files.
+ *		snapshot files.
  *
  * The functions that change a slot can raise errors; server_slot_attempt() catches them.
  *
@@ -80,69 +80,5 @@ extern bool slot_table_read_snapshot(ListedSlot *slot);
 
 /* Durably writes the slot's snapshot to pg_logical/snapshots, unless it has none or the file exists. */
 extern void slot_table_write_snapshot(const ListedSlot *slot);
-
-/*
- * Where a slot of this server comes from, as a small file in the slot's directory, its *mark*, records
- * it.
- */
-typedef enum SlotMark
-{
-	SLOT_OWN,					/* created on this server, in its current role */
-	SLOT_COPY,					/* listed in WAL; on a standby, replay
-								 * maintains it */
-	SLOT_FORMER,				/* an unlisted slot from when this server was
-								 * the primary, and no other primary has
-								 * followed */
-	SLOT_LEFT					/* the same, but another node has been the
-								 * primary since */
-} SlotMark;
-
-/* The functions for marks raise an error if a file cannot be read or written. */
-
-/*
- * Returns where the slot of that name comes from.  It may be called only after recovery has begun, as
- * it needs the current timeline.
- */
-extern SlotMark slot_table_get_mark(const char *name);
-
-static inline bool
-slot_table_is_left(const char *name)
-{
-	return slot_table_get_mark(name) == SLOT_LEFT;
-}
-
-extern void slot_table_mark_copy(const char *name);
-extern void slot_table_mark_own(const char *name);
-
-/*
- * If this server last ran as a primary, marks its unlisted slots with the timeline that it had.  The
- * postmaster calls this before recovery changes pg_control.
- */
-extern void slot_table_mark_former(void);
-
-/* ----------
- * Whether this server can use the output plugin of a logical slot
- *
- * The library is searched for, but not loaded, because its code must not run in the failover worker.
- *
- * The check uses the server's settings, although a consumer's role or database may have others.  Those
- * are the same on all nodes, so a fault counts only if the primary does not have it too.
- * ----------
- */
-
-/* Returns whether this process would find that library.  It need not be an output plugin. */
-extern bool slot_plugins_is_installed(const char *library);
-
-/*
- * Returns those of the flags SLOT_PLUGIN_BARRED and SLOT_PLUGIN_MISSING that apply to the slot's
- * plugin on this server.
- */
-extern uint32 slot_plugins_faults(const SlotEntry *entry);
-
-/*
- * Returns a phrase that says why the plugin of a slot that the primary has listed works there but not
- * on this server, or NULL if there is no such difference.
- */
-extern const char *slot_plugins_compare(const SlotEntry *listed);
 
 #endif							/* PG_LEADER_SLOT_TABLE_H */

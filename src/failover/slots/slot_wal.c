@@ -3,8 +3,9 @@
  * slot_wal.c
  *		Fetches the WAL that a copy of a replication slot needs, and this server lacks.
  *
- * The results are kept only in memory.  Once a slot is *complete*, which means that it has all of its
- * WAL and mapping files, PostgreSQL keeps those files for it.
+ * Runs in the failover worker, which leaves the work on files to a child (slot_repair.h).  The results are
+ * kept only in memory.  Once a slot is *complete*, which means that it has all of its WAL and mapping files,
+ * PostgreSQL keeps those files for it.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,23 +15,20 @@
 
 #include "access/timeline.h"
 #include "access/xlog.h"
-#include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "failover/fetch/archive_restore.h"
 #include "failover/fetch/wal_fetch.h"
-#include "failover/server/note_text.h"
 #include "failover/slots/slot_list.h"
-#include "failover/slots/slot_mappings.h"
+#include "failover/slots/slot_mark.h"
+#include "failover/slots/slot_repair.h"
+#include "failover/slots/slot_store.h"
 #include "failover/slots/slot_table.h"
 #include "failover/slots/slot_wal.h"
-#include "failover/wal/wal_files.h"
 #include "guc_values.h"
 #include "internals/server_slot.h"
 #include "port/clock.h"
 #include "process/child_process.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
-#include "storage/fd.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
@@ -48,53 +46,6 @@
 #define LONGEST_PAUSE_NS	(60 * CLOCK_NS_PER_S)
 
 #define STATUS_TABLE	(&shared_state->failover.status_table)
-
-/*
- * The directory for segments that are being fetched.  pg_rewind does not copy names that begin with
- * "pgsql_tmp", and removes them from its target.
- */
-#define DIRECTORY			XLOGDIR "/pgsql_tmp.slots"
-#define FIRST_FILE			DIRECTORY "/first"
-#define NEXT_FILE			DIRECTORY "/next"
-#define COPIED_FILE			DIRECTORY "/copied"
-
-#define REPORT_INTERVAL_NS	(100 * CLOCK_NS_PER_MS)
-#define BYTES_PER_MB		((uint64) 1024 * 1024)
-
-typedef struct SlotNeed
-{
-	XLogRecPtr	restart_lsn;
-	bool		is_logical;
-} SlotNeed;
-
-/* The input of the child that repairs slots. */
-typedef struct RepairJob
-{
-	uint64		system_identifier;
-	List	   *history;		/* of this server's current timeline */
-	XLogRecPtr	end;			/* the end of this server's replayed or
-								 * flushed WAL */
-	SlotNeed   *needs;
-	int			need_count;
-	WalSource  *sources;
-	int			source_count;
-	int			first_source;	/* index of the source to ask first */
-} RepairJob;
-
-/* The report that the child sends to the failover worker whenever it makes progress. */
-typedef struct RepairReport
-{
-	bool		is_fetching;	/* the child has found a segment missing */
-	int32		source;			/* the node from which it is fetching, or
-								 * RAFT_NO_NODE */
-	XLogSegNo	present_from;	/* all segments from this one on are present */
-
-	bool		is_final;
-	XLogRecPtr	complete_from;	/* slots that begin here or later have all of
-								 * their files */
-	char		failure[SHARED_NOTE_SIZE];	/* why other slots do not; or
-											 * empty */
-} RepairReport;
 
 typedef enum SlotState
 {
@@ -141,286 +92,7 @@ is_pending(const WatchedSlot *slot)
 }
 
 /* ----------
- * The child
- *
- * The slot that is least behind is repaired first.  Its segments are fetched from the oldest on, so no
- * space is wasted if the oldest is lost.  But the oldest is moved into pg_wal last, after the mapping
- * files are rebuilt: without those, a logical consumer would decode with the wrong catalog rows.
- *
- * The child may be killed at any time, and has no shared memory.  It fills in its own copy of
- * "report".
- * ----------
- */
-
-static const RepairJob *job;
-static int	worker_socket;
-static int	present_source;
-
-/* The segment that has been fetched into FIRST_FILE, but is not yet moved into pg_wal; 0: none. */
-static XLogSegNo withheld = 0;
-
-static void
-send_report(void)
-{
-	if (!child_process_send(worker_socket, &report, sizeof(report)))
-		_exit(0);
-}
-
-static void
-report_progress(void)
-{
-	static uint64 sent_ns = 0;
-
-	if (clock_now_ns() - sent_ns < REPORT_INTERVAL_NS)
-		return;
-	sent_ns = clock_now_ns();
-	send_report();
-}
-
-/*
- * Sets "path" to the file of a segment, which is FIRST_FILE for the one that is fetched but withheld from
- * pg_wal.  It also reports progress to the worker.
- */
-static void
-segment_path(char *path, XLogSegNo segment)
-{
-	if (segment == withheld)
-		strlcpy(path, FIRST_FILE, MAXPGPATH);
-	else
-		XLogFilePath(path, wal_files_timeline(job->history, segment), segment, wal_segment_size);
-	report_progress();
-}
-
-static bool
-has_segment(XLogSegNo segment)
-{
-	char		path[MAXPGPATH];
-
-	segment_path(path, segment);
-	return wal_files_is_segment_of(path, segment, job->system_identifier);
-}
-
-/*
- * Moves a fetched file into pg_wal as that segment, and first writes the files of the older timelines
- * that end in it.
- */
-static void
-install_segment(const char *fetched, XLogSegNo segment)
-{
-	if (!wal_files_write_forks(job->history, segment, fetched, COPIED_FILE))
-		ereport(ERROR,
-				(errmsg("could not write the files of the timelines that end in a fetched segment")));
-	(void) wal_files_install(fetched, wal_files_timeline(job->history, segment), segment, ERROR);
-}
-
-static void
-remove_directory(void)
-{
-	if (access(DIRECTORY, F_OK) == 0)
-		(void) rmtree(DIRECTORY, true);
-}
-
-/* ----------
- * The child: sources
- * ----------
- */
-
-/*
- * Fetches a segment into "path" from the source with that index.  The index after the last member
- * stands for the archive.  Returns NULL on success, and otherwise a message that names the source and
- * says why it has failed.
- */
-static const char *
-ask_source(int index, XLogSegNo segment, const char *path)
-{
-	static TimeLineID checked = 0;
-	TimeLineID	timeline = wal_files_timeline(job->history, segment);
-	const char *error = NULL;
-
-	report.source = index < job->source_count ? job->sources[index].probe.node_id : RAFT_NO_NODE;
-	send_report();
-	if (index < job->source_count)
-		error = wal_fetch_from_node(&job->sources[index], timeline, segment, path, report_progress);
-	else if (!wal_fetch_from_archive(archive_restore_run, &checked, timeline, segment, path))
-		error = "restore_command has failed";
-	if (error == NULL && !wal_files_is_segment_of(path, segment, job->system_identifier))
-		error = "the file is not that segment";
-	if (error == NULL)
-		return NULL;
-	wal_fetch_close();
-	return report.source == RAFT_NO_NODE ? psprintf("archive: %s", error) :
-		psprintf("node %d: %s", report.source, error);
-}
-
-/*
- * Fetches a segment into "path", and raises an error if no source has it.  The sources are asked in
- * turn, beginning with the one that has supplied the previous segment, since that probably has this
- * one too.
- */
-static void
-fetch_segment(XLogSegNo segment, const char *path)
-{
-	int			count = job->source_count + archive_restore_is_configured();
-	char		name[MAXFNAMELEN];
-	const char *errors[RAFT_MAX_NODES + 1];
-	StringInfoData text;
-
-	for (int i = 0; i < count; i++)
-	{
-		errors[present_source] = ask_source(present_source, segment, path);
-		if (errors[present_source] == NULL)
-			return;
-		present_source = (present_source + 1) % count;
-	}
-	XLogFileName(name, wal_files_timeline(job->history, segment), segment, wal_segment_size);
-	initStringInfo(&text);
-	for (int i = 0; i < count; i++)
-		appendStringInfo(&text, "%s%s", i > 0 ? "; " : "", errors[i]);
-	ereport(ERROR,
-			(errmsg("no other node supplies segment %s (%s)", name, count > 0 ? text.data : "none is available")));
-}
-
-/* ----------
- * The child: one slot
- * ----------
- */
-
-/*
- * Raises an error if keeping the WAL from segment "first" on would exceed max_slot_wal_keep_size, or
- * the missing segments would not fit on the disk.
- */
-static void
-check_room(XLogSegNo first, uint64 missing)
-{
-	if (max_slot_wal_keep_size_mb >= 0 &&
-		job->end / wal_segment_size - first > max_slot_wal_keep_size_mb * BYTES_PER_MB / wal_segment_size)
-		ereport(ERROR,
-				(errmsg("the slot is further behind than max_slot_wal_keep_size")));
-	if (missing * wal_segment_size > wal_files_room(XLOGDIR, 0))
-		ereport(ERROR,
-				(errmsg("the disk of pg_wal is short of space")));
-}
-
-/*
- * Fetches the segments that are missing from "first" up to report.present_from, and lowers that to
- * "first".  The oldest fetched segment is left in FIRST_FILE, for the caller to install.
- */
-static void
-fetch_segments(XLogSegNo first)
-{
-	uint64		missing = 0;
-
-	while (report.present_from > first && has_segment(report.present_from - 1))
-		report.present_from--;
-	for (XLogSegNo segment = first; segment < report.present_from; segment++)
-		missing += !has_segment(segment);
-	if (missing == 0)
-		return;
-	report.is_fetching = true;
-	check_room(first, missing);
-	if (MakePGDirectory(DIRECTORY) != 0 && errno != EEXIST)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not create directory \"%s\": %m", DIRECTORY)));
-	for (XLogSegNo segment = first; segment < report.present_from; segment++)
-	{
-		if (has_segment(segment))
-			continue;
-		fetch_segment(segment, withheld == 0 ? FIRST_FILE : NEXT_FILE);
-		if (withheld == 0)
-			withheld = segment;
-		else
-			install_segment(NEXT_FILE, segment);
-	}
-	wal_fetch_close();
-	ereport(LOG,
-			(errmsg("fetched the WAL from %X/%X to %X/%X for a replication slot",
-					LSN_FORMAT_ARGS((XLogRecPtr) withheld * wal_segment_size),
-					LSN_FORMAT_ARGS((XLogRecPtr) report.present_from * wal_segment_size))));
-	report.source = RAFT_NO_NODE;
-	report.present_from = first;
-}
-
-/* ----------
- * The child: all slots
- * ----------
- */
-
-/* A qsort() comparator that orders SlotNeeds by the segment of their restart_lsn, the newest first. */
-static int
-compare_needs(const void *one, const void *other)
-{
-	const SlotNeed *a = one;
-	const SlotNeed *b = other;
-	XLogSegNo	a_segment = a->restart_lsn / wal_segment_size;
-	XLogSegNo	b_segment = b->restart_lsn / wal_segment_size;
-
-	return (a_segment < b_segment) - (a_segment > b_segment);
-}
-
-/*
- * Fetches the missing segments, and rebuilds the logical rewrite mapping files, for all slots of the job,
- * beginning with the slot that is least behind.  Slots that begin in the same segment are completed together.
- */
-static void
-complete_slots(void)
-{
-	XLogRecPtr	mapped_from = job->end;
-
-	qsort(job->needs, job->need_count, sizeof(SlotNeed), compare_needs);
-	for (int i = 0; i < job->need_count;)
-	{
-		XLogSegNo	first = job->needs[i].restart_lsn / wal_segment_size;
-		XLogRecPtr	logical = mapped_from;
-
-		for (; i < job->need_count && job->needs[i].restart_lsn / wal_segment_size == first; i++)
-		{
-			if (job->needs[i].is_logical)
-				logical = Min(logical, job->needs[i].restart_lsn);
-		}
-		fetch_segments(first);
-		slot_mappings_rebuild(logical, mapped_from, segment_path);
-		mapped_from = logical;
-		if (withheld != 0)
-			install_segment(FIRST_FILE, withheld);
-		withheld = 0;
-		report.complete_from = first * wal_segment_size;
-	}
-}
-
-/*
- * The main function of the child: restores the WAL and the mapping files that replication slots lack, and sends
- * a final report with the error, if there was one.
- */
-static void
-run_child(int socket, const void *argument)
-{
-	MemoryContext context = CurrentMemoryContext;
-
-	job = argument;
-	worker_socket = socket;
-	present_source = job->first_source;
-	report.source = RAFT_NO_NODE;
-	report.present_from = job->end / wal_segment_size;
-	report.complete_from = PG_UINT64_MAX;
-	PG_TRY();
-	{
-		complete_slots();
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(context);
-		note_text_copy(report.failure, CopyErrorData()->message, sizeof(report.failure));
-		FlushErrorState();
-	}
-	PG_END_TRY();
-	wal_fetch_close();
-	report.is_final = true;
-	send_report();
-}
-
-/* ----------
- * The worker: the slots
+ * The slots
  * ----------
  */
 
@@ -463,7 +135,7 @@ read_slots(void *argument)
 			continue;
 		if (known != NULL)
 			*slot = *known;
-		else if (slot_table_get_mark(NameStr(entry->name)) == SLOT_COPY)
+		else if (slot_mark_get(NameStr(entry->name)) == SLOT_COPY)
 		{
 			slot->since_ns = clock_now_ns();
 			job_retry_now(&attempt);
@@ -495,7 +167,7 @@ has_passed_gap(const WatchedSlot *slot)
 }
 
 /* ----------
- * The worker: one attempt
+ * One attempt
  * ----------
  */
 
@@ -562,7 +234,7 @@ begin_attempt(const Turn *turn)
 		.title = "slot repair",
 		.end = CHILD_ENDS_AT_ONCE,
 		.output_fd = STDERR_FILENO,
-		.run = run_child,
+		.run = slot_repair_run,
 		.argument = &repair
 	};
 	TimeLineID	timeline;
@@ -655,7 +327,7 @@ watch_attempt(const Turn *turn)
 }
 
 /* ----------
- * The worker: what is reported
+ * What is reported
  * ----------
  */
 
@@ -673,9 +345,9 @@ is_lacking(const WatchedSlot *slot, uint64 now_ns)
 
 /*
  * On a primary, lowers slot_store->mapped_from, the position from which logical slots have their logical rewrite
- * mapping files; sessions wait for that in slots.c.  A logical slot that has all of its files has kept those for
- * all later positions too.  A standby publishes nothing, because only a primary gets no further copies of slots,
- * and has written all newer mapping files itself.
+ * mapping files; sessions wait for that in slot_sessions.c.  A logical slot that has all of its files has kept
+ * those for all later positions too.  A standby publishes nothing, because only a primary gets no further copies
+ * of slots, and has written all newer mapping files itself.
  */
 static void
 publish_mappings(void)
@@ -736,7 +408,7 @@ publish(uint64 now_ns)
 }
 
 /* ----------
- * The worker: each iteration of its loop
+ * Each iteration of its loop
  * ----------
  */
 
@@ -814,7 +486,7 @@ slot_wal_watch(const Turn *turn)
 		return TURN_IDLE_MS;
 	if (is_idle && !is_cleaned)
 	{
-		remove_directory();
+		slot_repair_clean();
 		is_cleaned = true;
 	}
 	if (turn->now_ns >= due_ns)

@@ -11,22 +11,22 @@
  * On the primary, the failover worker logs a list of the slots as a logical message of no database
  * (slot_log.h; slot_list.h has the format).  A complete list, with each logical slot's snapshot file,
  * is logged when more than positions have changed, and after each checkpoint.  A session that creates
- * or drops a slot logs the list itself, and waits for a majority before it answers.  The primary keeps
- * the catalog rows that the last list needs until the next one is logged, so any prefix of the WAL has
- * valid slots.
+ * or drops a slot logs the list itself, and waits for a majority before it answers (slot_sessions.h).
+ * The primary keeps the catalog rows that the last list needs until the next one is logged, so any prefix
+ * of the WAL has valid slots.
  *
  * On a standby, the startup process makes real slots from the list, the *copies* (slot_copies.h).
  * They keep WAL as any slot does, but walsenders refuse them until the promotion.  Replay never fails
  * because of a copy: the failover worker retries what has failed, and checks that the output plugins
- * would work here (slot_table.h).
+ * would work here (slot_plugins.h).
  *
  * Base backups and pg_rewind leave out pg_replslot.  So the last complete list is also in a file that
- * they copy (slot_list.h).  A copy that is made from that file can be older than the server's WAL; a
+ * they copy (slot_store.h).  A copy that is made from that file can be older than the server's WAL; a
  * child of the failover worker then fetches what is missing (slot_wal.h).  While a node lacks a copy
  * or its WAL, its note says so, and the node is the last choice as a successor.
  *
  * A small file in each slot's directory, the *mark*, tells copies from the server's own slots
- * (slot_table.h).  Before recovery, the postmaster marks the slots of a former primary, so that a slot
+ * (slot_mark.h).  Before recovery, the postmaster marks the slots of a former primary, so that a slot
  * that was never copied is not mistaken for one of the current primary.
  *
  * The rest of failover calls the functions below.
@@ -57,22 +57,5 @@ extern long slots_watch(void);
  * stops.
  */
 extern void slots_settle(void);
-
-/* ----------
- * What sessions do about replication slots
- *
- * A session that creates or drops a slot logs that change, and waits for a majority, before it
- * answers.  Otherwise a failover could undo the change, and a consumer that had to create its slot
- * again would miss changes.
- * ----------
- */
-
-/*
- * Checks that this process may use the slot that it has acquired; to be called before anything is sent
- * through the slot.  It refuses a copy on a standby.  It refuses, or warns of, a slot that was left
- * here when another node became the primary.  For the copy of a logical slot, it waits until the
- * slot's files have been checked.  The check is made only once in each statement.
- */
-extern void slot_sessions_check_use(void);
 
 #endif							/* PG_LEADER_SLOTS_H */
