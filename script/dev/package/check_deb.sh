@@ -27,26 +27,6 @@ root=${CHROOT:-build/chroot}
 mkdir -p "$(dirname "$root")"
 root=$(cd "$(dirname "$root")" && pwd)/$(basename "$root")
 
-# in_root COMMAND...: with this machine's network, but no process that stays.
-in_root()
-{
-	unshare --mount --pid --fork --kill-child --mount-proc="$root/proc" \
-		env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/ DEBIAN_FRONTEND=noninteractive \
-		${http_proxy:+"http_proxy=$http_proxy"} chroot "$root" "$@"
-}
-
-# Nothing is started there, and no cluster made, before it is booted.
-prepare_root()
-{
-	printf '#!/bin/sh\nexit 101\n' >"$root/usr/sbin/policy-rc.d"
-	chmod 755 "$root/usr/sbin/policy-rc.d"
-	echo force-unsafe-io >"$root/etc/dpkg/dpkg.cfg.d/unsafe-io"
-	[ -n "${MIRROR-}" ] || debian_sources >"$root/etc/apt/sources.list"
-	cp -L /etc/resolv.conf "$root/etc/resolv.conf"
-	mkdir -p "$root/etc/postgresql-common/createcluster.d"
-	echo 'create_main_cluster = false' >"$root/etc/postgresql-common/createcluster.d/none.conf"
-}
-
 [ -d "$root" ] || make_root "$root"
 prepare_root
 
