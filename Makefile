@@ -93,7 +93,9 @@
 #:   make lint            layout, layers, exports, static analysis, hygiene
 #:
 #: All but "make", "make install" and "make clean" install the Debian packages that
-#: they lack first; what starts servers drops root by itself.
+#: they lack first.  With NO_INSTALL=1 nothing is installed, by apt, debootstrap or
+#: micromamba: a command names what it lacks, and fails.  What starts servers drops
+#: root by itself.
 
 MODULE_big = pg_leader
 EXTENSION = pg_leader
@@ -123,7 +125,7 @@ EXTRA_CLEAN = build tmp_regress
 # commands of the documents hold.
 SCRIPT_TREE = $(sort $(patsubst $(srcdir)/%,%,$(shell find $(srcdir)/script $(srcdir)/config \
 	-path $(srcdir)/script/dev -prune -o -type f ! -name '*~' ! -name '.*' -print)))
-DOCUMENT_TREE = README.md CHANGELOG.md CONTRIBUTING.md LICENSE src/README.md src/failover/README.md \
+DOCUMENT_TREE = README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE src/README.md src/failover/README.md \
 	src/internals/README.md t/README.md $(sort $(patsubst $(srcdir)/%,%,$(wildcard \
 	$(srcdir)/docs/*/*.md $(srcdir)/docs/*/*.svg)))
 script_folder = $(datadir)/pg_leader

@@ -43,6 +43,7 @@ use_local_toolchain()
 
 [ ! -e "$complete" ] || exit 0
 [ ! -e "$prefix" ] || die "$prefix exists, but is not a complete installation of PostgreSQL $version; remove it"
+check_may_install "PostgreSQL $version from conda-forge"
 command -v micromamba >/dev/null ||
 	die "micromamba, which installs PostgreSQL $version from conda-forge, is not in PATH." \
 		"Install micromamba, or test a server of your own: make check PG_CONFIG=/path/to/pg_config"

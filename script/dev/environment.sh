@@ -27,6 +27,13 @@ die()
 	exit 1
 }
 
+# check_may_install WHAT: ends the script if NO_INSTALL is set, and not 0.  Whatever installs
+# packages, on this machine or into a directory, calls this first.
+check_may_install()
+{
+	[ "${NO_INSTALL:-0}" = 0 ] || die "NO_INSTALL forbids the installation of $*"
+}
+
 # check_count VALUE WHAT
 check_count()
 {

@@ -18,6 +18,7 @@
 #	clients	load balancers, poolers and monitors that tests talk to if they are there
 #	docs	make docs
 #	deb	make deb
+#	chroot	make deb DEBIAN=13
 #	check-deb	make check-deb
 #	containers	make check-containers, except micromamba
 #	dist	make dist
@@ -27,7 +28,7 @@
 # What is needed is probed as a program, header or module, not as a package, so
 # that a PostgreSQL of one's own, named by PG_CONFIG, counts.  With nothing
 # missing there is no output, and neither privilege nor network is needed.
-# Where there is no apt-get, it names what is missing and fails.
+# With NO_INSTALL=1, or where there is no apt-get, it names what is missing and fails.
 set -euo pipefail
 . "$(dirname "$0")/environment.sh"
 
@@ -203,13 +204,16 @@ need_set()
 			need go-md2man "makes the man page" has_command go-md2man
 			need lintian "checks Debian packages" has_command lintian
 			;;
-		check-deb)
+		chroot)
 			need debootstrap "installs Debian into a directory" has_command debootstrap
+			need util-linux "makes namespaces" has_command unshare
+			;;
+		check-deb)
+			need_set chroot
 			need mount "mounts an overlay on it" has_command mount
 			need iproute2 "connects network namespaces" has_command ip
 			need libipc-run-perl "runs commands on the hosts" has_perl IPC::Run
 			need "postgresql-client-$major" "writes to their database" test -x "/usr/lib/postgresql/$major/bin/psql"
-			need util-linux "makes namespaces" has_command unshare
 			;;
 		containers)
 			need_set build
@@ -311,7 +315,7 @@ install_missing()
 }
 
 [ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, coverage, stand, power," \
-	"systemd, peers, lint, clients, deb, check-deb, containers, dist, versions, upgrade"
+	"systemd, peers, lint, clients, docs, deb, chroot, check-deb, containers, dist, versions, upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 
@@ -319,9 +323,10 @@ major=$(pg_major)
 find_missing "$@"
 [ ${#missing[@]} -gt 0 ] || exit 0
 
-if ! command -v apt-get >/dev/null; then
+if [ "${NO_INSTALL:-0}" != 0 ] || ! command -v apt-get >/dev/null; then
 	echo "Missing on this machine; the names are those of Debian's packages:" >&2
 	say_missing >&2
+	check_may_install "these packages; please install them yourself"
 	die "only Debian's packages can be installed from here; please install these yourself"
 fi
 

@@ -75,6 +75,7 @@ build_image()
 	local build=(bud --layers --isolation chroot --pull-never --build-arg BASE=localhost/base
 		${http_proxy:+--build-arg "http_proxy=$http_proxy"} -f config/container/Dockerfile)
 
+	check_may_install "packages into the image"
 	builder inspect --type image localhost/base >/dev/null 2>&1 || make_base
 	quietly builder "${build[@]}" --target tools -t localhost/tools .
 	quietly builder "${build[@]}" -t localhost/pg_leader .
@@ -87,6 +88,7 @@ install_tools()
 {
 	gcc -O -D_GNU_SOURCE -o "$work/appender" t/programs/appender.c -I"$("$PG_CONFIG" --includedir)" -lpq
 	[ ! -x "$work/compose/bin/docker-compose" ] || return 0
+	check_may_install "Compose from conda-forge"
 	command -v micromamba >/dev/null || die "micromamba, which installs Compose from conda-forge, is not in PATH"
 	quietly micromamba create --yes --prefix "$work/compose" --override-channels --channel conda-forge docker-compose
 }

@@ -19,6 +19,7 @@ set -euo pipefail
 . script/dev/package/debian.sh
 umask 022
 
+check_may_install "packages into a Debian in a directory"
 [ "$(id -u)" -eq 0 ] || die "needs root: it installs a Debian into a directory, and boots it"
 package=$(find build/deb -name 'postgresql-*-pg-leader_*.deb')
 [ -f "$package" ] || die "there is no package in build/deb: make deb"

@@ -17,6 +17,7 @@ versions=${KUBERNETES:-1.33 1.34}
 
 for version in $versions; do
 	[ ! -x "$work/kubernetes-$version/bin/kube-apiserver" ] || continue
+	check_may_install "Kubernetes $version from conda-forge"
 	command -v micromamba >/dev/null || die "micromamba, which installs Kubernetes from conda-forge, is not in PATH"
 	quietly micromamba create --yes --prefix "$work/kubernetes-$version" --override-channels --channel conda-forge \
 		"kubernetes-server=$version" "kubernetes-client=$version" etcd

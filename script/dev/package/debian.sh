@@ -24,6 +24,7 @@ quietly()
 make_root()
 {
 	local root=$1 codename mirror
+	check_may_install "a Debian in $root"
 	codename=$(. /etc/os-release && echo "${VERSION_CODENAME-}")
 	# shellcheck disable=SC2016 # a field of apt's
 	mirror=${MIRROR:-$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' \
