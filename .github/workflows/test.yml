@@ -1,0 +1,78 @@
+# The tests, for a copy of this repository on GitHub.
+#
+# This workflow passes actionlint, but it has not run on GitHub yet.
+#
+# Each job runs a command that also works on a developer's machine, in the Debian that the project
+# is developed on.  The containers are privileged, because the tests make namespaces, mount file
+# systems and boot systemd.
+name: Tests
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 2 * * 0'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    name: ${{ matrix.command }}
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - make check-versions VERSIONS=15
+          - make check-versions VERSIONS=16
+          - make check-versions VERSIONS=17
+          - make check-versions VERSIONS=18
+          - .ci/run
+          - make check-all
+          - make check-long
+        # The two long tiers run only on the schedule, or on request.
+        event:
+          - ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 'change' || 'schedule' }}
+        exclude:
+          - {event: change, command: make check-all}
+          - {event: change, command: make check-long}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    container:
+      image: debian:12
+      options: --privileged --init
+    steps:
+      # Without git, the checkout would have no history, from which the upgrade test builds the releases.
+      - name: Install git and make
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends bzip2 ca-certificates git make
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Install micromamba, which brings the other versions of PostgreSQL
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      # The container's own root is an overlay, which cannot hold the overlays that tests make.
+      - name: Give the tests a temporary directory in memory
+        run: mount -t tmpfs -o mode=1777,size=12g tmpfs /tmp
+      # Ubuntu's kernel denies an ordinary user the namespaces that many tests need.
+      - name: Allow user namespaces
+        run: echo 0 >/proc/sys/kernel/apparmor_restrict_unprivileged_userns
+      - run: ${{ matrix.command }}
+      - name: Keep the logs
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-${{ strategy.job-index }}
+          path: tmp_check
+          if-no-files-found: ignore
