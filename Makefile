@@ -10,7 +10,8 @@
 #:   make install         install it into that PostgreSQL, with pg_leaderctl, scripts and
 #:                        documents; "make uninstall" removes them
 #:   make clean           remove all that was built
-#:   make deb             Debian packages for that PostgreSQL, checked by lintian
+#:   make deb             Debian packages for that PostgreSQL, checked by lintian;
+#:                        DEBIAN=13 builds for that release and its PostgreSQL instead (root)
 #:   make docs            the manual as a web site in build/site; fails on a broken link
 #:   make dist            what PGXN takes: a zip of the last commit, tried by a build
 #:
@@ -48,6 +49,7 @@
 #:   make check-deb       the package's life in a Debian without a compiler, under systemd:
 #:                        installed, a cluster of three, upgraded, removed; and init,
 #:                        join and failovers on three hosts (root); PARTS=patroni for one part,
+#:                        DEBIAN=13 for that release and its PostgreSQL (3 GiB),
 #:                        CHROOT=dir says where (build/chroot, 1 GiB)
 #:   make check-containers   builds the image, and runs the recipes of config/container under
 #:                        a writing client (root, micromamba); CHROOT=dir says where (5 GiB)
@@ -335,8 +337,8 @@ coverage:
 	@$(DEV)/test/coverage.sh
 
 deb:
-	@$(DEV)/install_packages.sh deb
-	@$(DEV)/package/build_deb.sh
+	@$(DEV)/install_packages.sh $(if $(DEBIAN),chroot,deb)
+	@$(DEV)/package/$(if $(DEBIAN),build_deb_in_chroot.sh,build_deb.sh)
 
 dist:
 	@$(DEV)/install_packages.sh dist

@@ -8,8 +8,9 @@
 # times, and sets up a cluster with failover on those hosts.
 #
 #	PARTS='...'		only some of: life readme empty primary tls patroni
-#	CHROOT=dir		the Debian (default: build/chroot); later runs use it again,
-#					and it may be deleted at any time
+#	DEBIAN=13		the release, which has to be that of the package (default: this machine's)
+#	CHROOT=dir		the Debian (default: build/chroot), with "-trixie" or the like appended for
+#					another release; later runs use it again, and it may be deleted at any time
 #	MIRROR=url		where it comes from (default: whence this machine's apt takes it)
 #
 # Needs root.  What is booted has namespaces of its own, no network but a private one,
@@ -24,11 +25,7 @@ check_may_install "packages into a Debian in a directory"
 package=$(find build/deb -name 'postgresql-*-pg-leader_*.deb')
 [ -f "$package" ] || die "there is no package in build/deb: make deb"
 
-root=${CHROOT:-build/chroot}
-mkdir -p "$(dirname "$root")"
-root=$(cd "$(dirname "$root")" && pwd)/$(basename "$root")
-
-[ -d "$root" ] || make_root "$root"
+choose_release
 prepare_root
 
 heading "apt installs $(basename "$package")"

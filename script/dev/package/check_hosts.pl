@@ -34,7 +34,9 @@ my $conninfo =
 	'host=10.9.0.10,10.9.0.11,10.9.0.12 dbname=shop user=shop password=secret'
   . ' target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=5000'
   . ' keepalives_idle=2 keepalives_interval=1 keepalives_count=3';
-my $psql         = "/usr/lib/postgresql/$version/bin/psql";
+
+# The client runs on this machine, whose PostgreSQL need not be that of the hosts.
+my $psql         = (glob '/usr/lib/postgresql/*/bin/psql')[-1];
 my $acknowledged = '/mnt/acknowledged';
 
 my $virtual_ip = '10.9.0.100';

@@ -205,6 +205,7 @@ tier_long()
 	stage "memory checkers" make check-memory
 	stage "all versions of PostgreSQL" env -u SEED -u SEEDS $dev/test/check_versions.sh
 	stage "Debian package" make check-deb
+	stage "the same on Debian 13, with PostgreSQL 17" make check-deb DEBIAN=13
 	stage "containers" make check-containers
 }
 
