@@ -52,16 +52,17 @@ TESTS := $(CORE_TESTS) $(SERVER_TESTS)
 all: $(TESTS)
 core: $(CORE_TESTS)
 .SECONDARY:
-.PHONY: all core run run-core FORCE
+.PHONY: all core run-core run-server FORCE
 
-run:
+run-core: $(CORE_TESTS)
+	@prove -j $$(nproc) -e '' $^
+
+run-server: $(SERVER_TESTS)
 ifeq ($(SERVER_INCLUDE),)
 	@echo "without src/test/server: no server headers found by $(PG_CONFIG)"
+else
+	@prove -j $$(nproc) -e '' $^
 endif
-	@prove -j $$(nproc) -e '' $(TESTS)
-
-run-core:
-	@prove -e '' $(CORE_TESTS)
 
 $(BUILD)/%.o: src/%.c
 	@mkdir -p $(@D)

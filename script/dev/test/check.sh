@@ -116,7 +116,7 @@ tier_quick()
 		return
 	fi
 	build "build of the unit tests" $dev/test/check_core.sh build
-	stage "unit tests, stories, recorded seeds" \
+	stage "unit tests of the core, stories, recorded seeds" \
 		env ALSO_COPY='build/core build/sim/safe' $dev/test/as_test_user.sh $dev/test/check_core.sh quick
 	server_tests "$(find sql -name '*.sql' ! -name 'pg_leader--*' -printf '%f\n' | sed 's/\.sql$//' | sort)" \
 		"${quick_tests[@]}"
@@ -135,20 +135,24 @@ await_root_tests()
 # all_but_quick [EXCLUDED_TEST...]
 #
 # The tests that need root have networks of their own, and mostly wait.  So they run
-# beside the two stages that leave room for them.
+# beside the three stages that leave room for them.
 all_but_quick()
 {
 	local others as_root
 	mapfile -t as_root < <(root_tests t/*.pl)
 	mapfile -t others < <(without "${quick_tests[*]} ${long_tests[*]} ${as_root[*]} $*" t/*.pl)
 
+	build "build of the other unit tests" make -s -j"$(nproc)" -f $dev/mk/core_tests.mk all
+
 	# The shell would have a background job ignore these signals, which tests send.
 	root_output=$(mktemp)
 	env --default-signal=INT,QUIT $dev/test/check_stand.sh "${as_root[@]}" >"$root_output" 2>&1 &
 	root_pid=$!
+	stage "unit tests of the rest of the extension" \
+		env ALSO_COPY=build/core $dev/test/as_test_user.sh $dev/test/check_core.sh server
 	stage "upgrade" $dev/upgrade/check_upgrade.sh
 	stage "simulator, explorer, fuzz corpus" nice $dev/test/check_core.sh rest
-	stage "the rest of the TAP tests as root (${#as_root[@]}), which ran beside these two" await_root_tests
+	stage "the rest of the TAP tests as root (${#as_root[@]}), which ran beside these" await_root_tests
 	server_tests '' "${others[@]}"
 }
 

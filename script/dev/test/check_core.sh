@@ -2,12 +2,13 @@
 # check_core.sh PART...: the tests that need no server, under AddressSanitizer and UBSan.
 #
 #	build	compiles what "quick" runs
-#	quick	unit tests, stories, and the simulator's recorded seeds
+#	quick	unit tests of core and wire, stories, and the simulator's recorded seeds
+#	server	unit tests of the rest of the extension, which compile all of it with the sanitizers
 #	rest	fixed seeds of the simulator, the explorer with tiny bounds, the fuzz corpus
 #	largest	one simulated cluster of 128 nodes, which no seed draws by itself
 #
-# Needs no PostgreSQL, except for src/test: that is built against the server's
-# headers, and left out with a word where there are none.
+# Only "server" needs PostgreSQL.  It is built against the server's headers, and left out with a
+# message where there are none.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 
@@ -16,19 +17,20 @@ export UBSAN_OPTIONS=print_stacktrace=1
 
 build()
 {
-	make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk all
+	make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk core
 	make -s -j"$(nproc)" -f script/dev/mk/sim.mk KIND=safe
 }
 
-[ $# -gt 0 ] || set -- quick rest largest
+[ $# -gt 0 ] || set -- quick server rest largest
 for part; do
 	case $part in
 		build) build ;;
 		quick)
 			build
-			make -s -f script/dev/mk/core_tests.mk run
+			make -s -f script/dev/mk/core_tests.mk run-core
 			KIND=safe SEEDFILE=src/test/sim/seeds.txt script/dev/test/sim.sh
 			;;
+		server) make -s -j"$(nproc)" -f script/dev/mk/core_tests.mk run-server ;;
 		rest)
 			env -u SEED KIND=safe SEEDS="${SEEDS:-1000}" COVERAGE=0 script/dev/test/sim.sh
 			script/dev/test/explore.sh check

@@ -64,7 +64,8 @@ unit_tests()
 	heading "unit tests"
 	make "${arguments[@]}" -j"$(nproc)" all
 	ALSO_COPY='build/core build/instrumented' script/dev/test/as_test_user.sh \
-		env CMOCKA_MESSAGE_OUTPUT=TAP make "${arguments[@]}" run || problems+=("a unit test has failed")
+		env CMOCKA_MESSAGE_OUTPUT=TAP make "${arguments[@]}" -k run-core run-server ||
+		problems+=("a unit test has failed")
 	mapfile -t programs < <(find build/core/test -type f -executable)
 	collect unit "${programs[@]}"
 	perl script/dev/test/coverage_report.pl --goals src/raft "$line_goal" "$branch_goal" "$result" ||
