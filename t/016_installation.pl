@@ -76,7 +76,7 @@ foreach my $document (@documents)
 	# A changelog names what was; script/dev is for who changes the source.
 	next if $name =~ /CHANGELOG/;
 	while (
-		$text =~ m{(?:/usr/share/postgresql/\d+/pg_leader/
+		$text =~ m{(?:/usr/share/pg_leader/
 			|(?<![\w/.-])(?=(?:script|config)/(?!dev/)))([\w./]*\w)}gx)
 	{
 		$commands++;

@@ -37,7 +37,7 @@ sub follow_manual
 	$commands =~ s/\Q$_\E\K[^\s')]+/$values{$_}/ foreach keys %values;
 	$commands =~ s{sudo (?:-iu postgres |/\S+/bin/)?}{}g;
 	$commands =~ s{systemctl (\w+) \S+}{pg_ctl -s -l "\$PGDATA/log" $1}g;
-	$commands =~ s{/var/lib/postgresql/15/main}{"\$PGDATA"}g;
+	$commands =~ s{/var/lib/postgresql/[^/]+/main}{"\$PGDATA"}g;
 	local %ENV = (
 		%ENV,
 		PGDATABASE => 'postgres',

@@ -48,7 +48,7 @@ my @directories = map { $_->directory } @poolers;
 $example =~ s/host=db0,db1,db2/$servers/;
 $example =~ s/host=pool(\d)/host=$directories[$1 - 1]/g;
 $example =~ s{/etc/pgbouncer}{$_} foreach @directories;
-$example =~ s{/usr/share/postgresql/15/pg_leader}{$top};
+$example =~ s{/usr/share/pg_leader}{$top};
 append_to_file("$scratch/ssh",
 	qq{#!/bin/sh\nshift\nexec env -i PATH="\$PATH" sh -c "\$*"\n});
 chmod 0755, "$scratch/ssh" or die "could not make ssh executable: $!";

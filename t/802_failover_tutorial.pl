@@ -49,7 +49,7 @@ sub follow
 	my ($awaited) = @_;
 	my $block = shift @blocks;
 	my $commands =
-	  $block->{text} =~ s{/var/lib/postgresql/15/main}{\$PGDATA}gr;
+	  $block->{text} =~ s{/var/lib/postgresql/\$\(.*?\)/main}{\$PGDATA}gr;
 
 	foreach my $id ($block->{where} =~ /`db(\d)`/g)
 	{

@@ -78,8 +78,8 @@ sub wait_for_proxy
 
 if ($has_haproxy)
 {
-	$haproxy =~ s{/usr/share/postgresql/15/pg_leader}{$top};
-	$haproxy =~ s{/usr/lib/postgresql/15/bin}{$ENV{PATH}};
+	$haproxy =~ s{/usr/share/pg_leader}{$top};
+	$haproxy =~ s{path \K/usr/bin}{$ENV{PATH}};
 	append_to_file($site->path(4, '~/haproxy.cfg'), "$haproxy\n");
 	$site->start(4, 'exec haproxy -db -f haproxy.cfg');
 	wait_for_proxy();

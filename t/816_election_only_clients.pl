@@ -235,10 +235,10 @@ SKIP:
 	my %here = (
 		'bind *:5000' =>
 		  "bind 127.0.0.1:$listen\n    bind unix\@$sockets/.s.PGSQL.$listen",
-		'/usr/lib/postgresql/15/bin:/usr/bin' => $ENV{PATH},
-		'maxconn 85'                          => 'maxconn 12',
-		'/usr/share/postgresql/15/pg_leader/script/health/haproxy_primary_check.sh'
-		  => "$scratch/check.sh",
+		'path /usr/bin' => "path $ENV{PATH}",
+		'maxconn 85'    => 'maxconn 12',
+		'/usr/share/pg_leader/script/health/haproxy_primary_check.sh' =>
+		  "$scratch/check.sh",
 		'inter 3s fastinter 500ms downinter 1s' =>
 		  'inter 4s fastinter 200ms downinter 200ms',
 		map { ("db$_:5432" => "127.0.0.1:$ports[$_]") } $cluster->ids);
@@ -506,8 +506,8 @@ foreach my $id ($cluster->ids)
 				"PATH=/usr/bin:/bin; export PGPORT=$ports[$id]; "
 				  . adapted(
 					"$environment$job",
-					'/usr/lib/postgresql/15/bin'   => $programs,
-					'/var/run/postgresql'          => $directories[$id],
+					'PATH=/usr/bin'       => "PATH=$programs:/usr/bin",
+					'/var/run/postgresql' => $directories[$id],
 					'/usr/local/bin/send-invoices' => 'echo sent'));
 		});
 	is("$out$err", $id == 1 ? "sent\n" : '', "a job on node $id");
@@ -516,7 +516,7 @@ foreach my $id ($cluster->ids)
 	'PATH=/usr/bin:/bin; export PGPORT=1; '
 	  . adapted(
 		"$environment$job",
-		'/usr/lib/postgresql/15/bin'   => $programs,
+		'PATH=/usr/bin'                => "PATH=$programs:/usr/bin",
 		'/var/run/postgresql'          => $directories[0],
 		'/usr/local/bin/send-invoices' => 'echo sent'));
 is($out, '', 'no job where nobody can be asked');

@@ -35,7 +35,7 @@ my $folder     = PostgreSQL::Test::Utils::tempdir();
 sub examples
 {
 	my ($heading) = @_;
-	return map { $_->{text} =~ s{/var/lib/postgresql/15/main}{"\$PGDATA"}gr }
+	return map { $_->{text} =~ s{/var/lib/postgresql/\S+/main}{"\$PGDATA"}gr }
 	  grep     { $_->{language} ne 'text' }
 	  PgLeader::Runbook::blocks($page, $heading);
 }

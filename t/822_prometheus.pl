@@ -45,7 +45,7 @@ my $http    = PgLeader::Http->new($database);
 #
 my ($install) = PgLeader::Runbook::blocks('monitoring.md', 'Prometheus');
 $install = $install->{text} =~ s/^sudo //mgr;
-$install =~ s{/usr/share/postgresql/15/pg_leader/config}{$config}g;
+$install =~ s{/usr/share/pg_leader/config}{$config}g;
 $install =~ s{/etc/prometheus}{$scratch}g;
 ok(run_log([ 'bash', '-ec', $install ]), "the manual's commands work");
 

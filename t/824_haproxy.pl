@@ -49,7 +49,7 @@ append_to_file(
 system_or_bail('mount', '--bind', "$scratch/hosts", '/etc/hosts');
 my ($install) = PgLeader::Runbook::blocks('clients.md', 'HAProxy');
 $install = $install->{text} =~ s/^sudo //mgr;
-$install =~ s{/usr/share/postgresql/15/pg_leader}{$FindBin::RealBin/..};
+$install =~ s{/usr/share/pg_leader}{$FindBin::RealBin/..};
 $install =~ s{/etc/haproxy}{$scratch}g;
 ok(run_log([ 'bash', '-ec', $install ]), "the manual's commands work");
 

@@ -301,20 +301,23 @@ sub follow
 	my ($section) = `cat docs/guide/$page` =~ /^## \Q$heading\E\n(.*?)^## /ms
 	  or die "$page has no section \"$heading\"\n";
 
+	# The page's introduction tells the reader to set this variable.
+	my $definition = join '',
+	  map { "$_\n" } `cat docs/guide/$page` =~ /`(PG_MAJOR=.*?)`/;
+
 	while ($section =~ /(\w+ \w+):\n\n```sh\n(.*?)\n```$/msg)
 	{
 		my ($where, $commands) = ($1, $2);
 		my $input =
 			$commands =~ s/^ssh db0 (.*?) \| //
-		  ? $hosts[0]->run("$1") . "\n"
+		  ? $hosts[0]->run("$definition$1") . "\n"
 		  : '';
 
-		$commands =~ s/\b15\b/$version/g;
 		$commands =~ s/192\.0\.2\.10/$virtual_ip/g;
 		foreach my $host (
 			@{ $hosts_of{$where} // die "no host is named: $where\n" })
 		{
-			type_command($host, $commands, $input);
+			type_command($host, $definition . $commands, $input);
 			$after->($host, $commands) if $after;
 		}
 	}

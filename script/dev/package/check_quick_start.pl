@@ -12,7 +12,6 @@ use Test::More;
 my ($root)  = @ARGV;
 my $version = (glob "$root/usr/lib/postgresql/*")[0] =~ s{.*/}{}r;
 my ($text)  = `cat README.md` =~ /^## Quick start\n(.*?)^## /ms;
-$text =~ s{\b15(?=[/-]main)}{$version}g;
 
 PgLeaderDebian::prepare($root, 3);
 my @hosts = map { PgLeaderDebian->new($_) } 0 .. 2;

@@ -9,7 +9,7 @@ export DEBIAN_FRONTEND=noninteractive
 
 version=$(ls /usr/lib/postgresql)
 package=$(dpkg-deb --field /packages/new.deb Package)
-installed=/usr/share/postgresql/$version/pg_leader
+installed=/usr/share/pg_leader
 sockets=/var/run/postgresql
 servers="host=$sockets,$sockets,$sockets port=5440,5441,5442 dbname=postgres"
 nodes=(0 1 2)

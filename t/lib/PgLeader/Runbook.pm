@@ -56,6 +56,7 @@ my %definitions = (plain => <<'PLAIN', Debian => <<"DEBIAN");
 CONF=$PGDATA
 control() { mkdir -p -m 700 "$PGDATA.pg_leader" && pg_ctl -l "$PGDATA.pg_leader/server.log" "$1"; }
 PLAIN
+PG_MAJOR=$version
 CONF=/etc/postgresql/$version/main PATH=/usr/lib/postgresql/$version/bin:\$PATH
 control() { pg_ctlcluster $version main "\$1"; }
 DEBIAN
@@ -308,7 +309,10 @@ sub _translate
 	for ($commands)
 	{
 		s/\bsudo (?:-i?u \w+ )?//g;
-		s/\bsystemctl (\w+) postgresql\@15-main/server $1/g;
+		s/\bsystemctl (\w+) postgresql\@(?:15|\$PG_MAJOR)-main/server $1/g;
+
+		# With Debian's layout, the shell has to expand the variable, as it does for a reader.
+		s{/\$PG_MAJOR/main}{/15/main}g unless $self->{is_debian};
 		s{/var/lib/postgresql/\d+/main}{$self->{data}}g;
 		s{/var/lib/postgresql}{$self->{home}}g;
 		s{/etc/postgresql/15/main}{\$CONF}g;
