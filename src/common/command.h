@@ -10,7 +10,7 @@
  * those processes, and take their exit for a crash.
  *
  * Both the server and pg_leaderctl use this.  The caller provides the supervisor's process: the child
- * of a job (process/child_process.h), or a plain fork().
+ * of a job (process/job.h), or a plain fork().
  *
  * The hook that runs when the leader changes has a supervisor of its own, which also finds processes
  * that have left the process group.

@@ -17,8 +17,8 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 
+#include "common/hba_files.h"
 #include "common/hba_rules.h"
-#include "common/server_files.h"
 
 #define SPACES		" \t\r"
 #define SAME_WORDS	"sameuser\nsamerole\nsamegroup\n"

@@ -127,49 +127,4 @@
 /* A file in the node directory of a container, which "pg_leaderctl run" and its server keep locked. */
 #define RUN_LOCK_FILE			"run.lock"
 
-/* ----------
- * Who may read the files of a server
- * ----------
- */
-
-/*
- * Makes the permissions of a copied directory match this server's, since pg_basebackup takes group access from
- * its source.  Unless the directory has pg_dir_create_mode already, this sets that mode, or
- * pg_file_create_mode, on all that is in it, following symbolic links.  Returns false, with errno set, on
- * failure.
- */
-extern bool file_modes_adjust(const char *directory);
-
-/*
- * Returns "mode", the mode of a file at the absolute "path", without the rights of those who cannot reach the
- * file because a directory above it keeps them out.
- */
-extern mode_t file_modes_effective(const char *path, mode_t mode);
-
-/* ----------
- * The files that pg_hba.conf or pg_ident.conf consists of
- * ----------
- */
-
-/*
- * A callback of hba_files_walk().  It returns the file's text, or NULL if the file is missing or is to be
- * skipped.
- */
-typedef const char *(*HbaVisitor) (const char *path, bool is_directory, void *context);
-
-/*
- * Calls "visit" for the file, and for each file that it names by an include directive or by "@", recursively.
- * For a directory of include_dir, the visitor returns the names of its files, one on each line.
- */
-extern void hba_files_walk(const char *path, HbaVisitor visit, void *context);
-
-/*
- * Returns the next word of a line, or item of a list, without its quotes, and advances *line.  Returns NULL at
- * the end of the line, or at a comment.
- */
-extern char *hba_files_next_word(const char **line);
-
-/* Returns whether any word or list item of the line, outside its comment, equals "wanted". */
-extern bool hba_files_has_word(const char *line, const char *wanted);
-
 #endif							/* PG_LEADER_SERVER_FILES_H */

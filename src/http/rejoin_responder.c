@@ -18,6 +18,7 @@
 #include "net/resolver.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 
 #define RETRY_MS		1000
 

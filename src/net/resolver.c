@@ -17,6 +17,7 @@
 #include "net/resolver.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 
 /* The names that the child process is to resolve. */
 typedef struct ResolverWork

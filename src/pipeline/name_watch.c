@@ -19,6 +19,7 @@
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
 #include "process/client.h"
+#include "process/job.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
 

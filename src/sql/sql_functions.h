@@ -12,21 +12,7 @@
 
 #include "datatype/timestamp.h"
 #include "fmgr.h"
-#include "shared/control_slot.h"
 #include "shared/published_state.h"
-
-/* The ticker's answer to a request; see ControlSlot. */
-typedef struct Answer
-{
-	bool		was_sent;		/* set before the ticker can see the request */
-	RaftResult	result;
-	uint64		wait_ns;
-	int32		successor;
-	uint64		term;
-	uint64		ticket;
-	char		detail[SHARED_NOTE_SIZE];
-	char		hint[SHARED_NOTE_SIZE];
-} Answer;
 
 /*
  * Raises an error, with a hint at the remedy, unless pg_leader is running: the library was
@@ -60,19 +46,6 @@ extern long sql_functions_remaining_ms(uint64 deadline_ns);
  * Returns RAFT_NO_NODE at the deadline.
  */
 extern int	sql_functions_await_leader(uint64 above_term, uint64 deadline_ns);
-
-/*
- * Waits a few seconds for the ticker to have read the node's state and membership, because a server
- * accepts connections before that.  Raises an error if there is still no ticker.  Functions that
- * send requests to the ticker call this in place of sql_functions_check_running().
- */
-extern void sql_functions_await_ticker(void);
-
-/*
- * Sends a change of the membership to the ticker, and waits for its answer.  Raises an error if
- * none comes.
- */
-extern void sql_functions_send_change(const ControlChange *change, Answer *answer);
 
 /* Adds an errhint() to the enclosing ereport() that says where the leader is. */
 extern int	sql_functions_hint_at_leader(void);

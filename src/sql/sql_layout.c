@@ -24,7 +24,8 @@
 #include <unistd.h>
 
 #include "access/xlog_internal.h"
-#include "common/server_files.h"
+#include "common/file_modes.h"
+#include "common/hba_files.h"
 #include "failover/guard/config_lines.h"
 #include "lib/stringinfo.h"
 #include "miscadmin.h"

@@ -26,6 +26,7 @@
 #include "shared/shared_state.h"
 #include "sql/sql_address.h"
 #include "sql/sql_functions.h"
+#include "sql/sql_requests.h"
 #include "storage/latch.h"
 #include "utils/builtins.h"
 
@@ -78,7 +79,7 @@ begin_change(RaftRequestKind kind)
 {
 	Change	   *change = palloc0(sizeof(Change));
 
-	sql_functions_await_ticker();
+	sql_requests_await_ticker();
 	change->control.request.kind = kind;
 	return change;
 }
@@ -404,7 +405,7 @@ attempt(Change *change)
 	RaftOutcome outcome;
 
 	prepare(change);
-	sql_functions_send_change(&change->control, answer);
+	sql_requests_send_change(&change->control, answer);
 	if (answer->result != RAFT_OK)
 	{
 		answer->was_sent = false;

@@ -15,7 +15,7 @@
 #include "bin/server/plan.h"
 #include "bin/server/tls.h"
 #include "bin/server/trial.h"
-#include "common/server_files.h"
+#include "common/hba_files.h"
 #include "common/shared_config.h"
 #include "pqexpbuffer.h"
 

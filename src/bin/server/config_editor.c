@@ -14,6 +14,7 @@
 #include "bin/output/say.h"
 #include "bin/server/config_editor.h"
 #include "bin/server/plan.h"
+#include "common/file_modes.h"
 #include "common/logging.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"

@@ -29,6 +29,7 @@
 #include "bin/server/trial.h"
 #include "common/connstr.h"
 #include "common/file_perm.h"
+#include "common/hba_files.h"
 #include "common/server_files.h"
 #include "common/shared_config.h"
 #include "common/string.h"

@@ -26,6 +26,7 @@
 #include "bin/server/trial.h"
 #include "bin/setup/base_backup.h"
 #include "bin/setup/new_data.h"
+#include "common/file_modes.h"
 #include "common/file_perm.h"
 #include "common/server_files.h"
 #include "pqexpbuffer.h"

@@ -37,6 +37,7 @@
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "utils/memutils.h"

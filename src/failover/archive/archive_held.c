@@ -35,6 +35,7 @@
 #include "port/clock.h"
 #include "postmaster/pgarch.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "utils/guc.h"

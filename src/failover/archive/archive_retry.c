@@ -20,6 +20,7 @@
 #include "internals/archiver.h"
 #include "port/clock.h"
 #include "postmaster/pgarch.h"
+#include "process/job.h"
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 

@@ -29,6 +29,7 @@
 #include "internals/auth_files.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "storage/fd.h"
 #include "storage/lmgr.h"
 #include "utils/builtins.h"

@@ -28,6 +28,7 @@
 #include "pgstat.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
+#include "process/job.h"
 #include "replication/walsender.h"
 #include "shared/shared_state.h"
 #include "storage/fd.h"

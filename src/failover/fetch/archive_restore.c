@@ -18,6 +18,7 @@
 #include "internals/compat.h"
 #include "internals/setting_hook.h"
 #include "port/clock.h"
+#include "process/job.h"
 
 /*
  * The value of %r in the command.  This lowest possible name means that no file may be removed from the

@@ -13,7 +13,7 @@
 #ifndef PG_LEADER_ARCHIVE_RESTORE_H
 #define PG_LEADER_ARCHIVE_RESTORE_H
 
-#include "process/child_process.h"
+#include "process/job.h"
 
 typedef enum RestoreResult
 {

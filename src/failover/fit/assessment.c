@@ -42,6 +42,7 @@
 #include "guc_values.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "utils/timestamp.h"
 
 /*

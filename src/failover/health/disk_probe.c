@@ -22,6 +22,7 @@
 #include "nodes/pg_list.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "utils/memutils.h"

@@ -13,6 +13,7 @@
 #include "failover/health/connection_probe.h"
 #include "failover/health/health_probes.h"
 #include "failover/health/load.h"
+#include "failover/health/probe_times.h"
 #include "guc_values.h"
 #include "internals/process_table.h"
 #include "internals/wal_locks.h"

@@ -17,9 +17,11 @@
 
 #include "failover/health/link_probe.h"
 #include "failover/health/load.h"
+#include "failover/health/probe_times.h"
 #include "guc_values.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"

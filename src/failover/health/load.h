@@ -55,24 +55,4 @@ extern bool load_disk_is_busy(const DiskLoad *load, uint64 now_ns);
  */
 extern bool load_link_is_busy(uint64 rate);
 
-/*
- * ProbeTimes is a ring of the latest durations that a probe has measured, up to this many.  Initialize
- * it to zero.
- */
-#define PROBE_TIMES_MAX		24
-
-typedef struct ProbeTimes
-{
-	uint64		count;
-	uint64		times_ns[PROBE_TIMES_MAX];
-} ProbeTimes;
-
-extern void probe_times_add(ProbeTimes *times, uint64 time_ns);
-
-/*
- * Returns the mean of the most recent durations, up to "latest" of them, in milliseconds and at least
- * 1.  Returns 0 if there are fewer than "least".
- */
-extern uint32 probe_times_mean_ms(const ProbeTimes *times, int least, int latest);
-
 #endif							/* PG_LEADER_LOAD_H */

@@ -47,6 +47,7 @@
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "shared/shared_state.h"
 #include "storage/shmem.h"
 #include "utils/timestamp.h"

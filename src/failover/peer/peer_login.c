@@ -27,6 +27,7 @@
 #include "guc_values.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "report/diagnosis.h"
 #include "report/login_advice.h"
 #include "shared/members.h"

@@ -15,6 +15,7 @@
 #include "access/xlog_internal.h"
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
+#include "common/file_modes.h"
 #include "common/server_files.h"
 #include "failover/files/leftovers.h"
 #include "failover/guard/standby_limits.h"

@@ -21,6 +21,7 @@
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
 #include "process/client.h"
+#include "process/job.h"
 #include "process/program.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"

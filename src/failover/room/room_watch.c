@@ -37,6 +37,7 @@
 #include "internals/ids_left.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "process/worker.h"
 #include "report/shortage.h"
 #include "shared/shared_state.h"

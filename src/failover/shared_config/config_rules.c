@@ -22,8 +22,8 @@
 
 #include "access/xlogrecovery.h"
 #include "common/connstr.h"
+#include "common/hba_files.h"
 #include "common/hba_sharing.h"
-#include "common/server_files.h"
 #include "failover/shared_config/config_rules.h"
 #include "guc_values.h"
 #include "lib/stringinfo.h"

@@ -62,6 +62,7 @@
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
 #include "process/client.h"
+#include "process/job.h"
 #include "shared/shared_state.h"
 #include "utils/builtins.h"
 #include "utils/timestamp.h"

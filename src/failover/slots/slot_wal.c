@@ -27,6 +27,7 @@
 #include "internals/server_slot.h"
 #include "port/clock.h"
 #include "process/child_process.h"
+#include "process/job.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
 #include "utils/memutils.h"

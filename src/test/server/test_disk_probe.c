@@ -23,7 +23,7 @@
 #include "failover/server/shutdown.h"
 #include "files_fixture.h"
 #include "guc_values.h"
-#include "process/child_process.h"
+#include "process/job.h"
 #include "storage/ipc.h"
 
 MemoryContext TopMemoryContext;

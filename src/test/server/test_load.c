@@ -91,20 +91,6 @@ test_session_that_ends_counts_once(void **state)
 	assert_false(work(1, 1000 * MB, 1000 * MB, 0));
 }
 
-static void
-test_mean_of_the_latest_times(void **state)
-{
-	ProbeTimes	times = {0};
-
-	probe_times_add(&times, 1);
-	assert_int_equal(probe_times_mean_ms(&times, 2, 4), 0);
-	probe_times_add(&times, 1);
-	assert_int_equal(probe_times_mean_ms(&times, 2, 4), 1);
-	for (int i = 1; i <= 100; i++)
-		probe_times_add(&times, 2 * i * CLOCK_NS_PER_MS);
-	assert_int_equal(probe_times_mean_ms(&times, 2, 4), 197);
-}
-
 int
 main(void)
 {
@@ -114,7 +100,6 @@ main(void)
 		cmocka_unit_test_setup(test_replicated_writes_do_not_count, set_up),
 		cmocka_unit_test_setup(test_burst_counts_until_it_is_written_back, set_up),
 		cmocka_unit_test_setup(test_session_that_ends_counts_once, set_up),
-		cmocka_unit_test_setup(test_mean_of_the_latest_times, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

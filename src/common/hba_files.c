@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
- * server_files.c
- *		The files that the server keeps, and that pg_leaderctl reads, writes or removes.
+ * hba_files.c
+ *		Finds the files that pg_hba.conf or pg_ident.conf consists of, and splits their lines into words.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,71 +11,7 @@
 #include "postgres_fe.h"
 #endif
 
-#include <ftw.h>
-#include <limits.h>
-#include <sys/stat.h>
-
-#include "common/file_perm.h"
-#include "common/server_files.h"
-
-/* ----------
- * Who may read the files
- * ----------
- */
-
-#define OPEN_DIRECTORIES	8
-
-/*
- * A callback of nftw() that gives a file or directory the server's mode.  A directory keeps S_ISGID, by which
- * it passes its group on.  An unreadable directory is skipped, since a volume may have a lost+found that
- * belongs to root.
- */
-static int
-adjust(const char *path, const struct stat *found, int kind, struct FTW *place)
-{
-	if (kind == FTW_D)
-		return chmod(path, pg_dir_create_mode | (found->st_mode & S_ISGID));
-	return kind == FTW_F ? chmod(path, pg_file_create_mode) : 0;
-}
-
-bool
-file_modes_adjust(const char *directory)
-{
-	struct stat found;
-
-	if (stat(directory, &found) != 0)
-		return false;
-	return (found.st_mode & ACCESSPERMS) == (mode_t) pg_dir_create_mode ||
-		nftw(directory, adjust, OPEN_DIRECTORIES, 0) == 0;
-}
-
-mode_t
-file_modes_effective(const char *path, mode_t mode)
-{
-	char		directory[PATH_MAX];
-	struct stat found;
-
-	if (realpath(path, directory) == NULL)
-		strlcpy(directory, path, sizeof(directory));
-	while (strlen(directory) > 1)
-	{
-		get_parent_directory(directory);
-		if (stat(directory, &found) != 0)
-			continue;
-		if ((found.st_mode & (S_IXGRP | S_IXOTH)) == 0)
-			mode &= S_IRWXU;
-		else if ((found.st_mode & S_IXOTH) == 0)
-			mode &= ~S_IRWXO;
-	}
-	return mode & DEFFILEMODE;
-}
-
-/* ----------
- * The files that pg_hba.conf or pg_ident.conf consists of
- *
- * Only the server judges whether they are valid.
- * ----------
- */
+#include "common/hba_files.h"
 
 /* The deepest nesting of included files that PostgreSQL allows. */
 #define INCLUDE_DEPTH_MAX	10
