@@ -10,6 +10,7 @@ version=$(sed -n "s/^default_version = '\(.*\)'/\1/p" pg_leader.control)
 
 	# A link to another page becomes that page's path in the manual.
 	perl -0777 -pe 's/\A.*?^(?=## )//ms;
+		s/^> (?:\[!WARNING\]\n)?//mg;
 		s/^(## .*)/\U$1/mg;
 		s{\[([^\[\]]+)\]\((\w+\.md)[^)]*\)}{$1 (reference/$2)}g;
 		s{\[([^\[\]]+)\]\(\.\./(\w+/\w+\.md)[^)]*\)}{$1 ($2)}g;

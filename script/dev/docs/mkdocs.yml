@@ -1,5 +1,4 @@
-# For site.sh, which appends the navigation, and runs MkDocs in build/docs.
-site_name: pg_leader
+# For site.sh, which adds the name and the navigation, and runs MkDocs in build/docs.
 docs_dir: source
 site_dir: ../site
 use_directory_urls: false
@@ -18,6 +17,9 @@ plugins:
       separator: '[\s\-.,:=()]+'
 
 markdown_extensions:
+  - admonition
+  - attr_list
+  - pymdownx.highlight
   - pymdownx.superfences
   - toc:
       permalink: true

@@ -11,9 +11,13 @@ mkdir -p build/docs/source
 tar -c --exclude=script/dev ./*.md LICENSE docs config script src/{,failover/,internals/}README.md t/README.md |
 	tar -x -C build/docs/source
 cp "$here/site.css" build/docs/source
+find build/docs/source -name '*.md' -exec perl "$here/site_pages.pl" {} +
 
-# The README's table of contents is the navigation.
+# The header and the footer of each page show the version.  The README's table of contents is the navigation.
+version=$(sed -n "s/^default_version = '\(.*\)'/\1/p" pg_leader.control)
 {
+	echo "site_name: pg_leader $version"
+	echo "copyright: This is the manual of pg_leader $version."
 	cat "$here/mkdocs.yml"
 	perl -ne 'next unless /^\* \*\*Guide/ .. /^$/;
 		print "  - $1:\n" if /^\* \*\*(.*?)\*\*/;

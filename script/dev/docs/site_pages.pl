@@ -1,0 +1,20 @@
+# site_pages.pl PAGE...: rewrites copies of the manual's pages, in place, for MkDocs.
+#
+# The pages are written to be read in a repository.  Two things need another syntax on the site.
+
+use strict;
+use warnings;
+
+local ($/, $^I) = (undef, '');
+while (<>)
+{
+	# A quotation that begins with "[!WARNING]" becomes an admonition.
+	s{^> \[!WARNING\]\n((?:>.*\n)+)}{"!!! warning\n\n" . $1 =~ s/^> ?/    /mgr}mge;
+	die
+	  "$ARGV: a warning has to be a paragraph of its own, and not indented\n"
+	  if /^\s*> \[!/m;
+
+	# A block of text is not to be typed.  The class lets site.css show that.
+	s/^( *```)(?:text|layers.*)$/$1\{.text .output\}/mg;
+	print;
+}
