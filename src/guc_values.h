@@ -3,7 +3,8 @@
  * guc_values.h
  *		The values of pg_leader's settings (GUCs), for every process.
  *
- * guc_definitions.c defines and checks the settings.  No other code writes these variables.
+ * guc_definitions.c defines the settings, and guc_rules.c derives values from them.  No other
+ * code writes these variables.
  *
  *-------------------------------------------------------------------------
  */
@@ -58,24 +59,24 @@ extern int	guc_stall_timeout_ms;	/* 0: a stalled primary does not resign */
 extern int	guc_drain_timeout_ms;
 extern char *guc_http_address;	/* empty: no HTTP endpoint */
 
-/* The parsed pg_leader.cluster.  Set by guc_definitions_check_at_start(). */
+/* The parsed pg_leader.cluster.  Set by guc_rules_check_at_start(). */
 extern PeerList guc_peers;
 
 /*
  * The parsed pg_leader.http_address, with port 0 if that is empty.  Set by
- * guc_definitions_check_at_start().
+ * guc_rules_check_at_start().
  */
 extern PeerName guc_http_name;
 
 /*
  * The identity of the cluster in datagrams and in the state file, computed from its name and its
- * number of nodes.  Set by guc_definitions_check_at_start().
+ * number of nodes.  Set by guc_rules_check_at_start().
  */
 extern uint64 guc_fingerprint;
 
 /*
  * The timings at the server's start, which are known not to conflict.  Set by
- * guc_definitions_check_at_start().
+ * guc_rules_check_at_start().
  */
 extern RaftTimings guc_start_timings;
 

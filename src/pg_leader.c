@@ -27,6 +27,7 @@
 #include "failover/shared_config/login_log.h"
 #include "fmgr.h"
 #include "guc_definitions.h"
+#include "guc_rules.h"
 #include "guc_values.h"
 #include "http/node_status.h"
 #include "http/rejoin_responder.h"
@@ -127,7 +128,8 @@ _PG_init(void)
 	startup_begin();
 	if (guc_failover || guc_witness)
 		node_names_install();
-	guc_definitions_check_at_start();
+	guc_definitions_check_values();
+	guc_rules_check_at_start();
 	start_check_trial();
 	config_check_trial();
 	if (!guc_enabled())
@@ -136,7 +138,7 @@ _PG_init(void)
 	warn_of_missing_slots();
 	shared_state_install_hooks();
 	state_preload_install_hook();
-	guc_definitions_check_later();
+	guc_rules_check_later();
 	if (guc_failover)
 	{
 		sql_config_store_install();

@@ -7,7 +7,7 @@
 # whole, so that nobody reads half of it.  If it has PgBouncer entries that begin
 # with "NAME = host=HOST port=PORT", only their hosts and ports change.
 #
-# "pg_leaderctl switchover" rewrites the same file: see src/bin/switchover/pgbouncer.c.
+# "pg_leaderctl switchover" rewrites the same file: see src/bin/switchover/pooler_file.c.
 #
 # While no leader is known the file stays as it is: whether the former leader
 # still takes what is sent to it is not for a proxy to decide.

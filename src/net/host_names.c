@@ -182,8 +182,8 @@ host_names_follow_members(uint64 now_ns)
 
 		/*
 		 * The first address literal gives the family, because all literals
-		 * have the same one (guc_definitions.c).  IPv6's wildcard does not
-		 * count, as it accepts IPv4 too.
+		 * have the same one (guc_rules.c).  IPv6's wildcard does not count,
+		 * as it accepts IPv4 too.
 		 */
 		if (literal_family == AF_UNSPEC && !hosts[key].is_removed && strcmp(hosts[key].name.host, "::") != 0)
 			literal_family = peers_literal_family(&hosts[key].name);

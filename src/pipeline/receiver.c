@@ -14,7 +14,8 @@
  * tag and ranges (wire.h), cluster ID, session, socket and sequence number
  * (session.h).  A member list (pieces.h) may come from any address, as it is
  * how a node learns of its peers, but waits for a member to confirm it
- * (offers.h).  No input can make the receiver fail.
+ * (offers.h).  No input can make the receiver fail.  drops.c counts and logs
+ * what is dropped.
  *
  * The receiver exits if the ticker has gone or the socket no longer works.
  * The launcher then restarts the whole pipeline.
@@ -34,6 +35,7 @@
 #include "miscadmin.h"
 #include "net/udp.h"
 #include "pgstat.h"
+#include "pipeline/drops.h"
 #include "pipeline/former_cluster.h"
 #include "pipeline/queues.h"
 #include "port/clock.h"
@@ -68,22 +70,7 @@
  */
 #define CONTEST_INTERVAL_NS		(800 * CLOCK_NS_PER_MS)
 
-/*
- * A member list is followed by a message, which may be dropped until the list
- * is stored and its host names are resolved.  For this long after a list, such
- * drops are not worth logging.
- */
-#define LIST_GRACE_NS			(2 * CLOCK_NS_PER_S)
-
 StaticAssertDecl(MEMBER_LIST_MAX_SIZE <= PIECES_MAX_LENGTH, "every member list can be sent");
-
-/* A received datagram.  The buffer has one extra byte, to detect datagrams that are too long. */
-typedef struct Datagram
-{
-	PeerAddress source;
-	size_t		length;
-	uint8_t		bytes[PIECE_MAX_SIZE + 1];
-} Datagram;
 
 static int	udp_socket;
 static dsm_segment *segment;
@@ -95,7 +82,6 @@ static uint8 held_list[MEMBER_LIST_MAX_SIZE];	/* the encoded member list
 												 * that awaits confirmation in
 												 * "offers" */
 static size_t held_length;
-static uint64 quiet_until_ns;	/* see LIST_GRACE_NS */
 static RaftMembership membership;	/* the membership as the ticker has
 									 * published it */
 static WireConfig wire_config;
@@ -103,9 +89,6 @@ static uint64 opening_end_ns;	/* see SESSION_OPENING_NS */
 static SessionTable sessions;
 static KnownAddresses addresses;
 static uint64 addresses_changes = 0;
-static LogLimit drop_limits[WIRE_DROP_REASONS];
-static LogLimit catching_up_limit;
-static LogLimit clone_limits[RAFT_MAX_NODES];
 static uint64 contest_ns[RAFT_MAX_NODES];	/* by peer: when a challenge was
 											 * last renewed in a contest */
 
@@ -125,215 +108,6 @@ draw_number(void)
 		left = DRAWS;
 	}
 	return draws[--left];
-}
-
-/*
- * Returns the peer to which a dropped datagram is attributed, or RAFT_NO_NODE.
- * That is the node that it claims to come from, if the source address agrees,
- * so that a false claim cannot put the blame on a peer.  If it names no
- * sender, it is the only node with that address.
- */
-static int32
-find_suspect(const Datagram *datagram, const WireHeader *header)
-{
-	int32		suspect = RAFT_NO_NODE;
-
-	if (header->from != RAFT_NO_NODE)
-		return peers_same_host(&datagram->source, &addresses.nodes[header->from]) ?
-			header->from : RAFT_NO_NODE;
-
-	for (int i = 0; i < membership.count; i++)
-	{
-		if (i == guc_node_id ||
-			!peers_same_host(&datagram->source, &addresses.nodes[i]))
-			continue;
-		if (suspect != RAFT_NO_NODE)
-			return RAFT_NO_NODE;
-		suspect = i;
-	}
-	return suspect;
-}
-
-/*
- * Returns a palloc'd sentence that says why the datagram was dropped, or NULL
- * for WIRE_OK.  Sets *hint to a remedy, or to NULL.
- */
-static char *
-explain_drop(WireDrop drop, const Datagram *datagram,
-			 const WireHeader *header, const char **hint)
-{
-	char		text[NI_MAXHOST];
-	bool		is_piece = pieces_recognize(datagram->bytes, datagram->length);
-	bool		is_stored = is_piece || header->version == WIRE_VERSION_STORED;
-
-	*hint = NULL;
-	switch (drop)
-	{
-		case WIRE_DROP_LENGTH:
-			if (datagram->length > PIECE_MAX_SIZE)
-				return psprintf("It is longer than %d bytes.", PIECE_MAX_SIZE);
-			return psprintf("It has %zu bytes instead of %d.", datagram->length,
-							is_stored ? WIRE_MAX_SIZE : WIRE_DATAGRAM_SIZE);
-		case WIRE_DROP_MAGIC:
-			return pstrdup("It was not sent by pg_leader.");
-		case WIRE_DROP_VERSION:
-			*hint = "Install the same version of pg_leader on all nodes.";
-			return psprintf("It has format version %d, but this node uses version %d.",
-							header->version,
-							is_piece ? PIECE_VERSION :
-							membership_is_stored(&membership) ? WIRE_VERSION_STORED : WIRE_VERSION);
-		case WIRE_DROP_FINGERPRINT:
-			if (is_stored && header->fingerprint != wire_config.name_fingerprint)
-			{
-				*hint = "Check that pg_leader.cluster_name is the same on all nodes.";
-				return pstrdup("Its sender has another cluster name.");
-			}
-			if (membership.count == 0)
-				return pstrdup("This node does not belong to a cluster yet.");
-			if (is_stored || membership_is_stored(&membership))
-			{
-				*hint = "If the cluster was recreated, the nodes of the former one must join it again.";
-				return pstrdup("Its sender belongs to another cluster.");
-			}
-			*hint = "Check that pg_leader.cluster and pg_leader.cluster_name are the same on all nodes.";
-			return pstrdup("Its sender has another number of nodes or another cluster name.");
-		case WIRE_DROP_ADDRESSEE:
-			*hint = is_stored ? "Check that pg_leader.node_id is the ID that pg_leader_nodes shows for this address." :
-				"Check that pg_leader.cluster is the same on all nodes, "
-				"and that pg_leader.node_id is each node's position in it.";
-			return psprintf("It is addressed to node %d, but this is node %d.",
-							header->to, guc_node_id);
-		case WIRE_DROP_SENDER:
-			*hint = "Check that pg_leader.node_id is different on all nodes.";
-			return pstrdup("It claims to come from this node, or from one that is not in the cluster.");
-		case WIRE_DROP_ADDRESS:
-			*hint = is_stored ? "Check that nodes send from the addresses that pg_leader_nodes shows." :
-				"Check that pg_leader.cluster is the same on all nodes, "
-				"and that nodes send from the address that it gives them.";
-			if (addresses.nodes[header->from].length == 0)
-				return psprintf("It claims to come from node %d, whose address is not known yet.",
-								header->from);
-			return psprintf("It claims to come from node %d, whose address is \"%s\".",
-							header->from,
-							peers_format_address(&addresses.nodes[header->from],
-												 text, sizeof(text)));
-		case WIRE_DROP_TAG:
-			*hint = "Check that pg_leader.secret_file holds the same secret on all nodes.";
-			if (!auth_enabled() && is_piece)
-				return pstrdup("This node has no secret, so it accepts only a membership that is not signed, "
-							   "and only among loopback addresses unless pg_leader.allow_unauthenticated is on.");
-			if (!auth_enabled())
-				return pstrdup("It is signed, but this node has no secret.");
-			return pstrdup("It is not signed with this node's secret.");
-		case WIRE_DROP_MALFORMED:
-			return pstrdup("A field is out of range.");
-		case WIRE_DROP_SESSION:
-			return pstrdup("It belongs to a session that has ended or has not been accepted yet.");
-		case WIRE_DROP_REPLAY:
-			return pstrdup("It is a duplicate, or is too old.");
-		case WIRE_DROP_CLONE:
-			*hint = "Stop one of them, or give it another pg_leader.node_id.  "
-				"Messages from the other one are accepted again a few seconds later.";
-			return psprintf("Two servers use node ID %d in this cluster, and messages from both are dropped.",
-							header->from);
-		case WIRE_DROP_QUEUE_FULL:
-			return pstrdup("The queue to the ticker process is full.");
-		case WIRE_OK:
-			break;
-	}
-	return NULL;
-}
-
-/*
- * Was the datagram dropped only because its sender learned of a membership
- * change sooner than this process?
- */
-static bool
-is_catching_up(WireDrop drop, const Datagram *datagram, const WireHeader *header, uint64 now_ns)
-{
-	if (pieces_recognize(datagram->bytes, datagram->length))
-		return drop == WIRE_DROP_QUEUE_FULL;
-	if (header->version != WIRE_VERSION_STORED)
-		return false;
-	if (drop == WIRE_DROP_ADDRESS && addresses.nodes[header->from].length == 0)
-		return true;
-	return (drop == WIRE_DROP_ADDRESS || drop == WIRE_DROP_FINGERPRINT) && now_ns < quiet_until_ns;
-}
-
-/*
- * Logs a dropped datagram, at a limited rate for each reason.  Drops that are
- * expected go to DEBUG1.
- */
-static void
-report_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header,
-			uint64 now_ns)
-{
-	uint64		suppressed;
-	char		text[NI_MAXHOST];
-	char	   *detail;
-	const char *hint;
-	LogLimit   *limit = &drop_limits[drop];
-	int			level = LOG;
-
-	if (drop == WIRE_DROP_CLONE)
-	{
-		limit = &clone_limits[header->from];
-		level = WARNING;
-	}
-	else if (drop == WIRE_DROP_SESSION)
-	{
-		/*
-		 * This is expected: when a peer restarts, datagrams of its old
-		 * session may still be under way.
-		 */
-		level = DEBUG1;
-	}
-	else if (is_catching_up(drop, datagram, header, now_ns))
-	{
-		limit = &catching_up_limit;
-		level = DEBUG1;
-	}
-	if (!worker_may_log(limit, now_ns, &suppressed))
-		return;
-	detail = explain_drop(drop, datagram, header, &hint);
-	peers_format_address(&datagram->source, text, sizeof(text));
-
-	ereport(level,
-			(errcode(ERRCODE_PROTOCOL_VIOLATION),
-			 header->from == RAFT_NO_NODE ?
-			 errmsg("pg_leader dropped a datagram from \"%s\": %s",
-					text, wire_drop_name(drop)) :
-			 errmsg("pg_leader dropped a datagram of node %d from \"%s\": %s",
-					header->from, text, wire_drop_name(drop)),
-			 suppressed == 0 ? errdetail("%s", detail) :
-			 errdetail("%s  Since the last such message, %llu more were dropped for this reason.",
-					   detail, (unsigned long long) suppressed),
-			 hint != NULL ? errhint("%s", hint) : 0));
-	pfree(detail);
-}
-
-/*
- * Counts and logs a dropped datagram, and records the reason for the peer to
- * which it is attributed.
- */
-static void
-count_drop(WireDrop drop, const Datagram *datagram, const WireHeader *header)
-{
-	ReceiverCounters *counters = &shared_state->receiver;
-	uint64		now_ns = clock_now_ns();
-	int32		suspect;
-
-	pg_atomic_fetch_add_u64(&counters->dropped[drop], 1);
-	if (drop == WIRE_DROP_ADDRESS)
-		suspect = header->from;
-	else
-		suspect = find_suspect(datagram, header);
-	if (suspect != RAFT_NO_NODE && !is_catching_up(drop, datagram, header, now_ns))
-	{
-		pg_atomic_write_u64(&counters->peer_drop_ns[suspect], now_ns);
-		pg_atomic_write_u32(&counters->peer_drop[suspect], drop);
-	}
-	report_drop(drop, datagram, header, now_ns);
 }
 
 /*
@@ -382,15 +156,6 @@ digest_source(const Datagram *datagram)
 	return session_digest_source(&datagram->source.address, datagram->source.length);
 }
 
-static void
-log_end_of_contest(int32 node_id)
-{
-	ereport(LOG,
-			(errmsg("accepting messages from node %d again: only one server uses this node ID now",
-					node_id)));
-	memset(&clone_limits[node_id], 0, sizeof(LogLimit));
-}
-
 /*
  * Runs all checks on a datagram.  Returns WIRE_OK and fills in the message, or returns the reason
  * to drop it.  A PROBE from a sender that has not yet proved to be alive passes, marked as a
@@ -425,7 +190,7 @@ check_datagram(const Datagram *datagram, WireHeader *header,
 		case SESSION_ACCEPTED:
 			offers_note_peer(&offers, &membership, message, clock_now_ns());
 			if (was_contested)
-				log_end_of_contest(message->from);
+				drops_log_end_of_contest(message->from);
 			return WIRE_OK;
 		case SESSION_STRANGER:
 			if (!session_admit_stranger(&sessions, message, clock_now_ns()))
@@ -474,7 +239,7 @@ hand_over_list(const uint8 *bytes, size_t length, uint64 cluster_id)
 	 * own.
 	 */
 	if (cluster_id == membership.cluster_id || membership.count == 0)
-		quiet_until_ns = clock_now_ns() + LIST_GRACE_NS;
+		drops_expect_some();
 	return result == QUEUE_FULL ? WIRE_DROP_QUEUE_FULL : WIRE_OK;
 }
 
@@ -622,7 +387,7 @@ handle_piece(const Datagram *datagram)
 	if (drop == WIRE_OK && (bytes = pieces_add(&pieces, &piece)) != NULL)
 		drop = judge_list(datagram, &header, &piece, bytes);
 	if (drop != WIRE_OK)
-		count_drop(drop, datagram, &header);
+		drops_count(drop, datagram, &header);
 }
 
 /*
@@ -661,7 +426,7 @@ handle_message(const Datagram *datagram)
 
 	if (drop != WIRE_OK)
 	{
-		count_drop(drop, datagram, &header);
+		drops_count(drop, datagram, &header);
 		return;
 	}
 	pg_atomic_fetch_add_u64(&counters->by_type[message.type], 1);
@@ -764,6 +529,7 @@ static void
 set_up(void)
 {
 	worker_set_up_wire(&wire_config);
+	drops_begin(&membership, &addresses, &wire_config);
 	if (!session_table_init(&sessions, queues_session(segment),
 							RAFT_MAX_NODES, draw_number()))
 		elog(ERROR, "could not set up table of sessions");

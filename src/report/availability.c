@@ -345,7 +345,7 @@ survey_standbys(const AvailabilityFacts *facts, Standbys *standbys)
 
 		/*
 		 * Skip a peer that cannot vote and lacks the role that the user has
-		 * assigned to it, because diagnosis.c has already reported it.
+		 * assigned to it, because member_notes.c has already reported it.
 		 */
 		if (member->role != member->wanted && !is_self && !node->votes)
 			continue;

@@ -1,8 +1,11 @@
 /*-------------------------------------------------------------------------
  *
  * diagnosis.h
- *		Describes what keeps a node from counting in elections, and how the cluster differs from
- *		what its membership asks for.
+ *		Describes what keeps this node, or a peer, from counting in elections.
+ *
+ * Both the server log (in the ticker) and the views (in any backend) use these functions, so that
+ * they say the same.  The functions work on snapshots, take no locks, and keep no state.  Phrases
+ * have no subject and no full stop, and several are separated by "; ".
  *
  *-------------------------------------------------------------------------
  */
@@ -12,15 +15,6 @@
 #include "common/finding.h"
 #include "lib/stringinfo.h"
 #include "raft/raft.h"
-
-/* ----------
- * What keeps this node, or a peer, from counting in elections
- *
- * Both the server log (in the ticker) and the views (in any backend) use these functions, so that
- * they say the same.  The functions work on snapshots, take no locks, and keep no state.  Phrases
- * have no subject and no full stop, and several are separated by "; ".
- * ----------
- */
 
 /* Returns how long a silence or a lack of progress has to last before it is reported. */
 extern uint64 diagnosis_patience_ns(const RaftView *view);
@@ -93,34 +87,5 @@ extern void diagnosis_append(StringInfo note, const char *phrase);
 
 /* Returns the time between two clock readings as a palloc'd string, such as "7 ms" or "12.3 s". */
 extern const char *diagnosis_duration(uint64 from_ns, uint64 to_ns);
-
-/* ----------
- * How the cluster differs from what its membership asks for, and what to do about that
- *
- * The results depend only on the facts that the caller passes.  Phrases have the same form as those
- * above.
- * ----------
- */
-
-typedef struct MemberFacts
-{
-	uint64		now_ns;
-	int			node_id;
-	bool		has_database;	/* the cluster replicates a database, even if
-								 * this node is a witness */
-	bool		commit_quorum;
-	const RaftMembership *membership;
-	const RaftView *view;
-	const RaftPeerView *peers;
-} MemberFacts;
-
-/*
- * Adds findings about the cluster as a whole: a pause, a missing majority, too few copies, and
- * nodes that lack their wanted roles.  Adds none unless the membership is stored.
- */
-extern void member_notes_cluster(Findings *findings, const MemberFacts *facts);
-
-/* Appends a member's note for pg_leader_nodes: why it lacks its wanted role, or cannot vote. */
-extern void member_notes_node(StringInfo text, const MemberFacts *facts, int id);
 
 #endif							/* PG_LEADER_DIAGNOSIS_H */

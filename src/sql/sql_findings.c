@@ -21,6 +21,7 @@
 #include "port/clock.h"
 #include "report/diagnosis.h"
 #include "report/login_advice.h"
+#include "report/member_notes.h"
 #include "report/node_names.h"
 #include "report/shortage.h"
 #include "shared/shared_state.h"

@@ -11,7 +11,7 @@
 #include "failover/replay/replay_lag.h"
 #include "failover/server/availability_facts.h"
 #include "report/availability.h"
-#include "report/diagnosis.h"
+#include "report/member_notes.h"
 #include "shared/published_state.h"
 
 /*

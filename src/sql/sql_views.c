@@ -17,6 +17,7 @@
 #include "port/clock.h"
 #include "postmaster/postmaster.h"
 #include "report/diagnosis.h"
+#include "report/member_notes.h"
 #include "shared/shared_state.h"
 #include "shared/statistics.h"
 #include "sql/sql_address.h"

@@ -14,312 +14,15 @@
 
 #include <fcntl.h>
 #include <poll.h>
-#include <regex.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "bin/client/query.h"
 #include "bin/lib/clock.h"
-#include "bin/lib/files.h"
 #include "bin/lib/program.h"
 #include "bin/switchover/pgbouncer.h"
-#include "common/atomic_file.h"
 #include "common/connstr.h"
-#include "common/string.h"
 #include "pqexpbuffer.h"
-
-/* ----------
- * The file of database entries
- *
- * script/hooks/proxy_target.sh rewrites the same file after a failover.  The two
- * agree on the form of an entry, on the first line, and on the lock.  An entry
- * may hold a password, so no message quotes the file.
- *
- * Functions that can fail return a message, which the caller frees, or NULL.
- * ----------
- */
-
-/*
- * The prefix of the temporary entry by which probe_file() tests that PgBouncer
- * includes the file.
- */
-#define CTL_PGBOUNCER_PROBE		"pg_leaderctl_probe"
-
-/* A file of database entries that PgBouncer includes, while it is locked. */
-typedef struct CtlPoolerFile
-{
-	const char *path;
-	int			lock;			/* descriptor of the locked directory; -1: not
-								 * open */
-	char	   *text;			/* the file's contents, without leftover probe
-								 * entries */
-	CtlPoolerTarget target;		/* host and port of its first entry */
-	int			other_line;		/* line of an entry with another target; 0:
-								 * none */
-} CtlPoolerFile;
-
-#define LOOK_INTERVAL_US		2000
-#define FIRST_LINE				"; leader of term "
-
-#define BLANK					"[[:blank:]]"
-#define WORD					"([^[:space:]]+)"
-#define ENTRY_PATTERN \
-	"^" BLANK "*([^;#=[:space:]]+)" BLANK "*=" BLANK "*host=" WORD BLANK "+port=([0-9]+)([[:space:]]|$)"
-#define NO_ENTRY_PATTERN		"^[[:space:]]*([;#]|(\\[databases\\])?[[:space:]]*$)"
-
-/* The groups of ENTRY_PATTERN. */
-enum
-{
-	ENTRY_NAME = 1, ENTRY_HOST, ENTRY_PORT, ENTRY_GROUPS
-};
-
-/*
- * Does the line match the regular expression?  Unless "groups" is NULL, it
- * gets ENTRY_GROUPS matches.
- */
-static bool
-matches(const char *line, const char *pattern, regmatch_t *groups)
-{
-	regex_t		regex;
-	bool		found;
-
-	if (regcomp(&regex, pattern, REG_EXTENDED) != 0)
-		return false;
-	found = regexec(&regex, line, groups ? ENTRY_GROUPS : 0, groups, 0) == 0;
-	regfree(&regex);
-	return found;
-}
-
-static bool
-begins_with(const char *line, const char *prefix)
-{
-	return strncmp(line, prefix, strlen(prefix)) == 0;
-}
-
-static bool
-group_is(const char *line, regmatch_t group, const char *text)
-{
-	return strlen(text) == group.rm_eo - group.rm_so && begins_with(line + group.rm_so, text);
-}
-
-static void
-copy_group(char *copy, size_t size, const char *line, regmatch_t group)
-{
-	strlcpy(copy, line + group.rm_so, Min(size, group.rm_eo - group.rm_so + 1));
-}
-
-/*
- * Returns an allocated copy of the next line, with its newline, and advances
- * *rest.  Returns NULL at the end.
- */
-static char *
-next_line(const char **rest)
-{
-	const char *line = *rest;
-
-	*rest += strcspn(line, "\n");
-	*rest += **rest == '\n';
-	return *rest == line ? NULL : pnstrdup(line, *rest - line);
-}
-
-/*
- * Locks the directory of PgBouncer's file of database entries, waiting until
- * deadline_us at most.  Returns an error message, or NULL.  The file itself
- * cannot carry the lock, because it is replaced when it is written.
- */
-static char *
-lock_directory(CtlPoolerFile *file, int64 deadline_us)
-{
-	char	   *directory = pg_strdup(file->path);
-
-	get_parent_directory(directory);
-	file->lock = open(directory[0] ? directory : ".", O_RDONLY | O_CLOEXEC);
-	pg_free(directory);
-	if (file->lock < 0)
-		return psprintf("could not open the directory of file \"%s\": %m", file->path);
-	while (flock(file->lock, LOCK_EX | LOCK_NB) != 0)
-	{
-		if (errno != EWOULDBLOCK || ctl_clock_now_us() >= deadline_us)
-			return psprintf("could not lock the directory of file \"%s\": %m", file->path);
-		pg_usleep(LOOK_INTERVAL_US);
-	}
-	return NULL;
-}
-
-/*
- * Parses one line of PgBouncer's file of database entries.  Records the host
- * and port (the "target") of the first entry, and the line number of an entry
- * with another target.  Returns false if the line is not an entry, a comment,
- * a blank line or "[databases]".
- */
-static bool
-take_line(CtlPoolerFile *file, const char *line, int number)
-{
-	CtlPoolerTarget *target = &file->target;
-	regmatch_t	groups[ENTRY_GROUPS];
-
-	if (!matches(line, ENTRY_PATTERN, groups))
-		return matches(line, NO_ENTRY_PATTERN, NULL);
-	if (!target->host[0])
-	{
-		copy_group(target->host, sizeof(target->host), line, groups[ENTRY_HOST]);
-		copy_group(target->port, sizeof(target->port), line, groups[ENTRY_PORT]);
-	}
-	else if (!group_is(line, groups[ENTRY_HOST], target->host) ||
-			 !group_is(line, groups[ENTRY_PORT], target->port))
-		file->other_line = number;
-	return true;
-}
-
-/*
- * Reads and checks all lines of PgBouncer's file of database entries, and
- * stores them in file->text, except for temporary test entries that this
- * program has left behind.  Returns an error message, or NULL.
- */
-static char *
-read_entries(CtlPoolerFile *file, FILE *stream)
-{
-	PQExpBuffer text = createPQExpBuffer();
-	char	   *error = NULL;
-	char	   *line;
-
-	for (int number = 1; !error && (line = pg_get_line(stream, NULL)) != NULL; number++)
-	{
-		if (!take_line(file, line, number))
-			error = psprintf("line %d of file \"%s\" does not begin with \"NAME = host=HOST port=PORT\"",
-							 number, file->path);
-		else if (!begins_with(line, CTL_PGBOUNCER_PROBE))
-			appendPQExpBufferStr(text, line);
-		pg_free(line);
-	}
-	if (!error && (ferror(stream) || PQExpBufferBroken(text)))
-		error = psprintf("could not read file \"%s\": %m", file->path);
-	else if (!error && !file->target.host[0])
-		error = psprintf("file \"%s\" has no database entry", file->path);
-	if (!error)
-		file->text = pg_strdup(text->data);
-	destroyPQExpBuffer(text);
-	return error;
-}
-
-/*
- * Locks and reads PgBouncer's file of database entries.  Returns an error
- * message, or NULL.  The caller must call file_close() in either case.
- */
-static char *
-file_open(CtlPoolerFile *file, const char *path, int64 deadline_us)
-{
-	struct stat status;
-	FILE	   *stream;
-	char	   *error;
-
-	*file = (CtlPoolerFile)
-	{
-		.path = path,.lock = -1
-	};
-	if ((error = lock_directory(file, deadline_us)) != NULL)
-		return error;
-	if (lstat(path, &status) == 0 && !S_ISREG(status.st_mode))
-		return psprintf("\"%s\" is not a regular file", path);
-	if (lstat(path, &status) == 0 && status.st_size > CTL_INPUT_MAX_BYTES)
-		return psprintf("file \"%s\" is larger than 1 MB", path);
-	if ((stream = fopen(path, "r")) == NULL)
-		return psprintf("could not open file \"%s\": %m", path);
-	error = read_entries(file, stream);
-	fclose(stream);
-	return error;
-}
-
-static void
-file_close(CtlPoolerFile *file)
-{
-	if (file->lock >= 0)
-		close(file->lock);
-	pg_free(file->text);
-}
-
-/* Does an entry of PgBouncer's file of databases, perhaps the wildcard "*", apply to this database? */
-static bool
-file_covers(const CtlPoolerFile *file, const char *database)
-{
-	const char *rest = file->text;
-	char	   *quoted = psprintf("\"%s\"", database);
-	regmatch_t	groups[ENTRY_GROUPS];
-	bool		found = false;
-	char	   *line;
-
-	while (!found && (line = next_line(&rest)) != NULL)
-	{
-		found = matches(line, ENTRY_PATTERN, groups) &&
-			(group_is(line, groups[ENTRY_NAME], "*") ||
-			 group_is(line, groups[ENTRY_NAME], database) ||
-			 group_is(line, groups[ENTRY_NAME], quoted));
-		pg_free(line);
-	}
-	pg_free(quoted);
-	return found;
-}
-
-/* Replaces the file atomically by this text.  Returns an error message, or NULL. */
-static char *
-file_write(const CtlPoolerFile *file, const char *text)
-{
-	/*
-	 * Every user who could read the old file must be able to read the new
-	 * one.
-	 */
-	const char *failed = atomic_file_write(file->path, text, strlen(text),
-										   ATOMIC_FILE_CONCURRENT | ATOMIC_FILE_KEEP_READERS);
-
-	if (failed && strcmp(failed, "create") == 0)
-		return psprintf("could not create a file in the directory of \"%s\": %m", file->path);
-	return failed ? psprintf("could not %s file \"%s\": %m", failed, file->path) : NULL;
-}
-
-/*
- * Rewrites PgBouncer's file of database entries so that all entries have the
- * target's host and port.  Returns an error message, or NULL.
- */
-static char *
-file_repoint(const CtlPoolerFile *file, const CtlPoolerTarget *target)
-{
-	PQExpBuffer text = createPQExpBuffer();
-	const char *rest = file->text;
-	regmatch_t	groups[ENTRY_GROUPS];
-	char	   *line;
-	char	   *error;
-
-	appendPQExpBuffer(text, FIRST_LINE INT64_FORMAT ", written by pg_leaderctl\n", target->term);
-	while ((line = next_line(&rest)) != NULL)
-	{
-		if (matches(line, ENTRY_PATTERN, groups))
-			appendPQExpBuffer(text, "%.*s%s port=%s%s", (int) groups[ENTRY_HOST].rm_so, line,
-							  target->host, target->port, line + groups[ENTRY_PORT].rm_eo);
-		else if (!begins_with(line, FIRST_LINE))
-			appendPQExpBufferStr(text, line);
-		pg_free(line);
-	}
-	error = PQExpBufferBroken(text) ? pg_strdup("out of memory") :
-		file_write(file, text->data);
-	destroyPQExpBuffer(text);
-	return error;
-}
-
-/*
- * Runs the user's command that points a connection pooler at another server,
- * with that server's address in its environment, and kills it at the
- * deadline.  Returns an error message, or NULL.
- */
-static char *
-run_shell_command(const char *command, const CtlPoolerTarget *target, int64 deadline_us)
-{
-	ctl_program_set_variable("PG_LEADER_LEADER_ID", psprintf("%d", target->node_id));
-	ctl_program_set_variable("PG_LEADER_TERM", psprintf(INT64_FORMAT, target->term));
-	ctl_program_set_variable("PG_LEADER_LEADER_HOST", target->host);
-	ctl_program_set_variable("PG_LEADER_LEADER_PORT", target->port);
-	return ctl_program_run_shell(command, deadline_us);
-}
 
 /* ----------
  * The console
@@ -636,6 +339,21 @@ verify(CtlPooler *pooler, const PGresult *databases, const CtlPoolerTarget *targ
 		set_error(pooler, psprintf("no database points at %s:%s", target->host, target->port));
 }
 
+/*
+ * Runs the user's command that points a connection pooler at another server,
+ * with that server's address in its environment, and kills it at the
+ * deadline.  Returns an error message, or NULL.
+ */
+static char *
+run_shell_command(const char *command, const CtlPoolerTarget *target, int64 deadline_us)
+{
+	ctl_program_set_variable("PG_LEADER_LEADER_ID", psprintf("%d", target->node_id));
+	ctl_program_set_variable("PG_LEADER_TERM", psprintf(INT64_FORMAT, target->term));
+	ctl_program_set_variable("PG_LEADER_LEADER_HOST", target->host);
+	ctl_program_set_variable("PG_LEADER_LEADER_PORT", target->port);
+	return ctl_program_run_shell(command, deadline_us);
+}
+
 static bool
 run_command(CtlPooler *pooler, const CtlPoolerTarget *target)
 {
@@ -647,8 +365,8 @@ run_command(CtlPooler *pooler, const CtlPoolerTarget *target)
 static bool
 open_file(CtlPooler *pooler, CtlPoolerFile *file)
 {
-	return set_error(pooler, file_open(file, pooler->file,
-									   ctl_clock_now_us() + pooler->limit_us));
+	return set_error(pooler, ctl_pooler_file_open(file, pooler->file,
+												  ctl_clock_now_us() + pooler->limit_us));
 }
 
 bool
@@ -661,8 +379,8 @@ ctl_pgbouncer_repoint(CtlPooler *pooler, const CtlPoolerTarget *primary)
 	{
 		CtlPoolerFile file;
 
-		done = open_file(pooler, &file) && set_error(pooler, file_repoint(&file, primary));
-		file_close(&file);
+		done = open_file(pooler, &file) && set_error(pooler, ctl_pooler_file_repoint(&file, primary));
+		ctl_pooler_file_close(&file);
 	}
 	else
 		done = run_command(pooler, primary);
@@ -735,12 +453,12 @@ probe_file(CtlPooler *pooler, const CtlPoolerFile *file)
 	char	   *text = psprintf("%s%s%s = host=%s port=%s\n", file->text,
 								file->text[strlen(file->text) - 1] == '\n' ? "" : "\n",
 								name, file->target.host, file->target.port);
-	bool		done = set_error(pooler, file_write(file, text));
+	bool		done = set_error(pooler, ctl_pooler_file_write(file, text));
 
 	if (done)
 	{
 		PGresult   *databases = reload(pooler);
-		char	   *error = file_write(file, file->text);
+		char	   *error = ctl_pooler_file_write(file, file->text);
 
 		if (error || !databases)
 			done = error && set_error(pooler, error);
@@ -768,7 +486,7 @@ file_covers_all(CtlPooler *pooler, const CtlPoolerFile *file)
 	{
 		const char *name = field(pooler->databases, row, "name");
 
-		if (has_to_follow(pooler, name) && !file_covers(file, name))
+		if (has_to_follow(pooler, name) && !ctl_pooler_file_covers(file, name))
 			return set_error(pooler, psprintf("database \"%s\" points at the primary, but is not in file \"%s\"",
 											  strcmp(name, FALLBACK_DATABASE) == 0 ? "*" : name,
 											  file->path));
@@ -803,7 +521,7 @@ ctl_pgbouncer_check(CtlPooler *pooler, const CtlPoolerTarget *primary, char *con
 	done = open_file(pooler, &file) && is_for_primary(pooler, &file, primary, addresses) &&
 		probe_file(pooler, &file) && note_databases(pooler, &file.target) &&
 		file_covers_all(pooler, &file);
-	file_close(&file);
+	ctl_pooler_file_close(&file);
 	return done;
 }
 

@@ -12,19 +12,8 @@
 #ifndef CTL_PGBOUNCER_H
 #define CTL_PGBOUNCER_H
 
+#include "bin/switchover/pooler_file.h"
 #include "libpq-fe.h"
-
-/*
- * The primary that a pooler is to point at, with the same fields that the hook
- * for a change of leader gets.
- */
-typedef struct CtlPoolerTarget
-{
-	int			node_id;
-	int64		term;
-	char		host[256];
-	char		port[8];
-} CtlPoolerTarget;
 
 typedef struct CtlPooler
 {

@@ -12,7 +12,7 @@
  * Where it is decided
  *
  * 1. Whether anything is needed.  The walreceiver finds that its data has diverged or is
- * 	  too old (stream/stream_source.c), or the failover worker that something other than
+ * 	  too old (stream/divergence.c), or the failover worker that something other than
  * 	  pg_leader has written it (data/data_check.c).
  *
  * 2. Rewind, clone, or nothing yet: the failover worker, in rejoin_plan.c.

@@ -125,7 +125,7 @@ work(Client *client, const SessionPlan *plan)
 /*
  * Runs one session on this server that tests new values of settings, as a walsender if "is_walsender".
  * Returns its error, or NULL, and sets *has_started to whether the login has succeeded.  Callers
- * ignore a failed login, since logins are tested after the reload (config_sync.c).
+ * ignore a failed login, since logins are tested after the reload (config_apply.c).
  *
  * The session turns default_transaction_read_only off before it applies the new values.  If the node's
  * own default were read-only, every test would otherwise fail, and nothing could be found out.

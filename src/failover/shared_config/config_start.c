@@ -13,7 +13,7 @@
  * values (config_files.c), and that start is judged in the same way.  If it fails too, the new values
  * were not the cause, and are put back.
  *
- * The postmaster and the failover worker run this.  The worker's child (config_sync.c) tries the
+ * The postmaster and the failover worker run this.  The worker's child (config_apply.c) tries the
  * logins, and writes the files.
  *
  *-------------------------------------------------------------------------

@@ -22,10 +22,4 @@
  */
 extern long config_sync_watch(const Turn *turn);
 
-/*
- * Tries to fetch the shared configuration from this node's own server, as the nodes would if it were
- * the primary.  Returns why that fails, or NULL if it works.  For backends.
- */
-extern const char *config_sync_find_obstacle(void);
-
 #endif							/* PG_LEADER_CONFIG_SYNC_H */

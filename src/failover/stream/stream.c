@@ -32,7 +32,8 @@
  * a switchover.
  *
  *	walreceiver			this file		the functions; the postmaster installs them
- *						stream_source.c	which node to follow, and whether that is possible
+ *						stream_source.c	which node to follow
+ *						divergence.c	whether that node can be followed
  *	failover worker		peer_login.c	when to try a login, and what to report
  *	its child, backends	peer_probe.c	tries one login
  *	any process			conninfo.c		makes connection strings from primary_conninfo
@@ -48,6 +49,7 @@
 #include "access/xlogrecovery.h"
 #include "failover/server/conninfo.h"
 #include "failover/slots/slot_copies.h"
+#include "failover/stream/divergence.h"
 #include "failover/stream/stream.h"
 #include "failover/stream/stream_source.h"
 #include "failover/wal/progress.h"

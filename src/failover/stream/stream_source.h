@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * stream_source.h
- *		Which node a standby follows, how its walreceiver connects to that node, and whether it can follow.
+ *		Which node a standby follows, and how its walreceiver connects to that node.
  *
  * For the walreceiver only.
  *
@@ -11,8 +11,6 @@
 #define PG_LEADER_STREAM_SOURCE_H
 
 #include <netdb.h>
-
-#include "access/xlogdefs.h"
 
 /* The leader to which a walreceiver connects. */
 typedef struct StreamSource
@@ -33,6 +31,12 @@ typedef struct StreamSource
  */
 extern void stream_source_await(StreamSource *source, bool is_idle);
 
+/*
+ * Waits, as an idle walreceiver, until there is a leader to follow that is not "node_id", or until "node_id"
+ * leads in a term after "last_term".
+ */
+extern void stream_source_await_other(int32 node_id, uint64 last_term);
+
 /* Records the outcome of an attempt to connect.  Failures are reported to the leader, and slow down the retries. */
 extern void stream_source_note_attempt(const StreamSource *source, bool has_connected);
 
@@ -47,26 +51,5 @@ extern char *stream_source_conninfo(const char *conninfo, const StreamSource *so
  * string that stream_source_conninfo() has made.
  */
 extern void stream_source_hide_proof(char *text);
-
-/*
- * Checks, before a stream of the "wanted" timeline begins, that the sender's timeline continues the WAL that
- * this server has replayed.  If it does not, this reports the problem, waits until another node leads, and
- * then raises an error.  Without the wait, PostgreSQL would try again every few seconds, and log the same
- * error each time.
- */
-extern void divergence_check(int32 sender, TimeLineID sender_timeline, TimeLineID wanted,
-							 TimeLineID replayed_timeline, XLogRecPtr replayed);
-
-/* Returns whether an error message from the sender says that it has removed the requested WAL. */
-extern bool divergence_is_removed_wal(const char *message);
-
-/*
- * Reacts to the error that the sender has removed the requested WAL: fetches that WAL from the archive, or
- * asks the failover worker for a clone.
- */
-extern void divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline);
-
-/* Withdraws any request for a rewind or a clone.  To be called when WAL has arrived from the leader. */
-extern void divergence_clear(void);
 
 #endif							/* PG_LEADER_STREAM_SOURCE_H */

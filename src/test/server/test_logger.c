@@ -28,6 +28,7 @@
 #include <cmocka.h>
 
 #include "error_fixture.h"
+#include "log/log_writer.h"
 #include "log/logger.h"
 #include "postmaster/bgworker.h"
 #include "postmaster/syslogger.h"

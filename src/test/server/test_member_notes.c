@@ -16,7 +16,7 @@
 #include <cmocka.h>
 
 #include "port/clock.h"
-#include "report/diagnosis.h"
+#include "report/member_notes.h"
 
 #define NOW_NS		(1000 * CLOCK_NS_PER_S)
 #define NODES		5
