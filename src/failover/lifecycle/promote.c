@@ -9,8 +9,6 @@
  */
 #include "postgres.h"
 
-#include <signal.h>
-
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
@@ -41,9 +39,9 @@
 #include "port/clock.h"
 #include "postmaster/bgwriter.h"
 #include "postmaster/interrupt.h"
-#include "storage/fd.h"
 #include "storage/latch.h"
 #include "storage/standby.h"
+#include "utils/fmgrprotos.h"
 
 /* The request for promotion is repeated at this interval, in case PostgreSQL has not noticed it. */
 #define REQUEST_INTERVAL_NS		(200 * CLOCK_NS_PER_MS)
@@ -133,17 +131,15 @@ promote_drain(const Turn *turn)
 	return TURN_URGENT_MS;
 }
 
-/* Asks the postmaster to promote the server, in the same way as pg_promote() does. */
+/*
+ * Asks for a promotion by calling pg_promote(), without waiting for its end.  That function raises an error when
+ * recovery is over, so it is not called once the startup process has accepted a request.
+ */
 static void
 signal_promotion(void)
 {
-	FILE	   *file = AllocateFile(PROMOTE_SIGNAL_FILE, "w");
-
-	if (file == NULL || FreeFile(file) != 0)
-		ereport(ERROR,
-				(errcode_for_file_access(),
-				 errmsg("could not write file \"%s\": %m", PROMOTE_SIGNAL_FILE)));
-	(void) kill(PostmasterPid, SIGUSR1);
+	if (!PromoteIsTriggered())
+		(void) DirectFunctionCall2(pg_promote, BoolGetDatum(false), Int32GetDatum(1));
 }
 
 /*
