@@ -32,9 +32,9 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "access/timeline.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
-#include "access/xlogrecovery.h"
 #include "common/atomic_file.h"
 #include "common/server_files.h"
 #include "failover/lifecycle/primary_changes.h"
@@ -446,6 +446,19 @@ describe_end(PrimaryChange *line, TimeLineID parent, const RaftView *view)
 	line->stopped_ms = heard.refused_ms + clock_elapsed_ns(heard.at_ns, clock_now_ns()) / CLOCK_NS_PER_MS;
 }
 
+/*
+ * Returns the timeline that has the last WAL before "timeline" begins.  That need not be the last ancestor in the
+ * history file, since a timeline can be abandoned before it has any record.
+ */
+static TimeLineID
+find_parent(TimeLineID timeline)
+{
+	List	   *history = readTimeLineHistory(timeline);
+	const TimeLineHistoryEntry *own = linitial(history);
+
+	return tliOfPointInHistory(own->begin - 1, history);
+}
+
 void
 primary_changes_add(const RaftView *view, uint32 term)
 {
@@ -458,12 +471,11 @@ primary_changes_add(const RaftView *view, uint32 term)
 		.to.id = guc_node_id,
 		.to.address = members_current()->membership.members[guc_node_id].address
 	};
-	TimeLineID	parent;
+	TimeLineID	parent = find_parent(term);
 	StringInfo	bytes;
 
 	(void) gethostname(line.to.host, sizeof(line.to.host) - 1);
 	line.to.host[strcspn(line.to.host, ".")] = '\0';
-	(void) GetXLogReplayRecPtr(&parent);
 	for (const PrimaryChange *old = list->lines; old < list->lines + list->count; old++)
 	{
 		if (old->term == parent)
