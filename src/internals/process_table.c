@@ -1,19 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * process_table.c
- *		The server's processes, as shared memory describes them (PGPROC and the backends' status).
+ *		The server's processes, as shared memory describes them (PGPROC).
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
 #include "internals/process_table.h"
-#include "pgstat.h"
 #include "postmaster/bgworker.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
-#include "utils/backend_status.h"
-#include "utils/timestamp.h"
 
 int
 process_table_size(void)
@@ -73,36 +70,6 @@ process_table_has_wal_writer(void)
 #else
 	return ProcGlobal->walwriterLatch != NULL;
 #endif
-}
-
-/* Returns an entry of this process's snapshot of the backends' status.  The numbers begin with 1. */
-static const PgBackendStatus *
-status_at(int number)
-{
-#if PG_VERSION_NUM >= 160000
-	return &pgstat_get_local_beentry_by_index(number)->backendStatus;
-#else
-	return &pgstat_fetch_stat_local_beentry(number)->backendStatus;
-#endif
-}
-
-/* Searches a snapshot of the backends' status, and then discards the snapshot, so that the next call takes another. */
-bool
-process_table_has_application(const char *name, int least_age_ms)
-{
-	TimestampTz now = GetCurrentTimestamp();
-	int			count = pgstat_fetch_stat_numbackends();
-	bool		found = false;
-
-	for (int i = 1; i <= count && !found; i++)
-	{
-		const PgBackendStatus *status = status_at(i);
-
-		found = strcmp(status->st_appname, name) == 0 &&
-			TimestampDifferenceExceeds(status->st_proc_start_timestamp, now, least_age_ms);
-	}
-	pgstat_clear_backend_activity_snapshot();
-	return found;
 }
 
 void

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * process_table.h
- *		The server's processes, as shared memory describes them (PGPROC and the backends' status).
+ *		The server's processes, as shared memory describes them (PGPROC).
  *
  * Each process with shared memory has a place in the table, which it keeps until it exits.  The places
  * of clients' backends come first, from 0 to MaxConnections - 1.
@@ -56,9 +56,6 @@ extern int	process_table_own_index(void);
 
 /* Has the WAL writer started? */
 extern bool process_table_has_wal_writer(void);
-
-/* Does pg_stat_activity have a process with that application_name that has run for at least so long? */
-extern bool process_table_has_application(const char *name, int least_age_ms);
 
 /* Changes the type by which the server log names the calling background worker, or a worker's child. */
 extern void process_table_rename_worker(const char *type);

@@ -13,12 +13,11 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "common/readiness.h"
+#include "failover/peer/rejoin_logins.h"
 #include "failover/server/availability_facts.h"
-#include "failover/server/conninfo.h"
 #include "failover/server/walsenders.h"
 #include "failover/wal/position.h"
 #include "guc_values.h"
-#include "internals/process_table.h"
 #include "pipeline/promotion_watch.h"
 #include "port/clock.h"
 #include "report/diagnosis.h"
@@ -48,7 +47,7 @@
  * A rejoin counts as progress only if its connection is at least this old,
  * which that of a rejoin that fails over and over never is.
  */
-#define LEAST_REJOIN_AGE_MS		2000
+#define LEAST_REJOIN_AGE_NS		(2 * CLOCK_NS_PER_S)
 
 /* The progress of the promotion in one term. */
 typedef struct Promotion
@@ -132,16 +131,6 @@ standbys_advance(const Drive *drive)
 }
 
 /*
- * Is a node rewinding or cloning from this server?  The server of such a node
- * is not running, so its connection here is the only sign of it.
- */
-static bool
-serves_rejoin(void)
-{
-	return process_table_has_application(REJOIN_APPLICATION_NAME, LEAST_REJOIN_AGE_MS);
-}
-
-/*
  * Has this leader come closer to accepting writes since the last call?  Replay
  * counts before the promotion, and after it a standby that catches up or
  * rejoins.
@@ -156,7 +145,7 @@ has_progressed(const Drive *drive)
 		promotion.goal = GetFlushRecPtr(NULL);
 		return true;
 	}
-	return standbys_advance(drive) || serves_rejoin();
+	return standbys_advance(drive) || rejoin_logins_any_has_lasted(LEAST_REJOIN_AGE_NS);
 }
 
 /*

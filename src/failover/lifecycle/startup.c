@@ -32,6 +32,7 @@
 #include "failover/lifecycle/primary_changes.h"
 #include "failover/lifecycle/promote.h"
 #include "failover/lifecycle/startup.h"
+#include "failover/peer/rejoin_logins.h"
 #include "failover/rejoin/reinit_request.h"
 #include "failover/rejoin/rejoin.h"
 #include "failover/server/dismissal.h"
@@ -276,6 +277,7 @@ startup_install(MemberReader read_members)
 	promote_install();
 	write_gate_install();
 	file_obstacles_install();
+	rejoin_logins_install();
 	slots_install();
 	two_phase_install();
 	shmem_hook_on_request(request_memory);

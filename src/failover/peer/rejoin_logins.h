@@ -1,0 +1,21 @@
+/*-------------------------------------------------------------------------
+ *
+ * rejoin_logins.h
+ *		Tells whether another node is rewinding or cloning from this server.
+ *
+ * The server of such a node is not running, so its connection here is the only sign of it.  Each
+ * connection with the application name of a rejoin records the time of its login in shared memory,
+ * and clears that when it ends.  No lock is taken.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_REJOIN_LOGINS_H
+#define PG_LEADER_REJOIN_LOGINS_H
+
+/* Installs the hooks, and requests the shared memory.  To be called from _PG_init(). */
+extern void rejoin_logins_install(void);
+
+/* Returns whether a connection of a rejoin is open, and has been for at least that long. */
+extern bool rejoin_logins_any_has_lasted(uint64 least_ns);
+
+#endif							/* PG_LEADER_REJOIN_LOGINS_H */
