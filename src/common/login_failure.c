@@ -10,7 +10,7 @@
  *		LOCATION:  function, file.c:123
  *
  * All words may be translated.  Where one SQLSTATE has several causes, they are told apart by
- * the name of a function, a file or a setting, which no translation changes.
+ * the name of a function or a file, which no translation changes.
  *
  *-------------------------------------------------------------------------
  */
@@ -40,7 +40,6 @@ static const struct
 	{"28", "auth_failed, ", LOGIN_FAILURE_IDENTITY},
 	{"28", "pg_hba.conf", LOGIN_FAILURE_NO_RULE},
 	{"28", "ClientAuthentication, ", LOGIN_FAILURE_CERTIFICATE},
-	{"53300", "max_wal_senders", LOGIN_FAILURE_NO_WAL_SENDER},
 	{"53300", "", LOGIN_FAILURE_FULL},
 	{"53200", "", LOGIN_FAILURE_EXHAUSTED},
 	{"25P04", "", LOGIN_FAILURE_TRANSACTION_TIMEOUT},

@@ -36,7 +36,8 @@ typedef enum LoginFailure
 	LOGIN_FAILURE_EXHAUSTED,	/* the server is out of memory, or its lock
 								 * table is full */
 	LOGIN_FAILURE_FULL,			/* too many connections */
-	LOGIN_FAILURE_NO_WAL_SENDER,	/* max_wal_senders is reached */
+	LOGIN_FAILURE_NO_WAL_SENDER,	/* the same, for a replication login; only
+									 * the caller can set this */
 	LOGIN_FAILURE_TRANSACTION_TIMEOUT,	/* transaction_timeout has ended the
 										 * login */
 	LOGIN_FAILURE_OPTIONS,		/* a pooler refuses settings that are sent

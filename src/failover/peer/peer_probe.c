@@ -111,8 +111,10 @@ attempt(const char *conninfo, bool wants_limits, uint64 deadline_ns, PeerProbeRe
 		result->works = client_log_in(&client);
 		if (!result->works)
 			set_error(result, client.error);
-		result->failure = client.failure;
-		result->is_full = client.failure == LOGIN_FAILURE_NO_WAL_SENDER;
+
+		/* The limit for replication connections is max_wal_senders. */
+		result->is_full = client.failure == LOGIN_FAILURE_FULL;
+		result->failure = result->is_full ? LOGIN_FAILURE_NO_WAL_SENDER : client.failure;
 		result->has_limits = result->works && wants_limits;
 		for (int i = 0; i < STANDBY_LIMIT_COUNT && result->has_limits; i++)
 			result->has_limits = show_setting(&client, standby_limit_names[i], &result->limits[i]);

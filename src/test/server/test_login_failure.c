@@ -37,7 +37,7 @@ test_causes(void **state)
 		{AT "FATAL:  28000: peer\nLOCATION:  auth_failed, auth.c: 335\n", LOGIN_FAILURE_IDENTITY},
 		{ERROR_OF("28000", "Peer-Authentifizierung fehlgeschlagen", "auth_failed"), LOGIN_FAILURE_IDENTITY},
 		{ERROR_OF("28000", "Verbindung erfordert ein Zertifikat", "ClientAuthentication"), LOGIN_FAILURE_CERTIFICATE},
-		{ERROR_OF("53300", "Anzahl ueberschreitet max_wal_senders", "InitProcess"), LOGIN_FAILURE_NO_WAL_SENDER},
+		{ERROR_OF("53300", "Anzahl ueberschreitet max_wal_senders", "InitProcess"), LOGIN_FAILURE_FULL},
 		{ERROR_OF("53300", "schon zu viele Verbindungen", "InitProcess"), LOGIN_FAILURE_FULL},
 		{ERROR_OF("57P03", "das Datenbanksystem startet", "ProcessStartupPacket"), LOGIN_FAILURE_NOT_READY},
 		{ERROR_OF("25P04", "Zeit ueberschritten", "ProcessInterrupts"), LOGIN_FAILURE_TRANSACTION_TIMEOUT},
