@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "internals/queue_ends.h"
-#include "storage/latch.h"
 #include "storage/proc.h"
 
 void
@@ -21,13 +20,4 @@ void
 queue_ends_take_writer(shm_mq *queue)
 {
 	shm_mq_set_sender(queue, MyProc);
-}
-
-void
-queue_ends_wake_reader(shm_mq *queue)
-{
-	PGPROC	   *reader = shm_mq_get_receiver(queue);
-
-	if (reader != NULL)
-		SetLatch(&reader->procLatch);
 }

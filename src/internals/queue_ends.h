@@ -14,7 +14,4 @@
 extern void queue_ends_take_reader(shm_mq *queue);
 extern void queue_ends_take_writer(shm_mq *queue);
 
-/* Sets the latch of the process that reads the queue, if one has taken that end. */
-extern void queue_ends_wake_reader(shm_mq *queue);
-
 #endif							/* PG_LEADER_QUEUE_ENDS_H */

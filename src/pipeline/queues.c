@@ -22,7 +22,7 @@
 #include "internals/queue_ends.h"
 #include "miscadmin.h"
 #include "pipeline/queues.h"
-#include "storage/latch.h"
+#include "process/worker.h"
 #include "storage/shm_mq.h"
 #include "storage/shm_toc.h"
 #include "utils/memutils.h"
@@ -197,12 +197,12 @@ queues_begin_hearing(dsm_segment *segment)
 
 	/*
 	 * Set the flag before looking for the sender process to wake it.  The
-	 * sender attaches first and checks the flag second, so one side always
-	 * sees the other.
+	 * sender publishes its process ID first and checks the flag second, so
+	 * one side always sees the other.
 	 */
 	pg_atomic_write_u32(&header->is_hearing, true);
 	pg_memory_barrier();
-	queue_ends_wake_reader(look_up(segment, QUEUES_KEY_FIRST + QUEUE_OUTBOX));
+	worker_wake(WORKER_SENDER);
 }
 
 bool

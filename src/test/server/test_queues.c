@@ -21,7 +21,7 @@
 #include "error_fixture.h"
 #include "miscadmin.h"
 #include "pipeline/queues.h"
-#include "storage/latch.h"
+#include "process/worker.h"
 #include "storage/proc.h"
 #include "storage/shm_mq.h"
 #include "storage/shm_toc.h"
@@ -39,13 +39,12 @@ typedef struct Ring
 	size_t		sent;			/* of the message under way */
 	bool		is_detached;
 	int			asked_in_vain;	/* which wakes the writer */
-	PGPROC	   *receiver;
 } Ring;
 
 static Ring rings[3];
 static int	ring_count;
 static void *contents[8];		/* of the segment, by key */
-static int	latches_set;
+static int	wakeups;
 static PGPROC process;
 static on_dsm_detach_callback at_writers_end;
 static Datum its_argument;
@@ -65,11 +64,11 @@ pg_strong_random(void *buf, size_t len)
 
 /* Who is woken finds that there is a hearing. */
 void
-SetLatch(Latch *latch)
+worker_wake(WorkerKind kind)
 {
-	assert_ptr_equal(latch, &process.procLatch);
+	assert_int_equal(kind, WORKER_SENDER);
 	assert_true(queues_is_hearing(NULL));
-	latches_set++;
+	wakeups++;
 }
 
 /* Some versions have it in the library that this is linked with. */
@@ -163,13 +162,6 @@ shm_mq_create(void *address, Size size)
 void
 shm_mq_set_receiver(shm_mq *mq, PGPROC *proc)
 {
-	((Ring *) mq)->receiver = proc;
-}
-
-PGPROC *
-shm_mq_get_receiver(shm_mq *mq)
-{
-	return ((Ring *) mq)->receiver;
 }
 
 void
@@ -232,7 +224,7 @@ set_up(void **state)
 {
 	memset(rings, 0, sizeof(rings));
 	ring_count = 0;
-	latches_set = 0;
+	wakeups = 0;
 	(void) queues_create();
 	writer = queues_attach_writer(NULL, QUEUE_OUTBOX);
 	reader = queues_attach_reader(NULL, QUEUE_OUTBOX);
@@ -376,7 +368,7 @@ test_hearing(void **state)
 {
 	assert_false(queues_is_hearing(NULL));
 	queues_begin_hearing(NULL);
-	assert_int_equal(latches_set, 1);
+	assert_int_equal(wakeups, 1);
 	assert_int_not_equal(queues_session(NULL), 0);
 }
 
