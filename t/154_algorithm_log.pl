@@ -273,7 +273,7 @@ $cluster->node($node)
 $cluster->reload($node, log_file => '');
 $cluster->wait_for_log(
 	$node,
-	qr/ pg_leader logger LOG:  time=\S+ clock=\d+ node=$node term=\d+ role=\S+ leader=-?\d+ event=settings /,
+	qr/ pg_leader ticker LOG:  time=\S+ clock=\d+ node=$node term=\d+ role=\S+ leader=-?\d+ event=settings /,
 	$from);
 
 # What the file ends with, if it was cut off, is a line of its own.

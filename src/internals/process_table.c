@@ -8,7 +8,6 @@
 #include "postgres.h"
 
 #include "internals/process_table.h"
-#include "postmaster/bgworker.h"
 #include "storage/proc.h"
 #include "storage/procarray.h"
 
@@ -70,10 +69,4 @@ process_table_has_wal_writer(void)
 #else
 	return ProcGlobal->walwriterLatch != NULL;
 #endif
-}
-
-void
-process_table_rename_worker(const char *type)
-{
-	strlcpy(MyBgworkerEntry->bgw_type, type, BGW_MAXLEN);
 }

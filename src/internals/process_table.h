@@ -57,7 +57,4 @@ extern int	process_table_own_index(void);
 /* Has the WAL writer started? */
 extern bool process_table_has_wal_writer(void);
 
-/* Changes the type by which the server log names the calling background worker, or a worker's child. */
-extern void process_table_rename_worker(const char *type);
-
 #endif							/* PG_LEADER_PROCESS_TABLE_H */

@@ -24,7 +24,6 @@
 #include <unistd.h>
 
 #include "guc_values.h"
-#include "internals/process_table.h"
 #include "log/event_format.h"
 #include "log/log_writer.h"
 #include "postmaster/syslogger.h"
@@ -202,12 +201,6 @@ may_retry(int socket)
 void
 log_writer_run(int socket, const void *argument)
 {
-	/*
-	 * Set the name under which log_line_prefix and csvlog show this process's
-	 * messages.
-	 */
-	process_table_rename_worker("pg_leader logger");
-
 	for (;;)
 	{
 		LogWriterAnswer answer;

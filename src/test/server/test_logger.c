@@ -30,7 +30,6 @@
 #include "error_fixture.h"
 #include "log/log_writer.h"
 #include "log/logger.h"
-#include "postmaster/bgworker.h"
 #include "postmaster/syslogger.h"
 #include "process/child_process.h"
 #include "process/worker.h"
@@ -57,8 +56,6 @@ static uint64 last_number;		/* the last of them */
 static uint64 lost_count;		/* what the others tell */
 
 /* What logger.c needs of the server, and of other files. */
-static BackgroundWorker background_worker;
-BackgroundWorker *MyBgworkerEntry = &background_worker;
 int			Log_file_mode = 0600;
 
 void
