@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use IPC::Run;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -79,8 +80,54 @@ command_ok(
 	[ pgbackrest("node$first", 'check') ],
 	'check: WAL gets into the repository');
 add_rows($first);
-command_ok([ pgbackrest("node$first", '--type=full', 'backup') ],
-	'a full backup');
+
+# Starts a base backup of the first primary that takes minutes.
+sub start_base_backup
+{
+	my $run = IPC::Run::start(
+		[
+			qw(pg_basebackup --checkpoint=fast --max-rate=32k -Ft -X none -D),
+			PostgreSQL::Test::Utils::tempdir(),
+			'-d', $database->node($first)->connstr, @_
+		]);
+
+	$database->wait_for_sql($first,
+		'SELECT count(*) = 1 FROM pg_stat_progress_basebackup WHERE backup_streamed > 0'
+	);
+	return $run;
+}
+
+sub end_base_backup
+{
+	shift->kill_kill;
+	$database->wait_for_sql($first,
+		'SELECT count(*) = 0 FROM pg_stat_progress_basebackup');
+	return;
+}
+
+my $guard = $database->node($first)->data_dir . '/standby.signal';
+$database->wait_for(sub { -s $guard }, 'standby.signal to be a file');
+my $base_backup = start_base_backup('--label=pg_leader clone');
+ok(-s $guard, 'a clone leaves standby.signal a file');
+end_base_backup($base_backup);
+
+$base_backup = start_base_backup();
+ok(-l $guard, 'another base backup makes it a link');
+my $tool = $database->open_session($first,
+	q{SELECT pg_backup_start('overlapping', true)});
+ok(-S $guard, '... and a second kind of backup a socket');
+like(
+	$database->error(
+		$first, q{SET LOCAL application_name = 'pg_leader rejoin';
+		SELECT pg_read_binary_file('PG_VERSION', 0, 0, true)}),
+	qr/^55P03$/,
+	'... for which a rewind has to wait');
+$tool->query('SELECT pg_backup_stop(false)');
+$database->wait_for(sub { -l $guard }, 'standby.signal to be a link again');
+command_ok(
+	[ pgbackrest("node$first", '--type=full', 'backup') ],
+	'a full backup, which overlaps a base backup');
+end_base_backup($base_backup);
 add_rows($first);
 
 my $second = $database->hand_over($first);
@@ -126,7 +173,8 @@ foreach my $set ($full, $incremental)
 			pgbackrest(
 				$set,                 "--set=$set",
 				'--type=default',     '--target-timeline=latest',
-				'--archive-mode=off', 'restore')
+				'--archive-mode=off', '--link-all',
+				'restore')
 		],
 		"restore of $set");
 	$restored->append_conf('postgresql.conf',

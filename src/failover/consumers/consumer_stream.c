@@ -14,6 +14,7 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
+#include "common/server_files.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/consumers/consumer_shutdown.h"
 #include "failover/consumers/consumer_stream.h"
@@ -219,9 +220,11 @@ begin_result(void)
 
 	/*
 	 * A base backup sends its start position as a result set before it sends
-	 * any file, so this is early enough.
+	 * any file, so this is early enough.  A clone for another node may have
+	 * the file.
 	 */
-	if (wal_sender_own_phase() == WAL_SENDER_BACKUP)
+	if (wal_sender_own_phase() == WAL_SENDER_BACKUP &&
+		(command == NULL || strstr(command, "'" ARCHIVE_CLONE_LABEL "'") == NULL))
 		standby_signal_hide();
 	if (command == NULL || is_exempt())
 		return;

@@ -99,9 +99,10 @@ check_entry(const char *directory, const char *name, Reader reader, bool is_copi
 	/*
 	 * A file that is not copied is no obstacle.  Nor are the symbolic links
 	 * that pg_leader creates as standby.signal and recovery.conf, which lead
-	 * to a device that reads as an empty file.
+	 * to a device that reads as an empty file.  If standby.signal is a socket
+	 * instead, that ends with a backup; check_function() deals with it.
 	 */
-	if (!is_copied || (S_ISCHR(found.st_mode) &&
+	if (!is_copied || ((S_ISCHR(found.st_mode) || S_ISSOCK(found.st_mode)) &&
 					   (strcmp(path, "./" STANDBY_SIGNAL_FILE) == 0 || strcmp(path, "./recovery.conf") == 0)))
 		return NULL;
 	if (!S_ISREG(found.st_mode))
@@ -182,11 +183,21 @@ static void
 check_function(Oid function)
 {
 	static bool has_passed = false;
+	struct stat guard;
 	char	   *obstacle;
 
 	if (function != F_PG_READ_BINARY_FILE_TEXT_INT8_INT8_BOOL ||
 		has_passed || strcmp(application_name, REJOIN_APPLICATION_NAME) != 0)
 		return;
+
+	/*
+	 * While two kinds of backup overlap, standby.signal is a socket.  The
+	 * SQLSTATE makes the other node try again, instead of taking a clone.
+	 */
+	if (lstat(STANDBY_SIGNAL_FILE, &guard) == 0 && S_ISSOCK(guard.st_mode))
+		ereport(ERROR,
+				(errcode(ERRCODE_LOCK_NOT_AVAILABLE),
+				 errmsg("could not serve a rewind while a base backup overlaps another backup")));
 	obstacle = file_obstacles_rewind_source();
 	if (obstacle != NULL)
 		ereport(ERROR,

@@ -3,8 +3,9 @@
  * standby_signal.c
  *		Keeps a member from accepting writes if it is started without pg_leader.
  *
- * Runs in the postmaster, the failover worker, the launcher and walsenders, and in the
- * processes of a server that starts without recovery; standby_signal.h says which does what.
+ * Runs in the postmaster, the failover worker, the launcher, walsenders and the sessions of
+ * backup tools, and in the processes of a server that starts without recovery; standby_signal.h
+ * says which does what.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,6 +24,7 @@
 #include "failover/guard/standby_signal.h"
 #include "internals/log_hook.h"
 #include "internals/redo_hook.h"
+#include "internals/session_hook.h"
 #include "internals/shmem_hook.h"
 #include "internals/wal_sender.h"
 #include "miscadmin.h"
@@ -31,6 +33,7 @@
 #include "replication/walsender.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
+#include "utils/fmgroids.h"
 
 /* The temporary name of a new signal file.  Base backups and pg_rewind skip names with this prefix. */
 #define NEW_FILE			"pgsql_tmp.pg_leader.signal"
@@ -41,6 +44,9 @@
  */
 #define LINK_TARGET			"/dev/null"
 
+/* A session holds a shared flock() on this directory from pg_backup_start() until pg_backup_stop() or its end. */
+#define FILE_BACKUP_LOCK	"global"
+
 #define GUARD_TEXT			GUARD_MARK \
 	"# This file keeps the server from accepting writes if it is started without pg_leader.\n" \
 	"# It does not mean that the server is a standby.  Remove it only from a copy.\n"
@@ -48,13 +54,14 @@
 #define WATCH_MS			1000
 #define RECOVERY_WATCH_MS	100
 
-/* What is found under the name of a signal file.  is_guard() relies on the guards coming last. */
+/* What is found under the name of a signal file.  is_guard() and is_hidden() rely on the order. */
 typedef enum SignalForm
 {
 	SIGNAL_MISSING,
 	SIGNAL_ORDINARY,
 	SIGNAL_GUARD_FILE,
-	SIGNAL_GUARD_LINK
+	SIGNAL_GUARD_LINK,
+	SIGNAL_GUARD_SOCKET
 } SignalForm;
 
 /*
@@ -75,6 +82,8 @@ form_of(const char *path)
 		return SIGNAL_MISSING;
 	if (S_ISLNK(found.st_mode))
 		return SIGNAL_GUARD_LINK;
+	if (S_ISSOCK(found.st_mode))
+		return SIGNAL_GUARD_SOCKET;
 	if ((fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC)) < 0)
 		return SIGNAL_ORDINARY;
 	if (read(fd, start, sizeof(start) - 1) < 0)
@@ -89,12 +98,23 @@ is_guard(const char *path)
 	return form_of(path) >= SIGNAL_GUARD_FILE;
 }
 
-/* Atomically and durably replaces the path by a symbolic link.  Returns false, with errno set, on failure. */
+/* Returns whether standby.signal is a guard in one of the forms that a base backup skips. */
 static bool
-put_link(const char *path)
+is_hidden(void)
+{
+	return form_of(STANDBY_SIGNAL_FILE) >= SIGNAL_GUARD_LINK;
+}
+
+/*
+ * Atomically and durably replaces the path by a symbolic link or by a socket.  Returns false, with errno set,
+ * on failure.
+ */
+static bool
+put_special(const char *path, SignalForm form)
 {
 	(void) unlink(NEW_FILE);
-	if (symlink(LINK_TARGET, NEW_FILE) != 0 || rename(NEW_FILE, path) != 0)
+	if ((form == SIGNAL_GUARD_LINK ? symlink(LINK_TARGET, NEW_FILE) : mknod(NEW_FILE, S_IFSOCK | S_IRUSR, 0)) != 0 ||
+		rename(NEW_FILE, path) != 0)
 		return false;
 	fsync_fname(".", true);
 	return true;
@@ -110,8 +130,8 @@ put(const char *path, SignalForm form)
 	const char *text = form == SIGNAL_GUARD_FILE ? GUARD_TEXT : "";
 	AtomicFile	file;
 
-	if (form == SIGNAL_GUARD_LINK)
-		return put_link(path);
+	if (form >= SIGNAL_GUARD_LINK)
+		return put_special(path, form);
 	return atomic_file_begin(&file, path, NEW_FILE, 0) == NULL &&
 		atomic_file_finish(&file, text, strlen(text)) == NULL;
 }
@@ -226,23 +246,88 @@ standby_signal_end_promotion(void)
  */
 
 /*
- * Turns a primary's protective standby.signal (the "guard") from a file into a link, so that the base backup
- * which this walsender is about to send leaves it out.  The launcher does not undo that meanwhile, because
- * wal_sender_any_sends_backup() already counts the caller.
+ * Returns whether some session is between pg_backup_start() and pg_backup_stop(), so that a backup tool may be
+ * listing the data directory.  The caller must hold the lock of lock_guard().
+ */
+static bool
+is_file_backup_running(void)
+{
+	int			fd = open(FILE_BACKUP_LOCK, O_RDONLY | O_CLOEXEC);
+	bool		is_locked;
+
+	if (fd < 0)
+		return false;
+	is_locked = flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+	close(fd);
+	return is_locked;
+}
+
+/*
+ * Gives a primary's protective standby.signal (the "guard") the form that suits the running backups; see
+ * standby_signal.h.  "must_hide" says that a base backup has to skip it.  Returns false, with errno set, if no
+ * suitable form could be created.  The caller must hold the lock of lock_guard().
+ */
+static bool
+adapt_guard(bool must_hide)
+{
+	SignalForm	present = form_of(STANDBY_SIGNAL_FILE);
+	SignalForm	wanted = SIGNAL_GUARD_FILE;
+
+	if (must_hide)
+		wanted = is_file_backup_running() ? SIGNAL_GUARD_SOCKET : SIGNAL_GUARD_LINK;
+	if (present < SIGNAL_GUARD_FILE || present == wanted || put(STANDBY_SIGNAL_FILE, wanted))
+		return true;
+
+	/* Not every file system can have sockets. */
+	return wanted == SIGNAL_GUARD_SOCKET &&
+		(present == SIGNAL_GUARD_LINK || put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_LINK));
+}
+
+/*
+ * Makes the base backup that this walsender is about to send leave out a primary's protective standby.signal
+ * (the "guard").  The launcher does not undo that meanwhile, because wal_sender_any_sends_backup() already
+ * counts the caller.
  */
 void
 standby_signal_hide(void)
 {
 	int			lock = lock_guard();
 
-	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_FILE && !put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_LINK))
+	if (!adapt_guard(true))
 		report_failure(WARNING, STANDBY_SIGNAL_FILE);
 	unlock_guard(lock);
 }
 
 /*
+ * Runs in a session before it executes a function.  From pg_backup_start() until pg_backup_stop(), it keeps a
+ * primary's protective standby.signal (the "guard") from being a link, which pgBackRest would record, and
+ * would fail to restore with --link-all.
+ */
+static void
+watch_file_backup(Oid function)
+{
+	static int	backup_lock = -1;
+
+	if (function == F_PG_BACKUP_STOP && backup_lock >= 0)
+	{
+		close(backup_lock);
+		backup_lock = -1;
+	}
+	else if (function == F_PG_BACKUP_START && backup_lock < 0)
+	{
+		int			lock = lock_guard();
+
+		if ((backup_lock = open(FILE_BACKUP_LOCK, O_RDONLY | O_CLOEXEC)) >= 0)
+			(void) flock(backup_lock, LOCK_SH | LOCK_NB);
+		if (is_hidden())
+			(void) adapt_guard(wal_sender_any_sends_backup());
+		unlock_guard(lock);
+	}
+}
+
+/*
  * A filter of log messages that suppresses a base backup's warning about skipping standby.signal.  A primary's
- * protective standby.signal is made a link precisely in order to be skipped.
+ * protective standby.signal is made a link or a socket precisely in order to be skipped.
  */
 static bool
 drop_warning(ErrorData *message)
@@ -258,13 +343,14 @@ drop_warning(ErrorData *message)
 }
 
 /*
- * Turns a protective standby.signal (a "guard") that is a link back into a file when the postmaster exits.
- * Users run commands such as cp and chown on the directory of a stopped server, and those may follow the link.
+ * Turns a protective standby.signal (a "guard") that is a link or a socket back into a file when the postmaster
+ * exits.  Users run commands such as cp and chown on the directory of a stopped server, and those may follow a
+ * link, or skip a socket.
  */
 static void
 leave_no_link(int code, Datum postmaster)
 {
-	if (MyProcPid == DatumGetInt32(postmaster) && form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_LINK)
+	if (MyProcPid == DatumGetInt32(postmaster) && is_hidden())
 		(void) put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_FILE);
 }
 
@@ -273,6 +359,7 @@ standby_signal_install(void)
 {
 	on_proc_exit(leave_no_link, Int32GetDatum(MyProcPid));
 	log_hook_add_filter(drop_warning);
+	session_hook_before_function(watch_file_backup);
 }
 
 /*
@@ -297,8 +384,8 @@ standby_signal_watch(void)
 	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_MISSING && !put_guard(STANDBY_SIGNAL_FILE) &&
 		worker_may_log(&limit, clock_now_ns(), &suppressed))
 		report_failure(WARNING, STANDBY_SIGNAL_FILE);
-	if (form_of(STANDBY_SIGNAL_FILE) == SIGNAL_GUARD_LINK && !wal_sender_any_sends_backup())
-		(void) put(STANDBY_SIGNAL_FILE, SIGNAL_GUARD_FILE);
+	if (is_hidden())
+		(void) adapt_guard(wal_sender_any_sends_backup());
 	unlock_guard(lock);
 	return WATCH_MS;
 }
