@@ -14,6 +14,7 @@
 #include "datatype/timestamp.h"
 #include "members/peers.h"
 #include "raft/raft.h"
+#include "shared/replay_forecast.h"
 #include "shared/room_report.h"
 
 /*
@@ -27,56 +28,6 @@
  * remedy.
  */
 #define CONFLICT_NOTE_SIZE		512
-
-/*
- * Why a standby's replay is halted, so that the primary does not wait for it.  Later values are
- * worse.
- */
-typedef enum ReplayHalt
-{
-	HALT_NONE = 0,
-	HALT_PAUSED,
-	HALT_STUCK,
-	HALT_NO_RECEIPT
-} ReplayHalt;
-
-/* How long a failover would wait for one standby. */
-typedef struct ReplayWait
-{
-	int32		node_id;
-	bool		is_for_receipt; /* receiving WAL is the slower stage, not
-								 * replay */
-	uint64		backlog;		/* bytes to replay, received or not */
-	double		rate;			/* of the slower stage, in bytes per second;
-								 * 0: not known */
-	double		lag;			/* the wait in seconds; negative: not known */
-} ReplayWait;
-
-/* Whether a failover's wait for replay is too long now, or was too long recently. */
-typedef enum ReplayExcess
-{
-	EXCESS_NONE = 0,
-	EXCESS_RECENT,
-	EXCESS_PRESENT
-} ReplayExcess;
-
-/*
- * A forecast of the replay that a failover from this primary would wait for.  See
- * failover/replay/replay_lag.c.
- */
-typedef struct ReplayForecast
-{
-	uint8		halts[RAFT_MAX_NODES];	/* a ReplayHalt for each voter */
-	bool		has_successor;	/* if false, the fields below are zero */
-	int32		successor;
-	int32		pacer;			/* the standby whose replay paces commits, or
-								 * RAFT_NO_NODE */
-	ReplayWait	slowest;
-	uint64		syncs_ns;		/* time for the disk syncs of an election and
-								 * a promotion */
-	ReplayExcess excess;
-	ReplayWait	excessive;		/* the last wait that was too long */
-} ReplayForecast;
 
 /*
  * The state that the views show.  It is a snapshot of the core, which the ticker takes after each

@@ -199,6 +199,15 @@ check_core_symbols()
 		sed 's/^/core or wire need the symbol /'
 }
 
+# These rules of failover are pure too, and so compile without the server's headers.
+pure_rules=(src/failover/consumers/whole_records.c src/failover/data/origin_rules.c
+	src/failover/replay/replay_plan.c src/shared/lifecycle_rules.c)
+
+check_pure_rules()
+{
+	gcc -std=gnu99 -fsyntax-only -Wall -Wextra -Werror -Isrc "${pure_rules[@]}"
+}
+
 # What the library exports is what the sources mean to: the functions that the
 # SQL script names, the workers' entry points, and what every library has.
 check_exports()
@@ -393,6 +402,7 @@ run "layers: includes of core and wire" check_core_includes
 run "layers: includes of pg_leaderctl" check_program_includes
 run "layers: no circle of includes" check_circles
 run "layers: symbols of core and wire" check_core_symbols
+run "layers: pure rules without the server's headers" check_pure_rules
 run "exports of the library" check_exports
 run "imports of the library" check_imports
 run "internals of PostgreSQL only in src/internals" check_internals

@@ -154,7 +154,8 @@ static void
 release_wal(XLogRecPtr limit)
 {
 	const char *wal = held.data + held.len - (stream.held_end - stream.held_start);
-	XLogRecPtr	end = whole_records_end(wal, stream.held_start, stream.held_end, limit, wal_segment_size);
+	WalLayout	layout = wal_layout_make(wal_segment_size);
+	XLogRecPtr	end = whole_records_end(wal, stream.held_start, stream.held_end, limit, &layout);
 
 	if (end == stream.held_start)
 		return;

@@ -3,37 +3,37 @@
  * whole_records.c
  *		Finds where a piece of a WAL stream can be cut between two records.
  *
- * Pure, apart from PostgreSQL's definitions of the WAL format.  Runs in the walsenders that serve no member.
+ * This code is pure.  Runs in the walsenders that serve no member.
  *
  *-------------------------------------------------------------------------
  */
-#include "postgres.h"
+#include <string.h>
+#include <sys/param.h>
 
-#include "access/xlog_internal.h"
 #include "failover/consumers/whole_records.h"
 
-static uint32
-page_header_size(XLogRecPtr page, int segment_size)
+static uint32_t
+page_header_size(uint64_t page, const WalLayout *layout)
 {
-	return XLogSegmentOffset(page, segment_size) == 0 ? SizeOfXLogLongPHD : SizeOfXLogShortPHD;
+	return page % layout->segment_size == 0 ? layout->long_header_size : layout->short_header_size;
 }
 
 /*
  * Returns the position after "length" bytes of a record that begin at "position", allowing for the record's
  * padding and for the page headers in between.
  */
-static XLogRecPtr
-skip_bytes(XLogRecPtr position, uint32 length, int segment_size)
+static uint64_t
+skip_bytes(uint64_t position, uint32_t length, const WalLayout *layout)
 {
-	uint64		left = MAXALIGN64(length);
+	uint64_t	left = ((uint64_t) length + layout->alignment - 1) / layout->alignment * layout->alignment;
 
 	while (left > 0)
 	{
-		uint64		step;
+		uint64_t	step;
 
-		if (position % XLOG_BLCKSZ == 0)
-			position += page_header_size(position, segment_size);
-		step = Min(left, XLOG_BLCKSZ - position % XLOG_BLCKSZ);
+		if (position % layout->page_size == 0)
+			position += page_header_size(position, layout);
+		step = MIN(left, layout->page_size - position % layout->page_size);
 		position += step;
 		left -= step;
 	}
@@ -44,20 +44,15 @@ skip_bytes(XLogRecPtr position, uint32 length, int segment_size)
  * Returns the end of the record that begins or continues at "position".  "wal" points to the bytes from that
  * position up to "end".  If they are too few to contain the record's length, returns "end".
  */
-static XLogRecPtr
-record_end(const char *wal, XLogRecPtr position, XLogRecPtr end, int segment_size)
+static uint64_t
+record_end(const char *wal, uint64_t position, uint64_t end, const WalLayout *layout)
 {
-	uint32		offset = position % XLOG_BLCKSZ == 0 ? page_header_size(position, segment_size) : 0;
-	XLogPageHeaderData header = {0};
-	uint32		length;
+	uint32_t	offset = position % layout->page_size == 0 ? page_header_size(position, layout) : 0;
+	uint32_t	length;
 
 	if (end - position < offset + sizeof(length))
 		return end;
-	if (offset > 0)
-		memcpy(&header, wal, sizeof(header));
-	if ((header.xlp_info & XLP_FIRST_IS_CONTRECORD) != 0)
-		length = header.xlp_rem_len;
-	else
+	if (offset == 0 || !layout->continues_record(wal, &length))
 		memcpy(&length, wal + offset, sizeof(length));
 
 	/*
@@ -65,24 +60,24 @@ record_end(const char *wal, XLogRecPtr position, XLogRecPtr end, int segment_siz
 	 * Skip those page by page.
 	 */
 	if (length == 0)
-		return position - position % XLOG_BLCKSZ + XLOG_BLCKSZ;
-	return skip_bytes(position, length, segment_size);
+		return position - position % layout->page_size + layout->page_size;
+	return skip_bytes(position, length, layout);
 }
 
-XLogRecPtr
-whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr limit, int segment_size)
+uint64_t
+whole_records_end(const char *wal, uint64_t start, uint64_t end, uint64_t limit, const WalLayout *layout)
 {
-	XLogRecPtr	position = start;
+	uint64_t	position = start;
 
 	/*
 	 * A limit that is not at a page boundary must be the end of a record, so
 	 * the records need not be parsed.
 	 */
-	if (limit % XLOG_BLCKSZ != 0)
-		return Max(start, Min(end, limit));
+	if (limit % layout->page_size != 0)
+		return MAX(start, MIN(end, limit));
 	while (position < end)
 	{
-		XLogRecPtr	next = record_end(wal + (position - start), position, end, segment_size);
+		uint64_t	next = record_end(wal + (position - start), position, end, layout);
 
 		if (next > limit)
 			return position;

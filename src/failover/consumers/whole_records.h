@@ -8,7 +8,7 @@
 #ifndef PG_LEADER_WHOLE_RECORDS_H
 #define PG_LEADER_WHOLE_RECORDS_H
 
-#include "access/xlogdefs.h"
+#include "failover/wal/wal_layout.h"
 
 /*
  * Returns how much of a piece of WAL may be sent if only records that end at or before "limit" may.  "wal"
@@ -18,7 +18,7 @@
  * Each of the three positions has to be the end of a record or of a page, as are all positions that
  * PostgreSQL flushes, sends or reports.  If one is not, the result is still between "start" and "end".
  */
-extern XLogRecPtr whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr limit,
-									int segment_size);
+extern uint64_t whole_records_end(const char *wal, uint64_t start, uint64_t end, uint64_t limit,
+								  const WalLayout *layout);
 
 #endif							/* PG_LEADER_WHOLE_RECORDS_H */

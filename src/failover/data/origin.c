@@ -15,6 +15,7 @@
 
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "common/server_files.h"
 #include "common/timeline_history.h"
@@ -28,6 +29,14 @@
 #include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
+
+#define HAS_SAME_VALUE(state)	((int) ORIGIN_##state == (int) (state))
+
+StaticAssertDecl(HAS_SAME_VALUE(DB_STARTUP) && HAS_SAME_VALUE(DB_SHUTDOWNED) &&
+				 HAS_SAME_VALUE(DB_SHUTDOWNED_IN_RECOVERY) && HAS_SAME_VALUE(DB_SHUTDOWNING) &&
+				 HAS_SAME_VALUE(DB_IN_CRASH_RECOVERY) && HAS_SAME_VALUE(DB_IN_ARCHIVE_RECOVERY) &&
+				 HAS_SAME_VALUE(DB_IN_PRODUCTION),
+				 "OriginState has the values of DBState");
 
 #define OPTIONS_FILE	"postmaster.opts"
 
@@ -132,7 +141,7 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 	OriginEvidence found = {
 		.timeline = Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI),
 		.checkpoint = control->checkPoint,
-		.state = control->state,
+		.state = (OriginState) control->state,
 		.is_wal_minimal = control->wal_level == WAL_LEVEL_MINIMAL,
 		.has_backup_label = access(BACKUP_LABEL_FILE, F_OK) == 0,
 		.has_standby_signal = standby_signal_is_set(),
@@ -164,7 +173,7 @@ examine(const ControlFileData *control, OriginPhase phase, OriginRecord *record)
 	 */
 	if (found.timeline > record->joined ||
 		(origin_rules_is_foreign(record->origin) &&
-		 (found.state == DB_SHUTDOWNED || found.state == DB_IN_PRODUCTION) && !found.has_backup_label))
+		 (found.state == ORIGIN_DB_SHUTDOWNED || found.state == ORIGIN_DB_IN_PRODUCTION) && !found.has_backup_label))
 		record->joined = found.timeline;
 	record->granted = 0;
 	record->phase = phase;

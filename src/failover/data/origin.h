@@ -11,6 +11,7 @@
 #ifndef PG_LEADER_ORIGIN_H
 #define PG_LEADER_ORIGIN_H
 
+#include "access/xlogdefs.h"
 #include "failover/data/origin_rules.h"
 
 /*

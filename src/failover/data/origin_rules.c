@@ -7,7 +7,10 @@
  *
  *-------------------------------------------------------------------------
  */
-#include "postgres.h"
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
 #include "failover/data/origin_rules.h"
 
@@ -18,10 +21,10 @@
  * write WAL of its own.
  */
 static bool
-is_in_recovery(DBState state)
+is_in_recovery(OriginState state)
 {
-	return state == DB_IN_ARCHIVE_RECOVERY || state == DB_SHUTDOWNED_IN_RECOVERY ||
-		state == DB_IN_CRASH_RECOVERY;
+	return state == ORIGIN_DB_IN_ARCHIVE_RECOVERY || state == ORIGIN_DB_SHUTDOWNED_IN_RECOVERY ||
+		state == ORIGIN_DB_IN_CRASH_RECOVERY;
 }
 
 /*
@@ -91,8 +94,8 @@ origin_rules_depends_on_wal(const OriginRecord *record, const OriginEvidence *fo
 static bool
 is_wal_of_leader(const OriginWal *wal)
 {
-	return wal->end != InvalidXLogRecPtr &&
-		(wal->shutdown_end == InvalidXLogRecPtr || (wal->shutdown_end == wal->end && wal->end <= wal->own_end));
+	return wal->end != 0 &&
+		(wal->shutdown_end == 0 || (wal->shutdown_end == wal->end && wal->end <= wal->own_end));
 }
 
 /*
@@ -113,7 +116,7 @@ judge_interrupted_run(const OriginRecord *record, const OriginEvidence *found)
 	 * does not touch postmaster.opts.
 	 */
 	if (found->timeline == record->granted)
-		return found->state == DB_SHUTDOWNED && record->phase != PHASE_STOPPING ?
+		return found->state == ORIGIN_DB_SHUTDOWNED && record->phase != PHASE_STOPPING ?
 			ORIGIN_UNMANAGED : ORIGIN_OWN;
 	if (found->timeline > record->joined)
 		return is_in_recovery(found->state) && found->has_standby_signal ?
@@ -169,7 +172,7 @@ judge_writer(const OriginRecord *record, const OriginEvidence *found)
 	if ((was_interrupted(record, found) && !has_other_postmaster_run(record, found)) ||
 		(origin_rules_depends_on_wal(record, found) && is_wal_of_leader(&found->wal)))
 		return judge_interrupted_run(record, found);
-	if (found->timeline > Max(record->joined, record->granted))
+	if (found->timeline > MAX(record->joined, record->granted))
 		return ORIGIN_TIMELINE;
 	return has_been_written(record, found) ? ORIGIN_UNMANAGED : ORIGIN_OWN;
 }
@@ -188,8 +191,8 @@ origin_rules_judge(const OriginRecord *record, const OriginEvidence *found)
 	 * recovery, as it may have been promoted since.
 	 */
 	if (found->has_join_file && !found->is_wal_minimal &&
-		(found->has_backup_label || found->state == DB_IN_ARCHIVE_RECOVERY ||
-		 found->state == DB_SHUTDOWNED_IN_RECOVERY))
+		(found->has_backup_label || found->state == ORIGIN_DB_IN_ARCHIVE_RECOVERY ||
+		 found->state == ORIGIN_DB_SHUTDOWNED_IN_RECOVERY))
 		return ORIGIN_COPY;
 	if (record->joined == 0)
 		return ORIGIN_UNCLAIMED;
@@ -235,16 +238,16 @@ origin_rules_format(const OriginRecord *record, char text[ORIGIN_TEXT_SIZE])
 			 ORIGIN_FORMAT, record->phase, record->origin, record->granted,
 			 (unsigned long long) record->checkpoint, record->state,
 			 (unsigned long long) record->options_written.tv_sec,
-			 (uint32) record->options_written.tv_nsec,
+			 (uint32_t) record->options_written.tv_nsec,
 			 (unsigned long long) record->damaged_at);
 }
 
 /* Parses a hexadecimal number, and advances *text past it. */
-static uint64
+static uint64_t
 next_number(const char **text)
 {
 	char	   *rest;
-	uint64		number = strtou64(*text, &rest, 16);
+	uint64_t	number = strtoull(*text, &rest, 16);
 
 	*text = rest;
 	return number;
@@ -260,20 +263,20 @@ origin_rules_parse(const char *text, OriginRecord *record)
 	const char *rest = text;
 	OriginRecord parsed = {.joined = record->joined};
 	char		expected[ORIGIN_TEXT_SIZE];
-	uint64		format = next_number(&rest);
-	uint64		phase = next_number(&rest);
-	uint64		origin = next_number(&rest);
+	uint64_t	format = next_number(&rest);
+	uint64_t	phase = next_number(&rest);
+	uint64_t	origin = next_number(&rest);
 
 	*record = parsed;
 	if (format != ORIGIN_FORMAT || phase > PHASE_LAST || origin > ORIGIN_LAST)
 		return;
 	parsed.phase = (OriginPhase) phase;
 	parsed.origin = (Origin) origin;
-	parsed.granted = (TimeLineID) next_number(&rest);
+	parsed.granted = (uint32_t) next_number(&rest);
 	parsed.checkpoint = next_number(&rest);
-	parsed.state = (DBState) (next_number(&rest) & 0xF);
+	parsed.state = (OriginState) (next_number(&rest) & 0xF);
 	parsed.options_written.tv_sec = (time_t) next_number(&rest);
-	parsed.options_written.tv_nsec = (uint32) next_number(&rest);
+	parsed.options_written.tv_nsec = (uint32_t) next_number(&rest);
 	parsed.damaged_at = next_number(&rest);
 	origin_rules_format(&parsed, expected);
 	if (strncmp(text, expected, ORIGIN_TEXT_SIZE - 1) == 0)

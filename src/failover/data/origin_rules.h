@@ -13,9 +13,9 @@
 #ifndef PG_LEADER_ORIGIN_RULES_H
 #define PG_LEADER_ORIGIN_RULES_H
 
+#include <stdbool.h>
+#include <stdint.h>
 #include <time.h>
-
-#include "catalog/pg_control.h"
 
 /* The verdict on who has written the data.  These values are stored on disk. */
 typedef enum Origin
@@ -60,20 +60,32 @@ typedef enum OriginPhase
 	PHASE_LAST = PHASE_STOPPED
 } OriginPhase;
 
+/* The state in pg_control, with the values of PostgreSQL's DBState.  These values are stored on disk. */
+typedef enum OriginState
+{
+	ORIGIN_DB_STARTUP = 0,
+	ORIGIN_DB_SHUTDOWNED,
+	ORIGIN_DB_SHUTDOWNED_IN_RECOVERY,
+	ORIGIN_DB_SHUTDOWNING,
+	ORIGIN_DB_IN_CRASH_RECOVERY,
+	ORIGIN_DB_IN_ARCHIVE_RECOVERY,
+	ORIGIN_DB_IN_PRODUCTION
+} OriginState;
+
 /* What pg_leader has recorded in the data directory about its last run there. */
 typedef struct OriginRecord
 {
-	TimeLineID	joined;			/* the timeline that the data has joined
+	uint32_t	joined;			/* the timeline that the data has joined
 								 * (timelines.h); 0: there is no record */
-	TimeLineID	granted;		/* the timeline to which pg_leader has
+	uint32_t	granted;		/* the timeline to which pg_leader has
 								 * promoted the server in that run; 0: none */
 	OriginPhase phase;
 	Origin		origin;			/* the last verdict, which stays until it has
 								 * been dealt with */
 
 	/* The checkpoint and the state in pg_control when the phase began. */
-	XLogRecPtr	checkpoint;
-	DBState		state;
+	uint64_t	checkpoint;
+	OriginState state;
 
 	/*
 	 * The modification time of postmaster.opts.  Each start of a postmaster
@@ -83,26 +95,26 @@ typedef struct OriginRecord
 	struct timespec options_written;
 
 	/* Where replay has met a damaged record; 0: nowhere. */
-	XLogRecPtr	damaged_at;
+	uint64_t	damaged_at;
 } OriginRecord;
 
 /* What a scan of the joined timeline's WAL has found, from shortly before "own_end" to its end. */
 typedef struct OriginWal
 {
-	XLogRecPtr	own_end;		/* the end of the WAL that the server is known
+	uint64_t	own_end;		/* the end of the WAL that the server is known
 								 * to have had under pg_leader */
-	XLogRecPtr	shutdown_end;	/* the end of the first shutdown checkpoint;
+	uint64_t	shutdown_end;	/* the end of the first shutdown checkpoint;
 								 * 0: none */
-	XLogRecPtr	end;			/* the end of the WAL; 0: not all of the WAL
+	uint64_t	end;			/* the end of the WAL; 0: not all of the WAL
 								 * could be read */
 } OriginWal;
 
 /* What the data directory shows before recovery. */
 typedef struct OriginEvidence
 {
-	TimeLineID	timeline;		/* the latest timeline in pg_control */
-	XLogRecPtr	checkpoint;
-	DBState		state;
+	uint32_t	timeline;		/* the latest timeline in pg_control */
+	uint64_t	checkpoint;
+	OriginState state;
 	bool		is_wal_minimal; /* wal_level is minimal, as pg_resetwal leaves
 								 * it */
 	bool		has_backup_label;

@@ -13,7 +13,8 @@
  *
  *-------------------------------------------------------------------------
  */
-#include "postgres.h"
+#include <string.h>
+#include <sys/param.h>
 
 #include "failover/replay/replay_plan.h"
 
@@ -73,8 +74,8 @@
  * That is at least the committed WAL, and most likely all that any voter has.
  */
 void
-replay_plan_hear(ReplayPlan *plan, int32 node_id, ReplayReport report,
-				 uint64 committed, uint64 flushed, uint64 now_ns)
+replay_plan_hear(ReplayPlan *plan, int32_t node_id, ReplayReport report,
+				 uint64_t committed, uint64_t flushed, uint64_t now_ns)
 {
 	ReplayPeer *peer = &plan->peers[node_id];
 	ReceiptLook look = {
@@ -82,7 +83,7 @@ replay_plan_hear(ReplayPlan *plan, int32 node_id, ReplayReport report,
 		.offered = flushed,
 		.round_trip_ns = peer->round_trip_ns
 	};
-	uint64		missing = Max(Max(committed, plan->newest), look.received) - look.received;
+	uint64_t	missing = MAX(MAX(committed, plan->newest), look.received) - look.received;
 	bool		is_excused = report.state == REPLAY_PAUSED || (report.state == REPLAY_HELD && !plan->cancels[node_id]);
 
 	if (peer->heard_ns == 0)
@@ -102,9 +103,9 @@ replay_plan_hear(ReplayPlan *plan, int32 node_id, ReplayReport report,
  * as chance.
  */
 static bool
-has_lasted(const ReplayFacts *facts, uint64 since_ns)
+has_lasted(const ReplayFacts *facts, uint64_t since_ns)
 {
-	return clock_elapsed_ns(since_ns, facts->now_ns) > Max(LASTING_NS, RESPONSE_HEARTBEATS * facts->heartbeat_ns);
+	return clock_elapsed_ns(since_ns, facts->now_ns) > MAX(LASTING_NS, RESPONSE_HEARTBEATS * facts->heartbeat_ns);
 }
 
 /* Returns the lag, in seconds, at which the standbys are to be kept. */
@@ -141,7 +142,7 @@ replay_lag_of(const ReplayPeer *peer)
 {
 	double		rate = replay_rate_of(peer);
 
-	return replay_work_of(peer) / (peer->report.state == REPLAY_HELD ? Min(rate, CAUTIOUS_RATE) : rate);
+	return replay_work_of(peer) / (peer->report.state == REPLAY_HELD ? MIN(rate, CAUTIOUS_RATE) : rate);
 }
 
 /*
@@ -149,7 +150,7 @@ replay_lag_of(const ReplayPeer *peer)
  * is known.
  */
 static double
-time_to_receive(const ReplayPeer *peer, uint64 bytes)
+time_to_receive(const ReplayPeer *peer, uint64_t bytes)
 {
 	double		rate = wal_meter_receipt_rate(&peer->receipt);
 
@@ -160,7 +161,7 @@ time_to_receive(const ReplayPeer *peer, uint64 bytes)
 static double
 lag_of(const ReplayPeer *peer)
 {
-	return Max(time_to_receive(peer, peer->missing), replay_lag_of(peer));
+	return MAX(time_to_receive(peer, peer->missing), replay_lag_of(peer));
 }
 
 /*
@@ -197,11 +198,11 @@ halt_of(const ReplayFacts *facts, const ReplayPeer *peer)
 static double
 receipt_wait_of(const ReplayFacts *facts, const ReplayPeer *peer, bool is_successor)
 {
-	uint64		repeated = is_successor ? 0 : (peer->receipt.received + peer->missing) % facts->segment_size;
+	uint64_t	repeated = is_successor ? 0 : (peer->receipt.received + peer->missing) % facts->segment_size;
 
 	if (receives_nothing(facts, peer))
 		return -1;
-	return Max(time_to_receive(peer, peer->missing + repeated), wal_meter_seconds(peer->heard_ns - peer->received_ns));
+	return MAX(time_to_receive(peer, peer->missing + repeated), wal_meter_seconds(peer->heard_ns - peer->received_ns));
 }
 
 /*
@@ -235,7 +236,7 @@ is_longer(double one, double other)
  * longer.
  */
 static ReplayWait
-wait_for(const ReplayPlan *plan, const ReplayFacts *facts, int32 id, bool is_successor)
+wait_for(const ReplayPlan *plan, const ReplayFacts *facts, int32_t id, bool is_successor)
 {
 	const ReplayPeer *peer = &plan->peers[id];
 	double		receipt = receipt_wait_of(facts, peer, is_successor);
@@ -267,16 +268,16 @@ wait_for(const ReplayPlan *plan, const ReplayFacts *facts, int32 id, bool is_suc
  * its queries.
  */
 static double
-cost_of(const ReplayPlan *plan, const ReplayFacts *facts, int32 id)
+cost_of(const ReplayPlan *plan, const ReplayFacts *facts, int32_t id)
 {
 	const ReplayPeer *peer = &plan->peers[id];
 	double		replay = replay_lag_of(peer);
 
 	if (peer->asked_ns != 0 && !has_lasted(facts, peer->asked_ns))
-		replay = Min(replay, target_of(facts));
+		replay = MIN(replay, target_of(facts));
 	else if (peer->report.state == REPLAY_HELD)
 		replay += target_of(facts);
-	return Max(replay, receipt_wait_of(facts, peer, false)) + wal_meter_seconds(FOLLOWER_SYNCS * peer->report.sync_ns);
+	return MAX(replay, receipt_wait_of(facts, peer, false)) + wal_meter_seconds(FOLLOWER_SYNCS * peer->report.sync_ns);
 }
 
 /*
@@ -284,9 +285,9 @@ cost_of(const ReplayPlan *plan, const ReplayFacts *facts, int32 id)
  * they make no progress, if that is so, and then by the expected wait.
  */
 static bool
-comes_before(const ReplayPlan *plan, const ReplayFacts *facts, int32 one, int32 other)
+comes_before(const ReplayPlan *plan, const ReplayFacts *facts, int32_t one, int32_t other)
 {
-	const uint8 *halts = plan->forecast.halts;
+	const uint8_t *halts = plan->forecast.halts;
 
 	if (halts[one] != halts[other])
 		return halts[one] < halts[other];
@@ -299,11 +300,11 @@ comes_before(const ReplayPlan *plan, const ReplayFacts *facts, int32 one, int32 
  * progress, and forgets all other nodes.
  */
 static int
-list_standbys(ReplayPlan *plan, const ReplayFacts *facts, int32 *order)
+list_standbys(ReplayPlan *plan, const ReplayFacts *facts, int32_t *order)
 {
 	int			count = 0;
 
-	for (int32 id = 0; id < facts->node_count; id++)
+	for (int32_t id = 0; id < facts->node_count; id++)
 	{
 		ReplayPeer *peer = &plan->peers[id];
 		const RaftPeerView *view = &facts->views[id];
@@ -322,7 +323,7 @@ list_standbys(ReplayPlan *plan, const ReplayFacts *facts, int32 *order)
 			peer->prompt_ns = facts->now_ns;
 		if (view->rank != 0)
 			peer->unfavored_ns = facts->now_ns;
-		plan->forecast.halts[id] = (uint8) halt_of(facts, peer);
+		plan->forecast.halts[id] = (uint8_t) halt_of(facts, peer);
 		for (; place > 0 && comes_before(plan, facts, id, order[place - 1]); place--)
 			order[place] = order[place - 1];
 		order[place] = id;
@@ -340,7 +341,7 @@ list_standbys(ReplayPlan *plan, const ReplayFacts *facts, int32 *order)
  * after it has kept the first rank for a while.
  */
 static int
-find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *order, int count)
+find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32_t *order, int count)
 {
 	const ReplayPeer *peer;
 	int			first = 0;
@@ -356,7 +357,7 @@ find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *or
 		return count > 0 ? 0 : -1;
 	peer = &plan->peers[order[first]];
 	if (first < facts->needed || peer->within_ns == facts->now_ns ||
-		has_lasted(facts, Max(peer->within_ns, peer->unfavored_ns)))
+		has_lasted(facts, MAX(peer->within_ns, peer->unfavored_ns)))
 		return first;
 	for (int place = 0; place < first; place++)
 	{
@@ -383,9 +384,9 @@ find_successor(const ReplayPlan *plan, const ReplayFacts *facts, const int32 *or
 static double
 pace_of_stage(const ReplayFacts *facts, double bytes, double rate, double target)
 {
-	double		fading = Max(target_of(facts) / 2, wal_meter_seconds(RESPONSE_HEARTBEATS * facts->heartbeat_ns));
+	double		fading = MAX(target_of(facts) / 2, wal_meter_seconds(RESPONSE_HEARTBEATS * facts->heartbeat_ns));
 
-	return rate * Max(1 + (target - bytes / rate) / fading, LEAST_PACE_SHARE);
+	return rate * MAX(1 + (target - bytes / rate) / fading, LEAST_PACE_SHARE);
 }
 
 /*
@@ -396,7 +397,7 @@ pace_of_stage(const ReplayFacts *facts, double bytes, double rate, double target
 static double
 receipt_target_of(const ReplayFacts *facts, const ReplayPeer *peer)
 {
-	return Max(target_of(facts) - time_to_receive(peer, facts->segment_size) * TARGET_SHARE, target_of(facts) / 2);
+	return MAX(target_of(facts) - time_to_receive(peer, facts->segment_size) * TARGET_SHARE, target_of(facts) / 2);
 }
 
 /*
@@ -411,7 +412,7 @@ pace_for(const ReplayFacts *facts, const ReplayPeer *peer)
 
 	if (receipt_rate == 0)
 		return pace;
-	return Min(pace, pace_of_stage(facts, (double) peer->missing, receipt_rate, receipt_target_of(facts, peer)));
+	return MIN(pace, pace_of_stage(facts, (double) peer->missing, receipt_rate, receipt_target_of(facts, peer)));
 }
 
 /*
@@ -439,7 +440,7 @@ needs_pace(const ReplayFacts *facts, const ReplayPeer *peer)
  * which commits are limited, if that is needed to keep the standby within pg_leader.max_replay_lag.
  */
 static void
-keep_within_limit(ReplayPlan *plan, const ReplayFacts *facts, int32 id)
+keep_within_limit(ReplayPlan *plan, const ReplayFacts *facts, int32_t id)
 {
 	ReplayPeer *peer = &plan->peers[id];
 
@@ -475,8 +476,8 @@ is_excessive(const ReplayPlan *plan, const ReplayFacts *facts)
 {
 	const ReplayWait *wait = &plan->forecast.slowest;
 	const ReplayPeer *peer = &plan->peers[wait->node_id];
-	uint64		since_ns = Min(peer->prompt_ns, Min(peer->received_ns, peer->replayed_ns));
-	uint64		lasted_ns = clock_elapsed_ns(since_ns, facts->now_ns);
+	uint64_t	since_ns = MIN(peer->prompt_ns, MIN(peer->received_ns, peer->replayed_ns));
+	uint64_t	lasted_ns = clock_elapsed_ns(since_ns, facts->now_ns);
 	double		lag = wait->lag < 0 ? wal_meter_seconds(lasted_ns) : wait->lag;
 	bool		is_stuck = plan->forecast.halts[wait->node_id] >= HALT_STUCK;
 
@@ -520,11 +521,11 @@ replay_plan_decide(ReplayPlan *plan, const ReplayFacts *facts)
 {
 	ReplayForecast *forecast = &plan->forecast;
 	ReplayWait	former_excess = forecast->excessive;
-	int32		order[RAFT_MAX_NODES];
+	int32_t		order[RAFT_MAX_NODES];
 	int			count;
 	int			successor;
 	int			others = facts->needed - 1;
-	uint64		follower_sync_ns = 0;
+	uint64_t	follower_sync_ns = 0;
 
 	memset(plan->cancels, 0, sizeof(plan->cancels));
 	memset(forecast, 0, sizeof(*forecast));
@@ -539,11 +540,11 @@ replay_plan_decide(ReplayPlan *plan, const ReplayFacts *facts)
 	forecast->slowest.node_id = forecast->pacer = RAFT_NO_NODE;
 	for (int place = 0; place < count; place++)
 	{
-		int32		id = order[place];
+		int32_t		id = order[place];
 		ReplayWait	wait = wait_for(plan, facts, id, place == successor);
 
 		if (facts->views[id].position.timeline == facts->timeline)
-			plan->newest = Max(plan->newest, plan->peers[id].receipt.received);
+			plan->newest = MAX(plan->newest, plan->peers[id].receipt.received);
 		if (place != successor && others-- <= 0)
 			continue;
 
@@ -554,7 +555,7 @@ replay_plan_decide(ReplayPlan *plan, const ReplayFacts *facts)
 		if (forecast->slowest.node_id == RAFT_NO_NODE || is_longer(wait.lag, forecast->slowest.lag))
 			forecast->slowest = wait;
 		if (place != successor)
-			follower_sync_ns = Max(follower_sync_ns, plan->peers[id].report.sync_ns);
+			follower_sync_ns = MAX(follower_sync_ns, plan->peers[id].report.sync_ns);
 		if (facts->limit > 0)
 			keep_within_limit(plan, facts, id);
 	}

@@ -11,6 +11,8 @@
 #ifndef PG_LEADER_WAL_METER_H
 #define PG_LEADER_WAL_METER_H
 
+#include <stdbool.h>
+
 #include "port/clock.h"
 
 #define MEGABYTE			(1024.0 * 1024.0)
@@ -49,7 +51,7 @@ typedef struct WalRate
 	 * A ring of the samples that were taken since the stage last kept up with
 	 * its input.
 	 */
-	uint64		count;
+	uint64_t	count;
 	double		bytes[METER_SAMPLES];
 	double		seconds[METER_SAMPLES];
 } WalRate;
@@ -74,17 +76,17 @@ typedef struct ReplayReport
 {
 	ReplayState state;
 	double		rate;			/* 0: not known */
-	uint64		replayed;
-	uint64		backlog;		/* bytes received, but not replayed */
-	uint64		sync_ns;		/* duration of a sync on its disk; the meter
+	uint64_t	replayed;
+	uint64_t	backlog;		/* bytes received, but not replayed */
+	uint64_t	sync_ns;		/* duration of a sync on its disk; the meter
 								 * ignores it */
 } ReplayReport;
 
 typedef struct ReplayMeter
 {
 	ReplayReport last;
-	uint64		looked_ns;		/* when "last" was taken */
-	uint64		begin_ns;		/* start time of the current sample */
+	uint64_t	looked_ns;		/* when "last" was taken */
+	uint64_t	begin_ns;		/* start time of the current sample */
 	WalRate		rate;
 	bool		is_stuck;		/* replay has work, but has not advanced for
 								 * LASTING_NS */
@@ -100,13 +102,13 @@ extern bool wal_meter_has_work(const ReplayReport *report);
  * Returns whether replay, at position "replayed", has yet to reach the WAL that had been received at
  * the meter's last update.
  */
-extern bool wal_meter_is_behind(const ReplayMeter *meter, uint64 replayed);
+extern bool wal_meter_is_behind(const ReplayMeter *meter, uint64_t replayed);
 
 /*
  * Updates the meter with the current state of replay, *look, and sets look->rate to the resulting
  * rate.
  */
-extern void wal_meter_add_replay(ReplayMeter *meter, ReplayReport *look, uint64 segment_size, uint64 now_ns);
+extern void wal_meter_add_replay(ReplayMeter *meter, ReplayReport *look, uint64_t segment_size, uint64_t now_ns);
 
 /* ----------
  * Receipt, which the primary measures
@@ -119,26 +121,26 @@ extern void wal_meter_add_replay(ReplayMeter *meter, ReplayReport *look, uint64 
 /* One observation of how far a standby has received the primary's WAL. */
 typedef struct ReceiptLook
 {
-	uint64		received;		/* the end of the standby's WAL */
-	uint64		offered;		/* the end of the primary's WAL */
-	uint64		round_trip_ns;
+	uint64_t	received;		/* the end of the standby's WAL */
+	uint64_t	offered;		/* the end of the primary's WAL */
+	uint64_t	round_trip_ns;
 } ReceiptLook;
 
 typedef struct ReceiptMeter
 {
 	WalRate		rate;
-	uint64		received;		/* the end of the standby's WAL at the last
+	uint64_t	received;		/* the end of the standby's WAL at the last
 								 * observation */
 
 	/* The beginning of the sample that is being taken. */
 	ReceiptLook begin;
-	uint64		begin_ns;
+	uint64_t	begin_ns;
 	int			steps;			/* how often the standby has advanced during
 								 * that sample */
 } ReceiptMeter;
 
 /* Updates the meter with a new observation of the standby's position. */
-extern void wal_meter_add_receipt(ReceiptMeter *meter, ReceiptLook look, uint64 now_ns);
+extern void wal_meter_add_receipt(ReceiptMeter *meter, ReceiptLook look, uint64_t now_ns);
 
 /*
  * Returns the rate at which the standby can receive WAL.  Returns 0 if it has kept up for so long that
@@ -150,10 +152,10 @@ extern double wal_meter_receipt_rate(const ReceiptMeter *meter);
 extern bool wal_meter_is_queuing(const ReceiptMeter *meter);
 
 /* Returns for how long the standby may receive nothing before that counts as a standstill. */
-extern uint64 wal_meter_receipt_patience_ns(const ReceiptMeter *meter);
+extern uint64_t wal_meter_receipt_patience_ns(const ReceiptMeter *meter);
 
 static inline double
-wal_meter_seconds(uint64 ns)
+wal_meter_seconds(uint64_t ns)
 {
 	return (double) ns / CLOCK_NS_PER_S;
 }

@@ -151,7 +151,7 @@ consumer_shutdown_check(void)
 }
 
 XLogRecPtr
-whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr limit, int segment_size)
+whole_records_end(const char *wal, XLogRecPtr start, XLogRecPtr end, XLogRecPtr limit, const WalLayout *layout)
 {
 	return Max(start, Min(end, limit));
 }

@@ -27,7 +27,7 @@ static OriginEvidence found;
 
 /* Nothing has changed since the record was written. */
 static void
-leave(OriginPhase phase, DBState state)
+leave(OriginPhase phase, OriginState state)
 {
 	const struct timespec written = {1700000000, 123456789};
 
@@ -44,7 +44,7 @@ leave(OriginPhase phase, DBState state)
 }
 
 static void
-run_other_server(DBState state, int checkpoints)
+run_other_server(OriginState state, int checkpoints)
 {
 	found.options_written.tv_nsec++;
 	found.state = state;
@@ -56,7 +56,7 @@ run_other_server(DBState state, int checkpoints)
 static void
 test_crash_at_each_step_of_a_promotion(void **state)
 {
-	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_ARCHIVE_RECOVERY);
 	assert_verdict(ORIGIN_OWN);
 	record.granted = JOINED + 2;
 	assert_verdict(ORIGIN_OWN);
@@ -64,7 +64,7 @@ test_crash_at_each_step_of_a_promotion(void **state)
 	assert_verdict(ORIGIN_OWN);
 	found.timeline = record.granted;
 	assert_verdict(ORIGIN_OWN);
-	found.state = DB_IN_PRODUCTION;
+	found.state = ORIGIN_DB_IN_PRODUCTION;
 	assert_verdict(ORIGIN_OWN);
 	record.joined = record.granted;
 	found.checkpoint++;
@@ -72,23 +72,23 @@ test_crash_at_each_step_of_a_promotion(void **state)
 
 	/* Killed while it waits for the archiver, after the shutdown checkpoint. */
 	record.phase = PHASE_STOPPING;
-	found.state = DB_SHUTDOWNED;
+	found.state = ORIGIN_DB_SHUTDOWNED;
 	assert_verdict(ORIGIN_OWN);
 }
 
 static void
 test_crash_at_each_step_of_a_start(void **state)
 {
-	static const DBState left[] = {DB_IN_PRODUCTION, DB_SHUTDOWNED, DB_SHUTDOWNED_IN_RECOVERY};
+	static const OriginState left[] = {ORIGIN_DB_IN_PRODUCTION, ORIGIN_DB_SHUTDOWNED, ORIGIN_DB_SHUTDOWNED_IN_RECOVERY};
 
 	for (int i = 0; i < lengthof(left); i++)
 	{
 		leave(PHASE_STARTING, left[i]);
 		found.options_written.tv_sec++;
 		assert_verdict(ORIGIN_OWN);
-		found.state = DB_IN_CRASH_RECOVERY;
+		found.state = ORIGIN_DB_IN_CRASH_RECOVERY;
 		assert_verdict(ORIGIN_OWN);
-		found.state = DB_IN_ARCHIVE_RECOVERY;
+		found.state = ORIGIN_DB_IN_ARCHIVE_RECOVERY;
 		found.checkpoint++;
 		assert_verdict(ORIGIN_OWN);
 	}
@@ -97,7 +97,7 @@ test_crash_at_each_step_of_a_start(void **state)
 static void
 test_standby_has_replayed_more_than_it_recorded(void **state)
 {
-	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_ARCHIVE_RECOVERY);
 	found.timeline++;
 	assert_verdict(ORIGIN_OWN);
 }
@@ -105,11 +105,11 @@ test_standby_has_replayed_more_than_it_recorded(void **state)
 static void
 test_manual_promotion(void **state)
 {
-	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_ARCHIVE_RECOVERY);
 	found.timeline++;
 	found.has_standby_signal = false;
 	assert_verdict(ORIGIN_PROMOTED);
-	found.state = DB_IN_PRODUCTION;
+	found.state = ORIGIN_DB_IN_PRODUCTION;
 	found.has_standby_signal = true;
 	assert_verdict(ORIGIN_PROMOTED);
 	record.granted = found.timeline + 1;
@@ -121,8 +121,8 @@ test_later_timeline_from_another_server(void **state)
 {
 	for (OriginPhase phase = PHASE_UNRECORDED; phase <= PHASE_LAST; phase++)
 	{
-		leave(phase, DB_SHUTDOWNED_IN_RECOVERY);
-		run_other_server(DB_SHUTDOWNED_IN_RECOVERY, 0);
+		leave(phase, ORIGIN_DB_SHUTDOWNED_IN_RECOVERY);
+		run_other_server(ORIGIN_DB_SHUTDOWNED_IN_RECOVERY, 0);
 		found.timeline++;
 		assert_verdict(ORIGIN_TIMELINE);
 		found.has_backup_label = true;
@@ -135,11 +135,11 @@ test_start_without_pg_leader(void **state)
 {
 	for (OriginPhase phase = PHASE_STARTING; phase <= PHASE_LAST; phase++)
 	{
-		leave(phase, DB_SHUTDOWNED);
+		leave(phase, ORIGIN_DB_SHUTDOWNED);
 		record.granted = phase == PHASE_RUNNING || phase == PHASE_STOPPING ? JOINED : 0;
-		run_other_server(DB_IN_PRODUCTION, 0);
+		run_other_server(ORIGIN_DB_IN_PRODUCTION, 0);
 		assert_verdict(ORIGIN_UNMANAGED);
-		run_other_server(DB_SHUTDOWNED, 1);
+		run_other_server(ORIGIN_DB_SHUTDOWNED, 1);
 		assert_verdict(ORIGIN_UNMANAGED);
 	}
 }
@@ -148,13 +148,13 @@ test_start_without_pg_leader(void **state)
 static void
 run_idle_standby(bool was_primary)
 {
-	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_ARCHIVE_RECOVERY);
 	record.granted = was_primary ? JOINED : 0;
 	found.has_guard = was_primary;
 	found.has_standby_signal = !was_primary;
 	found.signal_written = record.options_written;
 	found.wal.own_end = found.wal.end = WAL_END;
-	run_other_server(DB_SHUTDOWNED_IN_RECOVERY, 1);
+	run_other_server(ORIGIN_DB_SHUTDOWNED_IN_RECOVERY, 1);
 }
 
 static void
@@ -177,7 +177,7 @@ test_crashed_node_may_run_as_a_plain_standby(void **state)
 	}
 
 	/* The start has failed before recovery. */
-	found.state = DB_IN_PRODUCTION;
+	found.state = ORIGIN_DB_IN_PRODUCTION;
 	assert_verdict(ORIGIN_OWN);
 }
 
@@ -229,12 +229,12 @@ test_wal_alone_vouches_for_nothing(void **state)
 static void
 test_single_user_mode(void **state)
 {
-	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
-	found.state = DB_SHUTDOWNED;
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_ARCHIVE_RECOVERY);
+	found.state = ORIGIN_DB_SHUTDOWNED;
 	assert_verdict(ORIGIN_UNMANAGED);
 	record.granted = JOINED;
 	assert_verdict(ORIGIN_UNMANAGED);
-	leave(PHASE_STOPPED, DB_SHUTDOWNED);
+	leave(PHASE_STOPPED, ORIGIN_DB_SHUTDOWNED);
 	found.checkpoint++;
 	assert_verdict(ORIGIN_UNMANAGED);
 }
@@ -242,15 +242,15 @@ test_single_user_mode(void **state)
 static void
 test_stopped_node_may_run_as_a_plain_standby(void **state)
 {
-	leave(PHASE_STOPPED, DB_SHUTDOWNED);
-	run_other_server(DB_SHUTDOWNED_IN_RECOVERY, 0);
+	leave(PHASE_STOPPED, ORIGIN_DB_SHUTDOWNED);
+	run_other_server(ORIGIN_DB_SHUTDOWNED_IN_RECOVERY, 0);
 	assert_verdict(ORIGIN_OWN);
 }
 
 static void
 test_pg_resetwal(void **state)
 {
-	leave(PHASE_RUNNING, DB_SHUTDOWNED);
+	leave(PHASE_RUNNING, ORIGIN_DB_SHUTDOWNED);
 	record.granted = JOINED;
 	found.is_wal_minimal = true;
 	assert_verdict(ORIGIN_RESET);
@@ -259,12 +259,12 @@ test_pg_resetwal(void **state)
 static void
 test_copies(void **state)
 {
-	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_ARCHIVE_RECOVERY);
 	found.is_copy = true;
 	found.options_written.tv_nsec = 0;
 	assert_verdict(ORIGIN_COPY);
 
-	leave(PHASE_RUNNING, DB_IN_PRODUCTION);
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_PRODUCTION);
 	found.has_backup_label = true;
 	found.options_written.tv_sec = 0;
 	found.checkpoint++;
@@ -280,7 +280,7 @@ test_verdict_outlasts_its_evidence(void **state)
 {
 	for (Origin origin = ORIGIN_OWN; origin <= ORIGIN_LAST; origin++)
 	{
-		leave(PHASE_STARTING, DB_IN_ARCHIVE_RECOVERY);
+		leave(PHASE_STARTING, ORIGIN_DB_IN_ARCHIVE_RECOVERY);
 		record.origin = origin;
 		assert_verdict(origin);
 		found.is_copy = true;
@@ -291,7 +291,7 @@ test_verdict_outlasts_its_evidence(void **state)
 static void
 test_data_of_earlier_versions(void **state)
 {
-	leave(PHASE_RUNNING, DB_IN_PRODUCTION);
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_PRODUCTION);
 	origin_rules_parse("", &record);
 	assert_int_equal(record.phase, PHASE_UNRECORDED);
 	assert_verdict(ORIGIN_OWN);
@@ -306,7 +306,7 @@ test_stored_format(void **state)
 	" 1 2 8 00000007 0000000003000028 6 000000006553F100 075BCD15 00000001000000A0";
 	char		text[ORIGIN_TEXT_SIZE];
 
-	leave(PHASE_RUNNING, DB_IN_PRODUCTION);
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_PRODUCTION);
 	record.origin = ORIGIN_UNMANAGED;
 	record.granted = 7;
 	record.damaged_at = UINT64CONST(0x1000000A0);
@@ -329,8 +329,8 @@ test_stored_format(void **state)
 static void
 test_join_file_vouches_for_a_standby_only(void **state)
 {
-	leave(PHASE_RUNNING, DB_IN_ARCHIVE_RECOVERY);
-	run_other_server(DB_SHUTDOWNED_IN_RECOVERY, 1);
+	leave(PHASE_RUNNING, ORIGIN_DB_IN_ARCHIVE_RECOVERY);
+	run_other_server(ORIGIN_DB_SHUTDOWNED_IN_RECOVERY, 1);
 	assert_verdict(ORIGIN_UNMANAGED);
 	found.has_join_file = true;
 	assert_verdict(ORIGIN_COPY);
@@ -339,7 +339,7 @@ test_join_file_vouches_for_a_standby_only(void **state)
 
 	memset(&record, 0, sizeof(record));
 	assert_verdict(ORIGIN_COPY);
-	found.state = DB_IN_PRODUCTION;
+	found.state = ORIGIN_DB_IN_PRODUCTION;
 	assert_verdict(ORIGIN_UNCLAIMED);
 	found.has_backup_label = true;
 	assert_verdict(ORIGIN_COPY);

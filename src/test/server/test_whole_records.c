@@ -64,11 +64,12 @@ static XLogRecPtr
 cut(XLogRecPtr start, XLogRecPtr end, XLogRecPtr limit)
 {
 	char	   *piece = malloc(end - start);
+	WalLayout	layout = wal_layout_make(SEGMENT_SIZE);
 	XLogRecPtr	result;
 
 	assert_non_null(piece);
 	memcpy(piece, wal + start, end - start);
-	result = whole_records_end(piece, start, end, limit, SEGMENT_SIZE);
+	result = whole_records_end(piece, start, end, limit, &layout);
 	free(piece);
 	return result;
 }
