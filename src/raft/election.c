@@ -193,7 +193,7 @@ meet_higher_term(RaftNode *node, uint64_t term)
 }
 
 void
-lease_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message)
+election_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message)
 {
 	meet_higher_term(node, message->term);
 }

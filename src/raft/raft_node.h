@@ -472,6 +472,7 @@ extern void election_own_vote_durable(RaftNode *node);
  */
 extern void election_note_vote_written(RaftNode *node, uint64_t took_ns);
 extern uint64_t election_deadline(const RaftNode *node);
+extern void election_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message);
 extern void election_receive_pre_vote(RaftNode *node, const RaftMessage *message);
 extern void election_receive_pre_vote_reply(RaftNode *node, const RaftMessage *message);
 extern void election_receive_vote(RaftNode *node, const RaftMessage *message);
@@ -494,7 +495,6 @@ extern uint64_t lease_deadline(const RaftNode *node);
 extern void lease_acknowledge(RaftNode *node, const RaftMessage *message);
 extern void lease_receive_heartbeat(RaftNode *node, const RaftMessage *message);
 extern void lease_receive_heartbeat_ack(RaftNode *node, const RaftMessage *message);
-extern void lease_receive_heartbeat_reject(RaftNode *node, const RaftMessage *message);
 
 /* primary.c */
 

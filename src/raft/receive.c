@@ -125,7 +125,7 @@ dispatch_to_member(RaftNode *node, const RaftMessage *message)
 			lease_receive_heartbeat_ack(node, message);
 			break;
 		case RAFT_MESSAGE_HEARTBEAT_REJECT:
-			lease_receive_heartbeat_reject(node, message);
+			election_receive_heartbeat_reject(node, message);
 			break;
 		case RAFT_MESSAGE_TIMEOUT_NOW:
 			handover_receive_timeout_now(node, message);
