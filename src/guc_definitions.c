@@ -112,6 +112,7 @@ static GivenValue given_values[] = {
 	{"pg_leader.witness", NULL},
 	{"pg_leader.commit_quorum", NULL},
 	{"pg_leader.stale_reads", NULL},
+	{"pg_leader.renew_statistics", NULL},
 	{"pg_leader.failover_slots", NULL},
 	{"pg_leader.rejoin", NULL},
 	{"pg_leader.allow_discard", NULL},
@@ -560,6 +561,12 @@ define_failover(void)
 							 "Sets whether a primary serves reads while it does not hold the lease.",
 							 "This has no effect without pg_leader.failover.",
 							 &guc_stale_reads,
+							 true,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomBoolVariable("pg_leader.renew_statistics",
+							 "Sets whether a new primary renews the statistics that autovacuum needs.",
+							 "This has no effect without pg_leader.failover.",
+							 &guc_renew_statistics,
 							 true,
 							 PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("pg_leader.failover_slots",

@@ -36,6 +36,7 @@ bool		guc_witness = false;
 int			guc_port = 0;
 bool		guc_commit_quorum = true;
 bool		guc_stale_reads = true;
+bool		guc_renew_statistics = true;
 bool		guc_failover_slots = false;
 bool		guc_rejoin = true;
 char	   *guc_allow_discard = NULL;

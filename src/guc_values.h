@@ -46,6 +46,7 @@ extern bool guc_witness;		/* this node votes but has no data;
 extern int	guc_port;			/* UDP port; 0: that of the node's own address */
 extern bool guc_commit_quorum;	/* commits wait for a quorum of nodes */
 extern bool guc_stale_reads;	/* a primary serves reads without the lease */
+extern bool guc_renew_statistics;	/* a new primary analyzes its tables */
 extern bool guc_failover_slots; /* replication slots are copied to standbys */
 extern bool guc_rejoin;			/* a standby that cannot follow is rewound or
 								 * cloned */

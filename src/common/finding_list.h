@@ -187,6 +187,8 @@ FINDING(FINDING_DATA_BEHIND, "data_behind", "note", SEVERITY_WARNING,
 		"None while it rejoins or streams.")
 FINDING(FINDING_TABLESPACE_MOVED, "tablespace_moved", "note", SEVERITY_WARNING,
 		"Make the location usable on this host.")
+FINDING(FINDING_STATISTICS_NOT_RENEWED, "statistics_not_renewed", "note", SEVERITY_NOTICE,
+		"None while it advances.  Otherwise, remove the cause that the server log names, or free a worker slot.")
 FINDING(FINDING_WAL_NOT_KEPT, "wal_not_kept", "note", SEVERITY_WARNING,
 		"Bring that node back, or remove it.")
 FINDING(FINDING_WAL_HELD, "wal_held", "note", SEVERITY_WARNING,

@@ -130,6 +130,13 @@ compat_create_wait_event_set(int event_count)
 #define COMPAT_HAS_TRANSACTION_TIMEOUT	(PG_VERSION_NUM >= 170000)
 #define COMPAT_HAS_SLOT_SYNC			(PG_VERSION_NUM >= 170000)
 
+/* The option of VACUUM, with a leading comma, that saves a scan of pg_class after each command. */
+#if PG_VERSION_NUM >= 160000
+#define COMPAT_SKIP_DATABASE_STATS		", SKIP_DATABASE_STATS"
+#else
+#define COMPAT_SKIP_DATABASE_STATS		""
+#endif
+
 /* The setting that limits replication origins, and a list of those that limit origins and slots. */
 #if PG_VERSION_NUM >= 180000
 #define COMPAT_ORIGIN_LIMIT				"max_active_replication_origins"

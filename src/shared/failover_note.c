@@ -101,6 +101,8 @@ code_of_topic(NoteTopic topic)
 			return FINDING_REJOIN_AT_RISK;
 		case NOTE_HTTP:
 			return FINDING_HTTP_NOT_LISTENING;
+		case NOTE_STATISTICS:
+			return FINDING_STATISTICS_NOT_RENEWED;
 		case NOTE_HELD_WAL:
 			return FINDING_WAL_HELD;
 		case NOTE_ARCHIVE:

@@ -37,6 +37,7 @@ typedef enum NoteTopic
 	NOTE_REJOIN,				/* what would make a rejoin fail */
 	NOTE_HTTP,					/* why the HTTP worker does not listen; also
 								 * used without failover */
+	NOTE_STATISTICS,			/* an unfinished renewal of the statistics */
 	NOTE_HELD_WAL,
 	NOTE_ARCHIVE
 } NoteTopic;

@@ -49,6 +49,7 @@
 #include "shared/members.h"
 #include "shared/note_state.h"
 #include "shared/published_state.h"
+#include "shared/renewal_state.h"
 #include "storage/lwlock.h"
 
 /* The processes of pg_leader. */
@@ -174,6 +175,7 @@ typedef struct SharedState
 	StoredNote	failover_notes[NOTE_TOPICS];
 	FailoverState failover;
 	FitState	fit;
+	RenewalState renewal;
 	SessionSigns session_signs;
 } SharedState;
 

@@ -288,7 +288,7 @@ end_guard(void)
 
 /*
  * Ends a transaction that has written nothing itself, by waiting until the commits that it may have seen
- * cannot be lost.  What a background worker has read is not tracked, so it always waits, unless it is exempt.
+ * cannot be lost.  What a background worker has read is not tracked, so it always waits.
  */
 static void
 end_reading(void)
@@ -299,7 +299,7 @@ end_reading(void)
 			commits_await_certainty();
 		return;
 	}
-	if (RecoveryInProgress() || is_exempt)
+	if (RecoveryInProgress())
 		return;
 
 	/*
@@ -512,9 +512,10 @@ begin_end(bool prepares)
 
 	/*
 	 * Autovacuum acknowledges nothing to any client, and has to keep working
-	 * while no standby is connected.
+	 * while no standby is connected.  The same holds for pg_leader's own
+	 * workers that have declared themselves exempt.
 	 */
-	if (MyBackendType == B_AUTOVAC_WORKER)
+	if (MyBackendType == B_AUTOVAC_WORKER || is_exempt)
 		return;
 
 	/*

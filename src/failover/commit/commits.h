@@ -23,8 +23,8 @@ extern void commits_install(void);
 extern void commits_await_certainty(void);
 
 /*
- * Declares that this background worker passes on nothing that it reads, so that its read-only transactions
- * need not wait for visible commits to be confirmed.
+ * Declares that this background worker passes on nothing that it reads, and writes nothing that a failover has
+ * to preserve.  Like those of autovacuum, its transactions then neither need the lease nor wait for a quorum.
  */
 extern void commits_exempt_worker(void);
 

@@ -141,8 +141,8 @@ fail_visit(CatalogRound *round, const char *error)
 /*
  * Reads the result of a visit, which is one worker's check of a database or of the shared catalogs,
  * after that worker has exited.  It updates the round, the pass over all databases, with the result.
- * A failed visit is repeated, up to VISIT_ENTRANCES attempts in all, because DROP DATABASE or a
- * conflict with recovery may have ended it.
+ * A failed visit is repeated, up to DATABASE_WORKER_ENTRANCES attempts in all, because DROP DATABASE
+ * or a conflict with recovery may have ended it.
  */
 static void
 take_result(CatalogRound *round)
@@ -171,7 +171,7 @@ take_result(CatalogRound *round)
 		end_visit(round);
 	else if (visit->outcome == VISIT_LOCKED_OUT)
 		round->is_locked_out = true;
-	else if (++round->failures < VISIT_ENTRANCES)
+	else if (++round->failures < DATABASE_WORKER_ENTRANCES)
 		return;
 	else if (visit->outcome == VISIT_FAILED)
 		fail_visit(round, visit->error);

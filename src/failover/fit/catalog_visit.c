@@ -11,8 +11,7 @@
  * A worker reads only catalogs, loads no library, and logs nothing.  It takes SharedState.lock once,
  * as it exits.
  *
- * While a worker waits for a lock, its own locks and its snapshot may hold up a session or replay.  So
- * it exits after LOCK_WAIT, before a session would detect a deadlock, and a new worker tries again.
+ * A worker that has to wait for a lock soon exits (database_worker.h), and a new worker tries again.
  *
  *-------------------------------------------------------------------------
  */
@@ -26,24 +25,19 @@
 #include "catalog/pg_db_role_setting.h"
 #include "common/relpath.h"
 #include "executor/spi.h"
-#include "failover/commit/commits.h"
 #include "failover/files/tablespace_place.h"
 #include "failover/fit/catalog_visit.h"
 #include "failover/fit/fit_list.h"
-#include "failover/server/conninfo.h"
 #include "failover/slots/slot_plugins.h"
 #include "internals/compat.h"
 #include "internals/log_hook.h"
 #include "miscadmin.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
-#include "tcop/tcopprot.h"
 #include "utils/guc.h"
-#include "utils/memutils.h"
 #include "utils/snapmgr.h"
 
 #define WORKER_TYPE		"pg_leader database check"
-#define LOCK_WAIT		"500ms"
 
 /*
  * The columns of DATABASES_QUERY and COLLATIONS_QUERY, numbered from 1 as SPI does.  Only
@@ -285,52 +279,17 @@ take_error(ErrorData *error)
 }
 
 /*
- * An exit callback that copies the result of this worker's check of a database to shared memory,
- * unless the worker for a later check has been started.  It runs after the transaction has ended, so
- * the worker holds no other lock when it takes SharedState.lock.
+ * Copies the result of this worker's check of a database to shared memory as the worker exits, unless
+ * the worker for a later check has been started.  It runs after the transaction has ended, so the
+ * worker holds no other lock when it takes SharedState.lock.
  */
 static void
-hand_over(int code, Datum argument)
+hand_over(void)
 {
 	(void) lifecycle_lock();
 	if (shared_state->fit.visit_number == order.number)
 		shared_state->fit.visit = visit;
 	shared_state_unlock();
-
-	/*
-	 * Exit with status 0, because the postmaster would log any other status.
-	 */
-	if (code != 0)
-		proc_exit(0);
-}
-
-/*
- * Overrides the settings that could disturb this worker's check of the catalogs or leave traces of it,
- * and connects to the planned database.
- */
-static void
-connect_to_database(void)
-{
-	static const char *const entrances[VISIT_ENTRANCES] = {"postgres", "template1", "template0"};
-
-	for (const ConnstrItem *setting = conninfo_session_settings; setting->keyword != NULL; setting++)
-		SetConfigOption(setting->keyword, setting->value, PGC_USERSET, PGC_S_OVERRIDE);
-	SetConfigOption("lock_timeout", LOCK_WAIT, PGC_USERSET, PGC_S_OVERRIDE);
-	SetConfigOption("log_min_messages", "error", PGC_SUSET, PGC_S_OVERRIDE);
-	SetConfigOption("track_counts", "off", PGC_SUSET, PGC_S_OVERRIDE);
-
-	/*
-	 * Without this, pg_stat_statements would evict the users' entries to make
-	 * room for this worker's queries in each database.
-	 */
-	SetConfigOption("compute_query_id", "off", PGC_SUSET, PGC_S_OVERRIDE);
-	(void) log_hook_replace(take_error);
-	commits_exempt_worker();
-
-	if (OidIsValid(order.plan.database))
-		BackgroundWorkerInitializeConnectionByOid(order.plan.database, InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
-	else
-		BackgroundWorkerInitializeConnection(entrances[order.plan.entrance], NULL, BGWORKER_BYPASS_ALLOWCONN);
 }
 
 /*
@@ -341,10 +300,10 @@ void
 pg_leader_visit_main(Datum main_arg)
 {
 	memcpy(&order, MyBgworkerEntry->bgw_extra, sizeof(order));
-	before_shmem_exit(hand_over, (Datum) 0);
-	pqsignal(SIGTERM, die);
-	BackgroundWorkerUnblockSignals();
-	connect_to_database();
+	SetConfigOption("log_min_messages", "error", PGC_SUSET, PGC_S_OVERRIDE);
+	SetConfigOption("track_counts", "off", PGC_SUSET, PGC_S_OVERRIDE);
+	(void) log_hook_replace(take_error);
+	database_worker_connect(order.plan.database, order.plan.entrance, hand_over);
 
 	StartTransactionCommand();
 	SPI_connect();
@@ -364,29 +323,11 @@ pg_leader_visit_main(Datum main_arg)
 BackgroundWorkerHandle *
 catalog_visit_start(VisitPlan plan)
 {
-	BackgroundWorker worker = {
-		.bgw_name = WORKER_TYPE,
-		.bgw_type = WORKER_TYPE,
-		.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-		.bgw_start_time = BgWorkerStart_ConsistentState,
-		.bgw_restart_time = BGW_NEVER_RESTART,
-		.bgw_library_name = "pg_leader",
-		.bgw_function_name = "pg_leader_visit_main",
-		.bgw_notify_pid = MyProcPid
-	};
 	VisitOrder	next = {.plan = plan};
-	BackgroundWorkerHandle *handle = NULL;
-	MemoryContext previous;
 
 	(void) lifecycle_lock();
 	next.number = ++shared_state->fit.visit_number;
 	shared_state->fit.visit.outcome = VISIT_UNFINISHED;
 	shared_state_unlock();
-
-	memcpy(worker.bgw_extra, &next, sizeof(next));
-	previous = MemoryContextSwitchTo(TopMemoryContext);
-	if (!RegisterDynamicBackgroundWorker(&worker, &handle))
-		handle = NULL;
-	MemoryContextSwitchTo(previous);
-	return handle;
+	return database_worker_start(WORKER_TYPE, "pg_leader_visit_main", &next, sizeof(next));
 }

@@ -8,15 +8,9 @@
 #ifndef PG_LEADER_CATALOG_VISIT_H
 #define PG_LEADER_CATALOG_VISIT_H
 
+#include "failover/fit/database_worker.h"
 #include "internals/compat.h"
-#include "postmaster/bgworker.h"
 #include "shared/fit_state.h"
-
-/*
- * The number of databases (postgres, template1 and template0) through which a worker can try to read
- * the shared catalogs.
- */
-#define VISIT_ENTRANCES		3
 
 /* What one visit is to examine. */
 typedef struct VisitPlan
@@ -25,8 +19,8 @@ typedef struct VisitPlan
 								 * catalogs */
 
 	/* The remaining fields apply only to a visit to the shared catalogs. */
-	int			entrance;		/* which database to connect to, from 0 to
-								 * VISIT_ENTRANCES - 1 */
+	int			entrance;		/* which database to connect to; see
+								 * database_worker_connect() */
 	Oid			after;			/* list only the databases with higher OIDs */
 	bool		lists_templates;
 } VisitPlan;

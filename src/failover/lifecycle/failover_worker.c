@@ -78,6 +78,7 @@
 #include "failover/shared_config/config_sync.h"
 #include "failover/slots/slot_wal.h"
 #include "failover/slots/slots.h"
+#include "failover/vacuum/renewal.h"
 #include "failover/wal/consistency.h"
 #include "guc_values.h"
 #include "internals/wal_receiver.h"
@@ -571,6 +572,7 @@ pg_leader_failover_main(Datum main_arg)
 			wait_ms = sooner(wait_ms, compare_watch());
 			wait_ms = sooner(wait_ms, config_sync_watch(turn));
 			wait_ms = sooner(wait_ms, assessment_watch(turn));
+			wait_ms = sooner(wait_ms, renewal_watch(turn));
 			tablespace_place_watch();
 			if (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING)
 				rejoin_watch();

@@ -1,0 +1,47 @@
+/*-------------------------------------------------------------------------
+ *
+ * renewal_state.h
+ *		The shared state of the renewal of autovacuum's statistics on a new primary.
+ *
+ * failover/vacuum/renewal.c explains the design.  SharedState.lock guards all of this state.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_RENEWAL_STATE_H
+#define PG_LEADER_RENEWAL_STATE_H
+
+#include "datatype/timestamp.h"
+
+/* How a background worker that renews the statistics in one database has ended. */
+typedef enum RenewalOutcome
+{
+	RENEWAL_INTERRUPTED = 0,	/* by an error or a signal */
+	RENEWAL_TO_BE_CONTINUED,	/* the worker has used up its time */
+	RENEWAL_DATABASE_DONE
+} RenewalOutcome;
+
+/* What such a worker has achieved. */
+typedef struct RenewalReport
+{
+	RenewalOutcome outcome;
+	Oid			done_through;	/* the tables up to this OID were dealt with */
+	Oid			table;			/* the one being processed, or InvalidOid */
+	int			renewed_count;	/* tables that were analyzed or vacuumed */
+	int			locked_count;	/* tables that were skipped, being locked */
+	Oid			next_database;	/* with RENEWAL_DATABASE_DONE; InvalidOid:
+								 * there is none */
+} RenewalReport;
+
+typedef struct RenewalState
+{
+	/* The failover worker writes these fields. */
+	TimestampTz since;			/* when the server became the primary, or 0 */
+	bool		is_finished;
+	uint64		worker_number;	/* only the worker with this number may run */
+
+	/* That worker writes these. */
+	pid_t		worker_pid;		/* 0: none runs */
+	RenewalReport report;
+} RenewalState;
+
+#endif							/* PG_LEADER_RENEWAL_STATE_H */
