@@ -9,21 +9,22 @@
  * restore_command has returned an equal file.
  *
  * On the primary, the failover worker writes reports into the WAL that say which files are archived
- * (archive_progress.h).  On a standby, the startup process replays these reports, and the failover worker
- * keeps the remaining segments, up to a limit (wal_retention.h).  A clone, which never had these segments,
- * fetches them from the leader in a child of that worker.
+ * (archive_progress.h).  On a standby, the startup process replays these reports (archive_replay.h), and the
+ * failover worker keeps the remaining segments, up to a limit (wal_retention.h).  A clone, which never had
+ * these segments, fetches them from the leader in a child of that worker (archive_backlog.h).
  *
  * After a promotion, the failover worker hands the inherited files to PostgreSQL's archiver.  The former
  * primary may have archived some of them since its last report, and the archive may refuse those; such a file
  * must not hold up the others (archive_retry.h).  The history file of a timeline that never existed is a
  * placeholder that has only a comment, and is called a *comment* here.  History files are archived in such an
- * order that a restore never ends at a comment.
+ * order that a restore never ends at a comment (archive_inherit.h).
  *
- * If the backlog has exceeded the limit, the new primary lacks some segments.  It reports them as its *gap*.
- * So at each start and before a rejoin, the postmaster *holds* the segments that the server has not archived,
- * by linking them into a separate directory.  The startup process releases them when a successor's report
- * shows that the successor has them.  Held segments of the gap are archived by a child of their holder's
- * failover worker (archive_held.h), which informs the primary in its acknowledgements of heartbeats.
+ * If the backlog has exceeded the limit, the new primary lacks some segments.  It reports them as its *gap*
+ * (archive_gap.h).  So at each start and before a rejoin, the postmaster *holds* the segments that the server
+ * has not archived, by linking them into a separate directory (archive_held.h).  The startup process releases
+ * them when a successor's report shows that the successor has them.  Held segments of the gap are archived by
+ * a child of their holder's failover worker (archive_orphans.h), which informs the primary in its
+ * acknowledgements of heartbeats.
  *
  * In the other direction, recovery never runs restore_command (archive_restore.h).  Only the walreceiver
  * takes WAL for replay from the archive, and only WAL that the leader has removed (archive_fetch.h).

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * archive_held.c
- *		Protects and archives the unarchived segments of which this server may have the only copy.
+ *		Protects the unarchived segments of which this server may have the only copy.
  *
  * The two directories of held segments are all the state that there is.  The startup process and the failover
  * worker's child can work on them at the same time, because the child only removes files that cannot be
@@ -11,7 +11,6 @@
  */
 #include "postgres.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -23,46 +22,19 @@
 #include "common/controldata_utils.h"
 #include "common/server_files.h"
 #include "failover/archive/archive_held.h"
-#include "failover/fetch/archive_restore.h"
 #include "failover/slots/slot_table.h"
 #include "failover/wal/progress.h"
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_files.h"
-#include "guc_values.h"
-#include "internals/archiver.h"
 #include "internals/summarizer.h"
 #include "miscadmin.h"
-#include "port/clock.h"
-#include "postmaster/pgarch.h"
-#include "process/child_process.h"
-#include "process/job.h"
-#include "shared/shared_state.h"
 #include "storage/fd.h"
 #include "utils/guc.h"
-#include "utils/memutils.h"
-#include "utils/timestamp.h"
 
 #define IN_WAL			XLOGDIR "/" HELD_DIRECTORY_NAME
 
 /* The name that a copy of a segment has until it is complete. */
 #define NEW_FILE		"new"
-
-/*
- * The subdirectory for status files in each directory of held segments.  It mirrors that of pg_wal, because
- * tools that archive ahead look for ".ready" files there.
- */
-#define HELD_STATUS_NAME		"archive_status"
-
-/* A WAL segment file, in pg_wal or in one of the directories of held segments. */
-typedef struct HeldSegment
-{
-	const char *directory;
-	char	   *name;
-	char	   *path;
-	TimeLineID	timeline;
-	XLogSegNo	number;
-	bool		is_linked;		/* the file has a second hard link */
-} HeldSegment;
 
 static const char *const directories[] = {IN_WAL, HELD_IN_DATA};
 
@@ -238,12 +210,8 @@ is_exposed(const HeldSegment *segment)
 	return segment->is_linked && !(is_recycling_off && access(path_in_wal(segment->name), F_OK) == 0);
 }
 
-/*
- * Returns the preserved ("held") segments that this server is to archive now: those of the data's history that
- * the primary lacks, and whose files cannot be overwritten.
- */
-static List *
-list_orphans(const ArchiveProgress *known)
+List *
+archive_held_orphans(const ArchiveProgress *known)
 {
 	List	   *segments = list_held();
 	List	   *history = segments != NIL ? history_of_data() : NIL;
@@ -258,6 +226,29 @@ list_orphans(const ArchiveProgress *known)
 			orphans = lappend(orphans, segment);
 	}
 	return orphans;
+}
+
+const char *
+archive_held_describe(const ArchiveProgress *known)
+{
+	const char *directory = NULL;
+	int			count = 0;
+	ListCell   *cell;
+
+	foreach(cell, list_held())
+	{
+		const HeldSegment *segment = lfirst(cell);
+
+		if ((!segment->is_linked || is_orphan(segment, known)) && count++ == 0)
+			directory = segment->directory;
+	}
+	if (count == 0)
+		return "";
+	return psprintf("It holds %d WAL segment%s in \"%s\" that the archive may lack: %s.",
+					count, count == 1 ? "" : "s", directory,
+					XLogArchivingActive() ?
+					"keep this node until they are archived; if that lasts, the server log says why" :
+					"turn on archive_mode");
 }
 
 /* ----------
@@ -602,292 +593,4 @@ archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_ch
 	}
 	for (int i = 0; i < lengthof(directories); i++)
 		remove_empty(directories[i]);
-}
-
-/* ----------
- * Archiving the orphans, the held segments that the primary lacks: the child
- *
- * A standby has no archiver, and no archiver looks beyond pg_wal.  So a child of the failover worker runs
- * this server's archive_command or archive_library.  If the child is killed, a file is at worst archived
- * twice.  If the worker exits, the primary at worst does not learn that its gap is closed.
- * ----------
- */
-
-/* An attempt is given up when one file has taken STALL_NS.  The next attempt follows after PAUSE_NS. */
-#define STALL_NS			(300 * CLOCK_NS_PER_S)
-
-#define PAUSE_NS			(10 * CLOCK_NS_PER_S)
-
-/* Where restore_command puts the archive's version of a file, for comparison. */
-#define FOUND_FILE			XLOGDIR "/pg_leader.found_held"
-
-/* What the child is to archive. */
-typedef struct SendJob
-{
-	uint64		system_identifier;
-	List	   *segments;		/* of HeldSegment */
-} SendJob;
-
-/* The child sends this to the worker before it archives a segment, and again when it has succeeded. */
-typedef struct SendReport
-{
-	XLogSegNo	segment;
-	bool		is_archived;
-} SendReport;
-
-static Job	attempt;
-
-/* While a child runs, the deadline for its next report; otherwise, when the next attempt is due. */
-static uint64 due_ns = 0;
-static SendReport last_report;
-
-/* The segments that the children of this worker have archived, as a list of SegmentRange. */
-static List *archived = NIL;
-
-/*
- * Passes a preserved ("held") segment to archive_command or archive_library, and returns whether it was
- * accepted.  An error in the library is logged, and counts as a refusal.
- */
-static bool
-offer(const HeldSegment *segment)
-{
-	MemoryContext context = CurrentMemoryContext;
-	volatile bool is_archived = false;
-
-	if (!archiver_has_library())
-		return XLogArchiveCommand[0] != '\0' &&
-			archive_restore_run_other(XLogArchiveCommand, segment->name, segment->path);
-	PG_TRY();
-	{
-		is_archived = archiver_call_library(segment->name, segment->path);
-	}
-	PG_CATCH();
-	{
-		MemoryContextSwitchTo(context);
-		EmitErrorReport();
-		FlushErrorState();
-	}
-	PG_END_TRY();
-	return is_archived;
-}
-
-/*
- * Tries to archive a preserved ("held") segment.  Returns true if the archive has accepted it, or if
- * restore_command returns an equal file; archive_retry.h accepts the same evidence.
- */
-static bool
-archive_segment(const HeldSegment *segment)
-{
-	char	   *status = psprintf("%s/" HELD_STATUS_NAME, segment->directory);
-	char	   *ready = psprintf("%s/%s.ready", status, segment->name);
-	bool		is_archived;
-
-	(void) MakePGDirectory(status);
-	(void) close(BasicOpenFile(ready, O_WRONLY | O_CREAT));
-	is_archived = offer(segment);
-	(void) unlink(ready);
-	if (!is_archived && archive_restore_is_configured())
-	{
-		is_archived = archive_restore_run(segment->name, FOUND_FILE) == RESTORE_FOUND &&
-			wal_files_match(FOUND_FILE, segment->path, -1);
-		(void) unlink(FOUND_FILE);
-	}
-	return is_archived;
-}
-
-/*
- * The main function of the child: archives the given segments in order and removes the preserved copy of each,
- * until one fails.
- */
-static void
-run_child(int socket, const void *argument)
-{
-	const SendJob *job = argument;
-	ListCell   *cell;
-
-	foreach(cell, job->segments)
-	{
-		const HeldSegment *segment = lfirst(cell);
-		SendReport	report = {.segment = segment->number};
-
-		if (!child_process_send(socket, &report, sizeof(report)))
-			return;
-		if (!wal_files_is_segment_of(segment->path, segment->number, job->system_identifier))
-		{
-			ereport(WARNING,
-					(errcode(ERRCODE_DATA_CORRUPTED),
-					 errmsg("could not archive held file \"%s\" because it is damaged or unreadable", segment->path),
-					 errhint("Remove it, and take a new base backup.")));
-			return;
-		}
-		if (!archive_segment(segment))
-		{
-			ereport(WARNING,
-					(errmsg("could not archive held file \"%s\"", segment->path),
-					 errhint("If the archive has that file already, set restore_command to have it compared.")));
-			return;
-		}
-		report.is_archived = true;
-		(void) child_process_send(socket, &report, sizeof(report));
-		ereport(LOG,
-				(errmsg("archived held file \"%s\"", segment->name)));
-		if (!XLogArchivingAlways() && access(psprintf(XLOGDIR "/%s", segment->name), F_OK) == 0)
-			XLogArchiveForceDone(segment->name);
-		(void) durable_unlink(segment->path, LOG);
-	}
-}
-
-/* ----------
- * Archiving the orphans: the worker
- * ----------
- */
-
-/*
- * Starts a child that archives the orphans, the segments that this server has preserved and the primary lacks.
- * It begins after the segment that was tried last, and takes the earlier ones at the end, so that a segment
- * which always fails does not hold up all others.
- */
-static void
-begin_attempt(List *orphans)
-{
-	SendJob		job = {.system_identifier = GetSystemIdentifier()};
-	const ChildPlan plan = {
-		.title = "archive",
-		.end = CHILD_ENDS_AT_ONCE,
-		.output_fd = STDERR_FILENO,
-		.run = run_child,
-		.argument = &job
-	};
-	List	   *earlier = NIL;
-	ListCell   *cell;
-
-	foreach(cell, orphans)
-	{
-		HeldSegment *segment = lfirst(cell);
-
-		if (segment->number <= last_report.segment)
-			earlier = lappend(earlier, segment);
-		else
-			job.segments = lappend(job.segments, segment);
-	}
-	job.segments = list_concat(job.segments, earlier);
-	if (!job_start(&attempt, &plan))
-		ereport(LOG,
-				(errmsg("could not start a process to archive held files: %m")));
-	due_ns = clock_now_ns() + (attempt.is_running ? STALL_NS : PAUSE_NS);
-}
-
-/* Adds a segment to the list of those that have been archived. */
-static void
-note_archived(XLogSegNo segment)
-{
-	MemoryContext context = MemoryContextSwitchTo(TopMemoryContext);
-	SegmentRange *range = archived != NIL ? llast(archived) : NULL;
-
-	if (range == NULL || range->end != segment)
-	{
-		range = palloc(sizeof(*range));
-		range->begin = segment;
-		archived = lappend(archived, range);
-	}
-	range->end = segment + 1;
-	MemoryContextSwitchTo(context);
-}
-
-/* Takes the reports of the running child, and ends the attempt if the child has exited or stalled. */
-static void
-watch_attempt(void)
-{
-	SendReport	report;
-	JobStatus	job_status;
-
-	while ((job_status = job_receive(&attempt, &report, sizeof(report))) == JOB_HAS_REPORTED)
-	{
-		last_report = report;
-		due_ns = clock_now_ns() + STALL_NS;
-		if (report.is_archived)
-			note_archived(report.segment);
-	}
-	if (job_status == JOB_IS_SILENT && clock_now_ns() < due_ns)
-		return;
-	job_stop(&attempt);
-	due_ns = clock_now_ns() + PAUSE_NS;
-}
-
-/*
- * Publishes how many consecutive segments at the beginning of the primary's gap this worker has archived.  The
- * gap is the range of unarchived segments that the primary lacks.  The primary closes its gap from the
- * beginning, so that several nodes can share the work.
- */
-static void
-tell_primary(SegmentRange gap)
-{
-	XLogSegNo	end = gap.begin;
-	XLogSegNo	former_end;
-
-	do
-	{
-		ListCell   *cell;
-
-		former_end = end;
-		foreach(cell, archived)
-		{
-			const SegmentRange *range = lfirst(cell);
-
-			if (range->begin <= end && end < range->end)
-				end = range->end;
-		}
-	} while (end != former_end);
-	peer_status_set_archived(&shared_state->failover.status_table, guc_node_id, gap.begin, end - gap.begin);
-}
-
-/*
- * Returns a sentence for the node's status note about the segments that are preserved ("held") for the archive,
- * or "" if there is nothing to report.  A segment that is only a second link to a file in pg_wal is not worth
- * reporting, unless the primary lacks it.
- */
-static const char *
-describe(const ArchiveProgress *known)
-{
-	const char *directory = NULL;
-	int			count = 0;
-	ListCell   *cell;
-
-	foreach(cell, list_held())
-	{
-		const HeldSegment *segment = lfirst(cell);
-
-		if ((!segment->is_linked || is_orphan(segment, known)) && count++ == 0)
-			directory = segment->directory;
-	}
-	if (count == 0)
-		return "";
-	return psprintf("It holds %d WAL segment%s in \"%s\" that the archive may lack: %s.",
-					count, count == 1 ? "" : "s", directory,
-					XLogArchivingActive() ?
-					"keep this node until they are archived; if that lasts, the server log says why" :
-					"turn on archive_mode");
-}
-
-void
-archive_held_step(const ArchiveProgress *known)
-{
-	static TimestampTz reload_time = 0;
-	List	   *orphans;
-
-	if (attempt.is_running)
-		watch_attempt();
-
-	/*
-	 * Try again when the pause is over, and at once after a reload, since the
-	 * operator may have repaired the archive.
-	 */
-	if (job_is_idle(&attempt) && (clock_now_ns() >= due_ns || reload_time != PgReloadTime) &&
-		XLogArchivingActive() && (orphans = list_orphans(known)) != NIL)
-	{
-		reload_time = PgReloadTime;
-		begin_attempt(orphans);
-	}
-	tell_primary(known->gap);
-	failover_note_set(NOTE_HELD_WAL, describe(known));
 }

@@ -1,12 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * archive_held.h
- *		Protects and archives the unarchived segments of which this server may have the only copy.
+ *		Protects the unarchived segments of which this server may have the only copy.
  *
  * A standby's restartpoints ignore the archive status, and a rewind or clone replaces pg_wal.  So such a
  * segment is *held*: it gets a hard link in a directory of its own.  It is released when it is confirmed to
  * be archived, or when a later primary reports that it has the segment.  If that primary lacks it, the
- * segment is an *orphan*, which this server has to archive itself.
+ * segment is an *orphan*, which this server has to archive itself (archive_orphans.h).
  *
  * A link takes neither time nor space, and is usually removed with the successor's first report.  But
  * PostgreSQL would recycle the file, and so overwrite it.  So before a restartpoint can do that, the held
@@ -27,6 +27,23 @@
 
 #include "common/server_files.h"
 #include "failover/archive/archive_progress.h"
+
+/*
+ * The subdirectory for status files in each directory of held segments.  It mirrors that of pg_wal, because
+ * tools that archive ahead look for ".ready" files there.
+ */
+#define HELD_STATUS_NAME		"archive_status"
+
+/* A WAL segment file, in pg_wal or in one of the directories of held segments. */
+typedef struct HeldSegment
+{
+	const char *directory;
+	char	   *name;
+	char	   *path;
+	TimeLineID	timeline;
+	XLogSegNo	number;
+	bool		is_linked;		/* the file has a second hard link */
+} HeldSegment;
 
 typedef enum HeldOccasion
 {
@@ -67,10 +84,16 @@ extern void archive_held_adopt(const ArchiveProgress *former, const ArchiveProgr
 extern void archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_checkpoint);
 
 /*
- * Archives the held segments that the primary lacks, by means of a child, and tells the primary how much of
- * its gap that has closed.  Also sets the note about held WAL.  Never waits for the archive.  The failover
- * worker calls this about once a second.
+ * Returns the preserved ("held") segments that this server is to archive now: those of the data's history that
+ * the primary lacks, and whose files cannot be overwritten.
  */
-extern void archive_held_step(const ArchiveProgress *known);
+extern List *archive_held_orphans(const ArchiveProgress *known);
+
+/*
+ * Returns a sentence for the node's status note about the segments that are preserved ("held") for the archive,
+ * or "" if there is nothing to report.  A segment that is only a second link to a file in pg_wal is not worth
+ * reporting, unless the primary lacks it.
+ */
+extern const char *archive_held_describe(const ArchiveProgress *known);
 
 #endif							/* PG_LEADER_ARCHIVE_HELD_H */

@@ -27,6 +27,7 @@
 #include "error_fixture.h"
 #include "failover/archive/archive_held.h"
 #include "failover/archive/archive.h"
+#include "failover/archive/archive_orphans.h"
 #include "failover/archive/archive_retry.h"
 #include "failover/wal/timelines.h"
 #include "failover/fetch/wal_fetch.h"
@@ -168,7 +169,7 @@ archive_held_settle(const ArchiveProgress *report, bool is_succeeded, bool is_ch
 }
 
 void
-archive_held_step(const ArchiveProgress *known)
+archive_orphans_step(const ArchiveProgress *known)
 {
 }
 

@@ -219,7 +219,7 @@ test_start_without_room_needs_no_copy(void **state)
 	archive_held_settle(&lacks_both, true, true);
 	assert_int_equal(names_of_held(OLD), 1);
 	assert_int_equal(names_of_held(NEEDED), 2);
-	assert_int_equal(list_length(list_orphans(&lacks_both)), 2);
+	assert_int_equal(list_length(archive_held_orphans(&lacks_both)), 2);
 }
 
 static void
@@ -241,8 +241,8 @@ test_last_room_is_taken_only_before_a_restartpoint(void **state)
 	room = 0;
 	archive_held_settle(&lacks_both, true, false);
 	assert_int_equal(names_of_held(NEEDED), 2);
-	assert_int_equal(list_length(list_orphans(&lacks_both)), 1);
-	assert_non_null(strstr(describe(&lacks_both), "holds 2 WAL segments"));
+	assert_int_equal(list_length(archive_held_orphans(&lacks_both)), 1);
+	assert_non_null(strstr(archive_held_describe(&lacks_both), "holds 2 WAL segments"));
 	archive_held_settle(&lacks_both, true, true);
 	assert_int_equal(names_of_held(NEEDED), 1);
 	assert_true(files_exist(path_in_wal(NEEDED)));
