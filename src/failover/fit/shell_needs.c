@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "failover/fit/shell_needs.h"
-#include "failover/fit/shell_words.h"
+#include "process/shell_words.h"
 
 /* The directories that shells search if PATH is not set. sudo usually replaces PATH by the same. */
 #define STANDARD_PATH	"/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin"

@@ -9,7 +9,7 @@
  */
 #include "postgres.h"
 
-#include "failover/fit/shell_words.h"
+#include "process/shell_words.h"
 #include "lib/stringinfo.h"
 
 #define DIGITS			"0123456789"
