@@ -1,6 +1,6 @@
 # site_pages.pl PAGE...: rewrites copies of the manual's pages, in place, for MkDocs.
 #
-# The pages are written to be read in a repository.  Two things need another syntax on the site.
+# The pages are written to be read in a repository.  This adds what only the site can show.
 
 use strict;
 use warnings;
@@ -16,5 +16,9 @@ while (<>)
 
 	# A block of text is not to be typed.  The class lets site.css show that.
 	s/^( *```)(?:text|layers.*)$/$1\{.text .output\}/mg;
+
+	# The code of a finding links to its own anchor, and its remedy begins a line.
+	s/(<a id="(\w+)"><\/a>)\*\*`\2`\*\*/$1**[`$2`](#$2)**/g;
+	s/\n(?=  \*Remedy:\*)/<br>\n/g;
 	print;
 }
