@@ -312,6 +312,7 @@ check_versions()
 		  for grep { $_ ne "'"$control"'.0" } $meta->{version}, $provided->{version};
 		print "META.json: $provided->{file} is missing\n" unless -f $provided->{file};' META.json
 	sed -n "1 { /^pg-leader ($control-[0-9]*) /! s/^/debian\/changelog: /p }" debian/changelog
+	grep -qxE "Version:[[:blank:]]+$control\.0" rpm/pg_leader.spec || echo "rpm/pg_leader.spec is not of $control.0"
 }
 
 check_mutants()
