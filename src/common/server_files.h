@@ -19,6 +19,8 @@
 #define ARCHIVED_FILE			"pg_leader.archived"
 #define SLOT_LIST_FILE			"pg_logical/pg_leader_slots"
 #define PRIMARY_CHANGES_FILE	"pg_logical/pg_leader_primaries"
+#define SERVER_LIST_FILE		"pg_logical/pg_leader_servers"
+#define RECOVERY_FILE			"pg_logical/pg_leader_recovery"
 
 /*
  * DATABASE_FILES lists what a clone replaces in the data directory, besides "global" and pg_wal.

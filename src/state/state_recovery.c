@@ -7,6 +7,9 @@
  */
 #include "postgres.h"
 
+#include <unistd.h>
+
+#include "common/server_files.h"
 #include "guc_values.h"
 #include "miscadmin.h"
 #include "report/server_log.h"
@@ -136,6 +139,24 @@ log_status(StateFileStatus on_disk, StateFileStatus status, const RaftDurable *d
 				 errhint("Remove the setting.  If the state file were lost, the node would wrongly count as new.")));
 }
 
+/*
+ * If "pg_leaderctl init --force" has just recovered this data from a backup (bin/setup/recovery.h), raises the
+ * term as far past the data's timeline as a force would.  The new cluster's timelines then stay clear of those
+ * that the former cluster would take, and send to the same archive, if it were ever started again.
+ */
+static void
+skip_former_timelines(RaftDurable *durable)
+{
+	FILE	   *file = access(TIMELINE_FILE, F_OK) != 0 ? fopen(RECOVERY_FILE, "r") : NULL;
+	char		line[16];
+
+	if (file == NULL)
+		return;
+	if (fgets(line, sizeof(line), file) != NULL)
+		durable->term = Max(durable->term, (uint32) strtoul(line, NULL, 10) + RAFT_FORGET_TIMELINE_JUMP);
+	fclose(file);
+}
+
 StateFileStatus
 state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t note_size)
 {
@@ -160,6 +181,8 @@ state_recovery_load(RaftDurable *durable, MemberList *list, char *note, size_t n
 		member_list_from_setting(list, &guc_peers, guc_fingerprint);
 		durable->membership = list->membership;
 	}
+	if (durable->membership.count == 0)
+		skip_former_timelines(durable);
 
 	/*
 	 * Refuse to start if more than half of the nodes were removed.  A commit

@@ -8,6 +8,7 @@
 #include "postgres_fe.h"
 
 #include "access/transam.h"
+#include "bin/lib/address.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
@@ -212,6 +213,42 @@ ctl_found_state(const char *directory, const CtlPrimary *primary, int node_id)
 		little_endian(record + STATE_AT_NODE_ID, 4) == (uint64) node_id ? FOUND_OWN_STATE : FOUND_OTHER_STATE;
 }
 
+/* Returns the member list that a record of the state file refers to, and sets *length; 0 if the file is missing. */
+static const char *
+read_member_list(const char *directory, const char *record, size_t *length)
+{
+	*length = 0;
+	return ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, record[STATE_AT_LIST_NUMBER]), length);
+}
+
+FoundMembers
+ctl_found_members(const char *directory)
+{
+	const char *record = read_newest_record(directory);
+	FoundMembers members = {0};
+	size_t		length;
+	size_t		at = MEMBER_LIST_HEADER_SIZE;
+	const char *list;
+
+	if (!record || little_endian(record + STATE_AT_STAMP_VERSION, 4) == 0)
+		return members;
+	members.own_id = (int) little_endian(record + STATE_AT_NODE_ID, 4);
+	list = read_member_list(directory, record, &length);
+	for (int id = 0; at + MEMBER_FIXED_SIZE <= length && id < (uint8) list[MEMBER_LIST_AT_COUNT]; id++)
+	{
+		int			port = (int) little_endian(list + at + MEMBER_AT_PORT, 2);
+		size_t		host_length = (uint8) list[at + MEMBER_AT_HOST_LENGTH];
+		const char *address = ctl_address_join(pnstrdup(list + at + MEMBER_FIXED_SIZE, host_length), port);
+
+		if (port != 0)
+			simple_string_list_append(&members.addresses, address);
+		if (port != 0 && id == members.own_id)
+			members.own_address = address;
+		at += MEMBER_FIXED_SIZE + host_length;
+	}
+	return members;
+}
+
 bool
 ctl_found_only_replicas(const char *directory)
 {
@@ -225,8 +262,7 @@ ctl_found_only_replicas(const char *directory)
 	if (little_endian(record + STATE_AT_STAMP_VERSION, 4) == 0)
 		return little_endian(record + STATE_AT_NODE_COUNT, 4) == 1;
 
-	list = (uint8 *) ctl_file_read(psprintf("%s/" STATE_MEMBERS_PREFIX "%d", directory, record[STATE_AT_LIST_NUMBER]),
-								   &length);
+	list = (const uint8 *) read_member_list(directory, record, &length);
 	if (length < MEMBER_LIST_HEADER_SIZE)
 		return false;
 	for (uint64 id = 0; id < list[MEMBER_LIST_AT_COUNT]; id++)

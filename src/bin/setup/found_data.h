@@ -33,6 +33,14 @@ typedef enum FoundState
 	FOUND_OTHER_STATE
 } FoundState;
 
+/* The membership that a stopped server has left in its state directory. */
+typedef struct FoundMembers
+{
+	SimpleStringList addresses; /* of all members, as HOST:UDP_PORT */
+	int			own_id;
+	const char *own_address;	/* NULL if the server was no member */
+} FoundMembers;
+
 /*
  * Classifies the local data directory, and fails if it holds data that may be neither kept nor replaced.
  * "is_member" says that the cluster's membership lists this very server.
@@ -50,6 +58,9 @@ extern FoundState ctl_found_state(const char *directory, const CtlPrimary *prima
  * state directory.  Returns false if the files cannot be read.
  */
 extern bool ctl_found_only_replicas(const char *directory);
+
+/* Returns the membership in that state directory.  It has no addresses if none is stored, or can be read. */
+extern FoundMembers ctl_found_members(const char *directory);
 
 /* Returns whether the local data has the primary's system identifier. */
 extern bool ctl_found_same_database(const CtlLocal *local, const CtlPrimary *primary);

@@ -14,14 +14,53 @@
 #include "bin/lib/directory.h"
 #include "bin/lib/steps.h"
 #include "bin/setup/held_wal.h"
+#include "common/timeline_history.h"
 
-/* Returns the first WAL segment for which the directory has a file of that name plus "suffix", or NULL. */
+/* The primary and its size of segments, from ctl_held_wal_follow(); NULL if all segments count. */
+static const CtlPrimary *followed;
+static int	segment_size;
+
+void
+ctl_held_wal_follow(const CtlPrimary *primary)
+{
+	followed = primary;
+	segment_size = ctl_sql_integer(ctl_sql(primary->connection,
+										   "SELECT setting FROM pg_settings WHERE name = 'wal_segment_size'", NULL),
+								   "setting");
+}
+
+/*
+ * Returns whether a recovery along the followed primary's history would read the segment of that name.  It
+ * reads the segment in which a timeline ends from the file of the next timeline.
+ */
+static bool
+is_in_history(const char *name)
+{
+	const char *history = followed->history;
+	HistoryLine line;
+	TimeLineID	timeline;
+	XLogSegNo	segment;
+
+	XLogFromFileName(name, &timeline, &segment, segment_size);
+	while (history_next_line(&history, &line))
+	{
+		if (line.timeline == timeline)
+			return segment < line.end / segment_size;
+	}
+	return timeline == followed->timeline;
+}
+
+/*
+ * Returns the first WAL segment that counts, and for which the directory has a file of that name plus "suffix",
+ * or NULL.
+ */
 static char *
 first_segment(const char *directory, const char *suffix)
 {
 	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
-		if (strspn(*name, "0123456789ABCDEF") == XLOG_FNAME_LEN && strcmp(*name + XLOG_FNAME_LEN, suffix) == 0)
+		if (strspn(*name, "0123456789ABCDEF") == XLOG_FNAME_LEN && strcmp(*name + XLOG_FNAME_LEN, suffix) == 0 &&
+			(!followed || is_in_history(*name)))
 			return pnstrdup(*name, XLOG_FNAME_LEN);
 	}
 	return NULL;

@@ -14,6 +14,13 @@
 #define CTL_HELD_WAL_H
 
 #include "bin/server/local.h"
+#include "bin/server/primary.h"
+
+/*
+ * Makes the functions below disregard the segments that are not in this primary's history, such as those after
+ * the target of a point-in-time recovery.  The primary must have the local server's database.
+ */
+extern void ctl_held_wal_follow(const CtlPrimary *primary);
 
 /* Returns whether the node has set aside any WAL segments that the archive may lack. */
 extern bool ctl_held_wal_exists(const CtlLocal *local);

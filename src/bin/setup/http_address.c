@@ -104,6 +104,16 @@ inherit_http_port(const CtlSetup *setup, const CtlPrimary *primary, const char *
 }
 
 void
+ctl_http_move_to_host(CtlSetup *setup)
+{
+	int			port;
+	const char *host = split_http_address(setup->http_address, &port);
+
+	if (host && !is_wildcard(host) && !ctl_address_is_local(host))
+		setup->http_address = ctl_address_join(inherit_http_host(setup, host), port);
+}
+
+void
 ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 {
 	const char *given = setup->options->http_address ?

@@ -19,4 +19,7 @@ extern bool ctl_http_is_address(const char *text);
  */
 extern void ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary);
 
+/* Replaces the host in setup->http_address by this node's if it is another host, as in a backup of another node. */
+extern void ctl_http_move_to_host(CtlSetup *setup);
+
 #endif							/* PG_LEADER_HTTP_ADDRESS_H */

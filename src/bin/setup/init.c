@@ -36,6 +36,7 @@
 #include "bin/setup/name.h"
 #include "bin/setup/new_data.h"
 #include "bin/setup/patroni.h"
+#include "bin/setup/recovery.h"
 #include "bin/setup/setup.h"
 #include "common/shared_config.h"
 
@@ -198,8 +199,6 @@ check_server(const CtlSetup *setup)
 	if (!setup->options->force && ctl_local_is_standby(local))
 		ctl_fail("this server is a standby", NULL,
 				 "Run \"pg_leaderctl init\" on the primary, and then \"pg_leaderctl join\" here.");
-	if (ctl_file_exists(ctl_local_data_file(local, "recovery.signal")))
-		ctl_fail("this server is in archive recovery", NULL, "Let the recovery finish first.");
 	ctl_patroni_check_gone(local, NULL);
 	if (ctl_postmaster_is_running(local))
 		return ctl_superuser_connect(local);
@@ -237,6 +236,17 @@ choose_secrets(CtlSetup *setup, const CtlEditor *editor, bool keeps_secret)
 	file->cluster_name = ctl_editor_get(editor, "pg_leader.cluster_name", "pg_leader");
 }
 
+/* Plans the settings and the secrets of the first node, and the file that shows its cluster to be unfinished. */
+static void
+plan_files(CtlSetup *setup, CtlEditor *editor, bool keeps_secret)
+{
+	ctl_setup_configure(setup, editor);
+	choose_secrets(setup, editor, keeps_secret);
+	ctl_plan_write(ctl_local_node_file(setup->local, CREATING_FILE), ctl_address_join(setup->host, setup->udp_port));
+	ctl_setup_plan_secrets(setup);
+	ctl_editor_save(editor);
+}
+
 /*
  * Plans and verifies all changes for a server that is not a node yet.  "is_plain" says that it has a user's
  * data, and does not run pg_leader.  Returns a connection to such a server if it is running, and otherwise
@@ -246,8 +256,7 @@ static PGconn *
 plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, bool is_plain)
 {
 	const CtlLocal *local = setup->local;
-	const char *marker = ctl_local_node_file(local, CREATING_FILE);
-	const char *former_address = is_configured ? ctl_file_read(marker, NULL) : NULL;
+	const char *former_address = is_configured ? ctl_file_read(ctl_local_node_file(local, CREATING_FILE), NULL) : NULL;
 	const char *control;
 	const char *shared;
 	PGconn	   *connection;
@@ -273,11 +282,9 @@ plan_server(CtlSetup *setup, const CtlNewData *new_data, bool is_configured, boo
 		ctl_plan_write(ctl_local_data_file(local, SHARED_CONFIG_FILE), shared);
 		ctl_editor_share(editor, shared);
 	}
-	ctl_setup_configure(setup, editor);
-	choose_secrets(setup, editor, former_address != NULL || local->is_private);
-	ctl_plan_write(marker, ctl_address_join(setup->host, setup->udp_port));
-	ctl_setup_plan_secrets(setup);
-	ctl_editor_save(editor);
+	plan_files(setup, editor, former_address != NULL || local->is_private);
+	if (setup->options->force)
+		ctl_former_servers_check_source(setup);
 	if (connection)
 		examine_server(setup, connection);
 	ctl_patroni_start_at_boot(local);
@@ -355,16 +362,16 @@ create_extension(const CtlSetup *setup, PGconn *connection)
 
 /*
  * Writes the planned changes of files, runs initdb if there is no data, and restarts the server as a node.
- * The node has no cluster yet, unless an interrupted run has created one.
+ * Unless it keeps its state, the node has no cluster then.
  */
 static void
-make_node(const CtlSetup *setup, CtlNewData *new_data, bool is_configured)
+make_node(const CtlSetup *setup, CtlNewData *new_data, bool keeps_state)
 {
 	static const char *const statements[] = {"CREATE EXTENSION pg_leader", NULL};
 	CtlLocal   *local = setup->local;
 
 	ctl_postmaster_restore_on_failure(local);
-	if (!is_configured)
+	if (!keeps_state)
 		ctl_setup_forget_cluster(setup);
 	ctl_plan_apply(local->node_directory);
 	if (new_data)
@@ -384,16 +391,23 @@ make_node(const CtlSetup *setup, CtlNewData *new_data, bool is_configured)
  * in order to create the cluster, which may end the session before it has answered.
  */
 static void
-create_cluster(const CtlSetup *setup, PGconn *connection)
+create_cluster(const CtlSetup *setup, PGconn *connection, bool force)
 {
 	const char *address = ctl_address_join(setup->host, setup->udp_port);
 
 	ctl_say("creating the cluster, with node %d at %s", setup->node_id, address);
-	if (!ctl_sql_try(connection, "SELECT pg_leader_init($1::text, $2::boolean)", address,
-					 setup->options->force ? "t" : "f", NULL) &&
+	if (!ctl_sql_try(connection, "SELECT pg_leader_init($1::text, $2::boolean)", address, force ? "t" : "f", NULL) &&
 		PQstatus(connection) == CONNECTION_OK)
 		pg_fatal("could not create the cluster: %s", ctl_answer_error(connection));
 	PQfinish(connection);
+}
+
+/* Removes the files which show that the cluster is yet to be created. */
+static void
+end_creation(const CtlLocal *local)
+{
+	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
+	ctl_file_remove(ctl_local_data_file(local, RECOVERY_FILE));
 }
 
 /*
@@ -420,9 +434,12 @@ prepare_for_joins(const CtlSetup *setup, PGconn *connection, bool has_new_passwo
 		ctl_sql(connection, *statement, NULL);
 }
 
-/* Takes the last steps once the node runs: prepares for joins, drops unused slots, names the node, and reports. */
+/*
+ * Takes the last steps once the node runs: prepares for joins, drops unused slots, names the node, and reports.
+ * With "keeps_name", the node is named after its host only if it has no name.
+ */
 static void
-finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
+finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool keeps_name)
 {
 	const CtlLocal *local = setup->local;
 	const char *unused = ctl_local_node_file(local, UNUSED_SLOTS_FILE);
@@ -435,7 +452,7 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password)
 	ctl_setup_end(setup, connection);
 	if (local->is_private)
 		return;
-	ctl_name_store(setup, connection, !setup->is_update);
+	ctl_name_store(setup, connection, !keeps_name);
 
 	if (!setup->is_update)
 		ctl_say("UDP port %d is open for messages that are signed with the cluster's secret", setup->udp_port);
@@ -558,6 +575,57 @@ plan_node(CtlSetup *setup, PGconn **connection)
 }
 
 /*
+ * Does the work of "init --force" for a backup that was restored for an archive recovery: recovers it, and
+ * makes it the first node of a new cluster (recovery.h).
+ */
+static void
+init_from_backup(CtlSetup *setup, bool has_new_password)
+{
+	CtlLocal   *local = setup->local;
+	const CtlRecovery *recovery = ctl_recovery_begin(setup);
+	PGconn	   *connection;
+
+	if (!ctl_postmaster_is_running(local))
+		close(ctl_address_bind(setup->host, setup->udp_port, true));
+	ctl_postmaster_check_stop(local);
+	ctl_patroni_check_gone(local, NULL);
+	ctl_recovery_plan_settings(setup, recovery);
+	plan_files(setup, ctl_local_editor(local), recovery->keeps_state);
+	ctl_recovery_check(setup, recovery);
+	ctl_setup_verify(setup, NULL);
+	if (setup->ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would recover the database, "
+				"and make a new cluster from it");
+		return;
+	}
+
+	/* A recovery cannot be undone, so this is the point of no return. */
+	ctl_changes_begin(local, "init --force");
+	ctl_steps_keep();
+	if (recovery->stage == RECOVERY_REPLAYING)
+	{
+		connection = ctl_recovery_replay(setup);
+		create_extension(setup, connection);
+		ctl_recovery_end(setup, recovery, connection);
+
+		/*
+		 * Check again, as the recovery may have taken hours, and may have
+		 * brought other shared settings.
+		 */
+		ctl_recovery_check(setup, recovery);
+	}
+	ctl_postmaster_stop(local);
+	make_node(setup, NULL, recovery->keeps_state);
+	connection = ctl_setup_await_node(setup);
+	if (!ctl_sql_is(ctl_sql(connection, SELF_QUERY, NULL), "is_alone"))
+		create_cluster(setup, connection, PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) > 0);
+	connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
+	end_creation(local);
+	finish(setup, connection, has_new_password, true);
+}
+
+/*
  * Does the work of "init".  "secrets" is NULL, except for "pg_leaderctl run", which supplies them, and wants a
  * server without TCP connections or archiving.
  */
@@ -568,7 +636,8 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	CtlLocal   *local = setup->local;
 	CtlNewData	empty = {.local = local};
 	CtlNewData *new_data = ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) ? NULL : &empty;
-	bool		is_resumed = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE));
+	CtlRecoveryStage stage = ctl_recovery_stage(local);
+	bool		is_resumed = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) && stage != RECOVERY_ACCEPTED;
 	bool		is_configured = !new_data && ctl_identity_node_id(local) >= 0;
 	bool		is_plain = !new_data && !is_configured && !ctl_new_data_is_fresh(local);
 	PGconn	   *connection;
@@ -578,6 +647,8 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 
 	if (new_data && !ctl_new_data_has_room(local))
 		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
+	if (!setup->options->force)
+		ctl_recovery_refuse(local);
 	if (ctl_new_data_is_fresh(local) && !is_resumed && (is_configured || ctl_local_is_standby(local)))
 		ctl_fail("this server is an unfinished clone", NULL, "Run \"pg_leaderctl join\" again.");
 	ctl_installation_find(local, local->version);
@@ -590,6 +661,12 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	if (setup->options->networks.head)
 		setup->file->networks = setup->options->networks;
 	ctl_setup_choose_tls(setup, NULL);
+	if (!new_data && (stage == RECOVERY_REPLAYING || stage == RECOVERY_REPLAYED))
+	{
+		ctl_setup_check_cluster_name(setup, NULL);
+		init_from_backup(setup, has_new_password);
+		return CTL_YES;
+	}
 
 	/*
 	 * With --force, a server that is configured as a node but lacks the
@@ -639,12 +716,12 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 			(setup->options->force && !(is_resumed && ctl_sql_is(ctl_sql(connection, SELF_QUERY, NULL), "is_alone")));
 	}
 	if (creates)
-		create_cluster(setup, connection);
+		create_cluster(setup, connection, setup->options->force);
 	ctl_steps_keep();
-	ctl_file_remove(ctl_local_node_file(local, CREATING_FILE));
+	end_creation(local);
 	if (creates || PQntuples(ctl_sql(connection, "SELECT FROM pg_leader_nodes", NULL)) == 1)
 		connection = ctl_setup_await(setup, false, "accept writes", ctl_setup_is_primary, NULL);
-	finish(setup, connection, has_new_password);
+	finish(setup, connection, has_new_password, setup->is_update);
 	return CTL_YES;
 }
 

@@ -31,12 +31,14 @@
 #include "bin/server/tls.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/found_data.h"
+#include "bin/setup/held_wal.h"
 #include "bin/setup/http_address.h"
 #include "bin/setup/inherit.h"
 #include "bin/setup/lost_node.h"
 #include "bin/setup/name.h"
 #include "bin/setup/new_data.h"
 #include "bin/setup/patroni.h"
+#include "bin/setup/recovery.h"
 #include "bin/setup/setup.h"
 #include "bin/setup/udp_check.h"
 #include "common/file_perm.h"
@@ -322,6 +324,8 @@ check_data(Join *join, bool is_member)
 	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		ctl_installation_find(local, local->version);
 	join->data = ctl_found_data(join->setup, join->primary, is_member);
+	if (join->data == DATA_REPLACED && ctl_found_same_database(local, join->primary))
+		ctl_held_wal_follow(join->primary);
 	if (local->cluster && local->version != version)
 		pg_fatal("cluster %s is of another major version than the primary, which runs PostgreSQL %d", local->cluster,
 				 version);
@@ -839,6 +843,8 @@ ctl_commands_join(Ctl *ctl)
 	const PGresult *self;
 	PGconn	   *connection;
 
+	if (!setup->options->replace_data)
+		ctl_recovery_refuse(local);
 	setup->file = file;
 	if (setup->options->networks.head)
 		file->networks = setup->options->networks;

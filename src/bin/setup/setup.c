@@ -141,7 +141,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 
 	setup->host = ctl_address_split(options->address ? options->address : default_host, &setup->udp_port);
 	setup->pg_port = options->pg_port ? options->pg_port : given_port ?
-		(int) strtol(given_port, NULL, 10) : present_port;
+		(int) strtol(given_port, NULL, 10) : setup->pg_port ? setup->pg_port : present_port;
 	if (options->address && options->udp_port && setup->udp_port != 0 && setup->udp_port != options->udp_port)
 		pg_fatal("options --address and --udp-port name different ports");
 	if (options->udp_port)
@@ -209,6 +209,13 @@ ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor, PGconn *co
 		if (strcmp(ctl_editor_get(editor, PQgetvalue(rows, row, 0), ""), PQgetvalue(rows, row, 1)) != 0)
 			ctl_editor_set(editor, PQgetvalue(rows, row, 0), PQgetvalue(rows, row, 1));
 	}
+}
+
+bool
+ctl_setup_archives(const CtlEditor *editor)
+{
+	return ctl_editor_get_boolean(editor, "archive_mode", false) ||
+		pg_strcasecmp(ctl_editor_get(editor, "archive_mode", ""), "always") == 0;
 }
 
 static void

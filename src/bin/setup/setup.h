@@ -65,8 +65,8 @@ extern const char *ctl_setup_given(const CtlSetup *setup, const char *name);
 extern void ctl_setup_check_cluster_name(const CtlSetup *setup, const char *settled);
 
 /*
- * Chooses the node's host and ports, from the options or their defaults.  Fails if the TCP port cannot be used;
- * the UDP port is not checked.
+ * Chooses the node's host and ports, from the options or their defaults.  If setup->pg_port is set, it is the
+ * default for the TCP port.  Fails if the TCP port cannot be used; the UDP port is not checked.
  */
 extern void ctl_setup_choose_address(CtlSetup *setup, const char *default_host);
 
@@ -84,6 +84,9 @@ extern char *ctl_setup_tls(const CtlSetup *setup);
  * would lose.  "connection" is a superuser's, or NULL.
  */
 extern void ctl_setup_keep_command_line(const CtlLocal *local, CtlEditor *editor, PGconn *connection);
+
+/* Returns whether the configuration turns archive_mode on. */
+extern bool ctl_setup_archives(const CtlEditor *editor);
 
 /* Returns a directory in which a server of this user can create its socket. */
 extern const char *ctl_setup_socket_directory(void);

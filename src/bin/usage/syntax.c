@@ -218,7 +218,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"sslkey", OPTION_SSLKEY, "=FILE", "key of that certificate"},
 	{"auto-restart", OPTION_AUTO_RESTART, "=on|off", "have systemd restart a killed server (default: on)"},
 	{"discard-unlogged", OPTION_DISCARD_UNLOGGED, "", "accept that unlogged tables are emptied"},
-	{"force", OPTION_FORCE, "", "make a new cluster from this node, after the loss of a majority; needs --yes"},
+	{"force", OPTION_FORCE, "", "make a new cluster from a restored backup, or with --yes from a survivor"},
 	{"replace", OPTION_REPLACE, "=NODE", "take the place of a lost node"},
 	{"replace-data", OPTION_REPLACE_DATA, "", "rename the data directory, and clone the primary"},
 	{"tablespace-mapping", OPTION_TABLESPACE_MAPPING, "=OLDDIR=NEWDIR", "clone a tablespace to another directory"},

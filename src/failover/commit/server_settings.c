@@ -147,14 +147,14 @@ check_recovery_settings(void)
 		if (is_set(targets[i]))
 			reject(targets[i], "", psprintf("%s is set", targets[i]),
 				   "A member of the cluster follows the leader, and cannot have a recovery target.",
-				   "To restore a member, remove the setting.  To return to an earlier point, "
-				   "recover without pg_leader, and then make a new cluster from this server.");
+				   "To restore a member, remove the setting.  To take the whole cluster back to that point, "
+				   "run \"pg_leaderctl init --force\".");
 	}
 	if (access(RECOVERY_SIGNAL_FILE, F_OK) == 0)
 		refuse("the data directory holds a file \"" RECOVERY_SIGNAL_FILE "\"",
 			   "A member of the cluster follows the leader, and does not end recovery by itself.",
 			   "To restore a member, remove the file: the server then recovers as a standby.  To restore the whole "
-			   "cluster, recover without pg_leader, and then make a new cluster from this server.");
+			   "cluster, run \"pg_leaderctl init --force\".");
 	if (is_set("recovery_min_apply_delay"))
 		reject("recovery_min_apply_delay", "0", "recovery_min_apply_delay is set",
 			   "A standby that does not know the end of its WAL cannot vote.",

@@ -56,6 +56,7 @@
 #include "failover/archive/archive.h"
 #include "failover/compare/compare.h"
 #include "failover/data/data_check.h"
+#include "failover/data/server_list.h"
 #include "failover/data/wal_digest.h"
 #include "failover/files/tablespace_place.h"
 #include "failover/fit/assessment.h"
@@ -512,6 +513,7 @@ take_turn(Turn *turn)
 		return 0;
 	}
 	data_check_record_progress(&turn->published);
+	server_list_record(&turn->published);
 	follow_forget_failure(turn);
 	wait_ms = act(turn);
 	return finish_rejoin(turn) || turn->life.state != SERVER_STREAMING ?

@@ -1,0 +1,158 @@
+/*-------------------------------------------------------------------------
+ *
+ * former_servers.c
+ *		Keeps a new cluster that is made from a backup from harming a cluster that still runs.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/address.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/setup/former_servers.h"
+#include "bin/setup/found_data.h"
+
+#define HOOK_SETTING	"pg_leader.on_leader_change"
+
+static void
+add_server(SimpleStringList *servers, const char *host, int port)
+{
+	const char *server = ctl_address_join(host, port);
+
+	if (port > 0 && !simple_string_list_member(servers, server))
+		simple_string_list_append(servers, server);
+}
+
+/*
+ * Adds a node whose TCP port is "port".  If that is 0, the port is guessed: most nodes have the same as this
+ * server, or the one just below their UDP port, which is the default of "init".
+ */
+static void
+add_node(const CtlSetup *setup, SimpleStringList *servers, const char *host, int udp_port, int port)
+{
+	add_server(servers, host, port != 0 ? port : setup->pg_port);
+	add_server(servers, host, port != 0 ? port : udp_port - 1);
+}
+
+/* Returns the TCP port that the text of SERVER_LIST_FILE has for the node with that UDP address, or 0. */
+static int
+find_port(const char *list, const char *host, int udp_port)
+{
+	const char *start = psprintf("\n%s %d ", host, udp_port);
+	const char *line = strstr(psprintf("\n%s", list), start);
+
+	return line ? (int) strtol(line + strlen(start), NULL, 10) : 0;
+}
+
+CtlFormerServers
+ctl_former_servers_find(const CtlSetup *setup)
+{
+	const CtlLocal *local = setup->local;
+	const char *text = ctl_file_read(ctl_local_data_file(local, SERVER_LIST_FILE), NULL);
+	const char *list = text ? text : "";
+	FoundMembers members = ctl_found_members(setup->state_directory);
+	CtlFormerServers servers = {0};
+
+	for (char *rest = pg_strdup(list); rest;)
+	{
+		char	   *line = strsep(&rest, "\n");
+		const char *host = strsep(&line, " ");
+		int			udp_port = line ? (int) strtol(line, NULL, 10) : 0;
+
+		if (udp_port > 0)
+			add_node(setup, &servers.of_data, host, udp_port, find_port(list, host, udp_port));
+	}
+	for (const SimpleStringListCell *cell = members.addresses.head; cell; cell = cell->next)
+	{
+		int			udp_port;
+		const char *host = ctl_address_split(cell->val, &udp_port);
+
+		add_node(setup, &servers.of_host, host, udp_port, find_port(list, host, udp_port));
+	}
+
+	/*
+	 * The join file is used only if the member list is lost, as it may name
+	 * servers that have left the cluster long ago.
+	 */
+	if (!members.addresses.head)
+		servers.of_host = setup->file->servers;
+	return servers;
+}
+
+/* Returns whether the planned configuration has a command for that setting which no option --set has given. */
+static bool
+inherits_command(const CtlSetup *setup, const CtlEditor *editor, const char *name)
+{
+	return ctl_editor_get(editor, name, "")[0] != '\0' && !ctl_setup_given(setup, name);
+}
+
+static bool
+inherits_archive(const CtlSetup *setup, const CtlEditor *editor)
+{
+	return ctl_setup_archives(editor) &&
+		(inherits_command(setup, editor, "archive_command") || inherits_command(setup, editor, "archive_library"));
+}
+
+/*
+ * Tries to connect to a server, and fails with the given detail and hint if it runs.  Any answer counts, also a
+ * refused login.  Returns true if the server is the local one, or if its host reports that nothing listens at
+ * its port.  Returns false if the host is silent.
+ */
+static bool
+is_stopped(const CtlSetup *setup, const char *server, const char *detail, const char *hint)
+{
+	int			port;
+	const char *host = ctl_address_split(server, &port);
+	char	   *error;
+	LoginFailure failure;
+
+	if (port == setup->pg_port && (ctl_address_is_same(host, setup->host) || ctl_address_is_of_interface(host)))
+		return true;
+	PQfinish(ctl_sql_connect(host, port, "postgres", NODE_ROLE, NULL, "", &error));
+	failure = ctl_sql_login_failure();
+	if (failure != LOGIN_FAILURE_NOT_LISTENING && failure != LOGIN_FAILURE_NETWORK && failure != LOGIN_FAILURE_TIMEOUT)
+		ctl_fail(psprintf("server %s of the former cluster is still running", server), detail, hint);
+	return failure == LOGIN_FAILURE_NOT_LISTENING;
+}
+
+const char *
+ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
+{
+	const CtlEditor *editor = ctl_local_editor(setup->local);
+	bool		shares_archive = inherits_archive(setup, editor);
+	bool		shares_hook = inherits_command(setup, editor, HOOK_SETTING);
+	const char *detail = shares_archive ? "The new cluster would write into its archive." :
+	"The new cluster would run its " HOOK_SETTING ".";
+	const char *hint = psprintf("Stop all servers of that cluster.  To make a separate cluster beside it, add%s%s.",
+								shares_archive ? " --set=archive_mode=off" : "",
+								shares_hook ? " --set=" HOOK_SETTING "=" : "");
+	SimpleStringList of_host = servers->of_host;
+	const char *silent = NULL;
+
+	for (const SimpleStringListCell *cell = of_host.head; cell; cell = cell->next)
+	{
+		if (!is_stopped(setup, cell->val, "The new cluster would take the place of that one.",
+						"Stop all its servers, including any witness.  "
+						"To restore only this node, restore it as a standby, and run \"pg_leaderctl join\"."))
+			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
+	}
+	for (const SimpleStringListCell *cell = servers->of_data.head; cell; cell = cell->next)
+	{
+		if ((shares_archive || shares_hook) && !simple_string_list_member(&of_host, cell->val) &&
+			!is_stopped(setup, cell->val, detail, hint))
+			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
+	}
+	if (silent)
+		return psprintf("There is no answer from %s.", silent);
+	return (shares_archive || shares_hook) && !of_host.head && !servers->of_data.head ?
+		"The backup does not name the servers of its cluster." : NULL;
+}
+
+void
+ctl_former_servers_check_source(const CtlSetup *setup)
+{
+	CtlFormerServers servers = {.of_data = ctl_former_servers_find(setup).of_data};
+
+	(void) ctl_former_servers_check(setup, &servers);
+}
