@@ -93,7 +93,6 @@ END
 sub _recover
 {
 	my ($site) = @_;
-	my @section = ('disaster.md', 'Recover one server');
 
 	$site->value($site->primary, 'CREATE TABLE orders AS SELECT 42');
 	my @rows = $site->wait_for_rows;
@@ -108,17 +107,13 @@ sub _recover
 	$site->wait_for(sub { -e "/mnt/archive/$segment" },
 		"$segment to be archived");
 	$site->follow('disaster.md', 'Stop the cluster', blocks => [1]);
-	$site->follow(
-		@section,
-		blocks  => [ 0, 1 ],
+	my $output = $site->follow(
+		'disaster.md',
+		'Recover one server',
 		replace => { '2026-12-27 12:00:00+00' => $time });
-	$site->follow(@section, blocks => [2], until => qr/^f$/);
 	$site->primary;
-	{
-		local $PostgreSQL::Test::Utils::timeout_default =
-		  $PostgreSQL::Test::Utils::timeout_default + 60;
-		$site->follow('disaster.md', 'Make the new cluster');
-	}
+	$output .= $site->follow('disaster.md', 'Add the other hosts');
+	unlike($output, qr/warning/, 'the recovery warns of nothing');
 	_change_primary($site);
 	foreach my $id (0 .. 2)
 	{

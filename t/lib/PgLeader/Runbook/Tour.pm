@@ -193,31 +193,17 @@ END
 sub _restore
 {
 	my ($site, @rows) = @_;
-	my @section = ('disaster.md', 'Recover one server');
 
 	$site->replace_hosts(0 .. 2);
 	$site->follow('disaster.md', 'Restore a backup');
 	$site->follow(
-		@section,
-		blocks  => [ 0, 1 ],
+		'disaster.md',
+		'Recover one server',
 		replace => { recovery_target_time => '#' });
-	$site->follow(@section, blocks => [2], until => qr/^f$/);
 	is(join(' ', $site->missing(0, @rows)),
 		'', 'the restore reaches the end of the archive');
-
-	# PgLeader::Runbook::Recovery sits out the minute.
-	my ($force) =
-	  PgLeader::Runbook::blocks('disaster.md', 'Make the new cluster');
-	$site->start(0,
-		$force->{text} =~ s/sudo pg_leaderctl/exec pg_leaderctl/r);
-	$site->wait_for(
-		sub {
-			$site->value(0,
-				'SELECT node_role, server_state FROM pg_leader_status') =~
-			  /^voter\|(?:awaiting leader|primary)$/;
-		},
-		'the restored server to need nothing but time');
-	pass('... and a new cluster accepts the data');
+	is($site->value(0, 'SELECT takes_writes FROM pg_leader_status'),
+		't', '... and a new cluster accepts writes');
 	return;
 }
 
