@@ -198,15 +198,17 @@ find_table(Oid after)
 static void
 run_command(const char *command, const char *name, const TableFacts *table)
 {
-	MemoryContext previous = MemoryContextSwitchTo(table_memory);
-	const char *text = psprintf("%s %s", command, name);
-	PlannedStmt statement = {
-		.type = T_PlannedStmt,
-		.commandType = CMD_UTILITY,
-		.utilityStmt = linitial_node(RawStmt, pg_parse_query(text))->stmt
-	};
+	PlannedStmt statement = {.type = T_PlannedStmt,.commandType = CMD_UTILITY};
+	const char *text;
 
-	MemoryContextSwitchTo(previous);
+	/*
+	 * VACUUM commits the transaction, and ProcessUtility() afterwards frees
+	 * what it has allocated before.  So it must not run in the transaction's
+	 * memory context.
+	 */
+	MemoryContextSwitchTo(table_memory);
+	text = psprintf("%s %s", command, name);
+	statement.utilityStmt = linitial_node(RawStmt, pg_parse_query(text))->stmt;
 
 	/* If autovacuum has no value of its own, NULL restores that of VACUUM. */
 	SetConfigOption("vacuum_cost_delay", strtod(table->cost_delay, NULL) >= 0 ? table->cost_delay : NULL,
