@@ -12,6 +12,7 @@
 
 #include <limits.h>
 
+#include "common/clone_rules.h"
 #include "common/cluster_name.h"
 #include "common/tags.h"
 #include "failover/commit/server_settings.h"
@@ -116,6 +117,8 @@ static GivenValue given_values[] = {
 	{"pg_leader.failover_slots", NULL},
 	{"pg_leader.rejoin", NULL},
 	{"pg_leader.allow_discard", NULL},
+	{"pg_leader.clone_check_room", NULL},
+	{"pg_leader.clone_max_rate", NULL},
 	{"pg_leader.max_saved_wal_size", NULL},
 	{"pg_leader.member_wal_keep_size", NULL},
 	{"pg_leader.max_replay_lag", NULL},
@@ -137,6 +140,17 @@ check_max_replay_lag(int *newval, void **extra, GucSource source)
 		return true;
 	GUC_check_errdetail("The limit must be at least %d ms, or 0 to disable it.", LEAST_REPLAY_LAG_MS);
 	GUC_check_errhint("A value without a unit is taken as milliseconds.");
+	return false;
+}
+
+static bool
+/* cppcheck-suppress constParameter ; the type is that of all such hooks */
+check_clone_max_rate(int *newval, void **extra, GucSource source)
+{
+	if (*newval == 0 || *newval >= CLONE_LEAST_RATE_KB)
+		return true;
+	GUC_check_errdetail("The rate must be at least %d kB per second, or 0 for no limit.", CLONE_LEAST_RATE_KB);
+	GUC_check_errhint("A value without a unit is taken as kilobytes.");
 	return false;
 }
 
@@ -589,6 +603,18 @@ define_failover(void)
 							   &guc_allow_discard,
 							   "",
 							   PGC_SIGHUP, 0, check_allow_discard, NULL, NULL);
+	DefineCustomBoolVariable("pg_leader.clone_check_room",
+							 "Sets whether a clone begins only if each volume has room for its part of the copy.",
+							 "Turn this off if the file system compresses the data.",
+							 &guc_clone_check_room,
+							 true,
+							 PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomIntVariable("pg_leader.clone_max_rate",
+							"Sets the maximum amount of data that a clone copies per second.",
+							"Zero disables the limit.",
+							&guc_clone_max_rate_kb,
+							0, 0, CLONE_MOST_RATE_KB,
+							PGC_SIGHUP, GUC_UNIT_KB, check_clone_max_rate, NULL, NULL);
 	DefineCustomIntVariable("pg_leader.max_saved_wal_size",
 							"Sets the maximum total size of the discarded WAL that rejoins keep.",
 							"Zero keeps none.",

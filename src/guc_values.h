@@ -52,6 +52,8 @@ extern bool guc_rejoin;			/* a standby that cannot follow is rewound or
 								 * cloned */
 extern char *guc_allow_discard; /* the fork beyond which a rejoin may discard
 								 * commits */
+extern bool guc_clone_check_room;
+extern int	guc_clone_max_rate_kb;	/* per second; 0: no limit */
 extern int	guc_max_saved_wal_mb;	/* limit for the WAL that rejoins have
 									 * discarded and keep */
 extern int	guc_member_wal_keep_mb; /* 0: no WAL is kept for members */

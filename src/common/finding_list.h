@@ -181,6 +181,10 @@ FINDING(FINDING_REJOIN_FAILED, "rejoin_failed", "note", SEVERITY_WARNING,
 		"Remove the cause; the rejoin is then retried automatically.")
 FINDING(FINDING_REJOIN_REFUSED, "rejoin_refused", "note", SEVERITY_WARNING,
 		"Make a new cluster from this node, or accept the loss with pg_leader.allow_discard.")
+FINDING(FINDING_NO_ROOM_FOR_CLONE, "no_room_for_clone", "note", SEVERITY_WARNING,
+		"Enlarge that volume, or free space on it; the clone then begins automatically.  Otherwise stop the server, "
+		"delete its data, and run \"pg_leaderctl join\".  If the file system compresses the data, turn "
+		"pg_leader.clone_check_room off.")
 FINDING(FINDING_REJOIN_AT_RISK, "rejoin_at_risk", "note", SEVERITY_WARNING,
 		"Remove the cause before the next failover.")
 FINDING(FINDING_DATA_BEHIND, "data_behind", "note", SEVERITY_WARNING,

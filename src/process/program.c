@@ -126,8 +126,8 @@ has_exited(pid_t child)
 
 /*
  * Reads the program's output from the socket until its end, and passes each line to take_line().  The
- * output is preceded by the program's process ID.  If the program is idle for its timeout, the socket
- * is shut down, upon which the supervisor ends the program.
+ * output is preceded by the program's process ID.  If the program is idle for its timeout, or
+ * goes_on() says so, the socket is shut down, upon which the supervisor ends the program.
  */
 static void
 read_output(Program *program, int fd, pid_t supervisor)
@@ -148,6 +148,8 @@ read_output(Program *program, int fd, pid_t supervisor)
 
 		if (ready < 0)
 			continue;
+		if ((ready == 0 || length == 0) && program->goes_on != NULL && !program->goes_on(program))
+			(void) shutdown(fd, SHUT_WR);
 		idle_s = ready > 0 || is_working(pid) ? 0 : idle_s + 1;
 		if (idle_s > 0 && idle_s == program->timeout_s)
 		{

@@ -28,6 +28,12 @@ typedef struct Program
 
 	/* Called with each line of the program's output that is not empty. */
 	void		(*take_line) (struct Program *program, const char *line);
+
+	/*
+	 * If not NULL, this is called after each line, and each second while
+	 * there is none.  The program is ended when it returns false.
+	 */
+	bool		(*goes_on) (struct Program *program);
 	void	   *context;
 } Program;
 

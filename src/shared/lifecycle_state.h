@@ -53,6 +53,14 @@ typedef struct ReceiverReport
 	 * The archive may still have that WAL.
 	 */
 	uint64		lacking_at;
+
+	/*
+	 * The term of the last leader that has made a clone necessary by removing
+	 * WAL, and the times of its first and its last such answer.
+	 */
+	uint64		too_old_term;
+	uint64		too_old_first_ns;
+	uint64		too_old_last_ns;
 } ReceiverReport;
 
 /* How far a switchover is to proceed.  Each goal includes the previous ones. */

@@ -255,7 +255,8 @@ find_start_command(CtlCheck *check)
 /*
  * Adds the finding for a node for which no given server answers.  The node is
  * reported as down if other nodes say that they do not hear it and none does
- * hear it, and otherwise as not checked.
+ * hear it, and otherwise as not checked.  A node that is being cloned is down
+ * too, but needs no remedy.
  */
 static void
 check_absent(CtlCheck *check, int id)
@@ -264,7 +265,16 @@ check_absent(CtlCheck *check, int id)
 	bool		is_replica = ctl_check_is_replica(check, id);
 	Finding    *finding;
 
-	if (witness == CTL_NONE || find_reporter(check, id, "t") != CTL_NONE)
+	if (check->nodes[id].clone.is_running)
+	{
+		check->nodes[id].is_down = check->nodes[id].lacks_vote = true;
+		check->nodes[id].obstacle = "is being cloned";
+		finding = ctl_check_add(check, FINDING_NODE_DOWN, CTL_NONE, id,
+								ctl_check_text(check, "node %d is down while it is cloned from node %d", id,
+											   check->nodes[id].clone.source_id),
+								"Wait.  \"pg_leaderctl list\" shows the progress.");
+	}
+	else if (witness == CTL_NONE || find_reporter(check, id, "t") != CTL_NONE)
 		finding = ctl_check_add(check, FINDING_NODE_NOT_ASKED, CTL_NONE, id,
 								ctl_check_text(check, "could not check node %d: none of the given servers answers "
 											   "for it", id),
@@ -415,6 +425,7 @@ make_overview(Ctl *ctl, bool is_probing)
 	check->servers = pg_malloc0(ctl->count * sizeof(CtlCheckedServer));
 	if (!check_status(check))
 		return check;
+	ctl_check_clones(check);
 	ctl_check_ask(check, "udp", peers_query);
 	check->start_command = find_start_command(check);
 	for (int id = 0; id < check->membership.count; id++)

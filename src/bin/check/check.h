@@ -9,6 +9,7 @@
  *
  *	check.c				which nodes answer, who leads, and whether they hear each other
  *	check_findings.c	what the servers have found themselves; of an older server, its note
+ *	check_clones.c		which of the nodes that do not answer are being cloned
  *	check_verdicts.c	whether each node can take over, and whether the cluster can do without it
  *	check_members.c		roles, copies, a pause and the quorum, by the rule that the servers
  *						use too (common/readiness.h); what the loss of a zone would do
@@ -17,7 +18,7 @@
  *	check_access.c		the rules for logins that differ, and the certificates
  *	check_cause.c		which findings are causes, and whether the database takes writes
  *
- * The checks of the first four files, without the zones, are the *overview*.  It only reads what
+ * The checks of the first five files, without the zones, are the *overview*.  It only reads what
  * the servers know already, and is all that "list" shows.
  *
  * A fault is reported once, and before its consequences.  So a finding that several servers
@@ -79,6 +80,16 @@ typedef struct CtlCheckedServer
 								 * its note */
 } CtlCheckedServer;
 
+/* How far a node's clone has come, according to the server that is being copied.  -1 stands for "not known". */
+typedef struct CtlCloneProgress
+{
+	bool		is_running;
+	int			source_id;
+	int64		copied_bytes;
+	int64		total_bytes;
+	int64		seconds_left;
+} CtlCloneProgress;
+
 /* What the check knows of one node of the cluster. */
 typedef struct CtlCheckedNode
 {
@@ -92,6 +103,7 @@ typedef struct CtlCheckedNode
 	bool		never_leads;	/* its priority is 0 */
 	bool		has_verdict;
 	Verdict		verdict;
+	CtlCloneProgress clone;
 } CtlCheckedNode;
 
 typedef struct CtlCheck
@@ -145,6 +157,18 @@ extern int	ctl_check_guess_node(const CtlCheck *check, int server);
  * findings have been added and ranked.
  */
 extern void ctl_check_find_causes(CtlCheck *check);
+
+/* check/check_clones.c */
+
+/*
+ * If no server answers for some node, asks the others whether they are being
+ * copied for it, and fills in its "clone".  This may replace the answers in
+ * ctl->nodes.
+ */
+extern void ctl_check_clones(CtlCheck *check);
+
+/* Returns a phrase on how far a running clone has come, and how long it will take. */
+extern const char *ctl_check_describe_clone(CtlCheck *check, const CtlCloneProgress *clone);
 
 /* check/check_findings.c */
 

@@ -489,6 +489,33 @@ search_once(Search *search)
 	return found;
 }
 
+/*
+ * Reads the server's configuration and layout, and returns whether that has worked.  pg_leader_get_layout()
+ * may fail, if the extension is older or an older "init" has not granted it.
+ */
+static bool
+read_configuration(CtlPrimary *server)
+{
+	server->configuration = ctl_sql_try(server->connection,
+										CONFIGURATION_QUERY " UNION ALL SELECT * FROM pg_leader_get_layout()", NULL);
+	return server->configuration != NULL;
+}
+
+CtlPrimary *
+ctl_primary_open_standby(const char *host, int port, const CtlJoinFile *file, const char *tls)
+{
+	CtlPrimary *standby = pg_malloc0(sizeof(CtlPrimary));
+	char	   *error;
+
+	set_server(standby, ctl_address_join(host, port));
+	standby->connection = ctl_sql_connect(host, port, "postgres", NODE_ROLE, file->password, tls, &error);
+	if (standby->connection && read_configuration(standby))
+		return standby;
+	PQfinish(standby->connection);
+	pg_free(standby);
+	return NULL;
+}
+
 CtlPrimary *
 ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *tls)
 {
@@ -515,13 +542,7 @@ ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *t
 	}
 	read_history(&search, primary);
 
-	/*
-	 * pg_leader_get_layout() may fail, if the extension is older or an older
-	 * "init" has not granted it.  Do without it then.
-	 */
-	primary->configuration = ctl_sql_try(primary->connection,
-										 CONFIGURATION_QUERY " UNION ALL SELECT * FROM pg_leader_get_layout()", NULL);
-	if (!primary->configuration)
+	if (!read_configuration(primary))
 		primary->configuration = ctl_sql(primary->connection, CONFIGURATION_QUERY, NULL);
 	primary->owner = ctl_primary_read(primary, OWNER_FILE, NULL);
 	if (!primary->owner)

@@ -40,6 +40,12 @@ typedef struct CtlPrimary
  */
 extern CtlPrimary *ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *tls);
 
+/*
+ * Connects with the join file's login to a standby that may be cloned in the primary's place, or returns NULL.
+ * Only the address, the connection and the configuration are set in the result.
+ */
+extern CtlPrimary *ctl_primary_open_standby(const char *host, int port, const CtlJoinFile *file, const char *tls);
+
 /* Returns the value in the row of primary->configuration with the given kind and name, or NULL if there is none. */
 extern const char *ctl_primary_get(const CtlPrimary *primary, const char *kind, const char *name);
 

@@ -11,7 +11,6 @@
 #include "bin/client/sql.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/program.h"
-#include "bin/lib/steps.h"
 #include "bin/setup/base_backup.h"
 
 /*
@@ -78,12 +77,14 @@ goes_on(void *argument)
 	return !watch->stall;
 }
 
-void
-ctl_base_backup_run(const char *const *arguments, PGconn *source)
+bool
+ctl_base_backup_run(const char *const *arguments, PGconn *source, const char **stall)
 {
 	Watch		watch = {.source = source,.mark = pg_strdup(""),.marked_us = ctl_clock_now_us()};
+	bool		has_succeeded = ctl_program_watch(arguments, ctl_answer_limit_us(source) / LOOKS_PER_LIMIT, goes_on,
+												  &watch);
 
-	if (!ctl_program_watch(arguments, ctl_answer_limit_us(source) / LOOKS_PER_LIMIT, goes_on, &watch))
-		ctl_fail("could not clone the primary", watch.stall, watch.stall ? CTL_SILENCE_HINT : NULL);
 	pg_free(watch.mark);
+	*stall = watch.stall;
+	return has_succeeded;
 }

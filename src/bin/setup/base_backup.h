@@ -14,9 +14,10 @@
 #include "libpq-fe.h"
 
 /*
- * Runs pg_basebackup with the given arguments, and fails if it fails or stalls.  "source" is an ordinary
- * connection to the server that is being copied.
+ * Runs pg_basebackup with the given arguments, and returns whether it has succeeded.  "source" is an ordinary
+ * connection to the server that is being copied.  *stall is set to a sentence if the program was terminated for
+ * lack of progress, and otherwise to NULL.
  */
-extern void ctl_base_backup_run(const char *const *arguments, PGconn *source);
+extern bool ctl_base_backup_run(const char *const *arguments, PGconn *source, const char **stall);
 
 #endif							/* CTL_BASE_BACKUP_H */

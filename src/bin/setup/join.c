@@ -366,6 +366,7 @@ plan_new_data(Join *join)
 	if (setup->is_witness)
 		return ctl_new_data_plan_initdb(data);
 	data->of_source = ctl_inherit_files_of_source(local, join->primary);
+	data->must_check_room = ctl_clone_checks_room(setup, join->primary);
 	return ctl_new_data_plan_clone(data, setup->options, join->primary);
 }
 
@@ -578,7 +579,29 @@ enter_membership(Join *join)
 	ctl_say("this server is node %d, at %s", setup->node_id, address);
 }
 
-/* Creates the node's data: a clone of the primary or, for a witness, an empty database. */
+/*
+ * Clones a standby of this node's zone, or else the primary.  A member that keeps its vote always clones the
+ * primary, since only that clone lets it vote before it has heard from a leader (raft_mark_of_replaced()).
+ */
+static void
+make_clone(Join *join)
+{
+	const CtlSetup *setup = join->setup;
+	const CtlPrimary *standby = join->keeps_state ? NULL : ctl_clone_find_standby(setup, join->primary);
+
+	if (standby)
+	{
+		SimpleStringList files = ctl_inherit_files_of_source(setup->local, standby);
+
+		for (const SimpleStringListCell *cell = files.head; cell; cell = cell->next)
+			simple_string_list_append(&join->new_data.of_source, cell->val);
+	}
+	ctl_new_data_clone(&join->new_data, setup, join->primary, standby);
+	if (standby)
+		PQfinish(standby->connection);
+}
+
+/* Creates the node's data: a clone or, for a witness, an empty database. */
 static void
 make_data(Join *join)
 {
@@ -587,7 +610,7 @@ make_data(Join *join)
 
 	if (!setup->is_witness)
 	{
-		ctl_new_data_clone(&join->new_data, join->primary, ctl_setup_tls(setup));
+		make_clone(join);
 		return;
 	}
 
@@ -920,7 +943,7 @@ void
 ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument)
 {
 	CtlSetup   *setup = ctl_setup_begin(ctl);
-	Join		join = {.setup = setup,.replaced_id = -1,.keeps_role = true};
+	Join		join = {.setup = setup,.replaced_id = -1,.keeps_role = true,.new_data.is_unattended = true};
 
 	setup->file = file;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);

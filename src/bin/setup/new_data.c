@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bin/client/session.h"
+#include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/directory.h"
 #include "bin/lib/files.h"
@@ -26,6 +27,7 @@
 #include "bin/server/trial.h"
 #include "bin/setup/base_backup.h"
 #include "bin/setup/new_data.h"
+#include "common/clone_rules.h"
 #include "common/file_modes.h"
 #include "common/file_perm.h"
 #include "common/server_files.h"
@@ -368,7 +370,7 @@ place_wal(CtlNewData *data, const char *given, const CtlPrimary *primary)
 	else if (place)
 	{
 		ctl_say_detail("put pg_wal into \"%s\"", place);
-		simple_string_list_append(&data->options, psprintf("--waldir=%s", place));
+		data->layout.wal = place;
 		simple_string_list_append(&data->places, place);
 	}
 }
@@ -392,9 +394,18 @@ place_tablespace(CtlNewData *data, const char *oid, const char *path, const char
 		ctl_fail(psprintf("tablespace directory \"%s\" %s", place, obstacle), NULL,
 				 "Correct that, or choose another directory with --tablespace-mapping.");
 	ctl_say_detail("put tablespace %s into \"%s\"", oid, place);
-	simple_string_list_append(&data->options,
-							  psprintf("--tablespace-mapping=%s=%s", escape_place(path), escape_place(place)));
+	simple_string_list_append(&data->layout.tablespaces, oid);
+	simple_string_list_append(&data->layout.tablespaces, place);
 	simple_string_list_append(&data->places, place);
+}
+
+/* Fails if a volume is too full for the clone, unless that has been checked before, or is not to be. */
+static void
+check_room(CtlNewData *data, const CtlPrimary *primary)
+{
+	if (data->must_check_room)
+		ctl_clone_check_room(primary->connection, data->local, &data->layout);
+	data->must_check_room = false;
 }
 
 const char *
@@ -423,6 +434,13 @@ ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const 
 	place_wal(data, options->wal_directory, primary);
 	for (int row = 0; row < PQntuples(rows); row++)
 		place_tablespace(data, PQgetvalue(rows, row, 0), PQgetvalue(rows, row, 1), given[row]);
+
+	/*
+	 * If an interrupted run has left a part of its clone, the free space can
+	 * only be judged when that has been removed.
+	 */
+	if (data->former || !ctl_file_exists(ctl_local_data_file(data->local, WORK)))
+		check_room(data, primary);
 	return control;
 }
 
@@ -564,13 +582,14 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
  * command line.
  */
 static char *
-make_conninfo(const CtlNewData *data, const CtlPrimary *primary, const char *tls)
+make_conninfo(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *source)
 {
 	static const char *const secret[] = {"sslpassword", NULL};
 	const CtlLocal *local = data->local;
+	const char *tls = ctl_setup_tls(setup);
 	const char *password = ctl_conninfo_get(tls, "sslpassword");
 	char	   *conninfo = psprintf("user=" NODE_ROLE " port=%d connect_timeout=10 " CTL_SQL_KEEPALIVES " %s",
-									primary->port, ctl_conninfo_select(tls, secret, false));
+									source->port, ctl_conninfo_select(tls, secret, false));
 
 	if (password[0] != '\0')
 	{
@@ -580,30 +599,46 @@ make_conninfo(const CtlNewData *data, const CtlPrimary *primary, const char *tls
 		ctl_program_set_variable("PGSERVICEFILE", ctl_local_data_file(local, SERVICE));
 		conninfo = connstr_add(conninfo, "service", "clone");
 	}
-	conninfo = connstr_add(connstr_add(conninfo, "host", primary->host), "passfile",
+	conninfo = connstr_add(connstr_add(conninfo, "host", source->host), "passfile",
 						   ctl_local_node_file(local, NODE_PASSWORD_FILE));
-	conninfo = connstr_add(conninfo, "options", PQserverVersion(primary->connection) < CTL_TRANSACTION_TIMEOUT_VERSION ?
+	conninfo = connstr_add(conninfo, "options", PQserverVersion(source->connection) < CTL_TRANSACTION_TIMEOUT_VERSION ?
 						   CTL_SESSION_OPTIONS : CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
+	conninfo = connstr_add(conninfo, "application_name",
+						   psprintf("pg_basebackup" CLONE_NAME_SUFFIX "%d", setup->node_id));
 	return data->former ?
 		ctl_tls_resolve(conninfo, local->data_directory, ctl_former_data_path(data->former)) : conninfo;
 }
 
-void
-ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
+/* Adds the options of pg_basebackup that place WAL and tablespaces, by the paths that the source has for them. */
+static void
+add_places(SimpleStringList *arguments, const CtlClonePlaces *layout, const CtlPrimary *source)
 {
-	/*
-	 * The files that belong to the server that is being cloned, as a node of
-	 * pg_leader or a server of Patroni's.  They are removed from the clone.
-	 */
-	static const char *const of_source[] = {
-		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", TABLESPACE_STAND_INS, "postgresql.auto.conf",
-		"postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
-	};
+	if (layout->wal)
+		simple_string_list_append(arguments, psprintf("--waldir=%s", layout->wal));
+	for (const SimpleStringListCell *oid = layout->tablespaces.head; oid; oid = oid->next->next)
+	{
+		const char *path = ctl_sql_text(ctl_sql(source->connection,
+												"SELECT pg_tablespace_location(oid) AS path FROM pg_tablespace"
+												" WHERE oid = $1::oid", oid->val, NULL), "path");
+
+		if (path[0] != '\0')
+			simple_string_list_append(arguments, psprintf("--tablespace-mapping=%s=%s", escape_place(path),
+														  escape_place(oid->next->val)));
+	}
+}
+
+/*
+ * Runs pg_basebackup into the working directory, which has to be empty, and returns whether it has succeeded.
+ * *stall is set as by ctl_base_backup_run().
+ */
+static bool
+copy_server(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *source, int rate_kb, const char **stall)
+{
 	const CtlLocal *local = data->local;
-	const char *directory = begin(data);
 	const char *const fixed[] = {
-		ctl_installation_program(local, "pg_basebackup"), psprintf("--pgdata=%s", directory),
-		psprintf("--dbname=%s", make_conninfo(data, primary, tls)), "--wal-method=stream", "--checkpoint=fast",
+		ctl_installation_program(local, "pg_basebackup"),
+		psprintf("--pgdata=%s", ctl_local_data_file(local, UNFINISHED)),
+		psprintf("--dbname=%s", make_conninfo(data, setup, source)), "--wal-method=stream", "--checkpoint=fast",
 		("--label=" ARCHIVE_CLONE_LABEL), "--no-manifest", "--no-password", ctl_say_is_quiet() ? NULL : "--progress",
 		NULL
 	};
@@ -625,10 +660,65 @@ ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls)
 
 	for (const char *const *argument = fixed; *argument; argument++)
 		simple_string_list_append(&arguments, *argument);
-	for (const SimpleStringListCell *cell = data->options.head; cell; cell = cell->next)
-		simple_string_list_append(&arguments, cell->val);
-	ctl_say("cloning server %s into \"%s\"", primary->name, local->data_directory);
-	ctl_base_backup_run(ctl_program_arguments(&arguments), primary->connection);
+	if (rate_kb > 0)
+		simple_string_list_append(&arguments, psprintf("--max-rate=%dk", rate_kb));
+	add_places(&arguments, &data->layout, source);
+	ctl_say("cloning server %s into \"%s\"", source->name, local->data_directory);
+	return ctl_base_backup_run(ctl_program_arguments(&arguments), source->connection, stall);
+}
+
+/*
+ * Takes a base backup of the primary, or fails.  If the command would be repeated automatically, a costly
+ * failure is followed by a pause, unless the primary has stalled or is lost.
+ */
+static void
+copy_primary(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *primary, int rate_kb)
+{
+	int64		began_us = ctl_clock_now_us();
+	int64		wasted_s;
+	const char *stall;
+
+	if (copy_server(data, setup, primary, rate_kb, &stall))
+		return;
+	wasted_s = (ctl_clock_now_us() - began_us) / 1000000;
+	if (data->is_unattended && wasted_s >= CLONE_COSTLY_S && !stall &&
+		ctl_sql_try(primary->connection, "SELECT", NULL))
+	{
+		int64		end_us = ctl_clock_now_us() + clone_rules_pause_s(wasted_s) * INT64CONST(1000000);
+
+		pg_log_warning("the clone has failed; waiting for %d s to spare the primary", clone_rules_pause_s(wasted_s));
+		while (ctl_clock_now_us() < end_us)
+			ctl_steps_pause();
+	}
+	ctl_fail("could not clone the primary", stall, stall ? CTL_SILENCE_HINT : NULL);
+}
+
+void
+ctl_new_data_clone(CtlNewData *data, const CtlSetup *setup, const CtlPrimary *primary, const CtlPrimary *standby)
+{
+	/*
+	 * The files that belong to the server that is being cloned, as a node of
+	 * pg_leader or a server of Patroni's.  They are removed from the clone.
+	 */
+	static const char *const of_source[] = {
+		OWN_CONFIG_FILE, INNER_NODE_DIRECTORY, WORK, "pg_leader", TABLESPACE_STAND_INS, "postgresql.auto.conf",
+		"postgresql.base.conf*", "patroni.dynamic.json", "lost+found", NULL
+	};
+	const CtlLocal *local = data->local;
+	const char *directory = begin(data);
+	int			rate_kb = ctl_clone_max_rate_kb(setup, primary);
+	const char *stall;
+
+	check_room(data, primary);
+	if (standby && !copy_server(data, setup, standby, rate_kb, &stall))
+	{
+		pg_log_warning("could not clone the standby at %s, so the primary is cloned instead", standby->name);
+		clean(local);
+		ctl_directory_make(ctl_local_data_file(local, WORK));
+		standby = NULL;
+	}
+	if (!standby)
+		copy_primary(data, setup, primary, rate_kb);
 
 	/*
 	 * Sync the parents of the directories for WAL and tablespaces.

@@ -14,6 +14,7 @@
 #define CTL_NEW_DATA_H
 
 #include "bin/server/primary.h"
+#include "bin/setup/clone_plan.h"
 #include "bin/setup/former_data.h"
 
 typedef struct CtlNewData
@@ -27,10 +28,14 @@ typedef struct CtlNewData
 								 * where this host has none */
 
 	/* These are used only for a clone. */
-	SimpleStringList options;	/* further options of pg_basebackup */
-	SimpleStringList places;	/* the directories for WAL and tablespaces */
-	SimpleStringList of_source; /* files of the primary's host, which are
+	CtlClonePlaces layout;
+	SimpleStringList places;	/* all directories in "layout" */
+	SimpleStringList of_source; /* files of the source's host, which are
 								 * removed from the clone */
+	bool		must_check_room;	/* the room for the clone is to be
+									 * checked, and has not been yet */
+	bool		is_unattended;	/* a failed command is repeated automatically,
+								 * as in a container */
 } CtlNewData;
 
 /* Returns whether the data directory is empty, apart from what an interrupted run may have left. */
@@ -51,7 +56,7 @@ extern const char *ctl_new_data_plan_initdb(const CtlNewData *data);
 
 /*
  * Chooses the directories of a clone's WAL and tablespaces: as the options say, or else where the old data has
- * them, or else as on the primary.  Returns the future pg_control.
+ * them, or else as on the primary.  Fails if they have no room.  Returns the future pg_control.
  */
 extern const char *ctl_new_data_plan_clone(CtlNewData *data, const CtlLocalOptions *options, const CtlPrimary *primary);
 
@@ -64,8 +69,12 @@ extern void ctl_new_data_check_places(const CtlLocal *local, const CtlLocalOptio
 /* Creates the data by initdb, and runs the statements in its database "postgres".  Each must be a single line. */
 extern void ctl_new_data_initdb(CtlNewData *data, const char *const *statements);
 
-/* Creates the data as a base backup of the primary, set up as a standby. */
-extern void ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const char *tls);
+/*
+ * Creates the data as a base backup, set up as a standby.  The source is "standby", unless that is NULL or its
+ * backup fails, and otherwise the primary.
+ */
+extern void ctl_new_data_clone(CtlNewData *data, const CtlSetup *setup, const CtlPrimary *primary,
+							   const CtlPrimary *standby);
 
 /*
  * ctl_new_data_is_fresh() returns whether ctl_new_data_initdb() or ctl_new_data_clone() has made the data, in

@@ -12,9 +12,12 @@
 #include "postgres_fe.h"
 
 #include "bin/client/extension.h"
+#include "bin/cluster/members.h"
 #include "bin/cluster/verdict.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
+#include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
@@ -25,6 +28,7 @@
 #include "bin/server/primary.h"
 #include "bin/server/superuser.h"
 #include "bin/server/trial.h"
+#include "bin/setup/clone_plan.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/setup.h"
 
@@ -39,10 +43,15 @@
 
 #define GRANT_QUERY "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_restart()", "pg_leader_prepare_restart()", "")
 
+/* A condition for the session by which a node that clones a standby keeps asking whether the primary is there. */
+#define IS_WATCH "application_name = 'pg_leader rejoin' AND query = 'SELECT pg_is_in_recovery()'"
+
 #define PROGRESS_QUERY \
 "SELECT concat(phase, ': ', pg_size_pretty(backup_streamed), ' of ' || pg_size_pretty(backup_total)) AS progress" \
 " FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
-" WHERE application_name = 'pg_leader rejoin' AND client_addr = inet_client_addr()"
+" WHERE application_name ~ '^pg_leader rejoin' AND client_addr = inet_client_addr()"
+
+#define WATCH_QUERY "SELECT FROM pg_stat_activity WHERE " IS_WATCH " AND client_addr = inet_client_addr()"
 
 /*
  * A query for the primary, whose result keeps changing as long as another node restarts with the primary's
@@ -50,7 +59,7 @@
  */
 #define OTHERS_QUERY \
 "SELECT concat((SELECT sum(backup_streamed) FROM pg_stat_progress_basebackup JOIN pg_stat_activity USING (pid)" \
-"  WHERE application_name = 'pg_leader rejoin')" \
+"  WHERE application_name ~ '^pg_leader rejoin'), (SELECT max(query_start) FROM pg_stat_activity WHERE " IS_WATCH ")" \
 CTL_IF_MAY_CALL("pg_leader_get_findings()", \
 				", (SELECT max(now()) FROM pg_leader_findings WHERE code = 'restart_in_progress')", "") ") AS progress"
 
@@ -182,6 +191,75 @@ await_grant(const Ctl *ctl, const CtlLocal *local, const CtlPrimary *primary, Cl
 }
 
 /*
+ * Fails if a volume is too full for a clone beside the old data.  The server checks that too, but only after it
+ * has been stopped.
+ */
+static void
+check_room(const CtlLocal *local, PGconn *primary)
+{
+	const char *links = ctl_local_data_file(local, "pg_tblspc");
+	CtlClonePlaces places = {.wal = ctl_local_data_file(local, "pg_wal")};
+
+	/*
+	 * If a rejoin is unfinished, leave the check to the server, which first
+	 * removes what that has left.
+	 */
+	if (!ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.clone_check_room", true) ||
+		ctl_file_exists(ctl_local_data_file(local, REJOIN_PLAN_FILE)))
+		return;
+	for (char **oid = ctl_directory_list(links); *oid; oid++)
+	{
+		simple_string_list_append(&places.tablespaces, *oid);
+		simple_string_list_append(&places.tablespaces, ctl_path(links, *oid));
+	}
+	ctl_clone_check_room(primary, local, &places);
+}
+
+/*
+ * Checks the room for a clone, and plans to write the file that asks the server for one.  The file has the ports
+ * of the other nodes, so that the server can find a standby of its zone.
+ */
+static void
+plan_request(const CtlLocal *local, const CtlPrimary *primary)
+{
+	PGconn	   *connection = ctl_primary_connect(local, primary);
+	char	   *text = psprintf("%d %u %d", Max(primary->node_id, 0), primary->timeline, primary->port);
+	Ctl			cluster = {0};
+
+	if (connection)
+		check_room(local, connection);
+	if (connection && primary->node_id >= 0)
+		ctl_members_take(&cluster, ctl_sql_try(connection, ctl_members_query, NULL));
+	for (int m = 0; m < cluster.member_count; m++)
+	{
+		if (cluster.members[m].node_id != primary->node_id && cluster.members[m].port != 0)
+			text = psprintf("%s %d %d", text, cluster.members[m].node_id, cluster.members[m].port);
+	}
+	PQfinish(connection);
+	ctl_plan_write(ctl_local_data_file(local, REINIT_REQUEST_FILE), psprintf("%s\n", text));
+}
+
+/* Prints the progress of this host's clone, or says once that a standby is being copied, which "list" shows. */
+static void
+report_progress(PGconn *primary)
+{
+	static bool has_named_standby = false;
+	PGresult   *rows = ctl_sql_try(primary, PROGRESS_QUERY, NULL);
+
+	if (PQntuples(rows) > 0)
+		ctl_say("%s", ctl_sql_text(rows, "progress"));
+	else if (!has_named_standby)
+	{
+		PQclear(rows);
+		rows = ctl_sql_try(primary, WATCH_QUERY, NULL);
+		has_named_standby = PQntuples(rows) > 0;
+		if (has_named_standby)
+			ctl_say("a standby of this zone is copied instead; \"pg_leaderctl list\" shows the progress");
+	}
+	PQclear(rows);
+}
+
+/*
  * Waits until the server has cloned itself, prints the progress, and fails if the clone has failed.  "primary"
  * is NULL if an earlier run of the command has requested the clone, and then no progress is shown.
  */
@@ -195,13 +273,9 @@ await_clone(const CtlLocal *local, const CtlPrimary *primary)
 	while (ctl_file_exists(ctl_local_data_file(local, REINIT_REQUEST_FILE)))
 	{
 		ctl_postmaster_check_running(local);
-		if (ctl_clock_now_us() - reported_us >= REPORT_INTERVAL_US)
+		if (connection && ctl_clock_now_us() - reported_us >= REPORT_INTERVAL_US)
 		{
-			PGresult   *rows = connection ? ctl_sql_try(connection, PROGRESS_QUERY, NULL) : NULL;
-
-			if (PQntuples(rows) > 0)
-				ctl_say("%s", ctl_sql_text(rows, "progress"));
-			PQclear(rows);
+			report_progress(connection);
 			reported_us = ctl_clock_now_us();
 		}
 		ctl_steps_pause();
@@ -272,7 +346,7 @@ ctl_commands_reinit(Ctl *ctl)
 	{
 		ctl_postmaster_check_stop(local);
 		primary = check_primary(ctl, local, &queue);
-		ctl_plan_write(request, psprintf("%d %u %d\n", Max(primary->node_id, 0), primary->timeline, primary->port));
+		plan_request(local, primary);
 	}
 	ctl_trial_run(local, NULL, &ctl->local->settings);
 	ctl_trial_end();

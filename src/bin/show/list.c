@@ -19,6 +19,7 @@
 #include "bin/output/table.h"
 #include "bin/show/commands.h"
 #include "bin/show/watch.h"
+#include "common/size_text.h"
 #include "common/tags.h"
 
 #define WIDTH			80
@@ -53,6 +54,8 @@ typedef struct ListedNode
 	int64		lag;
 	int			is_pending;
 	Tags		tags;
+	const CtlCloneProgress *clone;	/* NULL unless the node is being cloned */
+	const char *progress;		/* of that clone, in words */
 	char	   *cells[CELL_COUNT];
 } ListedNode;
 
@@ -165,17 +168,6 @@ role_of(const CtlCheck *check, int id)
 }
 
 static char *
-format_size(int64 bytes)
-{
-	static const char *const units[] = {"B", "kB", "MB", "GB", "TB"};
-	int			unit = 0;
-
-	for (; bytes >= 10000 && unit < lengthof(units) - 1; unit++)
-		bytes = (bytes + 512) / 1024;
-	return psprintf(INT64_FORMAT " %s", bytes, units[unit]);
-}
-
-static char *
 format_tags(const Tags *tags)
 {
 	PQExpBufferData text;
@@ -188,7 +180,7 @@ format_tags(const Tags *tags)
 
 /* Fills in the remaining cells of a node's line in the table of "list". */
 static void
-complete(ListedNode *listed, const CtlCheck *check)
+complete(ListedNode *listed, CtlCheck *check)
 {
 	const CtlMember *member = listed->member;
 	int			id = member->node_id;
@@ -198,10 +190,16 @@ complete(ListedNode *listed, const CtlCheck *check)
 	listed->cells[CELL_ADDRESS] = member->port == 0 ? pg_strdup(member->host) :
 		psprintf(strchr(member->host, ':') ? "[%s]:%d" : "%s:%d", member->host, member->port);
 	listed->cells[CELL_ROLE] = pg_strdup(role_of(check, id));
-	if (!listed->has_answered)
+	if (!listed->has_answered && id >= 0 && id < check->membership.count && check->nodes[id].clone.is_running)
+	{
+		listed->clone = &check->nodes[id].clone;
+		listed->progress = ctl_check_describe_clone(check, listed->clone);
+		listed->cells[CELL_STATE] = pg_strdup("cloning");
+	}
+	else if (!listed->has_answered)
 		listed->cells[CELL_STATE] = pg_strdup(id >= 0 && id < check->membership.count && check->nodes[id].is_down ?
 											  "down" : "no answer");
-	listed->cells[CELL_LAG] = listed->lag < 0 ? pg_strdup("") : format_size(listed->lag);
+	listed->cells[CELL_LAG] = listed->lag < 0 ? pg_strdup("") : size_text(listed->lag);
 	listed->cells[CELL_RESTART] = pg_strdup(listed->is_pending > 0 ? "pending" : "");
 	listed->cells[CELL_TAGS] = format_tags(&listed->tags);
 }
@@ -254,7 +252,7 @@ narrow(int *width, int least, int *excess)
 /*
  * Prints the table within WIDTH columns.  The tags, a node's NAME=VALUE
  * labels, get a column only if everything fits, and are otherwise printed
- * below their node.
+ * below their node, as is the progress of a clone.
  */
 static void
 print_table(FILE *file, const ListedNode *listed, int count)
@@ -290,6 +288,8 @@ print_table(FILE *file, const ListedNode *listed, int count)
 
 			ctl_table_print_folded(file, listed[m].cells[CELL_TAGS], indent, indent, WIDTH);
 		}
+		if (listed[m].clone)
+			fprintf(file, "%*s%s\n", widths[CELL_ID] + 2 * GAP, "", listed[m].progress);
 	}
 }
 
@@ -312,6 +312,26 @@ add_tags(PQExpBuffer json, const Tags *tags)
 		ctl_json_key(json, tags->names[i]);
 		ctl_json_text(json, tags->values[i]);
 	}
+	appendPQExpBufferChar(json, '}');
+}
+
+/* Appends the progress of a clone, or null if "clone" is NULL. */
+static void
+add_clone(PQExpBuffer json, const CtlCloneProgress *clone)
+{
+	if (!clone)
+	{
+		ctl_json_null(json);
+		return;
+	}
+	ctl_json_open(json, '{');
+	ctl_json_node_id(json, "source_id", clone->source_id);
+	ctl_json_key(json, "copied_bytes");
+	add_if_known(json, clone->copied_bytes);
+	ctl_json_key(json, "total_bytes");
+	add_if_known(json, clone->total_bytes);
+	ctl_json_key(json, "seconds_left");
+	add_if_known(json, clone->seconds_left);
 	appendPQExpBufferChar(json, '}');
 }
 
@@ -346,6 +366,8 @@ print_json(FILE *file, const ListedNode *listed, int count, const CtlCheck *chec
 			add_tags(json, &listed->tags);
 		else
 			ctl_json_null(json);
+		ctl_json_key(json, "clone");
+		add_clone(json, listed->clone);
 		appendPQExpBufferChar(json, '}');
 	}
 	appendPQExpBufferChar(json, ']');

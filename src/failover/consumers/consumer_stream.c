@@ -14,6 +14,7 @@
 #include "postgres.h"
 
 #include "access/xlog.h"
+#include "common/clone_rules.h"
 #include "common/server_files.h"
 #include "failover/consumers/consumer_gate.h"
 #include "failover/consumers/consumer_shutdown.h"
@@ -89,9 +90,9 @@ is_exempt(void)
 	if (server_slot_read_own(&slot) && slot.is_temporary &&
 		strncmp(NameStr(slot.name), BACKUP_SLOT_PREFIX, strlen(BACKUP_SLOT_PREFIX)) == 0)
 		return true;
-	return strcmp(application_name, "pg_basebackup") == 0 ||
+	return clone_rules_is_named(application_name, "pg_basebackup") ||
 		strcmp(application_name, "pg_leaderctl") == 0 ||
-		strcmp(application_name, REJOIN_APPLICATION_NAME) == 0;
+		clone_rules_is_named(application_name, REJOIN_APPLICATION_NAME);
 }
 
 static bool

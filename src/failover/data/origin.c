@@ -21,6 +21,7 @@
 #include "common/timeline_history.h"
 #include "failover/data/origin.h"
 #include "failover/guard/standby_signal.h"
+#include "failover/rejoin/rejoin_plan.h"
 #include "failover/wal/progress.h"
 #include "failover/wal/timelines.h"
 #include "failover/wal/wal_scan.h"
@@ -226,7 +227,9 @@ publish(Origin origin)
 
 /*
  * If the data is a base backup that pg_leader has just taken of a primary, publishes the position at
- * which the backup started, and the WAL position that this node had confirmed before.
+ * which the backup started, and the WAL position that this node had confirmed before.  For a backup of
+ * a standby, whose start proves nothing, it publishes the position that the primary had just before, if
+ * the plan of the clone has that.
  *
  * A member is always stopped before it is cloned, whether by its own postmaster or by pg_leaderctl.  So such a
  * backup starts no earlier than any WAL that the primary has sent to the node, and the node can go on voting.
@@ -249,10 +252,11 @@ publish_start_of_clone(void)
 	label[fread(label, 1, sizeof(label) - 1, file)] = '\0';
 	FreeFile(file);
 	if (strstr(label, "\nLABEL: " ARCHIVE_CLONE_LABEL "\n") == NULL ||
-		strstr(label, "\nBACKUP FROM: primary\n") == NULL ||
 		(timeline = strstr(label, timeline_key)) == NULL || !history_take_lsn(&location, &start.lsn))
 		return;
 	start.timeline = strtou64(timeline + strlen(timeline_key), NULL, 10);
+	if (strstr(label, "\nBACKUP FROM: primary\n") == NULL && !rejoin_plan_read_vouched(&start))
+		return;
 	(void) progress_read_confirmed(&confirmed);
 	LIFECYCLE_SET(confirmed_before, confirmed);
 	LIFECYCLE_SET(cloned_at, start);

@@ -9,6 +9,7 @@
  */
 #include "postgres.h"
 
+#include "common/clone_rules.h"
 #include "failover/peer/rejoin_logins.h"
 #include "failover/server/conninfo.h"
 #include "internals/client_port.h"
@@ -59,7 +60,7 @@ note_login(void)
 {
 	const char *name = client_port_application_name();
 
-	if (name == NULL || strcmp(name, REJOIN_APPLICATION_NAME) != 0)
+	if (name == NULL || !clone_rules_is_named(name, REJOIN_APPLICATION_NAME))
 		return;
 	for (int i = 0; i < MOST_LOGINS; i++)
 	{

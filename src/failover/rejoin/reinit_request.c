@@ -20,14 +20,14 @@
 
 /*
  * Reads the primary's ID, term and port from the request file of "pg_leaderctl reinit" into the plan
- * for a clone.  Returns false if there is no request.  The numbers are not validated, since a wrong
- * one only makes the search for a node to clone fail.
+ * for a clone, and any ports of other nodes.  Returns false if there is no request.  The numbers are not
+ * validated, since a wrong one only makes the search for a node to clone fail.
  */
 static bool
 read_request(RejoinPlan *plan)
 {
 	FILE	   *file = AllocateFile(REINIT_REQUEST_FILE, "r");
-	char		line[64];
+	char		line[64 + RAFT_MAX_NODES * sizeof(" 127 65535")];
 	char	   *rest;
 
 	if (file == NULL)
@@ -39,6 +39,12 @@ read_request(RejoinPlan *plan)
 	plan->leader_id = (int32) (strtoul(rest, &rest, 10) % RAFT_MAX_NODES);
 	plan->leader_term = strtou64(rest, &rest, 10);
 	plan->ports[plan->leader_id] = (uint16) strtoul(rest, &rest, 10);
+	for (int i = 0; i < RAFT_MAX_NODES && *rest == ' '; i++)
+	{
+		int			node_id = (int) (strtoul(rest, &rest, 10) % RAFT_MAX_NODES);
+
+		plan->ports[node_id] = (uint16) strtoul(rest, &rest, 10);
+	}
 	return true;
 }
 
@@ -81,6 +87,8 @@ describe_failure(const RejoinPlan *plan)
 						rejoin_plan_describe_commits(plan), rejoin_plan_name_fork(plan));
 	if (plan->obstacle == OBSTACLE_NOT_SAVED)
 		return "The WAL that the clone would discard could not be saved.";
+	if (plan->obstacle == OBSTACLE_NO_ROOM)
+		return psprintf("There is no room for the clone: %s.", plan->failure);
 	return plan->failure[0] != '\0' ? plan->failure : "No primary has answered.";
 }
 

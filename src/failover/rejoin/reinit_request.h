@@ -4,9 +4,9 @@
  *		Plans a clone when "pg_leaderctl reinit" has asked for one, and reports the result.
  *
  * While the server is stopped, the command writes the file "pg_leader.reinit" into the data directory, with
- * the primary's node ID, timeline and TCP port, separated by spaces.  The server removes that file when the
- * clone has ended.  If the server has kept its old data, it first writes the reason into
- * "pg_leader.reinit_failed".
+ * the primary's node ID, timeline and TCP port, and then the ID and port of each other node whose port is
+ * known, all separated by spaces.  The server removes that file when the clone has ended.  If the server has
+ * kept its old data, it first writes the reason into "pg_leader.reinit_failed".
  *
  * No ticker runs at that time that could record the loss of the old data in the Raft state.  The next
  * ticker does so before the node votes again, and takes the start of the clone as the position that the

@@ -18,6 +18,7 @@
 #include "failover/rejoin/rejoin_counts.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
+#include "failover/rejoin/rejoin_room.h"
 #include "failover/rejoin/rejoin_save.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/server/note_text.h"
@@ -58,7 +59,7 @@
 
 /*
  * If the node has no usable data, a failed clone is repeated after a pause that doubles from 1 s up to this
- * limit.
+ * limit, unless the failed copies have been costly.
  */
 #define PAUSE_MAX_S			30
 
@@ -140,31 +141,49 @@ is_primary(const RejoinPlan *plan, const RejoinSource *source)
 	return source->is_primary && source->position.timeline >= plan->leader_term;
 }
 
+/* Returns the ID of the node that is asked first for its data, which is the leader if the plan's ID is valid. */
+static int
+first_node(const RejoinPlan *plan)
+{
+	return plan->leader_id >= 0 && plan->leader_id < nodes->membership.count ? plan->leader_id : 0;
+}
+
+/*
+ * Fills in *source with the address of a node's server, and returns whether that node may have data to take.
+ * For a node whose port is unknown, the leader's port is assumed, or else this node's.
+ */
+static bool
+address_source(RejoinPlan *plan, int node_id, RejoinSource *source)
+{
+	memset(source, 0, sizeof(*source));
+	source->node_id = node_id;
+	source->timeouts = &plan->timeouts;
+	source->name = nodes->addresses[node_id];
+	source->port = plan->ports[plan->ports[node_id] != 0 ? node_id : first_node(plan)];
+	if (source->port == 0)
+		source->port = PostPortNumber;
+	return node_id != guc_node_id && source->port != REJOIN_NO_SOURCE &&
+		membership_role(&nodes->membership, node_id) != RAFT_NODE_NONE;
+}
+
 /*
  * Looks for a server to rewind from or to clone.  It asks the other nodes, the leader first, and sets
  * *best to a primary, or else to the standby that has the most WAL.  A primary counts even if it
- * cannot commit without this node.  Returns false if no node answers.  For a node whose port is
- * unknown, the leader's port is assumed, or else this node's.
+ * cannot commit without this node.  Returns false if no node answers.
  */
 static bool
 find_source(RejoinPlan *plan, bool is_logged, RejoinSource *best)
 {
 	int			count = nodes->membership.count;
-	int			first = plan->leader_id >= 0 && plan->leader_id < count ? plan->leader_id : 0;
 	bool		is_found = false;
 
 	for (int i = 0; i < count; i++)
 	{
-		RejoinSource source = {.node_id = (first + i) % count,.timeouts = &plan->timeouts};
+		RejoinSource source;
 		char	   *error;
 
-		source.port = plan->ports[plan->ports[source.node_id] != 0 ? source.node_id : first];
-		if (source.port == 0)
-			source.port = PostPortNumber;
-		if (source.node_id == guc_node_id || source.port == REJOIN_NO_SOURCE ||
-			membership_role(&nodes->membership, source.node_id) == RAFT_NODE_NONE)
+		if (!address_source(plan, (first_node(plan) + i) % count, &source))
 			continue;
-		source.name = nodes->addresses[source.node_id];
 		if ((error = rejoin_source_identify(&source)) != NULL)
 		{
 			if (i == 0)
@@ -438,70 +457,145 @@ is_clone_ruled_out(RejoinPlan *plan, const char *error)
 }
 
 /*
- * Takes a base backup of the source, beside the old data, and returns whether that copy may replace the old
- * data.  If not, the copy is removed.  The copy's own history decides; the source's history is checked
- * beforehand only to avoid a useless copy.
+ * Looks for a standby of this node's zone that may be cloned instead of the primary, and returns whether it has
+ * set *standby to one.  If so, it records the primary's position in the plan.
  */
 static bool
-take_copy(RejoinPlan *plan, const RejoinSource *source)
+find_near_standby(RejoinPlan *plan, const RejoinSource *primary, RejoinSource *standby)
 {
-	List	   *history;
-	List	   *places;
+	memset(&plan->primary_at, 0, sizeof(plan->primary_at));
+	if (plan->avoids_standbys || !is_primary(plan, primary))
+		return false;
+	for (int id = 0; id < nodes->membership.count; id++)
+	{
+		if (id != primary->node_id && address_source(plan, id, standby) && rejoin_source_is_near(standby, primary) &&
+			rejoin_source_identify(standby) == NULL && !standby->is_primary &&
+			standby->position.timeline == primary->position.timeline && is_far_enough(plan, standby))
+		{
+			plan->primary_at = primary->position;
+			return true;
+		}
+	}
+	return false;
+}
+
+/*
+ * Returns whether each volume has room for its part of a clone of the source.  If not, the plan says what is
+ * missing.  Data that a failed rewind has overwritten is of no use, so it gives way to the clone if need be.
+ */
+static bool
+has_room(RejoinPlan *plan, const RejoinSource *source)
+{
+	if (plan->is_overwritten && rejoin_room_is_short(source, &plan->shortage))
+	{
+		ereport(LOG,
+				(errmsg("node %d makes room for a base backup by removing the data that its rewind has left unusable",
+						guc_node_id)));
+		rejoin_files_drop_former();
+	}
+	if (!rejoin_room_is_short(source, &plan->shortage))
+		return true;
+	plan->obstacle = OBSTACLE_NO_ROOM;
+	(void) has_failed(plan, clone_rules_describe_shortage(&plan->shortage));
+	ereport(WARNING,
+			(errcode(ERRCODE_DISK_FULL),
+			 errmsg("node %d has no room for a base backup", guc_node_id),
+			 errdetail("%s.", clone_rules_describe_shortage(&plan->shortage)),
+			 errhint("%s", finding_kinds[FINDING_NO_ROOM_FOR_CLONE].remedy)));
+	return false;
+}
+
+/*
+ * Takes a base backup of the source, beside the old data, and returns whether that copy may replace the old
+ * data.  If not, the copy is removed, and plan->wasted_s grows by the time that it has taken.  The copy's own
+ * history decides; the source's history is checked beforehand only to avoid a useless copy.  "primary" is NULL
+ * unless the source is a standby that is cloned instead of that primary.
+ */
+static bool
+take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
+{
+	/* A node without usable data cannot vote sooner by giving its copy up. */
+	RejoinCopy	copy = {.source = source,.watched = plan->is_lost ? NULL : primary};
 
 	if (is_clone_ruled_out(plan, program_check("pg_basebackup")) ||
 		is_clone_ruled_out(plan, rejoin_files_check_replace()) ||
 		!may_replace(plan, source->history, false))
 		return false;
+	rejoin_source_survey(source);
+	rejoin_files_prepare_copy(source->places);
+	if (!has_room(plan, source))
+		return false;
 	ereport(LOG,
 			(errmsg("node %d takes a base backup of node %d", guc_node_id, source->node_id),
 			 is_primary(plan, source) ? 0 :
+			 primary != NULL ? errdetail("This standby is in the same zone, and keeps up with the primary.") :
 			 errdetail("No primary answers, and this standby has all WAL that this node has confirmed.")));
-	places = rejoin_source_places(source);
-	rejoin_files_prepare_copy(places);
 	if (!has_failed(plan, rejoin_tools_copy(REJOIN_COPY, rejoin_files_copy_of_wal(),
-											rejoin_files_tablespaces(places), source, &history)) &&
-		may_replace(plan, history, true))
+											rejoin_files_tablespaces(source->places), &copy)) &&
+		may_replace(plan, copy.history, true))
 		return true;
-	rejoin_files_prepare_copy(places);
+	plan->wasted_s += copy.busy_s;
+	rejoin_files_prepare_copy(source->places);
 	return false;
 }
 
 /*
  * Takes a base backup, with retries, and returns the next step.  A server that still has its old data gives up
- * after a few failures, so that it starts with that data and can show the failure in its note.  A server
- * without usable data can only go on trying.
+ * after a few failures, or after one that was costly, so that it starts with that data and can show the failure
+ * in its note.  A server without usable data can only go on trying.
  */
 static RejoinStep
 clone_data(RejoinPlan *plan)
 {
+	int64		wasted_at_start_s = plan->wasted_s;
 	int			failures = 0;
 	int			pause_s = 1;
 
 	rejoin_files_prepare_copy(NIL);
 	for (;;)
 	{
+		int64		wasted_so_far_s = plan->wasted_s;
 		RejoinSource source;
+		RejoinSource standby;
+		bool		is_near;
+		int			cost_s = 0;
 
 		plan->obstacle = OBSTACLE_NONE;
 		if (!await_source(plan, PATIENCE_NS, &source))
 			return STEP_FAILED;
-		if (take_copy(plan, &source))
+		is_near = find_near_standby(plan, &source, &standby);
+		if (is_near ? take_copy(plan, &standby, &source) : take_copy(plan, &source, NULL))
 			return STEP_CLEAR;
 		if (!plan->is_lost && plan->obstacle != OBSTACLE_NONE)
 			return STEP_FAILED;
+
+		/*
+		 * The loss of a source says nothing about the next one, nor a
+		 * standby's failure about the primary.  So neither counts.
+		 */
 		if (!is_still_there(&source))
+		{
+			plan->wasted_s = wasted_so_far_s;
 			pause_s = 1;
-		else if (!plan->is_lost && ++failures == ATTEMPTS)
+		}
+		else if (is_near && plan->obstacle == OBSTACLE_NONE)
+		{
+			plan->wasted_s = wasted_so_far_s;
+			plan->avoids_standbys = true;
+		}
+		else if (plan->is_lost)
+			cost_s = Min(clone_rules_pause_s(plan->wasted_s - wasted_at_start_s), SECS_PER_HOUR);
+		else if (++failures == ATTEMPTS || plan->wasted_s - wasted_so_far_s >= CLONE_COSTLY_S)
 			return STEP_FAILED;
 		if (plan->is_lost)
 		{
 			rejoin_counts_add(OUTCOME_FAILED);
 			ereport(WARNING,
 					(errmsg("node %d has no data with which it could start", guc_node_id),
-					 errdetail("The next attempt at a base backup begins in %d s.", pause_s),
+					 errdetail("The next attempt at a base backup begins in %d s.", Max(pause_s, cost_s)),
 					 errhint("Correct what is reported above, and reload the configuration if that has changed.")));
 		}
-		pause_for(pause_s);
+		pause_for(Max(pause_s, cost_s));
 		pause_s = Min(2 * pause_s, PAUSE_MAX_S);
 	}
 }

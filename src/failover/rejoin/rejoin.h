@@ -34,6 +34,10 @@
  * child answers HTTP (http/rejoin_responder.h).  The outcome is counted for monitoring
  * (rejoin_counts.h).
  *
+ * A clone begins only if each volume has room for it (rejoin_room.h).  Otherwise the server
+ * starts with its old data, and the failover worker watches that volume.  The source is a
+ * standby of the node's own zone if the primary vouches for one (common/clone_standby.h).
+ *
  * The plan is a file, rewritten before each step, and each step can be repeated,
  * except pg_rewind, which a base backup then replaces.  So whatever ends the process,
  * the next start of the server goes on.  The failover worker removes the plan when the

@@ -321,8 +321,8 @@ is_in_list(List *places, const char *place)
  * the data directory (a stand-in).  So a clone also moves a tablespace out of such a folder once the
  * path exists.
  */
-static char *
-place_of_copy(const TablespacePlace *wanted, List *leaders_places)
+char *
+rejoin_files_place_of_copy(const TablespacePlace *wanted, List *leaders_places)
 {
 	char	   *own = own_place(wanted->oid);
 	ListCell   *cell;
@@ -387,7 +387,7 @@ rejoin_files_tablespaces(List *leaders_places)
 	{
 		const TablespacePlace *wanted = lfirst(cell);
 
-		mappings = lappend(mappings, make_mapping(wanted->path, place_of_copy(wanted, leaders_places)));
+		mappings = lappend(mappings, make_mapping(wanted->path, rejoin_files_place_of_copy(wanted, leaders_places)));
 	}
 	foreach(cell, list_places(old_tablespaces()))
 	{
@@ -614,7 +614,7 @@ rejoin_files_prepare_copy(List *leaders_places)
 	}
 	foreach(cell, leaders_places)
 	{
-		remove_from(place_of_copy(lfirst(cell), leaders_places), REJOIN_COPY);
+		remove_from(rejoin_files_place_of_copy(lfirst(cell), leaders_places), REJOIN_COPY);
 	}
 }
 
@@ -641,6 +641,18 @@ rejoin_files_sync_copy(void)
 	}
 	sync_directory(XLOGDIR);
 	sync_directory(".");
+}
+
+void
+rejoin_files_drop_former(void)
+{
+	ListCell   *cell;
+
+	foreach(cell, list_places(REJOIN_FORMER "/" TABLESPACES))
+	{
+		remove_from(lfirst(cell), TABLESPACE_VERSION_DIRECTORY);
+	}
+	remove_from(REJOIN_FORMER, "base");
 }
 
 void

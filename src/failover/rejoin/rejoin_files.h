@@ -17,6 +17,7 @@
 #ifndef PG_LEADER_REJOIN_FILES_H
 #define PG_LEADER_REJOIN_FILES_H
 
+#include "failover/files/tablespace_place.h"
 #include "nodes/pg_list.h"
 
 #define REJOIN_FORMER		"pg_leader.former"	/* has the old data while it
@@ -51,6 +52,15 @@ extern void rejoin_files_prepare_copy(List *leaders_places);
  * path/pg_leader.copy".
  */
 extern List *rejoin_files_tablespaces(List *leaders_places);
+
+/* Returns the directory in which a clone will put "wanted", which is one of the leader's tablespaces. */
+extern char *rejoin_files_place_of_copy(const TablespacePlace *wanted, List *leaders_places);
+
+/*
+ * Removes the tables of the database in REJOIN_FORMER, to make room for a clone.  This is only for data that a
+ * failed rewind has made useless.  The links to its tablespaces stay, so that the clone gets the same places.
+ */
+extern void rejoin_files_drop_former(void);
 
 /* Returns the directory into which pg_basebackup is to write its WAL. */
 extern char *rejoin_files_copy_of_wal(void);

@@ -13,6 +13,7 @@
 
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "common/clone_room.h"
 #include "common/server_files.h"
 #include "failover/rejoin/rejoin_plan.h"
 #include "failover/wal/timelines.h"
@@ -28,15 +29,65 @@
 
 /*
  * The pause after a failed rejoin grows by PAUSE_STEP_S with each round, up to PAUSE_MAX_S, because each round
- * restarts this server, and may make the primary write checkpoints.
+ * restarts this server, and may make the primary write checkpoints.  It is longer if failed copies have been
+ * costly; see clone_rules_pause_s().
  */
 #define PAUSE_STEP_S		5
 #define PAUSE_MAX_S			60
+
+/*
+ * While a volume is too full for a clone, a rejoin is still tried after this many such pauses, as the database
+ * may have shrunk.
+ */
+#define NO_ROOM_PAUSES		10
+
+/* In the plan's file, this precedes the fields that version 0.4 lacks, which takes them for part of the error. */
+#define CLONE_FIELDS_MARK	" +"
 
 /* ----------
  * The plan's file
  * ----------
  */
+
+/* Reads the fields that format_clone_fields() has written, if "rest" begins with them, and returns what follows. */
+static char *
+read_clone_fields(char *rest, RejoinPlan *plan)
+{
+	uint64		number;
+
+	if (strncmp(rest, CLONE_FIELDS_MARK, strlen(CLONE_FIELDS_MARK)) != 0)
+		return rest;
+	number = strtou64(rest + strlen(CLONE_FIELDS_MARK), &rest, 10);
+	plan->wasted_s = (int64) Min(number, PG_INT32_MAX);
+	plan->avoids_standbys = strtol(rest, &rest, 10) != 0;
+	plan->primary_at.timeline = strtou64(rest, &rest, 10);
+	plan->primary_at.lsn = strtou64(rest, &rest, 10);
+	plan->shortage.needed_bytes = strtou64(rest, &rest, 10);
+	plan->shortage.free_bytes = strtou64(rest, &rest, 10);
+	number = strtou64(rest, &rest, 10);
+	rest += *rest == ':';
+	number = strnlen(rest, Min(number, CLONE_DIRECTORY_SIZE - 1));
+	strlcpy(plan->shortage.directory, rest, number + 1);
+	return rest + number;
+}
+
+/*
+ * Returns the text for those fields of the plan that only concern a clone, which is empty if none is set.  The
+ * directory is preceded by its length, and ends at any line break, since the file has only one line.
+ */
+static const char *
+format_clone_fields(const RejoinPlan *plan)
+{
+	const CloneShortage *shortage = &plan->shortage;
+	int			length = (int) strcspn(shortage->directory, "\n");
+
+	if (plan->wasted_s == 0 && !plan->avoids_standbys && plan->primary_at.timeline == 0 && length == 0)
+		return "";
+	return psprintf(CLONE_FIELDS_MARK INT64_FORMAT " %d " UINT64_FORMAT " " UINT64_FORMAT " " UINT64_FORMAT " "
+					UINT64_FORMAT " %d:%.*s",
+					plan->wasted_s, plan->avoids_standbys, plan->primary_at.timeline, plan->primary_at.lsn,
+					shortage->needed_bytes, shortage->free_bytes, length, length, shortage->directory);
+}
 
 bool
 rejoin_plan_read(RejoinPlan *plan)
@@ -69,6 +120,7 @@ rejoin_plan_read(RejoinPlan *plan)
 	plan->bound.lsn = strtou64(rest, &rest, 10);
 	plan->failed_s = (int64) strtou64(rest, &rest, 10);
 	plan->timeouts = (int) strtol(rest, &rest, 10);
+	rest = read_clone_fields(rest, plan);
 	strlcpy(plan->failure, rest + strspn(rest, " "), sizeof(plan->failure));
 	if (marker.is_copy)
 		return false;
@@ -95,9 +147,21 @@ rejoin_plan_write(const RejoinPlan *plan)
 	length += snprintf(rest + length, sizeof(rest) - length, " %d %d %u %d " UINT64_FORMAT " " UINT64_FORMAT,
 					   plan->is_foreign, plan->is_overwritten, plan->timeline, plan->obstacle,
 					   plan->fork, plan->acknowledged);
-	snprintf(rest + length, sizeof(rest) - length, " " UINT64_FORMAT " " UINT64_FORMAT " " INT64_FORMAT " %d %s",
-			 plan->bound.timeline, plan->bound.lsn, plan->failed_s, plan->timeouts, plan->failure);
+	snprintf(rest + length, sizeof(rest) - length, " " UINT64_FORMAT " " UINT64_FORMAT " " INT64_FORMAT " %d%s %s",
+			 plan->bound.timeline, plan->bound.lsn, plan->failed_s, plan->timeouts, format_clone_fields(plan),
+			 plan->failure);
 	marker_file_write(REJOIN_PLAN_FILE, PLAN_FORMAT, rest);
+}
+
+bool
+rejoin_plan_read_vouched(RaftPosition *position)
+{
+	RejoinPlan	plan;
+
+	if (!rejoin_plan_read(&plan) || plan.step != STEP_DONE || plan.primary_at.timeline == 0)
+		return false;
+	*position = plan.primary_at;
+	return true;
 }
 
 /* ----------
@@ -161,6 +225,19 @@ is_paused(void)
 	return members_current()->membership.is_paused;
 }
 
+/* Returns the text of the note about a failed rejoin, with the time of the next attempt if that is far off. */
+static const char *
+describe_retry(const RejoinPlan *plan)
+{
+	int			pause_s = clone_rules_pause_s(plan->wasted_s);
+	time_t		due = (time_t) ((uint64) plan->failed_s + pause_s);
+	struct tm	parts;
+
+	if (pause_s <= PAUSE_MAX_S || gmtime_r(&due, &parts) == NULL)
+		return "Its rejoin has failed, and will be retried";
+	return psprintf("Its rejoin has failed, and will be retried at %02d:%02d UTC", parts.tm_hour, parts.tm_min);
+}
+
 PostedNote
 rejoin_plan_obstacle(uint64 leader_term)
 {
@@ -179,10 +256,16 @@ rejoin_plan_obstacle(uint64 leader_term)
 		note.text = "It cannot save the WAL that a rejoin would discard";
 		note.detail = "free some space in its data directory, or lower pg_leader.max_saved_wal_size.";
 	}
+	else if (plan.obstacle == OBSTACLE_NO_ROOM)
+	{
+		note.code = FINDING_NO_ROOM_FOR_CLONE;
+		note.text = "It needs a clone, which begins when you free space or enlarge a volume";
+		note.detail = psprintf("%s.", plan.failure);
+	}
 	else if (plan.obstacle != OBSTACLE_ACKNOWLEDGED)
 	{
 		note.code = FINDING_REJOIN_FAILED;
-		note.text = "Its rejoin has failed, and will be retried";
+		note.text = describe_retry(&plan);
 		note.detail = plan.failure[0] != '\0' ? pstrdup(plan.failure) : "the server log says why.";
 	}
 	else
@@ -202,22 +285,22 @@ rejoin_plan_obstacle(uint64 leader_term)
  */
 
 /*
- * Returns whether the pause before a failed rewind or clone is retried is over.  If the clock was set
- * back to before the failure, the pause counts as over.
+ * Returns whether so many seconds have passed since a rewind or clone has failed.  If the clock was set back
+ * to before the failure, they count as passed.
  */
 static bool
-has_paused(const RejoinPlan *plan)
+has_paused(const RejoinPlan *plan, int64 pause_s)
 {
 	int64		now_s = (int64) time(NULL);
 
-	return now_s < plan->failed_s ||
-		now_s - Min((int64) plan->round * PAUSE_STEP_S, PAUSE_MAX_S) >= plan->failed_s;
+	return now_s < plan->failed_s || now_s - pause_s >= plan->failed_s;
 }
 
 bool
 rejoin_plan_may_begin(uint64 leader_term)
 {
 	RejoinPlan	plan;
+	int64		pause_s;
 
 	if (!guc_rejoin || is_paused())
 		return false;
@@ -225,7 +308,11 @@ rejoin_plan_may_begin(uint64 leader_term)
 		return true;
 	if (plan.obstacle == OBSTACLE_ACKNOWLEDGED)
 		return rejoin_plan_may_discard(&plan);
-	return has_paused(&plan);
+	pause_s = Min((int64) plan.round * PAUSE_STEP_S, PAUSE_MAX_S);
+	if (!has_paused(&plan, Max(pause_s, clone_rules_pause_s(plan.wasted_s))))
+		return false;
+	return plan.obstacle != OBSTACLE_NO_ROOM || !guc_clone_check_room ||
+		has_paused(&plan, NO_ROOM_PAUSES * pause_s) || clone_room_has_appeared(&plan.shortage);
 }
 
 /*
@@ -265,7 +352,11 @@ rejoin_plan_make(RejoinNeed need, int32 leader_id, uint64 leader_term)
 						guc_node_id)));
 	plan.step = need == REJOIN_DIVERGED && !plan.is_lost ? STEP_REWIND : STEP_COPY;
 	if (has_former && former.leader_term == leader_term)
+	{
 		plan.round = Min(former.round, PG_INT32_MAX - 1) + 1;
+		plan.wasted_s = former.wasted_s;
+		plan.avoids_standbys = former.avoids_standbys || (former.step == STEP_DONE && former.primary_at.timeline != 0);
+	}
 	if (has_former && former.step == STEP_FAILED)
 		plan.timeouts = former.timeouts;
 	if (has_former)

@@ -16,6 +16,7 @@
 #define PG_LEADER_REJOIN_PLAN_H
 
 #include "access/xlogdefs.h"
+#include "common/clone_rules.h"
 #include "shared/lifecycle_state.h"
 #include "shared/note_state.h"
 
@@ -42,7 +43,8 @@ typedef enum RejoinObstacle
 {
 	OBSTACLE_NONE = 0,
 	OBSTACLE_ACKNOWLEDGED,		/* the source lacks acknowledged commits */
-	OBSTACLE_NOT_SAVED			/* the WAL to be discarded could not be saved */
+	OBSTACLE_NOT_SAVED,			/* the WAL to be discarded could not be saved */
+	OBSTACLE_NO_ROOM			/* a volume is too full for a clone */
 } RejoinObstacle;
 
 #define REJOIN_FAILURE_SIZE		190
@@ -80,12 +82,22 @@ typedef struct RejoinPlan
 	int			timeouts;		/* how many programs were terminated for lack
 								 * of progress */
 	char		failure[REJOIN_FAILURE_SIZE];	/* the last error */
+
+	/* The plan of version 0.4 lacks the remaining fields. */
+	int64		wasted_s;		/* for how long failed copies have read from a
+								 * source in this term */
+	bool		avoids_standbys;	/* a clone of a standby has failed, or has
+									 * not helped */
+	RaftPosition primary_at;	/* if a standby of this zone is cloned, where
+								 * the primary's WAL ended before that; all
+								 * zero otherwise */
+	CloneShortage shortage;		/* valid with OBSTACLE_NO_ROOM */
 } RejoinPlan;
 
 /*
  * Returns whether a rejoin to the leader of that term may begin now.  It may not if pg_leader.rejoin is off,
- * if the cluster is paused, if a rejoin has failed a moment ago, or if it would discard acknowledged commits
- * and the operator has not allowed that.  For any process.
+ * if the cluster is paused, during the pause after a failed rejoin, while a volume is still too full for a
+ * clone, or if it would discard acknowledged commits and the operator has not allowed that.  For any process.
  */
 extern bool rejoin_plan_may_begin(uint64 leader_term);
 
@@ -108,6 +120,12 @@ extern void rejoin_plan_make(RejoinNeed need, int32 leader_id, uint64 leader_ter
 extern void rejoin_plan_finish(void);
 
 /* The remaining functions are for the postmaster. */
+
+/*
+ * If the data is a clone of a standby for which the primary has vouched (common/clone_standby.h), sets
+ * *position to where the primary's WAL ended at that time, and returns true.
+ */
+extern bool rejoin_plan_read_vouched(RaftPosition *position);
 
 /*
  * Reads the plan.  Returns false if there is none, or if the file is another server's, which came with a copy

@@ -12,6 +12,8 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
+#include "common/clone_room.h"
+#include "common/clone_standby.h"
 #include "common/controldata_utils.h"
 #include "failover/fetch/archive_restore.h"
 #include "failover/files/tablespace_place.h"
@@ -55,6 +57,10 @@
 
 #define PLACES_QUERY \
 	"SELECT pg_tablespace_location(oid), oid FROM pg_tablespace"
+
+/* A query that returns a row if the source is of version 0.5 or later. */
+#define KNOWS_NAME_QUERY \
+	"SELECT FROM pg_settings WHERE name = 'pg_leader.clone_max_rate'"
 
 #define CONTROL_QUERY \
 	"SELECT encode(pg_read_binary_file('" XLOG_CONTROL_FILE "'), 'hex')"
@@ -294,12 +300,93 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 	return client_close(&session);
 }
 
-List *
-rejoin_source_places(const RejoinSource *source)
+/* Returns the SourceSizes of the connected server, or logs why it cannot, and returns NIL. */
+static List *
+ask_sizes(Client *session, const RejoinSource *source)
+{
+	List	   *sizes = NIL;
+
+	if (!ask(session, CLONE_SIZES_QUERY, rejoin_source_timeout_s(source)))
+	{
+		ereport(LOG,
+				(errmsg("could not check whether there is room for a base backup of node %d", source->node_id),
+				 errdetail_internal("%s", session->error)));
+		return NIL;
+	}
+	for (int row = 0; row < PQntuples(session->result); row++)
+	{
+		SourceSize *size = palloc(sizeof(*size));
+
+		size->oid = atooid(PQgetvalue(session->result, row, 0));
+		size->bytes = strtou64(PQgetvalue(session->result, row, 1), NULL, 10);
+		sizes = lappend(sizes, size);
+	}
+	return sizes;
+}
+
+void
+rejoin_source_survey(RejoinSource *source)
 {
 	Client		session = open_session(source, false);
-	List	   *places = ask_places(&session);
+
+	source->places = ask_places(&session);
+
+	/*
+	 * Keep the plain name for a source of an older version, which would not
+	 * recognize the longer one as that of a rejoin.
+	 */
+	if (ask(&session, KNOWS_NAME_QUERY, COMMAND_TIMEOUT_S) && PQntuples(session.result) > 0)
+		source->conninfo = psprintf("%s application_name='" REJOIN_APPLICATION_NAME CLONE_NAME_SUFFIX "%d'",
+									source->conninfo, guc_node_id);
+	source->sizes = guc_clone_check_room ? ask_sizes(&session, source) : NIL;
+	(void) client_close(&session);
+}
+
+/* Returns whether the standby is the node that it is taken for, and is in this node's zone. */
+static bool
+is_in_own_zone(const RejoinSource *standby)
+{
+	Client		session = open_session(standby, false);
+	bool		is_near = ask(&session, psprintf(CLONE_TAGS_QUERY, standby->node_id), COMMAND_TIMEOUT_S) &&
+	clone_standby_is_near(guc_tags, client_value(&session, 0));
 
 	(void) client_close(&session);
-	return places;
+	return is_near;
+}
+
+bool
+rejoin_source_is_near(const RejoinSource *standby, const RejoinSource *primary)
+{
+	const char *position = psprintf("%X/%X", LSN_FORMAT_ARGS(primary->position.lsn));
+	const char *query = psprintf(CLONE_VOUCH_QUERY, position, standby->node_id);
+	Client		session;
+	bool		is_vouched = false;
+
+	if (!clone_standby_is_near(guc_tags, guc_tags))
+		return false;
+	session = open_session(primary, false);
+	if (ask(&session, query, COMMAND_TIMEOUT_S) && client_value(&session, 0)[0] != '\0' && is_in_own_zone(standby))
+	{
+		for (int waited_ms = 0; waited_ms < CLONE_STANDBY_WAIT_MS; waited_ms += CLONE_STANDBY_LOOK_MS)
+		{
+			is_vouched = ask(&session, query, COMMAND_TIMEOUT_S) && client_value(&session, 0)[0] == 't';
+			if (is_vouched || session.error != NULL)
+				break;
+			pg_usleep(CLONE_STANDBY_LOOK_MS * 1000L);
+		}
+	}
+	(void) client_close(&session);
+	return is_vouched;
+}
+
+Client
+rejoin_source_watch(const RejoinSource *primary)
+{
+	return open_session(primary, false);
+}
+
+bool
+rejoin_source_is_alive(Client *session)
+{
+	return ask(session, "SELECT pg_is_in_recovery()", COMMAND_TIMEOUT_S) && client_value(session, 0)[0] == 'f';
 }

@@ -14,6 +14,7 @@
 #include "failover/wal/wal_history.h"
 #include "members/peers.h"
 #include "nodes/pg_list.h"
+#include "process/client.h"
 #include "raft/raft.h"
 
 /* Another node's server, from which this node might be rewound or cloned. */
@@ -33,11 +34,23 @@ typedef struct RejoinSource
 								 * the password */
 	char	   *password;		/* NULL: none is given */
 
+	/* Set by rejoin_source_check_rewind() and by rejoin_source_survey(). */
+	List	   *places;			/* a TablespacePlace for each of its
+								 * tablespaces that has a location */
+
 	/* Set by rejoin_source_check_rewind(). */
-	List	   *places;			/* its tablespaces, as from
-								 * rejoin_source_places() */
 	bool		is_busy;		/* the last error is transient */
+
+	/* Set by rejoin_source_survey(). */
+	List	   *sizes;			/* its SourceSizes */
 } RejoinSource;
+
+/* How much a clone would copy of a tablespace. */
+typedef struct SourceSize
+{
+	Oid			oid;			/* InvalidOid: the data directory */
+	uint64		bytes;
+} SourceSize;
 
 /* Returns for how many seconds the source may send nothing before it is given up. */
 extern int	rejoin_source_timeout_s(const RejoinSource *source);
@@ -58,9 +71,22 @@ extern char *rejoin_source_identify(RejoinSource *source);
 extern char *rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork);
 
 /*
- * Returns a TablespacePlace for each of the source's tablespaces that has a location.  Returns NIL also if the
- * source cannot be asked.
+ * Prepares for a clone: asks the source for its tablespaces and their sizes, and gives source->conninfo the
+ * name by which the clone's progress is found.  The lists stay empty if the source cannot be asked.
  */
-extern List *rejoin_source_places(const RejoinSource *source);
+extern void rejoin_source_survey(RejoinSource *source);
+
+/*
+ * Returns whether "standby" is in this node's zone, and has come as far as primary->position, for which this
+ * waits a few seconds.  See common/clone_standby.h.
+ */
+extern bool rejoin_source_is_near(const RejoinSource *standby, const RejoinSource *primary);
+
+/*
+ * rejoin_source_watch() opens a session at a primary, which the caller has to close with client_close().
+ * rejoin_source_is_alive() returns whether that server still answers there as a primary.
+ */
+extern Client rejoin_source_watch(const RejoinSource *primary);
+extern bool rejoin_source_is_alive(Client *session);
 
 #endif							/* PG_LEADER_REJOIN_SOURCE_H */

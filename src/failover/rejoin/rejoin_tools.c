@@ -24,6 +24,7 @@
 #include "failover/wal/wal_end.h"
 #include "failover/wal/wal_files.h"
 #include "failover/wal/wal_scan.h"
+#include "guc_values.h"
 #include "internals/compat.h"
 #include "miscadmin.h"
 #include "port/clock.h"
@@ -35,6 +36,9 @@
  * logged in this interval.
  */
 #define PROGRESS_INTERVAL_NS	(10 * CLOCK_NS_PER_S)
+
+/* While a standby is cloned, the primary is asked at this interval whether it is still there. */
+#define WATCH_INTERVAL_NS		(2 * CLOCK_NS_PER_S)
 
 /* The line that pg_rewind --progress prints before it changes the first file. */
 #define REWIND_BEGINS			"pg_rewind: need to copy"
@@ -54,12 +58,17 @@ static const char *const recovery_settings[] = {
 	COMPAT_SLOT_AND_ORIGIN_LIMITS, "track_commit_timestamp", "wal_level", "wal_log_hints"
 };
 
-/* What is remembered of a program's output. */
+/* What is remembered of a program's output, and of the primary that is watched meanwhile.  It begins zeroed. */
 typedef struct Output
 {
 	char	   *error;			/* the first error message, or NULL */
 	uint64		progress_logged_ns; /* when progress was last logged; 0: never */
 	bool		has_rewind_begun;
+	uint64		copied_kb;		/* the greatest progress that was reported */
+	uint64		copied_ns;		/* when that was; 0: never */
+	Client		watch;			/* the session at the watched primary */
+	uint64		watched_ns;		/* when that primary was last asked */
+	bool		is_primary_lost;
 } Output;
 
 void
@@ -79,6 +88,11 @@ log_line(Program *program, const char *line)
 	int			name_length = strlen(program->name);
 
 	line += strspn(line, " \t");
+	if (strstr(line, " kB (") != NULL && strtou64(line, NULL, 10) > output->copied_kb)
+	{
+		output->copied_kb = strtou64(line, NULL, 10);
+		output->copied_ns = clock_now_ns();
+	}
 
 	/*
 	 * At each report of pg_rewind's progress, start writing the WAL to disk.
@@ -116,7 +130,6 @@ log_line(Program *program, const char *line)
 static char *
 run(Program *program, const RejoinSource *source, Output *output)
 {
-	memset(output, 0, sizeof(*output));
 	program->take_line = log_line;
 	program->context = output;
 	if (program_run(program))
@@ -229,7 +242,7 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 	ControlFileData *control = get_controlfile(directory, &is_sound);
 	char	   *path = psprintf("%s/%s", DataDir, directory);
 	Program		postgres;
-	Output		output;
+	Output		output = {0};
 
 	if (is_sound && (control->state == DB_SHUTDOWNED ||
 					 control->state == DB_SHUTDOWNED_IN_RECOVERY ||
@@ -286,7 +299,7 @@ char *
 rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouched)
 {
 	Program		rewind;
-	Output		output;
+	Output		output = {0};
 	char	   *error;
 
 	begin_client(&rewind, "pg_rewind", source);
@@ -340,12 +353,53 @@ is_same_database(const char *directory)
 	return false;
 }
 
-char *
-rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source, List **history)
+/*
+ * Returns whether the copy of a standby may go on, which it may while the primary is there.  Without a primary,
+ * the other nodes may need this node's vote, which they would lack until the end of the copy.
+ */
+static bool
+has_primary(Program *program)
 {
+	Output	   *output = program->context;
+
+	if (!output->is_primary_lost && clock_now_ns() - output->watched_ns >= WATCH_INTERVAL_NS)
+	{
+		output->is_primary_lost = !rejoin_source_is_alive(&output->watch);
+		output->watched_ns = clock_now_ns();
+	}
+	return !output->is_primary_lost;
+}
+
+/* Runs pg_basebackup, sets copy->busy_s, and returns NULL or a message about the failure. */
+static char *
+run_copy(Program *basebackup, RejoinCopy *copy)
+{
+	uint64		began_ns = clock_now_ns();
+	Output		output = {0};
+	char	   *error;
+
+	if (copy->watched != NULL)
+	{
+		output.watch = rejoin_source_watch(copy->watched);
+		basebackup->goes_on = has_primary;
+	}
+	error = run(basebackup, copy->source, &output);
+	if (copy->watched != NULL)
+		(void) client_close(&output.watch);
+	copy->busy_s = (int64) (clock_elapsed_ns(began_ns, output.copied_ns) / CLOCK_NS_PER_S);
+	if (error == NULL || !output.is_primary_lost)
+		return error;
+	ereport(LOG,
+			(errmsg("terminated pg_basebackup because the primary, node %d, no longer answers",
+					copy->watched->node_id)));
+	return pstrdup("the primary was lost during the base backup");
+}
+
+char *
+rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces, RejoinCopy *copy)
+{
+	const RejoinSource *source = copy->source;
 	Program		basebackup;
-	Output		output;
 	ControlFileData *control;
 	bool		is_sound;
 	ListCell   *cell;
@@ -362,12 +416,14 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 	program_add(&basebackup, "--checkpoint=fast");
 	program_add(&basebackup, "--no-manifest");
 	program_add(&basebackup, "--label=" ARCHIVE_CLONE_LABEL);
+	if (guc_clone_max_rate_kb > 0)
+		program_add(&basebackup, psprintf("--max-rate=%dk", guc_clone_max_rate_kb));
 	foreach(cell, tablespaces)
 	{
 		program_add(&basebackup, "-T");
 		program_add(&basebackup, lfirst(cell));
 	}
-	if ((error = run(&basebackup, source, &output)) != NULL)
+	if ((error = run_copy(&basebackup, copy)) != NULL)
 		return error;
 	if (!is_same_database(directory))
 		return pstrdup("the base backup is not of this database system");
@@ -381,9 +437,9 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 	 * minRecoveryPoint.
 	 */
 	control = get_controlfile(directory, &is_sound);
-	*history = wal_history_read(wal_directory,
-								Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI));
-	if (*history == NIL)
+	copy->history = wal_history_read(wal_directory,
+									 Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI));
+	if (copy->history == NIL)
 		return pstrdup("the history file of the base backup cannot be read");
 	return NULL;
 }

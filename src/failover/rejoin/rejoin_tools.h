@@ -26,14 +26,24 @@ extern char *rejoin_tools_recover(const char *directory, TimeLineID timeline, XL
 extern char *rejoin_tools_rewind(const char *directory, RejoinSource *source,
 								 bool *is_untouched);
 
+/* What a base backup is to do, and what has come of it. */
+typedef struct RejoinCopy
+{
+	const RejoinSource *source;
+	const RejoinSource *watched;	/* a primary whose loss ends the copy; or
+									 * NULL */
+
+	/* Set by rejoin_tools_copy(). */
+	List	   *history;		/* on success, the backup's timeline history */
+	int64		busy_s;			/* the time until the last data arrived */
+} RejoinCopy;
+
 /*
- * Takes a base backup into "directory", with its WAL in "wal_directory".  "tablespaces" has the arguments of
- * pg_basebackup's option -T.  A backup of another database system is an error.  On success, *history is set to
- * the backup's timeline history.
+ * Takes a base backup into "directory", with its WAL in "wal_directory", and no faster than
+ * pg_leader.clone_max_rate.  "tablespaces" has the arguments of pg_basebackup's option -T.  A backup of another
+ * database system is an error.
  */
-extern char *rejoin_tools_copy(const char *directory, const char *wal_directory,
-							   List *tablespaces, const RejoinSource *source,
-							   List **history);
+extern char *rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces, RejoinCopy *copy);
 
 /* Sleeps between two attempts.  This is a function of its own so that unit tests can replace it. */
 extern void rejoin_tools_pause(int seconds);

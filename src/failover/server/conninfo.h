@@ -10,7 +10,10 @@
 
 #include "common/connstr.h"
 
-/* The application_name by which the source of a rewind or clone recognizes the rejoining node's connections. */
+/*
+ * The application_name by which the source of a rewind or clone recognizes the rejoining node's connections.
+ * That of pg_basebackup goes on with CLONE_NAME_SUFFIX.
+ */
 #define REJOIN_APPLICATION_NAME		"pg_leader rejoin"
 
 /*

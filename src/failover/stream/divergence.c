@@ -19,6 +19,7 @@
 #include "failover/wal/consistency.h"
 #include "failover/wal/timelines.h"
 #include "guc_values.h"
+#include "port/clock.h"
 #include "shared/shared_state.h"
 
 /* Returns the term of the leader that this node knows now, or 0 if the ticker's state cannot be read. */
@@ -165,6 +166,19 @@ divergence_is_removed_wal(const char *message)
 	return false;
 }
 
+/* Records that the leader of this term lacks WAL which this standby needs, so that it is asked less often. */
+static void
+note_too_old(uint64 term)
+{
+	ReceiverReport *receiver = &lifecycle_lock()->receiver;
+
+	receiver->too_old_last_ns = clock_now_ns();
+	if (receiver->too_old_term != term || receiver->rejoin_need != REJOIN_TOO_OLD)
+		receiver->too_old_first_ns = receiver->too_old_last_ns;
+	receiver->too_old_term = term;
+	shared_state_unlock();
+}
+
 /*
  * After the first error that the leader has removed WAL which this standby needs, this fetches the WAL from the
  * archive, if there is one.  If the error comes again at the same replay position, the archive has not helped,
@@ -202,6 +216,7 @@ divergence_note_removed_wal(int32 sender, TimeLineID sender_timeline)
 								   "Node %d has removed WAL that it needs, so it takes a new base backup." :
 								   "Node %d has removed WAL that it needs: take a new base backup.",
 								   sender));
+	note_too_old(term);
 	need_rejoin(REJOIN_TOO_OLD);
 }
 

@@ -31,6 +31,9 @@
  */
 #define RETRY_NS			CLOCK_NS_PER_S
 
+/* A leader that has removed WAL which this standby needs is asked again at least this often. */
+#define TOO_OLD_RETRY_NS	(60 * CLOCK_NS_PER_S)
+
 /* No event reports a heartbeat, so a wait for one looks this often. */
 #define HEARTBEAT_LOOK_MS	20
 
@@ -136,6 +139,22 @@ stream_source_note_attempt(const StreamSource *source, bool has_connected)
 }
 
 /*
+ * Returns the milliseconds until that source is asked again for WAL that it has removed, or 0 if it may be
+ * asked now.  Each attempt puts an error into the logs of both servers, and the wait for a clone can last for
+ * days.  So the next attempt waits for as long as the attempts have failed, within limits.
+ */
+static long
+too_old_delay_ms(const StreamSource *source)
+{
+	ReceiverReport receiver = lifecycle_read().receiver;
+	uint64		pause_ns = Min(Max(receiver.too_old_last_ns - receiver.too_old_first_ns, RETRY_NS), TOO_OLD_RETRY_NS);
+
+	if (receiver.rejoin_need != REJOIN_TOO_OLD || receiver.too_old_term != source->term)
+		return 0;
+	return (long) (clock_elapsed_ns(clock_now_ns(), receiver.too_old_last_ns + pause_ns) / CLOCK_NS_PER_MS);
+}
+
+/*
  * Returns the milliseconds until the next attempt to connect to that source.  "began_ns" is when the walreceiver
  * began to wait.
  *
@@ -155,7 +174,7 @@ retry_delay_ms(const StreamSource *source, uint64 began_ns)
 		return HEARTBEAT_LOOK_MS;
 	if (pg_atomic_read_u64(&status_table->refused_term) != source->term ||
 		last_ns - pg_atomic_read_u64(&status_table->first_refused_ns) < RETRY_NS)
-		return 0;
+		return too_old_delay_ms(source);
 	return (long) (clock_elapsed_ns(clock_now_ns(), last_ns + RETRY_NS) / CLOCK_NS_PER_MS);
 }
 
@@ -173,7 +192,7 @@ stream_source_await(StreamSource *source, bool is_idle)
 			break;
 		if (is_idle)
 			become_idle();
-		wait_for_change(delay_ms > 0 ? delay_ms : LOOK_INTERVAL_MS);
+		wait_for_change(delay_ms > 0 ? Min(delay_ms, LOOK_INTERVAL_MS) : LOOK_INTERVAL_MS);
 	}
 	ConditionVariableCancelSleep();
 }

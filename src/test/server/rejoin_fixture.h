@@ -18,6 +18,7 @@
 #include "failover/rejoin/rejoin.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
+#include "failover/rejoin/rejoin_room.h"
 #include "failover/rejoin/rejoin_save.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/wal/wal_scan.h"
@@ -42,6 +43,7 @@ typedef enum Deed
 	COPY_PRIMARY = 'b',
 	COPY_STANDBY = 's',
 	CLEAR = 'X',
+	DROP_FORMER = 'D',
 	RETURN_FORMER = 'F',
 	RETURN_COPY = 'C',
 	PAUSE = 'p'
@@ -58,6 +60,11 @@ static RaftPosition known_committed;
 static TimeLineID replayed_timeline;
 static char *holding_error;
 static bool is_source_busy;
+static int	near_id = -1;		/* the standby for which the primary vouches */
+static bool is_primary_watched;
+static int64 copy_s;			/* how long each copy takes */
+static CloneShortage lack;		/* needed_bytes 0: there is room */
+static bool former_takes_room;
 static int	outcomes[REJOIN_OUTCOMES];
 
 void
@@ -149,10 +156,30 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 	return error_of(CHECK_SOURCE);
 }
 
-List *
-rejoin_source_places(const RejoinSource *source)
+void
+rejoin_source_survey(RejoinSource *source)
 {
-	return NIL;
+}
+
+bool
+rejoin_source_is_near(const RejoinSource *standby, const RejoinSource *primary)
+{
+	return standby->node_id == near_id;
+}
+
+bool
+rejoin_room_is_short(const RejoinSource *source, CloneShortage *shortage)
+{
+	*shortage = lack;
+	return lack.needed_bytes != 0;
+}
+
+void
+rejoin_files_drop_former(void)
+{
+	(void) succeeds(DROP_FORMER);
+	if (former_takes_room)
+		lack.needed_bytes = 0;
 }
 
 void
@@ -195,11 +222,12 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 }
 
 char *
-rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces,
-				  const RejoinSource *source, List **history)
+rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces, RejoinCopy *copy)
 {
-	*history = source->history;
-	return error_of(source->is_primary ? COPY_PRIMARY : COPY_STANDBY);
+	copy->history = copy->source->history;
+	copy->busy_s = copy_s;
+	is_primary_watched = copy->watched != NULL;
+	return error_of(copy->source->is_primary ? COPY_PRIMARY : COPY_STANDBY);
 }
 
 char *

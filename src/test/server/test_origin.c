@@ -27,6 +27,50 @@ progress_read_confirmed(RaftPosition *confirmed)
 	return true;
 }
 
+static Lifecycle life;
+static RaftPosition vouched;
+
+Lifecycle *
+lifecycle_lock(void)
+{
+	return &life;
+}
+
+void
+shared_state_unlock(void)
+{
+}
+
+bool
+rejoin_plan_read_vouched(RaftPosition *position)
+{
+	if (vouched.timeline != 0)
+		*position = vouched;
+	return vouched.timeline != 0;
+}
+
+/* Returns the LSN from which a node may vote whose data is a clone of that kind of server; 0: none. */
+static uint64
+start_of_clone(const char *source)
+{
+	files_write(BACKUP_LABEL_FILE,
+				psprintf("START WAL LOCATION: 0/1000 (file 1)\nBACKUP FROM: %s\nLABEL: " ARCHIVE_CLONE_LABEL
+						 "\nSTART TIMELINE: 3\n", source));
+	memset(&life, 0, sizeof(life));
+	publish_start_of_clone();
+	return life.cloned_at.lsn;
+}
+
+static void
+test_start_of_a_standbys_clone_proves_nothing(void **state)
+{
+	assert_int_equal(start_of_clone("primary"), 0x1000);
+	assert_int_equal(start_of_clone("standby"), 0);
+	vouched.timeline = 3;
+	vouched.lsn = 0x2000;
+	assert_int_equal(start_of_clone("standby"), 0x2000);
+}
+
 static void
 test_failure_is_not_the_end(void **state)
 {
@@ -46,6 +90,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_failure_is_not_the_end),
+		TEST(test_start_of_a_standbys_clone_proves_nothing),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

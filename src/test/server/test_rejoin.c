@@ -13,6 +13,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -115,7 +116,11 @@ set_up(void **state)
 		TERM, 0xB00
 	};
 	guc_rejoin = true;
-	is_source_busy = false;
+	is_source_busy = former_takes_room = false;
+	guc_clone_check_room = true;
+	near_id = -1;
+	copy_s = 0;
+	memset(&lack, 0, sizeof(lack));
 	guc_allow_discard = holding_error = NULL;
 	memset(successes, 0, sizeof(successes));
 	memset(failures, 0, sizeof(failures));
@@ -319,6 +324,132 @@ test_spoiled_data_needs_a_copy(void **state)
 	assert_in_range(pauses, 100, 300);
 }
 
+/* Lets so many seconds have passed since the last failure. */
+static void
+pass_time(int seconds)
+{
+	RejoinPlan	plan;
+
+	assert_true(rejoin_plan_read(&plan));
+	plan.failed_s = time(NULL) - seconds;
+	rejoin_plan_write(&plan);
+}
+
+static void
+test_nothing_is_copied_without_room(void **state)
+{
+	lack = (CloneShortage)
+	{
+		UINT64CONST(1) << 60, 20 << 20, "./a 1:b"
+	};
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
+	assert_int_equal(rejoin_plan_obstacle(TERM).code, FINDING_NO_ROOM_FOR_CLONE);
+	assert_string_equal(rejoin_plan_obstacle(TERM).detail,
+						"1048576 TB are needed, but only 20 MB are free, on the volume of \"./a 1:b\".");
+	pass_time(10);
+	assert_false(rejoin_plan_may_begin(TERM));
+
+	/* The database may have shrunk, or the operator knows better. */
+	pass_time(50);
+	assert_true(rejoin_plan_may_begin(TERM));
+	pass_time(10);
+	guc_clone_check_room = false;
+	assert_true(rejoin_plan_may_begin(TERM));
+	guc_clone_check_room = true;
+
+	/* The volume has what was needed. */
+	lack.needed_bytes = 1;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
+	assert_false(rejoin_plan_may_begin(TERM));
+	pass_time(10);
+	assert_true(rejoin_plan_may_begin(TERM));
+}
+
+static void
+test_only_spoiled_data_gives_way_to_a_copy(void **state)
+{
+	former_takes_room = true;
+	lack.needed_bytes = 1;
+	failures[CHECK_FILES] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	failures[REWIND] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RDbXC");
+}
+
+static void
+test_pause_grows_with_the_cost(void **state)
+{
+	copy_s = 1000;
+	failures[COPY_PRIMARY] = 1000;
+	for (int round = 1; round <= 3; round++)
+	{
+		assert_string_equal(rejoin(REJOIN_TOO_OLD), "b");
+		assert_non_null(strstr(rejoin_plan_obstacle(TERM).text, "will be retried at "));
+		assert_string_equal(rejoin_plan_obstacle(TERM).detail, "error of b");
+		pass_time(round * 2000 - 100);
+		assert_false(rejoin_plan_may_begin(TERM));
+		pass_time(round * 2000);
+		assert_true(rejoin_plan_may_begin(TERM));
+	}
+
+	/* A server without usable data pauses too. */
+	copy_s = 100;
+	pauses = 0;
+	failures[REWIND] = 1;
+	failures[COPY_PRIMARY] = 2;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbbbXC");
+	assert_int_equal(pauses, 200 + 400);
+}
+
+static void
+test_lost_primary_costs_no_pause(void **state)
+{
+	copy_s = 1000;
+	lose_primary(COPY_PRIMARY, 1000);
+	failures[COPY_PRIMARY] = 1;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "b");
+	pass_time(5);
+	assert_true(rejoin_plan_may_begin(TERM));
+}
+
+static void
+test_standby_of_the_zone_is_preferred(void **state)
+{
+	RaftPosition vouched;
+
+	near_id = 2;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "swXC");
+	assert_true(is_primary_watched);
+	assert_true(rejoin_plan_read_vouched(&vouched));
+	assert_true(vouched.timeline == TERM && vouched.lsn == 0x2000);
+
+	/* That clone has not helped. */
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bwXC");
+	assert_false(is_primary_watched);
+	assert_false(rejoin_plan_read_vouched(&vouched));
+
+	assert_int_equal(unlink("pg_leader.rejoin"), 0);
+	failures[COPY_STANDBY] = 1000;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "sbwXC");
+	assert_false(rejoin_plan_read_vouched(&vouched));
+
+	assert_int_equal(unlink("pg_leader.rejoin"), 0);
+	standby_position.timeline = TERM + 1;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bwXC");
+}
+
+/* The other node needs its vote, also if the copy could go on. */
+static void
+test_copy_of_standby_ends_with_the_primary(void **state)
+{
+	near_id = 2;
+	lose_primary(COPY_STANDBY, 1000);
+	failures[COPY_STANDBY] = 1;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "s");
+	absent_for_s = 0;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "swXC");
+}
+
 static void
 test_foreign_data_is_cloned(void **state)
 {
@@ -490,6 +621,12 @@ main(void)
 		TEST(test_standby_that_lags_is_not_copied),
 		TEST(test_old_data_stays_until_there_is_a_copy),
 		TEST(test_spoiled_data_needs_a_copy),
+		TEST(test_nothing_is_copied_without_room),
+		TEST(test_only_spoiled_data_gives_way_to_a_copy),
+		TEST(test_pause_grows_with_the_cost),
+		TEST(test_lost_primary_costs_no_pause),
+		TEST(test_standby_of_the_zone_is_preferred),
+		TEST(test_copy_of_standby_ends_with_the_primary),
 		TEST(test_foreign_data_is_cloned),
 		TEST(test_acknowledged_commits_are_kept),
 		TEST(test_operator_allows_one_fork),

@@ -253,6 +253,7 @@ test_leader_lacks_wal(void **state)
 	assert_int_equal(need_after(german), REJOIN_TOO_OLD);
 	failover_note_get(NOTE_STANDBY, problem);
 	assert_non_null(strstr(problem, "new base backup"));
+	assert_int_equal(shared_state->lifecycle.receiver.too_old_term, TERM);
 }
 
 static void

@@ -237,6 +237,34 @@ test_retries_slow_down_after_a_second(void **state)
 	assert_int_equal(waits, 1);
 }
 
+/* Each attempt puts an error into the logs of both servers. */
+static void
+test_removed_wal_is_asked_for_ever_less_often(void **state)
+{
+	ReceiverReport *receiver = &shared_state->lifecycle.receiver;
+	StreamSource source;
+
+	meanwhile = let_a_second_pass;
+	receiver->rejoin_need = REJOIN_TOO_OLD;
+	receiver->too_old_term = TERM;
+	receiver->too_old_first_ns = now_ns;
+	receiver->too_old_last_ns = now_ns += 4 * CLOCK_NS_PER_S;
+	stream_source_await(&source, true);
+	assert_int_equal(waits, 4);
+
+	/* But once a minute. */
+	receiver->too_old_last_ns = now_ns += 3600 * CLOCK_NS_PER_S;
+	now_ns += 59 * CLOCK_NS_PER_S;
+	stream_source_await(&source, true);
+	assert_int_equal(waits, 5);
+
+	/* The next leader may have that WAL. */
+	receiver->too_old_last_ns = now_ns;
+	elect_other();
+	stream_source_await(&source, true);
+	assert_int_equal(waits, 5);
+}
+
 /* A copy of this node's memory knows the leader too, but never hears it again. */
 static void
 test_second_connection_waits_for_a_heartbeat(void **state)
@@ -274,6 +302,7 @@ main(void)
 		TEST(test_nobody_to_follow),
 		TEST(test_held_back),
 		TEST(test_retries_slow_down_after_a_second),
+		TEST(test_removed_wal_is_asked_for_ever_less_often),
 		TEST(test_second_connection_waits_for_a_heartbeat),
 		TEST(test_unchecked_data_receives_nothing),
 	};

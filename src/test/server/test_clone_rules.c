@@ -1,0 +1,111 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_clone_rules.c
+ *		Unit tests of the rules of a clone.
+ *
+ * If this broke, a clone would fill a disk, be refused although it fits, or load its source without a pause.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "common/clone_rules.h"
+#include "common/clone_standby.h"
+
+static void
+test_room_has_a_margin(void **state)
+{
+	ClonePlace	place = {"/data", 1000, 1, 5000, 1020};
+	CloneShortage shortage;
+
+	assert_false(clone_rules_lacks_room(&place, 1, &shortage));
+	place.free_bytes--;
+	assert_true(clone_rules_lacks_room(&place, 1, &shortage));
+	assert_int_equal(shortage.needed_bytes, 1020);
+	assert_int_equal(shortage.free_bytes, 1019);
+
+	/* The volume could not be measured. */
+	place.total_bytes = 0;
+	assert_false(clone_rules_lacks_room(&place, 1, &shortage));
+}
+
+static void
+test_places_share_their_volume(void **state)
+{
+	ClonePlace	places[] = {
+		{"/data", 1000, 1, 5000, 1500}, {"/wal", 100, 2, 5000, 150}, {"/space", 1000, 3, 5000, 1500}
+	};
+	CloneShortage shortage;
+
+	assert_false(clone_rules_lacks_room(places, 3, &shortage));
+	places[2].device = 1;
+	assert_true(clone_rules_lacks_room(places, 3, &shortage));
+	assert_int_equal(shortage.needed_bytes, 2040);
+
+	/* A directory with a quota of its own is another volume. */
+	places[2].total_bytes = 2000;
+	assert_false(clone_rules_lacks_room(places, 3, &shortage));
+	places[1].free_bytes = 100;
+	assert_true(clone_rules_lacks_room(places, 3, &shortage));
+	assert_string_equal(shortage.directory, "/wal");
+}
+
+static void
+test_pause(void **state)
+{
+	assert_int_equal(clone_rules_pause_s(-1), 0);
+	assert_int_equal(clone_rules_pause_s(0), 0);
+	assert_int_equal(clone_rules_pause_s(3600), 7200);
+	assert_int_equal(clone_rules_pause_s(PG_INT64_MAX), 6 * 3600);
+}
+
+static void
+test_time_left(void **state)
+{
+	assert_int_equal(clone_rules_seconds_left(250, 1000, 60), 180);
+	assert_int_equal(clone_rules_seconds_left(1000, 1000, 60), 0);
+	assert_int_equal(clone_rules_seconds_left(1, PG_INT64_MAX, 60), PG_INT32_MAX);
+	assert_true(clone_rules_seconds_left(0, 1000, 60) == -1);
+	assert_true(clone_rules_seconds_left(250, -1, 60) == -1);
+	assert_true(clone_rules_seconds_left(250, 1000, 0) == -1);
+}
+
+static void
+test_names(void **state)
+{
+	assert_true(clone_rules_is_named("pg_basebackup", "pg_basebackup"));
+	assert_true(clone_rules_is_named("pg_basebackup of node 2", "pg_basebackup"));
+	assert_false(clone_rules_is_named("pg_basebackup_nightly", "pg_basebackup"));
+	assert_false(clone_rules_is_named("pg_base", "pg_basebackup"));
+}
+
+static void
+test_zones(void **state)
+{
+	assert_true(clone_standby_is_near("zone=a", "disk=ssd, zone=a"));
+	assert_false(clone_standby_is_near("zone=a", "zone=A"));
+	assert_false(clone_standby_is_near("zone=a", NULL));
+	assert_false(clone_standby_is_near("disk=ssd", "disk=ssd"));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_room_has_a_margin),
+		cmocka_unit_test(test_places_share_their_volume),
+		cmocka_unit_test(test_pause),
+		cmocka_unit_test(test_time_left),
+		cmocka_unit_test(test_names),
+		cmocka_unit_test(test_zones),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

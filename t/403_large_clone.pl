@@ -1,0 +1,208 @@
+# The room, the rate, the source and the progress of a clone, in a rejoin, in "reinit" and in "join".
+#
+# If this broke, a clone would fill a disk again and again, load the primary or the link
+# between two zones, or keep its node from voting while there is no primary.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use JSON::PP;
+use PgLeader::Cluster;
+use PgLeader::Ctl;
+use PgLeader::Files;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+BEGIN { allow_mounts() }
+
+my $database = PgLeader::Cluster->new;
+my $primary  = $database->start_database;
+my ($standby, $near) = $database->standbys($primary);
+my $data = $database->node($standby)->data_dir;
+my ($location, $volume, $tiny) =
+  map { PostgreSQL::Test::Utils::tempdir_short() } 1 .. 3;
+
+system_or_bail(qw(mount -t tmpfs -o),
+	"size=$_->[1],mode=700", 'none', $_->[0])
+  foreach [ $volume, '16m' ], [ $tiny, '1m' ];
+$database->reload($_, tags => $_ == $primary ? 'zone=a' : 'zone=b')
+  foreach $database->ids;
+
+# The standby's volume has room for a copy of the first table, but not of the second, which no clone copies.
+$database->ask($primary, $_)
+  foreach "CREATE TABLESPACE small LOCATION '$location'",
+  'CREATE TABLE kept (t char(1000)) TABLESPACE small',
+  'CREATE UNLOGGED TABLE scratch (t char(1000)) TABLESPACE small',
+  q{INSERT INTO kept SELECT 'x' FROM generate_series(1, 2100)},
+  q{INSERT INTO scratch SELECT 'x' FROM generate_series(1, 14000)};
+my $link = "$data/pg_tblspc/"
+  . $database->value($primary,
+	q{SELECT oid FROM pg_tablespace WHERE spcname = 'small'});
+$database->wait_for_standbys($primary);
+$database->stop('fast', $standby);
+system_or_bail('mv', glob("$link/*"), $volume);
+unlink $link or die "could not remove \"$link\": $!";
+symlink $volume, $link or die "could not create \"$link\": $!";
+append_to_file("$volume/filler", 'x' x (12 * 1024 * 1024));
+$database->remove_wal;
+
+my $shortage =
+  qr/2\d{3} kB are needed, but only \d+ kB are free, on the volume of "\Q$volume\E"/;
+
+sub list
+{
+	return (ctl('list', '-d', $database->connection, @_))[1];
+}
+
+sub rows_at
+{
+	return $database->value(shift, 'SELECT count(*) FROM kept');
+}
+
+#
+# No room
+#
+my $from = $database->log_size($standby);
+$database->set($standby, clone_max_rate => '64kB');
+$database->try_start($standby);
+$database->note_ok(
+	$standby,
+	qr/begins when you free space or enlarge a volume: $shortage/,
+	'a node without room names the need and the remedy');
+like(
+	list(),
+	qr/\[no_room_for_clone\].*Enlarge\s+that\s+volume/s,
+	'... also in a finding');
+unlike(
+	$database->log_of($standby, $from),
+	qr/takes a base backup of/,
+	'... and copies nothing');
+
+#
+# Room appears
+#
+unlink "$volume/filler" or die "could not make room: $!";
+$database->wait_for_log($standby, qr/takes a base backup of node $near\b/,
+	$from);
+pass('with room, it clones the standby of its zone');
+my $table = $database->wait_for(
+	sub { my $text = list(); return $text =~ / left$/m ? $text : undef },
+	'list to show the progress');
+like(
+	$table,
+	qr/^ $standby .* cloning\n +\d+% of \d+ MB copied, about \d+ min left$/m,
+	'list shows the progress, and the time left at the limited rate');
+unlike($table, qr/Start its server/, '... and asks for no start');
+my $clone = decode_json(list('--json'))->{nodes}[$standby]{clone};
+is($clone->{source_id}, $near, 'the JSON has the source');
+cmp_ok($clone->{copied_bytes},
+	'<', $clone->{total_bytes}, '... and the amounts');
+
+#
+# The primary is lost meanwhile
+#
+my $former = $primary;
+$database->set($standby, clone_max_rate => 0);
+$database->power_off($former);
+$database->wait_for_log($standby, qr/can follow its leader again/, $from);
+like(
+	$database->log_of($standby, $from),
+	qr/primary, node $former\b.* no longer answers.*starts with the data that it had/s,
+	'without a primary, the node gives the copy up, and votes');
+$primary = $database->wait_for_primary;
+is(rows_at($standby), 2100, '... and is cloned afterward');
+
+#
+# reinit
+#
+$database->rejoin($former);
+$database->reload($former, tags => 'zone=b');
+$database->wait_for_standbys($primary);
+append_to_file("$volume/filler", 'x' x (12 * 1024 * 1024));
+my $starts = $database->starts($standby);
+ctl_answers(
+	[ 'reinit', '-D', $data ],
+	1,
+	qr/no room for a clone.*2\d{3} kB are needed.*pg_tblspc/s,
+	'reinit refuses without room');
+is($database->starts($standby), $starts, '... and leaves the server alone');
+unlink "$volume/filler" or die "could not make room: $!";
+
+$database->stop('fast', $standby);
+$from = $database->log_size($standby);
+ctl_answers(
+	[ 'reinit', '-D', $data ],
+	0,
+	qr/this node is cloned/,
+	'with room, it succeeds');
+like(
+	$database->log_of($standby, $from),
+	qr/takes a base backup of node $former\b(?!.*takes a base backup)/s,
+	'... by a clone of a standby of the zone');
+system_or_bail('pg_ctl', '--silent', '-D', $data, 'stop');
+$database->start($standby);
+$database->wait_for_standbys($primary);
+is(rows_at($standby), 2100, '... which has all rows');
+
+#
+# join
+#
+my $place = $database->value($primary,
+	q{SELECT pg_tablespace_location(oid) FROM pg_tablespace WHERE spcname = 'small'}
+);
+my $free = PostgreSQL::Test::Utils::tempdir_short();
+
+# Runs "join" on a host, which puts the tablespace into $directory.  Returns what it has printed.
+sub join_with
+{
+	my ($id, $directory, @options) = @_;
+
+	return join '',
+	  $database->try_set_up($id, 'join', $database->join_file($primary),
+		'--role=replica', "--tablespace-mapping=$place=$directory", @options);
+}
+
+my $new     = $database->add(role => 'replica', start => 0);
+my $refusal = qr/no room for a clone.*volume of "\Q$tiny\E\/new"/s;
+like(join_with($new, "$tiny/new"),
+	$refusal, 'join refuses if a tablespace does not fit');
+like(join_with($new, "$free/new", "--waldir=$tiny/new"),
+	$refusal, '... or the WAL');
+like(
+	join_with(
+		$new,        "$tiny/new",
+		'--dry-run', '--set=pg_leader.clone_check_room=off'),
+	qr/nothing was changed/,
+	'... unless the check is off');
+
+$database->reload($former, tags => 'zone=c');
+my $unreadable = $database->node($former)->data_dir . '/unreadable';
+append_to_file($unreadable, '');
+chmod 0, $unreadable or die "could not change \"$unreadable\": $!";
+my ($former_port, $standby_port, $primary_port) =
+  map { $database->node($_)->port } $former, $standby, $primary;
+like(
+	join_with($new, "$free/new", '--set=pg_leader.tags=zone=c'),
+	qr/cloning server \S+:$former_port .*cloning server \S+:$primary_port .*has joined/s,
+	'join clones the primary if the standby of its zone fails');
+
+$database->reload_with($standby, 'log_replication_commands = on');
+my $last = $database->add(role => 'replica', start => 0);
+like(
+	join_with(
+		$last,                         "$free/last",
+		'--set=pg_leader.tags=zone=b', '--set=pg_leader.clone_max_rate=100MB'
+	),
+	qr/cloning server \S+:$standby_port (?!.*cloning server).*has joined/s,
+	'... and otherwise that standby');
+is(rows_at($last), 2100, '... whose tablespace has another path');
+like(
+	$database->log_of($standby, $from),
+	qr/BASE_BACKUP.*MAX_RATE 102400/,
+	'... at the given rate');
+
+$database->stop_all('immediate');
+system_or_bail('umount', '--lazy', $volume, $tiny);
+done_testing();
