@@ -321,6 +321,8 @@ FINDING(FINDING_REPLAY_LAG, "replay_lag", "replay_lag", SEVERITY_WARNING,
 		"End the queries that hold up replay, lower max_standby_streaming_delay, or check the disk.")
 FINDING(FINDING_ARCHIVE_BACKLOG, "archive_backlog", "archive", SEVERITY_WARNING,
 		"Fix archive_command or archive_library, or the archive: see the server log and pg_stat_archiver.")
+FINDING(FINDING_RESTORE_COMMAND_MISSING, "restore_command_missing", "archive", SEVERITY_WARNING,
+		"Set restore_command with \"pg_leaderctl config set\", so that the two files can be compared.")
 FINDING(FINDING_SLOT_HOLDS_WAL, "slot_holds_wal", "slot", SEVERITY_WARNING,
 		"Let its consumer catch up, or drop it with pg_drop_replication_slot().")
 FINDING(FINDING_SLOT_STAYS_BEHIND, "slot_stays_behind", "slot", SEVERITY_NOTICE,

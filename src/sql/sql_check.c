@@ -11,14 +11,17 @@
  */
 #include "postgres.h"
 
+#include "access/xlog.h"
 #include "common/finding.h"
 #include "executor/spi.h"
+#include "failover/archive/archive_command.h"
 #include "failover/files/file_obstacles.h"
 #include "failover/guard/essentials.h"
 #include "failover/peer/peer_probe.h"
 #include "failover/server/note_text.h"
 #include "failover/slots/slot_plugins.h"
 #include "guc_values.h"
+#include "internals/archiver.h"
 #include "internals/compat.h"
 #include "internals/process_table.h"
 #include "miscadmin.h"
@@ -169,6 +172,26 @@ check_configuration(Findings *findings, const PublishedState *state)
 	if ((place = find_file_error()) != NULL)
 		findings_add(findings, FINDING_CONFIGURATION_ERROR, FINDING_NO_NODE,
 					 psprintf("%s has an error, so the server might not restart", place));
+}
+
+/*
+ * On a primary, adds a finding if the archive may refuse a file that it has, and nothing could fetch its copy for
+ * a comparison.  The standbys would repeat the finding, and their differences in settings are reported anyway.
+ */
+static void
+check_archive(Findings *findings)
+{
+	DuplicateOutcome outcome;
+	Finding    *finding;
+
+	if (RecoveryInProgress() || !XLogArchivingActive() || archiver_has_library() ||
+		archive_command_for_comparison() != NULL ||
+		(outcome = archive_command_judge(XLogArchiveCommand)) == DUPLICATE_SETTLED)
+		return;
+	finding = findings_add(findings, FINDING_RESTORE_COMMAND_MISSING, FINDING_NO_NODE,
+						   archive_command_advice(outcome));
+	if (outcome == DUPLICATE_UNKNOWN)
+		finding->severity = SEVERITY_NOTICE;
 }
 
 /*
@@ -452,6 +475,7 @@ check_server(FunctionCallInfo fcinfo, const char *plugins, bool with_code)
 		sql_assessment_ask();
 		check_logins(&findings, state, timeout_ms);
 		check_room_for_clone(&findings, state);
+		check_archive(&findings);
 	}
 	if (guc_failover && guc_rejoin && !membership_is_only(&members_current()->membership, guc_node_id))
 		check_files(&findings);

@@ -444,6 +444,7 @@ verify(const ConfigRequest *request, const SharedConfig *config, List *names)
 						 "Otherwise repair the login in that node's own files.")));
 	check_start(&files);
 	check_session(&files);
+	config_check_archive(&files, names);
 	check_overridden(&files, names, request->lifetime_us != 0 ? WARNING : ERROR);
 }
 

@@ -6,7 +6,7 @@
  * PostgreSQL leaves the archiving of a timeline's files to that timeline's primary, which may be gone.  Here
  * the next primary takes over, so that neither a failover nor a switchover waits for the archiver.  A segment
  * counts as archived only when some node's archive_command or archive_library has accepted it, or
- * restore_command has returned an equal file.
+ * an equal file has been fetched from the archive (archive_command.h).
  *
  * On the primary, the failover worker writes reports into the WAL that say which files are archived
  * (archive_progress.h).  On a standby, the startup process replays these reports (archive_replay.h), and the

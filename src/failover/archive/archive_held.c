@@ -477,6 +477,20 @@ archive_held_evacuate(void)
  * ----------
  */
 
+XLogSegNo
+archive_held_first_for_slots(void)
+{
+	SlotList	slots = slot_table_read();
+	XLogRecPtr	first = PG_UINT64_MAX;
+
+	for (int i = 0; i < slots.count; i++)
+	{
+		if (!XLogRecPtrIsInvalid(slots.slots[i].entry.restart_lsn))
+			first = Min(first, slots.slots[i].entry.restart_lsn);
+	}
+	return first / wal_segment_size;
+}
+
 /*
  * Returns the first segment that pg_wal still has to keep, for recovery after a restart or for a replication
  * slot.
@@ -484,7 +498,6 @@ archive_held_evacuate(void)
 static XLogSegNo
 first_needed(void)
 {
-	SlotList	slots = slot_table_read();
 	XLogRecPtr	first;
 	TimeLineID	timeline;
 
@@ -495,12 +508,7 @@ first_needed(void)
 	if (summarizer_is_on())
 		return 0;
 	GetOldestRestartPoint(&first, &timeline);
-	for (int i = 0; i < slots.count; i++)
-	{
-		if (!XLogRecPtrIsInvalid(slots.slots[i].entry.restart_lsn))
-			first = Min(first, slots.slots[i].entry.restart_lsn);
-	}
-	return first / wal_segment_size;
+	return Min(first / wal_segment_size, archive_held_first_for_slots());
 }
 
 /* Returns whether the file of a held segment has a second hard link at this moment. */

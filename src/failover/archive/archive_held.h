@@ -96,4 +96,7 @@ extern List *archive_held_orphans(const ArchiveProgress *known);
  */
 extern const char *archive_held_describe(const ArchiveProgress *known);
 
+/* Returns the first segment that a replication slot needs, or a number above all segments if no slot needs any. */
+extern XLogSegNo archive_held_first_for_slots(void);
+
 #endif							/* PG_LEADER_ARCHIVE_HELD_H */

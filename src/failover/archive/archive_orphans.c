@@ -15,6 +15,7 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
+#include "failover/archive/archive_command.h"
 #include "failover/archive/archive_held.h"
 #include "failover/archive/archive_orphans.h"
 #include "failover/fetch/archive_restore.h"
@@ -34,13 +35,17 @@
 
 #define PAUSE_NS			(10 * CLOCK_NS_PER_S)
 
-/* Where restore_command puts the archive's version of a file, for comparison. */
+/* Where the archive's version of a file is put, for comparison. */
 #define FOUND_FILE			XLOGDIR "/pg_leader.found_held"
+
+/* The name that a copy of a segment for pg_wal has until it is complete.  pg_rewind does not copy such a name. */
+#define NEW_FILE			XLOGDIR "/pgsql_tmp.held"
 
 /* What the child is to archive. */
 typedef struct SendJob
 {
 	uint64		system_identifier;
+	XLogSegNo	first_for_slots;	/* the first that a replication slot needs */
 	List	   *segments;		/* of HeldSegment */
 } SendJob;
 
@@ -66,15 +71,78 @@ static List *archived = NIL;
  */
 
 /*
+ * Copies a segment that is preserved ("held") outside pg_wal to "path", its place in pg_wal.  Logs a failure,
+ * and returns false.
+ *
+ * A hard link will not do, because PostgreSQL may recycle the file, and so overwrite the only copy.  Nor will a
+ * symbolic link, because a program such as rsync would archive the link itself.
+ */
+static bool
+copy_into_wal(const HeldSegment *segment, const char *path, const SendJob *job)
+{
+	/*
+	 * A segment that a slot lacks is left to slot_repair.c, which would take
+	 * the temporary copy for a lasting one.
+	 */
+	if (segment->number >= job->first_for_slots)
+	{
+		ereport(LOG,
+				(errmsg("could not copy held file \"%s\" into \"%s\" while a replication slot lacks it",
+						segment->path, XLOGDIR),
+				 errhint("Use %%p in archive_command, or advance or drop the slot.")));
+		return false;
+	}
+	if (wal_files_copy(segment->path, NEW_FILE, wal_segment_size) && durable_rename(NEW_FILE, path, LOG) == 0)
+		return true;
+	(void) unlink(NEW_FILE);
+	return false;
+}
+
+/*
+ * Passes a preserved ("held") segment to an archive_command that has no %p, and so looks for the file in
+ * pg_wal.  Returns whether the segment was archived.  If pg_wal lacks it, a copy is put there for that time.
+ *
+ * Nothing keeps a restartpoint from removing or recycling that file meanwhile.  A command, such as a pipeline,
+ * may succeed all the same, so its success counts only if the file is still there afterwards.
+ */
+static bool
+offer_in_wal(const HeldSegment *segment, const SendJob *job)
+{
+	char	   *path = psprintf(XLOGDIR "/%s", segment->name);
+	bool		is_missing = access(path, F_OK) != 0;
+	bool		is_archived;
+
+	if (is_missing ? !copy_into_wal(segment, path, job) : !wal_files_match(path, segment->path, -1))
+		return false;
+	is_archived = archive_restore_run_other(XLogArchiveCommand, segment->name, segment->path);
+	if (!wal_files_is_segment_of(path, segment->number, job->system_identifier))
+	{
+		ereport(LOG,
+				(errmsg("file \"%s\" was removed while archive_command was running", path)));
+		return false;
+	}
+
+	/*
+	 * If a checkpoint has handed the copy to the archiver, it has to stay, as
+	 * the archiver may be running the same command.
+	 */
+	if (is_missing && !XLogArchiveIsReady(segment->name) && unlink(path) == 0)
+		XLogArchiveCleanup(segment->name);
+	return is_archived;
+}
+
+/*
  * Passes a preserved ("held") segment to archive_command or archive_library, and returns whether it was
  * accepted.  An error in the library is logged, and counts as a refusal.
  */
 static bool
-offer(const HeldSegment *segment)
+offer(const HeldSegment *segment, const SendJob *job)
 {
 	MemoryContext context = CurrentMemoryContext;
 	volatile bool is_archived = false;
 
+	if (!archiver_has_library() && archive_command_takes_only_name(XLogArchiveCommand))
+		return offer_in_wal(segment, job);
 	if (!archiver_has_library())
 		return XLogArchiveCommand[0] != '\0' &&
 			archive_restore_run_other(XLogArchiveCommand, segment->name, segment->path);
@@ -94,22 +162,24 @@ offer(const HeldSegment *segment)
 
 /*
  * Tries to archive a preserved ("held") segment.  Returns true if the archive has accepted it, or if
- * restore_command returns an equal file; archive_retry.h accepts the same evidence.
+ * the archive returns an equal file; archive_retry.h accepts the same evidence.
  */
 static bool
-archive_segment(const HeldSegment *segment)
+archive_segment(const HeldSegment *segment, const SendJob *job)
 {
 	char	   *status = psprintf("%s/" HELD_STATUS_NAME, segment->directory);
 	char	   *ready = psprintf("%s/%s.ready", status, segment->name);
+	const char *fetch = archive_command_for_comparison();
 	bool		is_archived;
 
 	(void) MakePGDirectory(status);
 	(void) close(BasicOpenFile(ready, O_WRONLY | O_CREAT));
-	is_archived = offer(segment);
+	is_archived = offer(segment, job);
 	(void) unlink(ready);
-	if (!is_archived && archive_restore_is_configured())
+	if (!is_archived && fetch != NULL)
 	{
-		is_archived = archive_restore_run(segment->name, FOUND_FILE) == RESTORE_FOUND &&
+		(void) unlink(FOUND_FILE);
+		is_archived = archive_restore_run_other(fetch, segment->name, FOUND_FILE) &&
 			wal_files_match(FOUND_FILE, segment->path, -1);
 		(void) unlink(FOUND_FILE);
 	}
@@ -141,7 +211,7 @@ run_child(int socket, const void *argument)
 					 errhint("Remove it, and take a new base backup.")));
 			return;
 		}
-		if (!archive_segment(segment))
+		if (!archive_segment(segment, job))
 		{
 			ereport(WARNING,
 					(errmsg("could not archive held file \"%s\"", segment->path),
@@ -171,7 +241,7 @@ run_child(int socket, const void *argument)
 static void
 begin_attempt(List *orphans)
 {
-	SendJob		job = {.system_identifier = GetSystemIdentifier()};
+	SendJob		job = {.system_identifier = GetSystemIdentifier(),.first_for_slots = archive_held_first_for_slots()};
 	const ChildPlan plan = {
 		.title = "archive",
 		.end = CHILD_ENDS_AT_ONCE,

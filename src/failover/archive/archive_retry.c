@@ -14,6 +14,7 @@
 
 #include "access/xlog_internal.h"
 #include "access/xlogarchive.h"
+#include "failover/archive/archive_command.h"
 #include "failover/archive/archive_retry.h"
 #include "failover/fetch/archive_restore.h"
 #include "failover/wal/wal_files.h"
@@ -24,7 +25,7 @@
 #include "utils/memutils.h"
 #include "utils/timestamp.h"
 
-/* Where restore_command puts the archive's version of a file, for comparison. */
+/* Where the archive's version of a file is put, for comparison. */
 #define FOUND_FILE			XLOGDIR "/pg_leader.found"
 #define RESTORE_TIMEOUT_NS	(60 * CLOCK_NS_PER_S)
 
@@ -56,7 +57,7 @@ typedef struct Refused
 	/* It is to be compared with the archive's file of that name. */
 	bool		is_to_compare;
 	bool		is_different;	/* the archive has a different file */
-	bool		is_missing;		/* restore_command has not found it */
+	bool		is_missing;		/* it could not be fetched from the archive */
 	bool		was_passed;		/* the archive has since taken another */
 	uint64		since_ns;
 	uint64		pause_ns;
@@ -73,7 +74,7 @@ static uint64 next_turn_ns = 0;
 static char stuck[MAXFNAMELEN];
 static uint64 stuck_since_ns;
 
-/* The file that restore_command is now fetching for a comparison; empty if there is none. */
+/* The file that is now being fetched from the archive for a comparison; empty if there is none. */
 static char compared[MAXFNAMELEN];
 static Job	call;
 static uint64 call_deadline_ns;
@@ -195,7 +196,7 @@ retry(Refused *file)
 	 * If the archive is known to have a different file, only compare again.
 	 * The archiver's attempt would fail as long as that file is there.
 	 */
-	if (file->is_different && archive_restore_is_configured())
+	if (file->is_different && archive_command_for_comparison() != NULL)
 		file->is_to_compare = true;
 	else
 		try_again(file);
@@ -309,8 +310,8 @@ watch_archiver(TimeLineID timeline)
  */
 
 /*
- * Compares a refused file with the archive's version, which restore_command has fetched.  Marks the file as
- * archived if they are equal, and otherwise warns, once.
+ * Compares a refused file with the archive's version, which has been fetched to FOUND_FILE.  Marks the file
+ * as archived if they are equal, and otherwise warns, once.
  */
 static void
 compare(Refused *file)
@@ -338,7 +339,7 @@ compare(Refused *file)
 }
 
 /*
- * Collects the result of the restore_command that is running, if any, and then starts the next one for a file
+ * Collects the result of the command that fetches from the archive, if any, and starts the next one for a file
  * that the archive has refused, and that is to be compared with the archive's version.  Does not wait.
  */
 static void
@@ -367,10 +368,15 @@ ask_archive(void)
 	}
 	for (Refused *file = refused_files; file != NULL; file = file->next)
 	{
-		if (!file->is_to_compare || !archive_restore_is_configured())
+		const char *command;
+
+		if (!file->is_to_compare)
 			continue;
+		if ((command = archive_command_for_comparison()) == NULL)
+			return;
 		file->is_to_compare = false;
-		if (archive_restore_begin(&call, file->name, FOUND_FILE))
+		(void) unlink(FOUND_FILE);
+		if (archive_restore_begin_other(&call, command, file->name, FOUND_FILE))
 			strlcpy(compared, file->name, sizeof(compared));
 		call_deadline_ns = clock_now_ns() + RESTORE_TIMEOUT_NS;
 		return;
@@ -415,10 +421,10 @@ forget_archived(void)
 
 /*
  * Returns a sentence for the node's status note about a file that the archive has refused, or NULL if there is
- * nothing to report yet.
+ * nothing to report yet.  "can_compare" says that there is a command to fetch the archive's version.
  */
 static const char *
-describe(const Refused *file)
+describe(const Refused *file, bool can_compare)
 {
 	if (file->is_different && IsTLHistoryFileName(file->name))
 		return psprintf("The archive has another server's file \"%s\": "
@@ -428,13 +434,15 @@ describe(const Refused *file)
 		return psprintf("The archive has a different file \"%s\": move it out of the archive.",
 						file->name);
 	if (file->is_own)
-		return psprintf(WAL_WAITS "%s.", file->name, archive_restore_is_configured() ? "" : ASK_FOR_COMPARISON);
+		return psprintf(WAL_WAITS "%s.", file->name, can_compare ? "" : ASK_FOR_COMPARISON);
 	if (clock_now_ns() - file->since_ns < STUCK_NS)
 		return NULL;
-	if (archive_restore_is_configured())
-		return !file->is_missing ? NULL :
-			psprintf("The archive refuses file \"%s\", and restore_command does not find it: the server log says why.",
-					 file->name);
+	if (can_compare && !file->is_missing)
+		return NULL;
+	if (can_compare)
+		return psprintf("The archive refuses file \"%s\", and %s: the server log says why.", file->name,
+						archive_restore_is_configured() ? "restore_command does not find it" :
+						"has no readable file of that name");
 	if (IsTLHistoryFileName(file->name))
 		return psprintf("The archive refuses file \"%s\": the server log has the error" ASK_FOR_COMPARISON ".",
 						file->name);
@@ -447,6 +455,7 @@ const char *
 archive_retry_step(TimeLineID timeline)
 {
 	const char *problem = "";
+	bool		can_compare;
 
 	notice_reload();
 	forget_archived();
@@ -466,9 +475,10 @@ archive_retry_step(TimeLineID timeline)
 	 * Otherwise report the file that has failed first, which is the last one
 	 * of the list.
 	 */
+	can_compare = refused_files != NULL && archive_command_for_comparison() != NULL;
 	for (const Refused *file = refused_files; file != NULL; file = file->next)
 	{
-		const char *sentence = describe(file);
+		const char *sentence = describe(file, can_compare);
 
 		if (sentence != NULL)
 			problem = sentence;

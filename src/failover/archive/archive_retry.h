@@ -6,8 +6,8 @@
  * A file of an earlier timeline may have been archived by its own primary, and an archive_command that
  * overwrites nothing then fails on it for ever.  An outage of the archive looks the same.  So such a file is
  * *deferred*: it is withdrawn from the archiver, which lets later files pass, and is tried again later.  It
- * counts as archived only when the archiver succeeds, or when restore_command returns an equal file.  What
- * the archive does with other files says nothing about this one.
+ * counts as archived only when the archiver succeeds, or when the archive returns an equal file
+ * (archive_command.h).  What the archive does with other files says nothing about this one.
  *
  * A different file of the same name, which another server has archived, is no substitute, because the
  * operator may remove it.  That holds even if this server's file is a history file with only a comment.

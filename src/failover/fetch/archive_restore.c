@@ -51,6 +51,12 @@ archive_restore_is_configured(void)
 	return user_command != NULL && user_command[0] != '\0';
 }
 
+const char *
+archive_restore_command(void)
+{
+	return user_command;
+}
+
 /*
  * Runs the command in the child process, and sends the parent whether it has succeeded and has produced the
  * file.  The command may leave processes behind, since some backup tools start one that prefetches the next
@@ -69,9 +75,8 @@ run_command(int socket, const void *argument)
 	(void) child_process_send(socket, &is_found, sizeof(is_found));
 }
 
-/* Starts the child process that runs a command.  Logs a failure to start it, and returns false. */
-static bool
-begin_command(Job *call, const char *command, const char *name, const char *path)
+bool
+archive_restore_begin_other(Job *call, const char *command, const char *name, const char *path)
 {
 	const Request request = {command, name, path};
 	const ChildPlan plan = {
@@ -92,7 +97,7 @@ bool
 archive_restore_begin(Job *call, const char *name, const char *path)
 {
 	(void) unlink(path);
-	return begin_command(call, user_command, name, path);
+	return archive_restore_begin_other(call, user_command, name, path);
 }
 
 RestoreResult
@@ -122,7 +127,7 @@ archive_restore_run_other(const char *command, const char *name, const char *pat
 	Job			call = {0};
 	RestoreResult result;
 
-	if (!begin_command(&call, command, name, path))
+	if (!archive_restore_begin_other(&call, command, name, path))
 		return false;
 	while ((result = archive_restore_poll(&call)) == RESTORE_RUNNING)
 	{

@@ -28,11 +28,17 @@ extern void archive_restore_install(void);
 /* Returns whether the user has set restore_command. */
 extern bool archive_restore_is_configured(void);
 
+/* Returns the user's restore_command, if that is set. */
+extern const char *archive_restore_command(void);
+
 /*
  * Starts restore_command, to restore the archive's file "name" to "path".  Logs a failure to start it, and
  * returns false.  The command is killed when the calling process exits.
  */
 extern bool archive_restore_begin(Job *call, const char *name, const char *path);
+
+/* Like archive_restore_begin(), for another shell command that has %f and %p.  It does not remove "path" first. */
+extern bool archive_restore_begin_other(Job *call, const char *command, const char *name, const char *path);
 
 /*
  * Returns the state of a started command, without waiting for it.  After any result but RESTORE_RUNNING,

@@ -19,6 +19,7 @@
 #include "common/hba_rules.h"
 #include "common/server_files.h"
 #include "executor/spi.h"
+#include "failover/archive/archive_command.h"
 #include "failover/guard/config_lines.h"
 #include "failover/guard/essentials.h"
 #include "failover/shared_config/config_check.h"
@@ -31,6 +32,7 @@
 #include "process/worker.h"
 #include "storage/fd.h"
 #include "storage/ipc.h"
+#include "utils/builtins.h"
 #include "utils/varlena.h"
 
 #define TRIAL_TIMEOUT_S			30
@@ -284,6 +286,53 @@ config_check_reset(const char *name)
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot reset parameter \"%s\", as the node's own value is too low", name),
 				 errdetail_internal("%s", shortage)));
+}
+
+/* ----------
+ * Settings that go together
+ * ----------
+ */
+
+/*
+ * Returns the value that a setting gets from "settings", the text of a shared configuration, or else from this
+ * node's own configuration.  Returns "" if neither sets it.
+ */
+static const char *
+value_with(const char *settings, const char *name)
+{
+	const char *value = config_files_get(settings, name);
+
+	if (value == NULL)
+		value = config_lines_own_value(name);
+	return value != NULL ? value : "";
+}
+
+void
+config_check_archive(const ConfigFiles *files, List *names)
+{
+	static const char *const of_archive[] = {
+		"archive_mode", "archive_command", "archive_library", "restore_command", NULL
+	};
+	bool		is_concerned = false;
+	bool		is_on = false;
+	const char *mode;
+	DuplicateOutcome outcome;
+	ListCell   *cell;
+
+	foreach(cell, names)
+		is_concerned |= matches_any(lfirst(cell), of_archive);
+	if (!is_concerned)
+		return;
+	mode = value_with(files->settings, "archive_mode");
+	if (!parse_bool(mode, &is_on))
+		is_on = pg_strcasecmp(mode, "always") == 0;
+	if (!is_on || value_with(files->settings, "archive_library")[0] != '\0' ||
+		value_with(files->settings, "restore_command")[0] != '\0')
+		return;
+	outcome = archive_command_judge(value_with(files->settings, "archive_command"));
+	if (outcome != DUPLICATE_SETTLED)
+		ereport(WARNING,
+				(errmsg_internal("%s", archive_command_advice(outcome))));
 }
 
 /* ----------

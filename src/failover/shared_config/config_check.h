@@ -19,6 +19,12 @@ extern const char *config_check_setting(const char *name, const char *value);
 extern void config_check_reset(const char *name);
 
 /*
+ * Warns if the changed settings, "names", concern the archive, and these files lack a restore_command that the
+ * archive_command may need (failover/archive/archive_command.h).  For a backend.
+ */
+extern void config_check_archive(const ConfigFiles *files, List *names);
+
+/*
  * Tests these files by a trial start, which is a run of "postgres -C".  Returns why this server would
  * not start with them, or NULL if it would.  In that case, "includes" also makes the server's
  * configuration include SHARED_CONFIG_FILE.  For a backend, or a child of a worker.

@@ -45,6 +45,7 @@
 
 static char restore_command[] = "cp archive/%f %p 2>/dev/null";
 static char none[] = "";
+static char example[] = "test ! -f archive/%f && cp %p archive/%f";
 static PgStat_ArchiverStats archiver;
 static struct config_string setting = {.gen.name = "restore_command",.gen.vartype = PGC_STRING};
 static struct config_generic *settings[] = {&setting.gen};
@@ -52,6 +53,8 @@ static const char *problem;
 
 /* What archive_retry.c and its child need of the server. */
 char	   *recoveryRestoreCommand;
+char	   *XLogArchiveCommand;
+char	   *XLogArchiveLibrary;
 int			MyProcPid;
 PGPROC	   *MyProc;
 emit_log_hook_type emit_log_hook;
@@ -163,6 +166,7 @@ set_up(void **state)
 	shared_fixture_begin();
 	assert_int_equal(mkdir("archive", 0700), 0);
 	recoveryRestoreCommand = restore_command;
+	XLogArchiveCommand = XLogArchiveLibrary = none;
 	setting.variable = &recoveryRestoreCommand;
 	archive_restore_install();
 	memset(&archiver, 0, sizeof(archiver));
@@ -284,6 +288,42 @@ test_restore_command_settles_it_later(void **state)
 	PgReloadTime++;
 	watch();
 	assert_true(is_done(INHERITED));
+}
+
+/* The archive of PostgreSQL's example can be read without restore_command, and the same evidence is demanded. */
+static void
+test_example_needs_no_restore_command(void **state)
+{
+	*setting.variable = none;
+	XLogArchiveCommand = example;
+	add_file(INHERITED, "records");
+	refuse(INHERITED);
+	let_minute_pass();
+	assert_non_null(strstr(problem, "has no readable file of that name"));
+
+	files_write("archive/" INHERITED, "rec");
+	refuse(INHERITED);
+	assert_non_null(strstr(problem, "different file \"" INHERITED));
+	assert_false(is_done(INHERITED));
+
+	files_write("archive/" INHERITED, "records");
+	let_minute_pass();
+	assert_true(is_done(INHERITED));
+	assert_string_equal(problem, "");
+}
+
+static void
+test_command_says_nothing_of_a_library(void **state)
+{
+	static char library[] = "basic_archive";
+
+	*setting.variable = none;
+	XLogArchiveCommand = example;
+	XLogArchiveLibrary = library;
+	files_write("archive/" INHERITED, "records");
+	add_file(INHERITED, "records");
+	refuse(INHERITED);
+	assert_false(is_done(INHERITED));
 }
 
 #define MANY		20
@@ -440,6 +480,8 @@ main(void)
 		TEST(test_comment_waits_until_foreign_file_is_gone),
 		TEST(test_nothing_is_assumed),
 		TEST(test_restore_command_settles_it_later),
+		TEST(test_example_needs_no_restore_command),
+		TEST(test_command_says_nothing_of_a_library),
 		TEST(test_deferred_files_take_turns),
 		TEST(test_shorter_file_is_reported),
 		TEST(test_missing_file_is_never_given_up),
