@@ -38,6 +38,8 @@
  */
 #include "postgres.h"
 
+#include <unistd.h>
+
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "failover/data/data_check.h"
@@ -246,6 +248,13 @@ check_unclaimed(const PublishedState *published)
 	 * pg_leader_forget_state().
 	 */
 	if (view->standing == RAFT_AMNESIAC && view->leader_id == RAFT_NO_NODE)
+		return DATA_UNCHECKED;
+
+	/*
+	 * So does a node whose data "pg_leaderctl init --force" has recovered
+	 * from a backup, and is about to make a new cluster from.
+	 */
+	if (view->leader_id == RAFT_NO_NODE && access(RECOVERY_FILE, F_OK) == 0)
 		return DATA_UNCHECKED;
 	if (view->standing == RAFT_MEMBER && !view->data_mark.is_set &&
 		!progress_read_confirmed(&confirmed))

@@ -1,0 +1,129 @@
+# The manual's page on pgBackRest, from its configuration to a point-in-time recovery.
+#
+# If this broke, a DBA who follows that page would have no backups, or could not restore
+# a node or the cluster from them.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Hosts;
+use PgLeader::Runbook;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $page      = 'pgbackrest.md';
+my $config    = '/etc/pgbackrest.conf';
+my ($program) = grep { -x } map { "$_/pgbackrest" } split /:/, $ENV{PATH};
+plan skip_all => 'pgbackrest is not installed from a package'
+  unless defined $program && -e $config;
+
+# Debian's tools start a server with an empty environment.
+my $site = PgLeader::Runbook->new(
+	-x '/usr/bin/pg_createcluster' && $program eq '/usr/bin/pgbackrest'
+	? 'Debian'
+	: 'plain',
+	hosts => 4);
+append_to_file("$site->{folder}/pgbackrest.conf", '');
+system_or_bail('mount', '--bind', "$site->{folder}/pgbackrest.conf", $config);
+
+sub backups
+{
+	return
+	  scalar(() =
+		  glob '/mnt/archive/pgbackrest/backup/main/*/backup.manifest');
+}
+
+sub check_passes
+{
+	my ($about) = @_;
+	my $report = $site->wait_for(
+		sub {
+			my ($status, $output) =
+			  $site->finish($site->start(0, 'pg_leaderctl check'));
+			note $output;
+			return $status == 0 && $output;
+		},
+		"check to pass $about");
+
+	unlike($report, qr/archive|restore_command/i, "check passes $about");
+	return;
+}
+
+$site->create_archive;
+$site->create_database(3);
+$site->follow('setup.md', 'Create the cluster');
+$site->settle;
+
+# The hosts share /tmp and /var/log.
+$site->follow(
+	$page,
+	'Configure pgBackRest',
+	replace => {
+			'[global]' => "[global]\nlock-path=$site->{home}/lock\n"
+		  . "log-level-file=off\ncompress-type=none"
+	});
+$site->follow($page, 'Turn on archiving', blocks => [0]);
+$site->settle;
+$site->follow($page, 'Turn on archiving', blocks => [1]);
+like(
+	$site->follow($page, 'Take backups', replace => { '/etc/cron.d' => '~' }),
+	qr/status: ok.*full backup/s,
+	'a first backup');
+
+$site->run([0], 'pg_leaderctl switchover');
+$site->settle;
+$site->run(
+	[ 0 .. 2 ],
+	q{sh -c "$(sed -n 's/.* 1-6 postgres //p' ~/pgbackrest)" || [ $NODE != ${PRIMARY#db} ]}
+);
+is(backups(), 2, 'the schedule takes one more, on the next primary');
+
+my $standby = ($site->primary + 1) % 3;
+$site->follow($page, 'Restore one node', host => $standby);
+$site->check_rows('one node is restored');
+like(
+	slurp_file($site->path($standby, '$PGDATA/backup_label.old')),
+	qr/LABEL: pgBackRest/,
+	'... without a clone');
+check_passes('after that');
+
+# The target is on an earlier timeline than the end of the archive.
+$site->value($site->settle, 'CREATE TABLE orders AS SELECT 42');
+my @rows = $site->wait_for_rows;
+my $time = $site->value($site->primary, 'SELECT now()');
+$site->value($site->primary, 'DROP TABLE orders');
+$site->run([0], 'pg_leaderctl switchover');
+$site->settle;
+my @recovery = (
+	$page,
+	'Point-in-time recovery',
+	replace => { '2026-12-27 12:00:00+00' => $time });
+my $output = $site->follow(@recovery, blocks => [ 0 .. 2 ]);
+$site->primary;
+$output .= $site->follow(@recovery, blocks => [3]);
+unlike($output, qr/warning/, 'a point-in-time recovery warns of nothing');
+
+foreach my $id (0 .. 2)
+{
+	$site->wait_for_value($id, 'TABLE orders', '42');
+	is(join(' ', $site->missing($id, @rows)),
+		'', "db$id has the table again, and all earlier rows");
+	is( $site->value(
+			$id,
+			'SELECT name FROM pg_leader_get_servers() WHERE node_id = pg_leader_node_id()'
+		),
+		"db$id",
+		'... and its name');
+}
+check_passes('after the recovery');
+$site->follow($page, 'Take backups', blocks => [0]);
+is(backups(), 3, 'the new cluster takes backups');
+unlike(
+	$site->log_of(0),
+	qr/archive may lack|another server's file|archive refuses|cannot be used/,
+	'... and has never doubted its archive');
+is(join('', $site->left_out($page)), '', 'all commands of the page were run');
+
+done_testing();
