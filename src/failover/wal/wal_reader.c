@@ -54,6 +54,13 @@ close_segment(WalReader *reader)
 	reader->is_open = false;
 }
 
+/* Returns the timeline under which the reader looks for a segment, or 0 if a function names its files. */
+static TimeLineID
+timeline_of(const WalReader *reader, XLogSegNo segment)
+{
+	return reader->history != NIL ? wal_files_timeline(reader->history, segment) : reader->timeline;
+}
+
 /* Opens the file of a segment, unless it is open already.  Returns false if it cannot. */
 static bool
 open_segment(WalReader *reader, XLogSegNo segment)
@@ -64,9 +71,7 @@ open_segment(WalReader *reader, XLogSegNo segment)
 	if (reader->segment_path != NULL)
 		reader->segment_path(reader->path, segment);
 	else
-		XLogFilePath(reader->path,
-					 reader->history != NIL ? wal_files_timeline(reader->history, segment) : reader->timeline,
-					 segment, wal_segment_size);
+		XLogFilePath(reader->path, timeline_of(reader, segment), segment, wal_segment_size);
 	reader->segment = segment;
 	reader->fd = OpenTransientFile(reader->path, O_RDONLY | PG_BINARY);
 	reader->is_open = reader->fd >= 0;
@@ -110,6 +115,9 @@ supply_page(XLogReaderState *state, XLogRecPtr address, int needed, XLogRecPtr r
 	XLogRecPtr	limit = XLogRecPtrIsInvalid(reader->limit) ? PG_UINT64_MAX : reader->limit;
 
 	reader->last_page = Max(reader->last_page, address);
+
+	/* xlogreader.c names the file by this timeline in its error messages. */
+	state->seg.ws_tli = timeline_of(reader, address / wal_segment_size);
 	if (address + needed > limit)
 	{
 		(void) stop(reader, WAL_READ_AT_LIMIT, "record extends beyond the received WAL");

@@ -90,6 +90,19 @@ test_history_chooses_the_file(void **state)
 	wal_reader_close(&reader);
 }
 
+/* PostgreSQL's messages about an invalid page name the file by the timeline in the reader's state. */
+static void
+test_messages_can_name_the_file(void **state)
+{
+	WalReader	reader = {.history = wal_history_parse(2, "1\t0/13000\n")};
+
+	assert_true(wal_reader_find(&reader, PAGE(7)));
+	assert_int_equal(reader.record->seg.ws_tli, 1);
+	assert_false(wal_reader_find(&reader, PAGE(8)));
+	assert_int_equal(reader.record->seg.ws_tli, 2);
+	wal_reader_close(&reader);
+}
+
 int
 main(void)
 {
@@ -99,6 +112,7 @@ main(void)
 		TEST(test_missing_or_short_file),
 		TEST(test_failure_is_not_the_end),
 		TEST(test_history_chooses_the_file),
+		TEST(test_messages_can_name_the_file),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
