@@ -49,7 +49,7 @@ typedef struct Checks
 /* What the child sends to the worker. */
 typedef struct Outcome
 {
-	/* The role was tried, and no missing privilege came to light. */
+	/* The role was tried, and trying it again soon would tell nothing new. */
 	bool		are_privileges_settled;
 	char		sentence[SHARED_NOTE_SIZE]; /* the obstacle, or empty */
 } Outcome;
@@ -67,10 +67,11 @@ static TimestampTz reload_time;
 /*
  * Logs in to this server with the role of its own primary_conninfo, which the other nodes are assumed to use
  * too.  Returns a sentence if that role cannot log in, or lacks a privilege that pg_rewind needs; otherwise
- * NULL.
+ * NULL.  Sets *is_settled if the role lacks nothing, or if this host is refused for good, so that nothing can
+ * be learned.  After a transient failure the check has to be repeated soon.
  */
 static char *
-check_role(void)
+check_role(bool *is_settled)
 {
 	char	   *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(guc_node_id)->host,
 											   PostPortNumber, false, NULL);
@@ -92,6 +93,7 @@ check_role(void)
 		problem = psprintf("A diverged node would need a base backup instead of a rewind, "
 						   "as role \"%s\" may not execute %s.",
 						   PQuser(client.connection), client_value(&client, 0));
+	*is_settled = problem == NULL && (client.error == NULL || LOGIN_FAILURE_IS_LASTING(client.failure));
 	(void) client_close(&client);
 	return problem;
 }
@@ -117,9 +119,8 @@ find_obstacle(const Checks *checks, Outcome *outcome)
 		return psprintf("It would need a base backup after a crash, as %s.", problem);
 	if ((problem = file_obstacles_rewind_source()) != NULL)
 		return psprintf("A diverged node would need a base backup instead of a rewind, as %s.", problem);
-	if (checks->of_role && (problem = check_role()) != NULL)
+	if (checks->of_role && (problem = check_role(&outcome->are_privileges_settled)) != NULL)
 		return problem;
-	outcome->are_privileges_settled = checks->of_role;
 	return "";
 }
 

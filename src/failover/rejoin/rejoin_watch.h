@@ -13,7 +13,7 @@
 #define PG_LEADER_REJOIN_WATCH_H
 
 /*
- * Starts the checks every 30 seconds and after a reload, and reports their result.  The failover worker calls
+ * Starts the checks every minute and after a reload, and reports their result.  The failover worker calls
  * this in each iteration of its loop while the server is a primary or streams.
  */
 extern void rejoin_watch(void);
