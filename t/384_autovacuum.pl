@@ -74,9 +74,10 @@ sub wait_for_finding
 sub wait_for_stuck_worker
 {
 	my ($name) = @_;
+
+	$database->reload($primary);
 	return $database->wait_for(
 		sub {
-			$database->reload($primary);
 			$database->value($primary,
 					"SELECT max(pid) FROM pg_stat_activity WHERE $is_renewal"
 				  . " AND datname = '$name' AND wait_event = 'PgSleep'");
@@ -274,6 +275,13 @@ is( $database->value(
 	),
 	0,
 	'... and no finding is left');
+
+is( $database->value(
+		$primary,
+		q{SELECT count(*) FROM pg_locks WHERE locktype = 'object'}
+		  . q{ AND pid NOT IN (SELECT pid FROM pg_stat_activity)}),
+	0,
+	'... nor a lock');
 
 $database->stop_all('fast');
 done_testing();

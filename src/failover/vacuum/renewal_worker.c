@@ -36,6 +36,7 @@
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
 #include "storage/lmgr.h"
+#include "storage/lock.h"
 #include "tcop/tcopprot.h"
 #include "tcop/utility.h"
 #include "utils/guc.h"
@@ -359,10 +360,14 @@ announce(void)
 	return is_wanted;
 }
 
-/* Copies this worker's report to shared memory as it exits, and removes its process ID from there. */
+/*
+ * Copies this worker's report to shared memory as it exits, and removes its process ID from there.  It first
+ * releases the lock on the database, which PostgreSQL does at an exit only if a transaction is aborted.
+ */
 static void
 hand_over(void)
 {
+	LockReleaseSession(DEFAULT_LOCKMETHOD);
 	(void) lifecycle_lock();
 	if (shared_state->renewal.worker_number == order.number)
 		shared_state->renewal.report = report;
