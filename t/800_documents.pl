@@ -265,10 +265,10 @@ foreach my $document (@texts)
 		/(?<![\w\/.])(pg_(?:stat_)?leader_\w+(?:\.\w+)?|pg_(?:stat_)?leader\.\w+)/g
 	  )
 	{
-		# Files of the configuration, a directory, and a replication slot.
+		# Files of the configuration, a directory, a replication slot, and an RPM package.
 		next
 		  if $name =~
-		  /^pg_leader(?:\.conf|\.shared(?:\.conf)?|\.unarchived|_catalog)$/;
+		  /^pg_leader(?:\.conf|\.shared(?:\.conf)?|\.unarchived|_catalog|_\d+)$/;
 		my ($relation, $column) =
 		  $name =~ /^(pg_leader_\w+|pg_stat_leader\w*)\.(\w+)$/;
 		push @unknown, $name
@@ -277,6 +277,24 @@ foreach my $document (@texts)
 		  : $exists{$name};
 	}
 	is("@unknown", '', "$document names only what exists");
+}
+
+#
+# The examples work with any version of PostgreSQL
+#
+foreach my $document (grep { !m{^CHANGELOG|/internals/} } @texts)
+{
+	my $text = slurp_file("$top/$document");
+
+	# Output shows a version, and a major upgrade has to name two.
+	$text =~ s/^```(?:text|console)\n.*?^```//gms;
+	$text =~ s/^## A major version of PostgreSQL\n.*?(?=^## |\z)//ms;
+
+	my @faults = $text =~ m{(postgresql[/@-]\d\d\b|\b\d\d[/-]main)}g;
+	push @faults, '$PG_MAJOR is not defined'
+	  if $text =~ /\$PG_MAJOR/
+	  && index($text, '`PG_MAJOR=$(ls /etc/postgresql)`') < 0;
+	is("@faults", '', "the examples of $document name no version");
 }
 
 #
@@ -313,6 +331,7 @@ foreach my $document (@texts, 'CONTRIBUTING.md', 'src/README.md')
 		push @broken, $& and next unless -e "$top/$file";
 		push @broken, $&
 		  if defined $anchor
+		  && index(slurp_file("$top/$file"), qq{<a id="$anchor">}) < 0
 		  && !grep { anchor_of($_) eq $anchor } headings_of($file);
 	}
 	push @broken, grep { !-e "$top/$_" } $text =~ m{`(src/[\w/.]+)`}g;
