@@ -70,6 +70,9 @@ typedef struct CtlLocalOptions
 	bool		replace_data;
 	const char *wal_directory;
 	SimpleStringList tablespace_mappings;
+
+	/* Options of upgrade only. */
+	bool		undo;
 } CtlLocalOptions;
 
 /* A node, as the cluster's membership lists it. */

@@ -326,6 +326,22 @@ server_slot_update(const ServerSlot *wanted)
 
 /* Makes a slot that is not in use count as idle since now.  PostgreSQL records that time from version 17 on. */
 void
+server_slot_save_logical(void)
+{
+	LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
+	for (int i = 0; i < max_replication_slots; i++)
+	{
+		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
+
+		SpinLockAcquire(&slot->mutex);
+		if (slot->in_use && OidIsValid(slot->data.database))
+			slot->dirty = slot->just_dirtied = true;
+		SpinLockRelease(&slot->mutex);
+	}
+	LWLockRelease(ReplicationSlotControlLock);
+}
+
+void
 server_slot_touch(const char *name)
 {
 #if PG_VERSION_NUM >= 170000

@@ -101,6 +101,9 @@ extern void server_slot_drop(const char *name);
  */
 extern void server_slot_update(const ServerSlot *wanted);
 
+/* Has the next checkpoint save each logical slot, with the position that its consumer has confirmed by then. */
+extern void server_slot_save_logical(void);
+
 /* Restarts the clock of idle_replication_slot_timeout for a slot that is not in use. */
 extern void server_slot_touch(const char *name);
 

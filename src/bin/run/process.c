@@ -32,7 +32,9 @@
 #include "bin/output/say.h"
 #include "bin/process/child.h"
 #include "bin/run/run.h"
+#include "bin/server/container.h"
 #include "bin/server/installation.h"
+#include "bin/server/trial.h"
 
 /*
  * How long the remaining children may run before they are killed.  A logging
@@ -42,6 +44,9 @@
 #define GRACE_US		1000000
 #define KILL_LIMIT_US	5000000
 #define LOOK_US			5000
+
+/* The pause before a server that has ended by itself during an upgrade is started again. */
+#define RESTART_US		1000000
 
 /*
  * The process ID of "run" itself.  Forked children inherit its atexit()
@@ -218,13 +223,60 @@ ctl_run_process_work(Run *run, void (*work) (Run *run))
  * ----------
  */
 
-void
-ctl_run_process_serve(Run *run)
+bool
+ctl_run_process_is_upgrading(const Run *run)
+{
+	return ctl_file_exists(ctl_local_data_file(run->local, UPGRADE_RECORD_FILE));
+}
+
+/* Returns whether the command "upgrade" wants the server stopped, or has left files on which it cannot start. */
+static bool
+is_kept_from_starting(const Run *run)
+{
+	return ctl_container_is_held(run->local->node_directory) ||
+		!ctl_file_exists(ctl_local_data_file(run->local, CTL_CONTROL_FILE));
+}
+
+/* Runs in a child, and returns when the server can be started. */
+static void
+await_start(Run *run)
+{
+	if (!is_kept_from_starting(run))
+		pg_usleep(RESTART_US);
+	else
+		ctl_say("waiting for \"pg_leaderctl upgrade\"; if it has ended, run it again in this container");
+	while (is_kept_from_starting(run))
+		ctl_steps_pause();
+}
+
+/*
+ * Waits without a server for as long as an upgrade needs that, and finds the programs for the data that it
+ * leaves.  The hold is tested after the service has begun, and the upgrade looks for the service after it has
+ * taken the hold, so one of the two always notices the other.
+ */
+static void
+yield_to_upgrade(Run *run)
+{
+	do
+	{
+		ctl_container_end_service(run->lock);
+		(void) ctl_run_process_work(run, await_start);
+		ctl_container_begin_service(run->lock);
+	} while (is_kept_from_starting(run));
+	ctl_local_examine(run->local, &run->options);
+	ctl_installation_find(run->local, run->local->version);
+}
+
+/*
+ * Runs the server until it ends, and returns its status as from waitpid().  Sets *is_stopped if a request to stop
+ * was passed on to it.
+ */
+static int
+serve_once(Run *run, bool *is_stopped)
 {
 	const char *const arguments[] = {
 		ctl_installation_program(run->local, "postgres"), "-D", run->local->data_directory, NULL
 	};
-	const struct rlimit no_core = {0};
 	pid_t		server = begin_child();
 	int			status = 0;
 
@@ -240,7 +292,26 @@ ctl_run_process_serve(Run *run)
 		ctl_program_execute(arguments);
 	}
 	for (int number; (number = await_signal(run, server, &status)) != 0;)
+	{
 		(void) kill(server, number);
+		*is_stopped |= number == SIGINT || number == SIGQUIT || number == SIGTERM;
+	}
+	return status;
+}
+
+void
+ctl_run_process_serve(Run *run)
+{
+	const struct rlimit no_core = {0};
+	bool		is_stopped = false;
+	int			status;
+
+	do
+	{
+		if (ctl_run_process_is_upgrading(run))
+			yield_to_upgrade(run);
+		status = serve_once(run, &is_stopped);
+	} while (!is_stopped && ctl_run_process_is_upgrading(run));
 	if (WIFEXITED(status))
 		exit(WEXITSTATUS(status));
 

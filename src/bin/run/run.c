@@ -457,7 +457,8 @@ ctl_commands_run(Ctl *ctl)
 	note_membership(&run);
 	check_identity(&run);
 	ctl_installation_find(run.local, run.local->version);
-	require(&run, ctl_run_options_apply);
+	if (!ctl_run_process_is_upgrading(&run))
+		require(&run, ctl_run_options_apply);
 
 	/*
 	 * Hide the password from the server.  Its memory is overwritten too,

@@ -169,9 +169,13 @@ extern void ctl_run_process_accompany(Run *run, void (*work) (Run *run));
 
 /*
  * Runs the server as a child, passes signals on to it, and ends the program
- * with the server's status or signal.
+ * with the server's status or signal.  During an upgrade, a server that ends is
+ * started again instead (server/container.h).
  */
 extern void ctl_run_process_serve(Run *run);
+
+/* Returns whether the volume has an unfinished upgrade to another major version. */
+extern bool ctl_run_process_is_upgrading(const Run *run);
 
 /* run/volume.c */
 

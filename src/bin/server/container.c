@@ -19,6 +19,9 @@
 #include "common/logging.h"
 #include "common/server_files.h"
 
+/* The file in the node directory whose lock keeps "run" from starting its server. */
+#define HOLD_FILE	"run.hold"
+
 /* ----------
  * Locks
  * ----------
@@ -47,6 +50,13 @@ ctl_container_begin_service(int lock)
 		pg_fatal("lost the lock on the volume");
 }
 
+void
+ctl_container_end_service(int lock)
+{
+	if (flock(lock, LOCK_EX) != 0)
+		pg_fatal("lost the lock on the volume");
+}
+
 /* Returns whether another process holds a lock on the file that conflicts with "kind", LOCK_SH or LOCK_EX. */
 static bool
 conflicts(const char *path, int kind)
@@ -69,6 +79,33 @@ is_served_by_run(const char *node_directory)
 	const char *path = ctl_path(node_directory, RUN_LOCK_FILE);
 
 	return conflicts(path, LOCK_EX) && !conflicts(path, LOCK_SH);
+}
+
+bool
+ctl_container_is_supervised(const char *node_directory)
+{
+	return conflicts(ctl_path(node_directory, RUN_LOCK_FILE), LOCK_EX);
+}
+
+int
+ctl_container_hold(const char *node_directory)
+{
+	const char *path = ctl_path(node_directory, HOLD_FILE);
+	int			fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR);
+
+	if (fd < 0 || flock(fd, LOCK_EX) != 0)
+		pg_fatal("could not lock file \"%s\": %m", path);
+	return fd;
+}
+
+bool
+ctl_container_is_held(const char *node_directory)
+{
+	char	   *path = ctl_path(node_directory, HOLD_FILE);
+	bool		is_held = conflicts(path, LOCK_SH);
+
+	pg_free(path);
+	return is_held;
 }
 
 bool

@@ -11,6 +11,9 @@
  * Either lock keeps a second "run" out.  The shared lock tells all other commands that the container
  * lasts only as long as its server.
  *
+ * The exception is an upgrade.  While one is unfinished, "run" starts its server again whenever that
+ * ends, unless the command "upgrade" has locked a second file, the *hold*.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef CTL_CONTAINER_H
@@ -27,6 +30,16 @@ extern int	ctl_container_lock_volume(const char *node_directory, const char *dat
  * server.
  */
 extern void ctl_container_begin_service(int lock);
+
+/* Makes that lock exclusive again, while "run" has no server. */
+extern void ctl_container_end_service(int lock);
+
+/* Returns whether "run" has the volume, with or without a server. */
+extern bool ctl_container_is_supervised(const char *node_directory);
+
+/* The first takes the hold, and returns a descriptor that releases it when closed.  The second tests for it. */
+extern int	ctl_container_hold(const char *node_directory);
+extern bool ctl_container_is_held(const char *node_directory);
 
 /*
  * Returns whether stopping the server would end its container.  "postmaster" is the server's process ID, or 0

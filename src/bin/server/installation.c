@@ -61,6 +61,20 @@ ctl_installation_find(CtlLocal *local, int version)
 	ctl_user_lend_name();
 }
 
+void
+ctl_installation_find_last_used(CtlLocal *local)
+{
+	const char *command = ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL);
+	const char *arguments = command ? strstr(command, " \"") : NULL;
+	char	   *directory = !command ? NULL :
+	ctl_path_parent(pnstrdup(command, arguments ? (size_t) (arguments - command) : strcspn(command, "\n")));
+
+	if (directory && version_of_programs(directory) == local->version)
+		local->bin_directory = directory;
+	else
+		ctl_installation_find(local, local->version);
+}
+
 char *
 ctl_installation_program(const CtlLocal *local, const char *name)
 {

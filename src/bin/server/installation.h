@@ -17,6 +17,12 @@
  */
 extern void ctl_installation_find(CtlLocal *local, int version);
 
+/*
+ * Like ctl_installation_find() for the server's own version, but prefers the programs that have last started
+ * the server, which need not be in PATH.
+ */
+extern void ctl_installation_find_last_used(CtlLocal *local);
+
 /* Returns the path of one of the programs that ctl_installation_find() has found. */
 extern char *ctl_installation_program(const CtlLocal *local, const char *name);
 

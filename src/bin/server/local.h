@@ -20,6 +20,13 @@
 #define INNER_NODE_DIRECTORY	"pg_leader.node"
 
 /*
+ * The work directory of "upgrade" in the data directory, whose name backups and rewinds skip, and the file that
+ * exists while an upgrade is unfinished.
+ */
+#define UPGRADE_DIRECTORY		"pg_leader.upgrade/pgsql_tmp.work"
+#define UPGRADE_RECORD_FILE		UPGRADE_DIRECTORY "/record"
+
+/*
  * Options that start a server "privately": without TCP, archiving, HTTP or the hook.  Such a server leaves no
  * trace outside its host, so its data can still be discarded.
  */

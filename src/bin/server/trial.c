@@ -72,6 +72,13 @@ scratch_file(const char *name)
 	return psprintf("%s/%s", scratch, name);
 }
 
+const char *
+ctl_trial_directory(void)
+{
+	(void) scratch_file("");
+	return scratch;
+}
+
 /* Returns the path that the copy of a file has in the temporary directory. */
 static char *
 mirror_of(const char *path)

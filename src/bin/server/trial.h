@@ -41,6 +41,9 @@ extern void ctl_trial_tls(const CtlLocal *local, const char *host, const char *t
 #define CTL_INITDB_OPTIONS	"--data-checksums", "--auth-local=peer", "--auth-host=scram-sha-256"
 extern const char *ctl_trial_database(const CtlLocal *local);
 
+/* Returns the temporary directory, which only this user can enter.  It is created at the first call. */
+extern const char *ctl_trial_directory(void);
+
 /* Removes the temporary files at once.  Otherwise they are removed when the program exits. */
 extern void ctl_trial_end(void);
 

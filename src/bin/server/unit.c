@@ -26,6 +26,9 @@
 /* Debian's link to the pg_leaderctl of the newest PostgreSQL that is installed. */
 #define DEBIAN_LINK		"/usr/bin/pg_leaderctl"
 
+/* How the name of a Debian cluster's unit begins. */
+#define DEBIAN_UNIT		"postgresql@"
+
 #define DROP_IN_HEAD	"# Written by pg_leaderctl, and removed by \"pg_leaderctl leave\".\n[Service]\n"
 
 /*
@@ -50,7 +53,8 @@ typedef enum UnitRequest
 	UNIT_ADD_DROP_IN,			/* write it with DROP_IN_RESTART and "cleanup" */
 	UNIT_ADD_CLEANUP,			/* add only "cleanup", to any existing drop-in */
 	UNIT_REMOVE_DROP_IN,
-	UNIT_RESTORE_DROP_IN		/* restore it from "previous" */
+	UNIT_RESTORE_DROP_IN,		/* restore it from "previous" */
+	UNIT_USE_VERSION = 128		/* plus a major version of PostgreSQL */
 } UnitRequest;
 
 typedef struct UnitAnswer
@@ -60,6 +64,7 @@ typedef struct UnitAnswer
 } UnitAnswer;
 
 static const char *name;
+static const char *config_directory;
 static const char *drop_in;
 static const char *cleanup;		/* the line that removes empty lock files */
 static const char *previous;	/* in the child, the drop-in's text before any
@@ -107,6 +112,30 @@ make_cleanup(const char *directory)
 	append_word(line, directory);
 	appendPQExpBufferChar(line, '\n');
 	return line->data;
+}
+
+/* Sets the variables that describe the unit. */
+static void
+name_unit(const char *unit, const char *directory)
+{
+	name = unit;
+	config_directory = directory;
+	drop_in = psprintf(UNIT_DIRECTORY "/%s.d/pg_leader.conf", name);
+	cleanup = make_cleanup(directory);
+}
+
+/* Changes to the unit of the same Debian cluster under another version.  Returns false for any other unit. */
+static bool
+use_version(int version)
+{
+	const char *cluster = strchr(name, '-');
+
+	if (strncmp(name, DEBIAN_UNIT, strlen(DEBIAN_UNIT)) != 0 || !cluster)
+		return false;
+	name_unit(psprintf(DEBIAN_UNIT "%d%s", version, cluster),
+			  psprintf("%s/%d%s", ctl_path_parent(ctl_path_parent(config_directory)), version,
+					   strrchr(config_directory, '/')));
+	return true;
 }
 
 /*
@@ -200,8 +229,10 @@ carry_out(UnitRequest request, char **output)
 			return set_drop_in(NULL, output);
 		case UNIT_RESTORE_DROP_IN:
 			return set_drop_in(previous, output);
+		case UNIT_USE_VERSION:
+			break;
 	}
-	return false;
+	return request > UNIT_USE_VERSION && use_version(request - UNIT_USE_VERSION);
 }
 
 /*
@@ -212,7 +243,7 @@ carry_out(UnitRequest request, char **output)
 static void
 serve(int fd)
 {
-	char		request;
+	unsigned char request;
 
 	(void) setsid();
 	umask(S_IWGRP | S_IWOTH);
@@ -242,9 +273,7 @@ ctl_unit_begin(const char *unit, const char *directory)
 
 	if (strchr(unit, '/'))
 		pg_fatal("invalid name \"%s\" for a systemd unit", unit);
-	name = suffix && strcmp(suffix, ".service") == 0 ? unit : psprintf("%s.service", unit);
-	drop_in = psprintf(UNIT_DIRECTORY "/%s.d/pg_leader.conf", name);
-	cleanup = make_cleanup(directory);
+	name_unit(suffix && strcmp(suffix, ".service") == 0 ? unit : psprintf("%s.service", unit), directory);
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0 || (child = ctl_child_fork(0)) < 0)
 		pg_fatal("could not start a process for systemctl: %m");
 	close(ends[child == 0 ? 0 : 1]);
@@ -373,4 +402,61 @@ ctl_unit_apply(void)
 		ctl_say("systemd no longer restarts the server if it is killed");
 	else
 		ctl_say("systemd no longer removes empty lock files before it starts the server");
+}
+
+/* ----------
+ * A Debian cluster that changes its version
+ * ----------
+ */
+
+static int
+present_version(void)
+{
+	return (int) strtol(name + strlen(DEBIAN_UNIT), NULL, 10);
+}
+
+static void
+require(UnitRequest request)
+{
+	const UnitAnswer *answer = ask(request);
+
+	if (!answer->is_done)
+		ctl_fail(psprintf("could not change systemd unit \"%s\"", name), answer->output, NULL);
+}
+
+void
+ctl_unit_use_version(int version)
+{
+	if (!ctl_unit_is_controlled())
+		return;
+	require((UnitRequest) (UNIT_USE_VERSION + version));
+	(void) use_version(version);
+}
+
+void
+ctl_unit_copy_drop_in(int version)
+{
+	int			present;
+	bool		exists;
+
+	if (!ctl_unit_is_controlled())
+		return;
+	present = present_version();
+	ctl_unit_use_version(version);
+	exists = ask(UNIT_READ_DROP_IN)->is_done;
+	ctl_unit_use_version(present);
+	require(exists ? UNIT_ADD_CLEANUP : UNIT_REMOVE_DROP_IN);
+}
+
+void
+ctl_unit_remove_drop_in(int version)
+{
+	int			present;
+
+	if (!ctl_unit_is_controlled())
+		return;
+	present = present_version();
+	ctl_unit_use_version(version);
+	require(UNIT_REMOVE_DROP_IN);
+	ctl_unit_use_version(present);
 }

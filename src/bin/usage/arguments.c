@@ -207,6 +207,9 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 		case OPTION_NODE_DIRECTORY:
 			local->node_directory = make_absolute_path(value);
 			break;
+		case OPTION_UNDO:
+			local->undo = true;
+			break;
 		case OPTION_WALDIR:
 			local->wal_directory = make_absolute_path(value);
 			break;

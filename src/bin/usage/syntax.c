@@ -16,6 +16,7 @@
 #include "bin/shared_config/commands.h"
 #include "bin/show/commands.h"
 #include "bin/switchover/commands.h"
+#include "bin/upgrade/commands.h"
 #include "bin/usage/syntax.h"
 
 #define OF_CONNECTIONS	"json node-timeout config dbname host port username pgdata cluster"
@@ -118,6 +119,12 @@ const CtlCommand ctl_syntax_commands[] = {
 		"leave", ctl_commands_leave, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "yes host port",
 		"return a server of this host to plain streaming replication",
 		"It needs --yes to end failover.  If the primary is not found, name it with -h and -p."
+	},
+	{
+		"upgrade", ctl_commands_upgrade, CTL_SCOPE_HOST, CTL_OPERAND_NONE, "", "undo",
+		"take a node of this host to a new major version of PostgreSQL",
+		"Run the pg_leaderctl of the new version on all hosts at the same time.  "
+		"With --dry-run, the primary rehearses pg_upgrade while it serves."
 	},
 	{
 		"nodes", ctl_commands_nodes, CTL_SCOPE_CLUSTER, CTL_OPERAND_NONE, "", "watch",
@@ -223,6 +230,7 @@ const CtlOption ctl_syntax_options[] = {
 	{"replace-data", OPTION_REPLACE_DATA, "", "rename the data directory, and clone the primary"},
 	{"tablespace-mapping", OPTION_TABLESPACE_MAPPING, "=OLDDIR=NEWDIR", "clone a tablespace to another directory"},
 	{"waldir", OPTION_WALDIR, "=DIR", "put the WAL of the clone there"},
+	{"undo", OPTION_UNDO, "", "return to the old version, unless the new one has elected a primary"},
 	{"yes", OPTION_YES, "", "confirm a step that has a risk"},
 	{"dry-run", OPTION_DRY_RUN, "", "only check, and change nothing"},
 	{"timeout", OPTION_TIMEOUT, "=SECS", "time limit for waiting, or for a node to act"},
@@ -256,7 +264,8 @@ static const struct
 }			abbreviations[] = {
 	{"c", OPTION_CONFIG}, {"d", 'd'}, {"f", OPTION_FOR}, {"fo", OPTION_FOR}, {"node-", 't'}, {"p", 'p'},
 	{"s", OPTION_SET},
-	{"t", OPTION_TIMEOUT}, {"u", 'U'}, {"v", 'V'}, {"ve", 'V'}, {"ver", 'V'}, {"w", OPTION_WATCH}, {"wa", OPTION_WATCH}
+	{"t", OPTION_TIMEOUT}, {"u", 'U'}, {"un", OPTION_UNIT}, {"v", 'V'}, {"ve", 'V'}, {"ver", 'V'},
+	{"w", OPTION_WATCH}, {"wa", OPTION_WATCH}
 };
 
 const CtlCommand *

@@ -26,6 +26,7 @@
 #include "failover/slots/slots.h"
 #include "failover/wal/wal_end.h"
 #include "guc_values.h"
+#include "internals/server_slot.h"
 #include "internals/wal_locks.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -402,6 +403,13 @@ switchover_at_shutdown(void)
 		RequestCheckpoint(CHECKPOINT_IMMEDIATE | CHECKPOINT_FORCE | CHECKPOINT_WAIT);
 	}
 	archive_report();
+
+	/*
+	 * Have the shutdown checkpoint save how far each consumer has come, as
+	 * PostgreSQL does by itself from version 17 on.  A major upgrade needs
+	 * that position to tell that a slot has no changes left to send.
+	 */
+	server_slot_save_logical();
 	(void) transition_make(SET_OF(ON_DATA_WRITTEN));
 
 	/*

@@ -1,0 +1,236 @@
+/*-------------------------------------------------------------------------
+ *
+ * exchange.c
+ *		Exchanges the files of the two versions within the data directory, and removes those of one.
+ *
+ * The data directory itself stays, since it may be a mount point, and has the node's own files: configuration,
+ * certificates, logs, and perhaps the node directory.  pg_wal stays too, and only its contents are exchanged.
+ *
+ * "global", which has the control file, leaves first and arrives last.  So no server can start on a mixture.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/upgrade/upgrade.h"
+#include "common/file_utils.h"
+
+const char *const ctl_upgrade_entries[] = {
+	"global", DATABASE_FILES, ARCHIVED_FILE, HELD_IN_DATA_PARENT, JOIN_VERIFIED_FILE, REJOIN_PLAN_FILE,
+	"postmaster.opts", NULL
+};
+
+/* Returns the directory that has the contents of pg_wal for WORK_OLD or WORK_NEW. */
+static char *
+wal_of(const Upgrade *upgrade, const char *version)
+{
+	return psprintf("%s/pg_wal/" VOLUME_WORK "/%s", upgrade->local->data_directory, version);
+}
+
+char *
+ctl_upgrade_new_file(const Upgrade *upgrade, const char *path)
+{
+	const char *data = upgrade->local->data_directory;
+
+	if (path_is_prefix_of_path("pg_wal", path))
+		return psprintf("%s/pg_wal/" VOLUME_WORK "/" WORK_NEW "%s", data, path + strlen("pg_wal"));
+	return psprintf("%s/" UPGRADE_DIRECTORY "/" WORK_NEW "/%s", data, path);
+}
+
+/* ----------
+ * Moving
+ * ----------
+ */
+
+/* Renames an entry of one directory into another, unless it is not there.  This is not durable yet. */
+static void
+move_entry(const char *from, const char *to, const char *name)
+{
+	if (rename(ctl_path(from, name), ctl_path(to, name)) != 0 && errno != ENOENT)
+		pg_fatal("could not move \"%s\" from \"%s\" to \"%s\": %m", name, from, to);
+}
+
+static void
+sync_both(const char *one, const char *other)
+{
+	if (fsync_fname(one, true) != 0 || fsync_fname(other, true) != 0)
+		exit(EXIT_FAILURE);
+}
+
+/* Moves all of a database but "global" into the work directories of one version, or from there into place. */
+static void
+move_rest(const Upgrade *upgrade, const char *version, bool is_out)
+{
+	const char *const places[] = {upgrade->local->data_directory, ctl_upgrade_path(upgrade, version)};
+	const char *const wal[] = {ctl_local_data_file(upgrade->local, "pg_wal"), wal_of(upgrade, version)};
+
+	for (const char *const *entry = ctl_upgrade_entries + 1; *entry; entry++)
+		move_entry(places[!is_out], places[is_out], *entry);
+	for (char **name = ctl_upgrade_tree_list(wal[!is_out]); *name; name++)
+	{
+		if (strcmp(*name, VOLUME_WORK) != 0 && strcmp(*name, "lost+found") != 0)
+			move_entry(wal[!is_out], wal[is_out], *name);
+	}
+	sync_both(places[0], places[1]);
+	sync_both(wal[0], wal[1]);
+}
+
+/* Moves the database that is in place, or the rest of it, into the work directories of its version. */
+static void
+move_out(const Upgrade *upgrade, const char *version)
+{
+	const char *aside = ctl_upgrade_path(upgrade, version);
+
+	ctl_directory_make(aside);
+	ctl_directory_make(wal_of(upgrade, version));
+	move_entry(upgrade->local->data_directory, aside, "global");
+	sync_both(upgrade->local->data_directory, aside);
+	move_rest(upgrade, version, true);
+}
+
+/*
+ * Moves a version's database, or the rest of it, into place.  A node that is the only voter also forgets which
+ * database it has had, because no other voter could confirm that the change is intended.
+ */
+static void
+move_in(const Upgrade *upgrade, const char *version, int64 number)
+{
+	const CtlLocal *local = upgrade->local;
+	const char *aside = ctl_upgrade_path(upgrade, version);
+
+	move_rest(upgrade, version, false);
+	if (upgrade->record.is_only_voter)
+		ctl_file_remove(ctl_path(ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local),
+																		   "pg_leader.state_directory", "pg_leader")),
+								 STATE_DATABASE_NAME));
+	ctl_file_write(ctl_local_data_file(local, "PG_VERSION"), psprintf(INT64_FORMAT "\n", number));
+	move_entry(aside, local->data_directory, "global");
+	sync_both(local->data_directory, aside);
+}
+
+void
+ctl_upgrade_exchange_begin(Upgrade *upgrade)
+{
+	const char *links = ctl_upgrade_new_file(upgrade, "pg_tblspc");
+
+	/* Remove the scratch files first, which spares writing them to disk. */
+	ctl_upgrade_private_discard(upgrade);
+	ctl_upgrade_tree_sync(links);
+	ctl_upgrade_tree_sync(wal_of(upgrade, WORK_NEW));
+	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
+		ctl_upgrade_tree_sync(ctl_path(links, *name));
+	ctl_upgrade_record(upgrade, UPGRADE_LEAVING);
+}
+
+void
+ctl_upgrade_exchange(Upgrade *upgrade)
+{
+	if (upgrade->record.phase == UPGRADE_LEAVING)
+	{
+		move_out(upgrade, WORK_OLD);
+		ctl_upgrade_record(upgrade, UPGRADE_ENTERING);
+	}
+	if (upgrade->record.phase == UPGRADE_ENTERING)
+	{
+		move_in(upgrade, WORK_NEW, NEW_VERSION);
+		ctl_upgrade_record(upgrade, UPGRADE_MOVING);
+	}
+	if (upgrade->record.phase == UPGRADE_MOVING)
+	{
+		ctl_upgrade_debian_move(upgrade, true);
+		ctl_upgrade_record(upgrade, UPGRADE_SWITCHED);
+	}
+	ctl_upgrade_exchange_examine(upgrade);
+}
+
+void
+ctl_upgrade_exchange_back(Upgrade *upgrade)
+{
+	if (upgrade->record.phase >= UPGRADE_MOVING)
+	{
+		/* That file has the paths of the new version. */
+		ctl_file_remove(ctl_local_data_file(upgrade->local, "postmaster.opts"));
+		ctl_upgrade_record(upgrade, UPGRADE_MOVING);
+		ctl_upgrade_debian_move(upgrade, false);
+		ctl_upgrade_record(upgrade, UPGRADE_ENTERING);
+	}
+	if (upgrade->record.phase == UPGRADE_ENTERING)
+	{
+		move_out(upgrade, WORK_NEW);
+		ctl_upgrade_record(upgrade, UPGRADE_LEAVING);
+	}
+	if (upgrade->record.phase == UPGRADE_LEAVING)
+	{
+		ctl_directory_make(ctl_upgrade_path(upgrade, WORK_OLD));
+		ctl_directory_make(wal_of(upgrade, WORK_OLD));
+		move_in(upgrade, WORK_OLD, upgrade->record.old_version);
+		ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
+	}
+	ctl_upgrade_exchange_examine(upgrade);
+}
+
+/* This also gives upgrade->local the programs of the version that is in place. */
+void
+ctl_upgrade_exchange_examine(Upgrade *upgrade)
+{
+	UpgradeRecord *record = &upgrade->record;
+	CtlLocal   *local = upgrade->local;
+	bool		is_whole = ctl_file_exists(ctl_local_data_file(local, "global"));
+
+	if (is_whole && record->phase == UPGRADE_LEAVING)
+		record->phase = UPGRADE_PREPARING;
+	if (is_whole && record->phase == UPGRADE_ENTERING)
+		record->phase = UPGRADE_MOVING;
+	local->version = record->phase >= UPGRADE_ENTERING ? NEW_VERSION : (int) record->old_version;
+	local->bin_directory = local->version == NEW_VERSION ?
+		upgrade->new_programs.bin_directory : pg_strdup(record->old_programs);
+}
+
+/* ----------
+ * Removing
+ * ----------
+ */
+
+/* Removes a version's directory from each tablespace that a directory of links leads to. */
+static void
+remove_spaces(const char *links, const char *space)
+{
+	for (char **name = ctl_upgrade_tree_list(links); *name && space[0] != '\0'; name++)
+	{
+		ctl_file_remove(psprintf("%s/%s/%s", links, *name, space));
+		ctl_file_remove(psprintf("%s/%s/" VOLUME_WORK, links, *name));
+	}
+}
+
+/* Removes the work directories of both versions, which must not hold the only files of the database any more. */
+static void
+remove_both(const Upgrade *upgrade)
+{
+	ctl_file_remove(ctl_local_data_file(upgrade->local, "pg_wal/" VOLUME_WORK));
+	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_OLD));
+	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_NEW));
+}
+
+/* The old directories in the tablespaces go first, because they would turn a rewind into a clone. */
+void
+ctl_upgrade_remove_old(const Upgrade *upgrade)
+{
+	remove_spaces(ctl_upgrade_path(upgrade, WORK_OLD "/pg_tblspc"), upgrade->record.old_space);
+	remove_both(upgrade);
+}
+
+void
+ctl_upgrade_remove_new(const Upgrade *upgrade)
+{
+	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_MANIFEST));
+	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_KIT));
+	remove_spaces(ctl_upgrade_new_file(upgrade, "pg_tblspc"), upgrade->record.new_space);
+	remove_both(upgrade);
+}

@@ -1,0 +1,115 @@
+/*-------------------------------------------------------------------------
+ *
+ * follow.c
+ *		The steps of a standby: it takes the kit if its data is exactly what the kit was made from.
+ *
+ * A standby with any other data would seem to work with the kit, but would have other rows than the primary.  So
+ * its position is compared twice: by SQL, to choose the way, and in the control file after the stop.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/installation.h"
+#include "bin/upgrade/upgrade.h"
+
+/*
+ * Compares this standby with the timeline $1 and the checkpoint $2.  A checkpoint of a shutdown is the last
+ * record of its timeline, so a standby that has replayed beyond its beginning has replayed exactly that.
+ */
+#define POSITION_QUERY \
+"SELECT timeline > $1::bigint AS is_ahead, lsn IS NULL AS is_unknown," \
+" timeline = $1::bigint AND lsn > $2::pg_lsn AS has_received," \
+" timeline = $1::bigint AND pg_last_wal_replay_lsn() > $2::pg_lsn AS has_replayed FROM pg_leader_status"
+
+/* Fails unless the stopped server is at the checkpoint that the kit was made from. */
+static void
+verify_position(const Upgrade *upgrade)
+{
+	const CtlLocal *local = upgrade->local;
+	const UpgradeRecord *record = &upgrade->record;
+	const char *checkpoint = ctl_installation_read_control(local, "Latest checkpoint location");
+	int64		timeline = strtoi64(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+
+	if (strncmp(ctl_installation_read_control(local, "Database cluster state"), "shut down", strlen("shut down")) != 0)
+		ctl_fail("the server has not stopped cleanly", NULL, "See its log, and run the command again.");
+	if (strcmp(checkpoint, record->checkpoint) != 0 || timeline != record->timeline ||
+		ctl_upgrade_has_later_timeline(upgrade))
+		ctl_fail("this node does not have the data on which pg_upgrade has run",
+				 psprintf("That ends with the checkpoint at %s on timeline " INT64_FORMAT ".  This node has one at %s on "
+						  "timeline " INT64_FORMAT ", or WAL of a later timeline.",
+						  record->checkpoint, record->timeline, checkpoint, timeline), NULL);
+}
+
+/* Prepares the new database from another node's kit.  Returns false if that node has ceased to offer it. */
+static bool
+take_kit(Upgrade *upgrade, const UpgradeMember *source, const UpgradeRecord *manifest)
+{
+	UpgradeRecord *record = &upgrade->record;
+	char	  **relations;
+	size_t		count;
+
+	if (strcmp(manifest->new_space, record->new_space) != 0)
+		ctl_fail(psprintf("node %d has another build of PostgreSQL %d", source->id, NEW_VERSION),
+				 "The catalog versions differ.", NULL);
+	ctl_say("fetching the result of pg_upgrade from node %d, " INT64_FORMAT " MB", source->id,
+			manifest->kit_bytes / (1024 * 1024));
+	if (!ctl_upgrade_kit_fetch(upgrade, source, manifest))
+		return false;
+	record->checkpoint = manifest->checkpoint;
+	record->timeline = manifest->timeline;
+	record->maker = manifest->maker;
+
+	/* A node that comes after the election leaves any pause alone. */
+	record->resumes |= manifest->resumes && !ctl_upgrade_primary(upgrade, NEW_VERSION);
+	relations = ctl_upgrade_kit_unpack(upgrade, &count);
+	ctl_upgrade_stop_server(upgrade);
+	verify_position(upgrade);
+	ctl_say("linking %zu tables and indexes", count);
+	ctl_upgrade_link_relations(upgrade, relations, count);
+	ctl_upgrade_exchange_begin(upgrade);
+	return true;
+}
+
+const char *
+ctl_upgrade_follow(Upgrade *upgrade)
+{
+	const UpgradeMember *primary = ctl_upgrade_primary(upgrade, NEW_VERSION);
+	const char *awaited = "the result of pg_upgrade from the primary";
+	bool		may_clone = primary != NULL;
+
+	for (const UpgradeMember *source = upgrade->members; source; source = source->next)
+	{
+		UpgradeRecord manifest;
+		PGresult   *row;
+
+		if (source->version != NEW_VERSION || source->is_witness)
+			continue;
+		may_clone &= ctl_upgrade_kit_ask(source, &manifest);
+		if (manifest.new_version != NEW_VERSION ||
+			strcmp(manifest.system_identifier, upgrade->record.system_identifier) != 0)
+			continue;
+		row = ctl_sql_try(upgrade->self->connection, POSITION_QUERY, psprintf(INT64_FORMAT, manifest.timeline),
+						  manifest.checkpoint, NULL);
+		if (ctl_sql_is(row, "is_ahead") && primary)
+			ctl_fail("this node has later data than that on which pg_upgrade has run",
+					 "The old version has had another primary since.",
+					 "Save what you need of it.  Then empty the data directory, and use \"pg_leaderctl join\".");
+		if (ctl_sql_is(row, "has_replayed") && take_kit(upgrade, source, &manifest))
+			return NULL;
+		if (!row || ctl_sql_is(row, "is_unknown") || ctl_sql_is(row, "has_received"))
+		{
+			may_clone = false;
+			awaited = "this node to replay its WAL";
+		}
+		else if (!ctl_sql_is(row, "is_ahead"))
+			awaited = "the new version to elect a primary, since this node is behind and has to be cloned";
+		PQclear(row);
+	}
+	if (!may_clone)
+		return awaited;
+	ctl_upgrade_clone(upgrade, primary);
+	return NULL;
+}

@@ -1,0 +1,320 @@
+/*-------------------------------------------------------------------------
+ *
+ * kit.c
+ *		Packs, fetches and unpacks the kit, which is pg_upgrade's result without the users' relations.
+ *
+ * The kit is a sequence of entries, each of which begins with a line.  Paths are relative to the data directory.
+ *
+ *	D PATH		a directory
+ *	L PATH		a relation, to whose files each node makes its own links
+ *	F PATH		a file, which the following entries of the next two kinds make up
+ *	B COUNT		that many bytes, which follow the line
+ *	Z COUNT		that many zeros, as most of a WAL segment has
+ *
+ * The manifest has the size and the CRC-32C of the kit.  It is written last.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/upgrade/upgrade.h"
+#include "common/file_perm.h"
+#include "port/pg_crc32c.h"
+
+#define BLOCK_BYTES		(64 * 1024)
+#define FETCH_BYTES		(8 * 1024 * 1024)
+
+static const char zeros[BLOCK_BYTES];
+static char block[BLOCK_BYTES];
+
+/* The kit while it is written. */
+typedef struct KitFile
+{
+	const char *path;
+	int			fd;
+	int64		bytes;
+	pg_crc32c	checksum;
+} KitFile;
+
+/* Creates the kit's file, in place of any former kit and its manifest. */
+static KitFile
+begin_kit(const Upgrade *upgrade)
+{
+	KitFile		kit = {.path = ctl_upgrade_path(upgrade, WORK_KIT)};
+
+	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_MANIFEST));
+	ctl_file_remove(kit.path);
+	kit.fd = ctl_upgrade_tree_create(kit.path, pg_file_create_mode);
+	INIT_CRC32C(kit.checksum);
+	return kit;
+}
+
+static void
+append(KitFile *kit, const char *bytes, size_t length)
+{
+	ctl_upgrade_tree_write(kit->fd, kit->path, bytes, length);
+	COMP_CRC32C(kit->checksum, bytes, length);
+	kit->bytes += (int64) length;
+}
+
+/* ----------
+ * Packing
+ * ----------
+ */
+
+static void
+append_line(KitFile *kit, char kind, const char *text)
+{
+	char	   *line = psprintf("%c %s\n", kind, text);
+
+	append(kit, line, strlen(line));
+	pg_free(line);
+}
+
+static void
+pack_file(KitFile *kit, const char *file, const char *path)
+{
+	int			fd = open(file, O_RDONLY | O_CLOEXEC);
+	ssize_t		count = -1;
+
+	append_line(kit, 'F', path);
+	while (fd >= 0 && (count = read(fd, block, sizeof(block))) > 0)
+	{
+		bool		is_zero = memcmp(block, zeros, count) == 0;
+		char		number[16];
+
+		snprintf(number, sizeof(number), "%d", (int) count);
+		append_line(kit, is_zero ? 'Z' : 'B', number);
+		append(kit, block, is_zero ? 0 : count);
+	}
+	if (count < 0)
+		pg_fatal("could not read file \"%s\": %m", file);
+	close(fd);
+}
+
+/* Returns whether a file is any fork of a relation whose first file is a placeholder, which has no permissions. */
+static bool
+is_of_placeholder(const char *file)
+{
+	const char *name = strrchr(file, '/') + 1;
+	char	   *main_fork = pnstrdup(file, name - file + strspn(name, "0123456789"));
+	struct stat found;
+	bool		is_so = stat(main_fork, &found) == 0 && S_ISREG(found.st_mode) && (found.st_mode & ACCESSPERMS) == 0;
+
+	pg_free(main_fork);
+	return is_so;
+}
+
+/* Packs a file or a directory of pg_upgrade's result, unless it does not exist. */
+static void
+pack_entry(const Upgrade *upgrade, KitFile *kit, const char *path)
+{
+	char	   *file = psprintf("%s/" UPGRADE_DIRECTORY "/" WORK_CONVERTED "/%s", upgrade->local->data_directory, path);
+	const char *name = strrchr(file, '/') + 1;
+	const char *fork = name + strspn(name, "0123456789");
+	struct stat found;
+
+	if (stat(file, &found) != 0)
+	{
+		if (errno != ENOENT)
+			pg_fatal("could not stat file \"%s\": %m", file);
+	}
+	else if (S_ISDIR(found.st_mode))
+	{
+		append_line(kit, 'D', path);
+		for (char **entry = ctl_upgrade_tree_list(file); *entry; entry++)
+		{
+			if (strcmp(*entry, upgrade->record.old_space) != 0 && strcmp(*entry, "pg_internal.init") != 0)
+				pack_entry(upgrade, kit, ctl_path(path, *entry));
+		}
+	}
+	else if (strcmp(fork, "_init") == 0 || !is_of_placeholder(file))
+		pack_file(kit, file, path);
+	else if (fork[0] == '\0')
+	{
+		/*
+		 * An unlogged relation is not linked.  A standby has only its empty
+		 * form, which is in the kit, and a promotion resets it to that.
+		 */
+		char	   *empty_form = psprintf("%s_init", file);
+
+		if (!ctl_file_exists(empty_form))
+			append_line(kit, 'L', path);
+		else if (upgrade->is_witness)
+			pack_file(kit, empty_form, path);
+		pg_free(empty_form);
+	}
+	pg_free(file);
+}
+
+void
+ctl_upgrade_kit_pack(Upgrade *upgrade)
+{
+	KitFile		kit = begin_kit(upgrade);
+
+	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+	{
+		if (strcmp(*entry, "postmaster.opts") != 0)
+			pack_entry(upgrade, &kit, *entry);
+	}
+	pack_entry(upgrade, &kit, "pg_wal");
+	ctl_upgrade_tree_close(kit.fd, kit.path);
+	upgrade->record.kit_bytes = kit.bytes;
+	upgrade->record.kit_checksum = kit.checksum;
+	ctl_file_write(ctl_upgrade_path(upgrade, WORK_MANIFEST), ctl_upgrade_record_format(&upgrade->record));
+}
+
+/* ----------
+ * Fetching
+ * ----------
+ */
+
+/* Returns a piece of a file in another node's work directory, as a binary value; or NULL after an error. */
+static PGresult *
+read_piece(const UpgradeMember *source, const char *name, int64 offset)
+{
+	const char *const values[] = {psprintf(UPGRADE_DIRECTORY "/%s", name), psprintf(INT64_FORMAT, offset)};
+	PGresult   *row = NULL;
+
+	if (PQsendQueryParams(source->connection,
+						  psprintf("SELECT pg_read_binary_file($1, $2, %d, true)", FETCH_BYTES),
+						  lengthof(values), NULL, values, NULL, NULL, 1))
+		row = ctl_answer_take(source->connection);
+	if (PQresultStatus(row) == PGRES_TUPLES_OK)
+		return row;
+	if (PQstatus(source->connection) == CONNECTION_OK && row &&
+		strncmp(PQresultErrorField(row, PG_DIAG_SQLSTATE), "57", 2) != 0)
+		ctl_fail(psprintf("could not read the result of pg_upgrade from node %d", source->id),
+				 PQresultErrorMessage(row), NULL);
+	PQclear(row);
+	return NULL;
+}
+
+bool
+ctl_upgrade_kit_ask(const UpgradeMember *source, UpgradeRecord *manifest)
+{
+	PGresult   *row = read_piece(source, WORK_MANIFEST, 0);
+
+	*manifest = ctl_upgrade_record_parse(row ? pg_strdup(PQgetvalue(row, 0, 0)) : NULL);
+	if (!row)
+		return false;
+	PQclear(row);
+	return true;
+}
+
+bool
+ctl_upgrade_kit_fetch(const Upgrade *upgrade, const UpgradeMember *source, const UpgradeRecord *manifest)
+{
+	KitFile		kit = begin_kit(upgrade);
+
+	for (int length = FETCH_BYTES; length == FETCH_BYTES;)
+	{
+		PGresult   *row = read_piece(source, WORK_KIT, kit.bytes);
+
+		length = row ? PQgetlength(row, 0, 0) : 0;
+		if (length > 0)
+			append(&kit, PQgetvalue(row, 0, 0), length);
+		PQclear(row);
+	}
+	ctl_upgrade_tree_close(kit.fd, kit.path);
+	if (kit.bytes != manifest->kit_bytes)
+		return false;
+	if (kit.checksum != manifest->kit_checksum)
+		ctl_fail(psprintf("the result of pg_upgrade that node %d has sent is damaged", source->id), NULL, NULL);
+	ctl_file_write(ctl_upgrade_path(upgrade, WORK_MANIFEST), ctl_upgrade_record_format(manifest));
+	return true;
+}
+
+/* ----------
+ * Unpacking
+ * ----------
+ */
+
+static void
+refuse_entry(const char *line)
+{
+	pg_fatal("the result of pg_upgrade has invalid entry \"%s\"", line);
+}
+
+/*
+ * Returns where the file or directory of an entry is created.  A tablespace gets a link to the same location as
+ * in the old database, and nothing may be written there outside the new version's directory.
+ */
+static char *
+place_of(const Upgrade *upgrade, const char *line)
+{
+	const char *path = line + strlen("F ");
+	const char *tablespace = ctl_path_below("pg_tblspc", path);
+	const char *within = tablespace ? strchr(tablespace, '/') : NULL;
+	char	   *place = ctl_upgrade_new_file(upgrade, path);
+
+	if (!path_is_relative_and_below_cwd(path) || strstr(path, "..") ||
+		(within && !path_is_prefix_of_path(upgrade->record.new_space, within + 1)))
+		refuse_entry(line);
+	if (tablespace && !within)
+	{
+		const char *location = ctl_file_read_link(ctl_local_data_file(upgrade->local, path));
+
+		if (!location)
+			pg_fatal("this node lacks tablespace \"%s\"", path);
+		ctl_upgrade_tree_symlink(location, place);
+	}
+	return place;
+}
+
+char	  **
+ctl_upgrade_kit_unpack(const Upgrade *upgrade, size_t *count)
+{
+	const char *path = ctl_upgrade_path(upgrade, WORK_KIT);
+	FILE	   *kit = fopen(path, "re");
+	char		line[MAXPGPATH];
+	char	  **relations = NULL;
+	char	   *file = NULL;
+	int			fd = -1;
+
+	*count = 0;
+	while (kit && fgets(line, sizeof(line), kit))
+	{
+		size_t		length;
+
+		if (strlen(line) <= strlen("F \n") || line[strlen(line) - 1] != '\n')
+			refuse_entry(line);
+		line[strlen(line) - 1] = '\0';
+		if (line[0] == 'B' || line[0] == 'Z')
+		{
+			length = strtoul(line + 1, NULL, 10);
+			if (fd < 0 || length > BLOCK_BYTES || (line[0] == 'B' && fread(block, 1, length, kit) != length))
+				refuse_entry(line);
+			ctl_upgrade_tree_write(fd, file, line[0] == 'B' ? block : zeros, length);
+			continue;
+		}
+		if (fd >= 0)
+			ctl_upgrade_tree_close(fd, file);
+		fd = -1;
+		pg_free(file);
+		file = place_of(upgrade, line);
+		if (line[0] == 'D')
+			ctl_upgrade_tree_make(file);
+		else if (line[0] == 'F')
+			fd = ctl_upgrade_tree_create(file, pg_file_create_mode);
+		else if (line[0] == 'L')
+			ctl_upgrade_add_relation(&relations, count, pg_strdup(line + strlen("L ")));
+		else
+			refuse_entry(line);
+	}
+	if (!kit || ferror(kit))
+		pg_fatal("could not read file \"%s\": %m", path);
+	if (fd >= 0)
+		ctl_upgrade_tree_close(fd, file);
+	(void) fclose(kit);
+	qsort(relations, *count, sizeof(char *), pg_qsort_strcmp);
+	ctl_upgrade_slots_select(upgrade);
+	return relations;
+}

@@ -1,0 +1,161 @@
+/*-------------------------------------------------------------------------
+ *
+ * lead.c
+ *		The steps of the node that runs pg_upgrade: the primary, or a witness for its own database.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/client/extension.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/installation.h"
+#include "bin/upgrade/upgrade.h"
+#include "common/string.h"
+
+#define GRANT_QUERY \
+"SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_stop(interval)", "pg_leader_prepare_stop('100 s')", "")
+
+void
+ctl_upgrade_rehearse(const Upgrade *upgrade)
+{
+	PGresult   *slots = ctl_upgrade_slots_list(upgrade->self->connection);
+
+	ctl_say("rehearsing: pg_upgrade runs on a copy of the catalogs, while the server goes on");
+	ctl_upgrade_shadow_running(upgrade);
+	ctl_upgrade_convert(upgrade, slots);
+	ctl_upgrade_private_discard(upgrade);
+}
+
+/*
+ * Each node that runs has to be ready, or it would miss the primary's last checkpoint and have to be cloned.
+ * Enough voters have to take part for the new version to elect a primary and to commit.
+ */
+char *
+ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
+{
+	PGresult   *row = ctl_sql(upgrade->self->connection, "SELECT min_copies FROM pg_leader_status", NULL);
+	int			min_copies = ctl_sql_integer(row, "min_copies");
+	int			voters = 0;
+	int			ready = 0;
+
+	PQclear(row);
+	for (const UpgradeMember *member = upgrade->members; member; member = member->next)
+	{
+		voters += member->is_voter;
+		ready += member->is_voter && member->version != 0;
+		if (member == upgrade->self || (member->version == 0 && !member->is_heard))
+			continue;
+		if (member->version == 0)
+			return psprintf("node %d to accept the nodes' login", member->id);
+		if (member->is_witness && member->version == NEW_VERSION)
+			continue;
+		if (member->version != upgrade->record.old_version)
+			return psprintf("\"pg_leaderctl upgrade --undo\" on node %d, which runs PostgreSQL %d", member->id,
+							member->version);
+		if (!upgrade->ctl->dry_run && !ctl_upgrade_is_greeted_by(upgrade, member))
+			return psprintf("\"pg_leaderctl upgrade\" on node %d", member->id);
+		if (!member->is_witness && !member->is_streaming)
+			return psprintf("node %d to stream from the primary", member->id);
+	}
+	if (ready < Max(voters / 2 + 1, min_copies))
+		return psprintf("%d of the %d voters to run", Max(voters / 2 + 1, min_copies), voters);
+	return NULL;
+}
+
+/* Warns of what the upgrade leaves behind: nodes that are down, and physical slots. */
+static void
+warn_of_losses(const Upgrade *upgrade)
+{
+	PGresult   *slots = ctl_sql(upgrade->self->connection, "SELECT slot_name FROM pg_replication_slots"
+								" WHERE slot_type = 'physical' AND NOT temporary", NULL);
+
+	for (const UpgradeMember *member = upgrade->members; member; member = member->next)
+	{
+		if (member->version == 0 && !member->is_witness)
+			pg_log_warning("node %d is down, and will be cloned when you run the command there", member->id);
+	}
+	for (int i = 0; i < PQntuples(slots); i++)
+		pg_log_warning("physical slot \"%s\" is dropped, as its consumer cannot follow the new version",
+					   PQgetvalue(slots, i, 0));
+	PQclear(slots);
+}
+
+/* Warns if the archiver has not finished during the shutdown. */
+static void
+warn_of_unarchived(const Upgrade *upgrade)
+{
+	for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(upgrade->local, "pg_wal/archive_status")); *name; name++)
+	{
+		if (pg_str_endswith(*name, ".ready"))
+			pg_log_warning("file \"%.*s\" of the old version is not archived, and will be removed",
+						   (int) (strlen(*name) - strlen(".ready")), *name);
+	}
+}
+
+/* Stops the server, makes the kit from its data, and prepares the new database from that. */
+static void
+convert_own_data(Upgrade *upgrade)
+{
+	UpgradeRecord *record = &upgrade->record;
+	const CtlLocal *local = upgrade->local;
+	const PGresult *slots;
+	char	  **relations;
+	size_t		count;
+
+	ctl_upgrade_stop_server(upgrade);
+	if (strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
+		ctl_fail("the server has not stopped cleanly as the primary", NULL, "See its log, and run the command again.");
+	record->system_identifier = ctl_installation_read_control(local, "Database system identifier");
+	record->checkpoint = ctl_installation_read_control(local, "Latest checkpoint location");
+	record->timeline = strtoi64(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	record->maker = upgrade->self->id;
+	warn_of_unarchived(upgrade);
+
+	ctl_say("running pg_upgrade on a copy of the catalogs");
+	ctl_upgrade_shadow_stopped(upgrade);
+	slots = ctl_upgrade_slots_take(upgrade);
+	ctl_upgrade_convert(upgrade, slots);
+	ctl_upgrade_kit_pack(upgrade);
+	relations = ctl_upgrade_kit_unpack(upgrade, &count);
+	ctl_say("linking %zu tables and indexes", count);
+	ctl_upgrade_link_relations(upgrade, relations, count);
+	ctl_upgrade_exchange_begin(upgrade);
+}
+
+void
+ctl_upgrade_lead(Upgrade *upgrade)
+{
+	PGconn	   *own = upgrade->self->connection;
+
+	warn_of_losses(upgrade);
+	ctl_upgrade_read_catalogs(upgrade);
+	ctl_upgrade_verify_primary(upgrade);
+
+	/* This checkpoint shortens that of the shutdown. */
+	(void) ctl_sql_try(own, "CHECKPOINT", NULL);
+	if (!ctl_sql_is(ctl_sql(own, "SELECT paused FROM pg_leader_status", NULL), "paused"))
+	{
+		upgrade->record.resumes = true;
+		upgrade->record.maker = upgrade->self->id;
+		ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
+		(void) ctl_sql(own, "SELECT pg_leader_alter_cluster(paused => true)", NULL);
+	}
+	ctl_say("the cluster is paused, and accepts no writes from now on");
+	convert_own_data(upgrade);
+}
+
+void
+ctl_upgrade_lead_witness(Upgrade *upgrade)
+{
+	UpgradeWait wait = {0};
+
+	while (!ctl_sql_try(upgrade->self->connection, GRANT_QUERY, NULL))
+	{
+		ctl_upgrade_wait(upgrade, &wait, "the cluster to be able to do without this witness",
+						 "Start the other nodes, and run the command again.");
+		ctl_upgrade_survey(upgrade);
+	}
+	convert_own_data(upgrade);
+}

@@ -1,0 +1,114 @@
+/*-------------------------------------------------------------------------
+ *
+ * node_server.c
+ *		Starts and stops the server of the node that is upgraded, and examines its stopped data.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+#include <unistd.h>
+
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/container.h"
+#include "bin/server/installation.h"
+#include "bin/server/postmaster.h"
+#include "bin/upgrade/upgrade.h"
+
+/* How long "pg_leaderctl run" may take to start its server, and how long that server may take to stop. */
+#define START_LIMIT_US	INT64CONST(60000000)
+#define STOP_LIMIT_US	INT64CONST(3600000000)
+
+#define SEGMENT_NAME_LENGTH		24
+#define TIMELINE_LENGTH			8
+
+void
+ctl_upgrade_start_server(Upgrade *upgrade)
+{
+	int64		end_us = ctl_clock_now_us() + START_LIMIT_US;
+
+	if (!upgrade->is_supervised)
+	{
+		ctl_postmaster_start(upgrade->local);
+		return;
+	}
+	if (upgrade->hold >= 0)
+	{
+		ctl_say("starting the server");
+		close(upgrade->hold);
+	}
+	upgrade->hold = -1;
+	while (!ctl_postmaster_is_running(upgrade->local))
+	{
+		if (ctl_clock_now_us() >= end_us)
+			ctl_fail("could not start the server", NULL, "See the log of the container.");
+		ctl_steps_pause();
+	}
+}
+
+/* Stops the server of "pg_leaderctl run", which then waits instead of ending the container. */
+static void
+stop_supervised(Upgrade *upgrade)
+{
+	const CtlLocal *local = upgrade->local;
+	int64		end_us = ctl_clock_now_us() + STOP_LIMIT_US;
+	pid_t		signaled = 0;
+
+	if (upgrade->hold < 0)
+		upgrade->hold = ctl_container_hold(local->node_directory);
+	while (ctl_container_has_server(local->node_directory, NULL))
+	{
+		pid_t		postmaster = ctl_postmaster_pid(local);
+
+		if (postmaster != 0 && postmaster != signaled)
+		{
+			ctl_say("stopping the server");
+			(void) kill(signaled = postmaster, SIGINT);
+		}
+		if (ctl_clock_now_us() >= end_us)
+			ctl_fail("could not stop the server", NULL, "See the log of the container.");
+		ctl_steps_pause();
+	}
+}
+
+void
+ctl_upgrade_stop_server(Upgrade *upgrade)
+{
+	if (upgrade->self)
+	{
+		PQfinish(upgrade->self->connection);
+		upgrade->self->connection = NULL;
+	}
+	if (upgrade->is_supervised)
+		stop_supervised(upgrade);
+	else
+		ctl_postmaster_stop(upgrade->local);
+}
+
+/*
+ * History files do not count, since a standby fetches them before it follows their timeline, also from an
+ * archive.
+ */
+bool
+ctl_upgrade_has_later_timeline(const Upgrade *upgrade)
+{
+	const CtlLocal *local = upgrade->local;
+	const char *joined = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
+	int64		latest = joined ? strtoi64(joined, NULL, 10) : 0;
+	int64		of_checkpoint = strtoi64(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	int64		of_replay = strtoi64(ctl_installation_read_control(local, "Min recovery ending loc's timeline"), NULL, 10);
+
+	latest = Max(latest, Max(of_checkpoint, of_replay));
+	for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(local, "pg_wal")); *name; name++)
+	{
+		int64		of_segment = strspn(*name, "0123456789ABCDEF") != SEGMENT_NAME_LENGTH ? 0 :
+		strtoi64(pnstrdup(*name, TIMELINE_LENGTH), NULL, 16);
+
+		latest = Max(latest, of_segment);
+	}
+	return latest > upgrade->record.timeline;
+}

@@ -1,0 +1,139 @@
+/*-------------------------------------------------------------------------
+ *
+ * relations.c
+ *		Finds the users' tables and indexes, and links their files into the new database.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/server/superuser.h"
+#include "bin/upgrade/upgrade.h"
+
+/*
+ * The relations whose files pg_upgrade passes on without reading them.  One that this query misses, because it
+ * is created afterwards, only costs time: it is copied into the shadow, and travels in the kit.
+ */
+#define RELATIONS_QUERY \
+"SELECT path FROM pg_class, pg_relation_filepath(oid) AS path" \
+" WHERE relkind IN ('r', 'm', 'i', 't') AND relpersistence <> 't' AND path IS NOT NULL" \
+" AND (oid >= 16384 OR oid IN ('pg_largeobject'::regclass, 'pg_largeobject_loid_pn_index'::regclass))"
+
+#define LIBRARIES_QUERY \
+"SELECT probin FROM pg_proc WHERE oid >= 16384 AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c')" \
+" UNION SELECT plugin::text FROM pg_replication_slots WHERE database = current_database() AND NOT temporary"
+
+void
+ctl_upgrade_add_relation(char ***relations, size_t *count, char *path)
+{
+	/* Double the array whenever its length is a power of two. */
+	if ((*count & (*count - 1)) == 0)
+		*relations = pg_realloc(*relations, 2 * (*count + 1) * sizeof(char *));
+	(*relations)[(*count)++] = path;
+}
+
+/* Adds the relations and the libraries of one database to those in "upgrade". */
+static void
+read_database(Upgrade *upgrade, const char *name)
+{
+	char	   *error;
+	PGconn	   *connection = ctl_superuser_try_connect(upgrade->local, name, &error);
+	PGresult   *rows;
+
+	if (!connection)
+		ctl_fail(psprintf("could not connect to database \"%s\"", name), error, NULL);
+	rows = ctl_sql(connection, RELATIONS_QUERY, NULL);
+	for (int i = 0; i < PQntuples(rows); i++)
+		ctl_upgrade_add_relation(&upgrade->relations, &upgrade->relation_count, pg_strdup(PQgetvalue(rows, i, 0)));
+	PQclear(rows);
+	rows = ctl_sql(connection, LIBRARIES_QUERY, NULL);
+	for (int i = 0; i < PQntuples(rows); i++)
+	{
+		if (!simple_string_list_member(&upgrade->libraries, PQgetvalue(rows, i, 0)))
+			simple_string_list_append(&upgrade->libraries, PQgetvalue(rows, i, 0));
+	}
+	PQclear(rows);
+	PQfinish(connection);
+}
+
+void
+ctl_upgrade_read_catalogs(Upgrade *upgrade)
+{
+	PGconn	   *own = upgrade->self->connection;
+	const PGresult *first = ctl_sql(own, "SELECT pg_get_userbyid(10) AS owner, pg_encoding_to_char(encoding) AS encoding"
+									" FROM pg_database WHERE datname = 'template0'", NULL);
+	PGresult   *databases = ctl_sql(own, "SELECT datname FROM pg_database WHERE datallowconn", NULL);
+
+	upgrade->owner = ctl_sql_text(first, "owner");
+	upgrade->encoding = ctl_sql_text(first, "encoding");
+	upgrade->relation_count = 0;
+	for (int i = 0; i < PQntuples(databases); i++)
+		read_database(upgrade, PQgetvalue(databases, i, 0));
+	PQclear(databases);
+	qsort(upgrade->relations, upgrade->relation_count, sizeof(char *), pg_qsort_strcmp);
+}
+
+bool
+ctl_upgrade_is_of_relation(const char *path, char *const *relations, size_t count)
+{
+	const char *name = strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+	char	   *main_fork = pnstrdup(path, name - path + strspn(name, "0123456789"));
+	bool		is_listed = count > 0 && bsearch(&main_fork, relations, count, sizeof(char *), pg_qsort_strcmp);
+
+	pg_free(main_fork);
+	return is_listed;
+}
+
+/*
+ * Links all files of the given relations in one directory of the new database, and returns how many of the
+ * relations it has found.  The old directory is searched, because the forks and segments that a relation has
+ * differ between the nodes.
+ */
+static size_t
+link_directory(const Upgrade *upgrade, const char *directory, char *const *relations, size_t count)
+{
+	const char *space = strstr(directory, upgrade->record.new_space);
+	const char *source = ctl_local_data_file(upgrade->local, !space ? directory :
+											 psprintf("%.*s%s%s", (int) (space - directory), directory,
+													  upgrade->record.old_space,
+													  space + strlen(upgrade->record.new_space)));
+	const char *target = ctl_upgrade_new_file(upgrade, directory);
+	size_t		found = 0;
+
+	for (char **name = ctl_upgrade_tree_list(source); *name; name++)
+	{
+		char	   *path = ctl_path(directory, *name);
+		char	   *from = ctl_path(source, *name);
+		char	   *to = ctl_path(target, *name);
+
+		if (ctl_upgrade_is_of_relation(path, relations, count))
+		{
+			if (link(from, to) != 0)
+				pg_fatal("could not link file \"%s\" to \"%s\": %m", from, to);
+			found += strspn(*name, "0123456789") == strlen(*name);
+		}
+		pg_free(path);
+		pg_free(from);
+		pg_free(to);
+	}
+	return found;
+}
+
+void
+ctl_upgrade_link_relations(const Upgrade *upgrade, char *const *relations, size_t count)
+{
+	for (size_t first = 0, end = 0; first < count; first = end)
+	{
+		const char *directory = ctl_path_parent(relations[first]);
+
+		while (end < count && path_is_prefix_of_path(directory, relations[end]))
+			end++;
+		if (link_directory(upgrade, directory, relations + first, end - first) != end - first)
+			ctl_fail(psprintf("this node lacks files of tables that belong into \"%s\"", directory), NULL,
+					 "Clone it with \"pg_leaderctl reinit\" of the old version, and run the command again.");
+	}
+}

@@ -1,0 +1,175 @@
+/*-------------------------------------------------------------------------
+ *
+ * slots.c
+ *		Carries the primary's logical replication slots over to the new version.
+ *
+ * The new version cannot decode the old WAL.  So a slot must be *drained*: its consumer has confirmed every
+ * change.  It is then created again in the kit, before any write.  pg_upgrade would do the same from version 17
+ * on, but its slots would not survive the change of timeline in convert.c.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/server/superuser.h"
+#include "bin/upgrade/upgrade.h"
+
+/* How long a connected consumer may take to confirm a position.  Many report only every ten seconds. */
+#define DRAIN_LIMIT_US	INT64CONST(30000000)
+#define DRAIN_LOOK_US	200000
+
+#define SLOTS_QUERY \
+"SELECT slot_name, plugin, database, two_phase, coalesce(to_jsonb(s) ->> 'failover', 'false') AS failover," \
+" wal_status = 'lost' OR coalesce(to_jsonb(s) ->> 'conflicting', 'false')::boolean AS is_invalid" \
+" FROM pg_replication_slots AS s WHERE slot_type = 'logical' AND NOT temporary ORDER BY 1"
+
+#define COPY_NAME	"pg_leaderctl_upgrade"
+
+static const char *
+field(const PGresult *slots, int row, const char *column)
+{
+	return PQgetvalue(slots, row, PQfnumber(slots, column));
+}
+
+PGresult *
+ctl_upgrade_slots_list(PGconn *connection)
+{
+	PGresult   *slots = ctl_sql(connection, SLOTS_QUERY, NULL);
+
+	for (int i = 0; i < PQntuples(slots); i++)
+	{
+		if (field(slots, i, "is_invalid")[0] == 't')
+			ctl_fail(psprintf("logical slot \"%s\" is invalid", field(slots, i, "slot_name")),
+					 "If it were created again, its consumer would not notice that it has missed changes.", "Drop it.");
+	}
+	return slots;
+}
+
+/*
+ * Returns whether a slot has a change to send that was committed before the position "end".  The connection is
+ * to the slot's database.  A temporary copy of the slot is decoded by test_decoding, because the slot's own
+ * plugin may need options that only its consumer knows.
+ */
+static bool
+has_changes(PGconn *connection, const char *name, const char *end)
+{
+	bool		has_any;
+
+	if (ctl_sql_is(ctl_sql(connection, "SELECT confirmed_flush_lsn >= $2::pg_lsn AS is_there FROM pg_replication_slots"
+						   " WHERE slot_name = $1", name, end, NULL), "is_there"))
+		return false;
+	(void) ctl_sql(connection, "SELECT set_config(name, 'test_decoding', false) FROM pg_settings"
+				   " WHERE name = 'output_plugin_libraries'", NULL);
+	(void) ctl_sql(connection, "SELECT pg_copy_logical_replication_slot($1, '" COPY_NAME "', true, 'test_decoding')",
+				   name, NULL);
+	has_any = PQntuples(ctl_sql(connection, "SELECT FROM pg_logical_slot_peek_binary_changes('" COPY_NAME "', $1, 1,"
+								" 'skip-empty-xacts', 'on') LIMIT 1", end, NULL)) > 0;
+	(void) ctl_sql(connection, "SELECT pg_drop_replication_slot('" COPY_NAME "')", NULL);
+	return has_any;
+}
+
+static char *
+current_position(PGconn *connection)
+{
+	return pg_strdup(ctl_sql_text(ctl_sql(connection, "SELECT pg_current_wal_flush_lsn() AS lsn", NULL), "lsn"));
+}
+
+static void
+refuse_undrained(const char *name)
+{
+	ctl_fail(psprintf("logical slot \"%s\" is not drained", name),
+			 "It has changes that its consumer has not confirmed, and that the new version could not send.",
+			 "Let the consumer catch up, if need be with the applications stopped, or drop the slot.");
+}
+
+void
+ctl_upgrade_slots_await(const Upgrade *upgrade, const PGresult *slots)
+{
+	const char *end = current_position(upgrade->self->connection);
+	int64		end_us = ctl_clock_now_us() + (upgrade->ctl->timeout_us >= 0 ? upgrade->ctl->timeout_us : DRAIN_LIMIT_US);
+
+	for (int i = 0; i < PQntuples(slots); i++)
+	{
+		const char *name = field(slots, i, "slot_name");
+		char	   *error;
+		PGconn	   *connection = ctl_superuser_try_connect(upgrade->local, field(slots, i, "database"), &error);
+
+		if (!connection)
+			ctl_fail(psprintf("could not connect to database \"%s\"", field(slots, i, "database")), error, NULL);
+		while (ctl_clock_now_us() < end_us &&
+			   PQntuples(ctl_sql(connection, "SELECT FROM pg_replication_slots WHERE slot_name = $1 AND active"
+								 " AND confirmed_flush_lsn < $2::pg_lsn", name, end, NULL)) > 0)
+			pg_usleep(DRAIN_LOOK_US);
+		if (has_changes(connection, name, end))
+			refuse_undrained(name);
+		PQfinish(connection);
+	}
+}
+
+PGresult *
+ctl_upgrade_slots_take(const Upgrade *upgrade)
+{
+	const CtlLocal *shadow = ctl_upgrade_private_server(upgrade, WORK_SHADOW);
+	const char *directory = ctl_local_data_file(shadow, "pg_replslot");
+	pid_t		postmaster;
+	PGconn	   *connection;
+	PGresult   *slots;
+
+	if (!ctl_upgrade_tree_list(directory)[0])
+		return NULL;
+	postmaster = ctl_upgrade_private_start(upgrade, shadow);
+	connection = ctl_upgrade_private_connect(upgrade, "postgres");
+	slots = ctl_upgrade_slots_list(connection);
+	for (int i = 0; i < PQntuples(slots); i++)
+	{
+		PGconn	   *of_slot = ctl_upgrade_private_connect(upgrade, field(slots, i, "database"));
+
+		if (has_changes(of_slot, field(slots, i, "slot_name"), current_position(connection)))
+			refuse_undrained(field(slots, i, "slot_name"));
+		PQfinish(of_slot);
+	}
+	PQfinish(connection);
+	ctl_upgrade_private_stop(upgrade, postmaster);
+	ctl_file_remove(directory);
+	ctl_upgrade_tree_make(directory);
+	return slots;
+}
+
+void
+ctl_upgrade_slots_create(const Upgrade *upgrade, const PGresult *slots)
+{
+	for (int i = 0; i < PQntuples(slots); i++)
+	{
+		PGconn	   *connection = ctl_upgrade_private_connect(upgrade, field(slots, i, "database"));
+
+		(void) ctl_sql(connection, psprintf("SELECT pg_create_logical_replication_slot($1, $2, false, $3%s)",
+											field(slots, i, "failover")[0] == 't' ? ", true" : ""),
+					   field(slots, i, "slot_name"), field(slots, i, "plugin"), field(slots, i, "two_phase"), NULL);
+		PQfinish(connection);
+	}
+}
+
+/*
+ * The former primary gets all slots.  Any other node gets those of which it had a copy, so that it can serve
+ * their consumers if it is elected instead.
+ */
+void
+ctl_upgrade_slots_select(const Upgrade *upgrade)
+{
+	const char *directory = ctl_upgrade_new_file(upgrade, "pg_replslot");
+
+	for (char **name = ctl_upgrade_tree_list(directory); *name; name++)
+	{
+		const char *path = psprintf("pg_replslot/%s/" SLOT_MARK_FILE, *name);
+		const char *mark = ctl_file_read(ctl_local_data_file(upgrade->local, path), NULL);
+
+		if (mark && strcmp(mark, SLOT_COPY_MARK) == 0)
+			ctl_file_write(ctl_upgrade_new_file(upgrade, path), mark);
+		else if (upgrade->record.maker != upgrade->self->id)
+			ctl_file_remove(ctl_path(directory, *name));
+	}
+}

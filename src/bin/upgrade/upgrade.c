@@ -1,0 +1,479 @@
+/*-------------------------------------------------------------------------
+ *
+ * upgrade.c
+ *		"pg_leaderctl upgrade": the order of a node's steps, forward and back.
+ *
+ * commands.h describes the design.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <unistd.h>
+
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/program.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/changes.h"
+#include "bin/server/container.h"
+#include "bin/server/identity.h"
+#include "bin/server/installation.h"
+#include "bin/server/postmaster.h"
+#include "bin/upgrade/commands.h"
+#include "bin/upgrade/upgrade.h"
+
+#define US_PER_S	INT64CONST(1000000)
+
+/* For how long the former primary has to be silent before another node campaigns in the paused cluster. */
+#define MAKER_LOST_US	(20 * US_PER_S)
+
+/* How long a node that is done waits for the others, before it keeps the kit for them. */
+#define STRAGGLERS_US	(10 * US_PER_S)
+
+/* The first version whose pg_upgrade keeps most statistics, so that a rough first pass would do harm. */
+#define STATISTICS_VERSION	18
+
+#define BOTH_WAYS \
+"Run \"pg_leaderctl upgrade\" again to finish, or \"pg_leaderctl upgrade --undo\" on each host to keep the old version."
+
+/* ----------
+ * Beginning
+ * ----------
+ */
+
+/* Finds the server and the programs of both versions, and reads how far an earlier run has come. */
+static Upgrade *
+find_node(const Ctl *ctl)
+{
+	Upgrade    *upgrade = pg_malloc0(sizeof(Upgrade));
+	UpgradeRecord *record = &upgrade->record;
+	CtlLocal   *local;
+
+	upgrade->ctl = ctl;
+	upgrade->hold = -1;
+	ctl_upgrade_debian_find(upgrade);
+	local = upgrade->local;
+	if (record->phase != UPGRADE_NONE && record->new_version != NEW_VERSION)
+		ctl_fail(psprintf("an upgrade of this node to PostgreSQL " INT64_FORMAT " is unfinished", record->new_version),
+				 NULL, "Use the pg_leaderctl of that version.");
+	upgrade->is_witness = ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false);
+	if (record->phase == UPGRADE_NONE &&
+		(ctl_identity_node_id(local) < 0 ||
+		 !(upgrade->is_witness || ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))))
+		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL,
+				 "Use pg_upgrade for it.");
+	if (record->phase == UPGRADE_NONE && local->version > NEW_VERSION)
+		ctl_fail(psprintf("this node has PostgreSQL %d, and this pg_leaderctl is for %d", local->version, NEW_VERSION),
+				 NULL, "Use the pg_leaderctl of the version that the node is to get.");
+	upgrade->is_supervised = ctl_container_is_supervised(local->node_directory);
+	upgrade->new_programs.cluster = local->cluster;
+	ctl_installation_find(&upgrade->new_programs, NEW_VERSION);
+	if (record->phase == UPGRADE_NONE)
+	{
+		ctl_installation_find_last_used(local);
+		record->old_version = local->version;
+		record->new_version = NEW_VERSION;
+		record->old_programs = local->bin_directory;
+	}
+	ctl_upgrade_exchange_examine(upgrade);
+	ctl_changes_prepare(local, ctl->dry_run);
+
+	/* Only a running server shows its log file and its options. */
+	if (record->phase == UPGRADE_NONE || ctl_postmaster_is_running(local))
+	{
+		record->log_file = local->log_file;
+		if (!local->cluster)
+			record->options = local->former_options;
+	}
+	if (!local->cluster)
+		local->log_file = pg_strdup(record->log_file);
+	local->start_options = record->options;
+
+	/* A silent node must not hold up the survey of the others for long. */
+	ctl_answer_set_timeout(0);
+	return upgrade;
+}
+
+/* Removes the work directory, the record first.  With "keeps_kit", only the record is removed. */
+static void
+remove_work(Upgrade *upgrade, bool keeps_kit)
+{
+	const char *directory = ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY);
+
+	ctl_upgrade_private_discard(upgrade);
+	ctl_file_remove(ctl_local_data_file(upgrade->local, UPGRADE_RECORD_FILE));
+	upgrade->record.phase = UPGRADE_NONE;
+	if (!keeps_kit)
+		ctl_file_remove(ctl_path_parent(directory));
+}
+
+/* ----------
+ * The way back
+ * ----------
+ */
+
+static void
+refuse_undo(void)
+{
+	ctl_fail(psprintf("cannot undo the upgrade, because PostgreSQL %d has elected a primary", NEW_VERSION), NULL,
+			 "Run \"pg_leaderctl upgrade\" to finish.");
+}
+
+/*
+ * Ends the pause once the old version has its primary again.  Only the former primary can be elected during the
+ * pause, and only by a majority.  If those are not back yet, the command of a later host ends the pause.
+ */
+static void
+resume_old_version(Upgrade *upgrade)
+{
+	UpgradeWait wait = {0};
+
+	for (;;)
+	{
+		int			version = (int) upgrade->record.old_version;
+		int			balance = 0;
+		bool		has_maker = false;
+		bool		is_unclear = false;
+
+		ctl_upgrade_survey(upgrade);
+		if (ctl_upgrade_primary(upgrade, version))
+			break;
+		for (const UpgradeMember *member = upgrade->members; member; member = member->next)
+		{
+			if (member->is_voter)
+				balance += member->version == version ? 1 : -1;
+			has_maker |= member->id == upgrade->record.maker && member->version == version;
+
+			/* The port of a node is not known before it has been heard. */
+			is_unclear |= member != upgrade->self && member->port == 0;
+		}
+		if ((!has_maker || balance <= 0) &&
+			(!is_unclear || (wait.began_us != 0 && ctl_clock_now_us() > wait.began_us + STRAGGLERS_US)))
+		{
+			ctl_say("the cluster stays paused until \"pg_leaderctl upgrade --undo\" has run on the other hosts, "
+					"or until \"pg_leaderctl resume\"");
+			return;
+		}
+		ctl_upgrade_wait(upgrade, &wait, "the old version to elect a primary", "See \"pg_leaderctl list\".");
+	}
+	ctl_upgrade_resume(upgrade, ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version));
+}
+
+/* Returns the node to the old version from any phase, or fails if the new version has written to the shared files. */
+static void
+go_back(void *argument)
+{
+	Upgrade    *upgrade = argument;
+
+	upgrade->greets = false;
+	ctl_upgrade_exchange_examine(upgrade);
+	if (upgrade->record.phase > UPGRADE_PREPARING)
+	{
+		ctl_upgrade_stop_server(upgrade);
+		if (upgrade->record.phase >= UPGRADE_MOVING && ctl_upgrade_has_later_timeline(upgrade))
+		{
+			ctl_upgrade_exchange(upgrade);
+			ctl_upgrade_start_server(upgrade);
+			refuse_undo();
+		}
+		ctl_upgrade_exchange_back(upgrade);
+	}
+	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
+	ctl_upgrade_remove_new(upgrade);
+	ctl_upgrade_start_server(upgrade);
+	if (upgrade->record.resumes)
+		resume_old_version(upgrade);
+	remove_work(upgrade, false);
+}
+
+/* Carries out option --undo. */
+static CtlExit
+undo(Upgrade *upgrade)
+{
+	UpgradePhase phase = (UpgradePhase) upgrade->record.phase;
+
+	if (phase == UPGRADE_FINAL || (phase == UPGRADE_NONE && upgrade->local->version == NEW_VERSION))
+		refuse_undo();
+	if (phase >= UPGRADE_MOVING && !upgrade->is_witness && ctl_postmaster_is_running(upgrade->local))
+	{
+		ctl_upgrade_survey(upgrade);
+		if (ctl_upgrade_primary(upgrade, NEW_VERSION))
+			refuse_undo();
+	}
+	if (upgrade->ctl->dry_run)
+	{
+		ctl_say("nothing was changed; without --dry-run, this node would keep PostgreSQL " INT64_FORMAT,
+				upgrade->record.old_version);
+		return CTL_YES;
+	}
+	ctl_steps_set_unfinished(BOTH_WAYS "\n");
+	if (phase == UPGRADE_NONE)
+		remove_work(upgrade, false);
+	else
+		go_back(upgrade);
+	ctl_steps_set_unfinished(NULL);
+	ctl_say("this node has PostgreSQL " INT64_FORMAT ", and no upgrade is under way", upgrade->record.old_version);
+	return CTL_YES;
+}
+
+/* ----------
+ * The way forward
+ * ----------
+ */
+
+/* Removes what a dry run has written.  The work directory stays if an interrupted upgrade has its record there. */
+static void
+end_dry_run(void *argument)
+{
+	Upgrade    *upgrade = argument;
+	const char *directory = ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY);
+
+	ctl_upgrade_private_discard(upgrade);
+	(void) rmdir(directory);
+	(void) rmdir(ctl_path_parent(directory));
+}
+
+static CtlExit
+dry_run(Upgrade *upgrade)
+{
+	const char *obstacle;
+
+	if (upgrade->record.phase > UPGRADE_PREPARING)
+	{
+		ctl_say("nothing was changed; without --dry-run, the command would finish an interrupted upgrade");
+		return CTL_YES;
+	}
+	ctl_upgrade_verify_layout(upgrade);
+	ctl_postmaster_start_member(upgrade->local, true);
+	ctl_upgrade_survey(upgrade);
+	ctl_steps_set_unfinished("Run the command again, which removes its temporary files.\n");
+	ctl_steps_on_failure(end_dry_run, upgrade);
+	ctl_upgrade_verify_host(upgrade);
+	if (upgrade->self->is_primary)
+		ctl_upgrade_verify_primary(upgrade);
+	if (upgrade->self->is_primary || upgrade->is_witness)
+		ctl_upgrade_rehearse(upgrade);
+	ctl_upgrade_survey(upgrade);
+	if (upgrade->self->is_primary && (obstacle = ctl_upgrade_lead_obstacle(upgrade)) != NULL)
+		ctl_fail(psprintf("the upgrade would wait for %s", obstacle), NULL, NULL);
+	end_dry_run(upgrade);
+	ctl_steps_set_unfinished(NULL);
+	ctl_say("nothing was changed; this node can go from PostgreSQL " INT64_FORMAT " to %d%s",
+			upgrade->record.old_version, NEW_VERSION,
+			upgrade->self->is_primary || upgrade->is_witness ? "" : ", if the rehearsal on the primary succeeds");
+	return CTL_YES;
+}
+
+/* Returns whether the command of any other node shows at this server that it is at work. */
+static bool
+is_greeted(const Upgrade *upgrade)
+{
+	for (const UpgradeMember *member = upgrade->members; member; member = member->next)
+	{
+		if (member != upgrade->self && ctl_upgrade_is_greeted_by(upgrade, member))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Verifies the host, and waits for this node's turn.  Returns with the server stopped, and the new database
+ * ready to be put in place.  The node's role is examined again and again, since a failover may change it.
+ */
+static void
+prepare(Upgrade *upgrade)
+{
+	UpgradeWait wait = {0};
+	bool		has_rehearsed = false;
+
+	ctl_upgrade_verify_layout(upgrade);
+	upgrade->record.system_identifier = ctl_installation_read_control(upgrade->local, "Database system identifier");
+	ctl_changes_begin(upgrade->local, "upgrade");
+	ctl_steps_set_unfinished(BOTH_WAYS "\n");
+	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
+	ctl_steps_on_failure(go_back, upgrade);
+	ctl_upgrade_remove_new(upgrade);
+	ctl_upgrade_start_server(upgrade);
+	ctl_upgrade_survey(upgrade);
+	ctl_upgrade_verify_host(upgrade);
+	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
+	upgrade->greets = true;
+	while (upgrade->record.phase == UPGRADE_PREPARING)
+	{
+		const char *awaited = NULL;
+
+		ctl_upgrade_survey(upgrade);
+		if (upgrade->is_witness && ctl_upgrade_primary(upgrade, NEW_VERSION))
+			ctl_upgrade_lead_witness(upgrade);
+		else if (upgrade->is_witness)
+			awaited = "the new version to elect a primary";
+		else if (!upgrade->self->is_primary)
+			awaited = ctl_upgrade_follow(upgrade);
+		else if (!has_rehearsed)
+		{
+			ctl_upgrade_verify_primary(upgrade);
+			ctl_upgrade_rehearse(upgrade);
+			ctl_upgrade_convert_begin(upgrade);
+			has_rehearsed = true;
+			wait.end_us = 0;
+		}
+		else if ((awaited = ctl_upgrade_lead_obstacle(upgrade)) == NULL)
+			ctl_upgrade_lead(upgrade);
+		if (awaited && !upgrade->self->is_primary && is_greeted(upgrade))
+			wait.end_us = 0;
+		if (awaited)
+			ctl_upgrade_wait(upgrade, &wait, awaited, "Run the command on all hosts at the same time.");
+	}
+}
+
+/*
+ * Waits until the new version has a primary.  During the pause, only the former primary campaigns.  If that
+ * stays silent, this node asks to resume, which makes it campaign.
+ */
+static void
+await_election(Upgrade *upgrade)
+{
+	UpgradeWait wait = {0};
+	int64		heard_us = ctl_clock_now_us();
+
+	for (ctl_upgrade_survey(upgrade); !ctl_upgrade_primary(upgrade, NEW_VERSION); ctl_upgrade_survey(upgrade))
+	{
+		int			balance = 0;
+
+		if (ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version) && !upgrade->is_witness)
+			ctl_fail("the old version has a primary again", NULL,
+					 "Run \"pg_leaderctl upgrade --undo\" on this host, and then begin anew on all.");
+		for (const UpgradeMember *member = upgrade->members; member; member = member->next)
+		{
+			if (member->id == upgrade->record.maker && (member->version != 0 || member->is_heard))
+				heard_us = ctl_clock_now_us();
+			if (member->is_voter)
+				balance += member->version == NEW_VERSION ? 1 : -1;
+		}
+		if (upgrade->record.resumes && upgrade->self->is_voter && balance > 0 &&
+			ctl_clock_now_us() > heard_us + MAKER_LOST_US)
+		{
+			ctl_say("node %d is silent, so the cluster is resumed without it", (int) upgrade->record.maker);
+			PQclear(ctl_sql_try(upgrade->self->connection, "SELECT pg_leader_alter_cluster(paused => false)", NULL));
+			heard_us = ctl_clock_now_us();
+		}
+		ctl_upgrade_wait(upgrade, &wait, "the new version to elect a primary",
+						 "That takes a majority of the voters.  \"pg_leaderctl list\" shows their state.");
+	}
+}
+
+/* Analyzes all databases of the local server, which is the primary. */
+static void
+analyze(const Upgrade *upgrade)
+{
+	const CtlLocal *local = upgrade->local;
+	const char *const arguments[] = {
+		ctl_installation_program(local, "vacuumdb"), "--all", "--no-password",
+		local->version >= STATISTICS_VERSION ? "--analyze-only" : "--analyze-in-stages",
+		"-h", ctl_postmaster_host(local), "-p", psprintf("%d", ctl_postmaster_port(local)),
+		"-U", PQuser(upgrade->self->connection), ctl_say_is_quiet() ? "--quiet" : NULL, NULL
+	};
+
+	ctl_say("analyzing the databases, while the cluster serves");
+	ctl_program_set_variable("PGOPTIONS", "-c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off");
+	if (PQpass(upgrade->self->connection)[0] != '\0')
+		ctl_program_set_variable("PGPASSWORD", PQpass(upgrade->self->connection));
+	if (!ctl_program_run(arguments, 0, NULL))
+		ctl_fail("could not analyze the databases", "The upgrade is complete otherwise.", NULL);
+}
+
+/* Returns a node with data that may still need the kit, or NULL.  Waits a little for the commands of the others. */
+static const UpgradeMember *
+find_straggler(Upgrade *upgrade)
+{
+	int64		end_us = ctl_clock_now_us() + STRAGGLERS_US;
+
+	for (;;)
+	{
+		const UpgradeMember *member;
+
+		ctl_upgrade_survey(upgrade);
+		for (member = upgrade->members; member && (member->is_witness || member->version == NEW_VERSION);)
+			member = member->next;
+		if (!member || upgrade->is_witness || ctl_clock_now_us() >= end_us)
+			return upgrade->is_witness ? NULL : member;
+		ctl_steps_pause();
+	}
+}
+
+/* The steps after the point of no return. */
+static void
+finish(Upgrade *upgrade)
+{
+	UpgradeWait wait = {0};
+	const UpgradeMember *straggler;
+
+	ctl_steps_set_unfinished("Run \"pg_leaderctl upgrade\" again to finish.\n");
+	ctl_upgrade_record(upgrade, UPGRADE_FINAL);
+	ctl_say("node %d is the primary, with PostgreSQL %d; removing the old files",
+			ctl_upgrade_primary(upgrade, NEW_VERSION)->id, NEW_VERSION);
+	ctl_upgrade_remove_old(upgrade);
+	for (ctl_upgrade_survey(upgrade); !ctl_upgrade_primary(upgrade, NEW_VERSION); ctl_upgrade_survey(upgrade))
+		ctl_upgrade_wait(upgrade, &wait, "a primary", "See \"pg_leaderctl list\".");
+	ctl_upgrade_resume(upgrade, ctl_upgrade_primary(upgrade, NEW_VERSION));
+	ctl_upgrade_debian_end(upgrade);
+	for (; !upgrade->is_witness && !upgrade->self->is_primary && !upgrade->self->is_streaming; ctl_upgrade_survey(upgrade))
+		ctl_upgrade_wait(upgrade, &wait, "this node to stream from the primary", "See \"pg_leaderctl list\".");
+	if (upgrade->self->is_primary)
+		analyze(upgrade);
+	straggler = find_straggler(upgrade);
+	remove_work(upgrade, straggler != NULL);
+	ctl_steps_set_unfinished(NULL);
+	if (straggler)
+		ctl_say("node %d does not run PostgreSQL %d yet: run the command there too", straggler->id, NEW_VERSION);
+	if (!upgrade->local->cluster && !upgrade->is_supervised)
+		ctl_say("from now on, start the server with the programs in \"%s\"", upgrade->local->bin_directory);
+	ctl_say("node %d runs PostgreSQL %d", upgrade->self->id, NEW_VERSION);
+}
+
+/* For a node that has the new version already: removes a kit that no other node needs any more. */
+static CtlExit
+tidy_up(Upgrade *upgrade)
+{
+	if (!upgrade->ctl->dry_run && ctl_file_exists(ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY "/..")) &&
+		ctl_postmaster_is_running(upgrade->local) && !find_straggler(upgrade))
+		remove_work(upgrade, false);
+	ctl_say("this node has PostgreSQL %d already; for a later version, run the pg_leaderctl of that version", NEW_VERSION);
+	return CTL_YES;
+}
+
+CtlExit
+ctl_commands_upgrade(Ctl *ctl)
+{
+	Upgrade    *upgrade = find_node(ctl);
+
+	if (ctl->local->undo)
+		return undo(upgrade);
+	if (upgrade->record.old_version == NEW_VERSION)
+		return tidy_up(upgrade);
+	if (ctl->dry_run)
+		return dry_run(upgrade);
+	if (upgrade->record.phase <= UPGRADE_PREPARING)
+		prepare(upgrade);
+	else
+	{
+		ctl_steps_set_unfinished(BOTH_WAYS "\n");
+		if (upgrade->record.phase < UPGRADE_SWITCHED)
+			ctl_upgrade_stop_server(upgrade);
+	}
+	ctl_upgrade_exchange(upgrade);
+	ctl_upgrade_start_server(upgrade);
+	ctl_upgrade_survey(upgrade);
+
+	/*
+	 * Other nodes may take the kit from here on.  So an error no longer
+	 * undoes anything, and the user decides for all hosts.
+	 */
+	ctl_steps_keep();
+	await_election(upgrade);
+	finish(upgrade);
+	return CTL_YES;
+}

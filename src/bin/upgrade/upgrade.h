@@ -1,0 +1,342 @@
+/*-------------------------------------------------------------------------
+ *
+ * upgrade.h
+ *		The state of "pg_leaderctl upgrade", and the functions that its files share.
+ *
+ * commands.h describes the design, and explains the terms *shadow*, *placeholder* and *kit*.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_UPGRADE_H
+#define CTL_UPGRADE_H
+
+#include "bin/server/local.h"
+
+#define NEW_VERSION		PG_MAJORVERSION_NUM
+
+/*
+ * The entries of the work directory, UPGRADE_DIRECTORY, besides the record.  The manifest is a copy of the
+ * record of the node that has made the kit.  The next two hold the files of each version while these are not in
+ * place.  The last has all that can be made again.
+ */
+#define WORK_KIT		"kit"
+#define WORK_MANIFEST	"manifest"
+#define WORK_OLD		"old"
+#define WORK_NEW		"new"
+#define WORK_SCRATCH	"scratch"
+
+/* The data directories of the shadow, and of pg_upgrade's result. */
+#define WORK_SHADOW		WORK_SCRATCH "/shadow"
+#define WORK_CONVERTED	WORK_SCRATCH "/converted"
+
+/* A directory in pg_wal and in each tablespace, for what cannot be renamed from there into the work directory. */
+#define VOLUME_WORK		"pgsql_tmp.upgrade"
+
+/* How far a node has come.  These values are stored. */
+typedef enum UpgradePhase
+{
+	UPGRADE_NONE,
+	UPGRADE_PREPARING,			/* the old database is in place */
+	UPGRADE_LEAVING,			/* some of its files are in WORK_OLD, and
+								 * WORK_NEW is complete */
+	UPGRADE_ENTERING,			/* some of the new files are in place */
+	UPGRADE_MOVING,				/* all are; some of Debian's directories have
+								 * their new names */
+	UPGRADE_SWITCHED,			/* the server starts with the new version */
+	UPGRADE_FINAL				/* the new version has elected a primary */
+} UpgradePhase;
+
+/* What a node has durably recorded about its upgrade.  A text that is not known is empty. */
+typedef struct UpgradeRecord
+{
+	int64		phase;
+	int64		old_version;
+	int64		new_version;
+	const char *old_programs;	/* their directory */
+	const char *log_file;
+	SimpleStringList options;	/* those of the server's command line */
+	int64		resumes;		/* 1 if the upgrade has paused the cluster */
+	int64		is_only_voter;
+
+	/* The names of each version's directory in a tablespace. */
+	const char *old_space;
+	const char *new_space;
+
+	/*
+	 * On Debian: the paths of the directories that get a new name, or empty,
+	 * and the files in which paths have to be replaced.
+	 */
+	const char *old_config;
+	const char *old_data;
+	const char *old_node;
+	SimpleStringList files;
+
+	/* The stopped database that the kit was made from, and that node's ID. */
+	const char *system_identifier;
+	const char *checkpoint;
+	int64		timeline;		/* 0 if the node is cloned instead */
+	int64		maker;
+
+	int64		kit_bytes;
+	int64		kit_checksum;
+} UpgradeRecord;
+
+/* A member of the cluster, which may be this node, and what its server has last answered. */
+typedef struct UpgradeMember
+{
+	struct UpgradeMember *next;
+	int			id;
+	char	   *host;
+	int			port;			/* 0 if not known */
+	bool		is_voter;		/* by the role that it is meant to have */
+	bool		is_witness;
+	bool		is_heard;		/* this node gets its datagrams */
+	char	   *conninfo;
+	PGconn	   *connection;		/* NULL if the server does not answer */
+	int64		retry_us;		/* no new attempt to connect before this time */
+	bool		is_greeted;		/* the session shows that this command runs */
+	int			version;		/* 0 if the server does not answer */
+	bool		is_primary;
+	bool		is_streaming;
+} UpgradeMember;
+
+typedef struct Upgrade
+{
+	const Ctl  *ctl;
+	CtlLocal   *local;			/* the server as it is now, old or new */
+	CtlLocal	new_programs;	/* only for ctl_installation_program() */
+	UpgradeRecord record;
+	bool		is_witness;
+	bool		is_supervised;	/* "pg_leaderctl run" starts the server */
+	int			hold;			/* the lock that keeps "run" from that, or -1 */
+	bool		greets;			/* the host is verified, which others may know */
+	UpgradeMember *members;
+	UpgradeMember *self;
+
+	/* These are set by ctl_upgrade_read_catalogs(). */
+	const char *owner;			/* the superuser that initdb has made */
+	const char *encoding;
+	SimpleStringList libraries; /* those of functions and of logical slots */
+	char	  **relations;		/* the sorted paths of the users' relations */
+	size_t		relation_count;
+} Upgrade;
+
+/* A wait with a time limit.  It begins as all zero. */
+typedef struct UpgradeWait
+{
+	int64		began_us;
+	int64		end_us;			/* set it to 0 to begin the limit anew */
+	char	   *said;
+} UpgradeWait;
+
+/* upgrade/record.c */
+
+/* Returns the path of an entry of the work directory. */
+extern char *ctl_upgrade_path(const Upgrade *upgrade, const char *name);
+
+/* Returns the record in a text, or an empty one for NULL.  The text is modified. */
+extern UpgradeRecord ctl_upgrade_record_parse(char *text);
+extern char *ctl_upgrade_record_format(const UpgradeRecord *record);
+
+/* Durably writes the record, with the given phase. */
+extern void ctl_upgrade_record(Upgrade *upgrade, UpgradePhase phase);
+
+/* upgrade/tree.c: many files at once.  Nothing is durable before ctl_upgrade_tree_sync(). */
+
+/* Like ctl_directory_list(), but fails if the directory exists and cannot be read. */
+extern char **ctl_upgrade_tree_list(const char *directory);
+
+/* These create a directory, which may exist already, and a symbolic link. */
+extern void ctl_upgrade_tree_make(const char *directory);
+extern void ctl_upgrade_tree_symlink(const char *target, const char *path);
+
+/* These create a file that must not exist, append to it, and close it. */
+extern int	ctl_upgrade_tree_create(const char *path, mode_t mode);
+extern void ctl_upgrade_tree_write(int fd, const char *path, const char *bytes, size_t length);
+extern void ctl_upgrade_tree_close(int fd, const char *path);
+
+/* Copies a file, unless it does not exist. */
+extern void ctl_upgrade_tree_copy(const char *from, const char *to);
+
+/* Syncs the file system of a directory. */
+extern void ctl_upgrade_tree_sync(const char *directory);
+
+/* Returns the bytes that can still be written to the file system of a directory. */
+extern int64 ctl_upgrade_tree_room(const char *directory);
+
+/* upgrade/relations.c */
+
+/* Fills in the last fields of "upgrade" from all databases of the running server. */
+extern void ctl_upgrade_read_catalogs(Upgrade *upgrade);
+
+/* Returns whether "path" is a file, of any fork or segment, of a relation in the sorted array. */
+extern bool ctl_upgrade_is_of_relation(const char *path, char *const *relations, size_t count);
+
+/* Appends a path to an array that grows as needed. */
+extern void ctl_upgrade_add_relation(char ***relations, size_t *count, char *path);
+
+/* Links the old files of those relations, whose sorted paths are the new version's, into WORK_NEW. */
+extern void ctl_upgrade_link_relations(const Upgrade *upgrade, char *const *relations, size_t count);
+
+/* upgrade/node_server.c */
+
+/* These start and stop the node's server with its usual tool, which in a container is "pg_leaderctl run". */
+extern void ctl_upgrade_start_server(Upgrade *upgrade);
+extern void ctl_upgrade_stop_server(Upgrade *upgrade);
+
+/* Returns whether the data that is in place has any WAL of a later timeline than the kit's. */
+extern bool ctl_upgrade_has_later_timeline(const Upgrade *upgrade);
+
+/* upgrade/private_server.c: the servers of WORK_SHADOW and WORK_CONVERTED */
+
+/* Returns the server in that entry of the work directory, with the programs of its version. */
+extern CtlLocal *ctl_upgrade_private_server(const Upgrade *upgrade, const char *name);
+
+/* Writes its configuration, with which it reaches no other server and runs no background job. */
+extern void ctl_upgrade_private_configure(const Upgrade *upgrade, const CtlLocal *server);
+
+/* Starts it, waits until it accepts connections, and returns its process ID.  The second stops it cleanly. */
+extern pid_t ctl_upgrade_private_start(const Upgrade *upgrade, const CtlLocal *server);
+extern void ctl_upgrade_private_stop(const Upgrade *upgrade, pid_t postmaster);
+
+/* Connects to the private server that is running. */
+extern PGconn *ctl_upgrade_private_connect(const Upgrade *upgrade, const char *database);
+
+/* Ends any server that an interrupted run has left, and removes WORK_SCRATCH. */
+extern void ctl_upgrade_private_discard(const Upgrade *upgrade);
+
+/* upgrade/survey.c */
+
+/* Reads the membership from the local server, and asks each member's server for its state. */
+extern void ctl_upgrade_survey(Upgrade *upgrade);
+
+/* Returns the primary of that major version, or NULL if the last survey has found none. */
+extern UpgradeMember *ctl_upgrade_primary(const Upgrade *upgrade, int version);
+
+/* Returns whether the command of another member has a session at the local server that says it is ready. */
+extern bool ctl_upgrade_is_greeted_by(const Upgrade *upgrade, const UpgradeMember *member);
+
+/* Ends the pause of the cluster at that primary, if the upgrade has begun it. */
+extern void ctl_upgrade_resume(Upgrade *upgrade, const UpgradeMember *primary);
+
+/* Says what the command waits for if that has changed, and pauses.  Fails, with the hint, when the time is up. */
+extern void ctl_upgrade_wait(const Upgrade *upgrade, UpgradeWait *wait, const char *what, const char *hint);
+
+/* upgrade/verify.c */
+
+/* Fails unless the node's files have a layout that can be upgraded.  Changes nothing. */
+extern void ctl_upgrade_verify_layout(Upgrade *upgrade);
+
+/* Fails unless the new version can run this node's database and configuration on this host. */
+extern void ctl_upgrade_verify_host(Upgrade *upgrade);
+
+/* Fails if the running primary has anything that the upgrade would lose. */
+extern void ctl_upgrade_verify_primary(const Upgrade *upgrade);
+
+/* upgrade/shadow.c */
+
+/* Returns the bytes that the shadow needs. */
+extern int64 ctl_upgrade_shadow_size(const Upgrade *upgrade);
+
+/* These make the shadow of the stopped server, and of the running one. */
+extern void ctl_upgrade_shadow_stopped(const Upgrade *upgrade);
+extern void ctl_upgrade_shadow_running(const Upgrade *upgrade);
+
+/* upgrade/slots.c */
+
+/* Returns the logical slots of a server, for the next two functions. */
+extern PGresult *ctl_upgrade_slots_list(PGconn *connection);
+
+/* Fails unless the consumers of these slots of the running primary receive all that is committed now. */
+extern void ctl_upgrade_slots_await(const Upgrade *upgrade, const PGresult *slots);
+
+/* Creates these slots in the running private server. */
+extern void ctl_upgrade_slots_create(const Upgrade *upgrade, const PGresult *slots);
+
+/* Takes the slots out of the shadow, and returns them, or NULL.  Fails if one has changes left to send. */
+extern PGresult *ctl_upgrade_slots_take(const Upgrade *upgrade);
+
+/* Removes the slots from WORK_NEW that this node is not to have, and marks the copies among the others. */
+extern void ctl_upgrade_slots_select(const Upgrade *upgrade);
+
+/* upgrade/convert.c */
+
+/* Empties WORK_SCRATCH, and makes an empty database of the new version that matches the old one. */
+extern void ctl_upgrade_convert_begin(const Upgrade *upgrade);
+
+/* Runs pg_upgrade on the shadow, and gives the result the old timeline and these logical slots. */
+extern void ctl_upgrade_convert(const Upgrade *upgrade, const PGresult *slots);
+
+/* upgrade/kit.c */
+
+/* Packs WORK_CONVERTED into the kit, and writes the manifest. */
+extern void ctl_upgrade_kit_pack(Upgrade *upgrade);
+
+/* Reads another node's manifest into *manifest, which is empty if it has none.  Returns false after an error. */
+extern bool ctl_upgrade_kit_ask(const UpgradeMember *source, UpgradeRecord *manifest);
+
+/* Fetches another node's kit, and writes the manifest.  Returns false if that node has ceased to offer it. */
+extern bool ctl_upgrade_kit_fetch(const Upgrade *upgrade, const UpgradeMember *source, const UpgradeRecord *manifest);
+
+/* Unpacks the kit into WORK_NEW.  Returns the sorted paths of the relations that have to be linked there. */
+extern char **ctl_upgrade_kit_unpack(const Upgrade *upgrade, size_t *count);
+
+/* upgrade/exchange.c */
+
+/* The entries of a data directory that belong to one version, besides the contents of pg_wal; "global" is first. */
+extern const char *const ctl_upgrade_entries[];
+
+/* Returns where a file of the new database, given by its path in a data directory, waits to be put in place. */
+extern char *ctl_upgrade_new_file(const Upgrade *upgrade, const char *path);
+
+/* Syncs the files that wait to be put in place, and records that they are complete. */
+extern void ctl_upgrade_exchange_begin(Upgrade *upgrade);
+
+/* With the server stopped, these go on to UPGRADE_SWITCHED, and back to UPGRADE_PREPARING. */
+extern void ctl_upgrade_exchange(Upgrade *upgrade);
+extern void ctl_upgrade_exchange_back(Upgrade *upgrade);
+
+/* Corrects the recorded phase if the database that is in place is whole, so that a server may have run on it. */
+extern void ctl_upgrade_exchange_examine(Upgrade *upgrade);
+
+/* These remove the files of the version that is not in place. */
+extern void ctl_upgrade_remove_old(const Upgrade *upgrade);
+extern void ctl_upgrade_remove_new(const Upgrade *upgrade);
+
+/* upgrade/debian.c */
+
+/* Finds the server like ctl_local_find(), also while Debian's directories are half renamed, and reads the record. */
+extern void ctl_upgrade_debian_find(Upgrade *upgrade);
+
+/* Plans the new names of a Debian cluster's directories in the record, and fails if they cannot be given. */
+extern void ctl_upgrade_debian_plan(Upgrade *upgrade);
+
+/* Gives the directories the names of the new version, or of the old one, and sets upgrade->local to match. */
+extern void ctl_upgrade_debian_move(Upgrade *upgrade, bool is_forward);
+
+/* Removes what Debian's layout still has of the old version. */
+extern void ctl_upgrade_debian_end(const Upgrade *upgrade);
+
+/* upgrade/lead.c */
+
+/* Runs pg_upgrade on a shadow of the running server, and discards the result. */
+extern void ctl_upgrade_rehearse(const Upgrade *upgrade);
+
+/* Returns a phrase on what keeps the primary from beginning, or NULL.  A dry run expects no other commands. */
+extern char *ctl_upgrade_lead_obstacle(const Upgrade *upgrade);
+
+/* These take the primary, and a witness, to UPGRADE_LEAVING. */
+extern void ctl_upgrade_lead(Upgrade *upgrade);
+extern void ctl_upgrade_lead_witness(Upgrade *upgrade);
+
+/* upgrade/follow.c */
+
+/* Takes a standby to UPGRADE_LEAVING, and returns NULL; or returns a phrase on what it has to wait for. */
+extern const char *ctl_upgrade_follow(Upgrade *upgrade);
+
+/* upgrade/clone.c */
+
+/* Takes a standby to UPGRADE_LEAVING by a base backup of the new version's primary. */
+extern void ctl_upgrade_clone(Upgrade *upgrade, const UpgradeMember *primary);
+
+#endif							/* CTL_UPGRADE_H */

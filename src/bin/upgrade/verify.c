@@ -1,0 +1,286 @@
+/*-------------------------------------------------------------------------
+ *
+ * verify.c
+ *		Refuses, before anything is changed, what an upgrade could not handle or would lose.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "bin/lib/clock.h"
+#include "bin/lib/directory.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/output/say.h"
+#include "bin/server/installation.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/trial.h"
+#include "bin/upgrade/upgrade.h"
+#include "common/string.h"
+
+#define MB	(1024 * 1024)
+
+/* At its fullest, the work directory has the shadow, its conversion, the kit, and the unpacked kit. */
+#define COPIES_OF_SHADOW	4
+#define SPARE_SEGMENTS		8
+
+/* How long the archiver may take for the segments that are waiting. */
+#define ARCHIVE_LIMIT_US	INT64CONST(60000000)
+
+/* The first version from which pg_upgrade keeps the state of subscriptions. */
+#define SUBSCRIPTIONS_VERSION	17
+
+/* ----------
+ * The layout
+ * ----------
+ */
+
+/* Fails if an entry of the data directory could not be renamed, or its files could not be linked, within that. */
+static void
+refuse_other_volume(const char *path)
+{
+	if (ctl_file_read_link(path) || ctl_directory_is_mount_point(path))
+		ctl_fail(psprintf("cannot upgrade a database in which \"%s\" is a symbolic link or a mount point", path), NULL,
+				 "Only pg_wal and the tablespaces can lie outside the data directory.  Move its contents there.");
+}
+
+static void
+verify_tablespace(const CtlLocal *local, const char *path)
+{
+	char		first = '\0';
+
+	if (readlink(path, &first, 1) != 1 || first != '/')
+		ctl_fail(psprintf("cannot upgrade tablespace \"%s\"", path), "It is not a symbolic link to an absolute path.",
+				 NULL);
+	if (!ctl_directory_exists(path) || !ctl_directory_is_writable(path))
+		pg_fatal("cannot write to tablespace \"%s\": %m", path);
+	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+	{
+		if (ctl_path_below(ctl_local_data_file(local, *entry), ctl_path_resolve(path)))
+			ctl_fail(psprintf("cannot upgrade tablespace \"%s\"", path),
+					 psprintf("It lies within \"%s\" of the data directory.", *entry), NULL);
+	}
+}
+
+void
+ctl_upgrade_verify_layout(Upgrade *upgrade)
+{
+	static const char *const unfinished[] = {REINIT_REQUEST_FILE, "backup_label"};
+	const CtlLocal *local = upgrade->local;
+	const char *base = ctl_local_data_file(local, "base");
+	const char *links = ctl_local_data_file(local, "pg_tblspc");
+
+	if (upgrade->ctl->local->unit)
+		ctl_fail("cannot upgrade a server under a systemd unit of your own", "The unit names the old programs.",
+				 "Start the server with pg_ctl, run the command without --unit, and then adapt the unit.");
+	if (!upgrade->is_supervised)
+		ctl_postmaster_check_stop(local);
+	for (size_t i = 0; i < lengthof(unfinished); i++)
+	{
+		if (ctl_file_exists(ctl_local_data_file(local, unfinished[i])))
+			ctl_fail("this node is being rewound or cloned", NULL,
+					 "Wait until that is done.  If the cluster has the new version already, empty the data "
+					 "directory, and use \"pg_leaderctl join\".");
+	}
+	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+		refuse_other_volume(ctl_local_data_file(local, *entry));
+	for (char **name = ctl_upgrade_tree_list(base); *name; name++)
+	{
+		if (isdigit((unsigned char) **name))
+			refuse_other_volume(ctl_path(base, *name));
+	}
+	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
+		verify_tablespace(local, ctl_path(links, *name));
+	ctl_upgrade_debian_plan(upgrade);
+}
+
+/* ----------
+ * The host
+ * ----------
+ */
+
+/* Returns the name of the directory that a server has in each tablespace. */
+static char *
+space_of(const CtlLocal *server)
+{
+	return psprintf("PG_%d_%s", server->version, ctl_installation_read_control(server, "Catalog version number"));
+}
+
+/* Fails unless the file system of a directory has hard links.  The files of the test are removed again. */
+static void
+verify_hard_links(const char *directory)
+{
+	const char *first = ctl_path(directory, "pgsql_tmp.link");
+	const char *second = ctl_path(directory, "pgsql_tmp.linked");
+	int			error;
+
+	(void) unlink(first);
+	(void) unlink(second);
+	ctl_upgrade_tree_close(ctl_upgrade_tree_create(first, S_IRUSR), first);
+	error = link(first, second) == 0 ? 0 : errno;
+	(void) unlink(first);
+	(void) unlink(second);
+	if (error != 0)
+		pg_fatal("could not make a hard link in \"%s\": %s", directory, strerror(error));
+}
+
+/*
+ * Fails if the new version's directory in a tablespace exists already.  Only then may its name be recorded,
+ * because undoing the upgrade removes it.
+ */
+static void
+verify_spaces(Upgrade *upgrade, const CtlLocal *converted)
+{
+	const char *links = ctl_local_data_file(upgrade->local, "pg_tblspc");
+	const char *new_space = space_of(converted);
+
+	verify_hard_links(ctl_upgrade_path(upgrade, WORK_SCRATCH));
+	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
+	{
+		const char *place = ctl_file_read_link(ctl_path(links, *name));
+
+		if (ctl_file_exists(ctl_path(place, new_space)))
+			ctl_fail(psprintf("directory \"%s\" exists already", ctl_path(place, new_space)), NULL,
+					 "Remove it, unless another server uses it.");
+		verify_hard_links(place);
+	}
+	upgrade->record.old_space = space_of(upgrade->local);
+	upgrade->record.new_space = new_space;
+}
+
+static void
+verify_room(const Upgrade *upgrade)
+{
+	const CtlLocal *local = upgrade->local;
+	int64		segment = strtoi64(ctl_installation_read_control(local, "Bytes per WAL segment"), NULL, 10);
+	int64		needed = COPIES_OF_SHADOW * ctl_upgrade_shadow_size(upgrade) + SPARE_SEGMENTS * segment;
+	int64		room = ctl_upgrade_tree_room(local->data_directory);
+
+	if (room < needed)
+		ctl_fail(psprintf("the volume of \"%s\" has too little room", local->data_directory),
+				 psprintf("The copies of the catalogs need " INT64_FORMAT " MB, and " INT64_FORMAT " MB are free.",
+						  needed / MB, room / MB), NULL);
+}
+
+/* Fails unless the new version can load each library that a function or a logical slot uses. */
+static void
+verify_libraries(const Upgrade *upgrade, const CtlLocal *converted)
+{
+	pid_t		postmaster = ctl_upgrade_private_start(upgrade, converted);
+	PGconn	   *connection = ctl_upgrade_private_connect(upgrade, "postgres");
+
+	for (const SimpleStringListCell *cell = upgrade->libraries.head; cell; cell = cell->next)
+	{
+		PGresult   *result = ctl_sql_command(connection,
+											 psprintf("LOAD %s", PQescapeLiteral(connection, cell->val, strlen(cell->val))));
+
+		if (PQresultStatus(result) != PGRES_COMMAND_OK)
+			ctl_fail(psprintf("PostgreSQL %d cannot load library \"%s\"", NEW_VERSION, cell->val),
+					 ctl_answer_error(connection), "Install it for that version, or drop what uses it.");
+		PQclear(result);
+	}
+	PQfinish(connection);
+	ctl_upgrade_private_stop(upgrade, postmaster);
+}
+
+/* Fails if a logical slot was created on this standby.  Only the primary's slots can be made again. */
+static void
+refuse_own_slots(const Upgrade *upgrade)
+{
+	PGresult   *rows = ctl_sql(upgrade->self->connection, "SELECT slot_name FROM pg_replication_slots"
+							   " WHERE slot_type = 'logical' AND NOT temporary AND pg_is_in_recovery()", NULL);
+
+	for (int i = 0; i < PQntuples(rows); i++)
+	{
+		if (!ctl_file_exists(ctl_local_data_file(upgrade->local,
+												 psprintf("pg_replslot/%s/" SLOT_MARK_FILE, PQgetvalue(rows, i, 0)))))
+			ctl_fail(psprintf("logical slot \"%s\" of this standby would be lost", PQgetvalue(rows, i, 0)), NULL,
+					 "Drop it, and create it again after the upgrade.");
+	}
+	PQclear(rows);
+}
+
+void
+ctl_upgrade_verify_host(Upgrade *upgrade)
+{
+	const CtlLocal *converted = ctl_upgrade_private_server(upgrade, WORK_CONVERTED);
+	CtlLocal	future = *upgrade->local;
+	PGresult   *row = ctl_sql(upgrade->self->connection, "SELECT membership_version = 0 AS is_fixed,"
+							  " (SELECT count(*) FROM pg_leader_nodes WHERE wanted_role = 'voter') AS voters"
+							  " FROM pg_leader_status", NULL);
+
+	if (ctl_sql_is(row, "is_fixed"))
+		ctl_fail("cannot upgrade a cluster with a fixed list of nodes", NULL,
+				 "Run \"pg_leaderctl store-membership\" first.");
+	upgrade->record.is_only_voter = upgrade->self->is_voter && ctl_sql_integer(row, "voters") == 1;
+	refuse_own_slots(upgrade);
+	ctl_upgrade_read_catalogs(upgrade);
+	verify_room(upgrade);
+
+	ctl_say("checking the configuration and the libraries with PostgreSQL %d", NEW_VERSION);
+	ctl_upgrade_convert_begin(upgrade);
+	future.version = NEW_VERSION;
+	future.bin_directory = converted->bin_directory;
+	ctl_trial_run(&future, ctl_file_read(ctl_local_data_file(converted, CTL_CONTROL_FILE), NULL),
+				  &upgrade->ctl->local->settings);
+	verify_libraries(upgrade, converted);
+	verify_spaces(upgrade, converted);
+}
+
+/* ----------
+ * The primary
+ * ----------
+ */
+
+/* Fails unless all WAL that is complete now gets into the archive, since the old pg_wal will be removed. */
+static void
+verify_archive(const Upgrade *upgrade)
+{
+	static const char *const held[] = {"pg_wal/" HELD_DIRECTORY_NAME, HELD_IN_DATA};
+	const CtlLocal *local = upgrade->local;
+	const char *statuses = ctl_local_data_file(local, "pg_wal/archive_status");
+	int64		end_us = ctl_clock_now_us() + (upgrade->ctl->timeout_us >= 0 ? upgrade->ctl->timeout_us : ARCHIVE_LIMIT_US);
+	const char *hint = "Repair the archive, or turn archive_mode off.  \"pg_leaderctl check\" says more.";
+
+	if (ctl_sql_equals(ctl_sql(upgrade->self->connection, "SHOW archive_mode", NULL), "archive_mode", "off"))
+		return;
+	for (char **name = ctl_upgrade_tree_list(statuses); *name; name++)
+	{
+		const char *path = ctl_path(statuses, *name);
+
+		while (pg_str_endswith(*name, ".ready") && ctl_file_exists(path))
+		{
+			if (ctl_clock_now_us() >= end_us)
+				ctl_fail(psprintf("file \"%.*s\" is not archived", (int) (strlen(*name) - strlen(".ready")), *name), NULL, hint);
+			ctl_steps_pause();
+		}
+	}
+	for (size_t i = 0; i < lengthof(held); i++)
+	{
+		for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(local, held[i])); *name; name++)
+		{
+			if (isxdigit((unsigned char) **name))
+				ctl_fail(psprintf("file \"%s/%s\" is not archived", held[i], *name), NULL, hint);
+		}
+	}
+}
+
+void
+ctl_upgrade_verify_primary(const Upgrade *upgrade)
+{
+	PGconn	   *own = upgrade->self->connection;
+	PGresult   *rows = ctl_sql(own, "SELECT subname FROM pg_subscription", NULL);
+
+	if (PQntuples(rows) > 0 && upgrade->record.old_version < SUBSCRIPTIONS_VERSION)
+		ctl_fail(psprintf("subscription \"%s\" would lose its position", ctl_sql_text(rows, "subname")),
+				 psprintf("pg_upgrade keeps it only from PostgreSQL %d on.", SUBSCRIPTIONS_VERSION),
+				 "Let it catch up, and drop it without its slot.  After the upgrade, create it with that slot and "
+				 "copy_data = false.");
+	PQclear(rows);
+	verify_archive(upgrade);
+	ctl_upgrade_slots_await(upgrade, ctl_upgrade_slots_list(own));
+}
