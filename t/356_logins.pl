@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Cluster;
+use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
 use Symbol qw(gensym);
 use Test::More;
@@ -43,6 +44,33 @@ sub streams
 	return $database->ask($primary,
 		q{SELECT pid FROM pg_stat_replication WHERE application_name ~ '^pg_leader_' ORDER BY 1}
 	);
+}
+
+#
+# Refusals that have the same SQLSTATE are told apart
+#
+{
+	my $file     = $database->node($one)->data_dir . '/pg_hba.conf';
+	my $rules    = slurp_file($file);
+	my ($socket) = split /,/,
+	  $database->value($one, 'SHOW unix_socket_directories');
+
+	unlink $file;
+	append_to_file($file,
+			"local all by_trust trust\nlocal all by_peer peer\n"
+		  . "local all by_reject reject\n$rules");
+	$database->reload($one);
+	foreach my $case (
+		[ by_trust  => qr/name a role that is a member/ ],
+		[ by_peer   => qr/name a role that is a member/ ],
+		[ by_reject => qr/Admit this client/ ])
+	{
+		my ($role, $remedy) = @$case;
+		my (undef, $output) = ctl(qw(check -t 60 -U),
+			$role, '-h', $socket, '-p', $database->node($one)->port);
+
+		like($output =~ s/\s+/ /gr, $remedy, "the remedy for role $role");
+	}
 }
 
 #
