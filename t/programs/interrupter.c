@@ -54,12 +54,35 @@ fails(const char *kind, const char *object)
 	return true;
 }
 
+/*
+ * Returns whether a path is among the many that "upgrade" moves or deletes alike.  A few names stand for them,
+ * and none for its scratch files.
+ */
+static bool
+is_one_of_many(const char *path)
+{
+	static const char *const standing_for[] = {
+		"/record", "/manifest", "/kit", "/global", "/base", "/archive_status", "/pg_control", NULL
+	};
+
+	if (strstr(path, "/pgsql_tmp.work/scratch/") || strstr(path, "/pgsql_tmp.link"))
+		return true;
+	for (const char *const *name = standing_for; *name; name++)
+	{
+		if (strrchr(path, '/') && strncmp(strrchr(path, '/'), *name, strlen(*name)) == 0)
+			return false;
+	}
+	return strstr(path, "/pgsql_tmp.work/") || strstr(path, "/pgsql_tmp.upgrade/");
+}
+
 /* Many files are moved into place, or deleted from a copy, alike.  Two stand for them. */
 static bool
 fails_for_file(const char *kind, const char *from, const char *to)
 {
 	const char *name = strrchr(to, '/') + 1;
 
+	if (is_one_of_many(from) || is_one_of_many(to))
+		return false;
 	if (access(from, F_OK) != 0 || strstr(from, "/pg_leaderctl.") || strstr(from, "/unfinished/") ||
 		(strstr(from, "/complete/") && strcmp(name, "pg_wal") != 0 && strcmp(name, "PG_VERSION") != 0))
 		return false;
