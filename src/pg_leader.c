@@ -36,6 +36,7 @@
 #include "internals/shmem_hook.h"
 #include "miscadmin.h"
 #include "process/worker.h"
+#include "replication/logicallauncher.h"
 #include "report/node_names.h"
 #include "shared/shared_state.h"
 #include "sql/sql_config_store.h"
@@ -64,12 +65,13 @@ extern PGDLLEXPORT void _PG_init(void);
 static void
 warn_of_missing_slots(void)
 {
-	int			needed = worker_count_needed_slots();
+	int			taken = (max_logical_replication_workers > 0) ? 1 : 0;
+	int			needed = worker_count() + taken;
 
 	/*
 	 * Skip the warning if the server was started only to test a change of the
-	 * cluster-wide configuration.  config_check_trial() has judged the value
-	 * then.
+	 * cluster-wide configuration.  That test makes its own count, which
+	 * includes the workers of other libraries.
 	 */
 	if (max_worker_processes < needed && getenv(SHARED_TRIAL_VARIABLE) == NULL)
 		ereport(getenv(TRIAL_VARIABLE) != NULL && max_worker_processes < needed - 1 ? FATAL : WARNING,
@@ -77,7 +79,7 @@ warn_of_missing_slots(void)
 				 errmsg("max_worker_processes is too low for pg_leader"),
 				 errdetail("It is %d; pg_leader needs %d background workers, and logical replication's "
 						   "launcher takes %d.",
-						   max_worker_processes, worker_count(), needed - worker_count()),
+						   max_worker_processes, worker_count(), taken),
 				 errhint("Set max_worker_processes to at least %d, and more if other extensions or parallel "
 						 "queries use background workers.",
 						 needed)));

@@ -82,15 +82,15 @@ $cluster->commit_row;
 typed_ok(
 	$cluster,
 	0,
-	[qw(config set max_worker_processes=6)],
+	[qw(config set max_worker_processes=8)],
 	1,
-	qr/pg_leader needs at least 7.*nothing was changed/s,
-	'the trial refuses a value that is too low for pg_leader alone');
+	qr/other libraries need at least 9.*nothing was changed/s,
+	'the trial counts the workers of other libraries');
 typed_ok(
 	$cluster, 0, [qw(config set max_worker_processes=9)],
 	0,
 	qr/pending restart/,
-	'and accepts one that suffices for the other library too');
+	'and accepts the number that it has named');
 
 $cluster->stop_all('immediate');
 make_trouble(0, crash_at  => 9);

@@ -9,7 +9,11 @@
 
 #include "internals/log_hook.h"
 #include "internals/worker_slots.h"
+#include "miscadmin.h"
 #include "utils/guc.h"
+
+/* No server preloads more workers than this. */
+#define MOST_COUNTED_SLOTS	1024
 
 /* Set by note_refusal(). */
 static bool is_refused;
@@ -42,4 +46,24 @@ worker_slots_register(BackgroundWorker *worker)
 	log_min_messages = level;
 	(void) log_hook_replace(previous);
 	return !is_refused;
+}
+
+/*
+ * Counts the background worker slots that are taken, by raising max_worker_processes and registering workers
+ * until no more fit.  These belong to the library "postgres", the only one that the server accepts once the
+ * libraries are loaded.
+ */
+int
+worker_slots_count_taken(const BackgroundWorker *model)
+{
+	BackgroundWorker filler = *model;
+	int			configured = max_worker_processes;
+	int			taken = MOST_COUNTED_SLOTS;
+
+	strlcpy(filler.bgw_library_name, "postgres", sizeof(filler.bgw_library_name));
+	max_worker_processes = MOST_COUNTED_SLOTS;
+	while (taken > 0 && worker_slots_register(&filler))
+		taken--;
+	max_worker_processes = configured;
+	return taken;
 }

@@ -15,4 +15,10 @@
 /* Registers a static background worker.  Returns false, and logs nothing, if the server refuses it. */
 extern bool worker_slots_register(BackgroundWorker *worker);
 
+/*
+ * Returns how many static workers all libraries have registered.  This uses up all slots with copies of "model", so it
+ * is only for a process that is about to exit.
+ */
+extern int	worker_slots_count_taken(const BackgroundWorker *model);
+
 #endif							/* PG_LEADER_WORKER_SLOTS_H */

@@ -24,7 +24,6 @@
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
 #include "process/worker.h"
-#include "replication/logicallauncher.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
 #include "utils/guc.h"
@@ -271,7 +270,10 @@ worker_register_static(void)
 int
 worker_count_needed_slots(void)
 {
-	return worker_count() + (max_logical_replication_workers > 0);
+	BackgroundWorker model;
+
+	worker_describe(WORKER_LAUNCHER, &model);
+	return worker_slots_count_taken(&model) + (PIPELINE_END - PIPELINE_FIRST) + 1;
 }
 
 bool

@@ -54,8 +54,9 @@ extern void worker_describe(WorkerKind kind, BackgroundWorker *worker);
 extern bool worker_register_static(void);
 
 /*
- * Returns how many worker slots pg_leader's workers and the launcher of logical replication need.  The workers
- * of other libraries are not counted, because PostgreSQL does not tell how many are registered.
+ * Returns how many worker slots are needed by the static workers of all libraries and by the workers
+ * that the launcher starts.  Counting uses up all free slots, so this is only for a postmaster that
+ * was started to test the settings, and is about to exit.
  */
 extern int	worker_count_needed_slots(void);
 

@@ -563,23 +563,20 @@ check_settings_of_libraries(int code, Datum argument)
 }
 
 /*
- * In the trial start, the process that tests a new configuration: fails if max_worker_processes is too low for
- * pg_leader.  One slot may be missing if the value is not lower than the running server's ("present"), since a
- * server that now runs without the worker for pg_leader.on_leader_change may continue to do so.
- *
- * If other libraries take the slots that pg_leader needs, that shows only at the real start, which then returns to
- * the earlier value (config_start.c).
+ * An exit callback of the trial start, the process that tests a new configuration: fails if
+ * max_worker_processes is too low for pg_leader and the other libraries.  One slot may be missing if
+ * the value is not lower than the running server's ("present"), since a server that now runs without
+ * the worker for pg_leader.on_leader_change may continue to do so.
  */
 static void
-check_worker_slots(int present)
+check_worker_slots(int code, Datum present)
 {
-	int			needed = guc_enabled() ? worker_count_needed_slots() : 0;
+	int			needed = code == 0 && guc_enabled() ? worker_count_needed_slots() : 0;
 
-	if (max_worker_processes < needed - (max_worker_processes >= present))
+	if (max_worker_processes < needed - (max_worker_processes >= DatumGetInt32(present)))
 		ereport(FATAL,
 				(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
-				 errmsg("max_worker_processes is %d, but pg_leader needs at least %d, "
-						"and more if other libraries have background workers",
+				 errmsg("max_worker_processes is %d, but pg_leader and the other libraries need at least %d",
 						max_worker_processes, needed)));
 }
 
@@ -606,5 +603,5 @@ config_check_trial(void)
 		load_file(archive_library, false);
 	on_proc_exit(check_settings_of_libraries, (Datum) 0);
 	on_proc_exit(check_memory, Int32GetDatum((int32) strtol(present, &rest, 10)));
-	check_worker_slots((int) strtol(rest, NULL, 10));
+	on_proc_exit(check_worker_slots, Int32GetDatum((int32) strtol(rest, NULL, 10)));
 }
