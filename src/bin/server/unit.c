@@ -54,6 +54,7 @@ typedef enum UnitRequest
 	UNIT_ADD_CLEANUP,			/* add only "cleanup", to any existing drop-in */
 	UNIT_REMOVE_DROP_IN,
 	UNIT_RESTORE_DROP_IN,		/* restore it from "previous" */
+	UNIT_TAKE_DROP_INS,			/* those beside "former_drop_in" */
 	UNIT_USE_VERSION = 128		/* plus a major version of PostgreSQL */
 } UnitRequest;
 
@@ -66,6 +67,7 @@ typedef struct UnitAnswer
 static const char *name;
 static const char *config_directory;
 static const char *drop_in;
+static const char *former_drop_in;	/* that of the unit before use_version() */
 static const char *cleanup;		/* the line that removes empty lock files */
 static const char *previous;	/* in the child, the drop-in's text before any
 								 * change, or NULL */
@@ -132,6 +134,7 @@ use_version(int version)
 
 	if (strncmp(name, DEBIAN_UNIT, strlen(DEBIAN_UNIT)) != 0 || !cluster)
 		return false;
+	former_drop_in = drop_in;
 	name_unit(psprintf(DEBIAN_UNIT "%d%s", version, cluster),
 			  psprintf("%s/%d%s", ctl_path_parent(ctl_path_parent(config_directory)), version,
 					   strrchr(config_directory, '/')));
@@ -185,6 +188,23 @@ set_drop_in(const char *text, char **output)
 	return ctl_program_run(reload, 0, output);
 }
 
+/* Moves all drop-ins of the former unit to the present one, and makes systemd reload. */
+static bool
+take_drop_ins(char **output)
+{
+	const char *from = ctl_path_parent(former_drop_in);
+	const char *text;
+
+	for (char **file = ctl_directory_list(from); *file; file++)
+	{
+		(void) mkdir(ctl_path_parent(drop_in), 0755);
+		ctl_file_rename(ctl_path(from, *file), ctl_path(ctl_path_parent(drop_in), *file));
+	}
+	(void) rmdir(from);
+	text = ctl_file_read(drop_in, NULL);
+	return set_drop_in(text ? add_cleanup(text) : NULL, output);
+}
+
 /*
  * Carries out one request about the server's systemd unit, in the child process that has stayed root.  Returns
  * whether it succeeded or, for a question, the answer.  *output is set to what systemctl has printed, if it
@@ -229,6 +249,8 @@ carry_out(UnitRequest request, char **output)
 			return set_drop_in(NULL, output);
 		case UNIT_RESTORE_DROP_IN:
 			return set_drop_in(previous, output);
+		case UNIT_TAKE_DROP_INS:
+			return former_drop_in && take_drop_ins(output);
 		case UNIT_USE_VERSION:
 			break;
 	}
@@ -409,12 +431,6 @@ ctl_unit_apply(void)
  * ----------
  */
 
-static int
-present_version(void)
-{
-	return (int) strtol(name + strlen(DEBIAN_UNIT), NULL, 10);
-}
-
 static void
 require(UnitRequest request)
 {
@@ -434,29 +450,11 @@ ctl_unit_use_version(int version)
 }
 
 void
-ctl_unit_copy_drop_in(int version)
+ctl_unit_move_drop_ins(int from, int to)
 {
-	int			present;
-	bool		exists;
-
 	if (!ctl_unit_is_controlled())
 		return;
-	present = present_version();
-	ctl_unit_use_version(version);
-	exists = ask(UNIT_READ_DROP_IN)->is_done;
-	ctl_unit_use_version(present);
-	require(exists ? UNIT_ADD_CLEANUP : UNIT_REMOVE_DROP_IN);
-}
-
-void
-ctl_unit_remove_drop_in(int version)
-{
-	int			present;
-
-	if (!ctl_unit_is_controlled())
-		return;
-	present = present_version();
-	ctl_unit_use_version(version);
-	require(UNIT_REMOVE_DROP_IN);
-	ctl_unit_use_version(present);
+	ctl_unit_use_version(from);
+	ctl_unit_use_version(to);
+	require(UNIT_TAKE_DROP_INS);
 }

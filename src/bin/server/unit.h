@@ -47,12 +47,11 @@ extern void ctl_unit_apply(void);
 
 /*
  * These are for the unit of a Debian cluster, postgresql@VERSION-NAME, and do nothing unless it is controlled.
- * The first makes all other functions apply to the same name under another version.  The second gives that unit
- * the drop-in of the unit of "version", and the third removes the drop-in of the unit of "version".  Both make
- * systemd reload, and thus notice which clusters there are to start at a boot.
+ * The first makes all other functions apply to the same name under another version.  The second does so for
+ * "to", and gives that unit all drop-ins of "from".  It makes systemd reload, and thus notice which clusters
+ * there are to start at a boot.
  */
 extern void ctl_unit_use_version(int version);
-extern void ctl_unit_copy_drop_in(int version);
-extern void ctl_unit_remove_drop_in(int version);
+extern void ctl_unit_move_drop_ins(int from, int to);
 
 #endif							/* PG_LEADER_UNIT_H */

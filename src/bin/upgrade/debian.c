@@ -308,8 +308,7 @@ move_directory(const char *old_path, bool is_forward)
 	if (mkdir(ctl_path_parent(to), PARENT_MODE) == 0 || errno == EEXIST)
 		(void) fsync_parent_path(ctl_path_parent(to));
 	ctl_file_rename(from, to);
-	if (!is_forward)
-		(void) rmdir(ctl_path_parent(from));
+	(void) rmdir(ctl_path_parent(from));
 }
 
 /* Replaces the paths in the recorded files.  The configuration directory has its old name, the others their new. */
@@ -356,27 +355,9 @@ ctl_upgrade_debian_move(Upgrade *upgrade, bool is_forward)
 	umask(mask);
 	locate(upgrade);
 	if (is_forward)
-		ctl_unit_copy_drop_in((int) record->old_version);
+		ctl_unit_move_drop_ins((int) record->old_version, NEW_VERSION);
 	else
-		ctl_unit_remove_drop_in(NEW_VERSION);
+		ctl_unit_move_drop_ins(NEW_VERSION, (int) record->old_version);
 	ctl_say("the Debian cluster is now %s, with data directory \"%s\"", upgrade->local->cluster,
 			upgrade->local->data_directory);
-}
-
-void
-ctl_upgrade_debian_end(const Upgrade *upgrade)
-{
-	const UpgradeRecord *record = &upgrade->record;
-	const char *overrides;
-
-	if (record->old_config[0] == '\0')
-		return;
-	ctl_unit_remove_drop_in((int) record->old_version);
-	(void) rmdir(ctl_path_parent(record->old_config));
-	if (record->old_data[0] != '\0')
-		(void) rmdir(ctl_path_parent(record->old_data));
-	overrides = psprintf("/etc/systemd/system/postgresql@%d-%s.service.d", (int) record->old_version,
-						 strrchr(record->old_config, '/') + 1);
-	if (upgrade->local->unit && ctl_file_exists(overrides))
-		pg_log_warning("the files in \"%s\" do not apply to the new unit \"%s\"", overrides, upgrade->local->unit);
 }

@@ -419,7 +419,6 @@ finish(Upgrade *upgrade)
 	for (ctl_upgrade_survey(upgrade); !ctl_upgrade_primary(upgrade, NEW_VERSION); ctl_upgrade_survey(upgrade))
 		ctl_upgrade_wait(upgrade, &wait, "a primary", "See \"pg_leaderctl list\".");
 	ctl_upgrade_resume(upgrade, ctl_upgrade_primary(upgrade, NEW_VERSION));
-	ctl_upgrade_debian_end(upgrade);
 	for (; !upgrade->is_witness && !upgrade->self->is_primary && !upgrade->self->is_streaming; ctl_upgrade_survey(upgrade))
 		ctl_upgrade_wait(upgrade, &wait, "this node to stream from the primary", "See \"pg_leaderctl list\".");
 	if (upgrade->self->is_primary)

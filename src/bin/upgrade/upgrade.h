@@ -314,9 +314,6 @@ extern void ctl_upgrade_debian_plan(Upgrade *upgrade);
 /* Gives the directories the names of the new version, or of the old one, and sets upgrade->local to match. */
 extern void ctl_upgrade_debian_move(Upgrade *upgrade, bool is_forward);
 
-/* Removes what Debian's layout still has of the old version. */
-extern void ctl_upgrade_debian_end(const Upgrade *upgrade);
-
 /* upgrade/lead.c */
 
 /* Runs pg_upgrade on a shadow of the running server, and discards the result. */
