@@ -16,6 +16,7 @@
 
 #include <cmocka.h>
 
+#include "access/xlogdefs.h"
 #include "failover/data/origin_rules.h"
 
 #define JOINED		5
