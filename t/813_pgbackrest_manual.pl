@@ -32,22 +32,29 @@ sub backups
 {
 	return
 	  scalar(() =
-		  glob '/mnt/archive/pgbackrest/backup/main/*/backup.manifest');
+		  glob '/mnt/archive/pgbackrest/backup/main/2*/backup.manifest');
 }
 
 sub check_passes
 {
 	my ($about) = @_;
-	my $report = $site->wait_for(
+	my $reports = '';
+
+	$site->wait_for(
 		sub {
 			my ($status, $output) =
 			  $site->finish($site->start(0, 'pg_leaderctl check'));
-			note $output;
-			return $status == 0 && $output;
+
+			$reports .= "$output\n";
+			return $status == 0;
 		},
 		"check to pass $about");
 
-	unlike($report, qr/archive|restore_command/i, "check passes $about");
+	# On a very busy machine, a file may really wait for a minute.
+	unlike(
+		$reports,
+		qr/\[archive\](?!.*oldest of (?:[6-9]\d|\d{3}) s)|restore_command/,
+		"check passes $about, and never blames the archive");
 	return;
 }
 

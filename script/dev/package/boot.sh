@@ -10,6 +10,7 @@
 #
 #	OVER=dir		is copied over it first
 #	DISK=dir		keeps what is written, for the next boot with that directory
+#	SHARED=dir		appears as /srv/shared, like a network file system
 #	LIMIT=seconds	how long the command may take (600)
 #
 # Exit status: the command's; 124 if it took too long.
@@ -69,6 +70,7 @@ disk=${DISK:-$space}
 mkdir -p "$disk/upper" "$disk/work" "$root"
 mount -t overlay overlay -o "lowerdir=$lower,upperdir=$disk/upper,workdir=$disk/work" "$root"
 [ -z "${OVER-}" ] || cp -a "$OVER/." "$root/"
+[ -z "${SHARED-}" ] || { mkdir -p "$root/srv/shared" && mount --bind "$SHARED" "$root/srv/shared"; }
 mount -t proc proc "$root/proc"
 mount -t sysfs -o ro sysfs "$root/sys"
 mount -t tmpfs tmpfs "$root/run"

@@ -121,18 +121,21 @@ static const QueryCheck query_checks[] = {
 
 	/*
 	 * Only the primary's archive backlog counts.  The files that a standby
-	 * marks as ready are archived only if it is promoted.
+	 * marks as ready are archived only if it is promoted.  History files do
+	 * not count toward the limit of ten, since a forced cluster begins with a
+	 * hundred of them.
 	 */
 	{FINDING_ARCHIVE_BACKLOG, true,
 		"SELECT NULL,"
 		" format('the archive backlog is %s WAL file(s), the oldest of %s s ago%s', files,"
 		"  round(extract(epoch FROM age)), CASE WHEN fails THEN '; archiving fails for ' || last_failed_wal END), NULL"
-		" FROM (SELECT count(*) AS files, clock_timestamp() - min(modification) AS age"
+		" FROM (SELECT count(*) AS files, clock_timestamp() - min(modification) AS age,"
+		"  count(*) FILTER (WHERE name NOT LIKE '%.history.ready') AS segments"
 		"  FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready') AS backlog,"
 		" (SELECT last_failed_wal, last_failed_time > coalesce(last_archived_time, '-infinity') AS fails"
 		"  FROM pg_stat_archiver) AS archiver"
 		" WHERE NOT pg_is_in_recovery() AND current_setting('archive_mode') <> 'off'"
-	" AND files > 0 AND (fails OR files >= 10 OR age > '1 min')"},
+	" AND files > 0 AND (fails OR segments >= 10 OR age > '1 min')"},
 
 	{FINDING_SLOT_HOLDS_WAL, true,
 		"SELECT NULL, format('%sreplication slot \"%s\" holds %s of WAL',"
