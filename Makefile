@@ -56,12 +56,15 @@
 #:   make check-versions  make check on PostgreSQL 15 to 18, or on VERSIONS='17 18'; those
 #:                        not installed come from conda-forge (needs micromamba);
 #:                        CHROOTS=dir keeps them for later runs, 200 MB each
+#:   make check-major     "pg_leaderctl upgrade" from PostgreSQL FROM=15 to TO=18, which come
+#:                        as for check-versions; STEP_STRIDE=9 kills it at fewer steps
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
 #:   make bench           medians, and ratios to a peer measured in the same run; ROUNDS=20,
 #:                        BENCH=name for one file of bench/, whose head says more; BASE=commit
 #:   make bench BENCH=size   how long a database in use accepts no writes, beside pg_promote()
 #:                        and Patroni; ROUNDS=7, CASES, FAULTS, SYSTEMS, BASE=commit
 #:   make bench BENCH=rejoin   how long a rewind takes; ROUNDS=7, BASE=commit
+#:   make bench BENCH=upgrade   what a major upgrade costs, beside pg_upgrade; ROUNDS=3, TO=18
 #:   make bench BENCH=sick   how long clients suffer from a slow disk, a lossy link or a cut-off
 #:                        primary, beside Patroni; ROUNDS=3, FAULTS, SYSTEMS
 #:   make bench BENCH=peers   "size" of an empty database beside all peers, for an hour
@@ -145,9 +148,9 @@ DEV = script/dev
 # redefining it draws a warning.  So: only goals of ours - PGXS is not needed,
 # and perhaps not installed yet; "check" among others - each goal gets a make
 # of its own, in order; anything else - PGXS.
-OUR_GOALS = bench check check-all check-containers check-core check-data check-deb check-long check-memory \
-	check-stand check-systemd check-upgrade check-versions coverage deb demo dist docs explore failover format fuzz \
-	help idle lint mutants replay sim soak
+OUR_GOALS = bench check check-all check-containers check-core check-data check-deb check-long check-major \
+	check-memory check-stand check-systemd check-upgrade check-versions coverage deb demo dist docs explore failover \
+	format fuzz help idle lint mutants replay sim soak
 GOALS := $(or $(MAKECMDGOALS),all)
 .DEFAULT_GOAL := all
 .PHONY: $(OUR_GOALS)
@@ -283,7 +286,7 @@ ifeq ($(BENCH),peers)
 		$(DEV)/test/bench.sh $(or $(ROUNDS),7) size
 else
 	@$(DEV)/test/bench.sh \
-		$(or $(ROUNDS),$(if $(filter sick,$(BENCH)),3),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
+		$(or $(ROUNDS),$(if $(filter sick upgrade,$(BENCH)),3),$(if $(filter size rejoin,$(BENCH)),7,20)) $(BENCH)
 endif
 
 check-all:
@@ -311,6 +314,10 @@ check-data:
 check-deb: deb
 	@$(DEV)/install_packages.sh check-deb
 	@$(DEV)/package/check_deb.sh
+
+check-major:
+	@$(DEV)/install_packages.sh versions
+	@$(DEV)/test/check_major.sh $(or $(FROM),15) $(or $(TO),18)
 
 check-memory:
 	@$(DEV)/install_packages.sh memory

@@ -7,7 +7,8 @@
 # to do, upgrades the package and removes it.  Then check_hosts.pl boots it three
 # times, and sets up a cluster with failover on those hosts.
 #
-#	PARTS='...'		only some of: life readme empty primary tls patroni
+#	PARTS='...'		only some of: life readme empty primary tls patroni major
+#	TO=18			the version of PostgreSQL that the part "major" upgrades to, as for check_versions.sh
 #	DEBIAN=13		the release, which has to be that of the package (default: this machine's)
 #	CHROOT=dir		the Debian (default: build/chroot), with "-trixie" or the like appended for
 #					another release; later runs use it again, and it may be deleted at any time
@@ -47,10 +48,13 @@ sed -i 's/^Version: .*/Version: 0.0-1/' "$scratch/old/DEBIAN/control"
 quietly dpkg-deb --build "$scratch/old" "$root/packages/old.deb"
 
 cp script/dev/package/package_life.sh "$root/packages/"
-for part in ${PARTS:-life readme empty primary tls patroni}; do
+for part in ${PARTS:-life readme empty primary tls patroni major}; do
 	heading "$part"
 	if [ "$part" = life ]; then
 		script/dev/package/boot.sh "$root" /packages/package_life.sh
+	elif [ "$part" = major ]; then
+		ONLY_BUILD=1 THEN="script/dev/package/check_major.sh $(printf %q "$root")" \
+			script/dev/test/check_versions.sh "${TO:-18}"
 	else
 		program=check_hosts.pl
 		[ "$part" != readme ] || program=check_quick_start.pl

@@ -2,8 +2,8 @@
 # bench.sh [ROUNDS [NAME...]]
 #
 # The benchmarks bench/NAME.pl, with ROUNDS (20) rounds each; without a name, all but
-# the long ones, "size", "rejoin" and "sick".  If BASE names a commit, "size", "rejoin",
-# "pgbench" and "idle" compare with it.
+# the long ones, "size", "rejoin", "sick" and "upgrade".  If BASE names a commit, "size",
+# "rejoin", "pgbench" and "idle" compare with it.
 # The head of each file says which other variables it reads.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
@@ -17,7 +17,7 @@ names=("$@")
 if [ ${#names[@]} -eq 0 ]; then
 	for file in bench/*.pl; do
 		case $file in
-			bench/size.pl | bench/rejoin.pl | bench/sick.pl) ;;
+			bench/size.pl | bench/rejoin.pl | bench/sick.pl | bench/upgrade.pl) ;;
 			*) names+=("$(basename "$file" .pl)") ;;
 		esac
 	done
@@ -26,6 +26,11 @@ for name in "${names[@]}"; do
 	[ -f "bench/$name.pl" ] || die "there is no benchmark \"$name\""
 done
 
+# An upgrade needs a second version of PostgreSQL.
+if [[ " ${names[*]} " == *" upgrade "* && -z ${NEW_BINDIR-} ]]; then
+	ONLY_BUILD=1 THEN="script/dev/test/bench.sh $rounds ${names[*]}" exec script/dev/test/check_versions.sh "${TO:-18}"
+fi
+
 # The copy of the tree that as_test_user.sh works in has no history.
 if [ -z "${BASE_SOURCE-}" ]; then
 	source=$(mktemp -d "${TMPDIR:-/tmp}/pg_leader-base.XXXXXX")
@@ -33,7 +38,8 @@ if [ -z "${BASE_SOURCE-}" ]; then
 	chmod 755 "$source"
 	[ -z "${BASE-}" ] || git archive --format=tar "$BASE" | tar -C "$source" -xf -
 	script/dev/test/as_test_user.sh env "BASE_SOURCE=$source" "CASES=${CASES-}" "FAULTS=${FAULTS-}" \
-		"SYSTEMS=${SYSTEMS-}" "SIZE=${SIZE-}" "WHAT=${WHAT-}" script/dev/test/bench.sh "$rounds" "${names[@]}"
+		"SYSTEMS=${SYSTEMS-}" "SIZE=${SIZE-}" "WHAT=${WHAT-}" "NEW_BINDIR=${NEW_BINDIR-}" \
+		script/dev/test/bench.sh "$rounds" "${names[@]}"
 	exit
 fi
 

@@ -12,6 +12,8 @@
 #	CHROOTS=dir		keep these installations there for later runs, 200 MB each
 #					(default: a temporary directory; micromamba caches downloads)
 #	ONLY_BUILD=1	compile, without optimization, and run no test
+#	THEN=command	run that too for each version, in this tree.  NEW_BINDIR has its programs
+#					with pg_leader, NEW_TREE the copy, and NEW_BUILD the variables of its build
 #	NO_SKIP=		allow test files to be skipped
 #
 # Fails if a version is not available, a test fails, or a test file is skipped.
@@ -59,10 +61,22 @@ find_server()
 	flock "$installations" script/dev/conda_postgres.sh "$1" "$installations/pg$1"
 }
 
+# go_on VARIABLE=VALUE...: runs THEN, for the copy that was built with these.
+go_on()
+{
+	local bindir
+	[ -n "${THEN-}" ] || return 0
+	rm -rf "$scratch/stage"
+	env "$@" "$scratch/tree/script/dev/stage.sh" "$scratch/stage" || return
+	bindir=$scratch/stage$("$pg_config" --bindir)
+	env -u THEN -u ONLY_BUILD -u PROVE_TESTS -u REGRESS "NEW_BINDIR=$bindir" "NEW_TREE=$scratch/tree" \
+		"NEW_BUILD=$(printf '%q ' "$@")" "CHROOTS=$installations" bash -c "$THEN"
+}
+
 # check_version VERSION: with the server of pg_config.
 check_version()
 {
-	local copy=$scratch/tree name
+	local copy=$scratch/tree status=0 name
 	local arguments=("PG_CONFIG=$pg_config" WERROR=1 "NO_SKIP=${NO_SKIP-1}")
 	for name in PROVE_TESTS REGRESS PROVE_FLAGS; do
 		[ -z "${!name-}" ] || arguments+=("$name=${!name}")
@@ -73,10 +87,13 @@ check_version()
 	tree_files | tar -T - -cf - | tar -C "$copy" --no-same-owner -xf - || return
 	if [ -n "${ONLY_BUILD-}" ]; then
 		# The flags of distributions warn of a build that is not optimized.
-		make --no-print-directory -s -C "$copy" all "${arguments[@]}" COPT='-O0 -g0 -Wno-cpp'
+		arguments+=('COPT=-O0 -g0 -Wno-cpp')
+		make --no-print-directory -s -j"$(nproc)" -C "$copy" all "${arguments[@]}" && go_on "${arguments[@]}"
 		return
 	fi
-	make --no-print-directory -C "$copy" check "${arguments[@]}" && return
+	make --no-print-directory -C "$copy" check "${arguments[@]}" || status=1
+	go_on "${arguments[@]}" || status=1
+	[ "$status" -ne 0 ] || return 0
 
 	if [ -d "$copy/tmp_check" ]; then
 		mkdir -p "$logs"

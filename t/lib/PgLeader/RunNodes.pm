@@ -161,6 +161,10 @@ The node's output since its last start.
 
 Runs it as by "docker exec".  Returns the exit status and all output.
 
+=item $nodes->begin_command($id, \$output, @variables_and_command)
+
+Starts it likewise, and returns the harness of IPC::Run.
+
 =item $nodes->sql($id, $query, $connection_string)
 
 Asks by TCP, as the superuser in the database "postgres" unless the string says
@@ -174,14 +178,21 @@ sub said
 	return slurp_file($self->_log_file($id), $self->{offsets}[$id]);
 }
 
+sub begin_command
+{
+	my ($self, $id, $output, @command) = @_;
+
+	return IPC::Run::start(
+		[ PgLeader::Process::limited($self->_inside($id), @command) ],
+		'<', '/dev/null', '>&', $output);
+}
+
 sub command
 {
 	my ($self, $id, @command) = @_;
 	my $output = '';
 
-	IPC::Run::run(
-		[ PgLeader::Process::limited($self->_inside($id), @command) ],
-		'<', '/dev/null', '>&', \$output);
+	$self->begin_command($id, \$output, @command)->finish;
 	return ($? >> 8, $output);
 }
 

@@ -157,64 +157,6 @@ sub _restore
 	return;
 }
 
-# There is only one version, so this stands in for pg_upgradecluster.
-my $upgrade = <<'END';
-server stop
-mv "$PGDATA" ~/old
-[ "$CONF" = "$PGDATA" ] || cp -r "$CONF"/*conf* ~/old
-sed -i -E '/^(data_directory|hba_file|ident_file|external_pid_file)/d' ~/old/postgresql.conf
-initdb --no-sync --no-locale --wal-segsize=1
-cp ~/old/postgresql.auto.conf "$PGDATA"
-[ "$CONF" != "$PGDATA" ] || cp ~/old/*.conf "$PGDATA"
-bin=$(dirname "$(command -v pg_upgrade)")
-pg_upgrade --link --no-sync -b "$bin" -B "$bin" -d ~/old -D "$CONF"
-END
-
-# The client does not stop, so the slot is in another database.
-sub _upgrade_major
-{
-	my ($site)  = @_;
-	my @section = ('upgrade.md', 'A major version of PostgreSQL');
-	my @slots   = (
-		'upgrade.md',
-		'Logical slots',
-		replace => { '-d postgres' => '-d shop' });
-	my $primary  = $site->settle;
-	my @standbys = _standbys($site);
-
-	$site->run([$primary], 'createdb --strategy=file_copy shop');
-	$site->follow(@slots, blocks => [ 2, 1 ]);
-	like(
-		$site->follow(@slots, blocks => [0]),
-		qr/changes .* shop .*\(1 row\)/s,
-		'the query shows the logical slot');
-	$site->follow(
-		@section,
-		blocks  => [ 0 .. 2 ],
-		replace => {
-			'pg_upgradecluster --method=upgrade -v 18 15 main' => $upgrade,
-			'--cluster=18/main'                                => ''
-		});
-	$site->follow(@slots, blocks => [1])
-	  if $site->value($primary, 'SHOW server_version_num') < 170000;
-
-	$site->run([$_], "mv ssl /mnt/ssl$_") foreach @standbys;
-	$site->replace_hosts(@standbys);
-	$site->run([$_], "mv /mnt/ssl$_ ssl") foreach @standbys;
-	$site->follow(
-		@section,
-		blocks  => [3],
-		replace => { pg_dropcluster => ':', pg_createcluster => ':' });
-	$site->check_rows('a major upgrade');
-	$site->follow(@slots, blocks => [2]);
-	$site->wait_for_value(
-		$_,
-		q{SELECT database FROM pg_replication_slots WHERE slot_name = 'changes'},
-		'shop') foreach 0 .. 2;
-	pass('... and all nodes have the logical slot');
-	return;
-}
-
 sub run
 {
 	my ($layout) = @_;
@@ -222,9 +164,6 @@ sub run
 
 	$site->create_archive;
 	$site->create_database(3);
-
-	# An analysis would leave the logical slot a change to send.
-	$site->run([0], "configure wal_level logical\nconfigure autovacuum off");
 
 	# By IP addresses, as in the quick start.
 	$site->follow(
@@ -245,11 +184,11 @@ sub run
 	$site->follow('backup.md', 'Take a base backup');
 	_upgrade_minor($site);
 	_restore($site);
-	_upgrade_major($site);
 	$site->follow('upgrade.md', 'Downgrade pg_leader');
 
-	# PgLeader::Runbook::Recovery follows these.
-	my %others = ('backup.md' => ['Barman'], 'tls.md' => ['A new cluster']);
+	# PgLeader::Runbook::Recovery follows these, and "make check-deb" the major upgrade.
+	my %others = ('backup.md' => ['Barman'], 'tls.md' => ['A new cluster'],
+		'upgrade.md' => [ 'Prepare', 'Upgrade', 'If the upgrade is interrupted' ]);
 	is(join('', $site->left_out($_, @{ $others{$_} // [] })),
 		'', "all commands of $_ were run")
 	  foreach

@@ -1,0 +1,30 @@
+#!/bin/bash
+# check_major.sh FROM TO
+#
+# Runs the tests of "pg_leaderctl upgrade" in t/major, from one major version of PostgreSQL to
+# another.  check_versions.sh provides both, and explains CHROOTS.  MAJOR_TESTS chooses files, and
+# STEP_STRIDE leaves out steps at which the command is killed.
+#
+# Without arguments, it runs them from the version of PG_CONFIG to that of NEW_BINDIR.
+set -euo pipefail
+. "$(dirname "$0")/../environment.sh"
+
+if [ $# -eq 0 ] && [ -n "${NEW_BINDIR-}" ]; then
+	heading "from PostgreSQL $("$PG_CONFIG" --version | cut -d ' ' -f 2) to $("$NEW_BINDIR/postgres" -V | cut -d ' ' -f 3)"
+	[ ! -w . ] || make -s -j"$(nproc)" all
+	# shellcheck disable=SC2086 # the names are words
+	exec script/dev/test/as_test_user.sh env "NEW_BINDIR=$NEW_BINDIR" script/dev/test/run_tests.sh tap \
+		${MAJOR_TESTS:-t/major/interrupted.pl t/major/upgrade.pl t/major/absent.pl t/major/containers.pl}
+fi
+
+[ $# -eq 2 ] || die "usage: check_major.sh FROM TO"
+check_count "$1" "a major version of PostgreSQL"
+check_count "$2" "a major version of PostgreSQL"
+[ "$1" -lt "$2" ] || die "FROM must be an earlier version than TO"
+if [[ $("$PG_CONFIG" --version) == "PostgreSQL $1"[!0-9]* ]]; then
+	ONLY_BUILD=1 THEN=script/dev/test/check_major.sh script/dev/test/check_versions.sh "$2"
+else
+	# Go on in the copy of the tree that is built for the old version.
+	ONLY_BUILD=1 THEN="eval env \"\$NEW_BUILD\" \"\$NEW_TREE\"/script/dev/test/check_major.sh $1 $2" \
+		script/dev/test/check_versions.sh "$1"
+fi
