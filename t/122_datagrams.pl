@@ -112,7 +112,13 @@ sub unsigned
 	return PgLeader::Datagram::encode(undef, %forgery, @_);
 }
 
-check_dropped('length',  'one byte',        'x');
+# Only the first drop for a reason is logged in a minute, which must not be the test of "join".
+check_dropped('length', 'the test of the port', 'pg_leaderctl join');
+check_dropped('length', 'one byte',             'x');
+$cluster->wait_for_log(0, qr/It has \d+ bytes instead/);
+is(($cluster->log_of(0) =~ /It has (\d+) bytes instead/)[0],
+	1, '... is logged, unlike the test of the port');
+
 check_dropped('length',  'no byte at all',  '');
 check_dropped('length',  'truncated',       substr forged(), 0, -1);
 check_dropped('length',  'a byte too long', forged() . 'x');

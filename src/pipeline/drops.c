@@ -12,6 +12,7 @@
 #include <netdb.h>
 
 #include "auth/auth.h"
+#include "common/udp_probe.h"
 #include "guc_values.h"
 #include "pipeline/drops.h"
 #include "port/clock.h"
@@ -245,6 +246,11 @@ drops_count(WireDrop drop, const Datagram *datagram, const WireHeader *header)
 	int32		suspect;
 
 	pg_atomic_fetch_add_u64(&counters->dropped[drop], 1);
+
+	/* A test of the port is no fault, so it is only counted. */
+	if (datagram->length == strlen(UDP_PROBE) && memcmp(datagram->bytes, UDP_PROBE, strlen(UDP_PROBE)) == 0)
+		return;
+
 	if (drop == WIRE_DROP_ADDRESS)
 		suspect = header->from;
 	else

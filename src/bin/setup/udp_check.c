@@ -15,12 +15,10 @@
 #include "bin/server/primary.h"
 #include "bin/setup/setup.h"
 #include "bin/setup/udp_check.h"
+#include "common/udp_probe.h"
 
 #define DROPS_QUERY \
 "SELECT sum(dropped) AS dropped FROM pg_stat_leader_drops WHERE reason IN ('length', 'magic')"
-
-/* The text of the test datagram.  The primary drops it as invalid, and its arrival shows in the count of drops. */
-#define PROBE				"pg_leaderctl join"
 
 #define DATAGRAM_LIMIT_US	INT64CONST(15000000)
 
@@ -45,7 +43,7 @@ ctl_udp_check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
 			ctl_fail(psprintf("UDP port %s of the primary is closed", address),
 					 "Datagrams from this host do not arrive there.",
 					 "Open the UDP ports of all nodes in the firewalls between them.");
-		ctl_address_send(fd, address, PROBE);
+		ctl_address_send(fd, address, UDP_PROBE);
 		ctl_steps_pause();
 	} while (strcmp(before, ctl_sql_text(ctl_sql(primary->connection, DROPS_QUERY, NULL), "dropped")) == 0);
 }
