@@ -53,6 +53,21 @@ if ($has_sync)
 	sql("ALTER SYSTEM SET synchronized_standby_slots = 'standby'");
 }
 
+# "init" warns only of what its user would lose.
+sub dry_run { return join '', set_up($first, 'init', '--dry-run', @_) }
+
+wait_until($first, 'SELECT replay_lsn IS NOT NULL FROM pg_stat_replication');
+my $said = dry_run('--set=pg_leader.failover_slots=off');
+like(
+	$said,
+	qr/do not fail over: changes$/m,
+	"init warns of the consumer's slot, but not of the standby's");
+unlike($said, qr/commits do not wait/, '... nor of an asynchronous standby');
+sql("ALTER SYSTEM SET synchronous_standby_names = '*'");
+$first->reload;
+wait_until($first, "SELECT sync_state = 'sync' FROM pg_stat_replication");
+like(dry_run(), qr/warning: commits do not wait/, '... but of a synchronous one');
+
 like(
 	join(
 		'',

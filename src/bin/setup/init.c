@@ -139,7 +139,8 @@ check_unlogged_files(const char *directory, int depth)
 /*
  * Plans what happens to the server's replication slots.  Patroni's unused slots are to be dropped.  If any slot
  * uses PostgreSQL's own failover of slots, pg_leader.failover_slots is turned on, so that it goes on failing
- * over.  Otherwise the remaining slots get a warning.
+ * over.  Otherwise the remaining slots get a warning, except for those from which a standby streams: "join"
+ * drops these, and "check" reports any that are left.  A standby reports a replay position, unlike pg_receivewal.
  */
 static void
 plan_slots(const CtlSetup *setup, PGconn *connection)
@@ -149,7 +150,9 @@ plan_slots(const CtlSetup *setup, PGconn *connection)
 									"SELECT string_agg(slot_name, ', ') AS names,"
 									" bool_or(to_jsonb(s) ->> 'failover' = 'true') AS fail_over"
 									" FROM pg_replication_slots AS s"
-									" WHERE NOT temporary AND slot_name::text <> ALL (string_to_array($1, ','))",
+									" WHERE NOT temporary AND slot_name::text <> ALL (string_to_array($1, ','))"
+									" AND NOT (slot_type = 'physical' AND EXISTS (SELECT FROM pg_stat_replication AS r"
+									" WHERE r.pid = s.active_pid AND r.replay_lsn IS NOT NULL))",
 									unused ? unused : "", NULL);
 	CtlEditor  *editor = ctl_local_editor(setup->local);
 
@@ -178,11 +181,10 @@ examine_server(const CtlSetup *setup, PGconn *connection)
 	ctl_patroni_check_gone(setup->local, connection);
 	check_unlogged(setup, connection);
 	plan_slots(setup, connection);
-	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_stat_replication", NULL)) > 0)
-	{
+	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_stat_replication WHERE sync_state <> 'async'", NULL)) > 0)
 		pg_log_warning("commits do not wait for the standbys of this server until they have joined");
-		pg_log_warning_detail("Until then, a standby with a lower max_worker_processes also pauses its replay.");
-	}
+	if (PQntuples(ctl_sql(connection, "SELECT FROM pg_stat_replication WHERE replay_lsn IS NOT NULL", NULL)) > 0)
+		ctl_say("until it has joined, a standby with a lower max_worker_processes pauses its replay");
 }
 
 /*
