@@ -66,7 +66,10 @@ unlike($said, qr/commits do not wait/, '... nor of an asynchronous standby');
 sql("ALTER SYSTEM SET synchronous_standby_names = '*'");
 $first->reload;
 wait_until($first, "SELECT sync_state = 'sync' FROM pg_stat_replication");
-like(dry_run(), qr/warning: commits do not wait/, '... but of a synchronous one');
+like(
+	dry_run(),
+	qr/warning: commits do not wait/,
+	'... but of a synchronous one');
 
 like(
 	join(
