@@ -121,4 +121,4 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Cluster {{ $labels.cluster }} reports a problem: see pg_leaderctl status'
+          summary: 'Cluster {{ $labels.cluster }} reports a problem: see pg_leaderctl list'

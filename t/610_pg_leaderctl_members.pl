@@ -180,7 +180,7 @@ answers([ 'min-copies', 2 ], 0, qr/min_copies is 2/);
 expect_check(
 	'min_copies of all voters',
 	[ servers() ],
-	1, qr/^critical quorum .*1 of 2 needed voters/);
+	1, qr/^critical quorum .*needs 2 voters .* only 1 is ready/);
 answers([ 'alter', $standby, '--role=witness' ],
 	1, qr/pg_leaderctl min-copies/);
 answers([ 'min-copies', 1 ], 0, qr/min_copies is 1/);

@@ -118,7 +118,7 @@ foreach my $version ('0.3', '0.4', '0.5')
 {
 	use_version($version);
 	my @findings = expect_check("$version: a voter is down", \@all, 1,
-		qr/^critical node - $stopped: .* is down.*without the leader, 1 of 2 needed nodes/
+		qr/^critical node - $stopped: .* is down.*needs 2 nodes besides the leader, but only 1 is/
 	);
 	is_deeply([ grep { /^\w+ (?:note|quorum|role) / } @findings ],
 		[], '... which is not repeated');

@@ -281,4 +281,4 @@ tests:
         alertname: PgLeaderNote
         exp_alerts:
           - exp_labels: {cluster: paused, severity: warning}
-            exp_annotations: {summary: 'Cluster paused reports a problem: see pg_leaderctl status'}
+            exp_annotations: {summary: 'Cluster paused reports a problem: see pg_leaderctl list'}

@@ -241,6 +241,16 @@ judge(const CtlCheck *check)
 	return readiness_judge(&check->membership, check->leader_id, facts, check->has_failover);
 }
 
+/* Returns a text which says that too few nodes of a kind, "node" or "voter", are ready for a failover. */
+static const char *
+describe_shortage(CtlCheck *check, const char *kind, int ready, int needed)
+{
+	const char *supply = ready == 0 ? "none is" : ctl_check_text(check, "only %d %s", ready, ready == 1 ? "is" : "are");
+
+	return ctl_check_text(check, "a failover needs %d %s%s besides the leader, but %s ready",
+						  needed, kind, needed == 1 ? "" : "s", supply);
+}
+
 /*
  * Adds a finding if the other nodes could not elect a successor to the
  * leader.  That all possible successors have priority 0, and so are not meant
@@ -262,13 +272,11 @@ ctl_check_quorum(CtlCheck *check)
 					 count_wanted_voting(membership) < 3 ? voter_remedy(check, THIRD_NODE) : NULL);
 	else if (readiness.lack == READINESS_LACKS_MAJORITY)
 		add_shortage(check, FINDING_TOO_FEW_STANDBYS,
-					 ctl_check_text(check, "without the leader, %d of %d needed nodes would be ready",
-									readiness.ready_nodes, readiness.majority),
+					 describe_shortage(check, "node", readiness.ready_nodes, readiness.majority),
 					 count_wanted_voting(membership) < 3 ? "Use at least three nodes." : NULL);
 	else if (readiness.lack == READINESS_LACKS_VOTERS)
 		add_shortage(check, FINDING_TOO_FEW_STANDBYS,
-					 ctl_check_text(check, "without the leader, %d of %d needed voters would be ready",
-									readiness.ready_voters, readiness.least_voters),
+					 describe_shortage(check, "voter", readiness.ready_voters, readiness.least_voters),
 					 membership_count_wanted(membership, RAFT_NODE_VOTER) > readiness.least_voters ? NULL :
 					 readiness.least_voters > 1 ?
 					 ctl_check_text(check, "%s  Or lower min_copies.", voter_remedy(check, "a voter")) :
