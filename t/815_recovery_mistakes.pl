@@ -92,6 +92,9 @@ $site->run([3], 'server stop');
 $site->check_rows('the original cluster');
 is(timelines_in_archive(), $timelines, '... has its archive to itself');
 
+# The backup does not know of this node.
+$site->run([3], "$join --role=witness --replace-data -");
+
 # --- A member, with the commands in the wrong order
 
 $site->run([0], 'server stop');
@@ -108,7 +111,12 @@ like(
   'pg_leaderctl join $PGDATA.pg_leader/cluster.join';
 
 $site->run([ 1, 2 ], 'server stop');
-$site->run([2],      'ip address del 10.9.0.12/24 dev eth0');
+like(
+	attempt(0, "$force --yes"),
+	qr/^1 .*db3:5432 of the former cluster is still running/,
+	'a witness has to be stopped too');
+$site->run([3], 'server stop');
+$site->run([2], 'ip address del 10.9.0.12/24 dev eth0');
 like(
 	attempt(0, "PGCONNECT_TIMEOUT=2 $force"),
 	qr/^3 .*could not verify.*no answer from db2:5432.*add --yes/s,
@@ -154,7 +162,7 @@ like(
 
 # --- The other hosts start with the former data, and are a majority
 
-$site->run([ 1, 2 ], 'server start');
+$site->run([ 1 .. 3 ], 'server start');
 $site->wait_for_value($_,
 	q{SELECT note ~ 'given up' AND NOT takes_writes FROM pg_leader_status},
 	't')
@@ -173,8 +181,10 @@ like(
 	qr/^1 .*holds WAL segments/s,
 	'WAL from before the target is not abandoned');
 unlink "$held/$early" or die "could not remove \"$held/$early\": $!";
-unlike($site->run([ 1, 2 ], "$join --replace-data -"),
+unlike($site->run([ 1 .. 3 ], "$join --replace-data -"),
 	qr/warning/, 'the hosts join, whether their servers run or not');
 $site->wait_for_value($_, 'TABLE orders', '42') foreach 1, 2;
+is($site->value(3, 'SELECT node_role FROM pg_leader_status'),
+	'witness', '... and a witness remains one');
 
 done_testing();

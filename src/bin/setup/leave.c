@@ -261,6 +261,7 @@ remove_files(const Leave *leave)
 	ctl_file_remove(ctl_local_data_file(local, SLOT_LIST_FILE));
 	ctl_file_remove(ctl_local_data_file(local, PRIMARY_CHANGES_FILE));
 	ctl_file_remove(ctl_local_data_file(local, SERVER_LIST_FILE));
+	ctl_file_remove(ctl_local_data_file(local, RECOVERY_FILE));
 	ctl_directory_remove_listed(local->data_directory, of_data);
 	ctl_directory_remove_listed(local->node_directory, of_node);
 }
