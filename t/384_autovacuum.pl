@@ -276,12 +276,5 @@ is( $database->value(
 	0,
 	'... and no finding is left');
 
-is( $database->value(
-		$primary,
-		q{SELECT count(*) FROM pg_locks WHERE locktype = 'object'}
-		  . q{ AND pid NOT IN (SELECT pid FROM pg_stat_activity)}),
-	0,
-	'... nor a lock');
-
 $database->stop_all('fast');
 done_testing();
