@@ -17,12 +17,12 @@ use Test::More;
 
 BEGIN { allow_mounts() }
 
-my $database = PgLeader::Cluster->new;
+my $database = PgLeader::Cluster->new(conf => 'wal_keep_size = 2MB');
 my $primary  = $database->start_database;
 my ($standby, $near) = $database->standbys($primary);
 my $data = $database->node($standby)->data_dir;
-my ($location, $volume, $tiny) =
-  map { PostgreSQL::Test::Utils::tempdir_short() } 1 .. 3;
+my ($location, $nearby, $volume, $tiny) =
+  map { PostgreSQL::Test::Utils::tempdir_short() } 1 .. 4;
 
 system_or_bail(qw(mount -t tmpfs -o),
 	"size=$_->[1],mode=700", 'none', $_->[0])
@@ -37,14 +37,26 @@ $database->ask($primary, $_)
   'CREATE UNLOGGED TABLE scratch (t char(1000)) TABLESPACE small',
   q{INSERT INTO kept SELECT 'x' FROM generate_series(1, 2100)},
   q{INSERT INTO scratch SELECT 'x' FROM generate_series(1, 14000)};
-my $link = "$data/pg_tblspc/"
-  . $database->value($primary,
+my $oid = $database->value($primary,
 	q{SELECT oid FROM pg_tablespace WHERE spcname = 'small'});
-$database->wait_for_standbys($primary);
-$database->stop('fast', $standby);
-system_or_bail('mv', glob("$link/*"), $volume);
-unlink $link or die "could not remove \"$link\": $!";
-symlink $volume, $link or die "could not create \"$link\": $!";
+
+# Stops a standby, and moves its tablespace to a directory of its own.
+sub stop_and_move
+{
+	my ($id, $directory) = @_;
+	my $link = $database->node($id)->data_dir . "/pg_tblspc/$oid";
+
+	$database->wait_for_standbys($primary);
+	$database->stop('fast', $id);
+	system_or_bail('mv', glob("$link/*"), $directory);
+	unlink $link or die "could not remove \"$link\": $!";
+	symlink $directory, $link or die "could not create \"$link\": $!";
+	return;
+}
+
+stop_and_move($near, $nearby);
+$database->start($near);
+stop_and_move($standby, $volume);
 append_to_file("$volume/filler", 'x' x (12 * 1024 * 1024));
 $database->remove_wal;
 
@@ -121,10 +133,13 @@ $database->rejoin($former);
 $database->reload($former, tags => 'zone=b');
 $database->wait_for_standbys($primary);
 append_to_file("$volume/filler", 'x' x (12 * 1024 * 1024));
+my @reinit = (
+	qw(reinit --yes -h 127.0.0.1 -p),
+	$database->node($primary)->port,
+	'-D', $data);
 my $starts = $database->starts($standby);
 ctl_answers(
-	[ 'reinit', '-D', $data ],
-	1,
+	\@reinit, 1,
 	qr/no room for a clone.*2\d{3} kB are needed.*pg_tblspc/s,
 	'reinit refuses without room');
 is($database->starts($standby), $starts, '... and leaves the server alone');
@@ -132,17 +147,12 @@ unlink "$volume/filler" or die "could not make room: $!";
 
 $database->stop('fast', $standby);
 $from = $database->log_size($standby);
-ctl_answers(
-	[ 'reinit', '-D', $data ],
-	0,
-	qr/this node is cloned/,
-	'with room, it succeeds');
+ctl_answers(\@reinit, 0, qr/this node is cloned/, 'with room, it succeeds');
 like(
 	$database->log_of($standby, $from),
 	qr/takes a base backup of node $former\b(?!.*takes a base backup)/s,
 	'... by a clone of a standby of the zone');
-system_or_bail('pg_ctl', '--silent', '-D', $data, 'stop');
-$database->start($standby);
+$database->note_whether_running($standby);
 $database->wait_for_standbys($primary);
 is(rows_at($standby), 2100, '... which has all rows');
 
@@ -188,7 +198,6 @@ like(
 	qr/cloning server \S+:$former_port .*cloning server \S+:$primary_port .*has joined/s,
 	'join clones the primary if the standby of its zone fails');
 
-$database->reload_with($standby, 'log_replication_commands = on');
 my $last = $database->add(role => 'replica', start => 0);
 like(
 	join_with(

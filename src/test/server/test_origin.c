@@ -41,6 +41,18 @@ shared_state_unlock(void)
 {
 }
 
+FILE *
+AllocateFile(const char *name, const char *mode)
+{
+	return fopen(name, mode);
+}
+
+int
+FreeFile(FILE *file)
+{
+	return fclose(file);
+}
+
 bool
 rejoin_plan_read_vouched(RaftPosition *position)
 {
