@@ -298,6 +298,30 @@ foreach my $document (grep { !m{^CHANGELOG|/internals/} } @texts)
 }
 
 #
+# The manual shows one way to make a cluster, and describes the present version
+#
+
+# The commands init and join in the examples of a section.
+sub setup_commands
+{
+	my ($document, $heading) = @_;
+	my ($text) = slurp_file("$top/$document") =~ /^## $heading\n(.*?)^## /ms;
+
+	return $text =~ /\bsudo (pg_leaderctl (?:init|join)\b.*)$/mg;
+}
+same_lines(
+	[ setup_commands('README.md',           'Quick start') ],
+	[ setup_commands('docs/guide/setup.md', 'Create the cluster') ],
+	'the README makes a cluster as the guide does');
+
+# A duration or a ratio is no version.
+my $release = qr/\b(?:versions?|pg_leader|before|than|to|from)\s+0\.\d\b
+	(?!\s+(?:s\b|seconds|to\b))/xi;
+my @diaries = grep { slurp_file("$top/$_") =~ $release }
+  grep { !m{^CHANGELOG|/upgrade\.md$} } @texts;
+is("@diaries", '', 'only the page on upgrades names versions of pg_leader');
+
+#
 # Links between the documents, and what the source refers to
 #
 

@@ -31,6 +31,7 @@ pg_leaderctl()
 	[[ $1 != init && $1 != join ]] || set -- "$@" --set=pg_leader.election_timeout_{min=3s,max=4s}
 	command pg_leaderctl "$@"
 }
+hostname() { echo "db${HOME: -1}"; }
 ssh() { local home=${HOME%?}${1#db}; shift; "${@/#$HOME/$home}"; }
 sudo() { [ "$1" != -iu ] || shift 2; PGDATABASE=postgres "$@"; }
 systemctl() { kill -KILL "$(head -n 1 "$PGDATA/postmaster.pid")"; }
@@ -77,7 +78,7 @@ my $join = $functions
 $hosts->cut(1, 0, 'udp');
 like(
 	($hosts->run(1, $join . 1))[1],
-	qr/error: UDP port 10\.9\.0\.10:5433 of the primary is closed\n(?!.*stays in)/s,
+	qr/error: UDP port db0:5433 of the primary is closed\n(?!.*stays in)/s,
 	'a closed port of the primary is found before any change');
 $hosts->mend;
 $hosts->cut(0, 1, 'udp');

@@ -28,7 +28,7 @@ sub type
 	my ($host, $commands) = @_;
 	my $input = '';
 
-	if ($commands =~ s/^ssh db(\d) (.*?) \| //)
+	if ($commands =~ s/^ssh db(\d) (.*?) \|\s+//)
 	{
 		my ($other, $remote) = ($hosts[$1], $2);
 		$input = (type($other, $remote))[1] . "\n";

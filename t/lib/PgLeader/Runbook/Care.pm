@@ -165,7 +165,7 @@ sub run
 	$site->create_archive;
 	$site->create_database(3);
 
-	# By IP addresses, as in the quick start.
+	# By IP addresses, as after a takeover from Patroni.
 	$site->follow(
 		'setup.md',
 		'Create the cluster',
