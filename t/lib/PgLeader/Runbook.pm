@@ -313,6 +313,8 @@ sub _translate
 
 		# With Debian's layout, the shell has to expand the variable, as it does for a reader.
 		s{/\$PG_MAJOR/main}{/15/main}g unless $self->{is_debian};
+		s{/var/log/postgresql/\S+}{\$PGDATA.pg_leader/server.log}g
+		  unless $self->{is_debian};
 		s{/var/lib/postgresql/\d+/main}{$self->{data}}g;
 		s{/var/lib/postgresql}{$self->{home}}g;
 		s{/etc/postgresql/15/main}{\$CONF}g;

@@ -6,7 +6,8 @@ PgLeader::Runbook::Tour - the life of a cluster, by the manual
 =head1 DESCRIPTION
 
 PgLeader::Runbook::Tour::run($site) takes one database through F<setup.md>, F<nodes.md>,
-F<witnesses.md> and F<disaster.md> under a writing client.  It is the same for both layouts.
+F<patching.md>, F<reporting.md>, F<witnesses.md> and F<disaster.md> under a writing client.  It is the
+same for both layouts.
 
 =cut
 
@@ -86,6 +87,74 @@ sub _maintain
 	$site->check_rows('a new clone');
 	is($site->value($standby, 'SELECT standing FROM pg_leader_status'),
 		'member', '... has kept its vote');
+	return;
+}
+
+# Runs the manual's plugin for Nagios until its exit status matches, and returns that and its output.
+sub _await_plugin
+{
+	my ($site, $pattern, $arguments) = @_;
+
+	return $site->wait_for(
+		sub {
+			my ($status, $output) = $site->finish(
+				$site->start($site->primary, "~/check_pg_leader $arguments"));
+
+			note $output;
+			$status >>= 8;
+			return $status =~ $pattern && "$status $output";
+		},
+		"the plugin to exit with $pattern");
+}
+
+# The host's reboot lasts until a report is collected, and Nagios has looked.
+sub _patch
+{
+	my ($site)  = @_;
+	my $primary = $site->settle;
+	my $host    = ($primary + 1) % 3;
+	my $node    = $site->node_of($host);
+	my @section = ('patching.md', 'Patch the hosts in turn');
+
+	$site->follow(
+		'monitoring.md',
+		'Nagios and Icinga',
+		replace => { '/usr/local/bin' => '~' });
+	$site->follow(@section, blocks => [0], until => qr/would take/);
+	like(
+		_await_plugin($site, qr/[01]/, ''),
+		qr/^(?:0 .*is ready|1 .*needs attention)/s,
+		'Nagios raises no alarm while all nodes run');
+	like(_await_plugin($site, qr/\d/, '-h /nowhere'),
+		qr/^3 UNKNOWN/, '... knows nothing without an answer');
+	$site->follow(
+		@section,
+		blocks  => [1],
+		host    => $host,
+		replace => { 'sudo apt' => ':', 'sudo reboot' => ':' });
+	$site->await_silence($node);
+	like(
+		_await_plugin($site, qr/2/, ''),
+		qr/^2 CRITICAL/,
+		'... and raises one when a node is down');
+
+	$site->follow('reporting.md', 'Collect the facts');
+	my ($of_primary, $of_host) =
+	  map { slurp_file($site->path($_, "~/report-db$_.txt")) } $primary,
+	  $host;
+	like(
+		$of_primary,
+		qr/node_down.*switchover requested.*takes_writes.*pg_leader\.node_id/s,
+		'a report has the findings, the history, the status and the settings'
+	);
+	like(
+		$of_host,
+		qr/node_down.*database system is shut down/s,
+		'... and the log of a server that is down');
+
+	$site->run([$host], 'server start');
+	$site->check_rows('a patched host');
+	$site->settle;
 	return;
 }
 
@@ -237,6 +306,7 @@ sub run
 	$site->create_archive;
 	_set_up($site);
 	_maintain($site);
+	_patch($site);
 	_resize($site);
 	_replace($site);
 	_move($site);
@@ -259,7 +329,8 @@ sub run
 		]);
 	is(join('', $site->left_out($_, @{ $recipes{$_} // [] })),
 		'', "all commands of $_ were run")
-	  foreach 'switchover.md', 'nodes.md', 'witnesses.md', 'disaster.md';
+	  foreach qw(switchover.md nodes.md witnesses.md disaster.md patching.md
+	  reporting.md);
 	return;
 }
 
