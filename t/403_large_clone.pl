@@ -188,9 +188,9 @@ like(
 	'... unless the check is off');
 
 $database->reload($former, tags => 'zone=c');
-my $unreadable = $database->node($former)->data_dir . '/unreadable';
-append_to_file($unreadable, '');
-chmod 0, $unreadable or die "could not change \"$unreadable\": $!";
+
+# A base backup fails at this name, after it has copied the tablespace.
+append_to_file($database->node($former)->data_dir . '/' . 'x' x 200, '');
 my ($former_port, $standby_port, $primary_port) =
   map { $database->node($_)->port } $former, $standby, $primary;
 like(

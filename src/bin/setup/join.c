@@ -29,6 +29,7 @@
 #include "bin/server/primary.h"
 #include "bin/server/superuser.h"
 #include "bin/server/tls.h"
+#include "bin/setup/clone_plan.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/held_wal.h"
@@ -596,7 +597,9 @@ make_clone(Join *join)
 		for (const SimpleStringListCell *cell = files.head; cell; cell = cell->next)
 			simple_string_list_append(&join->new_data.of_source, cell->val);
 	}
-	ctl_new_data_clone(&join->new_data, setup, join->primary, standby);
+	join->new_data.node_id = setup->node_id;
+	join->new_data.max_rate_kb = ctl_clone_max_rate_kb(setup, join->primary);
+	ctl_new_data_clone(&join->new_data, join->primary, standby, ctl_setup_tls(setup));
 	if (standby)
 		PQfinish(standby->connection);
 }

@@ -404,7 +404,7 @@ static void
 check_room(CtlNewData *data, const CtlPrimary *primary)
 {
 	if (data->must_check_room)
-		ctl_clone_check_room(primary->connection, data->local, &data->layout);
+		ctl_room_check(primary->connection, data->local, &data->layout);
 	data->must_check_room = false;
 }
 
@@ -582,11 +582,10 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
  * command line.
  */
 static char *
-make_conninfo(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *source)
+make_conninfo(const CtlNewData *data, const CtlPrimary *source, const char *tls)
 {
 	static const char *const secret[] = {"sslpassword", NULL};
 	const CtlLocal *local = data->local;
-	const char *tls = ctl_setup_tls(setup);
 	const char *password = ctl_conninfo_get(tls, "sslpassword");
 	char	   *conninfo = psprintf("user=" NODE_ROLE " port=%d connect_timeout=10 " CTL_SQL_KEEPALIVES " %s",
 									source->port, ctl_conninfo_select(tls, secret, false));
@@ -604,7 +603,7 @@ make_conninfo(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *s
 	conninfo = connstr_add(conninfo, "options", PQserverVersion(source->connection) < CTL_TRANSACTION_TIMEOUT_VERSION ?
 						   CTL_SESSION_OPTIONS : CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
 	conninfo = connstr_add(conninfo, "application_name",
-						   psprintf("pg_basebackup" CLONE_NAME_SUFFIX "%d", setup->node_id));
+						   psprintf("pg_basebackup" CLONE_NAME_SUFFIX "%d", data->node_id));
 	return data->former ?
 		ctl_tls_resolve(conninfo, local->data_directory, ctl_former_data_path(data->former)) : conninfo;
 }
@@ -632,13 +631,13 @@ add_places(SimpleStringList *arguments, const CtlClonePlaces *layout, const CtlP
  * *stall is set as by ctl_base_backup_run().
  */
 static bool
-copy_server(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *source, int rate_kb, const char **stall)
+copy_server(const CtlNewData *data, const CtlPrimary *source, const char *tls, const char **stall)
 {
 	const CtlLocal *local = data->local;
 	const char *const fixed[] = {
 		ctl_installation_program(local, "pg_basebackup"),
 		psprintf("--pgdata=%s", ctl_local_data_file(local, UNFINISHED)),
-		psprintf("--dbname=%s", make_conninfo(data, setup, source)), "--wal-method=stream", "--checkpoint=fast",
+		psprintf("--dbname=%s", make_conninfo(data, source, tls)), "--wal-method=stream", "--checkpoint=fast",
 		("--label=" ARCHIVE_CLONE_LABEL), "--no-manifest", "--no-password", ctl_say_is_quiet() ? NULL : "--progress",
 		NULL
 	};
@@ -660,8 +659,8 @@ copy_server(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *sou
 
 	for (const char *const *argument = fixed; *argument; argument++)
 		simple_string_list_append(&arguments, *argument);
-	if (rate_kb > 0)
-		simple_string_list_append(&arguments, psprintf("--max-rate=%dk", rate_kb));
+	if (data->max_rate_kb > 0)
+		simple_string_list_append(&arguments, psprintf("--max-rate=%dk", data->max_rate_kb));
 	add_places(&arguments, &data->layout, source);
 	ctl_say("cloning server %s into \"%s\"", source->name, local->data_directory);
 	return ctl_base_backup_run(ctl_program_arguments(&arguments), source->connection, stall);
@@ -672,13 +671,13 @@ copy_server(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *sou
  * failure is followed by a pause, unless the primary has stalled or is lost.
  */
 static void
-copy_primary(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *primary, int rate_kb)
+copy_primary(const CtlNewData *data, const CtlPrimary *primary, const char *tls)
 {
 	int64		began_us = ctl_clock_now_us();
 	int64		wasted_s;
 	const char *stall;
 
-	if (copy_server(data, setup, primary, rate_kb, &stall))
+	if (copy_server(data, primary, tls, &stall))
 		return;
 	wasted_s = (ctl_clock_now_us() - began_us) / 1000000;
 	if (data->is_unattended && wasted_s >= CLONE_COSTLY_S && !stall &&
@@ -694,7 +693,7 @@ copy_primary(const CtlNewData *data, const CtlSetup *setup, const CtlPrimary *pr
 }
 
 void
-ctl_new_data_clone(CtlNewData *data, const CtlSetup *setup, const CtlPrimary *primary, const CtlPrimary *standby)
+ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const CtlPrimary *standby, const char *tls)
 {
 	/*
 	 * The files that belong to the server that is being cloned, as a node of
@@ -706,11 +705,10 @@ ctl_new_data_clone(CtlNewData *data, const CtlSetup *setup, const CtlPrimary *pr
 	};
 	const CtlLocal *local = data->local;
 	const char *directory = begin(data);
-	int			rate_kb = ctl_clone_max_rate_kb(setup, primary);
 	const char *stall;
 
 	check_room(data, primary);
-	if (standby && !copy_server(data, setup, standby, rate_kb, &stall))
+	if (standby && !copy_server(data, standby, tls, &stall))
 	{
 		pg_log_warning("could not clone the standby at %s, so the primary is cloned instead", standby->name);
 		clean(local);
@@ -718,7 +716,7 @@ ctl_new_data_clone(CtlNewData *data, const CtlSetup *setup, const CtlPrimary *pr
 		standby = NULL;
 	}
 	if (!standby)
-		copy_primary(data, setup, primary, rate_kb);
+		copy_primary(data, primary, tls);
 
 	/*
 	 * Sync the parents of the directories for WAL and tablespaces.

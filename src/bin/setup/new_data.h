@@ -14,8 +14,8 @@
 #define CTL_NEW_DATA_H
 
 #include "bin/server/primary.h"
-#include "bin/setup/clone_plan.h"
 #include "bin/setup/former_data.h"
+#include "bin/setup/room_check.h"
 
 typedef struct CtlNewData
 {
@@ -32,6 +32,8 @@ typedef struct CtlNewData
 	SimpleStringList places;	/* all directories in "layout" */
 	SimpleStringList of_source; /* files of the source's host, which are
 								 * removed from the clone */
+	int			node_id;		/* the node that the clone is for */
+	int			max_rate_kb;	/* per second; 0: no limit */
 	bool		must_check_room;	/* the room for the clone is to be
 									 * checked, and has not been yet */
 	bool		is_unattended;	/* a failed command is repeated automatically,
@@ -73,8 +75,7 @@ extern void ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
  * Creates the data as a base backup, set up as a standby.  The source is "standby", unless that is NULL or its
  * backup fails, and otherwise the primary.
  */
-extern void ctl_new_data_clone(CtlNewData *data, const CtlSetup *setup, const CtlPrimary *primary,
-							   const CtlPrimary *standby);
+extern void ctl_new_data_clone(CtlNewData *data, const CtlPrimary *primary, const CtlPrimary *standby, const char *tls);
 
 /*
  * ctl_new_data_is_fresh() returns whether ctl_new_data_initdb() or ctl_new_data_clone() has made the data, in

@@ -28,8 +28,8 @@
 #include "bin/server/primary.h"
 #include "bin/server/superuser.h"
 #include "bin/server/trial.h"
-#include "bin/setup/clone_plan.h"
 #include "bin/setup/commands.h"
+#include "bin/setup/room_check.h"
 #include "bin/setup/setup.h"
 
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
@@ -212,7 +212,7 @@ check_room(const CtlLocal *local, PGconn *primary)
 		simple_string_list_append(&places.tablespaces, *oid);
 		simple_string_list_append(&places.tablespaces, ctl_path(links, *oid));
 	}
-	ctl_clone_check_room(primary, local, &places);
+	ctl_room_check(primary, local, &places);
 }
 
 /*

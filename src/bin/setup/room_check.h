@@ -1,0 +1,30 @@
+/*-------------------------------------------------------------------------
+ *
+ * room_check.h
+ *		Checks that the volumes of this host have room for a clone.
+ *
+ * The rule is that of a server which clones itself; see common/clone_rules.h.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_ROOM_CHECK_H
+#define CTL_ROOM_CHECK_H
+
+#include "bin/server/local.h"
+#include "libpq-fe.h"
+
+/* Where a clone puts what is not in its data directory. */
+typedef struct CtlClonePlaces
+{
+	const char *wal;			/* NULL: in the data directory */
+	SimpleStringList tablespaces;	/* two entries for each: its OID, and its
+									 * directory */
+} CtlClonePlaces;
+
+/*
+ * Fails if a volume is too full for a clone of the server at the other end of "source".  Warns if that cannot
+ * be told.  A tablespace that "places" lacks is not counted.
+ */
+extern void ctl_room_check(PGconn *source, const CtlLocal *local, const CtlClonePlaces *places);
+
+#endif							/* CTL_ROOM_CHECK_H */
