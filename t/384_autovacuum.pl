@@ -59,6 +59,17 @@ sub toast_of
 	return "(SELECT reltoastrelid FROM pg_class WHERE relname = '$_[0]')";
 }
 
+# Returns the file whose size tells how often a node has crashed in a table.
+sub crash_file
+{
+	my ($id, $table) = @_;
+	my $oids = $database->value($primary,
+			"SELECT oid || '.' || '$table'::regclass::oid"
+		  . ' FROM pg_database WHERE datname = current_database()');
+
+	return $database->state_directory($id) . "/renewal.$oids";
+}
+
 sub wait_for_finding
 {
 	my ($words) = @_;
@@ -120,6 +131,8 @@ run_in(
 	CREATE MATERIALIZED VIEW summary AS SELECT 1;
 	CREATE TABLE toasted AS SELECT string_agg(md5(n::text), '') FROM churn;
 	CREATE TABLE manual WITH (autovacuum_enabled = off) AS TABLE toasted;
+	CREATE TABLE elder AS SELECT text 'parent' AS string_agg;
+	ALTER TABLE manual INHERIT elder;
 	VACUUM ANALYZE churn, calm, appended, barely;
 	DELETE FROM churn WHERE n <= 3000;
 	DELETE FROM calm WHERE n % 20 = 0;
@@ -201,6 +214,8 @@ foreach my $command (
 }
 
 my $stuck = wait_for_stuck_worker('postgres');
+is(-s crash_file($primary, 'slow'),
+	1, 'a crash would now be counted, but the interruptions were not');
 kill 'TERM', $database->wait_for_process($primary, qr/failover worker/);
 wait_for_exit($stuck);
 pass('a new failover worker ends the worker of its predecessor');
@@ -252,6 +267,10 @@ pass('a database can be dropped meanwhile');
 $database->wait_until_healthy;
 $stuck = wait_for_stuck_worker('closed');
 
+# The next primary has crashed once in one table, and twice in another.
+append_to_file(crash_file($third, 'calm'),    'x');
+append_to_file(crash_file($third, 'summary'), 'xx');
+
 # The switchover waits for this transaction, and would end it together with the worker.
 $holder->query('BEGIN; INSERT INTO canary VALUES (1)');
 $query = start_psql("SELECT pg_leader_transfer($third)");
@@ -261,7 +280,16 @@ ok(defined $holder->query('COMMIT'),
 $query->finish;
 $database->make_primary($third);
 $primary = $third;
+$database->wait_for_log($primary,
+	qr/not renewing the statistics of table public\.summary/);
+wait_for_finding('postponed');
+is(statistic(named('summary'), 'analyze_count'),
+	0, 'a table is left out after two crashes');
+run_in('postgres', 'VACUUM (ANALYZE) summary');
+$database->reload($primary);
 $database->wait_for_log($primary, qr/finished renewing the statistics/);
+is(join(' ', glob $database->state_directory($primary) . '/renewal.*'),
+	'', '... until a user has processed it');
 is(statistic(named('calm'), 'n_dead_tup'),
 	500, 'the next primary renews the statistics by default');
 

@@ -27,7 +27,7 @@ typedef struct RenewalReport
 	Oid			done_through;	/* the tables up to this OID were dealt with */
 	Oid			table;			/* the one being processed, or InvalidOid */
 	int			renewed_count;	/* tables that were analyzed or vacuumed */
-	int			locked_count;	/* tables that were skipped, being locked */
+	int			skipped_count;	/* tables that are locked, or cause crashes */
 	Oid			next_database;	/* with RENEWAL_DATABASE_DONE; InvalidOid:
 								 * there is none */
 } RenewalReport;

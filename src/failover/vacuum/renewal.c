@@ -13,7 +13,7 @@
  * postponed tables, at growing intervals.  When a pass leaves none, nothing more is done until the next
  * promotion.
  *
- * Nothing is stored on disk, because a server that crashes or restarts is promoted anew before it is a primary
+ * The progress is not stored, because a server that crashes or restarts is promoted anew before it is a primary
  * again.  A failover worker that restarts begins another pass, which skips the tables that are done.
  *
  * Runs in the failover worker.  It reads RenewalState's "since" and "is_finished" without a lock, because no
@@ -26,6 +26,7 @@
 #include <signal.h>
 
 #include "failover/fit/database_worker.h"
+#include "failover/room/room_rules.h"
 #include "failover/vacuum/renewal.h"
 #include "failover/vacuum/renewal_worker.h"
 #include "guc_values.h"
@@ -109,7 +110,8 @@ is_enabled(void)
 
 /*
  * Returns whether the server has something more urgent to do than to renew statistics: it lacks the lease,
- * a switchover is being prepared, or pg_leader needs a worker slot for the election or for a user's check.
+ * disk space or transaction IDs, a switchover is being prepared, or pg_leader needs a worker slot for the election
+ * or for a user's check.
  */
 static bool
 has_other_work(const Turn *turn)
@@ -118,6 +120,7 @@ has_other_work(const Turn *turn)
 	bool		check_lacks_slot;
 
 	if (turn->life.state != SERVER_PRIMARY ||
+		room_rules_refuses_writes(&turn->published.room.volumes, &turn->published.room.ids) ||
 		(turn->life.switchover.goal >= SWITCHOVER_PREPARE && turn->life.switchover.verdict == SWITCHOVER_PENDING))
 		return true;
 	for (WorkerKind kind = PIPELINE_FIRST; kind < PIPELINE_END; kind++)
@@ -259,7 +262,7 @@ take_report(const RenewalReport *report, uint64 now_ns)
 	RenewalPlace *place = &pass.place;
 
 	renewed_count += report->renewed_count;
-	postpone(report->locked_count);
+	postpone(report->skipped_count);
 	place->done_through = report->done_through;
 	if (report->outcome == RENEWAL_DATABASE_DONE)
 	{

@@ -29,6 +29,7 @@
 #include "commands/dbcommands.h"
 #include "executor/spi.h"
 #include "failover/fit/database_worker.h"
+#include "failover/vacuum/crash_count.h"
 #include "failover/vacuum/renewal_worker.h"
 #include "miscadmin.h"
 #include "pgstat.h"
@@ -201,6 +202,7 @@ run_command(const char *command, const char *name, const TableFacts *table)
 {
 	PlannedStmt statement = {.type = T_PlannedStmt,.commandType = CMD_UTILITY};
 	const char *text;
+	const		VacuumStmt *vacuum;
 
 	/*
 	 * VACUUM commits the transaction, and ProcessUtility() afterwards frees
@@ -210,6 +212,14 @@ run_command(const char *command, const char *name, const TableFacts *table)
 	MemoryContextSwitchTo(table_memory);
 	text = psprintf("%s %s", command, name);
 	statement.utilityStmt = linitial_node(RawStmt, pg_parse_query(text))->stmt;
+
+	/*
+	 * From PostgreSQL 18 on, the command would also process the table's
+	 * children, whatever their storage parameters say.  This has the effect
+	 * of ONLY, which earlier versions do not accept.
+	 */
+	vacuum = castNode(VacuumStmt, statement.utilityStmt);
+	linitial_node(VacuumRelation, vacuum->rels)->relation->inh = false;
 
 	/* If autovacuum has no value of its own, NULL restores that of VACUUM. */
 	SetConfigOption("vacuum_cost_delay", strtod(table->cost_delay, NULL) >= 0 ? table->cost_delay : NULL,
@@ -272,7 +282,7 @@ process_table(const TableFacts *table, bool analyzes)
 	{
 		ereport(LOG,
 				(errmsg("postponing the renewal of statistics because a lock is not available")));
-		report.locked_count++;
+		report.skipped_count++;
 		return false;
 	}
 	pages = strtol(values[1], NULL, 10);
@@ -292,6 +302,21 @@ process_table(const TableFacts *table, bool analyzes)
 	return true;
 }
 
+/* Postpones a table that is suspected of crashing the server, and warns of that. */
+static void
+postpone_suspect(Oid table)
+{
+	const char *name;
+
+	select_row("SELECT $1::regclass", table, &name, 1);
+	ereport(WARNING,
+			(errmsg("not renewing the statistics of table %s in database \"%s\"",
+					name, get_database_name(MyDatabaseId)),
+			 errdetail("This server has crashed during each of the last attempts."),
+			 errhint("Check the table for corruption, and then run VACUUM (ANALYZE) on it.")));
+	report.skipped_count++;
+}
+
 /*
  * Renews the statistics of the next table, if it needs that.  Returns false if the database has no further
  * table.  What a table needs follows from the times of its last ANALYZE and VACUUM, so no work is repeated
@@ -302,11 +327,15 @@ renew_next_table(void)
 {
 	TableFacts	table;
 	bool		is_renewed = false;
+	bool		is_suspect;
 
 	begin_transaction();
 	table = find_table(report.done_through);
 	report.table = table.oid;
-	if (!needs_analyze(&table))
+	is_suspect = (needs_analyze(&table) || needs_vacuum(&table)) && !crash_count_begin(table.oid);
+	if (is_suspect)
+		postpone_suspect(table.oid);
+	else if (!needs_analyze(&table))
 		is_renewed = needs_vacuum(&table) && process_table(&table, false);
 	else if (process_table(&table, true))
 	{
@@ -323,6 +352,8 @@ renew_next_table(void)
 	MemoryContextReset(table_memory);
 	if (!OidIsValid(report.table))
 		return false;
+	if (!is_suspect)
+		crash_count_clear(report.table);
 	report.done_through = report.table;
 	report.table = InvalidOid;
 
@@ -368,6 +399,7 @@ static void
 hand_over(void)
 {
 	LockReleaseSession(DEFAULT_LOCKMETHOD);
+	crash_count_withdraw();
 	(void) lifecycle_lock();
 	if (shared_state->renewal.worker_number == order.number)
 		shared_state->renewal.report = report;
