@@ -128,10 +128,11 @@ is(archive_findings('... and so is check', 0), '', '... without a notice');
 
 # --- A command that takes only %f
 #
-# This one succeeds even if pg_wal lacks the file.  It does the work of a restartpoint
-# once, by removing a file for which there is a marker.
+# This one succeeds even if pg_wal lacks the file, or if the archive has a different one.
+# It does the work of a restartpoint once, by removing a file for which there is a marker.
 
 append_to_file("$folder/push", <<"END");
+if [ -e $archive/\$1 ]; then exit 0; fi
 if [ -d $archive ] && rm $folder/\$1 2>/dev/null; then rm pg_wal/\$1; fi
 cat pg_wal/\$1 | cat > $archive/new\$\$ && mv $archive/new\$\$ $archive/\$1
 END
@@ -166,10 +167,21 @@ $database->wait_for(
 	},
 	'the oldest segments to leave pg_wal');
 
+configure('set', "restore_command=cp $archive/%f %p");
 append_to_file("$folder/$second", '');
 end_outage();
 $database->wait_for_log($former,
 	qr/file "pg_wal\/$second" was removed while archive_command was running/);
+$database->wait_for(
+	sub {
+		$database->reload($former);
+		return $database->log_of($former, 0) =~
+		  /(the archive has a different file "$second".*){2}/s;
+	},
+	'the next attempt to find the empty file');
+ok( -e in_wal($former, "pgsql_tmp.unarchived/$second"),
+	'a segment stays held while the archive has a damaged file');
+unlink "$archive/$second" or die "could not remove $second: $!";
 $database->wait_for(
 	sub {
 		$database->reload($former);

@@ -71,6 +71,16 @@ static List *archived = NIL;
  */
 
 /*
+ * Returns the path of the file that marks a preserved ("held") segment as doubtful: an attempt to archive it
+ * may have left a damaged file of its name in the archive.
+ */
+static char *
+doubt_path(const HeldSegment *segment)
+{
+	return psprintf("%s/" HELD_STATUS_NAME "/%s.doubtful", segment->directory, segment->name);
+}
+
+/*
  * Copies a segment that is preserved ("held") outside pg_wal to "path", its place in pg_wal.  Logs a failure,
  * and returns false.
  *
@@ -103,7 +113,8 @@ copy_into_wal(const HeldSegment *segment, const char *path, const SendJob *job)
  * pg_wal.  Returns whether the segment was archived.  If pg_wal lacks it, a copy is put there for that time.
  *
  * Nothing keeps a restartpoint from removing or recycling that file meanwhile.  A command, such as a pipeline,
- * may succeed all the same, so its success counts only if the file is still there afterwards.
+ * may succeed all the same, so its success counts only if the file is still there afterwards.  If it is not,
+ * the segment is also marked as doubtful, for the later attempts.
  */
 static bool
 offer_in_wal(const HeldSegment *segment, const SendJob *job)
@@ -117,8 +128,11 @@ offer_in_wal(const HeldSegment *segment, const SendJob *job)
 	is_archived = archive_restore_run_other(XLogArchiveCommand, segment->name, segment->path);
 	if (!wal_files_is_segment_of(path, segment->number, job->system_identifier))
 	{
-		ereport(LOG,
-				(errmsg("file \"%s\" was removed while archive_command was running", path)));
+		(void) close(BasicOpenFile(doubt_path(segment), O_WRONLY | O_CREAT));
+		ereport(WARNING,
+				(errmsg("file \"%s\" was removed while archive_command was running", path),
+				 errdetail("The command may have archived an incomplete file.  The segment will be offered again."),
+				 errhint("Use %%p in archive_command.")));
 		return false;
 	}
 
@@ -163,6 +177,9 @@ offer(const HeldSegment *segment, const SendJob *job)
 /*
  * Tries to archive a preserved ("held") segment.  Returns true if the archive has accepted it, or if
  * the archive returns an equal file; archive_retry.h accepts the same evidence.
+ *
+ * A command may succeed merely because the archive has a file of that name.  So if an earlier attempt may have
+ * left a damaged one there, and the archive can be read, only an equal file counts.
  */
 static bool
 archive_segment(const HeldSegment *segment, const SendJob *job)
@@ -176,12 +193,18 @@ archive_segment(const HeldSegment *segment, const SendJob *job)
 	(void) close(BasicOpenFile(ready, O_WRONLY | O_CREAT));
 	is_archived = offer(segment, job);
 	(void) unlink(ready);
-	if (!is_archived && fetch != NULL)
+	if (fetch != NULL && (!is_archived || access(doubt_path(segment), F_OK) == 0))
 	{
+		bool		is_found;
+
 		(void) unlink(FOUND_FILE);
-		is_archived = archive_restore_run_other(fetch, segment->name, FOUND_FILE) &&
-			wal_files_match(FOUND_FILE, segment->path, -1);
+		is_found = archive_restore_run_other(fetch, segment->name, FOUND_FILE);
+		is_archived = is_found && wal_files_match(FOUND_FILE, segment->path, -1);
 		(void) unlink(FOUND_FILE);
+		if (is_found && !is_archived)
+			ereport(WARNING,
+					(errmsg("the archive has a different file \"%s\"", segment->name),
+					 errhint("Move that file out of the archive.")));
 	}
 	return is_archived;
 }
@@ -215,6 +238,7 @@ run_child(int socket, const void *argument)
 		{
 			ereport(WARNING,
 					(errmsg("could not archive held file \"%s\"", segment->path),
+					 archive_command_for_comparison() != NULL ? 0 :
 					 errhint("If the archive has that file already, set restore_command to have it compared.")));
 			return;
 		}
