@@ -199,6 +199,17 @@ archive_command_judge(const char *command)
 		fnmatch("*[ /]cmp *", words, 0) == 0 || fnmatch("*[ /]diff *", words, 0) == 0)
 		return DUPLICATE_SETTLED;
 
+	/*
+	 * An "if" succeeds when no branch runs, so a command such as "if [ ! -f
+	 * FILE ]; then cp %p FILE; fi" accepts a duplicate.
+	 */
+	if (strstr(words, " then ") != NULL && strstr(words, " else ") == NULL)
+		return DUPLICATE_UNKNOWN;
+
+	/* A command may also turn the failure of its test into a success. */
+	if (strstr(words, " || true ") != NULL || strstr(words, " || : ") != NULL || strstr(words, " || exit 0 ") != NULL)
+		return DUPLICATE_UNKNOWN;
+
 	/* Look for "! -f" or the like, followed by a file name that has %f. */
 	for (const char *mark = words; (mark = strstr(mark, " ! ")) != NULL; mark++)
 	{
