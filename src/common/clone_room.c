@@ -11,10 +11,67 @@
 #include "postgres_fe.h"
 #endif
 
+#include <dirent.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
 #include "common/clone_room.h"
+
+/* The unit of st_blocks. */
+#define STAT_BLOCK_SIZE		512
+
+/* The name of a WAL segment has this length.  That of a relation's file is shorter. */
+#define WAL_NAME_LENGTH		24
+
+/*
+ * Adds the sizes of the relation files under "path" to *size, and the space that they take to *taken.  It follows
+ * no symbolic links, and skips files that are on another device or have several names.
+ */
+static void
+add_relation_files(const char *path, dev_t device, uint64 *size, uint64 *taken)
+{
+	DIR		   *directory = opendir(path);
+	const struct dirent *entry;
+
+	if (directory == NULL)
+		return;
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	while ((entry = readdir(directory)) != NULL)
+	{
+		const char *name = entry->d_name;
+		char		inner[MAXPGPATH];
+		struct stat file;
+
+		if (name[0] == '.' || snprintf(inner, sizeof(inner), "%s/%s", path, name) >= MAXPGPATH ||
+			lstat(inner, &file) != 0 || file.st_dev != device)
+			continue;
+		if (S_ISDIR(file.st_mode))
+			add_relation_files(inner, device, size, taken);
+		else if (S_ISREG(file.st_mode) && file.st_nlink == 1 && name[0] >= '1' && name[0] <= '9' &&
+				 strlen(name) < WAL_NAME_LENGTH)
+		{
+			*size += file.st_size;
+			*taken += (uint64) file.st_blocks * STAT_BLOCK_SIZE;
+		}
+	}
+	closedir(directory);
+}
+
+/*
+ * Returns the space that "bytes" of new data will take in a directory, if they are compressed as well as the old
+ * data there is.  "used_bytes" is the space that is in use on the whole volume.  It is a second limit on what
+ * the old data takes, for a file system such as Btrfs, which reports the blocks of a file as if uncompressed.
+ */
+static uint64
+after_compression(uint64 bytes, const char *directory, dev_t device, uint64 used_bytes)
+{
+	uint64		size = 0;
+	uint64		taken = 0;
+
+	add_relation_files(directory, device, &size, &taken);
+	taken = Min(taken, used_bytes);
+	return taken < size ? (uint64) ((double) bytes * taken / size) : bytes;
+}
 
 ClonePlace
 clone_room_measure(const char *directory, uint64 bytes)
@@ -36,6 +93,9 @@ clone_room_measure(const char *directory, uint64 bytes)
 	place.device = status.st_dev;
 	place.total_bytes = (uint64) space.f_blocks * space.f_frsize;
 	place.free_bytes = (uint64) space.f_bavail * space.f_frsize;
+	if (bytes > 0)
+		place.bytes = after_compression(bytes, directory, status.st_dev,
+										(uint64) (space.f_blocks - space.f_bfree) * space.f_frsize);
 	return place;
 }
 

@@ -34,7 +34,8 @@
 
 /*
  * Returns the place for a directory into which a clone will write so many bytes, with the present state of its
- * volume.  If the directory does not exist yet, its nearest parent that does is measured.
+ * volume.  If the directory does not exist yet, its nearest parent that does is measured.  If the file system
+ * has compressed the old data in that directory, the bytes are reduced in the same proportion.
  */
 extern ClonePlace clone_room_measure(const char *directory, uint64 bytes);
 

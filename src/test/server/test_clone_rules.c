@@ -9,13 +9,16 @@
  */
 #include "postgres.h"
 
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
-#include "common/clone_rules.h"
+#include "common/clone_room.h"
 #include "common/clone_standby.h"
 
 static void
@@ -54,6 +57,36 @@ test_places_share_their_volume(void **state)
 	places[1].free_bytes = 100;
 	assert_true(clone_rules_lacks_room(places, 3, &shortage));
 	assert_string_equal(shortage.directory, "/wal");
+}
+
+/* A file that is one hole stands for one that the file system has compressed. */
+static void
+test_old_data_shows_the_compression(void **state)
+{
+	const uint64 bytes = 1000000;
+	char		directory[] = "/tmp/test_clone_rules.XXXXXX";
+	char		base[MAXPGPATH];
+	char		table[MAXPGPATH];
+	char		other[MAXPGPATH];
+	int			fd;
+
+	assert_non_null(mkdtemp(directory));
+	snprintf(base, sizeof(base), "%s/base", directory);
+	snprintf(table, sizeof(table), "%s/base/16384", directory);
+	snprintf(other, sizeof(other), "%s/base/image", directory);
+	assert_int_equal(mkdir(base, S_IRWXU), 0);
+	assert_true((fd = open(other, O_WRONLY | O_CREAT, S_IRUSR | S_IWUSR)) >= 0);
+	assert_int_equal(ftruncate(fd, 100 * bytes), 0);
+	close(fd);
+
+	/* Only the files of relations count. */
+	assert_int_equal(clone_room_measure(directory, bytes).bytes, bytes);
+	assert_int_equal(rename(other, table), 0);
+	assert_true(clone_room_measure(directory, bytes).bytes < bytes / 10);
+
+	assert_int_equal(unlink(table), 0);
+	assert_int_equal(rmdir(base), 0);
+	assert_int_equal(rmdir(directory), 0);
 }
 
 static void
@@ -100,6 +133,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_room_has_a_margin),
 		cmocka_unit_test(test_places_share_their_volume),
+		cmocka_unit_test(test_old_data_shows_the_compression),
 		cmocka_unit_test(test_pause),
 		cmocka_unit_test(test_time_left),
 		cmocka_unit_test(test_names),
