@@ -183,7 +183,7 @@ is($cluster->count_in_log($_, qr/takes a base backup/), 0, "node $_ was never cl
 $major->data_ok('after the upgrade');
 
 $ENV{PATH} = "$PgLeader::Major::bindir:$ENV{PATH}";
-$cluster->wait_until_healthy;
+$major->settle;
 my $offset = $cluster->log_size($primary = $cluster->wait_for_primary);
 $cluster->let_diverge($primary);
 $cluster->rejoin($primary);

@@ -91,16 +91,16 @@ sql('shop', 'DROP FUNCTION absent');
 
 SKIP:
 {
-	skip 'the new version has all settings of the old one', 2 if $from > 16 || $to < 17;
-	on_primary(qw(config set trace_recovery_messages=notice));
-	$major->run_ok($primary, ['--dry-run'], qr/\A1: .*unrecognized configuration parameter "trace_recovery_messages"/s,
+	skip "nothing is known to be dropped from $from to $to", 2 if $from > 15 || $to < 17;
+	on_primary(qw(config set vacuum_defer_cleanup_age=1));
+	$major->run_ok($primary, ['--dry-run'], qr/\A1: .*unrecognized configuration parameter "vacuum_defer_cleanup_age"/s,
 		'a shared setting that was dropped is found');
-	on_primary(qw(config reset trace_recovery_messages));
+	on_primary(qw(config reset vacuum_defer_cleanup_age));
 
 	# "pg_upgrade --check" passes this view.
 	sql('shop', 'CREATE VIEW old_column AS SELECT buffers_backend FROM pg_stat_bgwriter');
 	$major->adapt;
-	$major->run_ok($primary, ['--dry-run'], qr/\A1: .*pg_upgrade has failed.*"buffers_backend" does not exist/s,
+	$major->run_ok($primary, ['--dry-run'], qr/\A1: .*pg_upgrade has failed.*buffers_backend"? does not exist/s,
 		'so is a view on a column that was dropped');
 	sql('shop', 'DROP VIEW old_column');
 }
@@ -177,6 +177,6 @@ is(scalar(grep { !$sent{$_} } split /\n/, sql('postgres', 'SELECT id FROM writte
 	0, 'the consumer of a slot gets each row of both versions');
 like(sql('shop', q{SELECT data FROM pg_logical_slot_get_changes('idle', NULL, NULL) WHERE data ~ 'item'}),
 	qr/\A[^\n]*'after'\z/, 'an idle slot has exactly the changes since the upgrade');
-$cluster->wait_until_healthy;
+$major->settle;
 
 done_testing();

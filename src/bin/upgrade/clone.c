@@ -133,13 +133,14 @@ ctl_upgrade_clone(Upgrade *upgrade, const UpgradeMember *primary)
 		simple_string_list_append(&arguments, "--progress");
 	for (int i = 0; i < PQntuples(tablespaces); i++)
 	{
+		const char *oid = PQgetvalue(tablespaces, i, 0);
 		const char *location = PQgetvalue(tablespaces, i, 1);
 		int64		bytes = strtoi64(PQgetvalue(tablespaces, i, 2), NULL, 10);
 
 		if (location[0] == '\0')
 			verify_room(upgrade->local->data_directory, bytes);
 		else
-			simple_string_list_append(&arguments, map_tablespace(upgrade, PQgetvalue(tablespaces, i, 0), location, bytes));
+			simple_string_list_append(&arguments, map_tablespace(upgrade, oid, location, bytes));
 	}
 	if (!ctl_base_backup_run(ctl_program_arguments(&arguments), primary->connection, &stall))
 		ctl_fail("could not clone the primary", stall, stall ? CTL_SILENCE_HINT : NULL);

@@ -48,8 +48,8 @@ void
 ctl_upgrade_convert_begin(const Upgrade *upgrade)
 {
 	const CtlLocal *converted = ctl_upgrade_private_server(upgrade, WORK_CONVERTED);
-	int64		segment = strtoi64(ctl_installation_read_control(upgrade->local, "Bytes per WAL segment"), NULL, 10);
-	bool		has_checksums = strcmp(ctl_installation_read_control(upgrade->local, "Data page checksum version"), "0") != 0;
+	int64		segment = ctl_upgrade_control_number(upgrade->local, "Bytes per WAL segment");
+	bool		has_checksums = ctl_upgrade_control_number(upgrade->local, "Data page checksum version") != 0;
 	const char *const arguments[] = {
 		ctl_installation_program(converted, "initdb"), "--no-sync", "--no-locale", "--auth=trust",
 		"-D", converted->data_directory, "-U", upgrade->owner, "-E", upgrade->encoding,

@@ -110,7 +110,8 @@ find_successor(const char *version, const char *name)
 static void
 follow_renaming(CtlLocalOptions *options)
 {
-	const char *given = options->cluster ? options->cluster : options->directory ? options->directory : getenv("PGDATA");
+	const char *directory = options->directory ? options->directory : getenv("PGDATA");
+	const char *given = options->cluster ? options->cluster : directory;
 	char	   *path = given ? ctl_path("/", given) : NULL;
 	const char *successor;
 
@@ -235,8 +236,8 @@ plan_files(UpgradeRecord *record, SimpleStringList paths)
 		strstr(text, SHARED_HBA_BEGIN);
 
 		if (shared && strcmp(shared, translate(record, shared, true)) != 0)
-			ctl_fail(psprintf("the shared configuration in \"%s\" has a path that the upgrade changes", cell->val), NULL,
-					 "Use a path without PostgreSQL's version, and set it with \"pg_leaderctl config\".");
+			ctl_fail(psprintf("the shared configuration in \"%s\" has a path that the upgrade changes", cell->val),
+					 NULL, "Use a path without PostgreSQL's version, and set it with \"pg_leaderctl config\".");
 		if (text && strcmp(text, translate(record, text, true)) != 0)
 		{
 			ctl_plan_check_writable(cell->val);

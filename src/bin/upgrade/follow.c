@@ -31,15 +31,15 @@ verify_position(const Upgrade *upgrade)
 	const CtlLocal *local = upgrade->local;
 	const UpgradeRecord *record = &upgrade->record;
 	const char *checkpoint = ctl_installation_read_control(local, "Latest checkpoint location");
-	int64		timeline = strtoi64(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	int64		timeline = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID");
 
 	if (strncmp(ctl_installation_read_control(local, "Database cluster state"), "shut down", strlen("shut down")) != 0)
 		ctl_fail("the server has not stopped cleanly", NULL, "See its log, and run the command again.");
 	if (strcmp(checkpoint, record->checkpoint) != 0 || timeline != record->timeline ||
 		ctl_upgrade_has_later_timeline(upgrade))
 		ctl_fail("this node does not have the data on which pg_upgrade has run",
-				 psprintf("That ends with the checkpoint at %s on timeline " INT64_FORMAT ".  This node has one at %s on "
-						  "timeline " INT64_FORMAT ", or WAL of a later timeline.",
+				 psprintf("That ends with the checkpoint at %s on timeline " INT64_FORMAT ".  This node has one "
+						  "at %s on timeline " INT64_FORMAT ", or WAL of a later timeline.",
 						  record->checkpoint, record->timeline, checkpoint, timeline), NULL);
 }
 

@@ -86,7 +86,9 @@ warn_of_losses(const Upgrade *upgrade)
 static void
 warn_of_unarchived(const Upgrade *upgrade)
 {
-	for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(upgrade->local, "pg_wal/archive_status")); *name; name++)
+	const char *statuses = ctl_local_data_file(upgrade->local, "pg_wal/archive_status");
+
+	for (char **name = ctl_upgrade_tree_list(statuses); *name; name++)
 	{
 		if (pg_str_endswith(*name, ".ready"))
 			pg_log_warning("file \"%.*s\" of the old version is not archived, and will be removed",
@@ -109,7 +111,7 @@ convert_own_data(Upgrade *upgrade)
 		ctl_fail("the server has not stopped cleanly as the primary", NULL, "See its log, and run the command again.");
 	record->system_identifier = ctl_installation_read_control(local, "Database system identifier");
 	record->checkpoint = ctl_installation_read_control(local, "Latest checkpoint location");
-	record->timeline = strtoi64(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
+	record->timeline = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID");
 	record->maker = upgrade->self->id;
 	warn_of_unarchived(upgrade);
 

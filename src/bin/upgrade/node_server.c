@@ -42,12 +42,11 @@ ctl_upgrade_start_server(Upgrade *upgrade)
 		close(upgrade->hold);
 	}
 	upgrade->hold = -1;
-	while (!ctl_postmaster_is_running(upgrade->local))
-	{
-		if (ctl_clock_now_us() >= end_us)
-			ctl_fail("could not start the server", NULL, "See the log of the container.");
+	while ((!ctl_postmaster_is_running(upgrade->local) || ctl_postmaster_is_starting(upgrade->local)) &&
+		   ctl_clock_now_us() < end_us)
 		ctl_steps_pause();
-	}
+	if (!ctl_postmaster_is_running(upgrade->local))
+		ctl_fail("could not start the server", NULL, "See the log of the container.");
 }
 
 /* Stops the server of "pg_leaderctl run", which then waits instead of ending the container. */
@@ -89,6 +88,12 @@ ctl_upgrade_stop_server(Upgrade *upgrade)
 		ctl_postmaster_stop(upgrade->local);
 }
 
+int64
+ctl_upgrade_control_number(const CtlLocal *server, const char *label)
+{
+	return strtoi64(ctl_installation_read_control(server, label), NULL, 10);
+}
+
 /*
  * History files do not count, since a standby fetches them before it follows their timeline, also from an
  * archive.
@@ -99,8 +104,8 @@ ctl_upgrade_has_later_timeline(const Upgrade *upgrade)
 	const CtlLocal *local = upgrade->local;
 	const char *joined = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
 	int64		latest = joined ? strtoi64(joined, NULL, 10) : 0;
-	int64		of_checkpoint = strtoi64(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
-	int64		of_replay = strtoi64(ctl_installation_read_control(local, "Min recovery ending loc's timeline"), NULL, 10);
+	int64		of_checkpoint = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID");
+	int64		of_replay = ctl_upgrade_control_number(local, "Min recovery ending loc's timeline");
 
 	latest = Max(latest, Max(of_checkpoint, of_replay));
 	for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(local, "pg_wal")); *name; name++)

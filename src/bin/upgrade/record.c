@@ -24,6 +24,7 @@ static const struct
 	char		kind;			/* a number, a text or a list */
 	size_t		offset;
 }			fields[] = {
+
 	FIELD(phase, 'n'), FIELD(old_version, 'n'), FIELD(new_version, 'n'), FIELD(old_programs, 't'),
 	FIELD(log_file, 't'), FIELD(options, 'l'), FIELD(resumes, 'n'), FIELD(is_only_voter, 'n'), FIELD(old_space, 't'),
 	FIELD(new_space, 't'), FIELD(old_config, 't'), FIELD(old_data, 't'), FIELD(old_node, 't'), FIELD(files, 'l'),

@@ -64,8 +64,8 @@ void
 ctl_upgrade_read_catalogs(Upgrade *upgrade)
 {
 	PGconn	   *own = upgrade->self->connection;
-	const PGresult *first = ctl_sql(own, "SELECT pg_get_userbyid(10) AS owner, pg_encoding_to_char(encoding) AS encoding"
-									" FROM pg_database WHERE datname = 'template0'", NULL);
+	const PGresult *first = ctl_sql(own, "SELECT pg_get_userbyid(10) AS owner, pg_encoding_to_char(encoding)"
+									" AS encoding FROM pg_database WHERE datname = 'template0'", NULL);
 	PGresult   *databases = ctl_sql(own, "SELECT datname FROM pg_database WHERE datallowconn", NULL);
 
 	upgrade->owner = ctl_sql_text(first, "owner");

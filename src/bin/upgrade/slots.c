@@ -90,7 +90,7 @@ void
 ctl_upgrade_slots_await(const Upgrade *upgrade, const PGresult *slots)
 {
 	const char *end = current_position(upgrade->self->connection);
-	int64		end_us = ctl_clock_now_us() + (upgrade->ctl->timeout_us >= 0 ? upgrade->ctl->timeout_us : DRAIN_LIMIT_US);
+	int64		end_us = ctl_upgrade_deadline(upgrade, DRAIN_LIMIT_US);
 
 	for (int i = 0; i < PQntuples(slots); i++)
 	{

@@ -222,6 +222,12 @@ ctl_upgrade_resume(Upgrade *upgrade, const UpgradeMember *primary)
 	ctl_upgrade_record(upgrade, (UpgradePhase) upgrade->record.phase);
 }
 
+int64
+ctl_upgrade_deadline(const Upgrade *upgrade, int64 default_us)
+{
+	return ctl_clock_now_us() + (upgrade->ctl->timeout_us >= 0 ? upgrade->ctl->timeout_us : default_us);
+}
+
 void
 ctl_upgrade_wait(const Upgrade *upgrade, UpgradeWait *wait, const char *what, const char *hint)
 {
@@ -230,7 +236,7 @@ ctl_upgrade_wait(const Upgrade *upgrade, UpgradeWait *wait, const char *what, co
 	if (wait->began_us == 0)
 		wait->began_us = now_us;
 	if (wait->end_us == 0)
-		wait->end_us = now_us + (upgrade->ctl->timeout_us >= 0 ? upgrade->ctl->timeout_us : PATIENCE_US);
+		wait->end_us = ctl_upgrade_deadline(upgrade, PATIENCE_US);
 	if (now_us > wait->end_us)
 		ctl_fail(psprintf("gave up waiting for %s", what), NULL, hint);
 	if (!wait->said || strcmp(wait->said, what) != 0)

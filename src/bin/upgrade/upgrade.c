@@ -288,6 +288,7 @@ prepare(Upgrade *upgrade)
 {
 	UpgradeWait wait = {0};
 	bool		has_rehearsed = false;
+	bool		was_streaming = false;
 
 	ctl_upgrade_verify_layout(upgrade);
 	upgrade->record.system_identifier = ctl_installation_read_control(upgrade->local, "Database system identifier");
@@ -306,6 +307,14 @@ prepare(Upgrade *upgrade)
 		const char *awaited = NULL;
 
 		ctl_upgrade_survey(upgrade);
+
+		/*
+		 * When the primary stops, have this standby write its buffers, so
+		 * that its own stop adds little to the time without writes.
+		 */
+		if (was_streaming && !upgrade->self->is_streaming)
+			PQclear(ctl_sql_try(upgrade->self->connection, "CHECKPOINT", NULL));
+		was_streaming = upgrade->self->is_streaming;
 		if (upgrade->is_witness && ctl_upgrade_primary(upgrade, NEW_VERSION))
 			ctl_upgrade_lead_witness(upgrade);
 		else if (upgrade->is_witness)
@@ -378,7 +387,8 @@ analyze(const Upgrade *upgrade)
 	};
 
 	ctl_say("analyzing the databases, while the cluster serves");
-	ctl_program_set_variable("PGOPTIONS", "-c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off");
+	ctl_program_set_variable("PGOPTIONS",
+							 "-c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off");
 	if (PQpass(upgrade->self->connection)[0] != '\0')
 		ctl_program_set_variable("PGPASSWORD", PQpass(upgrade->self->connection));
 	if (!ctl_program_run(arguments, 0, NULL))
@@ -391,6 +401,8 @@ find_straggler(Upgrade *upgrade)
 {
 	int64		end_us = ctl_clock_now_us() + STRAGGLERS_US;
 
+	if (upgrade->is_witness)
+		return NULL;
 	for (;;)
 	{
 		const UpgradeMember *member;
@@ -398,8 +410,8 @@ find_straggler(Upgrade *upgrade)
 		ctl_upgrade_survey(upgrade);
 		for (member = upgrade->members; member && (member->is_witness || member->version == NEW_VERSION);)
 			member = member->next;
-		if (!member || upgrade->is_witness || ctl_clock_now_us() >= end_us)
-			return upgrade->is_witness ? NULL : member;
+		if (!member || ctl_clock_now_us() >= end_us)
+			return member;
 		ctl_steps_pause();
 	}
 }
@@ -419,8 +431,11 @@ finish(Upgrade *upgrade)
 	for (ctl_upgrade_survey(upgrade); !ctl_upgrade_primary(upgrade, NEW_VERSION); ctl_upgrade_survey(upgrade))
 		ctl_upgrade_wait(upgrade, &wait, "a primary", "See \"pg_leaderctl list\".");
 	ctl_upgrade_resume(upgrade, ctl_upgrade_primary(upgrade, NEW_VERSION));
-	for (; !upgrade->is_witness && !upgrade->self->is_primary && !upgrade->self->is_streaming; ctl_upgrade_survey(upgrade))
+	while (!upgrade->is_witness && !upgrade->self->is_primary && !upgrade->self->is_streaming)
+	{
 		ctl_upgrade_wait(upgrade, &wait, "this node to stream from the primary", "See \"pg_leaderctl list\".");
+		ctl_upgrade_survey(upgrade);
+	}
 	if (upgrade->self->is_primary)
 		analyze(upgrade);
 	straggler = find_straggler(upgrade);
@@ -440,7 +455,8 @@ tidy_up(Upgrade *upgrade)
 	if (!upgrade->ctl->dry_run && ctl_file_exists(ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY "/..")) &&
 		ctl_postmaster_is_running(upgrade->local) && !find_straggler(upgrade))
 		remove_work(upgrade, false);
-	ctl_say("this node has PostgreSQL %d already; for a later version, run the pg_leaderctl of that version", NEW_VERSION);
+	ctl_say("this node has PostgreSQL %d already; for a later version, run the pg_leaderctl of that version",
+			NEW_VERSION);
 	return CTL_YES;
 }
 

@@ -184,6 +184,9 @@ extern void ctl_upgrade_link_relations(const Upgrade *upgrade, char *const *rela
 extern void ctl_upgrade_start_server(Upgrade *upgrade);
 extern void ctl_upgrade_stop_server(Upgrade *upgrade);
 
+/* Like ctl_installation_read_control(), for a decimal number. */
+extern int64 ctl_upgrade_control_number(const CtlLocal *server, const char *label);
+
 /* Returns whether the data that is in place has any WAL of a later timeline than the kit's. */
 extern bool ctl_upgrade_has_later_timeline(const Upgrade *upgrade);
 
@@ -218,6 +221,9 @@ extern bool ctl_upgrade_is_greeted_by(const Upgrade *upgrade, const UpgradeMembe
 
 /* Ends the pause of the cluster at that primary, if the upgrade has begun it. */
 extern void ctl_upgrade_resume(Upgrade *upgrade, const UpgradeMember *primary);
+
+/* Returns when a wait that begins now has to end: after --timeout, or else after the given time. */
+extern int64 ctl_upgrade_deadline(const Upgrade *upgrade, int64 default_us);
 
 /* Says what the command waits for if that has changed, and pauses.  Fails, with the hint, when the time is up. */
 extern void ctl_upgrade_wait(const Upgrade *upgrade, UpgradeWait *wait, const char *what, const char *hint);

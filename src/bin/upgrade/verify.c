@@ -156,7 +156,7 @@ static void
 verify_room(const Upgrade *upgrade)
 {
 	const CtlLocal *local = upgrade->local;
-	int64		segment = strtoi64(ctl_installation_read_control(local, "Bytes per WAL segment"), NULL, 10);
+	int64		segment = ctl_upgrade_control_number(local, "Bytes per WAL segment");
 	int64		needed = COPIES_OF_SHADOW * ctl_upgrade_shadow_size(upgrade) + SPARE_SEGMENTS * segment;
 	int64		room = ctl_upgrade_tree_room(local->data_directory);
 
@@ -175,8 +175,8 @@ verify_libraries(const Upgrade *upgrade, const CtlLocal *converted)
 
 	for (const SimpleStringListCell *cell = upgrade->libraries.head; cell; cell = cell->next)
 	{
-		PGresult   *result = ctl_sql_command(connection,
-											 psprintf("LOAD %s", PQescapeLiteral(connection, cell->val, strlen(cell->val))));
+		const char *literal = PQescapeLiteral(connection, cell->val, strlen(cell->val));
+		PGresult   *result = ctl_sql_command(connection, psprintf("LOAD %s", literal));
 
 		if (PQresultStatus(result) != PGRES_COMMAND_OK)
 			ctl_fail(psprintf("PostgreSQL %d cannot load library \"%s\"", NEW_VERSION, cell->val),
@@ -243,7 +243,7 @@ verify_archive(const Upgrade *upgrade)
 	static const char *const held[] = {"pg_wal/" HELD_DIRECTORY_NAME, HELD_IN_DATA};
 	const CtlLocal *local = upgrade->local;
 	const char *statuses = ctl_local_data_file(local, "pg_wal/archive_status");
-	int64		end_us = ctl_clock_now_us() + (upgrade->ctl->timeout_us >= 0 ? upgrade->ctl->timeout_us : ARCHIVE_LIMIT_US);
+	int64		end_us = ctl_upgrade_deadline(upgrade, ARCHIVE_LIMIT_US);
 	const char *hint = "Repair the archive, or turn archive_mode off.  \"pg_leaderctl check\" says more.";
 
 	if (ctl_sql_equals(ctl_sql(upgrade->self->connection, "SHOW archive_mode", NULL), "archive_mode", "off"))
@@ -255,7 +255,8 @@ verify_archive(const Upgrade *upgrade)
 		while (pg_str_endswith(*name, ".ready") && ctl_file_exists(path))
 		{
 			if (ctl_clock_now_us() >= end_us)
-				ctl_fail(psprintf("file \"%.*s\" is not archived", (int) (strlen(*name) - strlen(".ready")), *name), NULL, hint);
+				ctl_fail(psprintf("file \"%.*s\" is not archived", (int) (strlen(*name) - strlen(".ready")), *name),
+						 NULL, hint);
 			ctl_steps_pause();
 		}
 	}

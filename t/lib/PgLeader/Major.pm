@@ -70,6 +70,11 @@ Call it when the cluster has all its tables.  It applies adapt_catalog(), also t
 
 Applies it again on the primary, after a table or a view was made.
 
+=item $major->settle
+
+Waits until each voter could take over.  On one host, a tablespace leaves the standbys a note,
+so the cluster is never healthy.
+
 =cut
 
 sub new
@@ -87,7 +92,7 @@ sub new
 		  or die 'could not adapt the witness';
 		$cluster->start($id);
 	}
-	$cluster->wait_until_healthy;
+	$self->settle;
 	return $self;
 }
 
@@ -98,6 +103,23 @@ sub adapt
 
 	$cluster->node($cluster->wait_for_primary)->safe_psql($_, adapt_catalog())
 	  foreach $self->databases;
+	return;
+}
+
+sub settle
+{
+	my ($self) = @_;
+	my $cluster = $self->{cluster};
+	my $voters = join ', ', $cluster->voters;
+
+	$cluster->wait_for_standbys($cluster->wait_for_primary);
+	$cluster->wait_for(
+		sub {
+			!@{ $cluster->ask_primary(
+				"SELECT FROM pg_leader_peers WHERE NOT is_self"
+				  . " AND (NOT reachable OR rank IS NULL AND node_id IN ($voters))") };
+		},
+		'every voter to have a rank');
 	return;
 }
 
@@ -185,12 +207,31 @@ sub has_ended
 	return !$self->{runs}[$id]->pumpable;
 }
 
+# Waits until the function is true, or the node's command has ended.  The time limit begins anew
+# whenever the command of any node prints something.
+sub _follow
+{
+	my ($self, $id, $is_there) = @_;
+	my $printed = sub {
+		join ' ', map { -s } grep { defined } @{ $self->{logs} };
+	};
+
+	until ($is_there->() || $self->has_ended($id))
+	{
+		my $before = $printed->();
+
+		PgLeader::Process::poll(
+			sub { $printed->() ne $before || $is_there->() || $self->has_ended($id) })
+		  or die "the command of node $id does not go on:\n" . $self->said($id);
+	}
+	return;
+}
+
 sub await
 {
 	my ($self, $id, $pattern) = @_;
 
-	PgLeader::Process::poll(
-		sub { $self->said($id) =~ $pattern || $self->has_ended($id) });
+	$self->_follow($id, sub { $self->said($id) =~ $pattern });
 	die "node $id has not said $pattern:\n" . $self->said($id)
 	  if $self->said($id) !~ $pattern;
 	return;
@@ -202,14 +243,7 @@ sub end
 	my $run = $self->{runs}[$id];
 
 	$run->signal($signal) if $signal;
-
-	# The time limit begins anew whenever the command prints something.
-	for (my $before = ''; !$self->has_ended($id); $before = $self->said($id))
-	{
-		PgLeader::Process::poll(
-			sub { $self->has_ended($id) || $self->said($id) ne $before })
-		  or die "the command of node $id does not end:\n$before";
-	}
+	$self->_follow($id, sub { 0 });
 	$run->finish;
 	my $status = $run->full_result(0);
 	print "# pg_leaderctl upgrade on node $id: status $status\n", $self->said($id);
