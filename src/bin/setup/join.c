@@ -453,7 +453,8 @@ has_own_configuration(const Join *join)
 	if (is_configured_as_witness(local) != join->setup->is_witness)
 		return false;
 	return join->data == DATA_UNUSED || join->keeps_state ||
-		(local->configured_node_directory && ctl_found_same_database(local, join->primary));
+		(local->configured_node_directory &&
+		 (join->setup->is_witness || ctl_found_same_database(local, join->primary)));
 }
 
 /*
