@@ -99,8 +99,13 @@ unlink "$volume/filler" or die "could not make room: $!";
 $database->wait_for_log($standby, qr/takes a base backup of node $near\b/,
 	$from);
 pass('with room, it clones the standby of its zone');
+
+# The first estimates can be hours, as they include the wait for the checkpoint.
 my $table = $database->wait_for(
-	sub { my $text = list(); return $text =~ / left$/m ? $text : undef },
+	sub {
+		my $text = list();
+		return $text =~ /about \d+ min left/ ? $text : undef;
+	},
 	'list to show the progress');
 like(
 	$table,
