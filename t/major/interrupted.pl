@@ -29,6 +29,14 @@ my $space = File::Spec->rel2abs(PostgreSQL::Test::Utils::tempdir());
 $cluster->ask($primary, $_)
   foreach 'CREATE EXTENSION amcheck', "CREATE TABLESPACE space LOCATION '$space'",
   'ALTER TABLE written SET TABLESPACE space', 'CREATE INDEX ON written (id)';
+$cluster->ask($primary, $_)
+  foreach q{SELECT pg_leader_set_config('work_mem', '5MB')}, q{SELECT pg_leader_rename_node(1, 'second')};
+
+# The extension was created in single-user mode, so the command has to carry it over by itself.
+my $extension = q{SELECT concat((SELECT settings FROM pg_leader_fetch_config()), (SELECT srvoptions FROM pg_foreign_server),
+	(SELECT string_agg(concat(proname, has_function_privilege(role, oid, 'EXECUTE')), ' ' ORDER BY proname, role)
+	 FROM pg_proc, unnest('{public, pg_monitor, pgleader}'::name[]) AS role WHERE proname ~ '^pg_leader'))};
+my $before = $cluster->value($primary, $extension);
 my $major = PgLeader::Major->new($cluster);
 my $rows  = 0;
 my $boots = 0;
@@ -180,6 +188,7 @@ $writer->wait_for_rows(10);
 $writer->check('an upgrade that was killed again and again');
 is(join(' ', map { $major->version($_) } $cluster->ids), "$to $to $to", 'all nodes have the new version');
 is($cluster->count_in_log($_, qr/takes a base backup/), 0, "node $_ was never cloned") foreach $primary, $standby;
+is($cluster->value($primary, $extension), $before, 'settings, names and privileges have stayed');
 $major->data_ok('after the upgrade');
 
 $ENV{PATH} = "$PgLeader::Major::bindir:$ENV{PATH}";

@@ -185,6 +185,7 @@ ctl_upgrade_convert(const Upgrade *upgrade, const PGresult *slots)
 	const CtlLocal *shadow = ctl_upgrade_private_server(upgrade, WORK_SHADOW);
 	const CtlLocal *converted = ctl_upgrade_private_server(upgrade, WORK_CONVERTED);
 	const char *control = ctl_local_data_file(shadow, CTL_CONTROL_FILE);
+	const PGresult *extension = ctl_upgrade_early_extension_take(upgrade);
 	pid_t		postmaster;
 
 	run_pg_upgrade(upgrade, shadow, converted);
@@ -200,6 +201,7 @@ ctl_upgrade_convert(const Upgrade *upgrade, const PGresult *slots)
 	 * wal_level = minimal in the control file, with which no standby starts.
 	 */
 	postmaster = ctl_upgrade_private_start(upgrade, converted);
+	ctl_upgrade_early_extension_create(upgrade, extension);
 	ctl_upgrade_slots_create(upgrade, slots);
 	ctl_upgrade_private_stop(upgrade, postmaster);
 }

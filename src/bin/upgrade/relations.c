@@ -70,6 +70,8 @@ ctl_upgrade_read_catalogs(Upgrade *upgrade)
 
 	upgrade->owner = ctl_sql_text(first, "owner");
 	upgrade->encoding = ctl_sql_text(first, "encoding");
+	upgrade->has_early_extension =
+		PQntuples(ctl_sql(own, "SELECT FROM pg_extension WHERE extname = 'pg_leader' AND oid < 16384", NULL)) > 0;
 	upgrade->relation_count = 0;
 	for (int i = 0; i < PQntuples(databases); i++)
 		read_database(upgrade, PQgetvalue(databases, i, 0));

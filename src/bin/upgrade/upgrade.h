@@ -116,6 +116,7 @@ typedef struct Upgrade
 	/* These are set by ctl_upgrade_read_catalogs(). */
 	const char *owner;			/* the superuser that initdb has made */
 	const char *encoding;
+	bool		has_early_extension;	/* see early_extension.c */
 	SimpleStringList libraries; /* those of functions and of logical slots */
 	char	  **relations;		/* the sorted paths of the users' relations */
 	size_t		relation_count;
@@ -264,6 +265,14 @@ extern PGresult *ctl_upgrade_slots_take(const Upgrade *upgrade);
 
 /* Removes the slots from WORK_NEW that this node is not to have, and marks the copies among the others. */
 extern void ctl_upgrade_slots_select(const Upgrade *upgrade);
+
+/* upgrade/early_extension.c */
+
+/* Drops the extension in the shadow if pg_upgrade would fail on it.  Returns the statements that create it, or NULL. */
+extern PGresult *ctl_upgrade_early_extension_take(const Upgrade *upgrade);
+
+/* Runs those statements, if any, in the running private server. */
+extern void ctl_upgrade_early_extension_create(const Upgrade *upgrade, const PGresult *statements);
 
 /* upgrade/convert.c */
 

@@ -207,9 +207,6 @@ take_local_option(int code, const char *value, CtlLocalOptions *local)
 		case OPTION_NODE_DIRECTORY:
 			local->node_directory = make_absolute_path(value);
 			break;
-		case OPTION_UNDO:
-			local->undo = true;
-			break;
 		case OPTION_WALDIR:
 			local->wal_directory = make_absolute_path(value);
 			break;
@@ -333,6 +330,9 @@ take_option(int code, const char *value, const char *next_word, CtlArguments *ar
 			break;
 		case OPTION_VERBOSE:
 			ctl->verbose = true;
+			break;
+		case OPTION_UNDO:
+			arguments->local.undo = true;
 			break;
 		case OPTION_FORCE:
 			arguments->local.force = true;
