@@ -15,7 +15,8 @@ use Test::More;
 my $database = PgLeader::Cluster->new(
 	nodes          => 5,
 	wal_segment_mb => 1,
-	settings       => { stall_timeout => 0 });
+	settings       => { stall_timeout => 0 },
+	conf           => 'autovacuum = off');
 $database->start_database;
 my $primary = $database->wait_until_healthy;
 my ($slow, @quick) = $database->standbys($primary);

@@ -17,7 +17,7 @@ use Test::More;
 # Each node gets a small file system of its own.
 BEGIN { allow_mounts() }
 
-my $database = PgLeader::Cluster->new();
+my $database = PgLeader::Cluster->new(conf => 'autovacuum = off');
 my @disks    = map { PostgreSQL::Test::Utils::tempdir() } $database->ids;
 
 # Both the data and the node directory

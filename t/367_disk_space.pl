@@ -20,7 +20,7 @@ use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 BEGIN { allow_mounts() }
 
 my $megabyte = 1024 * 1024;
-my $database = PgLeader::Cluster->new;
+my $database = PgLeader::Cluster->new(conf => 'autovacuum = off');
 my $http     = PgLeader::Http->new($database);
 my $primary  = $database->start_database;
 my $all      = $database->connection . ' connect_timeout=60';

@@ -17,8 +17,9 @@ use Test::More;
 
 BEGIN { allow_mounts() }
 
-my $database = PgLeader::Cluster->new(conf => 'wal_keep_size = 2MB');
-my $primary  = $database->start_database;
+my $database =
+  PgLeader::Cluster->new(conf => "wal_keep_size = 2MB\nautovacuum = off\n");
+my $primary = $database->start_database;
 my ($standby, $near) = $database->standbys($primary);
 my $data = $database->node($standby)->data_dir;
 my ($location, $nearby, $volume, $tiny) =

@@ -14,7 +14,7 @@ use Test::More;
 
 my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
-	conf           => "wal_keep_size = 0\n");
+	conf           => "wal_keep_size = 0\nautovacuum = off\n");
 $database->start_database;
 
 # Only now, as "join" needs a slot for its clone.

@@ -15,8 +15,10 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 # With an archive, a promotion renames the last segment of the former timeline.
-my $database = PgLeader::Cluster->new(settings => { failover_slots => 'on' });
-my $archive  = PgLeader::Archive->new($database, restoring => 1);
+my $database = PgLeader::Cluster->new(
+	settings => { failover_slots => 'on' },
+	conf     => 'autovacuum = off');
+my $archive   = PgLeader::Archive->new($database, restoring => 1);
 my $primary   = $database->start_database;
 my $consumers = PgLeader::Consumers->new($database);
 my $folder    = $consumers->wal_folder;

@@ -20,7 +20,7 @@ use Test::More;
 # No WAL is kept for members, as that would hide what is kept for the archive.
 my $database = PgLeader::Cluster->new(
 	settings => { member_wal_keep_size => 0 },
-	conf     => "wal_keep_size = 2MB\n");
+	conf     => "wal_keep_size = 2MB\nautovacuum = off\n");
 my $archive = PgLeader::Archive->new($database, refusing => 1);
 my $first   = $database->start_database;
 $archive->take_backup($first);

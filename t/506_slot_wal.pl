@@ -18,7 +18,7 @@ use Test::More;
 my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
 	settings       => { failover_slots => 'on', member_wal_keep_size => 0 },
-	conf           => "wal_level = logical\nwal_keep_size = 0\n");
+	conf => "wal_level = logical\nwal_keep_size = 0\nautovacuum = off\n");
 my $primary   = $database->start_database;
 my $consumers = PgLeader::Consumers->new($database);
 my $rows      = 0;

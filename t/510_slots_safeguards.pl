@@ -16,7 +16,7 @@ use Test::More;
 my $database = PgLeader::Cluster->new(
 	roles    => [qw(voter voter witness)],
 	settings => { failover_slots => 'on' },
-	conf     => 'wal_level = logical');
+	conf     => "wal_level = logical\nautovacuum = off\n");
 my ($primary, $standby, $witness) = $database->ids;
 $database->start_database;
 

@@ -36,7 +36,7 @@ is_deeply([ sort @listed ], \@alerts, 'the manual lists the alerts');
 
 my $database = PgLeader::Cluster->new(
 	wal_segment_mb => 1,
-	conf           => "wal_keep_size = 0\n");
+	conf           => "wal_keep_size = 0\nautovacuum = off\n");
 my $archive = PgLeader::Archive->new($database);
 my $http    = PgLeader::Http->new($database);
 
