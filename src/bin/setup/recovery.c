@@ -286,6 +286,7 @@ ctl_recovery_replay(const CtlSetup *setup)
 	const char *signal_file = ctl_local_data_file(local, "recovery.signal");
 	CtlLocal	started = describe_private_start(setup);
 	PGconn	   *connection;
+	const char *state;
 	const char *last;
 
 	ctl_steps_set_unfinished("The recovery has archived nothing, and the former cluster can still be started.\n"
@@ -295,10 +296,11 @@ ctl_recovery_replay(const CtlSetup *setup)
 
 	/*
 	 * PostgreSQL removes its signal file a moment before the recovery has
-	 * ended.  After a crash in between, it would replay past the target.
+	 * ended.  After a crash in between, it would replay past the target.  A
+	 * server in crash recovery had ended its archive recovery before.
 	 */
-	if (!ctl_file_exists(signal_file) &&
-		strstr(ctl_installation_read_control(local, "Database cluster state"), "recovery"))
+	state = ctl_installation_read_control(local, "Database cluster state");
+	if (!ctl_file_exists(signal_file) && strstr(state, "recovery") && !strstr(state, "crash"))
 		ctl_file_write(signal_file, "");
 
 	/* A backup of a standby has this file, with which recovery never ends. */
