@@ -62,6 +62,8 @@ END
 $site->run([0], 'pg_leaderctl config set work_mem=5MB');
 $site->value($site->primary, $_)
   foreach 'CREATE TABLE orders AS SELECT 42',
+  q{CREATE SUBSCRIPTION feed CONNECTION 'host=/nonexistent' PUBLICATION feed WITH (connect = false)},
+  'ALTER SUBSCRIPTION feed ENABLE',
   'CREATE UNLOGGED TABLE cache ()', q{SELECT pg_create_restore_point('good')},
   'DROP TABLE orders';
 $site->archive_rows;
@@ -75,11 +77,22 @@ like(
 	attempt(3, "$force --yes"),
 	qr/^1 .*is still running.*write into its archive.*archive_mode=off/s,
 	'a spare host does not use the archive of a running cluster');
+my $command = $site->value(0, 'SHOW archive_command');
+like(
+	attempt(3, "$force --yes --set=archive_command='$command'"),
+	qr/^1 .*write into its archive/s,
+	'... nor if an option repeats its command');
 ok(-e $site->path(3, '$PGDATA/backup_label'), '... and is left as it was');
 like(
-	attempt(3, "$force --set=archive_mode=off"),
+	attempt(3, "$force --yes --set=archive_mode=off"),
+	qr/^1 .*is still running.*subscriptions.*replication_workers=0/s,
+	'it does not use the subscriptions of that cluster');
+my $drill =
+  "$force --set=archive_mode=off --set=max_logical_replication_workers=0";
+like(
+	attempt(3, $drill),
 	qr/^0 .*is the primary/s,
-	'without archiving, it makes a separate cluster');
+	'without either, it makes a separate cluster');
 is( $site->value(
 		3, 'SELECT *, (SELECT term > 100 FROM pg_leader_status) FROM orders'),
 	'42|t',
@@ -88,6 +101,29 @@ isnt(
 	slurp_file($site->path(3, '$PGDATA.pg_leader/secret')),
 	slurp_file($site->path(0, '$PGDATA.pg_leader/secret')),
 	'... with another secret');
+
+# The host is now the only member of a cluster.
+$site->run([3], 'server stop');
+restore(
+	3,
+	'recovery_target = immediate',
+	"archive_cleanup_command = 'pg_archivecleanup $archive %r'");
+like(
+	attempt(3, $drill),
+	qr/^1 .*remove files from its archive.*archive_cleanup_command=/s,
+	'it does not clean up the archive of a running cluster');
+$site->run([3], 'rm "$PGDATA/pg_logical/pg_leader_servers"');
+like(
+	attempt(3, $drill),
+	qr/^3 .*does not name the servers.*add --yes/s,
+	'a backup of 0.4 needs a confirmation, also on a host of another cluster'
+);
+like(
+	attempt(3, "$drill --set=archive_cleanup_command="),
+	qr/^0 .*is the primary/s,
+	'another target can be tried');
+is($site->value(3, q{SELECT to_regclass('orders') IS NULL}),
+	't', '... and is reached');
 $site->run([3], 'server stop');
 $site->check_rows('the original cluster');
 is(timelines_in_archive(), $timelines, '... has its archive to itself');

@@ -10,10 +10,14 @@
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/steps.h"
+#include "bin/server/plan.h"
 #include "bin/setup/former_servers.h"
 #include "bin/setup/found_data.h"
+#include "common/shared_config.h"
 
 #define HOOK_SETTING	"pg_leader.on_leader_change"
+#define CLEANUP_SETTING	"archive_cleanup_command"
+#define WORKERS_SETTING	"max_logical_replication_workers"
 
 static void
 add_server(SimpleStringList *servers, const char *host, int port)
@@ -52,8 +56,10 @@ ctl_former_servers_find(const CtlSetup *setup)
 	const char *text = ctl_file_read(ctl_local_data_file(local, SERVER_LIST_FILE), NULL);
 	const char *list = text ? text : "";
 	FoundMembers members = ctl_found_members(setup->state_directory);
+	const char *owner = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
 	CtlFormerServers servers = {0};
 
+	servers.is_one_cluster = owner && members.addresses.head && strtou64(owner, NULL, 10) == members.cluster_id;
 	for (char *rest = pg_strdup(list); rest;)
 	{
 		char	   *line = strsep(&rest, "\n");
@@ -80,11 +86,28 @@ ctl_former_servers_find(const CtlSetup *setup)
 	return servers;
 }
 
-/* Returns whether the planned configuration has a command for that setting which no option --set has given. */
+/* A CtlRewriter that changes nothing, but adds each setting to a SimpleStringList, as NAME=VALUE. */
+static const char *
+list_setting(const char *name, const char *value, void *list)
+{
+	simple_string_list_append(list, psprintf("%s=%s", name, value));
+	return value;
+}
+
+/*
+ * Returns whether the planned configuration has the former cluster's command for that setting.  A command of
+ * option --set counts only if it repeats that of the shared configuration in the data.
+ */
 static bool
 inherits_command(const CtlSetup *setup, const CtlEditor *editor, const char *name)
 {
-	return ctl_editor_get(editor, name, "")[0] != '\0' && !ctl_setup_given(setup, name);
+	const char *command = ctl_editor_get(editor, name, "");
+	const char *text = ctl_plan_read(ctl_local_data_file(setup->local, SHARED_CONFIG_FILE), NULL);
+	SimpleStringList shared = {0};
+
+	(void) ctl_editor_rewrite(text ? text : "", list_setting, &shared);
+	return command[0] != '\0' &&
+		(!ctl_setup_given(setup, name) || simple_string_list_member(&shared, psprintf("%s=%s", name, command)));
 }
 
 static bool
@@ -92,6 +115,29 @@ inherits_archive(const CtlSetup *setup, const CtlEditor *editor)
 {
 	return ctl_setup_archives(editor) &&
 		(inherits_command(setup, editor, "archive_command") || inherits_command(setup, editor, "archive_library"));
+}
+
+/*
+ * Returns a sentence on how the planned cluster would harm the one that its data comes from, or NULL if it
+ * would not.  Sets *options to the options that avoid all such harm.
+ */
+static const char *
+find_harm(const CtlSetup *setup, const CtlFormerServers *servers, const char **options)
+{
+	const CtlEditor *editor = ctl_local_editor(setup->local);
+	bool		archives = inherits_archive(setup, editor);
+	bool		cleans_up = inherits_command(setup, editor, CLEANUP_SETTING);
+	bool		runs_hook = inherits_command(setup, editor, HOOK_SETTING);
+	bool		subscribes = servers->has_subscriptions && ctl_editor_get_integer(editor, WORKERS_SETTING, 1) > 0;
+
+	*options = psprintf("%s%s%s%s", archives ? " --set=archive_mode=off" : "",
+						cleans_up ? " --set=" CLEANUP_SETTING "=" : "",
+						runs_hook ? " --set=" HOOK_SETTING "=" : "",
+						subscribes ? " --set=" WORKERS_SETTING "=0" : "");
+	return archives ? "The new cluster would write into its archive." :
+		cleans_up ? "The new cluster would remove files from its archive." :
+		runs_hook ? "The new cluster would run its " HOOK_SETTING "." :
+		subscribes ? "The new cluster would take changes away from its subscriptions." : NULL;
 }
 
 /*
@@ -119,14 +165,10 @@ is_stopped(const CtlSetup *setup, const char *server, const char *detail, const 
 const char *
 ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 {
-	const CtlEditor *editor = ctl_local_editor(setup->local);
-	bool		shares_archive = inherits_archive(setup, editor);
-	bool		shares_hook = inherits_command(setup, editor, HOOK_SETTING);
-	const char *detail = shares_archive ? "The new cluster would write into its archive." :
-	"The new cluster would run its " HOOK_SETTING ".";
-	const char *hint = psprintf("Stop all servers of that cluster.  To make a separate cluster beside it, add%s%s.",
-								shares_archive ? " --set=archive_mode=off" : "",
-								shares_hook ? " --set=" HOOK_SETTING "=" : "");
+	const char *options;
+	const char *harm = find_harm(setup, servers, &options);
+	const char *hint = psprintf("Stop all servers of that cluster.  To make a separate cluster beside it, add%s.",
+								options);
 	SimpleStringList of_host = servers->of_host;
 	const char *silent = NULL;
 
@@ -139,13 +181,13 @@ ctl_former_servers_check(const CtlSetup *setup, const CtlFormerServers *servers)
 	}
 	for (const SimpleStringListCell *cell = servers->of_data.head; cell; cell = cell->next)
 	{
-		if ((shares_archive || shares_hook) && !simple_string_list_member(&of_host, cell->val) &&
-			!is_stopped(setup, cell->val, detail, hint))
+		if (harm && !simple_string_list_member(&of_host, cell->val) &&
+			!is_stopped(setup, cell->val, harm, hint))
 			silent = silent ? psprintf("%s, %s", silent, cell->val) : cell->val;
 	}
 	if (silent)
 		return psprintf("There is no answer from %s.", silent);
-	return (shares_archive || shares_hook) && !of_host.head && !servers->of_data.head ?
+	return harm && !servers->is_one_cluster && !servers->of_data.head ?
 		"The backup does not name the servers of its cluster." : NULL;
 }
 

@@ -5,9 +5,9 @@
  *
  * Two clusters may be affected, which are usually the same.  The one that this host has belonged to
  * must always be stopped, since the new cluster takes its place.  The one that the backup was taken
- * from must be stopped if the new cluster would use its archive, or run its hook, which may move a
- * virtual IP address.  The node directory names the servers of the first, and the data names those of
- * the second (failover/data/server_list.h).
+ * from must be stopped if the new cluster would use its archive, consume the slots of its subscriptions,
+ * or run its hook, which may move a virtual IP address.  The node directory names the servers of the
+ * first, and the data names those of the second (failover/data/server_list.h).
  *
  *-------------------------------------------------------------------------
  */
@@ -21,6 +21,8 @@ typedef struct CtlFormerServers
 {
 	SimpleStringList of_host;
 	SimpleStringList of_data;
+	bool		is_one_cluster; /* both are known to be the same cluster */
+	bool		has_subscriptions;	/* the data is known to have enabled ones */
 } CtlFormerServers;
 
 /* Reads the lists.  Call this after the node's address is chosen, and before a new join file is planned. */

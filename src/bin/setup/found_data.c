@@ -232,6 +232,7 @@ ctl_found_members(const char *directory)
 
 	if (!record || little_endian(record + STATE_AT_STAMP_VERSION, 4) == 0)
 		return members;
+	members.cluster_id = little_endian(record + STATE_AT_CLUSTER_ID, 8);
 	members.own_id = (int) little_endian(record + STATE_AT_NODE_ID, 4);
 	list = read_member_list(directory, record, &length);
 	for (int id = 0; at + MEMBER_FIXED_SIZE <= length && id < (uint8) list[MEMBER_LIST_AT_COUNT]; id++)

@@ -37,6 +37,7 @@ typedef enum FoundState
 typedef struct FoundMembers
 {
 	SimpleStringList addresses; /* of all members, as HOST:UDP_PORT */
+	uint64		cluster_id;
 	int			own_id;
 	const char *own_address;	/* NULL if the server was no member */
 } FoundMembers;

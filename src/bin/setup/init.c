@@ -584,7 +584,7 @@ static void
 init_from_backup(CtlSetup *setup, bool has_new_password)
 {
 	CtlLocal   *local = setup->local;
-	const CtlRecovery *recovery = ctl_recovery_begin(setup);
+	CtlRecovery *recovery = ctl_recovery_begin(setup);
 	PGconn	   *connection;
 
 	if (!ctl_postmaster_is_running(local))
@@ -610,12 +610,6 @@ init_from_backup(CtlSetup *setup, bool has_new_password)
 		connection = ctl_recovery_replay(setup);
 		create_extension(setup, connection);
 		ctl_recovery_end(setup, recovery, connection);
-
-		/*
-		 * Check again, as the recovery may have taken hours, and may have
-		 * brought other shared settings.
-		 */
-		ctl_recovery_check(setup, recovery);
 	}
 	ctl_postmaster_stop(local);
 	make_node(setup, NULL, recovery->keeps_state);

@@ -199,6 +199,9 @@ describe_private_start(const CtlSetup *setup)
 		/* Subscriptions must not consume their publishers' slots yet. */
 		"--max_logical_replication_workers=0",
 
+		/* The archive may be that of a cluster which still runs. */
+		"--archive_cleanup_command=",
+
 		/* A failure is reported with the end of the log file. */
 		"--logging_collector=off", "--log_destination=stderr"
 	};
@@ -352,14 +355,23 @@ renew_shared_settings(const CtlSetup *setup, const CtlRecovery *recovery)
 }
 
 void
-ctl_recovery_end(const CtlSetup *setup, const CtlRecovery *recovery, PGconn *connection)
+ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connection)
 {
 	const CtlLocal *local = setup->local;
 
 	drop_names(connection, recovery->keeps_state ? setup->node_id : -1);
 	renew_shared_settings(setup, recovery);
+	recovery->servers.has_subscriptions =
+		PQntuples(ctl_sql(connection, "SELECT FROM pg_subscription WHERE subenabled", NULL)) > 0;
 	PQfinish(connection);
 	ctl_postmaster_stop(local);
+
+	/*
+	 * Check again, as the recovery may have taken hours, and may have brought
+	 * subscriptions or other shared settings.  The end of the recovery is not
+	 * recorded yet, so a repeated command looks for those too.
+	 */
+	ctl_recovery_check(setup, recovery);
 
 	/*
 	 * Remove pg_leader's records of the data and of the archive, which are as

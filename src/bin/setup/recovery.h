@@ -62,9 +62,10 @@ extern void ctl_recovery_check(const CtlSetup *setup, const CtlRecovery *recover
 
 /*
  * ctl_recovery_replay() lets the server recover to its target, and returns a superuser's connection to it.
- * ctl_recovery_end() closes that connection, stops the server, and leaves the data ready for a new cluster.
+ * ctl_recovery_end() closes that connection, stops the server, repeats ctl_recovery_check(), and leaves the data
+ * ready for a new cluster.
  */
 extern PGconn *ctl_recovery_replay(const CtlSetup *setup);
-extern void ctl_recovery_end(const CtlSetup *setup, const CtlRecovery *recovery, PGconn *connection);
+extern void ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connection);
 
 #endif							/* CTL_RECOVERY_H */
