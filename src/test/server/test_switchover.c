@@ -234,6 +234,11 @@ slots_settle(void)
 }
 
 void
+server_slot_save_logical(void)
+{
+}
+
+void
 archive_report(void)
 {
 }
