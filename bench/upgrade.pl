@@ -23,8 +23,8 @@ use Test::More;
 use Time::HiRes qw(time);
 
 my ($rounds) = @ARGV;
-my $scale = int(($ENV{SIZE} || 100) / 20) || 1;
-my $new = $PgLeader::Major::bindir;
+my $scale    = int(($ENV{SIZE} || 100) / 20) || 1;
+my $new      = $PgLeader::Major::bindir;
 
 sub loopback_bytes
 {
@@ -36,20 +36,30 @@ sub time_of_pg_upgrade
 {
 	my ($node) = @_;
 	my $folder = PostgreSQL::Test::Utils::tempdir_short();
-	my $old = `pg_config --bindir` =~ s/\n//r;
+	my $old    = `pg_config --bindir` =~ s/\n//r;
 
-	PgLeaderBench::run_or_die(qw(pg_basebackup --checkpoint=fast -D), "$folder/old", '-d', $node->connstr);
+	PgLeaderBench::run_or_die(qw(pg_basebackup --checkpoint=fast -D),
+		"$folder/old", '-d', $node->connstr);
 	unlink glob "$folder/old/{postgresql*.conf,standby.signal}";
 	append_to_file("$folder/old/postgresql.conf", '');
-	IPC::Run::run([ qw(postgres --single -D), "$folder/old", 'postgres' ], '<', \undef, '>&', \my $log)
+	IPC::Run::run([ qw(postgres --single -D), "$folder/old", 'postgres' ],
+		'<', \undef, '>&', \my $log)
 	  or die 'could not recover the copy';
-	PgLeaderBench::run_or_die("$new/initdb", qw(--data-checksums --no-sync -A trust -D), "$folder/new");
+	PgLeaderBench::run_or_die("$new/initdb",
+		qw(--data-checksums --no-sync -A trust -D),
+		"$folder/new");
 
 	my $began = time;
 	IPC::Run::run(
-		[ "$new/pg_upgrade", '--link', '-b', $old, '-d', "$folder/old", '-D', "$folder/new" ],
-		'>&', \$log, init => sub { chdir $folder })
-	  or die "pg_upgrade has failed: $log";
+		[
+			"$new/pg_upgrade", '--link',
+			'-b',              $old,
+			'-d',              "$folder/old",
+			'-D',              "$folder/new"
+		],
+		'>&',
+		\$log,
+		init => sub { chdir $folder }) or die "pg_upgrade has failed: $log";
 	my $seconds = time - $began;
 	PgLeaderBench::run_or_die('rm', '-r', "$folder/old", "$folder/new");
 	return $seconds;
@@ -59,10 +69,16 @@ sub time_of_pg_upgrade
 sub measure
 {
 	my ($factor) = @_;
-	my $cluster = PgLeader::Cluster->new(steady => 0, initdb => 1, settings => { PgLeaderBench::default_timings() });
+	my $cluster = PgLeader::Cluster->new(
+		steady   => 0,
+		initdb   => 1,
+		settings => { PgLeaderBench::default_timings() });
 	my $primary = $cluster->start_database;
 
-	PgLeaderBench::run_or_die(qw(pgbench -i -q -I dtGvp -s), $factor * $scale, $cluster->node($primary)->connstr('postgres'));
+	PgLeaderBench::run_or_die(
+		qw(pgbench -i -q -I dtGvp -s),
+		$factor * $scale,
+		$cluster->node($primary)->connstr('postgres'));
 	my $major = PgLeader::Major->new($cluster);
 	my $bare  = time_of_pg_upgrade($cluster->node($primary));
 	$cluster->wait_for_standbys($primary);
@@ -75,14 +91,19 @@ sub measure
 	{
 		$is_done = !grep { !$major->has_ended($_) } $cluster->ids;
 		push @commits, time
-		  if defined $cluster->session($primary)->query('INSERT INTO written VALUES (1)');
+		  if defined $cluster->session($primary)
+		  ->query('INSERT INTO written VALUES (1)');
 		Time::HiRes::sleep(0.05);
 	}
 	$bytes = loopback_bytes() - $bytes;
 	$major->upgraded_ok($cluster->ids);
 	$cluster->stop_all('immediate');
-	PgLeaderBench::run_or_die('rm', '-r', $cluster->node($_)->data_dir) foreach $cluster->ids;
-	return [ max(map { $commits[$_] - $commits[ $_ - 1 ] } 1 .. $#commits), $bare, $bytes / 1e6 ];
+	PgLeaderBench::run_or_die('rm', '-r', $cluster->node($_)->data_dir)
+	  foreach $cluster->ids;
+	return [
+		max(map { $commits[$_] - $commits[ $_ - 1 ] } 1 .. $#commits),
+		$bare, $bytes / 1e6
+	];
 }
 
 my (%results, %megabytes);
@@ -99,11 +120,15 @@ foreach my $factor (1, 10)
 		percentile(0.5, map { $_->[$column] } @{ $results{$factor} })
 	} 0 .. 2;
 
-	report(sprintf '%10d %8.1f s %9.1f s %7.1f s %6.1f MB', 100_000 * $factor * $scale, $outage, $bare, 2 * $bare + 5, $sent);
+	report(
+		sprintf '%10d %8.1f s %9.1f s %7.1f s %6.1f MB',
+		100_000 * $factor * $scale,
+		$outage, $bare, 2 * $bare + 5, $sent);
 	cmp_ok($outage, '<=', 2 * $bare + 5, 'the time without writes');
 	$megabytes{$factor} = $sent;
 }
-report(sprintf 'ten times the data takes %.2f times the bytes', $megabytes{10} / $megabytes{1});
+report(sprintf 'ten times the data takes %.2f times the bytes',
+	$megabytes{10} / $megabytes{1});
 cmp_ok(abs($megabytes{10} / $megabytes{1} - 1), '<=', 0.2, 'the bytes');
 
 done_testing();

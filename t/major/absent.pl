@@ -13,15 +13,17 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $to = $PgLeader::Major::to;
-my $cluster = PgLeader::Cluster->new(roles => [qw(voter voter voter replica)]);
+my $cluster =
+  PgLeader::Cluster->new(roles => [qw(voter voter voter replica)]);
 my $primary = $cluster->start_database;
-my $space = File::Spec->rel2abs(PostgreSQL::Test::Utils::tempdir());
-my $behind = 3;
+my $space   = File::Spec->rel2abs(PostgreSQL::Test::Utils::tempdir());
+my $behind  = 3;
 
 $cluster->ask($primary, $_)
-  foreach 'CREATE EXTENSION amcheck', "CREATE TABLESPACE space LOCATION '$space'",
+  foreach 'CREATE EXTENSION amcheck',
+  "CREATE TABLESPACE space LOCATION '$space'",
   'CREATE TABLE account TABLESPACE space AS SELECT generate_series(1, 1000) AS id, 0 AS balance';
-my $major = PgLeader::Major->new($cluster);
+my $major    = PgLeader::Major->new($cluster);
 my @standbys = $cluster->others($primary, $behind);
 
 $cluster->stop('fast', $behind);
@@ -30,18 +32,25 @@ my $writer = PgLeader::Writer->start($cluster);
 
 # The primary does not begin while a node that runs is not ready.
 $major->begin($_) foreach $primary, $standbys[0];
-$major->await($primary, qr/waiting for "pg_leaderctl upgrade" on node $standbys[1]/);
+$major->await($primary,
+	qr/waiting for "pg_leaderctl upgrade" on node $standbys[1]/);
 $writer->wait_for_rows(10);
 
 # Each standby's command ends as soon as it has the result, which only one of them then uses.
 $major->end($standbys[0], 'TERM');
 $major->begin($_, { kill => 'rename manifest' }) foreach @standbys;
-is($major->end($_), 'killed', "the command of node $_ is killed") foreach @standbys;
-like($major->said($primary), qr/node $behind is down, and will be cloned/, 'the primary warns of a node that is down');
+is($major->end($_), 'killed', "the command of node $_ is killed")
+  foreach @standbys;
+like(
+	$major->said($primary),
+	qr/node $behind is down, and will be cloned/,
+	'the primary warns of a node that is down');
 
 $major->begin($behind);
 $major->await($behind, qr/this node is behind and has to be cloned/);
-is($major->version($behind), $PgLeader::Major::from, 'a standby that is behind does not take the result');
+is($major->version($behind),
+	$PgLeader::Major::from,
+	'a standby that is behind does not take the result');
 
 # The primary's host is lost when one standby has the result, and has not started yet.
 $major->begin($standbys[0], { kill => 'rename PG_VERSION' });
@@ -49,19 +58,29 @@ $major->end($standbys[0]);
 $major->end($primary, 'KILL');
 $cluster->power_off($primary);
 $major->upgrade_ok(@standbys);
-like($major->said($standbys[1]), qr/fetching the result of pg_upgrade from node $standbys[0]/,
+like(
+	$major->said($standbys[1]),
+	qr/fetching the result of pg_upgrade from node $standbys[0]/,
 	'the other standby takes it from that one');
 $major->upgraded_ok($behind);
-like($major->said($behind), qr/so it clones node/, 'the node that was behind is cloned');
-is($cluster->value($behind, 'SELECT sum(balance) FROM account'), 1000, '... and has the rows that it missed');
+like(
+	$major->said($behind),
+	qr/so it clones node/,
+	'the node that was behind is cloned');
+is($cluster->value($behind, 'SELECT sum(balance) FROM account'),
+	1000, '... and has the rows that it missed');
 
 $writer->wait_for_rows(10);
 $major->upgrade_ok($primary);
 $writer->check('an upgrade that has lost its primary');
-is($cluster->count_in_log($_, qr/takes a base backup/), 0, "node $_ was not cloned") foreach $primary, @standbys;
+is($cluster->count_in_log($_, qr/takes a base backup/),
+	0, "node $_ was not cloned")
+  foreach $primary, @standbys;
 $major->data_ok('after the upgrade');
 
-$major->run_ok($_, [], qr/\A0: .*PostgreSQL $to already/, "node $_ is done") foreach $cluster->ids;
-is(join('', map { $major->leftovers($_) } $cluster->ids), '', '... and another run removes the result that it had kept');
+$major->run_ok($_, [], qr/\A0: .*PostgreSQL $to already/, "node $_ is done")
+  foreach $cluster->ids;
+is(join('', map { $major->leftovers($_) } $cluster->ids),
+	'', '... and another run removes the result that it had kept');
 
 done_testing();

@@ -22,24 +22,28 @@ my ($from, $to) = ($PgLeader::Major::from, $PgLeader::Major::to);
 my $stride = min($ENV{STEP_STRIDE} || 1, 9);
 
 # "init" runs initdb, so this database has checksums and segments of 16 MB.
-my $cluster = PgLeader::Cluster->new(roles => [qw(voter voter witness)], initdb => 1);
+my $cluster =
+  PgLeader::Cluster->new(roles => [qw(voter voter witness)], initdb => 1);
 my ($primary, $standby, $witness) = ($cluster->start_database, 1, 2);
 my $space = File::Spec->rel2abs(PostgreSQL::Test::Utils::tempdir());
 
 $cluster->ask($primary, $_)
-  foreach 'CREATE EXTENSION amcheck', "CREATE TABLESPACE space LOCATION '$space'",
+  foreach 'CREATE EXTENSION amcheck',
+  "CREATE TABLESPACE space LOCATION '$space'",
   'ALTER TABLE written SET TABLESPACE space', 'CREATE INDEX ON written (id)';
 $cluster->ask($primary, $_)
-  foreach q{SELECT pg_leader_set_config('work_mem', '5MB')}, q{SELECT pg_leader_rename_node(1, 'second')};
+  foreach q{SELECT pg_leader_set_config('work_mem', '5MB')},
+  q{SELECT pg_leader_rename_node(1, 'second')};
 
 # The extension was created in single-user mode, so the command has to carry it over by itself.
-my $extension = q{SELECT concat((SELECT settings FROM pg_leader_fetch_config()), (SELECT srvoptions FROM pg_foreign_server),
+my $extension =
+  q{SELECT concat((SELECT settings FROM pg_leader_fetch_config()), (SELECT srvoptions FROM pg_foreign_server),
 	(SELECT string_agg(concat(proname, has_function_privilege(role, oid, 'EXECUTE')), ' ' ORDER BY proname, role)
 	 FROM pg_proc, unnest('{public, pg_monitor, pgleader}'::name[]) AS role WHERE proname ~ '^pg_leader'))};
 my $before = $cluster->value($primary, $extension);
-my $major = PgLeader::Major->new($cluster);
-my $rows  = 0;
-my $boots = 0;
+my $major  = PgLeader::Major->new($cluster);
+my $rows   = 0;
+my $boots  = 0;
 
 sub commits_ok
 {
@@ -47,8 +51,17 @@ sub commits_ok
 
 	$cluster->ask_primary('INSERT INTO written VALUES (' . ++$rows . ')');
 	$cluster->wait_for_standbys($cluster->wait_for_primary);
-	is( join(' ', map { $cluster->value($_, 'SELECT count(*), paused FROM written, pg_leader_status GROUP BY 2 HAVING NOT paused') // 'paused' } 0, 1),
-		"$rows $rows", "$name: both voters have each commit");
+	is( join(
+			' ',
+			map {
+				$cluster->value($_,
+					'SELECT count(*), paused FROM written, pg_leader_status GROUP BY 2 HAVING NOT paused'
+				  )
+				  // 'paused'
+			} 0,
+			1),
+		"$rows $rows",
+		"$name: both voters have each commit");
 	return;
 }
 
@@ -59,8 +72,10 @@ sub kill_at
 
 	$major->begin($id, { kill => $step });
 	my $status = $major->end($id);
-	die "node $id, step $step: status $status\n" . $major->said($id) if $status ne 'killed' && $status ne '0';
-	return "node $id, step $step (" . (($major->steps($id))[-1] // 'none') . ')';
+	die "node $id, step $step: status $status\n" . $major->said($id)
+	  if $status ne 'killed' && $status ne '0';
+	return
+	  "node $id, step $step (" . (($major->steps($id))[-1] // 'none') . ')';
 }
 
 # Every other time the old server is started before, as by a boot.
@@ -69,11 +84,15 @@ sub undo_ok
 	my ($id, $name) = @_;
 	my $node = $cluster->node($id);
 
-	system_log(qw(pg_ctl start -s -t 5 -D), $node->data_dir, '-l', $node->logfile)
-	  if $boots++ % 2 == 0 && !$cluster->{running}{$id} && slurp_file($node->data_dir . '/PG_VERSION') == $from;
+	system_log(qw(pg_ctl start -s -t 5 -D),
+		$node->data_dir, '-l', $node->logfile)
+	  if $boots++ % 2 == 0
+	  && !$cluster->{running}{$id}
+	  && slurp_file($node->data_dir . '/PG_VERSION') == $from;
 	$major->begin($id, '--undo');
 	my $status = $major->end($id);
-	is("$status " . $major->version($id) . $major->leftovers($id), "0 $from", "$name: undone");
+	is("$status " . $major->version($id) . $major->leftovers($id),
+		"0 $from", "$name: undone");
 	return;
 }
 
@@ -82,7 +101,10 @@ sub undo_each_step
 {
 	my ($id) = @_;
 
-	for (my ($step, $phase) = (1 + int($stride / 2), 0); $phase < SWITCHED; $step += $phase > PREPARING ? 1 : $stride)
+	for (
+		my ($step, $phase) = (1 + int($stride / 2), 0);
+		$phase < SWITCHED;
+		$step += $phase > PREPARING ? 1 : $stride)
 	{
 		my $name = kill_at($id, $step);
 
@@ -96,8 +118,11 @@ sub undo_each_step
 sub repeat_each_step
 {
 	my ($id, $is_done) = @_;
-	my $data = $cluster->node($id)->data_dir;
-	my $state = sub { join ' ', $major->phase($id), glob "$data/{global,base,pg_wal/archive_status}" };
+	my $data  = $cluster->node($id)->data_dir;
+	my $state = sub {
+		join ' ', $major->phase($id),
+		  glob "$data/{global,base,pg_wal/archive_status}";
+	};
 	my ($step, $kills) = (1 + int($stride / 2), 0);
 
 	until ($is_done->())
@@ -106,7 +131,10 @@ sub repeat_each_step
 
 		kill_at($id, $step);
 		$kills++;
-		$step = $major->phase($id) <= PREPARING ? $step + $stride : $state->() eq $before ? $step + 1 : 1;
+		$step =
+			$major->phase($id) <= PREPARING ? $step + $stride
+		  : $state->() eq $before           ? $step + 1
+		  :                                   1;
 	}
 	cmp_ok($kills, '>', 1, "node $id goes on after each of $kills kills");
 	return;
@@ -130,7 +158,8 @@ sub offer
 $major->begin($witness);
 my $steps = offer();
 undo_each_step($standby);
-is($cluster->value($primary, 'SELECT count(*) FROM written'), 0, 'the former primary serves reads with the new version');
+is($cluster->value($primary, 'SELECT count(*) FROM written'),
+	0, 'the former primary serves reads with the new version');
 
 # Undoing is interrupted too.
 for (my $step = 1; $major->phase($primary) > PREPARING; $step++)
@@ -142,7 +171,10 @@ undo_ok($primary, 'the primary, which has offered its result');
 commits_ok('after that');
 
 $major->begin($standby);
-for (my $step = $steps % $stride || $stride; $step <= $steps; $step += $stride)
+for (
+	my $step = $steps % $stride || $stride;
+	$step <= $steps;
+	$step += $stride)
 {
 	my $name = kill_at($primary, $step);
 
@@ -150,7 +182,10 @@ for (my $step = $steps % $stride || $stride; $step <= $steps; $step += $stride)
 	commits_ok($name);
 }
 
-$major->run_ok($primary, [ { failure => 'rename PG_VERSION' } ], qr/\A1: .*The changes of this run were undone/s,
+$major->run_ok(
+	$primary,
+	[ { failure => 'rename PG_VERSION' } ],
+	qr/\A1: .*The changes of this run were undone/s,
 	'an error during the exchange is undone at once');
 commits_ok('after that');
 $major->end($standby, 'TERM');
@@ -168,11 +203,17 @@ $major->end($standby);
 repeat_each_step($standby, sub { $major->phase($standby) == SWITCHED });
 kill_at($standby, 1);
 is($major->end($primary), 'killed', 'both are killed after the election');
-$major->run_ok($_, ['--undo'], qr/\A1: .*cannot undo the upgrade/s, "node $_ refuses to go back") foreach $primary, $standby;
+$major->run_ok(
+	$_, ['--undo'],
+	qr/\A1: .*cannot undo the upgrade/s,
+	"node $_ refuses to go back") foreach $primary, $standby;
 
 # The files tell that too.
 $cluster->stop('fast', $standby);
-$major->run_ok($standby, ['--undo'], qr/\A1: .*cannot undo the upgrade/s, '... also if its server is down');
+$major->run_ok(
+	$standby, ['--undo'],
+	qr/\A1: .*cannot undo the upgrade/s,
+	'... also if its server is down');
 $stride = 1;
 foreach my $id ($primary, $standby)
 {
@@ -186,9 +227,13 @@ $major->upgrade_ok($witness);
 
 $writer->wait_for_rows(10);
 $writer->check('an upgrade that was killed again and again');
-is(join(' ', map { $major->version($_) } $cluster->ids), "$to $to $to", 'all nodes have the new version');
-is($cluster->count_in_log($_, qr/takes a base backup/), 0, "node $_ was never cloned") foreach $primary, $standby;
-is($cluster->value($primary, $extension), $before, 'settings, names and privileges have stayed');
+is(join(' ', map { $major->version($_) } $cluster->ids),
+	"$to $to $to", 'all nodes have the new version');
+is($cluster->count_in_log($_, qr/takes a base backup/),
+	0, "node $_ was never cloned")
+  foreach $primary, $standby;
+is($cluster->value($primary, $extension),
+	$before, 'settings, names and privileges have stayed');
 $major->data_ok('after the upgrade');
 
 $ENV{PATH} = "$PgLeader::Major::bindir:$ENV{PATH}";
@@ -196,7 +241,10 @@ $major->settle;
 my $offset = $cluster->log_size($primary = $cluster->wait_for_primary);
 $cluster->let_diverge($primary);
 $cluster->rejoin($primary);
-like($cluster->log_of($primary, $offset), qr/Rewinding its data took/, 'the witness votes in a failover, with a rewind');
+like(
+	$cluster->log_of($primary, $offset),
+	qr/Rewinding its data took/,
+	'the witness votes in a failover, with a rewind');
 $major->data_ok('after a failover');
 
 done_testing();

@@ -22,7 +22,8 @@ mkdir "$folder/$_" foreach qw(archive space);
 {
 	no warnings qw(redefine once);
 	*PgLeader::Cluster::node_directory = sub {
-		$_[0]->node($_[1])->data_dir . ($_[1] == 0 ? '/pg_leader.node' : '.pg_leader');
+		$_[0]->node($_[1])->data_dir
+		  . ($_[1] == 0 ? '/pg_leader.node' : '.pg_leader');
 	};
 }
 
@@ -49,7 +50,9 @@ $cluster->stop('fast', 2);
 rename "$data/pg_wal", "$folder/wal" or die "could not move pg_wal: $!";
 symlink "$folder/wal", "$data/pg_wal" or die "could not link pg_wal: $!";
 $cluster->start(2);
-sql('postgres', "CREATE EXTENSION amcheck; CREATE TABLESPACE space LOCATION '$folder/space'; CREATE DATABASE shop");
+sql('postgres',
+	"CREATE EXTENSION amcheck; CREATE TABLESPACE space LOCATION '$folder/space'; CREATE DATABASE shop"
+);
 sql('shop', <<'END');
 CREATE EXTENSION amcheck;
 CREATE TABLE item (id serial PRIMARY KEY, tags int[], body text) TABLESPACE space;
@@ -66,8 +69,11 @@ END
 is((on_primary(qw(config set work_mem=5MB)))[0], 0, 'a setting is shared');
 
 # A transaction of an earlier term, and one that was rolled back.
-my $receipt = q{SELECT format('%s, %L, %L', pg_leader_fencing_token(), pg_current_wal_insert_lsn(), pg_current_xact_id())};
-my @receipts = map { sql('postgres', "BEGIN; INSERT INTO written VALUES (0); $receipt; $_") } qw(COMMIT ROLLBACK);
+my $receipt =
+  q{SELECT format('%s, %L, %L', pg_leader_fencing_token(), pg_current_wal_insert_lsn(), pg_current_xact_id())};
+my @receipts = map {
+	sql('postgres', "BEGIN; INSERT INTO written VALUES (0); $receipt; $_")
+} qw(COMMIT ROLLBACK);
 $cluster->make_primary($primary = 1);
 my $major = PgLeader::Major->new($cluster);
 
@@ -77,84 +83,135 @@ my $major = PgLeader::Major->new($cluster);
 
 my $starts = $cluster->starts($primary);
 
-sql('shop', q{SELECT pg_create_logical_replication_slot('idle', 'test_decoding'); INSERT INTO item DEFAULT VALUES});
-$major->run_ok($primary, ['--dry-run'], qr/\A1: .*logical slot "idle" is not drained/s, 'a slot with changes is refused');
+sql('shop',
+	q{SELECT pg_create_logical_replication_slot('idle', 'test_decoding'); INSERT INTO item DEFAULT VALUES}
+);
+$major->run_ok(
+	$primary, ['--dry-run'],
+	qr/\A1: .*logical slot "idle" is not drained/s,
+	'a slot with changes is refused');
 sql('shop', q{SELECT FROM pg_logical_slot_get_changes('idle', NULL, NULL)});
 
 # The function's library is changed in the catalog, as if only the old version had it.
-sql('shop', q{CREATE FUNCTION absent() RETURNS text LANGUAGE c AS 'pg_leader', 'pg_leader_version';
+sql('shop',
+	q{CREATE FUNCTION absent() RETURNS text LANGUAGE c AS 'pg_leader', 'pg_leader_version';
 	UPDATE pg_proc SET probin = 'absent' WHERE proname = 'absent'});
 $cluster->wait_for_standbys($primary);
-$major->run_ok(2, ['--dry-run'], qr/\A1: .*PostgreSQL $to cannot load library "absent"/s,
+$major->run_ok(
+	2, ['--dry-run'],
+	qr/\A1: .*PostgreSQL $to cannot load library "absent"/s,
 	'a missing library is found, also on a standby');
 sql('shop', 'DROP FUNCTION absent');
 
 SKIP:
 {
-	skip "nothing is known to be dropped from $from to $to", 2 if $from > 15 || $to < 17;
+	skip "nothing is known to be dropped from $from to $to", 2
+	  if $from > 15 || $to < 17;
 	on_primary(qw(config set vacuum_defer_cleanup_age=1));
-	$major->run_ok($primary, ['--dry-run'], qr/\A1: .*unrecognized configuration parameter "vacuum_defer_cleanup_age"/s,
+	$major->run_ok(
+		$primary,
+		['--dry-run'],
+		qr/\A1: .*unrecognized configuration parameter "vacuum_defer_cleanup_age"/s,
 		'a shared setting that was dropped is found');
 	on_primary(qw(config reset vacuum_defer_cleanup_age));
 
 	# "pg_upgrade --check" passes this view.
-	sql('shop', 'CREATE VIEW old_column AS SELECT buffers_backend FROM pg_stat_bgwriter');
+	sql('shop',
+		'CREATE VIEW old_column AS SELECT buffers_backend FROM pg_stat_bgwriter'
+	);
 	$major->adapt;
-	$major->run_ok($primary, ['--dry-run'], qr/\A1: .*pg_upgrade has failed.*buffers_backend"? does not exist/s,
+	$major->run_ok(
+		$primary,
+		['--dry-run'],
+		qr/\A1: .*pg_upgrade has failed.*buffers_backend"? does not exist/s,
 		'so is a view on a column that was dropped');
 	sql('shop', 'DROP VIEW old_column');
 }
 
 # A consumer that is connected, while the writer goes on.
 my $server = $cluster->connection;
-sql('postgres', q{SELECT pg_create_logical_replication_slot('busy', 'test_decoding')});
+sql('postgres',
+	q{SELECT pg_create_logical_replication_slot('busy', 'test_decoding')});
 my $consumer = IPC::Run::start(
-	[ qw(pg_recvlogical --start --no-loop -s 1 -F 1 -S busy -f), "$folder/changes", '-d', $server ],
-	'<', '/dev/null', '>&', '/dev/null');
+	[
+		qw(pg_recvlogical --start --no-loop -s 1 -F 1 -S busy -f),
+		"$folder/changes", '-d', $server
+	],
+	'<',
+	'/dev/null',
+	'>&',
+	'/dev/null');
 my $writer = PgLeader::Writer->start($cluster);
-$major->run_ok($primary, ['--dry-run'], qr/\A0: .*rehearsing.*can go from PostgreSQL $from to $to$/s,
+$major->run_ok(
+	$primary, ['--dry-run'],
+	qr/\A0: .*rehearsing.*can go from PostgreSQL $from to $to$/s,
 	'the rehearsal succeeds under load');
-is($cluster->starts($primary), $starts, '... and no dry run has restarted the server');
-is(join('', map { $major->leftovers($_) } $cluster->ids), '', '... or left a file');
+is($cluster->starts($primary),
+	$starts, '... and no dry run has restarted the server');
+is(join('', map { $major->leftovers($_) } $cluster->ids),
+	'', '... or left a file');
 
 #
 # The upgrade
 #
 
-my $state = q{SELECT (SELECT string_agg(concat_ws(' ', node_id, name, host, cluster_id), ',') FROM pg_leader_get_servers()),
+my $state =
+  q{SELECT (SELECT string_agg(concat_ws(' ', node_id, name, host, cluster_id), ',') FROM pg_leader_get_servers()),
 	(SELECT settings FROM pg_leader_fetch_config()), current_setting('work_mem'), current_setting('data_checksums'),
 	(SELECT string_agg(term || ' ' || primary_id, ',' ORDER BY term) FROM pg_leader_primary_changes WHERE term <= %d)};
 my $term   = sql('postgres', 'SELECT pg_leader_term()');
 my $before = sql('postgres', sprintf $state, $term);
 my $rows   = $major->dump($primary, qw(--data-only --exclude-table=written));
-my $table  = $cluster->node(0)->data_dir . '/' . sql('postgres', q{SELECT pg_relation_filepath('written')});
-my $inode  = (stat $table)[1];
+my $table  = $cluster->node(0)->data_dir . '/'
+  . sql('postgres', q{SELECT pg_relation_filepath('written')});
+my $inode = (stat $table)[1];
 
 $major->begin($_) foreach $cluster->ids;
 $major->await($primary, qr/^running pg_upgrade/m);
-is($cluster->node($_)->safe_psql('shop', 'TABLE total'), 3000, "standby $_ serves reads while pg_upgrade runs")
+is($cluster->node($_)->safe_psql('shop', 'TABLE total'),
+	3000, "standby $_ serves reads while pg_upgrade runs")
   foreach 0, 2;
 $major->upgraded_ok($cluster->ids);
-like($major->said($primary), qr/analyzing the databases/, 'the primary analyzes');
-isnt(sql('postgres', q{SELECT count(last_analyze) FROM pg_stat_user_tables}), 0, '... its tables');
-is($major->leftovers($_), '', "node $_ has no old files") foreach $cluster->ids;
+like(
+	$major->said($primary),
+	qr/analyzing the databases/,
+	'the primary analyzes');
+isnt(sql('postgres', q{SELECT count(last_analyze) FROM pg_stat_user_tables}),
+	0, '... its tables');
+is($major->leftovers($_), '', "node $_ has no old files")
+  foreach $cluster->ids;
 is((stat $table)[1], $inode, 'a standby has kept the file of a table');
 ok(-l "$data/pg_wal", '... and the other its place for WAL');
 
 $writer->wait_for_rows(10);
 $writer->check('the upgrade');
-is(sql('postgres', sprintf $state, $term), $before, 'members, settings, checksums and history have stayed');
-is(sql('postgres', "SELECT term > $term AND NOT paused AND copies = 2 FROM pg_leader_status"),
-	't', 'the terms go on, and the cluster is resumed');
-is(join(' ', map { sql('postgres', "SELECT pg_leader_commit_outcome($_)") } @receipts),
-	'committed aborted', 'the outcomes of earlier transactions are known');
-ok($major->dump($primary, qw(--data-only --exclude-table=written)) eq $rows, 'the other rows are as before');
+is(sql('postgres', sprintf $state, $term),
+	$before, 'members, settings, checksums and history have stayed');
+is( sql('postgres',
+		"SELECT term > $term AND NOT paused AND copies = 2 FROM pg_leader_status"
+	),
+	't',
+	'the terms go on, and the cluster is resumed');
+is( join(' ',
+		map { sql('postgres', "SELECT pg_leader_commit_outcome($_)") }
+		  @receipts),
+	'committed aborted',
+	'the outcomes of earlier transactions are known');
+ok( $major->dump($primary, qw(--data-only --exclude-table=written)) eq $rows,
+	'the other rows are as before');
 $major->data_ok('after the upgrade');
-$major->run_ok(0, [], qr/\A0: this node has PostgreSQL $to already/, 'another run does nothing');
-$major->run_ok(0, ['--undo'], qr/\A1: .*cannot undo/, '... and there is no way back');
+$major->run_ok(
+	0, [],
+	qr/\A0: this node has PostgreSQL $to already/,
+	'another run does nothing');
+$major->run_ok(
+	0, ['--undo'],
+	qr/\A1: .*cannot undo/,
+	'... and there is no way back');
 
 my $segment = sql('postgres', 'SELECT pg_walfile_name(pg_switch_wal())');
-$cluster->wait_for(sub { -e "$folder/archive/$segment" }, 'the archive to go on');
+$cluster->wait_for(sub { -e "$folder/archive/$segment" },
+	'the archive to go on');
 
 #
 # A failover with a rewind
@@ -165,18 +222,33 @@ my $former = $primary;
 my $offset = $cluster->log_size($former);
 $primary = $cluster->let_diverge($former);
 $cluster->rejoin($former);
-like($cluster->log_of($former, $offset), qr/Rewinding its data took/, 'the former primary is rewound');
-sql('shop', 'INSERT INTO scratch VALUES (1); INSERT INTO item (body) VALUES (\'after\')');
+like(
+	$cluster->log_of($former, $offset),
+	qr/Rewinding its data took/,
+	'the former primary is rewound');
+sql('shop',
+	'INSERT INTO scratch VALUES (1); INSERT INTO item (body) VALUES (\'after\')'
+);
 $major->data_ok('after a failover');
 
 $consumer->finish;
-my %sent = map { $_ => 1 }
-  (slurp_file("$folder/changes") . sql('postgres', q{SELECT data FROM pg_logical_slot_get_changes('busy', NULL, NULL)}))
-  =~ /written: INSERT: id\[bigint\]:(\d+)/g;
-is(scalar(grep { !$sent{$_} } split /\n/, sql('postgres', 'SELECT id FROM written WHERE id > 0')),
-	0, 'the consumer of a slot gets each row of both versions');
-like(sql('shop', q{SELECT data FROM pg_logical_slot_get_changes('idle', NULL, NULL) WHERE data ~ 'item'}),
-	qr/\A[^\n]*'after'\z/, 'an idle slot has exactly the changes since the upgrade');
+my %sent = map { $_ => 1 } (
+	slurp_file("$folder/changes")
+	  . sql(
+		'postgres',
+		q{SELECT data FROM pg_logical_slot_get_changes('busy', NULL, NULL)})
+) =~ /written: INSERT: id\[bigint\]:(\d+)/g;
+is( scalar(
+		grep { !$sent{$_} } split /\n/,
+		sql('postgres', 'SELECT id FROM written WHERE id > 0')),
+	0,
+	'the consumer of a slot gets each row of both versions');
+like(
+	sql('shop',
+		q{SELECT data FROM pg_logical_slot_get_changes('idle', NULL, NULL) WHERE data ~ 'item'}
+	),
+	qr/\A[^\n]*'after'\z/,
+	'an idle slot has exactly the changes since the upgrade');
 $major->settle;
 
 done_testing();

@@ -10,7 +10,7 @@ set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 
 if [ $# -eq 0 ] && [ -n "${NEW_BINDIR-}" ]; then
-	heading "from PostgreSQL $("$PG_CONFIG" --version | cut -d ' ' -f 2) to $("$NEW_BINDIR/postgres" -V | cut -d ' ' -f 3)"
+	heading "from $("$PG_CONFIG" --version) to $("$NEW_BINDIR/postgres" -V)"
 	[ ! -w . ] || make -s -j"$(nproc)" all
 	# shellcheck disable=SC2086 # the names are words
 	exec script/dev/test/as_test_user.sh env "NEW_BINDIR=$NEW_BINDIR" script/dev/test/run_tests.sh tap \

@@ -87,9 +87,14 @@ sub new
 	{
 		$cluster->stop('fast', $id);
 		IPC::Run::run(
-			[ qw(postgres --single -D), $cluster->node($id)->data_dir, 'postgres' ],
-			'<', \(adapt_catalog() . "\n"), '>&', \my $output)
-		  or die 'could not adapt the witness';
+			[
+				qw(postgres --single -D), $cluster->node($id)->data_dir,
+				'postgres'
+			],
+			'<',
+			\(adapt_catalog() . "\n"),
+			'>&',
+			\my $output) or die 'could not adapt the witness';
 		$cluster->start($id);
 	}
 	$self->settle;
@@ -108,16 +113,19 @@ sub adapt
 
 sub settle
 {
-	my ($self) = @_;
+	my ($self)  = @_;
 	my $cluster = $self->{cluster};
-	my $voters = join ', ', $cluster->voters;
+	my $voters  = join ', ', $cluster->voters;
 
 	$cluster->wait_for_standbys($cluster->wait_for_primary);
 	$cluster->wait_for(
 		sub {
-			!@{ $cluster->ask_primary(
-				"SELECT FROM pg_leader_peers WHERE NOT is_self"
-				  . " AND (NOT reachable OR rank IS NULL AND node_id IN ($voters))") };
+			!@{
+				$cluster->ask_primary(
+						"SELECT FROM pg_leader_peers WHERE NOT is_self"
+					  . " AND (NOT reachable OR rank IS NULL AND node_id IN ($voters))"
+				)
+			};
 		},
 		'every voter to have a rank');
 	return;
@@ -129,7 +137,8 @@ sub databases
 
 	return map { $_->[0] } @{
 		$self->{cluster}->ask_primary(
-			'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1')
+			'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'
+		)
 	};
 }
 
@@ -166,14 +175,17 @@ sub begin
 {
 	my ($self, $id, @options) = @_;
 	my ($way, $step) = ref $options[0] ? %{ shift @options } : ();
-	my @interrupter = $way
+	my @interrupter =
+	  $way
 	  ? (
 		'LD_PRELOAD=' . PgLeader::Build::module('interrupter'),
 		"INTERRUPT_BY=$way", "INTERRUPT_AT=$step")
 	  : ();
 	my $log = $self->{logs}[$id] =
-	  ($PostgreSQL::Test::Utils::test_logfile =~ s/regress_log_//r)
-	  . '_run' . ++$runs . "_node$id.log";
+		($PostgreSQL::Test::Utils::test_logfile =~ s/regress_log_//r)
+	  . '_run'
+	  . ++$runs
+	  . "_node$id.log";
 
 	append_to_file($log, '');
 	push @all,
@@ -182,7 +194,9 @@ sub begin
 			'env',     @interrupter, "$bindir/pg_leaderctl",
 			'upgrade', '-D', $self->{cluster}->node($id)->data_dir, @options
 		],
-		'<', '/dev/null', '>>', $log, '2>&1');
+		'<',
+		'/dev/null',
+		'>>', $log, '2>&1');
 	return;
 }
 
@@ -221,8 +235,13 @@ sub _follow
 		my $before = $printed->();
 
 		PgLeader::Process::poll(
-			sub { $printed->() ne $before || $is_there->() || $self->has_ended($id) })
-		  or die "the command of node $id does not go on:\n" . $self->said($id);
+			sub {
+				$printed->() ne $before
+				  || $is_there->()
+				  || $self->has_ended($id);
+			})
+		  or die "the command of node $id does not go on:\n"
+		  . $self->said($id);
 	}
 	return;
 }
@@ -246,9 +265,13 @@ sub end
 	$self->_follow($id, sub { 0 });
 	$run->finish;
 	my $status = $run->full_result(0);
-	print "# pg_leaderctl upgrade on node $id: status $status\n", $self->said($id);
+	print "# pg_leaderctl upgrade on node $id: status $status\n",
+	  $self->said($id);
 	$self->{cluster}->note_whether_running($id);
-	return ($status & 127) == 9 ? 'killed' : $status & 127 ? "signal $status" : $status >> 8;
+	return
+		($status & 127) == 9 ? 'killed'
+	  : $status & 127        ? "signal $status"
+	  :                        $status >> 8;
 }
 
 sub ends_ok
@@ -293,8 +316,10 @@ sub upgraded_ok
 
 	foreach my $id (@ids)
 	{
-		$self->ends_ok($id, qr/\A0: .*^node $id runs PostgreSQL $to$/ms, "node $id is upgraded")
-		  or die 'the upgrade has failed';
+		$self->ends_ok(
+			$id,
+			qr/\A0: .*^node $id runs PostgreSQL $to$/ms,
+			"node $id is upgraded") or die 'the upgrade has failed';
 	}
 	return;
 }
@@ -318,13 +343,15 @@ sub version
 	my ($self, $id) = @_;
 
 	return $self->{cluster}->node($id)
-	  ->safe_psql('postgres', q{SELECT current_setting('server_version_num')::int / 10000});
+	  ->safe_psql('postgres',
+		q{SELECT current_setting('server_version_num')::int / 10000});
 }
 
 sub phase
 {
 	my ($self, $id) = @_;
-	my $record = $self->{cluster}->node($id)->data_dir . '/pg_leader.upgrade/pgsql_tmp.work/record';
+	my $record = $self->{cluster}->node($id)->data_dir
+	  . '/pg_leader.upgrade/pgsql_tmp.work/record';
 
 	return -e $record ? (slurp_file($record) =~ /^phase=(\d+)/m)[0] : 0;
 }
@@ -332,11 +359,13 @@ sub phase
 sub leftovers
 {
 	my ($self, $id) = @_;
-	my $data = $self->{cluster}->node($id)->data_dir;
+	my $data  = $self->{cluster}->node($id)->data_dir;
 	my $other = slurp_file("$data/PG_VERSION") == $to ? $from : $to;
 
-	return join ' ', grep { -e }
-	  glob "$data/pg_leader.upgrade $data/{pg_wal,pg_tblspc/*}/pgsql_tmp.upgrade $data/pg_tblspc/*/PG_${other}_*";
+	return join ' ',
+	  grep { -e }
+	  glob
+	  "$data/pg_leader.upgrade $data/{pg_wal,pg_tblspc/*}/pgsql_tmp.upgrade $data/pg_tblspc/*/PG_${other}_*";
 }
 
 =item $major->dump($id, @options)
@@ -365,8 +394,8 @@ sub dump
 				"$bindir/pg_dump", '--no-unlogged-table-data', @options,
 				$self->{cluster}->node($id)->connstr($database)
 			],
-			'>', \my $output)
-		  or die "could not dump $database on node $id";
+			'>',
+			\my $output) or die "could not dump $database on node $id";
 		$text .= $output;
 	}
 	return $text =~ s/^(--|\\(un)?restrict|SELECT pg_catalog.setval).*\n//mgr;
@@ -386,11 +415,13 @@ sub data_ok
 
 		command_ok(
 			[
-				"$bindir/pg_amcheck", '--heapallindexed', '-h', $node->host, '-p', $node->port,
-				map { ('-d', $_) } $self->databases
+				"$bindir/pg_amcheck", '--heapallindexed', '-h', $node->host,
+				'-p', $node->port, map { ('-d', $_) } $self->databases
 			],
 			"$name: pg_amcheck passes on node $id");
-		ok($self->dump($id) eq $dump, '... and its dump is that of the primary') if $id != $primary;
+		ok($self->dump($id) eq $dump,
+			'... and its dump is that of the primary')
+		  if $id != $primary;
 	}
 	return;
 }

@@ -187,8 +187,11 @@ sub run
 	$site->follow('upgrade.md', 'Downgrade pg_leader');
 
 	# PgLeader::Runbook::Recovery follows these, and "make check-deb" the major upgrade.
-	my %others = ('backup.md' => ['Barman'], 'tls.md' => ['A new cluster'],
-		'upgrade.md' => [ 'Prepare', 'Upgrade', 'If the upgrade is interrupted' ]);
+	my %others = (
+		'backup.md'  => ['Barman'],
+		'tls.md'     => ['A new cluster'],
+		'upgrade.md' =>
+		  [ 'Prepare', 'Upgrade', 'If the upgrade is interrupted' ]);
 	is(join('', $site->left_out($_, @{ $others{$_} // [] })),
 		'', "all commands of $_ were run")
 	  foreach
