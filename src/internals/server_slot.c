@@ -324,7 +324,7 @@ server_slot_update(const ServerSlot *wanted)
 	}
 }
 
-/* Makes a slot that is not in use count as idle since now.  PostgreSQL records that time from version 17 on. */
+/* Marks each logical slot as changed, since a checkpoint writes only such slots. */
 void
 server_slot_save_logical(void)
 {
@@ -341,6 +341,7 @@ server_slot_save_logical(void)
 	LWLockRelease(ReplicationSlotControlLock);
 }
 
+/* Makes a slot that is not in use count as idle since now.  PostgreSQL records that time from version 17 on. */
 void
 server_slot_touch(const char *name)
 {
