@@ -194,7 +194,12 @@ $major->end($standby, 'TERM');
 # The way forward
 #
 
-my $writer = PgLeader::Writer->start($cluster);
+# The pg_hba.conf of such a database asks for a password over TCP.
+my $writer = PgLeader::Writer->start(
+	$cluster,
+	$cluster->connstr($primary, $standby)
+	  . ' dbname=postgres target_session_attrs=read-write',
+	PgLeader::Writer::ROWS_PER_WRITER);
 $major->begin($standby, { kill => 'rename manifest' });
 repeat_each_step($primary, sub { $major->phase($primary) == SWITCHED });
 $major->end($witness, 'TERM');

@@ -43,7 +43,8 @@
 static void
 refuse_other_volume(const char *path)
 {
-	if (ctl_file_read_link(path) || ctl_directory_is_mount_point(path))
+	/* On an overlay file system, a plain file has another device number than its directory. */
+	if (ctl_file_read_link(path) || (ctl_directory_exists(path) && ctl_directory_is_mount_point(path)))
 		ctl_fail(psprintf("cannot upgrade a database in which \"%s\" is a symbolic link or a mount point", path), NULL,
 				 "Only pg_wal and the tablespaces can lie outside the data directory.  Move its contents there.");
 }
