@@ -77,7 +77,7 @@ foreach my $kind (sort keys %damage)
 
 	# It is elected before it replays, which a switchover would not allow.
 	my %titles = $database->processes($victim);
-	my ($startup) = grep { $titles{$_} =~ /startup/ } keys %titles;
+	my ($startup) = grep { $titles{$_} =~ /: startup/ } keys %titles;
 	PgLeader::Process::suspend($startup);
 	$database->stop('fast', $primary);
 	$database->wait_for_log($victim, qr/to "draining"/, $from);

@@ -68,7 +68,8 @@ my $primary  = $database->start_database;
 	my $writer = PgLeader::Writer->start($database);
 	my $former = $primary;
 	my @others = $database->standbys($primary);
-	my @replay = map { $database->wait_for_process($_, qr/startup/) } @others;
+	my @replay =
+	  map { $database->wait_for_process($_, qr/: startup/) } @others;
 
 	PgLeader::Process::suspend(@replay);
 	$database->ask($former,

@@ -335,7 +335,7 @@ sub kill_between_timelines
 	my ($position) = @_;
 	my ($former, @standbys) = settle();
 	my %startup =
-	  map { $_ => $database->wait_for_process($_, qr/startup/) } @standbys;
+	  map { $_ => $database->wait_for_process($_, qr/: startup/) } @standbys;
 
 	# The next primary is promoted when the others follow it, and not before.
 	PgLeader::Process::suspend(values %startup);

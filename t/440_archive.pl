@@ -32,7 +32,7 @@ sub hand_over_twice
 	foreach my $id (@standbys)
 	{
 		my %processes = $database->processes($id);
-		push @startup, grep { $processes{$_} =~ /startup/ } keys %processes;
+		push @startup, grep { $processes{$_} =~ /: startup/ } keys %processes;
 	}
 	is(scalar @startup, 2, 'both standbys replay');
 	PgLeader::Process::suspend(@startup);
