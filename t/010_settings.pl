@@ -216,12 +216,12 @@ foreach my $try (
 	[ 'log_file', 'x' x 1024,     $invalid, qr/at most 1023 characters/ ],
 	[ 'stall_timeout',            '-1',  qr/^-1 ms is outside / ],
 	[ 'switchover_drain_timeout', '61s', qr/^61000 ms is outside / ],
-	[ 'clone_max_rate',           '31',  qr/at least 32 kB per second/ ],
-	[ 'max_saved_wal_size',       '-1',  qr/^-1 MB is outside / ],
-	[ 'member_wal_keep_size',     '-1',  qr/^-1 MB is outside / ],
-	[ 'hook_timeout',             '-1',  qr/^-1 ms is outside / ],
-	[ 'hook_retry_interval',      '25h', qr/^90000000 ms is outside / ],
-	[ 'hook_repeat_interval',     '25h', qr/^90000000 ms is outside / ])
+	[ 'clone_max_rate',       '31', $invalid, qr/at least 32 kB per second/ ],
+	[ 'max_saved_wal_size',   '-1',  qr/^-1 MB is outside / ],
+	[ 'member_wal_keep_size', '-1',  qr/^-1 MB is outside / ],
+	[ 'hook_timeout',         '-1',  qr/^-1 ms is outside / ],
+	[ 'hook_retry_interval',  '25h', qr/^90000000 ms is outside / ],
+	[ 'hook_repeat_interval', '25h', qr/^90000000 ms is outside / ])
 {
 	my ($name, $value, $message, $detail) = @$try;
 
