@@ -84,13 +84,13 @@ my $major = PgLeader::Major->new($cluster);
 my $starts = $cluster->starts($primary);
 
 sql('shop',
-	q{SELECT pg_create_logical_replication_slot('idle', 'test_decoding'); INSERT INTO item DEFAULT VALUES}
+	q{SELECT pg_create_logical_replication_slot('t1_idle', 'test_decoding'); INSERT INTO item DEFAULT VALUES}
 );
 $major->run_ok(
 	$primary, ['--dry-run'],
-	qr/\A1: .*logical slot "idle" is not drained/s,
+	qr/\A1: .*logical slot "t1_idle" is not drained/s,
 	'a slot with changes is refused');
-sql('shop', q{SELECT FROM pg_logical_slot_get_changes('idle', NULL, NULL)});
+sql('shop', q{SELECT FROM pg_logical_slot_get_changes('t1_idle', NULL, NULL)});
 
 # The function's library is changed in the catalog, as if only the old version had it.
 sql('shop',
@@ -245,7 +245,7 @@ is( scalar(
 	'the consumer of a slot gets each row of both versions');
 like(
 	sql('shop',
-		q{SELECT data FROM pg_logical_slot_get_changes('idle', NULL, NULL) WHERE data ~ 'item'}
+		q{SELECT data FROM pg_logical_slot_get_changes('t1_idle', NULL, NULL) WHERE data ~ 'item'}
 	),
 	qr/\A[^\n]*'after'\z/,
 	'an idle slot has exactly the changes since the upgrade');

@@ -208,6 +208,8 @@ tier_long()
 	server_tests '' "${long_tests[@]}"
 	stage "memory checkers" make check-memory
 	stage "all versions of PostgreSQL" env -u SEED -u SEEDS $dev/test/check_versions.sh
+	stage "major upgrade from 15 to 18" make check-major FROM=15 TO=18
+	stage "the same from 17" make check-major FROM=17 TO=18
 	stage "Debian package" make check-deb
 	stage "the same on Debian 13, with PostgreSQL 17" make check-deb DEBIAN=13
 	stage "containers" make check-containers

@@ -35,6 +35,8 @@ verify_position(const Upgrade *upgrade)
 
 	if (strncmp(ctl_installation_read_control(local, "Database cluster state"), "shut down", strlen("shut down")) != 0)
 		ctl_fail("the server has not stopped cleanly", NULL, "See its log, and run the command again.");
+	if (ctl_upgrade_control_number(local, "Data page checksum version") != record->checksums)
+		ctl_fail("data checksums were turned on or off during the upgrade", NULL, "Run the command again.");
 	if (strcmp(checkpoint, record->checkpoint) != 0 || timeline != record->timeline ||
 		ctl_upgrade_has_later_timeline(upgrade))
 		ctl_fail("this node does not have the data on which pg_upgrade has run",
@@ -97,6 +99,17 @@ ctl_upgrade_follow(Upgrade *upgrade)
 			ctl_fail("this node has later data than that on which pg_upgrade has run",
 					 "The old version has had another primary since.",
 					 "Save what you need of it.  Then empty the data directory, and use \"pg_leaderctl join\".");
+
+		/*
+		 * The kit has the primary's control file, which says whether the
+		 * pages have checksums.  So a node that differs in that is cloned.
+		 */
+		if (row && manifest.checksums != upgrade->record.checksums)
+		{
+			awaited = "the new version to elect a primary, since this node differs in data checksums";
+			PQclear(row);
+			continue;
+		}
 		if (ctl_sql_is(row, "has_replayed") && take_kit(upgrade, source, &manifest))
 			return NULL;
 		if (!row || ctl_sql_is(row, "is_unknown") || ctl_sql_is(row, "has_received"))

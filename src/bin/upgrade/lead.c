@@ -28,6 +28,17 @@ ctl_upgrade_rehearse(const Upgrade *upgrade)
 	ctl_upgrade_private_discard(upgrade);
 }
 
+/* Returns whether a member's server says that it has data checksums. */
+static bool
+has_checksums(const UpgradeMember *member)
+{
+	PGresult   *row = ctl_sql_try(member->connection, "SELECT current_setting('data_checksums')::bool AS is_on", NULL);
+	bool		is_on = ctl_sql_is(row, "is_on");
+
+	PQclear(row);
+	return is_on;
+}
+
 /*
  * Each node that runs has to be ready, or it would miss the primary's last checkpoint and have to be cloned.
  * Enough voters have to take part for the new version to elect a primary and to commit.
@@ -58,6 +69,8 @@ ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
 			return psprintf("\"pg_leaderctl upgrade\" on node %d", member->id);
 		if (!member->is_witness && !member->is_streaming)
 			return psprintf("node %d to stream from the primary", member->id);
+		if (!member->is_witness && has_checksums(member) != has_checksums(upgrade->self))
+			return psprintf("node %d to have the primary's setting of data_checksums", member->id);
 	}
 	if (ready < Max(voters / 2 + 1, min_copies))
 		return psprintf("%d of the %d voters to run", Max(voters / 2 + 1, min_copies), voters);
@@ -82,17 +95,17 @@ warn_of_losses(const Upgrade *upgrade)
 	PQclear(slots);
 }
 
-/* Warns if the archiver has not finished during the shutdown. */
+/* Fails if the archiver has not finished during the shutdown, since the old pg_wal will be removed. */
 static void
-warn_of_unarchived(const Upgrade *upgrade)
+verify_archived(const Upgrade *upgrade)
 {
 	const char *statuses = ctl_local_data_file(upgrade->local, "pg_wal/archive_status");
 
 	for (char **name = ctl_upgrade_tree_list(statuses); *name; name++)
 	{
 		if (pg_str_endswith(*name, ".ready"))
-			pg_log_warning("file \"%.*s\" of the old version is not archived, and will be removed",
-						   (int) (strlen(*name) - strlen(".ready")), *name);
+			ctl_fail(psprintf("file \"%.*s\" is not archived", (int) (strlen(*name) - strlen(".ready")), *name),
+					 NULL, "Repair the archive, or turn archive_mode off.");
 	}
 }
 
@@ -102,6 +115,8 @@ convert_own_data(Upgrade *upgrade)
 {
 	UpgradeRecord *record = &upgrade->record;
 	const CtlLocal *local = upgrade->local;
+	bool		archives = !ctl_sql_equals(ctl_sql(upgrade->self->connection, "SHOW archive_mode", NULL),
+										   "archive_mode", "off");
 	const PGresult *slots;
 	char	  **relations;
 	size_t		count;
@@ -113,7 +128,8 @@ convert_own_data(Upgrade *upgrade)
 	record->checkpoint = ctl_installation_read_control(local, "Latest checkpoint location");
 	record->timeline = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID");
 	record->maker = upgrade->self->id;
-	warn_of_unarchived(upgrade);
+	if (archives)
+		verify_archived(upgrade);
 
 	ctl_say("running pg_upgrade on a copy of the catalogs");
 	ctl_upgrade_shadow_stopped(upgrade);

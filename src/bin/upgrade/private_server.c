@@ -38,10 +38,13 @@
 /* The first version with event triggers for logins, which might read a table. */
 #define LOGIN_TRIGGER_VERSION	17
 
-/* The shadow's pg_wal has symbolic links to real segments, which must not be recycled. */
+/*
+ * The shadow's pg_wal has symbolic links to real segments, which must not be recycled.  The WAL of a hash index
+ * lacks the image of some pages, which the shadow's recovery then finds empty.
+ */
 #define OWN_SETTINGS \
 "listen_addresses = ''\nfsync = off\nautovacuum = off\nhuge_pages = off\nwal_recycle = off\n" \
-"max_worker_processes = 0\nmax_logical_replication_workers = 0\n"
+"max_worker_processes = 0\nmax_logical_replication_workers = 0\nignore_invalid_pages = on\n"
 
 /* The settings that are taken from the real configuration. */
 static const char *const inherited[] = {

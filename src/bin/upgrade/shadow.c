@@ -86,7 +86,9 @@ copy_entry(const Upgrade *upgrade, const char *path, ShadowMode mode)
 			bool		is_temporary = (**name == 't' && isdigit((unsigned char) (*name)[1])) ||
 			strncmp(*name, "pgsql_tmp", strlen("pgsql_tmp")) == 0 || strcmp(*name, "pg_internal.init") == 0;
 
-			bytes += is_temporary ? 0 : copy_entry(upgrade, ctl_path(path, *name), mode);
+			/* A slot may have the name of a temporary file. */
+			if (!is_temporary || strcmp(path, "pg_replslot") == 0)
+				bytes += copy_entry(upgrade, ctl_path(path, *name), mode);
 		}
 	}
 	else if (!ctl_upgrade_is_of_relation(path, upgrade->relations, upgrade->relation_count))

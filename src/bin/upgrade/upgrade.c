@@ -162,6 +162,18 @@ resume_old_version(Upgrade *upgrade)
 	ctl_upgrade_resume(upgrade, ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version));
 }
 
+/*
+ * Returns whether the new version, whose database is in place, may have written to the files that it shares with
+ * the old one.  A witness takes writes without a new timeline, so there each start counts.
+ */
+static bool
+may_have_written(const Upgrade *upgrade)
+{
+	if (upgrade->is_witness)
+		return ctl_file_exists(ctl_local_data_file(upgrade->local, "postmaster.opts"));
+	return ctl_upgrade_has_later_timeline(upgrade);
+}
+
 /* Returns the node to the old version from any phase, or fails if the new version has written to the shared files. */
 static void
 go_back(void *argument)
@@ -173,7 +185,7 @@ go_back(void *argument)
 	if (upgrade->record.phase > UPGRADE_PREPARING)
 	{
 		ctl_upgrade_stop_server(upgrade);
-		if (upgrade->record.phase >= UPGRADE_MOVING && ctl_upgrade_has_later_timeline(upgrade))
+		if (upgrade->record.phase >= UPGRADE_MOVING && may_have_written(upgrade))
 		{
 			ctl_upgrade_exchange(upgrade);
 			ctl_upgrade_start_server(upgrade);
@@ -292,6 +304,7 @@ prepare(Upgrade *upgrade)
 
 	ctl_upgrade_verify_layout(upgrade);
 	upgrade->record.system_identifier = ctl_installation_read_control(upgrade->local, "Database system identifier");
+	upgrade->record.checksums = ctl_upgrade_control_number(upgrade->local, "Data page checksum version");
 	ctl_changes_begin(upgrade->local, "upgrade");
 	ctl_steps_set_unfinished(BOTH_WAYS "\n");
 	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
@@ -353,7 +366,8 @@ await_election(Upgrade *upgrade)
 		int			balance = 0;
 
 		if (ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version) && !upgrade->is_witness)
-			ctl_fail("the old version has a primary again", NULL,
+			ctl_fail("the old version has a primary again", NULL, may_have_written(upgrade) ?
+					 "This node cannot go back.  Empty its data directory, and use \"pg_leaderctl join\"." :
 					 "Run \"pg_leaderctl upgrade --undo\" on this host, and then begin anew on all.");
 		for (const UpgradeMember *member = upgrade->members; member; member = member->next)
 		{
@@ -372,6 +386,20 @@ await_election(Upgrade *upgrade)
 		ctl_upgrade_wait(upgrade, &wait, "the new version to elect a primary",
 						 "That takes a majority of the voters.  \"pg_leaderctl list\" shows their state.");
 	}
+}
+
+/* Fails if the new version's primary is from another run of pg_upgrade than this node's database. */
+static void
+verify_same_database(const Upgrade *upgrade)
+{
+	const char *query = "SELECT system_identifier AS id FROM pg_control_system()";
+	const PGresult *own = ctl_sql_try(upgrade->self->connection, query, NULL);
+	const PGresult *other = ctl_sql_try(ctl_upgrade_primary(upgrade, NEW_VERSION)->connection, query, NULL);
+
+	/* An administrator may have revoked the right to call that function. */
+	if (own && other && !ctl_sql_equals(other, "id", ctl_sql_text(own, "id")))
+		ctl_fail("this node has the result of an upgrade that the other nodes have undone", NULL,
+				 "Stop its server, run \"pg_leaderctl upgrade --undo\", and then \"pg_leaderctl upgrade\".");
 }
 
 /* Analyzes all databases of the local server, which is the primary. */
@@ -489,6 +517,8 @@ ctl_commands_upgrade(Ctl *ctl)
 	 */
 	ctl_steps_keep();
 	await_election(upgrade);
+	if (!upgrade->is_witness)
+		verify_same_database(upgrade);
 	finish(upgrade);
 	return CTL_YES;
 }

@@ -57,6 +57,7 @@ typedef struct UpgradeRecord
 	SimpleStringList options;	/* those of the server's command line */
 	int64		resumes;		/* 1 if the upgrade has paused the cluster */
 	int64		is_only_voter;
+	int64		checksums;		/* the version of data checksums, or 0 */
 
 	/* The names of each version's directory in a tablespace. */
 	const char *old_space;

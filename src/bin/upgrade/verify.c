@@ -19,6 +19,7 @@
 #include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/trial.h"
+#include "bin/setup/held_wal.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/string.h"
 
@@ -43,7 +44,10 @@
 static void
 refuse_other_volume(const char *path)
 {
-	/* On an overlay file system, a plain file has another device number than its directory. */
+	/*
+	 * On an overlay file system, a plain file has another device number than
+	 * its directory.
+	 */
 	if (ctl_file_read_link(path) || (ctl_directory_exists(path) && ctl_directory_is_mount_point(path)))
 		ctl_fail(psprintf("cannot upgrade a database in which \"%s\" is a symbolic link or a mount point", path), NULL,
 				 "Only pg_wal and the tablespaces can lie outside the data directory.  Move its contents there.");
@@ -219,6 +223,7 @@ ctl_upgrade_verify_host(Upgrade *upgrade)
 				 "Run \"pg_leaderctl store-membership\" first.");
 	upgrade->record.is_only_voter = upgrade->self->is_voter && ctl_sql_integer(row, "voters") == 1;
 	refuse_own_slots(upgrade);
+	ctl_held_wal_check(upgrade->local);
 	ctl_upgrade_read_catalogs(upgrade);
 	verify_room(upgrade);
 
@@ -241,7 +246,6 @@ ctl_upgrade_verify_host(Upgrade *upgrade)
 static void
 verify_archive(const Upgrade *upgrade)
 {
-	static const char *const held[] = {"pg_wal/" HELD_DIRECTORY_NAME, HELD_IN_DATA};
 	const CtlLocal *local = upgrade->local;
 	const char *statuses = ctl_local_data_file(local, "pg_wal/archive_status");
 	int64		end_us = ctl_upgrade_deadline(upgrade, ARCHIVE_LIMIT_US);
@@ -259,14 +263,6 @@ verify_archive(const Upgrade *upgrade)
 				ctl_fail(psprintf("file \"%.*s\" is not archived", (int) (strlen(*name) - strlen(".ready")), *name),
 						 NULL, hint);
 			ctl_steps_pause();
-		}
-	}
-	for (size_t i = 0; i < lengthof(held); i++)
-	{
-		for (char **name = ctl_upgrade_tree_list(ctl_local_data_file(local, held[i])); *name; name++)
-		{
-			if (isxdigit((unsigned char) **name))
-				ctl_fail(psprintf("file \"%s/%s\" is not archived", held[i], *name), NULL, hint);
 		}
 	}
 }
