@@ -105,7 +105,7 @@ sub await_rows
 foreach my $host (@hosts)
 {
 	$host->run(<<"END");
-[ -e /usr/lib/postgresql/$from/bin/pg_leaderctl ] || apt-get -q -y install /packages/new.deb
+[ -e /usr/lib/postgresql/$from/bin/pg_leaderctl ] || dpkg -i /packages/new.deb
 [ -d /etc/postgresql/$from/main ] || pg_createcluster $from main
 mkdir -p /etc/systemd/system/postgresql\@$from-main.service.d
 printf '[Service]\\nLimitNOFILE=4321\\n' >/etc/systemd/system/postgresql\@$from-main.service.d/own.conf
