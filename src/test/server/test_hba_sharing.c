@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "common/hba_files.h"
 #include "common/hba_sharing.h"
 #include "common/shared_config.h"
 
@@ -85,6 +86,9 @@ test_equal_rules(void **state)
 		assert_string_equal(meaning(spellings[i]), meaning(ADMIT));
 	for (int i = 0; i < lengthof(others); i++)
 		assert_string_not_equal(meaning(others[i]), meaning(ADMIT));
+
+	/* A malformed mask is not taken for one that admits all addresses. */
+	assert_string_not_equal(meaning("host all app 10.0.0.1 255.x trust"), meaning("host all app 10.0.0.1/0 trust"));
 }
 
 static void
@@ -149,6 +153,14 @@ test_first_sharing_keeps_what_rejects_the_nodes(void **state)
 	present = "host all +all all reject\n" TOP;
 	assert_non_null(strstr(changes(present, compose(present, "", "host all +all all reject\n"), present),
 						   "puts line 3"));
+}
+
+/* A rejection that only this node has must not get ahead of an earlier rule that admits the same login. */
+static void
+test_first_sharing_lets_no_rejection_overtake(void **state)
+{
+	assert_string_equal(compose(ADMIT REJECT TOP, "", ADMIT), TOP "\n" MARKED(ADMIT));
+	assert_string_equal(compose(REPORT REJECT TOP, "", REPORT), REJECT TOP "\n" MARKED(REPORT));
 }
 
 static void
@@ -239,6 +251,16 @@ test_sorted_file(void **state)
 }
 
 static void
+test_sorted_file_keeps_own_comments(void **state)
+{
+	const char *last = TOP MARKED("# why\n" LOCAL);
+	const char *future = compose("# own\n# why \t\n" NODES LOCAL, last, LOCAL);
+
+	assert_non_null(strstr(future, "# own\n"));
+	assert_null(strstr(future, "# why"));
+}
+
+static void
 test_replaced_file(void **state)
 {
 	const char *last = TOP MARKED(LOCAL) REPORT;
@@ -287,6 +309,42 @@ test_no_password_is_shown(void **state)
 	assert_false(hba_rules_has_password("local all all password"));
 }
 
+static void
+test_no_control_character_is_shown(void **state)
+{
+	assert_string_equal(hba_rules_show(hba_rules_parse("local\tall a\033b\177c peer").lines), "local all a b c peer");
+}
+
+/* A visitor for hba_files_walk() that appends the path to the string at "context", and returns a made-up text. */
+static const char *
+note_visit(const char *path, bool is_directory, void *context)
+{
+	char	  **visited = context;
+
+	*visited = psprintf("%s%s ", *visited, path);
+	if (is_directory)
+		return "a.conf\n.hidden.conf\nb.conf.old\nconf\n";
+	if (strcmp(path, "/etc/hba") == 0)
+		return "include one # two\ninclude_if_exists \"/a b\"\ninclude_dir ../d\nlocal include all,@users peer\n";
+	if (strcmp(path, "/d/a.conf") == 0)
+		return "local @bases @ peer\n# include three\n";
+	return strcmp(path, "/o") == 0 ? "include o\n" : NULL;
+}
+
+static void
+test_included_files(void **state)
+{
+	char	   *visited = "";
+
+	hba_files_walk("/etc/hba", note_visit, &visited);
+	assert_string_equal(visited, "/etc/hba /etc/one /a b /d /d/a.conf /d/bases /etc/users ");
+
+	/* A file that includes itself is followed for ten levels. */
+	visited = "";
+	hba_files_walk("/o", note_visit, &visited);
+	assert_string_equal(visited, "/o /o /o /o /o /o /o /o /o /o /o ");
+}
+
 int
 main(void)
 {
@@ -295,14 +353,18 @@ main(void)
 		cmocka_unit_test(test_whose_order_matters),
 		cmocka_unit_test(test_first_sharing_keeps_the_order),
 		cmocka_unit_test(test_first_sharing_keeps_what_rejects_the_nodes),
+		cmocka_unit_test(test_first_sharing_lets_no_rejection_overtake),
 		cmocka_unit_test(test_what_the_author_has_not_asked_for),
 		cmocka_unit_test(test_file_of_0_4),
 		cmocka_unit_test(test_edits),
 		cmocka_unit_test(test_comments_may_stand_anywhere),
 		cmocka_unit_test(test_sorted_file),
+		cmocka_unit_test(test_sorted_file_keeps_own_comments),
 		cmocka_unit_test(test_replaced_file),
 		cmocka_unit_test(test_end_of_sharing),
-		cmocka_unit_test(test_no_password_is_shown)
+		cmocka_unit_test(test_no_password_is_shown),
+		cmocka_unit_test(test_no_control_character_is_shown),
+		cmocka_unit_test(test_included_files)
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
