@@ -229,6 +229,9 @@ static void
 test_invalid_history(void **state)
 {
 	assert_null(wal_history_parse(3, "1\tnowhere\n"));
+	assert_null(wal_history_parse(3, "1\t0/\n"));
+	assert_null(wal_history_parse(3, "1\t0/100000000\n"));
+	assert_non_null(wal_history_parse(3, "1\t0/FFFFFFFF\n"));
 	assert_null(wal_history_parse(3, "2\t0/1\n1\t0/2\n"));
 	assert_null(wal_history_parse(3, "3\t0/1\n"));
 	assert_null(wal_history_parse(0, ""));
