@@ -265,6 +265,102 @@ test_restored_snapshot_is_a_new_incarnation(void **state)
 	RUN_WHILE(VIEW(C).incarnation == snapshot.incarnation || VIEW(C).node_role != RAFT_NODE_VOTER);
 }
 
+/* ----------
+ * What a node refuses
+ * ----------
+ */
+
+/* A term is a timeline, so a node that entered such a term could never be promoted. */
+static void
+test_membership_of_a_term_beyond_the_limit_is_dropped(void **state)
+{
+	RaftMembership membership;
+	RaftInput	input = {.type = RAFT_INPUT_MEMBERSHIP,.of.membership = &membership};
+
+	cluster = small_create_stored("vvv");
+	membership = cluster->nodes[A].disk.membership;
+	membership.stamp.term = RAFT_TIMELINE_LIMIT;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_DROPPED);
+	assert_int_equal(cluster->nodes[B].disk.term, VIEW(A).term);
+	membership.stamp.term = VIEW(A).term + 1;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_OK);
+}
+
+static void
+test_entry_beyond_the_count_is_invalid(void **state)
+{
+	RaftMembership membership;
+	RaftInput	input = {.type = RAFT_INPUT_MEMBERSHIP,.of.membership = &membership};
+
+	cluster = small_create_stored("vvv");
+	membership = cluster->nodes[A].disk.membership;
+	membership.stamp.version++;
+	membership.members[D].address = 50;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_INVALID);
+	membership.members[D].address = 0;
+	membership.members[D].incarnation = 50;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_INVALID);
+	membership.members[D].incarnation = 0;
+	assert_int_equal(small_feed(cluster, B, &input), RAFT_OK);
+}
+
+/* Starts node B from that record. */
+static RaftResult
+start_from(const RaftDurable *record)
+{
+	return raft_init(cluster->nodes[B].raft, &cluster->nodes[B].config, record, true, cluster->now_ns, 1);
+}
+
+static void
+test_record_must_fit_its_membership(void **state)
+{
+	RaftDurable record;
+
+	cluster = small_create_stored("vvv");
+	record = cluster->nodes[B].disk;
+	record.membership.stamp.term = record.term + 1;
+	assert_int_equal(start_from(&record), RAFT_INVALID);
+	record = cluster->nodes[B].disk;
+	record.membership.min_copies = 4;
+	assert_int_equal(start_from(&record), RAFT_INVALID);
+	record = cluster->nodes[B].disk;
+	record.standing = RAFT_NEW;
+	assert_int_equal(start_from(&record), RAFT_INVALID);
+	assert_int_equal(start_from(&cluster->nodes[B].disk), RAFT_OK);
+}
+
+/* Otherwise a removed node could drive the members into its term. */
+static void
+test_removed_node_brings_no_term(void **state)
+{
+	uint64_t	term;
+
+	cluster = small_create_stored("vvvv");
+	change(RAFT_REQUEST_ALTER, D, RAFT_NODE_NONE);
+	small_run(cluster, 500);
+	term = VIEW(B).term;
+	(void) hand_over(RAFT_MESSAGE_HEARTBEAT, D, B, term + 1, &VIEW(B).stamp);
+	assert_int_equal(VIEW(B).term, term);
+	assert_int_equal(VIEW(B).leader_id, A);
+	(void) hand_over(RAFT_MESSAGE_HEARTBEAT, C, B, term + 1, &VIEW(B).stamp);
+	assert_int_equal(VIEW(B).term, term + 1);
+}
+
+/* During a rewind or a clone, the data is neither the old copy nor the new one. */
+static void
+test_no_cluster_from_data_that_is_being_replaced(void **state)
+{
+	RaftRequest found = {.kind = RAFT_REQUEST_FOUND,.address = A + 1};
+	RaftInput	mark = {.type = RAFT_INPUT_MARK_DATA};
+
+	cluster = small_create(0, 0);
+	small_start(cluster, A);
+	assert_null(raft_objection(cluster->nodes[A].raft, &found));
+	assert_int_equal(small_feed(cluster, A, &mark), RAFT_OK);
+	ask(A, RAFT_REQUEST_FOUND, A, RAFT_NODE_VOTER, RAFT_REFUSED);
+	assert_string_equal(raft_objection(cluster->nodes[A].raft, &found), "The data of this node is being replaced.");
+}
+
 int
 main(void)
 {
@@ -283,6 +379,11 @@ main(void)
 		TEST(test_new_incarnation_does_not_count_for_the_former),
 		TEST(test_only_voter_that_lost_its_state_does_not_lead),
 		TEST(test_restored_snapshot_is_a_new_incarnation),
+		TEST(test_membership_of_a_term_beyond_the_limit_is_dropped),
+		TEST(test_entry_beyond_the_count_is_invalid),
+		TEST(test_record_must_fit_its_membership),
+		TEST(test_removed_node_brings_no_term),
+		TEST(test_no_cluster_from_data_that_is_being_replaced),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

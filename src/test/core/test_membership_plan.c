@@ -115,6 +115,81 @@ test_min_copies_makes_a_pair(void **state)
 	assert_true(small_commits(cluster, 200));
 }
 
+/* Asserts that node A refuses the request for that reason, and keeps its membership. */
+static void
+assert_refused(RaftRequestKind kind, int32_t subject, RaftNodeRole role, uint64_t address, const char *reason)
+{
+	RaftInput	input = {.type = RAFT_INPUT_REQUEST};
+	uint32_t	version = VIEW(A).stamp.version;
+
+	input.of.request.kind = kind;
+	input.of.request.node_id = subject;
+	input.of.request.role = role;
+	input.of.request.address = address;
+	assert_int_equal(small_feed(cluster, A, &input), RAFT_REFUSED);
+	assert_string_equal(raft_objection(cluster->nodes[A].raft, &input.of.request), reason);
+	assert_int_equal(VIEW(A).stamp.version, version);
+}
+
+static void
+test_request_must_fit_the_members(void **state)
+{
+	cluster = small_create_stored("vvv");
+	assert_refused(RAFT_REQUEST_ADD, B, RAFT_NODE_VOTER, 50, "The node ID is in use.");
+	assert_refused(RAFT_REQUEST_ALTER, D, RAFT_NODE_VOTER, 50, "There is no such node.");
+	assert_refused(RAFT_REQUEST_ADD, D, RAFT_NODE_REPLICA, B + 1, "Another node has that address.");
+	assert_refused(RAFT_REQUEST_ALTER, C, RAFT_NODE_VOTER, B + 1, "Another node has that address.");
+	change(RAFT_REQUEST_ADD, D, RAFT_NODE_REPLICA);
+	assert_roles(A, "vvvl");
+}
+
+static void
+test_node_moves_only_if_a_majority_remains(void **state)
+{
+	RaftRequest move = {.kind = RAFT_REQUEST_ALTER,.node_id = B,.role = RAFT_NODE_VOTER,.address = 50};
+
+	cluster = small_create_stored("vvv");
+	assert_null(raft_objection(cluster->nodes[A].raft, &move));
+	small_crash(cluster, C);
+	small_run(cluster, 3000);
+	assert_refused(RAFT_REQUEST_ALTER, B, RAFT_NODE_VOTER, 50, "No majority would be left while the node moves.");
+	move.node_id = C;
+	assert_null(raft_objection(cluster->nodes[A].raft, &move));
+}
+
+static void
+test_only_a_node_with_data_becomes_a_voter(void **state)
+{
+	cluster = small_create_stored("vvwl");
+	assert_refused(RAFT_REQUEST_ALTER, C, RAFT_NODE_VOTER, 0, "The node has no data.");
+	change(RAFT_REQUEST_ALTER, D, RAFT_NODE_VOTER);
+}
+
+static void
+test_request_of_an_unknown_kind_is_invalid(void **state)
+{
+	cluster = small_create_stored("vvv");
+	ask(A, (RaftRequestKind) 99, B, RAFT_NODE_VOTER, RAFT_INVALID);
+}
+
+static void
+test_id_of_a_removed_node_is_the_last_choice(void **state)
+{
+	RaftMembership membership;
+
+	cluster = small_create_stored("vvvl");
+	change(RAFT_REQUEST_ALTER, D, RAFT_NODE_NONE);
+	membership = cluster->nodes[A].disk.membership;
+	assert_int_equal(membership_free_id(&membership, D + 1), D);
+	assert_int_equal(membership_free_id(&membership, 5000), E);
+
+	for (int id = E; id < RAFT_MAX_NODES; id++)
+		membership.members[id].role = RAFT_NODE_REPLICA;
+	assert_int_equal(membership_free_id(&membership, 5000), D);
+	membership.members[D].role = RAFT_NODE_REPLICA;
+	assert_int_equal(membership_free_id(&membership, 5000), RAFT_NO_NODE);
+}
+
 int
 main(void)
 {
@@ -127,6 +202,11 @@ main(void)
 		TEST(test_voter_has_time_to_answer_a_new_leader),
 		TEST(test_min_copies_makes_commits_wait),
 		TEST(test_min_copies_makes_a_pair),
+		TEST(test_request_must_fit_the_members),
+		TEST(test_node_moves_only_if_a_majority_remains),
+		TEST(test_only_a_node_with_data_becomes_a_voter),
+		TEST(test_request_of_an_unknown_kind_is_invalid),
+		TEST(test_id_of_a_removed_node_is_the_last_choice),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -591,6 +591,100 @@ test_caretaker(void **state)
 	core_free(&core);
 }
 
+static void
+test_primary_is_not_promoted_again(void **state)
+{
+	Core		core;
+
+	(void) state;
+	start_primary(&core, 3);
+	core.data.state = RAFT_DATA_STANDBY;
+	assert_int_equal(core_promote(&core), RAFT_NOT_LEADER);
+	assert_int_equal(core_view(&core).data.state, RAFT_DATA_PRIMARY);
+	core_free(&core);
+}
+
+static void
+test_follower_takes_no_input_of_a_leader(void **state)
+{
+	RaftInput	progress = {.type = RAFT_INPUT_PROGRESS};
+	Core		core;
+
+	(void) state;
+	core_start_standby(&core, 3, 5, 3, 100);
+	assert_int_equal(switch_over(&core, 2, RAFT_REASON_STEP_DOWN), RAFT_NOT_LEADER);
+	assert_int_equal(core_feed(&core, &progress), RAFT_NOT_LEADER);
+	core_free(&core);
+}
+
+/* To have all WAL is not enough: the primary would stop, and its successor would not campaign. */
+static void
+test_switchover_needs_a_successor_that_can_be_elected(void **state)
+{
+	Core		core;
+	RaftMessage ack;
+
+	(void) state;
+	start_primary(&core, 3);
+	core_tell_data(&core, RAFT_DATA_PRIMARY, 6, 500);
+	ack = core_ack_message(&core, 2, 1, PROMISE_NS);
+	ack.position = core_position(6, 500);
+	ack.priority = 0;
+	core_receive(&core, &ack);
+	assert_int_equal(switch_over(&core, 2, RAFT_REASON_STEP_DOWN), RAFT_NOT_ELIGIBLE);
+	assert_false(core_view(&core).must_stop);
+	acknowledge_at(&core, 2, 6, 500);
+	assert_int_equal(switch_over(&core, 2, RAFT_REASON_STEP_DOWN), RAFT_OK);
+	core_free(&core);
+}
+
+static void
+test_cluster_is_not_made_without_a_state_file(void **state)
+{
+	RaftRequest force = {.kind = RAFT_REQUEST_FORCE,.address = 1};
+	Core		core;
+
+	(void) state;
+	core_start_standby(&core, 3, 5, 3, 100);
+	core.failing_writes = 1;
+	core_heartbeat(&core, 1, 6, 1);
+	assert_true(core_view(&core).storage_failed);
+	assert_string_equal(raft_objection(core.raft, &force), "This node cannot write its state file.");
+	core_free(&core);
+}
+
+/* If enough standbys are on its timeline, the leader does not lack standbys, so it gets no more time. */
+static void
+test_leader_with_enough_standbys_does_not_wait(void **state)
+{
+	Core		core;
+
+	(void) state;
+	for (int timeline = 5; timeline <= 6; timeline++)
+	{
+		start_promoted(&core, 3);
+		for (uint64_t end_ns = core.now_ns + 2 * core.config.promotion_timeout_ns; core.now_ns < end_ns;)
+		{
+			const RaftMessage *heartbeat;
+
+			core_run_until(&core, core.now_ns + HEARTBEAT_NS);
+			heartbeat = core_sent(&core, RAFT_MESSAGE_HEARTBEAT, 1);
+			if (heartbeat != NULL)
+			{
+				RaftMessage ack = core_ack_message(&core, 1, heartbeat->round, PROMISE_NS);
+
+				/* With priority 0, the standby is no successor. */
+				ack.priority = 0;
+				ack.data_state = RAFT_DATA_STANDBY;
+				ack.position = core_position(timeline, 101);
+				core_receive(&core, &ack);
+			}
+		}
+		assert_int_equal(core_view(&core).must_stop, timeline == 6);
+		core_free(&core);
+	}
+}
+
 int
 main(void)
 {
@@ -616,6 +710,11 @@ main(void)
 		cmocka_unit_test(test_least_replay_backlog_goes_first),
 		cmocka_unit_test(test_switchover_waits_for_the_last_record),
 		cmocka_unit_test(test_caretaker),
+		cmocka_unit_test(test_primary_is_not_promoted_again),
+		cmocka_unit_test(test_follower_takes_no_input_of_a_leader),
+		cmocka_unit_test(test_switchover_needs_a_successor_that_can_be_elected),
+		cmocka_unit_test(test_cluster_is_not_made_without_a_state_file),
+		cmocka_unit_test(test_leader_with_enough_standbys_does_not_wait),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

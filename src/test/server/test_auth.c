@@ -272,6 +272,23 @@ test_bad_file_changes_nothing(void **state)
 	assert_false(is_accepted(OTHER_SECRET));
 }
 
+static void
+test_proof_must_have_the_expected_length(void **state)
+{
+	char		proof[AUTH_PROOF_LENGTH + 2] = "";
+
+	START_WITH(SECRET "\n");
+	assert_true(auth_prove("a statement", proof));
+	assert_true(auth_is_proof("a statement", proof, AUTH_PROOF_LENGTH));
+	assert_false(auth_is_proof("another statement", proof, AUTH_PROOF_LENGTH));
+	proof[AUTH_PROOF_LENGTH] = '0';
+	assert_false(auth_is_proof("a statement", proof, AUTH_PROOF_LENGTH));
+	assert_false(auth_is_proof("a statement", proof, AUTH_PROOF_LENGTH + 1));
+	proof[8] = '\0';
+	assert_false(auth_is_proof("a statement", proof, AUTH_PROOF_LENGTH));
+	assert_true(auth_is_proof("a statement", proof, 8));
+}
+
 int
 main(void)
 {
@@ -282,7 +299,8 @@ main(void)
 		cmocka_unit_test(test_first_signs_and_all_verify),
 		cmocka_unit_test(test_one_secret_of_several_lines),
 		cmocka_unit_test(test_rotation),
-		cmocka_unit_test(test_bad_file_changes_nothing)
+		cmocka_unit_test(test_bad_file_changes_nothing),
+		cmocka_unit_test(test_proof_must_have_the_expected_length),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -261,6 +261,28 @@ test_own_report(void **state)
 	assert_int_equal(report.conflict_node, 2);
 }
 
+/* The peers decide by the origin whether WAL that they can no longer compare is acceptable. */
+static void
+test_own_report_tells_the_origin(void **state)
+{
+	const WalOrigin origins[] = {WAL_ORIGIN_UNKNOWN, WAL_ORIGIN_BASE_BACKUP, WAL_ORIGIN_MEMBER, WAL_ORIGIN_MEMBER};
+
+	for (int i = 0; i < lengthof(origins); i++)
+	{
+		RaftMessage report = {
+			.type = RAFT_MESSAGE_TERM_REPORT,.to = 2,.data_state = RAFT_DATA_STANDBY,.position = {2, END + 8 * i}
+		};
+
+		is_base_backup = (i & 1) != 0;
+		view.max_promise_ns = (i & 2) != 0 ? CLOCK_NS_PER_S : 0;
+		view.data.position = report.position;
+		(void) bootstrap_complete(&view, &report);
+		answer_probes();
+		assert_true(bootstrap_complete(&view, &report));
+		assert_int_equal(report.wal_origin, origins[i]);
+	}
+}
+
 #define TEST(name)	cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -274,6 +296,7 @@ main(void)
 		TEST(test_base_backup_leaves_it_to_the_original),
 		TEST(test_wal_beyond_a_fork),
 		TEST(test_own_report),
+		TEST(test_own_report_tells_the_origin),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

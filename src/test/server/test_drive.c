@@ -18,6 +18,7 @@
 #include <cmocka.h>
 
 #include "pipeline/drive.h"
+#include "port/clock.h"
 #include "test/core/core_fixture.h"
 
 static Core core;
@@ -190,6 +191,61 @@ test_only_heartbeats_pass_a_write(void **state)
 	core_free(&core);
 }
 
+static void
+ignore_result(void *context, const RaftInput *input, RaftResult result)
+{
+}
+
+/* Begins to drive a leader that has a lease in the cell, and has to write a longer promise. */
+static void
+begin_leaders_write(Drive *drive, LeaseCell *cell)
+{
+	static const DriveCalls calls = {.feed = use_fixture_clock,.answered = ignore_result};
+	RaftInput	input = {RAFT_INPUT_RECONFIGURE};
+
+	core_start_member(&core, 0, 3, 5);
+
+	/* The cell compares the lease's end with the real clock. */
+	core.now_ns += clock_now_ns() + SECONDS(86400);
+	core_lead(&core);
+	lease_cell_init(cell);
+	drive_begin(drive, core.raft, cell, &calls, NULL);
+	assert_int_equal(drive_next(drive), DRIVE_PUBLISH);
+	input.of.timings = core_timings();
+	input.of.timings.election_timeout_min_ns += HEARTBEAT_NS;
+	drive_feed(drive, &input);
+	assert_int_equal(drive_next(drive), DRIVE_WRITE);
+	assert_int_equal(lease_cell_valid_term(cell, NULL), 6);
+}
+
+static void
+test_fault_revokes_the_lease(void **state)
+{
+	RaftInput	input = {RAFT_INPUT_TICK};
+	LeaseCell	cell;
+	Drive		drive;
+
+	begin_leaders_write(&drive, &cell);
+	assert_int_equal(drive_feed(&drive, &input), RAFT_NOT_DRAINED);
+	assert_int_equal(drive_next(&drive), DRIVE_BROKEN);
+	assert_int_equal(lease_cell_valid_term(&cell, NULL), 0);
+	core_free(&core);
+}
+
+static void
+test_failed_write_ends_the_lease(void **state)
+{
+	LeaseCell	cell;
+	Drive		drive;
+
+	begin_leaders_write(&drive, &cell);
+	drive_write_failed(&drive);
+	assert_int_equal(drive_next(&drive), DRIVE_PUBLISH);
+	assert_true(drive.view.storage_failed);
+	assert_int_equal(lease_cell_valid_term(&cell, NULL), 0);
+	core_free(&core);
+}
+
 int
 main(void)
 {
@@ -198,6 +254,8 @@ main(void)
 		cmocka_unit_test(test_confirmations_stop_before_data_is_read),
 		cmocka_unit_test(test_lease_is_raised_after_the_write),
 		cmocka_unit_test(test_only_heartbeats_pass_a_write),
+		cmocka_unit_test(test_fault_revokes_the_lease),
+		cmocka_unit_test(test_failed_write_ends_the_lease),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -11,6 +11,8 @@
  */
 #include "state_file_fixture.h"
 
+#include <sys/resource.h>
+
 #define CLUSTER_ID		UINT64CONST(0x1122334455667788)
 #define INCARNATION		UINT64CONST(0xabcdef0123456789)
 
@@ -288,6 +290,42 @@ test_unattached_node_writes_nothing(void **state)
 	assert_int_equal(load_version(), 1);
 }
 
+static void
+test_list_must_be_a_regular_file(void **state)
+{
+	(void) make_stored();
+	assert_int_equal(rename(DIRECTORY "/members.0", "list"), 0);
+	assert_int_equal(symlink("../list", DIRECTORY "/members.0"), 0);
+	assert_lost(STATE_DAMAGED, NODE_ID);
+	assert_int_equal(rename("list", DIRECTORY "/members.0"), 0);
+	assert_int_equal(load_version(), 1);
+}
+
+/* A list that cannot be opened now may be intact, so the node must not give up its state. */
+static void
+test_unreadable_list_is_no_loss(void **state)
+{
+	struct rlimit usual;
+	struct rlimit scarce;
+	StateFile  *file;
+	int			next_fd;
+
+	(void) make_stored();
+	crash();
+	file = open_file();
+
+	/* Leave one descriptor, which the state file takes. */
+	next_fd = dup(STDERR_FILENO);
+	assert_int_equal(close(next_fd), 0);
+	assert_int_equal(getrlimit(RLIMIT_NOFILE, &usual), 0);
+	scarce = usual;
+	scarce.rlim_cur = next_fd + 1;
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &scarce), 0);
+	ASSERT_ERROR(load(file), "/members.0\": ");
+	assert_int_equal(setrlimit(RLIMIT_NOFILE, &usual), 0);
+	assert_int_equal(load_version(), 1);
+}
+
 #define TEST(function) cmocka_unit_test_setup(function, begin_test)
 
 int
@@ -304,6 +342,8 @@ main(void)
 		TEST(test_copied_or_deleted_record),
 		TEST(test_copy_keeps_only_the_list),
 		TEST(test_unattached_node_writes_nothing),
+		TEST(test_list_must_be_a_regular_file),
+		TEST(test_unreadable_list_is_no_loss),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -13,9 +13,12 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
+#include "common/server_files.h"
 #include "error_fixture.h"
 #include "report/server_log.h"
 #include "shared_fixture.h"
@@ -220,6 +223,68 @@ test_no_birth_after_a_stored_membership(void **state)
 	assert_int_equal(found.peer_generation[1], 0);
 }
 
+static void
+test_copy_keeps_its_membership_only_with_failover(void **state)
+{
+	bool		had_failover = guc_failover;
+
+	on_disk = STATE_COPIED;
+	disk.standing = RAFT_AMNESIAC;
+	disk.membership.stamp.version = 4;
+	disk.membership.count = NODE_COUNT;
+	guc_failover = true;
+	(void) load();
+	assert_true(membership_is_stored(&found.membership));
+	guc_failover = false;
+	(void) load();
+	assert_false(membership_is_stored(&found.membership));
+	guc_failover = had_failover;
+}
+
+static void
+test_most_nodes_are_removed_only_without_failover(void **state)
+{
+	bool		had_failover = guc_failover;
+
+	on_disk = STATE_SHRUNK;
+	guc_failover = true;
+	ASSERT_ERROR(load(), "cannot remove more than half of the nodes");
+	guc_failover = false;
+	assert_int_equal(load(), STATE_REBORN);
+	guc_failover = had_failover;
+}
+
+/* Otherwise the former cluster and the new one could send the same timeline to one archive. */
+static void
+test_recovered_backup_skips_timelines(void **state)
+{
+	char		directory[] = "/tmp/pg_leader_recovery_XXXXXX";
+	FILE	   *file;
+
+	assert_non_null(mkdtemp(directory));
+	assert_int_equal(chdir(directory), 0);
+	assert_int_equal(mkdir("pg_logical", S_IRWXU), 0);
+	guc_peers.count = 0;
+	(void) load();
+	assert_int_equal(found.term, 7);
+
+	file = fopen(RECOVERY_FILE, "w");
+	assert_non_null(file);
+	fputs("12\n", file);
+	assert_int_equal(fclose(file), 0);
+	(void) load();
+	assert_int_equal(found.term, 12 + RAFT_FORGET_TIMELINE_JUMP);
+
+	/* Data that has joined a cluster's timeline since is no recovered backup. */
+	assert_int_equal(link(RECOVERY_FILE, TIMELINE_FILE), 0);
+	(void) load();
+	assert_int_equal(found.term, 7);
+
+	guc_peers.count = NODE_COUNT;
+	assert_true(unlink(TIMELINE_FILE) == 0 && unlink(RECOVERY_FILE) == 0 && rmdir("pg_logical") == 0);
+	assert_true(chdir("/") == 0 && rmdir(directory) == 0);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -234,6 +299,9 @@ main(void)
 		TEST(test_unwritten_loss),
 		TEST(test_generations_of_a_former_incarnation),
 		TEST(test_no_birth_after_a_stored_membership),
+		TEST(test_copy_keeps_its_membership_only_with_failover),
+		TEST(test_most_nodes_are_removed_only_without_failover),
+		TEST(test_recovered_backup_skips_timelines),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -222,6 +222,30 @@ test_lists_that_are_not_held(void **state)
 	assert_int_equal(judge(0), OFFER_IGNORED);
 }
 
+/* A cluster that has removed or readmitted the forced node has gone on without it, and is not ended. */
+static void
+test_only_a_cluster_that_counts_the_forced_node_is_ended(void **state)
+{
+	FormerCluster former = {.forced_id = 2,.incarnation = own.members[2].incarnation,.term = 105};
+
+	list.members[2].incarnation++;
+	assert_false(offers_make_answer(&list, &former));
+	list = own;
+	list.members[2].role = list.members[2].wanted = RAFT_NODE_NONE;
+	assert_false(offers_make_answer(&list, &former));
+
+	list = own;
+	assert_true(offers_make_answer(&list, &former));
+	assert_true(membership_is_given_up(&list));
+	assert_int_equal(list.members[SENDER].role, RAFT_NODE_REPLICA);
+	assert_int_equal(list.stamp.term, own.stamp.term);
+
+	/* The second answer has the term of the force, and there is no third. */
+	assert_true(offers_make_answer(&list, &former));
+	assert_int_equal(list.stamp.term, former.term);
+	assert_false(offers_make_answer(&list, &former));
+}
+
 #define TEST(function)	cmocka_unit_test_setup(function, set_up)
 
 int
@@ -237,6 +261,7 @@ main(void)
 		TEST(test_sender_that_can_be_asked),
 		TEST(test_majority_is_heard),
 		TEST(test_lists_that_are_not_held),
+		TEST(test_only_a_cluster_that_counts_the_forced_node_is_ended),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
