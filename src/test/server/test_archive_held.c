@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_archive_held.c
- *		Unit tests of held WAL on a disk that is nearly full.
+ *		Unit tests of held WAL on a disk that is nearly full, and of WAL that must not be held.
  *
  * If this broke, a primary whose backlog has filled its disk would lose that WAL as a
  * standby, or take the last room for copies of it.  t/445_archive_outage.pl has the rest.
@@ -35,6 +35,8 @@ static const ArchiveProgress lacks_both = {.timeline = 2,.first = 1,.segment = 5
 static uint64 room;
 static bool is_full;
 static bool is_recycling;
+static RaftPosition committed;
+static SlotList slots;
 
 /* The server frees memory by contexts. */
 const char *
@@ -146,19 +148,13 @@ timelines_of_data(void)
 RaftPosition
 progress_read_committed(void)
 {
-	return (RaftPosition)
-	{
-		0
-	};
+	return committed;
 }
 
 SlotList
 slot_table_read(void)
 {
-	return (SlotList)
-	{
-		0
-	};
+	return slots;
 }
 
 /* ----------
@@ -200,6 +196,8 @@ set_up(void **state)
 	room = 2 * SEGMENT_SIZE;
 	is_full = is_recycling_off = false;
 	is_recycling = true;
+	memset(&committed, 0, sizeof(committed));
+	slots.count = 0;
 	return 0;
 }
 
@@ -277,6 +275,50 @@ test_file_without_its_segment_is_not_held(void **state)
 	assert_false(files_exist(IN_WAL "/" OLD));
 }
 
+/* What a server outside the cluster may have written must not reach the archive. */
+static void
+test_of_foreign_data_only_committed_segments_stay_held(void **state)
+{
+	assert_null(archive_held_collect(HELD_AT_START));
+	committed.timeline = 1;
+	committed.lsn = 5 * SEGMENT_SIZE;
+	assert_null(archive_held_collect(HELD_OF_FOREIGN_DATA));
+	assert_true(files_exist(IN_WAL "/" NEEDED));
+	committed.lsn--;
+	assert_null(archive_held_collect(HELD_OF_FOREIGN_DATA));
+	assert_false(files_exist(IN_WAL "/" NEEDED));
+	assert_true(files_exist(IN_WAL "/" OLD));
+	committed.timeline = 0;
+	assert_null(archive_held_collect(HELD_OF_FOREIGN_DATA));
+	assert_false(files_exist(IN_WAL "/" OLD));
+}
+
+/* A segment with a file of its own is from before the data became foreign, and may be the only copy. */
+static void
+test_foreign_data_does_not_release_an_earlier_segment(void **state)
+{
+	assert_null(archive_held_collect(HELD_AT_START));
+	archive_held_settle(&lacks_both, true, true);
+	assert_null(archive_held_collect(HELD_OF_FOREIGN_DATA));
+	assert_int_equal(names_of_held(OLD), 1);
+}
+
+static void
+test_segment_that_a_slot_needs_stays_in_pg_wal(void **state)
+{
+	static ListedSlot listed[2];
+
+	/* The second slot reserves no WAL. */
+	listed[0].entry.restart_lsn = 4 * SEGMENT_SIZE - 1;
+	slots.slots = listed;
+	slots.count = lengthof(listed);
+	assert_int_equal(archive_held_first_for_slots(), 3);
+	assert_null(archive_held_collect(HELD_AT_START));
+	archive_held_settle(&lacks_both, true, true);
+	assert_true(files_exist(path_in_wal(OLD)));
+	assert_int_equal(names_of_held(OLD), 1);
+}
+
 int
 main(void)
 {
@@ -287,6 +329,9 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_failure_to_hold_is_told, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_unreadable_segment_is_held, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_file_without_its_segment_is_not_held, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_of_foreign_data_only_committed_segments_stay_held, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_foreign_data_does_not_release_an_earlier_segment, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_segment_that_a_slot_needs_stays_in_pg_wal, set_up, tear_down),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -37,6 +37,7 @@
 #define BUFFER_SIZE		256
 
 static XLogRecPtr committed;
+static bool is_rest_discarded;
 static int	data_messages;
 
 /* What consumer_stream.c needs of the server, and of its neighbours. */
@@ -124,7 +125,7 @@ consumer_gate_timeline(void)
 XLogRecPtr
 consumer_gate_limit(TimeLineID timeline, bool *is_final)
 {
-	*is_final = false;
+	*is_final = is_rest_discarded;
 	return committed;
 }
 
@@ -137,7 +138,7 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 void
 consumer_gate_refuse(TimeLineID timeline)
 {
-	abort();
+	elog(ERROR, "timeline %u is refused", timeline);
 }
 
 void
@@ -200,6 +201,7 @@ static int
 set_up(void **state)
 {
 	committed = data_messages = 0;
+	is_rest_discarded = false;
 	pq_putmessage('W', NULL, 0);
 	return 0;
 }
@@ -237,12 +239,23 @@ test_nothing_follows_the_end(void **state)
 	assert_int_equal(data_messages, 1);
 }
 
+static void
+test_stream_ends_where_a_failover_has_discarded_the_rest(void **state)
+{
+	committed = 0x100 + WAL_LENGTH;
+	is_rest_discarded = true;
+	send_data('w', 0x100);
+	ASSERT_ERROR(send_data('w', 0x110), "timeline 1 is refused");
+	assert_int_equal(data_messages, 1);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_held_wal_is_not_overwritten, set_up),
 		cmocka_unit_test_setup(test_nothing_follows_the_end, set_up),
+		cmocka_unit_test_setup(test_stream_ends_where_a_failover_has_discarded_the_rest, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -97,12 +97,30 @@ test_failure_is_not_the_end(void **state)
 	}
 }
 
+static void
+test_minimal_wal_level_is_raised_only_after_a_clean_shutdown(void **state)
+{
+	ControlFileData control = {.pg_control_version = PG_CONTROL_VERSION,.state = DB_IN_PRODUCTION};
+	bool		is_sound;
+
+	files_write_control(1, 0);
+	control.wal_level = WAL_LEVEL_MINIMAL;
+	assert_false(allow_standby(&control));
+	assert_int_equal(get_controlfile(DataDir, &is_sound)->wal_level, WAL_LEVEL_MINIMAL);
+	control.state = DB_SHUTDOWNED;
+	assert_true(allow_standby(&control));
+	assert_int_equal(get_controlfile(DataDir, &is_sound)->wal_level, WAL_LEVEL_REPLICA);
+	control.wal_level = WAL_LEVEL_LOGICAL;
+	assert_false(allow_standby(&control));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_failure_is_not_the_end),
 		TEST(test_start_of_a_standbys_clone_proves_nothing),
+		TEST(test_minimal_wal_level_is_raised_only_after_a_clean_shutdown),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

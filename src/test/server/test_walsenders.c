@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_walsenders.c
- *		Unit tests of how a primary counts the copies of its WAL.
+ *		Unit tests of how a primary counts the copies of its WAL, and of how far consumers may read.
  *
  * If this broke, a commit would be acknowledged that too few nodes have.
  *
@@ -17,7 +17,11 @@
 
 #include "access/xlog.h"
 #include "error_fixture.h"
+#include "access/xlogrecovery.h"
+#include "failover/consumers/consumer_gate.h"
 #include "failover/server/walsenders.h"
+#include "failover/wal/progress.h"
+#include "list_fixture.h"
 #include "replication/walsender.h"
 #include "replication/walsender_private.h"
 #include "shared_fixture.h"
@@ -57,6 +61,44 @@ GetFlushRecPtr(TimeLineID *insertTLI)
 	if (before_flush != NULL)
 		before_flush();
 	return flushed;
+}
+
+/* What consumer_gate.c needs besides. */
+static RaftPosition recorded;
+
+RaftPosition
+progress_read_committed(void)
+{
+	return recorded;
+}
+
+TimeLineID
+GetWALInsertionTimeLine(void)
+{
+	return TERM;
+}
+
+XLogRecPtr
+GetXLogReplayRecPtr(TimeLineID *replayTLI)
+{
+	*replayTLI = TERM;
+	return flushed;
+}
+
+/* Timeline TERM + 2 has forked from TERM at OWN.  No other timeline has a history file here. */
+List *
+readTimeLineHistory(TimeLineID targetTLI)
+{
+	TimeLineHistoryEntry *own = calloc(1, sizeof(*own));
+	TimeLineHistoryEntry *parent;
+
+	own->tli = targetTLI;
+	if (targetTLI != TERM + 2)
+		return lappend(NIL, own);
+	parent = calloc(1, sizeof(*parent));
+	parent->tli = TERM;
+	parent->end = own->begin = OWN;
+	return lappend(lappend(NIL, own), parent);
 }
 
 /* Commits count by that membership from now on. */
@@ -218,6 +260,55 @@ test_rule_is_read_after_the_flush(void **state)
 	assert_int_equal(walsenders_committed(), 0);
 }
 
+/* Checks how far a consumer may read the WAL of a timeline, and whether that limit can never grow. */
+static void
+assert_limit(TimeLineID timeline, XLogRecPtr limit, bool is_final)
+{
+	bool		is_found_final = !is_final;
+
+	assert_int_equal(consumer_gate_limit(timeline, &is_found_final), limit);
+	assert_int_equal(is_found_final, is_final);
+}
+
+static void
+test_consumer_gets_nothing_that_a_failover_has_discarded(void **state)
+{
+	RaftPosition *committed = &shared_state->published.committed;
+
+	is_in_recovery = guc_commit_quorum = true;
+	committed->timeline = TERM + 2;
+	committed->lsn = OWN + 50;
+	assert_limit(TERM + 2, OWN + 50, false);
+	assert_limit(TERM, OWN, true);
+	assert_limit(TERM + 1, InvalidXLogRecPtr, true);
+	assert_limit(TERM + 3, InvalidXLogRecPtr, false);
+
+	/* Until the history file has arrived, the fork is unknown. */
+	committed->timeline = TERM + 3;
+	assert_limit(TERM, InvalidXLogRecPtr, false);
+}
+
+static void
+test_standby_without_a_leader_serves_what_it_has_recorded(void **state)
+{
+	is_in_recovery = guc_commit_quorum = true;
+	recorded.timeline = TERM;
+	recorded.lsn = OWN;
+	assert_limit(TERM, OWN, false);
+	recorded.timeline = TERM + 2;
+	assert_limit(TERM, InvalidXLogRecPtr, false);
+}
+
+static void
+test_consumer_is_held_for_a_quorum_or_for_slots(void **state)
+{
+	guc_commit_quorum = false;
+	guc_failover_slots = true;
+	assert_limit(TERM, InvalidXLogRecPtr, false);
+	guc_failover_slots = false;
+	assert_limit(TERM, PG_UINT64_MAX, false);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -234,6 +325,9 @@ main(void)
 		TEST(test_only_voters_count),
 		TEST(test_stream_of_a_replaced_server),
 		TEST(test_rule_is_read_after_the_flush),
+		TEST(test_consumer_gets_nothing_that_a_failover_has_discarded),
+		TEST(test_standby_without_a_leader_serves_what_it_has_recorded),
+		TEST(test_consumer_is_held_for_a_quorum_or_for_slots),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
