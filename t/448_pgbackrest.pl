@@ -88,7 +88,9 @@ sub start_base_backup
 		[
 			qw(pg_basebackup --checkpoint=fast --max-rate=32k -Ft -X none -D),
 			PostgreSQL::Test::Utils::tempdir(),
-			'-d', $database->node($first)->connstr, @_
+			'-d',
+			$database->node($first)->connstr,
+			@_
 		]);
 
 	$database->wait_for_sql($first,

@@ -90,7 +90,8 @@ $major->run_ok(
 	$primary, ['--dry-run'],
 	qr/\A1: .*logical slot "t1_idle" is not drained/s,
 	'a slot with changes is refused');
-sql('shop', q{SELECT FROM pg_logical_slot_get_changes('t1_idle', NULL, NULL)});
+sql('shop',
+	q{SELECT FROM pg_logical_slot_get_changes('t1_idle', NULL, NULL)});
 
 # The function's library is changed in the catalog, as if only the old version had it.
 sql('shop',

@@ -202,7 +202,7 @@ run_command(const char *command, const char *name, const TableFacts *table)
 {
 	PlannedStmt statement = {.type = T_PlannedStmt,.commandType = CMD_UTILITY};
 	const char *text;
-	const		VacuumStmt *vacuum;
+	const VacuumStmt *vacuum;
 
 	/*
 	 * VACUUM commits the transaction, and ProcessUtility() afterwards frees

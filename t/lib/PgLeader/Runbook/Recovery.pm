@@ -115,6 +115,7 @@ sub _recover
 	$output .= $site->follow('disaster.md', 'Add the other hosts');
 	unlike($output, qr/warning/, 'the recovery warns of nothing');
 	_change_primary($site);
+
 	foreach my $id (0 .. 2)
 	{
 		is($site->value($id, 'TABLE orders'),
