@@ -13,8 +13,11 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $to = $PgLeader::Major::to;
-my $cluster =
-  PgLeader::Cluster->new(roles => [qw(voter voter voter replica)]);
+
+# A standby keeps the tablespace in its data directory, and pg_basebackup limits that path to 99 bytes.
+my $cluster = PgLeader::Cluster->new(
+	roles  => [qw(voter voter voter replica)],
+	prefix => 'c');
 my $primary = $cluster->start_database;
 my $space   = File::Spec->rel2abs(PostgreSQL::Test::Utils::tempdir());
 my $behind  = 3;

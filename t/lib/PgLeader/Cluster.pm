@@ -172,6 +172,10 @@ With 1, C<init> finds no data and runs initdb: there are data checksums, WAL seg
 
 whether the servers load "sick_host.c", for begin_fault()
 
+=item prefix => 'cluster'
+
+how the names of the nodes and of their directories begin
+
 =back
 
 =cut
@@ -199,6 +203,7 @@ sub new
 		install_paths      => [],
 		initdb             => 0,
 		sick_hosts         => 0,
+		prefix             => 'cluster',
 	}, $class;
 	foreach my $name (keys %params)
 	{

@@ -268,8 +268,8 @@ sub make_node
 	my ($cluster, $id) = @_;
 
 	my $install_path = $cluster->{install_paths}[$id];
-	my $node         = $cluster->{nodes}[$id]
-	  // PostgreSQL::Test::Cluster->new("cluster$cluster->{number}_node$id",
+	my $node = $cluster->{nodes}[$id] // PostgreSQL::Test::Cluster->new(
+		"$cluster->{prefix}$cluster->{number}_node$id",
 		defined $install_path ? (install_path => $install_path) : ());
 	my $template = _template($cluster);
 
