@@ -258,6 +258,10 @@ end(void)
 static int
 tear_down(void **state)
 {
+	/* After a failed check, the child may still be waiting for the test. */
+	seen->may_write = true;
+	seen->is_mirror_slow = false;
+	seen->is_awaited = true;
 	end();
 	assert_int_equal(munmap(seen, sizeof(Seen)), 0);
 	shared_fixture_end();
