@@ -422,16 +422,22 @@ static void
 test_mirror_is_not_waited_for(void **state)
 {
 	RaftDurable durable = {.term = 6};
+	bool		has_written_early;
 
 	seen->is_mirror_slow = true;
 	state_process_mirror();
 	assert_true(state_process_in_place());
 	state_process_renew(&durable);
 	assert_int_equal(state_process_renewal(), STATE_RENEWAL_UNDER_WAY);
-	assert_string_equal(seen->calls, "open ");
+	has_written_early = seen->is_writing || strstr(seen->calls, "write") != NULL;
 
+	/*
+	 * The renewal is finished before the calls are checked, or a failure
+	 * would leave it to the next test.
+	 */
 	seen->is_mirror_slow = false;
 	assert_int_equal(finish_renewal(), STATE_RENEWAL_DONE);
+	assert_false(has_written_early);
 	assert_string_equal(seen->calls, "open mirror write(6) mirror ");
 }
 
