@@ -530,7 +530,8 @@ require_either(FunctionCallInfo fcinfo, int first, const char *names)
 /*
  * SQL function that creates a new cluster with this node, optionally by force, which abandons the
  * node's former cluster, and waits for the node to lead it.  If that takes too long, there is only
- * a warning, because the cluster exists by then.
+ * a warning, because the cluster exists by then.  The function does not wait if the server has to
+ * restart first, or if a lease that the node may have granted outlasts the time limit.
  */
 Datum
 pg_leader_init(PG_FUNCTION_ARGS)

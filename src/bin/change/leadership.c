@@ -16,9 +16,9 @@
 #include "common/logging.h"
 
 /*
- * Returns how long to wait for the leader to hand over to another node:
- * --timeout, or else the limit that the leader reports for a handover, plus
- * the time for one answer.
+ * Returns how long to wait for the leader to hand over to another node.  That
+ * is --timeout, if given.  Otherwise it is the sum of the limit that the
+ * leader reports for a handover and the time for one answer.
  */
 static int64
 handover_limit(const Ctl *ctl, const CtlNode *leader)

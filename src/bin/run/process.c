@@ -250,9 +250,11 @@ await_start(Run *run)
 }
 
 /*
- * Waits without a server for as long as an upgrade needs that, and finds the programs for the data that it
- * leaves.  The hold is tested after the service has begun, and the upgrade looks for the service after it has
- * taken the hold, so one of the two always notices the other.
+ * Waits, with no server running, until "pg_leaderctl upgrade" allows a start, and then finds the programs for
+ * the version that the data has.
+ *
+ * The upgrade keeps the server stopped by one lock, the hold.  This process shows by another lock that it runs a
+ * server.  Each takes its own lock before it tests the other's, so one of the two always notices the other.
  */
 static void
 yield_to_upgrade(Run *run)

@@ -138,8 +138,9 @@ has_primary(const CtlNode *asked, int count, const void *about)
 /*
  * Enters each server's answer and its zone, from its tags, into nodes[], by
  * node ID.  Returns false if the servers belong to several clusters, or two
- * of them are the same node.  Servers of a former cluster that "init --force"
- * has replaced are no error, and are only excluded from further queries.
+ * of them are the same node.  A server of another cluster is only excluded
+ * from further queries if it knows no leader, and either a second node
+ * confirms this primary, or "init --force" has replaced that cluster.
  */
 static bool
 take_answers(CtlZoneMove *move)
