@@ -16,9 +16,12 @@
 
 #include <cmocka.h>
 
+#include "utils/builtins.h"
+#include "utils/guc.h"
+#include "utils/varlena.h"
+
 char	   *PrimaryConnInfo = "";
 int			PostPortNumber = 5432;
-int			guc_node_id = 0;
 
 /* What the server does with the login and with the query. */
 static LoginFailure login_result;
@@ -32,6 +35,25 @@ const char *
 __asan_default_options(void)
 {
 	return "detect_leaks=0";
+}
+
+/* No test calls these three, but AddressSanitizer keeps a table that needs them from being dropped. */
+bool
+SplitDirectoriesString(char *rawstring, char separator, List **namelist)
+{
+	abort();
+}
+
+bool
+parse_bool(const char *value, bool *result)
+{
+	abort();
+}
+
+bool
+parse_int(const char *value, int *result, int flags, const char **hintmsg)
+{
+	abort();
 }
 
 const MemberList *
