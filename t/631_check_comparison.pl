@@ -366,6 +366,7 @@ my %others = (
 	trace_recovery_messages          => 'notice',
 	wal_consistency_checking         => 'heap',
 	wal_level                        => 'logical',
+	'pg_leader.clone_max_rate'       => '100MB',
 	'pg_leader.http_address'         => '127.0.0.1:'
 	  . PostgreSQL::Test::Cluster::get_free_port());
 
