@@ -26,11 +26,9 @@ use constant NODES         => 3;
 
 my ($rounds) = @ARGV;
 
-# Without autovacuum there is no renewal of statistics, which a new primary does only once.
 my %params = (
 	steady   => 0,
 	nodes    => NODES,
-	conf     => 'autovacuum = off',
 	settings => { PgLeaderBench::default_timings() });
 my %databases = (pg_leader => PgLeader::Cluster->new(%params));
 $databases{base} = PgLeaderBench::base_cluster(%params) if $ENV{BASE_BINDIR};
