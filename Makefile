@@ -90,8 +90,8 @@
 #:   make replay          feed the core what algorithm logs of real servers say that it
 #:                        was given, and compare: LOG=file or LOG='file file ...'
 #:   make coverage        the lines of each folder that the unit, regression and TAP tests reach;
-#:                        PROVE_TESTS and REGRESS choose tests, UNIT=0 leaves out the unit
-#:                        tests, ADD=1 adds to the results of earlier runs
+#:                        PROVE_TESTS, REGRESS and MAJOR_TESTS choose tests, UNIT=0 leaves
+#:                        out the unit tests, ADD=1 adds to the results of earlier runs
 #:
 #: Change
 #:   make format          lay out C and Perl, renew typedefs.list and the generated pages

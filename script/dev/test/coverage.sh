@@ -1,14 +1,16 @@
 #!/bin/bash
 # coverage.sh: which lines of the product do the tests reach?
 #
-# Runs the unit tests, the regression tests and all TAP tests on an instrumented build, in a copy
-# of the tree.  Prints a table of the folders, and leaves these files in build/coverage:
+# Runs the unit tests, the regression tests and all TAP tests, also those of a major upgrade, on an
+# instrumented build, in a copy of the tree.  Prints a table of the folders, and leaves these files
+# in build/coverage:
 #
 #	folders.txt		that table
 #	files.txt		the same for each file
 #	unreached.txt	each line that no test has reached
 #
-#	PROVE_TESTS, REGRESS	if one is set, even to nothing, only the tests that they name need a server
+#	PROVE_TESTS, REGRESS, MAJOR_TESTS
+#							if one is set, even to nothing, only the tests that they name need a server
 #	UNIT=0					leaves out the unit tests
 #	ADD=1					adds to the results of the earlier runs, which may have had another PG_CONFIG
 #
@@ -25,6 +27,9 @@ problems=()
 # What the unit tests alone have to exceed in src/raft, in percent.
 line_goal=97
 branch_goal=90
+
+# The version of PostgreSQL that the tests of t/major upgrade to.
+newest_version=18
 
 # Tests kill servers, so a process cannot write its counters when it exits.  Instead it maps a
 # file, which "%c" in the name asks for.  The name is compiled in, as tests empty the environment.
@@ -77,7 +82,7 @@ server_tests()
 {
 	# With "%m", all processes of a program share one file.
 	local arguments=(--no-print-directory WERROR=0 "COPT=$flags"
-		"CC=$compiler -fprofile-instr-generate=$counters/server/%m%c.profraw")
+		"CC=$compiler -w -fprofile-instr-generate=$counters/server/%m%c.profraw")
 
 	heading "instrumented build"
 	make -s -j"$(nproc)" "${arguments[@]}" all
@@ -88,15 +93,24 @@ server_tests()
 		make "${arguments[@]}" check "PROVE_TESTS=$PROVE_TESTS" "REGRESS=$REGRESS" ||
 			problems+=("a test has failed: see $copy/tmp_check")
 	fi
+
+	# These tests run the programs of a second build, for the newest PostgreSQL.  Its counts fit each
+	# function of this build that is the same for both versions, and the others are ignored.
+	if [ -n "$MAJOR_TESTS" ]; then
+		MAJOR_TESTS=$MAJOR_TESTS make "${arguments[@]}" check-major "FROM=$version" "TO=$newest_version" ||
+			problems+=("a test of the major upgrade has failed: see $copy/tmp_check")
+	fi
 	collect server ./*.so src/bin/pg_leaderctl
 }
 
-if [ -z "${PROVE_TESTS+set}${REGRESS+set}" ]; then
+version=$("$PG_CONFIG" --version | sed -n 's/^PostgreSQL \([0-9]*\).*/\1/p')
+if [ -z "${PROVE_TESTS+set}${REGRESS+set}${MAJOR_TESTS+set}" ]; then
+	[ "$version" -ge "$newest_version" ] || MAJOR_TESTS='t/major/*.pl'
 	PROVE_TESTS='t/*.pl'
 	REGRESS=$(find sql -name '*.sql' ! -name 'pg_leader--*' -printf '%f\n' | sed 's/\.sql$//' | sort | xargs)
 fi
-: "${PROVE_TESTS=}" "${REGRESS=}"
-for file in $PROVE_TESTS; do
+: "${PROVE_TESTS=}" "${REGRESS=}" "${MAJOR_TESTS=}"
+for file in $PROVE_TESTS $MAJOR_TESTS; do
 	[ -f "$file" ] || die "there is no test file \"$file\""
 done
 
