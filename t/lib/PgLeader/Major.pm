@@ -153,6 +153,11 @@ What that run has printed so far, and the steps that it has reached.
 
 =item $major->has_ended($id)
 
+=item $major->keep_writing($writer)
+
+Reads the output of that PgLeader::Writer during each wait for a command.  The writer would
+otherwise stand still as soon as its pipe is full.
+
 =item $major->await($id, $pattern)
 
 Waits until it has printed that, and dies if it ends before.
@@ -221,6 +226,14 @@ sub has_ended
 	return !$self->{runs}[$id]->pumpable;
 }
 
+sub keep_writing
+{
+	my ($self, $writer) = @_;
+
+	$self->{writer} = $writer;
+	return;
+}
+
 # Waits until the function is true, or the node's command has ended.  The time limit begins anew
 # whenever the command of any node prints something.
 sub _follow
@@ -236,6 +249,7 @@ sub _follow
 
 		PgLeader::Process::poll(
 			sub {
+				$self->{writer}->written if $self->{writer};
 				$printed->() ne $before
 				  || $is_there->()
 				  || $self->has_ended($id);
