@@ -6,11 +6,13 @@
 use strict;
 use warnings;
 
+use File::Path qw(make_path remove_tree);
 use IPC::Run;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Major;
-use PgLeader::Writer;
+use PgLeader::Major::Clients;
+use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -44,6 +46,27 @@ sub sql
 
 sub on_primary { return ctl('-D', $cluster->node($primary)->data_dir, @_) }
 
+sub await_in_shop
+{
+	my ($sql) = @_;
+
+	$cluster->wait_for(sub { sql('shop', $sql) eq 't' }, $sql);
+	return;
+}
+
+# A server outside the cluster, to which the database "shop" subscribes.
+my $publisher;
+
+# Inserts a row there, and waits until the subscription has applied it.
+sub publish
+{
+	my ($id) = @_;
+
+	$publisher->safe_psql('postgres', "INSERT INTO feed VALUES ($id)");
+	await_in_shop("SELECT max(id) = $id FROM feed");
+	return;
+}
+
 # One standby has its WAL elsewhere.  Both keep the tablespace in their data directory.
 my $data = $cluster->node(2)->data_dir;
 $cluster->stop('fast', 2);
@@ -75,6 +98,8 @@ my @receipts = map {
 	sql('postgres', "BEGIN; INSERT INTO written VALUES (0); $receipt; $_")
 } qw(COMMIT ROLLBACK);
 $cluster->make_primary($primary = 1);
+PgLeader::Major::Clients::prepare($cluster);
+sql('shop', 'CREATE TABLE feed (id int)');
 my $major = PgLeader::Major->new($cluster);
 
 #
@@ -83,9 +108,48 @@ my $major = PgLeader::Major->new($cluster);
 
 my $starts = $cluster->starts($primary);
 
+# The file stands for a segment that a former primary has set aside for the archive.
+my $held = "$data/pg_leader.unarchived";
+make_path("$held/pgsql_tmp.wal");
+append_to_file("$held/pgsql_tmp.wal/" . '00000001' x 3, '');
+$major->run_ok(
+	2, ['--dry-run'],
+	qr/\A1: .*holds WAL segments that the archive may lack/s,
+	'a standby that holds WAL is refused');
+remove_tree($held);
+
+# Only from version 17 on does pg_upgrade keep the position of a subscription.
+if ($from < 17)
+{
+	sql('shop',
+		q{CREATE SUBSCRIPTION feed CONNECTION '' PUBLICATION feed WITH (connect = false, slot_name = NONE)}
+	);
+	$major->run_ok(
+		$primary, ['--dry-run'],
+		qr/\A1: .*subscription "feed" would lose its position/s,
+		'so is a subscription');
+	sql('shop', 'DROP SUBSCRIPTION feed');
+}
+else
+{
+	$publisher = PostgreSQL::Test::Cluster->new('publisher');
+	$publisher->init(allows_streaming => 'logical');
+	$publisher->start;
+	$publisher->safe_psql('postgres',
+		'CREATE TABLE feed AS SELECT 1 AS id; CREATE PUBLICATION feed FOR TABLE feed'
+	);
+	my $source = $publisher->connstr . ' dbname=postgres';
+	sql('shop',
+		"CREATE SUBSCRIPTION feed CONNECTION '$source' PUBLICATION feed");
+	await_in_shop(q{SELECT srsubstate = 'r' FROM pg_subscription_rel});
+	publish(2);
+}
+
+# From version 17 on, a slot also has the option "failover".
+my $options = $from < 17 ? 'true' : 'true, true';
 sql('shop',
-	q{SELECT pg_create_logical_replication_slot('t1_idle', 'test_decoding'); INSERT INTO item DEFAULT VALUES}
-);
+	"SELECT pg_create_logical_replication_slot('t1_idle', 'test_decoding', false, $options);"
+	  . ' INSERT INTO item DEFAULT VALUES');
 $major->run_ok(
 	$primary, ['--dry-run'],
 	qr/\A1: .*logical slot "t1_idle" is not drained/s,
@@ -142,7 +206,7 @@ my $consumer = IPC::Run::start(
 	'/dev/null',
 	'>&',
 	'/dev/null');
-my $writer = PgLeader::Writer->start($cluster);
+my $clients = PgLeader::Major::Clients->start($cluster, $major);
 $major->run_ok(
 	$primary, ['--dry-run'],
 	qr/\A0: .*rehearsing.*can go from PostgreSQL $from to $to$/s,
@@ -167,12 +231,12 @@ my $table  = $cluster->node(0)->data_dir . '/'
   . sql('postgres', q{SELECT pg_relation_filepath('written')});
 my $inode = (stat $table)[1];
 
-$major->begin($_) foreach $cluster->ids;
-$major->await($primary, qr/^running pg_upgrade/m);
-is($cluster->node($_)->safe_psql('shop', 'TABLE total'),
-	3000, "standby $_ serves reads while pg_upgrade runs")
-  foreach 0, 2;
-$major->upgraded_ok($cluster->ids);
+my $position =
+  q{SELECT subname, subenabled, srrelid::regclass, srsubstate, remote_lsn FROM pg_subscription AS s
+	JOIN pg_subscription_rel ON srsubid = s.oid JOIN pg_replication_origin_status ON external_id = 'pg_' || s.oid};
+my $subscribed = sql('shop', $position);
+
+$clients->upgrade_ok;
 like(
 	$major->said($primary),
 	qr/analyzing the databases/,
@@ -184,8 +248,6 @@ is($major->leftovers($_), '', "node $_ has no old files")
 is((stat $table)[1], $inode, 'a standby has kept the file of a table');
 ok(-l "$data/pg_wal", '... and the other its place for WAL');
 
-$writer->wait_for_rows(10);
-$writer->check('the upgrade');
 is(sql('postgres', sprintf $state, $term),
 	$before, 'members, settings, checksums and history have stayed');
 is( sql('postgres',
@@ -201,6 +263,14 @@ is( join(' ',
 ok( $major->dump($primary, qw(--data-only --exclude-table=written)) eq $rows,
 	'the other rows are as before');
 $major->data_ok('after the upgrade');
+is( sql('shop',
+		q{SELECT two_phase, to_jsonb(s) -> 'failover' = 'true' IS TRUE FROM pg_replication_slots AS s
+		WHERE slot_name = 't1_idle'}),
+	$from < 17 ? 't|f' : 't|t',
+	'a slot has kept its options');
+is($cluster->node($_)->safe_psql('shop', $position) || 'none',
+	$subscribed, "node $_ has the position of the subscription")
+  foreach $publisher ? $cluster->ids : ();
 $major->run_ok(
 	0, [],
 	qr/\A0: this node has PostgreSQL $to already/,
@@ -230,6 +300,13 @@ like(
 sql('shop',
 	'INSERT INTO scratch VALUES (1); INSERT INTO item (body) VALUES (\'after\')'
 );
+
+if ($publisher)
+{
+	publish(3);
+	is(sql('shop', 'SELECT array_agg(id ORDER BY id) FROM feed'),
+		'{1,2,3}', 'the subscription goes on, and repeats no row');
+}
 $major->data_ok('after a failover');
 
 $consumer->finish;
