@@ -1,7 +1,7 @@
-# Nodes that miss a major upgrade: one that is behind, one that is late, and a lost primary.
+# Nodes that miss a major upgrade: they are behind, late or lost, or cannot use its result.
 #
-# If this broke, a standby that is behind would silently have other rows than the primary, or
-# the loss of one host would keep the others from finishing.
+# If this broke, a standby would silently have other rows than the primary, or pages that do not
+# match its control file; or the loss of one host would keep the others from finishing.
 
 use strict;
 use warnings;
@@ -12,29 +12,74 @@ use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $to = $PgLeader::Major::to;
+my ($from, $to) = ($PgLeader::Major::from, $PgLeader::Major::to);
 
 # A standby keeps the tablespace in its data directory, and pg_basebackup limits that path to 99 bytes.
 my $cluster = PgLeader::Cluster->new(
-	roles  => [qw(voter voter voter replica)],
+	roles  => [qw(voter voter voter replica replica)],
 	prefix => 'c');
 my $primary = $cluster->start_database;
 my $space   = File::Spec->rel2abs(PostgreSQL::Test::Utils::tempdir());
-my $behind  = 3;
+my ($behind, $stale) = (3, 4);
 
 $cluster->ask($primary, $_)
   foreach 'CREATE EXTENSION amcheck',
   "CREATE TABLESPACE space LOCATION '$space'",
   'CREATE TABLE account TABLESPACE space AS SELECT generate_series(1, 1000) AS id, 0 AS balance';
 my $major    = PgLeader::Major->new($cluster);
-my @standbys = $cluster->others($primary, $behind);
+my @standbys = $cluster->others($primary, $behind, $stale);
 
-$cluster->stop('fast', $behind);
+# Restarts the first standby, and runs pg_checksums with that option meanwhile.
+sub set_checksums
+{
+	my ($option) = @_;
+
+	$cluster->stop('fast', $standbys[0]);
+	system_or_bail('pg_checksums', $option,
+		$cluster->node($standbys[0])->data_dir);
+	$cluster->start($standbys[0]);
+	return;
+}
+
+#
+# An upgrade that is undone, except on one node
+#
+
+$cluster->stop('fast', $behind, $standbys[1]);
+$major->begin($standbys[0], { kill => 'rename manifest' });
+$major->begin($_) foreach $stale, $primary;
+$major->end($standbys[0]);
+$major->await($stale, qr/waiting for the new version to elect/);
+$major->end($stale, 'KILL');
+$cluster->stop('fast', $stale);
+
+set_checksums('--enable');
+$major->begin($standbys[0]);
+$major->await($standbys[0], qr/this node differs in data checksums/);
+is($major->version($standbys[0]),
+	$from, 'a standby that differs in checksums does not take the result');
+$major->end($standbys[0], 'KILL');
+
+$major->end($primary, 'KILL');
+$major->run_ok($primary, ['--undo'], qr/\A0: /, 'the primary goes back');
+$cluster->start($standbys[1]);
+$primary = $cluster->wait_for_primary;
+
+#
+# The next upgrade
+#
+
 $cluster->ask($primary, 'UPDATE account SET balance = 1');
 my $writer = PgLeader::Writer->start($cluster);
 
 # The primary does not begin while a node that runs is not ready.
 $major->begin($_) foreach $primary, $standbys[0];
+$major->await($primary,
+	qr/waiting for node $standbys[0] to have the primary's setting of data_checksums/
+);
+$major->end($standbys[0], 'KILL');
+set_checksums('--disable');
+$major->begin($standbys[0]);
 $major->await($primary,
 	qr/waiting for "pg_leaderctl upgrade" on node $standbys[1]/);
 $writer->wait_for_rows(10);
@@ -52,8 +97,7 @@ like(
 $major->begin($behind);
 $major->await($behind, qr/this node is behind and has to be cloned/);
 is($major->version($behind),
-	$PgLeader::Major::from,
-	'a standby that is behind does not take the result');
+	$from, 'a standby that is behind does not take the result');
 
 # The primary's host is lost when one standby has the result, and has not started yet.
 $major->begin($standbys[0], { kill => 'rename PG_VERSION' });
@@ -79,6 +123,17 @@ $writer->check('an upgrade that has lost its primary');
 is($cluster->count_in_log($_, qr/takes a base backup/),
 	0, "node $_ was not cloned")
   foreach $primary, @standbys;
+
+$major->run_ok(
+	$stale, [],
+	qr/\A1: .*result of an upgrade that the other nodes have undone/s,
+	'a node with an earlier result does not finish');
+$cluster->stop('fast', $stale);
+$major->run_ok(
+	$stale, ['--undo'],
+	qr/\A0: .*this node has PostgreSQL $from/s,
+	'... but has kept its old files');
+$major->upgrade_ok($stale);
 $major->data_ok('after the upgrade');
 
 $major->run_ok($_, [], qr/\A0: .*PostgreSQL $to already/, "node $_ is done")
