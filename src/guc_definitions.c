@@ -427,7 +427,7 @@ define_identity(void)
 							 NULL,
 							 &initial_state,
 							 INITIAL_STATE_EXISTING, initial_state_options,
-							 PGC_POSTMASTER, 0,
+							 PGC_SIGHUP, 0,
 							 NULL, assign_initial_state, NULL);
 }
 

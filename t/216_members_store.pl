@@ -46,6 +46,10 @@ $cluster->reload(0);
 refused_as(
 	qr/Node 1 still has pg_leader\.initial_state/,
 	'and, once it has reloaded, that of the others');
+unlike(
+	$cluster->log_of(0),
+	qr/cannot be changed without restarting/,
+	'the removal of the setting demands no restart');
 
 # Older versions send no nonce in an acknowledgement.  Node 2 is still in the way.
 $cluster->stop('fast', 1);

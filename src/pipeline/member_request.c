@@ -10,7 +10,6 @@
 #include "access/xlog.h"
 #include "guc_values.h"
 #include "internals/compat.h"
-#include "internals/setting_info.h"
 #include "internals/wal_receiver.h"
 #include "pipeline/member_request.h"
 #include "pipeline/membership_addresses.h"
@@ -68,24 +67,13 @@ answer(RaftResult result, const char *detail, const char *hint)
  * ----------
  */
 
-/*
- * Will pg_leader.initial_state be "new" at the next start?  The setting has
- * only two values, so a change that waits for a restart means the opposite of
- * the present one.
- */
-static bool
-says_new(void)
-{
-	return guc_initial_state_new != setting_info_find("pg_leader.initial_state").is_restart_pending;
-}
-
 void
 member_request_tell(RaftMessage *message)
 {
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK && message->stamp.version == 0)
 	{
 		message->of_follower.can_store = true;
-		message->of_follower.says_new = says_new();
+		message->of_follower.says_new = guc_initial_state_new;
 	}
 }
 
@@ -122,7 +110,7 @@ check_readiness(const Drive *drive)
 	uint64		now_ns = clock_now_ns();
 	RaftPeerView peer;
 
-	if (says_new())
+	if (guc_initial_state_new)
 		return refuse_new(guc_node_id);
 	for (int id = 0; raft_peer_view(drive->node, id, &peer); id++)
 	{

@@ -77,8 +77,8 @@ static const QueryCheck query_checks[] = {
 	/*
 	 * Settings that await a restart.  A restart does not apply a setting that
 	 * is overridden, which before version 0.4 only its source shows.
-	 * initial_state is left out, as the manual says to remove it without a
-	 * restart.
+	 * initial_state is left out: its removal needs no restart, although a
+	 * server before version 0.5 marks it so.
 	 */
 	{FINDING_RESTART_PENDING, false,
 		"SELECT NULL, 'a restart is pending for ' || string_agg(name, ', ' ORDER BY name), NULL"
