@@ -218,4 +218,29 @@ $database->rejoin($third);
 $archive->wait_for_archive(map { $archive->archived($_) } @waiting);
 $database->wait_for_note($third, qr/\A\z/);
 
+# The former primary has archived more than it could report, and is gone.
+$archive->begin_outage;
+@waiting = map {
+	my $name = $archive->add_rows($fourth);
+
+	copy(in_wal($fourth, $name), $archive->folder) or die "copy failed: $!";
+	$name;
+} 1 .. 5;
+$database->checkpoint_all;
+my $fifth = $database->hand_over($fourth);
+$database->wait_for_log($fifth, qr/the archive may lack the WAL from/);
+$database->stop('fast', $fourth);
+foreach my $name (@waiting)
+{
+	copy($archive->folder . "/$name", $archive->archived($name))
+	  or die "copy failed: $!";
+}
+$archive->end_outage;
+$database->wait_for_log($fifth,
+	qr/the archive has the WAL that it was suspected to lack/);
+$database->note_ok(
+	$fifth,
+	qr/\A(?!.*may lack the WAL)/,
+	'the warning ends when the archive returns that WAL');
+
 done_testing();

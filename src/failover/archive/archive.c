@@ -289,7 +289,7 @@ watch_primary(void)
 	problem = archive_retry_step(timeline);
 	archive_held_settle(&progress, false, true);
 	archive_orphans_step(&progress);
-	gap = archive_gap_watch(&progress);
+	gap = archive_gap_watch(&progress, history);
 	failover_note_set(NOTE_ARCHIVE, problem[0] != '\0' ? problem : gap);
 	archive_inherit_offer_comments(timeline, &progress);
 	report_progress(history);

@@ -9,6 +9,9 @@
  * a backup of a standby or a snapshot cannot be seen from here.  Even then its segments never count as
  * archived.
  *
+ * The gap also ends when the archive has returned each of its segments.  The primary has nothing to compare
+ * them with, so they do not count as archived either, and a node that holds one still offers it.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_ARCHIVE_GAP_H
@@ -25,9 +28,9 @@ extern void archive_gap_find(ArchiveProgress *progress, List *history, XLogSegNo
 
 /*
  * Narrows the gap in the archive, the unarchived segments that this primary lacks, as other nodes archive them.
- * Stops tracking the gap after a base backup or a day.  Returns a sentence for the node's status note while a
- * gap remains, and otherwise "".
+ * Stops tracking the gap when the archive has returned all of it, or after a base backup or a day.  Returns a
+ * sentence for the node's status note while a gap remains, and otherwise "".
  */
-extern const char *archive_gap_watch(ArchiveProgress *progress);
+extern const char *archive_gap_watch(ArchiveProgress *progress, List *history);
 
 #endif							/* PG_LEADER_ARCHIVE_GAP_H */

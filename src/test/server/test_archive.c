@@ -25,31 +25,41 @@
 #include "common/file_perm.h"
 #include "common/server_files.h"
 #include "error_fixture.h"
+#include "failover/archive/archive_command.h"
 #include "failover/archive/archive_held.h"
 #include "failover/archive/archive.h"
 #include "failover/archive/archive_orphans.h"
 #include "failover/archive/archive_retry.h"
 #include "failover/wal/timelines.h"
+#include "failover/fetch/archive_restore.h"
 #include "failover/fetch/wal_fetch.h"
 #include "failover/retention/wal_retention.h"
 #include "files_fixture.h"
 #include "process/child_process.h"
 #include "replication/message.h"
 #include "shared_fixture.h"
+#include "utils/timestamp.h"
 
 #define LEADER			1
 #define SYSTEM			4242
 #define SEGMENT_SIZE	(1024 * 1024)
 #define FETCHED			XLOGDIR "/pgsql_tmp.backlog"
 
+/* The directory that stands for the archive.  There is a restore_command only while it exists. */
+#define ARCHIVE			"archive"
+
 /* Segments of timeline 1: the first that is not archived, and the one being replayed. */
 #define UNARCHIVED		3
 #define CURRENT			6
 
 static bool is_in_recovery;
+static bool is_restored;
 static int	fetches;
 static TimeLineID joined;
 static time_t calendar_s = 1800000000;
+
+/* A file that gap_outlasts() moves into the archive once the warning has begun, or NULL. */
+static const char *late_file;
 
 /* ----------
  * The server
@@ -59,6 +69,7 @@ static time_t calendar_s = 1800000000;
 int			wal_segment_size = SEGMENT_SIZE;
 int			max_slot_wal_keep_size_mb = -1;
 int			max_wal_size_mb = 1024;
+TimestampTz PgReloadTime;
 
 /* For the whole program. */
 time_t
@@ -190,6 +201,33 @@ const char *
 archive_retry_step(TimeLineID timeline)
 {
 	return "";
+}
+
+const char *
+archive_command_for_comparison(void)
+{
+	return files_exist(ARCHIVE) ? ARCHIVE : NULL;
+}
+
+bool
+archive_restore_begin_other(Job *call, const char *command, const char *name, const char *path)
+{
+	is_restored = link(psprintf("%s/%s", command, name), path) == 0;
+	call->is_running = true;
+	return true;
+}
+
+RestoreResult
+archive_restore_poll(Job *call)
+{
+	call->is_running = false;
+	return is_restored ? RESTORE_FOUND : RESTORE_FAILED;
+}
+
+void
+archive_restore_cancel(Job *call)
+{
+	call->is_running = false;
 }
 
 void
@@ -371,6 +409,8 @@ gap_outlasts(int seconds, const char *name, const char *text)
 		if (!warns_of_gap())
 			_exit(2);
 		calendar_s += seconds;
+		if (late_file != NULL && rename(late_file, psprintf(ARCHIVE "/%s", late_file)) != 0)
+			_exit(2);
 		if (name != NULL)
 			files_write(psprintf(XLOGDIR "/%s", name), text);
 		_exit(warns_of_gap() ? 0 : 3);
@@ -409,6 +449,38 @@ test_warning_ends_after_a_day(void **state)
 	assert_false(gap_outlasts(SECS_PER_DAY, NULL, NULL));
 
 	/* Even then the segment does not count as archived. */
+	report = archive_progress_read(readTimeLineHistory(2));
+	assert_true(archive_progress_lacks(&report, UNARCHIVED + 1));
+}
+
+/* Gives the archive the segment that the new primary lacks, with that size, after the warning has begun. */
+static bool
+gap_outlasts_file(off_t size)
+{
+	char	   *path = psprintf(ARCHIVE "/%s", name_of(UNARCHIVED + 1));
+	bool		outlasts;
+
+	assert_int_equal(MakePGDirectory(ARCHIVE), 0);
+	write_segment(".", UNARCHIVED + 1);
+	assert_int_equal(truncate(name_of(UNARCHIVED + 1), size), 0);
+	late_file = name_of(UNARCHIVED + 1);
+	outlasts = gap_outlasts(0, NULL, NULL);
+	late_file = NULL;
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(rmdir(ARCHIVE), 0);
+	return outlasts;
+}
+
+static void
+test_warning_ends_if_the_archive_has_the_wal(void **state)
+{
+	ArchiveProgress report;
+
+	assert_true(gap_outlasts_file(SEGMENT_SIZE - 1));
+	assert_false(gap_outlasts_file(SEGMENT_SIZE));
+	assert_false(files_exist(XLOGDIR "/pgsql_tmp.gap"));
+
+	/* A node that holds the segment must not release it for that. */
 	report = archive_progress_read(readTimeLineHistory(2));
 	assert_true(archive_progress_lacks(&report, UNARCHIVED + 1));
 }
@@ -534,6 +606,7 @@ main(void)
 		cmocka_unit_test_setup_teardown(test_gap_is_noticed_without_a_report, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_which_backup_ends_the_warning, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_warning_ends_after_a_day, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(test_warning_ends_if_the_archive_has_the_wal, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_old_version_confirms_nothing_by_itself, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_old_version_confirms_only_what_it_has_written, set_up, tear_down),
 		cmocka_unit_test_setup_teardown(test_only_a_plain_primarys_marks_count, set_up, tear_down),
