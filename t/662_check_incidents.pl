@@ -163,6 +163,16 @@ causes_ok(
 	'a node that is down is one finding',
 	qr/join FILE --replace=db$lost"/,
 	'... and is to be replaced if it is lost');
+{
+	local $ENV{PG_LEADER_NODES} = 'db0,db1,db2';
+	causes_ok(
+		[ 'list', @all ],
+		'node_down',
+		qr/failover/,
+		'the same in a container',
+		qr/Remedy: Start its container\.(?!.*pg_).* with an empty one\.$/m,
+		'... with no command for a host');
+}
 $database->stop('immediate', $standby);
 causes_ok(
 	[ $_, @all ],

@@ -35,4 +35,18 @@ is_deeply(
 	[ grep { $page !~ /<a id="$_">/ } $list =~ /^FINDING\(\w+, "(\w+)"/mg ],
 	[], 'each code has an anchor in the manual');
 
+# The phrases that pg_leaderctl replaces in a container have to follow the wording of the remedies.
+my $literal  = qr/"((?:[^"\\]|\\.)*)"/;
+my %replaced = slurp_file("$top/src/bin/check/check_remedies.c") =~
+  /^\t\{$literal, $literal\}/mg;
+my $in_container = $list =~ s/"\n\t\t"//gr;
+$in_container =~ s/\Q$_\E/$replaced{$_}/g foreach keys %replaced;
+is_deeply(
+	[
+		$in_container =~
+		  /^\t\t.*(?:pg_ctl (?:start|stop)|pg_leaderctl (?:join|reinit|leave)).*/mg
+	],
+	[],
+	'no remedy names a command that fails in a container');
+
 done_testing();

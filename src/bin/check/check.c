@@ -459,6 +459,7 @@ ctl_check_overview(Ctl *ctl)
 	CtlCheck   *check = make_overview(ctl, false);
 
 	ctl_check_find_causes(check);
+	ctl_check_adapt_remedies(check);
 	return check;
 }
 
@@ -501,6 +502,7 @@ ctl_commands_check(Ctl *ctl)
 	ctl_check_zones(check);
 	merge_findings(check);
 	ctl_check_find_causes(check);
+	ctl_check_adapt_remedies(check);
 	ctl_check_report(check);
 	status = ctl_check_exit_status(check);
 	ctl_check_free(check);

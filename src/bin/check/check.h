@@ -17,6 +17,7 @@
  *	check_settings.c	the settings that differ
  *	check_access.c		the rules for logins that differ, and the certificates
  *	check_cause.c		which findings are causes, and whether the database takes writes
+ *	check_remedies.c	the commands of the remedies on Debian, and in a container
  *
  * The checks of the first five files, without the zones, are the *overview*.  It only reads what
  * the servers know already, and is all that "list" shows.
@@ -157,6 +158,14 @@ extern int	ctl_check_guess_node(const CtlCheck *check, int server);
  * findings have been added and ranked.
  */
 extern void ctl_check_find_causes(CtlCheck *check);
+
+/* check/check_remedies.c */
+
+/*
+ * Rewords the remedies whose commands do not work with these servers.  Call
+ * this last, as ctl_check_find_causes() recognizes the default remedies.
+ */
+extern void ctl_check_adapt_remedies(CtlCheck *check);
 
 /* check/check_clones.c */
 

@@ -9,6 +9,7 @@
 
 #include "bin/check/check.h"
 #include "bin/cluster/members.h"
+#include "bin/lib/user.h"
 #include "bin/cluster/view.h"
 #include "common/tags.h"
 
@@ -61,6 +62,8 @@ id_in(const PGresult *rows, int row)
 const char *
 ctl_check_loss_remedy(CtlCheck *check, int id)
 {
+	if (check->has_failover && ctl_user_is_in_container())
+		return "If its volume is permanently lost, start it with an empty one.";
 	return ctl_check_text(check, check->has_failover ?
 						  "If its host is permanently lost, run \"pg_leaderctl join FILE --replace=%s\" on a new one." :
 						  "If it is permanently lost, run \"pg_leaderctl remove %s\".",

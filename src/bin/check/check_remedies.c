@@ -1,0 +1,62 @@
+/*-------------------------------------------------------------------------
+ *
+ * check_remedies.c
+ *		Adapts the commands in remedies to the way in which the servers are run.
+ *
+ * The remedies are written for a server that pg_ctl starts, and many come from the servers, which do not
+ * know how they were started.  Debian has no pg_ctl in the path.  A container ends with its server, so
+ * neither pg_ctl nor "join" nor "reinit" works there.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/check/check.h"
+#include "bin/lib/user.h"
+
+/*
+ * Phrases of remedies, and what takes their place in a container.  They are replaced in this order.
+ * t/666_remedies_complete.pl checks that they leave no such command in common/finding_list.h.
+ */
+static const char *const in_container[][2] = {
+	{"its server, with \"pg_ctl start\" on its host", "its container"},
+	{"the servers that are down, with \"pg_ctl start\" on their hosts", "the containers that are down"},
+	{"node's server with \"pg_ctl start\"", "node's container"},
+	{"with \"pg_ctl start\"", "through the container runtime"},
+	{"with \"pg_ctl stop\"", "through the container runtime"},
+	{"with \"pg_leaderctl join FILE\"", "by extending PG_LEADER_NODES"},
+	{"run \"pg_leaderctl join FILE\" on its host", "append it to PG_LEADER_NODES, and start its container"},
+	{"run \"pg_leaderctl join FILE\" here, with the primary's join file", "copy pgpass from the primary's volume"},
+	{"\"pg_leaderctl join FILE\" renews its password and", "The arguments of its container give"},
+	{"Run \"pg_leaderctl join FILE\" with the new cluster's join file", "Let this node join the new cluster"},
+	{"save them first, and add --replace-data", "save them first.  It joins when it is started with an empty volume"},
+	{"stop the server, delete its data, and run \"pg_leaderctl join\"", "start its container with an empty volume"},
+	{"run pg_leaderctl reinit there", "start its container with an empty volume"}
+};
+
+/* Returns the text with the first occurrence of "phrase" replaced, or the text itself if there is none. */
+static const char *
+replace(CtlCheck *check, const char *text, const char *phrase, const char *replacement)
+{
+	const char *place = strstr(text, phrase);
+
+	if (!place)
+		return text;
+	return ctl_check_text(check, "%.*s%s%s", (int) (place - text), text, replacement, place + strlen(phrase));
+}
+
+void
+ctl_check_adapt_remedies(CtlCheck *check)
+{
+	for (int i = 0; i < check->finding_count; i++)
+	{
+		Finding    *finding = &check->findings[i].record;
+
+		if (!finding->remedy)
+			continue;
+		for (size_t row = 0; ctl_user_is_in_container() && row < lengthof(in_container); row++)
+			finding->remedy = replace(check, finding->remedy, in_container[row][0], in_container[row][1]);
+		if (check->start_command)
+			finding->remedy = replace(check, finding->remedy, "pg_ctl start", check->start_command);
+	}
+}
