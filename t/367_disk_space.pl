@@ -13,6 +13,7 @@ use PgLeader::Ctl;
 use PgLeader::Files;
 use PgLeader::Http;
 use PgLeader::Metrics;
+use PgLeader::Remedies;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
@@ -102,6 +103,13 @@ ctl_answers(
 	1,
 	qr/is not ready for a failover: it has a full disk/,
 	'... nor "check"');
+causes_ok(
+	[ 'list', $all ],
+	'disk_full',
+	qr/failover/,
+	'the disk is the only finding of "list"',
+	qr/\n\nCRITICAL .* $disk is full/,
+	'... and its first line');
 metrics_ok(
 	$standby, '... and its metrics say why',
 	$free_bytes                            => 0,
@@ -161,7 +169,11 @@ is($database->status($primary)->{takes_writes},
 metrics_ok($primary, '... also by its metrics', pg_leader_takes_writes => 0);
 is($http->code($primary, '/primary'),
 	200, '... but a load balancer still reaches it');
-ctl_answers([ 'list', $all ], 0, qr/primary +read-only/, '"list" says so');
+ctl_answers(
+	[ 'list', $all ],
+	0,
+	qr/primary +read-only.*?\n\nCRITICAL [^\n]* $disk is full/s,
+	'"list" says so, and names the disk first');
 
 $database->note_ok(
 	$other,

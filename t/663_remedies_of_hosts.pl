@@ -117,6 +117,13 @@ causes_ok(
 	'cannot_stream',
 	qr/takes no writes: commits wait/,
 	'a rule that rejects the standbys');
+causes_ok(
+	[ 'list', @$all ],
+	'login_failed',
+	qr/takes no writes: commits wait/,
+	'... is the only finding of "list"',
+	qr/\n\n[A-Z]+ .* pg_hba\.conf rejects/,
+	'... whose first line has the error');
 remedy_ok('commits_waiting cannot_stream',
 	$all, qr/pg_hba\.conf/,
 	sub { replace($path, $text); run_sql($primary, @_) });
