@@ -36,8 +36,6 @@ sub follow_manual
 
 	$commands =~ s/\Q$_\E\K[^\s')]+/$values{$_}/ foreach keys %values;
 	$commands =~ s{sudo (?:-iu postgres |/\S+/bin/)?}{}g;
-	$commands =~ s{systemctl (\w+) \S+}{pg_ctl -s -l "\$PGDATA/log" $1}g;
-	$commands =~ s{/var/lib/postgresql/[^/]+/main}{"\$PGDATA"}g;
 	local %ENV = (
 		%ENV,
 		PGDATABASE => 'postgres',
@@ -225,17 +223,23 @@ like(
 unlike(join('', map { $database->log_of($_, $sizes{$_}) } @majority),
 	qr/BASE_BACKUP/, '... and no copy was made in vain');
 
-($fork) = $note =~ /allow_discard = '(.*?)'/;
 $database->stop('immediate', @majority);
-is( follow_manual(
-		"Keep this node's data", 'timeline = ' => $fork =~ s/:.*//r),
-	't',
-	'the survivor is promoted');
-$node->_update_pid(1);
-is( $node->safe_psql(
-		'postgres',
-		'INSERT INTO written VALUES (4); SELECT id FROM written ORDER BY 1'),
-	"-1\n3\n4",
-	'the survivor becomes an ordinary server with its own data');
+$database->wait_for_sql($survivor,
+	'SELECT count(*) = 0 FROM pg_leader_peers WHERE reachable AND NOT is_self'
+);
+like(
+	follow_manual("Keep this node's data"),
+	qr/node $survivor at \S+ is the primary/,
+	'the survivor begins a new cluster');
+$database->ask($survivor, 'INSERT INTO written VALUES (4)');
+is(rows_of($survivor), '-1 3 4', '... with its own data');
+
+my ($status, undef, $errors) =
+  $database->try_set_up($majority[0], 'join', '--replace-data',
+	$database->join_file($survivor));
+is($status, 0, 'another host joins it') or diag $errors;
+ok( $database->wait_for(
+		sub { rows_of($majority[0]) eq '-1 3 4' }, 'its rows'),
+	'... and gets that data');
 
 done_testing();
