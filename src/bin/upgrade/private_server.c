@@ -40,10 +40,12 @@
 
 /*
  * The shadow's pg_wal has symbolic links to real segments, which must not be recycled.  The WAL of a hash index
- * lacks the image of some pages, which the shadow's recovery then finds empty.
+ * lacks the image of some pages, which the shadow's recovery then finds empty.  A vacuum against wraparound runs
+ * even with autovacuum off, and must not record that it has frozen a table of which it saw only the placeholder.
  */
 #define OWN_SETTINGS \
 "listen_addresses = ''\nfsync = off\nautovacuum = off\nhuge_pages = off\nwal_recycle = off\n" \
+"autovacuum_freeze_max_age = 2000000000\nautovacuum_multixact_freeze_max_age = 2000000000\n" \
 "max_worker_processes = 0\nmax_logical_replication_workers = 0\nignore_invalid_pages = on\n"
 
 /* The settings that are taken from the real configuration. */

@@ -134,6 +134,22 @@ verify_hard_links(const char *directory)
 }
 
 /*
+ * Fails unless the file system of a directory can store that a file has no permissions.  That is how kit.c
+ * recognizes a placeholder, which it would otherwise take for an empty table.
+ */
+static void
+verify_placeholders(const char *directory)
+{
+	const char *path = ctl_path(directory, "placeholder");
+	struct stat found;
+
+	ctl_upgrade_tree_close(ctl_upgrade_tree_create(path, 0), path);
+	if (stat(path, &found) != 0 || (found.st_mode & ACCESSPERMS) != 0)
+		ctl_fail(psprintf("the file system of \"%s\" does not keep the permissions of files", directory), NULL,
+				 "Move the data directory, or upgrade without this command.");
+}
+
+/*
  * Fails if the new version's directory in a tablespace exists already.  Only then may its name be recorded,
  * because undoing the upgrade removes it.
  */
@@ -234,6 +250,7 @@ ctl_upgrade_verify_host(Upgrade *upgrade)
 	ctl_trial_run(&future, ctl_file_read(ctl_local_data_file(converted, CTL_CONTROL_FILE), NULL),
 				  &upgrade->ctl->local->settings);
 	verify_libraries(upgrade, converted);
+	verify_placeholders(ctl_upgrade_path(upgrade, WORK_SCRATCH));
 	verify_spaces(upgrade, converted);
 }
 
