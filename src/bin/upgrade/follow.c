@@ -90,9 +90,19 @@ ctl_upgrade_follow(Upgrade *upgrade)
 		if (source->version != NEW_VERSION || source->is_witness)
 			continue;
 		may_clone &= ctl_upgrade_kit_ask(source, &manifest);
-		if (manifest.new_version != NEW_VERSION ||
-			strcmp(manifest.system_identifier, upgrade->record.system_identifier) != 0)
+		if (manifest.new_version != NEW_VERSION)
 			continue;
+		if (strcmp(manifest.system_identifier, upgrade->record.system_identifier) != 0)
+		{
+			/*
+			 * The wrong volume may be mounted, so a clone must not replace
+			 * it.
+			 */
+			if (primary && manifest.old_version == upgrade->record.old_version)
+				ctl_fail("this node has another database than that on which pg_upgrade has run", NULL,
+						 "Restore its own data directory.  Or empty this one, and use \"pg_leaderctl join\".");
+			continue;
+		}
 		row = ctl_sql_try(upgrade->self->connection, POSITION_QUERY, psprintf(INT64_FORMAT, manifest.timeline),
 						  manifest.checkpoint, NULL);
 		if (ctl_sql_is(row, "is_ahead") && primary)
