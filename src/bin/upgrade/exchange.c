@@ -97,7 +97,8 @@ move_out(const Upgrade *upgrade, const char *version)
 
 /*
  * Moves a version's database, or the rest of it, into place.  A node that is the only voter also forgets which
- * database it has had, because no other voter could confirm that the change is intended.
+ * database it has had, because no other voter could confirm that the change is intended.  So does a node that goes
+ * back, or it would not accept its old data unless most voters went back too, and could never take the kit again.
  */
 static void
 move_in(const Upgrade *upgrade, const char *version, int64 number)
@@ -106,7 +107,7 @@ move_in(const Upgrade *upgrade, const char *version, int64 number)
 	const char *aside = ctl_upgrade_path(upgrade, version);
 
 	move_rest(upgrade, version, false);
-	if (upgrade->record.is_only_voter)
+	if (upgrade->record.is_only_voter || number != NEW_VERSION)
 		ctl_file_remove(ctl_path(ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local),
 																		   "pg_leader.state_directory", "pg_leader")),
 								 STATE_DATABASE_NAME));

@@ -21,6 +21,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "bin/lib/directory.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
@@ -265,6 +266,13 @@ place_of(const Upgrade *upgrade, const char *line)
 		if (!location)
 			pg_fatal("this node lacks tablespace \"%s\"", path);
 		ctl_upgrade_tree_symlink(location, place);
+
+		/*
+		 * Sync the link and its parents before anything is written in the
+		 * tablespace.  After a power failure, only the link leads to what has
+		 * to be removed there.
+		 */
+		ctl_directory_make(place);
 	}
 	return place;
 }
