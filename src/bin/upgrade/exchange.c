@@ -95,6 +95,29 @@ move_out(const Upgrade *upgrade, const char *version)
 	move_rest(upgrade, version, true);
 }
 
+/* A callback for ctl_editor_rewrite() that comments out ORIGINS_SETTING. */
+static const char *
+without_origins(const char *name, const char *value, void *context)
+{
+	return strcmp(name, ORIGINS_SETTING) == 0 ? NULL : value;
+}
+
+/*
+ * Gives postgresql.auto.conf the planned limit on subscriptions for the new version, or removes it for the old
+ * one.  Neither version would start otherwise, so this is done while no database is in place.
+ */
+static void
+set_origins(const Upgrade *upgrade, bool is_new)
+{
+	const char *path = ctl_local_data_file(upgrade->local, "postgresql.auto.conf");
+	const char *text = ctl_file_read(path, NULL);
+
+	text = ctl_editor_rewrite(text ? text : "", without_origins, NULL);
+	if (is_new)
+		text = psprintf("%s" ORIGINS_SETTING " = '" INT64_FORMAT "'\n", text, upgrade->record.origins);
+	ctl_file_write(path, text);
+}
+
 /*
  * Moves a version's database, or the rest of it, into place.  A node that is the only voter also forgets which
  * database it has had, because no other voter could confirm that the change is intended.  So does a node that goes
@@ -111,6 +134,8 @@ move_in(const Upgrade *upgrade, const char *version, int64 number)
 		ctl_file_remove(ctl_path(ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local),
 																		   "pg_leader.state_directory", "pg_leader")),
 								 STATE_DATABASE_NAME));
+	if (upgrade->record.origins != 0)
+		set_origins(upgrade, number == NEW_VERSION);
 	ctl_file_write(ctl_local_data_file(local, "PG_VERSION"), psprintf(INT64_FORMAT "\n", number));
 	move_entry(aside, local->data_directory, "global");
 	sync_both(local->data_directory, aside);

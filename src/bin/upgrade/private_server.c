@@ -50,8 +50,8 @@
 
 /* The settings that are taken from the real configuration. */
 static const char *const inherited[] = {
-	"dynamic_library_path", "dynamic_shared_memory_type", "max_locks_per_transaction", "max_prepared_transactions",
-	"max_replication_slots", "output_plugin_libraries", "wal_level", "wal_log_hints"
+	"dynamic_library_path", "dynamic_shared_memory_type", ORIGINS_SETTING, "max_locks_per_transaction",
+	"max_prepared_transactions", "max_replication_slots", "output_plugin_libraries", "wal_level", "wal_log_hints"
 };
 
 CtlLocal *
@@ -73,11 +73,26 @@ append_setting(PQExpBuffer text, const char *name, const char *value)
 		appendPQExpBuffer(text, "%s = '%s'\n", name, escape_single_quotes_ascii(value));
 }
 
+/* Returns the value of a setting on the node's command line, or else in its files, or else "otherwise". */
+static const char *
+real_value(const Upgrade *upgrade, const CtlEditor *editor, const char *name, const char *otherwise)
+{
+	const char *value = ctl_editor_get(editor, name, otherwise);
+	const char *option = psprintf("--%s=", name);
+
+	for (const SimpleStringListCell *cell = upgrade->record.options.head; cell; cell = cell->next)
+	{
+		if (strncmp(cell->val, option, strlen(option)) == 0)
+			value = cell->val + strlen(option);
+	}
+	return value;
+}
+
 void
 ctl_upgrade_private_configure(const Upgrade *upgrade, const CtlLocal *server)
 {
 	const CtlEditor *editor = ctl_local_editor(upgrade->local);
-	const char *libraries = ctl_editor_get(editor, "shared_preload_libraries", "");
+	const char *libraries = real_value(upgrade, editor, "shared_preload_libraries", "");
 	PQExpBuffer text = createPQExpBuffer();
 	PQExpBuffer others = createPQExpBuffer();
 
@@ -85,7 +100,9 @@ ctl_upgrade_private_configure(const Upgrade *upgrade, const CtlLocal *server)
 	append_setting(text, "unix_socket_directories", psprintf("\"%s\"", ctl_trial_directory()));
 	append_setting(text, "event_triggers", server->version >= LOGIN_TRIGGER_VERSION ? "off" : NULL);
 	for (size_t i = 0; i < lengthof(inherited); i++)
-		append_setting(text, inherited[i], ctl_editor_get(editor, inherited[i], NULL));
+		append_setting(text, inherited[i], real_value(upgrade, editor, inherited[i], NULL));
+	if (server->version >= ORIGINS_VERSION && upgrade->record.origins != 0)
+		append_setting(text, ORIGINS_SETTING, psprintf(INT64_FORMAT, upgrade->record.origins));
 
 	/*
 	 * Preload the same libraries, since some extensions cannot be restored

@@ -32,6 +32,11 @@
 /* A directory in pg_wal and in each tablespace, for what cannot be renamed from there into the work directory. */
 #define VOLUME_WORK		"pgsql_tmp.upgrade"
 
+/* From version 18 on, this setting limits the subscriptions.  Before, max_replication_slots did. */
+#define ORIGINS_SETTING	"max_active_replication_origins"
+#define ORIGINS_VERSION	18
+#define ORIGINS_DEFAULT	10
+
 /* How far a node has come.  These values are stored. */
 typedef enum UpgradePhase
 {
@@ -58,6 +63,7 @@ typedef struct UpgradeRecord
 	int64		resumes;		/* 1 if the upgrade has paused the cluster */
 	int64		is_only_voter;
 	int64		checksums;		/* the version of data checksums, or 0 */
+	int64		origins;		/* the value that ORIGINS_SETTING needs, or 0 */
 
 	/* The names of each version's directory in a tablespace. */
 	const char *old_space;

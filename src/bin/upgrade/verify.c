@@ -225,6 +225,21 @@ refuse_own_slots(const Upgrade *upgrade)
 	PQclear(rows);
 }
 
+/* Plans to keep the present limit on subscriptions, if there are any, and the new version's default is lower. */
+static void
+plan_origins(Upgrade *upgrade)
+{
+	PGresult   *row = ctl_sql(upgrade->self->connection, "SELECT count(*) AS subscriptions,"
+							  " current_setting('max_replication_slots') AS slots FROM pg_subscription", NULL);
+	int			subscriptions = ctl_sql_integer(row, "subscriptions");
+	int			slots = ctl_sql_integer(row, "slots");
+	int			limit = subscriptions > 0 ? Max(subscriptions, slots) : 0;
+	bool		gets_setting = upgrade->record.old_version < ORIGINS_VERSION && NEW_VERSION >= ORIGINS_VERSION;
+
+	upgrade->record.origins = gets_setting && limit > ORIGINS_DEFAULT ? limit : 0;
+	PQclear(row);
+}
+
 void
 ctl_upgrade_verify_host(Upgrade *upgrade)
 {
@@ -238,6 +253,7 @@ ctl_upgrade_verify_host(Upgrade *upgrade)
 		ctl_fail("cannot upgrade a cluster with a fixed list of nodes", NULL,
 				 "Run \"pg_leaderctl store-membership\" first.");
 	upgrade->record.is_only_voter = upgrade->self->is_voter && ctl_sql_integer(row, "voters") == 1;
+	plan_origins(upgrade);
 	refuse_own_slots(upgrade);
 	ctl_held_wal_check(upgrade->local);
 	ctl_upgrade_read_catalogs(upgrade);
@@ -295,6 +311,12 @@ ctl_upgrade_verify_primary(const Upgrade *upgrade)
 				 psprintf("pg_upgrade keeps it only from PostgreSQL %d on.", SUBSCRIPTIONS_VERSION),
 				 "Let it catch up, and drop it without its slot.  After the upgrade, create it with that slot and "
 				 "copy_data = false.");
+	PQclear(rows);
+	rows = ctl_sql(own, "SELECT roname FROM pg_replication_origin WHERE roname !~ '^pg_[0-9]'", NULL);
+	if (PQntuples(rows) > 0)
+		ctl_fail(psprintf("replication origin \"%s\" would be lost", ctl_sql_text(rows, "roname")),
+				 "pg_upgrade keeps only the origins of subscriptions.",
+				 "Stop what uses it, note its position, and drop it.  Create and advance it again after the upgrade.");
 	PQclear(rows);
 	verify_archive(upgrade);
 	ctl_upgrade_slots_await(upgrade, ctl_upgrade_slots_list(own));
