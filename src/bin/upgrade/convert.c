@@ -127,6 +127,27 @@ report_failure(const Upgrade *upgrade, const CtlLocal *converted)
 			 "version, since an earlier one may not know all that the old version stores.");
 }
 
+/* Passes on the warnings of a pg_upgrade that has succeeded, such as that of indexes which depend on Unicode. */
+static void
+report_warnings(const Upgrade *upgrade, const CtlLocal *converted)
+{
+	const char *mark = " warning\n";
+	const char *output = ctl_file_read(ctl_upgrade_path(upgrade, OUTPUT_FILE), NULL);
+	PQExpBuffer excerpts = createPQExpBuffer();
+
+	if (!output || !strstr(output, mark))
+		return;
+	while ((output = strstr(output, mark)) != NULL)
+	{
+		output += strlen(mark);
+		output += strspn(output, "\n");
+		pg_log_warning("pg_upgrade says: %.*s", (int) strcspn(output, "\n"), output);
+	}
+	collect_errors(ctl_local_data_file(converted, "pg_upgrade_output.d"), excerpts);
+	if (excerpts->len > 0)
+		pg_log_warning_detail("%s", excerpts->data + strlen("\n"));
+}
+
 /* Runs pg_upgrade in WORK_SCRATCH, where it leaves some scripts. */
 static void
 run_pg_upgrade(const Upgrade *upgrade, const CtlLocal *shadow, const CtlLocal *converted)
@@ -137,7 +158,7 @@ run_pg_upgrade(const Upgrade *upgrade, const CtlLocal *shadow, const CtlLocal *c
 	char	   *output_file = ctl_upgrade_path(upgrade, OUTPUT_FILE);
 	const char *const arguments[] = {
 		"/bin/sh", "-c", "cd \"${0%/*}\" && exec \"$@\" >\"$0\" 2>&1", output_file,
-		ctl_installation_program(converted, "pg_upgrade"), "--link", "--no-sync",
+		ctl_installation_program(converted, "pg_upgrade"), "--link", "--no-sync", "--retain",
 		psprintf("--jobs=%ld", Max(1, Min(processors, JOBS_MAX))), "-U", upgrade->owner, "-s", ctl_trial_directory(),
 		"-b", shadow->bin_directory, "-d", shadow->data_directory, "-o", options,
 		"-B", converted->bin_directory, "-D", converted->data_directory, "-O", options, NULL
@@ -145,8 +166,12 @@ run_pg_upgrade(const Upgrade *upgrade, const CtlLocal *shadow, const CtlLocal *c
 
 	/* pg_upgrade refuses a PGHOST that names another host. */
 	ctl_program_set_variable("PGHOST", "");
+
+	/* Its output is searched for English words. */
+	ctl_program_set_variable("LC_ALL", "C");
 	if (!ctl_program_watch(arguments, REPORT_INTERVAL_US, report_step, output_file))
 		report_failure(upgrade, converted);
+	report_warnings(upgrade, converted);
 }
 
 /* ----------

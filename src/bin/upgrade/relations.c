@@ -23,9 +23,15 @@
 " WHERE relkind IN ('r', 'm', 'i', 't') AND relpersistence <> 't' AND path IS NOT NULL" \
 " AND (oid >= 16384 OR oid IN ('pg_largeobject'::regclass, 'pg_largeobject_loid_pn_index'::regclass))"
 
+/* The libraries of functions and logical slots, and those that only the archiver or a new session loads. */
 #define LIBRARIES_QUERY \
 "SELECT probin FROM pg_proc WHERE oid >= 16384 AND prolang = (SELECT oid FROM pg_language WHERE lanname = 'c')" \
-" UNION SELECT plugin::text FROM pg_replication_slots WHERE database = current_database() AND NOT temporary"
+" UNION SELECT plugin::text FROM pg_replication_slots WHERE database = current_database() AND NOT temporary" \
+" UNION SELECT library FROM (" \
+"  SELECT setting FROM pg_settings WHERE name IN ('archive_library', 'session_preload_libraries')" \
+"  UNION SELECT substring(item, '^session_preload_libraries=(.*)')" \
+"   FROM pg_db_role_setting, unnest(setconfig) AS item) AS lists," \
+" string_to_table(setting, ',') AS word, btrim(word, ' \"') AS library WHERE library <> ''"
 
 void
 ctl_upgrade_add_relation(char ***relations, size_t *count, char *path)

@@ -124,7 +124,7 @@ typedef struct Upgrade
 	const char *owner;			/* the superuser that initdb has made */
 	const char *encoding;
 	bool		has_early_extension;	/* see early_extension.c */
-	SimpleStringList libraries; /* those of functions and of logical slots */
+	SimpleStringList libraries; /* those that are loaded only on demand */
 	char	  **relations;		/* the sorted paths of the users' relations */
 	size_t		relation_count;
 } Upgrade;

@@ -187,7 +187,7 @@ verify_room(const Upgrade *upgrade)
 						  needed / MB, room / MB), NULL);
 }
 
-/* Fails unless the new version can load each library that a function or a logical slot uses. */
+/* Fails unless the new version can load each library that the server loads only on demand. */
 static void
 verify_libraries(const Upgrade *upgrade, const CtlLocal *converted)
 {
