@@ -315,8 +315,34 @@ stand_instead(RaftNode *node)
 }
 
 /*
- * Returns the reason to refuse a candidate because of its WAL position, or RAFT_REFUSAL_NONE (Raft
- * paper, 5.4.1).  This node's own position must have been read while handling the present input.
+ * Have most voters, when last heard, had one database that is not the candidate's?  Then they may have
+ * elected a leader already, whose data the candidate can never follow, as in a major upgrade.  Voters
+ * ignore such a candidate, but two or more witnesses could make up its majority.
+ */
+static bool
+is_of_minority_database(const RaftNode *node, const RaftMessage *candidate)
+{
+	int32_t		needed = quorum_size(membership_count_wanted(&node->wanted.membership, RAFT_NODE_VOTER));
+
+	for (int32_t i = 0; i < node->config.node_count; i++)
+	{
+		uint64_t	database = node->peers[i].database;
+		int32_t		count = 0;
+
+		if (database == 0 || database == candidate->database)
+			continue;
+		for (int32_t j = 0; j < node->config.node_count; j++)
+			count += node->peers[j].database == database && exchange_role(node, j) == RAFT_NODE_VOTER;
+		if (count >= needed)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Returns the reason to refuse a candidate because of its database or its WAL position, or
+ * RAFT_REFUSAL_NONE (Raft paper, 5.4.1).  This node's own position must have been read while handling
+ * the present input.
  */
 RaftRefusal
 primary_refusal(RaftNode *node, const RaftMessage *message)
@@ -325,6 +351,8 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 
 	if (!node->config.failover)
 		return RAFT_REFUSAL_NONE;
+	if (node->config.is_witness && is_of_minority_database(node, message))
+		return RAFT_REFUSAL_MEMBERSHIP;
 
 	/*
 	 * A witness or suspended voter compares no positions: no commit rests on

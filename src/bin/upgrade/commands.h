@@ -25,7 +25,9 @@
  * files, the pause ends, and the primary analyzes the databases (upgrade.c).
  *
  * No commit is lost if the old version elects a primary meanwhile, as it may after a host has booted.  A
- * majority then has a later timeline than the kit, and refuses the kit in step 4.
+ * majority then has a later timeline than the kit, and refuses the kit in step 4.  Witnesses vote for either
+ * version, but not against most voters (raft/primary.c).  And once a version has committed, each majority includes
+ * a voter that ignores the other.  Only then does a server count as the primary here.
  *
  * A standby that is behind waits for the election, and then takes a base backup instead of the kit (clone.c).
  * A witness waits for the election too, and then takes steps 4 and 5 of the primary on its own database.

@@ -110,6 +110,36 @@ test_witness_does_not_compare_positions(void **state)
 	RUN_WHILE(small_primary(cluster) != A);
 }
 
+/* Restarts a node with another database, as a major upgrade or its undoing does. */
+static void
+change_database(int32_t id, uint64_t database)
+{
+	small_crash(cluster, id);
+	cluster->nodes[id].config.database = database;
+	small_start(cluster, id);
+}
+
+/* The one voter of the old version has a majority with both witnesses, and is asked to resume. */
+static void
+test_witnesses_elect_the_database_of_most_voters(void **state)
+{
+	cluster = small_create_stored("vvvww");
+	change(RAFT_REQUEST_PAUSE, 0, RAFT_NODE_NONE);
+	cluster->is_not_promoted = SMALL_BIT(A);
+	change_database(A, 7);
+	change_database(B, 7);
+	RUN_WHILE(VIEW(A).role != RAFT_LEADER);
+	small_crash(cluster, A);
+	small_run(cluster, 3000);
+	ask(C, RAFT_REQUEST_RESUME, 0, RAFT_NODE_NONE, RAFT_BUSY);
+	small_run(cluster, 5000);
+	assert_int_not_equal(VIEW(C).role, RAFT_LEADER);
+
+	change_database(B, 1);
+	ask(C, RAFT_REQUEST_RESUME, 0, RAFT_NODE_NONE, RAFT_BUSY);
+	RUN_WHILE(small_primary(cluster) == RAFT_NO_NODE);
+}
+
 static void
 test_removed_node_is_told_and_stays_out(void **state)
 {
@@ -370,6 +400,7 @@ main(void)
 		TEST(test_votes_need_the_same_stamp),
 		TEST(test_stale_data_node_is_never_elected),
 		TEST(test_witness_does_not_compare_positions),
+		TEST(test_witnesses_elect_the_database_of_most_voters),
 		TEST(test_removed_node_is_told_and_stays_out),
 		TEST(test_setting_is_stored_without_a_gap),
 		TEST(test_only_voters_count_for_commits),
