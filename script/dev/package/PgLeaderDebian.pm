@@ -26,12 +26,13 @@ use warnings;
 
 use File::Basename;
 use IPC::Run;
+use Test::More;
 use Time::HiRes qw(time usleep);
 
 our $patience = $ENV{PG_TEST_TIMEOUT_DEFAULT} || 180;
 
 my $boot = dirname(__FILE__) . '/boot.sh';
-my ($root, $count);
+my ($root, $count, @hosts);
 
 sub _shell
 {
@@ -72,6 +73,30 @@ END
 	return;
 }
 
+=item PgLeaderDebian::finish()
+
+Cuts the power of all hosts.  If the test has failed or died, it first shows the ends of
+their logs.  Call it in an C<END> block.
+
+=cut
+
+sub finish
+{
+	my $status = $?;
+
+	foreach my $host (grep { $_->{init} } @hosts)
+	{
+		diag(
+			"== $host->{name}\n",
+			(   $host->attempt(
+						'journalctl --no-pager --lines=15;'
+					  . ' tail -n 40 /var/log/postgresql/*.log'))[1]
+		) if $status != 0 || !Test::More->builder->is_passing;
+		$host->lose_power;
+	}
+	$? = $status;
+}
+
 =item PgLeaderDebian::wait_for($what, $condition)
 
 Returns the first true value of the function; dies if there is none in time.
@@ -109,6 +134,7 @@ sub new
 	_shell( "mkdir -p /mnt/db$id/upper/etc; cd /mnt/db$id/upper/etc;"
 		  . " echo db$id >hostname; echo '$names' >hosts;"
 		  . ' : >resolv.conf; : >machine-id');
+	push @hosts, $self;
 	$self->boot;
 	return $self;
 }

@@ -14,6 +14,8 @@ use List::Util qw(first);
 use PgLeaderDebian;
 use Test::More;
 
+END { PgLeaderDebian::finish() }
+
 my ($root, $start) = @ARGV;
 my %starts = (
 	empty   => \&start_empty,
@@ -519,18 +521,6 @@ sub survive_failures
 	return;
 }
 
-sub show_logs
-{
-	diag("== the client\n", `cat $acknowledged.error 2>&1`);
-	diag(
-		"== $_->{name}\n",
-		(   $_->attempt(
-					'journalctl --no-pager --lines=15;'
-				  . ' tail -n 40 /var/log/postgresql/*.log'))[1]
-	) foreach grep { $_->{init} } @hosts;
-	return;
-}
-
 my $is_done = eval {
 	PgLeaderDebian::prepare($root, 3);
 	@hosts = map { PgLeaderDebian->new($_) } 0 .. 2;
@@ -542,6 +532,6 @@ my $is_done = eval {
 	1;
 };
 ok($is_done, "three hosts, from the start \"$start\"") or diag($@);
-show_logs() unless Test::More->builder->is_passing;
-$_->lose_power foreach grep { $_->{init} } @hosts;
+diag("== the client\n", `cat $acknowledged.error 2>&1`)
+  unless Test::More->builder->is_passing;
 done_testing();

@@ -11,6 +11,8 @@ use File::Basename;
 use PgLeaderDebian;
 use Test::More;
 
+END { PgLeaderDebian::finish() }
+
 my ($root) = @ARGV;
 my $manual = do
 {
@@ -62,13 +64,14 @@ sub result
 	return $result;
 }
 
+# Returns a host's clusters, directories, drop-ins and active units, without the data that join has set aside.
 sub state_of
 {
 	my ($host) = @_;
 
 	return $host->run(<<'END');
 pg_lsclusters --no-header | awk '{ print $1, $2, $6 }'
-ls -d /etc/postgresql/*/* /var/lib/postgresql/*/main* /etc/systemd/system/postgresql@*/*
+ls -d /etc/postgresql/*/* /var/lib/postgresql/*/main* /etc/systemd/system/postgresql@*/* | grep -v -F main.old.
 systemctl list-units --state=active --plain --no-legend 'postgresql@*' | cut -d ' ' -f 1
 END
 }

@@ -9,6 +9,8 @@ use warnings;
 use PgLeaderDebian;
 use Test::More;
 
+END { PgLeaderDebian::finish() }
+
 my ($root)  = @ARGV;
 my $version = (glob "$root/usr/lib/postgresql/*")[0] =~ s{.*/}{}r;
 my ($text)  = `cat README.md` =~ /^## Quick start\n(.*?)^## /ms;
@@ -70,5 +72,4 @@ ok( $hosts[0]
 	  ->answers('SELECT pg_is_in_recovery() AND count(*) > 0 FROM visit'),
 	"the former primary has the new one's row");
 
-$_->lose_power foreach @hosts;
 done_testing();

@@ -9,6 +9,8 @@ use warnings;
 use PgLeaderDebian;
 use Test::More;
 
+END { PgLeaderDebian::finish() }
+
 my ($root)  = @ARGV;
 my $version = (glob "$root/usr/lib/postgresql/*")[0] =~ s{.*/}{}r;
 my $unit    = "postgresql\@$version-main";
@@ -151,11 +153,5 @@ END
 	1;
 };
 ok($is_done, 'three hosts are backed up and recovered with pgBackRest')
-  or diag(
-	$@,
-	map {
-		"\n== $_->{name}\n"
-		  . ($_->attempt('tail -n 40 /var/log/postgresql/*.log'))[1]
-	} grep { $_->{init} } @hosts);
-$_->lose_power foreach grep { $_->{init} } @hosts;
+  or diag($@);
 done_testing();
