@@ -65,7 +65,7 @@ is_one_of_many(const char *path)
 		"/record", "/manifest", "/kit", "/global", "/base", "/archive_status", "/pg_control", NULL
 	};
 
-	if (strstr(path, "/pgsql_tmp.work/scratch/") || strstr(path, "/pgsql_tmp.link"))
+	if (strstr(path, "/pgsql_tmp.work/scratch/"))
 		return true;
 	for (const char *const *name = standing_for; *name; name++)
 	{

@@ -224,13 +224,17 @@ ctl_upgrade_exchange_examine(Upgrade *upgrade)
  * ----------
  */
 
-/* Removes a version's directory from each tablespace that a directory of links leads to. */
+/*
+ * Removes VOLUME_WORK from each tablespace that a directory of links leads to, and a version's directory, unless
+ * its name "space" is empty.
+ */
 static void
 remove_spaces(const char *links, const char *space)
 {
-	for (char **name = ctl_upgrade_tree_list(links); *name && space[0] != '\0'; name++)
+	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
 	{
-		ctl_file_remove(psprintf("%s/%s/%s", links, *name, space));
+		if (space[0] != '\0')
+			ctl_file_remove(psprintf("%s/%s/%s", links, *name, space));
 		ctl_file_remove(psprintf("%s/%s/" VOLUME_WORK, links, *name));
 	}
 }
@@ -258,5 +262,6 @@ ctl_upgrade_remove_new(const Upgrade *upgrade)
 	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_MANIFEST));
 	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_KIT));
 	remove_spaces(ctl_upgrade_new_file(upgrade, "pg_tblspc"), upgrade->record.new_space);
+	remove_spaces(ctl_local_data_file(upgrade->local, "pg_tblspc"), "");
 	remove_both(upgrade);
 }

@@ -115,20 +115,22 @@ space_of(const CtlLocal *server)
 	return psprintf("PG_%d_%s", server->version, ctl_installation_read_control(server, "Catalog version number"));
 }
 
-/* Fails unless the file system of a directory has hard links.  The files of the test are removed again. */
+/*
+ * Fails unless the file system of a directory has hard links.  The files of the test are removed again.  They lie
+ * in VOLUME_WORK, where either way out of an interrupted upgrade finds them.
+ */
 static void
 verify_hard_links(const char *directory)
 {
-	const char *first = ctl_path(directory, "pgsql_tmp.link");
-	const char *second = ctl_path(directory, "pgsql_tmp.linked");
+	const char *work = ctl_path(directory, VOLUME_WORK);
+	const char *first = ctl_path(work, "file");
 	int			error;
 
-	(void) unlink(first);
-	(void) unlink(second);
+	ctl_file_remove(work);
+	ctl_upgrade_tree_make(work);
 	ctl_upgrade_tree_close(ctl_upgrade_tree_create(first, S_IRUSR), first);
-	error = link(first, second) == 0 ? 0 : errno;
-	(void) unlink(first);
-	(void) unlink(second);
+	error = link(first, ctl_path(work, "link")) == 0 ? 0 : errno;
+	ctl_file_remove(work);
 	if (error != 0)
 		pg_fatal("could not make a hard link in \"%s\": %s", directory, strerror(error));
 }
