@@ -29,7 +29,8 @@ static const struct
 	FIELD(log_file, 't'), FIELD(options, 'l'), FIELD(resumes, 'n'), FIELD(is_only_voter, 'n'), FIELD(old_space, 't'),
 	FIELD(new_space, 't'), FIELD(old_config, 't'), FIELD(old_data, 't'), FIELD(old_node, 't'), FIELD(files, 'l'),
 	FIELD(system_identifier, 't'), FIELD(checkpoint, 't'), FIELD(timeline, 'n'), FIELD(maker, 'n'),
-	FIELD(checksums, 'n'), FIELD(origins, 'n'), FIELD(kit_bytes, 'n'), FIELD(kit_checksum, 'n')
+	FIELD(checksums, 'n'), FIELD(origins, 'n'), FIELD(kit_bytes, 'n'), FIELD(kit_checksum, 'n'),
+	FIELD(was_unpaused, 'n')
 };
 
 char *

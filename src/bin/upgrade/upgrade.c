@@ -110,6 +110,17 @@ remove_work(Upgrade *upgrade, bool keeps_kit)
 		ctl_file_remove(ctl_path_parent(directory));
 }
 
+/* Returns whether a member's server says that the cluster is paused, or gives no answer. */
+static bool
+may_be_paused(const UpgradeMember *member)
+{
+	PGresult   *row = ctl_sql_try(member->connection, "SELECT NOT paused AS is_unpaused FROM pg_leader_status", NULL);
+	bool		is_unpaused = ctl_sql_is(row, "is_unpaused");
+
+	PQclear(row);
+	return !is_unpaused;
+}
+
 /* ----------
  * The way back
  * ----------
@@ -130,6 +141,7 @@ static void
 resume_old_version(Upgrade *upgrade)
 {
 	UpgradeWait wait = {0};
+	const UpgradeMember *primary;
 
 	for (;;)
 	{
@@ -139,8 +151,10 @@ resume_old_version(Upgrade *upgrade)
 		bool		is_unclear = false;
 
 		ctl_upgrade_survey(upgrade);
-		if (ctl_upgrade_primary(upgrade, version))
+		if ((primary = ctl_upgrade_primary(upgrade, version)) != NULL)
 			break;
+		if (ctl_upgrade_primary(upgrade, NEW_VERSION))
+			return;
 		for (const UpgradeMember *member = upgrade->members; member; member = member->next)
 		{
 			if (member->is_voter)
@@ -153,13 +167,15 @@ resume_old_version(Upgrade *upgrade)
 		if ((!has_maker || balance <= 0) &&
 			(!is_unclear || (wait.began_us != 0 && ctl_clock_now_us() > wait.began_us + STRAGGLERS_US)))
 		{
-			ctl_say("the cluster stays paused until \"pg_leaderctl upgrade --undo\" has run on the other hosts, "
-					"or until \"pg_leaderctl resume\"");
+			if (may_be_paused(upgrade->self))
+				ctl_say("the cluster stays paused until \"pg_leaderctl upgrade --undo\" has run on the other hosts, "
+						"or until \"pg_leaderctl resume\"");
 			return;
 		}
 		ctl_upgrade_wait(upgrade, &wait, "the old version to elect a primary", "See \"pg_leaderctl list\".");
 	}
-	ctl_upgrade_resume(upgrade, ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version));
+	if (may_be_paused(primary))
+		ctl_upgrade_resume(upgrade, primary);
 }
 
 /*
@@ -222,6 +238,13 @@ undo(Upgrade *upgrade)
 		return CTL_YES;
 	}
 	ctl_steps_set_unfinished(BOTH_WAYS "\n");
+
+	/*
+	 * The former primary cannot end the pause if it goes back while most
+	 * voters are down.  So each node that has seen the cluster without a
+	 * pause ends it too, even if it has never got the kit.
+	 */
+	upgrade->record.resumes |= upgrade->record.was_unpaused;
 	if (phase == UPGRADE_NONE)
 		remove_work(upgrade, false);
 	else
@@ -291,6 +314,21 @@ is_greeted(const Upgrade *upgrade)
 	return false;
 }
 
+/* Records which other node is the old version's primary, if the cluster is not paused.  Option --undo needs both. */
+static void
+note_primary(Upgrade *upgrade)
+{
+	UpgradeRecord *record = &upgrade->record;
+	const UpgradeMember *primary = ctl_upgrade_primary(upgrade, (int) record->old_version);
+
+	if (!primary || primary == upgrade->self || (record->was_unpaused && record->maker == primary->id) ||
+		may_be_paused(primary))
+		return;
+	record->was_unpaused = true;
+	record->maker = primary->id;
+	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
+}
+
 /*
  * Verifies the host, and waits for this node's turn.  Returns with the server stopped, and the new database
  * ready to be put in place.  The node's role is examined again and again, since a failover may change it.
@@ -314,12 +352,14 @@ prepare(Upgrade *upgrade)
 	ctl_upgrade_survey(upgrade);
 	ctl_upgrade_verify_host(upgrade);
 	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
+	note_primary(upgrade);
 	upgrade->greets = true;
 	while (upgrade->record.phase == UPGRADE_PREPARING)
 	{
 		const char *awaited = NULL;
 
 		ctl_upgrade_survey(upgrade);
+		note_primary(upgrade);
 
 		/*
 		 * When the primary stops, have this standby write its buffers, so
@@ -480,8 +520,10 @@ finish(Upgrade *upgrade)
 static CtlExit
 tidy_up(Upgrade *upgrade)
 {
-	if (!upgrade->ctl->dry_run && ctl_file_exists(ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY "/..")) &&
-		ctl_postmaster_is_running(upgrade->local) && !find_straggler(upgrade))
+	const char *work = ctl_path_parent(ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY));
+
+	if (!upgrade->ctl->dry_run && ctl_file_exists(work) && ctl_postmaster_is_running(upgrade->local) &&
+		!find_straggler(upgrade))
 		remove_work(upgrade, false);
 	ctl_say("this node has PostgreSQL %d already; for a later version, run the pg_leaderctl of that version",
 			NEW_VERSION);

@@ -61,6 +61,8 @@ typedef struct UpgradeRecord
 	const char *log_file;
 	SimpleStringList options;	/* those of the server's command line */
 	int64		resumes;		/* 1 if the upgrade has paused the cluster */
+	int64		was_unpaused;	/* 1 if a node other than the primary has
+								 * found the cluster not paused */
 	int64		is_only_voter;
 	int64		checksums;		/* the version of data checksums, or 0 */
 	int64		origins;		/* the value that ORIGINS_SETTING needs, or 0 */
