@@ -145,7 +145,8 @@ sub databases
 =item $major->begin($id, @options)
 
 Starts the command for a node.  With a first option such as C<< { kill => 3 } >> or
-C<< { failure => 'rename global' } >>, it is interrupted as "interrupter.c" explains.
+C<< { failure => 'rename global' } >>, it is interrupted as "interrupter.c" explains.  A first option
+that is an array has variables for its environment, as C<NAME=VALUE>.
 
 =item $major->said($id), $major->steps($id)
 
@@ -179,6 +180,7 @@ begin(), and then ends_ok().
 sub begin
 {
 	my ($self, $id, @options) = @_;
+	my @variables = ref $options[0] eq 'ARRAY' ? @{ shift @options } : ();
 	my ($way, $step) = ref $options[0] ? %{ shift @options } : ();
 	my @interrupter =
 	  $way
@@ -196,7 +198,7 @@ sub begin
 	push @all,
 	  $self->{runs}[$id] = IPC::Run::start(
 		[
-			'env',     @interrupter, "$bindir/pg_leaderctl",
+			'env',     @variables, @interrupter, "$bindir/pg_leaderctl",
 			'upgrade', '-D', $self->{cluster}->node($id)->data_dir, @options
 		],
 		'<',
