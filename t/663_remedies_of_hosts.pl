@@ -119,7 +119,7 @@ causes_ok(
 	'a rule that rejects the standbys');
 causes_ok(
 	[ 'list', @$all ],
-	'login_failed',
+	'stream_failed',
 	qr/takes no writes: commits wait/,
 	'... is the only finding of "list"',
 	qr/\n\n[A-Z]+ .* pg_hba\.conf rejects/,
