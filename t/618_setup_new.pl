@@ -208,7 +208,7 @@ set_up_ok($first, qw(init --force --yes));
 set_up_fails(
 	$first,
 	[ 'join', join_file($spare) ],
-	qr/^1 .*a node of another cluster/,
+	qr/^1 .*a node of another cluster.*only node.*stop it.*--replace-data/s,
 	'a second forced survivor does not join while it leads');
 halt($first);
 set_up_fails(

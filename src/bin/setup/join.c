@@ -260,10 +260,12 @@ check_local_server(Join *join, bool is_member)
 		join->superuser = ctl_superuser_try_connect(local, "postgres", &error);
 	ctl_patroni_check_gone(local, join->superuser);
 	status = join->superuser && !is_member ?
-		ctl_sql_try(join->superuser, "SELECT leader_id FROM pg_leader_status", NULL) : NULL;
+		ctl_sql_try(join->superuser, "SELECT leader_id, node_count FROM pg_leader_status", NULL) : NULL;
 	if (status && ctl_sql_text(status, "leader_id")[0] != '\0')
 		ctl_fail("this server is a node of another cluster",
 				 psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")),
+				 ctl_sql_integer(status, "node_count") == 1 ?
+				 "It is the only node.  To give up its data, stop it, and run this command with --replace-data." :
 				 "Stop that cluster, or remove this node from it.");
 }
 
