@@ -172,7 +172,7 @@ is(state_of($_), expected_state($to),
 	"$_->{name} has one cluster, of the new version")
   foreach @hosts;
 is( $hosts[1]->run(
-		"grep -r -l '/$from[/-]main' /etc/postgresql /etc/systemd/system /var/lib/postgresql/$to/main/*.conf || true"
+		"grep -r -l '/${from}[/-]main' /etc/postgresql /etc/systemd/system /var/lib/postgresql/$to/main/*.conf || true"
 	),
 	'',
 	'no configuration file has an old path');
