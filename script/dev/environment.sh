@@ -90,6 +90,16 @@ root_tests()
 	grep -lE '^use PgLeader::(Stand|Systemd)\b' /dev/null "$@" || true
 }
 
+# longest_first FILE...: by the times of record_times.sh, so that no long test
+# runs alone at the end.  A new file may be long, too.
+longest_first()
+{
+	printf '%s\n' "$@" |
+		awk 'NR == FNR { seconds[$2] = $1; next } NF { print ($1 in seconds ? seconds[$1] : 9999), $1 }' \
+			script/dev/test/times.txt - |
+		sort -s -k 1,1nr | cut -d ' ' -f 2
+}
+
 # Where servers under test keep their data: in memory if there is room, because
 # on a shared disk one test's fsync can outlast another test's election timeout.
 # TEST_DATA=folder overrides that.

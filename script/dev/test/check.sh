@@ -29,16 +29,6 @@ without()
 	done
 }
 
-# longest_first FILE...: by the times of record_times.sh, so that no long test
-# runs alone at the end.  A new file may be long, too.
-longest_first()
-{
-	printf '%s\n' "$@" |
-		awk 'NR == FNR { seconds[$2] = $1; next } NF { print ($1 in seconds ? seconds[$1] : 9999), $1 }' \
-			$dev/test/times.txt - |
-		sort -s -k 1,1nr | cut -d ' ' -f 2
-}
-
 times=()
 failures=0
 root_pid=
