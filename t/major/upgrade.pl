@@ -33,6 +33,7 @@ my $cluster = PgLeader::Cluster->new(
 	settings => { failover_slots => 'on' },
 	conf     => <<"END");
 wal_level = logical
+max_replication_slots = 20
 archive_mode = on
 archive_command = 'cp %p $folder/archive/%f.\$\$ && mv $folder/archive/%f.\$\$ $folder/archive/%f'
 END
@@ -143,6 +144,11 @@ else
 		"CREATE SUBSCRIPTION feed CONNECTION '$source' PUBLICATION feed");
 	await_in_shop(q{SELECT srsubstate = 'r' FROM pg_subscription_rel});
 	publish(2);
+
+	# Version 18 has a new limit on subscriptions, which is ten by default.
+	sql('shop',
+		"CREATE SUBSCRIPTION idle$_ CONNECTION '' PUBLICATION feed WITH (connect = false, slot_name = NONE)"
+	) foreach 1 .. 10;
 }
 
 # From version 17 on, a slot also has the option "failover".
@@ -293,6 +299,7 @@ my $former = $primary;
 my $offset = $cluster->log_size($former);
 $primary = $cluster->let_diverge($former);
 $cluster->rejoin($former);
+$cluster->wait_for_log($former, qr/ its data .*took \d+ s/, $offset);
 like(
 	$cluster->log_of($former, $offset),
 	qr/Rewinding its data took/,
@@ -306,6 +313,9 @@ if ($publisher)
 	publish(3);
 	is(sql('shop', 'SELECT array_agg(id ORDER BY id) FROM feed'),
 		'{1,2,3}', 'the subscription goes on, and repeats no row');
+	is($cluster->value($_, 'SHOW max_active_replication_origins'),
+		20, "node $_ has kept the limit on subscriptions")
+	  foreach $from == 17 ? $cluster->ids : ();
 }
 $major->data_ok('after a failover');
 

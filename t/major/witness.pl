@@ -77,6 +77,7 @@ is($cluster->let_diverge($primary),
 	$standby, 'the witness votes in a failover');
 $cluster->commit_row;
 $cluster->rejoin($primary);
+$cluster->wait_for_log($primary, qr/ its data .*took \d+ s/, $offset);
 like(
 	$cluster->log_of($primary, $offset),
 	qr/Rewinding its data took/,
