@@ -88,10 +88,10 @@ check_version()
 	if [ -n "${ONLY_BUILD-}" ]; then
 		# The flags of distributions warn of a build that is not optimized.
 		arguments+=('COPT=-O0 -g0 -Wno-cpp')
-		make --no-print-directory -s -j"$(nproc)" -C "$copy" all "${arguments[@]}" && go_on "${arguments[@]}"
-		return
+		make --no-print-directory -s -j"$(nproc)" -C "$copy" all "${arguments[@]}" || return
+	else
+		make --no-print-directory -C "$copy" check "${arguments[@]}" || status=1
 	fi
-	make --no-print-directory -C "$copy" check "${arguments[@]}" || status=1
 	go_on "${arguments[@]}" || status=1
 	[ "$status" -ne 0 ] || return 0
 

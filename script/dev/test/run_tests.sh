@@ -31,7 +31,7 @@ show_failed_checks()
 			heading "t/$name.pl"
 			awk '/#   Failed test/ && ++failed <= 3 { left = 20 }
 				!/^(\[[^ ]* )?#( |$)/ { left = 0 }
-				left-- > 0 || /# died: /' "tmp_check/log/regress_log_$name" || true
+				left-- > 0 || /# died: /' "tmp_check/log/regress_log_${name##*/}" || true
 		done | cut -c 1-300
 }
 
