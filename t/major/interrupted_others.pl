@@ -1,0 +1,108 @@
+# A major upgrade is killed at each step on a standby and a witness, and is undone or finished.
+#
+# If this broke, a kill or a power failure would leave a node that neither version can start.
+
+use strict;
+use warnings;
+
+use PgLeader::MajorKills;
+use Test::More;
+
+# "init" runs initdb, so this database has checksums and segments of 16 MB.
+my $major   = PgLeader::MajorKills->new(initdb => 1);
+my $cluster = $major->cluster;
+my ($primary, $standby, $witness) = $cluster->ids;
+
+$cluster->ask($primary, $_)
+  foreach q{SELECT pg_leader_set_config('work_mem', '5MB')},
+  q{SELECT pg_leader_rename_node(1, 'second')};
+
+# The extension was created in single-user mode, so the command has to carry it over by itself.
+my $extension = <<'END';
+SELECT concat((SELECT settings FROM pg_leader_fetch_config()), (SELECT srvoptions FROM pg_foreign_server),
+	(SELECT string_agg(concat(proname, has_function_privilege(role, oid, 'EXECUTE')), ' ' ORDER BY proname, role)
+	 FROM pg_proc, unnest('{public, pg_monitor, pgleader}'::name[]) AS role WHERE proname ~ '^pg_leader'))
+END
+my $before = $cluster->value($primary, $extension);
+
+sub refuses_undo
+{
+	my ($id, $name) = @_;
+
+	$major->run_ok($id, ['--undo'], qr/\A1: .*cannot undo the upgrade/s,
+		$name);
+	return;
+}
+
+sub finishes
+{
+	my ($id) = @_;
+
+	$major->repeat_each_step($id);
+	$major->has_only_ok($id,
+		$PgLeader::Major::to, "node $id has only the new version");
+	return;
+}
+
+# The primary goes on until it offers its result, and waits there.
+$major->begin($_) foreach $cluster->ids;
+$major->await($primary, qr/^the cluster is paused/m);
+$major->end($_, 'TERM') foreach $standby, $witness;
+$major->await($primary, qr/waiting for the new version to elect/);
+$major->end($primary, 'KILL');
+
+#
+# The standby
+#
+
+my $has_rows = sub { $major->rows_ok(@_, $standby) };
+
+$major->undo_each_step($standby, $has_rows);
+$major->undo_each_rename($standby, $has_rows);
+$major->undo_ok($standby, 'the standby begins anew');
+$major->repeat_each_step($standby, $PgLeader::MajorKills::ELECTED);
+refuses_undo($standby, 'after the election, the standby refuses to go back');
+$major->upgrade_ok($primary);
+$major->commits_ok('with the new version');
+$cluster->stop('fast', $standby);
+refuses_undo($standby, '... also if its server is down');
+finishes($standby);
+
+#
+# The witness
+#
+
+my $votes = sub {
+	my ($name) = @_;
+	my $sql = 'SELECT leader_id FROM pg_leader_status';
+
+	$cluster->wait_for_sql($witness, "SELECT ($sql) IS NOT NULL");
+	is($cluster->value($witness, $sql),
+		$primary, "$name: the witness follows");
+};
+
+$major->undo_each_step($witness, $votes);
+$major->undo_each_rename($witness, $votes);
+$major->undo_ok($witness, 'the witness begins anew');
+$major->repeat_each_step($witness, $PgLeader::MajorKills::ELECTED);
+refuses_undo($witness, 'once its new server has run, it refuses to go back');
+finishes($witness);
+
+$major->commits_ok('after the upgrade');
+is($cluster->count_in_log($standby, qr/takes a base backup/),
+	0, 'the standby was never cloned');
+is($cluster->value($primary, $extension),
+	$before, 'settings, names and privileges have stayed');
+
+$ENV{PATH} = "$PgLeader::Major::bindir:$ENV{PATH}";
+$major->settle;
+my $offset = $cluster->log_size($primary);
+$cluster->let_diverge($primary);
+$cluster->rejoin($primary);
+like(
+	$cluster->log_of($primary, $offset),
+	qr/Rewinding its data took/,
+	'the witness votes in a failover, with a rewind');
+$major->data_ok('after a failover');
+
+done_testing();
