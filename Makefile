@@ -57,7 +57,7 @@
 #:                        not installed come from conda-forge (needs micromamba);
 #:                        CHROOTS=dir keeps them for later runs, 200 MB each
 #:   make check-major     "pg_leaderctl upgrade" from PostgreSQL FROM=15 to TO=18, which come
-#:                        as for check-versions; STEP_STRIDE=9 kills it at fewer steps
+#:                        as for check-versions; STEP_STRIDE=23 kills it at fewer steps
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
 #:   make bench           medians, and ratios to a peer measured in the same run; ROUNDS=20,
 #:                        BENCH=name for one file of bench/, whose head says more; BASE=commit

@@ -153,15 +153,17 @@ tier_rest()
 }
 
 # A test of PostgreSQL's internals says most on the newest version, so it runs there instead.
-# The major upgrade from the installed version uses the same build.
+# The major upgrade from the installed version uses the same build.  Most of its kills cost a run of
+# pg_upgrade, so they are farther apart.
 tier_ci()
 {
 	local of_internals
 	of_internals=$($dev/test/internals_tests.sh)
-	local -x STEP_STRIDE=9 MAJOR_TESTS='t/major/upgrade.pl t/major/containers.pl t/major/absent.pl'
+	local -x STEP_STRIDE=9
 	SEEDS=150 all_but_quick "$of_internals"
 	stage "tests of PostgreSQL's internals on version 18, and the major upgrade to it" \
-		env "PROVE_TESTS=${of_internals//$'\n'/ }" THEN=$dev/test/check_major.sh $dev/test/check_versions.sh 18
+		env "PROVE_TESTS=${of_internals//$'\n'/ }" "THEN=STEP_STRIDE=23 $dev/test/check_major.sh" \
+		$dev/test/check_versions.sh 18
 }
 
 # loses_commits VARIABLE=VALUE...: whether make check-data fails, and for that reason.

@@ -12,9 +12,9 @@ set -euo pipefail
 if [ $# -eq 0 ] && [ -n "${NEW_BINDIR-}" ]; then
 	heading "from $("$PG_CONFIG" --version) to $("$NEW_BINDIR/postgres" -V)"
 	[ ! -w . ] || make -s -j"$(nproc)" all
-	# shellcheck disable=SC2086 # the names are words
+	# shellcheck disable=SC2046,SC2086 # the names are words
 	exec script/dev/test/as_test_user.sh env "NEW_BINDIR=$NEW_BINDIR" script/dev/test/run_tests.sh tap \
-		${MAJOR_TESTS:-t/major/interrupted.pl t/major/upgrade.pl t/major/absent.pl t/major/containers.pl}
+		${MAJOR_TESTS:-$(longest_first t/major/*.pl)}
 fi
 
 [ $# -eq 2 ] || die "usage: check_major.sh FROM TO"
