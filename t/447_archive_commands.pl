@@ -95,16 +95,24 @@ $database->wait_until_healthy;
 is(archive_findings('the example passes the check', 0),
 	'', '... without a notice');
 
-# The primary archives a segment, and crashes before it has said so.
+# The primary archives a segment, and crashes in the middle of the next, before it has reported either.
 begin_outage();
-my $twice = switch_segment();
-copy(in_wal($primary, $twice), "$archive.away/$twice")
-  or die "could not copy $twice: $!";
+my ($twice, $partial) = (switch_segment(), switch_segment());
+foreach my $name ($twice, $partial)
+{
+	copy(in_wal($primary, $name), "$archive.away/$name")
+	  or die "could not copy $name: $!";
+}
+my $whole = fingerprint("$archive.away/$partial");
+truncate "$archive.away/$partial", 8192 or die "could not truncate: $!";
 my $former = $primary;
 $database->power_off($former);
 end_outage();
 $primary = $database->wait_for_primary(not => $former);
 $database->wait_for_log($primary, qr/the archive already has file "$twice"/);
+$database->wait_for_log($primary,
+	qr/the archive already has file "$partial"/);
+is(fingerprint("$archive/$partial"), $whole, 'a partial copy is completed');
 $database->rejoin($former);
 $database->wait_until_healthy;
 is(archive_findings('the cluster comes to rest after a crash', 0),

@@ -3,8 +3,8 @@
  * archive_command.c
  *		Tells from the text of archive_command how it finds a file, and how the archive can be read.
  *
- * Only archive_command_reverse() bears on what counts as archived, so it accepts nothing that it does not
- * understand in full.  archive_command_judge() merely chooses the advice for the operator.
+ * Only read_example() bears on what counts as archived, so it accepts nothing that it does not understand in
+ * full.  archive_command_judge() merely chooses the advice for the operator.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "access/xlog.h"
+#include "access/xlog_internal.h"
 #include "failover/archive/archive_command.h"
 #include "failover/fetch/archive_restore.h"
 #include "internals/archiver.h"
@@ -149,8 +150,12 @@ quote(const char *text)
 	return psprintf("'%s'", word.data);
 }
 
-char *
-archive_command_reverse(const char *command)
+/*
+ * If a command does nothing but refuse an existing file and copy the new one there, returns the path of the
+ * copy, with its %f, as a word for the shell.  Returns NULL for any other command.
+ */
+static char *
+read_example(const char *command)
 {
 	CommandCursor cursor = begin_reading(command);
 	const char *tested = take_test_of_absence(&cursor);
@@ -167,7 +172,15 @@ archive_command_reverse(const char *command)
 	 */
 	if (made == NULL || cursor.token.kind != SHELL_END || strcmp(made, tested) != 0 || has_placeholder(made, 'p'))
 		return NULL;
-	return psprintf("test -f %s && cp -- %s %%p", quote(made), quote(made));
+	return quote(made);
+}
+
+char *
+archive_command_reverse(const char *command)
+{
+	const char *copy = read_example(command);
+
+	return copy != NULL ? psprintf("test -f %s && cp -- %s %%p", copy, copy) : NULL;
 }
 
 /*
@@ -235,4 +248,34 @@ archive_command_for_comparison(void)
 	if (archive_restore_is_configured())
 		return archive_restore_command();
 	return archiver_has_library() ? NULL : archive_command_reverse(XLogArchiveCommand);
+}
+
+const char *
+archive_command_for_refused(const char *name, const char *path)
+{
+	const char *fetch = archive_command_for_comparison();
+	const char *copy = archiver_has_library() ? NULL : read_example(XLogArchiveCommand);
+	const char *own = quote(path);
+	const char *is_cut_off;
+
+	if (copy == NULL)
+		return fetch;
+
+	/*
+	 * Another server's history file can be the beginning of this one's, so
+	 * any file but a segment counts as cut off only if it is empty.
+	 */
+	if (IsXLogFileName(name))
+		is_cut_off = psprintf("size=$(wc -c <%s) && test $size -lt $(wc -c <%s) && head -c $size %s | cmp -s - %s",
+							  copy, own, own, copy);
+	else
+		is_cut_off = psprintf("test ! -s %s", copy);
+
+	/*
+	 * The redirection "<>" does not truncate, so the bytes that the archive
+	 * has stay as they are, even if the first "cp" is still at work.
+	 */
+	return psprintf("(test -f %s && %s && cat %s 1<>%s && "
+					"echo 'pg_leader has completed the partial copy of \"%%f\" in the archive')\n%s",
+					copy, is_cut_off, own, copy, fetch);
 }

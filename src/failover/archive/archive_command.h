@@ -47,4 +47,11 @@ extern const char *archive_command_advice(DuplicateOutcome outcome);
  */
 extern const char *archive_command_for_comparison(void);
 
+/*
+ * Like archive_command_for_comparison(), for the file "name" that the archive has refused, and that this server
+ * has at "path", which has no percent sign.  A crash during the "cp" of PostgreSQL's example leaves the beginning
+ * of a file in the archive.  If archive_command is that example, the result first completes such a copy.
+ */
+extern const char *archive_command_for_refused(const char *name, const char *path);
+
 #endif							/* PG_LEADER_ARCHIVE_COMMAND_H */

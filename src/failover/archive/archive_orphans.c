@@ -186,7 +186,7 @@ archive_segment(const HeldSegment *segment, const SendJob *job)
 {
 	char	   *status = psprintf("%s/" HELD_STATUS_NAME, segment->directory);
 	char	   *ready = psprintf("%s/%s.ready", status, segment->name);
-	const char *fetch = archive_command_for_comparison();
+	const char *fetch = archive_command_for_refused(segment->name, segment->path);
 	bool		is_archived;
 
 	(void) MakePGDirectory(status);

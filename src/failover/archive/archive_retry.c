@@ -372,7 +372,7 @@ ask_archive(void)
 
 		if (!file->is_to_compare)
 			continue;
-		if ((command = archive_command_for_comparison()) == NULL)
+		if ((command = archive_command_for_refused(file->name, psprintf(XLOGDIR "/%s", file->name))) == NULL)
 			return;
 		file->is_to_compare = false;
 		(void) unlink(FOUND_FILE);

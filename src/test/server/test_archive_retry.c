@@ -301,7 +301,7 @@ test_example_needs_no_restore_command(void **state)
 	let_minute_pass();
 	assert_non_null(strstr(problem, "has no readable file of that name"));
 
-	files_write("archive/" INHERITED, "rec");
+	files_write("archive/" INHERITED, "red");
 	refuse(INHERITED);
 	assert_non_null(strstr(problem, "different file \"" INHERITED));
 	assert_false(is_done(INHERITED));
@@ -310,6 +310,30 @@ test_example_needs_no_restore_command(void **state)
 	let_minute_pass();
 	assert_true(is_done(INHERITED));
 	assert_string_equal(problem, "");
+}
+
+/* Returns whether a file counts as archived after the archive, which has that text under its name, refuses it. */
+static bool
+is_settled(const char *name, const char *own, const char *archived)
+{
+	files_write(psprintf("archive/%s", name), archived);
+	add_file(name, own);
+	refuse(name);
+	return is_done(name);
+}
+
+/* A crash has ended the "cp" of the example.  Only an equal file counts as archived, so the copy is then whole. */
+static void
+test_partial_copy_is_completed(void **state)
+{
+	XLogArchiveCommand = example;
+	assert_true(is_settled("000000050000000000000001", "records", "rec"));
+	*setting.variable = none;
+	assert_true(is_settled("000000050000000000000002", "records", "rec"));
+	assert_true(is_settled("000000050000000000000003", "records", ""));
+	assert_true(is_settled("00000005.history", HISTORY, ""));
+	assert_false(is_settled("000000050000000000000004", "records", "records of another server"));
+	assert_false(is_settled("00000006.history", "4\t0/2000000\treal\n" HISTORY, "4\t0/2000000\treal\n"));
 }
 
 static void
@@ -481,6 +505,7 @@ main(void)
 		TEST(test_nothing_is_assumed),
 		TEST(test_restore_command_settles_it_later),
 		TEST(test_example_needs_no_restore_command),
+		TEST(test_partial_copy_is_completed),
 		TEST(test_command_says_nothing_of_a_library),
 		TEST(test_deferred_files_take_turns),
 		TEST(test_shorter_file_is_reported),
