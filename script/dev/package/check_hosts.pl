@@ -311,7 +311,7 @@ sub follow
 	{
 		my ($where, $commands) = ($1, $2);
 		my $input =
-			$commands =~ s/^ssh db0 (.*?) \| //
+			$commands =~ s/^ssh db0 (.*?) \|\s+//
 		  ? $hosts[0]->run("$definition$1") . "\n"
 		  : '';
 
