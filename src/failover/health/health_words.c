@@ -116,7 +116,7 @@ health_words_verdict(HealthTrouble trouble, GiveWayVerdict verdict)
 			return health_is_slowness(trouble) ? "It stays the leader because no successor would commit much faster." :
 				"It stays the leader because its successors have such a fault too.";
 		case STAY_UNCONFIRMED:
-			return "It stays the leader until it has tried once more.";
+			return "It stays the leader until further measurements confirm that a successor would do better.";
 	}
 	return "";
 }

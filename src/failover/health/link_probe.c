@@ -22,6 +22,7 @@
 #include "port/clock.h"
 #include "process/child_process.h"
 #include "process/job.h"
+#include "report/diagnosis.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
@@ -52,12 +53,13 @@
 
 /*
  * The child's own address, and the addresses to which it connects, by node ID.  The length is 0 for a
- * node that is not probed.
+ * node that is not probed.  Whenever any of this changes, a new child begins to measure afresh.
  */
 typedef struct LinkTargets
 {
 	PeerAddress own;
 	PeerAddress nodes[RAFT_MAX_NODES];
+	uint64		sessions[RAFT_MAX_NODES];	/* a restart changes these */
 } LinkTargets;
 
 /* The report that the child sends to the ticker after each round of attempts. */
@@ -258,14 +260,24 @@ link_probe_learn(const RaftNode *node)
 	}
 }
 
-/* Fills in the server addresses of the other voters, and this node's own address. */
+/*
+ * Fills in the server addresses and sessions of the other voters, and this node's own address.
+ *
+ * An attempt to connect to a node that is down fails as if the network had lost it, and would spoil
+ * the mean long after the node's return.  So a leader leaves out the nodes that it no longer hears,
+ * and the sessions are included so that the attempts made during a short restart are forgotten too.  A
+ * standby leaves out no node: it exchanges so few datagrams with other standbys that a lossy link can
+ * look like silence.
+ */
 static void
 find_targets(const RaftNode *node, LinkTargets *found)
 {
 	static KnownAddresses addresses;
 	static uint64 address_changes = 0;
+	RaftView	view;
 	RaftPeerView peer;
 
+	raft_view(node, &view);
 	(void) shared_state_read_addresses(&address_changes, &addresses);
 	memset(found, 0, sizeof(*found));
 	found->own = addresses.nodes[guc_node_id];
@@ -274,6 +286,9 @@ find_targets(const RaftNode *node, LinkTargets *found)
 	{
 		if (id == guc_node_id || members_role(id) != RAFT_NODE_VOTER || peer.advertised_port == 0)
 			continue;
+		if (view.role == RAFT_LEADER && !diagnosis_reachable(&view, &peer, clock_now_ns()))
+			continue;
+		found->sessions[id] = peer.session;
 		found->nodes[id] = addresses.nodes[id];
 		peers_set_port(&found->nodes[id], peer.advertised_port);
 	}

@@ -41,7 +41,8 @@ extern void link_probe_learn(const RaftNode *node);
 /*
  * Takes the reports of the probe's child, and returns the result for a commit that needs that many
  * confirmations.  The child runs for as long as "is_wanted" is true, and its measurements are
- * forgotten when it stops.
+ * forgotten when it stops.  They are also forgotten when another voter restarts, and on a leader when
+ * a voter falls silent or is heard again.
  */
 extern LinkProbe link_probe_poll(const RaftNode *node, bool is_wanted, int confirmations);
 
