@@ -53,7 +53,7 @@ ok( $witness->poll_query_until('postgres', $is_noted),
 remedy_ok(
 	'state_disk_full',
 	[ '-d', $witness->connstr('postgres') ],
-	qr/Free space/,
+	qr/Free space.*mount point/,
 	sub {
 		system_or_bail(map { s/DIRECTORY/$disk/r } split ' ', $_[0]);
 		unlink "$disk/filler" or die "could not remove the filler: $!";

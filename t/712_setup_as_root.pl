@@ -34,6 +34,13 @@ as_root('pg_createcluster', '--port=6000', $version, 'shop',
 	qw(-- --no-sync));
 as_root('systemctl', 'start', $unit);
 
+eval {
+	as_root(qw(env -u PGUSER pg_leaderctl check -h /run/postgresql -p 6000));
+};
+like(
+	$@,
+	qr/Remedy: If this server is not a node yet/,
+	'root is not told to use sudo before init');
 eval { as_root(@init, @cluster, '--unit=missing') };
 like($@, qr/cannot use systemd unit/, 'an unknown unit is refused');
 eval { as_root(@init, @cluster, '--set=unix_socket_directories=/missing') };

@@ -96,6 +96,7 @@ typedef struct Ctl
 								 * by which the nodes log in */
 	uid_t		node_user;		/* as which user root uses that login; see
 								 * CtlServer.user */
+	bool		is_upgrading;	/* local_node has an unfinished major upgrade */
 	CtlMember  *members;		/* in the order of IDs; see cluster/members.h */
 	int			member_count;
 	const char *command;		/* the name of the command */

@@ -5,7 +5,7 @@
  *
  * The remedies are written for a server that pg_ctl starts, and many come from the servers, which do not
  * know how they were started.  Debian has no pg_ctl in the path.  A container ends with its server, so
- * neither pg_ctl nor "join" nor "reinit" works there.
+ * neither pg_ctl nor "join" nor "reinit" works there.  The servers do not know of a major upgrade either.
  *
  *-------------------------------------------------------------------------
  */
@@ -45,6 +45,26 @@ replace(CtlCheck *check, const char *text, const char *phrase, const char *repla
 	return ctl_check_text(check, "%.*s%s%s", (int) (place - text), text, replacement, place + strlen(phrase));
 }
 
+#define UPGRADE_REMEDY \
+"Wait if \"pg_leaderctl upgrade\" still runs on all hosts.  Otherwise, run it again to finish, or run " \
+"\"pg_leaderctl upgrade --undo\" on each host to keep the old version."
+
+/*
+ * Makes a finding name the unfinished major upgrade of this host's node, if the finding reports the pause, or
+ * why there is no leader during the pause.  An upgrade pauses the cluster, and ends the pause by itself.
+ */
+static void
+name_upgrade(CtlCheck *check, CtlFinding *finding)
+{
+	Finding    *record = &finding->record;
+
+	if (record->code != FINDING_PAUSED && !finding->is_outage)
+		return;
+	record->text = ctl_check_text(check, "a major upgrade is unfinished, and %s", record->text);
+	record->remedy = ctl_check_text(check, UPGRADE_REMEDY "  %s", record->code == FINDING_PAUSED ?
+									"End the pause yourself only if the primary's host is lost." : record->remedy);
+}
+
 void
 ctl_check_adapt_remedies(CtlCheck *check)
 {
@@ -54,6 +74,8 @@ ctl_check_adapt_remedies(CtlCheck *check)
 
 		if (!finding->remedy)
 			continue;
+		if (check->ctl->is_upgrading && check->membership.is_paused)
+			name_upgrade(check, &check->findings[i]);
 		for (size_t row = 0; ctl_user_is_in_container() && row < lengthof(in_container); row++)
 			finding->remedy = replace(check, finding->remedy, in_container[row][0], in_container[row][1]);
 		if (check->start_command)

@@ -7,6 +7,8 @@
  */
 #include "postgres_fe.h"
 
+#include <unistd.h>
+
 #include "bin/check/check.h"
 #include "bin/output/json.h"
 #include "bin/cluster/members.h"
@@ -112,6 +114,14 @@ remedy_for_connection(LoginFailure failure)
 	}
 }
 
+/* Returns whether root has asked a server of this host under its own name, because no node was found here. */
+static bool
+is_root_without_node(const CtlCheck *check, const CtlNode *node)
+{
+	return geteuid() == 0 && !check->ctl->local_node && !check->ctl->servers->has_user &&
+		node->server->host && node->server->host[0] == '/';
+}
+
 void
 ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 {
@@ -119,7 +129,10 @@ ctl_check_add_failure(CtlCheck *check, const char *name, int server)
 	const char *remedy = node->hint;
 	Finding    *finding;
 
-	if (node->state == CTL_UNREACHABLE)
+	if (node->state == CTL_UNREACHABLE && node->failure == LOGIN_FAILURE_ROLE && is_root_without_node(check, node))
+		remedy = "If this server is not a node yet, run \"pg_leaderctl init\" or \"pg_leaderctl join FILE\".  "
+			"Otherwise, name its data directory with -D, or a role that is a member of pg_monitor with -U.";
+	else if (node->state == CTL_UNREACHABLE)
 		remedy = remedy_for_connection(node->failure);
 	else if (!remedy)
 		remedy = "Connect as a member of pg_monitor.  If an upgrade is under way, finish it on all nodes, and run "

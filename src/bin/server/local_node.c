@@ -44,6 +44,7 @@ typedef struct HostNode
 	int			node_id;		/* -1 if the server runs without pg_leader */
 	int			port;
 	bool		is_running;
+	bool		is_upgrading;
 	char		data_directory[MAXPGPATH];
 	char		secret_file[MAXPGPATH];
 	char		host[MAXPGPATH];	/* where to connect; usually a socket
@@ -128,6 +129,7 @@ describe(const CtlLocalOptions *options, bool is_named, HostNode *node)
 		pg_fatal("only the server's owner can use the OpenSSL engine of its sslkey");
 	node->owner = geteuid();
 	node->is_running = ctl_postmaster_is_running(local);
+	node->is_upgrading = ctl_file_exists(ctl_local_data_file(local, UPGRADE_RECORD_FILE));
 	strlcpy(node->data_directory, local->data_directory, sizeof(node->data_directory));
 	strlcpy(node->secret_file, ctl_local_data_file(local, ctl_editor_get(editor, "pg_leader.secret_file", "")),
 			sizeof(node->secret_file));
@@ -365,6 +367,7 @@ ctl_local_node_find(Ctl *ctl)
 
 	if (!node)
 		return others;
+	ctl->is_upgrading = node->is_upgrading;
 	ctl->node_login = node->login;
 	ctl->node_user = geteuid() == 0 ? node->owner : 0;
 
