@@ -7,6 +7,7 @@ use strict;
 use warnings;
 
 use PgLeader::Cluster;
+use PgLeader::Ctl;
 use PgLeader::Major;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
@@ -40,6 +41,21 @@ sub set_checksums
 	$cluster->start($standbys[0]);
 	return;
 }
+
+# Runs the old version's pg_leaderctl for a node.  Returns the status, a colon, a blank and the output.
+sub old_ctl
+{
+	my ($id, @arguments) = @_;
+	my ($status, @said) =
+	  ctl(@arguments, '-D', $cluster->node($id)->data_dir);
+
+	return join '', "$status: ", @said;
+}
+
+like(
+	old_ctl($standbys[0], qw(upgrade --dry-run)),
+	qr/\A1: .*nothing to rehearse/s,
+	'the rehearsal fails on a host that lacks the new version');
 
 #
 # An upgrade that is undone, except on one node
@@ -82,6 +98,9 @@ set_checksums('--disable');
 $major->begin($standbys[0]);
 $major->await($primary,
 	qr/waiting for "pg_leaderctl upgrade" on node $standbys[1]/);
+my $lacks = qr/\A1: .*other nodes have PostgreSQL $to or are getting it/s;
+like(old_ctl($standbys[1], 'upgrade'),
+	$lacks, 'a host that lacks the new version notices the upgrade');
 $writer->wait_for_rows(10);
 
 # Each standby's command ends as soon as it has the result, which only one of them then uses.
@@ -93,6 +112,10 @@ like(
 	$major->said($primary),
 	qr/node $behind is down, and will be cloned/,
 	'the primary warns of a node that is down');
+like(
+	old_ctl($standbys[0], qw(list --json)),
+	qr/a major upgrade is unfinished.*upgrade --undo/,
+	'"list" names the upgrade, and the ways out');
 
 $major->begin($behind);
 $major->await($behind, qr/this node is behind and has to be cloned/);
@@ -133,6 +156,8 @@ $major->run_ok(
 	$stale, ['--undo'],
 	qr/\A0: .*this node has PostgreSQL $from/s,
 	'... but has kept its old files');
+$cluster->wait_for(sub { old_ctl($stale, 'upgrade') =~ $lacks },
+	'the old program to notice that the others have the new version');
 $major->upgrade_ok($stale);
 $major->data_ok('after the upgrade');
 

@@ -36,6 +36,11 @@
 
 #define GREETING	"pg_leaderctl upgrade of node %d to %d"
 
+/* Returns the latest version that a GREETING at this server names, or 0. */
+#define GREETED_VERSION_QUERY \
+"SELECT coalesce(max(substring(application_name, '^pg_leaderctl upgrade of node [0-9]+ to ([0-9]{2})$')::int), 0)" \
+" AS version FROM pg_stat_activity JOIN pg_roles ON usesysid = oid WHERE rolreplication OR rolsuper"
+
 #define MEMBERS_QUERY \
 "SELECT node_id, s.name, s.host, s.port, n.wanted_role, p.reachable, n.is_self" \
 " FROM pg_leader_get_servers() AS s JOIN pg_leader_nodes AS n USING (node_id)" \
@@ -209,6 +214,36 @@ ctl_upgrade_is_greeted_by(const Upgrade *upgrade, const UpgradeMember *member)
 	PQclear(rows);
 	pg_free(greeting);
 	return is_greeted;
+}
+
+int
+ctl_upgrade_later_version(Upgrade *upgrade)
+{
+	char	   *error;
+	PGconn	   *own = ctl_superuser_try_connect(upgrade->local, "postgres", &error);
+	PGresult   *rows;
+	int			latest = 0;
+
+	if (!own)
+		return 0;
+	rows = ctl_sql_try(own, GREETED_VERSION_QUERY, NULL);
+	if (rows)
+		latest = ctl_sql_integer(rows, "version");
+	PQclear(rows);
+	rows = ctl_sql_try(own, MEMBERS_QUERY, NULL);
+	read_members(upgrade, rows);
+	PQclear(rows);
+	PQfinish(own);
+	for (UpgradeMember *member = upgrade->members; member; member = member->next)
+	{
+		if (member == upgrade->self)
+			continue;
+		if (!member->connection)
+			connect_to(upgrade, member);
+		ask(member);
+		latest = Max(latest, member->version);
+	}
+	return latest > NEW_VERSION ? latest : 0;
 }
 
 void

@@ -39,6 +39,9 @@
 #define BOTH_WAYS \
 "Run \"pg_leaderctl upgrade\" again to finish, or \"pg_leaderctl upgrade --undo\" on each host to keep the old version."
 
+#define INSTALL_HINT \
+"Install the new version of PostgreSQL on this host, with pg_leader built for it, and run that pg_leaderctl."
+
 /* ----------
  * Beginning
  * ----------
@@ -387,7 +390,8 @@ prepare(Upgrade *upgrade)
 		if (awaited && !upgrade->self->is_primary && is_greeted(upgrade))
 			wait.end_us = 0;
 		if (awaited)
-			ctl_upgrade_wait(upgrade, &wait, awaited, "Run the command on all hosts at the same time.");
+			ctl_upgrade_wait(upgrade, &wait, awaited, "Run the command on all hosts at the same time.  "
+							 "Each needs PostgreSQL " PG_MAJORVERSION ", and pg_leader built for it.");
 	}
 }
 
@@ -509,6 +513,8 @@ finish(Upgrade *upgrade)
 	straggler = find_straggler(upgrade);
 	remove_work(upgrade, straggler != NULL);
 	ctl_steps_set_unfinished(NULL);
+	if (upgrade->self->is_primary)
+		ctl_say("take a new base backup; a tool such as pgBackRest archives no WAL until it is told of the upgrade");
 	if (straggler)
 		ctl_say("node %d does not run PostgreSQL %d yet: run the command there too", straggler->id, NEW_VERSION);
 	if (!upgrade->local->cluster && !upgrade->is_supervised)
@@ -516,14 +522,24 @@ finish(Upgrade *upgrade)
 	ctl_say("node %d runs PostgreSQL %d", upgrade->self->id, NEW_VERSION);
 }
 
-/* For a node that has the new version already: removes a kit that no other node needs any more. */
+/*
+ * For a node that has the new version already: removes a kit that no other node needs any more.  Fails if the
+ * user evidently means a later version, for which this host may lack the programs.
+ */
 static CtlExit
 tidy_up(Upgrade *upgrade)
 {
 	const char *work = ctl_path_parent(ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY));
+	bool		is_running = ctl_postmaster_is_running(upgrade->local);
+	int			later = is_running ? ctl_upgrade_later_version(upgrade) : 0;
 
-	if (!upgrade->ctl->dry_run && ctl_file_exists(work) && ctl_postmaster_is_running(upgrade->local) &&
-		!find_straggler(upgrade))
+	if (later != 0)
+		ctl_fail(psprintf("other nodes have PostgreSQL %d or are getting it, but this pg_leaderctl is for %d",
+						  later, NEW_VERSION), NULL, INSTALL_HINT);
+	if (upgrade->ctl->dry_run)
+		ctl_fail(psprintf("nothing to rehearse: this node has PostgreSQL %d, which this pg_leaderctl is for",
+						  NEW_VERSION), NULL, INSTALL_HINT);
+	if (ctl_file_exists(work) && is_running && !find_straggler(upgrade))
 		remove_work(upgrade, false);
 	ctl_say("this node has PostgreSQL %d already; for a later version, run the pg_leaderctl of that version",
 			NEW_VERSION);

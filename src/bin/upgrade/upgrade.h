@@ -229,6 +229,12 @@ extern UpgradeMember *ctl_upgrade_primary(const Upgrade *upgrade, int version);
 /* Returns whether the command of another member has a session at the local server that says it is ready. */
 extern bool ctl_upgrade_is_greeted_by(const Upgrade *upgrade, const UpgradeMember *member);
 
+/*
+ * Returns a version later than this program's that another member runs, or to which its command is upgrading
+ * it.  Returns 0 if there is none, or if the local server cannot tell.  Does not wait for that server.
+ */
+extern int	ctl_upgrade_later_version(Upgrade *upgrade);
+
 /* Ends the pause of the cluster at that primary, if the upgrade has begun it. */
 extern void ctl_upgrade_resume(Upgrade *upgrade, const UpgradeMember *primary);
 
