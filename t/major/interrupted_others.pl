@@ -1,4 +1,4 @@
-# A major upgrade is killed at each step on a standby and a witness, and is undone or finished.
+# A major upgrade is killed at each step on standbys and a witness, and is undone or finished.
 #
 # If this broke, a kill or a power failure would leave a node that neither version can start.
 
@@ -9,9 +9,11 @@ use PgLeader::MajorKills;
 use Test::More;
 
 # "init" runs initdb, so this database has checksums and segments of 16 MB.
-my $major   = PgLeader::MajorKills->new(initdb => 1);
+my $major = PgLeader::MajorKills->new(
+	roles  => [qw(voter voter witness replica)],
+	initdb => 1);
 my $cluster = $major->cluster;
-my ($primary, $standby, $witness) = $cluster->ids;
+my ($primary, $standby, $witness, $behind) = $cluster->ids;
 
 $cluster->ask($primary, $_)
   foreach q{SELECT pg_leader_set_config('work_mem', '5MB')},
@@ -44,12 +46,15 @@ sub finishes
 	return;
 }
 
+$cluster->stop('fast', $behind);
+$cluster->commit_row;
+
 # The primary goes on until it offers its result, and waits there.
-$major->begin($_) foreach $cluster->ids;
-$major->await($primary, qr/^the cluster is paused/m);
-$major->end($_, 'TERM') foreach $standby, $witness;
+$major->begin($_) foreach $primary, $witness;
+$major->begin($standby, { kill => 'rename manifest' });
 $major->await($primary, qr/waiting for the new version to elect/);
-$major->end($primary, 'KILL');
+$major->end($standby);
+$major->end($_, 'KILL') foreach $primary, $witness;
 
 #
 # The standby
@@ -62,6 +67,20 @@ $major->undo_each_rename($standby, $has_rows);
 $major->undo_ok($standby, 'the standby begins anew');
 $major->repeat_each_step($standby, $PgLeader::MajorKills::ELECTED);
 refuses_undo($standby, 'after the election, the standby refuses to go back');
+
+#
+# The standby that is behind, and is cloned
+#
+
+# Its exchange is that of the other standby.  Since the election is over, it need not go back from there.
+$major->undo_each_step($behind, sub { });
+$major->undo_ok($behind, 'the standby that is behind begins anew');
+finishes($behind);
+
+#
+# After the election
+#
+
 $major->upgrade_ok($primary);
 $major->commits_ok('with the new version');
 $cluster->stop('fast', $standby);

@@ -8,7 +8,8 @@
  *
  * - Each creation, link, rename and removal of a file or directory, with the exception below.
  * - Each start and stop of the node's server, vacuumdb, and each statement that changes the server or the cluster.
- * - The wait for pg_upgrade while either of its servers runs, and the first end of each temporary server.
+ * - The wait for pg_upgrade while either of its servers runs, and that for pg_basebackup.
+ * - The first end of each temporary server.
  *
  * The command also creates or removes whole trees that no server uses, by one loop over thousands of files: its
  * scratch directory, and the database that is not in place.  The next run removes such a tree whatever it holds,
@@ -345,11 +346,15 @@ kill(pid_t process, int number)
 	return REAL(kill) (process, number);
 }
 
-/* The command polls while pg_upgrade runs.  The servers that pg_upgrade starts outlive a kill. */
+/* The command polls while these programs run.  The servers that pg_upgrade starts outlive a kill. */
 pid_t
 waitpid(pid_t process, int *status, int options)
 {
-	if (getpid() == command && options == WNOHANG && exists(in_data(SCRATCH "/converted/pg_upgrade_output.d")))
+	bool		polls = getpid() == command && options == WNOHANG;
+
+	if (polls && exists(in_data(SCRATCH "/backup/base")))
+		reach("wait for pg_basebackup");
+	if (polls && exists(in_data(SCRATCH "/converted/pg_upgrade_output.d")))
 	{
 		if (exists(in_data(SCRATCH "/shadow/postmaster.pid")))
 			reach("wait for pg_upgrade, which runs the old version");

@@ -43,8 +43,8 @@ our $ELECTED  = '5 record phase 6';
 
 =item PgLeader::MajorKills->new(%params)
 
-Starts a L<PgLeader::Cluster> with these parameters.  Node 0 is the primary, 1 a standby, and 2 a
-witness.  The table C<written> gets an index, and lies in a tablespace.
+Starts a L<PgLeader::Cluster> with these parameters.  Node 0 is the primary, and by default 1 is a
+standby and 2 a witness.  The table C<written> gets an index, and lies in a tablespace.
 
 =item $major->cluster
 
