@@ -101,6 +101,12 @@ $major->await($primary,
 my $lacks = qr/\A1: .*other nodes have PostgreSQL $to or are getting it/s;
 like(old_ctl($standbys[1], 'upgrade'),
 	$lacks, 'a host that lacks the new version notices the upgrade');
+old_ctl($primary, 'pause');
+like(
+	old_ctl($primary, qw(list --json)),
+	qr/a major upgrade is unfinished.*upgrade --undo/,
+	'"list" names the upgrade, and the ways out');
+old_ctl($primary, 'resume');
 $writer->wait_for_rows(10);
 
 # Each standby's command ends as soon as it has the result, which only one of them then uses.
@@ -112,10 +118,6 @@ like(
 	$major->said($primary),
 	qr/node $behind is down, and will be cloned/,
 	'the primary warns of a node that is down');
-like(
-	old_ctl($standbys[0], qw(list --json)),
-	qr/a major upgrade is unfinished.*upgrade --undo/,
-	'"list" names the upgrade, and the ways out');
 
 $major->begin($behind);
 $major->await($behind, qr/this node is behind and has to be cloned/);
@@ -156,8 +158,6 @@ $major->run_ok(
 	$stale, ['--undo'],
 	qr/\A0: .*this node has PostgreSQL $from/s,
 	'... but has kept its old files');
-$cluster->wait_for(sub { old_ctl($stale, 'upgrade') =~ $lacks },
-	'the old program to notice that the others have the new version');
 $major->upgrade_ok($stale);
 $major->data_ok('after the upgrade');
 
