@@ -8,9 +8,12 @@ use warnings;
 use PgLeader::MajorKills;
 use Test::More;
 
+# With a stride, the clone and the failover are left to absent.pl and witness.pl, to save time.
+my $is_complete = ($ENV{STEP_STRIDE} || 1) == 1;
+
 # "init" runs initdb, so this database has checksums and segments of 16 MB.
 my $major = PgLeader::MajorKills->new(
-	roles  => [qw(voter voter witness replica)],
+	roles  => [ qw(voter voter witness), $is_complete ? 'replica' : () ],
 	initdb => 1);
 my $cluster = $major->cluster;
 my ($primary, $standby, $witness, $behind) = $cluster->ids;
@@ -46,7 +49,7 @@ sub finishes
 	return;
 }
 
-$cluster->stop('fast', $behind);
+$cluster->stop('fast', $behind) if $is_complete;
 $cluster->commit_row;
 
 # The primary goes on until it offers its result, and waits there.
@@ -73,9 +76,12 @@ refuses_undo($standby, 'after the election, the standby refuses to go back');
 #
 
 # Its exchange is that of the other standby.  Since the election is over, it need not go back from there.
-$major->undo_each_step($behind, sub { });
-$major->undo_ok($behind, 'the standby that is behind begins anew');
-finishes($behind);
+if ($is_complete)
+{
+	$major->undo_each_step($behind, sub { });
+	$major->undo_ok($behind, 'the standby that is behind begins anew');
+	finishes($behind);
+}
 
 #
 # After the election
@@ -113,15 +119,18 @@ is($cluster->count_in_log($standby, qr/takes a base backup/),
 is($cluster->value($primary, $extension),
 	$before, 'settings, names and privileges have stayed');
 
-$ENV{PATH} = "$PgLeader::Major::bindir:$ENV{PATH}";
-$major->settle;
-my $offset = $cluster->log_size($primary);
-$cluster->let_diverge($primary);
-$cluster->rejoin($primary);
-like(
-	$cluster->log_of($primary, $offset),
-	qr/Rewinding its data took/,
-	'the witness votes in a failover, with a rewind');
-$major->data_ok('after a failover');
+if ($is_complete)
+{
+	$ENV{PATH} = "$PgLeader::Major::bindir:$ENV{PATH}";
+	$major->settle;
+	my $offset = $cluster->log_size($primary);
+	$cluster->let_diverge($primary);
+	$cluster->rejoin($primary);
+	like(
+		$cluster->log_of($primary, $offset),
+		qr/Rewinding its data took/,
+		'the witness votes in a failover, with a rewind');
+}
+$major->data_ok('in the end');
 
 done_testing();
