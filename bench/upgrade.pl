@@ -42,9 +42,12 @@ sub time_of_pg_upgrade
 		"$folder/old", '-d', $node->connstr);
 	unlink glob "$folder/old/{postgresql*.conf,standby.signal}";
 	append_to_file("$folder/old/postgresql.conf", '');
-	IPC::Run::run([ qw(postgres --single -D), "$folder/old", 'postgres' ],
-		'<', \undef, '>&', \my $log)
-	  or die 'could not recover the copy';
+
+	# pg_upgrade by itself cannot carry over an extension that was created in single-user mode.
+	IPC::Run::run(
+		[ qw(postgres --single -D), "$folder/old", 'postgres' ],
+		'<',  \"DROP EXTENSION pg_leader CASCADE\n",
+		'>&', \my $log) or die 'could not recover the copy';
 	PgLeaderBench::run_or_die("$new/initdb",
 		qw(--data-checksums --no-sync -A trust -D),
 		"$folder/new");
