@@ -94,6 +94,39 @@ remedy_ok(
 		  foreach grep { $_ != $named } $primary, $other;
 	});
 
+# "list" tries no login, but it has what the servers found.  A firewall may also answer with an error.
+foreach
+  my $verdict ('DROP', 'REJECT', 'REJECT --reject-with icmp-host-prohibited')
+{
+	my $rule = "INPUT -p tcp -s db$one --syn -j $verdict";
+
+	settle();
+	run_in_network($primary, "iptables -A $rule");
+	$database->ask($primary,
+		'SELECT pg_terminate_backend(pid) FROM pg_stat_replication');
+	causes_ok(
+		[ 'list', @all ],
+		'stream_failed',
+		qr/failover/,
+		"$verdict: a standby that cannot reach the primary is one finding",
+		qr/db$one: connecting to db$primary failed, as its TCP port is blocked .*\n  Remedy: .*db$primary.* firewall/,
+		'... which names the cause, and where to repair it');
+	run_in_network($primary, "iptables -D $rule");
+}
+
+settle();
+run_in_network($one, "iptables -A INPUT -p tcp -s db$other --syn -j DROP");
+$database->reload($one);
+causes_ok(
+	[ 'list', @all ],
+	'login_failed',
+	qr/failover/,
+	'so is a blocked port between two standbys',
+	qr/db$other: it cannot log in at db$one for replication, as its TCP port is blocked /,
+	'... which names the cause too');
+run_in_network($one, "iptables -D INPUT -p tcp -s db$other --syn -j DROP");
+$database->reload($one);
+
 run_in_network($one, "iptables -A INPUT -p udp -s db$other -j DROP");
 remedy_ok(
 	'udp_blocked', \@all,

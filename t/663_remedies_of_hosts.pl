@@ -122,7 +122,7 @@ causes_ok(
 	'stream_failed',
 	qr/takes no writes: commits wait/,
 	'... is the only finding of "list"',
-	qr/\n\n[A-Z]+ .* pg_hba\.conf rejects/,
+	qr/\n\n[A-Z]+ .* to \S+ failed: .* pg_hba\.conf rejects/,
 	'... whose first line has the error');
 remedy_ok('commits_waiting cannot_stream',
 	$all, qr/pg_hba\.conf/,

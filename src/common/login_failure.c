@@ -175,6 +175,8 @@ judge_libpq(const char *line)
 
 	if (strstr(line, strerror(ECONNREFUSED)) || (strstr(line, ".s.PGSQL.") && strstr(line, strerror(ENOENT))))
 		return LOGIN_FAILURE_NOT_LISTENING;
+	if (strstr(line, strerror(ETIMEDOUT)) || strstr(line, strerror(EHOSTUNREACH)))
+		return LOGIN_FAILURE_UNREACHED;
 	if (strstr(cause, "certificate") || strstr(cause, "SSL error") || strstr(cause, "SSL was required") ||
 		strstr(cause, "SSL support"))
 		return LOGIN_FAILURE_TLS;

@@ -27,6 +27,7 @@ typedef enum LoginFailure
 {
 	LOGIN_FAILURE_NONE,
 	LOGIN_FAILURE_NETWORK,		/* no server has answered */
+	LOGIN_FAILURE_UNREACHED,	/* the kernel has given up on the host */
 	LOGIN_FAILURE_NOT_LISTENING,	/* nothing listens at that port or socket */
 	LOGIN_FAILURE_TIMEOUT,		/* the caller's deadline has passed; only the
 								 * caller can set this */

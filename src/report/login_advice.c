@@ -9,6 +9,13 @@
 
 #include "report/login_advice.h"
 
+const char *
+login_cause(LoginFailure failure)
+{
+	return failure == LOGIN_FAILURE_UNREACHED || failure == LOGIN_FAILURE_NOT_LISTENING ||
+		failure == LOGIN_FAILURE_TIMEOUT ? ", as its TCP port is blocked or closed" : NULL;
+}
+
 char *
 login_advice(LoginFailure failure, int port)
 {
@@ -19,6 +26,7 @@ login_advice(LoginFailure failure, int port)
 
 	switch (failure)
 	{
+		case LOGIN_FAILURE_UNREACHED:
 		case LOGIN_FAILURE_TIMEOUT:
 			return psprintf("%s  If it is open, see whether that server hangs.", opening);
 		case LOGIN_FAILURE_SLOW:
@@ -27,7 +35,7 @@ login_advice(LoginFailure failure, int port)
 			return psprintf("%s  If it is open, see what this node's primary_conninfo demands of TLS.", opening);
 		case LOGIN_FAILURE_NOT_LISTENING:
 			return psprintf("Start that node's server with \"pg_ctl start\", or have it listen on %s with "
-							"listen_addresses.", tcp_port);
+							"listen_addresses.  If it does, open that port in the firewall.", tcp_port);
 		case LOGIN_FAILURE_NOT_READY:
 			return pstrdup("That server is starting or stopping.  Wait, or see its server log.");
 		case LOGIN_FAILURE_EXHAUSTED:

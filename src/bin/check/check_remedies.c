@@ -99,7 +99,8 @@ name_nodes(CtlCheck *check, CtlFinding *finding)
 		fill_in(check, &finding->record, "restart NODE",
 				ctl_check_text(check, "restart %s", ctl_members_name(check->ctl, own)));
 	else if (other != CTL_NONE && (code == FINDING_CANNOT_STREAM || code == FINDING_NOT_LISTENING ||
-								   code == FINDING_LOGIN_FAILED || code == FINDING_REWIND_LOGIN))
+								   code == FINDING_STREAM_FAILED || code == FINDING_LOGIN_FAILED ||
+								   code == FINDING_REWIND_LOGIN))
 		name_both_ends(check, &finding->record, own, other);
 }
 

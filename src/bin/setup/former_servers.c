@@ -157,7 +157,7 @@ is_stopped(const CtlSetup *setup, const char *server, const char *detail, const 
 		return true;
 	PQfinish(ctl_sql_connect(host, port, "postgres", NODE_ROLE, NULL, "", &error));
 	failure = ctl_sql_login_failure();
-	if (failure != LOGIN_FAILURE_NOT_LISTENING && failure != LOGIN_FAILURE_NETWORK && failure != LOGIN_FAILURE_TIMEOUT)
+	if (failure == LOGIN_FAILURE_NONE || failure > LOGIN_FAILURE_TIMEOUT)
 		ctl_fail(psprintf("server %s of the former cluster is still running", server), detail, hint);
 	return failure == LOGIN_FAILURE_NOT_LISTENING;
 }

@@ -273,8 +273,10 @@ report_status(bool has_reloaded)
 		failover_note_set(NOTE_LOGIN, "");
 	else
 	{
+		const char *cause = login_cause(peers[refusing].failure);
 		PostedNote	note = {
-			FINDING_LOGIN_FAILED, psprintf("It cannot log in at node %d for replication", refusing),
+			FINDING_LOGIN_FAILED,
+			psprintf("It cannot log in at node %d for replication%s", refusing, cause != NULL ? cause : ""),
 			peers[refusing].error, peers[refusing].failure
 		};
 

@@ -61,6 +61,7 @@
 #include "internals/wal_receiver.h"
 #include "miscadmin.h"
 #include "port/pg_bswap.h"
+#include "report/login_advice.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
 #include "storage/ipc.h"
@@ -157,6 +158,23 @@ report_exit(int code, Datum argument)
 }
 
 /*
+ * Posts the status note that the connection to the leader has failed.  The walreceiver's errors have no SQLSTATE,
+ * so only a failure of the network can be recognized, and given its own remedy.
+ */
+static void
+report_failure(int32 leader_id, const char *error)
+{
+	LoginFailure failure = login_failure_in(error, false);
+	const char *cause = login_cause(failure);
+	PostedNote	note = {
+		FINDING_STREAM_FAILED, psprintf(STREAM_CONNECTION_FAILURE "%s", leader_id, cause != NULL ? cause : ""),
+		pchomp(error), cause != NULL ? failure : LOGIN_FAILURE_NONE
+	};
+
+	failover_note_post(NOTE_STANDBY, note);
+}
+
+/*
  * Waits for a leader to follow, and connects to it.  "is_idle" says that this process has received nothing
  * yet.  Returns false, and sets *problem, if the connection fails.
  */
@@ -180,13 +198,7 @@ connect_to_leader(bool is_idle, char **problem)
 		upstream_connect(stream_source_conninfo(own_conninfo, &source), own_name, problem);
 	stream_source_note_attempt(&source, is_connected);
 	if (!is_connected)
-	{
-		PostedNote	note = {
-			FINDING_STREAM_FAILED, psprintf(STREAM_CONNECTION_FAILURE, source.node_id), pchomp(*problem)
-		};
-
-		failover_note_post(NOTE_STANDBY, note);
-	}
+		report_failure(source.node_id, *problem);
 	return is_connected;
 }
 
