@@ -39,7 +39,7 @@ SERVER_TESTS := $(call tests_in,src/test/server)
 # warnings of the extension's own build.  To optimise would take longer than the
 # tests, and could inline a function that a test replaces.
 SERVER_CFLAGS := -O0 -D_GNU_SOURCE -DWITHOUT_HTTP -isystem $(dir $(SERVER_INCLUDE)) \
-	-isystem $(shell $(PG_CONFIG) --includedir) \
+	-isystem $(shell $(PG_CONFIG) --includedir) -isystem $(shell $(PG_CONFIG) --pkgincludedir)/internal \
 	-Wno-unused-parameter -Wno-sign-compare -Wno-missing-field-initializers
 
 # Debian keeps the libraries in pkglibdir, an installation from source in libdir.

@@ -41,6 +41,9 @@
 /* How long a start waits for the server to accept connections. */
 #define START_WAIT_S	10
 
+/* How long to wait for a postmaster that is missed although its process is alive. */
+#define REAPPEAR_LIMIT_US	INT64CONST(10000000)
+
 #define LOG_TAIL_BYTES	1500
 
 /* Returns the line of postmaster.pid with the given number, counted from 1; an empty string if it is missing. */
@@ -55,8 +58,9 @@ read_lock_line(const CtlLocal *local, int number)
 	return line ? line : "";
 }
 
-pid_t
-ctl_postmaster_pid(const CtlLocal *local)
+/* Returns the process that postmaster.pid names if it works in the data directory at this instant, or else 0. */
+static pid_t
+look_for_postmaster(const CtlLocal *local)
 {
 	pid_t		pid = (pid_t) labs(strtol(read_lock_line(local, LOCK_FILE_LINE_PID), NULL, 10));
 	struct stat of_process;
@@ -69,6 +73,47 @@ ctl_postmaster_pid(const CtlLocal *local)
 	if (stat(local->data_directory, &of_data) != 0)
 		return 0;
 	return of_data.st_dev == of_process.st_dev && of_data.st_ino == of_process.st_ino ? pid : 0;
+}
+
+/* Returns whether the process exists and is not a zombie, which has no working directory. */
+static bool
+is_alive(pid_t pid)
+{
+	struct stat status;
+
+	return stat(psprintf("/proc/%d/cwd", (int) pid), &status) == 0;
+}
+
+/*
+ * A postmaster that restarts in place keeps its process ID, but one look can miss it.  It replaces
+ * postmaster.pid, and before PostgreSQL 16 it leaves the data directory for a moment to find its own program.
+ * One that shuts down also removes the file before it exits.  So if a postmaster that we have seen is missed
+ * although its process is alive, we wait until it has either reappeared or exited.
+ */
+pid_t
+ctl_postmaster_pid(const CtlLocal *local)
+{
+	static pid_t seen_pid = 0;
+	static char seen_directory[MAXPGPATH];
+	pid_t		pid = look_for_postmaster(local);
+
+	if (pid == 0 && seen_pid != 0 && strcmp(seen_directory, local->data_directory) == 0)
+	{
+		int64		end_us = ctl_clock_now_us() + REAPPEAR_LIMIT_US;
+
+		while (pid == 0 && is_alive(seen_pid) && ctl_clock_now_us() < end_us)
+		{
+			ctl_steps_pause();
+			pid = look_for_postmaster(local);
+		}
+		seen_pid = 0;
+	}
+	if (pid != 0)
+	{
+		seen_pid = pid;
+		strlcpy(seen_directory, local->data_directory, sizeof(seen_directory));
+	}
+	return pid;
 }
 
 bool

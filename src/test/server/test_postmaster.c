@@ -1,0 +1,162 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_postmaster.c
+ *		Unit tests of how pg_leaderctl finds out whether a server is running.
+ *
+ * If this broke, a command would take a server that restarts in place for one
+ * that has ended.  This process plays the postmaster.
+ *
+ *-------------------------------------------------------------------------
+ */
+#define FRONTEND
+#include "bin/server/postmaster.c"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <sys/wait.h>
+
+#include <cmocka.h>
+
+#define PAUSE_US	INT64CONST(100000)
+
+static CtlLocal server = {.data_directory = "/usr"};
+
+/* The process that postmaster.pid names, or 0 if there is no such file. */
+static pid_t locked_by;
+
+static int	pauses;
+static void (*meanwhile) (void);
+static pid_t child;
+
+/* The command never frees its strings. */
+const char *__asan_default_options(void);
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0";
+}
+
+char *
+ctl_local_data_file(const CtlLocal *local, const char *name)
+{
+	return NULL;
+}
+
+char *
+ctl_file_read(const char *path, size_t *size)
+{
+	return locked_by != 0 ? psprintf("%d\n", (int) locked_by) : NULL;
+}
+
+bool
+ctl_container_may_be_server(pid_t process)
+{
+	return false;
+}
+
+int64
+ctl_clock_now_us(void)
+{
+	return pauses * PAUSE_US;
+}
+
+void
+ctl_steps_pause(void)
+{
+	if (++pauses == 3 && meanwhile != NULL)
+		meanwhile();
+}
+
+static void
+run_as_postmaster(void)
+{
+	assert_int_equal(chdir(server.data_directory), 0);
+	locked_by = getpid();
+}
+
+static int
+see_postmaster(void **state)
+{
+	pauses = 0;
+	meanwhile = NULL;
+	run_as_postmaster();
+	return ctl_postmaster_pid(&server) == getpid() && pauses == 0 ? 0 : -1;
+}
+
+static void
+test_lock_file_is_replaced(void **state)
+{
+	locked_by = 0;
+	meanwhile = run_as_postmaster;
+	assert_int_equal(ctl_postmaster_pid(&server), getpid());
+}
+
+static void
+test_postmaster_looks_for_its_program(void **state)
+{
+	assert_int_equal(chdir("/"), 0);
+	meanwhile = run_as_postmaster;
+	assert_int_equal(ctl_postmaster_pid(&server), getpid());
+}
+
+/* Leaves the child as a zombie. */
+static void
+end_child(void)
+{
+	siginfo_t	info;
+
+	assert_int_equal(kill(child, SIGKILL), 0);
+	assert_int_equal(waitid(P_PID, child, &info, WEXITED | WNOWAIT), 0);
+}
+
+static void
+test_wait_ends_with_the_process(void **state)
+{
+	if ((child = fork()) == 0)
+	{
+		pause();
+		_exit(0);
+	}
+	assert_true(child > 0);
+	locked_by = child;
+	assert_int_equal(ctl_postmaster_pid(&server), child);
+	locked_by = 0;
+	meanwhile = end_child;
+	assert_int_equal(ctl_postmaster_pid(&server), 0);
+	assert_int_equal(pauses, 3);
+}
+
+static void
+test_wait_has_a_limit_and_is_not_repeated(void **state)
+{
+	locked_by = 0;
+	assert_int_equal(ctl_postmaster_pid(&server), 0);
+	assert_int_equal(ctl_postmaster_pid(&server), 0);
+	assert_int_equal(ctl_clock_now_us(), REAPPEAR_LIMIT_US);
+}
+
+/* A copy of a data directory has the lock file of its original. */
+static void
+test_copy_is_not_waited_for(void **state)
+{
+	CtlLocal	copy = {.data_directory = "/"};
+
+	assert_int_equal(ctl_postmaster_pid(&copy), 0);
+	assert_int_equal(pauses, 0);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(test_lock_file_is_replaced, see_postmaster),
+		cmocka_unit_test_setup(test_postmaster_looks_for_its_program, see_postmaster),
+		cmocka_unit_test_setup(test_wait_ends_with_the_process, see_postmaster),
+		cmocka_unit_test_setup(test_wait_has_a_limit_and_is_not_repeated, see_postmaster),
+		cmocka_unit_test_setup(test_copy_is_not_waited_for, see_postmaster),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests_name("postmaster", tests, NULL, NULL);
+}
