@@ -55,7 +55,10 @@ remedy_ok(
 	[ '-d', $witness->connstr('postgres') ],
 	qr/Free space(?!.*DIRECTORY)/,
 	sub {
-		like(qx{$_[0]}, qr/\t\Q$disk\E$/m, 'its command measures that disk');
+		my $command = $_[0] =~ s/\bsudo //gr;
+
+		like(qx{$command}, qr/\t\Q$disk\E$/m,
+			'its command measures that disk');
 		unlink "$disk/filler" or die "could not remove the filler: $!";
 	});
 ok($witness->poll_query_until('postgres', $is_noted, 'f'),

@@ -277,10 +277,9 @@ causes_ok(
 remedy_ok(
 	'resource_exhausted',
 	\@all,
-	qr/pg_ctl kill/,
+	qr/kill -TERM/,
 	sub {
-		system_or_bail('sh', '-c',
-			'PATH=${PATH#*:}; ' . $_[0] =~ s/PID/$pid/r);
+		system_or_bail('sh', '-c', $_[0] =~ s/PID/$pid/r);
 	});
 
 $database->stop('immediate', $database->ids);

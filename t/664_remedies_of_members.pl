@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Process;
 use PgLeader::Remedies;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -153,15 +154,37 @@ remedy_ok(
 	sub { $original->ask(1, $_) foreach @_ });
 
 my @servers = ((map { $original->node($_) } $original->ids), $copy->node(0));
+$all = [
+	'-t', 20,
+	'-d', 'postgres',
+	'-h', join(',', map { $_->host } @servers),
+	'-p', join(',', map { $_->port } @servers)
+];
+
+# Debian's tools name a server like this, and leave no pg_ctl in the path.
+sub name_server
+{
+	my ($name) = @_;
+
+	$original->stop('fast', 2);
+	$original->node(2)
+	  ->append_conf('postgresql.conf', "cluster_name = '$name'");
+	$original->start(2);
+	return;
+}
+
 $copy->start(0);
+name_server('15/main');
+ok( PgLeader::Process::poll(
+		sub {
+			(ctl('check', @$all))[1] =~
+			  /Stop one of them with "sudo systemctl stop postgresql\@15-main"/;
+		}),
+	'on Debian, a remedy stops a server through systemd');
+name_server('');
 remedy_ok(
 	'node_id_shared several_primaries',
-	[
-		'-t', 20,
-		'-d', 'postgres',
-		'-h', join(',', map { $_->host } @servers),
-		'-p', join(',', map { $_->port } @servers)
-	],
+	$all,
 	qr/Stop one of them/,
 	sub { pg_ctl_on($copy, 0, $_[0]) });
 

@@ -44,7 +44,7 @@ $in_container =~ s/\Q$_\E/$replaced{$_}/g foreach keys %replaced;
 is_deeply(
 	[
 		$in_container =~
-		  /^\t\t.*(?:pg_ctl (?:start|stop)|pg_leaderctl (?:join|reinit|leave)).*/mg
+		  /^\t\t.*(?:sudo|pg_ctl|pg_leaderctl (?:join|reinit|leave)).*/mg
 	],
 	[],
 	'no remedy names a command that fails in a container');

@@ -51,7 +51,7 @@ FINDING(FINDING_STATE_NOT_WRITABLE, "state_not_writable", "note", SEVERITY_WARNI
 		"Repair the disk of the state directory, or free space on it.")
 FINDING(FINDING_STATE_DISK_FULL, "state_disk_full", "note", SEVERITY_CRITICAL,
 		"Free space there, as a failover may have to store a new membership.  "
-		"On that host, \"du -xh --max-depth=2 $(stat -c %m DIRECTORY)\" shows what takes it.")
+		"On that host, \"sudo du -xh -d 2 $(sudo stat -c %m DIRECTORY)\" shows what takes it.")
 FINDING(FINDING_STATE_DISK_SLOW, "state_disk_slow", "note", SEVERITY_WARNING,
 		"Find out what slows that disk down.  A failover needs about 35 syncs in a row.")
 FINDING(FINDING_BOOTSTRAP_WAITING, "bootstrap_waiting", "note", SEVERITY_WARNING,
@@ -135,7 +135,7 @@ FINDING(FINDING_DISK_SPACE_LOW, "disk_space_low", "note", SEVERITY_WARNING,
 		"Free space on that disk, or enlarge it.")
 FINDING(FINDING_DISK_FULL, "disk_full", "note", SEVERITY_CRITICAL,
 		"Free space on that disk, or enlarge it.  Never delete files in pg_wal.  "
-		"On that host, \"du -xh --max-depth=2 $(stat -c %m DIRECTORY)\" shows what takes the space.")
+		"On that host, \"sudo du -xh -d 2 $(sudo stat -c %m DIRECTORY)\" shows what takes the space.")
 FINDING(FINDING_DISK_FILLED_BY_SESSIONS, "disk_filled_by_sessions", "note", SEVERITY_CRITICAL,
 		"End the sessions or drop the tables that take the space, and set temp_file_limit.  To end all sessions, run "
 		"\"SELECT pg_terminate_backend(pid) FROM pg_stat_activity "

@@ -235,21 +235,21 @@ check_udp(CtlCheck *check, int server, int peer)
 }
 
 /*
- * Returns the command to suggest for starting a server.  A server that is down
- * cannot say how it is started, so we assume that its host is set up like
- * those of the servers that answer.
+ * Returns the command to suggest for an action on a server, "start" or "stop".
+ * A server that is down cannot say how it is started, so we assume that its
+ * host is set up like those of the servers that answer.
  */
 static const char *
-find_start_command(CtlCheck *check)
+find_command(CtlCheck *check, const char *action)
 {
 	for (int server = 0; server < check->ctl->count; server++)
 	{
 		const char *cluster = ctl_view_field(&check->ctl->nodes[server], PEER_DEBIAN_CLUSTER);
 
 		if (cluster)
-			return ctl_check_text(check, "sudo systemctl start postgresql@%s", cluster);
+			return ctl_check_text(check, "sudo systemctl %s postgresql@%s", action, cluster);
 	}
-	return "pg_ctl start";
+	return ctl_check_text(check, "pg_ctl %s", action);
 }
 
 /*
@@ -428,7 +428,8 @@ make_overview(Ctl *ctl, bool is_probing)
 		return check;
 	ctl_check_clones(check);
 	ctl_check_ask(check, "udp", peers_query);
-	check->start_command = find_start_command(check);
+	check->start_command = find_command(check, "start");
+	check->stop_command = find_command(check, "stop");
 	for (int id = 0; id < check->membership.count; id++)
 	{
 		if (check->membership.members[id].role != RAFT_NODE_NONE)

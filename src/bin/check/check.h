@@ -130,6 +130,7 @@ typedef struct CtlCheck
 	int64		after_host_loss_ms;
 	const char *start_command;	/* the command that probably starts a server,
 								 * for remedies */
+	const char *stop_command;	/* likewise; set together with the former */
 	CtlWrites	writes;
 	CtlFinding *findings;
 	int			finding_count;

@@ -27,6 +27,7 @@ static const char *const in_container[][2] = {
 	{"node's server with \"pg_ctl start\"", "node's container"},
 	{"with \"pg_ctl start\"", "through the container runtime"},
 	{"with \"pg_ctl stop\"", "through the container runtime"},
+	{"sudo du -xh -d 2 $(sudo stat", "du -xh -d 2 $(stat"},
 	{"with \"pg_leaderctl join FILE\"", "by extending PG_LEADER_NODES"},
 	{"run \"pg_leaderctl join FILE\" on its host", "append it to PG_LEADER_NODES, and start its container"},
 	{"run \"pg_leaderctl join FILE\" here, with the primary's join file", "copy pgpass from the primary's volume"},
@@ -151,7 +152,10 @@ ctl_check_adapt_remedies(CtlCheck *check)
 		for (size_t row = 0; ctl_user_is_in_container() && row < lengthof(in_container); row++)
 			finding->remedy = replace(check, finding->remedy, in_container[row][0], in_container[row][1]);
 		if (check->start_command)
+		{
 			finding->remedy = replace(check, finding->remedy, "pg_ctl start", check->start_command);
+			finding->remedy = replace(check, finding->remedy, "pg_ctl stop", check->stop_command);
+		}
 		name_nodes(check, &check->findings[i]);
 	}
 }

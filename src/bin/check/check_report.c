@@ -96,8 +96,8 @@ remedy_for_connection(LoginFailure failure)
 		case LOGIN_FAILURE_NOT_READY:
 			return "The server is starting or stopping.  Wait, or see its server log.";
 		case LOGIN_FAILURE_EXHAUSTED:
-			return "End the sessions that hold many locks or much memory, from the application or with \"pg_ctl kill "
-				"TERM PID\" on that host.";
+			return "End the sessions that hold many locks or much memory, from the application or with "
+				"\"kill -TERM PID\" on that host.";
 		case LOGIN_FAILURE_FULL:
 			return "All of its connections are in use.  End some sessions, or connect as a superuser.";
 		case LOGIN_FAILURE_NO_RULE:

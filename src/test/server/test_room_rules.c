@@ -174,7 +174,7 @@ test_remedy_names_only_a_plain_path(void **state)
 {
 	static const char *const unfit[] = {"data", "/a b", "/a;b", "/$(a)", "/a'b", "/a\"b", "/a\nb", "/\xe4"};
 
-	assert_non_null(strstr(remedy_for("/srv/pg-15/main_1.a"), "$(stat -c %m /srv/pg-15/main_1.a)\""));
+	assert_non_null(strstr(remedy_for("/srv/pg-15/main_1.a"), "$(sudo stat -c %m /srv/pg-15/main_1.a)\""));
 	for (size_t i = 0; i < lengthof(unfit); i++)
 		assert_string_equal(remedy_for(unfit[i]), finding_kinds[FINDING_DISK_FULL].remedy);
 	assert_string_equal(remedy_for(psprintf("/%0200d", 0)), finding_kinds[FINDING_DISK_FULL].remedy);
