@@ -169,7 +169,7 @@ sub name_server
 	$original->stop('fast', 2);
 	$original->node(2)
 	  ->append_conf('postgresql.conf', "cluster_name = '$name'");
-	$original->start(2);
+	pg_ctl_on($original, 2, 'pg_ctl start');
 	return;
 }
 
