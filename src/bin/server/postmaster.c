@@ -41,6 +41,9 @@
 /* How long a start waits for the server to accept connections. */
 #define START_WAIT_S	10
 
+/* How long a start waits for postmaster.pid.  A slow host may take longer than START_WAIT_S to write it. */
+#define APPEAR_LIMIT_US		INT64CONST(120000000)
+
 /* How long to wait for a postmaster that is missed although its process is alive. */
 #define REAPPEAR_LIMIT_US	INT64CONST(10000000)
 
@@ -220,6 +223,22 @@ start_unit(const CtlLocal *local)
 }
 
 /*
+ * Waits for a postmaster that has not written postmaster.pid yet, if the wait for its start, which began at
+ * began_us, has timed out.  That wait ends at once if the postmaster exits, so a timeout means that it is slow.
+ * To take it for dead would be to undo the command's changes under a server that is about to run.
+ */
+static void
+await_slow_start(const CtlLocal *local, int64 began_us)
+{
+	if (ctl_clock_now_us() - began_us < START_WAIT_S * INT64CONST(1000000) || ctl_postmaster_is_running(local))
+		return;
+	ctl_say("waiting for the server to appear");
+	while (!ctl_postmaster_is_running(local) && (!local->unit || ctl_unit_may_be_starting()) &&
+		   ctl_clock_now_us() - began_us < APPEAR_LIMIT_US)
+		ctl_steps_pause();
+}
+
+/*
  * Starts the server with its usual tool.  Success is judged by whether the postmaster is running afterwards,
  * because the tools also report a failure if recovery merely takes long.
  */
@@ -232,6 +251,7 @@ ctl_postmaster_start(const CtlLocal *local)
 		ctl_installation_program(local, "pg_ctl"), "start", "-s", "-w", "-t", CppAsString2(START_WAIT_S),
 		"-D", local->config_directory, "-l", local->log_file, options ? "-o" : NULL, options, NULL
 	};
+	int64		began_us;
 	char	   *output;
 
 	/*
@@ -244,10 +264,15 @@ ctl_postmaster_start(const CtlLocal *local)
 	if (ctl_postmaster_is_running(local))
 		return;
 	ctl_say("starting the server, with log \"%s\"", local->log_file);
+	began_us = ctl_clock_now_us();
 	if (local->unit)
 		output = start_unit(local);
 	else
 		(void) ctl_program_run(local->cluster ? debian : plain, 0, &output);
+
+	/* pg_ctlcluster has a long time limit of its own. */
+	if (local->unit || !local->cluster)
+		await_slow_start(local, began_us);
 	if (!ctl_postmaster_is_running(local))
 		ctl_fail("could not start the server",
 				 local->cluster && !local->unit ? output : psprintf("%s\n%s", output, read_log_tail(local)),

@@ -3,8 +3,8 @@
  * test_postmaster.c
  *		Unit tests of how pg_leaderctl finds out whether a server is running.
  *
- * If this broke, a command would take a server that restarts in place for one
- * that has ended.  This process plays the postmaster.
+ * If this broke, a command would take a server that restarts in place, or is slow
+ * to start, for one that has ended.  This process plays the postmaster.
  *
  *-------------------------------------------------------------------------
  */
@@ -55,6 +55,17 @@ ctl_container_may_be_server(pid_t process)
 	return false;
 }
 
+bool
+ctl_unit_may_be_starting(void)
+{
+	return false;
+}
+
+void
+ctl_say(const char *format,...)
+{
+}
+
 int64
 ctl_clock_now_us(void)
 {
@@ -82,6 +93,16 @@ see_postmaster(void **state)
 	meanwhile = NULL;
 	run_as_postmaster();
 	return ctl_postmaster_pid(&server) == getpid() && pauses == 0 ? 0 : -1;
+}
+
+static int
+forget_postmaster(void **state)
+{
+	meanwhile = NULL;
+	locked_by = 0;
+	(void) ctl_postmaster_pid(&server);
+	pauses = 0;
+	return 0;
 }
 
 static void
@@ -146,6 +167,35 @@ test_copy_is_not_waited_for(void **state)
 	assert_int_equal(pauses, 0);
 }
 
+static void
+test_slow_start_is_waited_for(void **state)
+{
+	int64		began_us = ctl_clock_now_us() - START_WAIT_S * INT64CONST(1000000);
+
+	meanwhile = run_as_postmaster;
+	await_slow_start(&server, began_us);
+	assert_true(ctl_postmaster_is_running(&server));
+}
+
+static void
+test_slow_start_has_a_limit(void **state)
+{
+	int64		began_us = ctl_clock_now_us() - START_WAIT_S * INT64CONST(1000000);
+
+	await_slow_start(&server, began_us);
+	assert_int_equal(ctl_clock_now_us() - began_us, APPEAR_LIMIT_US);
+}
+
+static void
+test_failed_start_is_not_waited_for(void **state)
+{
+	CtlLocal	service = {.data_directory = server.data_directory,.unit = "failed.service"};
+
+	await_slow_start(&server, ctl_clock_now_us() - START_WAIT_S * INT64CONST(1000000) + 1);
+	await_slow_start(&service, ctl_clock_now_us() - START_WAIT_S * INT64CONST(1000000));
+	assert_int_equal(pauses, 0);
+}
+
 int
 main(void)
 {
@@ -155,6 +205,9 @@ main(void)
 		cmocka_unit_test_setup(test_wait_ends_with_the_process, see_postmaster),
 		cmocka_unit_test_setup(test_wait_has_a_limit_and_is_not_repeated, see_postmaster),
 		cmocka_unit_test_setup(test_copy_is_not_waited_for, see_postmaster),
+		cmocka_unit_test_setup(test_slow_start_is_waited_for, forget_postmaster),
+		cmocka_unit_test_setup(test_slow_start_has_a_limit, forget_postmaster),
+		cmocka_unit_test_setup(test_failed_start_is_not_waited_for, forget_postmaster),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
