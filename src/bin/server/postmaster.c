@@ -31,6 +31,7 @@
 
 /* How long to wait for the server to stop.  Its shutdown checkpoint may take very long. */
 #define PATIENCE_S		3600
+#define STOP_ATTEMPTS	2
 
 /*
  * How often to pause for a server's locks to go.  The processes of a server that was just killed need a moment
@@ -78,13 +79,16 @@ look_for_postmaster(const CtlLocal *local)
 	return of_data.st_dev == of_process.st_dev && of_data.st_ino == of_process.st_ino ? pid : 0;
 }
 
-/* Returns whether the process exists and is not a zombie, which has no working directory. */
+/*
+ * Returns whether a postmaster's process exists and is not a zombie, which has no working directory.  In a
+ * container, that directory may be hidden.
+ */
 static bool
 is_alive(pid_t pid)
 {
 	struct stat status;
 
-	return stat(psprintf("/proc/%d/cwd", (int) pid), &status) == 0;
+	return stat(psprintf("/proc/%d/cwd", (int) pid), &status) == 0 || ctl_container_may_be_server(pid);
 }
 
 /*
@@ -307,7 +311,7 @@ ctl_postmaster_stop(const CtlLocal *local)
 		ctl_installation_program(local, "pg_ctl"), "stop", "-s", "-w", "-t", CppAsString2(PATIENCE_S), "-m", "fast",
 		"-D", local->data_directory, NULL
 	};
-	char	   *output;
+	char	   *output = NULL;
 
 	ctl_postmaster_check_stop(local);
 	if (ctl_postmaster_is_running(local))
@@ -320,8 +324,17 @@ ctl_postmaster_stop(const CtlLocal *local)
 	 */
 	if (local->unit)
 		(void) ctl_unit_stop();
-	if (ctl_postmaster_is_running(local) && !ctl_program_run(arguments, 0, &output) && ctl_postmaster_is_running(local))
-		ctl_fail("could not stop the server", output, NULL);
+
+	/*
+	 * A restart in place can mislead pg_ctl into reporting a failure or a
+	 * success, so judge by the postmaster, and try once more.
+	 */
+	for (int attempts = 0; ctl_postmaster_is_running(local); attempts++)
+	{
+		if (attempts == STOP_ATTEMPTS)
+			ctl_fail("could not stop the server", output, NULL);
+		(void) ctl_program_run(arguments, 0, &output);
+	}
 }
 
 void

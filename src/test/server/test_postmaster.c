@@ -26,6 +26,7 @@ static CtlLocal server = {.data_directory = "/usr"};
 static pid_t locked_by;
 
 static int	pauses;
+static int	programs_run;
 static void (*meanwhile) (void);
 static pid_t child;
 
@@ -59,6 +60,30 @@ bool
 ctl_unit_may_be_starting(void)
 {
 	return false;
+}
+
+bool
+ctl_container_ends_with_server(const char *node_directory, pid_t postmaster)
+{
+	return false;
+}
+
+char *
+ctl_installation_program(const CtlLocal *local, const char *name)
+{
+	return NULL;
+}
+
+char *
+ctl_unit_stop(void)
+{
+	abort();
+}
+
+void
+ctl_steps_fail(const char *detail, const char *hint)
+{
+	abort();
 }
 
 void
@@ -132,7 +157,7 @@ end_child(void)
 }
 
 static void
-test_wait_ends_with_the_process(void **state)
+see_child(void)
 {
 	if ((child = fork()) == 0)
 	{
@@ -142,10 +167,34 @@ test_wait_ends_with_the_process(void **state)
 	assert_true(child > 0);
 	locked_by = child;
 	assert_int_equal(ctl_postmaster_pid(&server), child);
+}
+
+static void
+test_wait_ends_with_the_process(void **state)
+{
+	see_child();
 	locked_by = 0;
 	meanwhile = end_child;
 	assert_int_equal(ctl_postmaster_pid(&server), 0);
 	assert_int_equal(pauses, 3);
+}
+
+/* Plays a "pg_ctl stop" whose first run reports a success too early. */
+bool
+ctl_program_run(const char *const *arguments, int flags, char **output)
+{
+	if (++programs_run == 2)
+		end_child();
+	return true;
+}
+
+static void
+test_stop_is_judged_by_the_postmaster(void **state)
+{
+	see_child();
+	ctl_postmaster_stop(&server);
+	assert_int_equal(programs_run, 2);
+	assert_false(ctl_postmaster_is_running(&server));
 }
 
 static void
@@ -203,6 +252,7 @@ main(void)
 		cmocka_unit_test_setup(test_lock_file_is_replaced, see_postmaster),
 		cmocka_unit_test_setup(test_postmaster_looks_for_its_program, see_postmaster),
 		cmocka_unit_test_setup(test_wait_ends_with_the_process, see_postmaster),
+		cmocka_unit_test_setup(test_stop_is_judged_by_the_postmaster, see_postmaster),
 		cmocka_unit_test_setup(test_wait_has_a_limit_and_is_not_repeated, see_postmaster),
 		cmocka_unit_test_setup(test_copy_is_not_waited_for, see_postmaster),
 		cmocka_unit_test_setup(test_slow_start_is_waited_for, forget_postmaster),
