@@ -167,15 +167,17 @@ judge_server(const char *error, bool has_sent_password)
  * Such a line has no SQLSTATE, so its words are matched.  System errors are recognized in any language,
  * because strerror() gives libpq the same text in this process.  TLS errors are recognized in English only.
  * That suffices, as only pg_leaderctl needs them, and it never has libpq's messages translated.
+ *
+ * "has_hint" says that an indented line follows.  A timeout has one only if no connection was made.
  */
 static LoginFailure
-judge_libpq(const char *line)
+judge_libpq(const char *line, bool has_hint)
 {
 	const char *cause = strstr(line, "failed: ") ? strstr(line, "failed: ") : line;
 
 	if (strstr(line, strerror(ECONNREFUSED)) || (strstr(line, ".s.PGSQL.") && strstr(line, strerror(ENOENT))))
 		return LOGIN_FAILURE_NOT_LISTENING;
-	if (strstr(line, strerror(ETIMEDOUT)) || strstr(line, strerror(EHOSTUNREACH)))
+	if (has_hint && (strstr(line, strerror(ETIMEDOUT)) || strstr(line, strerror(EHOSTUNREACH))))
 		return LOGIN_FAILURE_UNREACHED;
 	if (strstr(cause, "certificate") || strstr(cause, "SSL error") || strstr(cause, "SSL was required") ||
 		strstr(cause, "SSL support"))
@@ -198,7 +200,7 @@ login_failure_in(const char *message, bool has_sent_password)
 
 		end = code != NULL ? end_of_error(line) : next_line(line);
 		part = pnstrdup(begin, end - begin);
-		failure = code != NULL ? judge_server(part, has_sent_password) : judge_libpq(part);
+		failure = code != NULL ? judge_server(part, has_sent_password) : judge_libpq(part, *end == '\t');
 		worst = Max(worst, failure);
 		pfree(part);
 	}

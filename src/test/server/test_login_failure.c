@@ -48,6 +48,7 @@ test_causes(void **state)
 		{AT "FATAL:  08P01: no more connections allowed\n", LOGIN_FAILURE_NOT_READY},
 		{REFUSED, LOGIN_FAILURE_NOT_LISTENING},
 		{AT "Connection timed out\n\tIs the server running?\n", LOGIN_FAILURE_UNREACHED},
+		{AT "SSL SYSCALL error: Connection timed out\n", LOGIN_FAILURE_NETWORK},
 		{AT "No route to host\n\tIs the server running?\n", LOGIN_FAILURE_UNREACHED},
 		{"connection to server on socket \"/tmp/.s.PGSQL.1\" failed: No such file or directory\n",
 		LOGIN_FAILURE_NOT_LISTENING},
