@@ -187,7 +187,7 @@ health_probes_sample(HealthProbes *probes, const RaftNode *node, uint64 now_ns, 
 	if (slots == NULL)
 	{
 		slots = MemoryContextAllocZero(TopMemoryContext, MaxConnections * sizeof(SessionSlot));
-		counted = MemoryContextAlloc(TopMemoryContext, process_table_size() * sizeof(CountedProcess));
+		counted = MemoryContextAllocZero(TopMemoryContext, process_table_size() * sizeof(CountedProcess));
 	}
 	if (answers_leader || health_commits_are_slow(&probes->health))
 		timed_until_ns = now_ns + limit_ns;
