@@ -88,13 +88,12 @@ ctl_sql_login_failure(void)
 	return last_login_failure;
 }
 
-/* Does PGCONNECT_TIMEOUT set a limit?  Zero does not count, since libpq would then wait forever. */
-static bool
-has_given_connect_timeout(void)
+long
+ctl_sql_given_connect_timeout(void)
 {
 	const char *seconds = getenv("PGCONNECT_TIMEOUT");
 
-	return seconds && strtol(seconds, NULL, 10) > 0;
+	return seconds ? Max(0, strtol(seconds, NULL, 10)) : 0;
 }
 
 PGconn *
@@ -103,7 +102,7 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 {
 	const char *const keywords[] = {"host", "dbname", "user", "password", "connect_timeout", "replication"};
 	const char *const values[] = {
-		host, database, user, password, has_given_connect_timeout() ? NULL : "5", database ? NULL : "true"
+		host, database, user, password, ctl_sql_given_connect_timeout() > 0 ? NULL : "5", database ? NULL : "true"
 	};
 	const char *conninfo = psprintf("%s port=%d " CTL_SQL_KEEPALIVES, tls, port);
 	PGconn	   *connection;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bin/client/session.h"
+#include "bin/client/sql.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/directory.h"
@@ -39,6 +40,9 @@
 #define PLACES			WORK "/tablespaces"
 #define STATEMENTS		WORK "/statements"
 #define SERVICE			WORK "/service"
+
+/* The time limit for each login of pg_basebackup, unless PGCONNECT_TIMEOUT allows more. */
+#define LOGIN_LIMIT_S	10
 
 static const char *const configuration[] = {"postgresql.conf", "pg_hba.conf", "pg_ident.conf", NULL};
 
@@ -587,8 +591,9 @@ make_conninfo(const CtlNewData *data, const CtlPrimary *source, const char *tls)
 	static const char *const secret[] = {"sslpassword", NULL};
 	const CtlLocal *local = data->local;
 	const char *password = ctl_conninfo_get(tls, "sslpassword");
-	char	   *conninfo = psprintf("user=" NODE_ROLE " port=%d connect_timeout=10 " CTL_SQL_KEEPALIVES " %s",
-									source->port, ctl_conninfo_select(tls, secret, false));
+	char	   *conninfo = psprintf("user=" NODE_ROLE " port=%d connect_timeout=%ld " CTL_SQL_KEEPALIVES " %s",
+									source->port, Max(LOGIN_LIMIT_S, ctl_sql_given_connect_timeout()),
+									ctl_conninfo_select(tls, secret, false));
 
 	if (password[0] != '\0')
 	{
