@@ -237,8 +237,10 @@ remedy_ok(
 	$all,
 	qr/Free space/,
 	sub {
+		my $command = $_[0] =~ s/\bsudo //gr;
+
 		like(
-			qx{$_[0]},
+			qx{$command},
 			qr/\t\Q$disks[$one]\E$|\/volume$/m,
 			'the command for a full disk works as typed');
 		unlink "$disks[$one]/filler";
