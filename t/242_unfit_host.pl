@@ -22,7 +22,6 @@ $database->start_database;
 my $first = $database->wait_until_healthy;
 my ($bad, $good) = $database->standbys($first);
 my @servers = (
-	'-t', $PostgreSQL::Test::Utils::timeout_default,
 	'-d', 'postgres',
 	'-h', join(',', map { $database->node($_)->host } $database->ids),
 	'-p', join(',', map { $database->node($_)->port } $database->ids));

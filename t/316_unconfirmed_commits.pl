@@ -61,7 +61,7 @@ sub check_monitoring
 		"$about: monitoring is answered");
 	command_ok(
 		[
-			qw(pg_leaderctl status --node-timeout=60 -d),
+			qw(pg_leaderctl status -d),
 			$node->connstr('postgres')
 		],
 		'... and so is pg_leaderctl');

@@ -66,7 +66,7 @@ sub streams
 		[ by_reject => qr/Admit this client/ ])
 	{
 		my ($role, $remedy) = @$case;
-		my (undef, $output) = ctl(qw(check -t 60 -U),
+		my (undef, $output) = ctl(qw(check -U),
 			$role, '-h', $socket, '-p', $database->node($one)->port);
 
 		like($output =~ s/\s+/ /gr, $remedy, "the remedy for role $role");

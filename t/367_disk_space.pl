@@ -24,7 +24,7 @@ my $megabyte = 1024 * 1024;
 my $database = PgLeader::Cluster->new(conf => 'autovacuum = off');
 my $http     = PgLeader::Http->new($database);
 my $primary  = $database->start_database;
-my $all      = $database->connection . ' connect_timeout=60';
+my $all      = $database->patient_connection;
 my ($standby, $other) = $database->standbys($primary);
 
 # The same path is another small file system for each server, as on separate hosts.

@@ -31,7 +31,7 @@ sub answer
 	my ($command, @asked) = @_;
 
 	return join ' ',
-	  ctl($command, '--node-timeout=60',
+	  ctl($command,
 			'dbname=postgres host='
 		  . join(',', map { $_->host } @asked)
 		  . ' port='

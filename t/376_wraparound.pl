@@ -16,7 +16,7 @@ my @servers = map { server($_) } qw(first second third);
 my $primary = $servers[0];
 my $data    = $primary->data_dir;
 my $all =
-  'dbname=postgres connect_timeout=60 host=127.0.0.1 port=' . $primary->port;
+  'dbname=postgres host=127.0.0.1 port=' . $primary->port;
 
 sub value_of { return $primary->safe_psql('postgres', $_[0]) }
 

@@ -66,7 +66,7 @@ my $shortage =
 
 sub list
 {
-	return (ctl('list', '-d', $database->connection, @_))[1];
+	return (ctl('list', '-d', $database->patient_connection, @_))[1];
 }
 
 sub rows_at

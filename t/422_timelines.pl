@@ -299,7 +299,7 @@ sub settle
 	$database->wait_for_heartbeats($next, $datagrams);
 	ok(!was_told($client), '... and confirms nothing either');
 	my (undef, $table) =
-	  ctl('status', '--node-timeout=60',
+	  ctl('status',
 		$database->node($former)->connstr('postgres'));
 	like($table, $words, '... and pg_leaderctl says what to do');
 

@@ -29,7 +29,6 @@ autovacuum = off
 END
 my $primary = $database->start_database;
 my @all     = (
-	'-t', $PostgreSQL::Test::Utils::timeout_default,
 	'-d', 'postgres',
 	'-h', join(',', map { $database->node($_)->host } $database->ids),
 	'-p', join(',', map { $database->node($_)->port } $database->ids));

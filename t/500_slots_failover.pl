@@ -92,7 +92,6 @@ like(
 my @findings = expect_check(
 	'check reports an inactive slot',
 	[
-		'-t', $PostgreSQL::Test::Utils::timeout_default,
 		'-d', 'postgres',
 		'-h', join(',', map { $database->node($_)->host } $database->ids),
 		'-p', join(',', map { $database->node($_)->port } $database->ids)

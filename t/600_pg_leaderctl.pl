@@ -15,15 +15,14 @@ use IPC::Run;
 use JSON::PP;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
+use PgLeader::Limits;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 # How long a server that hangs is waited for.  Others have to answer within
-# that on a busy machine too, or else it is tried once more.  Where none hangs,
-# there is no reason to be in a hurry.
+# that on a busy machine too, or else it is tried once more.
 my $node_timeout = 3;
-$ENV{PGCONNECT_TIMEOUT} = 60;
 
 my $json = JSON::PP->new->utf8;
 
@@ -121,7 +120,7 @@ foreach my $where ($nowhere, $silent_server)
 	  : qr/no connection within 0\.3 s/;
 
 	# A refusal needs no wait, but the program may be held up before it sees one.
-	my $limit = $where eq $nowhere ? 60 : 0.3;
+	my $limit = $where eq $nowhere ? $PgLeader::Limits::answer_seconds : 0.3;
 
 	foreach my $command (
 		['status'],          ['peers'],
@@ -183,7 +182,7 @@ my %port = map { $_ => $cluster->node($_)->port } $cluster->ids;
 
 my $all = $cluster->connstr($cluster->ids);
 
-($status, $out) = ctl('wait', '--timeout=180', $all);
+($status, $out) = ctl('wait', $all);
 is($status, 0, 'there is a leader');
 like($out, qr/^node \d leads in term \d+\n$/, '... and it is told');
 
@@ -660,7 +659,7 @@ foreach my $target (0 .. 2)
 		qr/^node $target (?:already )?leads$/,
 		"transfer to node $target");
 	($status, $out) =
-	  ctl('wait', "--for=node=$target", '--timeout=180', $all);
+	  ctl('wait', "--for=node=$target", $all);
 	is($status, 0, '... and it leads');
 	like($out, qr/^node $target leads in term \d+$/, '... as is told');
 }
@@ -779,7 +778,7 @@ is( "$status $out",
 	is($status, 1, 'wait: in vain, but not without an answer if it is late');
 }
 kill 'CONT', $receiver;
-($status) = ctl('wait', '--timeout=180', $cluster->connstr($deaf));
+($status) = ctl('wait', $cluster->connstr($deaf));
 is($status, 0, 'wait: until it knows one, by the word of others too');
 
 # Another cluster
@@ -1101,7 +1100,7 @@ is($status, 0, 'is-leader: one that is hung does not hide one that leads');
   ctl('is-leader', '-t', $node_timeout, $cluster->connstr($follower));
 is("$status$out", '2', 'is-leader: cannot tell of a frozen server');
 like($err, qr/no connection within $node_timeout s/, '... and says why');
-($status) = ctl('wait', '--timeout=180', '-t', $node_timeout, $five);
+($status) = ctl('wait', '-t', $node_timeout, $five);
 is($status, 0, 'wait: the others suffice');
 kill 'CONT', $postmaster;
 
@@ -1223,7 +1222,7 @@ like(
 ($leader) = $cluster->wait_for_leader;
 my @gone = grep { $_ != $leader } $cluster->ids;
 $cluster->stop('immediate', @gone);
-($status, $out) = ctl('wait', '--for=no-leader', '--timeout=180', $all);
+($status, $out) = ctl('wait', '--for=no-leader', $all);
 is("$status $out", "0 there is no leader\n",
 	'wait: until there is no leader');
 ($status, $out, $err) = ctl('leader', $all);

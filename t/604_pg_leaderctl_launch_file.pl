@@ -19,7 +19,6 @@ use Test::More;
 my $json    = JSON::PP->new->utf8;
 my $scratch = PostgreSQL::Test::Utils::tempdir_short();
 my $config  = "$scratch/pg_leader.config";
-$ENV{PGCONNECT_TIMEOUT} = 60;
 
 sub write_config
 {
@@ -257,7 +256,7 @@ system_or_bail("$FindBin::RealBin/../script/nodelaunch.sh", '0');
 local $ENV{PGHOST} = '/nowhere';
 local $ENV{PGPORT} = '1';
 delete local @ENV{qw(PGDATABASE PGUSER)};
-($status, $out) = ctl('wait', '--timeout=180', "--config=$config");
+($status, $out) = ctl('wait', "--config=$config");
 is($status, 0, 'a cluster that a script has started');
 ($status, $out) = ctl('status', "--config=$config");
 like(

@@ -15,7 +15,6 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 my $json = JSON::PP->new->utf8;
-$ENV{PGCONNECT_TIMEOUT} = 60;
 
 my $cluster = PgLeader::Cluster->new(failover => 0, nodes => 3);
 $cluster->start_all;

@@ -17,11 +17,9 @@ use Sys::Hostname;
 use Test::More;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
-$ENV{PGCONNECT_TIMEOUT} = 60;
-
 my $database = PgLeader::Cluster->new(sick_hosts => 1);
 my $primary  = $database->start_database;
-my $all      = $database->connection;
+my $all      = $database->patient_connection;
 my $host     = hostname =~ s/\..*//r;
 $database->ask($primary, "SELECT pg_leader_rename_node($_, 'db$_')")
   foreach $database->ids;
@@ -230,7 +228,7 @@ like(
 	qr/warning: could not read the changes of primary from server \S+:$port: /,
 	'... but a warning names it');
 
-is((ctl('history', $database->connection($primary)))[0],
+is((ctl('history', $database->patient_connection($primary)))[0],
 	0, 'that is no failure unless its server was named');
 
 $database->remove($old);
@@ -244,7 +242,7 @@ is_deeply(
 
 $database->ask($primary, "ALTER EXTENSION pg_leader UPDATE TO '0.3'");
 $database->wait_for_standbys($primary);
-($status, $out) = ctl('history', $database->connection($primary));
+($status, $out) = ctl('history', $database->patient_connection($primary));
 like(
 	"$status $out",
 	qr/^0 .*old_role/,

@@ -26,9 +26,6 @@ my $primary = $database->start_database;
 
 my $all = $database->connstr($database->ids);
 
-# The default time limit for a node is too short for a busy machine.
-$ENV{PGCONNECT_TIMEOUT} = 60;
-
 # One of the two leads, and the other one may take over.  Node 2 does so if they
 # hear nobody, and hands over to them.
 sub wait_until_settled
@@ -153,7 +150,7 @@ $primary = $database->wait_for_standbys($primary);
 foreach my $who ([$all], [$former], [$previous], [ '-U', 'nobody', $all ])
 {
 	my ($status, $told) =
-	  ctl('wait', '--for', 'writable', '--timeout=180', @$who);
+	  ctl('wait', '--for', 'writable', @$who);
 	is($status, 0, "wait --for writable: @$who");
 	like(
 		$told,
@@ -184,7 +181,7 @@ like(
 
 $database->kill9($primary);
 ($status, $out) =
-  ctl('wait', '--for=writable', '--json', '--timeout=180', $all);
+  ctl('wait', '--for=writable', '--json', $all);
 my $next = $json->decode($out)->{writable_node_id};
 is($status, 0,            'wait: until a standby is promoted');
 is($next,   1 - $primary, '... which is told');
@@ -196,27 +193,26 @@ $database->rejoin($primary);
 # switchover; t/632_switchover_failures.pl has what can go wrong
 #
 
-my @switchover = qw(switchover -t 180 --timeout=180);
 $primary = wait_until_settled();
 $next    = 1 - $primary;
-($status, $out, $err) = ctl(@switchover, '--dry-run', $previous);
+($status, $out, $err) = ctl('switchover', '--dry-run', $previous);
 like(
 	"$status $err",
 	qr/\A2 .*needs version 0\.3/,
 	'switchover: no dry run with version 0.2');
 
-($status, $out) = ctl(@switchover, '--dry-run', $all);
+($status, $out) = ctl('switchover', '--dry-run', $all);
 is( "$status $out",
 	"0 node $next can take over from node $primary\n",
 	'switchover --dry-run');
-($status, $out, $err) = ctl(@switchover, 2, $all);
+($status, $out, $err) = ctl('switchover', 2, $all);
 like(
 	"$status $out$err",
 	qr/\A1 .*node 2 cannot take over.*detail: \S/s,
 	'switchover: a refusal, with the reason of the server');
 ok($database->takes_writes($primary), '... and the primary is the same');
 
-($status, $out) = ctl(@switchover, '--json', $previous);
+($status, $out) = ctl('switchover', '--json', $previous);
 ok($database->takes_writes($next),
 	'switchover returns when the successor accepts writes');
 my $result = $json->decode($out);
@@ -244,7 +240,7 @@ $primary = wait_until_settled();
 $next    = 1 - $primary;
 ($status, $out) = ctl('transfer', $next, $all);
 is("$status $out", "0 node $next leads\n", 'transfer');
-($status, $out) = ctl('wait', '--for=writable', '--timeout=180', $all);
+($status, $out) = ctl('wait', '--for=writable', $all);
 like($out, qr/: node $next takes writes$/, '... and it accepts writes');
 
 $primary = wait_until_settled();
@@ -311,7 +307,7 @@ $database->wait_for(
 		) eq '0';
 	},
 	'the primary to miss node 2');
-is( join(' ', ctl('transfer', $next, '--timeout=180', $all)),
+is( join(' ', ctl('transfer', $next, $all)),
 	"0 node $next leads\n ",
 	'transfer: the election needs the vote of the former primary');
 

@@ -20,7 +20,6 @@ my $cluster = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
 $cluster->start_database;
 $cluster->make_primary(0);
 $cluster->wait_until_healthy;
-$ENV{PGCONNECT_TIMEOUT}    = 60;
 $ENV{PG_CLUSTER_CONF_ROOT} = PostgreSQL::Test::Utils::tempdir;
 
 # As on that node's host, where libpq's defaults lead to its socket.
@@ -103,7 +102,7 @@ is( listed(2, 'name'),
 	'anna bert carl',
 	'... changes no name, nor does another join');
 like(on(1, qw(remove dora)), qr/^3: .*no node "dora"/, 'an unknown name');
-like(on(2, qw(wait --for=node=anna --timeout=60)),
+like(on(2, qw(wait --for=node=anna)),
 	qr/^0:/, 'wait takes a name');
 like(on(0, qw(is-leader --node=anna)), qr/^0:/, '... and so does is-leader');
 

@@ -23,7 +23,7 @@ sub servers
 {
 	my @ids = @_ ? @_ : $cluster->ids;
 
-	return '-t', 60, '-d', 'postgres', '-h', join(',', ('127.0.0.1') x @ids),
+	return '-d', 'postgres', '-h', join(',', ('127.0.0.1') x @ids),
 	  '-p', join(',', map { $cluster->node($_)->port } @ids);
 }
 

@@ -17,7 +17,7 @@ my $cluster   = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
 my $primary   = $cluster->start_database;
 my ($standby) = grep { $_ != $primary } $cluster->voters;
 my $witness   = 2;
-my @servers   = ('-t', 60, '-d', $cluster->connstr($primary));
+my @servers   = ('-d', $cluster->connstr($primary));
 my @names;
 @names[ $primary, $standby, $witness ] = qw(anna bert carl);
 

@@ -97,7 +97,7 @@ sub listed
 	local @ENV{qw(PGHOST PGPORT PGDATA)} =
 	  ($server->host, $port, $server->data_dir);
 	delete $ENV{PGPORT} unless $port;
-	return join(' ', ctl(qw(list -t 60))) =~ s/\s+/ /gr;
+	return join(' ', ctl('list')) =~ s/\s+/ /gr;
 }
 
 my $plain =

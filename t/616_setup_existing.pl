@@ -243,7 +243,7 @@ is( $clone->safe_psql(
 
 my @servers = ($primary, $standby, $clone);
 my (undef, $findings) = ctl(
-	qw(check -d postgres -t 60),
+	qw(check -d postgres),
 	-h => join(',', map { $_->host } @servers),
 	-p => join(',', map { $_->port } @servers));
 like($findings, qr/^The cluster/m, 'check has run');

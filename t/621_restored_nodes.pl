@@ -107,7 +107,7 @@ foreach my $command (qw(list check))
 {
 	like(
 		join('',
-			ctl($command, '-t', 60, '-d', $cluster->connstr($cluster->ids))),
+			ctl($command, '-d', $cluster->connstr($cluster->ids))),
 		qr/no leader.*were restored or moved.*init --force --yes/s,
 		"\"$command\" names the cause and the command");
 }

@@ -65,8 +65,7 @@ sub in_database
 		"dbname=$name host="
 	  . join(',', map { $_->host } @servers)
 	  . ' port='
-	  . join(',', map { $_->port } @servers)
-	  . ' connect_timeout=60';
+	  . join(',', map { $_->port } @servers);
 }
 
 is_safe('init', 0, set_up($first, 'init'));
@@ -91,7 +90,7 @@ $first->safe_psql(
 	CREATE FUNCTION pg_leader_alter_cluster(boolean, integer) RETURNS void $TRAP;
 	ALTER DATABASE app SET search_path = $SCHEMA, pg_catalog;
 	ALTER DATABASE app SET standard_conforming_strings = off});
-my $app = $first->connstr('app') . ' connect_timeout=60';
+my $app = $first->connstr('app');
 is_safe("an older version: @$_", 0, ctl(@$_, $app))
   foreach ['status'], ['leader'], [ 'wait', '--for=writable' ];
 is_safe("an older version: $_", '[1-3]', ctl($_, $app))

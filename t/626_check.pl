@@ -93,7 +93,6 @@ sub servers
 
 	@ids = $database->ids unless @ids;
 	return [
-		'-t', $PostgreSQL::Test::Utils::timeout_default,
 		'-U', $user,
 		'-d', 'postgres',
 		'-h', join(',', map { $database->node($_)->host } @ids),

@@ -22,7 +22,6 @@ my $database = PgLeader::Cluster->new(
 	initdb => 1);
 $database->start_database;
 my @all = (
-	'-t', 60,
 	'-d', 'postgres',
 	'-h', join(',', map { $database->node($_)->host } $database->ids),
 	'-p', join(',', map { $database->node($_)->port } $database->ids));

@@ -21,6 +21,8 @@ $hosts->enter;
 $database->start_database;
 my $primary = $database->wait_until_healthy;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
+
+# The short time limit of this string ends the probes of a blocked port.
 my $all = [ $database->connection =~
 	  s/host=\S+/host=10.9.0.10,10.9.0.11,10.9.0.12/r ];
 

@@ -28,7 +28,6 @@ my $primary = $database->start_database;
 my ($one, $other) = grep { $_ != $primary } 0 .. 2;
 my $replica = 3;
 my $all     = [
-	'-t', $PostgreSQL::Test::Utils::timeout_default,
 	'-U', 'monitor',
 	'-d', 'postgres',
 	'-h', join(',', map { $database->node($_)->host } $database->ids),

@@ -13,6 +13,7 @@ use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Archive;
 use PgLeader::Cluster;
+use PgLeader::Limits;
 use PgLeader::Pooler;
 use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
@@ -96,8 +97,7 @@ sub wait_for_clients
 	return;
 }
 
-# Gives no time limit a chance to end on a busy machine.
-$example =~ s/switchover/switchover -t 180 --timeout=180 --pause-timeout=180/;
+$example =~ s/switchover/switchover $PgLeader::Limits::pause_option/;
 foreach my $round (1 .. $count)
 {
 	my $former = $primary;

@@ -27,7 +27,6 @@ my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
 my $all = [
-	'-t', $PostgreSQL::Test::Utils::timeout_default,
 	'-U', 'monitor',
 	'-d', 'postgres',
 	'-h', join(',', map { $database->node($_)->host } $database->ids),

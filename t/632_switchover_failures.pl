@@ -13,6 +13,7 @@ use JSON::PP;
 use PgLeader::Cluster;
 use PgLeader::Container;
 use PgLeader::Ctl;
+use PgLeader::Limits;
 use PgLeader::Names;
 use PgLeader::Pooler;
 use PgLeader::Process;
@@ -69,9 +70,7 @@ END
 
 my $all = $database->connstr($database->ids);
 
-# No time limit is to end on a busy machine, unless it is the subject.
-my @switchover = qw(switchover -t 180 --timeout=180);
-my @patient    = ('--pause-timeout=180', @both);
+my @patient    = ($PgLeader::Limits::pause_option, @both);
 
 sub standbys
 {
@@ -89,7 +88,7 @@ sub is_refused
 {
 	my ($about, $message, @arguments) = @_;
 	my $before = state_now();
-	my ($status, $out, $err) = ctl(@switchover, @arguments);
+	my ($status, $out, $err) = ctl('switchover', @arguments);
 
 	like("$status $out$err", qr/\A1 pg_leaderctl: .*$message/s, $about);
 	is(state_now(), $before, '... and nothing has changed');
@@ -122,7 +121,7 @@ sub start_ctl
 	my @arguments = @_;
 	my $ctl       = { out => '', err => '' };
 
-	$ctl->{run} = IPC::Run::start([ 'pg_leaderctl', @switchover, @arguments ],
+	$ctl->{run} = IPC::Run::start([ 'pg_leaderctl', 'switchover', @arguments ],
 		'<', \undef, '>', \$ctl->{out}, '2>', \$ctl->{err},
 		init => sub { setpgrp });
 	$ctl->{pid} = $ctl->{run}{KIDS}[0]{PID};
@@ -254,7 +253,7 @@ is_refused(
 	qr/Somebody else has paused it/,
 	$all, @both);
 $other->console('RESUME');
-is((ctl(@switchover, '--dry-run', $all, @both))[0], 0, 'a dry run');
+is((ctl('switchover', '--dry-run', $all, @both))[0], 0, 'a dry run');
 unlike($first->logged, qr/PAUSE command/, 'so far nothing was paused');
 
 #
@@ -298,7 +297,7 @@ foreach my $signal (qw(INT TERM HUP KILL worker))
 my $unchanged = state_now();
 IPC::Run::run(
 	[
-		'pg_leaderctl', @switchover,
+		'pg_leaderctl', 'switchover',
 		'--json',       $all,
 		@both,          '--pause-timeout=0.2'
 	],
@@ -445,8 +444,8 @@ poolers_serve($database->wait_for_primary,
 ($next, $third) = standbys();
 my $former = $primary;
 my ($status, $out, $err) = ctl(
-	@switchover,                          $next,
-	"$all options='-c test.node=$third'", '--pause-timeout=180',
+	'switchover',                          $next,
+	"$all options='-c test.node=$third'", $PgLeader::Limits::pause_option,
 	$first->options,                      "$console user=postgres",
 	'--pgbouncer-command=true');
 like(
@@ -466,7 +465,7 @@ is( join(' ', map { ($_->is_paused, $_->target) } @poolers),
 	'... the other one has, and both run');
 
 $database->wait_until_healthy;
-($status, $out) = ctl(@switchover, $third, $database->connection, @both);
+($status, $out) = ctl('switchover', $third, $database->patient_connection, @both);
 is( "$status $out",
 	"0 node $third is already the primary; PgBouncer was pointed at it\n",
 	'no switchover');

@@ -30,7 +30,6 @@ sub options_for
 
 	return (
 		'-d' => 'postgres',
-		'-t' => $PostgreSQL::Test::Utils::timeout_default,
 		'-h' => join(',', map { $_->host } @servers),
 		'-p' => join(',', map { $_->port } @servers));
 }

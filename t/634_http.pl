@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Http;
+use PgLeader::Limits;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -305,9 +306,7 @@ is($http->code($standby, '/replica?lag=1MB'),
 	200, 'reads go on during an election');
 $database->reload(
 	$standby,
-	heartbeat_interval   => '100ms',
-	election_timeout_min => '3s',
-	election_timeout_max => '4s');
+	heartbeat_interval   => '100ms', %PgLeader::Limits::election);
 answers($standby, 503, [qw(/replica /read-only /readiness /primary)],
 	'cut off');
 answers($standby, 200, [qw(/health /liveness)], 'cut off');

@@ -17,11 +17,10 @@ use Test::More;
 my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 my ($one, $other) = grep { $_ != $primary } $database->ids;
-my @servers = (
+my @all = (
 	'-d', 'postgres',
 	'-h', join(',', map { $database->node($_)->host } $database->ids),
 	'-p', join(',', map { $database->node($_)->port } $database->ids));
-my @all = ('-t', $PostgreSQL::Test::Utils::timeout_default, @servers);
 
 # A relative path is another file on each node, although the settings are equal.
 sub file_of { return $database->node($_[0])->data_dir . "/$_[1]" }
@@ -207,7 +206,7 @@ $database->wait_for_standbys($primary);
 $database->reload_with($one, 'post_auth_delay = 1');
 my @findings = expect_check(
 	'a check waits for as long as a server advances',
-	[ '-t', '3', @servers ],
+	[ '-t', '3', @all ],
 	1,
 	qr/^critical library $one -: database "copy4" .* \(and 3 more of this kind\)/
 );

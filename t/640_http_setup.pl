@@ -157,7 +157,7 @@ ok( PgLeader::Process::poll(
 sub findings
 {
 	my ($status, $report) = ctl(
-		qw(check -t 60),
+		'check',
 		-h => join(',', map { $_->host } $first, $second, $witness),
 		-p => join(',', map { $_->port } $first, $second, $witness));
 

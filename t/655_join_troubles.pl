@@ -100,7 +100,7 @@ set_up_fails(
 	[ 'join', $file ],
 	qr/^1 .*does not accept the password.*FATAL:  Passwort[^\n]*\n[^\n]*hint/s,
 	'join names the password, and quotes the server without codes');
-like((ctl(qw(check -t 60), '-h', '127.0.0.1', '-p', $port))[1],
+like((ctl('check', '-h', '127.0.0.1', '-p', $port))[1],
 	qr/password\s+file/, '... and so does check');
 ($file) =
   refusing('28000', 'ClientAuthentication', 'kein pg_hba.conf-Eintrag');
@@ -169,7 +169,7 @@ like(
 set_up_ok($second, 'join', join_file($first), '--name=second');
 sql(q{SELECT format('ALTER FUNCTION %s RENAME TO hidden_%s', oid::regprocedure, oid)}
 	  . q{ FROM pg_proc WHERE proname LIKE '%to\_xml%' \gexec});
-is((ctl('-D', $first->data_dir, qw(-t 60), @$_))[0], 0, "@$_ needs no XML")
+is((ctl('-D', $first->data_dir, @$_))[0], 0, "@$_ needs no XML")
   foreach ['list'], ['status'], ['nodes'], [qw(config show)];
 
 # --- A rebuilt host
@@ -197,7 +197,7 @@ SKIP:
 
 	skip 'this host has no name that a node can have', 2
 	  if $host eq 'localhost'
-	  || (ctl('-D', $first->data_dir, qw(alter 1 -t 60), "--name=$host"))[0]
+	  || (ctl('-D', $first->data_dir, qw(alter 1), "--name=$host"))[0]
 	  != 0;
 	set_up_fails(
 		$third,

@@ -176,7 +176,7 @@ my @servers = ($first, $prepared, $empty);
 like(
 	join(
 		'',
-		ctl(qw(check -d postgres -t 60),
+		ctl(qw(check -d postgres),
 			-h => join(',', map { $_->host } @servers),
 			-p => join(',', map { $_->port } @servers))),
 	qr/^0.*is ready for a failover/s,

@@ -23,9 +23,9 @@ $database->start_database;
 $database->ask_primary("SELECT pg_leader_rename_node($_, 'db$_')")
   foreach $database->ids;
 
-# The short time limit ends the probes of a blocked port.  A command that runs only once needs a long one.
-my @all     = ('-t', 3, '-d', $database->connstr($database->ids));
-my @patient = (@all, '-t', 60);
+# The short time limit ends the probes of a blocked port.  A command that runs only once keeps the long one.
+my @patient = ('-d', $database->connstr($database->ids));
+my @all     = ('-t', 3, @patient);
 my ($primary, $one, $other);
 
 my $at_risk   = qr/might not survive a failover/;
@@ -61,7 +61,7 @@ sub run_in_network
 sub run_ctl
 {
 	my (undef, @words) = split ' ', $_[0];
-	my ($status) = ctl(@words, @patient, '--timeout=60');
+	my ($status) = ctl(@words, @patient);
 
 	return is($status, 0, "$_[0] works");
 }

@@ -24,7 +24,7 @@ my $database = PgLeader::Cluster->new(
 	conf     => "wal_level = logical\n");
 my $primary = $database->start_database;
 my ($one, $other) = $database->standbys($primary);
-my $all = [ '-t', 20, '-d', $database->connstr($database->ids) ];
+my $all = [ '-d', $database->connstr($database->ids) ];
 
 sub file_of { return $database->node($_[0])->data_dir . "/$_[1]" }
 
@@ -49,7 +49,6 @@ sub run_on
 
 		if ($program eq 'pg_leaderctl')
 		{
-			local $ENV{PGCONNECT_TIMEOUT} = 60;
 			is((ctl(@words, '-D', $database->node($id)->data_dir))[0],
 				0, "$command works");
 		}

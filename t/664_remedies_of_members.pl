@@ -18,7 +18,7 @@ use Test::More;
 my $cluster = PgLeader::Cluster->new;
 my $primary = $cluster->start_database;
 my ($one, $other) = $cluster->standbys($primary);
-my $all = [ '-t', 20, '-d', $cluster->connstr($cluster->ids) ];
+my $all = [ '-d', $cluster->connstr($cluster->ids) ];
 
 sub run_ctl
 {
@@ -72,7 +72,7 @@ $cluster->stop('immediate', $primary, $other, 3);
 $cluster = PgLeader::Cluster->new(roles => [qw(voter voter witness)]);
 $primary = $cluster->start_database;
 ($one) = grep { $_ != $primary } $cluster->voters;
-$all = [ '-t', 20, '-d', $cluster->connstr($cluster->ids) ];
+$all = [ '-d', $cluster->connstr($cluster->ids) ];
 
 sub pg_ctl_on
 {
@@ -113,7 +113,7 @@ $primary = $cluster->wait_until_healthy;
 $cluster->stop('immediate', $primary, 2);
 remedy_ok(
 	'leader_missing',
-	[ '-t', 20, '-d', $cluster->connstr($one) ],
+	[ '-d', $cluster->connstr($one) ],
 	qr/init --force/,
 	sub {
 		my (undef, @words) = split ' ', $_[1];
@@ -123,7 +123,7 @@ remedy_ok(
 $cluster->start(2);
 remedy_ok(
 	'cluster_given_up',
-	[ '-t', 20, '-d', $cluster->connstr(2) ],
+	[ '-d', $cluster->connstr(2) ],
 	qr/pg_leaderctl join/,
 	sub {
 		my (undef, @words) = split ' ',
@@ -147,7 +147,7 @@ my ($original, $copy) = map {
 $original->separate_databases;
 $original->start_all;
 $original->wait_for_leader;
-$all = [ '-t', 20, '-d', $original->connstr($original->ids) ];
+$all = [ '-d', $original->connstr($original->ids) ];
 remedy_ok(
 	'no_successor', $all,
 	qr/ALTER SYSTEM/,
@@ -155,7 +155,6 @@ remedy_ok(
 
 my @servers = ((map { $original->node($_) } $original->ids), $copy->node(0));
 $all = [
-	'-t', 20,
 	'-d', 'postgres',
 	'-h', join(',', map { $_->host } @servers),
 	'-p', join(',', map { $_->port } @servers)

@@ -87,7 +87,7 @@ $primary = $cluster->wait_until_healthy;
 date_notes(0);
 my $changes = changes();
 IPC::Run::run(
-	[ qw(pg_leaderctl switchover -t 30 -D), $cluster->node(1)->data_dir ],
+	[ qw(pg_leaderctl switchover -D), $cluster->node(1)->data_dir ],
 	'<', \undef, '>pty>', \my $output);
 is(changes() - $changes, 1, '... and a user at a terminal') or diag $output;
 

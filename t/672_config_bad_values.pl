@@ -202,7 +202,7 @@ typed_ok(
 	qr/would remove: host +all +all +127/,
 	'the rules that would go are shown');
 my ($status, undef, $errors) = ctl(
-	qw(config hba -t 30 -h 127.0.0.1 -p),
+	qw(config hba -h 127.0.0.1 -p),
 	$cluster->node(0)->port,
 	"$folder/local");
 like(
@@ -214,7 +214,7 @@ my $version_query = 'SELECT version FROM pg_leader_fetch_config()';
 my $version       = $cluster->value(0, $version_query);
 my $command       = IPC::Run::start(
 	[
-		qw(pg_leaderctl config hba -t 30 -h 127.0.0.1 -p),
+		qw(pg_leaderctl config hba -h 127.0.0.1 -p),
 		$cluster->node(0)->port,
 		"$folder/local"
 	],

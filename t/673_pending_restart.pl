@@ -25,7 +25,6 @@ sub output_of
 	my @arguments = @_;
 	my (undef, $output, $errors) = ctl(
 		'-d' => 'postgres',
-		'-t' => $PostgreSQL::Test::Utils::timeout_default,
 		'-h' => join(',', map { $_->host } @servers),
 		'-p' => join(',', map { $_->port } @servers),
 		@arguments);

@@ -54,7 +54,7 @@ sub begin
 	return IPC::Run::start(
 		[
 			'pg_leaderctl',                '-D',
-			$cluster->node($id)->data_dir, '--node-timeout=30',
+			$cluster->node($id)->data_dir,
 			@arguments
 		]);
 }
@@ -262,7 +262,7 @@ my $worker = $cluster->wait_for_process($standby, qr/failover worker/);
 PgLeader::Process::suspend($worker);
 my $command = IPC::Run::start(
 	[
-		qw(pg_leaderctl config hba --node-timeout=30 -h 127.0.0.1 -p),
+		qw(pg_leaderctl config hba -h 127.0.0.1 -p),
 		$cluster->node($primary)->port,
 		"$folder/local"
 	]);

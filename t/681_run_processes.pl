@@ -11,6 +11,7 @@ use IO::Socket::UNIX;
 use PgLeader::Cluster::Servers ();
 use PgLeader::Container;
 use PgLeader::Container::Run;
+use PgLeader::Limits;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -83,9 +84,8 @@ sub start
 		(   map { "--set=$_" } 'shared_buffers=16MB',
 			"unix_socket_directories=$node->{variables}{PGHOST}",
 			"listen_addresses=$host",
-			"pg_leader.listen_addresses=$host",
-			'pg_leader.election_timeout_min=3s',
-			'pg_leader.election_timeout_max=4s'),
+			"pg_leader.listen_addresses=$host"),
+		PgLeader::Limits::election_options(),
 		@options);
 	return;
 }

@@ -68,17 +68,17 @@ my $standby = a_standby();
 # --- Commands in a standby's container
 
 is( (   $nodes->command(
-			$standby, qw(pg_leaderctl wait -t 60 --for=writable --timeout=60))
+			$standby, qw(pg_leaderctl wait --for=writable))
 	)[0],
 	0,
 	'"wait" finds the primary');
 is( (   $nodes->command(
-			$standby, qw(pg_leaderctl wait -t 60 --for=writable --timeout=0))
+			$standby, qw(pg_leaderctl wait --for=writable --timeout=0))
 	)[0],
 	1,
 	'... but a health check is about this server');
 is( (   $nodes->command(
-			$standby, qw(pg_leaderctl config set -t 60 work_mem=5MB)))[0],
+			$standby, qw(pg_leaderctl config set work_mem=5MB)))[0],
 	0,
 	'a setting is shared');
 

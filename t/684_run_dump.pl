@@ -56,7 +56,7 @@ SKIP:
 
 	$nodes->await_ready($_) foreach 0 .. 2;
 	is( (   $nodes->command(
-				$standby, qw(pg_leaderctl config set -t 60 work_mem=5MB)))[0],
+				$standby, qw(pg_leaderctl config set work_mem=5MB)))[0],
 		0,
 		'without a name, a cluster is created, and commands find the superuser'
 	);

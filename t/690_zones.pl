@@ -18,8 +18,8 @@ my $cluster =
   PgLeader::Cluster->new(roles => [qw(voter voter witness replica replica)]);
 my $http = PgLeader::Http->new($cluster);
 $cluster->start_database;
-@ENV{qw(PGHOST PGPORT PGDATA PGCONNECT_TIMEOUT)} =
-  ((map { $cluster->node(2)->$_ } qw(host port data_dir)), 60);
+@ENV{qw(PGHOST PGPORT PGDATA)} =
+  map { $cluster->node(2)->$_ } qw(host port data_dir);
 delete @ENV{qw(PGDATABASE PGUSER)};
 
 # A letter for each node; "-" is no zone.
@@ -181,7 +181,7 @@ is(roles(), 'vvwrr', 'none of this has changed a role');
 
 my $writer =
   PgLeader::Writer->start($cluster,
-	$cluster->connection($cluster->data_nodes),
+	$cluster->patient_connection($cluster->data_nodes),
 	1, 100);
 my @move = qw(switchover --zone=b --yes);
 my $hba  = $cluster->node(4)->data_dir . '/pg_hba.conf';

@@ -110,7 +110,6 @@ foreach my $command ('pause', 'resume', "switchover $forced")
 	ctl_answers(
 		[
 			'-d',      $cluster->connstr(@former, $forced),
-			'-t',      $PostgreSQL::Test::Utils::timeout_default,
 			split ' ', $command
 		],
 		0,
@@ -124,7 +123,6 @@ my @mistyped = ($unrelated->node(0), $cluster->node($primary));
 ctl_answers(
 	[
 		'-d' => 'postgres',
-		'-t' => $PostgreSQL::Test::Utils::timeout_default,
 		'-h' => join(',', map { $_->host } @mistyped),
 		'-p' => join(',', map { $_->port } @mistyped),
 		'pause'

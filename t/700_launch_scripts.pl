@@ -11,6 +11,7 @@ use FindBin;
 use IO::Socket::INET;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Limits;
 use PgLeader::Process;
 use PgLeaderSession;
 use PostgreSQL::Test::Cluster;
@@ -22,7 +23,7 @@ my $folder       = PostgreSQL::Test::Utils::tempdir_short();
 my $prefix       = "$folder/a place/node";
 my $shell_prefix = $prefix =~ s/ /\\ /r;
 
-delete $ENV{$_} foreach grep { /^PG(?!_CONFIG)/ } keys %ENV;
+delete $ENV{$_} foreach grep { /^PG(?!_CONFIG|CONNECT_TIMEOUT)/ } keys %ENV;
 $ENV{PGLD_CONFIG} = "$folder/config";
 
 sub write_config
@@ -374,7 +375,7 @@ stop_watching($all);
 	local $ENV{PGPASSWORD} = <$sum> =~ s/ .*//sr;
 	my $ports  = join ',', map { $server_port + $_ } 0 .. 2;
 	my $server = 'host=127.0.0.1 dbname=postgres';
-	my $all    = "$server user=leader_watch connect_timeout=60"
+	my $all    = "$server user=leader_watch"
 	  . " host=127.0.0.1,127.0.0.1,127.0.0.1 port=$ports";
 
 	sub by_tcp
@@ -576,7 +577,7 @@ sub write_row
 	my ($sql) = @_;
 	my $servers =
 		'user=postgres dbname=postgres'
-	  . ' target_session_attrs=read-write connect_timeout=60'
+	  . ' target_session_attrs=read-write'
 	  . " host='"
 	  . join(',', map { "$prefix$_.socket" } 0 .. 2)
 	  . "' port="

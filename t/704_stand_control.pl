@@ -386,7 +386,7 @@ foreach my $count (3, 5)
 		my ($output, $errors) = ('', '');
 		IPC::Run::run(
 			[
-				qw(pg_leaderctl -t 60), "--config=$stand->{config}",
+				'pg_leaderctl', "--config=$stand->{config}",
 				@arguments
 			],
 			'<',

@@ -65,7 +65,7 @@ system_or_bail('chown', '-R', $user, $volume);
 $nodes->{prefix} = [];
 like(
 	(   $nodes->command(
-			$standby, qw(pg_leaderctl list -t 60 -D),
+			$standby, qw(pg_leaderctl list -D),
 			$nodes->data($standby)))[1],
 	qr/primary/,
 	'root can use the login of an owner without a name');

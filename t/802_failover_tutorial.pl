@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Cluster;
 use PgLeader::Hosts;
+use PgLeader::Limits;
 use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -24,11 +25,11 @@ $hosts->name(
 	map { "10.9.0.1$_ db$_" } $cluster->ids) foreach $cluster->ids;
 
 # These stand in for the programs of a Debian host; the hosts' homes are side by side.
-# With these timeouts, a busy machine causes no election.
-my $functions = <<'END';
+my @steady    = PgLeader::Limits::election_options();
+my $functions = "steady=(@steady)\n" . <<'END';
 pg_leaderctl()
 {
-	[[ $1 != init && $1 != join ]] || set -- "$@" --set=pg_leader.election_timeout_{min=3s,max=4s}
+	[[ $1 != init && $1 != join ]] || set -- "$@" "${steady[@]}"
 	command pg_leaderctl "$@"
 }
 hostname() { echo "db${HOME: -1}"; }

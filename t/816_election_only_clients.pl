@@ -113,7 +113,6 @@ my $cluster = PgLeader::Cluster->new(
 	conf     => "listen_addresses = '127.0.0.1'\nmax_connections = 22");
 $cluster->start_all;
 $cluster->wait_for_leader;
-$ENV{PGCONNECT_TIMEOUT} = 60;
 
 my @directories = map { $cluster->node($_)->host } $cluster->ids;
 my @ports       = map { $cluster->node($_)->port } $cluster->ids;
@@ -446,7 +445,7 @@ END");
 			[ 'wait', '--timeout=0.3' ], [ 'transfer', '9' ],
 			['step-down'],               [ 'status', '-U', 'leader_check' ])
 		{
-			my ($answered) = ctl(@$command, '-t', 60, $where);
+			my ($answered) = ctl(@$command, $where);
 			push @changed, "@$command"
 			  if $session_of->($mode) ne $found || $answered > 2;
 		}
@@ -464,7 +463,7 @@ END");
 	  or die $locker->error;
 	my $killed = IPC::Run::start(
 		[
-			'pg_leaderctl', 'is-leader', '-t', '60',
+			'pg_leaderctl', 'is-leader',
 			"host=$sockets port=$pooled dbname=transaction"
 		],
 		'>',

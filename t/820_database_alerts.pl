@@ -119,7 +119,7 @@ sub follow
 			my $node = $database->node($id);
 			my $commands =
 			  $block->{text} =~ s/\*:8008/$endpoints[$id]/r =~
-			  s/^sudo pg_leaderctl/pg_leaderctl -t 60 -D "\$1"/mgr =~
+			  s/^sudo pg_leaderctl/pg_leaderctl -D "\$1"/mgr =~
 			  s/^sudo -iu postgres psql/psql -Xd "\$2"/mgr;
 
 			IPC::Run::run(

@@ -34,7 +34,6 @@ sub note_commit_time
 	return;
 }
 
-$site->{profile} .= "export PGCONNECT_TIMEOUT=20\n";
 PgLeader::Runbook::Link::start(0.04, 3 .. 5);
 $site->create_database;
 $site->run([0], q{psql -c 'CREATE TABLE timed ()'});
@@ -75,6 +74,9 @@ ok( $promotions > 3 || $logs !~ /pg_rewind|rewinding|cloning/,
 
 my @crossed = $site->wait_for_rows;
 $site->check_rows('before the link fails');
+
+# From here on, commands wait for hosts that never answer.
+$ENV{PGCONNECT_TIMEOUT} = 20;
 PgLeader::Runbook::Link::cut();
 $site->wait_for_value($_,
 	'SELECT count(*) FROM pg_leader_peers WHERE NOT reachable', 3)

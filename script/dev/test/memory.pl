@@ -16,7 +16,6 @@ use Test::More;
 my ($tool, $reports) = @ARGV;
 
 # A watched server is slow, and has to be given time.
-local $ENV{PGCONNECT_TIMEOUT} = 120;
 my $database = PgLeader::Cluster->new(
 	nodes    => 3,
 	settings => {
@@ -78,7 +77,7 @@ sub exercise
 	# let_diverge() has the first thousand rows.
 	my $writer = PgLeader::Writer->start(
 		$database,
-		$database->connection =~ s/connect_timeout=\d+/connect_timeout=100/r,
+		$database->patient_connection,
 		1_000_000);
 	my $former = $primary;
 	$primary = $database->let_diverge($former);

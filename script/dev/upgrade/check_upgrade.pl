@@ -11,6 +11,7 @@ use strict;
 use warnings;
 
 use PgLeader::Cluster;
+use PgLeader::Limits;
 use PgLeaderPromises;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
@@ -36,8 +37,7 @@ my $cluster = PgLeader::Cluster->new(
 	conf          => 'max_connections = 100',   # as initdb noted for standbys
 	settings      => {
 		heartbeat_interval   => '100ms',
-		election_timeout_min => '3s',
-		election_timeout_max => '4s',
+		%PgLeader::Limits::election,
 		enable_log           => 'on'
 	});
 

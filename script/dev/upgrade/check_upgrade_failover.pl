@@ -70,8 +70,8 @@ sub is_writable
 		command_ok(
 			[
 				"$tree/src/bin/pg_leaderctl", 'wait',
-				'--for=writable',             '--timeout=180',
-				$database->connection
+				'--for=writable',
+				$database->patient_connection
 			],
 			"$when: pg_leaderctl finds the primary");
 	}

@@ -160,7 +160,7 @@ sub switch_over
 	$primary = 1 - $primary;
 	command_ok(
 		[
-			"$tree/src/bin/pg_leaderctl", qw(switchover -t 60),
+			"$tree/src/bin/pg_leaderctl", 'switchover',
 			$primary,                     $voters
 		],
 		$about);
@@ -174,7 +174,7 @@ sub on_primary
 	my ($tree, @arguments) = @_;
 
 	return [
-		"$tree/src/bin/pg_leaderctl", qw(-t 60 -D),
+		"$tree/src/bin/pg_leaderctl", '-D',
 		$nodes[$primary]->data_dir,   @arguments
 	];
 }
@@ -328,7 +328,7 @@ is( value($_, $membership),
 # As the manual says.  On the witness, a command then has only the role of the nodes.
 on_host($primary, sub { set_up_ok(shift, 'init', '--name=upgraded') });
 my @on_witness =
-  ("$new_tree/src/bin/pg_leaderctl", qw(-t 60 -D), $nodes[2]->data_dir);
+  ("$new_tree/src/bin/pg_leaderctl", '-D', $nodes[2]->data_dir);
 command_like(
 	[ @on_witness, 'list' ],
 	$old_version eq '0.3'

@@ -46,6 +46,7 @@ use PgLeader::Cluster::Observe;
 use PgLeader::Cluster::Replication;
 use PgLeader::Cluster::Servers;
 use PgLeader::Failure;
+use PgLeader::Limits;
 use PgLeader::Names;
 use PgLeader::Process;
 use PgLeaderSession;
@@ -880,17 +881,27 @@ sub error
 
 =item $cluster->connection(@ids)
 
-A connection string that finds the primary among all nodes, or these.
+A connection string that finds the primary among all nodes, or these.  It passes over a node
+after two seconds, which suits a client that tries again and again.
+
+=item $cluster->patient_connection(@ids)
+
+The same with the limit of L<PgLeader::Limits>, for a command that runs once.
 
 =cut
 
 sub connection
 {
 	my ($self, @ids) = @_;
+	return 'connect_timeout=2 ' . $self->patient_connection(@ids);
+}
+
+sub patient_connection
+{
+	my ($self, @ids) = @_;
 
 	@ids = $self->ids unless @ids;
 	return join ' ', 'dbname=postgres target_session_attrs=read-write',
-	  'connect_timeout=2',
 	  'host=' . join(',', map { '127.0.0.1' } @ids),
 	  'port=' . join(',', map { $self->node($_)->port } @ids);
 }

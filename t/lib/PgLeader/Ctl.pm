@@ -13,6 +13,7 @@ use warnings;
 use Exporter 'import';
 use IPC::Run;
 use PgLeader::Build;
+use PgLeader::Limits;
 use PgLeader::Names;
 use PostgreSQL::Test::Utils;
 use Test::More;

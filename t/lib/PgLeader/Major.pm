@@ -26,6 +26,7 @@ use warnings;
 
 use IPC::Run;
 use PgLeader::Build;
+use PgLeader::Limits;
 use PgLeader::Names;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;

@@ -20,6 +20,7 @@ use warnings;
 
 use IPC::Run;
 use List::Util qw(all);
+use PgLeader::Limits;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 
@@ -82,10 +83,6 @@ sub start
 
 		unshift @own, '--pgdata=' . $database->node($id)->data_dir
 		  unless grep { $_ eq '-d' || $_ eq 'secret' } @own;
-
-		# The commands for a local server have no such option.
-		push @own, '--node-timeout=30'
-		  unless $arguments[0] =~ /^(?:init|join|reinit|leave|secret)$/;
 
 		# Each waits for a line, so that all begin together even on a busy machine.
 		pipe my $gate, $run->{opener} or die "could not create a pipe: $!";

@@ -29,6 +29,7 @@ use File::Path qw(make_path);
 use File::Spec;
 use IPC::Run;
 use PgLeader::Cluster::Servers ();
+use PgLeader::Limits;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 
@@ -124,8 +125,7 @@ sub start
 			"--set=unix_socket_directories=$self->{sockets}[$id]",
 			"--set=listen_addresses=$host",
 			"--set=pg_leader.listen_addresses=$host",
-			'--set=pg_leader.election_timeout_min=3s',
-			'--set=pg_leader.election_timeout_max=4s',
+			PgLeader::Limits::election_options(),
 			grep { /^-/ } @words
 		],
 		'<',

@@ -24,6 +24,7 @@ The pages print the commands for Debian with systemd.  They are read as "Other l
 F<setup.md> says: without C<sudo>, with the layout's paths, and with C<pg_ctlcluster> or
 C<pg_ctl> for C<systemctl>.  A test's own commands may also use C<$PGDATA>, C<$CONF>,
 C<$PRIMARY>, C<$NODE> (the host's number) and the shell functions below.
+Of the test's environment, only C<PATH> and the time limit of L<PgLeader::Limits> are passed on.
 
 A page says where a block of commands runs in the sentence before it, such as "On
 `db1` and `db2`:" or "On each standby:".
@@ -40,6 +41,7 @@ use File::Basename qw(dirname);
 use File::Path     qw(make_path);
 use IPC::Run;
 use PgLeader::Build;
+use PgLeader::Limits;
 use PgLeader::Names;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
@@ -354,6 +356,7 @@ sub start
 			"PATH=$self->{folder}/bin:$ENV{PATH}",
 			"PGDATA=$self->{data}",
 			'PGHOST=/run/postgresql',
+			"PGCONNECT_TIMEOUT=$ENV{PGCONNECT_TIMEOUT}",
 			"NODE=$id",
 			'PRIMARY=db' . ($self->{primary} // ''),
 			'bash',
@@ -683,13 +686,13 @@ sub create_database
 	make_path("$self->{folder}/new$self->{data}", { mode => 0700 });
 	$self->replace_hosts(1 .. $#all);
 
-	# With these timeouts a busy machine causes no election between two steps.
-	$self->run([0], <<'END');
+	my $steady = join '',
+	  map { "configure pg_leader.$_ $PgLeader::Limits::election{$_}\n" }
+	  sort keys %PgLeader::Limits::election;
+	$self->run([0], $steady . <<'END');
 configure listen_addresses '*'
 configure unix_socket_directories /run/postgresql
 configure shared_buffers 16MB
-configure pg_leader.election_timeout_min 3s
-configure pg_leader.election_timeout_max 4s
 echo "shared_preload_libraries = 'pg_stat_statements'" >> "$PGDATA/postgresql.auto.conf"
 echo 'host all app,leader_check samenet trust' >> "$CONF/pg_hba.conf"
 pg_ctl -D "$CONF" -l /dev/null start

@@ -26,6 +26,7 @@ use Exporter 'import';
 use File::Path                 qw(remove_tree);
 use PgLeader::Cluster::Servers ();
 use PgLeader::Ctl;
+use PgLeader::Limits;
 use PgLeader::Names;
 use PgLeader::Process;
 use PostgreSQL::Test::Cluster;
@@ -87,10 +88,9 @@ sub options_of
 		'--address=127.0.0.1',
 		'--pg-port=' . $server->port,
 		'--udp-port=' . $server->port,
-		map { "--set=$_" } 'unix_socket_directories=' . $server->host,
-		'shared_buffers=16MB',
-		'pg_leader.election_timeout_min=3s',
-		'pg_leader.election_timeout_max=4s');
+		'--set=unix_socket_directories=' . $server->host,
+		'--set=shared_buffers=16MB',
+		PgLeader::Limits::election_options());
 }
 
 sub set_up

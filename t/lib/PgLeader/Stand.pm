@@ -29,6 +29,7 @@ use warnings;
 use File::Basename qw(dirname);
 use File::Temp     qw(tempdir);
 use IPC::Run;
+use PgLeader::Limits;
 use PgLeaderSampler;
 use Test::More;
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);

@@ -30,6 +30,7 @@ use Cwd   qw(abs_path);
 use Fcntl qw(LOCK_EX);
 use File::Basename;
 use IPC::Run;
+use PgLeader::Limits;
 use Test::More;
 
 my $tests = abs_path(dirname(__FILE__) . '/../..');

@@ -22,6 +22,7 @@ use Fcntl qw(LOCK_EX);
 use IO::Socket::INET;
 use PgLeader::Ctl ();
 use PgLeader::Files;
+use PgLeader::Limits;
 use PgLeader::Process;
 use PgLeader::StateFile;
 use PostgreSQL::Test::Cluster;
@@ -34,10 +35,8 @@ our @EXPORT = qw(start_database set_up try_set_up empty_data join_file
 # Tests count heartbeats to let time pass.  Timeouts keep their defaults.
 my %default_settings = (heartbeat_interval => '50ms');
 
-my %steady_settings = (
-	heartbeat_interval   => '100ms',
-	election_timeout_min => '3s',
-	election_timeout_max => '4s');
+my %steady_settings =
+  (heartbeat_interval => '100ms', %PgLeader::Limits::election);
 
 # The tests' own servers do without, as no power cut is to be feared; those of a
 # replicated database refuse to.

@@ -34,6 +34,7 @@ use strict;
 use warnings;
 
 use IPC::Run;
+use PgLeader::Limits;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 

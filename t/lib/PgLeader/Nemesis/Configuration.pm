@@ -184,6 +184,9 @@ sub begin
 	};
 
 	$self->{nemesis}->announce("nodes @$ids: $command->{title}");
+
+	# Faults can silence a host, for which the command then waits.
+	local $ENV{PGCONNECT_TIMEOUT} = 30;
 	$command->{play} =
 	  PgLeader::Playbook->start($database, $ids, @$arguments);
 	return;
