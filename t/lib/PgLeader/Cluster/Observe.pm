@@ -6,7 +6,8 @@ PgLeader::Cluster::Observe - what the nodes of a cluster show
 =head1 DESCRIPTION
 
 These functions read views, logs, processes and state files, or wait until they show
-something.
+something.  A test checks a view, a note or a log with value_is(), status_is(), note_ok() or
+log_ok(), which wait; see L<PgLeader::Assert>.
 
 =cut
 
@@ -16,6 +17,7 @@ use strict;
 use warnings;
 
 use Exporter 'import';
+use PgLeader::Assert;
 use PgLeader::Failure;
 use PgLeader::Names;
 use PgLeader::Process;
@@ -25,9 +27,9 @@ use PostgreSQL::Test::Utils;
 use Test::More;
 
 our @EXPORT = qw(status try_status peers counters wait_for_leader
-  wait_for_no_leader note_of wait_for_note note_ok wait_for_heartbeats
-  datagrams log_of count_in_log log_size wait_for_log processes
-  wait_for_process pipeline_pids disk_pid room_pid starts wait_for_restart
+  wait_for_no_leader note_of wait_for_note note_ok value_is status_is log_ok
+  wait_for_heartbeats datagrams log_of count_in_log log_size wait_for_log
+  processes wait_for_process pipeline_pids disk_pid room_pid starts wait_for_restart
   start_sampler stop_sampler check_samples state_of state_slots
   wait_for_both_slots dump_all);
 
@@ -214,13 +216,8 @@ not answer.
 
 =item $cluster->wait_for_note($id, $pattern)
 
-Waits until the node answers with a note that matches, and returns it.
-
-=item $cluster->note_ok($id, $pattern, $name)
-
-Waits in the same way, counts that as a test, and returns the row of pg_leader_status that
-has the note.  Both functions also accept a reference to a list of patterns, all of which
-the same note must match.
+Waits until the node answers with a note that matches, and returns it.  It also accepts a
+reference to a list of patterns, all of which the same note must match.
 
 =cut
 
@@ -230,7 +227,7 @@ sub note_of
 	return ($cluster->try_status($id) // return 'down')->{note} // '';
 }
 
-sub _status_with_note
+sub wait_for_note
 {
 	my ($cluster, $id, $pattern) = @_;
 	my @patterns = ref $pattern eq 'ARRAY' ? @$pattern : $pattern;
@@ -239,25 +236,99 @@ sub _status_with_note
 		sub {
 			my $status = $cluster->try_status($id) // return;
 			my $note   = $status->{note}           // '';
-			return (grep { $note !~ $_ } @patterns) ? undef : $status;
+			return (grep { $note !~ $_ } @patterns) ? undef : [$note];
 		},
-		"the note of node $id to match @patterns");
+		"the note of node $id to match @patterns")->[0];
 }
 
-sub wait_for_note
+=item $cluster->value_is($id, $sql, $expected, $name)
+
+=item $cluster->status_is($id, $column, $expected, $name)
+
+=item $cluster->note_ok($id, $pattern, $name)
+
+=item $cluster->log_ok($id, $pattern, $name, $from)
+
+Each of these is one test, which waits as eventually() of L<PgLeader::Assert> does.  They check
+the first value of a query's result, a column of pg_leader_status, the note, and the log, from an
+offset on if one is given.  A node that does not answer passes none of the first three.
+
+note_ok() accepts the same patterns as wait_for_note(), and returns the row of pg_leader_status
+that has the note.
+
+=cut
+
+# A failure is reported at the line of the test, and is followed by the state of all nodes.
+sub _eventually
 {
-	my ($cluster, $id, $pattern) = @_;
-	return _status_with_note($cluster, $id, $pattern)->{note} // '';
+	my ($cluster, $check) = @_;
+	my $depth = _depth() - 2;
+	my $level = $Test::Builder::Level;
+
+	return 1 if eval {
+		eventually
+		{
+			local $Test::Builder::Level = $level + 1 + _depth() - $depth;
+			$check->();
+		};
+	};
+	my $error = $@;
+	$cluster->dump_all($error);
+	die $error;
+}
+
+# Returns how many calls have led to the caller.
+sub _depth
+{
+	my $depth = 0;
+	$depth++ while caller $depth + 1;
+	return $depth;
+}
+
+sub value_is
+{
+	my ($cluster, $id, $sql, $expected, $name) = @_;
+
+	return _eventually($cluster,
+		sub { is($cluster->value($id, $sql), $expected, $name) });
+}
+
+sub status_is
+{
+	my ($cluster, $id, $column, $expected, $name) = @_;
+	my $sql = "SELECT $column FROM pg_leader_status";
+
+	return _eventually($cluster,
+		sub { is($cluster->value($id, $sql), $expected, $name) });
 }
 
 sub note_ok
 {
 	my ($cluster, $id, $pattern, $name) = @_;
-	my $status = _status_with_note($cluster, $id, $pattern);
-	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	my @patterns = ref $pattern eq 'ARRAY' ? @$pattern : $pattern;
+	my $status;
 
-	pass($name // "the note of node $id matches $pattern");
+	_eventually(
+		$cluster,
+		sub {
+			$status = $cluster->status($id);
+			my $note = $status->{note} // '';
+			my ($unmatched) = grep { $note !~ $_ } @patterns;
+
+			like(
+				$note,
+				$unmatched // $patterns[0],
+				$name      // "the note of node $id matches @patterns");
+		});
 	return $status;
+}
+
+sub log_ok
+{
+	my ($cluster, $id, $pattern, $name, $from) = @_;
+
+	return _eventually($cluster,
+		sub { like($cluster->log_of($id, $from), $pattern, $name) });
 }
 
 =item $cluster->wait_for_heartbeats($id, $count)
