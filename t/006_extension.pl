@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -38,22 +39,26 @@ $cluster->start_all;
 my ($leader, $term) = $cluster->wait_for_leader;
 is($leader, 0, 'a single node elects itself');
 
-my $status = $cluster->status(0);
-is($status->{node_id},              0,             'status: node id');
-is($status->{role},                 'leader',      'status: role');
-is($status->{term},                 $term,         'status: term');
-is($status->{leader_id},            0,             'status: leader');
-is($status->{leader_host},          '127.0.0.1',   'status: leader\'s host');
-is($status->{leader_port},          $node->port,   'status: leader\'s port');
-is($status->{is_leader},            't',           'status: lease');
-is($status->{voted_for},            0,             'status: vote');
-is($status->{quorum},               1,             'status: quorum');
-is($status->{node_count},           1,             'status: number of nodes');
-is($status->{standing},             'member',      'status: standing');
-is($status->{in_recovery},          'f',           'status: not a standby');
-is($status->{settings_in_force},    't',           'status: settings');
-is($status->{heartbeat_interval},   '00:00:00.05', 'status: heartbeat');
-is($status->{election_timeout_min}, '00:00:01',    'status: timeout');
+my $status;
+eventually
+{
+	$status = $cluster->status(0);
+	is($status->{node_id},           0,           'status: node id');
+	is($status->{role},              'leader',    'status: role');
+	is($status->{term},              $term,       'status: term');
+	is($status->{leader_id},         0,           'status: leader');
+	is($status->{leader_host},       '127.0.0.1', 'status: leader\'s host');
+	is($status->{leader_port},       $node->port, 'status: leader\'s port');
+	is($status->{is_leader},         't',         'status: lease');
+	is($status->{voted_for},         0,           'status: vote');
+	is($status->{quorum},            1,           'status: quorum');
+	is($status->{node_count},        1,           'status: number of nodes');
+	is($status->{standing},          'member',    'status: standing');
+	is($status->{in_recovery},       'f',         'status: not a standby');
+	is($status->{settings_in_force}, 't',         'status: settings');
+	is($status->{heartbeat_interval},   '00:00:00.05', 'status: heartbeat');
+	is($status->{election_timeout_min}, '00:00:01',    'status: timeout');
+};
 
 # The election does not wait for the hook runner.
 $cluster->wait_for_process(0, qr/pg_leader hook runner/);
@@ -79,10 +84,13 @@ is($cluster->value(0, 'SELECT pg_leader_fencing_token()'),
 	$term, 'fencing token');
 is($cluster->value(0, 'SELECT pg_leader_wait()'), 0, 'wait');
 
-my $peers = $cluster->peers(0);
-is(scalar(@$peers),         1,     'one node in the list');
-is($peers->[0]{is_self},    't',   'which is this one');
-is($peers->[0]{last_heard}, undef, 'and hears nobody');
+eventually
+{
+	my $peers = $cluster->peers(0);
+	is(scalar(@$peers),         1,     'one node in the list');
+	is($peers->[0]{is_self},    't',   'which is this one');
+	is($peers->[0]{last_heard}, undef, 'and hears nobody');
+};
 
 # With no successor there is nobody to leave it to, so it comes back.
 is($cluster->value(0, 'SELECT pg_leader_step_down()'),

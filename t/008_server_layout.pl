@@ -12,6 +12,7 @@ use File::Path qw(make_path);
 use FindBin;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
@@ -41,7 +42,7 @@ sub refusal
 $database->stop('fast', $id);
 my $message =
   'pg_leader was built for another size of structure PGPROC than this server has';
-like(
+like_now(
 	refusal('-DDISPLACE'),
 	qr/FATAL: +$message.*HINT: +Build pg_leader again/s,
 	'pg_leader checks the server at its start');
@@ -65,12 +66,12 @@ foreach my $case (
 	  or die "$header does not define $structure";
 	make_path(dirname("$folder/$header"));
 	append_to_file("$folder/$header", $text);
-	like(
+	like_now(
 		refusal("-I$folder"),
 		qr/FATAL: .* another size of structure $structure than/,
 		"another size of $structure is refused");
 }
-is(refusal(), 'it has started', 'the right headers are accepted');
+is_now(refusal(), 'it has started', 'the right headers are accepted');
 
 foreach my $version (140012, 190000)
 {

@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Process;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -510,7 +511,8 @@ foreach my $try (
 	my ($what, @settings) = @$try;
 
 	started($what, @settings) or next;
-	is( scalar(
+	is_now(
+		scalar(
 			grep { $_->{level} eq 'WARNING' && $_->{message} =~ /parameter/ }
 			  messages()),
 		0,
@@ -543,7 +545,7 @@ if (started('secret', secret_file => $secret))
 	is($node->safe_psql('postgres', 'SHOW pg_leader.secret_file'),
 		$secret, 'secret: superusers do');
 	$node->stop;
-	unlike(slurp_file($node->logfile),
+	unlike_now(slurp_file($node->logfile),
 		qr/\Q$letters\E/, 'secret: it is not in the log');
 }
 
@@ -726,7 +728,8 @@ if (started('reload'))
 	$node->wait_for_log(
 		qr/parameter "pg_leader\.node_id" cannot be changed without restarting/,
 		$log);
-	is( $node->safe_psql('postgres', 'SELECT node_id FROM pg_leader_status'),
+	is_now(
+		$node->safe_psql('postgres', 'SELECT node_id FROM pg_leader_status'),
 		0,
 		'identity does not change at reload');
 	$node->stop;

@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -47,7 +48,7 @@ $cluster->session(0)->query('SELECT pg_leader_step_down()');
 ok( PgLeader::Process::within(
 		30, sub { $cluster->value(0, 'SELECT pg_leader_term()') > $term }),
 	'what is new is told, though many ask');
-isnt($cluster->status(0)->{role},
+isnt_now($cluster->status(0)->{role},
 	'down', 'nor does the node seem to be down');
 
 $cluster->ask(0,

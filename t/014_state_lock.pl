@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Process;
@@ -71,11 +72,14 @@ my ($next, $next_term) =
 my $status = $cluster->status($leader);
 is("$status->{role} $status->{is_leader}",
 	'down f', 'a leader that cannot publish is replaced, and shown as down');
-is($status->{term}, $term, 'nothing is published while the lock is held');
+is_now($status->{term}, $term, 'nothing is published while the lock is held');
 release();
 $cluster->wait_for_leader(above => $term);
-cmp_ok($cluster->status($leader)->{term},
-	'>=', $next_term, 'the node returns when the lock is released');
+eventually
+{
+	cmp_ok($cluster->status($leader)->{term},
+		'>=', $next_term, 'the node returns when the lock is released');
+};
 
 #
 # A change is published before any peer hears of it

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -60,14 +61,17 @@ foreach my $case (
 	$cluster->start_sampler;
 	my ($leader, $term) = check_agreement($cluster, $name);
 
-	my $peers = $cluster->peers($leader);
-	is(scalar(@$peers), $count, "$name: the leader lists all");
-	foreach my $id ($cluster->ids)
+	eventually
 	{
-		is( $peers->[$id]{port},
-			$cluster->udp_port($id),
-			"$name: the leader knows the port of node $id");
-	}
+		my $peers = $cluster->peers($leader);
+		is(scalar(@$peers), $count, "$name: the leader lists all");
+		foreach my $id ($cluster->ids)
+		{
+			is( $peers->[$id]{port},
+				$cluster->udp_port($id),
+				"$name: the leader knows the port of node $id");
+		}
+	};
 
 	# Lose nodes, the leader last, until only a bare majority is left.
 	my @order = sort { ($a == $leader) - ($b == $leader) } $cluster->ids;

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -93,10 +94,11 @@ foreach my $round (1 .. 2)
 			  && $status;
 		},
 		"crash $round: node $old to be back");
-	like(
-		$cluster->log_of($old, $from{$old}),
+	$cluster->log_ok(
+		$old,
 		qr/all server processes terminated; reinitializing/,
-		"crash $round: its server restarted by itself");
+		"crash $round: its server restarted by itself",
+		$from{$old});
 	($leader, my $last_term) = $cluster->wait_for_leader;
 	cmp_ok($last_term, '>=', $new_term, "crash $round: all agree again");
 	cmp_ok($cluster->state_of($old)->{term},
@@ -129,9 +131,12 @@ foreach my $round (1 .. 3)
 
 	# On a busy machine, it may lose that election.
 	$cluster->wait_for_leader(above => $term);
-	cmp_ok($cluster->counters($successor)->{elections_begun},
-		'>', $begun{$successor},
-		"step down $round: which stands for election");
+	eventually
+	{
+		cmp_ok($cluster->counters($successor)->{elections_begun},
+			'>', $begun{$successor},
+			"step down $round: which stands for election");
+	};
 }
 
 $cluster->check_samples('leaders lost in every way');

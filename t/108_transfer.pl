@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -218,7 +219,7 @@ like(
 	$message,
 	qr/node 2 cannot take over leadership.*DETAIL: .*$silence\..*HINT: .*Node $leader still leads/s,
 	'and why');
-is($cluster->peers($leader)->[2]{rank}, undef, 'it has no rank either');
+is_now($cluster->peers($leader)->[2]{rank}, undef, 'it has no rank either');
 $cluster->start(2);
 $cluster->wait_for_leader;
 

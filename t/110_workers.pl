@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Socket::INET;
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use POSIX ();
@@ -67,7 +68,7 @@ sub await_new_workers
 		},
 		"new workers (@replaced) on node $id");
 	$cluster->wait_for_leader;
-	is($cluster->status($id)->{standing},
+	is_now($cluster->status($id)->{standing},
 		'member', "node $id is still a member");
 	return $new;
 }
@@ -133,10 +134,11 @@ my $disk      = $cluster->disk_pid($leader);
 my $log_start = $cluster->log_size($leader);
 kill 'KILL', $disk;
 await_new_workers($leader, $old, @pipeline);
-like(
-	$cluster->log_of($leader, $log_start),
+$cluster->log_ok(
+	$leader,
 	qr/ERROR:  the process that writes the state file of node $leader has ended/,
-	'error in the ticker: the log says why');
+	'error in the ticker: the log says why',
+	$log_start);
 is($cluster->value($leader, 'SELECT pg_backend_pid()'),
 	$session, 'error in the ticker: the server serves on');
 isnt($cluster->disk_pid($leader),
@@ -199,8 +201,8 @@ like(
 	'the port is in use: a request gives up');
 my $complaints = () = $cluster->log_of($follower, $from) =~ /$complaint/g;
 is($complaints, 1, 'the port is in use: the log says so once');
-like(
-	$cluster->status($follower)->{note},
+$cluster->note_ok(
+	$follower,
 	qr/another process uses the node's address/,
 	'the port is in use: the note says so');
 close $thief;
@@ -232,7 +234,8 @@ is($cluster->value($follower, 'SELECT pg_backend_pid()'),
 	}
 	$cluster->wait_for_log($follower,
 		qr/node $follower does not hear node \d/, $from);
-	is( $cluster->value(
+	is_now(
+		$cluster->value(
 			$follower, 'SELECT datagrams_sent FROM pg_stat_leader'),
 		0,
 		'nothing is sent before the receiver has its socket');
@@ -255,15 +258,15 @@ is($cluster->value($follower, 'SELECT pg_backend_pid()'),
 	my $errors = $send_errors->();
 	$cluster->wait_for(sub { $send_errors->() > $errors + 10 },
 		'datagrams to be refused');
-	is(pids($follower)->{sender},
+	is_now(pids($follower)->{sender},
 		$old->{sender}, 'errors that pass do not end the sender');
 
 	$fail->(POSIX::EBADF());
 	await_new_workers($follower, $old, @pipeline);
-	like(
-		$cluster->log_of($follower, $from),
+	$cluster->log_ok(
+		$follower,
 		qr/ERROR: .*could not send datagrams: Bad file descriptor/,
-		'a sender whose socket has gone ends, and all start over');
+		'a sender whose socket has gone ends, and all start over', $from);
 }
 
 #
@@ -280,10 +283,10 @@ foreach my $worker ('launcher', @pipeline)
 	await_new_workers($leader, $old, 'launcher', @pipeline);
 	(undef, my $new_term) = $cluster->wait_for_leader;
 	cmp_ok($new_term, '>', $term, "SIGKILL of the leader's $worker: it lost");
-	like(
-		$cluster->log_of($leader, $from),
+	$cluster->log_ok(
+		$leader,
 		qr/all server processes terminated; reinitializing/,
-		"SIGKILL of the leader's $worker: the server has restarted");
+		"SIGKILL of the leader's $worker: the server has restarted", $from);
 }
 
 $cluster->check_samples('workers ended in every way');

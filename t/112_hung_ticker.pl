@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -54,7 +55,7 @@ is($cluster->value($old, 'SELECT pg_leader_leader_id()'),
 	undef, 'nor does the function');
 is($cluster->value($old, q{SELECT pg_leader_wait('1 ms')}),
 	undef, 'and there is none to be waited for');
-is(scalar(grep { defined $_->{reachable} } @{ $cluster->peers($old) }),
+is_now(scalar(grep { defined $_->{reachable} } @{ $cluster->peers($old) }),
 	0, 'of its peers nothing is known');
 
 # Three requests: one that gives up by itself, one that is cancelled while it
@@ -93,7 +94,8 @@ is($code, '57014', 'waiting for an answer can be cancelled');
 # Once it runs again, the ticker finds that nobody asks any more.
 kill 'CONT', $ticker;
 ($leader, $term) = $cluster->wait_for_leader;
-is($cluster->status($old)->{ticker_pid}, $ticker, 'the ticker is the same');
+is_now($cluster->status($old)->{ticker_pid},
+	$ticker, 'the ticker is the same');
 $cluster->wait_for(
 	sub {
 		$cluster->log_of($old) =~
@@ -112,7 +114,7 @@ is($code, '57014',
 	'a request to a ticker that hangs for a moment: cancelled');
 $cluster->reload($leader);
 my $log = $cluster->log_of($leader, $from);
-unlike(
+unlike_now(
 	$log,
 	qr/was asked to step down|step-down requested/,
 	'it is not carried out later');

@@ -11,6 +11,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Peer;
@@ -101,7 +102,7 @@ sub check_stops
 
 	my $from = $cluster->log_size($id);
 	$cluster->stop($mode, $id);
-	unlike($cluster->log_of($id, $from), qr/SIGKILL|PANIC/, $name);
+	unlike_now($cluster->log_of($id, $from), qr/SIGKILL|PANIC/, $name);
 	return;
 }
 
@@ -136,13 +137,13 @@ $cluster->stop('fast', $node);
 let_disk_hang($node);
 start($node);
 wait_for_hang($node);
-is($cluster->status($node)->{role}, 'down', 'a disk hangs: the node is down');
+$cluster->status_is($node, 'role', 'down', 'a disk hangs: the node is down');
 check_stops('fast', $node, 'fast shutdown while the disk hangs at the start');
 
 # Nor does it keep the server from starting.
 start($node);
 is($cluster->value($node, 'SELECT 1'), 1, 'the server starts all the same');
-is($cluster->status($node)->{role},    'down', 'but its node is down');
+$cluster->status_is($node, 'role', 'down', 'but its node is down');
 let_disk_answer($node);
 $cluster->wait_for(
 	sub { $cluster->status($node)->{role} ne 'down' },
@@ -300,7 +301,7 @@ waitpid $waker, 0;
 $peer->close;
 start($absent, $node);
 $cluster->wait_for_leader;
-is($cluster->status($absent)->{standing},
+is_now($cluster->status($absent)->{standing},
 	'member', 'the node that was impersonated is a member');
 $cluster->stop_all;
 done_testing();

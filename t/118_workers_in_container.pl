@@ -12,6 +12,7 @@ use warnings;
 use Fcntl qw(O_NONBLOCK O_RDWR);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Container;
@@ -173,7 +174,7 @@ kill 'TERM', find_process('ticker');
 await_hung_disk();
 check_stop('a disk that hangs');
 is($container->stop, 'shut down', 'the last stop: a clean shutdown');
-unlike(
+unlike_now(
 	$cluster->log_of(0),
 	qr/terminating any other active server processes/,
 	'no child that ended was taken for a crashed backend');

@@ -9,6 +9,7 @@ use warnings;
 use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -53,11 +54,11 @@ isnt($leader, 0, 'a standby is the leader');
 is($cluster->value($leader, 'SELECT pg_is_in_recovery()'),
 	't', 'while it is in recovery');
 
-my $status = $cluster->status($leader);
-is($status->{in_recovery},             't', 'status: leader is not primary');
-is($status->{is_leader},               't', 'status: lease');
-is($cluster->status(0)->{in_recovery}, 'f', 'status: the primary');
-is($cluster->status(0)->{role},        'follower', 'status: which follows');
+$cluster->status_is($leader, 'in_recovery', 't',
+	'status: leader is not primary');
+$cluster->status_is($leader, 'is_leader',   't', 'status: lease');
+$cluster->status_is(0,       'in_recovery', 'f', 'status: the primary');
+$cluster->status_is(0,       'role', 'follower', 'status: which follows');
 foreach my $view (
 	qw(pg_leader_status pg_leader_peers pg_leader_history pg_stat_leader
 	pg_stat_leader_messages pg_stat_leader_drops pg_stat_leader_refusals))
@@ -129,7 +130,7 @@ make_standby(2, 'rebuilt');
 $cluster->configure(2);
 $cluster->start(2);
 $cluster->wait_for_leader;
-is($cluster->status(2)->{standing},
+is_now($cluster->status(2)->{standing},
 	'member', 'rebuilt, state outside the data directory: a member');
 cmp_ok($cluster->value(2, 'SELECT pg_leader_term()'),
 	'>=', $before, 'and it remembers its term');
@@ -145,7 +146,7 @@ rename "$states/0", $cluster->node(0)->data_dir . '/pg_leader'
 $cluster->set(0, state_directory => 'pg_leader');
 $cluster->start(0);
 $cluster->wait_for_leader;
-is($cluster->status(0)->{standing},
+is_now($cluster->status(0)->{standing},
 	'member', 'a state directory can be moved');
 
 $cluster->stop('fast', 2);

@@ -12,6 +12,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Socket::INET;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Datagram;
 use PgLeader::Peer;
@@ -116,8 +117,11 @@ sub unsigned
 check_dropped('length', 'the test of the port', 'pg_leaderctl join');
 check_dropped('length', 'one byte',             'x');
 $cluster->wait_for_log(0, qr/It has \d+ bytes instead/);
-is(($cluster->log_of(0) =~ /It has (\d+) bytes instead/)[0],
-	1, '... is logged, unlike the test of the port');
+eventually
+{
+	is(($cluster->log_of(0) =~ /It has (\d+) bytes instead/)[0],
+		1, '... is logged, unlike the test of the port');
+};
 
 check_dropped('length',  'no byte at all',  '');
 check_dropped('length',  'truncated',       substr forged(), 0, -1);
@@ -226,7 +230,7 @@ $peer->send('x' x PgLeader::Datagram::SIZE);
 $cluster->wait_for(sub { return dropped('magic') > $magic_before; },
 	'garbage to be dropped');
 
-is(disturbance(), $undisturbed, 'none of this has disturbed anything')
+is_now(disturbance(), $undisturbed, 'none of this has disturbed anything')
   or $cluster->dump_all('disturbed');
 
 #
@@ -303,7 +307,7 @@ is($last_term, $term, 'no election in all this')
 $peer->close;
 $cluster->start(2);
 $cluster->wait_for_leader;
-is($cluster->status(2)->{standing}, 'member', 'node 2 is back');
+is_now($cluster->status(2)->{standing}, 'member', 'node 2 is back');
 
 $cluster->stop_all;
 done_testing();

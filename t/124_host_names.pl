@@ -11,6 +11,7 @@ use FindBin;
 use IO::Socket::INET;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -40,8 +41,8 @@ sub name_hosts
 name_hosts(('localhost') x 3);
 $cluster->start_all;
 my ($leader, $term) = $cluster->wait_for_leader;
-is($cluster->status($leader)->{leader_host},
-	'localhost', 'the leader is shown by its name');
+$cluster->status_is($leader, 'leader_host', 'localhost',
+	'the leader is shown by its name');
 foreach my $peer (@{ $cluster->peers($leader) })
 {
 	my $id = $peer->{node_id};
@@ -65,15 +66,18 @@ pass('without the node whose name is unknown the others elect');
 my $complaint =
   qr/LOG: .*could not resolve host name "\Q$unknown\E" of node 2/;
 $cluster->wait_for_log($_, $complaint) foreach 0, 1;
-is($cluster->peers(0)->[2]{address},
+is_now($cluster->peers(0)->[2]{address},
 	undef, 'the node whose name is unknown has no address');
-is($cluster->peers(0)->[2]{note}, 'never heard', 'nor was it heard of');
+eventually
+{
+	is($cluster->peers(0)->[2]{note}, 'never heard', 'nor was it heard of');
+};
 
 # The node itself does not know where it is.
 $cluster->start(2);
 $cluster->wait_for_log(2,
 	qr/WARNING: .*could not resolve this node's host name "\Q$unknown\E"/);
-is($cluster->status(2)->{role},
+is_now($cluster->status(2)->{role},
 	'down', 'a node that does not know its own address takes no part');
 
 #
@@ -188,8 +192,8 @@ $single->wait_for(\&take_slot, 'a parallel query to get a worker');
 close $thief;
 my $warning = qr/WARNING:  no background worker slot is free for pg_leader\n/;
 $single->wait_for_log(0, $warning);
-like(
-	$single->log_of(0),
+$single->log_ok(
+	0,
 	qr/HINT:  Increase max_worker_processes\.$/m,
 	'no free slot: the log says which setting helps');
 is($single->value(0, 'SELECT pg_leader_is_leader()'),
@@ -202,16 +206,24 @@ is($single->value(0, 'SELECT pg_leader_is_leader()'),
 
 my ($follower) = grep { $_ != $leader } 0, 1;
 $cluster->wait_for_heartbeats($follower, 110);
-is($cluster->count_in_log($_, $complaint),
-	1, "node $_ has complained of the name once")
-  foreach 0, 1;
-is($cluster->count_in_log(2, qr/could not resolve this node's/),
-	1, 'and so has the node itself');
+foreach (0, 1)
+{
+	eventually
+	{
+		is($cluster->count_in_log($_, $complaint),
+			1, "node $_ has complained of the name once");
+	};
+}
+eventually
+{
+	is($cluster->count_in_log(2, qr/could not resolve this node's/),
+		1, 'and so has the node itself');
+};
 
 # Parallel queries and others take slots and give them back: each time that
 # slots are missing has one warning and, unless it lasts, one end.
 my $again = qr/LOG:  pg_leader has background worker slots again/;
-cmp_ok(
+cmp_ok_now(
 	$single->count_in_log(0, $warning),
 	'<=',
 	1 + $single->count_in_log(0, $again),

@@ -34,7 +34,7 @@ foreach my $id ($cluster->ids)
 	my @addresses = map { $_->{address} } @{ $cluster->peers($id) };
 	is(join(', ', @addresses), $list, "node $id shows addresses of IPv6");
 }
-is($cluster->status($leader)->{leader_host}, '::1', 'and so does the status');
+$cluster->status_is($leader, 'leader_host', '::1', 'and so does the status');
 
 # The successor is named by the exit resignation, which goes the same way.
 $cluster->kill9($leader);

@@ -12,6 +12,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Datagram;
 use PgLeader::Peer;
@@ -124,7 +125,7 @@ $cluster->wait_for(
 	'node 0 to count node 2 as reachable');
 check_dropped('dropped_session', 'a former session is not believed',
 	42, PgLeader::Datagram::HEARTBEAT);
-is(dropped(), 0, 'a node that restarts is not taken for two');
+is_now(dropped(), 0, 'a node that restarts is not taken for two');
 
 #
 # The former one is alive
@@ -134,10 +135,10 @@ $cluster->wait_for(
 	sub { send_as(42); dropped() > 0 },
 	'a former session to prove that it lives');
 $cluster->wait_for_log(0, $warning, $log);
-like(
-	$cluster->log_of(0, $log),
+$cluster->log_ok(
+	0,
 	qr/DETAIL: .*Two servers use node ID 2.*\n.*HINT: .*Stop one of them/,
-	'the log says what is wrong, and what to do');
+	'the log says what is wrong, and what to do', $log);
 
 foreach my $session (42, 43)
 {
@@ -151,9 +152,9 @@ my $before = dropped();
 send_from($_ % 2 ? 42 : 43, PgLeader::Datagram::HEARTBEAT) foreach 1 .. 50;
 $cluster->wait_for(sub { dropped() >= $before + 50 },
 	'50 datagrams to be dropped');
-cmp_ok($cluster->count_in_log(0, $warning, $log),
+cmp_ok_now($cluster->count_in_log(0, $warning, $log),
 	'<', 10, 'and the log tells of few');
-is($cluster->status(0)->{term}, $term, 'none of them changed the term');
+is_now($cluster->status(0)->{term}, $term, 'none of them changed the term');
 
 # However many challenges both answer, and a third one that is new.
 my %answered_by;
@@ -166,7 +167,8 @@ $cluster->wait_for(
 	'many challenges to be answered by all');
 check_dropped('dropped_clone', 'neither is believed while both live',
 	43, PgLeader::Datagram::HEARTBEAT);
-is($cluster->count_in_log(0, $back, $log), 0, 'and the log does not say so');
+is_now($cluster->count_in_log(0, $back, $log),
+	0, 'and the log does not say so');
 $cluster->wait_for(sub { !reachable() },
 	'node 0 not to count node 2 as reachable');
 
@@ -205,7 +207,7 @@ $peer->close;
 $cluster->start(2);
 $cluster->wait_for_log(0, $back, $log);
 my ($last_leader, $last_term) = $cluster->wait_for_leader;
-is($cluster->status(2)->{standing}, 'member',  'node 2 is back');
+is_now($cluster->status(2)->{standing}, 'member', 'node 2 is back');
 is("$last_leader $last_term", "$leader $term", 'no election in all this')
   or $cluster->dump_all('an election');
 
@@ -217,7 +219,7 @@ foreach (1 .. 5)
 	$cluster->start(2);
 }
 $cluster->wait_for(\&reachable, 'node 2 to be reachable after its restarts');
-is($cluster->count_in_log(0, $warning, $log),
+is_now($cluster->count_in_log(0, $warning, $log),
 	0, 'a server that restarts quickly is not taken for two');
 
 $cluster->stop_all;

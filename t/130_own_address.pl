@@ -10,6 +10,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Hosts;
 use PostgreSQL::Test::Utils;
@@ -49,11 +50,14 @@ my ($leader, $term) = $cluster->wait_for_leader;
 pass('own names on loopback: a leader all the same');
 foreach my $id ($cluster->ids)
 {
-	is($cluster->peers($id)->[$id]{address},
-		"10.9.0.1$id:$port",
-		"node $id knows by which address others know it");
-	like(
-		$cluster->log_of($id),
+	eventually
+	{
+		is($cluster->peers($id)->[$id]{address},
+			"10.9.0.1$id:$port",
+			"node $id knows by which address others know it");
+	};
+	$cluster->log_ok(
+		$id,
 		qr/LOG: .*node $id uses address "10\.9\.0\.1$id:$port".*\n.*DETAIL: .*"db$id" resolves to /,
 		"node $id says so");
 	$cluster->note_ok($id, qr/^$/, "node $id has nothing to complain of");
@@ -70,7 +74,8 @@ $hosts->ip(1, 'route replace 10.9.0.0/24 dev eth0 src 10.8.0.11');
 $cluster->reload(1);
 $cluster->wait_for_heartbeats(1, 20);
 $cluster->wait_for_leader;
-is( join(' ',
+is_now(
+	join(' ',
 		map { $cluster->status(1)->{"${_}_pid"} } qw(receiver ticker sender)),
 	$pids,
 	'another route: what works stays as it is');
@@ -83,8 +88,11 @@ $hosts->ip(0, 'address add 10.8.0.10/24 dev eth0');
 $hosts->name(0, '127.0.1.1 db0', '10.8.0.10 db0', '10.9.0.10 db0', others(0));
 $cluster->restart(0);
 $cluster->wait_for_leader;
-is($cluster->peers(0)->[0]{address},
-	"10.9.0.10:$port", 'of several addresses, the one that peers know');
+eventually
+{
+	is($cluster->peers(0)->[0]{address},
+		"10.9.0.10:$port", 'of several addresses, the one that peers know');
+};
 
 #
 # There is no network yet when the server starts
@@ -109,8 +117,11 @@ my $misled_from = $cluster->restart(0);
 $hosts->ip(1, 'link set eth0 up');
 $cluster->wait_for_leader(among => [ 1, 2 ]);
 pass('with the network, the node takes part by itself');
-is($cluster->count_in_log(1, qr/could not find the address/, $from),
-	1, 'and has complained once');
+eventually
+{
+	is($cluster->count_in_log(1, qr/could not find the address/, $from),
+		1, 'and has complained once');
+};
 
 $cluster->wait_for_log(
 	0,
@@ -144,7 +155,7 @@ $cluster->note_ok(
 	2,
 	qr/other hosts cannot reach this node's address/,
 	'loopback written as a number: the note says what is wrong');
-is($cluster->peers(2)->[2]{address},
+is_now($cluster->peers(2)->[2]{address},
 	"127.0.0.1:$port", 'and it is not replaced');
 
 #
@@ -161,13 +172,16 @@ $cluster->note_ok(
 	qr/this host does not have the node's address/,
 	'no such address: the note says so');
 $cluster->wait_for_heartbeats(0, 100);
-is($cluster->count_in_log(2, $absent, $from), 1, 'the log says so once');
-cmp_ok($cluster->count_in_log(2, qr/pg_leader|UDP/, $from),
+eventually
+{
+	is($cluster->count_in_log(2, $absent, $from), 1, 'the log says so once');
+};
+cmp_ok_now($cluster->count_in_log(2, qr/pg_leader|UDP/, $from),
 	'<', 5, 'and does not grow of it');
 $hosts->ip(2, 'address add 10.9.0.12/24 dev eth0');
 $cluster->wait_for_leader;
 pass('the address appears: the node takes part by itself');
-like($cluster->log_of(2, $from), $back, 'and the log says so');
+$cluster->log_ok(2, $back, 'and the log says so', $from);
 
 # It goes while the node runs, and comes back.
 $from = $cluster->log_size(2);

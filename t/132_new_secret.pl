@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
@@ -42,7 +43,7 @@ sub distribute_secret
 	$database->wait_for_heartbeats($_, 20)
 	  foreach $database->standbys($primary);
 	$writer->wait_for_rows(20);
-	is_deeply(
+	is_deeply_now(
 		[ map { @{ $database->records($_, dropped()) } } $database->ids ],
 		[], "$about: every datagram is accepted");
 	return;
@@ -60,7 +61,7 @@ foreach my $step ('add', 'use', 'drop')
 		"secret $step");
 	distribute_secret($step);
 }
-is_deeply(
+is_deeply_now(
 	[ @{ $database->status($primary) }{qw(term leader_id since)} ],
 	[ @{$before}{qw(term leader_id since)} ],
 	'the leader has led all the time');

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -38,7 +39,7 @@ $cluster->wait_for_heartbeats($_, 20) foreach $cluster->ids;
 # periodic task takes to come around.
 my @before = map { $cluster->log_size($_) } $cluster->ids;
 $cluster->wait_for_heartbeats($others[0], 110);
-is(join('', map { $cluster->log_of($_, $before[$_]) } $cluster->ids),
+is_now(join('', map { $cluster->log_of($_, $before[$_]) } $cluster->ids),
 	'', 'nothing while nothing changes');
 
 # Stepping down on request: who asked, who gave up, who follows

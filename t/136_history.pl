@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -164,7 +165,8 @@ $cluster->wait_for_log(
 	$other,
 	qr/LOG:  node $other was asked to step down as leader by user .*, client 127\.0\.0\.1, .*\n.*$detail\n/,
 	$from);
-is( scalar(grep { defined $_->{requested_by} } history($other)),
+is_now(
+	scalar(grep { defined $_->{requested_by} } history($other)),
 	scalar @requests,
 	'a request that was refused changes nothing');
 
@@ -174,7 +176,7 @@ $cluster->kill9($leader);
 $cluster->wait_for_leader(above => $term);
 $cluster->start($leader);
 $cluster->wait_for_leader;
-is((history($leader))[0]{number}, 1, 'the history ends with the server');
+is_now((history($leader))[0]{number}, 1, 'the history ends with the server');
 
 # The ticker wakes after its lease, and steps down.  Only the message that says so shows it that
 # the sender has gone.  The launcher is suspended so that it does not end the ticker earlier.
@@ -204,11 +206,15 @@ is( $end->{reason},
 	'the end of the ticker is told');
 
 # If it was suspended while it sent a heartbeat, it has ended as the leader.
-is( scalar(
-		() =
-		  $cluster->log_of($leader) =~ /leader in term $term, stepped down/g),
-	$end->{old_role} eq 'leader' ? 0 : 1,
-	'its last change is in the log, too');
+eventually
+{
+	is( scalar(
+			() =
+			  $cluster->log_of($leader) =~
+			  /leader in term $term, stepped down/g),
+		$end->{old_role} eq 'leader' ? 0 : 1,
+		'its last change is in the log, too');
+};
 
 foreach my $id ($cluster->ids)
 {

@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Socket::INET;
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Datagram;
 use PgLeader::Peer;
@@ -49,17 +50,22 @@ $cluster->wait_for_heartbeats($_, 50) foreach $cluster->ids;
 foreach my $id ($cluster->ids)
 {
 	my @others = grep { $_ != $id } $cluster->ids;
-	my $peers  = $cluster->peers($id);
+	my $peers;
 
-	foreach my $other (@others)
+	eventually
 	{
-		cmp_ok($peers->[$other]{messages_sent},
-			'>', 0, "node $id counts what it sends to node $other");
-		cmp_ok($peers->[$other]{messages_received},
-			'>', 0, "node $id counts what it receives from node $other");
-		like($peers->[$other]{session_start},
-			qr/^\d/, "node $id knows since when node $other runs");
-	}
+		$peers = $cluster->peers($id);
+		foreach my $other (@others)
+		{
+			cmp_ok($peers->[$other]{messages_sent},
+				'>', 0, "node $id counts what it sends to node $other");
+			cmp_ok($peers->[$other]{messages_received},
+				'>', 0, "node $id counts what it receives from node $other");
+			like($peers->[$other]{session_start},
+				qr/^\d/, "node $id knows since when node $other runs");
+		}
+	};
+
 	# Each pair measures its way, followers among them too.
 	$cluster->wait_for(
 		sub {
@@ -69,7 +75,8 @@ foreach my $id ($cluster->ids)
 			} @{ $cluster->peers($id) }[@others];
 		},
 		"node $id to measure the way to every other");
-	is($peers->[$id]{messages_sent}, undef, "node $id sends itself nothing");
+	is_now($peers->[$id]{messages_sent},
+		undef, "node $id sends itself nothing");
 
 	# Some come in between the two questions.
 	$cluster->wait_for(
@@ -89,8 +96,11 @@ my %by_type = map { $_->{type} => $_ } messages($leader);
 cmp_ok($by_type{heartbeat}{sent}, '>', 0, 'a leader sends heartbeats');
 cmp_ok($by_type{'heartbeat ack'}{received},
 	'>', 0, 'and they are acknowledged');
-cmp_ok($cluster->counters($leader)->{inbox_high_water},
-	'>', 0, 'a message is in a queue for a moment');
+eventually
+{
+	cmp_ok($cluster->counters($leader)->{inbox_high_water},
+		'>', 0, 'a message is in a queue for a moment');
+};
 
 #
 # The start of the workers, and a reset
@@ -136,11 +146,9 @@ cmp_ok(
 	$before->{datagrams_received},
 	'a reset clears the counts');
 is($after->{pipeline_starts}, 0, 'with every counter');
-is( $cluster->value(
-		$follower, "SELECT stats_reset > '$reset_before' FROM pg_stat_leader"
-	),
-	't',
-	'and tells when that was');
+$cluster->value_is($follower,
+	"SELECT stats_reset > '$reset_before' FROM pg_stat_leader",
+	't', 'and tells when that was');
 
 # While datagrams rain in and somebody resets over and over again, nobody who
 # looks sees a counter below zero.
@@ -226,8 +234,11 @@ sub wait_for_note
 
 $cluster->stop('fast', $victim);
 wait_for_note(qr/^silent for \d+\.\d s$/, 'unreachable');
-is($cluster->peers($node)->[$victim]{reachable},
-	'f', 'it is shown as unreachable');
+eventually
+{
+	is($cluster->peers($node)->[$victim]{reachable},
+		'f', 'it is shown as unreachable');
+};
 
 my $peer = PgLeader::Peer->new(
 	cluster => $cluster,
@@ -283,13 +294,11 @@ $cluster->wait_for(
 			  . " WHERE reason = '$reason'") > 0;
 	},
 	'a pre-vote to be refused for the reason that there is');
-is( $cluster->value(
-		$node, q{
+$cluster->value_is(
+	$node, q{
 		SELECT (pre_votes_refused, votes_refused) =
 			(SELECT sum(pre_votes), sum(votes) FROM pg_stat_leader_refusals)
-		FROM pg_stat_leader}),
-	't',
-	'refusals by reason are all refusals');
+		FROM pg_stat_leader}, 't', 'refusals by reason are all refusals');
 $peer->close;
 
 # As a DBA would meet it: the secret of one server is another one.

@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Hook;
 use POSIX qw(mkfifo);
@@ -83,22 +84,22 @@ cmp_ok(
 	'a failure: there was one');
 cmp_ok($after->{hook_time}, '>', $before->{hook_time},
 	'a failure: its time is counted');
-like(
-	$cluster->log_of(0, $from),
+$cluster->log_ok(
+	0,
 	qr/WARNING:  pg_leader hook \d+ \(leader 0/,
-	'a failure: a warning');
+	'a failure: a warning', $from);
 
 use_hook('/nonexistent/program');
 wait_for_end($cluster->step_down, qr/failed with status 127 /);
-like(
-	$cluster->log_of(0, $from),
+$cluster->log_ok(
+	0,
 	qr/LOG:  pg_leader hook \d+: .*not found$/m,
-	'no such command: the shell says so in the log');
+	'no such command: the shell says so in the log', $from);
 
 use_hook("kill -9 \$\$\n");
 wait_for_end($cluster->step_down, qr/failed with status 137 /);
 pass('ended by a signal: status as a shell tells it');
-is(counters()->{hook_retries}, 0, 'nothing was repeated');
+is_now(counters()->{hook_retries}, 0, 'nothing was repeated');
 
 #
 # It fails, and is repeated
@@ -114,12 +115,13 @@ my @attempts = map { [ split / / ] } lines_in('attempts');
 my @last     = @attempts[ -3 .. -1 ];
 is(join(' ', map { $_->[1] } @last),
 	'1 2 3', 'repeated: until it succeeds, attempts are counted');
-is($last[0][0], $last[2][0],      'repeated: the change is the same');
-is(counters()->{hook_retries}, 2, 'repeated: this is counted');
-like(
-	$cluster->log_of(0, $from),
+is($last[0][0], $last[2][0], 'repeated: the change is the same');
+eventually { is(counters()->{hook_retries}, 2, 'repeated: this is counted') };
+$cluster->log_ok(
+	0,
 	qr/DETAIL:  It will be retried in 20 ms unless the leader changes first\./,
-	'repeated: the log announces it');
+	'repeated: the log announces it',
+	$from);
 
 use_hook(<<'SCRIPT');
 echo "$PG_LEADER_TERM $PG_LEADER_ATTEMPT $PG_LEADER_LEADER_ID" >>@directory@/stubborn
@@ -156,7 +158,8 @@ my $ended = counters()->{hook_runs};
 (undef, my $same_term) = $cluster->wait_for_leader;
 my $since = $cluster->value(0, 'SELECT now()');
 $cluster->wait_for_sql(0, "SELECT now() - '$since' > '1 s'");
-ok( counters()->{hook_runs} == $ended
+ok_now(
+	counters()->{hook_runs} == $ended
 	  || ($cluster->wait_for_leader)[1] != $same_term,
 	'another command: the former one is not repeated, nor does it run yet');
 use_hook("echo \$PG_LEADER_TERM >>\@directory\@/replaced\n",
@@ -201,7 +204,7 @@ my $quiet_from = $cluster->log_size(0);
 wait_for_repetitions('it to be repeated again');
 is((lines_in('repeated'))[-1] =~ /^$term (\d+)$/ && $1 > 1,
 	1, 'repeated after a success: attempts are counted');
-unlike($cluster->log_of(0, $quiet_from),
+unlike_now($cluster->log_of(0, $quiet_from),
 	qr/hook/, 'repeated after a success: the log says nothing');
 $after = counters();
 is( "@$after{qw(hook_runs hook_retries hook_time hook_last_sequence)}",
@@ -210,8 +213,11 @@ is( "@$after{qw(hook_runs hook_retries hook_time hook_last_sequence)}",
 
 append_to_file($hook->path('removed'), '');
 wait_for_repetitions('a command that says something else to be repeated');
-is($cluster->count_in_log(0, qr/put back/, $from),
-	1, 'repeated after a success: what is new is logged, once');
+eventually
+{
+	is($cluster->count_in_log(0, qr/put back/, $from),
+		1, 'repeated after a success: what is new is logged, once');
+};
 
 append_to_file($hook->path('broken'), '');
 wait_for_end($term, qr/failed with status 4 /);
@@ -340,10 +346,11 @@ kill 'TERM', $hook->runner(0);
 wait_for_end($term, qr/succeeded after /);
 is(join(' ', lines_in('told')), $term,
 	'its runner ends: it is told politely');
-like(
-	$cluster->log_of(0, $from),
+$cluster->log_ok(
+	0,
 	qr/LOG:  pg_leader hook \d+ was ended because the hook runner is stopping$/m,
-	'its runner ends: the log says so');
+	'its runner ends: the log says so',
+	$from);
 
 #
 # It ends and leaves processes behind
@@ -370,11 +377,13 @@ printf 'no newline'
 SCRIPT
 $term = $cluster->step_down;
 wait_for_end($term, qr/succeeded after /);
-my $log = $cluster->log_of(0, $from);
 foreach
   my $line ("term $term", 'one', "two\ttabs??[31m?\303\274", 'no newline')
 {
-	like($log, qr/LOG:  pg_leader hook \d+: \Q$line\E$/m, "it says: $line");
+	$cluster->log_ok(
+		0,
+		qr/LOG:  pg_leader hook \d+: \Q$line\E$/m,
+		"it says: $line", $from);
 }
 
 # Megabytes, in long lines and in many short ones
@@ -466,7 +475,8 @@ $hook->wait_for_told(0, 0, $term);
 my @runs = $hook->runs(0);
 is(scalar(grep { $_->{term} == $term - 1 && $_->{leader_id} == 0 } @runs),
 	0, 'without a command nothing runs');
-is( counters()->{hook_skipped},
+is_now(
+	counters()->{hook_skipped},
 	$before->{hook_skipped},
 	'and nothing is skipped');
 

@@ -155,8 +155,8 @@ foreach my $id ($cluster->ids)
 		"runner of node $id ended: the other workers go on");
 	is($cluster->value($id, 'SELECT pg_backend_pid()'),
 		$session, "runner of node $id ended: the server serves on");
-	like(
-		$cluster->log_of($id),
+	$cluster->log_ok(
+		$id,
 		qr/pg_leader hook runner has ended, restarting it/,
 		"runner of node $id ended: the log says so");
 }

@@ -11,6 +11,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Hook;
 use PostgreSQL::Test::Utils;
@@ -106,7 +107,8 @@ foreach my $id ($cluster->ids)
 	);
 	note "node $id: $told runs, ",
 	  $cluster->counters($id)->{hook_skipped}, ' changes skipped';
-	is($cluster->counters($id)->{hook_failures}, 0, "node $id: none failed");
+	is_now($cluster->counters($id)->{hook_failures},
+		0, "node $id: none failed");
 }
 
 $cluster->stop_all;

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Hook;
 use PostgreSQL::Test::Cluster;
@@ -60,7 +61,7 @@ $cluster->wait_for_log($promoted,
 	qr/pg_leader hook \d+: promoted, as leader in term \d+\n/);
 is($cluster->value($promoted, 'SELECT pg_is_in_recovery()'),
 	'f', 'promote: the standby that became leader is a primary');
-unlike(
+unlike_now(
 	$cluster->log_of(0) . $cluster->log_of($standby),
 	qr/hook \d+: promoted/,
 	'promote: nobody who has not led is promoted');
@@ -202,7 +203,7 @@ $hook->change($leader, hook_repeat_interval => 0);
 $addresses->wait_for_log($leader,
 	qr/pg_leader hook \d+: took 192\.0\.2\.10\/24 on eth0, as leader in term \d+\n/
 );
-unlike(
+unlike_now(
 	$addresses->log_of($_),
 	qr/pg_leader hook .* failed/,
 	"address: no hook of node $_ fails") foreach $addresses->ids;

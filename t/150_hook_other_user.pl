@@ -11,6 +11,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Container;
@@ -137,7 +138,7 @@ $cluster->wait_for_log(0,
 	qr/WARNING:  could not end process $pid \("other_user"\) of $whose\n.*$advice/
 );
 pass('a time-out: the log says which process lives, and why');
-unlike(
+unlike_now(
 	$cluster->log_of(0),
 	qr/was ended with status/,
 	'a time-out: and not that it was ended');
@@ -145,8 +146,8 @@ is(scalar(runs()), 0, 'a time-out: the next hook waits');
 unlink $hook->path('patient');
 $hook->change(0, hook_timeout => 0);
 is_waited_for('a time-out', $pid);
-like(
-	$cluster->log_of(0),
+$cluster->log_ok(
+	0,
 	qr/pg_leader hook \d+ \(leader 0, term \d+\) took too long and has ended with status 143 after /,
 	'a time-out: when it has ended, the log says so');
 has_no_zombies('a time-out');

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
@@ -60,9 +61,12 @@ foreach my $id ($cluster->ids)
 	is($event->{heartbeat_interval},
 		50_000_000, "node $id: heartbeat_interval in nanoseconds");
 	is($event->{enable_log}, 'on', "node $id: enable_log");
-	is( join(' ', pids($id, 'logger')),
-		$cluster->status($id)->{logger_pid},
-		"node $id: one logger");
+	eventually
+	{
+		is( join(' ', pids($id, 'logger')),
+			$cluster->status($id)->{logger_pid},
+			"node $id: one logger");
+	};
 	my $mode = (stat $log->file($id))[2] & 07777;
 	is($mode, 0600, "node $id: only the server's user reads the file");
 }
@@ -303,7 +307,7 @@ $cluster->wait_for(
 		return defined $pid && $pid != $logger;
 	},
 	'another logger');
-is($cluster->status($node)->{ticker_pid},
+is_now($cluster->status($node)->{ticker_pid},
 	$status->{ticker_pid}, 'logger ended: the ticker goes on');
 $events = @{ [ $log->events($node, event => 'settings') ] };
 $cluster->reload($node);
@@ -342,9 +346,15 @@ SKIP:
 	my $taken = $log->wait_for($node, event => 'lost');
 	cmp_ok($taken->{count}, '>', 0,
 		'ticker ended at a full disk: what it takes with it is told');
-	cmp_ok(
-		$cluster->value($node, 'SELECT log_events_lost FROM pg_stat_leader'),
-		'>=', $taken->{count}, '... and counted');
+	eventually
+	{
+		cmp_ok(
+			$cluster->value(
+				$node, 'SELECT log_events_lost FROM pg_stat_leader'),
+			'>=',
+			$taken->{count},
+			'... and counted');
+	};
 }
 $cluster->wait_for_leader;
 
@@ -392,8 +402,14 @@ sub check_all_counted
 	my $logged = @{ [ $log->events($id, request => $refused) ] };
 	my $lost   = 0;
 	$lost += $_->{count} foreach $log->events($id, event => 'lost');
-	cmp_ok($cluster->value($id, 'SELECT log_events_lost FROM pg_stat_leader'),
-		'>=', $lost, "$name: pg_stat_leader tells of them");
+	eventually
+	{
+		cmp_ok(
+			$cluster->value(
+				$id, 'SELECT log_events_lost FROM pg_stat_leader'),
+			'>=', $lost,
+			"$name: pg_stat_leader tells of them");
+	};
 	cmp_ok($lost,   '>', 0,         "$name: what found no room is counted");
 	cmp_ok($logged, '<', $requests, "$name: and it is not there");
 	cmp_ok($logged + $lost, '>=', $requests, "$name: all is told");
@@ -415,7 +431,7 @@ $status = $cluster->status($node);
 my $stopped = $status->{logger_pid};
 kill 'STOP', $stopped or die "could not stop the logger: $!";
 make_events($node);
-is($cluster->status($node)->{ticker_pid},
+is_now($cluster->status($node)->{ticker_pid},
 	$status->{ticker_pid}, 'logger stopped: the ticker goes on');
 kill 'CONT', $stopped;
 check_all_counted($node, 'logger stopped');
@@ -446,7 +462,7 @@ kill 'STOP', $hung or die "could not stop the logger: $!";
 $cluster->session($follower)->query('SELECT pg_leader_step_down()');
 $from = $cluster->log_size($follower);
 $cluster->stop('fast', $follower);
-unlike($cluster->log_of($follower, $from),
+unlike_now($cluster->log_of($follower, $from),
 	qr/SIGKILL|PANIC/, 'hung logger: the server stops');
 $cluster->start($follower);
 $log->wait_for($follower, event => 'start', clock => qr/./);

@@ -9,6 +9,7 @@ use warnings;
 use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -115,8 +116,8 @@ foreach my $id ($cluster->ids)
 {
 	$cluster->wait_for(sub { defined $cluster->status($id)->{standing} },
 		"node $id to have read its state");
-	is($cluster->status($id)->{standing}, 'member', "node $id: a member");
-	cmp_ok(
+	is_now($cluster->status($id)->{standing}, 'member', "node $id: a member");
+	cmp_ok_now(
 		$cluster->status($id)->{term},
 		'>=',
 		$before{$id}{term},

@@ -10,6 +10,7 @@ use warnings;
 use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -38,11 +39,13 @@ foreach my $id (0, 1)
 foreach my $id (0, 1)
 {
 	my $status = $cluster->status($id);
-	is($status->{standing}, 'new', "node $id: the cluster is not born yet");
-	like($status->{note}, qr/\b2\b/, "node $id says for whom it waits");
-	is($status->{awaited},   '{2}', "node $id: so does a column");
-	is($status->{leader_id}, undef, "node $id: no leader without the third");
-	is($status->{term},      0,     "node $id: no term either");
+	is_now($status->{standing}, 'new',
+		"node $id: the cluster is not born yet");
+	like_now($status->{note}, qr/\b2\b/, "node $id says for whom it waits");
+	is_now($status->{awaited}, '{2}', "node $id: so does a column");
+	is_now($status->{leader_id}, undef,
+		"node $id: no leader without the third");
+	is_now($status->{term}, 0, "node $id: no term either");
 	is($cluster->value($id, q{SELECT pg_leader_wait('10 ms')}),
 		undef, "node $id: waiting for a leader ends at its timeout");
 }
@@ -61,8 +64,11 @@ ok( $cluster->wait_for(
 		'node 0 to drop the datagrams of node 2'),
 	'a peer with another number of nodes is not heard, and the note says why'
 );
-cmp_ok($cluster->counters(0)->{dropped_fingerprint},
-	'>', 0, '... and it is counted');
+eventually
+{
+	cmp_ok($cluster->counters(0)->{dropped_fingerprint},
+		'>', 0, '... and it is counted');
+};
 $cluster->stop('fast', 2);
 rmtree $cluster->state_directory(2);
 $cluster->set(2, cluster => $cluster->membership);
@@ -113,17 +119,19 @@ foreach my $case ('a follower', 'the leader')
 		"node $victim to hear of the leader");
 
 	my $status = $cluster->status($victim);
-	is($status->{standing}, 'amnesiac', "$case declared new: it is amnesiac");
-	is($status->{is_leader}, 'f', "$case declared new: it does not lead");
-	isnt($status->{note} // '', '', "$case declared new: it says why");
+	is_now($status->{standing}, 'amnesiac',
+		"$case declared new: it is amnesiac");
+	is_now($status->{is_leader}, 'f', "$case declared new: it does not lead");
+	isnt_now($status->{note} // '', '', "$case declared new: it says why");
 	is($cluster->state_of($victim)->{standing},
 		'amnesiac', "$case declared new: amnesiac, durably");
 
 	# Long enough for several elections, if it were a candidate.
 	$cluster->wait_for_heartbeats($victim, 50);
 	$status = $cluster->status($victim);
-	is($status->{voted_for}, undef, "$case declared new: it does not vote");
-	is($status->{role},      'follower', "$case declared new: nor campaign");
+	is_now($status->{voted_for}, undef,
+		"$case declared new: it does not vote");
+	is_now($status->{role}, 'follower', "$case declared new: nor campaign");
 	($new_leader) = $cluster->wait_for_leader(among => \@others);
 	my $seen = $cluster->peers($new_leader)->[$victim];
 	is($seen->{acknowledges}, 'f', "$case declared new: nor acknowledge");
@@ -134,7 +142,7 @@ foreach my $case ('a follower', 'the leader')
 	$cluster->stop('fast', $victim);
 	$cluster->start($victim);
 	$cluster->wait_for_heartbeats($victim, 20);
-	is($cluster->status($victim)->{standing},
+	is_now($cluster->status($victim)->{standing},
 		'amnesiac', "$case declared new and restarted: still amnesiac");
 	$cluster->stop_all;
 }

@@ -10,6 +10,7 @@ use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use List::Util qw(max);
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Files;
 use POSIX ();
@@ -48,18 +49,17 @@ sub check_amnesiac
 		},
 		"$name: node 2 and the leader to know of each other");
 
-	my $status = $cluster->status(2);
-	like($status->{note} // '', $note, "$name: it says what is wrong");
+	$cluster->note_ok(2, $note, "$name: it says what is wrong");
 	is($cluster->state_of(2)->{standing}, 'amnesiac', "$name: durably");
 	$cluster->wait_for_heartbeats(2, 30);
-	$status = $cluster->status(2);
-	is($status->{standing},  'amnesiac', "$name: still");
-	is($status->{role},      'follower', "$name: it does not campaign");
-	is($status->{is_leader}, 'f',        "$name: it does not lead");
-	is($status->{voted_for}, undef,      "$name: it does not vote");
+	my $status = $cluster->status(2);
+	is_now($status->{standing},  'amnesiac', "$name: still");
+	is_now($status->{role},      'follower', "$name: it does not campaign");
+	is_now($status->{is_leader}, 'f',        "$name: it does not lead");
+	is_now($status->{voted_for}, undef,      "$name: it does not vote");
 
 	($leader, $term) = $cluster->wait_for_leader(among => [ 0, 1 ]);
-	is($cluster->peers($leader)->[2]{acknowledges},
+	is_now($cluster->peers($leader)->[2]{acknowledges},
 		'f', "$name: it does not acknowledge");
 	return;
 }
@@ -89,7 +89,7 @@ foreach my $slot (0, 1)
 			$before, "$name: the other slot has the same state");
 		$cluster->start(2);
 		$cluster->wait_for_leader;
-		is($cluster->status(2)->{standing}, 'member', "$name: a member");
+		is_now($cluster->status(2)->{standing}, 'member', "$name: a member");
 		cmp_ok($cluster->state_of(2)->{term},
 			'>=', $before->{term}, "$name: the term is still known");
 	}
@@ -186,8 +186,8 @@ check_amnesiac($cluster, 'no state', qr/does not exist/);
 
 # As the log says: after pg_upgrade, for example, the old directory is still
 # there.
-like(
-	$cluster->log_of(2),
+$cluster->log_ok(
+	2,
 	qr/HINT:  .* pg_upgrade, .* remove "\Q$place\E", and move \(mv\)/,
 	'no state: the log says why, and what helps');
 $cluster->stop('fast', 2);
@@ -195,7 +195,8 @@ rmtree($place);
 rename "$place.old", $place or die "could not rename: $!";
 $cluster->start(2);
 $cluster->wait_for_leader;
-is($cluster->status(2)->{standing}, 'member', 'state moved back: a member');
+is_now($cluster->status(2)->{standing},
+	'member', 'state moved back: a member');
 cmp_ok($cluster->state_of(2)->{term},
 	'>=', $old_state->{term}, 'state moved back: the term is still known');
 $cluster->stop_all;
@@ -290,13 +291,13 @@ $cluster->stop('fast', $second);
 my $from = $cluster->log_size($second);
 $cluster->start($second);
 $cluster->wait_for_log($second, qr/state directory .* is in use/, $from);
-is($cluster->status($second)->{role},
-	'down', 'directory in use: the second node takes no part');
+$cluster->status_is($second, 'role', 'down',
+	'directory in use: the second node takes no part');
 $cluster->set($second, state_directory => 'pg_leader');
 $cluster->stop('fast', $second);
 $cluster->start($second);
 $cluster->wait_for_leader(among => [ $leader, $second ]);
-is($cluster->status($second)->{standing},
+is_now($cluster->status($second)->{standing},
 	'member', 'directory of its own: a member');
 
 #
@@ -315,13 +316,16 @@ $cluster->start($second);
 $cluster->wait_for(
 	sub { $cluster->status($second)->{standing} eq 'amnesiac' },
 	'the node to look for its state elsewhere');
-like(
-	$node->safe_psql(
-		'utf8',
-		"SELECT convert_from(convert_to(note, 'UTF8'), 'UTF8')"
-		  . ' FROM pg_leader_status'),
-	qr/state file "\?{10}/,
-	'a note that was cut within a character is valid text');
+eventually
+{
+	like(
+		$node->safe_psql(
+			'utf8',
+			"SELECT convert_from(convert_to(note, 'UTF8'), 'UTF8')"
+			  . ' FROM pg_leader_status'),
+		qr/state file "\?{10}/,
+		'a note that was cut within a character is valid text');
+};
 $cluster->stop_all;
 
 done_testing();

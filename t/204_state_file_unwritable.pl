@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -48,9 +49,12 @@ cmp_ok($new_term, '>', $term, 'in a greater term');
 
 is($cluster->value($old, 'SELECT pg_leader_is_leader()'),
 	'f', 'the old leader has resigned');
-isnt($cluster->status($old)->{note} // '',
-	'', 'the old leader says that it cannot write');
-is($cluster->status($old)->{ticker_pid}, $ticker, 'its ticker runs on');
+eventually
+{
+	isnt($cluster->status($old)->{note} // '',
+		'', 'the old leader says that it cannot write');
+};
+is_now($cluster->status($old)->{ticker_pid}, $ticker, 'its ticker runs on');
 is($cluster->value($old, 'SELECT pg_backend_pid()'),
 	$session, 'its server serves on');
 $cluster->ask($old, 'CREATE TABLE written AS SELECT 1 AS one');
@@ -73,8 +77,10 @@ is($cluster->value($other, 'SELECT pg_leader_is_leader()'),
 limit_writes($disk, 'unlimited');
 ($leader, $term) = $cluster->wait_for_leader(above => $new_term);
 pass('with room on the disk the node votes again');
-is($cluster->status($old)->{standing}, 'member', 'and is a member as before');
-is($cluster->status($old)->{ticker_pid}, $ticker, 'its ticker still runs');
+is_now($cluster->status($old)->{standing},
+	'member', 'and is a member as before');
+is_now($cluster->status($old)->{ticker_pid}, $ticker,
+	'its ticker still runs');
 cmp_ok($cluster->state_of($old)->{term},
 	'>=', $term, 'the new term is on its disk');
 

@@ -13,6 +13,7 @@ use warnings;
 use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -93,7 +94,7 @@ is( $cluster->value(
 	't',
 	'the node says after how long it takes part again');
 my $status = $cluster->status(1);
-is($status->{standing}, 'amnesiac', 'until then it is amnesiac');
+is_now($status->{standing}, 'amnesiac', 'until then it is amnesiac');
 $cluster->wait_for(
 	sub {
 		return $cluster->status(1)->{note} =~
@@ -111,10 +112,11 @@ cmp_ok(
 	'its term is beyond any that it can have forgotten');
 $cluster->wait_for_log(1, qr/readmitted in term .*\n/, $from);
 my $readmitted = qr/was readmitted in term \d+ after \d+\.\d s/;
-like(
-	$cluster->log_of(1, $from),
+$cluster->log_ok(
+	1,
 	qr/LOG:  node 1, which had lost its state file, $readmitted: forgetting was requested\n/,
-	'the log says how that came about');
+	'the log says how that came about',
+	$from);
 
 # And the history, with who asked
 my $history = $cluster->records(

@@ -10,6 +10,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Files;
 use PostgreSQL::Test::Utils;
@@ -139,7 +140,7 @@ $cluster->wait_for(
 		return $peer && ($peer->{standing} // '') eq 'amnesiac';
 	},
 	'node 1 to be told that its state was set back');
-is($cluster->status(1)->{standing},
+is_now($cluster->status(1)->{standing},
 	'member', 'state set back, and no room to write that: it is not written');
 $cluster->stop('fast', 0);
 

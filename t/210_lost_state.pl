@@ -13,6 +13,7 @@ use warnings;
 use File::Path qw(rmtree);
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -125,9 +126,9 @@ like(
 	qr/; it will be readmitted in \d+\.\d s/,
 	'damaged: it says when it will be back');
 my ($leader, $term_asking) = $asking->wait_for_leader(among => [ 0, 1 ]);
-is($asking->peers($leader)->[2]{acknowledges},
+is_now($asking->peers($leader)->[2]{acknowledges},
 	'f', 'damaged: until then the leader does not count it');
-is($asking->status(2)->{voted_for}, undef, 'damaged: nor does it vote');
+is_now($asking->status(2)->{voted_for}, undef, 'damaged: nor does it vote');
 
 # When the time has come, one of them is back, and one still waits.
 check_recovered($asking, 'damaged', $term_asking, $old_asking->{generation},
@@ -140,10 +141,10 @@ $waiting->wait_for_log(
 	qr/LOG:  node 2 has taken no part in elections for \d+\.\d s: $reason\n/,
 	$from_waiting);
 $status = $waiting->status(2);
-is($status->{standing}, 'amnesiac',
+is_now($status->{standing}, 'amnesiac',
 	'another node down: still amnesiac when the time has come');
-is($status->{recovers_in}, '00:00:00', 'as it may be back any time');
-is($status->{awaited},     '{1}',      'it waits for that node alone');
+is_now($status->{recovers_in}, '00:00:00', 'as it may be back any time');
+is_now($status->{awaited},     '{1}',      'it waits for that node alone');
 is($waiting->value(2, 'SELECT pg_leader_leader_id()'),
 	undef, 'and there is no leader without it');
 
@@ -168,7 +169,7 @@ $asking->stop('fast', 2);
 $asking->start(2);
 $asking->wait_for(sub { defined $asking->status(2)->{standing} },
 	'node 2 to be up again');
-is($asking->status(2)->{standing}, 'member', 'and remembers that');
+is_now($asking->status(2)->{standing}, 'member', 'and remembers that');
 $asking->wait_for_leader;
 
 $_->stop_all foreach $waiting, $asking;

@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::EventLog;
@@ -53,11 +54,9 @@ sub wait_for_change
 	my ($id, $text) = @_;
 
 	$cluster->wait_for_log($id, qr/LOG:  \Q$text\E$/m);
-	is( $cluster->value(
-			$id,
-			"SELECT count(*) FROM pg_leader_history WHERE reason = '$text'"),
-		1,
-		"node $id logs \"$text\", and has it in its history");
+	$cluster->value_is($id,
+		"SELECT count(*) FROM pg_leader_history WHERE reason = '$text'",
+		1, "node $id logs \"$text\", and has it in its history");
 	return;
 }
 
@@ -84,7 +83,7 @@ $cluster->change("SELECT pg_leader_add_node('$address', 'replica')",
 	qr/has that address/);
 $cluster->wait_for_roles;
 $cluster->wait_for_log(3, qr/LOG:  node 3 has created a new state/);
-unlike($cluster->log_of(3), qr/WARNING:|is lost/, 'and joins calmly');
+unlike_now($cluster->log_of(3), qr/WARNING:|is lost/, 'and joins calmly');
 wait_for_change(0, "node 3 at $address was added as a replica");
 
 $cluster->change("SELECT pg_leader_alter_node(3, role => 'voter')");
@@ -103,21 +102,24 @@ $cluster->set(
 	initial_state => 'new');
 $cluster->start_all;
 $cluster->wait_for_roles;
-is(members($_), $before, "node $_ has its membership after a kill")
+is_now(members($_), $before, "node $_ has its membership after a kill")
   foreach $cluster->ids;
 
 foreach my $id (0, 2)
 {
 	$cluster->wait_for_note($id, qr/pg_leader.cluster is ignored/);
 	$cluster->wait_for_log($id, qr/WARNING:  ignoring pg_leader.cluster/);
-	is( scalar(
-			() =
-			  $cluster->log_of($id) =~
-			  /WARNING:  ignoring pg_leader.cluster because it differs/g),
-		1,
-		"node $id warns once of its setting");
+	eventually
+	{
+		is( scalar(
+				() =
+				  $cluster->log_of($id) =~
+				  /WARNING:  ignoring pg_leader.cluster because it differs/g),
+			1,
+			"node $id warns once of its setting");
+	};
 }
-unlike(
+unlike_now(
 	$cluster->log_of(1),
 	qr/ignoring pg_leader.cluster/,
 	'an empty setting is no reason to warn');
@@ -129,7 +131,10 @@ unlink glob $cluster->state_directory(0) . '/members.*';
 $cluster->start(0);
 $cluster->wait_for_log(0, qr/Membership file "[^"]+" does not exist/);
 wait_for_return(0, $former);
-is(members(0), $before, 'a node that has lost its list is a voter again');
+eventually
+{
+	is(members(0), $before, 'a node that has lost its list is a voter again');
+};
 wait_for_change(1, 'state file of node 0 was replaced');
 
 # Node 3 is set back in place, as by a snapshot of its file system.
@@ -159,7 +164,10 @@ $cluster->wait_for_log(3,
 	qr/WARNING:  state file of node 3 is lost: .*\n.*\n.*readmits the node automatically/
 );
 wait_for_return(3, $former);
-is(members(3), $before, 'a node that was restored is a voter again');
+eventually
+{
+	is(members(3), $before, 'a node that was restored is a voter again');
+};
 
 $cluster->change('SELECT pg_leader_alter_cluster(paused => true)');
 wait_for_change(1, 'automatic failover was paused');

@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use Test::More;
 
@@ -49,13 +50,15 @@ sub roles
 
 $cluster->start(0);
 $cluster->wait_for_note(0, qr/belongs to no cluster.*pg_leader_init/);
-is( columns(
+is_now(
+	columns(
 		0,
 		qw(node_count quorum node_role copies min_copies paused membership_version)
 	),
 	'0|||||f|0',
 	'an unattached node has no membership');
-is( $cluster->value(
+is_now(
+	$cluster->value(
 		0,
 		'SELECT (SELECT count(*) FROM pg_leader_nodes) + (SELECT count(*) FROM pg_leader_peers)'
 	),
@@ -73,7 +76,8 @@ refused(0, "init('127.0.0.1:$spare')",
 $cluster->ask(0,
 	"BEGIN READ ONLY; SELECT pg_leader_init(' 127.0.0.1:$port '); COMMIT");
 $cluster->wait_for_roles;
-is( columns(0, qw(node_count quorum node_role membership_version note)),
+is_now(
+	columns(0, qw(node_count quorum node_role membership_version note)),
 	'1|1|voter|1|',
 	'pg_leader_init() makes a cluster of one, in a read-only transaction');
 refused(0, "init('127.0.0.1:$port')", qr/belongs to a cluster already/);
@@ -95,11 +99,18 @@ is(roles(), '0:voter 1:voter 2:voter', 'with the third, both become voters');
 
 $cluster->add foreach 3, 4;
 my $leader = $cluster->wait_for_roles;
-is(columns($leader, qw(node_count quorum)), '5|3', 'five nodes need three');
-like(
-	join('', map { $cluster->log_of($_) } $cluster->ids),
-	qr/was asked to add a voter at "127\.0\.0\.1:\d+" by user/,
-	'the log says who has added a node');
+eventually
+{
+	is(columns($leader, qw(node_count quorum)),
+		'5|3', 'five nodes need three')
+};
+eventually
+{
+	like(
+		join('', map { $cluster->log_of($_) } $cluster->ids),
+		qr/was asked to add a voter at "127\.0\.0\.1:\d+" by user/,
+		'the log says who has added a node');
+};
 
 # --- Refusals
 
@@ -119,7 +130,7 @@ refused(
 	undef,
 	q{alter_node(pg_leader_node_id(), role => 'witness')},
 	qr/is the leader.*Switch over/s);
-is(columns($cluster->wait_for_roles, 'membership_version'),
+is_now(columns($cluster->wait_for_roles, 'membership_version'),
 	$version, 'none of that has changed anything');
 
 # A replica never leads, so the rest does not depend on elections.
@@ -144,8 +155,11 @@ $cluster->wait_for_roles(4 => 'voter');
 $cluster->start_sampler;
 $cluster->remove(0);
 $cluster->wait_for_note(0, qr/^this node was removed from the cluster/);
-is(columns(0, qw(node_role leader_id)),
-	'removed|', 'a removed node learns of it');
+eventually
+{
+	is(columns(0, qw(node_role leader_id)),
+		'removed|', 'a removed node learns of it');
+};
 $cluster->remove(1);
 $cluster->add;
 $cluster->wait_for_roles;
@@ -155,11 +169,14 @@ $cluster->check_samples('while nodes are replaced');
 $cluster->stop('fast', 0, 1, 2);
 
 is(roles(), '3:voter 4:voter 5:voter', 'the other nodes keep their IDs');
-is(columns($leader, qw(node_count quorum)), '3|2', 'three nodes need two');
-is( $cluster->value(
-		$leader, 'SELECT array_agg(node_id) FROM pg_leader_peers'),
-	'{3,4,5}',
-	'pg_leader_peers leaves out the gaps');
+eventually
+{
+	is(columns($leader, qw(node_count quorum)), '3|2',
+		'three nodes need two');
+};
+$cluster->value_is(
+	$leader,   'SELECT array_agg(node_id) FROM pg_leader_peers',
+	'{3,4,5}', 'pg_leader_peers leaves out the gaps');
 refused($leader, 'transfer(1)', qr/there is no node 1/);
 
 # --- A node moves
@@ -200,7 +217,7 @@ my $is_done = $cluster->session($one)
 $cluster->wait_for(sub { columns($other, 'paused') eq 'f' },
 	'the resumption');
 $cluster->wait_for_roles;
-like(
+like_now(
 	columns($other, qw(paused min_copies)),
 	$is_done ? qr/^f\|2$/ : qr/^f\|/,
 	'a voter resumes a cluster that has no leader');

@@ -7,6 +7,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Datagram;
 use PgLeader::Peer;
@@ -46,7 +47,7 @@ $cluster->reload(0);
 refused_as(
 	qr/Node 1 still has pg_leader\.initial_state/,
 	'and, once it has reloaded, that of the others');
-unlike(
+unlike_now(
 	$cluster->log_of(0),
 	qr/cannot be changed without restarting/,
 	'the removal of the setting demands no restart');
@@ -76,10 +77,14 @@ $peer->close;
 
 $cluster->start(1);
 $cluster->store;
-is(join(' ', map { $cluster->status($_)->{membership_version} } 0 .. 2),
-	'1 1 1', 'otherwise all nodes store the membership');
+eventually
+{
+	is( join(' ', map { $cluster->status($_)->{membership_version} } 0 .. 2),
+		'1 1 1',
+		'otherwise all nodes store the membership');
+};
 $cluster->change('SELECT pg_leader_store_membership()');
-is($cluster->status(0)->{membership_version},
+is_now($cluster->status(0)->{membership_version},
 	1, 'a second call changes nothing');
 
 is($cluster->add(settings => { priority => 0 }),
@@ -93,7 +98,7 @@ my (undef, $sqlstate) =
   $cluster->error(0, 'SELECT pg_leader_alter_cluster(paused => true)');
 $cluster->thaw($_) foreach 1, 2;
 $cluster->wait_for_roles;
-like(
+like_now(
 	"$sqlstate " . $cluster->status(1)->{paused},
 	qr/^(40003 t|55000 f)$/,
 	'an error tells whether the change may still take effect');

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use Test::More;
 
@@ -21,10 +22,11 @@ my $witness = $cluster->add(role => 'witness');
 my $primary = $cluster->wait_until_healthy;
 $cluster->note_ok($_, qr/^$/, "node $_ of a whole cluster has no note")
   foreach 0 .. 2;
-is($cluster->status($primary)->{copies}, 2, 'commits are on both voters');
-is($cluster->peers($primary)->[$witness]{database_role},
+$cluster->status_is($primary, 'copies', 2, 'commits are on both voters');
+is_now($cluster->peers($primary)->[$witness]{database_role},
 	undef, 'the witness is neither primary nor standby');
-is( $cluster->value(
+is_now(
+	$cluster->value(
 		$primary,
 		"SELECT count(*) FROM pg_leader_check() WHERE peer = $witness"),
 	0,
@@ -61,7 +63,7 @@ $cluster->note_ok(
 $cluster->change('SELECT pg_leader_alter_cluster(min_copies => 1)');
 $cluster->wait_for_roles($standby => 'witness');
 $cluster->ask_primary('INSERT INTO written VALUES (1)');
-is($cluster->status($primary)->{copies}, 1, 'lowering it lets them go on');
+$cluster->status_is($primary, 'copies', 1, 'lowering it lets them go on');
 my $suspended =
   qr/node $standby is a suspended voter instead of a full voter/;
 $cluster->note_ok(
@@ -90,7 +92,7 @@ like(
 	qr/data of this node has been part of a cluster/,
 	'a node that has lost its state creates no second cluster');
 $cluster->ask($standby, "$init, force => true)");
-is($cluster->status($standby)->{node_count}, 1, 'unless it is forced to');
+$cluster->status_is($standby, 'node_count', 1, 'unless it is forced to');
 $cluster->stop('immediate', $standby);
 
 # --- The primary loses its majority

@@ -11,6 +11,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Cluster;
 use Test::More;
@@ -86,7 +87,11 @@ $cluster->ask(0,
 $cluster->stop('fast', 0);
 $cluster->start(0);
 change('alter_node(0, ' . address(0, 1) . ')');
-like(members(0), qr/^0 127\./, 'a node runs although its address is gone');
+eventually
+{
+	like(members(0), qr/^0 127\./,
+		'a node runs although its address is gone');
+};
 
 my @workers = map { $cluster->pipeline_pids($_) } 0, 1;
 change('add_node(' . address(1, 1) . ", 'replica')");
@@ -96,7 +101,7 @@ is($cluster->pipeline_pids(1),
 
 change('add_node(' . address(2, 1) . ", 'replica')");
 $cluster->wait_for_log(2, qr/dropped a datagram of node \d .*: tag/);
-is(members(2), '', 'a membership with another signature is ignored');
+is_now(members(2), '', 'a membership with another signature is ignored');
 $cluster->write_secret($secret_file, $PgLeader::Cluster::secret);
 $cluster->reload(2);
 wait_until_in_touch(2);
@@ -123,8 +128,12 @@ is($cluster->pipeline_pids(0),
 
 $cluster->start(1, 3);
 wait_until_in_touch(1);
-is(scalar(split /,/, members(1)),
-	24, 'a node that was away receives a long list from an unknown address');
+eventually
+{
+	is(scalar(split /,/, members(1)),
+		24,
+		'a node that was away receives a long list from an unknown address');
+};
 wait_until_in_touch(3);
 pass('a host name is resolved while the server runs');
 
@@ -137,16 +146,19 @@ my @others = grep { $_ != $leader } $cluster->ids;
 $cluster->stop('immediate', $leader);
 $cluster->wait_for_leader(among => \@others, not => $leader);
 pass('the nodes that joined elect a leader');
-cmp_ok(
-	scalar(
-		grep {
-			$cluster->value($_,
-				"SELECT received FROM pg_stat_leader_messages WHERE type = 'resign'"
-			)
-		} @others),
-	'>',
-	0,
-	'and have received the prepared resignation');
+eventually
+{
+	cmp_ok(
+		scalar(
+			grep {
+				$cluster->value($_,
+					"SELECT received FROM pg_stat_leader_messages WHERE type = 'resign'"
+				)
+			} @others),
+		'>',
+		0,
+		'and have received the prepared resignation');
+};
 
 $cluster->stop_all('fast');
 done_testing();

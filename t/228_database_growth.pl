@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use List::Util qw(max);
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
@@ -85,7 +86,7 @@ ok($database->wait_for(sub { !slots() }, 'no slot'),
 
 my @originals = (0, add(), add());
 $database->wait_for_roles;
-unlike(
+unlike_now(
 	$database->log_of($originals[1]),
 	qr/"foreign data"|"marking"/,
 	'a new node becomes a voter with the data that join has given it');

@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -89,7 +90,7 @@ $database->ask_primary('INSERT INTO written VALUES (2)');
 $database->power_off($primary);
 $database->start($primary);
 is($database->wait_for_primary, $primary, '... also after a crash');
-unlike($database->log_of($primary, $primary_from),
+unlike_now($database->log_of($primary, $primary_from),
 	qr/diverged|"rewinding"/, '... without a rewind');
 
 $database->wait_for_state($primary, 'primary');
@@ -105,7 +106,7 @@ $database->wait_for(
 		return $database->wait_for_primary == $other;
 	},
 	'a switchover to a named node');
-unlike($database->log_of($former, $from),
+unlike_now($database->log_of($former, $from),
 	qr/"marking"/, 'a diverged node keeps its data, also after a switchover');
 
 $database->change('SELECT pg_leader_alter_cluster(paused => false)');
@@ -123,7 +124,7 @@ $from = $database->log_size($survivor);
 $database->start($survivor);
 $database->wait_for_state($survivor, 'streaming');
 $database->wait_until_healthy;
-unlike($database->log_of($survivor, $from),
+unlike_now($database->log_of($survivor, $from),
 	qr/"marking"/, 'a node without state is a voter again with its own data');
 
 #

@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::EventLog;
 use PostgreSQL::Test::Utils;
@@ -92,7 +93,8 @@ sub check_refusal
 		$database->wait_for_log($id,
 			qr/WARNING:  new cluster cannot form: .*$conflict/);
 	}
-	is( (   grep { $database->log_of($_) =~ /is the primary of term/ }
+	is_now(
+		(   grep { $database->log_of($_) =~ /is the primary of term/ }
 			  $database->ids),
 		0,
 		"$about: refused");
@@ -136,7 +138,7 @@ run_alone(0, insert(5));
 run_alone(2, insert(500));
 $database->start_all;
 check_refusal('nodes 0 and 2 have written independently', 'one timeline');
-unlike(
+unlike_now(
 	$database->status(1)->{note},
 	qr/nodes (0 and 1|1 and 2)/,
 	'the older copy is not blamed');

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -172,7 +173,7 @@ $database->force(1);
 $database->wait_for(
 	sub { $database->status(1)->{server_state} !~ /foreign|recovering/ },
 	'the data to be accepted');
-unlike(
+unlike_now(
 	$database->status(1)->{note} // '',
 	qr/replaced by a base backup/,
 	'force ends the note on foreign data');

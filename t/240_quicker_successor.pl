@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use Test::More;
@@ -60,16 +61,16 @@ $database->wait_for_log($slow, qr/became leader/, $from);
 $database->thaw($quick[-1]);
 
 $database->ask_primary('INSERT INTO written VALUES (2)');
-like(
-	$database->log_of($slow, $from),
+$database->log_ok(
+	$slow,
 	qr/hands over to node \d, which can be promoted sooner/,
-	'writes resume although the elected node has replayed nothing');
+	'writes resume although the elected node has replayed nothing', $from);
 
 kill 'CONT', $startup;
 $database->wait_for_standbys($database->wait_for_primary);
 is($database->value($slow, 'SELECT sum(id) FROM written'),
 	3, 'that node follows');
-unlike(
+unlike_now(
 	$database->log_of($slow, $from),
 	qr/has diverged/,
 	'and its successor had all of its WAL');

@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use JSON::PP;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Http;
@@ -66,7 +67,7 @@ verdict_ok(
 	$first, $_,
 	"can_take_over = 'yes' AND dispensable",
 	"node $_ of a healthy cluster") foreach $database->ids;
-is($database->value($good, 'SELECT count(*) FROM pg_leader_readiness'),
+is_now($database->value($good, 'SELECT count(*) FROM pg_leader_readiness'),
 	0, 'only the leader has verdicts');
 
 #
@@ -194,11 +195,11 @@ ctl_answers(
 my $from = $database->log_size($bad);
 fail_over($first, $good, 1);
 is($database->wait_for_primary, $good, 'the better node becomes the primary');
-like(
-	$database->log_of($bad, $from),
+$database->log_ok(
+	$bad,
 	qr/hands over to node $good, which fits better/,
-	'because the elected one has handed over');
-unlike(
+	'because the elected one has handed over', $from);
+unlike_now(
 	$database->log_of($bad, $from),
 	qr/selected new timeline/,
 	'before it was promoted');

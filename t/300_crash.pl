@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
@@ -17,10 +18,9 @@ my $database = PgLeader::Cluster->new;
 my $primary  = $database->start_database;
 my $term     = $database->status($primary)->{term};
 
-is($database->status($primary)->{database_role},
-	'primary', 'status: the primary');
-is($database->value($primary, 'SELECT timeline FROM pg_leader_status'),
-	$term, 'its timeline is its term');
+$database->status_is($primary, 'database_role', 'primary',
+	'status: the primary');
+$database->status_is($primary, 'timeline', $term, 'its timeline is its term');
 foreach my $id (grep { $_ != $primary } $database->ids)
 {
 	my $status = $database->wait_for(
@@ -41,7 +41,7 @@ foreach my $id (grep { $_ != $primary } $database->ids)
 	no warnings 'once';
 	local *PgLeader::Cluster::processes = sub { return };
 	$database->revive($primary);
-	unlike(
+	unlike_now(
 		$database->log_of($primary),
 		qr/could not bind|already exists|still in use/,
 		'a server that is not seen in its directory is not started again');

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
@@ -31,7 +32,7 @@ sub check_return
 		},
 		"node $former to follow");
 	is($status->{streams_from}, $next, "$about: the former primary follows");
-	unlike($database->log_of($former),
+	unlike_now($database->log_of($former),
 		qr/diverged/, '... with the data that it has');
 	return $next;
 }

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeaderSession;
 use PgLeader::Writer;
@@ -123,18 +124,22 @@ END
 	$database->reclone($former);
 	$primary = $database->wait_for_primary;
 	$database->wait_for_standbys($primary);
-	like(
-		$database->log_of($former, $from),
+	$database->log_ok(
+		$former,
 		qr/data directory of node $former was replaced/,
-		'a replaced data directory is noticed');
+		'a replaced data directory is noticed', $from);
 	$database->wait_for(
 		sub { defined $database->peers($primary)->[$former]{rank} },
 		'the node to be fit again');
 	$database->stop('fast', $former);
 	$database->start($former);
 	$database->wait_for_standbys($primary);
-	is(scalar(() = $database->log_of($former, $from) =~ /was replaced/g),
-		1, '... and adopted');
+	eventually
+	{
+		is( scalar(() = $database->log_of($former, $from) =~ /was replaced/g),
+			1,
+			'... and adopted');
+	};
 }
 
 #
@@ -227,7 +232,7 @@ END
 	$database->wait_for(
 		sub { $database->status($next)->{database_role} eq 'primary' },
 		"node $next to be the primary");
-	unlike($database->status($next)->{note} // '',
+	unlike_now($database->status($next)->{note} // '',
 		$trouble, 'a promotion ends the troubles of a standby');
 }
 

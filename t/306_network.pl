@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Hosts;
 use PostgreSQL::Test::Utils;
@@ -49,7 +50,7 @@ sub insert
 	  foreach $primary, grep { $_ != $primary } $database->ids;
 	$database->wait_for(sub { insert($primary) },
 		'the same primary to write again');
-	is($database->starts($primary),
+	is_now($database->starts($primary),
 		$starts, '... its server was not restarted');
 	is($reader->query('SELECT pg_backend_pid()')->[0][0],
 		$pid, '... its readers are there');

@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Process;
@@ -200,7 +201,8 @@ $database->wait_for_log($primary, qr/not confirmed by a quorum/, $log);
 my $again = "INSERT INTO had VALUES ('cancelled') ON CONFLICT DO NOTHING";
 my $retry = start_psql($again);
 ok(waits($retry), 'a retry: waits');
-is( $database->value($primary, 'SELECT database_role FROM pg_leader_status'),
+is_now(
+	$database->value($primary, 'SELECT database_role FROM pg_leader_status'),
 	'primary',
 	'... while the server can be asked how it is');
 interrupt('pg_cancel_backend');

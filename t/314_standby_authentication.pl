@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Certificates;
 use PgLeader::Cluster;
 use PgLeader::Writer;
@@ -147,7 +148,7 @@ check_followers(
 	grep { $_ != $next } $database->ids);
 $writer->check('all the time');
 
-unlike(
+unlike_now(
 	join('', map { $database->log_of($_) } $database->ids),
 	qr/pg_leader_\d [0-9a-f]{32}/,
 	'no log has a proof');

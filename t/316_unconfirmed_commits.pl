@@ -59,11 +59,7 @@ sub check_monitoring
 				q{SELECT 'answered'})) =~ s/^\n+//r,
 		'answered',
 		"$about: monitoring is answered");
-	command_ok(
-		[
-			qw(pg_leaderctl status -d),
-			$node->connstr('postgres')
-		],
+	command_ok([ qw(pg_leaderctl status -d), $node->connstr('postgres') ],
 		'... and so is pg_leaderctl');
 	return;
 }

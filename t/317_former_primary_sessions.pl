@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Clients;
 use PgLeader::Cluster;
 use PgLeader::Process;
@@ -231,7 +232,8 @@ sub stop_process
 		'... the commit takes effect');
 	ok($reader->query(q{ROLLBACK PREPARED 'six'}), '... a session can write');
 	is(pid_of($reader), $pids{'has only read'}, '... which has stayed');
-	is($database->starts($primary), $starts, '... and nothing has restarted');
+	is_now($database->starts($primary),
+		$starts, '... and nothing has restarted');
 	$database->wait_until_healthy;
 }
 

@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Clients;
 use PgLeader::Cluster;
 use PgLeader::Process;
@@ -135,7 +136,8 @@ foreach my $sql (
 	$session->query($sql);
 	is($session->sqlstate, '55000', "without one it refuses $sql");
 }
-is( $database->value($primary, 'SELECT database_role FROM pg_leader_status'),
+is_now(
+	$database->value($primary, 'SELECT database_role FROM pg_leader_status'),
 	'primary',
 	'... and answers monitoring');
 $database->reload($primary, stale_reads => 'on');

@@ -7,6 +7,7 @@ use strict;
 use warnings;
 
 use File::Basename;
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
@@ -58,7 +59,7 @@ sub check_hidden
 		qr/application_name=pg_leader_\d/,
 		"$when: the name is shown");
 	unlike($shown, qr/$proof/, '... but not the proof');
-	unlike(
+	unlike_now(
 		join('',
 			map { $database->log_of($_) =~ s/bystander sees.*//gr }
 			  $database->ids),
@@ -125,8 +126,8 @@ command_ok(
 	[ qw(pg_ctl stop -m fast -D), $database->node($primary)->data_dir ],
 	'a shutdown ends the wait');
 $database->wait_for_end($primary);
-like(
-	$database->log_of($primary),
+$database->log_ok(
+	$primary,
 	qr/cannot commit because this server does not hold the lease/,
 	'... with an error');
 

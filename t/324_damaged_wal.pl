@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Files;
 use PgLeader::Process;
@@ -85,7 +86,7 @@ foreach my $kind (sort keys %damage)
 	kill 'CONT', $startup;
 	$database->wait_for_log($victim,
 		qr/is not promoted because|selected new timeline/, $from);
-	unlike(
+	unlike_now(
 		$database->log_of($victim, $from),
 		qr/selected new timeline/,
 		"$kind: the elected node is not promoted") or last;
@@ -110,10 +111,11 @@ foreach my $kind (sort keys %damage)
 	is($database->value($_, 'SELECT count(*) FROM written'),
 		$row, "$kind: node $_ has every acknowledged row")
 	  foreach $database->ids;
-	like(
-		$database->log_of($victim, $from),
+	$database->log_ok(
+		$victim,
 		qr/node $victim is not promoted because its WAL is damaged\n.*DETAIL:  It has received WAL up to/,
-		'... and the log says why the elected node gave up');
+		'... and the log says why the elected node gave up',
+		$from);
 }
 
 done_testing();

@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use Test::More;
@@ -61,10 +62,16 @@ foreach my $where ('a segment', 'a page')
 	is($database->value($_, 'SELECT count(*) FROM written'),
 		$rows, "torn at the end of $where: node $_ has the next commit")
 	  foreach @standbys;
-	like(
-		join('', map { $database->log_of($_) } @standbys),
-		qr/waits for the rest of a record/,
-		'... after a restart of the standby') if $where eq 'a segment';
+	if ($where eq 'a segment')
+	{
+		eventually
+		{
+			like(
+				join('', map { $database->log_of($_) } @standbys),
+				qr/waits for the rest of a record/,
+				'... after a restart of the standby');
+		};
+	}
 
 	$database->rejoin($former);
 	$primary = $database->wait_until_healthy;
@@ -73,7 +80,7 @@ foreach my $where ('a segment', 'a page')
 		$rows, '... and so has the primary after another failover');
 	$database->rejoin($primary);
 }
-unlike(
+unlike_now(
 	$database->log_of($_),
 	qr/is damaged|PANIC/,
 	"node $_ takes that for no damage") foreach $database->ids;

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Files;
@@ -120,7 +121,7 @@ foreach my $case (
 
 is($database->value($_, 'SELECT count(*) FROM written'), 3, 'no row is lost')
   foreach $database->ids;
-unlike(
+unlike_now(
 	join('', map { $database->log_of($_) } $database->ids),
 	qr/less WAL than|is damaged|has diverged/,
 	'no node has taken a part for damage');

@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -122,7 +123,7 @@ if ($has_summarizer)
 	$database->session($primary)->query("SELECT pg_leader_transfer($next)");
 	$database->wait_for_restart($primary, $starts);
 	$primary = $database->wait_for_standbys($database->wait_for_primary);
-	unlike(
+	unlike_now(
 		$database->log_of($next),
 		qr/still waiting for WAL summarization/,
 		'a promotion does not wait for the WAL summarizer to wake up');
@@ -132,8 +133,8 @@ if ($has_summarizer)
 	  $database->standbys($primary);
 	PgLeader::Process::suspend($_) foreach @summarizers;
 	$former = fail_over(-1, '... nor for one that is stuck');
-	like(
-		$database->log_of($primary),
+	$database->log_ok(
+		$primary,
 		qr/is promoted although its WAL summarizer is stuck/,
 		'... and the log says so');
 	kill 'CONT', @summarizers;
@@ -158,8 +159,8 @@ my ($restarted) = $database->standbys($primary);
 my $starts = $database->starts($restarted);
 kill 'KILL', wait_for_process($restarted, q{backend_type = 'checkpointer'});
 $database->wait_for_restart($restarted, $starts);
-like(
-	$database->log_of($restarted),
+$database->log_ok(
+	$restarted,
 	qr/ignoring setting "$_" because pg_leader\.failover is on/,
 	"a restart in place ignores $_")
   foreach

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use Test::More;
 
@@ -35,7 +36,8 @@ like(
 $database->wait_for_state($primary, 'primary');
 $database->wait_for_state($_,       'streaming')
   foreach $database->standbys($primary);
-is( $database->status($_)->{takes_writes},
+$database->status_is(
+	$_, 'takes_writes',
 	$_ == $primary ? 't' : 'f',
 	"node $_ tells whether it accepts writes") foreach $database->ids;
 
@@ -83,7 +85,7 @@ $database->wait_for(
 		  && $status->{server_state} eq 'marking';
 	},
 	'the ticker to wait for the disk');
-unlike($database->log_of($former, $from),
+unlike_now($database->log_of($former, $from),
 	$goes_on, 'a rejoin waits for the mark');
 kill 'CONT', $disk;
 like(
@@ -95,7 +97,7 @@ like(
 $primary = $database->wait_until_healthy;
 $database->freeze($_) foreach $database->standbys($primary);
 $database->wait_for_state($primary, 'read-only');
-is($database->status($primary)->{takes_writes},
+is_now($database->status($primary)->{takes_writes},
 	'f', 'a primary without a lease accepts no writes');
 $database->thaw($_) foreach $database->standbys($primary);
 $primary = $database->wait_until_healthy;

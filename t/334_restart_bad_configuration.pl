@@ -7,6 +7,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -63,7 +64,7 @@ $node->append_conf('postgresql.conf',
 );
 my $from = crash();
 $database->wait_for_restart($id, $starts);
-unlike($database->log_of($id, $from),
+unlike_now($database->log_of($id, $from),
 	qr/$waits|$retries/, 'an overridden value or unknown name is no error');
 
 # Each attempt that gets as far as pg_hba.conf starts a logging collector.

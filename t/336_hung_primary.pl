@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
@@ -123,7 +124,7 @@ gives_way(
 	$node->_update_pid(0);
 	$database->start($former);
 	$database->wait_until_healthy;
-	unlike($database->log_of($former, $from),
+	unlike_now($database->log_of($former, $from),
 		qr/pg_rewind|pg_basebackup/,
 		'... and the former primary follows without a rewind');
 }

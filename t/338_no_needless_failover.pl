@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeaderSession;
 use PostgreSQL::Test::Utils;
@@ -44,7 +45,8 @@ my ($standby) = grep { $_ != $primary } $database->ids;
 	$database->ask($primary,
 		'INSERT INTO written SELECT 1 FROM pg_sleep(0.4)')
 	  foreach 1 .. 13;
-	is($database->status($primary)->{term}, $term, 'a busy primary stays');
+	is_now($database->status($primary)->{term}, $term,
+		'a busy primary stays');
 
 	# After the reload, the standbys also try their logins.
 	$database->wait_for(
@@ -54,7 +56,7 @@ my ($standby) = grep { $_ != $primary } $database->ids;
 			  (() = $log =~ /application_name=probe_pg_leader_/g);
 		},
 		'all connections in the log to be those of login checks');
-	unlike(
+	unlike_now(
 		$database->log_of($primary, $from),
 		qr/cannot serve|too many clients/,
 		'... and its probes leave nothing in the log');

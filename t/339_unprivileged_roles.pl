@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Socket::UNIX;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -62,12 +63,13 @@ foreach my $object ('DATABASE store', 'ROLE CURRENT_USER IN DATABASE shop')
 		},
 		'seven trials to fail',
 		"dbname=$name");
-	unlike(
+	unlike_now(
 		$database->log_of($primary, $from),
 		qr/cannot serve/,
 		"a setting of $object does not count against the host");
 }
-is( $database->value(
+is_now(
+	$database->value(
 		$primary,
 		q{SELECT count(*) FROM pg_leader_probe('60 s', '') WHERE code = 'database_unusable'}
 	),
@@ -92,7 +94,7 @@ try_until(
 	'');
 $worker->close;
 $database->wait_for(sub { !kill 0, $worker_pid }, 'that session to end');
-is($database->status($primary)->{term}, $term, 'the primary has stayed');
+is_now($database->status($primary)->{term}, $term, 'the primary has stayed');
 
 try_until(sub { !defined $database->status($primary)->{note} },
 	'the finding to end', '');
@@ -124,7 +126,7 @@ pass('the finding ends with the locks');
 		},
 		'the trials to outlast stall_timeout',
 		'');
-	is($database->status($primary)->{term},
+	is_now($database->status($primary)->{term},
 		$term, 'silent connections do not depose the primary');
 }
 

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -109,7 +110,7 @@ try_until_logged(
 	'options=-cmissing=1',
 	'options=-clocal_preload_libraries=missing');
 configure($primary, 'log_min_messages = warning');
-is(term(), $term, 'clients cannot depose a primary');
+is_now(term(), $term, 'clients cannot depose a primary');
 
 #
 # With some hundred tables, the statistics are in a file of their own.
@@ -130,7 +131,7 @@ my $session = $database->open_session($primary, 'SELECT 1');
 configure($_, 'session_preload_libraries = missing')
   foreach $database->others($primary), $primary;
 try_until_logged(qr/new sessions fail.*successors have such a fault too/);
-is($session->query('SELECT term FROM pg_leader_status')->[0][0],
+is_now($session->query('SELECT term FROM pg_leader_status')->[0][0],
 	$term, 'all nodes lack a library: the primary stays');
 $session->close;
 {
@@ -210,7 +211,7 @@ $database->node($primary)
 try_until_logged(
 	qr/in the database with OID.*successors have such a fault too|restarting this server/,
 	'user=clerk', '');
-is(term(), $term,
+is_now(term(), $term,
 	"all nodes lack a role's library: the primary stays, though one has not replayed the setting"
 );
 $database->node($lagging)
@@ -247,7 +248,8 @@ $database->wait_for_sql($primary,
 $database->wait_for_sql($_,
 	"SELECT note ~ 'pg_tblspc/99999' FROM pg_leader_status")
   foreach $database->others($primary);
-is(term(), $term, 'all nodes have a broken tablespace: the primary stays');
+is_now(term(), $term,
+	'all nodes have a broken tablespace: the primary stays');
 
 configure($primary, 'session_preload_libraries = missing');
 gives_way('... but not if it has a worse fault besides',

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -37,7 +38,7 @@ $database->end_fault($newest, 'recovery_waits');
 is($database->wait_for_primary, $newest,
 	'the node with the newest data wins');
 $database->wait_until_healthy;
-unlike(
+unlike_now(
 	$database->log_of($_, $from{$_}),
 	qr/pg_rewind|pg_basebackup/,
 	"node $_ needs no rewind") foreach $database->ids;

@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeaderSession;
 use PgLeader::Process;
@@ -87,7 +88,7 @@ my $status = $database->note_ok(
 	],
 	'no standby confirms');
 is(state_of($status), 'primary t', '... the state is answered meanwhile');
-is($database->peers($primary)->[$other]{behind_bytes},
+is_now($database->peers($primary)->[$other]{behind_bytes},
 	undef, '... the lag of the silent node is unknown');
 $database->note_ok(
 	$one,

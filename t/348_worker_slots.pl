@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -21,7 +22,7 @@ my $primary  = $database->wait_until_healthy;
 my @standbys = $database->standbys($primary);
 my $standby  = $standbys[0];
 
-is($database->status($standby)->{hook_runner_pid},
+is_now($database->status($standby)->{hook_runner_pid},
 	undef, 'the hook runner goes without a slot, and there is no note');
 $database->reload($standby, on_leader_change => 'true');
 $database->note_ok(

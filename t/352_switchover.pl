@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Names;
 use PgLeader::Process;
@@ -323,7 +324,7 @@ await_cluster();
 		'a primary without a successor does not step down');
 }
 
-unlike($database->log_of($_), qr/diverged/, "node $_ was never rewound")
+unlike_now($database->log_of($_), qr/diverged/, "node $_ was never rewound")
   foreach $database->ids;
 
 done_testing();

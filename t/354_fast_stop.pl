@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PgLeader::Writer;
@@ -81,7 +82,7 @@ foreach my $case ('many dirty buffers', 'a checkpoint that hangs')
 	ok(is_standby($former), '... the former primary stays a standby');
 	$database->start($former);
 	$database->wait_until_healthy;
-	unlike($database->log_of($former),
+	unlike_now($database->log_of($former),
 		qr/diverged|foreign/, '... and follows with the data that it has');
 	truncate $database->node($former)->logfile, 0;
 }

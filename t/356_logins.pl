@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
@@ -154,7 +155,7 @@ foreach (1 .. 3)
 	$database->reload($other);
 	$database->wait_for_log($primary, qr/exceeds "?max_wal_senders/, $size);
 }
-unlike(
+unlike_now(
 	$database->log_of($other, $from),
 	qr/cannot log in/,
 	'a full primary is no problem for a node that streams');
@@ -214,7 +215,7 @@ $database->note_ok(
 
 # More than stall_timeout passes.
 $database->wait_for_heartbeats($refuser, 90);
-is($database->status($refuser)->{term},
+is_now($database->status($refuser)->{term},
 	$term, 'it stays while no other node would admit them either');
 
 set_method('trust', @standbys);

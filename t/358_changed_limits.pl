@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -58,7 +59,7 @@ sub write_row
 }
 
 $database->start_database;
-unlike(join('', map { $database->log_of($_) } $database->ids),
+unlike_now(join('', map { $database->log_of($_) } $database->ids),
 	$reset, 'there is no warning without unlogged tables');
 $database->ask_primary('CREATE UNLOGGED TABLE scratch AS SELECT 1');
 
@@ -115,7 +116,7 @@ is_deeply(all_values(@names), \@expected,
 is( $database->ask_primary('SELECT count(*) FROM written WHERE id = 0')
 	  ->[0][0],
 	5, 'no commit is lost');
-unlike(
+unlike_now(
 	join('', map { $database->log_of($_) } $database->ids),
 	qr/insufficient parameter settings|raising max_/,
 	'no node has paused replay, or raised a value');

@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -92,8 +93,12 @@ foreach my $level (sort keys %logged)
 	$database->node($low)
 	  ->psql('postgres',
 		"SET log_min_messages = $level; DO \$\$BEGIN $raise END\$\$");
-	is(join(' ', $database->log_of($low, $log_length) =~ /said (\w+)/g),
-		$logged{$level}, "what is logged at level $level");
+	eventually
+	{
+		is( join(' ', $database->log_of($low, $log_length) =~ /said (\w+)/g),
+			$logged{$level},
+			"what is logged at level $level");
+	};
 }
 
 # A witness does not know the database's roles, and lets libpq try the next host.

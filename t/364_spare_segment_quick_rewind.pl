@@ -59,15 +59,17 @@ sub rewind
 	$database->rejoin($id);
 	$database->wait_for_log($id, qr/can follow its leader again\n.* took /,
 		$from);
-	my $log = $database->log_of($id, $from);
-	like($log, qr/Rewinding its data took/, "$about: rewound");
+	$database->log_ok(
+		$id,
+		qr/Rewinding its data took/,
+		"$about: rewound", $from);
 	is( $database->value(
 			$id, "SELECT count(*) FROM counters WHERE n = $updates"),
 		ROWS,
 		'... with every update');
 	is($database->value($id, 'SELECT count(*) FROM written'),
 		0, '... and without the rows that only it had');
-	return $log;
+	return $database->log_of($id, $from);
 }
 
 #

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Files;
@@ -164,7 +165,7 @@ foreach my $kind (sort keys %statements)
 	$session->close;
 	$database->wait_for_note($primary, qr/\A\z/);
 }
-is($database->status($primary)->{takes_writes},
+is_now($database->status($primary)->{takes_writes},
 	'f', 'a full primary takes no writes');
 metrics_ok($primary, '... also by its metrics', pg_leader_takes_writes => 0);
 is($http->code($primary, '/primary'),

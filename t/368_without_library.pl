@@ -215,10 +215,10 @@ is(value($primary, 'SELECT count(*) FROM written'),
 	start_without_library($primary);
 	$database->stop('fast', $primary);
 	recover($primary);
-	like(
-		$database->log_of($primary, $from),
+	$database->log_ok(
+		$primary,
 		qr/A server has run on its data without pg_leader/,
-		'... but not with data that has accepted writes');
+		'... but not with data that has accepted writes', $from);
 }
 
 # A crash in the moment when a promotion has removed standby.signal

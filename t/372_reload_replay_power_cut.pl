@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PgLeader::Writer;
@@ -54,7 +55,7 @@ my $primary  = $database->start_database;
 	$writer->wait_for_rows(20);
 	$database->wait_for_standbys($database->wait_for_primary);
 	$writer->wait_for_rows(20);
-	is($database->status($database->wait_for_primary)->{term},
+	is_now($database->status($database->wait_for_primary)->{term},
 		$term, 'reload: the primary stays');
 	$writer->check('...');
 	is($writer->{refused}, '', '... and refused none');

@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Ctl;
 use PgLeader::Remedies;
 use PgLeader::Setup;
@@ -15,8 +16,7 @@ use Test::More;
 my @servers = map { server($_) } qw(first second third);
 my $primary = $servers[0];
 my $data    = $primary->data_dir;
-my $all =
-  'dbname=postgres host=127.0.0.1 port=' . $primary->port;
+my $all     = 'dbname=postgres host=127.0.0.1 port=' . $primary->port;
 
 sub value_of { return $primary->safe_psql('postgres', $_[0]) }
 
@@ -108,11 +108,14 @@ ctl_answers([ 'switchover', $all ], 0, qr//, 'a switchover is possible');
   grep { $_->safe_psql('postgres', 'SELECT pg_leader_is_leader()') eq 't' }
   @servers[ 1, 2 ];
 is(value_of($takes_writes), 'f', '... but does not help');
-is( value_of(
-		'SELECT writes_stopped IS NULL FROM pg_leader_primary_changes ORDER BY term DESC LIMIT 1'
-	),
-	't',
-	'... so the history gives no duration');
+eventually
+{
+	is( value_of(
+			'SELECT writes_stopped IS NULL FROM pg_leader_primary_changes ORDER BY term DESC LIMIT 1'
+		),
+		't',
+		'... so the history gives no duration');
+};
 
 #
 # The repair.  Autovacuum does the templates.

@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use JSON::PP;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl qw(ctl_until);
 use PgLeader::Http;
@@ -85,7 +86,8 @@ sub wait_for_replay
 forecast_ok(
 	qq{after_crash > '0' AND after_host_loss = after_crash + '4s' AND successor_id IN ($standby, $other)},
 	'the primary has an estimate');
-is( $cluster->value(
+is_now(
+	$cluster->value(
 		$standby, 'SELECT after_crash FROM pg_leader_next_failover'),
 	undef,
 	'... and a standby has none');

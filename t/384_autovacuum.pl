@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -173,14 +174,16 @@ wait_for_finding('still renewing');
 wait_for_finding('postponed');
 $database->reload_with($primary, 'autovacuum_naptime = 1000');
 
-my $log = $database->log_of($primary);
-like($log, qr/a table takes too long/, 'a slow table is postponed');
-like(
-	$log,
+$database->log_ok(
+	$primary,
+	qr/a table takes too long/,
+	'a slow table is postponed');
+$database->log_ok(
+	$primary,
 	qr/lock is not available\n.*table public\.locked in database "postgres"/,
 	'so is a locked one');
-like(
-	$log,
+$database->log_ok(
+	$primary,
 	qr/ERROR: +run by owner with a delay of 3ms/,
 	"an index's function runs as the table's owner, with autovacuum's delay");
 
@@ -295,9 +298,11 @@ is(statistic(named('calm'), 'n_dead_tup'),
 
 $database->reload($primary);
 $database->wait_for_heartbeats($primary, 20);
-is($database->count_in_log($primary, qr/finished renewing the statistics/),
+is_now(
+	$database->count_in_log($primary, qr/finished renewing the statistics/),
 	1, 'after that, nothing more is done');
-is( $database->value(
+is_now(
+	$database->value(
 		$primary,
 		q{SELECT count(*) FROM pg_leader_findings WHERE code = 'statistics_not_renewed'}
 	),

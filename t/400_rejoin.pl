@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -56,8 +57,11 @@ sub check_whole
 	my $log =
 	  qr/node $former can follow its leader again\n.*DETAIL:  (.*) took \d+ s\./;
 	$database->wait_for_log($former, $log, $from);
-	like(($database->log_of($former, $from) =~ $log)[0],
-		qr/^$how$/, "$about: $how");
+	eventually
+	{
+		like(($database->log_of($former, $from) =~ $log)[0],
+			qr/^$how$/, "$about: $how");
+	};
 
 	$database->ask_primary('INSERT INTO written VALUES (0)');
 	my $present  = $database->wait_for_standbys($database->wait_for_primary);

@@ -10,6 +10,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Hosts;
 use PgLeader::Certificates;
@@ -108,8 +109,11 @@ sub start_and_check
 
 	$database->start($id);
 	$database->wait_for_log($id, $end, $from);
-	like(($database->log_of($id, $from) =~ /($end)/)[0],
-		qr/$how/, "$about: $how");
+	eventually
+	{
+		like(($database->log_of($id, $from) =~ /($end)/)[0],
+			qr/$how/, "$about: $how");
+	};
 	$database->ask_primary('INSERT INTO written VALUES (1)');
 	$primary = $database->wait_until_healthy;
 	is( $database->value($id,      $content),
@@ -184,8 +188,8 @@ system_or_bail(
 	"$folder/other/global/pg_control",
 	"$folder/pg_basebackup.control");
 start_and_check($standby, 'base backup', 'a copy of another database');
-like(
-	$database->log_of($standby),
+$database->log_ok(
+	$standby,
 	qr/discarding the base backup because it is not of this database system/,
 	'... that copy was not used');
 

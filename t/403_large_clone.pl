@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use JSON::PP;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Files;
@@ -88,7 +89,7 @@ like(
 	list(),
 	qr/\[no_room_for_clone\].*Enlarge\s+that\s+volume/s,
 	'... also in a finding');
-unlike(
+unlike_now(
 	$database->log_of($standby, $from),
 	qr/takes a base backup of/,
 	'... and copies nothing');
@@ -125,10 +126,11 @@ my $former = $primary;
 $database->set($standby, clone_max_rate => 0);
 $database->power_off($former);
 $database->wait_for_log($standby, qr/can follow its leader again/, $from);
-like(
-	$database->log_of($standby, $from),
+$database->log_ok(
+	$standby,
 	qr/primary, node $former\b.* no longer answers.*starts with the data that it had/s,
-	'without a primary, the node gives the copy up, and votes');
+	'without a primary, the node gives the copy up, and votes',
+	$from);
 $primary = $database->wait_for_primary;
 is(rows_at($standby), 2100, '... and is cloned afterward');
 
@@ -148,13 +150,14 @@ ctl_answers(
 	\@reinit, 1,
 	qr/no room for a clone.*2\d{3} kB are needed.*pg_tblspc/s,
 	'reinit refuses without room');
-is($database->starts($standby), $starts, '... and leaves the server alone');
+is_now($database->starts($standby),
+	$starts, '... and leaves the server alone');
 unlink "$volume/filler" or die "could not make room: $!";
 
 $database->stop('fast', $standby);
 $from = $database->log_size($standby);
 ctl_answers(\@reinit, 0, qr/this node is cloned/, 'with room, it succeeds');
-like(
+like_now(
 	$database->log_of($standby, $from),
 	qr/takes a base backup of node $former\b(?!.*takes a base backup)/s,
 	'... by a clone of a standby of the zone');
@@ -213,10 +216,10 @@ like(
 	qr/cloning server \S+:$standby_port (?!.*cloning server).*has joined/s,
 	'... and otherwise that standby');
 is(rows_at($last), 2100, '... whose tablespace has another path');
-like(
-	$database->log_of($standby, $from),
+$database->log_ok(
+	$standby,
 	qr/BASE_BACKUP.*MAX_RATE 102400/,
-	'... at the given rate');
+	'... at the given rate', $from);
 
 $database->stop_all('immediate');
 system_or_bail('umount', '--lazy', $volume, $tiny);

@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
@@ -116,7 +117,7 @@ sub restore_majority
 	$database->wait_for_log($survivor,
 		qr/starts with the data that it had|can follow its leader again/,
 		$from);
-	unlike(
+	unlike_now(
 		$database->log_of($survivor, $from),
 		qr/can follow its leader again/,
 		'the survivor keeps its data') or die;
@@ -155,8 +156,8 @@ like(
 	$note,
 	qr/lacks 3 acknowledged commits: .* pg_leader.allow_discard = '/,
 	'... and says what is at stake, and how to decide');
-like(
-	$database->log_of($survivor),
+$database->log_ok(
+	$survivor,
 	qr/refuses to discard 3 acknowledged commits\n.*\n.*HINT: .*allow_discard/,
 	'... in its log too');
 is(rows_of($survivor), '1 2', '... the rows can be read');
@@ -179,7 +180,7 @@ $database->start($leader);
 $database->wait_for_log($survivor, qr/which timeline (?!$term )\d+ does not/,
 	$from);
 $database->wait_for_heartbeats($survivor, 5);
-is($database->starts($survivor),
+is_now($database->starts($survivor),
 	$starts, 'neither a new term nor the name of another fork restarts it');
 
 my ($fork) = $note =~ /allow_discard = '(.*?)'/;
@@ -216,11 +217,11 @@ like(
 	$note,
 	qr/lacks 2 acknowledged commits/,
 	'... as the former permission does not apply');
-like(
-	$database->log_of($survivor),
+$database->log_ok(
+	$survivor,
 	qr/cannot be rewound\n.*pg_wal\/foreign/,
 	'... although a clone was due');
-unlike(join('', map { $database->log_of($_, $sizes{$_}) } @majority),
+unlike_now(join('', map { $database->log_of($_, $sizes{$_}) } @majority),
 	qr/BASE_BACKUP/, '... and no copy was made in vain');
 
 $database->stop('immediate', @majority);

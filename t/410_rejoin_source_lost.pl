@@ -92,8 +92,8 @@ ok(!-e $node->data_dir . '/postmaster.pid',
 # That start cannot know that pg_rewind has changed nothing.
 $locker->query('ROLLBACK');
 $database->rejoin($id);
-like(
-	$database->log_of($id),
+$database->log_ok(
+	$id,
 	qr/pg_basebackup: \d+\/\d+ kB \(100%\)/,
 	'... continues with a clone, and logs its progress');
 
@@ -110,9 +110,10 @@ system_or_bail('ip', 'netns', 'exec', "host$id", 'nft',
 	  . " add rule inet lost input tcp dport $port drop");
 $locker->query('ROLLBACK');
 $database->wait_for_log($id, qr/can follow its leader again/, $from);
-like(
-	$database->log_of($id, $from),
+$database->log_ok(
+	$id,
 	qr/pg_rewind: error: .*timed out.*kB \(100%\) copied.*Rewinding its data/s,
-	'a dead connection ends, and the rewind is repeated');
+	'a dead connection ends, and the rewind is repeated',
+	$from);
 
 done_testing();

@@ -10,6 +10,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use POSIX qw(mkfifo);
 use PostgreSQL::Test::Utils;
@@ -108,10 +109,10 @@ $database->wait_for(
 	'its note to name the file');
 unlink $blocker;
 $database->wait_for_log($id, qr/can follow its leader again/, $from);
-like(
-	$database->log_of($id, $from),
+$database->log_ok(
+	$id,
 	qr/cannot be rewound\n.*lost\+found" is not part of the database/,
-	'a node rejoins by a clone once that file is gone');
+	'a node rejoins by a clone once that file is gone', $from);
 remove_foreign("$data/pg_wal/lost+found");
 remove_foreign(glob "$data/pgsql_tmp.left.pg_snapshots.*" . '/other');
 
@@ -126,13 +127,12 @@ make_foreign($blocker);
 $from = $database->log_size($id);
 $database->start_without_waiting($id);
 $database->wait_for_log($id, qr/can follow its leader again/, $from);
-my $log = $database->log_of($id, $from);
-like(
-	$log,
+$database->log_ok(
+	$id,
 	qr/cannot be rewound\n.*lost\+found.*by a base backup took/s,
-	'a source that pg_rewind cannot read is cloned');
-unlike(
-	$log,
+	'a source that pg_rewind cannot read is cloned', $from);
+unlike_now(
+	$database->log_of($id, $from),
 	qr/LOG:  (pg_rewind|postgres):/,
 	'... and the old data is not touched before');
 remove_foreign($blocker);

@@ -29,10 +29,10 @@ mkfifo($pipe, 0600) or die "could not create a pipe: $!";
 my $from = $database->log_size($id);
 $database->start_without_waiting($id);
 $database->wait_for_log($id, qr/can follow its leader again/, $from);
-like(
-	$database->log_of($id, $from),
+$database->log_ok(
+	$id,
 	qr/cannot be rewound\n.*"pipe" is not a regular file/,
-	'a source with a named pipe refuses a rewind, and is cloned');
+	'a source with a named pipe refuses a rewind, and is cloned', $from);
 unlink $pipe;
 
 #

@@ -43,8 +43,8 @@ $database->start_without_waiting($former);
 $database->wait_for_sql($former, 'SELECT count(*) = 0 FROM later');
 is($database->value($former, 'SELECT count(*) FROM account'),
 	1000, 'the former primary reads all rows');
-like(
-	$database->log_of($former),
+$database->log_ok(
+	$former,
 	qr/cannot be rewound\n.*differs from this server in the use of data checksums/,
 	'... and says why it was cloned');
 

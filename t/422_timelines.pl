@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Process;
@@ -280,7 +281,8 @@ sub settle
 	$database->start($former);
 	$database->wait_for_note($former, $words);
 	my $status = $database->status($former);
-	ok( !defined $status->{streams_from} && !defined $status->{behind_bytes},
+	ok_now(
+		!defined $status->{streams_from} && !defined $status->{behind_bytes},
 		'a diverged standby streams from nobody');
 	$database->power_off($third);
 	$client = start_waiting_client($next, 1);
@@ -299,8 +301,7 @@ sub settle
 	$database->wait_for_heartbeats($next, $datagrams);
 	ok(!was_told($client), '... and confirms nothing either');
 	my (undef, $table) =
-	  ctl('status',
-		$database->node($former)->connstr('postgres'));
+	  ctl('status', $database->node($former)->connstr('postgres'));
 	like($table, $words, '... and pg_leaderctl says what to do');
 
 	$database->start($third);
@@ -421,10 +422,10 @@ foreach my $share (0, 0.2, 0.4)
 		"primary_conninfo = 'user=nobody_of_that_name'");
 	check_start($killed, "$about: a standby starts again");
 	$database->wait_for_note($killed, qr/nobody_of_that_name/);
-	like(
-		$database->log_of($killed, $size),
+	$database->log_ok(
+		$killed,
 		qr/removed \d+ files of timelines that this server has not joined/,
-		'... on its former timeline');
+		'... on its former timeline', $size);
 	is(missing_rows($killed), 0, '... with each row that it has confirmed');
 	$node->append_conf('postgresql.conf',
 		"primary_conninfo = 'connect_timeout=9'");

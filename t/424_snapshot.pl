@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use File::Find;
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::EventLog;
@@ -36,8 +37,8 @@ append_to_file($flag, '');
 $database->wait_for_log($_, qr/renewal of state file .* has not finished/)
   foreach $database->ids;
 $database->ask($primary, 'INSERT INTO written VALUES (0)');
-is($database->status($primary)->{term}, $term, 'hung disks: no election');
-is($database->counters($primary)->{lease_lapses},
+is_now($database->status($primary)->{term}, $term, 'hung disks: no election');
+is_now($database->counters($primary)->{lease_lapses},
 	0, 'hung disks: the lease never lapsed');
 unlink $flag or die "could not remove \"$flag\": $!";
 
@@ -84,7 +85,7 @@ my $outcome = $database->wait_for(
 	},
 	'the rollback to be noticed, or an election');
 is($outcome, 'noticed', 'a peer that has restarted tells the restored node');
-unlike($database->log_of($restored, $from),
+unlike_now($database->log_of($restored, $from),
 	qr/is a copy/, 'nothing else shows the rollback');
 
 $database->start($primary);

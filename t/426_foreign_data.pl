@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -48,10 +49,11 @@ sub check_replaced
 	$database->wait_for_log($id, qr/Replacing its data by a base backup took/,
 		$from);
 	$database->wait_until_healthy;
-	like(
-		$database->log_of($id, $from),
+	$database->log_ok(
+		$id,
 		qr/data of node $id cannot be used by the cluster\n.*DETAIL:  $cause/,
-		"$about: the log names the cause");
+		"$about: the log names the cause",
+		$from);
 	is( $database->value(
 			$_, q{SELECT count(*) || ' from ' || min(id) FROM written}),
 		$database->committed_rows . ' from 1',
@@ -123,11 +125,11 @@ foreach my $fault (@faults)
 			  /node $victim refuses: does not know/;
 		},
 		'the foreign node to refuse its vote');
-	like(
-		$database->status($victim)->{note},
+	$database->note_ok(
+		$victim,
 		qr/A server has run on its data without pg_leader/i,
 		'a start without pg_leader: the note names the cause');
-	is($database->status($victim)->{leader_id},
+	is_now($database->status($victim)->{leader_id},
 		undef, '... and there is no leader');
 	$database->start($primary);
 	check_replaced(

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Files;
 use PostgreSQL::Test::Utils;
@@ -138,10 +139,10 @@ foreach my $fault (@faults)
 			  /node $victim refuses: does not know/;
 		},
 		'the node to refuse its vote');
-	is($database->status($victim)->{leader_id},
+	is_now($database->status($victim)->{leader_id},
 		undef, "$about: nobody is elected")
 	  or die "the test cannot go on without that row";
-	like($database->log_of($victim, $from), $message, '... the log says why');
+	$database->log_ok($victim, $message, '... the log says why', $from);
 	$database->start($primary);
 	check_rows();
 }

@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -65,7 +66,7 @@ sub check_not_cloned
 {
 	my ($id, $about) = @_;
 
-	unlike($database->log_of($id, $from{$id}),
+	unlike_now($database->log_of($id, $from{$id}),
 		qr/already been removed|base backup/, $about);
 	return;
 }
@@ -131,10 +132,11 @@ $primary = $database->let_diverge($former);
 write_segments(3);
 remove_unkept_wal();
 $database->rejoin($former);
-like(
-	$database->log_of($former, $from{$former}),
+$database->log_ok(
+	$former,
 	qr/pg_rewind: Done/,
-	'a crashed primary is rewound');
+	'a crashed primary is rewound',
+	$from{$former});
 check_not_cloned($former, '... and not cloned');
 
 # WAL goes when all have it.

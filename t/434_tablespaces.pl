@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
@@ -137,7 +138,7 @@ provide('newer', $primary);
 create($primary, 'newer');
 $database->start_without_waiting($first);
 is(place($first, 'newer'), 'stand-in', 'a former primary');
-like(
+like_now(
 	$database->log_of($first),
 	qr/pg_rewind: Done(?!.*base backup of)/s,
 	'... is rewound');

@@ -10,6 +10,7 @@ use File::Path qw(make_path);
 use FindBin;
 use IPC::Run;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -92,7 +93,8 @@ my $backup = IPC::Run::start(
 	]);
 $database->wait_for_sql($first,
 	q{SELECT size = 0 FROM pg_stat_file('standby.signal')});
-is( $database->node($first)->safe_psql(
+is_now(
+	$database->node($first)->safe_psql(
 		'postgres',
 		q{SELECT finding FROM pg_leader_check() WHERE check_name = 'rewind' AND peer IS NULL}
 	),

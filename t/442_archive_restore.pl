@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Archive;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -47,7 +48,7 @@ my $former = $primary;
 $database->power_off($former);
 $primary = $database->wait_for_primary(not => $former);
 $database->rejoin($former);
-unlike(
+unlike_now(
 	$database->log_of($_),
 	qr/from archive/,
 	"after a failover node $_ has taken nothing from it"
@@ -102,11 +103,12 @@ $primary = $database->let_diverge($former);
 $database->wait_for_standbys($primary);
 my $hung = slurp_file("$folder/pid") + 0;
 $database->wait_for(sub { !kill 0, $hung }, 'the command to be ended');
-like(
-	$database->log_of($away, $size),
+$database->log_ok(
+	$away,
 	qr/restored log file/,
-	'a failover ends a call that hangs, and the standby uses the archive');
-unlike(
+	'a failover ends a call that hangs, and the standby uses the archive',
+	$size);
+unlike_now(
 	$database->log_of($away, $size),
 	qr/makes its data that of its leader/,
 	'... and is not cloned');
@@ -144,7 +146,7 @@ my $length = -s $archive->archived($segment);
 truncate $archive->archived($segment), $_
   or die "could not truncate: $!"
   foreach 64, $length;
-like(
+like_now(
 	log_of_rejoin($away),
 	qr/"$segment" from the archive does not continue/,
 	'a partial segment is not taken');

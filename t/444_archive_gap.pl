@@ -11,6 +11,7 @@ use File::Copy;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use PgLeader::Archive;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -164,7 +165,7 @@ $database->wait_for(
 $archive->check_restore($third, 'after a switchover to a clone');
 is(slurp_file($archive->archived($between)),
 	$history, '... with a history file that the clone never had');
-unlike(
+unlike_now(
 	$database->log_of($third),
 	qr/may lack the WAL/,
 	'... without a warning');

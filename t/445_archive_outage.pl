@@ -9,6 +9,7 @@ use warnings;
 use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Process;
@@ -262,7 +263,7 @@ foreach my $place (undef, $volume // ())
 	}
 	$database->start_without_waiting($former);
 	check_backlog($former, $backlog, 'after a rewind');
-	like(
+	like_now(
 		$database->log_of($former, $logged),
 		qr/\A(?!.*takes a base backup).*pg_rewind/s,
 		'... which was one');
@@ -285,10 +286,10 @@ basic_archive.archive_directory = '$archive'
 my $logged = $database->log_size($former);
 $database->start_without_waiting($former);
 check_backlog($former, $backlog, 'after a clone');
-like(
-	$database->log_of($former, $logged),
+$database->log_ok(
+	$former,
 	qr/takes a base backup/,
-	'... which was one');
+	'... which was one', $logged);
 
 # --- The holder is the primary again
 

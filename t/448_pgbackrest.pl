@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Cluster;
 use PostgreSQL::Test::Utils;
@@ -186,10 +187,13 @@ foreach my $set ($full, $incremental)
 	  or die 'recovery does not end';
 	is($restored->safe_psql('postgres', 'SELECT count(*) FROM written'),
 		$rows, '... has all rows');
-	like(
-		slurp_file($restored->logfile),
-		qr/selected new timeline ID: ${\($timeline + 1)}$/m,
-		'... and ends on the newest timeline');
+	eventually
+	{
+		like(
+			slurp_file($restored->logfile),
+			qr/selected new timeline ID: ${\($timeline + 1)}$/m,
+			'... and ends on the newest timeline');
+	};
 	$restored->stop;
 }
 

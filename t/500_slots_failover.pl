@@ -170,7 +170,7 @@ $database->wait_until_healthy;
 $former  = $primary;
 $primary = $database->let_diverge($former);
 $primary = $database->rejoin($former);
-like($database->log_of($former), qr/pg_rewind: Done/, 'a node is rewound');
+$database->log_ok($former, qr/pg_rewind: Done/, 'a node is rewound');
 ok(wait_for_copies($database, $primary), '... and gets its copies back');
 
 # Consumers confirm the records about their own slots.

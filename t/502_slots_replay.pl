@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::HeldWal;
 use PgLeader::Slots;
@@ -50,7 +51,8 @@ sub replay_goes_on
 
 	$database->ask_primary('INSERT INTO written VALUES (' . ++$row . ')');
 	$database->wait_for_standbys($primary);
-	is( $database->value($standby, 'SELECT max(id) FROM written') . ' '
+	is_now(
+		$database->value($standby, 'SELECT max(id) FROM written') . ' '
 		  . $database->starts($standby),
 		"$row $starts",
 		"replay goes on: $about");
@@ -227,7 +229,7 @@ my $from = $database->log_size($standby);
 $database->ask($primary,
 	q{SELECT pg_logical_emit_message(true, 'pg_leader slots', 'forged')});
 replay_goes_on('a user writes a message with the same prefix');
-unlike(
+unlike_now(
 	$database->log_of($standby, $from),
 	qr/list of replication slots/,
 	'... which is not taken for a list');
@@ -236,10 +238,11 @@ $meddler->query('SELECT stop_logging_slots()');
 $database->ask($primary, "SELECT log_slot_list('\\x$_')")
   foreach map { unpack 'H*', $_ } pack('L x100', 2), pack('L x100', 1), '';
 replay_goes_on('lists of another version, damaged, and empty');
-like(
-	$database->log_of($standby, $from),
+$database->log_ok(
+	$standby,
 	qr/could not apply the list of replication slots: its version is not supported/,
-	'... and the log says so');
+	'... and the log says so',
+	$from);
 is(slots($database, $standby, 'wal_status'),
 	'lost lost', '... and the copies, which cannot follow, are invalid');
 $meddler->query('SELECT 1 / 0');

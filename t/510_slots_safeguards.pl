@@ -9,6 +9,7 @@ use warnings;
 use File::Copy;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -132,7 +133,7 @@ foreach my $time (qw(once twice))
 		"after DROP DATABASE, a copy comes back $time");
 }
 is(sql($standby, has_slot('brief')), 'f', '... but not one of that database');
-like(sql($standby, 'SELECT note FROM pg_leader_status'),
+like_now(sql($standby, 'SELECT note FROM pg_leader_status'),
 	qr/$taken/, '... and a lack still shows');
 chmod 0600, $mark or die "could not change $mark: $!";
 sql($primary, q{SELECT pg_drop_replication_slot('both')});
@@ -149,7 +150,7 @@ $database->try_start(
 	'-c pg_leader.port=' . PgLeader::Cluster::free_udp_port()
 ) or die 'the standby does not start';
 $database->wait_for_sql($standby, has_slot('pg_leader_catalog'));
-is(sql($standby, 'SELECT count(*) FROM pg_leader_nodes'),
+is_now(sql($standby, 'SELECT count(*) FROM pg_leader_nodes'),
 	0, 'a node has no membership');
 is(is_lost('changes'), 'f', '... and keeps its copies');
 $database->stop('fast', $standby);

@@ -106,10 +106,11 @@ end_clients(@clients);
 $former  = $primary;
 my $from = $database->log_size($former);
 $database->stop('fast', $former);
-like(
-	$database->log_of($former, $from),
+$database->log_ok(
+	$former,
 	qr/$_ FATAL: .* it delays the shutdown|stopping this server without a checkpoint/,
-	"a fast shutdown does not wait for $_") foreach @streams;
+	"a fast shutdown does not wait for $_",
+	$from) foreach @streams;
 end_clients(@clients);
 
 # The last standby dies.

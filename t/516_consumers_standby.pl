@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::HeldWal;
 use PostgreSQL::Test::Utils;
@@ -155,7 +156,7 @@ wait_for_message('last message', @last);
 my $from = $database->log_size($primary);
 $database->stop('fast', $primary);
 $_->{run}->finish foreach @last;
-unlike(
+unlike_now(
 	$database->log_of($primary, $from),
 	qr/delays the shutdown|wait for a quorum/,
 	'with healthy standbys, consumers end normally');

@@ -13,6 +13,7 @@ use lib "$FindBin::RealBin/lib";
 use IO::Socket::INET;
 use IPC::Run;
 use JSON::PP;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Limits;
@@ -232,7 +233,7 @@ foreach my $node (@{ $answer->{nodes} })
 {
 	my $id = $node->{status}{node_id};
 	is($node->{message}, undef, "status --json: no message of node $id");
-	is_deeply(
+	is_deeply_now(
 		[ sort keys %{ $node->{status} } ],
 		[ sort keys %{ $cluster->status($id) } ],
 		"status --json: all columns of node $id");
@@ -284,7 +285,7 @@ foreach my $node (@{ $answer->{nodes} })
 		[ map { $_->{node_id} } @{ $node->{peers} } ],
 		[ $cluster->ids ],
 		"peers --json: what node $id knows");
-	is_deeply(
+	is_deeply_now(
 		[ sort keys %{ $node->{peers}[0] } ],
 		[ sort keys %{ $cluster->peers($id)->[0] } ],
 		'peers --json: all columns');
@@ -658,8 +659,7 @@ foreach my $target (0 .. 2)
 		$out,
 		qr/^node $target (?:already )?leads$/,
 		"transfer to node $target");
-	($status, $out) =
-	  ctl('wait', "--for=node=$target", $all);
+	($status, $out) = ctl('wait', "--for=node=$target", $all);
 	is($status, 0, '... and it leads');
 	like($out, qr/^node $target leads in term \d+$/, '... as is told');
 }
@@ -954,7 +954,8 @@ foreach my $case (
 IPC::Run::run(
 	[ 'bash', '-c', "exec pg_leaderctl transfer 9 '$all' 2>&- >&-" ]);
 is($? >> 8, 1, 'transfer 9 2>&- >&-: ends with 1');
-is( scalar(
+is_now(
+	scalar(
 		grep { /invalid frontend message/ }
 		map  { $cluster->log_of($_, $from[$_]) } $cluster->ids),
 	0,
@@ -1284,7 +1285,7 @@ foreach my $id (@gone)
 like($out, qr/\| amnesiac: /, 'status: a node has lost its state');
 ($status, $out) = ctl('forget-state', $cluster->connstr($gone[0]));
 is($status, 3, 'forget-state: only if it is meant');
-is($cluster->status($gone[0])->{standing},
+is_now($cluster->status($gone[0])->{standing},
 	'amnesiac', '... or nothing happens');
 ($status, $out) = ctl('forget-state', '--yes', $cluster->connstr($gone[0]));
 is($status, 0, 'forget-state');

@@ -164,7 +164,7 @@ is(scalar(grep { /UNREACHABLE/ } split /\n/, $out),
 	2, '... and two are marked');
 
 # Who leads does not depend on them.
-foreach my $command (['leader'], ['is-leader'], [ 'wait' ])
+foreach my $command (['leader'], ['is-leader'], ['wait'])
 {
 	($status) = ctl_until(sub { $_[0] == 0 }, @$command, '-t', $node_timeout);
 	is($status, 0, "$command->[0]: the others suffice");

@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use JSON::PP;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
@@ -76,13 +77,16 @@ sub wait_for_files
 	}
 }
 
-is_deeply(
-	[
-		@{ lines_of($primary)->[0] }
-		  {qw(old_primary_id reason requested_by writes_stopped)}
-	],
-	[ undef, 'no primary at start', undef, undef ],
-	'the first primary has no predecessor');
+eventually
+{
+	is_deeply(
+		[
+			@{ lines_of($primary)->[0] }
+			  {qw(old_primary_id reason requested_by writes_stopped)}
+		],
+		[ undef, 'no primary at start', undef, undef ],
+		'the first primary has no predecessor');
+};
 
 my $line = changes(
 	'switchover requested',
@@ -112,7 +116,11 @@ is( slurp_file(file_of($primary)),
 	'a file that hangs holds up no commit');
 $database->end_fault($_, 'history_hangs') foreach $database->ids;
 $database->rejoin($old);
-is_deeply(lines_of($old), lines_of($primary), 'a rewound node has all lines');
+eventually
+{
+	is_deeply(lines_of($old), lines_of($primary),
+		'a rewound node has all lines')
+};
 
 $old = $primary;
 wait_for_files($database->ids);
@@ -149,7 +157,7 @@ rmdir file_of($_) . '.tmp' foreach $database->ids;
 wait_for_files($database->running);
 $database->reclone($old);
 $database->wait_for_standbys($primary);
-is_deeply(lines_of($old), lines_of($primary), 'so has a clone');
+eventually { is_deeply(lines_of($old), lines_of($primary), 'so has a clone') };
 
 $old = $primary;
 changes('primary aborted', sub { $database->stop('immediate', $old) });
@@ -188,7 +196,10 @@ is_deeply(
 	[ $before->[-1]{primary_id}, 'no primary at start', undef ],
 	'... of which nobody knows how long it took');
 $database->wait_for_log($old, qr/ignoring file .* because it is damaged/);
-is_deeply(lines_of($old), $lines, 'a damaged file is made good');
+eventually
+{
+	is_deeply(lines_of($old), $lines, 'a damaged file is made good');
+};
 
 #
 # pg_leaderctl
@@ -232,13 +243,16 @@ is((ctl('history', $database->patient_connection($primary)))[0],
 	0, 'that is no failure unless its server was named');
 
 $database->remove($old);
-is_deeply(
-	[
-		@{ lines_of($primary)->[$#$before] }
-		  {qw(old_primary_id old_primary_name)}
-	],
-	[ $old, $host ],
-	'a node that is removed is shown by its host');
+eventually
+{
+	is_deeply(
+		[
+			@{ lines_of($primary)->[$#$before] }
+			  {qw(old_primary_id old_primary_name)}
+		],
+		[ $old, $host ],
+		'a node that is removed is shown by its host');
+};
 
 $database->ask($primary, "ALTER EXTENSION pg_leader UPDATE TO '0.3'");
 $database->wait_for_standbys($primary);

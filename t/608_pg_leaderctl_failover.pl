@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use JSON::PP;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Process;
@@ -76,7 +77,7 @@ unlike($out, qr/in_recovery/, 'status: the role says that as well');
 (undef, $out) = ctl('status', '--json', $all);
 foreach my $status (map { $_->{status} } @{ $json->decode($out)->{nodes} })
 {
-	is_deeply(
+	is_deeply_now(
 		[ sort keys %$status ],
 		[ sort keys %{ $database->status($status->{node_id}) } ],
 		"status --json: all columns of node $status->{node_id}");
@@ -149,8 +150,7 @@ $database->ask_primary('CREATE ROLE nobody LOGIN');
 $primary = $database->wait_for_standbys($primary);
 foreach my $who ([$all], [$former], [$previous], [ '-U', 'nobody', $all ])
 {
-	my ($status, $told) =
-	  ctl('wait', '--for', 'writable', @$who);
+	my ($status, $told) = ctl('wait', '--for', 'writable', @$who);
 	is($status, 0, "wait --for writable: @$who");
 	like(
 		$told,
@@ -180,8 +180,7 @@ like(
 	'... as is told');
 
 $database->kill9($primary);
-($status, $out) =
-  ctl('wait', '--for=writable', '--json', $all);
+($status, $out) = ctl('wait', '--for=writable', '--json', $all);
 my $next = $json->decode($out)->{writable_node_id};
 is($status, 0,            'wait: until a standby is promoted');
 is($next,   1 - $primary, '... which is told');

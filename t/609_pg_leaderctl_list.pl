@@ -102,8 +102,7 @@ is( listed(2, 'name'),
 	'anna bert carl',
 	'... changes no name, nor does another join');
 like(on(1, qw(remove dora)), qr/^3: .*no node "dora"/, 'an unknown name');
-like(on(2, qw(wait --for=node=anna)),
-	qr/^0:/, 'wait takes a name');
+like(on(2, qw(wait --for=node=anna)),  qr/^0:/, 'wait takes a name');
 like(on(0, qw(is-leader --node=anna)), qr/^0:/, '... and so does is-leader');
 
 # --- Without arguments

@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Process;
@@ -79,7 +80,7 @@ my $starts = $database->starts($standby);
 answers($standby, [qw(reinit --dry-run)], 0,
 	qr/would replace the data by a clone of server 127/,
 	'a dry run');
-is($database->starts($standby), $starts, 'leaves the server alone');
+is_now($database->starts($standby), $starts, 'leaves the server alone');
 
 $database->stop('fast', $standby);
 append_to_file(data($standby) . "/$_", '') foreach "$table.9", 'notes';
@@ -170,7 +171,7 @@ answers(
 answers($primary, [qw(leave --dry-run)], 0,
 	qr/would end failover.*nothing was changed/s,
 	'a dry run');
-is($database->status($primary)->{membership_version},
+is_now($database->status($primary)->{membership_version},
 	$version, 'changes nothing');
 
 $database->node($primary)

@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
@@ -91,7 +92,8 @@ like(
 	qr/^1 .*paused before.*could not make the other nodes replicas.*were undone/s,
 	'a run gives up if the primary hands over after the plan is made');
 $primary = $cluster->wait_until_healthy;
-is( $cluster->value(
+is_now(
+	$cluster->value(
 		$primary,
 		q{SELECT count(*) FROM pg_leader_nodes WHERE wanted_role = 'voter'}),
 	3,

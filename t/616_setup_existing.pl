@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Ctl;
 use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
@@ -96,7 +97,8 @@ append_to_file($of_alter_system, '');
 set_up_ok($primary, qw(init --discard-unlogged));
 ok(unlink($of_alter_system),
 	'init leaves the temporary file of ALTER SYSTEM alone');
-is( $primary->safe_psql(
+is_now(
+	$primary->safe_psql(
 		'postgres', q{
 		SELECT current_setting('shared_preload_libraries'), current_setting('max_worker_processes'),
 			current_setting('wal_keep_size'), takes_writes, string_agg(slot_name, ',' ORDER BY slot_name)
@@ -113,7 +115,7 @@ my $file       = join_file($primary);
 my $text       = slurp_file($file);
 my ($password) = $text =~ /^password=(\w+)$/m;
 is((stat $file)[2] & 0777, 0600, 'the join file is private');
-unlike(server_log($primary), qr/$password|SCRAM-SHA-256\$/,
+unlike_now(server_log($primary), qr/$password|SCRAM-SHA-256\$/,
 	'the password is not logged');
 
 my $started =
@@ -181,7 +183,8 @@ set_up_fails(
 	qr/^1 .*has diverged from the cluster/s,
 	'and so is a standby of another timeline');
 $stray->stop('immediate');
-ok( nodes() eq 'voter' && !-e $clone->data_dir,
+ok_now(
+	nodes() eq 'voter' && !-e $clone->data_dir,
 	'these joins have changed nothing');
 
 # An existing standby.  It has paused its replay, as init has raised max_worker_processes.
@@ -216,7 +219,7 @@ set_up_fails(
 	[ 'join', $file ],
 	qr/^1 .*could not clone.*changes of this run were undone/s,
 	'a join that fails is undone');
-ok(nodes() eq 'voter replica' && !-e $clone->data_dir,
+ok_now(nodes() eq 'voter replica' && !-e $clone->data_dir,
 	'... in the cluster and on its host');
 unlink $unreadable;
 

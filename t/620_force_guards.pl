@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -103,7 +104,8 @@ $database->wait_for_sql($first,
 	'SELECT lsn IS NOT NULL FROM pg_leader_status');
 like(force($replica, '--dry-run'),
 	qr/^0 /, 'a dry run agrees when it has one');
-is( $database->node($replica)
+is_now(
+	$database->node($replica)
 	  ->safe_psql('postgres', 'SELECT node_count FROM pg_leader_status'),
 	4,
 	'... and changes nothing');
@@ -119,7 +121,8 @@ noted($_, 'given up when node 3 (%) forced a new one')
 # With them, it was a majority.
 $database->start($second);
 noted($second, 'given up when node 3 (%) forced a new one');
-is( $database->node($second)
+is_now(
+	$database->node($second)
 	  ->safe_psql('postgres', 'SELECT takes_writes FROM pg_leader_status'),
 	'f',
 	'the lost server is not elected when it returns');
@@ -134,10 +137,14 @@ like(
 join_replica($first);
 $database->wait_for_sql($first, 'SELECT count(*) = 3 FROM written');
 join_replica($witness, '--role=witness');
-is( $database->node($replica)->safe_psql(
-		'postgres',
-		q{SELECT string_agg(role, ' ' ORDER BY role) FROM pg_leader_nodes}),
-	'voter voter witness',
-	'the survivors join the new cluster');
+eventually
+{
+	is( $database->node($replica)->safe_psql(
+			'postgres',
+			q{SELECT string_agg(role, ' ' ORDER BY role) FROM pg_leader_nodes}
+		),
+		'voter voter witness',
+		'the survivors join the new cluster');
+};
 
 done_testing();

@@ -4,6 +4,7 @@ use strict;
 use warnings;
 
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
@@ -71,7 +72,7 @@ sub is_whole
 	commit();
 	$cluster->wait_for_sql($_, "SELECT count(*) = $rows FROM written")
 	  foreach @voters;
-	is_deeply(
+	is_deeply_now(
 		$cluster->ask_primary(
 			'SELECT node_count, min_copies FROM pg_leader_status'),
 		[ [ 4, 2 ] ],
@@ -106,8 +107,7 @@ $cluster->wait_for_note($_,
 foreach my $command (qw(list check))
 {
 	like(
-		join('',
-			ctl($command, '-d', $cluster->connstr($cluster->ids))),
+		join('', ctl($command, '-d', $cluster->connstr($cluster->ids))),
 		qr/no leader.*were restored or moved.*init --force --yes/s,
 		"\"$command\" names the cause and the command");
 }
@@ -130,7 +130,7 @@ like(
 	'a command on the witness forces the former standby with the newest data'
 );
 is_whole('all restored');
-unlike(join('', map { $cluster->log_of($_, $logged[$_]) } @voters),
+unlike_now(join('', map { $cluster->log_of($_, $logged[$_]) } @voters),
 	qr/pg_basebackup|pg_rewind/, '... without a clone or a rewind');
 
 # --- The primary is an original, and the standbys keep their state directories
@@ -156,7 +156,7 @@ my @commands = map {
 } $cluster->ids;
 is(scalar(grep { $_->finish } @commands),
 	4, 'the command succeeds on all nodes at once');
-unlike(
+unlike_now(
 	$cluster->log_of($primary, $logged),
 	qr/outcome of the request/,
 	'... and each learns the outcome');

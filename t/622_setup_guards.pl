@@ -3,6 +3,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -43,7 +44,7 @@ sub start_fails
 
 	append_to_file($automatic, "$settings\n");
 	ok(!$second->start(fail_ok => 1), $name);
-	like(server_log($second), $message, '... with the reason');
+	eventually { like(server_log($second), $message, '... with the reason') };
 	halt($second);
 	truncate $automatic, $length or die "could not truncate $automatic: $!";
 	return;
@@ -100,7 +101,7 @@ rename "$data.away", $data or die "could not restore $data: $!";
 $second->start;
 wait_until($second,
 	q{SELECT server_state = 'streaming' FROM pg_leader_status});
-unlike(
+unlike_now(
 	server_log($second),
 	qr/has lost its state/,
 	'with its data, the member goes on');
@@ -112,7 +113,7 @@ system_or_bail('rm', '-r', "$data.pg_leader/state");
 $second->start;
 wait_until($second,
 	'SELECT count(*) = 1 FROM pg_replication_slots WHERE temporary');
-is($second->safe_psql('postgres', 'SELECT count(*) FROM pg_leader_nodes'),
+is_now($second->safe_psql('postgres', 'SELECT count(*) FROM pg_leader_nodes'),
 	0, 'a node keeps WAL while it has no membership');
 
 done_testing();

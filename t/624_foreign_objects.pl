@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Ctl;
 use PgLeader::Setup;
 use PostgreSQL::Test::Cluster;
@@ -54,7 +55,7 @@ sub is_safe
 {
 	my ($name, $expected, $status, undef, $errors) = @_;
 
-	like("$status " . sprung(), qr/^$expected 0$/, $name) or diag $errors;
+	like_now("$status " . sprung(), qr/^$expected 0$/, $name) or diag $errors;
 	return;
 }
 
@@ -121,11 +122,12 @@ $first->safe_psql(
 	COMMIT});
 wait_until($first, "SELECT count(*) > 0 $watcher AND query ~ ',moved,'");
 $watch->kill_kill;
-is(sprung(), 0, 'an open connection follows the extension to another schema');
+is_now(sprung(), 0,
+	'an open connection follows the extension to another schema');
 
 is_safe('leave', 0, ctl('leave', '--yes', '-D', $first->data_dir));
 
 $first->psql('postgres', 'SELECT 1::oid = 1::regclass');
-is(sprung(), 1, 'a trap that is sprung is seen');
+is_now(sprung(), 1, 'a trap that is sprung is seen');
 
 done_testing();

@@ -10,6 +10,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use File::Copy qw(copy);
+use PgLeader::Assert;
 use PgLeader::Certificates;
 use PgLeader::Check;
 use PgLeader::Cluster;
@@ -97,7 +98,7 @@ my @findings = expect_only(
 	qr/^warning hba $other -: .* order of the rules/,
 	qr/^warning hba $other -: its pg_ident\.conf .* additional rule in line 1 /,
 	qr/^notice hba $replica /);
-unlike(
+unlike_now(
 	"@findings"
 	  . $database->value(
 		$primary, 'SELECT json_agg(a) FROM pg_leader_get_access() AS a'),
@@ -308,7 +309,8 @@ $database->ask_primary(
 	'statement_timeout = 1');
 $database->wait_for_sql($_, "SELECT to_regrole('powerless') IS NOT NULL")
   foreach $one, $other;
-is( $database->value(
+is_now(
+	$database->value(
 		$one,
 		"SELECT count(*) || coalesce(string_agg(finding, '; '), '') FROM pg_leader_check('1 min')"
 	),

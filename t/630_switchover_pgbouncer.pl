@@ -12,6 +12,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
 use PgLeader::Archive;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Limits;
 use PgLeader::Pooler;
@@ -142,7 +143,7 @@ END
 	'the script changes only the target of each entry');
 
 $database->wait_until_healthy;
-unlike(
+unlike_now(
 	$database->log_of($_),
 	qr/to "(?:diverged|rewinding|cloning)"/,
 	"node $_ was never rewound") foreach $database->ids;

@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use File::Copy qw(copy);
 use JSON::PP;
+use PgLeader::Assert;
 use PgLeader::Certificates;
 use PgLeader::Check;
 use PgLeader::Cluster;
@@ -161,7 +162,7 @@ my @findings = expect_only(
 	'TimeZone differs: .*"Europe/Paris"',
 	'DateStyle differs: .*"ISO, DMY"',
 	'default_transaction_read_only differs');
-unlike(
+unlike_now(
 	"@findings"
 	  . $database->value(
 		$primary,

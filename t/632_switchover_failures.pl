@@ -68,9 +68,8 @@ CREATE FUNCTION pg_leader_transfer(node integer) RETURNS integer LANGUAGE sql AS
 $$
 END
 
-my $all = $database->connstr($database->ids);
-
-my @patient    = ($PgLeader::Limits::pause_option, @both);
+my $all     = $database->connstr($database->ids);
+my @patient = ($PgLeader::Limits::pause_option, @both);
 
 sub standbys
 {
@@ -121,7 +120,8 @@ sub start_ctl
 	my @arguments = @_;
 	my $ctl       = { out => '', err => '' };
 
-	$ctl->{run} = IPC::Run::start([ 'pg_leaderctl', 'switchover', @arguments ],
+	$ctl->{run} =
+	  IPC::Run::start([ 'pg_leaderctl', 'switchover', @arguments ],
 		'<', \undef, '>', \$ctl->{out}, '2>', \$ctl->{err},
 		init => sub { setpgrp });
 	$ctl->{pid} = $ctl->{run}{KIDS}[0]{PID};
@@ -444,7 +444,7 @@ poolers_serve($database->wait_for_primary,
 ($next, $third) = standbys();
 my $former = $primary;
 my ($status, $out, $err) = ctl(
-	'switchover',                          $next,
+	'switchover',                         $next,
 	"$all options='-c test.node=$third'", $PgLeader::Limits::pause_option,
 	$first->options,                      "$console user=postgres",
 	'--pgbouncer-command=true');
@@ -465,7 +465,8 @@ is( join(' ', map { ($_->is_paused, $_->target) } @poolers),
 	'... the other one has, and both run');
 
 $database->wait_until_healthy;
-($status, $out) = ctl('switchover', $third, $database->patient_connection, @both);
+($status, $out) =
+  ctl('switchover', $third, $database->patient_connection, @both);
 is( "$status $out",
 	"0 node $third is already the primary; PgBouncer was pointed at it\n",
 	'no switchover');

@@ -306,7 +306,8 @@ is($http->code($standby, '/replica?lag=1MB'),
 	200, 'reads go on during an election');
 $database->reload(
 	$standby,
-	heartbeat_interval   => '100ms', %PgLeader::Limits::election);
+	heartbeat_interval => '100ms',
+	%PgLeader::Limits::election);
 answers($standby, 503, [qw(/replica /read-only /readiness /primary)],
 	'cut off');
 answers($standby, 200, [qw(/health /liveness)], 'cut off');

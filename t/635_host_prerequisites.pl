@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Check;
 use PgLeader::Process;
 use PgLeader::Cluster;
@@ -176,7 +177,7 @@ like(
 	qr/^warning library $other -: the database with OID \d+ cannot be used/m,
 	'a database in which no session can start');
 rename file_of($other, 'aside'), file_of($other, "$files/PG_VERSION");
-unlike(
+unlike_now(
 	slurp_file($database->node($other)->logfile),
 	qr/"pg_leader database check" \(PID \d+\) exited|FATAL: .* valid data directory/,
 	'... adds nothing to the log');

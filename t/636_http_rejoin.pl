@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Http;
 use PgLeader::Process;
@@ -84,7 +85,7 @@ $node->reload;
 is_busy_with($id, 'rewinding');
 kill 'CONT', $checkpointer;
 $http->wait_for_code($id, '/replica', 200);
-unlike(
+unlike_now(
 	$database->log_of($id, $from),
 	qr/could not listen/,
 	'the worker takes the port over');

@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Socket::INET;
 use JSON::PP;
+use PgLeader::Assert;
 use PgLeader::Ctl;
 use PgLeader::Http;
 use PgLeader::Process;
@@ -119,7 +120,7 @@ like(
 	join(' ', set_up($witness, @join, "--http-address=127.0.0.1:$port")),
 	qr/^1 .*cannot use TCP port $port/s,
 	'a port that is asked for is not replaced');
-is($first->safe_psql('postgres', 'SELECT count(*) FROM pg_leader_nodes'),
+is_now($first->safe_psql('postgres', 'SELECT count(*) FROM pg_leader_nodes'),
 	2, 'and the node is not added');
 
 set_up_ok($witness, @join, '--http-address=off');

@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Ctl;
 use PgLeader::Setup;
 use PostgreSQL::Test::Utils;
@@ -106,8 +107,11 @@ is(sql('CREATE TABLE kept (); SHOW work_mem'),
 
 my @options = grep { !/timeout_max/ } options_of($first);
 my (undef, $output) = ctl(@options, 'init');
-is(sql('SELECT election_timeout_max FROM pg_leader_status'),
-	'00:00:04.5', 'the longest election timeout follows the shortest');
+eventually
+{
+	is(sql('SELECT election_timeout_max FROM pg_leader_status'),
+		'00:00:04.5', 'the longest election timeout follows the shortest');
+};
 like(
 	$output,
 	qr/\A(?!.*wal_log_hints).*can log in with its password from any address/s,
@@ -193,7 +197,7 @@ my $third = server('third');
 set_up_ok($third, 'join', $file, '--replace=1');
 is((ctl('leave', '-D', $second->data_dir))[0],
 	0, 'a replaced node leaves without --yes');
-is(sql('SELECT wanted_role FROM pg_leader_nodes WHERE node_id = 1'),
+is_now(sql('SELECT wanted_role FROM pg_leader_nodes WHERE node_id = 1'),
 	'voter', '... and its successor keeps its role');
 is( $second->safe_psql('postgres', 'SHOW max_connections'),
 	sql('SHOW max_connections'),

@@ -197,8 +197,7 @@ SKIP:
 
 	skip 'this host has no name that a node can have', 2
 	  if $host eq 'localhost'
-	  || (ctl('-D', $first->data_dir, qw(alter 1), "--name=$host"))[0]
-	  != 0;
+	  || (ctl('-D', $first->data_dir, qw(alter 1), "--name=$host"))[0] != 0;
 	set_up_fails(
 		$third,
 		[ @beside, '--address=127.0.0.2' ],

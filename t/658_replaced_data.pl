@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
@@ -47,7 +48,7 @@ $database->note_ok(
 	'a rewind waits for a connection');
 $database->ask($primary, 'ALTER DATABASE postgres CONNECTION LIMIT -1');
 $database->wait_until_healthy;
-unlike(
+unlike_now(
 	$database->log_of($former, $from),
 	qr/takes a base backup/,
 	'... and does not become a clone');

@@ -86,8 +86,7 @@ is(in_sequence([0], 'switchover'),
 $primary = $cluster->wait_until_healthy;
 date_notes(0);
 my $changes = changes();
-IPC::Run::run(
-	[ qw(pg_leaderctl switchover -D), $cluster->node(1)->data_dir ],
+IPC::Run::run([ qw(pg_leaderctl switchover -D), $cluster->node(1)->data_dir ],
 	'<', \undef, '>pty>', \my $output);
 is(changes() - $changes, 1, '... and a user at a terminal') or diag $output;
 

@@ -8,6 +8,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
 use PgLeader::Ctl;
@@ -140,7 +141,8 @@ typed_ok(
 	1,
 	qr/node 2 could not start.*nothing was changed/s,
 	'each node verifies first');
-is( $cluster->value($primary, 'SELECT version FROM pg_leader_fetch_config()'),
+is_now(
+	$cluster->value($primary, 'SELECT version FROM pg_leader_fetch_config()'),
 	0,
 	'none of this was committed');
 
@@ -304,7 +306,7 @@ typed_ok(
 	$cluster, 0, ['restart'], 1,
 	qr/did not start with it.*No further node/s,
 	'a rolling restart stops at the first node');
-is(scalar(grep { $cluster->starts($_) != $starts[$_] } $cluster->ids),
+is_now(scalar(grep { $cluster->starts($_) != $starts[$_] } $cluster->ids),
 	1, 'and leaves the others alone');
 
 $cluster->stop_all('immediate');

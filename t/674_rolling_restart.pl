@@ -5,6 +5,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
 use PgLeader::Ctl;
@@ -24,7 +25,8 @@ sub restarts_ok
 
 	typed_ok($cluster, 0, [ 'restart', @$arguments ],
 		$status, $pattern, $name);
-	is( join(' ', grep { $cluster->starts($_) != $starts[$_] } $cluster->ids),
+	is_now(
+		join(' ', grep { $cluster->starts($_) != $starts[$_] } $cluster->ids),
 		$expected,
 		"... which restarts these nodes: $expected");
 	return;
@@ -117,6 +119,6 @@ typed_ok(
 	$cluster, 1, [qw(restart --timeout=3)], 1,
 	qr/has not returned/,
 	'a node does not return');
-is($cluster->starts(1), $starts, 'so the primary goes on');
+is_now($cluster->starts(1), $starts, 'so the primary goes on');
 
 done_testing();

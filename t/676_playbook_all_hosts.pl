@@ -7,6 +7,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Playbook;
 use PgLeader::Process;
@@ -121,7 +122,7 @@ is( PgLeader::Playbook->start($cluster, [0], qw(alter other --name=last))
 
 my $port = PgLeader::Cluster::Servers::free_udp_port();
 play_ok(\@all, 0, 'add', "127.0.0.1:$port", '--role=replica');
-is($cluster->ask_primary('SELECT count(*) FROM pg_leader_nodes')->[0][0],
+is_now($cluster->ask_primary('SELECT count(*) FROM pg_leader_nodes')->[0][0],
 	4, '... and adds one node');
 play_ok(\@all, 0, qw(alter 3 --name=fourth));
 play_ok(\@all, 0, qw(remove fourth));
@@ -168,7 +169,8 @@ $play = PgLeader::Playbook->start($cluster, [ 3, 4 ],
 $cluster->wait_for(sub { $play->has_ended }, 'the end of "join"');
 $cluster->note_whether_running($_) foreach 3, 4;
 is($play->statuses, '0 0', 'two hosts join at once') or diag $play->output;
-is( $cluster->ask_primary(
+is_now(
+	$cluster->ask_primary(
 		q{SELECT count(DISTINCT name) FROM pg_leader_get_servers()})->[0][0],
 	5,
 	'... and each gets a name of its own');

@@ -9,6 +9,7 @@ use warnings;
 use File::Basename;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
@@ -70,7 +71,7 @@ has_returned_ok($_, $own_value, qr/workers of pg_leader do not run/,
 	"node $_, which had no slot for its ticker, returns to the earlier value")
   foreach 0, 1;
 $cluster->wait_for(sub { started_with(2) =~ /'7'/ }, 'a good start');
-is_deeply(
+is_deeply_now(
 	[
 		$cluster->value(2, 'SHOW max_worker_processes'),
 		$cluster->starts(2) - $starts

@@ -7,6 +7,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
 use PostgreSQL::Test::Utils;
@@ -131,9 +132,15 @@ like(slurp_file($cluster->state_directory(1) . '/config.edited.1'),
 my $former = "host all former 127.0.0.1/32 trust\n";
 my $close  = "host all all all reject\n";
 share_ok($former . $rules . $close, [], 0, qr/applied/, 'a further change');
-is( $cluster->count_in_log($_, qr/reverting an edit/),
-	$_ == 1 ? 1 : 0,
-	"is no edit on node $_") foreach $cluster->ids;
+foreach ($cluster->ids)
+{
+	eventually
+	{
+		is( $cluster->count_in_log($_, qr/reverting an edit/),
+			$_ == 1 ? 1 : 0,
+			"is no edit on node $_");
+	};
+}
 foreach my $id ($cluster->ids)
 {
 	edit(
@@ -195,8 +202,6 @@ my $hex = unpack 'H*', 'sesame';
 $cluster->ask_primary('CREATE EXTENSION pg_stat_statements');
 foreach my $id ($cluster->ids)
 {
-	my $log = $cluster->log_of($id);
-
 	$cluster->wait_for_sql($id,
 		q{SELECT to_regclass('pg_stat_statements') IS NOT NULL});
 	my $statements = $cluster->value($id,
@@ -205,11 +210,11 @@ foreach my $id ($cluster->ids)
 		  && $statements !~ /sesame|$hex/,
 		"pg_stat_statements of node $id has the calls, without the password");
 
-	like(
-		$log,
+	$cluster->log_ok(
+		$id,
 		qr/statement: .*pg_leader_alter_config.*Query Text/s,
 		"node $id has logged the statements and their plans");
-	is(join('', grep { /sesame|$hex/ } split /^/, $log),
+	is_now(join('', grep { /sesame|$hex/ } split /^/, $cluster->log_of($id)),
 		'', 'but not the password');
 }
 

@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
 use PgLeader::Ctl;
@@ -52,11 +53,7 @@ sub begin
 
 	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
 	return IPC::Run::start(
-		[
-			'pg_leaderctl',                '-D',
-			$cluster->node($id)->data_dir,
-			@arguments
-		]);
+		[ 'pg_leaderctl', '-D', $cluster->node($id)->data_dir, @arguments ]);
 }
 
 sub statuses
@@ -79,20 +76,22 @@ sub can_log_in
 # On all hosts at once
 is(statuses(map { begin($_, qw(config set work_mem=5MB)) } $cluster->ids),
 	'0 0 0', 'the same change succeeds on all hosts at once');
-is(stored('version'), 1, 'and makes one version');
+is_now(stored('version'), 1, 'and makes one version');
 is( statuses(
 		begin(0, qw(config set deadlock_timeout=2s)),
 		begin(1, qw(config set temp_buffers=9MB)),
 		begin(2, qw(config set maintenance_work_mem=70MB))),
 	'0 0 0',
 	'so do different changes');
-is( $cluster->value(
+is_now(
+	$cluster->value(
 		$_,
 		q{SELECT string_agg(value, ' ' ORDER BY name) FROM pg_leader_config WHERE state = 'applied'}
 	),
 	'2s 70MB 9MB 5MB',
 	"node $_ has all of them") foreach $cluster->ids;
-is( $cluster->value($_, 'SELECT on_probation FROM pg_leader_get_proposal()'),
+is_now(
+	$cluster->value($_, 'SELECT on_probation FROM pg_leader_get_proposal()'),
 	'f',
 	"and node $_ knows that they are final") foreach $cluster->ids;
 
@@ -106,7 +105,7 @@ $cluster->wait_for_sql($primary,
 $open->query('COMMIT') // die $open->error;
 $open->close;
 $rival->{run}->finish;
-like(stored('settings'), qr/(?=.*'3s')(?=.*'71MB')/s,
+like_now(stored('settings'), qr/(?=.*'3s')(?=.*'71MB')/s,
 	'a change that has waited for another transaction builds on it')
   or diag $rival->{output};
 await_version(stored('version'));
@@ -221,7 +220,7 @@ foreach my $name (sort keys %signatures)
 		"the role of the nodes cannot confirm with $name");
 }
 $cluster->ask_primary(q{SELECT pg_leader_set_config('temp_buffers', '10MB')});
-like(
+like_now(
 	stored('settings'),
 	qr/'10MB'.*work_mem = '6MB'/s,
 	'a change waits for a proposal to expire, and does not make it final');
@@ -230,7 +229,8 @@ like(
 	[0],
 	qr/undone, as no new login has confirmed it within 2 s/,
 	'a confirmation that comes too late fails');
-is( $cluster->value(
+is_now(
+	$cluster->value(
 		$primary, 'SELECT expires_in IS NULL FROM pg_leader_get_proposal()'),
 	't',
 	'a change by a released function is final');
@@ -244,7 +244,7 @@ ok(!can_log_in($primary, '127.0.0.1'), 'a proposal locks everybody out');
 $cluster->wait_for(sub { can_log_in($_, '127.0.0.1') }, 'a login')
   foreach $cluster->ids;
 await_version($version + 1);
-unlike(stored('settings'), qr/extra/, 'it expires all the same');
+unlike_now(stored('settings'), qr/extra/, 'it expires all the same');
 $cluster->wait_for_log($primary, qr/taking back version $version /, 0);
 
 $version = propose('{"work_mem": "8MB"}', '15 s');
@@ -270,7 +270,8 @@ $cluster->wait_for(sub { !can_log_in($primary, '127.0.0.1') }, 'the lockout');
 $command->signal('KILL');
 $command->finish;
 kill 'CONT', $worker;
-is( $cluster->value(
+is_now(
+	$cluster->value(
 		$primary,
 		q{SELECT expires_in <= '30 s' FROM pg_leader_get_proposal()}),
 	't',
@@ -303,7 +304,8 @@ foreach my $options ([], ['--single-transaction'])
 	command_ok(
 		[ 'pg_restore', @server, '--clean', @$options, "$folder/dump" ],
 		"pg_restore --clean @$options");
-	is( stored(
+	is_now(
+		stored(
 			'settings || (SELECT name FROM pg_leader_get_servers() WHERE node_id = 0)'
 		),
 		"${settings}first",

@@ -9,6 +9,7 @@ use warnings;
 use File::Path qw(make_path remove_tree);
 use IO::Socket::INET;
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster::Servers ();
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
@@ -282,7 +283,8 @@ is( answer_of(
 	'3|7MB|1MB',
 	'with its own, it starts over, and a clone has the login and the work of the scripts'
 );
-is( answer_of(
+is_now(
+	answer_of(
 		"$primary dbname=postgres",
 		'SELECT min_copies FROM pg_leader_status'),
 	2,
@@ -296,11 +298,15 @@ like(
 stop(2, 'INT');
 remove_tree("$folder/volume2");
 start(2, '--role=replica');
-is( answer_of(
-		"$hosts[2] dbname=postgres",
-		'SELECT wanted_role FROM pg_leader_nodes WHERE is_self'),
-	'voter',
-	'a node that has lost its volume joins again, in the role that it had');
+eventually
+{
+	is( answer_of(
+			"$hosts[2] dbname=postgres",
+			'SELECT wanted_role FROM pg_leader_nodes WHERE is_self'),
+		'voter',
+		'a node that has lost its volume joins again, in the role that it had'
+	);
+};
 
 # An election may have cost node 0 a rejoin, in which it would not take new options.
 answer_of(

@@ -5,6 +5,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::RunNodes;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -67,18 +68,13 @@ my $standby = a_standby();
 
 # --- Commands in a standby's container
 
+is(($nodes->command($standby, qw(pg_leaderctl wait --for=writable)))[0],
+	0, '"wait" finds the primary');
 is( (   $nodes->command(
-			$standby, qw(pg_leaderctl wait --for=writable))
-	)[0],
-	0,
-	'"wait" finds the primary');
-is( (   $nodes->command(
-			$standby, qw(pg_leaderctl wait --for=writable --timeout=0))
-	)[0],
+			$standby, qw(pg_leaderctl wait --for=writable --timeout=0)))[0],
 	1,
 	'... but a health check is about this server');
-is( (   $nodes->command(
-			$standby, qw(pg_leaderctl config set work_mem=5MB)))[0],
+is( ($nodes->command($standby, qw(pg_leaderctl config set work_mem=5MB)))[0],
 	0,
 	'a setting is shared');
 
@@ -102,7 +98,11 @@ like(
 	$nodes->sql($standby, $settings),
 	qr/processes=30 \S+http_address=127.*connect_timeout=7.*=plpgsql,pg_leader ssl=on .*work_mem=9216/,
 	'the first node with new options follows a primary without TLS');
-is(is_pending($standby), 1, '... and reports that its sslmode has to wait');
+eventually
+{
+	is(is_pending($standby), 1,
+		'... and reports that its sslmode has to wait')
+};
 like(
 	$nodes->await(
 		'the state of work_mem',
@@ -117,7 +117,7 @@ like(
 replace($standby);
 is($nodes->sql($standby, $settings),
 	$before, 'the former options take it all back');
-is(is_pending($standby), 0, '... and nothing waits any more');
+eventually { is(is_pending($standby), 0, '... and nothing waits any more') };
 
 # As if a start with that option had been killed before it could record it.
 my $record = $nodes->data($standby) . '.pg_leader/run.options';
@@ -138,7 +138,8 @@ my $primary = $nodes->await_primary;
 my @order   = ((grep { $_ != $primary } 0 .. 2), $primary);
 
 replace($_, @tls) foreach @order[ 0, 1 ];
-is( join(' ', map { sslmode($_) . is_pending($_) } @order[ 0, 1 ]),
+is_now(
+	join(' ', map { sslmode($_) . is_pending($_) } @order[ 0, 1 ]),
 	'prefer1 prefer1',
 	'no node demands TLS while one lacks it');
 replace($order[2], @tls);
@@ -146,7 +147,7 @@ foreach my $id (0 .. 2)
 {
 	$nodes->await("the demand of node $id",
 		sub { sslmode($id) eq 'verify-full' });
-	is(is_pending($id) . admits_without_tls($id),
+	is_now(is_pending($id) . admits_without_tls($id),
 		'0', "node $id demands TLS once all have it");
 }
 $nodes->await(

@@ -5,6 +5,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PostgreSQL::Test::Utils;
@@ -46,7 +47,7 @@ sub goes_on
 
 	await_writes(@former);
 	await_offers($forced);
-	return unlike(join('', map { $cluster->log_of($_) } @former),
+	return unlike_now(join('', map { $cluster->log_of($_) } @former),
 		qr/was given up/, $about);
 }
 
@@ -101,17 +102,17 @@ $cluster->note_ok($_, $given_up, "node $_ learns that it was given up")
 $cluster->wait_for_sql($_,
 	'SELECT in_recovery AND term > 100 FROM pg_leader_status')
   foreach @former;
-like(join('', map { $cluster->log_of($_) } @former),
-	$given_up, 'the logs say so too');
+eventually
+{
+	like(join('', map { $cluster->log_of($_) } @former),
+		$given_up, 'the logs say so too');
+};
 
 # A script still has the list of servers from before the force.
 foreach my $command ('pause', 'resume', "switchover $forced")
 {
 	ctl_answers(
-		[
-			'-d',      $cluster->connstr(@former, $forced),
-			split ' ', $command
-		],
+		[ '-d', $cluster->connstr(@former, $forced), split ' ', $command ],
 		0,
 		qr/(the cluster is|node $forced) /,
 		"$command ignores the nodes that were given up");

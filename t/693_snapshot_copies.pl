@@ -9,6 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IO::Socket::INET;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Process;
@@ -64,11 +65,12 @@ $cluster->force(3);
 $cluster->note_ok(4, qr/was given up/, 'a force gives up the other copy');
 $cluster->wait_for_log($_, qr/ignoring the membership|was given up/)
   foreach @voters;
-unlike(
+unlike_now(
 	join('', map { $cluster->log_of($_) } @voters),
 	qr/was given up/,
 	'... but not the original cluster');
-is($cluster->status($primary)->{term}, $term, '... which has no election');
+is_now($cluster->status($primary)->{term}, $term,
+	'... which has no election');
 ok($cluster->takes_writes($primary), '... and accepts writes');
 
 $cluster->stop_all;
@@ -117,11 +119,11 @@ $cluster->wait_for(
 	'the force of the copy that has the most WAL');
 $cluster->wait_for_log(0,
 	qr/ignoring the membership that a server at "127\.0\.0\.1|was given up/);
-unlike(
+unlike_now(
 	$cluster->log_of(0),
 	qr/was given up/,
 	'copies that know its session do not give up the original cluster');
-is($cluster->status(0)->{term}, $term, '... which has no election');
+is_now($cluster->status(0)->{term}, $term, '... which has no election');
 ok($cluster->takes_writes(0), '... and accepts writes');
 
 done_testing();

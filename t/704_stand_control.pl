@@ -385,16 +385,8 @@ foreach my $count (3, 5)
 		my (@arguments) = @_;
 		my ($output, $errors) = ('', '');
 		IPC::Run::run(
-			[
-				'pg_leaderctl', "--config=$stand->{config}",
-				@arguments
-			],
-			'<',
-			\undef,
-			'>',
-			\$output,
-			'2>',
-			\$errors);
+			[ 'pg_leaderctl', "--config=$stand->{config}", @arguments ],
+			'<', \undef, '>', \$output, '2>', \$errors);
 		note "pg_leaderctl @arguments\n$output$errors";
 		return ($? >> 8, $output, $errors);
 	};

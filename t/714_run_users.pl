@@ -7,6 +7,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::RunNodes;
 use PgLeader::Stand;
 use PostgreSQL::Test::Utils;
@@ -58,14 +59,15 @@ system_or_bail('chmod', '-R', 'g+rwX', $volume);
 $nodes->start($standby);
 $nodes->await_ready($standby);
 is(inodes(), $inodes, 'with the group, it goes on with the same files');
-is($nodes->sql($standby, 'SELECT node_role FROM pg_leader_status'),
+is_now($nodes->sql($standby, 'SELECT node_role FROM pg_leader_status'),
 	'voter', '... and with its vote');
 
 system_or_bail('chown', '-R', $user, $volume);
 $nodes->{prefix} = [];
 like(
 	(   $nodes->command(
-			$standby, qw(pg_leaderctl list -D),
+			$standby,
+			qw(pg_leaderctl list -D),
 			$nodes->data($standby)))[1],
 	qr/primary/,
 	'root can use the login of an owner without a name');

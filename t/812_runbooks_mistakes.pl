@@ -9,6 +9,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Hosts;
 use PgLeader::Runbook;
 use Test::More;
@@ -57,7 +58,7 @@ END
 $site->run($_, 'server stop') foreach [0], [ 1, 2 ];
 $site->run([ 0 .. 2 ], $start);
 $site->check_rows('existing standbys');
-unlike(
+unlike_now(
 	$site->log_of($_),
 	qr/to "(?:cloning|rewinding|diverged|foreign data)"/,
 	"... db$_ keeps its data") foreach 0 .. 2;
@@ -134,8 +135,14 @@ $site->wait_for(
 		  0, 1;
 	},
 	'the smaller cluster to form, or to refuse');
-like($site->log_of($_), $refusal, "db$_ refuses to go on without them")
-  foreach 0, 1;
+foreach (0, 1)
+{
+	eventually
+	{
+		like($site->log_of($_), $refusal,
+			"db$_ refuses to go on without them");
+	};
+}
 $site->run([ 0, 1 ], 'server stop');
 $site->members(0 .. 2);
 $site->run([ 0 .. 2 ], list_of(3) . $start);

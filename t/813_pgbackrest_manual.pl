@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Hosts;
 use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
@@ -117,17 +118,20 @@ foreach my $id (0 .. 2)
 	$site->wait_for_value($id, 'TABLE orders', '42');
 	is(join(' ', $site->missing($id, @rows)),
 		'', "db$id has the table again, and all earlier rows");
-	is( $site->value(
-			$id,
-			'SELECT name FROM pg_leader_get_servers() WHERE node_id = pg_leader_node_id()'
-		),
-		"db$id",
-		'... and its name');
+	eventually
+	{
+		is( $site->value(
+				$id,
+				'SELECT name FROM pg_leader_get_servers() WHERE node_id = pg_leader_node_id()'
+			),
+			"db$id",
+			'... and its name');
+	};
 }
 check_passes('after the recovery');
 $site->follow($page, 'Take backups', blocks => [0]);
 is(backups(), 3, 'the new cluster takes backups');
-unlike(
+unlike_now(
 	$site->log_of(0),
 	qr/archive may lack|another server's file|archive refuses|cannot be used/,
 	'... and has never doubted its archive');

@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Hosts;
 use PgLeader::Runbook;
 use PostgreSQL::Test::Utils;
@@ -93,7 +94,8 @@ like(
 	attempt(3, $drill),
 	qr/^0 .*is the primary/s,
 	'without either, it makes a separate cluster');
-is( $site->value(
+is_now(
+	$site->value(
 		3, 'SELECT *, (SELECT term > 100 FROM pg_leader_status) FROM orders'),
 	'42|t',
 	'... at the target, and far from the timelines of the original');
@@ -229,7 +231,7 @@ unlink "$held/$early" or die "could not remove \"$held/$early\": $!";
 unlike($site->run([ 1 .. 3 ], "$join --replace-data -"),
 	qr/warning/, 'the hosts join, whether their servers run or not');
 $site->wait_for_value($_, 'TABLE orders', '42') foreach 1, 2;
-is($site->value(3, 'SELECT node_role FROM pg_leader_status'),
+is_now($site->value(3, 'SELECT node_role FROM pg_leader_status'),
 	'witness', '... and a witness remains one');
 
 done_testing();

@@ -11,6 +11,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Configuration;
 use PgLeader::Http;
@@ -74,7 +75,7 @@ system_or_bail('mv', $database->state_directory($standby), $moved);
 $database->set($standby, state_directory => $moved);
 $database->start($standby);
 wait_for_silence();
-unlike(
+unlike_now(
 	$database->log_of($standby),
 	qr/of node $standby is lost/,
 	'a moved state directory keeps its vote');

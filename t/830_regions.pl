@@ -8,6 +8,7 @@ use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
 use PgLeader::Hosts;
 use PgLeader::Runbook;
 use PgLeader::Runbook::Link;
@@ -54,14 +55,14 @@ note_commit_time();
 # --- There and back
 
 $site->follow('regions.md', 'Switch over to the other region');
-is(voters(), '345', 'the voters are in the second region');
+is_now(voters(), '345', 'the voters are in the second region');
 $site->check_rows('a swap');
 note_commit_time();
 note $site->run(
 	[0],
 	PgLeader::Runbook::quoted(
 		'regions.md', 'pg_leaderctl switchover --zone=a'));
-is(voters(), '012', 'the voters are back');
+is_now(voters(), '012', 'the voters are back');
 $site->check_rows('a swap back');
 
 # An election that a busy machine causes may take a rewind.
@@ -153,7 +154,7 @@ $site->run(
 	[0],
 	PgLeader::Runbook::quoted(
 		'regions.md', 'pg_leaderctl switchover --zone=a'));
-is(voters(), '012', 'the first region has the voters again');
+is_now(voters(), '012', 'the first region has the voters again');
 is( join(' ',
 		$site->missing($site->primary, @crossed, ($site->wait_for_rows)[-1])),
 	'',

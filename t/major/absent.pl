@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Major;
@@ -145,7 +146,7 @@ is($cluster->value($behind, 'SELECT sum(balance) FROM account'),
 $writer->wait_for_rows(10);
 $major->upgrade_ok($primary);
 $writer->check('an upgrade that has lost its primary');
-is($cluster->count_in_log($_, qr/takes a base backup/),
+is_now($cluster->count_in_log($_, qr/takes a base backup/),
 	0, "node $_ was not cloned")
   foreach $primary, @standbys;
 

@@ -5,6 +5,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::MajorKills;
 use Test::More;
 
@@ -114,7 +115,7 @@ refuses_undo($witness, 'once its new server has run, it refuses to go back');
 finishes($witness);
 
 $major->commits_ok('after the upgrade');
-is($cluster->count_in_log($standby, qr/takes a base backup/),
+is_now($cluster->count_in_log($standby, qr/takes a base backup/),
 	0, 'the standby was never cloned');
 is($cluster->value($primary, $extension),
 	$before, 'settings, names and privileges have stayed');
@@ -126,10 +127,10 @@ if ($is_complete)
 	my $offset = $cluster->log_size($primary);
 	$cluster->let_diverge($primary);
 	$cluster->rejoin($primary);
-	like(
-		$cluster->log_of($primary, $offset),
+	$cluster->log_ok(
+		$primary,
 		qr/Rewinding its data took/,
-		'the witness votes in a failover, with a rewind');
+		'the witness votes in a failover, with a rewind', $offset);
 }
 $major->data_ok('in the end');
 

@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::MajorKills;
 use Test::More;
 
@@ -28,7 +29,7 @@ $major->repeat_each_step($primary);
 $major->has_only_ok($primary,
 	$PgLeader::Major::to, 'the primary has only the new version');
 $major->commits_ok('after the upgrade');
-is($cluster->count_in_log($_, qr/takes a base backup/),
+is_now($cluster->count_in_log($_, qr/takes a base backup/),
 	0, "node $_ was never cloned")
   foreach $primary, $standby;
 $major->data_ok('after the upgrade');

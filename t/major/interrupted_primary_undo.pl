@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::MajorKills;
 use Test::More;
 
@@ -51,7 +52,7 @@ foreach my $id ($cluster->ids)
 		$PgLeader::Major::from, "node $id has gone back");
 }
 $major->commits_ok('... after that');
-is($cluster->count_in_log($_, qr/takes a base backup/),
+is_now($cluster->count_in_log($_, qr/takes a base backup/),
 	0, "node $_ was never cloned")
   foreach $primary, $standby;
 $major->data_ok('in the end');

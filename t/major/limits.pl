@@ -6,6 +6,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Major;
 use PostgreSQL::Test::Utils;
@@ -42,8 +43,8 @@ SKIP:
 		['--dry-run'],
 		qr/\A1: .*pg_upgrade has failed.*"pg_attver".*Use the latest minor release/s,
 		'a minor release of the new version that is too old is found');
-	is($cluster->starts($primary),  $starts, '... without a restart');
-	is($major->leftovers($primary), '',      '... and no file is left');
+	is_now($cluster->starts($primary), $starts, '... without a restart');
+	is($major->leftovers($primary), '', '... and no file is left');
 }
 $major->adapt;
 
@@ -103,7 +104,7 @@ like(
 	qr/fetching the result of pg_upgrade/,
 	'... by the result of pg_upgrade, as it has stopped at the last checkpoint'
 );
-is($cluster->count_in_log($late, qr/takes a base backup/),
+is_now($cluster->count_in_log($late, qr/takes a base backup/),
 	0, '... and needs no clone afterwards');
 $major->data_ok('after the upgrade');
 

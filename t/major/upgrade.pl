@@ -8,6 +8,7 @@ use warnings;
 
 use File::Path qw(make_path remove_tree);
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Ctl;
 use PgLeader::Major;
@@ -217,7 +218,7 @@ $major->run_ok(
 	$primary, ['--dry-run'],
 	qr/\A0: .*rehearsing.*can go from PostgreSQL $from to $to$/s,
 	'the rehearsal succeeds under load');
-is($cluster->starts($primary),
+is_now($cluster->starts($primary),
 	$starts, '... and no dry run has restarted the server');
 is(join('', map { $major->leftovers($_) } $cluster->ids),
 	'', '... or left a file');
@@ -256,7 +257,8 @@ ok(-l "$data/pg_wal", '... and the other its place for WAL');
 
 is(sql('postgres', sprintf $state, $term),
 	$before, 'members, settings, checksums and history have stayed');
-is( sql('postgres',
+is_now(
+	sql('postgres',
 		"SELECT term > $term AND NOT paused AND copies = 2 FROM pg_leader_status"
 	),
 	't',
@@ -300,10 +302,10 @@ my $offset = $cluster->log_size($former);
 $primary = $cluster->let_diverge($former);
 $cluster->rejoin($former);
 $cluster->wait_for_log($former, qr/ its data .*took \d+ s/, $offset);
-like(
-	$cluster->log_of($former, $offset),
+$cluster->log_ok(
+	$former,
 	qr/Rewinding its data took/,
-	'the former primary is rewound');
+	'the former primary is rewound', $offset);
 sql('shop',
 	'INSERT INTO scratch VALUES (1); INSERT INTO item (body) VALUES (\'after\')'
 );

@@ -78,10 +78,10 @@ is($cluster->let_diverge($primary),
 $cluster->commit_row;
 $cluster->rejoin($primary);
 $cluster->wait_for_log($primary, qr/ its data .*took \d+ s/, $offset);
-like(
-	$cluster->log_of($primary, $offset),
+$cluster->log_ok(
+	$primary,
 	qr/Rewinding its data took/,
-	'the former primary is rewound');
+	'the former primary is rewound', $offset);
 is( $cluster->value($primary, 'SELECT count(*) FROM written'),
 	$written + 1,
 	'... and has exactly the rows that were acknowledged');

@@ -75,9 +75,8 @@ sub exercise
 {
 	my $primary = $database->start_database;
 	# let_diverge() has the first thousand rows.
-	my $writer = PgLeader::Writer->start(
-		$database,
-		$database->patient_connection,
+	my $writer =
+	  PgLeader::Writer->start($database, $database->patient_connection,
 		1_000_000);
 	my $former = $primary;
 	$primary = $database->let_diverge($former);

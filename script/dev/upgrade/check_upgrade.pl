@@ -10,6 +10,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Limits;
 use PgLeaderPromises;
@@ -36,9 +37,9 @@ my $cluster = PgLeader::Cluster->new(
 	install_paths => [ map { "$hosts/$_/$bindir/.." } 0 .. 2 ],
 	conf          => 'max_connections = 100',   # as initdb noted for standbys
 	settings      => {
-		heartbeat_interval   => '100ms',
+		heartbeat_interval => '100ms',
 		%PgLeader::Limits::election,
-		enable_log           => 'on'
+		enable_log => 'on'
 	});
 
 sub log_file { return $cluster->node(0)->basedir . "/$_[0].log" }
@@ -266,9 +267,9 @@ sub upgrade
 	}
 	$cluster->set($id, on_leader_change => hook('new'));
 	restart($id, 'new');
-	is($cluster->status($id)->{standing},
+	is_now($cluster->status($id)->{standing},
 		'member', "node $id, upgraded: a member");
-	cmp_ok($cluster->status($id)->{term},
+	cmp_ok_now($cluster->status($id)->{term},
 		'>=', $term, "node $id, upgraded: knows its term");
 	is_undisturbed("node $id, upgraded");
 	check_views("node $id, upgraded");
@@ -349,8 +350,8 @@ $term = $cluster->status($back)->{term};
 install($back, $old_tree);
 $cluster->set($back, on_leader_change => hook('old'));
 restart($back, 'back');
-is($cluster->status($back)->{standing}, 'member', '0.1 again: a member');
-cmp_ok($cluster->status($back)->{term},
+is_now($cluster->status($back)->{standing}, 'member', '0.1 again: a member');
+cmp_ok_now($cluster->status($back)->{term},
 	'>=', $term, '0.1 again: knows its term');
 check_views('0.1 again');
 is_undisturbed('0.1 again');

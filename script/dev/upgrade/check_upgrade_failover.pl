@@ -9,6 +9,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
@@ -55,7 +56,7 @@ foreach my $id ($database->ids)
 {
 	ok(-s $database->state_directory($id) . '/progress',
 		"node $id runs the new version");
-	unlike(
+	unlike_now(
 		$database->log_of($id),
 		qr/pg_rewind|pg_basebackup|cannot be used|has less WAL/,
 		'... with the data that it had');
@@ -70,8 +71,7 @@ sub is_writable
 		command_ok(
 			[
 				"$tree/src/bin/pg_leaderctl", 'wait',
-				'--for=writable',
-				$database->patient_connection
+				'--for=writable',             $database->patient_connection
 			],
 			"$when: pg_leaderctl finds the primary");
 	}
@@ -96,10 +96,9 @@ my $back = ($primary + 1) % 3;
 $database->stop('fast', $back);
 system_or_bail("$old_tree/script/dev/stage.sh", "$hosts/$back");
 $database->rejoin($back);
-is( $database->value(
-		$back, 'SELECT pg_leader_version() FROM pg_leader_status'),
-	'0.2',
-	'the library of 0.2 follows again, and serves the view');
+$database->value_is(
+	$back, 'SELECT pg_leader_version() FROM pg_leader_status',
+	'0.2', 'the library of 0.2 follows again, and serves the view');
 
 # A node of 0.2 could not read a stored membership.
 $primary = $database->wait_until_healthy;
@@ -121,8 +120,8 @@ upgrade($back, 'fast');
 $database->store;
 $database->add foreach 1, 2;
 $primary = $database->wait_until_healthy;
-is($database->status($primary)->{copies},
-	3, 'grown to five nodes: each commit is on three');
+$database->status_is($primary, 'copies', 3,
+	'grown to five nodes: each commit is on three');
 
 # Only with the new nodes is there a majority.
 $database->kill9($_) foreach $primary, ($primary + 1) % 3;

@@ -10,6 +10,7 @@
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PgLeader::Ctl;
 use PgLeader::Process;
 use PgLeaderPromises;
@@ -159,10 +160,7 @@ sub switch_over
 
 	$primary = 1 - $primary;
 	command_ok(
-		[
-			"$tree/src/bin/pg_leaderctl", 'switchover',
-			$primary,                     $voters
-		],
+		[ "$tree/src/bin/pg_leaderctl", 'switchover', $primary, $voters ],
 		$about);
 	wait_until_healthy();
 	return;
@@ -375,7 +373,7 @@ if ($has_slots)
 		'reserved',
 		'the physical slot has its WAL');
 }
-unlike(
+unlike_now(
 	join('', map { server_log($_) } @nodes),
 	qr/pg_rewind|pg_basebackup -|cannot be used|has less WAL/,
 	'each node has kept its data');

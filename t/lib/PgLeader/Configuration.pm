@@ -33,7 +33,8 @@ sub typed_ok
 	delete local @ENV{qw(PGHOST PGPORT PGDATABASE)};
 
 	# The machine may have a server of its own at the default socket.
-	my ($status, $output, $errors) = ctl('-D', $cluster->node($id)->data_dir, @$arguments);
+	my ($status, $output, $errors) =
+	  ctl('-D', $cluster->node($id)->data_dir, @$arguments);
 	like("$status: $output$errors", qr/\A$expected: .*$pattern/s, $name);
 	return $output;
 }

@@ -27,6 +27,7 @@ use warnings;
 
 use parent 'PgLeader::Major';
 
+use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
 use PgLeader::Snapshot;
@@ -162,7 +163,7 @@ sub commits_ok
 
 	$cluster->commit_row;
 	my $primary = $cluster->wait_for_standbys($cluster->wait_for_primary);
-	is($cluster->value($primary, 'SELECT paused FROM pg_leader_status'),
+	is_now($cluster->value($primary, 'SELECT paused FROM pg_leader_status'),
 		'f', "$name: the cluster is not paused");
 	return $self->rows_ok($name,
 		grep { !$cluster->is_witness($_) } $cluster->running);

@@ -16,6 +16,7 @@ package PgLeader::Runbook::Tour;
 use strict;
 use warnings;
 
+use PgLeader::Assert;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
@@ -85,7 +86,7 @@ sub _maintain
 	my $standby = ($site->primary + 1) % 3;
 	$site->follow('nodes.md', 'Clone a standby again', host => $standby);
 	$site->check_rows('a new clone');
-	is($site->value($standby, 'SELECT standing FROM pg_leader_status'),
+	is_now($site->value($standby, 'SELECT standing FROM pg_leader_status'),
 		'member', '... has kept its vote');
 	return;
 }
@@ -271,8 +272,11 @@ sub _restore
 		replace => { recovery_target_time => '#' });
 	is(join(' ', $site->missing(0, @rows)),
 		'', 'the restore reaches the end of the archive');
-	is($site->value(0, 'SELECT takes_writes FROM pg_leader_status'),
-		't', '... and a new cluster accepts writes');
+	eventually
+	{
+		is($site->value(0, 'SELECT takes_writes FROM pg_leader_status'),
+			't', '... and a new cluster accepts writes');
+	};
 	return;
 }
 
