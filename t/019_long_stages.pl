@@ -1,7 +1,7 @@
-# The stages of "make check-long", and the choice among them by STAGES.
+# The parts of "make check-long": their choice, their time limit, and what is remembered of them.
 #
-# If this broke, a misspelled stage would pass without running a test, or a release
-# would be made without the upgrade from the earlier ones.
+# If this broke, a release would be made although a part had failed, had not run, or had
+# passed only on other code.
 
 use strict;
 use warnings;
@@ -11,62 +11,118 @@ use IPC::Run;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my $folder = PostgreSQL::Test::Utils::tempdir();
+my $top  = "$FindBin::RealBin/..";
+my $tree = PostgreSQL::Test::Utils::tempdir();
 
-# The user seems to be root.  This make only names its goal, and fails for one of them.
-my %stand_ins = (
-	id         => 'echo 0',
-	micromamba => 'exit 1',
-	make       => 'echo "made $1"; [ "$1" != fuzz ]');
-while (my ($name, $commands) = each %stand_ins)
+# A tree with the real scripts, and with parts that only say that they run.
+system_or_bail(
+	'sh',
+	'-c',
+	'cd "$0" && cp --parents "$@"',
+	$top,
+	qw(script/dev/environment.sh script/dev/mk/long.mk script/dev/test/check_long.sh),
+	$tree);
+append_to_file("$tree/script/dev/mk/long_parts.mk", <<'END');
+$(call part,slow,9,code,echo ran slow; test -e build/quick || sleep 600)
+$(call part,data,2,code,echo ran data; echo seed $(seed); printenv PARTS; true)
+$(call part,data-more,2,code,echo ran data-more; test ! -e build/broken)
+$(call part,pages/a,1,manual,echo ran pages/a)
+$(call part,pages/b,3,manual,echo ran pages/b; test ! -e build/edit || echo >>code.c)
+END
+append_to_file("$tree/$_", "\n") foreach qw(code.c README.md);
+mkdir "$tree/build";
+
+my $output;
+
+# Returns whether the command has succeeded, followed by the parts that have run.
+sub long
 {
-	append_to_file("$folder/$name", "#!/bin/sh\n$commands\n");
-	chmod 0755, "$folder/$name" or die "could not make $name executable: $!";
-}
-
-# Returns whether check.sh has succeeded, and its output.
-sub check
-{
-	my ($argument, $stages) = @_;
-
 	my $is_done = IPC::Run::run(
 		[
-			'env', '-i', "PATH=$folder:$ENV{PATH}", "STAGES=$stages",
-			"$FindBin::RealBin/../script/dev/test/check.sh", $argument
+			'env', '-i', "PATH=$ENV{PATH}", @_,
+			"$tree/script/dev/test/check_long.sh"
 		],
 		'>&',
-		\my $output);
-	return (!!$is_done, $output);
+		\$output);
+	return join ' ', $is_done ? 'done:' : 'not done:',
+	  $output =~ /^ran (\S+)$/mg;
 }
 
-# Returns whether these stages have passed, followed by the goals that they have made.
-sub goals_of
-{
-	my ($is_done, $output) = check('long', shift);
-	return [ $is_done, $output =~ /^made (\S+)$/mg ];
-}
+sub create { append_to_file("$tree/$_[0]", "\n"); return; }
 
+#
+# The choice
+#
+is(long('STAGES=data daat'), 'not done:',
+	'nothing runs if a name is unknown');
 like(
-	(check('--list', ''))[1],
-	qr/\Aupgrade\n.*^containers\n\z/ms,
-	'without STAGES, the upgrade and all other stages are chosen');
-is_deeply(
-	goals_of('memory, upgrade'),
-	[ !!1, qw(check-upgrade check-memory) ],
-	'only the named stages run, in their usual order');
-is_deeply(
-	goals_of('data'),
-	[ !!1, 'check-data' ],
-	'a name does not choose the longer ones that begin with it');
-is_deeply(
-	goals_of('fuzzers memory'),
-	[ !!0, qw(fuzz check-memory) ],
-	'a stage that fails is a failure, but does not end the run');
-is_deeply(goals_of('upgrade memroy'),
-	[ !!0 ], 'nothing runs if a name is unknown');
-like(
-	(check('long', 'memroy'))[1],
-	qr/no stage "memroy"; the stages are: upgrade /,
+	$output,
+	qr/no stage "daat"; the stages are: slow data data-more pages$/m,
 	'... and the error lists the stages');
+is(long('MINUTES=soon'), 'not done:', 'nor if the time is no number');
+is(long('MINUTES=0'),    'not done:', 'nor without any time');
+like($output, qr/^0 of 5 parts .*\n.* about 17 min/m, '... but all are left');
+is(long('STAGES=data', 'PARTS=few'),
+	'done: data',
+	'a name does not choose the longer ones that begin with it');
+unlike($output, qr/few/, 'no variable can narrow a part');
+my ($seed) = $output =~ /^seed (\d+)$/m;
+is(long('STAGES=pages/b'), 'done: pages/b', 'a part can be chosen');
+is( long('STAGES=pages, data'),
+	'done: pages/a',
+	'a stage has all of its parts, but those that have passed do not run');
+is(long('STAGES=data', 'AGAIN=1'), 'done: data', '... unless that is wanted');
+like($output, qr/^seed $seed$/m, 'the seed stays');
+is(long('STAGES=data', 'SEED=' . ($seed + 1)),
+	'done: data', 'a result does not count for another seed');
+
+#
+# Failures, and the limit
+#
+create('build/broken');
+create('build/quick');
+is( long(),
+	'not done: pages/a data-more pages/b slow',
+	'the shortest parts run first, also after one has failed');
+like($output, qr/^FAILED  data-more$/m, '... which is named');
+unlink "$tree/build/broken";
+is(long(), 'done: data-more', 'only that part runs again');
+like(
+	$output,
+	qr/^passed  data-more, but has failed/m,
+	'... and its failure is not forgotten');
+
+unlink "$tree/build/quick";
+like(long('STAGES=slow', 'AGAIN=1', 'MINUTES=0.03'),
+	qr/^not done:/, 'a part is stopped when the time is up');
+like($output, qr/^left    slow /m, '... and has neither passed nor failed');
+create('build/quick');
+is(long('MINUTES=100'), 'done: slow', 'the next run finishes');
+
+#
+# Changes of the tree
+#
+create('README.md');
+is( long(),
+	'done: pages/a pages/b',
+	'after a change of the manual, only the parts that read it run again');
+create('code.c');
+is( long(),
+	'done: pages/a data data-more pages/b slow',
+	'after a change of the code, all do');
+create('build/edit');
+long('STAGES=pages/b', 'AGAIN=1');
+like(
+	$output,
+	qr/tree has changed.*^left    pages\/b /ms,
+	'a result is not kept if the tree has changed meanwhile');
+
+#
+# The real parts
+#
+command_like(
+	[ "$top/script/dev/test/check_long.sh", '--list' ],
+	qr/\Aupgrade\n.*^mutants\n.*^containers\n\z/ms,
+	'the upgrade and all other stages are listed');
 
 done_testing();

@@ -37,11 +37,11 @@ jobs:
         shell: bash
         run: |
           {
-            printf 'make check-versions VERSIONS=%s\n' 15 16 17 18
+            printf 'make check-versions OPTIMIZE=1 VERSIONS=%s\n' 15 16 17 18
             echo .ci/run
             if [ "$GITHUB_EVENT_NAME" = schedule ] || [ "$GITHUB_EVENT_NAME" = workflow_dispatch ]; then
-              echo make check-all
-              script/dev/test/check.sh --list | sed 's/^/make check-long STAGES=/'
+              echo make check-all OPTIMIZE=1
+              script/dev/test/check_long.sh --list | sed 's/^/make check-long STAGES=/'
             fi
           } | jq --raw-input --null-input --raw-output '"commands=\([inputs])"' >>"$GITHUB_OUTPUT"
 
@@ -84,5 +84,7 @@ jobs:
         uses: actions/upload-artifact@v4
         with:
           name: logs-${{ strategy.job-index }}
-          path: tmp_check
+          path: |
+            tmp_check
+            build/versions
           if-no-files-found: ignore

@@ -1,0 +1,52 @@
+# long_parts.mk: the parts of "make check-long", for long.mk.
+#
+#	$(call part,NAME,MINUTES,READS,COMMAND)
+#
+# NAME is that of a stage, or STAGE/PART.  MINUTES is a rough guess for two processors; the shortest
+# parts run first, so that a short run has a result too.  READS is "manual" if the part executes
+# pages of the manual, and otherwise "code".  No part should take much more than half an hour,
+# because one that is interrupted has to begin again.
+
+data := make check-data SEED=$(seed)
+
+$(foreach release,0.1 0.2 0.3 0.4, \
+	$(call part,upgrade/$(release),3,code,make check-upgrade RELEASES=$(release)))
+$(foreach batch,0 1 2 3, \
+	$(call part,simulator/$(batch),4,code,make sim SEEDS=5000 FIRST=$(shell expr $(seed) + 5000 \* $(batch))))
+$(call part,explorer,20,code,make explore)
+$(call part,fuzzers,14,code,make fuzz)
+$(call part,planted-bugs,10,code,make explore BOUNDS=planted)
+
+# The mutants, by the beginning of the path of their test.
+mutants_with = $(basename $(notdir $(shell grep -lE '^Test: $(1)' src/test/mutants/*.mutant)))
+mutants_without = $(filter-out $(call mutants_with,$(1)),$(call mutants_with,))
+$(call part,mutants/server,8,manual,make mutants MUTANTS='$(call mutants_with,src/test/server/)')
+$(call part,mutants/simulator,15,manual,make mutants MUTANTS='$(call mutants_with,src/test/sim)')
+$(call part,mutants/tap,15,manual,make mutants MUTANTS='$(call mutants_with,t/)')
+$(call part,mutants/core,8,manual,make mutants MUTANTS='$(call mutants_without,(src/test/server/|src/test/sim|t/))')
+
+$(call part,data,13,code,$(data))
+$(call part,data-changing,14,code,$(data) LAYOUT=changing)
+$(call part,data-fixed,13,code,$(data) LAYOUT=fixed)
+$(call part,data-witness,13,code,$(data) LAYOUT=witness)
+$(call part,data-consumers,13,code,$(data) CONSUMERS=1)
+$(call part,data-power,15,code,$(data) POWER=1)
+$(call part,data-slow,22,code,$(data) FAULTS=slow SECONDS=1200)
+$(call part,data-busy,12,code,$(data) FAULTS=busy SECONDS=600)
+
+# This run has to fail, and for that reason.
+$(call part,data-unsynced,3,code,! $(data) POWER=unsynced >build/long/unsynced.out 2>&1 && \
+	grep 'acknowledged commits are lost' build/long/unsynced.out || ! cat build/long/unsynced.out)
+
+$(call part,stand,8,code,make check-stand SEED=$(seed) PROVE_TESTS=t/708_stand_nemesis.pl)
+$(call part,leaks,4,code,script/dev/install_packages.sh check && script/dev/test/check.sh leaks)
+$(call part,memory/asan,3,code,make check-memory TOOL=asan)
+$(call part,memory/valgrind,12,code,make check-memory TOOL=valgrind)
+$(foreach version,15 16 17 18, \
+	$(call part,versions/$(version),6,manual,make check-versions VERSIONS=$(version)))
+$(foreach from,15 17,$(foreach file,$(sort $(wildcard t/major/*.pl)), \
+	$(call part,major-$(from)/$(basename $(notdir $(file))),$(if $(findstring interrupted,$(file)),25,3),manual, \
+		make check-major FROM=$(from) TO=18 MAJOR_TESTS=$(file))))
+$(call part,deb,25,manual,make check-deb)
+$(call part,deb-13,26,manual,make check-deb DEBIAN=13)
+$(call part,containers,31,manual,make check-containers)
