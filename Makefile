@@ -25,8 +25,10 @@
 #:                        PROVE_FLAGS='-j 4 -v' are options for prove
 #:   make check-all       that and all other deterministic tests; none may be skipped (root)
 #:   make check-long      upgrades, fresh random seeds, fuzzers, mutants, memory checkers, all
-#:                        versions of PostgreSQL, the package (root; many hours); SEED=n repeats
-#:                        a run, and STAGES='upgrade memory' runs only those stages
+#:                        versions of PostgreSQL, the package (root; many hours).  It runs
+#:                        what has not passed on this build yet, and says what is left;
+#:                        MINUTES=40 limits the time, STAGES='upgrade memory' chooses stages,
+#:                        SEED=n sets the seed, and AGAIN=1 repeats what has passed
 #:
 #: Parts of these
 #:   make check-core      what needs no server: unit tests, stories, a short run of
@@ -56,7 +58,7 @@
 #:                        a writing client (root, micromamba); CHROOT=dir says where (5 GiB)
 #:   make check-versions  make check on PostgreSQL 15 to 18, or on VERSIONS='17 18'; those
 #:                        not installed come from conda-forge (needs micromamba);
-#:                        CHROOTS=dir keeps them for later runs, 200 MB each
+#:                        CHROOTS=dir says where (build/postgres, 200 MB each)
 #:   make check-major     "pg_leaderctl upgrade" from PostgreSQL FROM=15 to TO=18, which come
 #:                        as for check-versions; STEP_STRIDE=23 kills it at fewer steps
 #:   make soak            TAP tests over and over, for HOURS=1 or until one fails
@@ -87,7 +89,8 @@
 #:   make fuzz            any bytes at all for whatever parses something, and for the core:
 #:                        libFuzzer, for SECONDS=600 in all; TARGETS='wire state' for
 #:                        some of src/test/fuzz only
-#:   make mutants         break each rule of docs/internals/correctness.md, and check that a test fails
+#:   make mutants         break each rule of docs/internals/correctness.md, and check that a test fails;
+#:                        MUTANTS='name name' for some of src/test/mutants only
 #:   make replay          feed the core what algorithm logs of real servers say that it
 #:                        was given, and compare: LOG=file or LOG='file file ...'
 #:   make coverage        the lines of each folder that the unit, regression and TAP tests reach;
@@ -97,6 +100,9 @@
 #: Change
 #:   make format          lay out C and Perl, renew typedefs.list and the generated pages
 #:   make lint            layout, layers, exports, static analysis, hygiene
+#:
+#: The demo, the tests and the lint share one build for each version of PostgreSQL, in
+#: build/pgVERSION, which is not optimized.  With OPTIMIZE=1 they use what "make" builds.
 #:
 #: All but "make", "make install" and "make clean" install the Debian packages that
 #: they lack first.  With NO_INSTALL=1 nothing is installed, by apt, debootstrap or
@@ -124,7 +130,7 @@ REGRESS = $(filter-out pg_leader--%,$(sort $(basename $(notdir $(wildcard sql/*.
 REGRESS_OPTS = --temp-instance=tmp_regress --temp-config=regress.conf
 TAP_TESTS = 1
 
-EXTRA_CLEAN = build tmp_regress
+EXTRA_CLEAN = build tmp_regress $(OBJS:.o=.d)
 
 # Beside the extension: what users run, and what they read.  Both lie in the
 # order of this tree, so that the scripts find each other, and the links and the
@@ -209,10 +215,13 @@ $(SERVER_OBJS): private override CFLAGS += -Wno-unused-parameter -Wno-sign-compa
 endif
 
 # Distributions build PostgreSQL without dependency tracking, and PGXS follows
-# suit.  Instead, a change to any header or to the flags rebuilds all.
-$(OBJS): $(wildcard src/*.h src/*/*.h src/failover/*/*.h) build/flags
+# suit.  So the compiler is asked here which headers each object needs.  A change
+# of the flags or of the server rebuilds all, as a package's headers may be old.
+$(OBJS): private override CFLAGS += -MMD -MP
+-include $(OBJS:.o=.d)
+$(OBJS): build/flags
 build/flags: FORCE
-	@mkdir -p build; echo "$(CC) $(CFLAGS) $(CPPFLAGS)" > $@.new; \
+	@mkdir -p build; echo "$(VERSION) $(CC) $(CFLAGS) $(CPPFLAGS)" > $@.new; \
 	cmp -s $@.new $@ && rm $@.new || mv $@.new $@
 src/http/server.o: build/with_http
 build/with_http: FORCE
@@ -296,7 +305,7 @@ check-all:
 
 check-long:
 	@$(DEV)/install_packages.sh check stand versions
-	@$(DEV)/test/check.sh long
+	@$(DEV)/test/check_long.sh
 
 check-containers:
 	@$(DEV)/install_packages.sh containers
@@ -322,7 +331,7 @@ check-major:
 
 check-memory:
 	@$(DEV)/install_packages.sh memory
-	@$(DEV)/test/as_test_user.sh $(DEV)/test/check_memory.sh $(TOOL)
+	@OPTIMIZE=0 $(DEV)/test/as_test_user.sh $(DEV)/test/check_memory.sh $(TOOL)
 
 check-stand:
 	@$(DEV)/install_packages.sh stand
@@ -362,7 +371,7 @@ fuzz:
 
 mutants:
 	@$(DEV)/install_packages.sh check
-	@$(DEV)/test/mutants.sh
+	@$(DEV)/test/mutants.sh $(MUTANTS)
 
 replay:
 	@$(DEV)/install_packages.sh core

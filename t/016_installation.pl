@@ -52,7 +52,7 @@ sub in_root
 	return "$root$resolved";
 }
 
-system_or_bail('make', '-s', '-C', $top, 'install', "DESTDIR=$root");
+system_or_bail("$top/script/dev/build.sh", 'install', "DESTDIR=$root");
 
 #
 # What the documents name is there
@@ -119,7 +119,7 @@ is("@naming_the_tree", '', 'no installed text names the source tree');
 # Nothing is left
 #
 append_to_file("$scripts/hooks/of_mine.sh", "#!/bin/sh\n");
-system_or_bail('make', '-s', '-C', $top, 'uninstall', "DESTDIR=$root");
+system_or_bail("$top/script/dev/build.sh", 'uninstall', "DESTDIR=$root");
 is(join("\n", installed_files()),
 	"$scripts/hooks/of_mine.sh",
 	'uninstalled, but for a file of somebody else');

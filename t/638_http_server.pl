@@ -247,25 +247,24 @@ SKIP:
 }
 
 #
-# A build without the library; the objects of this tree spare most of the work.
+# A build without the library; the objects of the shared build spare most of the work.
 #
 
-my $tree = PostgreSQL::Test::Utils::tempdir();
-system_or_bail(
-	'sh',
-	'-c',
-	'cd "$0" && cp -a --parents Makefile pg_leader.control src $(ls -d build/flags) "$1"',
-	"$FindBin::RealBin/..",
-	$tree);
+my $tree  = PostgreSQL::Test::Utils::tempdir();
+my $build = "$FindBin::RealBin/../script/dev/build.sh";
 
 # That of the temporary installation comes first, and has no headers.
 my ($pg_config) =
   grep { -x && -e `'$_' --includedir-server` =~ s{\n}{/postgres.h}r }
   $ENV{PG_CONFIG} // (), map { "$_/pg_config" } split /:/, $ENV{PATH};
 {
-	delete local @ENV{qw(MAKEFLAGS MAKELEVEL)};
-	system_or_bail(qw(make -s -C), $tree, "PG_CONFIG=$pg_config",
-		'with_http=no');
+	local $ENV{PG_CONFIG} = $pg_config;
+	chomp(my $shared = `'$build' --folder`);
+	$shared = "$FindBin::RealBin/../$shared";
+	system_or_bail('cp', '-a', "$shared/.", $tree) if -d $shared;
+
+	local $ENV{BUILD_FOLDER} = $tree;
+	system_or_bail($build, 'with_http=no');
 }
 unlike(slurp_file("$tree/pg_leader.so"),
 	qr/libmicrohttpd\.so|MHD_/, 'the extension builds without libmicrohttpd');

@@ -42,11 +42,18 @@ check_count()
 	esac
 }
 
+# The major version of the PostgreSQL that PG_CONFIG names.
+pg_version()
+{
+	[[ $("$PG_CONFIG" --version) =~ ^PostgreSQL\ ([0-9]+) ]] || die "\"$PG_CONFIG\" names no version of PostgreSQL"
+	echo "${BASH_REMATCH[1]}"
+}
+
 # The files of the tree, without what is built.
 tree_files()
 {
 	find . \( -path ./.git -o -path ./build -o -path './tmp_*' -o -path ./results -o -path ./log \) -prune \
-		-o -type f ! -name '*.o' ! -name '*.so' ! -name '*.bc' ! -name '*.a' \
+		-o -type f ! -name '*.o' ! -name '*.so' ! -name '*.bc' ! -name '*.a' ! -path './src/*.d' \
 		! -path ./src/exports.list ! -path ./src/bin/pg_leaderctl ! -path './regression.*' -printf '%P\n' | sort
 }
 
@@ -69,19 +76,32 @@ use_temporary_installation()
 	mkdir -p tmp_check/log
 }
 
-# copy_tree FOLDER [PATH...]: with the extension's objects, so that the copy need
-# not compile them again, and with these paths below build.  The POSIX format
-# keeps the fractions of seconds, which make compares.
+# copy_tree FOLDER [PATH...]: the sources, and these paths below build.  Without paths, the shared
+# build is brought up to date here and copied, so that no copy has to compile it.
 copy_tree()
 {
 	local folder=$1 path
 	shift
-	tar --format=posix --mode=u+w --exclude=./.git --exclude=./build --exclude='./tmp_*' -cf - . |
-		tar -C "$folder" --no-same-owner -xf -
-	for path in build/flags build/with_http "$@"; do
-		[ ! -e "$path" ] || cp -R --parents --preserve=timestamps "$path" "$folder"
-	done
-	[ ! -d "$folder/build" ] || chmod -R u+w "$folder/build"
+	if [ $# -eq 0 ]; then
+		[ ! -w . ] || script/dev/build.sh || return
+		set -- "$(script/dev/build.sh --folder)"
+	fi
+
+	# The POSIX format keeps the fractions of seconds, which make compares.
+	{
+		tree_files
+		for path; do
+			[ ! -e "$path" ] || echo "$path"
+		done
+	} | tar --format=posix --mode=u+w -T - -cf - | tar -C "$folder" --no-same-owner -xf -
+}
+
+# After sudo, the tree's owner must be able to build again.  A file with several links may
+# belong to micromamba's cache too.
+return_build_to_owner()
+{
+	[ "$(id -u)" -ne 0 ] || [ -O "$top" ] || [ ! -d "$top/build" ] ||
+		find "$top/build" -uid 0 \( -type d -o -links 1 \) -exec chown -h --reference="$top" {} +
 }
 
 # The TAP tests among these that need root.

@@ -1,9 +1,9 @@
 #!/bin/bash
 # stage.sh STAGE
 #
-# Builds the extension and makes a temporary installation below the directory
-# STAGE: a copy of PostgreSQL's programs, libraries and share files, with the
-# extension installed into it.  A server finds its files relative to its own
+# Makes a temporary installation below the directory STAGE: a copy of
+# PostgreSQL's programs, libraries and share files, with the extension from
+# build.sh installed into it.  A server finds its files relative to its own
 # executable (hence copies, no links), so nothing else is written.
 #
 # STAGE/env, to be sourced, puts the copy first in PATH and sets:
@@ -17,8 +17,6 @@ set -euo pipefail
 mkdir -p "$1"
 stage=$(cd "$1" && pwd)
 
-make -s -j"$(nproc)" all
-
 bindir=$("$PG_CONFIG" --bindir)
 pkglibdir=$("$PG_CONFIG" --pkglibdir)
 sharedir=$("$PG_CONFIG" --sharedir)
@@ -31,7 +29,7 @@ if [ ! -x "$stage$bindir/postgres" ] || [ "$bindir/postgres" -nt "$stage$bindir/
 		-cf - "${bindir#/}" "${pkglibdir#/}" "${sharedir#/}" |
 		tar -C "$stage" -m -xf -
 fi
-make -s install DESTDIR="$stage"
+script/dev/build.sh install DESTDIR="$stage"
 
 if [ "$("$stage$bindir/pg_config" --pkglibdir)" = "$pkglibdir" ]; then
 	echo "warning: this PostgreSQL is not relocatable, so it will look for pg_leader in $pkglibdir;" \

@@ -19,6 +19,8 @@ endif
 # Debian keeps the static libraries in pkglibdir, others in libdir.
 PG_LIBS_INTERNAL = -L$(pkglibdir) -L$(libdir) -lpgfeutils -lpgcommon -lpgport $(libpq_pgport)
 
+EXTRA_CLEAN = $(OBJS:.o=.d)
+
 # Bitcode is for what runs in a server.
 override with_llvm = no
 
@@ -31,7 +33,9 @@ include $(PGXS)
 override LIBS := $(filter -lcrypto,$(LIBS)) -ldl -lm
 
 # As in the Makefile of the source tree: PGXS may know no dependencies.
-$(OBJS): Makefile $(wildcard *.h */*.h ../common/*.h ../raft/*.h) ../../pg_leader.control ../../build/flags
+$(OBJS): private override CFLAGS += -MMD -MP
+-include $(OBJS:.o=.d)
+$(OBJS): Makefile ../../pg_leader.control ../../build/flags
 
 common_%.o: ../common/%.c
 	$(CC) $(CFLAGS) $(CPPFLAGS) -DFRONTEND -c -o $@ $<

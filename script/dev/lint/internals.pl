@@ -1,10 +1,11 @@
 #!/usr/bin/perl
-# internals.pl FILE...: prints each place where one of these files of the product touches
+# internals.pl BUILD FILE...: prints each place where one of these files of the product touches
 # PostgreSQL's internals, although it is not in src/internals.  No output means no finding.
 #
 # The check is closed: src/internals/public.txt lists what the other folders may use of the
-# server, and all else is refused.  It runs at the top of a tree that has been built, as it
-# reads the symbols of the object files.  PG_CONFIG names the PostgreSQL of that build.
+# server, and all else is refused.  It runs at the top of the tree, and reads the symbols of the
+# object files in the folder BUILD.  PG_CONFIG names the PostgreSQL of that build.  If build.sh has
+# joined files, a symbol is reported for the first of them.
 #
 # The names behind macros differ between versions, so names and symbols are checked only with
 # PostgreSQL 15.  That is enough, because code outside of the folder is the same for all.
@@ -13,6 +14,7 @@ use warnings;
 
 use Memoize;
 
+my $build     = shift;
 my $list_file = 'src/internals/public.txt';
 my $pg_config = $ENV{PG_CONFIG} || 'pg_config';
 chomp(my $server_include = `$pg_config --includedir-server`);
@@ -273,12 +275,14 @@ check_version_switches($_) for @outside;
 
 # The others are programs and libraries of their own, or see no header of the server.
 my @in_server = grep { !m!^src/(bin|raft|wire)/! } @outside;
-my $needed_by =
-  undefined_symbols(map { s/\.c$/.o/r } grep { /\.c$/ } @in_server);
+my $needed_by = undefined_symbols(
+	map  { "$build/" . s/\.c$/.o/r }
+	grep { /\.c$/ && -e "$build/$_" } @in_server);
 
 # What the library imports without a version is the server's, libpq's or libmicrohttpd's.
 my $imports =
-  undefined_symbols('--dynamic', 'pg_leader.so')->{'pg_leader.so'};
+  undefined_symbols('--dynamic', "$build/pg_leader.so")
+  ->{"$build/pg_leader.so"};
 my %is_of_server = map { $_ => 1 } grep { !/@|^(_|PQ|MHD_)/ } @$imports;
 
 for my $file (@in_server)
@@ -286,11 +290,15 @@ for my $file (@in_server)
 	check_includes($file);
 	check_assignments($file);
 	check_calls($file);
-	next unless $is_oldest;
-	check_names($file);
+	check_names($file) if $is_oldest;
+}
+
+# Only now are the headers of all files known that share an object file.
+for my $file ($is_oldest ? @in_server : ())
+{
 	check_symbols($file,
 		grep { $is_of_server{$_} }
-		  @{ $needed_by->{ $file =~ s/\.c$/.o/r } // [] });
+		  @{ $needed_by->{ "$build/" . $file =~ s/\.c$/.o/r } // [] });
 }
 
 # The README has to keep up with the folder, and with the files that move.

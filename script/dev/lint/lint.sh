@@ -33,6 +33,14 @@ mapfile -t c_files < <(printf '%s\n' "${files[@]}" | grep -E '^src/.*\.[ch]$')
 mapfile -t product_files < <(printf '%s\n' "${c_files[@]}" | grep -v /test/)
 mapfile -t shell_files < <(printf '%s\n' "${files[@]}" | grep -E '\.sh$|^\.ci/run$')
 
+build=$(script/dev/build.sh --folder)
+
+# Says something only if it fails.
+build_extension()
+{
+	script/dev/build.sh >"$scratch/build.out" 2>&1 || ! cat "$scratch/build.out"
+}
+
 # What a file includes as "...".
 includes_of()
 {
@@ -212,13 +220,13 @@ check_pure_rules()
 # SQL script names, the workers' entry points, and what every library has.
 check_exports()
 {
-	make -s -j"$(nproc)" all || return
+	build_extension || return
 	{
 		printf '%s\n' _PG_init Pg_magic_func
 		cat "${c_files[@]}" | sed -nE 's/^PG_FUNCTION_INFO_V1\((\w+)\).*/\1\npg_finfo_\1/p'
 		cat "${c_files[@]}" | grep -oE 'PGDLLEXPORT[^;()]*\(' | sed -E 's/.*\W(\w+)\($/\1/'
 	} | sort -u >"$scratch/meant"
-	nm -D --defined-only pg_leader.so | awk '{ print $NF }' | sort >"$scratch/exported"
+	nm -D --defined-only "$build/pg_leader.so" | awk '{ print $NF }' | sort >"$scratch/exported"
 	comm -13 "$scratch/meant" "$scratch/exported" | sed 's/$/ is exported, but no entry point/'
 	comm -23 "$scratch/meant" "$scratch/exported" | sed 's/$/ is an entry point, but not exported/'
 
@@ -234,9 +242,9 @@ check_exports()
 check_imports()
 {
 	"$PG_CONFIG" --version | grep -q ' 15\.' || return 0
-	make -s -j"$(nproc)" all || return
+	build_extension || return
 	grep -v '^#' src/imports.txt | LC_ALL=C sort >"$scratch/reviewed"
-	nm -D --undefined-only pg_leader.so | awk '$NF !~ /@|^_/ { print $NF }' |
+	nm -D --undefined-only "$build/pg_leader.so" | awk '$NF !~ /@|^_/ { print $NF }' |
 		LC_ALL=C sort >"$scratch/imported"
 	LC_ALL=C comm -13 "$scratch/reviewed" "$scratch/imported" |
 		sed 's/$/ is not in src\/imports.txt: does PostgreSQL 15.0 have it?/'
@@ -247,8 +255,8 @@ check_imports()
 # Only src/internals touches PostgreSQL's internals, or switches by its version.
 check_internals()
 {
-	make -s -j"$(nproc)" all || return
-	PG_CONFIG=$PG_CONFIG script/dev/lint/internals.pl "${product_files[@]}"
+	build_extension || return
+	script/dev/lint/internals.pl "$build" "${product_files[@]}"
 }
 
 # --- static analysis; of C, only what runs in the server --------------------

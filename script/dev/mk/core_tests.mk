@@ -75,8 +75,9 @@ src/%.c: ;
 # cmocka 2 has other names for some checks, which cmocka 1 does not know.
 CFLAGS += -Wno-deprecated-declarations
 
-# cmocka hands every test a parameter that few of them use.
-$(TESTS:%=%.o): CFLAGS += -Wno-unused-parameter
+# cmocka hands every test a parameter that few of them use.  To optimise a test
+# would take longer than to run it.
+$(TESTS:%=%.o): CFLAGS += -Wno-unused-parameter -O0
 
 $(SERVER_TESTS:%=%.o) $(SERVER_OBJS): CFLAGS += $(SERVER_CFLAGS)
 

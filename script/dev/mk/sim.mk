@@ -6,12 +6,12 @@ BUILD := build/sim/$(KIND)
 
 CC := gcc
 ifeq ($(KIND),safe)
-OPTIMISE := -O1 -fno-omit-frame-pointer -fsanitize=address,undefined \
+OPTIMISE := -g1 -O1 -fno-omit-frame-pointer -fsanitize=address,undefined \
 	-fno-sanitize-recover=all
 else
-OPTIMISE := -O3 -flto=auto
+OPTIMISE := -g -O3 -flto=auto
 endif
-CFLAGS := -std=gnu99 -g $(OPTIMISE) -Isrc -Wall -Wextra \
+CFLAGS := -std=gnu99 $(OPTIMISE) -Isrc -Wall -Wextra \
 	-Wdeclaration-after-statement $(if $(filter-out 0,$(WERROR)),-Werror)
 
 # Of the extension, what hosts run as servers do; server/ has the few words of
@@ -27,6 +27,7 @@ $(BUILD)/sim: $(OBJS)
 $(filter-out $(BUILD)/raft/%.o $(BUILD)/wire/%.o,$(OBJS)): CFLAGS += \
 	-Isrc/test/sim/server
 
-$(BUILD)/%.o: src/%.c $(wildcard src/*.h src/*/*.h src/test/core/*.h src/test/sim/*.h src/test/sim/server/*.h)
+$(BUILD)/%.o: src/%.c
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) -c -o $@ $<
+	$(CC) $(CFLAGS) -MMD -MP -c -o $@ $<
+-include $(OBJS:.o=.d)

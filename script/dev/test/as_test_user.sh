@@ -6,7 +6,8 @@
 # Root, or one who cannot, runs it in a copy of the tree below TMPDIR (/tmp):
 # root as the user "postgres" or, where there is none, "nobody", in a clean
 # environment.  So the clone may lie in a folder that only root can enter.
-# ALSO_COPY names what the command needs of the folder "build".
+# The copy has the shared build, which is first brought up to date in this tree,
+# or instead what ALSO_COPY names of the folder "build".
 #
 # The copy goes away in any case; servers that the command left running in it
 # are stopped first.  If the command fails, the logs of the tests come back as
@@ -32,7 +33,7 @@ if [ "$uid" -ne 0 ] && [ -w . ]; then
 fi
 
 # Variables that say what to build and test; all else stays behind.
-passed_on=(PATH LANG TERM TMPDIR TZ MAKEFLAGS PG_CONFIG WERROR COPT with_llvm
+passed_on=(PATH LANG TERM TMPDIR TZ MAKEFLAGS PG_CONFIG OPTIMIZE WERROR COPT with_llvm
 	PROVE_TESTS PROVE_FLAGS REGRESS HOURS KEEP NO_INSTALL NO_SKIP TEST_DATA RESTARTS
 	HOOK_CHANGES CONTAINER_ROUNDS SWITCHOVERS PG_TEST_TIMEOUT_DEFAULT PG_TEST_NOCLEAN
 	PG_LEADER_DISKS STEP_STRIDE)

@@ -8,6 +8,9 @@
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 
+# Users run optimized code.
+export OPTIMIZE=1
+
 rounds=${1:-20}
 check_count "$rounds" rounds
 [ -z "${SIZE-}" ] || check_count "$SIZE" percent

@@ -4,9 +4,7 @@
 #	quick	make check; with PROVE_TESTS or REGRESS, only the tests that these name
 #	rest	what make check-all adds to that
 #	ci		"rest" with fewer seeds and steps, and partly on the newest PostgreSQL, for .ci/run
-#	long	make check-long; with STAGES, only the stages that it names
-#
-# "check.sh --list" prints the names of the stages that "long" would run.
+#	leaks	the tests for leaks, a part of make check-long
 #
 # A stage that fails does not end the run, unless it is a build that the others
 # need.  docs/internals/testing.md describes the tiers.
@@ -14,8 +12,6 @@ set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
 
 dev=script/dev
-STAGES=${STAGES-}
-seed=${SEED:-$(random_seed)}
 
 # Each main feature once.  TAP tests that no list names belong to "rest".
 quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,006,800}_*.pl)
@@ -61,8 +57,7 @@ finish()
 	[ -z "$root_pid" ] || kill "$root_pid" 2>/dev/null || true
 	[ -z "$root_output" ] || rm -f "$root_output"
 
-	# After sudo, the tree's owner must be able to build again.
-	[ "$(id -u)" -ne 0 ] || [ -O . ] || [ ! -d build ] || chown -R --from=0 --reference=. build
+	return_build_to_owner
 	[ ${#times[@]} -gt 0 ] || return 0
 	heading "time of each stage"
 	printf '%s\n' "${times[@]}"
@@ -103,7 +98,7 @@ tier_quick()
 	for file in ${PROVE_TESTS-}; do
 		[ -f "$file" ] || die "there is no test file \"$file\""
 	done
-	build "build of the extension" make -s -j"$(nproc)" all
+	build "build of the extension" $dev/build.sh
 	if [ -n "${PROVE_TESTS-}${REGRESS-}" ]; then
 		# shellcheck disable=SC2086 # patterns are words
 		server_tests "${REGRESS-}" ${PROVE_TESTS-}
@@ -170,85 +165,12 @@ tier_ci()
 		$dev/test/check_versions.sh 18
 }
 
-# loses_commits VARIABLE=VALUE...: whether make check-data fails, and for that reason.
-loses_commits()
+tier_leaks()
 {
-	local output
-	! output=$(make check-data "$@" 2>&1) && grep 'acknowledged commits are lost' <<<"$output" && return
-	echo "$output"
-	return 1
+	server_tests '' "${long_tests[@]}"
 }
 
-# each_long_stage FUNCTION: calls it with the name and the command of each stage of make check-long.
-# SEED would make the simulator run that seed alone.
-each_long_stage()
-{
-	local data=(make check-data "SEED=$seed")
-	"$1" upgrade make check-upgrade
-	"$1" simulator env -u SEED "FIRST=$seed" "SEEDS=${SEEDS:-20000}" $dev/test/sim.sh
-	"$1" explorer make explore
-	"$1" fuzzers make fuzz
-	"$1" mutants env -u SEED -u SEEDS $dev/test/mutants.sh
-	"$1" planted-bugs make explore BOUNDS=planted
-	"$1" data "${data[@]}"
-	"$1" data-changing "${data[@]}" LAYOUT=changing
-	"$1" data-fixed "${data[@]}" LAYOUT=fixed
-	"$1" data-witness "${data[@]}" LAYOUT=witness
-	"$1" data-consumers "${data[@]}" CONSUMERS=1
-	"$1" data-power "${data[@]}" POWER=1
-	"$1" data-unsynced loses_commits "SEED=$seed" POWER=unsynced
-	"$1" data-slow "${data[@]}" FAULTS=slow SECONDS=1200
-	"$1" data-busy "${data[@]}" FAULTS=busy SECONDS=600
-	"$1" stand make check-stand "SEED=$seed" PROVE_TESTS=t/708_stand_nemesis.pl
-	"$1" leaks make check "PROVE_TESTS=${long_tests[*]}"
-	"$1" memory make check-memory
-	"$1" versions env -u SEED -u SEEDS $dev/test/check_versions.sh
-	"$1" major-15 make check-major FROM=15 TO=18
-	"$1" major-17 make check-major FROM=17 TO=18
-	"$1" deb make check-deb
-	"$1" deb-13 make check-deb DEBIAN=13
-	"$1" containers make check-containers
-}
-
-# shellcheck disable=SC2317 # called by each_long_stage
-print_name()
-{
-	echo "$1"
-}
-
-# shellcheck disable=SC2317 # called by each_long_stage
-stage_if_chosen()
-{
-	[[ " ${chosen_stages[*]} " != *" $1 "* ]] || stage "$@"
-}
-
-# Sets "chosen_stages" to the names in STAGES, or to all.
-choose_long_stages()
-{
-	local all name
-	mapfile -t all < <(each_long_stage print_name)
-	read -ra chosen_stages <<<"${STAGES//[,$'\n']/ }"
-	[ ${#chosen_stages[@]} -gt 0 ] || chosen_stages=("${all[@]}")
-	for name in "${chosen_stages[@]}"; do
-		[[ " ${all[*]} " == *" $name "* ]] || die "there is no stage \"$name\"; the stages are: ${all[*]}"
-	done
-}
-
-tier_long()
-{
-	check_count "$seed" "a seed"
-	choose_long_stages
-	command -v micromamba >/dev/null || die "the other versions of PostgreSQL need micromamba"
-	echo "To repeat this run: make check-long SEED=$seed${STAGES:+ STAGES=\"${chosen_stages[*]}\"}"
-	each_long_stage stage_if_chosen
-}
-
-[ $# -gt 0 ] || die "usage: check.sh quick|rest|ci|long..., or check.sh --list"
-if [ "$*" = --list ]; then
-	choose_long_stages
-	printf '%s\n' "${chosen_stages[@]}"
-	exit
-fi
+[ $# -gt 0 ] || die "usage: check.sh quick|rest|ci|leaks..."
 for tier; do
 	[ "$(type -t "tier_$tier")" = function ] || die "there is no tier \"$tier\""
 	[ "$tier" != quick ] || continue

@@ -11,7 +11,6 @@ set -euo pipefail
 
 if [ $# -eq 0 ] && [ -n "${NEW_BINDIR-}" ]; then
 	heading "from $("$PG_CONFIG" --version) to $("$NEW_BINDIR/postgres" -V)"
-	[ ! -w . ] || make -s -j"$(nproc)" all
 	# shellcheck disable=SC2046,SC2086 # the names are words
 	exec script/dev/test/as_test_user.sh env "NEW_BINDIR=$NEW_BINDIR" script/dev/test/run_tests.sh tap \
 		${MAJOR_TESTS:-$(longest_first t/major/*.pl)}
@@ -21,10 +20,9 @@ fi
 check_count "$1" "a major version of PostgreSQL"
 check_count "$2" "a major version of PostgreSQL"
 [ "$1" -lt "$2" ] || die "FROM must be an earlier version than TO"
-if [[ $("$PG_CONFIG" --version) == "PostgreSQL $1"[!0-9]* ]]; then
+if [ "$(pg_version)" = "$1" ]; then
 	ONLY_BUILD=1 THEN=script/dev/test/check_major.sh script/dev/test/check_versions.sh "$2"
 else
-	# Go on in the copy of the tree that is built for the old version.
-	ONLY_BUILD=1 THEN="eval env \"\$NEW_BUILD\" \"\$NEW_TREE\"/script/dev/test/check_major.sh $1 $2" \
+	ONLY_BUILD=1 THEN="PG_CONFIG=\$NEW_PG_CONFIG script/dev/test/check_major.sh $1 $2" \
 		script/dev/test/check_versions.sh "$1"
 fi

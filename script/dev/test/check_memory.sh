@@ -8,17 +8,10 @@
 #	valgrind	memcheck watches the server's programs as they are; ten times slower
 #
 # Both, unless one is named.  Of memcheck's errors only those near a call of the extension
-# count, as it also complains about PostgreSQL, which is built without its hints.  Works on a
-# copy of the tree, build/memory/TOOL; reports go to tmp_check/log/TOOL.
+# count, as it also complains about PostgreSQL, which is built without its hints.  Works in
+# build/memory/TOOL; reports go to tmp_check/log/TOOL.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
-
-make_copy()
-{
-	rm -rf "${1:?}"
-	mkdir -p "$1"
-	tree_files | tar -cf - -T - | tar -C "$1" -xf -
-}
 
 # wrap_server BINDIR COMMAND PATTERN: replaces "postgres" with a script, which runs the program
 # under COMMAND if its first argument matches PATTERN, and otherwise alone.
@@ -38,18 +31,17 @@ wrap_server()
 
 run()
 {
-	local tool=$1 copy=$top/build/memory/$1 command flags watched
+	local tool=$1 work=$top/build/memory/$1 command watched
 	local reports=$top/tmp_check/log/$tool
 
 	heading "$tool"
-	make_copy "$copy"
-	rm -rf "$reports"
-	mkdir -p "$reports"
+	rm -rf "$reports" "$work/stage" "$work/tmp_check"
+	mkdir -p "$reports" "$work/tmp_check/log"
 	case $tool in
 		asan)
-			flags='-fsanitize=address -fno-omit-frame-pointer'
-			gcc -shared -fPIC -o "$copy/early_locale.so" t/programs/early_locale.c
-			command="env LD_PRELOAD=$(gcc -print-file-name=libasan.so):$copy/early_locale.so"
+			local -x BUILD_FOLDER=$work/build COPT="-fsanitize=address -fno-omit-frame-pointer ${COPT-}"
+			gcc -shared -fPIC -o "$work/early_locale.so" t/programs/early_locale.c
+			command="env LD_PRELOAD=$(gcc -print-file-name=libasan.so):$work/early_locale.so"
 
 			# The extension cannot be loaded without the runtime, and "postgres -C" loads it too.
 			watched='*'
@@ -58,7 +50,6 @@ run()
 			local -x ASAN_OPTIONS=detect_leaks=0:log_path=$reports/process
 			;;
 		valgrind)
-			flags=-O1
 			command="valgrind --quiet --trace-children=yes --trace-children-skip=/bin/*,/usr/bin/*,*/bin/pg_* \
 --fullpath-after= --num-callers=30 --error-limit=no --log-file=$reports/process.%p"
 
@@ -67,16 +58,13 @@ run()
 			;;
 	esac
 	(
-		cd "$copy"
-		export COPT="$flags ${COPT-}"
-		script/dev/stage.sh build/stage
+		script/dev/stage.sh "$work/stage"
 		# shellcheck source=/dev/null
-		. build/stage/env
-		[ "$tool" = valgrind ] || [[ $(nm -D pg_leader.so) == *__asan_init* ]] ||
+		. "$work/stage/env"
+		[ "$tool" = valgrind ] || [[ $(nm -D "$BUILD_FOLDER/pg_leader.so") == *__asan_init* ]] ||
 			die "the extension was built without AddressSanitizer"
 		wrap_server "$STAGE_BINDIR" "$command" "$watched"
-		set_test_folders "$copy"
-		mkdir -p tmp_check/log
+		set_test_folders "$work"
 		perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -I bench \
 			script/dev/test/memory.pl "$tool" "$reports"
 	)

@@ -51,7 +51,7 @@ collect()
 			llvm-cov export -format=lcov -skip-functions -ignore-filename-regex='/src/test/' \
 				-instr-profile="$counters/$name.profdata" "$program" 2>>"$build/$name.log" ||
 				die "could not read the coverage of $program: see $build/$name.log"
-		done | sed "s|^SF:$(pwd -P)/|SF:|"
+		done | sed "s|^SF:$(pwd -P)/\(build/pg[^/]*/\)\?|SF:|"
 	} >"$result"
 }
 
@@ -81,14 +81,16 @@ unit_tests()
 server_tests()
 {
 	# With "%m", all processes of a program share one file.
-	local arguments=(--no-print-directory WERROR=0 "COPT=$flags"
+	# llvm-cov ignores "#line", so files are not joined.  The flags take the optimization back.
+	local folder arguments=(--no-print-directory OPTIMIZE=1 WERROR=0 "COPT=$flags"
 		"CC=$compiler -w -fprofile-instr-generate=$counters/server/%m%c.profraw")
 
 	heading "instrumented build"
-	make -s -j"$(nproc)" "${arguments[@]}" all
+	OPTIMIZE=1 script/dev/build.sh "${arguments[@]}"
+	folder=$(OPTIMIZE=1 script/dev/build.sh --folder)
 
 	# The first run creates the program's file of counters, which root and the tests' user share.
-	(umask 0 && src/bin/pg_leaderctl --version)
+	(umask 0 && "$folder/src/bin/pg_leaderctl" --version)
 	if [ -n "$PROVE_TESTS$REGRESS" ]; then
 		make "${arguments[@]}" check "PROVE_TESTS=$PROVE_TESTS" "REGRESS=$REGRESS" ||
 			problems+=("a test has failed: see $copy/tmp_check")
@@ -100,10 +102,10 @@ server_tests()
 		MAJOR_TESTS=$MAJOR_TESTS make "${arguments[@]}" check-major "FROM=$version" "TO=$newest_version" ||
 			problems+=("a test of the major upgrade has failed: see $copy/tmp_check")
 	fi
-	collect server ./*.so src/bin/pg_leaderctl
+	collect server "$folder/pg_leader.so" "$folder/src/bin/pg_leaderctl"
 }
 
-version=$("$PG_CONFIG" --version | sed -n 's/^PostgreSQL \([0-9]*\).*/\1/p')
+version=$(pg_version)
 if [ -z "${PROVE_TESTS+set}${REGRESS+set}${MAJOR_TESTS+set}" ]; then
 	[ "$version" -ge "$newest_version" ] || MAJOR_TESTS='t/major/*.pl'
 	PROVE_TESTS='t/*.pl'

@@ -34,7 +34,7 @@ run_test()
 	cd "$1" || exit
 	case $2 in
 		t/*.pl)
-			make check PROVE_TESTS="$2" REGRESS= WERROR= COPT='-O0 -g0'
+			make check PROVE_TESTS="$2" REGRESS= WERROR= OPTIMIZE=
 			;;
 		"$simulator")
 			make -s -f script/dev/mk/sim.mk KIND=fast WERROR= OPTIMISE='-O2 -g0' &&
@@ -103,7 +103,7 @@ mapfile -t tests < <(for name in "${names[@]}"; do test_of "$name"; done | sort 
 heading "${#tests[@]} tests on the unchanged code"
 rm -rf "$work"
 mkdir -p "$work"/{base,trees,log}
-tree_files | tar -cf - -T - | tar -xf - -C "$work/base"
+WERROR='' OPTIMIZE='' copy_tree "$work/base"
 
 # Each mutant copies "base" with its objects, so installations and data
 # directories stay out of it.

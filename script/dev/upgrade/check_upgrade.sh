@@ -73,7 +73,7 @@ upgrade_from()
 	heading "version $1, on three hosts"
 	rm -rf "$old" "$hosts"
 	mkdir -p "$old" "$hosts"
-	cp -a "$source/$1/." "$old"
+	script/dev/mirror.pl --unite "$source/$1" "$old"
 	# To optimise would take longer than the test.  Debian's flags warn of that.
 	sed -i '1i override COPT = -O0 -g0 -Wno-cpp\noverride WERROR =' "$old/Makefile" "$old/src/bin/Makefile"
 	"$old/script/dev/stage.sh" "$hosts/0"
