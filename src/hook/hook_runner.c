@@ -636,7 +636,6 @@ end_run_at_exit(int code, Datum argument)
 	 * The exit may be due to an error that was raised while a lock was held.
 	 */
 	LWLockReleaseAll();
-	ConditionVariableCancelSleep();
 	if (!run.is_active)
 		return;
 
@@ -678,8 +677,8 @@ next_deadline(uint64 now_ns)
 }
 
 /*
- * Sleeps until the latch is set, the command writes output, or the next deadline passes.  Exits if
- * the postmaster dies.
+ * Sleeps until the latch is set, as by shared_state_announce_change(), the command writes output, or
+ * the next deadline passes.  Exits if the postmaster dies.
  */
 static void
 wait_for_something(void)
@@ -726,13 +725,6 @@ pg_leader_hook_runner_main(Datum main_arg)
 			ProcessConfigFile(PGC_SIGHUP);
 		}
 
-		/*
-		 * Join the condition variable's wait list before looking at the
-		 * leader, or a change between the look and the sleep would be missed.
-		 * This process also waits for other events, so it sleeps on its
-		 * latch, which a broadcast sets.
-		 */
-		ConditionVariablePrepareToSleep(&shared_state->changed);
 		now_ns = clock_now_ns();
 		if (leader_change_look(&watch, now_ns))
 			start_at_ns = 0;

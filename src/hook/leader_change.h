@@ -17,7 +17,7 @@
  *
  * The first change always names a leader.  A shutdown of the server is not a change.
  *
- * A worker calls leader_change_look() whenever shared_state->changed is broadcast, and at
+ * A worker calls leader_change_look() after each shared_state_announce_change(), and at
  * leader_change_next_look_ns().  While leader_change_is_untold() is true, it calls
  * leader_change_begin(), acts on the change, and calls leader_change_finish().
  *
@@ -65,7 +65,7 @@ extern bool leader_change_look(LeaderWatch *watch, uint64 now_ns);
 extern bool leader_change_is_true(const LeaderWatch *watch);
 
 /*
- * Returns when to call leader_change_look() again if there is no broadcast, or UINT64_MAX for
+ * Returns when to call leader_change_look() again if no change is announced, or UINT64_MAX for
  * never.
  */
 extern uint64 leader_change_next_look_ns(const LeaderWatch *watch, uint64 now_ns);

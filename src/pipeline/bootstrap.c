@@ -70,7 +70,7 @@ probe_wal(int32 node_id, const RaftPosition *position)
 	probe->position = *position;
 	pg_write_barrier();
 	pg_atomic_write_u32(&probe->state, WAL_PROBE_ASKED);
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 	return NULL;
 }
 

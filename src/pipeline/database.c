@@ -76,7 +76,7 @@ database_serve_promotion(Drive *drive, DatabaseCarryOut carry_out)
 		carry_out();
 	}
 	LIFECYCLE_SET(asked_timeline, 0);
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 }
 
 void
@@ -91,7 +91,7 @@ database_mark_data(Drive *drive, DatabaseCarryOut carry_out)
 	if (!drive->view.data_mark.is_set)
 		return;
 	LIFECYCLE_SET(is_marked, true);
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 }
 
 void
@@ -255,7 +255,7 @@ database_read_message(const RaftMessage *message, RaftPosition *committed)
 		message->database == GetSystemIdentifier())
 	{
 		LIFECYCLE_SET(replay_now_ns, clock_now_ns());
-		ConditionVariableBroadcast(&shared_state->changed);
+		shared_state_announce_change();
 	}
 	if (message->commit_distance == 0 || message->commit_distance > position.lsn ||
 		position.timeline != message->subject_term ||

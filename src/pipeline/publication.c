@@ -150,10 +150,9 @@ publication_publish(Publication *publication, const RaftView *view, bool force)
 	memcpy(shared, next, offsetof(PublishedState, peers) +
 		   publication->node_count * sizeof(RaftPeerView));
 	shared_state_unlock();
-	shared_state->ticker_latch = MyLatch;
 
 	if (changed)
-		ConditionVariableBroadcast(&shared_state->changed);
+		shared_state_announce_change();
 	if (has_committed_more)
 		ConditionVariableBroadcast(&shared_state->failover.committed_changed);
 }
@@ -167,7 +166,6 @@ publication_end(Publication *publication)
 	 */
 	if (publication->next.published_ns == 0)
 		return;
-	shared_state->ticker_latch = NULL;
 
 	/*
 	 * Wait for the lock only if the postmaster is alive.  Without it, nothing

@@ -53,7 +53,7 @@ ask(SwitchoverGoal goal, int32 successor, const ControlCall *call)
 			.requester = call != NULL ? call->requester_pid : 0
 	};
 	shared_state_unlock();
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 }
 
 /*

@@ -277,7 +277,7 @@ end_input(void *context, const RaftInput *input, RaftResult result)
 	replay_lag_learn(&input->of.message);
 	health_watch_learn(&input->of.message);
 	if (peer_status_learn(&shared_state->failover.status_table, &input->of.message))
-		ConditionVariableBroadcast(&shared_state->changed);
+		shared_state_announce_change();
 }
 
 /* DriveCalls.set_ack_target: publishes the leader to which the walreceiver may confirm WAL. */

@@ -154,6 +154,7 @@ worker_begin(WorkerKind kind)
 	 * time that the slot shows the worker as gone.
 	 */
 	on_shmem_exit(clear_slot, Int32GetDatum(kind));
+	slot->latch = MyLatch;
 	pg_atomic_write_u32(&slot->pid, MyProcPid);
 	pg_atomic_fetch_add_u64(&slot->starts, 1);
 }

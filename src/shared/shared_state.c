@@ -295,13 +295,30 @@ shared_state_acting_leader(uint64 above_term)
 	return leader_id;
 }
 
+static void
+set_latch_of(WorkerKind kind)
+{
+	Latch	   *latch = *(Latch *volatile *) &shared_state->workers[kind].latch;
+	uint32		pid = shared_state_worker_pid(kind);
+
+	if (latch != NULL && pid != 0 && pid != (uint32) MyProcPid)
+		SetLatch(latch);
+}
+
 void
 shared_state_wake_ticker(void)
 {
-	Latch	   *latch = *(Latch *volatile *) &shared_state->ticker_latch;
+	set_latch_of(WORKER_TICKER);
+}
 
-	if (latch != NULL)
-		SetLatch(latch);
+void
+shared_state_announce_change(void)
+{
+	/* A worker that starts now is either seen below, or sees the change. */
+	pg_memory_barrier();
+	set_latch_of(WORKER_FAILOVER);
+	set_latch_of(WORKER_HOOK_RUNNER);
+	ConditionVariableBroadcast(&shared_state->changed);
 }
 
 bool

@@ -12,7 +12,6 @@
  *	lifecycle, failover_notes	see lifecycle_state.h: lock, exclusive; shared
  *	fit					see fit_state.h: lock, exclusive; shared
  *	run_note			backends		lock, exclusive	lock, shared
- *	ticker_latch		ticker			none			none: a pointer
  *	members				see members.h, lock-free
  *	lease				see lease_cell.h, lock-free
  *	workers				each its own	atomics			atomics
@@ -78,6 +77,13 @@ typedef struct WorkerSlot
 	pg_atomic_uint32 pid;		/* 0: the worker is not running */
 	pg_atomic_uint64 starts;	/* how often it has started since the server
 								 * did */
+
+	/*
+	 * The worker's latch, or NULL if it has never run.  The pointer is one
+	 * word, so it may be read while it is written.  If it is stale, it wakes
+	 * an unrelated process, which does no harm.
+	 */
+	struct Latch *latch;
 } WorkerSlot;
 
 /*
@@ -117,7 +123,7 @@ typedef struct SessionSigns
 /* The copy of the nodes' names that messages use.  See report/node_names.h. */
 typedef struct SharedNames
 {
-	ChangeCount changes;		/* 0: the launcher has published no copy */
+	ChangeCount changes;		/* 0: no copy has been published */
 	NodeNames	copy;
 	pg_atomic_uint32 renames;	/* counts the renames that this server has
 								 * committed */
@@ -147,17 +153,7 @@ typedef struct SharedState
 	pg_atomic_uint64 addresses_changes;
 	KnownAddresses addresses;
 
-	/*
-	 * The ticker's latch, by which it is woken for a request, or NULL if no
-	 * ticker runs.  The pointer is one word, so it may be read while it is
-	 * written.  If it is stale, it wakes an unrelated process, which does no
-	 * harm.
-	 */
-	struct Latch *ticker_latch;
-
-	ConditionVariable changed;	/* broadcast when the published role, leader,
-								 * term, standing or lease changes, or the
-								 * life cycle's state */
+	ConditionVariable changed;	/* see shared_state_announce_change() */
 	PublishedState published;
 	SharedMembers members;
 	SharedNames names;
@@ -236,6 +232,16 @@ extern int32 shared_state_acting_leader(uint64 above_term);
 
 /* Wakes the ticker, if one is running. */
 extern void shared_state_wake_ticker(void);
+
+/*
+ * Wakes all other processes that wait for a change of the published role, leader, term, standing or lease, or of
+ * the life cycle.  Backends and the walreceiver sleep on the condition variable "changed" for that.
+ *
+ * The failover worker and the hook runner have their latches set instead.  They also wait for other events, and so
+ * would have to join the condition variable's wait list anew in each turn.  On PostgreSQL 15, that passes a received
+ * wakeup on to the next waiter, and the two would wake each other without end.
+ */
+extern void shared_state_announce_change(void);
 
 /*
  * Copies the nodes' addresses if they have changed since the caller's last copy, and returns

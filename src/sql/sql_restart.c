@@ -129,6 +129,6 @@ pg_leader_restart(PG_FUNCTION_ARGS)
 	 * primary, so that a standby that has been elected meanwhile ignores it.
 	 */
 	LIFECYCLE_SET(restart_request, is_standby ? ON_STANDBY_RESTART : ON_PRIMARY_RESTART);
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 	PG_RETURN_VOID();
 }

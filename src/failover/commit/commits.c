@@ -377,7 +377,7 @@ end_abandoned(void)
 		return;
 	is_abandoned = false;
 	pg_atomic_fetch_sub_u32(&shared_state->failover.abandoned, 1);
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 	process_flags_request_exit();
 }
 
@@ -464,7 +464,7 @@ confirm(XLogRecPtr end, bool is_visible)
 		await_copies(end, false);
 		RESUME_INTERRUPTS();
 		if (is_visible)
-			ConditionVariableBroadcast(&shared_state->changed);
+			shared_state_announce_change();
 	}
 	end_guard();
 	end_abandoned();
@@ -686,7 +686,7 @@ commit_queue_set_rule(const RaftCommitRule *rule)
 	 * walsenders, which check whether their standbys are still members
 	 * (standby_auth.c).
 	 */
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 	ConditionVariableBroadcast(&shared_state->failover.committed_changed);
 	wal_sender_wake_all();
 }

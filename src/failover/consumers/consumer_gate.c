@@ -264,6 +264,13 @@ consumer_gate_sleep(ConsumerWait *wait, TimeLineID timeline, XLogRecPtr seen_lim
 								   (watches_client ? WL_SOCKET_READABLE : 0),
 								   watches_client ? client_port_socket() : PGINVALID_SOCKET,
 								   sleep_time_ms(), wait_event);
+
+	/*
+	 * Take a wakeup that has arrived, by a sleep of no time.  Otherwise
+	 * PostgreSQL 15 would pass it on to the next waiter, and two consumers
+	 * would wake each other in a loop.
+	 */
+	(void) ConditionVariableTimedSleep(event, 0, wait_event);
 	ConditionVariableCancelSleep();
 
 	/*

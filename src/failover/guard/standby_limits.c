@@ -259,7 +259,7 @@ await_restart(StandbyLimit limit)
 	 */
 	LWLockReleaseAll();
 	limits->exhausted = limit;
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 	while (clock_now_ns() < deadline_ns)
 	{
 		ProcessStartupProcInterrupts();

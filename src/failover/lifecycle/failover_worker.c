@@ -549,11 +549,6 @@ pg_leader_failover_main(Datum main_arg)
 			ProcessConfigFile(PGC_SIGHUP);
 		}
 
-		/*
-		 * Prepare to sleep before looking at the state, or a change between
-		 * the look and the sleep would be missed.
-		 */
-		ConditionVariablePrepareToSleep(&shared_state->changed);
 		wal_digest_serve();
 		wait_ms = take_turn(turn);
 		switchover_note_successor(&turn->published);

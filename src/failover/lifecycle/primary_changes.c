@@ -514,7 +514,7 @@ redo_message(XLogReaderState *record)
 	change_begin(&shared->list_changes);
 	(void) merge(&shared->list, bytes, size);
 	change_end(&shared->list_changes);
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 }
 
 /* ----------

@@ -31,7 +31,7 @@ extern void peer_login_ask(int32 target);
 /*
  * Returns a node's result in the present round.  For the target itself, the result says whether sessions
  * start there.  A result takes about two heartbeats, or 5 s if the target does not answer.  A node that is
- * down stays LOGIN_PENDING.  SharedState.changed is broadcast when the result of another node arrives.
+ * down stays LOGIN_PENDING.  The failover worker is woken when the result of another node arrives.
  */
 extern LoginResult peer_login_result(int32 node_id);
 

@@ -155,7 +155,7 @@ replay_lag_learn(const RaftMessage *message)
 	if (message->type == RAFT_MESSAGE_HEARTBEAT && message->of_leader.cancels_queries)
 	{
 		LIFECYCLE_SET(cancel_asked_ns, clock_now_ns());
-		ConditionVariableBroadcast(&shared_state->changed);
+		shared_state_announce_change();
 	}
 }
 

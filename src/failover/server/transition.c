@@ -48,7 +48,7 @@ transition_make(ServerSet events)
 		pg_atomic_write_u32(gates, lifecycle_gates(transition->to, pg_atomic_read_u32(gates)));
 		shared_state_unlock();
 		shared_state_wake_ticker();
-		ConditionVariableBroadcast(&shared_state->changed);
+		shared_state_announce_change();
 	}
 	ereport(LOG,
 			(errmsg("server state of node %d changes from \"%s\" to \"%s\"", guc_node_id,

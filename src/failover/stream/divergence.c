@@ -38,7 +38,7 @@ static void
 need_rejoin(RejoinNeed need)
 {
 	LIFECYCLE_SET(receiver.rejoin_need, need);
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 }
 
 /*
@@ -114,7 +114,7 @@ report_abandoned_timeline(int32 sender, TimeLineID sender_timeline, TimeLineID w
 			 errdetail("Recovery waits for timeline %u, which timeline %u does not contain.",
 					   wanted, sender_timeline)));
 	LIFECYCLE_SET(receiver.awaits_abandoned, true);
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 	await_other_leader(sender, PG_UINT64_MAX);
 }
 

@@ -137,7 +137,7 @@ static TimeLineID sender_timeline;
 static void
 wake_worker(void)
 {
-	ConditionVariableBroadcast(&shared_state->changed);
+	shared_state_announce_change();
 }
 
 /* Tells the failover worker of which timeline this walreceiver confirms WAL; 0 means that it confirms none. */

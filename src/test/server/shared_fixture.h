@@ -48,6 +48,7 @@ __asan_default_options(void)
 /* What it needs of the server. */
 int			PostPortNumber = SELF_PORT;
 BackendType MyBackendType = B_BG_WORKER;
+int			MyProcPid;
 Oid			MyDatabaseId = InvalidOid;
 volatile sig_atomic_t InterruptPending = false;
 LWLockPadded *MainLWLockArray;

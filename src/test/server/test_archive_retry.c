@@ -55,7 +55,6 @@ static const char *problem;
 char	   *recoveryRestoreCommand;
 char	   *XLogArchiveCommand;
 char	   *XLogArchiveLibrary;
-int			MyProcPid;
 PGPROC	   *MyProc;
 emit_log_hook_type emit_log_hook;
 int			wal_segment_size = 1024 * 1024;

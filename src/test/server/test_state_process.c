@@ -57,7 +57,6 @@ static pg_on_exit_callback end_child;
 static char directory[] = "pg_leader";
 
 /* What the ticker and its child need of the server. */
-int			MyProcPid;
 PGPROC	   *MyProc;
 MemoryContext CurrentMemoryContext;
 MemoryContext TopMemoryContext;
