@@ -185,15 +185,12 @@ ctl_check_read_findings(CtlCheck *check)
 	int64		deadline_us = ctl_clock_now_us() + ctl->limit_us;
 
 	for (int server = 0; server < ctl->count; server++)
-	{
-		answers[server].server = ctl->nodes[server].server;
 		chosen[server] = has_rows(&ctl->nodes[server]);
-	}
-	ctl_query_ask_some(ctl->servers, answers, ctl->count, chosen, CTL_FINDINGS_ARE_READABLE, deadline_us);
+	ctl_query_ask_aside(ctl->servers, ctl->nodes, answers, ctl->count, chosen, CTL_FINDINGS_ARE_READABLE, deadline_us);
 	for (int server = 0; server < ctl->count; server++)
 		chosen[server] = has_rows(&answers[server]);
-	ctl_query_ask_some(ctl->servers, answers, ctl->count, chosen, findings_query,
-					   ctl_clock_now_us() + ctl->limit_us);
+	ctl_query_ask_aside(ctl->servers, ctl->nodes, answers, ctl->count, chosen, findings_query,
+						ctl_clock_now_us() + ctl->limit_us);
 
 	for (int server = 0; server < ctl->count; server++)
 	{

@@ -68,6 +68,22 @@ ctl_connection_end(CtlNode *node)
 	node->reused = false;
 }
 
+void
+ctl_connection_move(CtlNode *from, CtlNode *to)
+{
+	if (!from->connection)
+		return;
+	ctl_connection_end(to);
+	to->route = from->route;
+	to->version = from->version;
+	to->is_pooler = from->is_pooler;
+	to->limits_transactions = from->limits_transactions;
+	to->connection = from->connection;
+	to->extension = from->extension;
+	from->connection = NULL;
+	from->extension = NULL;
+}
+
 /*
  * Is this the error of a Unix socket at which no server listens, for a server
  * that our messages call by a TCP address?  The server of this host is called

@@ -108,6 +108,12 @@ extern void ctl_connection_stop_canceling(CtlNode *node);
 /* Drops what is cached about the extension, so that the next query looks it up again. */
 extern void ctl_connection_forget_extension(CtlNode *node);
 
+/*
+ * Hands a connection, if there is one, over to another node for the same
+ * server.  Neither node may have a query in progress.
+ */
+extern void ctl_connection_move(CtlNode *from, CtlNode *to);
+
 /* Closes the node's connection, and ends the child processes that work for it. */
 extern void ctl_connection_end(CtlNode *node);
 

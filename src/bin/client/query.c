@@ -647,6 +647,23 @@ ctl_query_ask_some(const CtlServers *servers, CtlNode *nodes, int count,
 }
 
 void
+ctl_query_ask_aside(const CtlServers *servers, const CtlNode *nodes, CtlNode *answers,
+					int count, const bool *chosen, const char *query, int64 deadline_us)
+{
+	/* Only the private fields of the nodes change. */
+	CtlNode    *lenders = unconstify(CtlNode *, nodes);
+
+	for (int i = 0; i < count; i++)
+	{
+		answers[i].server = nodes[i].server;
+		ctl_connection_move(&lenders[i], &answers[i]);
+	}
+	ask(servers, answers, count, chosen, query, true, deadline_us, NULL, NULL);
+	for (int i = 0; i < count; i++)
+		ctl_connection_move(&answers[i], &lenders[i]);
+}
+
+void
 ctl_query_act(const CtlServers *servers, CtlNode *node, const char *statement,
 			  int64 deadline_us)
 {

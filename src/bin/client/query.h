@@ -36,6 +36,16 @@ extern void ctl_query_ask_some(const CtlServers *servers, CtlNode *nodes, int co
 							   int64 deadline_us);
 
 /*
+ * Like ctl_query_ask_some(), but the nodes keep their answers, and the new ones
+ * go to "answers", which the caller has initialized to zero.  The query runs in
+ * the nodes' sessions, which saves a login at each.  "chosen" may be NULL for
+ * all nodes.
+ */
+extern void ctl_query_ask_aside(const CtlServers *servers, const CtlNode *nodes, CtlNode *answers,
+								int count, const bool *chosen, const char *query,
+								int64 deadline_us);
+
+/*
  * Sends a statement with side effects to one node.  Unlike a query of
  * ctl_query_ask(), the statement is not sent again if the connection turns out
  * to be lost.

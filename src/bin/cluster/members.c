@@ -113,13 +113,11 @@ find_stored_name(const Ctl *ctl, const char *kind, bool of_member, int node_id, 
 	CtlNode    *nodes = pg_malloc0(ctl->count * sizeof(CtlNode));
 	int			found = -1;
 
-	for (int i = 0; i < ctl->count; i++)
-		nodes[i].server = ctl->nodes[i].server;
-	ctl_query_ask(ctl->servers, nodes, ctl->count,
-				  psprintf("SELECT split_part(option_name, '_', 2), option_value"
-						   " FROM pg_foreign_server, pg_options_to_table(srvoptions)"
-						   " WHERE srvname = 'pg_leader' AND split_part(option_name, '_', 1) = '%s'", kind),
-				  ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
+	ctl_query_ask_aside(ctl->servers, ctl->nodes, nodes, ctl->count, NULL,
+						psprintf("SELECT split_part(option_name, '_', 2), option_value"
+								 " FROM pg_foreign_server, pg_options_to_table(srvoptions)"
+								 " WHERE srvname = 'pg_leader' AND split_part(option_name, '_', 1) = '%s'", kind),
+						ctl_clock_now_us() + ctl->limit_us);
 	for (const CtlNode *node = nodes; node < nodes + ctl->count; node++)
 	{
 		for (int row = 0; row < PQntuples(node->result); row++)

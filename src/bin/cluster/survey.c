@@ -229,6 +229,15 @@ ctl_survey_await_verdicts(Ctl *ctl, int64 end_us)
 }
 
 CtlNode *
+ctl_survey_read(const Ctl *ctl, const CtlNode *node, const char *query)
+{
+	CtlNode    *answer = pg_malloc0(sizeof(CtlNode));
+
+	ctl_query_ask_aside(ctl->servers, node, answer, 1, NULL, query, ctl_clock_now_us() + ctl->limit_us);
+	return answer;
+}
+
+CtlNode *
 ctl_survey_call(const Ctl *ctl, const CtlNode *node, const char *statement, int64 end_us)
 {
 	CtlNode    *call = pg_malloc0(sizeof(CtlNode));

@@ -66,6 +66,12 @@ extern bool ctl_survey_again(Ctl *ctl, int64 end_us);
 extern int64 ctl_survey_deadline(const Ctl *ctl, int default_s);
 
 /*
+ * Runs a query in the session that surveys the node.  Returns a new CtlNode
+ * with the result or the error.
+ */
+extern CtlNode *ctl_survey_read(const Ctl *ctl, const CtlNode *node, const char *query);
+
+/*
  * Runs a statement on the node's server, in a separate session.  Returns a new
  * CtlNode with the result or the error.
  */

@@ -168,11 +168,8 @@ ctl_view_ask_status(const CtlServers *servers, CtlNode *nodes, int count, int64 
 
 	ctl_query_ask(servers, nodes, count, ctl_view_status_query, ctl_clock_now_us() + limit_us, NULL, NULL);
 	for (int i = 0; i < count; i++)
-	{
-		again[i].server = nodes[i].server;
 		has_refused[i] = nodes[i].state == CTL_REFUSED;
-	}
-	ctl_query_ask_some(servers, again, count, has_refused, plain_query, ctl_clock_now_us() + limit_us);
+	ctl_query_ask_aside(servers, nodes, again, count, has_refused, plain_query, ctl_clock_now_us() + limit_us);
 	for (int i = 0; i < count; i++)
 	{
 		if (again[i].state != CTL_ANSWERED || PQntuples(again[i].result) == 0)
@@ -189,11 +186,10 @@ void
 ctl_view_ask_nodes(const Ctl *ctl, const CtlNode *told_by, CtlNode *answer)
 {
 	memset(answer, 0, sizeof(*answer));
-	answer->server = told_by->server;
-	ctl_query_ask(ctl->servers, answer, 1,
-				  ctl_view_field(told_by, CTL_STATUS_MEMBERSHIP_VERSION) ?
-				  NODES_QUERY("pg_leader_nodes") : NODES_QUERY(FROM_PEERS),
-				  ctl_clock_now_us() + ctl->limit_us, NULL, NULL);
+	ctl_query_ask_aside(ctl->servers, told_by, answer, 1, NULL,
+						ctl_view_field(told_by, CTL_STATUS_MEMBERSHIP_VERSION) ?
+						NODES_QUERY("pg_leader_nodes") : NODES_QUERY(FROM_PEERS),
+						ctl_clock_now_us() + ctl->limit_us);
 }
 
 const char *

@@ -235,6 +235,7 @@ static bool
 ask_for_join(Search *search, CtlPrimary *candidate)
 {
 	PGresult   *status = ask_status(search, candidate);
+	const char *leader;
 
 	if (!status)
 		return false;
@@ -243,12 +244,15 @@ ask_for_join(Search *search, CtlPrimary *candidate)
 		return false;
 
 	/*
-	 * Reconnect even if the candidate is the leader itself, since this is the
-	 * address that the new node will use.
+	 * Reconnect even if the candidate is the leader itself under another
+	 * address, since this is the one that the new node will use.
 	 */
-	set_server(candidate,
-			   ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port")));
-	status = ask_status(search, candidate);
+	leader = ctl_address_join(ctl_sql_text(status, "leader_host"), ctl_sql_integer(status, "leader_port"));
+	if (strcmp(leader, ctl_address_join(candidate->host, candidate->port)) != 0)
+	{
+		set_server(candidate, leader);
+		status = ask_status(search, candidate);
+	}
 	if (!status || !ctl_sql_is(status, "is_source"))
 		return false;
 	if (strcmp(ctl_sql_text(status, "cluster_name"), search->file->cluster_name) != 0)

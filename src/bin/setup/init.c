@@ -454,7 +454,7 @@ finish(const CtlSetup *setup, PGconn *connection, bool has_new_password, bool ke
 	ctl_setup_end(setup, connection);
 	if (local->is_private)
 		return;
-	ctl_name_store(setup, connection, !keeps_name);
+	ctl_name_store(setup, connection, NULL, !keeps_name);
 
 	if (!setup->is_update)
 		ctl_say("UDP port %d is open for messages that are signed with the cluster's secret", setup->udp_port);

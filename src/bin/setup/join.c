@@ -934,7 +934,7 @@ ctl_commands_join(Ctl *ctl)
 	if (!join.awaits_third)
 		ctl_setup_await_peers(connection);
 	ctl_setup_end(setup, connection);
-	ctl_name_store(setup, connection, !setup->is_update && !self && !is_entered(&join));
+	ctl_name_store(setup, connection, join.primary->connection, !setup->is_update && !self && !is_entered(&join));
 	if (join.awaits_third)
 		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",
 				setup->node_id, join.role);

@@ -105,12 +105,22 @@ store(const CtlSetup *setup, PGconn *primary, bool has_moved)
 	return ctl_answer_error(primary);
 }
 
+/* Returns whether a connection is open, and to the leader that a row of pg_leader_status names. */
+static bool
+is_to_leader(PGconn *connection, const PGresult *status)
+{
+	return PQstatus(connection) == CONNECTION_OK &&
+		strcmp(PQhost(connection), ctl_sql_text(status, "leader_host")) == 0 &&
+		strcmp(PQport(connection), ctl_sql_text(status, "leader_port")) == 0 &&
+		ctl_sql_try(connection, "SELECT", NULL);
+}
+
 void
-ctl_name_store(const CtlSetup *setup, PGconn *connection, bool has_moved)
+ctl_name_store(const CtlSetup *setup, PGconn *connection, PGconn *other, bool has_moved)
 {
 	const PGresult *status = ctl_sql_try(connection, "SELECT is_leader, leader_host, leader_port FROM pg_leader_status",
 										 NULL);
-	PGconn	   *primary = ctl_sql_is(status, "is_leader") ? connection : NULL;
+	PGconn	   *primary = ctl_sql_is(status, "is_leader") ? connection : is_to_leader(other, status) ? other : NULL;
 	char	   *error = "There is no primary.";
 
 	if (!primary && ctl_sql_integer(status, "leader_port") != 0)
@@ -119,7 +129,7 @@ ctl_name_store(const CtlSetup *setup, PGconn *connection, bool has_moved)
 								  setup->file->password, ctl_setup_tls(setup), &error);
 	if (primary)
 		error = store(setup, primary, has_moved);
-	if (primary != connection)
+	if (primary != connection && primary != other)
 		PQfinish(primary);
 	if (error && setup->options->name)
 		ctl_fail(psprintf("node %d runs, but could not be named", setup->node_id), error,

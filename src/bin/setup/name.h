@@ -19,8 +19,8 @@ extern void ctl_name_check(const CtlSetup *setup, PGconn *connection);
 /*
  * Gives the node the name of --name, or else its host's name if it has no name yet or "has_moved" is set.
  * Storing the name takes a commit on the primary, so this is the command's last step.  The connection is to the
- * local node.
+ * local node.  "other" may be NULL, or a further connection, which is used if it leads to the primary.
  */
-extern void ctl_name_store(const CtlSetup *setup, PGconn *connection, bool has_moved);
+extern void ctl_name_store(const CtlSetup *setup, PGconn *connection, PGconn *other, bool has_moved);
 
 #endif							/* CTL_NAME_H */

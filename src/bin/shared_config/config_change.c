@@ -250,7 +250,7 @@ static const CtlNode *
 commit(const Ctl *ctl, ConfigChange *change)
 {
 	const CtlNode *primary = ctl_survey_primary(ctl);
-	const CtlNode *answer = ctl_survey_call(ctl, primary, CAN_PROPOSE_QUERY, 0);
+	const CtlNode *answer = ctl_survey_read(ctl, primary, CAN_PROPOSE_QUERY);
 	bool		is_refused = false;
 
 	if (answer->state != CTL_ANSWERED)
@@ -518,7 +518,7 @@ is_on_probation(const Ctl *ctl, const ConfigChange *change)
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count && change->is_proposal; node++)
 	{
 		if (ctl_survey_has_data(ctl, node) && ctl_survey_number(node, "node_version") == change->version &&
-			ctl_survey_is(ctl_survey_call(ctl, node, "SELECT on_probation FROM pg_leader_get_proposal()", 0),
+			ctl_survey_is(ctl_survey_read(ctl, node, "SELECT on_probation FROM pg_leader_get_proposal()"),
 						  "on_probation"))
 			return true;
 	}

@@ -229,7 +229,7 @@ ask_states(const Ctl *ctl, SimpleStringList *names)
 			answers[i] = &ctl->nodes[i];
 		if (!ctl_survey_has_data(ctl, &ctl->nodes[i]))
 			continue;
-		answers[i] = ctl_survey_call(ctl, &ctl->nodes[i], STATES_QUERY, 0);
+		answers[i] = ctl_survey_read(ctl, &ctl->nodes[i], STATES_QUERY);
 		for (int row = 0; wants_all && row < PQntuples(answers[i]->result); row++)
 			add_name(names, PQgetvalue(answers[i]->result, row, STATES_NAME));
 	}

@@ -59,7 +59,7 @@ decode(const CtlNode *answer, const char *column)
 static const CtlNode *
 ask_primary(Ctl *ctl)
 {
-	const CtlNode *answer = ctl_survey_call(ctl, ctl_survey_begin(ctl), RULES_QUERY, 0);
+	const CtlNode *answer = ctl_survey_read(ctl, ctl_survey_begin(ctl), RULES_QUERY);
 
 	if (answer->state != CTL_ANSWERED)
 		exit(ctl_survey_fail(ctl, answer));
@@ -224,7 +224,7 @@ examine_nodes(const Ctl *ctl, const RulesChange *change)
 
 	for (const CtlNode *node = ctl->nodes; node < ctl->nodes + ctl->count; node++)
 	{
-		const CtlNode *answer = ctl_survey_has_data(ctl, node) ? ctl_survey_call(ctl, node, RULES_QUERY, 0) : NULL;
+		const CtlNode *answer = ctl_survey_has_data(ctl, node) ? ctl_survey_read(ctl, node, RULES_QUERY) : NULL;
 
 		if (answer && answer->state == CTL_ANSWERED)
 			has_risk |= foresee(change, ctl_survey_name(ctl, node), answer);

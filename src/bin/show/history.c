@@ -208,11 +208,11 @@ ask_for_primaries(const Ctl *ctl, bool are_wanted)
 
 	for (int i = 0; i < ctl->count; i++)
 	{
-		nodes[i].server = ctl->nodes[i].server;
 		chosen[i] = are_wanted && is_shown(ctl, &ctl->nodes[i]) &&
 			ctl_view_field(&ctl->nodes[i], HISTORY_PRIMARIES_VIEW);
 	}
-	ctl_query_ask_some(ctl->servers, nodes, ctl->count, chosen, primaries_query, ctl_clock_now_us() + ctl->limit_us);
+	ctl_query_ask_aside(ctl->servers, ctl->nodes, nodes, ctl->count, chosen, primaries_query,
+						ctl_clock_now_us() + ctl->limit_us);
 
 	/*
 	 * An error is only a warning, as a role may have been granted only the
