@@ -546,7 +546,7 @@ wait_for_something(uint64 now_ns)
 	{
 		long		files_ms = start_guard_watch();
 		long		signal_ms = standby_signal_watch();
-		long		names_ms = name_watch(now_ns);
+		long		names_ms = guc_witness ? name_watch(now_ns) : files_ms;
 
 		files_ms = Min(Min(files_ms, signal_ms), names_ms);
 		timeout_ms = timeout_ms < 0 ? files_ms : Min(timeout_ms, files_ms);

@@ -1,9 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * name_watch.c
- *		Keeps this server's copies of the nodes' names up to date.
+ *		Keeps a witness's copies of the nodes' names up to date.
  *
- * A node fetches the names when it learns of a new primary, and when the
+ * A witness fetches the names when it learns of a new primary, and when the
  * primary's heartbeats report a reload.  The primary counts each change of a
  * name as a reload.
  *
@@ -13,10 +13,8 @@
 
 #include "access/xlogrecovery.h"
 #include "failover/server/conninfo.h"
-#include "guc_values.h"
 #include "pipeline/name_watch.h"
 #include "port/clock.h"
-#include "postmaster/postmaster.h"
 #include "process/child_process.h"
 #include "process/client.h"
 #include "process/job.h"
@@ -35,14 +33,6 @@
  * login that keeps failing.
  */
 #define INTERVAL_NS			(600 * CLOCK_NS_PER_S)
-
-/*
- * The query for the names.  Any role may run it, and it works with every
- * version of the extension.
- */
-#define NAMES_QUERY \
-"SELECT pg_catalog.array_to_string(srvoptions, E'\\n') FROM pg_catalog.pg_foreign_server" \
-" WHERE srvname OPERATOR(pg_catalog.=) 'pg_leader'"
 
 typedef struct NameSource
 {
@@ -72,7 +62,7 @@ ask_primary(const NameSource *source)
 		.deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS,
 		.timeout_error = "the server did not answer in time"
 	};
-	const char *lines = client_log_in(&client) && client_ask(&client, NAMES_QUERY) ?
+	const char *lines = client_log_in(&client) && client_ask(&client, NODE_NAMES_QUERY) ?
 	pstrdup(client_value(&client, 0)) : NULL;
 
 	(void) client_close(&client);
@@ -89,15 +79,12 @@ run_fetch(int socket, const void *argument)
 	const NameSource *source = argument;
 	const char *lines = source->host != NULL ? ask_primary(source) : NULL;
 	static NameReport report;
-	static NodeNames stored;
 
-	node_names_read_file(&stored);
-	report.names = stored;
 	report.is_fetched = lines != NULL;
 	if (lines != NULL)
-		node_names_parse(lines, &report.names);
-	if (memcmp(&report.names, &stored, sizeof(stored)) != 0)
-		node_names_write_file(lines);
+		node_names_update(lines, &report.names);
+	else
+		node_names_read_file(&report.names);
 	(void) child_process_send(socket, &report, sizeof(report));
 }
 
@@ -114,10 +101,10 @@ find_source(void)
 	int32		leader;
 
 	if (!shared_state_read(&state) || (leader = state.raft.leader_id) == RAFT_NO_NODE || PrimaryConnInfo[0] == '\0' ||
-		(leader == guc_node_id ? state.raft.data.state : state.peers[leader].data_state) != RAFT_DATA_PRIMARY)
+		state.peers[leader].data_state != RAFT_DATA_PRIMARY)
 		return source;
 	source.host = members_address(leader)->host;
-	source.port = leader == guc_node_id ? PostPortNumber : state.peers[leader].advertised_port;
+	source.port = state.peers[leader].advertised_port;
 	source.term = state.raft.leader_term;
 	source.reloads = peer_status_read(&shared_state->failover.status_table, leader).conditions & CONDITION_RELOADS;
 	return source;

@@ -1,10 +1,9 @@
 /*-------------------------------------------------------------------------
  *
  * name_watch.h
- *		Keeps this server's copies of the nodes' names up to date; see report/node_names.h.
+ *		Keeps a witness's copies of the nodes' names up to date; see report/node_names.h.
  *
- * Runs in the launcher of a replicated database's node, which leaves the network and the disk
- * to a child.
+ * Runs in the launcher, which leaves the network and the disk to a child.
  *
  *-------------------------------------------------------------------------
  */

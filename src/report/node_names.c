@@ -24,8 +24,9 @@
 /* This process's copy of the names.  The postmaster keeps those that it has read at its start. */
 static NodeNames known;
 
-void
-node_names_parse(const char *lines, NodeNames *names)
+/* Fills *names from lines of the form "node_ID=NAME", and ignores all other lines. */
+static void
+parse_names(const char *lines, NodeNames *names)
 {
 	memset(names, 0, sizeof(*names));
 	for (; *lines != '\0'; lines += strcspn(lines, "\n"), lines += strspn(lines, "\n"))
@@ -58,13 +59,18 @@ node_names_read_file(NodeNames *names)
 		lines[fread(lines, 1, sizeof(lines) - 1, file)] = '\0';
 		fclose(file);
 	}
-	node_names_parse(lines, names);
+	parse_names(lines, names);
 }
 
 void
-node_names_write_file(const char *lines)
+node_names_update(const char *lines, NodeNames *names)
 {
-	(void) atomic_file_write(file_path(), lines, strlen(lines), ATOMIC_FILE_NO_SYNC);
+	NodeNames	stored;
+
+	node_names_read_file(&stored);
+	parse_names(lines, names);
+	if (memcmp(names, &stored, sizeof(stored)) != 0)
+		(void) atomic_file_write(file_path(), lines, strlen(lines), ATOMIC_FILE_NO_SYNC);
 }
 
 void

@@ -4,9 +4,11 @@
  *		Adds the names of nodes to the server's messages and findings.
  *
  * The names are stored in the replicated database (sql/sql_names.c), which a worker, a witness and
- * a server that rejoins cannot read.  So the launcher fetches them from the primary
- * (pipeline/name_watch.c).  It keeps one copy in shared memory, and one in the state directory for
- * a start without a primary.  These copies affect only the wording of messages.
+ * a server that rejoins cannot read.  So each node fetches them from the primary, in the session
+ * that fetches the shared configuration (failover/shared_config/config_sync.c).  A witness has no
+ * such session, and logs in for the names alone (pipeline/name_watch.c).  A node keeps one copy in
+ * shared memory, and one in the state directory for a start without a primary.  These copies affect
+ * only the wording of messages.
  *
  * The file has a line "node_ID=NAME" for each node.  Other lines are ignored.
  *
@@ -31,17 +33,20 @@ extern void node_names_install(void);
  */
 extern char *node_names_add(const char *text);
 
-/* Fills *names from lines of the form "node_ID=NAME", and ignores all other lines. */
-extern void node_names_parse(const char *lines, NodeNames *names);
+/* The query for the names at the primary.  Any role may run it, and it works with every version of the extension. */
+#define NODE_NAMES_QUERY \
+"SELECT pg_catalog.array_to_string(srvoptions, E'\\n') FROM pg_catalog.pg_foreign_server" \
+" WHERE srvname OPERATOR(pg_catalog.=) 'pg_leader'"
 
 /*
- * Read and write the file of names in the state directory.  Both may block on the disk.  A file
- * that cannot be read yields no names, and a failed write is not reported.
+ * node_names_read_file() reads the names from the state directory.  A file that cannot be read yields none.
+ * node_names_update() takes them from the value of NODE_NAMES_QUERY instead, and brings the file up to date.  A
+ * failed write is not reported.  Both may block on the disk.
  */
 extern void node_names_read_file(NodeNames *names);
-extern void node_names_write_file(const char *lines);
+extern void node_names_update(const char *lines, NodeNames *names);
 
-/* Publishes the names in shared memory.  Launcher only. */
+/* Publishes the names in shared memory.  For the failover worker or, on a witness, the launcher. */
 extern void node_names_publish(const NodeNames *names);
 
 #endif							/* PG_LEADER_NODE_NAMES_H */

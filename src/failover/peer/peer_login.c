@@ -40,12 +40,14 @@
 #define SETTLED_NS				CLOCK_NS_PER_S
 
 /*
- * The intervals between routine probes at a standby, and at the leader, and before the first retry.  They are
- * long because the other server may log each probe, and does log each one that fails.
+ * The intervals between routine probes at a standby, and at the leader, and the first and the longest pause
+ * before a retry.  They are long because a login by password costs both servers much processor time, and because
+ * the other server may log each probe, and does log each one that fails.
  */
-#define INTERVAL_NS				(Max(30, 5 * members_count()) * CLOCK_NS_PER_S)
-#define LEADER_INTERVAL_NS		(20 * INTERVAL_NS)
+#define INTERVAL_NS				(Max(60, 10 * members_count()) * CLOCK_NS_PER_S)
+#define LEADER_INTERVAL_NS		(10 * INTERVAL_NS)
 #define FIRST_RETRY_NS			CLOCK_NS_PER_S
+#define LONGEST_RETRY_NS		(INTERVAL_NS / 2)
 
 /*
  * A failure is reported only when it is repeated, since a single one may come from a server that has just
@@ -166,7 +168,7 @@ record_result(int32 node_id, const PeerProbeResult *result, uint64 now_ns)
 	}
 	peer->failure = result->failure;
 	strlcpy(peer->error, result->error, sizeof(peer->error));
-	peer->due_ns = now_ns + Min(FIRST_RETRY_NS << Min(peer->failures, 10), INTERVAL_NS);
+	peer->due_ns = now_ns + Min(FIRST_RETRY_NS << Min(peer->failures, 10), LONGEST_RETRY_NS);
 
 	/*
 	 * Report the failure of a probe for a switchover at once, so that the log
@@ -366,11 +368,11 @@ accepts_connections(int32 node_id, uint64 now_ns)
 
 /*
  * Updates what is known about a node, and returns whether it may be probed by a trial login.  A probe becomes
- * due at once if the node has restarted or reloaded its configuration, or if "is_doubtful" says that something
- * has changed on this side.
+ * due at once if the node has restarted, or if "is_doubtful" says that a login has begun or ceased to fail.  It
+ * becomes due soon if that node has reloaded its configuration, or "has_reloaded" says that this one has.
  */
 static bool
-observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
+observe_peer(int32 node_id, bool is_doubtful, bool has_reloaded, uint64 now_ns)
 {
 	Peer	   *peer = &peers[node_id];
 	uint8		reloads = peer_status_read(STATUS_TABLE, node_id).conditions & CONDITION_RELOADS;
@@ -379,17 +381,20 @@ observe_peer(int32 node_id, bool is_doubtful, uint64 now_ns)
 
 	if (is_new)
 		memset(peer, 0, sizeof(*peer));
-	if (is_new || is_doubtful || peer->reloads != reloads)
+	if (is_new || is_doubtful || has_reloaded || peer->reloads != reloads)
 	{
-		peer->works = false;
-		peer->due_ns = 0;
-
 		/*
 		 * Stop a routine probe of this node that is under way, as its result
 		 * would be out of date.
 		 */
-		if (attempt.check == 0 && attempt.probe.node_id == node_id)
+		if (attempt.job.is_running && attempt.check == 0 && attempt.probe.node_id == node_id)
+		{
 			job_stop(&attempt.job);
+			peer->due_ns = PG_UINT64_MAX;
+		}
+		peer->works = false;
+		peer->due_ns = is_new || is_doubtful || peer->failures > 0 ?
+			0 : Min(peer->due_ns, now_ns + TURN_RELOAD_DELAY_NS);
 	}
 	peer->session = published.peers[node_id].session;
 	peer->reloads = reloads;
@@ -421,11 +426,10 @@ look_around(uint64 now_ns)
 	bool		has_reloaded = reload_time != PgReloadTime;
 
 	/*
-	 * Try the login at all nodes again after a reload, and when the
-	 * walreceiver's login begins or ceases to fail, since the cause may apply
-	 * to all nodes.
+	 * Try the login at all nodes again when the walreceiver's login begins or
+	 * ceases to fail, since the cause may apply to all nodes.
 	 */
-	bool		is_doubtful = has_reloaded || refused_term != known_refused_term;
+	bool		is_doubtful = refused_term != known_refused_term;
 	Lifecycle	life = lifecycle_read();
 	int32		next = RAFT_NO_NODE;
 
@@ -434,7 +438,7 @@ look_around(uint64 now_ns)
 	known_refused_term = refused_term;
 	for (int32 id = 0; id < members_count(); id++)
 	{
-		if (id == guc_node_id || !observe_peer(id, is_doubtful, now_ns))
+		if (id == guc_node_id || !observe_peer(id, is_doubtful, has_reloaded, now_ns))
 			continue;
 
 		/*

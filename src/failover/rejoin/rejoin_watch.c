@@ -16,6 +16,7 @@
 #include "failover/rejoin/rejoin_watch.h"
 #include "failover/server/conninfo.h"
 #include "failover/server/note_text.h"
+#include "failover/server/turn.h"
 #include "guc_values.h"
 #include "port/clock.h"
 #include "postmaster/postmaster.h"
@@ -233,14 +234,17 @@ rejoin_watch(void)
 		return;
 
 	/*
-	 * After a reload, make all checks immediately, including that of the
-	 * role's privileges, so that the operator need not wait to see that a fix
-	 * has worked.
+	 * After a reload, make all checks, including that of the role's
+	 * privileges.  If there is an obstacle, make them immediately, so that
+	 * the operator need not wait to see that a fix has worked.
 	 */
 	if (reload_time != PgReloadTime)
 	{
+		char		obstacle[SHARED_NOTE_SIZE];
+
+		failover_note_get(NOTE_REJOIN, obstacle);
 		reload_time = PgReloadTime;
-		due_ns = now_ns;
+		due_ns = obstacle[0] != '\0' ? now_ns : Min(due_ns, now_ns + TURN_RELOAD_DELAY_NS);
 		privileges_due_ns = 0;
 	}
 	if (now_ns >= due_ns)

@@ -22,6 +22,13 @@
 /* The time until the next turn while there is nothing to do. */
 #define TURN_IDLE_MS		1000
 
+/*
+ * The time from a reload to a check that logs in, if the last one has found nothing wrong.  One change of the
+ * configuration reloads each node, and the primary several times, and one check covers them all.  After a check that
+ * has failed there is no such delay, since the reload may be the remedy.
+ */
+#define TURN_RELOAD_DELAY_NS	(3 * CLOCK_NS_PER_S)
+
 /* The copies of shared state that the worker takes at the beginning of a turn. */
 typedef struct Turn
 {

@@ -27,6 +27,7 @@
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
 #include "process/client.h"
+#include "report/node_names.h"
 #include "utils/builtins.h"
 #include "utils/varlena.h"
 
@@ -231,7 +232,8 @@ review_probation(const Fetched *fetched, SyncReport *report)
 
 /*
  * Fetches the shared configuration from the primary, and tests and installs it if the node's files
- * differ.  If the node refuses a new change, it has the primary undo it.  The results go into *report.
+ * differ.  If the node refuses a new change, it has the primary undo it.  The same session fetches the
+ * nodes' names.  The results go into *report.
  */
 static void
 synchronize(const SyncTask *task, Client *primary, SyncReport *report)
@@ -241,8 +243,9 @@ synchronize(const SyncTask *task, Client *primary, SyncReport *report)
 	ConfigFiles wanted;
 	const char *refusal;
 
-	if (!config_fetch_log_in(primary, task->primary_host, task->primary_port) ||
-		!config_fetch_read(primary, false, &fetched))
+	if (config_fetch_log_in(primary, task->primary_host, task->primary_port) && client_ask(primary, NODE_NAMES_QUERY))
+		node_names_update(client_value(primary, 0), &report->names);
+	if (!config_fetch_read(primary, false, &fetched))
 		ereport(ERROR, (errmsg_internal("%s", primary->error)));
 	if (report->probation.end_ns != 0)
 		review_probation(&fetched, report);
@@ -367,6 +370,7 @@ config_apply_run(int socket, const void *argument)
 
 	report.probation = task->probation;
 	report.logins = task->logins;
+	node_names_read_file(&report.names);
 	PG_TRY();
 	{
 		report.is_shared = access(SHARED_CONFIG_FILE, F_OK) == 0;

@@ -11,6 +11,7 @@
 #ifndef PG_LEADER_CONFIG_APPLY_H
 #define PG_LEADER_CONFIG_APPLY_H
 
+#include "common/named_text.h"
 #include "failover/shared_config/config_rules.h"
 #include "failover/shared_config/config_start.h"
 #include "shared/published_state.h"
@@ -55,13 +56,14 @@ typedef struct SyncReport
 	bool		is_start_judged;
 	bool		must_restart;
 	char		news_of_rules[CONFIG_RULES_NEWS_SIZE];
+	NodeNames	names;			/* from the primary, or else from the file */
 } SyncReport;
 
 /*
  * The main function of the child process that keeps this node's shared configuration up to date.  It
  * reverts a change that was interrupted or not confirmed in time, repairs pg_hba.conf, helps to judge
- * a server start with new settings, fetches and installs the shared configuration, and sends one
- * report to the failover worker.
+ * a server start with new settings, fetches the nodes' names, fetches and installs the shared
+ * configuration, and sends one report to the failover worker.
  */
 extern void config_apply_run(int socket, const void *argument);
 

@@ -28,7 +28,8 @@
  * runs on with what it has, and says so in its note.
  *
  * The primary reloads after each change.  The other nodes see that in its heartbeats, and fetch then,
- * as they do at each start, reload and change of leader, and once a minute.
+ * as they do at each start, reload and change of leader, and once a minute.  The same session
+ * fetches the nodes' names (report/node_names.h), as a login costs more than all of its queries.
  *
  *	backends			sql/sql_config.c		makes a change
  *						sql/sql_config_view.c	shows it, and its state on this node
@@ -57,6 +58,7 @@
 #include "postmaster/postmaster.h"
 #include "process/child_process.h"
 #include "process/job.h"
+#include "report/node_names.h"
 #include "shared/shared_state.h"
 #include "utils/timestamp.h"
 
@@ -70,6 +72,9 @@
 
 #define INTERVAL_NS			(60 * CLOCK_NS_PER_S)
 #define FIRST_RETRY_NS		CLOCK_NS_PER_S
+
+/* The interval in a cluster that has no shared configuration, where only the names of the nodes can change. */
+#define UNSHARED_INTERVAL_NS	(10 * INTERVAL_NS)
 
 /*
  * The child is started at this interval while an unconfirmed change is on probation, or a start with
@@ -180,15 +185,18 @@ static void
 take_report(const Turn *turn)
 {
 	SyncReport	report = {.version = -1,.problem = "the process that tried it has failed"};
+	JobStatus	job_status = job_receive(&job, &report, sizeof(report));
 
-	if (job_receive(&job, &report, sizeof(report)) == JOB_IS_SILENT)
+	if (job_status == JOB_IS_SILENT)
 		return;
 	job_stop(&job);
+	if (job_status == JOB_HAS_REPORTED)
+		node_names_publish(&report.names);
 	take_news_of_probation(&report);
 	take_news_of_start(&report);
 	config_rules_log_news(report.news_of_rules);
 	report.is_shared |= report.version < 0 && turn->life.has_shared_config;
-	repeat_at_ns = report.is_shared ? turn->now_ns + INTERVAL_NS : PG_UINT64_MAX;
+	repeat_at_ns = turn->now_ns + (report.is_shared ? INTERVAL_NS : UNSHARED_INTERVAL_NS);
 	if (report.version < 0 && report.problem[0] != '\0')
 	{
 		/*
@@ -196,7 +204,7 @@ take_report(const Turn *turn)
 		 * grow longer if the cluster is not known to have one, because a
 		 * cluster that was set up by hand may never admit this login.
 		 */
-		job_back_off(&job, FIRST_RETRY_NS, report.is_shared ? INTERVAL_NS : 10 * INTERVAL_NS);
+		job_back_off(&job, FIRST_RETRY_NS, report.is_shared ? INTERVAL_NS : UNSHARED_INTERVAL_NS);
 		repeat_at_ns = job.retry_at_ns;
 		if (++failures >= FAILURES_TO_REPORT && report.is_shared)
 			post(FINDING_CONFIG_NOT_FETCHED, "It cannot update its shared configuration", report.problem);
@@ -256,15 +264,15 @@ make_task(const Turn *turn)
 
 /*
  * Returns whether something has changed since the last call that calls for a new fetch of the shared
- * configuration, such as a reload here or on the primary, or a change of leader.
+ * configuration, such as a reload here or on the primary, a renamed node, or a change of leader.
  */
 static bool
 has_news(const Turn *turn, const SyncTask *task)
 {
-	static uint64 known[6];
+	static uint64 known[7];
 	const uint64 present[lengthof(known)] = {
 		PgReloadTime, turn->published.raft.leader_term, task->accepts_sessions, task->primary_port,
-		task->start_verdict,
+		task->start_verdict, pg_atomic_read_u32(&shared_state->names.renames),
 		turn->leader_id == RAFT_NO_NODE ? 0 :
 		peer_status_read(&shared_state->failover.status_table, turn->leader_id).conditions & CONDITION_RELOADS
 	};
