@@ -164,8 +164,8 @@ works_below()
 stop_servers()
 {
 	local pidfile pid tenths process
-	for process in /proc/[0-9]*; do
-		! works_below "$1" "${process#/proc/}" || kill -CONT "${process#/proc/}" || true
+	for process in $(find /proc/[0-9]*/cwd -maxdepth 0 -lname "$1/*" 2>/dev/null | cut -d / -f 3); do
+		kill -CONT "$process" || true
 	done
 	find "$1" -name postmaster.pid |
 		while read -r pidfile; do

@@ -41,7 +41,7 @@ sub poll
 		return $result if $result;
 
 		# The longer it takes, the less often it is worth a look.
-		select undef, undef, undef, min(0.2, max(0.01, $waited / 20));
+		select undef, undef, undef, min(0.2, max(0.02, $waited / 8));
 		$waited = clock_gettime(CLOCK_MONOTONIC) - $start;
 	}
 	return undef;
