@@ -86,7 +86,7 @@ raft_is_whole_again(const RaftData *data, const RaftDataMark *mark)
 RaftDataMark
 raft_mark_of_replaced(const RaftPosition *cloned_at, uint64_t term, const RaftPosition *confirmed)
 {
-	RaftDataMark mark = {true, {0, 0}};
+	RaftDataMark mark = {.is_set = true};
 
 	if (cloned_at->timeline >= term && raft_compare_positions(cloned_at, confirmed) >= 0)
 		mark.bound = *cloned_at;

@@ -344,7 +344,7 @@ end_abstention(RaftNode *node)
 void
 exchange_reincarnate(RaftNode *node)
 {
-	RaftDataMark mark = {node->config.failover && !node->config.is_witness, {0, 0}};
+	RaftDataMark mark = {.is_set = node->config.failover && !node->config.is_witness};
 
 	node->wanted.incarnation = draw_nonzero(node);
 	node->wanted.data_mark = mark;

@@ -228,8 +228,10 @@ greatest_position(const RaftNode *node)
 static void
 compare_copies(RaftNode *node)
 {
-	RaftDataMark mark = {true, greatest_position(node)};
+	RaftDataMark mark = {.is_set = true};
 	RaftData	data = node->data;
+
+	mark.bound = greatest_position(node);
 
 	/*
 	 * Accept a position that is still provisional, as there is no leader yet

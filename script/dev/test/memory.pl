@@ -9,19 +9,22 @@ use warnings;
 
 use PgLeaderBench qw(report);
 use PgLeader::Cluster;
+use PgLeader::Limits;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
 my ($tool, $reports) = @ARGV;
 
-# A watched server is slow, and has to be given time.
+# A watched server is slow, and has to be given time.  Its sessions start so late that a primary
+# would give way, and so would each of its successors.
 my $database = PgLeader::Cluster->new(
 	nodes    => 3,
 	settings => {
 		heartbeat_interval   => '1s',
 		election_timeout_min => '10s',
-		election_timeout_max => '15s'
+		election_timeout_max => '15s',
+		stall_timeout        => '10min'
 	});
 
 # AddressSanitizer and memcheck are libraries, or parts, of the process.
@@ -74,6 +77,17 @@ my ($rows, $watched) = (0, 0);
 sub exercise
 {
 	my $primary = $database->start_database;
+
+	# A rejoin would give each login five seconds.
+	foreach my $id ($database->ids)
+	{
+		my $conninfo = $database->value($id, 'SHOW primary_conninfo')
+		  . " connect_timeout=$PgLeader::Limits::answer_seconds";
+		$database->reload_with($id,
+			"primary_conninfo = '" . $conninfo =~ s/'/''/gr . "'");
+	}
+	$database->wait_for_standbys($primary);
+
 	# let_diverge() has the first thousand rows.
 	my $writer =
 	  PgLeader::Writer->start($database, $database->patient_connection,
