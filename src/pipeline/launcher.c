@@ -5,7 +5,7 @@
  *		together.  Also starts the hook runner.
  *
  * Runs in the launcher, a static worker, which also keeps the nodes'
- * addresses (addresses.c) and names (name_watch.c).  Waits for nothing but its latch and
+ * addresses (addresses.c) and, on a witness, their names (name_watch.c).  Waits for nothing but its latch and
  * SharedState.lock; on a member of a replicated database, it also looks at the
  * configuration files and at standby.signal, and keeps the watch of failover/server/dismissal.c.
  *

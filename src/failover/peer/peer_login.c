@@ -369,10 +369,11 @@ accepts_connections(int32 node_id, uint64 now_ns)
 /*
  * Updates what is known about a node, and returns whether it may be probed by a trial login.  A probe becomes
  * due at once if the node has restarted, or if "is_doubtful" says that a login has begun or ceased to fail.  It
- * becomes due soon if that node has reloaded its configuration, or "has_reloaded" says that this one has.
+ * becomes due soon if that node has reloaded its configuration, or "has_reloaded" says that this one has;
+ * with "is_urgent", at once.
  */
 static bool
-observe_peer(int32 node_id, bool is_doubtful, bool has_reloaded, uint64 now_ns)
+observe_peer(int32 node_id, bool is_doubtful, bool has_reloaded, bool is_urgent, uint64 now_ns)
 {
 	Peer	   *peer = &peers[node_id];
 	uint8		reloads = peer_status_read(STATUS_TABLE, node_id).conditions & CONDITION_RELOADS;
@@ -393,7 +394,7 @@ observe_peer(int32 node_id, bool is_doubtful, bool has_reloaded, uint64 now_ns)
 			peer->due_ns = PG_UINT64_MAX;
 		}
 		peer->works = false;
-		peer->due_ns = is_new || is_doubtful || peer->failures > 0 ?
+		peer->due_ns = is_new || is_doubtful || is_urgent || peer->failures > 0 ?
 			0 : Min(peer->due_ns, now_ns + TURN_RELOAD_DELAY_NS);
 	}
 	peer->session = published.peers[node_id].session;
@@ -427,8 +428,11 @@ look_around(uint64 now_ns)
 
 	/*
 	 * Try the login at all nodes again when the walreceiver's login begins or
-	 * ceases to fail, since the cause may apply to all nodes.
+	 * ceases to fail, since the cause may apply to all nodes.  While it
+	 * fails, a reload allows no delay either, because the primary gives way
+	 * only as long as its standbys can log in elsewhere.
 	 */
+	bool		is_refused = refused_term != 0 && refused_term == published.raft.leader_term;
 	bool		is_doubtful = refused_term != known_refused_term;
 	Lifecycle	life = lifecycle_read();
 	int32		next = RAFT_NO_NODE;
@@ -438,7 +442,7 @@ look_around(uint64 now_ns)
 	known_refused_term = refused_term;
 	for (int32 id = 0; id < members_count(); id++)
 	{
-		if (id == guc_node_id || !observe_peer(id, is_doubtful, has_reloaded, now_ns))
+		if (id == guc_node_id || !observe_peer(id, is_doubtful, has_reloaded, is_refused, now_ns))
 			continue;
 
 		/*
