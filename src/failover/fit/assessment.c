@@ -169,14 +169,16 @@ watch_catalogs(const Turn *turn)
 	bool		is_asked = asked_ns > progress->began_ns;
 	bool		is_calm = (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING) &&
 	clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS;
+	bool		is_lacking = catalogs.found.count + former_round.count > 0;
 	bool		is_due;
 
 	if (RecoveryInProgress() && !HotStandbyActive())
 		return TURN_WATCH_MS;
-	is_due = reloaded_ns > progress->began_ns || turn->now_ns - ended_ns >= catalog_round_interval_ns(&catalogs);
+	is_due = turn->now_ns - ended_ns >= catalog_round_interval_ns(&catalogs) ||
+		(reloaded_ns > progress->began_ns && (is_lacking || turn->now_ns - reloaded_ns >= TURN_RELOAD_DELAY_NS));
 	if (is_under_way ? is_asked && !is_awaited : is_asked || progress->began_ns == 0 || (is_calm && is_due))
 	{
-		catalog_round_begin(&catalogs, is_asked || catalogs.found.count + former_round.count > 0, turn->now_ns);
+		catalog_round_begin(&catalogs, is_asked || is_lacking, turn->now_ns);
 		is_awaited = is_asked;
 	}
 	if (progress->is_complete)

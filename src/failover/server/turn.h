@@ -23,7 +23,7 @@
 #define TURN_IDLE_MS		1000
 
 /*
- * The time from a reload to a check that logs in, if the last one has found nothing wrong.  One change of the
+ * The time from a reload to a check that needs a session, if the last one has found nothing wrong.  One change of the
  * configuration reloads each node, and the primary several times, and one check covers them all.  After a check that
  * has failed there is no such delay, since the reload may be the remedy.
  */
