@@ -108,8 +108,8 @@ is_deeply([ grep { !/^notice workers/ } @findings ],
 	[], '... has no other finding');
 
 my @mixed = @$all;
-$mixed[7] =~ s/^[^,]*/127.0.0.1/;
-$mixed[3] = 'replicator';
+$mixed[5] =~ s/^[^,]*/127.0.0.1/;
+$mixed[1] = 'replicator';
 $database->ask_primary('GRANT pg_monitor TO replicator');
 {
 	local $ENV{PGPASSWORD} = 'hush';
@@ -359,7 +359,7 @@ is(scalar(grep { !/^notice node - 2: / } @findings),
 my $stranger = PgLeader::Cluster->new(failover => 0, nodes => 1);
 $stranger->start_all;
 my $pair = [
-	@$all[ 0 .. 5 ],
+	@$all[ 0 .. 3 ],
 	'-h',
 	join(',', map { $_->node(0)->host } $database, $stranger),
 	'-p',

@@ -11,6 +11,7 @@ use lib "$FindBin::RealBin/lib";
 use IO::Select;
 use IO::Socket::IP;
 use List::Util qw(first);
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Http;
 use PostgreSQL::Test::Utils;
@@ -75,14 +76,15 @@ $cluster->wait_for(
 $cluster->wait_for_log(2, qr/WARNING:  could not listen for HTTP/);
 close $intruder;
 $http->wait_for_code($_, '/readiness', 200) foreach $cluster->ids;
-unlike($cluster->status(2)->{note} // '',
+unlike_now($cluster->status(2)->{note} // '',
 	qr/HTTP/, 'a taken port is named until it is free');
 
 my $worker = $http->worker(2);
 kill 'TERM', $worker;
 $cluster->wait_for(sub { $http->worker(2) != $worker }, 'another worker');
 $http->wait_for_code(2, '/health', 200);
-is($cluster->status(2)->{ticker_pid}, $ticker, 'the worker restarts alone');
+is_now($cluster->status(2)->{ticker_pid},
+	$ticker, 'the worker restarts alone');
 
 #
 # Without failover
@@ -189,7 +191,7 @@ splice @closed, 89 if time - $began > 8;
 is("@closed", join(' ', 0 .. 88), 'the oldest make room at 512');
 @crowd = ();
 is($http->worker(0), $worker, 'the worker has outlived its clients');
-unlike(
+unlike_now(
 	$cluster->log_of(0, $from),
 	qr/HTTP|microhttpd|WARNING|ERROR|FATAL/,
 	'and logged none');
@@ -277,10 +279,8 @@ $node->append_conf('postgresql.auto.conf',
 	"pg_leader.http_address = '" . $http->address(0) . "'");
 $from = $cluster->log_size(0);
 ok(!$node->start(fail_ok => 1), 'then it refuses the setting');
-like(
-	$cluster->log_of(0, $from),
-	qr/FATAL.*http_address.*\n.*without libmicrohttpd/,
-	'and says why');
+$cluster->log_ok(0, qr/FATAL.*http_address.*\n.*without libmicrohttpd/,
+	'and says why', $from);
 $node->append_conf('postgresql.auto.conf', "pg_leader.http_address = ''");
 $node->start;
 ok($cluster->wait_for_log(0, qr/node 0 .*leader.* term \d/, $from),

@@ -23,7 +23,7 @@ use warnings;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my @new_key = qw(-newkey rsa:2048 -nodes);
+my @new_key = qw(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes);
 
 sub _make_one
 {
