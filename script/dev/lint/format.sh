@@ -2,7 +2,8 @@
 # format.sh [--check] [FILE...]
 #
 # Lays out C as PostgreSQL's pgindent does (pg_bsd_indent and typedefs.list),
-# and Perl with perltidy (.perltidyrc).  Without files: all of the tree's.
+# and Perl with perltidy (.perltidyrc).  Without files: all of the tree's,
+# except for the Perl files that have not changed since they were last checked.
 # --check changes nothing, shows the differences, and fails if there are any.
 set -euo pipefail
 . "$(dirname "$0")/../environment.sh"
@@ -15,8 +16,20 @@ if [ "${1-}" = --check ]; then
 	check=yes
 	shift
 fi
+
+# perltidy takes minutes for the whole tree.  In this commit, all Perl files have passed the check.
+checked_in=53ce3a960994f6fcf2e0fe00b7e6ebe503e83552
+
+# Prints those that are still the same.  Without that commit, or with other options, there are none.
+checked_perl_files()
+{
+	git diff --quiet "$checked_in" -- .perltidyrc 2>/dev/null || return 0
+	comm -23 <(git ls-tree -r --name-only "$checked_in" | grep '\.p[lm]$' | sort) \
+		<(git diff --no-renames --name-only "$checked_in" | sort)
+}
+
 if [ $# -eq 0 ]; then
-	mapfile -t files < <(tree_files | grep -E '\.([ch]|p[lm])$')
+	mapfile -t files < <(tree_files | grep -E '\.([ch]|p[lm])$' | grep -vxF -f <(checked_perl_files))
 	set -- "${files[@]}"
 fi
 

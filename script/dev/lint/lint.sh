@@ -73,14 +73,14 @@ check_findings_page()
 
 check_text()
 {
-	local file
-	for file in "${files[@]}"; do
-		case $file in
-			expected/*) continue ;;
-		esac
-		grep -HnE '[[:blank:]]+$' "$file" | sed 's/$/  <- blanks at the end/'
-		[ -z "$(tail -c 1 "$file")" ] || echo "$file: no newline at the end"
-	done
+	printf '%s\n' "${files[@]}" | grep -v ^expected/ |
+		perl -wnle '
+			open my $file, "<", $_ or die "$_: $!\n";
+			while (my $line = <$file>)
+			{
+				print "$_:$.: blanks at the end" if $line =~ /[ \t]$/;
+				print "$_: no newline at the end" if $line !~ /\n\z/;
+			}'
 }
 
 # No line of C, Perl, shell or make is wider than 120 columns.  A tab stop is at every fourth column.
