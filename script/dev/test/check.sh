@@ -3,6 +3,7 @@
 #
 #	quick	make check; with PROVE_TESTS or REGRESS, only the tests that these name
 #	rest	what make check-all adds to that
+#	serverless	the part of "rest" that needs no server
 #	ci		"rest" with fewer seeds and steps, and partly on the newest PostgreSQL, for .ci/run
 #	leaks	the tests for leaks, a part of make check-long
 #
@@ -31,8 +32,8 @@ without()
 
 times=()
 failures=0
-root_pid=
-root_output=
+beside_pid=
+beside_output=
 
 # stage TITLE COMMAND...
 stage()
@@ -54,8 +55,8 @@ stage()
 
 finish()
 {
-	[ -z "$root_pid" ] || kill "$root_pid" 2>/dev/null || true
-	[ -z "$root_output" ] || rm -f "$root_output"
+	[ -z "$beside_pid" ] || kill "$beside_pid" 2>/dev/null || true
+	[ -z "$beside_output" ] || rm -f "$beside_output"
 
 	return_build_to_owner
 	[ ${#times[@]} -gt 0 ] || return 0
@@ -111,38 +112,51 @@ tier_quick()
 		"${quick_tests[@]}"
 }
 
+# begin_beside COMMAND...: runs it beside the next stages, until await_beside prints its output.
+begin_beside()
+{
+	: "${beside_output:=$(mktemp)}"
+
+	# The shell would have a background job ignore these signals, which tests send.
+	env --default-signal=INT,QUIT "$@" >"$beside_output" 2>&1 &
+	beside_pid=$!
+}
+
 # shellcheck disable=SC2317 # called by stage
-await_root_tests()
+await_beside()
 {
 	local status=0
-	wait "$root_pid" || status=$?
-	root_pid=
-	cat "$root_output"
+	wait "$beside_pid" || status=$?
+	beside_pid=
+	cat "$beside_output"
 	return "$status"
+}
+
+tier_serverless()
+{
+	build "build of the other unit tests" make -s -j"$(nproc)" -f $dev/mk/core_tests.mk all
+	stage "unit tests of the rest of the extension" \
+		env ALSO_COPY=build/core $dev/test/as_test_user.sh $dev/test/check_core.sh server
+	stage "simulator, explorer, fuzz corpus" $dev/test/check_core.sh rest
 }
 
 # all_but_quick [EXCLUDED_TEST...]
 #
-# The tests that need root have networks of their own, and mostly wait.  So they run
-# beside the three stages that leave room for them.
+# The tests that need root have networks of their own, so they can run beside the upgrade.  What
+# needs no server takes the time for which the other tests leave a processor idle.
 all_but_quick()
 {
 	local others as_root
 	mapfile -t as_root < <(root_tests t/*.pl)
 	mapfile -t others < <(without "${quick_tests[*]} ${long_tests[*]} ${as_root[*]} $*" t/*.pl)
 
-	build "build of the other unit tests" make -s -j"$(nproc)" -f $dev/mk/core_tests.mk all
-
-	# The shell would have a background job ignore these signals, which tests send.
-	root_output=$(mktemp)
-	env --default-signal=INT,QUIT $dev/test/check_stand.sh "${as_root[@]}" >"$root_output" 2>&1 &
-	root_pid=$!
-	stage "unit tests of the rest of the extension" \
-		env ALSO_COPY=build/core $dev/test/as_test_user.sh $dev/test/check_core.sh server
+	begin_beside $dev/test/check_stand.sh "${as_root[@]}"
 	stage "upgrade" $dev/upgrade/check_upgrade.sh
-	stage "simulator, explorer, fuzz corpus" nice $dev/test/check_core.sh rest
-	stage "the rest of the TAP tests as root (${#as_root[@]}), which ran beside these" await_root_tests
+	stage "the rest of the TAP tests as root (${#as_root[@]}), which ran beside it" await_beside
+
+	begin_beside nice $dev/test/check.sh serverless
 	server_tests '' "${others[@]}"
+	stage "the rest of the tests without servers, which ran beside these" await_beside
 }
 
 tier_rest()
@@ -170,7 +184,7 @@ tier_leaks()
 	server_tests '' "${long_tests[@]}"
 }
 
-[ $# -gt 0 ] || die "usage: check.sh quick|rest|ci|leaks..."
+[ $# -gt 0 ] || die "usage: check.sh quick|rest|serverless|ci|leaks..."
 for tier; do
 	[ "$(type -t "tier_$tier")" = function ] || die "there is no tier \"$tier\""
 	[ "$tier" != quick ] || continue
