@@ -20,7 +20,7 @@
 #:                        when writes resume; KEEP=1 leaves them running
 #:
 #: Test
-#:   make check           each main feature once, on a temporary installation (5 minutes);
+#:   make check           each main feature once, on a temporary installation (4 minutes);
 #:                        PROVE_TESTS='t/001_x.pl' or REGRESS=x runs only those,
 #:                        PROVE_FLAGS='-j 4 -v' are options for prove
 #:   make check-all       that and all other deterministic tests; none may be skipped (root)
@@ -184,6 +184,9 @@ ifeq ($(and $(wildcard $(PGXS)),$(wildcard $(SERVER_H))),)
 $(error no server headers found by "$(PG_CONFIG)": install postgresql-server-dev-NN (15 to 18, \
 the version of your server), or say PG_CONFIG=...; "make demo" and "make check" install what they need)
 endif
+
+# Its own tracking of dependencies takes files of the same name in two folders for one; see below.
+override autodepend =
 include $(PGXS)
 
 # The tests share two modules with the test stand.
@@ -304,6 +307,7 @@ check-all:
 	@$(DEV)/test/check.sh quick rest
 
 check-long:
+	@[ "$$(id -u)" -eq 0 ] || { echo 'some of these tests need root; "make check" does not' >&2; exit 1; }
 	@$(DEV)/install_packages.sh check stand versions
 	@$(DEV)/test/check_long.sh
 

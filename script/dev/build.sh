@@ -6,7 +6,7 @@
 # the objects of a plain "make" stay as they are.  "build.sh install DESTDIR=..." installs from it.
 #
 #	OPTIMIZE=1			compiles what a plain "make" does, and warnings are errors unless WERROR=0.
-#						Without it, files are joined and not optimized, which is five times as fast.
+#						Without it, files are joined and not optimized, which is four times as fast.
 #	BUILD_FOLDER=dir	builds there, and not in build/pgVERSION or build/pgVERSION-optimized
 #
 # "build.sh --folder" only prints the folder.
@@ -17,7 +17,7 @@ umask 022
 version=$(pg_version)
 folder=build/pg$version
 if [ "${OPTIMIZE:-0}" = 0 ]; then
-	unite=(--unite)
+	unite=("--unite=$("$PG_CONFIG" --includedir-server)")
 	# The flags of distributions warn of a build that is not optimized.
 	variables=("COPT=-O0 -Wno-cpp ${COPT-}" "WERROR=${WERROR-}")
 else

@@ -87,21 +87,23 @@ copy_tree()
 		set -- "$(script/dev/build.sh --folder)"
 	fi
 
-	# The POSIX format keeps the fractions of seconds, which make compares.
+	# The POSIX format keeps the fractions of seconds, which make compares.  The lock is that of build.sh.
 	{
 		tree_files
 		for path; do
 			[ ! -e "$path" ] || echo "$path"
 		done
-	} | tar --format=posix --mode=u+w -T - -cf - | tar -C "$folder" --no-same-owner -xf -
+	} | flock --shared "$([ -d "$1" ] && echo "$1" || echo .)" tar --format=posix --mode=u+w -T - -cf - |
+		tar -C "$folder" --no-same-owner -xf -
 }
 
 # After sudo, the tree's owner must be able to build again.  A file with several links may
-# belong to micromamba's cache too.
+# belong to micromamba's cache too, and installed systems must keep their owners.
 return_build_to_owner()
 {
 	[ "$(id -u)" -ne 0 ] || [ -O "$top" ] || [ ! -d "$top/build" ] ||
-		find "$top/build" -uid 0 \( -type d -o -links 1 \) -exec chown -h --reference="$top" {} +
+		find "$top/build" \( -path '*/build/chroot*' -o -path '*/build/containers' \) -prune \
+			-o -uid 0 \( -type d -o -links 1 \) -exec chown -h --reference="$top" {} +
 }
 
 # The TAP tests among these that need root.

@@ -1,5 +1,5 @@
 #!/usr/bin/perl
-# mirror.pl [--unite] SOURCE MIRROR
+# mirror.pl [--unite=HEADERS] SOURCE MIRROR
 #
 # Makes the folder MIRROR hold all that "make install" needs of the source tree SOURCE, so that an
 # ordinary PGXS build can run there.  A file is written only if its content has changed, and so make
@@ -9,20 +9,23 @@
 # optimize spends most of its time on PostgreSQL's headers.  A joined file has the name of its first
 # part, and "#line" keeps the true names in messages and for the debugger.  Two files are never
 # joined if one uses a word that is a private name of the other: C would silently make one variable
-# of two that are both declared "static int count;".
+# of two that are both declared "static int count;".  Nor is a file joined if one of its private
+# names is also in a header, of the tree or of PostgreSQL's folder HEADERS.
 use strict;
 use warnings;
 
+use Digest::SHA    qw(sha1_hex);
 use File::Basename qw(basename dirname);
 use File::Find     qw(find);
 use File::Path     qw(make_path);
 use Getopt::Long   qw(GetOptions);
 use List::Util     qw(any first);
 
-GetOptions(unite => \my $unite) && @ARGV == 2
-  or die "usage: mirror.pl [--unite] SOURCE MIRROR\n";
+GetOptions('unite=s' => \my $headers) && @ARGV == 2
+  or die "usage: mirror.pl [--unite=HEADERS] SOURCE MIRROR\n";
 my ($source, $mirror) = @ARGV;
 
+my $digest_file = '.digest';
 my $not_needed =
   qr{^(?:\..*|build|tmp_.*|log|results|bench|src/test|t/(?!README\.md$).*)$};
 my $is_built =
@@ -92,9 +95,16 @@ sub unite
 	my ($files) = @_;
 	my $rules = join "\n",
 	  @$files{ grep { m{(?:^|/)Makefile$} } keys %$files };
+	my @headers = @$files{ grep { /\.h$/ } keys %$files };
+	find(
+		{
+			wanted   => sub { push @headers, slurp($_) if /\.h$/ },
+			no_chdir => 1
+		},
+		"$headers/");
 	my %of_headers = map { $_ => 1 }
 	  map { (defined_names($_), /^extern\b[^;(]*?(\w+)\s*[;(\[]/mg) }
-	  map { bare_code($files->{$_}) } grep { /\.h$/ } keys %$files;
+	  map { bare_code($_) } @headers;
 	my %units_of;
 
 	foreach my $path (sort grep { m{^src/.*\.c$} } keys %$files)
@@ -149,8 +159,16 @@ sub update
 
 my %files = map { $_ => slurp("$source/$_") } sources_in($source);
 die "\"$source\" is no source tree\n" unless $files{Makefile};
-unite(\%files) if $unite;
 
+# Most calls find nothing changed.  The digest is there only while the mirror is complete.
+my $digest = sha1_hex(
+	slurp(__FILE__),
+	$headers // '',
+	map { ($_, sha1_hex($files{$_})) } sort keys %files);
+exit if -f "$mirror/$digest_file" && slurp("$mirror/$digest_file") eq $digest;
+unlink "$mirror/$digest_file";
+
+unite(\%files) if defined $headers;
 make_path($mirror);
 foreach my $path (grep { !exists $files{$_} } sources_in($mirror))
 {
@@ -160,4 +178,5 @@ foreach my $path (grep { !exists $files{$_} } sources_in($mirror))
 	unlink map { "$mirror/$_" } @linked;
 	unlink "$mirror/$path" or die "could not remove \"$mirror/$path\": $!\n";
 }
-update($_, $files{$_}) for keys %files;
+update($_,           $files{$_}) for keys %files;
+update($digest_file, $digest);

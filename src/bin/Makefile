@@ -26,6 +26,7 @@ override with_llvm = no
 
 PG_CONFIG ?= pg_config
 PGXS := $(shell $(PG_CONFIG) --pgxs)
+override autodepend =
 include $(PGXS)
 
 # What the server was linked with is not needed, and perhaps not installed.

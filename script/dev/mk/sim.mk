@@ -27,7 +27,7 @@ $(BUILD)/sim: $(OBJS)
 $(filter-out $(BUILD)/raft/%.o $(BUILD)/wire/%.o,$(OBJS)): CFLAGS += \
 	-Isrc/test/sim/server
 
-$(BUILD)/%.o: src/%.c
+$(BUILD)/%.o: src/%.c script/dev/mk/sim.mk
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) -MMD -MP -c -o $@ $<
 -include $(OBJS:.o=.d)

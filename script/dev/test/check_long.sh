@@ -124,6 +124,10 @@ esac
 
 [[ ${MINUTES:-0} =~ ^[0-9]+(\.[0-9]+)?$ ]] || die "\"$MINUTES\" is no number of minutes"
 [ -z "${SEED-}" ] || check_count "$SEED" "a seed"
+if [ -n "${TEST_DATA-}" ]; then
+	[ -d "$TEST_DATA" ] || die "TEST_DATA=$TEST_DATA is not a directory"
+	TEST_DATA=$(realpath "$TEST_DATA")
+fi
 code=$(results_folder code)
 seed=${SEED:-$(cat "$code/seed" 2>/dev/null || random_seed)}
 variables=("code=$code/seed-$seed" "manual=$(results_folder manual)/seed-$seed" "seed=$seed")

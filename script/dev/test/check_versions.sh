@@ -48,7 +48,8 @@ can_enter()
 	setpriv "--reuid=$user" "--regid=$(id -g "$user")" --init-groups test -x "$1"
 }
 
-[ -n "${CHROOTS-}" ] || ! can_enter "$top" || CHROOTS=build/postgres
+# PGXS cannot work below a path with blanks.
+[ -n "${CHROOTS-}" ] || [[ $top == *[[:space:]]* ]] || ! can_enter "$top" || CHROOTS=build/postgres
 installations=$(realpath -m "${CHROOTS:-$scratch}")
 mkdir -p "$installations"
 can_enter "$installations" ||

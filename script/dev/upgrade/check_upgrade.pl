@@ -18,7 +18,7 @@ use PgLeaderSession;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($new_tree, $old_tree, $hosts) = @ARGV;
+my ($new_tree, $old_tree, $hosts, $new_build) = @ARGV;
 
 # A client that asks more often keeps a small machine busy.
 $PgLeaderSampler::pause = 0.005;
@@ -234,7 +234,7 @@ my %old = (
 # The program: in both versions, on servers of both versions.
 my %program = (
 	old => "$old_tree/src/bin/pg_leaderctl",
-	new => "$new_tree/src/bin/pg_leaderctl");
+	new => "$new_build/src/bin/pg_leaderctl");
 my @calls   = calls($leader, $followers[0]);
 my @answers = PgLeaderPromises::answers($program{old}, @calls);
 is_kept(

@@ -73,7 +73,7 @@ upgrade_from()
 	heading "version $1, on three hosts"
 	rm -rf "$old" "$hosts"
 	mkdir -p "$old" "$hosts"
-	script/dev/mirror.pl --unite "$source/$1" "$old"
+	script/dev/mirror.pl "--unite=$("$PG_CONFIG" --includedir-server)" "$source/$1" "$old"
 	# To optimise would take longer than the test.  Debian's flags warn of that.
 	sed -i '1i override COPT = -O0 -g0 -Wno-cpp\noverride WERROR =' "$old/Makefile" "$old/src/bin/Makefile"
 	"$old/script/dev/stage.sh" "$hosts/0"
@@ -84,7 +84,7 @@ upgrade_from()
 	heading "upgrade from $1"
 	# shellcheck disable=SC2086 # options are words
 	prove -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" -I script/dev/upgrade ${PROVE_FLAGS-} \
-		"script/dev/upgrade/${tests[$1]}" :: "$top" "$old" "$hosts"
+		"script/dev/upgrade/${tests[$1]}" :: "$top" "$old" "$hosts" "$top/$(script/dev/build.sh --folder)"
 }
 
 for folder in "$source"/*; do

@@ -15,7 +15,10 @@ use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($new_tree, $old_tree, $hosts) = @ARGV;
+my ($new_tree, $old_tree, $hosts, $new_build) = @ARGV;
+my %program_of = (
+	$old_tree => "$old_tree/src/bin/pg_leaderctl",
+	$new_tree => "$new_build/src/bin/pg_leaderctl");
 
 my $bindir = $ENV{STAGE_BINDIR} =~ s{^.*/build/stage/}{}r;
 
@@ -70,8 +73,8 @@ sub is_writable
 	{
 		command_ok(
 			[
-				"$tree/src/bin/pg_leaderctl", 'wait',
-				'--for=writable',             $database->patient_connection
+				$program_of{$tree}, 'wait',
+				'--for=writable',   $database->patient_connection
 			],
 			"$when: pg_leaderctl finds the primary");
 	}

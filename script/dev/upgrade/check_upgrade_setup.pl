@@ -20,7 +20,10 @@ use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
 
-my ($new_tree, $old_tree, $hosts) = @ARGV;
+my ($new_tree, $old_tree, $hosts, $new_build) = @ARGV;
+my %program_of = (
+	$old_tree => "$old_tree/src/bin/pg_leaderctl",
+	$new_tree => "$new_build/src/bin/pg_leaderctl");
 my ($new_version, $old_version) =
   map { slurp_file("$_/pg_leader.control") =~ /^default_version = '(.*)'/m }
   $new_tree, $old_tree;
@@ -68,7 +71,7 @@ sub promises
 	return [
 		PgLeaderPromises::objects('main', $id),
 		PgLeaderPromises::settings('main', $id),
-		PgLeaderPromises::program("$tree/src/bin/pg_leaderctl")
+		PgLeaderPromises::program($program_of{$tree})
 	];
 }
 
@@ -159,8 +162,7 @@ sub switch_over
 	my ($tree, $about) = @_;
 
 	$primary = 1 - $primary;
-	command_ok(
-		[ "$tree/src/bin/pg_leaderctl", 'switchover', $primary, $voters ],
+	command_ok([ $program_of{$tree}, 'switchover', $primary, $voters ],
 		$about);
 	wait_until_healthy();
 	return;
@@ -171,10 +173,8 @@ sub on_primary
 {
 	my ($tree, @arguments) = @_;
 
-	return [
-		"$tree/src/bin/pg_leaderctl", '-D',
-		$nodes[$primary]->data_dir,   @arguments
-	];
+	return [ $program_of{$tree}, '-D',
+		$nodes[$primary]->data_dir, @arguments ];
 }
 
 #
@@ -326,7 +326,7 @@ is( value($_, $membership),
 # As the manual says.  On the witness, a command then has only the role of the nodes.
 on_host($primary, sub { set_up_ok(shift, 'init', '--name=upgraded') });
 my @on_witness =
-  ("$new_tree/src/bin/pg_leaderctl", '-D', $nodes[2]->data_dir);
+  ($program_of{$new_tree}, '-D', $nodes[2]->data_dir);
 command_like(
 	[ @on_witness, 'list' ],
 	$old_version eq '0.3'
