@@ -44,12 +44,13 @@ sub insert
 		"node $_ to miss the others")
 	  foreach grep { $_ != $primary } $database->ids;
 
-	# The primary's first, or the others could elect one of theirs before they can
-	# hear it, as these commands take their time.
-	$hosts->ip($_, 'link set eth0 up')
-	  foreach $primary, grep { $_ != $primary } $database->ids;
+	# Two standbys that meet before they hear the primary rightly elect one of theirs.  So
+	# the second returns only when the first follows again.
+	my ($first, $second) = grep { $_ != $primary } $database->ids;
+	$hosts->ip($_, 'link set eth0 up') foreach $primary, $first;
 	$database->wait_for(sub { insert($primary) },
 		'the same primary to write again');
+	$hosts->ip($second, 'link set eth0 up');
 	is_now($database->starts($primary),
 		$starts, '... its server was not restarted');
 	is($reader->query('SELECT pg_backend_pid()')->[0][0],
