@@ -27,7 +27,7 @@ my ($source, $mirror) = @ARGV;
 
 my $digest_file = '.digest';
 my $not_needed =
-  qr{^(?:\..*|build|tmp_.*|log|results|bench|src/test|t/(?!README\.md$).*)$};
+  qr{^(?:\..*|build|tmp_.*|log|results|bench|src/test|t/.*\.pl)$};
 my $is_built =
   qr{\.(?:o|d|a|bc|so)$|^src/exports\.list$|^src/bin/pg_leaderctl$};
 
