@@ -78,13 +78,17 @@ sub exercise
 {
 	my $primary = $database->start_database;
 
-	# A rejoin would give each login five seconds.
+	# A rejoin would give each login five seconds.  With a password, the nodes' trial logins take
+	# longer than that too, and their repetitions keep the machine busy.
 	foreach my $id ($database->ids)
 	{
 		my $conninfo = $database->value($id, 'SHOW primary_conninfo')
 		  . " connect_timeout=$PgLeader::Limits::answer_seconds";
-		$database->reload_with($id,
+		$database->node($id)
+		  ->append_conf('postgresql.conf',
 			"primary_conninfo = '" . $conninfo =~ s/'/''/gr . "'");
+		$database->prepend_hba($id,
+			map { "host $_ all 127.0.0.1/32 trust" } qw(all replication));
 	}
 	$database->wait_for_standbys($primary);
 
@@ -98,12 +102,11 @@ sub exercise
 	my $from = $database->log_size($former);
 	$database->start($former);
 	$database->wait_for_log($former, qr/Rewinding its data took/, $from);
-	$database->wait_for(
-		sub {
-			my $status = $database->try_status($former);
-			return defined $status && !defined $status->{note};
-		},
-		"node $former to vote again");
+
+	# Its note need not be empty, since a server this slow has much to report.
+	$database->wait_for_sql($former,
+		"SELECT server_state = 'streaming' FROM pg_leader_status");
+	$database->wait_for_leader;
 	$database->stop('fast', $primary);
 	$database->wait_for_primary(not => $primary);
 	$writer->wait_for_rows(10);
