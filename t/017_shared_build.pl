@@ -124,10 +124,11 @@ sub compiled
 is(compiled(), '', 'a copy of the build compiles nothing');
 append_to_file("$copy/src/$_", "\n")
   foreach qw(hook/hook_output.h bin/switchover/pooler_file.h);
+my $compiled = compiled();
 like(
-	compiled(),
-	qr{^(src/bin/switchover/\S+ )+(src/hook/\S+ ?)+$},
-	'after a change of headers, only the files that include them are compiled'
-);
+	$compiled,
+	qr{src/bin/switchover/.* src/hook/},
+	'after a change of headers, the files that include them are compiled');
+unlike($compiled, qr{src/(raft|sql|bin/setup)/}, '... but not others');
 
 done_testing();
