@@ -59,8 +59,14 @@ like(
 	$output,
 	qr/no stage "daat"; the stages are: slow data data-more pages$/m,
 	'... and the error lists the stages');
-is(long('MINUTES=soon'), 'not done:', 'nor if the time is no number');
-is(long('MINUTES=0'),    'not done:', 'nor without any time');
+long('STAGES=pages/c');
+like(
+	$output,
+	qr{that stage has: pages/a pages/b$}m,
+	'... or the parts of one');
+is(long('SEED=' . '9' x 20), 'not done:', 'nor if the seed is too long');
+is(long('MINUTES=soon'),     'not done:', 'nor if the time is no number');
+is(long('MINUTES=0'),        'not done:', 'nor without any time');
 like($output, qr/^0 of 5 parts .*\n.* about 17 min/m, '... but all are left');
 is(long('STAGES=data', 'PARTS=few'),
 	'done: data',
@@ -82,7 +88,7 @@ is(long('STAGES=data', 'SEED=' . ($seed + 1)),
 create('build/broken');
 create('build/quick');
 is( long(),
-	'not done: pages/a data-more pages/b slow',
+	'not done: data-more slow',
 	'the shortest parts run first, also after one has failed');
 like($output, qr/^FAILED  data-more$/m, '... which is named');
 unlink "$tree/build/broken";
@@ -95,7 +101,10 @@ like(
 unlink "$tree/build/quick";
 like(long('STAGES=slow', 'AGAIN=1', 'MINUTES=0.03'),
 	qr/^not done:/, 'a part is stopped when the time is up');
-like($output, qr/^left    slow /m, '... and has neither passed nor failed');
+like(
+	$output,
+	qr/time is up.*^left    slow /ms,
+	'... and has neither passed nor failed');
 create('build/quick');
 is(long('MINUTES=100'), 'done: slow', 'the next run finishes');
 

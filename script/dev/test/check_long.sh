@@ -51,7 +51,10 @@ choose_parts()
 	read -ra names <<<"${names//[,$'\n']/ }"
 	[ ${#names[@]} -gt 0 ] || mapfile -t names < <(stage_names)
 	for name in "${names[@]}"; do
-		[[ $all == *" $name"[/\ ]* ]] || die "there is no stage \"$name\"; the stages are: $(stage_names | xargs)"
+		[[ $all != *" $name"[/\ ]* ]] || continue
+		[[ $all != *" ${name%%/*}/"* ]] ||
+			die "there is no part \"$name\"; that stage has: $(grep -o " ${name%%/*}/[^ ]*" <<<"$all" | xargs)"
+		die "there is no stage \"$name\"; the stages are: $(stage_names | xargs)"
 	done
 	mapfile -t parts < <(
 		awk -v names=" ${names[*]} " '
@@ -62,7 +65,7 @@ choose_parts()
 # Makes the targets of the parts, for MINUTES at most.
 run_parts()
 {
-	local name environment=(OPTIMIZE=1 NO_SKIP=1) tenths
+	local name environment=(OPTIMIZE=1 NO_SKIP=1) tenths status=0
 	for name in $(compgen -e | grep -xE "$passed_on"); do
 		environment+=("$name=${!name}")
 	done
@@ -73,7 +76,7 @@ run_parts()
 		make -s -k -f script/dev/mk/long.mk "${variables[@]}" "${parts[@]##* }" &
 	group=$!
 	trap 'kill "$group" 2>/dev/null' INT TERM HUP
-	wait "$group" || true
+	wait "$group" || status=$?
 
 	# A part that is interrupted has to stop its servers, and to remove their data.
 	for ((tenths = 0; tenths < 1200; tenths++)); do
@@ -81,6 +84,7 @@ run_parts()
 		sleep 0.1
 	done
 	trap - INT TERM HUP
+	[ "$status" -ne 124 ] || heading "The time is up, and so the last part was stopped."
 }
 
 # Fails if a part is left.
@@ -105,7 +109,7 @@ report()
 		fi
 	done
 	echo "$((${#parts[@]} - left)) of ${#parts[@]} parts have passed on this build."
-	[ "$left" -eq 0 ] || echo "The same command runs the rest, which takes about $minutes_left min."
+	[ "$left" -eq 0 ] || echo "The rest takes about $minutes_left min, and the next run goes on with it."
 	[ "$left" -eq 0 ]
 }
 
@@ -123,7 +127,8 @@ case ${1-} in
 esac
 
 [[ ${MINUTES:-0} =~ ^[0-9]+(\.[0-9]+)?$ ]] || die "\"$MINUTES\" is no number of minutes"
-[ -z "${SEED-}" ] || check_count "$SEED" "a seed"
+[[ ${SEED:-1} =~ ^[1-9][0-9]{0,9}$ ]] || die "\"$SEED\" is no seed, which is a number of one to ten digits"
+[[ ${AGAIN:-0} == [01] ]] || die "AGAIN is 0 or 1"
 if [ -n "${TEST_DATA-}" ]; then
 	[ -d "$TEST_DATA" ] || die "TEST_DATA=$TEST_DATA is not a directory"
 	TEST_DATA=$(realpath "$TEST_DATA")
@@ -135,7 +140,7 @@ choose_parts
 
 trap return_build_to_owner EXIT
 mkdir -p "$code"
-echo "$seed" >"$code/seed"
+[ -n "${SEED-}" ] || echo "$seed" >"$code/seed"
 [ "${AGAIN:-0}" = 0 ] || rm -f "${parts[@]##* }"
 [[ ${MINUTES-} =~ ^[0.]+$ ]] || run_parts
 report
