@@ -1,7 +1,8 @@
 # Findings about the programs, files and libraries that a host lacks.
 #
 # If this broke, a host that lacks its archiving program, a file or a library would count as ready,
-# only "pg_leaderctl check" would know of it, or a check would give up on many databases.
+# only "pg_leaderctl check" would know of it, a check would give up on many databases, or an
+# ordinary role could choose the next primary.
 
 use strict;
 use warnings;
@@ -135,6 +136,111 @@ like(
 	qr/^warning configuration $one -: line \d+ .* has an error/m,
 	'... but an invalid value of the same setting is');
 $database->reload_with($one, 'max_files_per_process = 1000');
+
+#
+# What counts in a node's rank.  All nodes lack the same here, so only the log shows that.
+#
+$database->ask_primary($_)
+  foreach 'CREATE ROLE tenant', 'CREATE DATABASE rented OWNER tenant';
+
+# Runs each of the commands in the database "rented", and has the primary assess itself.
+sub weight_ok
+{
+	my ($commands, $expected, $about) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	$database->node($primary)->safe_psql('rented', $commands);
+	$database->ask($primary, q{SELECT FROM pg_leader_probe('60 s', '')});
+	return eventually
+	{
+		my $codes = $database->value($primary,
+			q{SELECT coalesce(string_agg(code, ' ' ORDER BY code), 'nothing')}
+			  . q{ FROM pg_leader_findings WHERE code ~ '^(library|locale|collation|database)_'}
+		);
+		my $change = ($database->log_of($primary) =~
+			  /this server (lacks|has all) .*a primary needs/g)[-1];
+
+		is($codes . ($change eq 'lacks' ? ', ranked' : ''), $expected,
+			$about);
+	};
+}
+
+weight_ok(
+	q{SET ROLE tenant; CREATE COLLATION forged (locale = 'C', version = '1')},
+	'nothing',
+	"an ordinary role's unused collation is ignored");
+weight_ok(
+	'SET ROLE tenant; CREATE TABLE own (name text COLLATE forged)',
+	'collation_version',
+	'... and a used one is only reported');
+weight_ok(
+	q{UPDATE pg_collation SET collprovider = 'i' WHERE collname = 'forged';
+	CREATE COLLATION given (locale = 'C', version = '1')},
+	'collation_version locale_missing, ranked',
+	"a superuser's collation counts, also beside one that raises an error");
+weight_ok(
+	q{DROP COLLATION forged, given CASCADE;
+	CREATE COLLATION pg_catalog.imported (locale = 'C', version = '1');
+	ALTER TABLE own ADD name text COLLATE imported},
+	'collation_version',
+	"a predefined collation does not count for an ordinary role's table");
+weight_ok(
+	'ALTER TABLE own OWNER TO CURRENT_USER',
+	'collation_version, ranked',
+	"... but for a superuser's");
+
+weight_ok(
+	q{DROP COLLATION imported CASCADE; DROP EXTENSION plpgsql;
+	SET ROLE tenant; CREATE EXTENSION plpgsql; RESET ROLE;
+	UPDATE pg_proc SET probin = 'absent' WHERE proname = 'plpgsql_validator'},
+	'library_missing',
+	"the library of an ordinary role's extension is only reported");
+weight_ok(
+	q{UPDATE pg_extension SET extowner = current_user::regrole;
+	SET ROLE tenant; ALTER DATABASE rented IS_TEMPLATE true;
+	\c postgres
+	SET ROLE tenant; ALTER DATABASE rented ALLOW_CONNECTIONS false;},
+	'library_missing, ranked',
+	"that of a superuser's counts, also if the owner has closed the database"
+);
+$database->ask_primary(
+	'ALTER DATABASE rented ALLOW_CONNECTIONS true IS_TEMPLATE false');
+$database->node($primary)->safe_psql('rented', 'DROP EXTENSION plpgsql');
+
+my $set_version =
+  "UPDATE pg_database SET datcollversion = %s WHERE datname = '%s';";
+weight_ok(
+	'UPDATE pg_database SET datcollversion = NULL;'
+	  . sprintf($set_version, "'1'", 'rented'),
+	'collation_version, ranked',
+	'the version of a database that a superuser must have created counts');
+weight_ok(
+	'ALTER ROLE tenant CREATEDB',
+	'collation_version',
+	'... but not if its owner could have');
+$database->ask_primary($_)
+  foreach 'ALTER ROLE tenant NOCREATEDB',
+  "CREATE DATABASE measure TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'"
+  . " LOCALE_PROVIDER icu ICU_LOCALE 'de'",
+  "CREATE DATABASE stale TEMPLATE measure OWNER tenant";
+weight_ok(
+	sprintf($set_version, 'NULL', 'rented')
+	  . sprintf($set_version, "'1'", 'stale'),
+	'collation_version',
+	"... nor if a superuser's database has a version");
+
+weight_ok(
+	'DROP DATABASE stale; DROP DATABASE measure; ALTER FUNCTION string_to_table(text, text) RENAME TO aside',
+	'database_unusable, ranked',
+	'an error in a query counts against the host');
+weight_ok(q{ALTER FUNCTION aside RENAME TO string_to_table},
+	'nothing', '... until it is repaired');
+weight_ok(
+	q{\c postgres
+	SET ROLE tenant; ALTER DATABASE rented SET default_text_search_config = 'postgres.pg_catalog.english'},
+	'database_not_checked', "an error in an owner's setting is only reported"
+);
+$database->ask_primary('DROP DATABASE rented');
 
 #
 # Databases

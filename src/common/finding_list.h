@@ -225,6 +225,8 @@ FINDING(FINDING_TABLESPACE_UNUSABLE, "tablespace_unusable", "tablespace", SEVERI
 		"Mount its volume, as with \"mount --all\", or correct the owner and mode of the directory.")
 FINDING(FINDING_DATABASE_UNUSABLE, "database_unusable", "library", SEVERITY_WARNING,
 		"Repair what the error names on this host.  If the data is damaged, run pg_leaderctl reinit there.")
+FINDING(FINDING_DATABASE_NOT_CHECKED, "database_not_checked", "library", SEVERITY_WARNING,
+		"Correct the database's setting, end the session that locks its catalogs, or raise max_worker_processes.")
 FINDING(FINDING_PROGRAM_MISSING, "program_missing", "files", SEVERITY_WARNING,
 		"Install that program on this host.  If it is installed, give its full path in the setting.")
 FINDING(FINDING_FILE_MISSING, "file_missing", "files", SEVERITY_WARNING,

@@ -15,17 +15,30 @@
 #include "common/finding.h"
 
 #define FIT_TEXT_SIZE		384
-#define FIT_ITEMS_MAX		32
+#define FIT_ITEMS_MAX		64
+#define FIT_CAUSES_MAX		64
 #define FIT_DATABASES_MAX	256
 
+/* Whether something that this host lacks counts in its misfit; see failover/fit/catalog_visit.c. */
+typedef enum FitWeight
+{
+	FIT_REPORTED,				/* it is only a finding */
+	FIT_RANKED					/* it also lowers the node's rank */
+} FitWeight;
+
 /* One thing that this host lacks, such as a library or a locale. */
-typedef struct FitItem
+typedef struct FitCause
 {
 	FindingCode code;
-	uint32		cause;			/* a hash of what is lacking */
+	uint32		hash;			/* of the thing's name */
+} FitCause;
+
+/* An object, such as a database, that needs something which this host lacks. */
+typedef struct FitItem
+{
+	FitCause	cause;
+	FitWeight	weight;
 	int			more;			/* number of similar items that are not listed */
-	int			causes;			/* in a summary: the number of different
-								 * causes with this code */
 	char		text[FIT_TEXT_SIZE];
 } FitItem;
 
@@ -35,8 +48,11 @@ typedef struct FitItem
  */
 typedef struct FitList
 {
+	int			cause_count;
+	FitCause	causes[FIT_CAUSES_MAX]; /* those of the ranked items, listed
+										 * or not */
 	int			count;
-	FitItem		items[FIT_ITEMS_MAX];
+	FitItem		items[FIT_ITEMS_MAX];	/* must be last; see fit_list_size() */
 } FitList;
 
 /* How a visit has ended, that is, a background worker's inspection of one database's catalogs. */
@@ -48,6 +64,7 @@ typedef enum VisitOutcome
 	VISIT_LOCKED_OUT,			/* the worker gave up waiting for a lock */
 	VISIT_DISTURBED,			/* interrupted by other sessions, or by
 								 * recovery */
+	VISIT_BAD_SETTING,			/* a setting of the database cannot be applied */
 	VISIT_FAILED				/* failed through a fault of this host */
 } VisitOutcome;
 
@@ -101,7 +118,7 @@ typedef struct FitState
 								 * "visit" */
 	FitVisit	visit;
 
-	FitList		summary;		/* one item for each finding code */
+	FitList		summary;		/* one item for each finding code and weight */
 } FitState;
 
 #endif							/* PG_LEADER_FIT_STATE_H */

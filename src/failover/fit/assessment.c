@@ -18,15 +18,18 @@
  * Both parts run at server start and after a reload.  They are repeated at intervals, because a host
  * can change without notice.  The interval between rounds grows with the number of databases, so that
  * the cost does not, and it is much longer while no transaction writes.  Template databases serve no
- * client, and a visit would make autovacuum process them, so they are visited only for a user's check,
- * or while something is lacking.
+ * client, and a visit would make autovacuum process them, so those of superusers are visited only for a
+ * user's check, or while the catalogs add to the misfit.
+ *
+ * The misfit counts only what an administrator has configured or created, so that no other role can choose
+ * the next primary.  What other roles need is only reported; catalog_visit.c draws the line.
  *
  * The misfit also covers the certificate and the values of settings, which failover/compare watches.
  *
  * "pg_leaderctl check" has no probes of its own for these things.  It asks for a new assessment, and
  * waits for the result (sql/sql_assessment.c).
  *
- * If a part cannot be finished, its previous result stays in force.
+ * If the files or a database cannot be examined, their previous result stays in force.
  *
  *-------------------------------------------------------------------------
  */
@@ -72,7 +75,6 @@ static uint64 files_found_ns = 0;	/* start time of the last child that has
 static FitList files_found;
 
 static CatalogRound catalogs;
-static FitList former_round;
 
 /*
  * True once both the files and the catalogs have been checked.  If the server has no free worker slot
@@ -169,7 +171,7 @@ watch_catalogs(const Turn *turn)
 	bool		is_asked = asked_ns > progress->began_ns;
 	bool		is_calm = (turn->life.state == SERVER_PRIMARY || turn->life.state == SERVER_STREAMING) &&
 	clock_elapsed_ns(turn->life.since_ns, turn->now_ns) >= SETTLED_NS;
-	bool		is_lacking = catalogs.found.count + former_round.count > 0;
+	bool		is_lacking = catalogs.found.cause_count + catalogs.settled.cause_count > 0;
 	bool		is_due;
 
 	if (RecoveryInProgress() && !HotStandbyActive())
@@ -186,11 +188,7 @@ watch_catalogs(const Turn *turn)
 
 	catalog_round_advance(&catalogs, turn->now_ns);
 	if (progress->is_complete)
-	{
 		ended_ns = turn->now_ns;
-		if (progress->missed_count == 0 || catalogs.found.count > former_round.count)
-			former_round = catalogs.found;
-	}
 	return progress->is_complete ? TURN_URGENT_MS : progress->lacks_slot && !is_awaited ? TURN_IDLE_MS : TURN_WATCH_MS;
 }
 
@@ -198,30 +196,6 @@ watch_catalogs(const Turn *turn)
  * The result
  * ----------
  */
-
-/*
- * Adds to "summary" what this host lacks for its databases, as found by the previous and the current
- * round, or pass, over their catalogs.  A finding of the current round counts at once.  A finding of
- * the previous round is kept, because only the end of the current round can show that it no longer
- * holds.
- */
-static void
-summarize_catalogs(FitList *summary)
-{
-	FitList    *recent = palloc0(sizeof(FitList));
-
-	fit_list_summarize(summary, &former_round);
-	fit_list_summarize(recent, &catalogs.found);
-	for (int i = 0; i < recent->count; i++)
-	{
-		int			known = 0;
-
-		while (known < summary->count && summary->items[known].code != recent->items[i].code)
-			known++;
-		if (known == summary->count)
-			summary->items[summary->count++] = recent->items[i];
-	}
-}
 
 /*
  * Logs a message if the summary's misfit, a number that says how much this host lacks to be the
@@ -252,14 +226,14 @@ log_change(const FitList *summary)
  * stays there until this one has a complete result, or a worse one.
  */
 static void
-publish(void)
+publish(uint64 now_ns)
 {
 	FitState   *fit = &shared_state->fit;
 	FitList    *summary = palloc0(sizeof(FitList));
 	bool		has_result;
 
 	is_assessed |= (catalogs.progress.is_complete || catalogs.progress.lacks_slot) && files_found_ns != 0;
-	summarize_catalogs(summary);
+	catalog_round_summarize(&catalogs, summary, now_ns);
 	fit_list_summarize(summary, &files_found);
 	has_result = is_assessed || fit_list_misfit(summary) > fit_list_misfit(&fit->summary);
 
@@ -334,7 +308,7 @@ assessment_watch(const Turn *turn)
 	wait_ms = watch_files(turn->now_ns);
 	catalogs_ms = watch_catalogs(turn);
 	if (was_busy || !catalogs.progress.is_complete)
-		publish();
+		publish(turn->now_ns);
 	tell_misfit();
 	return Min(wait_ms, catalogs_ms);
 }
@@ -346,8 +320,7 @@ assessment_describe(Findings *findings)
 	FitList    *summary = palloc(sizeof(FitList));
 
 	shared_state_lock_shared();
-	summary->count = shared->count;
-	memcpy(summary->items, shared->items, shared->count * sizeof(FitItem));
+	memcpy(summary, shared, fit_list_size(shared));
 	shared_state_unlock();
 	fit_list_report_own(summary, findings, guc_node_id);
 	pfree(summary);

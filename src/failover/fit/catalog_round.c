@@ -6,6 +6,10 @@
  * Each visit has a time limit, but the round has none, so it works with any number of databases.  A
  * round occupies one slot of max_worker_processes, and makes no progress while none is free.
  *
+ * The owner of a database can make visits to it fail, by a setting or a lock.  That must neither hide what
+ * the host lacks nor keep a repair from being noticed.  So a visit that is not finished inherits the ranked
+ * results of the last round for its own database, and has no effect on those of the others.
+ *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
@@ -18,6 +22,7 @@
 #include "failover/fit/fit_list.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
+#include "utils/memutils.h"
 
 /*
  * The time limit of a visit to one database.  A visit takes milliseconds, unless a session has locked
@@ -36,6 +41,45 @@
 #define IDLE_PER_DATABASE_NS	(120 * CLOCK_NS_PER_S)
 #define LEAST_DATABASES			5
 
+/* A lack of worker slots is reported after this time.  Parallel queries may hold all slots for a while. */
+#define SLOT_LIMIT_NS	(60 * CLOCK_NS_PER_S)
+
+/* What one visit has found.  It is kept only if some of that is ranked. */
+typedef struct VisitResult
+{
+	struct VisitResult *next;
+	Oid			database;		/* InvalidOid: the shared catalogs */
+	FitList		found;			/* allocated only up to its last item */
+} VisitResult;
+
+static void
+free_results(VisitResult **results)
+{
+	while (*results != NULL)
+	{
+		VisitResult *first = *results;
+
+		*results = first->next;
+		pfree(first);
+	}
+}
+
+/* Adds what was found in a database, or in the shared catalogs, to the result of the round. */
+static void
+add_result(CatalogRound *round, Oid database, const FitList *found)
+{
+	VisitResult *result;
+
+	fit_list_merge(&round->found, found);
+	if (found->cause_count == 0)
+		return;
+	result = MemoryContextAlloc(TopMemoryContext, offsetof(VisitResult, found) + fit_list_size(found));
+	result->next = round->results;
+	result->database = database;
+	memcpy(&result->found, found, fit_list_size(found));
+	round->results = result;
+}
+
 /*
  * Returns whether all listed databases have been checked, so that the current worker reads the shared
  * catalogs in order to list further databases.
@@ -44,6 +88,13 @@ static bool
 is_listing(const CatalogRound *round)
 {
 	return round->next == round->listed;
+}
+
+/* Returns the OID of the last database that this round has listed, or InvalidOid. */
+static Oid
+last_listed(const CatalogRound *round)
+{
+	return round->listed > 0 ? round->databases[round->listed - 1] : InvalidOid;
 }
 
 static XLogRecPtr
@@ -86,7 +137,8 @@ catalog_round_begin(CatalogRound *round, bool has_templates, uint64 now_ns)
 	{
 		.began_ns = now_ns,.visit_ns = round->progress.visit_ns
 	};
-	round->found.count = round->listed = round->next = round->failures = 0;
+	round->found.count = round->found.cause_count = round->listed = round->next = round->failures = 0;
+	free_results(&round->results);
 	round->has_last_list = round->is_locked_out = false;
 	round->is_worker_unwanted = round->worker != NULL;
 }
@@ -106,36 +158,61 @@ end_visit(CatalogRound *round)
 	}
 }
 
-/*
- * Ends a visit, which is one worker's check of a database's catalogs, that has given no result.  It
- * records "obstacle" as the reason if this is the first such visit in this round over all databases.
- * If the visit was to list the databases, there is nothing more to visit, and the round ends.
- */
+/* Counts the current visit as missed.  "obstacle" is recorded as the reason if it is the round's first. */
 static void
-miss_visit(CatalogRound *round, const char *obstacle)
+count_miss(CatalogRound *round, const char *obstacle)
 {
 	if (round->progress.missed_count++ == 0)
 	{
 		round->progress.missed = round->progress.database;
 		strlcpy(round->progress.obstacle, obstacle, sizeof(round->progress.obstacle));
 	}
+}
+
+/*
+ * Ends a visit that could not be finished.  Its result is "found", which the worker has got so far, together
+ * with the ranked results of the last round for the same database.  If the visit was to list the databases,
+ * the round ends, and the databases that it has not reached keep their ranked results too.
+ */
+static void
+give_up_visit(CatalogRound *round, FitList *found)
+{
+	FitList    *kept = palloc(sizeof(FitList));
+
+	for (const VisitResult *former = round->settled_results; former != NULL; former = former->next)
+	{
+		if (former->database == round->progress.database)
+			fit_list_keep_ranked(found, &former->found);
+		else if (is_listing(round) && former->database > last_listed(round))
+		{
+			kept->count = kept->cause_count = 0;
+			fit_list_keep_ranked(kept, &former->found);
+			add_result(round, former->database, kept);
+		}
+	}
+	pfree(kept);
+	add_result(round, round->progress.database, found);
 	round->has_last_list |= is_listing(round);
 	end_visit(round);
 }
 
 /*
- * Ends a visit, which is one worker's check of a database's catalogs, that has failed through a fault
- * of this host.  The error is recorded as a problem to report, since a client would get the same
- * error.
+ * Records why a visit has failed in all of its attempts.  A fault of this host is added to what the visit has
+ * found, since a client would get the same error.  Any other failure says nothing about the host.
  */
 static void
-fail_visit(CatalogRound *round, const char *error)
+record_failure(CatalogRound *round, FitVisit *visit)
 {
-	fit_list_add(&round->found, FINDING_DATABASE_UNUSABLE, "",
-				 is_listing(round) ? psprintf("the shared catalogs cannot be read: %s", error) :
-				 psprintf("the database with OID %u cannot be used: %s", round->progress.database, error));
-	round->has_last_list |= is_listing(round);
-	end_visit(round);
+	if (visit->outcome == VISIT_FAILED)
+		fit_list_add(&visit->found, FINDING_DATABASE_UNUSABLE, FIT_RANKED, visit->error,
+					 is_listing(round) ? psprintf("the shared catalogs cannot be read: %s", visit->error) :
+					 psprintf("the database with OID %u cannot be used: %s", round->progress.database, visit->error));
+	else if (visit->outcome == VISIT_BAD_SETTING)
+		count_miss(round, psprintf("a setting of the database cannot be applied: %s", visit->error));
+	else if (visit->outcome == VISIT_UNFINISHED)
+		count_miss(round, "the worker has failed");
+	else
+		count_miss(round, psprintf("the worker has failed: %s", visit->error));
 }
 
 /*
@@ -154,9 +231,11 @@ take_result(CatalogRound *round)
 	*visit = shared_state->fit.visit;
 	shared_state_unlock();
 
-	if (visit->outcome == VISIT_DONE)
+	if (round->is_worker_late)
+		give_up_visit(round, &visit->found);
+	else if (visit->outcome == VISIT_DONE)
 	{
-		fit_list_merge(&round->found, &visit->found);
+		add_result(round, round->progress.database, &visit->found);
 		end_visit(round);
 		if (!was_listing)
 			return;
@@ -171,13 +250,11 @@ take_result(CatalogRound *round)
 		end_visit(round);
 	else if (visit->outcome == VISIT_LOCKED_OUT)
 		round->is_locked_out = true;
-	else if (++round->failures < DATABASE_WORKER_ENTRANCES)
-		return;
-	else if (visit->outcome == VISIT_FAILED)
-		fail_visit(round, visit->error);
-	else
-		miss_visit(round, visit->outcome == VISIT_UNFINISHED ? "the worker has failed" :
-				   psprintf("the worker has failed: %s", visit->error));
+	else if (++round->failures == DATABASE_WORKER_ENTRANCES)
+	{
+		record_failure(round, visit);
+		give_up_visit(round, &visit->found);
+	}
 }
 
 /*
@@ -201,11 +278,23 @@ watch_worker(CatalogRound *round, uint64 now_ns)
 	if (now_ns - round->progress.visit_ns >= VISIT_LIMIT_NS)
 	{
 		TerminateBackgroundWorker(round->worker);
-		if (!round->is_worker_unwanted)
-			miss_visit(round, "the time was up");
-		round->is_worker_unwanted = true;
+		if (!round->is_worker_unwanted && !round->is_worker_late)
+			count_miss(round, "the time was up");
+		round->is_worker_late = true;
 	}
 	return false;
+}
+
+/* Ends a round that has no more visits to make.  Its result replaces that of the previous round. */
+static void
+settle(CatalogRound *round)
+{
+	round->progress.is_complete = true;
+	round->settled = round->found;
+	round->settled_progress = round->progress;
+	free_results(&round->settled_results);
+	round->settled_results = round->results;
+	round->results = NULL;
 }
 
 void
@@ -215,20 +304,52 @@ catalog_round_advance(CatalogRound *round, uint64 now_ns)
 
 	if (round->worker != NULL && !watch_worker(round, now_ns))
 		return;
-	round->progress.is_complete = is_listing(round) && round->has_last_list;
-	if (round->progress.is_complete)
+	if (is_listing(round) && round->has_last_list)
+	{
+		settle(round);
 		return;
+	}
 
 	if (!is_listing(round))
 		plan.database = round->databases[round->next];
-	else if (round->listed > 0)
-		plan.after = round->databases[round->listed - 1];
+	else
+		plan.after = last_listed(round);
 	plan.entrance = round->failures;
 
 	round->worker = catalog_visit_start(plan);
 	if (round->worker != NULL && !round->is_locked_out)
 		round->progress.visit_ns = now_ns;
-	round->is_worker_unwanted = round->is_locked_out = false;
+	round->is_worker_unwanted = round->is_worker_late = round->is_locked_out = false;
 	round->progress.database = plan.database;
 	round->progress.lacks_slot = round->worker == NULL;
+	if (!round->progress.lacks_slot)
+		round->slot_lacked_ns = 0;
+	else if (round->slot_lacked_ns == 0)
+		round->slot_lacked_ns = now_ns;
+}
+
+/* Returns the message about the visits that a round has missed. */
+static const char *
+describe_misses(const FitProgress *progress)
+{
+	const char *first = OidIsValid(progress->missed) ?
+	psprintf("the database with OID %u was not checked, as %s", progress->missed, progress->obstacle) :
+	psprintf("the databases were not checked, as %s", progress->obstacle);
+
+	return progress->missed_count == 1 ? first : psprintf("%s (and %d more)", first, progress->missed_count - 1);
+}
+
+void
+catalog_round_summarize(const CatalogRound *round, FitList *summary, uint64 now_ns)
+{
+	const FitProgress *settled = &round->settled_progress;
+	const FitProgress *progress = settled->missed_count > 0 ? settled : &round->progress;
+
+	fit_list_summarize(summary, &round->settled);
+	fit_list_supplement(summary, &round->found);
+	if (round->slot_lacked_ns != 0 && now_ns - round->slot_lacked_ns >= SLOT_LIMIT_NS)
+		fit_list_add(summary, FINDING_DATABASE_NOT_CHECKED, FIT_REPORTED, "",
+					 "the databases were not checked, as no worker slot was free");
+	else if (progress->missed_count > 0)
+		fit_list_add(summary, FINDING_DATABASE_NOT_CHECKED, FIT_REPORTED, "", describe_misses(progress));
 }

@@ -178,7 +178,7 @@ check_need(FitList *found, const char *setting, const ShellNeed *need)
 	judge_path(need->name, is_directory, is_directory ? X_OK : R_OK, need->as_other_user);
 
 	if (problem != NULL)
-		fit_list_add(found, is_program ? FINDING_PROGRAM_MISSING : FINDING_FILE_MISSING, need->name,
+		fit_list_add(found, is_program ? FINDING_PROGRAM_MISSING : FINDING_FILE_MISSING, FIT_RANKED, need->name,
 					 psprintf("%s needs %s \"%s\", which %s", setting,
 							  is_program ? "program" : is_directory ? "directory" : "file", need->name, problem));
 }
@@ -201,7 +201,7 @@ check_libraries(FitList *found, const char *setting, const char *value, const ch
 		const char *name = lfirst(cell);
 
 		if (!slot_plugins_is_installed(strchr(name, '/') != NULL ? name : psprintf("%s%s", directory, name)))
-			fit_list_add(found, FINDING_LIBRARY_MISSING, name,
+			fit_list_add(found, FINDING_LIBRARY_MISSING, FIT_RANKED, name,
 						 psprintf("%s needs library \"%s\", which is not installed", setting, name));
 	}
 }
