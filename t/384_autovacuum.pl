@@ -122,6 +122,7 @@ run_in(
 	CREATE INDEX ON failing (probe(n));
 	ALTER TABLE failing OWNER TO owner;
 	CREATE TABLE locked AS SELECT 1 AS n;
+	CREATE TABLE altered AS SELECT 1 AS n;
 	CREATE TABLE churn AS SELECT generate_series(1, 10000) AS n;
 	CREATE TABLE calm AS TABLE churn;
 	CREATE TABLE appended AS TABLE churn;
@@ -142,16 +143,20 @@ run_in(
 
 my $port = $database->node($second)->port;
 run_in('postgres', "CREATE ROLE fail; CREATE ROLE postgres$port");
-is(statistic(named('churn'), 'analyze_count'),
-	1, 'with autovacuum off, nothing is renewed');
 
 #
-# With the setting off, autovacuum has forgotten the tables.
+# With either setting off, nothing is renewed, and autovacuum has forgotten the tables.
 #
-$database->set($second, renew_statistics => 'off');
-$database->reload_with($_, 'autovacuum = on') foreach $second, $third;
 $database->make_primary($second);
 $primary = $second;
+$database->wait_for_heartbeats($primary, 20);
+unlike_now(
+	$database->log_of($primary),
+	qr/renewing the statistics/,
+	'with autovacuum off, nothing is renewed');
+
+$database->reload($second, renew_statistics => 'off');
+$database->reload_with($_, 'autovacuum = on') foreach $second, $third;
 run_in('postgres', 'CREATE TABLE canary (n int)');
 foreach my $count (1 .. 3)
 {
@@ -164,6 +169,14 @@ is( statistic(
 	0,
 	'with renew_statistics off, autovacuum passes over a table with many dead rows'
 );
+
+# These have lost nothing, except for the altered table.  The worker comes to them before its first pass ends.
+run_in(
+	'postgres', q{
+	CREATE TABLE recent AS TABLE toasted;
+	ALTER TABLE altered ALTER n TYPE bigint;
+	GRANT SELECT (tableoid) ON altered TO owner;
+	CREATE DATABASE recent});
 
 #
 # The first pass gets past a slow, a failing and a locked table.
@@ -203,6 +216,14 @@ is( statistic(named('manual'), 'analyze_count') +
 	  statistic(toast_of('manual'), 'vacuum_count'),
 	0,
 	'a table without autovacuum is left alone, with its TOAST table');
+is( statistic(named('recent'), 'analyze_count') +
+	  statistic(toast_of('recent'), 'vacuum_count'),
+	0,
+	'so is one that was created after the promotion');
+is(statistic(named('altered'), 'analyze_count'),
+	1, '... but not one that was only altered');
+is(run_in('recent', q{SELECT pg_stat_get_vacuum_count('pg_am'::regclass)}),
+	0, 'a database that was created after the promotion is left alone');
 
 #
 # The worker makes way.  Its time limit is hours now, so each command would hang otherwise.
@@ -291,7 +312,7 @@ is(statistic(named('summary'), 'analyze_count'),
 run_in('postgres', 'VACUUM (ANALYZE) summary');
 $database->reload($primary);
 $database->wait_for_log($primary, qr/finished renewing the statistics/);
-is(join(' ', glob $database->state_directory($primary) . '/renewal.*'),
+is(join(' ', glob $database->state_directory($primary) . '/renewal.*.*'),
 	'', '... until a user has processed it');
 is(statistic(named('calm'), 'n_dead_tup'),
 	500, 'the next primary renews the statistics by default');
@@ -308,6 +329,29 @@ is_now(
 	),
 	0,
 	'... and no finding is left');
+
+#
+# A clean restart of the same primary keeps the statistics.
+#
+
+# The primary has more WAL than the one standby that returns, so only it can be elected.
+my $from = $database->log_size($primary);
+$database->stop('fast', $database->others($primary), $primary);
+$database->start($_) foreach $primary, $second;
+is($database->wait_for_primary, $primary, 'the primary is the same');
+foreach my $count (1 .. 3)
+{
+	my $former = statistic(named('canary'), 'autoanalyze_count');
+
+	run_in('postgres',
+		'TRUNCATE canary; INSERT INTO canary SELECT generate_series(1, 100)');
+	$database->wait_for_sql($primary,
+		"SELECT pg_stat_get_autoanalyze_count('canary'::regclass) > $former");
+}
+unlike_now(
+	$database->log_of($primary, $from),
+	qr/renewing the statistics/,
+	'nothing is renewed after a clean restart');
 
 $database->stop_all('fast');
 done_testing();

@@ -126,6 +126,7 @@
 #define STATE_DATABASE_NAME		"database"
 #define STATE_REJOINS_NAME		"rejoins"
 #define STATE_RENEWAL_PREFIX	"renewal."	/* followed by two OIDs */
+#define STATE_RENEWAL_OWED_NAME	STATE_RENEWAL_PREFIX "owed"
 
 /* A file in the node directory of a container, which "pg_leaderctl run" and its server keep locked. */
 #define RUN_LOCK_FILE			"run.lock"

@@ -10,6 +10,8 @@
 #ifndef PG_LEADER_RENEWAL_STATE_H
 #define PG_LEADER_RENEWAL_STATE_H
 
+#include "access/transam.h"
+#include "access/xlogdefs.h"
 #include "datatype/timestamp.h"
 
 /* How a background worker that renews the statistics in one database has ended. */
@@ -34,8 +36,15 @@ typedef struct RenewalReport
 
 typedef struct RenewalState
 {
+	/*
+	 * The timeline of the primary whose complete statistics this server has
+	 * started with, or 0.  The postmaster sets it before any process starts.
+	 */
+	TimeLineID	kept_timeline;
+
 	/* The failover worker writes these fields. */
-	TimestampTz since;			/* when the server became the primary, or 0 */
+	TimestampTz since;			/* when the server was promoted, or 0 */
+	FullTransactionId first_xid;	/* the next transaction ID at that time */
 	bool		is_finished;
 	uint64		worker_number;	/* only the worker with this number may run */
 

@@ -24,6 +24,7 @@
 #include "failover/server/walsenders.h"
 #include "failover/slots/slot_copies.h"
 #include "failover/slots/slots.h"
+#include "failover/vacuum/renewal.h"
 #include "failover/wal/position.h"
 #include "failover/wal/spare_segment.h"
 #include "failover/wal/timelines.h"
@@ -261,6 +262,7 @@ promote_open(const Turn *turn)
 	if (own_lsn == InvalidXLogRecPtr)
 	{
 		own_lsn = GetFlushRecPtr(NULL);
+		renewal_note_promotion();
 		standby_signal_end_promotion();
 		timelines_join(timeline);
 		timelines_complete();

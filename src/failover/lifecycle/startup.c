@@ -42,6 +42,7 @@
 #include "failover/shared_config/config_start.h"
 #include "failover/slots/slots.h"
 #include "failover/stream/stream.h"
+#include "failover/vacuum/kept_statistics.h"
 #include "failover/wal/timelines.h"
 #include "guc_values.h"
 #include "internals/shmem_hook.h"
@@ -246,6 +247,7 @@ prepare_start(void)
 	slots_prepare();
 	if (origin_begin())
 		restart_server();
+	kept_statistics_prepare();
 
 	/*
 	 * Exit callbacks run in reverse order of registration.  Register this one

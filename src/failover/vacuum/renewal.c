@@ -8,6 +8,9 @@
  * each promotion, the failover worker begins a *pass* through all tables of all databases.  Background
  * workers do the work, one at a time (renewal_worker.c).
  *
+ * An ANALYZE can change plans, so what has lost nothing is left alone.  That is true of the tables and databases
+ * that were created after the promotion, and of a whole server that has kept its statistics (kept_statistics.h).
+ *
  * The work has the lowest priority.  A worker is ended as soon as a session waits for one of its locks, and
  * that table is *postponed*, as is one that is locked, fails, or takes too long.  Further passes return to the
  * postponed tables, at growing intervals.  When a pass leaves none, nothing more is done until the next
@@ -16,8 +19,8 @@
  * The progress is not stored, because a server that crashes or restarts is promoted anew before it is a primary
  * again.  A failover worker that restarts begins another pass, which skips the tables that are done.
  *
- * Runs in the failover worker.  It reads RenewalState's "since" and "is_finished" without a lock, because no
- * other process writes them.
+ * Runs in the failover worker.  It reads without a lock those fields of RenewalState that no other process
+ * changes.
  *
  *-------------------------------------------------------------------------
  */
@@ -25,6 +28,7 @@
 
 #include <signal.h>
 
+#include "access/xlogrecovery.h"
 #include "failover/fit/database_worker.h"
 #include "failover/room/room_rules.h"
 #include "failover/vacuum/renewal.h"
@@ -316,19 +320,16 @@ watch_worker(bool may_work, uint64 now_ns)
 }
 
 /*
- * Notes the time of the promotion, unless an earlier failover worker has done so.  A renewing worker that such
- * a predecessor has left is terminated, since nobody would make it give up its locks.
+ * Begins this process's wait for the first pass.  A renewing worker that an earlier failover worker has left is
+ * terminated, since nobody would make it give up its locks.
  */
 static void
 begin_renewal(uint64 now_ns)
 {
 	RenewalState *state = &shared_state->renewal;
-	TimestampTz now = GetCurrentTimestamp();
 	pid_t		orphan;
 
 	(void) lifecycle_lock();
-	if (state->since == 0)
-		state->since = now;
 	state->worker_number++;
 	orphan = state->worker_pid;
 	shared_state_unlock();
@@ -370,6 +371,36 @@ describe_renewal(bool lacks_slot, uint64 now_ns)
 	return "";
 }
 
+/*
+ * Returns whether the server is the primary, or has been so long enough for an earlier failover worker to have
+ * begun the renewal.
+ */
+static bool
+has_begun(const Turn *turn)
+{
+	return turn->life.state == SERVER_PRIMARY || shared_state->renewal.worker_number != 0;
+}
+
+void
+renewal_note_promotion(void)
+{
+	RenewalState *state = &shared_state->renewal;
+	TimestampTz now = GetCurrentTimestamp();
+	FullTransactionId first_xid = ReadNextFullTransactionId();
+	TimeLineID	replayed;
+
+	if (state->since != 0)
+		return;
+
+	/* Any other primary would have begun a timeline of its own. */
+	(void) GetXLogReplayRecPtr(&replayed);
+	(void) lifecycle_lock();
+	state->since = now;
+	state->first_xid = first_xid;
+	state->is_finished = replayed == state->kept_timeline;
+	shared_state_unlock();
+}
+
 long
 renewal_watch(const Turn *turn)
 {
@@ -377,7 +408,7 @@ renewal_watch(const Turn *turn)
 	bool		may_work;
 	bool		lacks_slot = false;
 
-	if (shared_state->renewal.is_finished || (shared_state->renewal.since == 0 && turn->life.state != SERVER_PRIMARY))
+	if (shared_state->renewal.is_finished || !has_begun(turn))
 		return TURN_IDLE_MS;
 	if (changed_ns == 0)
 		begin_renewal(now_ns);

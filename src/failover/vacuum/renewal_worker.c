@@ -13,7 +13,8 @@
  * ANALYZE refuses TOAST tables, so they are vacuumed instead, which reads only the pages that have changed.
  * So are the system catalogs: most of them never change, and analyzing them would rewrite hundreds of rows
  * of pg_statistic in every database.  Partitioned and foreign tables are unknown to autovacuum, and unlogged
- * tables are empty after a promotion.
+ * tables are empty after a promotion.  Tables and databases that were created after the promotion have all
+ * of their counters.
  *
  * The worker takes one table at a time, with autovacuum's settings.  An error ends it, and the next worker
  * goes on behind that table.  It takes SharedState.lock only at its start and as it exits.
@@ -22,11 +23,14 @@
  */
 #include "postgres.h"
 
+#include <sys/stat.h>
+
 #include "access/transam.h"
 #include "access/xact.h"
 #include "catalog/pg_database.h"
 #include "catalog/pg_type.h"
 #include "commands/dbcommands.h"
+#include "common/relpath.h"
 #include "executor/spi.h"
 #include "failover/fit/database_worker.h"
 #include "failover/vacuum/crash_count.h"
@@ -65,8 +69,17 @@
 #define PARAMETER_OR_SETTING(name)	"coalesce(" PARAMETER(name) ", current_setting('" name "'))"
 
 /*
+ * Tells whether a row of a catalog was written after the promotion, whose first transaction ID is $3.  A frozen
+ * row keeps its xmin, which after a wraparound can seem to lie in the future.
+ */
+#define IS_NEW_ROW	"age(xmin) BETWEEN 0 AND age($3)"
+
+/*
  * Describes the first table that autovacuum looks after and that has a higher OID than $1.  $2 is the time of
  * the promotion.  A TOAST table without storage parameters has those of its main table, as in autovacuum.
+ *
+ * A table is new if the rows of all of its system columns are.  Unlike its row in pg_class, they stay as they
+ * are when the table is altered, truncated or rewritten.
  *
  * The inserted rows are taken to be those on the pages that are not all-visible.  Each dead row may explain
  * one such page, and is autovacuum's business, so a page is subtracted for each.
@@ -79,7 +92,8 @@
 	"  nullif(" PARAMETER_OR_SETTING("autovacuum_vacuum_insert_threshold") "::float8, -1) +" \
 	"  " PARAMETER_OR_SETTING("autovacuum_vacuum_insert_scale_factor") "::float8 * greatest(reltuples, 0)," \
 	" " PARAMETER_OR_SETTING("autovacuum_vacuum_cost_delay") "," \
-	" " PARAMETER_OR_SETTING("autovacuum_vacuum_cost_limit") \
+	" " PARAMETER_OR_SETTING("autovacuum_vacuum_cost_limit") "," \
+	" (SELECT bool_and(" IS_NEW_ROW ") FROM pg_attribute WHERE attrelid = next.oid AND attnum < 0)" \
 	" FROM (SELECT oid, relkind, relpages, relallvisible, reltuples, coalesce(reloptions," \
 	"   (SELECT m.reloptions FROM pg_depend AS d JOIN pg_class AS m ON m.oid = d.refobjid" \
 	"    WHERE c.relkind = 't' AND d.classid = c.tableoid AND d.objid = c.oid AND d.deptype = 'i')) AS options" \
@@ -96,6 +110,9 @@
 #define DATABASE_QUERY \
 	"SELECT min(oid) FROM pg_database WHERE oid > $1 AND datname <> 'template0' AND datconnlimit <> -2"
 
+/* Returns whether the row of database $1 was written after the promotion, and the database's tablespace. */
+#define NEW_DATABASE_QUERY	"SELECT " IS_NEW_ROW ", dattablespace FROM pg_database WHERE oid = $1"
+
 /* A row of TABLE_QUERY. */
 typedef struct TableFacts
 {
@@ -108,6 +125,7 @@ typedef struct TableFacts
 	bool		has_many_inserts;	/* enough for autovacuum to vacuum it */
 	const char *cost_delay;
 	const char *cost_limit;
+	bool		is_new;			/* created after the promotion */
 } TableFacts;
 
 /* The argument of a worker, in bgw_extra. */
@@ -115,6 +133,7 @@ typedef struct RenewalOrder
 {
 	RenewalPlace place;
 	TimestampTz since;
+	FullTransactionId first_xid;
 	uint64		number;
 } RenewalOrder;
 
@@ -150,17 +169,22 @@ end_transaction(void)
 }
 
 /*
- * Runs a query with "oid" as $1 and the time of the promotion as $2.  Stores the first "count" columns of its
- * first row in "values", with "" for a null, and for all columns if there is no row.
+ * Runs a query with "oid" as $1, the time of the promotion as $2, and its first transaction ID as $3.  Stores the
+ * first "count" columns of its first row in "values", with "" for a null, and for all columns if there is no row.
+ * If the renewal has been put off for so long that the ID cannot be compared any more, $3 is null.
  */
 static void
 select_row(const char *query, Oid oid, const char **values, int count)
 {
-	Oid			types[] = {OIDOID, TIMESTAMPTZOID};
-	Datum		arguments[] = {ObjectIdGetDatum(oid), TimestampTzGetDatum(order.since)};
+	Oid			types[] = {OIDOID, TIMESTAMPTZOID, XIDOID};
+	Datum		arguments[] = {
+		ObjectIdGetDatum(oid), TimestampTzGetDatum(order.since),
+		TransactionIdGetDatum(XidFromFullTransactionId(order.first_xid))
+	};
+	const char *nulls = ReadNextFullTransactionId().value - order.first_xid.value > PG_INT32_MAX ? "  n" : NULL;
 
 	SPI_connect();
-	if (SPI_execute_with_args(query, lengthof(types), types, arguments, NULL, true, 1) != SPI_OK_SELECT)
+	if (SPI_execute_with_args(query, lengthof(types), types, arguments, nulls, true, 1) != SPI_OK_SELECT)
 		elog(ERROR, "could not execute \"%s\"", query);
 	for (int i = 0; i < count; i++)
 	{
@@ -176,7 +200,7 @@ select_row(const char *query, Oid oid, const char **values, int count)
 static TableFacts
 find_table(Oid after)
 {
-	const char *values[9];
+	const char *values[10];
 
 	select_row(TABLE_QUERY, after, values, lengthof(values));
 	return (TableFacts)
@@ -189,7 +213,8 @@ find_table(Oid after)
 			.is_vacuumed = values[5][0] == 't',
 			.has_many_inserts = values[6][0] == 't',
 			.cost_delay = values[7],
-			.cost_limit = values[8]
+			.cost_limit = values[8],
+			.is_new = values[9][0] == 't'
 	};
 }
 
@@ -242,16 +267,23 @@ is_system_table(const TableFacts *table)
 	return table->is_toast || table->oid < FirstNormalObjectId;
 }
 
+/* Returns whether autovacuum looks after a table, and may lack counters of it. */
+static bool
+has_lost_counters(const TableFacts *table)
+{
+	return table->is_enabled && !table->is_new;
+}
+
 static bool
 needs_analyze(const TableFacts *table)
 {
-	return table->is_enabled && !table->is_analyzed && !is_system_table(table);
+	return has_lost_counters(table) && !table->is_analyzed && !is_system_table(table);
 }
 
 static bool
 needs_vacuum(const TableFacts *table)
 {
-	return table->is_enabled && !table->is_vacuumed && (is_system_table(table) || table->has_many_inserts);
+	return has_lost_counters(table) && !table->is_vacuumed && (is_system_table(table) || table->has_many_inserts);
 }
 
 /* Adds the table that is being processed to the context of a message. */
@@ -408,6 +440,27 @@ hand_over(void)
 	shared_state_unlock();
 }
 
+/*
+ * Returns whether the worker's database was created after the promotion.  Its catalogs cannot show that, as they
+ * are copies of the template's.  Its row in pg_database is new after any ALTER DATABASE, and the time of a file
+ * may come from another host's clock, so both have to be new.
+ */
+static bool
+is_new_database(void)
+{
+	const char *values[2];
+	struct stat file;
+	bool		is_new;
+
+	begin_transaction();
+	select_row(NEW_DATABASE_QUERY, MyDatabaseId, values, lengthof(values));
+	is_new = values[0][0] == 't' &&
+		stat(psprintf("%s/PG_VERSION", GetDatabasePath(MyDatabaseId, atooid(values[1]))), &file) == 0 &&
+		time_t_to_timestamptz(file.st_mtim.tv_sec) + file.st_mtim.tv_nsec / 1000 > order.since;
+	end_transaction();
+	return is_new;
+}
+
 /* Overrides the settings that an autovacuum worker overrides, too. */
 static void
 adopt_settings_of_autovacuum(void)
@@ -431,6 +484,7 @@ pg_leader_renewal_main(Datum main_arg)
 	static ErrorContextCallback context = {.callback = describe_table};
 	uint64		end_ns = clock_now_ns() + WORKER_TIME_NS;
 	const char *next_database;
+	bool		has_work;
 
 	memcpy(&order, MyBgworkerEntry->bgw_extra, sizeof(order));
 	report.done_through = order.place.done_through;
@@ -452,7 +506,8 @@ pg_leader_renewal_main(Datum main_arg)
 	LockSharedObjectForSession(DatabaseRelationId, MyDatabaseId, 0, RowExclusiveLock);
 	end_transaction();
 
-	while (!order.place.seeks_next && renew_next_table())
+	has_work = !order.place.seeks_next && !is_new_database();
+	while (has_work && renew_next_table())
 	{
 		if (clock_now_ns() >= end_ns)
 		{
@@ -476,6 +531,7 @@ renewal_worker_start(RenewalPlace place)
 
 	(void) lifecycle_lock();
 	next.since = state->since;
+	next.first_xid = state->first_xid;
 	next.number = ++state->worker_number;
 	memset(&state->report, 0, sizeof(state->report));
 	state->report.done_through = place.done_through;
