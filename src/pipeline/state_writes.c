@@ -184,9 +184,9 @@ state_writes_file_is_in_place(uint64 now_ns)
 	if (!writes.file_lost && now_ns - writes.storage_checked_ns >= STORAGE_CHECK_NS)
 	{
 		writes.storage_checked_ns = now_ns;
-		writes.file_lost = !state_process_in_place();
+		state_process_check();
 	}
-	return !writes.file_lost;
+	return !writes.file_lost && state_process_in_place();
 }
 
 void
@@ -194,8 +194,7 @@ state_writes_mirror(uint64 now_ns)
 {
 	if (writes.mirror_at_ns == 0 || now_ns < writes.mirror_at_ns)
 		return;
-	writes.mirror_at_ns = 0;
-	state_process_mirror();
+	writes.mirror_at_ns = state_process_mirror() ? 0 : now_ns + MIRROR_DELAY_NS;
 }
 
 uint64

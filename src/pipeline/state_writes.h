@@ -37,7 +37,10 @@ extern void state_writes_tell(RaftMessage *message);
  */
 extern void state_writes_renew(Drive *drive, uint64 now_ns);
 
-/* Returns false if the state file was deleted or replaced.  The file is checked once a second. */
+/*
+ * Returns false if the state file was deleted or replaced.  The file is checked once a second, without
+ * waiting for the disk, so the result of a check is returned by a later call.
+ */
 extern bool state_writes_file_is_in_place(uint64 now_ns);
 
 /* Has the second copy of the record written, if that is due.  This never waits for the disk. */

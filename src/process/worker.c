@@ -23,6 +23,7 @@
 #include "miscadmin.h"
 #include "port/clock.h"
 #include "postmaster/interrupt.h"
+#include "process/log_relay.h"
 #include "process/worker.h"
 #include "storage/ipc.h"
 #include "storage/latch.h"
@@ -139,7 +140,10 @@ worker_begin(WorkerKind kind)
 	pqsignal(SIGUSR1, handle_sigusr1);
 	BackgroundWorkerUnblockSignals();
 	if (kind == WORKER_RECEIVER || kind == WORKER_TICKER || kind == WORKER_SENDER)
+	{
 		shorten_time_slice();
+		log_relay_begin();
+	}
 
 	/*
 	 * PostgreSQL needs a resource owner to track shared memory segments, wait

@@ -20,6 +20,7 @@
  * Initializes a worker, and has to be its first call.  It installs the signal handlers (SIGTERM asks
  * for an orderly exit, SIGHUP for a reload, and SIGUSR1 sets the latch), unblocks signals, creates a
  * resource owner, and enters the process in its slot in shared memory.  The slot is cleared at exit.
+ * From then on, the receiver, the ticker and the sender do not wait for the server log (log_relay.h).
  */
 extern void worker_begin(WorkerKind kind);
 

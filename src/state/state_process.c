@@ -12,7 +12,8 @@
  *	2. the child exits when its socket shows that the ticker has exited, but not
  *	   before the last record has been written to both slots;
  *	3. requests are carried out in their order, and each has one answer.  Those
- *	   under way at a time are at most a second copy, a renewal and a write, in this order.
+ *	   under way at a time are at most a chore, a renewal and a write, in this order.  A *chore*
+ *	   is a second copy of the record, or a check that the file is in place.
  *
  *-------------------------------------------------------------------------
  */
@@ -102,7 +103,9 @@ static uint64 asked_ns = 0;		/* when the pending request was made; 0 if
 static StateRenewal renewal = STATE_RENEWAL_NONE;
 static int	renewal_errno;
 static uint64 renewal_sync_ns;
-static bool is_mirroring = false;	/* a copy to the second slot is under way */
+static bool has_chore = false;	/* a DISK_MIRROR or DISK_IN_PLACE is under way */
+static DiskCall chore;
+static bool is_in_place = true;
 static int	room_errno;
 static char state_path[MAXPGPATH];
 static volatile sig_atomic_t waiting = false;
@@ -289,9 +292,11 @@ run_child(int fd, const void *argument)
 static void
 end_child(int code, Datum argument)
 {
+	bool		is_busy = asked_ns != 0 && !is_readable(disk_socket);
+
 	close(disk_socket);
 	disk_socket = -1;
-	child_process_end(disk_pid, asked_ns != 0 ? asked_ns : clock_now_ns());
+	child_process_end(disk_pid, is_busy ? asked_ns : clock_now_ns());
 }
 
 void
@@ -467,38 +472,46 @@ end_renewal(void)
 }
 
 /*
- * Waits until the child has copied the newest record to the state file's second slot.  A periodic
- * rewrite of the record (renewal) that is queued behind the copy begins now.
+ * Waits until the child has finished its chore, and keeps the result of a check of the file.  A
+ * periodic rewrite of the record (renewal) that is queued behind the chore begins now.
  */
 static void
-end_mirror(void)
+end_chore(void)
 {
 	DiskAnswer	answer;
 
 	take_answer(&answer, NULL);
-	is_mirroring = false;
+	has_chore = false;
+	if (chore == DISK_IN_PLACE)
+	{
+		is_in_place = answer.ok;
+		room_errno = answer.write_errno;
+	}
 	if (renewal == STATE_RENEWAL_UNDER_WAY)
 		asked_ns = clock_now_ns();
 }
 
-/*
- * Returns true if the child is still copying the newest record to the state file's second slot,
- * after taking its answer if that has come.  Never waits.
- */
+/* Returns true if the child is still busy with a chore, after taking its answer if that has come.  Never waits. */
 static bool
-mirror_goes_on(void)
+chore_goes_on(void)
 {
-	if (is_mirroring && is_readable(disk_socket))
-		end_mirror();
-	return is_mirroring;
+	if (has_chore && is_readable(disk_socket))
+		end_chore();
+	return has_chore;
 }
 
-/* Sends a request, and waits for its answer.  No other request may be pending. */
-static void
-ask(DiskRequest *request, DiskAnswer *answer)
+/* Asks the child for a chore, and returns true, unless it is busy.  Never waits. */
+static bool
+begin_chore(DiskCall call)
 {
-	send_request(request);
-	take_answer(answer, NULL);
+	DiskRequest request = {.call = call};
+
+	if (chore_goes_on() || renewal == STATE_RENEWAL_UNDER_WAY)
+		return false;
+	send_request(&request);
+	has_chore = true;
+	chore = call;
+	return true;
 }
 
 bool
@@ -510,7 +523,8 @@ state_process_open(const char *directory)
 	strlcpy(request.directory, directory, sizeof(request.directory));
 	snprintf(state_path, sizeof(state_path), "%s/%s", directory,
 			 STATE_FILE_NAME);
-	ask(&request, &answer);
+	send_request(&request);
+	take_answer(&answer, NULL);
 	return answer.ok;
 }
 
@@ -544,10 +558,10 @@ state_process_write(const RaftDurable *durable, const PeerName *addresses,
 	(void) child_process_send(disk_socket, addresses, size_of_addresses(durable));
 	while_writing = meanwhile;
 	while_writing_ms = (int) Min(interval_ns / CLOCK_NS_PER_MS + 1, POSTMASTER_CHECK_MS);
-	while (is_mirroring || renewal == STATE_RENEWAL_UNDER_WAY)
+	while (has_chore || renewal == STATE_RENEWAL_UNDER_WAY)
 	{
-		if (is_mirroring)
-			end_mirror();
+		if (has_chore)
+			end_chore();
 		else
 			end_renewal();
 		asked_ns = clock_now_ns();
@@ -574,7 +588,7 @@ state_process_renewal(void)
 {
 	StateRenewal result;
 
-	if (!mirror_goes_on() && renewal == STATE_RENEWAL_UNDER_WAY && is_readable(disk_socket))
+	if (!chore_goes_on() && renewal == STATE_RENEWAL_UNDER_WAY && is_readable(disk_socket))
 		end_renewal();
 	result = renewal;
 	if (result != STATE_RENEWAL_UNDER_WAY)
@@ -589,28 +603,23 @@ state_process_sync_ns(void)
 	return renewal_sync_ns;
 }
 
-void
+bool
 state_process_mirror(void)
 {
-	DiskRequest request = {.call = DISK_MIRROR};
+	return begin_chore(DISK_MIRROR) || renewal == STATE_RENEWAL_UNDER_WAY;
+}
 
-	if (mirror_goes_on() || renewal == STATE_RENEWAL_UNDER_WAY)
-		return;
-	send_request(&request);
-	is_mirroring = true;
+void
+state_process_check(void)
+{
+	(void) begin_chore(DISK_IN_PLACE);
 }
 
 bool
 state_process_in_place(void)
 {
-	DiskRequest request = {.call = DISK_IN_PLACE};
-	DiskAnswer	answer;
-
-	if (mirror_goes_on() || renewal == STATE_RENEWAL_UNDER_WAY)
-		return true;
-	ask(&request, &answer);
-	room_errno = answer.write_errno;
-	return answer.ok;
+	(void) chore_goes_on();
+	return is_in_place;
 }
 
 int

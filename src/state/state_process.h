@@ -7,9 +7,9 @@
  * workers.  So the ticker does not touch the disk itself.  A child process does, which the postmaster
  * does not know, and answers over a socket pair.  The ticker waits for each answer, so that a record is
  * durable before any reply that depends on it, but it can exit at any moment.  It does not wait for a
- * renewal (the periodic rewrite of the record with a new generation), or for the copy of a record to
- * the second slot.  (The ticker does write one file itself, once in a force: see
- * pipeline/former_cluster.h.)
+ * renewal (the periodic rewrite of the record with a new generation), for the copy of a record to the
+ * second slot, or for the check that the file is in place, since no rule of safety rests on these.
+ * (The ticker does write one file itself, once in a force: see pipeline/former_cluster.h.)
  *
  * The child holds the lock of the state directory (state_file.h).  If the child is left behind in a
  * write, it keeps the lock until that write is over, and the next ticker waits.  So a late write can
@@ -48,7 +48,12 @@ extern StateFileStatus state_process_load(int node_id, int node_count, uint64 fi
 										  bool declared_new, RaftDurable *durable,
 										  PeerName *addresses, char *note, size_t note_size);
 
-/* Returns false if the state file has been deleted or replaced (state_file_in_place()). */
+/*
+ * state_process_check() asks the child whether the state file has been deleted or replaced
+ * (state_file_in_place()), unless the child is busy.  state_process_in_place() returns false once the
+ * child has answered that it has.  Neither waits.
+ */
+extern void state_process_check(void);
 extern bool state_process_in_place(void);
 
 /*
@@ -60,12 +65,13 @@ extern bool state_process_write(const RaftDurable *durable, const PeerName *addr
 
 /*
  * Asks the child to copy the newest record to the second slot, and to reserve space for the next member
- * list.  Does not wait.
+ * list.  Does not wait.  Returns false if the request has to be repeated, because the child is busy
+ * with something that does not write the second slot as well.
  */
-extern void state_process_mirror(void);
+extern bool state_process_mirror(void);
 
 /*
- * Returns the result of state_file_reserve() in the last state_process_in_place(): 0, or the errno of
+ * Returns the result of state_file_reserve() in the last finished check of the file: 0, or the errno of
  * the failure.
  */
 extern int	state_process_room_errno(void);
@@ -83,8 +89,8 @@ typedef enum StateRenewal
  * if state_process_renewal() returns STATE_RENEWAL_NONE.  That function never waits either, and reports
  * the end of each renewal once.
  *
- * While a renewal or a copy to the second slot is under way, state_process_write() waits for it as
- * well, and state_process_in_place() and state_process_mirror() return at once.
+ * While a renewal, a check or a copy to the second slot is under way, state_process_write() waits for
+ * it as well.
  */
 extern void state_process_renew(const RaftDurable *durable);
 extern StateRenewal state_process_renewal(void);

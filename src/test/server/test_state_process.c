@@ -47,6 +47,8 @@ typedef struct Seen
 	volatile bool is_broken;	/* the next write is an error */
 	volatile bool is_dying;		/* the child dies slowly in the next write */
 	volatile bool is_awaited;	/* the ticker waits for the child to exit */
+	volatile bool is_check_slow;
+	volatile bool is_replaced;
 	volatile bool is_mirror_slow;	/* the second copy waits while this is set */
 	char		calls[256];
 } Seen;
@@ -218,8 +220,10 @@ state_file_reserve(StateFile *file)
 bool
 state_file_in_place(const StateFile *file)
 {
+	while (seen->is_check_slow)
+		usleep(100);
 	note_call("in_place");
-	return true;
+	return !seen->is_replaced;
 }
 
 /* ----- the tests ----- */
@@ -287,8 +291,10 @@ test_calls(void **state)
 										sizeof(note)), STATE_REBORN);
 	assert_int_equal(durable.term, NODE_COUNT);
 	assert_string_equal(note, "note");
+	state_process_check();
+	while (!state_process_mirror())
+		usleep(100);
 	assert_true(state_process_in_place());
-	state_process_mirror();
 	assert_true(write_term(7));
 	assert_string_equal(seen->calls, "open load in_place mirror write(7) ");
 	assert_int_equal(state_process_room_errno(), ENOSPC);
@@ -386,8 +392,8 @@ test_renewal_is_not_waited_for(void **state)
 {
 	begin_slow_renewal();
 	assert_int_equal(state_process_renewal(), STATE_RENEWAL_UNDER_WAY);
-	assert_true(state_process_in_place());
-	state_process_mirror();
+	state_process_check();
+	assert_true(state_process_mirror());
 	assert_false(seen->may_write);
 
 	assert_int_equal(finish_renewal(), STATE_RENEWAL_DONE);
@@ -416,6 +422,25 @@ test_write_behind_a_renewal(void **state)
 	assert_int_equal(state_process_renewal(), STATE_RENEWAL_DONE);
 }
 
+/* A frozen file system must not stop the heartbeats. */
+static void
+test_check_is_not_waited_for(void **state)
+{
+	seen->is_check_slow = seen->is_replaced = true;
+	state_process_check();
+	assert_true(state_process_in_place());
+	assert_false(state_process_mirror());
+	seen->is_check_slow = false;
+	while (state_process_in_place())
+		usleep(100);
+
+	/* The next test begins with a file that is in place. */
+	seen->is_replaced = false;
+	state_process_check();
+	while (!state_process_in_place())
+		usleep(100);
+}
+
 /* The answer to the second copy must not be taken for that to the renewal. */
 static void
 test_mirror_is_not_waited_for(void **state)
@@ -424,8 +449,8 @@ test_mirror_is_not_waited_for(void **state)
 	bool		has_written_early;
 
 	seen->is_mirror_slow = true;
-	state_process_mirror();
-	assert_true(state_process_in_place());
+	assert_true(state_process_mirror());
+	state_process_check();
 	state_process_renew(&durable);
 	assert_int_equal(state_process_renewal(), STATE_RENEWAL_UNDER_WAY);
 	has_written_early = seen->is_writing || strstr(seen->calls, "write") != NULL;
@@ -456,6 +481,7 @@ main(void)
 		TEST(test_stop_of_a_primary),
 		TEST(test_renewal_is_not_waited_for),
 		TEST(test_failed_renewal),
+		TEST(test_check_is_not_waited_for),
 		TEST(test_mirror_is_not_waited_for),
 		TEST(test_write_behind_a_renewal),
 	};
