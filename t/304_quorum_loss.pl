@@ -60,12 +60,8 @@ END
 	$database->stop('immediate', $other);
 	$database->wait_for(sub { !$database->takes_writes($primary) },
 		'the primary to accept no writes');
-	my ($error, $sqlstate) =
-	  $database->error($primary, 'INSERT INTO written VALUES (0)');
-	is($sqlstate, '25006',
-		'without a majority, a session that is there cannot write');
-	is($database->value($primary, 'SELECT count(*) > 0 FROM written'),
-		't', '... and reads');
+	is($session->query('SELECT count(*) > 0 FROM written')->[0][0],
+		't', 'without a majority, a session that is there reads');
 
 	my @newcomers = map {
 		PgLeaderSession->new(

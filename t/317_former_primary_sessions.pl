@@ -89,17 +89,14 @@ sub stop_process
 # A brief lapse of the lease costs no connection.
 #
 {
-	my $writer = $database->open_session($primary, 'DELETE FROM locked');
-	my $pid    = pid_of($writer);
+	my $writer =
+	  $database->open_session($primary, 'BEGIN; INSERT INTO locked SELECT');
 
 	stop_process($database->wait_for_process($primary, qr/receiver/));
 	$database->wait_for_state($primary, 'read-only');
-	$writer->query('DELETE FROM locked');
-	is($writer->sqlstate, '25006', 'in a brief lapse, a write is refused');
 	kill 'CONT', splice @stopped;
-	$database->wait_for(sub { $writer->query('DELETE FROM locked') },
-		'the lease to return');
-	is(pid_of($writer), $pid, '... and then the same session writes');
+	ok($writer->query('COMMIT'),
+		'after a brief lapse, a transaction that was open commits');
 }
 
 #
@@ -113,8 +110,10 @@ sub stop_process
 	$database->wait_for_sql($primary,
 		q{SELECT now() > server_state_since + '10 s' FROM pg_leader_status});
 	is($clients->outcome($commit), 'waits', 'in a pause, a commit waits on');
-	is(($database->error($primary, 'INSERT INTO had VALUES (2)'))[1],
-		'25006', '... and a write is only refused');
+	like(
+		$clients->finish($clients->start('INSERT INTO had VALUES (2)')),
+		qr/read-only transaction/,
+		'... and the write of a new session is only refused');
 	$database->start(@standbys);
 	is($clients->finish($commit), 'done', '... until the majority is back');
 	$database->wait_for_primary;
@@ -133,8 +132,7 @@ sub stop_process
 		'is in a transaction' => 'BEGIN; INSERT INTO had VALUES (3)',
 		'listens'             => 'LISTEN news',
 		'has used a sequence' => q{SELECT nextval('number')},
-		'has only read'       => 'TABLE had',
-		'was refused a write' => 'SELECT');
+		'has only read'       => 'TABLE had');
 	my %writes = (
 		'an INSERT'       => 'INSERT INTO had VALUES (4)',
 		'a row lock'      => 'SELECT FROM had FOR UPDATE',
@@ -179,9 +177,12 @@ sub stop_process
 	lose_majority();
 	$database->wait_for_sql($primary,
 		q{SELECT now() > server_state_since + '2 s' FROM pg_leader_status});
+	$idle{'was refused a write'} =
+	  $database->open_session($primary, 'SELECT');
+	$pids{'was refused a write'} = pid_of($idle{'was refused a write'});
 	$idle{'was refused a write'}->query(q{SELECT nextval('number')});
 	is($idle{'was refused a write'}->sqlstate,
-		'25006', 'at first, a write is only refused');
+		'25006', 'at first, the write of a new session is only refused');
 	is($clients->outcome($commit), 'waits', '... and a commit waits');
 
 	like($clients->finish($commit), $in_doubt,

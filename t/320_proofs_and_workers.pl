@@ -128,7 +128,7 @@ command_ok(
 $database->wait_for_end($primary);
 $database->log_ok(
 	$primary,
-	qr/cannot commit because this server does not hold the lease/,
-	'... with an error');
+	qr/commit is not confirmed by a quorum/,
+	'... and the log says that the commit is in doubt');
 
 done_testing();

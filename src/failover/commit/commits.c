@@ -12,11 +12,11 @@
  * synchronous_commit says.  handle_event() sees the end of each transaction:
  *
  *	before the commit	Wait if commits are slowed to the pace of replay (replay/replay_lag.c).
- *						Without the lease, refuse the commit; a background worker waits instead.
- *						Make PostgreSQL wait for the standbys.
- *	if that wait is		Disconnect the client instead of telling it "COMMIT", and go on
- *	interrupted			waiting.  The commit is now "abandoned", and still invisible.
- *	after that wait		confirm() counts the copies.  If they are too few, it notes in shared
+ *						Wait for the lease.  Make PostgreSQL wait for the standbys.
+ *	if one of these		Disconnect the client instead of telling it "COMMIT", and go on
+ *	two waits is		waiting.  The commit is now "abandoned", and still invisible.
+ *	interrupted
+ *	after both			confirm() counts the copies.  If they are too few, it notes in shared
  *						memory that a commit is "in doubt", that is, visible but not safe, and
  *						goes on waiting while it holds all its locks.
  *	nothing written		Wait until no commit is in doubt.
@@ -31,11 +31,13 @@
  * whose commits have become safe.
  *
  * No clock decides whether a commit is safe: a server leads in at most one term between two restarts, and
- * standbys confirm WAL only to the leader of their term (stream/stream.c).  The lease only makes a former
- * primary refuse its clients early.
+ * standbys confirm WAL only to the leader of their term (stream/stream.c).  The lease keeps a former primary
+ * from acknowledging what needs no standby: writes that leave no WAL, and all commits while
+ * pg_leader.commit_quorum is off.
  *
  * After a commit nothing may raise an error: PostgreSQL cannot take the commit back, and would end the whole
- * server.  With pg_leader.commit_quorum off, no process waits.
+ * server.  Nor does the lack of the lease raise one just before the commit, because another extension, such as
+ * postgres_fdw, may have committed its part of the transaction by then.
  *
  *	all processes with	this file		the end of a transaction
  *	transactions
@@ -75,6 +77,7 @@
 #include "replication/walsender.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
+#include "storage/ipc.h"
 #include "storage/latch.h"
 #include "storage/pmsignal.h"
 #include "utils/guc.h"
@@ -100,6 +103,12 @@ static bool is_guarded = false;
 
 /* True if the client of the current commit was disconnected while the commit waited. */
 static bool is_abandoned = false;
+
+/* True from a wait before the commit until the commit itself; see hold_interrupts(). */
+static bool holds_interrupts = false;
+
+/* True if a statement of the current transaction was one that writes; see commits_note_write(). */
+static bool means_to_write = false;
 
 /* True in a background worker that has called commits_exempt_worker(). */
 static bool is_exempt = false;
@@ -207,50 +216,94 @@ commits_await_abandoned(bool may_be_stale)
 	await(may_be_stale ? none_is_abandoned_or_dismissing : none_is_abandoned);
 }
 
+void
+commits_note_write(void)
+{
+	means_to_write = true;
+}
+
+static bool
+is_brief_lapse_over(void)
+{
+	return lifecycle_write_status() != WRITES_REFUSED || !dismissal_lapse_is_brief();
+}
+
+void
+commits_await_brief_lapse(void)
+{
+	await(is_brief_lapse_over);
+}
+
 /* ----------
  * Before a commit
  * ----------
  */
 
-/*
- * Returns whether this server will accept no more writes before it restarts, because it has given up being
- * the primary or is shutting down.
- */
-static bool
-is_primary_ending(void)
-{
-	return !(lifecycle_has(GATE_OPENING) || lifecycle_has(GATE_WRITE)) || shutdown_has_begun();
-}
-
-/*
- * Returns whether a wait for the lease is over: either the lease is back, or this server ceases to be the
- * primary.
- */
+/* Returns whether this server accepts writes again, or has ceased to be a primary that could. */
 static bool
 is_lease_decided(void)
 {
-	return lifecycle_write_status() != WRITES_REFUSED || is_primary_ending();
+	return lifecycle_write_status() != WRITES_REFUSED || !(lifecycle_has(GATE_OPENING) || lifecycle_has(GATE_WRITE));
 }
 
-/*
- * Raises an error unless this server holds the lease, and so may commit.
- *
- * A client can retry, so it gets the error at once.  A background worker waits for the lease instead: it
- * expects nothing worse than a wait for the standbys, and many workers are never started again after an
- * error.  The wait itself looks for a shutdown, because such a worker may have its own handler of SIGTERM.
- */
+/* Raises an error unless this server holds the lease.  This is only for work of which no part is committed yet. */
 static void
 demand_lease(void)
 {
+	if (lifecycle_write_status() == WRITES_REFUSED)
+		ereport(ERROR,
+				(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
+				 errmsg("cannot commit because this server does not hold the lease"),
+				 errhint("Connect to the primary and retry the transaction.")));
+}
+
+/*
+ * Keeps interrupts from aborting a transaction that waits, or has waited, just before its commit.  They take
+ * effect in the wait for the standbys instead.
+ */
+static void
+hold_interrupts(void)
+{
+	if (!holds_interrupts)
+		HOLD_INTERRUPTS();
+	holds_interrupts = true;
+}
+
+static void abandon(void);
+
+/*
+ * Lets a commit wait until this server holds the lease.  The commit cannot fail here, just as it cannot in the
+ * wait for the standbys: an interrupt only disconnects the client, which is told that the outcome is unknown.
+ *
+ * A primary that was replaced ends the wait by its restart.  In a shutdown the commit goes on without its client,
+ * and the process exits afterwards.  The wait itself looks for a shutdown, because a background worker may have
+ * its own handler of SIGTERM.
+ */
+static void
+await_lease(void)
+{
+	/* A session that exits only drops its temporary tables. */
+	if (proc_exit_inprogress)
+		demand_lease();
+	if (lifecycle_write_status() != WRITES_REFUSED)
+		return;
+
+	hold_interrupts();
+	ConditionVariablePrepareToSleep(&shared_state->changed);
 	while (lifecycle_write_status() == WRITES_REFUSED)
 	{
-		if (MyBackendType != B_BG_WORKER || is_primary_ending())
-			ereport(ERROR,
-					(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
-					 errmsg("cannot commit because this server does not hold the lease"),
-					 errhint("Connect to the primary and retry the transaction.")));
-		await(is_lease_decided);
+		bool		is_stopping = shared_state_worker_pid(WORKER_LAUNCHER) == 0 && shutdown_has_begun();
+
+		if (!is_abandoned && (is_stopping || QueryCancelPending || ProcDiePending))
+			abandon();
+		if (is_stopping)
+		{
+			process_flags_request_exit();
+			break;
+		}
+		(void) ConditionVariableTimedSleep(&shared_state->changed, LOOK_INTERVAL_MS, WAIT_EVENT_SYNC_REP);
 	}
+	ConditionVariableCancelSleep();
 }
 
 /*
@@ -359,7 +412,8 @@ abandon(void)
 	 */
 	if (client_output_is_pending())
 		client_output_stop();
-	setting_hook_force_client_min_messages(own_settings.client_min_messages);
+	if (is_guarded)
+		setting_hook_force_client_min_messages(own_settings.client_min_messages);
 	report_doubt(WARNING_CLIENT_ONLY);
 	disconnect();
 	report_doubt(WARNING);
@@ -428,11 +482,14 @@ await_copies(XLogRecPtr end, bool was_interrupted)
 static bool
 handle_message(ErrorData *message)
 {
-	if (is_guarded && !is_abandoned && message->elevel == WARNING &&
-		sync_rep_awaited_lsn() != InvalidXLogRecPtr)
+	static bool is_waiting = false;
+
+	if (is_guarded && !is_waiting && message->elevel == WARNING && sync_rep_awaited_lsn() != InvalidXLogRecPtr)
 	{
 		message->output_to_server = false;
+		is_waiting = true;
 		await_copies(sync_rep_awaited_lsn(), true);
+		is_waiting = false;
 		return false;
 	}
 	if (has_read && message->elevel == ERROR && message->output_to_client &&
@@ -468,11 +525,15 @@ confirm(XLogRecPtr end, bool is_visible)
 	}
 	end_guard();
 	end_abandoned();
+	if (holds_interrupts)
+		RESUME_INTERRUPTS();
+	holds_interrupts = false;
 }
 
 void
 commits_begin_second_phase(void)
 {
+	await(is_lease_decided);
 	demand_lease();
 
 	/*
@@ -482,6 +543,7 @@ commits_begin_second_phase(void)
 	 */
 	commits_await_abandoned(false);
 	commits_await_certainty();
+	await(is_lease_decided);
 	demand_lease();
 	begin_guard();
 }
@@ -502,8 +564,8 @@ static bool has_written = false;
 
 /*
  * Runs just before a transaction commits or, if "prepares", is prepared.  A transaction that has written
- * needs the lease, and is made to wait for a quorum.  One that has only read waits until what it has seen is
- * safe.
+ * waits for the lease, and if it has written WAL, it is made to wait for a quorum.  Any other waits until what it
+ * has seen is safe.
  */
 static void
 begin_end(bool prepares)
@@ -525,13 +587,16 @@ begin_end(bool prepares)
 	if (prepares ||
 		(XactLastRecEnd != InvalidXLogRecPtr && TransactionIdIsValid(GetTopTransactionIdIfAny())))
 	{
-		commit_pace_wait();
-		demand_lease();
+		if (commit_pace_wait())
+			hold_interrupts();
 		begin_guard();
+		await_lease();
 		has_written = !prepares;
+		return;
 	}
-	else
-		end_reading();
+	end_reading();
+	if (means_to_write)
+		await_lease();
 }
 
 /*
@@ -551,7 +616,7 @@ handle_event(XactEvent event, void *arg)
 			begin_end(true);
 			break;
 		case XACT_EVENT_COMMIT:
-			has_read = false;
+			has_read = means_to_write = false;
 
 			/*
 			 * Mark the session as one that needs the primary, so that it is
@@ -572,7 +637,7 @@ handle_event(XactEvent event, void *arg)
 			confirm(XactLastCommitEnd, true);
 			break;
 		case XACT_EVENT_PREPARE:
-			has_read = false;
+			has_read = means_to_write = false;
 
 			/*
 			 * PostgreSQL does not expose where the PREPARE record ends.  But
@@ -581,7 +646,9 @@ handle_event(XactEvent event, void *arg)
 			confirm(GetFlushRecPtr(NULL), false);
 			break;
 		case XACT_EVENT_ABORT:
-			has_read = false;
+
+			/* An error has ended any hold on interrupts. */
+			has_read = means_to_write = holds_interrupts = false;
 			end_guard();
 			end_abandoned();
 			break;

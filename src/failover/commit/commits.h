@@ -23,6 +23,18 @@ extern void commits_install(void);
 extern void commits_await_certainty(void);
 
 /*
+ * Notes that a statement of this transaction writes, so that its commit waits for the lease even if it leaves no
+ * WAL, as with an unlogged or a foreign table, a sequence or NOTIFY.
+ */
+extern void commits_note_write(void);
+
+/*
+ * Waits while this primary lacks its lease, but only as long as dismissal_lapse_is_brief() is true.  The wait can
+ * be interrupted.
+ */
+extern void commits_await_brief_lapse(void);
+
+/*
  * Declares that this background worker passes on nothing that it reads, and writes nothing that a failover has
  * to preserve.  Like those of autovacuum, its transactions then neither need the lease nor wait for a quorum.
  */
@@ -41,7 +53,7 @@ extern void commits_await_abandoned(bool may_be_stale);
 /*
  * To be called before and after COMMIT PREPARED and ROLLBACK PREPARED, to make them wait for a quorum.  The
  * transaction callbacks do not cover them, as they do not commit the session's own transaction.  The first
- * function raises an error if this server does not hold the lease.
+ * function waits for the lease, and raises an error if this server ceases to be the primary instead.
  */
 extern void commits_begin_second_phase(void);
 extern void commits_end_second_phase(void);

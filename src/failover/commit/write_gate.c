@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * write_gate.c
- *		Checks each statement of a client, so that only a primary that holds the lease writes.
+ *		Checks each statement of a client, so that only a primary that holds the lease accepts writes.
  *
  * Runs in the backends and walsenders of a server with data; a witness has witness.c instead.  On a primary
  * that leads, a statement costs one check of the lease (lease_cell.h), which takes no lock.
@@ -61,16 +61,26 @@ static bool is_starting = false;
 static bool was_turned_away = false;
 static GucSource read_only_source;
 
+/* True if a statement of the current transaction has run while the session was still turned away. */
+static bool began_turned_away = false;
+
 /* ----------
  * Statements
  * ----------
  */
 
-/* Raises an error if this primary lacks the lease, and pg_leader.stale_reads forbids reading in that case. */
+/*
+ * Raises an error if this primary lacks the lease, and pg_leader.stale_reads forbids reading in that case.  A
+ * session that began while the server had the lease first waits for it, in case the lapse is brief.
+ */
 static void
 refuse_stale_read(void)
 {
-	if (!guc_stale_reads && lease_cell_valid_term(&shared_state->lease, NULL) == 0)
+	if (guc_stale_reads)
+		return;
+	if (!was_turned_away)
+		commits_await_brief_lapse();
+	if (lease_cell_valid_term(&shared_state->lease, NULL) == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot read data because this server does not hold the lease"),
@@ -108,9 +118,37 @@ is_gated(void)
 }
 
 /*
+ * Lets a session that was made read-only at its start write, once the server accepts writes.  That includes the
+ * current transaction if this is its first statement, because no statement can have asked for it to be read-only.
+ */
+static void
+end_turning_away(void)
+{
+	if (lifecycle_write_status() == WRITES_REFUSED || lifecycle_has(GATE_ENDING))
+	{
+		began_turned_away = true;
+		return;
+	}
+	was_turned_away = false;
+	SetConfigOption("default_transaction_read_only", "off", PGC_USERSET, read_only_source);
+	if (!began_turned_away)
+		process_flags_set_read_only(DefaultXactReadOnly);
+}
+
+/*
+ * Returns whether this server's sessions have to stop writing, because it has given up being the primary, or
+ * disconnects its clients.  The mere lack of the lease only delays their commits.
+ */
+static bool
+has_given_up(void)
+{
+	return !(lifecycle_has(GATE_OPENING) || lifecycle_has(GATE_WRITE)) || dismissal_is_due();
+}
+
+/*
  * Checks a statement on a primary before it runs.  Depending on what the statement can reveal, this refuses
- * it, or waits until the commits that it could see are safe.  Without the lease, the transaction is made
- * read-only.  With it, a session that started as read-only for lack of the lease becomes writable again.
+ * it, or waits until the commits that it could see are safe.  The transaction is made read-only if the server has
+ * given up, or if the session has not seen it accept writes yet.
  */
 static void
 pass_gate(Reach reach)
@@ -125,13 +163,21 @@ pass_gate(Reach reach)
 		commits_await_abandoned(reach < REACH_OUTCOMES);
 	if (reach >= REACH_CATALOGS)
 		commits_await_certainty();
-	if (lifecycle_write_status() == WRITES_REFUSED)
+	if (was_turned_away)
+		end_turning_away();
+	if (has_given_up() || (was_turned_away && lifecycle_write_status() == WRITES_REFUSED))
 		process_flags_set_read_only(true);
-	else if (was_turned_away && !lifecycle_has(GATE_ENDING))
-	{
-		was_turned_away = false;
-		SetConfigOption("default_transaction_read_only", "off", PGC_USERSET, read_only_source);
-	}
+}
+
+/*
+ * Has the commit of a statement that writes wait for the lease.  A read-only transaction can write only temporary
+ * tables, which needs no lease.
+ */
+static void
+note_write(void)
+{
+	if (!XactReadOnly)
+		commits_note_write();
 }
 
 /* Returns what reading a table can reveal: only facts about the server, the catalogs, or users' data. */
@@ -226,13 +272,17 @@ reads_data(Oid function)
 
 /*
  * Runs before a function is executed, and has one that reads data checked like a query, so that it reveals no
- * commit that a failover could lose.
+ * commit that a failover could lose.  Sequences and notifications can be written without WAL and without a
+ * transaction ID, so their functions are noted as writes here.
  */
 static void
 check_function(Oid function)
 {
 	if (reads_data(function))
 		pass_gate(REACH_OUTCOMES);
+	else if ((function == F_NEXTVAL || function == F_SETVAL_REGCLASS_INT8 || function == F_SETVAL_REGCLASS_INT8_BOOL ||
+			  function == F_PG_NOTIFY) && is_gated())
+		note_write();
 }
 
 /*
@@ -256,11 +306,14 @@ static void
 start_executor(const QueryDesc *query, int flags)
 {
 	const PlannedStmt *statement = query->plannedstmt;
+	bool		writes = (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && is_gated() &&
+	(statement->commandType != CMD_SELECT || statement->hasModifyingCTE || statement->rowMarks != NIL);
 
-	if ((statement->commandType != CMD_SELECT || statement->hasModifyingCTE || statement->rowMarks != NIL) &&
-		(flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && is_gated())
+	if (writes)
 		dismissal_check_write();
 	pass_gate(reach_of_plan(statement));
+	if (writes)
+		note_write();
 }
 
 /* Returns whether the statement is COMMIT PREPARED or ROLLBACK PREPARED. */
@@ -301,8 +354,9 @@ static void
 process_utility(Node *statement, const UtilityCall *call)
 {
 	bool		ends_prepared = is_second_phase(statement) && !RecoveryInProgress();
+	bool		writes = is_gated() && needs_primary(statement);
 
-	if (is_gated() && needs_primary(statement))
+	if (writes)
 		dismissal_check_write();
 
 	/*
@@ -311,6 +365,10 @@ process_utility(Node *statement, const UtilityCall *call)
 	 */
 	if (!IsA(statement, TransactionStmt))
 		pass_gate(reach_of_utility(statement));
+	else if (was_turned_away && is_gated() && !IsAbortedTransactionBlockState())
+		end_turning_away();
+	if (writes && !ends_prepared)
+		note_write();
 	if (ends_prepared)
 		commits_begin_second_phase();
 	session_hook_run_utility(call);
@@ -338,10 +396,13 @@ make_read_only(GucSource source)
  * This runs at the end of the startup transaction, when the session's own value of that setting is known, and
  * has not been reported to the client yet.  A session that is read-only by its own settings is left alone, so
  * that it stays read-only when the lease returns.
+ *
+ * The end of any later transaction only resets began_turned_away.
  */
 static void
 finish_startup(XactEvent event, void *arg)
 {
+	began_turned_away = false;
 	if (!is_starting || event != XACT_EVENT_PRE_COMMIT)
 		return;
 	is_starting = false;

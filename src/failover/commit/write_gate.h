@@ -1,12 +1,13 @@
 /*-------------------------------------------------------------------------
  *
  * write_gate.h
- *		Checks each statement of a client, so that only a primary that holds the lease writes.
+ *		Checks each statement of a client, so that only a primary that holds the lease accepts writes.
  *
- * On a standby PostgreSQL itself refuses writes.  A primary that has no lease refuses them in the same way,
- * also in existing sessions, and reports itself as read-only to clients that look for a server which accepts
- * writes (target_session_attrs=read-write).  With pg_leader.stale_reads off it refuses reads as well.  If the
- * lease stays away, it ends the sessions that write; see dismissal.c.
+ * On a standby PostgreSQL itself refuses writes.  A primary that has no lease makes new sessions read-only, and so
+ * reports itself as read-only to clients that look for a server which accepts writes
+ * (target_session_attrs=read-write).  Sessions that are open go on, since the lease may return in a moment, but
+ * their commits wait for it (commits.c).  With pg_leader.stale_reads off, their reads wait as well.  If the lease
+ * stays away, the server ends the sessions that write; see dismissal.c.
  *
  *-------------------------------------------------------------------------
  */

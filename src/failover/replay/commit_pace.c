@@ -142,7 +142,7 @@ pay(CommitPace *pace, double bytes, uint64 limit_ns, uint32 wait_event)
 	pg_atomic_fetch_add_u64(&pace->paced_ns, (int64) (now_ns - begin_ns));
 }
 
-void
+bool
 commit_pace_wait(void)
 {
 	static uint64 paid_bytes = 0;
@@ -156,7 +156,7 @@ commit_pace_wait(void)
 
 	paid_bytes = pgWalUsage.wal_bytes;
 	if (rate == 0)
-		return;
+		return false;
 	bytes = Min(bytes, XactLastRecEnd - Min(XactLastRecEnd, replayed));
 
 	/*
@@ -171,7 +171,7 @@ commit_pace_wait(void)
 		if (wait_event == 0)
 			wait_event = compat_wait_event("PgLeaderReplayLag");
 		pay(pace, owed_ns * rate, limit_ns, wait_event);
-		CHECK_FOR_INTERRUPTS();
 	}
 	pg_atomic_write_u64(&pace->passed_at_ns, clock_now_ns());
+	return owed_ns > 0;
 }

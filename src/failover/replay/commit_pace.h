@@ -19,9 +19,9 @@ extern void commit_pace_set(double pace, XLogRecPtr replayed);
 
 /*
  * Delays the current transaction as the pace requires for the WAL that it has written.  To be called
- * before the commit of a transaction that has written.  An interrupt during the wait aborts the
- * transaction.
+ * before the commit of a transaction that has written.  Returns whether it has waited.  An interrupt
+ * ends the wait, and stays pending.
  */
-extern void commit_pace_wait(void);
+extern bool commit_pace_wait(void);
 
 #endif							/* PG_LEADER_COMMIT_PACE_H */

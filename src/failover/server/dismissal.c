@@ -5,8 +5,8 @@
  *		for the new one.
  *
  * A client looks for the primary only when it connects.  A former primary that the client can still reach
- * answers its keepalives, lets its commits wait, and refuses its writes with an error that no connection pool
- * takes as a reason to reconnect.  So the server has to end these connections.
+ * answers its keepalives, lets its commits wait, and refuses the writes of new sessions with an error that no
+ * connection pool takes as a reason to reconnect.  So the server has to end these connections.
  *
  * A primary that is cut off cannot learn whether it has a successor.  It assumes one when it has lacked the
  * lease for longer than a brief failure of the network would explain; see dismissal_is_due().  Only sessions
@@ -143,6 +143,31 @@ is_lapsed(void)
 		lease_cell_valid_term(&shared_state->lease, NULL) == 0;
 }
 
+/* Returns for how long the watch has seen this primary without its lease, or 0. */
+static uint64
+lapse_ns(void)
+{
+	uint64		lapsed_ns = pg_atomic_read_u64(&dismissal->lapsed_ns);
+
+	return lapsed_ns != 0 && is_lapsed() ? clock_elapsed_ns(lapsed_ns, clock_now_ns()) : 0;
+}
+
+/* Returns the longest lapse of the lease that a brief failure of the network explains. */
+static uint64
+brief_lapse_ns(void)
+{
+	return shared_state->published.raft.timings.election_timeout_min_ns + PATIENCE_NS;
+}
+
+bool
+dismissal_lapse_is_brief(void)
+{
+	const volatile RaftView *view = &shared_state->published.raft;
+
+	return (lifecycle_has(GATE_OPENING) || lifecycle_has(GATE_WRITE)) && !view->must_stop &&
+		lapse_ns() < brief_lapse_ns();
+}
+
 /*
  * Returns whether the lease has been missing for long enough to disconnect ("dismiss") clients.  The wait is
  * short if the primary knows that it was deposed.  While the cluster is paused, no other node can be elected, so
@@ -152,15 +177,10 @@ bool
 dismissal_is_due(void)
 {
 	const volatile RaftView *view = &shared_state->published.raft;
-	uint64		lapsed_ns = pg_atomic_read_u64(&dismissal->lapsed_ns);
-	uint64		lapse_ns;
 
-	if (lapsed_ns == 0 || !is_lapsed())
-		return false;
-	lapse_ns = clock_elapsed_ns(lapsed_ns, clock_now_ns());
 	if (view->must_stop)
-		return lapse_ns >= RESTART_NS;
-	return !view->is_paused && lapse_ns >= view->timings.election_timeout_min_ns + PATIENCE_NS;
+		return lapse_ns() >= RESTART_NS;
+	return !view->is_paused && lapse_ns() >= brief_lapse_ns();
 }
 
 /* ----------

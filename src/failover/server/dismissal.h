@@ -25,6 +25,13 @@ extern void dismissal_prepare(void);
  */
 extern bool dismissal_is_due(void);
 
+/*
+ * Returns whether a session should wait for the lease, which this primary lacks, rather than fail.  That is so
+ * until the primary is known to be replaced, or has lacked the lease for as long as it takes to dismiss clients.
+ * A pause does not prolong this time.
+ */
+extern bool dismissal_lapse_is_brief(void);
+
 /* Registers the connection of this backend or walsender, after authentication, so that it can be dismissed. */
 extern void dismissal_admit(void);
 

@@ -13,6 +13,7 @@
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
+#include "failover/server/dismissal.h"
 #include "failover/server/walsenders.h"
 #include "failover/slots/slot_log.h"
 #include "failover/slots/slot_mark.h"
@@ -168,6 +169,19 @@ slot_sessions_check_use(void)
  * ----------
  */
 
+/* Waits out a brief lapse of the lease, and returns whether this server accepts writes. */
+static bool
+await_lease(void)
+{
+	while (lifecycle_write_status() == WRITES_REFUSED)
+	{
+		if (!dismissal_lapse_is_brief())
+			return false;
+		look_later(WAIT_EVENT_SYNC_REP);
+	}
+	return true;
+}
+
 /*
  * Waits until a majority has the WAL up to "end".  Returns false if the server stops accepting writes
  * before that.
@@ -177,7 +191,7 @@ await_majority(XLogRecPtr end)
 {
 	while (guc_commit_quorum && !walsenders_have_committed(end))
 	{
-		if (lifecycle_write_status() == WRITES_REFUSED)
+		if (!await_lease())
 			return false;
 		look_later(WAIT_EVENT_SYNC_REP);
 	}
@@ -194,7 +208,7 @@ confirm(SlotChange change)
 {
 	if (change == CHANGE_NONE || !guc_failover_slots || RecoveryInProgress())
 		return;
-	if (lifecycle_write_status() != WRITES_REFUSED && await_majority(slot_log_now()))
+	if (await_lease() && await_majority(slot_log_now()))
 		return;
 	ereport(change == CHANGE_DROP ? WARNING : ERROR,
 			(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),

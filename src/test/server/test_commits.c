@@ -57,6 +57,9 @@ static XLogRecPtr confirmed;	/* by enough other nodes */
 static bool is_in_recovery;
 static bool is_logical_worker;
 static bool is_disconnected;
+static bool is_shutting_down;
+static bool is_paced;
+static bool is_awaiting_lease;
 static PGPROC process;
 static Port port;
 static sigjmp_buf exit_point;
@@ -77,6 +80,7 @@ volatile sig_atomic_t ProcDiePending;
 volatile sig_atomic_t ConfigReloadPending;
 volatile sig_atomic_t postmaster_possibly_dead;
 volatile uint32 InterruptHoldoffCount;
+bool		proc_exit_inprogress;
 
 static bool
 is_send_pending(void)
@@ -111,9 +115,10 @@ RecoveryInProgress(void)
 	return is_in_recovery;
 }
 
-void
+bool
 commit_pace_wait(void)
 {
+	return is_paced;
 }
 
 bool
@@ -135,7 +140,7 @@ log_hook_see_all_warnings(void)
 bool
 shutdown_has_begun(void)
 {
-	return false;
+	return is_shutting_down;
 }
 
 bool
@@ -214,11 +219,11 @@ ConditionVariablePrepareToSleep(ConditionVariable *cv)
 	assert_ptr_equal(cv, &shared_state->changed);
 }
 
-/* Whoever waits for others' commits can be interrupted, with an error. */
+/* Whoever waits for others' commits can be interrupted, with an error.  A commit that waits for the lease cannot. */
 bool
 ConditionVariableTimedSleep(ConditionVariable *cv, long timeout, uint32 wait_event_info)
 {
-	assert_int_equal(InterruptHoldoffCount, 0);
+	assert_int_equal(InterruptHoldoffCount, is_awaiting_lease);
 	sleep_once();
 	return false;
 }
@@ -260,7 +265,8 @@ set_up(void **state)
 	InterruptHoldoffCount = 0;
 	meanwhile = NULL;
 	sleeps = 0;
-	is_in_recovery = is_logical_worker = false;
+	is_in_recovery = is_logical_worker = is_shutting_down = is_paced = is_awaiting_lease = false;
+	proc_exit_inprogress = false;
 	error.message[0] = '\0';
 	return 0;
 }
@@ -553,24 +559,134 @@ test_commit_in_a_switchover_is_flushed(void **state)
 }
 
 static void
-test_no_commit_without_the_lease(void **state)
+lose_lease(void)
 {
-	write_something();
 	now_ns += CLOCK_NS_PER_S;
-	ASSERT_ERROR(commit(NULL), "does not hold the lease");
+	sleeps = 0;
+	is_awaiting_lease = true;
+}
 
-	/* Nor during a handover: the successor is to have all that there is. */
-	shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
-	assert_int_equal(lifecycle_write_status(), WRITES_TAKEN);
-	shared_fixture_enter(SERVER_HANDED_OVER);
-	assert_int_equal(lifecycle_write_status(), WRITES_REFUSED);
-	ASSERT_ERROR(commit(NULL), "does not hold the lease");
-	ASSERT_ERROR(commits_begin_second_phase(), "does not hold the lease");
+static void
+renew_lease_late(void)
+{
+	if (sleeps == 3)
+		shared_fixture_publish(SELF, TERM, CLOCK_NS_PER_S);
+}
+
+static void
+test_commit_waits_for_the_lease(void **state)
+{
+	meanwhile = renew_lease_late;
+	confirm_commit();
+	for (int has_quorum = 0; has_quorum <= 1; has_quorum++)
+	{
+		guc_commit_quorum = has_quorum;
+		write_something();
+		lose_lease();
+		commit(NULL);
+		assert_int_equal(sleeps, 3);
+		assert_answered();
+		assert_int_equal(InterruptHoldoffCount, 0);
+	}
+
+	/* So does a write that leaves no WAL. */
+	commits_note_write();
+	lose_lease();
+	commit(NULL);
+	assert_int_equal(sleeps, 3);
 
 	/* What wrote nothing must be able to end, as must who has asked for it. */
-	XactLastRecEnd = top_xid = 0;
+	lose_lease();
 	commit(NULL);
+	assert_int_equal(sleeps, 0);
 	assert_answered();
+}
+
+static void
+cancel_and_renew_lease(void)
+{
+	QueryCancelPending = true;
+	renew_lease_late();
+}
+
+/* The interrupt is still pending, and ends PostgreSQL's wait for the standbys. */
+static void
+cancel_again(void)
+{
+	assert_int_equal(InterruptHoldoffCount, 2);
+	sleeps = 0;
+	meanwhile = confirm_without_client;
+	cancel();
+	assert_int_equal(confirmed, COMMITTED);
+}
+
+/* Another extension may have committed its part, so the commit has to go on. */
+static void
+test_interrupt_does_not_fail_a_commit_without_the_lease(void **state)
+{
+	write_something();
+	lose_lease();
+	meanwhile = cancel_and_renew_lease;
+	commit(cancel_again);
+	assert_not_answered();
+	assert_int_equal(doubt(), 0);
+	assert_int_equal(InterruptHoldoffCount, 0);
+}
+
+static void
+test_interrupt_does_not_fail_a_paced_commit(void **state)
+{
+	write_something();
+	is_paced = true;
+	QueryCancelPending = true;
+	commit(cancel_again);
+	assert_not_answered();
+	assert_int_equal(InterruptHoldoffCount, 0);
+}
+
+static void
+shut_down_late(void)
+{
+	is_shutting_down = sleeps >= 2;
+	if (sleeps == 3)
+		pg_atomic_write_u32(&shared_state->workers[WORKER_LAUNCHER].pid, 0);
+}
+
+/* A handover counts like a lapse: the successor is to have all that is acknowledged. */
+static void
+test_shutdown_ends_the_wait_without_an_answer(void **state)
+{
+	guc_commit_quorum = false;
+	shared_fixture_enter(SERVER_HANDED_OVER);
+	write_something();
+	is_awaiting_lease = true;
+	meanwhile = shut_down_late;
+	commit(NULL);
+	assert_int_equal(sleeps, 3);
+	assert_not_answered();
+}
+
+static void
+test_exiting_session_does_not_wait_for_the_lease(void **state)
+{
+	write_something();
+	lose_lease();
+	proc_exit_inprogress = true;
+	ASSERT_ERROR(commit(NULL), "does not hold the lease");
+}
+
+static void
+test_second_phase_waits_for_the_lease(void **state)
+{
+	lose_lease();
+	is_awaiting_lease = false;
+	meanwhile = renew_lease_late;
+	commits_begin_second_phase();
+	assert_int_equal(sleeps, 3);
+	callback(XACT_EVENT_ABORT, NULL);
+
+	shared_fixture_enter(SERVER_HANDED_OVER);
+	ASSERT_ERROR(commits_begin_second_phase(), "does not hold the lease");
 }
 
 static void
@@ -776,13 +892,18 @@ main(void)
 		TEST(test_session_may_wait_for_more),
 		TEST(test_no_answer_unless_confirmed),
 		TEST(test_interrupt_after_confirmation),
-		TEST(test_connection_ends_with_postmaster),
 		TEST(test_only_shutdown_ends_the_wait),
+		TEST(test_connection_ends_with_postmaster),
 		TEST(test_wait_that_was_none),
 		TEST(test_wait_ends_with_commit_quorum),
 		TEST(test_single_node_flushes),
 		TEST(test_commit_in_a_switchover_is_flushed),
-		TEST(test_no_commit_without_the_lease),
+		TEST(test_commit_waits_for_the_lease),
+		TEST(test_interrupt_does_not_fail_a_commit_without_the_lease),
+		TEST(test_interrupt_does_not_fail_a_paced_commit),
+		TEST(test_shutdown_ends_the_wait_without_an_answer),
+		TEST(test_exiting_session_does_not_wait_for_the_lease),
+		TEST(test_second_phase_waits_for_the_lease),
 		TEST(test_what_does_not_wait),
 		TEST(test_first_phase),
 		TEST(test_second_phase),

@@ -1,0 +1,184 @@
+# Open sessions while the primary lacks its lease for a while.
+#
+# If this broke, two seconds without a network would roll back long transactions, or commit
+# only their foreign part; or a primary that may have been replaced would acknowledge a write.
+
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/lib";
+use PgLeader::Assert;
+use PgLeader::Clients;
+use PgLeader::Cluster;
+use PgLeader::Process;
+use PostgreSQL::Test::Cluster;
+use PostgreSQL::Test::Utils;
+use Test::More;
+
+my $database = PgLeader::Cluster->new(
+	settings => { failover_slots => 'on' },
+	conf     => "max_prepared_transactions = 10\nautovacuum = off");
+my $primary = $database->start_database;
+my $clients = PgLeader::Clients->new($database, $primary);
+my $term    = $database->status($primary)->{term};
+my $receiver;
+
+END { kill 'CONT', $receiver if $receiver; }
+
+my $outside = PostgreSQL::Test::Cluster->new('outside');
+$outside->init(extra => ['--wal-segsize=1']);
+$outside->start;
+$outside->safe_psql('postgres', 'CREATE TABLE credit (n int)');
+
+my ($host, $port) = ($outside->host, $outside->port);
+$database->ask($primary, <<"END");
+CREATE EXTENSION postgres_fdw;
+CREATE SERVER outside FOREIGN DATA WRAPPER postgres_fdw OPTIONS (host '$host', port '$port', dbname 'postgres');
+CREATE USER MAPPING FOR CURRENT_USER SERVER outside;
+CREATE FOREIGN TABLE credit (n int) SERVER outside;
+CREATE TABLE debit (n int);
+CREATE UNLOGGED TABLE scratch (n int);
+CREATE SEQUENCE number;
+SELECT nextval('number');
+END
+
+# In a pause, no other node is elected and no client is disconnected, however long the test takes.
+$database->wait_until_healthy;
+$database->change('SELECT pg_leader_alter_cluster(paused => true)');
+
+# The standbys go on confirming WAL, so only the lease holds the commits back.
+sub lose_lease
+{
+	$receiver = $database->wait_for_process($primary, qr/receiver/);
+	PgLeader::Process::suspend($receiver);
+	$database->wait_for_state($primary, 'read-only');
+	return;
+}
+
+sub regain_lease
+{
+	kill 'CONT', $receiver;
+	$database->wait_for_state($primary, 'primary');
+	return;
+}
+
+sub wait_for_event
+{
+	my ($client, $event) = @_;
+
+	$database->wait_for(
+		sub {
+			PgLeader::Process::has_ended($client->{run})
+			  || ($clients->of_process($client, 'wait_event') // '') eq
+			  $event;
+		},
+		"$client->{name} to wait for $event");
+	return !PgLeader::Process::has_ended($client->{run});
+}
+
+# Runs each list of commands in a client.  Those after the word "lapse" run without the lease.
+sub start_across_lapse
+{
+	my (%commands) = @_;
+	my %started;
+
+	$database->ask($primary, 'SELECT pg_advisory_lock(1)');
+	foreach my $name (sort keys %commands)
+	{
+		$started{$name} = $clients->start(
+			map {
+				$_ eq 'lapse'
+				  ? 'DO $$BEGIN PERFORM pg_advisory_lock_shared(1), pg_advisory_unlock_shared(1); END$$'
+				  : $_
+			} @{ $commands{$name} });
+	}
+	wait_for_event($_, 'advisory')
+	  or die "a client has failed: $_->{heard}"
+	  foreach values %started;
+	lose_lease();
+	$database->ask($primary, 'SELECT pg_advisory_unlock(1)');
+	return %started;
+}
+
+foreach my $quorum (qw(on off))
+{
+	$database->reload($primary, commit_quorum => $quorum);
+	$database->ask($primary,
+		"BEGIN; INSERT INTO debit VALUES (0); PREPARE TRANSACTION 'early'");
+
+	# The test's own session must not be one that writes.
+	$database->session($primary)->close;
+	my $batch = $database->open_session($primary,
+		'BEGIN; INSERT INTO debit VALUES (1)');
+	my %waiting = start_across_lapse(
+		'an INSERT with a statement_timeout' => [
+			'lapse',
+			q{SET statement_timeout = '2s'},
+			'INSERT INTO debit VALUES (1)'
+		],
+		'a foreign table' => [
+			'BEGIN',
+			'INSERT INTO debit VALUES (1)',
+			'INSERT INTO credit VALUES (1)',
+			'lapse', 'COMMIT'
+		],
+		'an unlogged table' => [ 'lapse', 'INSERT INTO scratch VALUES (1)' ],
+		'a sequence'        => [ 'lapse', q{SELECT FROM nextval('number')} ],
+		'NOTIFY'            => [ 'lapse', 'NOTIFY news' ],
+		'COMMIT PREPARED'   => [ 'lapse', q{COMMIT PREPARED 'early'} ],
+		'a canceled commit' => [
+			'BEGIN',
+			'INSERT INTO debit VALUES (10)',
+			'INSERT INTO credit VALUES (10)',
+			'lapse', 'COMMIT'
+		]);
+
+	ok( wait_for_event($waiting{$_}, 'SyncRep'),
+		"commit_quorum = $quorum: $_ waits for the lease"
+	) foreach sort keys %waiting;
+	ok( $batch->query('TABLE debit; INSERT INTO debit VALUES (1)'),
+		'... and a transaction that is open reads and writes');
+
+	my $newcomer = $database->open_session($primary, 'SELECT');
+	$newcomer->query('INSERT INTO debit VALUES (100)');
+	is($newcomer->sqlstate, '25006', '... but a new session is read-only');
+
+	my $canceled = delete $waiting{'a canceled commit'};
+	$clients->of_process($canceled, 'pg_cancel_backend(pid)');
+	like(
+		$clients->finish($canceled),
+		qr/commit is not confirmed/,
+		'... and a commit that is canceled is in doubt');
+
+	regain_lease();
+	is($clients->finish($waiting{$_}), '', "with the lease, $_ succeeds")
+	  foreach sort keys %waiting;
+	ok($batch->query('INSERT INTO debit VALUES (1); COMMIT'),
+		'... as does the open transaction');
+	ok( $newcomer->query('INSERT INTO debit VALUES (1)'),
+		'... and the first statement of the new session');
+	is( $database->value($primary, 'SELECT sum(n) FROM debit') . ' '
+		  . $outside->safe_psql('postgres', 'SELECT sum(n) FROM credit'),
+		'16 11',
+		'... and both parts of each transaction are there');
+	$database->ask($primary, 'DELETE FROM debit; DELETE FROM credit');
+	$_->close foreach $batch, $newcomer;
+}
+
+# These wait only for as long as a lapse counts as brief, even in a pause.
+$database->reload($primary, commit_quorum => 'on', stale_reads => 'off');
+my %waiting = start_across_lapse(
+	'a read with stale_reads = off' => [ 'lapse', 'TABLE debit' ],
+	'a new replication slot'        =>
+	  [ 'lapse', q{SELECT FROM pg_create_physical_replication_slot('new')} ]);
+ok(wait_for_event($waiting{$_}, 'SyncRep'), "$_ waits for the lease")
+  foreach sort keys %waiting;
+regain_lease();
+is($clients->finish($waiting{$_}), '', "with the lease, $_ succeeds")
+  foreach sort keys %waiting;
+
+is_now($database->status($primary)->{term},
+	$term, 'the same primary has led all the time');
+
+done_testing();
