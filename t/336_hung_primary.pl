@@ -50,6 +50,13 @@ gives_way(
 	sub { $database->begin_fault(shift, 'disk_hangs') },
 	sub { $database->end_fault(shift, 'disk_hangs') });
 
+# Like troubles are kept apart, as the second would seem to have followed the failover.
+gives_way(
+	'the postmaster is stopped',
+	qr/the postmaster does not respond/,
+	sub { kill 'STOP', $database->node(shift)->{_pid} },
+	sub { kill 'CONT', $database->node(shift)->{_pid} });
+
 my $client;
 gives_way(
 	'only the syncs of WAL hang',
@@ -73,12 +80,6 @@ gives_way(
 		$database->end_fault(shift, 'wal_hangs');
 		ok(!$client->finish, '... the commit that hung is not acknowledged');
 	});
-
-gives_way(
-	'the postmaster is stopped',
-	qr/the postmaster does not respond/,
-	sub { kill 'STOP', $database->node(shift)->{_pid} },
-	sub { kill 'CONT', $database->node(shift)->{_pid} });
 
 # Clients go on trying.  The test's own session stays open.
 {

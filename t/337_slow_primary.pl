@@ -1,8 +1,7 @@
-# A primary that resigns because its disk, link, log or sessions are slow.
+# A primary that is slow, or that still commits in spite of a fault.
 #
-# If this broke, a primary with a slow disk, a lossy link, a log that hangs or sessions
-# that start slowly would stay beside two healthy standbys; or a busy one would go; or a
-# trouble would be chased from node to node.
+# If this broke, a backup or a checkpoint would depose a healthy primary; slowness would go
+# unreported; or a primary would trade working commits for a failover that waits for replay.
 
 use strict;
 use warnings;
@@ -11,8 +10,10 @@ use FindBin;
 use lib "$FindBin::RealBin/lib";
 use File::Spec;
 use IPC::Run;
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PgLeader::Hosts;
+use PgLeader::Process;
 use PgLeader::Writer;
 use PostgreSQL::Test::Utils;
 use Test::More;
@@ -36,6 +37,10 @@ foreach my $node (map { $database->node($_) } $database->ids)
 }
 my $primary = $database->start_database;
 $database->wait_until_healthy;
+
+# At full speed, the writer would soon stop because nobody reads its output.
+$database->ask($primary,
+	'ALTER TABLE written ADD CHECK (pg_sleep(0.05) IS NOT NULL)');
 my $writer = PgLeader::Writer->start(
 	$database,
 	$database->connstr($database->ids)
@@ -43,12 +48,21 @@ my $writer = PgLeader::Writer->start(
 	1,
 	20);
 
+my $term = $database->status($primary)->{term};
+my @stopped;
+
+END { kill 'CONT', @stopped; }
+
+# The heartbeats take longer than stall_timeout.
 sub stays
 {
 	my ($what, $pattern) = @_;
 
 	$database->wait_for_note($primary, $pattern);
-	ok($database->takes_writes($primary), "$what: the primary stays");
+	$database->wait_for_heartbeats(($database->others($primary))[0], 50);
+	$writer->wait_for_rows(1);
+	is_now($database->status($primary)->{term},
+		$term, "$what: that is reported, and the primary stays");
 	return;
 }
 
@@ -63,73 +77,96 @@ sub gives_way
 	$database->wait_for_log($former,
 		qr/resigns because it cannot serve clients\n.*$pattern/);
 	pass("$what: another node takes over, and the log says why");
+	$database->wait_until_healthy;
+	$term = $database->status($primary)->{term};
+	$writer->wait_for_rows(10);
 	return;
 }
 
+sub stop_process
+{
+	my ($id, $title) = @_;
+
+	push @stopped, $database->wait_for_process($id, $title);
+	PgLeader::Process::suspend($stopped[-1]);
+	return;
+}
+
+sub tablespace_link
+{
+	my ($id) = @_;
+	return $database->node($id)->data_dir . '/pg_tblspc/99999';
+}
+
 #
-# A disk
+# Slowness
 #
 $database->begin_fault($_, 'syncs_are_slow', 200)
   foreach $database->others($primary);
-stays('the disks of the standbys are slow',
-	qr/standbys that confirm them are slow.*no successor would commit/);
-
-$database->begin_fault($primary, 'syncs_are_slow', 200);
-stays('all disks are slow',
-	qr/disk of its WAL takes about 200 ms.*no successor would commit/);
-
-my $sorter = IPC::Run::start(
-	[
-		'psql', '-X', '-d', $database->node($primary)->connstr('postgres'),
-		'-c',   <<'END'
-DO $$BEGIN
-	SET work_mem = '64kB';
-	LOOP
-		PERFORM count(*), pg_sleep(0.2) FROM unnest(array_fill(repeat('x', 1000), ARRAY[10000]));
-	END LOOP;
-END$$
-END
-	],
-	'<',
-	\undef,
-	'>&',
-	\my $output);
-$database->wait_for_sql($primary,
-	"SELECT count(*) = 1 FROM pg_stat_activity WHERE query ~ '^DO'");
-stays('it writes temporary files', qr/because it is busy/);
+$database->note_ok(
+	$primary,
+	qr/standbys that confirm them are slow/,
+	'slow disks of the standbys are reported');
 $database->end_fault($_, 'syncs_are_slow')
   foreach $database->others($primary);
 
-$database->ask($primary,
-	"SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE query ~ '^DO'"
+$database->begin_fault($primary, 'syncs_are_slow', 200);
+stays(
+	'its own disk is slow',
+	qr/disk of its WAL takes about 200 ms.*write takes about 200 ms on the volume of/
 );
-$sorter->finish;
-gives_way(
-	'it is slow without that load',
-	qr/disk of its WAL/,
-	sub {
-		$database->end_fault(shift, 'syncs_are_slow');
-		$database->begin_fault($primary, 'syncs_are_slow', 200);
-	});
-stays('the trouble follows', qr/has followed the last failover/);
 $database->end_fault($primary, 'syncs_are_slow');
-$database->wait_until_healthy;
-$writer->wait_for_rows(10);
 
-#
-# A link.  Only TCP suffers, so that no lease is lost by chance.
-#
+# Heartbeats are lost too, but never for as long as the lease lasts.
 system_or_bail('nft', <<"END");
 add table bridge lossy
 add chain bridge lossy forward { type filter hook forward priority 0; }
-add rule bridge lossy forward iifname link$primary ip protocol tcp numgen random mod 100 < 30 drop
+add rule bridge lossy forward iifname link$primary ip protocol tcp numgen random mod 100 < 20 drop
+add rule bridge lossy forward iifname link$primary ip protocol udp numgen random mod 100 < 40 drop
 END
-gives_way(
-	'its link loses packets',
-	qr/loses or delays packets/,
-	sub { system_or_bail('nft', 'delete table bridge lossy') });
+stays('its link loses packets', qr/loses or delays packets/);
+system_or_bail('nft', 'delete table bridge lossy');
+
+# Each session starts, well within pg_leader.stall_timeout.
+$database->reload_with($primary, 'post_auth_delay = 1');
+$database->node($primary)->safe_psql('postgres', 'SELECT 1');
+stays('its sessions start slowly', qr/take a second or more to start/);
+$database->reload_with($primary, 'post_auth_delay = 0');
 $database->wait_until_healthy;
-$writer->wait_for_rows(10);
+
+#
+# A tablespace fails, but commits go on.  At first the standbys replay nothing.
+#
+my $broken = $database->broken_tablespace($primary);
+my $former = $primary;
+my $from   = $database->log_size($former);
+
+stop_process($_, qr/startup/) foreach $database->others($primary);
+$database->ask($primary,
+	q{CREATE TABLE import AS SELECT repeat('x', 1000) FROM generate_series(1, 2000)}
+);
+symlink $broken, tablespace_link($primary)
+  or die "could not create a link: $!";
+stays('a switchover would wait for replay',
+	qr/still commits.*switchover to node \S+ waits: .*has yet to replay/);
+stop_process($primary, qr/failover worker/);
+stays('... and its failover worker hangs', qr/until a successor .* is ready/);
+kill 'CONT', pop @stopped;
+$database->wait_for_note($primary, qr/still commits/);
+kill 'CONT', splice @stopped;
+gives_way(
+	'the standbys have caught up',
+	qr/cannot write to directory/,
+	sub { unlink tablespace_link(shift) });
+$database->log_ok(
+	$former,
+	qr/changes from "switchover" to "handed over"/,
+	'... by a switchover', $from);
+$database->value_is(
+	$primary,
+	'SELECT reason FROM pg_leader_primary_changes ORDER BY term DESC LIMIT 1',
+	'primary cannot serve clients',
+	'... whose cause is in the history');
 
 #
 # The log.  Lines of this length leave room for a short one in each page of the pipe.
@@ -149,28 +186,27 @@ my $logger = IPC::Run::start(
 	'<',
 	\undef,
 	'>&',
-	\$output);
+	\my $output);
 gives_way(
 	'its log hangs',
 	qr/server log, which accepts no lines/,
 	sub { kill 'CONT', $collector });
 $logger->finish;
-$database->wait_until_healthy;
 
 #
-# The start of a session.  Each one succeeds, well within pg_leader.stall_timeout.
+# A volume that hangs can stop the failover worker, so that no switchover is possible.
 #
-$database->reload_with($primary, 'post_auth_delay = 1');
-$database->node($primary)->safe_psql('postgres', 'SELECT 1');
+stop_process($primary, qr/failover worker/);
+symlink $broken, tablespace_link($primary)
+  or die "could not create a link: $!";
 gives_way(
-	'its sessions start slowly',
-	qr/take a second or more to start/,
+	'its failover worker hangs, and the standbys are ready',
+	qr/cannot write to directory/,
 	sub {
-		$database->node(shift)
-		  ->append_conf('postgresql.conf', 'post_auth_delay = 0');
+		unlink tablespace_link(shift);
+		kill 'CONT', splice @stopped;
 	});
 
-$writer->wait_for_rows(10);
 $writer->check('after all this');
 
 done_testing();

@@ -85,11 +85,10 @@ stays('a read-only directory', qr/cannot write to directory/);
 chmod 0700, $directory or die "could not open \"$directory\": $!";
 
 # A real tablespace would be one directory for all servers of this machine.
-my $link       = $node->data_dir . '/pg_tblspc/99999';
-my $tablespace = PostgreSQL::Test::Utils::tempdir();
-chmod 0500, $tablespace or die "could not protect \"$tablespace\": $!";
-symlink $tablespace, $link or die "could not create \"$link\": $!";
-stays('a read-only tablespace', qr{directory "pg_tblspc/99999"});
+my $link = $node->data_dir . '/pg_tblspc/99999';
+symlink $database->broken_tablespace($primary), $link
+  or die "could not create \"$link\": $!";
+stays('a read-only tablespace', qr{directory "pg_tblspc/99999/PG_});
 unlink $link or die "could not remove \"$link\": $!";
 
 $database->begin_fault($primary, 'fork_fails');

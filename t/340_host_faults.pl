@@ -235,8 +235,7 @@ $database->node($lagging)
 # A tablespace accepts no writes on any node.  A real one would be the same directory for all.
 #
 $term = term();
-my $scratch = PostgreSQL::Test::Utils::tempdir();
-chmod 0500, $scratch or die "could not protect \"$scratch\": $!";
+my $scratch = $database->broken_tablespace($primary);
 foreach my $id ($database->others($primary), $primary)
 {
 	symlink $scratch, $database->node($id)->data_dir . '/pg_tblspc/99999'

@@ -164,7 +164,11 @@ FINDING(FINDING_SHUTTING_DOWN, "shutting_down", "note", SEVERITY_WARNING,
 FINDING(FINDING_CANNOT_SERVE, "cannot_serve", "note", SEVERITY_WARNING,
 		"See the server log, and repair the fault on this host or on any standby.")
 FINDING(FINDING_COMMITS_SLOW, "commits_slow", "note", SEVERITY_WARNING,
-		"Check the disk or the network that the finding names.  If the primary is busy, reduce its load.")
+		"Check the disk or the network that the finding names.  Reduce the load, or make a switchover.")
+FINDING(FINDING_SESSIONS_SLOW, "sessions_slow", "note", SEVERITY_WARNING,
+		"See the server log.  Reduce the load, or make a switchover.")
+FINDING(FINDING_VOLUME_SLOW, "volume_slow", "note", SEVERITY_WARNING,
+		"If no backup or other load explains it, check that volume, and make a switchover.")
 FINDING(FINDING_RESOURCE_EXHAUSTED, "resource_exhausted", "note", SEVERITY_WARNING,
 		"See the server log for the resource, and end the sessions that hold it.")
 FINDING(FINDING_SWITCHOVER_WAITING, "switchover_waiting", "note", SEVERITY_WARNING,

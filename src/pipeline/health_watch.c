@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health_watch.c
- *		Makes a leader that serves its clients badly resign, if that helps.
+ *		Makes a leader that makes no progress for its clients give way, if that helps.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,9 +11,11 @@
 
 #include "failover/health/health_words.h"
 #include "failover/health/standby_sessions.h"
+#include "failover/server/availability_facts.h"
 #include "guc_values.h"
 #include "miscadmin.h"
 #include "pipeline/health_watch.h"
+#include "pipeline/slow_watch.h"
 #include "port/clock.h"
 #include "shared/members.h"
 #include "shared/shared_state.h"
@@ -26,8 +28,11 @@
  */
 #define FIRST_SAMPLE_NS			CLOCK_NS_PER_S
 
-/* The usual round trips to the peers are sampled at this interval, in any role. */
-#define LEARN_INTERVAL_NS		CLOCK_NS_PER_S
+/* The failover worker hangs if it has not passed through its loop for this long. */
+#define WORKER_HANGS_NS			(5 * CLOCK_NS_PER_S)
+
+/* A successor would commit soon if a failover is expected to wait for replay for no more seconds than this. */
+#define SHORT_LAG				2.0
 
 /* With pg_leader.stall_timeout off, a trouble is still reported after this time. */
 #define REPORT_LIMIT_NS			(10 * CLOCK_NS_PER_S)
@@ -59,8 +64,8 @@ static HealthProbes probes;
 /* State of a leader. facts.nodes has the other nodes' latest answers. */
 static GiveWayFacts facts;
 static GiveWayMemory memory;
-static bool has_slow_syncs[RAFT_MAX_NODES]; /* by node: syncs of its state
-											 * file are slow */
+static HealthFault fault;		/* what facts.trouble was taken from */
+static GiveWayVerdict verdict = STAY_WELL;
 static HealthTrouble logged_trouble;	/* the trouble that was last logged */
 static uint32 logged_verdicts;	/* a bit for each verdict logged for that
 								 * trouble */
@@ -89,14 +94,15 @@ static RaftQuestion
 own_question(void)
 {
 	if (watch != WATCH_AS_LEADER || facts.nascent == TROUBLE_NONE || facts.nascent == TROUBLE_STOPPING ||
-		facts.nascent == TROUBLE_SLOW_STANDBYS || facts.nascent == TROUBLE_EXHAUSTED)
+		facts.nascent == TROUBLE_EXHAUSTED)
 		return RAFT_QUESTION_NONE;
-	return health_is_slowness(facts.nascent) ? RAFT_QUESTION_TIMES : RAFT_QUESTION_FAULTS;
+	return RAFT_QUESTION_FAULTS;
 }
 
 void
 health_watch_tell(RaftMessage *message)
 {
+	slow_watch_count(message);
 	if (message->type == RAFT_MESSAGE_RESIGN || message->type == RAFT_MESSAGE_TIMEOUT_NOW)
 		message->of_leader.trouble = (uint8) resigned_for;
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
@@ -110,8 +116,6 @@ health_watch_tell(RaftMessage *message)
 	{
 		message->of_follower.answer = (uint8) answer.answer;
 		message->of_follower.severity = answer.severity;
-		message->of_follower.sync_ms = (uint16) Min(answer.sync_ms, PG_UINT16_MAX);
-		message->of_follower.link_ms = (uint16) Min(answer.link_ms, PG_UINT16_MAX);
 	}
 
 	/*
@@ -125,15 +129,13 @@ health_watch_tell(RaftMessage *message)
 void
 health_watch_learn(const RaftMessage *message)
 {
+	slow_watch_learn(message);
 	if (message->type == RAFT_MESSAGE_HEARTBEAT_ACK)
 	{
 		NodeHealth *node = &facts.nodes[message->from];
 
 		node->answer = (RaftAnswer) message->of_follower.answer;
 		node->severity = message->of_follower.severity;
-		node->sync_ms = message->of_follower.sync_ms;
-		node->link_ms = message->of_follower.link_ms;
-		has_slow_syncs[message->from] = message->storage_ns >= HEALTH_SLOW_MS * CLOCK_NS_PER_MS;
 	}
 	if (message->type == RAFT_MESSAGE_HEARTBEAT)
 	{
@@ -176,12 +178,12 @@ health_watch_rank(RaftMessage *message)
  * in the column "note" of pg_leader_status.
  */
 static void
-post_note(HealthTrouble trouble, GiveWayVerdict verdict)
+post_note(HealthFault shown)
 {
-	PostedNote	note = {health_words_finding(trouble), health_words_trouble(&probes, trouble)};
+	PostedNote	note = {health_words_finding(shown.trouble), health_words_trouble(&probes, shown)};
 
-	if (health_words_verdict(trouble, verdict)[0] != '\0')
-		note.text = psprintf("%s  %s", note.text, health_words_verdict(trouble, verdict));
+	if (health_words_verdict(shown.trouble, verdict)[0] != '\0')
+		note.text = psprintf("%s  %s", note.text, health_words_verdict(shown.trouble, verdict));
 	failover_note_post(NOTE_SERVICE, note);
 }
 
@@ -191,24 +193,22 @@ post_note(HealthTrouble trouble, GiveWayVerdict verdict)
  * counts sooner here than on the leader, since a transient one only makes the leader wait.
  */
 static void
-watch_for_leader(const Drive *drive, uint64 now_ns, uint64 limit_ns)
+watch_for_leader(uint64 now_ns, uint64 limit_ns)
 {
 	const Health *health = &probes.health;
 	uint64		counts_ns = limit_ns / ANSWER_DIVISOR;
 	bool		is_checked = now_ns - began_ns >= limit_ns ||
 	(probes.complete_ns != 0 && health->last.now_ns - probes.complete_ns >= counts_ns);
-	HealthTrouble trouble;
 
-	health_probes_sample(&probes, drive->node, now_ns, limit_ns);
-	trouble = health_trouble(health, counts_ns);
+	health_probes_sample(&probes, now_ns, limit_ns);
 	if (is_checked)
 	{
+		HealthFault own = health_fault(health, counts_ns);
+
 		answer.answer = RAFT_ANSWER_GIVEN;
-		answer.severity = trouble == TROUBLE_EXHAUSTED ? HEALTH_SEVERITY_SERVER : health_severity(health, trouble);
-		answer.sync_ms = health->last.sync_ms;
-		answer.link_ms = probes.link.link_ms;
+		answer.severity = own.trouble == TROUBLE_EXHAUSTED ? HEALTH_SEVERITY_SERVER : own.severity;
 	}
-	post_note(health_trouble(health, limit_ns / NOTE_DIVISOR), STAY_WELL);
+	post_note(health_fault(health, limit_ns / NOTE_DIVISOR));
 }
 
 /* ----------
@@ -224,22 +224,34 @@ static void
 collect_own_facts(uint64 now_ns, uint64 limit_ns)
 {
 	const Health *health = &probes.health;
-	NodeHealth *own = &facts.nodes[guc_node_id];
+	HealthFault nascent;
 
+	fault = health_fault(health, limit_ns);
+	nascent = fault.trouble != TROUBLE_NONE ? fault : health_fault(health, limit_ns / ASK_DIVISOR);
 	facts.now_ns = now_ns;
 	facts.limit_ns = guc_stall_timeout_ms == 0 ? 0 : limit_ns;
 	facts.own_id = guc_node_id;
 	facts.is_opening = facts.is_opening && lifecycle_write_status() != WRITES_TAKEN;
-	facts.serves_well = health_commits_are_quick(health);
-	facts.trouble = health_trouble(health, limit_ns);
-	facts.nascent = facts.trouble != TROUBLE_NONE ? facts.trouble : health_trouble(health, limit_ns / ASK_DIVISOR);
-	facts.slowness = health_slowness(health, facts.trouble != TROUBLE_NONE ? limit_ns : limit_ns / ASK_DIVISOR);
+	facts.serves_well = health_has_committed(health, CLOCK_NS_PER_S);
+	facts.trouble = fault.trouble;
+	facts.nascent = nascent.trouble;
 	facts.measured_ns = facts.trouble == TROUBLE_TARGET ? probes.session.target_tried_ns : now_ns;
-	facts.is_busy = facts.slowness == TROUBLE_SLOW_LINK ? probes.link.is_busy :
-		health->last.disk_is_busy || !probes.knows_load;
-	own->severity = health_severity(health, facts.nascent);
-	own->sync_ms = health->last.sync_ms;
-	own->link_ms = probes.link.link_ms;
+	facts.still_commits = health_has_committed(health, limit_ns);
+	facts.can_switch_over =
+		clock_elapsed_ns(pg_atomic_read_u64(&shared_state->failover.turned_ns), now_ns) < WORKER_HANGS_NS;
+	facts.nodes[guc_node_id].severity = nascent.severity;
+}
+
+/* Returns whether the successor could take over, and a failover would hardly wait for replay. */
+static bool
+is_successor_ready(const PublishedState *published)
+{
+	const ReplayForecast *forecast = &published->replay;
+	Verdict		verdicts[RAFT_MAX_NODES];
+
+	return facts.successor != RAFT_NO_NODE && forecast->has_successor &&
+		forecast->slowest.lag >= 0 && forecast->slowest.lag <= SHORT_LAG &&
+		availability_facts_verdicts(published, verdicts) && verdicts[facts.successor].takeover != TAKEOVER_NO;
 }
 
 /*
@@ -247,7 +259,7 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
  * leader should resign.
  */
 static void
-collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
+collect_cluster_facts(const Drive *drive, const PublishedState *published, uint64 now_ns, uint64 limit_ns)
 {
 	const RaftPosition nothing = {0, 0};
 	RaftPosition needed = database_needed_position(&drive->view);
@@ -261,7 +273,7 @@ collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 		raft_is_replaceable(drive->node, health_is_in_smart_shutdown(&probes.health) ? &nothing : &needed);
 	facts.is_paused = drive->view.is_paused;
 	facts.successor = drive->view.successor;
-	facts.confirmations = health_probes_confirmations();
+	facts.is_successor_ready = facts.is_replaceable && !facts.can_switch_over && is_successor_ready(published);
 	facts.node_count = 0;
 	for (int32 id = 0; raft_peer_view(drive->node, id, &peer); id++)
 	{
@@ -276,26 +288,6 @@ collect_cluster_facts(const Drive *drive, uint64 now_ns, uint64 limit_ns)
 		facts.nodes[id].room = peer_status_room(STATUS_TABLE, id);
 		facts.node_count++;
 	}
-}
-
-/*
- * Does each commit have to wait for a standby whose disk is slow?  Standbys
- * report the speed of their disks without being asked.
- */
-static bool
-standbys_are_slow(void)
-{
-	int			quick = 0;
-	int			slow = 0;
-
-	for (int32 id = 0; id < facts.node_count; id++)
-	{
-		if (id == guc_node_id || !facts.nodes[id].confirms)
-			continue;
-		quick += !has_slow_syncs[id];
-		slow += has_slow_syncs[id];
-	}
-	return quick < facts.confirmations && quick + slow >= facts.confirmations;
 }
 
 /*
@@ -314,40 +306,34 @@ hasten_shutdown(void)
 			 errdetail("It accepts no connections, and another node can take over.")));
 }
 
-/*
- * Resigns because of this node's present trouble in serving clients.  The message is logged last,
- * since the server log may be what hangs.
- */
+void
+health_watch_note_resignation(void)
+{
+	resigned_for = facts.trouble;
+	ereport(LOG,
+			(errmsg("node %d resigns because it cannot serve clients", guc_node_id),
+			 facts.trouble != TROUBLE_NONE ? errdetail("%s", health_words_trouble(&probes, fault)) : 0));
+}
+
+/* Resigns at once because of this node's present trouble. */
 static void
 resign(Drive *drive, DatabaseCarryOut carry_out)
 {
-	RaftInput	input = {RAFT_INPUT_STEP_DOWN};
-	RaftResult	result;
+	RaftInput	input = {.type = RAFT_INPUT_STEP_DOWN,.of.reason = RAFT_REASON_UNHEALTHY};
 
-	resigned_for = facts.trouble;
-	input.of.reason = RAFT_REASON_UNHEALTHY;
-	result = drive_feed(drive, &input);
+	if (drive_feed(drive, &input) == RAFT_OK)
+		health_watch_note_resignation();
 	carry_out();
-	if (result == RAFT_OK)
-		ereport(LOG,
-				(errmsg("node %d resigns because it cannot serve clients", guc_node_id),
-				 errdetail("%s", health_words_trouble(&probes, facts.trouble))));
 }
 
 /*
- * Logs why this leader does not resign although it has trouble serving clients, once for each
- * trouble and reason, and logs when the trouble has ended.  Nothing is logged while the server log
- * itself may be blocked: the ticker would hang, and lose the lease that it has just decided to
- * keep.
+ * Logs what this leader does about its trouble, short of resigning, once for each trouble and verdict.  Also
+ * logs when the trouble has ended.
  */
 static void
-log_staying(GiveWayVerdict verdict)
+log_verdict(void)
 {
-	const HealthSample *sample = &probes.health.last;
-
-	if (sample->trial == HEALTH_TRIAL_LOGGING || sample->trial == HEALTH_TRIAL_LOGS_SLOWLY)
-		return;
-	if (facts.nascent == TROUBLE_NONE && logged_trouble != TROUBLE_NONE && !sample->is_stopping)
+	if (facts.nascent == TROUBLE_NONE && logged_trouble != TROUBLE_NONE && !probes.health.last.is_stopping)
 		ereport(LOG,
 				(errmsg("node %d can serve clients again", guc_node_id)));
 	if (facts.nascent == TROUBLE_NONE || (verdict != STAY_WELL && facts.trouble != logged_trouble))
@@ -359,34 +345,46 @@ log_staying(GiveWayVerdict verdict)
 		return;
 	logged_verdicts |= 1 << verdict;
 	ereport(LOG,
-			(health_is_slowness(facts.trouble) ? errmsg("node %d serves clients slowly", guc_node_id) :
-			 errmsg("node %d cannot serve clients", guc_node_id),
-			 errdetail("%s  %s", health_words_trouble(&probes, facts.trouble),
-					   health_words_verdict(facts.trouble, verdict))));
+			(errmsg("node %d cannot serve clients", guc_node_id),
+			 errdetail("%s  %s", health_words_trouble(&probes, fault), health_words_verdict(facts.trouble, verdict))));
 }
 
 /*
- * Samples this leader's health, and acts on the verdict: it stays, hastens a
- * smart shutdown, or resigns.
+ * Samples this leader's health, and acts on the verdict: it stays, hastens a smart shutdown, or resigns.
+ * switchover_request_watch() picks up the verdict that asks for a switchover.
  */
 static void
-watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, uint64 now_ns, uint64 limit_ns)
+watch_as_leader(Drive *drive, DatabaseCarryOut carry_out, const PublishedState *published, uint64 now_ns,
+				uint64 limit_ns)
 {
-	GiveWayVerdict verdict;
+	HealthFault shown;
 
-	probes.standbys_are_slow = standbys_are_slow();
-	health_probes_sample(&probes, drive->node, now_ns, limit_ns);
+	health_probes_sample(&probes, now_ns, limit_ns);
 	collect_own_facts(now_ns, limit_ns);
-	collect_cluster_facts(drive, now_ns, limit_ns);
+	collect_cluster_facts(drive, published, now_ns, limit_ns);
 	verdict = give_way_decide(&memory, &facts);
 
-	post_note(verdict != STAY_WELL ? facts.trouble : health_trouble(&probes.health, limit_ns / NOTE_DIVISOR), verdict);
-	if (verdict != GIVE_WAY)
-		log_staying(verdict);
+	shown = verdict != STAY_WELL ? fault : health_fault(&probes.health, limit_ns / NOTE_DIVISOR);
+	post_note(shown);
+	slow_watch(drive, &probes, shown.trouble != TROUBLE_NONE, limit_ns);
+	if (verdict != GIVE_WAY_AT_ONCE)
+		log_verdict();
 	else if (facts.trouble == TROUBLE_STOPPING && health_is_in_smart_shutdown(&probes.health))
 		hasten_shutdown();
 	else
 		resign(drive, carry_out);
+}
+
+int32
+health_watch_successor(void)
+{
+	return verdict == GIVE_WAY_BY_SWITCHOVER ? facts.successor : RAFT_NO_NODE;
+}
+
+bool
+health_watch_prefers(int32 successor)
+{
+	return give_way_goes_on(&memory, verdict, successor);
 }
 
 /* ----------
@@ -411,6 +409,8 @@ change_watch(Watch next, const RaftView *view, uint64 now_ns)
 	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
 		facts.nodes[id].answer = RAFT_ANSWER_PENDING;
 	logged_trouble = TROUBLE_NONE;
+	verdict = STAY_WELL;
+	slow_watch_reset();
 	if (next == WATCH_AS_LEADER)
 	{
 		give_way_begin(&memory, heard_trouble, now_ns);
@@ -423,9 +423,8 @@ change_watch(Watch next, const RaftView *view, uint64 now_ns)
 }
 
 void
-health_watch(Drive *drive, DatabaseCarryOut carry_out)
+health_watch(Drive *drive, DatabaseCarryOut carry_out, const PublishedState *published)
 {
-	static uint64 learned_ns = 0;
 	const RaftView *view = &drive->view;
 	uint64		now_ns = clock_now_ns();
 	uint64		limit_ns = guc_stall_timeout_ms == 0 ? REPORT_LIMIT_NS : database_stall_timeout_ns(view);
@@ -434,7 +433,7 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 
 	if (view->role == RAFT_LEADER)
 		wanted = WATCH_AS_LEADER;
-	else if (heard.question != RAFT_QUESTION_NONE && now_ns - heard_ns < limit_ns / NOTE_DIVISOR)
+	else if (heard.question == RAFT_QUESTION_FAULTS && now_ns - heard_ns < limit_ns / NOTE_DIVISOR)
 	{
 		wanted = WATCH_FOR_LEADER;
 		target.database = heard.failing_database;
@@ -445,17 +444,12 @@ health_watch(Drive *drive, DatabaseCarryOut carry_out)
 		asked_target = target;
 		change_watch(wanted, view, now_ns);
 	}
-	if (now_ns - learned_ns >= LEARN_INTERVAL_NS)
-	{
-		learned_ns = now_ns;
-		link_probe_learn(drive->node);
-	}
 	standby_sessions_watch(view, watch != WATCH_NONE, now_ns);
 
 	if (watch == WATCH_NONE || now_ns - probes.health.last.now_ns < SAMPLE_INTERVAL_NS)
 		return;
 	if (watch == WATCH_FOR_LEADER)
-		watch_for_leader(drive, now_ns, limit_ns);
+		watch_for_leader(now_ns, limit_ns);
 	else if (now_ns - view->since_ns >= FIRST_SAMPLE_NS)
-		watch_as_leader(drive, carry_out, now_ns, limit_ns);
+		watch_as_leader(drive, carry_out, published, now_ns, limit_ns);
 }

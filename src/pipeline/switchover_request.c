@@ -9,6 +9,7 @@
 
 #include "failover/wal/position.h"
 #include "guc_values.h"
+#include "pipeline/health_watch.h"
 #include "pipeline/switchover_request.h"
 #include "port/clock.h"
 #include "report/diagnosis.h"
@@ -18,7 +19,7 @@
 /* The longest wait for a successor to become eligible. */
 #define ELIGIBLE_NS		(10 * CLOCK_NS_PER_S)
 
-/* The pause before a primary with priority 0 tries again to hand over. */
+/* The pause before a primary that hands over by itself tries again. */
 #define RETRY_NS		(10 * CLOCK_NS_PER_S)
 
 static bool
@@ -50,6 +51,7 @@ ask(SwitchoverGoal goal, int32 successor, const ControlCall *call)
 			.goal = goal,
 			.successor = successor,
 			.may_change = call != NULL && means_any(call),
+			.gives_way = call == NULL && successor != RAFT_NO_NODE && successor == health_watch_successor(),
 			.requester = call != NULL ? call->requester_pid : 0
 	};
 	shared_state_unlock();
@@ -246,10 +248,23 @@ switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCarryOut carry
 }
 
 /*
+ * Does this primary still have its reason for a switchover that it has asked for itself?  Once it has
+ * begun to end sessions for a trouble, it does not turn back.
+ */
+static bool
+has_own_reason(const RaftView *view, const Lifecycle *life)
+{
+	if (!life->switchover.gives_way)
+		return view->timings.priority == 0;
+	return life->state == SERVER_SWITCHOVER || life->state == SERVER_HANDED_OVER ||
+		health_watch_prefers(life->switchover.successor);
+}
+
+/*
  * Continues the switchovers that no session is waiting for.  In order of
  * precedence: a stopping primary resigns; an abandoned switchover is
- * withdrawn; a primary of priority 0 begins, retries or completes its
- * handover.
+ * withdrawn; a primary that has a trouble or priority 0 begins, retries or
+ * completes its handover.
  */
 void
 switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out)
@@ -269,16 +284,25 @@ switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out)
 		if (resign(drive, life.stop_successor - 1, RAFT_REASON_SHUTDOWN, carry_out))
 			carry_out();
 	}
-	else if (is_asked && (switchover->call_number != 0 || view->timings.priority != 0))
+	else if (is_asked && (switchover->call_number != 0 || !has_own_reason(view, &life)))
 		ask(SWITCHOVER_NONE, RAFT_NO_NODE, NULL);
 	else if (!is_asked || (switchover->verdict == SWITCHOVER_REFUSED && clock_now_ns() > retry_ns))
 	{
-		if (view->hand_over_to != RAFT_NO_NODE)
-			ask(SWITCHOVER_RESIGN, view->hand_over_to, NULL);
+		int32		successor = health_watch_successor();
+
+		if (successor == RAFT_NO_NODE)
+			successor = view->hand_over_to;
+		if (successor != RAFT_NO_NODE)
+			ask(SWITCHOVER_RESIGN, successor, NULL);
 	}
 	else if (switchover->verdict == SWITCHOVER_PENDING)
 		retry_ns = clock_now_ns() + RETRY_NS;
 	else if (switchover->verdict == SWITCHOVER_READY && life.state == SERVER_HANDED_OVER &&
-			 resign(drive, switchover->successor, RAFT_REASON_TRANSFER, carry_out))
+			 resign(drive, switchover->successor,
+					switchover->gives_way ? RAFT_REASON_UNHEALTHY : RAFT_REASON_TRANSFER, carry_out))
+	{
+		if (switchover->gives_way)
+			health_watch_note_resignation();
 		carry_out();
+	}
 }

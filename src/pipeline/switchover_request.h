@@ -30,8 +30,8 @@ extern bool switchover_request_serve(Drive *drive, ControlCall *call, DatabaseCa
 
 /*
  * Withdraws a switchover for which no session waits any more, and hands over
- * if this node has priority 0 or is stopping.  To be called in each iteration
- * of the ticker's loop that serves no such call.
+ * if this node has priority 0, gives way or is stopping.  To be called in each
+ * iteration of the ticker's loop that serves no such call.
  */
 extern void switchover_request_watch(Drive *drive, DatabaseCarryOut carry_out);
 

@@ -423,8 +423,8 @@ publish(RaftEvent *events)
 
 /*
  * Writes the operator's request, the membership changes and the events that belong to one input of
- * the Raft core to the server log.  This is done after all other effects of the input, since the
- * log may be slow.
+ * the Raft core to the server log.  This is done after all other effects of the input, which are more
+ * urgent.
  */
 static void
 write_server_log(const RaftEvent *events, int count)
@@ -888,7 +888,7 @@ pg_leader_ticker_main(Datum main_arg)
 			database_mark_data(&ticker.drive, carry_out);
 			database_end_stall(&ticker.drive, carry_out);
 			promotion_watch(&ticker.drive, carry_out);
-			health_watch(&ticker.drive, carry_out);
+			health_watch(&ticker.drive, carry_out, &ticker.publication.next);
 			replay_lag_watch(&ticker.publication.next);
 			bootstrap_report(&ticker.drive.view, ticker.publication.next.conflict_note);
 		}

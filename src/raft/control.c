@@ -42,6 +42,7 @@ control_is_valid(const RaftNode *node, const RaftInput *input)
 			return node->config.failover && is_other_node(node, input->of.switchover.successor) &&
 				(input->of.switchover.reason == RAFT_REASON_TRANSFER ||
 				 input->of.switchover.reason == RAFT_REASON_STEP_DOWN ||
+				 input->of.switchover.reason == RAFT_REASON_UNHEALTHY ||
 				 input->of.switchover.reason == RAFT_REASON_SHUTDOWN);
 		case RAFT_INPUT_RECONFIGURE:
 			return raft_check_timings(&input->of.timings) == NULL;

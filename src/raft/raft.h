@@ -953,7 +953,7 @@ typedef enum RaftForceObstacle
 typedef struct RaftSwitchover
 {
 	int32_t		successor;
-	RaftReason	reason;			/* TRANSFER, STEP_DOWN or SHUTDOWN */
+	RaftReason	reason;			/* TRANSFER, STEP_DOWN, UNHEALTHY or SHUTDOWN */
 } RaftSwitchover;
 
 typedef struct RaftInput

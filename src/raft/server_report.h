@@ -35,9 +35,9 @@
 typedef enum RaftQuestion
 {
 	RAFT_QUESTION_NONE = 0,
-	RAFT_QUESTION_TIMES,		/* how long a sync and a round trip take */
-	RAFT_QUESTION_FAULTS		/* those times, and whether the server could
-								 * serve clients */
+	RAFT_QUESTION_TIMES,		/* how long a sync and a round trip take; only
+								 * version 0.5 asks and answers this */
+	RAFT_QUESTION_FAULTS		/* whether the server could serve clients */
 } RaftQuestion;
 
 /* The state of a follower's answer to the leader's RaftQuestion. */
@@ -172,8 +172,8 @@ typedef struct RaftFollowerReport
 	uint32_t	archived_count;
 
 	/*
-	 * The follower's answer to the leader's question.  The times are limited
-	 * to 4095 ms.
+	 * The follower's answer to the leader's question.  Only version 0.5 sends
+	 * the times, which are limited to 4095 ms.
 	 */
 	uint8_t		answer;			/* a RaftAnswer */
 	uint16_t	sync_ms;		/* time of a write to the WAL's disk; 0: not

@@ -81,6 +81,10 @@ code_of_topic(NoteTopic topic)
 			return FINDING_CONFIG_UNCONFIRMED;
 		case NOTE_SERVICE:
 			return FINDING_CANNOT_SERVE;
+		case NOTE_SLOW_SERVICE:
+			return FINDING_COMMITS_SLOW;
+		case NOTE_SLOW_VOLUMES:
+			return FINDING_VOLUME_SLOW;
 		case NOTE_LOGIN:
 			return FINDING_LOGIN_FAILED;
 		case NOTE_DIFFERENCE:

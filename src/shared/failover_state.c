@@ -22,6 +22,7 @@ failover_state_init(FailoverState *state)
 {
 	pg_atomic_init_u32(&state->gates, 0);
 	pg_atomic_init_u32(&state->ticker_has_led, 0);
+	pg_atomic_init_u64(&state->turned_ns, 0);
 	pg_atomic_init_u64(&state->granted_timeline, 0);
 	pg_atomic_init_u64(&state->ack_target, 0);
 	pg_atomic_init_u64(&state->incarnation, 0);

@@ -10,6 +10,7 @@
  *	field				written by			read by
  *	gates				transition_make()	any
  *	ticker_has_led		ticker				failover worker
+ *	turned_ns			failover worker		ticker
  *	granted_timeline	ticker				any
  *	acknowledgement target, incarnation	ticker			walreceiver
  *	leaving				failover worker, and the walreceiver when it has left
@@ -110,6 +111,9 @@ typedef struct FailoverState
 	 * ticker's main loop.
 	 */
 	pg_atomic_uint32 ticker_has_led;
+
+	/* When the failover worker last began a pass of its main loop. */
+	pg_atomic_uint64 turned_ns;
 
 	/*
 	 * The timeline to which the ticker has allowed the server to be promoted,

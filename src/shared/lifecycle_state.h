@@ -93,6 +93,8 @@ typedef struct Switchover
 	int32		successor;
 	bool		may_change;		/* the caller has left the choice of the
 								 * successor to the ticker */
+	bool		gives_way;		/* the primary asks for it because of a
+								 * trouble; see failover/health/give_way.h */
 	pid_t		requester;		/* the session that awaits the answer; or 0 */
 
 	SwitchoverVerdict verdict;

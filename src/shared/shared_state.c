@@ -154,10 +154,11 @@ init_state(SharedState *state)
 	state->lifecycle.since_ns = state->lifecycle.progress_ns = clock_now_ns();
 	failover_state_init(&state->failover);
 	pg_atomic_init_u32(&state->session_signs.started, 0);
+	pg_atomic_init_u32(&state->session_signs.late, 0);
 	pg_atomic_init_u32(&state->session_signs.failed, 0);
 	pg_atomic_init_u32(&state->session_signs.commits, 0);
 	pg_atomic_init_u64(&state->session_signs.failed_target, 0);
-	pg_atomic_init_u64(&state->session_signs.logged_bytes, 0);
+	pg_atomic_init_u64(&state->session_signs.finished_line_ns, 0);
 	pg_atomic_init_u64(&state->session_signs.line_ns, 0);
 	pg_atomic_init_u64(&state->session_signs.early_line_ns, 0);
 	pg_atomic_init_u32(&state->session_signs.trial_database, 0);

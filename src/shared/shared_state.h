@@ -93,14 +93,16 @@ typedef struct WorkerSlot
 typedef struct SessionSigns
 {
 	/* These fields are about the sessions of clients. */
-	pg_atomic_uint32 started;
-	pg_atomic_uint32 failed;	/* sessions that failed to start, for any
+	pg_atomic_uint32 started;	/* sessions that have started in time */
+	pg_atomic_uint32 late;		/* those that have started late */
+	pg_atomic_uint32 failed;	/* those that failed to start in time, for any
 								 * reason */
 	pg_atomic_uint32 commits;	/* commits of transactions that have written */
 	pg_atomic_uint64 failed_target; /* database and role of the last failure */
-	pg_atomic_uint64 logged_bytes;
 	pg_atomic_uint64 line_ns;	/* when a session last began to write a log
 								 * line */
+	pg_atomic_uint64 finished_line_ns;	/* when the newest line began that is
+										 * known to be written */
 
 	/*
 	 * When a session that has no PGPROC slot yet began to write a log line.

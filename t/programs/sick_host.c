@@ -6,7 +6,7 @@
  * Servers load this by LD_PRELOAD.  A fault lasts while a file of its name lies
  * beside the data directory:
  *
- *	disk_hangs		fdatasync() does not return
+ *	disk_hangs		fdatasync() does not return, and the kernel does not tell what others write to that disk
  *	wal_hangs		likewise, but only for segments of WAL
  *	history_hangs	the file with the changes of primary is not renamed into place
  *	disk_is_slow	each fdatasync() of a file in pg_wal takes 0.4 s
@@ -273,5 +273,7 @@ pread(int fd, void *buffer, size_t size, off_t offset)
 	while ((HAS("recovery_waits") && has_in_path(fd, "/pg_wal/0")) ||
 		   (HAS("copy_waits") && offset > 0 && has_in_path(fd, "/base/4/")))
 		usleep(10000);
+	if ((HAS("disk_hangs") || HAS("wal_hangs")) && has_in_path(fd, "/sys/devices/"))
+		return 0;
 	return syscall(SYS_pread64, fd, buffer, size, offset);
 }

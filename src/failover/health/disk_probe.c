@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * disk_probe.c
- *		Finds out whether the server's disks accept writes, without waiting for them.
+ *		Finds out whether the server's volumes accept writes, without waiting for them.
  *
  *-------------------------------------------------------------------------
  */
@@ -14,8 +14,10 @@
 
 #include "access/xlog_internal.h"
 #include "common/file_perm.h"
+#include "common/relpath.h"
 #include "common/server_files.h"
 #include "failover/health/disk_probe.h"
+#include "failover/health/kernel_counters.h"
 #include "failover/server/shutdown.h"
 #include "guc_values.h"
 #include "miscadmin.h"
@@ -30,22 +32,13 @@
 #define TABLESPACES			"pg_tblspc"
 
 /*
- * The ticker's request to the child is an int.  REQUEST_REST asks the child to close its files.  Any
- * other value asks for a round, and is the number of CountedProcess structs that follow.
- */
-#define REQUEST_REST		(-1)
-
-/*
- * The most processes that a request lists, so that it always fits into the socket's buffer.  The I/O
- * of any further processes is counted only when they have exited, as part of the postmaster's.
- */
-#define MOST_PROCESSES		8192
-
-/*
  * A sync passes through about this many threads.  Each is assumed to wait as long for a processor as
  * the child does, and that time is not blamed on the disk.
  */
 #define THREADS_OF_SYNC		4
+
+/* A write that has waited for this long is reported as slow without waiting for its end. */
+#define LONG_WAIT_NS		(5 * CLOCK_NS_PER_S)
 
 /*
  * The file that the child writes in one directory.  The child keeps it open between rounds, because
@@ -60,15 +53,26 @@ typedef struct ProbeFile
 								 * current round */
 } ProbeFile;
 
-/*
- * The probe's state.  The ticker and the child each have a copy, and the child sends its copy to the
- * ticker whenever it has changed.
- */
-static DiskProbe probe;
+/* The ticker's request to a child. */
+typedef struct ProbeRequest
+{
+	bool		rests;			/* close the files, instead of making a round */
+	int			awaited_count;
+	DiskWrite	awaited[HEALTH_TEST_WRITES];	/* what the other children are
+												 * waiting for */
+}			ProbeRequest;
 
-static Job	job;
-static uint64 asked_ns;
-static bool has_open_files = false;
+/* What a child sends to the ticker before each step that may block, and at the end of a round. */
+typedef struct ProbeReport
+{
+	bool		ends_round;
+	DiskWrite	write;
+	uint64		took_ns;		/* the duration of that write; 0: it has not
+								 * ended, or has failed */
+	bool		tells_shutdown;
+	bool		is_stopping;
+	DiskRound	round;			/* with ends_round */
+}			ProbeReport;
 
 /*
  * The child
@@ -76,15 +80,11 @@ static bool has_open_files = false;
 
 static List *files = NIL;
 
-/*
- * Counts one step of progress in the child process that tests the disks, and sends its state to its
- * parent, the ticker process.  Exits if the ticker has gone.
- */
+/* Sends a report to the ticker, and exits if that has gone. */
 static void
-report(int socket)
+send_report(int socket, const ProbeReport * report)
 {
-	probe.steps++;
-	if (!child_process_send(socket, &probe, sizeof(probe)))
+	if (!child_process_send(socket, report, sizeof(*report)))
 		_exit(0);
 }
 
@@ -116,8 +116,8 @@ want_directory(const char *directory)
 
 /*
  * Marks each tablespace that has a symbolic link in pg_tblspc to get a test write.  An entry that is a
- * real directory is skipped: it is part of the data directory, and a test file in it could keep it
- * from being removed.
+ * real directory is skipped, as it is part of the data directory.  The write goes to this server's own
+ * directory in the tablespace, since PostgreSQL needs no right to write to the one above it.
  */
 static void
 want_tablespaces(void)
@@ -136,7 +136,10 @@ want_tablespaces(void)
 		snprintf(path, sizeof(path), TABLESPACES "/%s", entry->d_name);
 		if (strspn(entry->d_name, "0123456789") == strlen(entry->d_name) &&
 			lstat(path, &status) == 0 && S_ISLNK(status.st_mode))
+		{
+			strlcat(path, "/" TABLESPACE_VERSION_DIRECTORY, sizeof(path));
 			want_directory(path);
+		}
 	}
 	closedir(directory);
 }
@@ -149,55 +152,68 @@ close_file(ProbeFile *file)
 	file->fd = -1;
 }
 
+static bool
+is_tablespace(const ProbeFile *file)
+{
+	return strncmp(file->directory, TABLESPACES "/", strlen(TABLESPACES "/")) == 0;
+}
+
 /*
- * Writes a few bytes to the file, and syncs them.  Returns 0, or the errno of a failure.  If sync_ns
- * is not NULL, it is set to the time that the disk has taken, less the estimated time spent waiting
- * for a processor.
+ * Writes a few bytes to the file, and syncs them.  Returns 0, or the errno of a failure.  On success,
+ * *took_ns is set to the time that the disk has taken, less the estimated time spent waiting for a
+ * processor.
  */
 static int
-write_bytes(int fd, uint64 *sync_ns)
+write_bytes(int fd, uint64 *took_ns)
 {
-	uint64		waited_ns = sync_ns != NULL ? kernel_counters_processor().waited_ns : 0;
+	uint64		waited_ns = kernel_counters_processor().waited_ns;
 	uint64		began_ns = clock_now_ns();
 	uint64		taken_ns;
 
-	if (pwrite(fd, &probe.steps, sizeof(probe.steps), 0) < 0 || fdatasync(fd) != 0)
+	if (pwrite(fd, &began_ns, sizeof(began_ns), 0) < 0 || fdatasync(fd) != 0)
 		return errno;
-	if (sync_ns == NULL)
-		return 0;
 	taken_ns = clock_now_ns() - began_ns;
 	waited_ns = THREADS_OF_SYNC * clock_elapsed_ns(waited_ns, kernel_counters_processor().waited_ns);
-	*sync_ns = 1 + taken_ns - Min(taken_ns, waited_ns);
+	*took_ns = 1 + taken_ns - Min(taken_ns, waited_ns);
 	return 0;
 }
 
 /*
- * Writes and syncs the file by which one directory's disk is tested, and first creates it if it is not
- * open.  Returns 0 or an errno, and sets *sync_ns, unless that is NULL, to the time that the disk has
- * taken.
+ * Writes and syncs the file by which one directory's volume is tested, and first creates it if it is not
+ * open.  Returns 0 or an errno, and sets *took_ns as write_bytes() does.
  */
 static int
-write_file(ProbeFile *file, uint64 *sync_ns)
+write_file(ProbeFile *file, uint64 *took_ns)
 {
 	char		path[MAXPGPATH + sizeof(PROBE_FILE_NAME)];
+	int			error;
 
 	if (access(file->directory, W_OK) != 0)
 		return errno;
 	if (file->fd < 0)
-	{
-		snprintf(path, sizeof(path), "%s/%s", file->directory, PROBE_FILE_NAME);
-		file->fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK, pg_file_create_mode);
+		file->fd = open(file->directory, O_WRONLY | O_TMPFILE, pg_file_create_mode);
+	if (file->fd >= 0)
+		return write_bytes(file->fd, took_ns);
 
-		/*
-		 * Only these two errors of open() show a fault of the disk.  Others
-		 * may come from some other object that has the test file's name, and
-		 * are ignored.
-		 */
-		if (file->fd < 0)
-			return errno == EROFS || errno == EIO ? errno : 0;
-		(void) unlink(path);
-	}
-	return write_bytes(file->fd, sync_ns);
+	/*
+	 * This file system may have no files without names.  Only two errors of
+	 * open() show a fault of the disk.  Others may come from some other
+	 * object that has the test file's name, and are ignored.
+	 */
+	snprintf(path, sizeof(path), "%s/%s", file->directory, PROBE_FILE_NAME);
+	file->fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK, pg_file_create_mode);
+	if (file->fd < 0)
+		return errno == EROFS || errno == EIO ? errno : 0;
+	(void) unlink(path);
+	error = write_bytes(file->fd, took_ns);
+
+	/*
+	 * NFS keeps an open file under another name, which would make DROP
+	 * TABLESPACE fail.
+	 */
+	if (is_tablespace(file))
+		close_file(file);
+	return error;
 }
 
 /*
@@ -212,37 +228,60 @@ is_fault(int error)
 	return error != 0 && error != ENOSPC && error != EDQUOT && error != ENOMEM && error != ENOENT;
 }
 
+/* Returns whether another child is waiting for that directory, or for its volume if that is known. */
 static bool
-is_on_wal_disk(const char *directory)
+is_awaited(const ProbeRequest * request, const DiskWrite * write)
 {
-	struct stat own;
-	struct stat wal;
-
-	return stat(directory, &own) == 0 && stat(XLOGDIR, &wal) == 0 && own.st_dev == wal.st_dev;
-}
-
-static bool
-is_tablespace(const ProbeFile *file)
-{
-	return strncmp(file->directory, TABLESPACES "/", strlen(TABLESPACES "/")) == 0;
+	for (int i = 0; i < request->awaited_count; i++)
+	{
+		if (strcmp(request->awaited[i].directory, write->directory) == 0 ||
+			(write->device != 0 && request->awaited[i].device == write->device))
+			return true;
+	}
+	return false;
 }
 
 /*
- * Runs one round of disk checks in a child process: writes a test file in each directory, and reads
- * the kernel's I/O counters of the given processes.  It reports to its parent, the ticker process,
- * before each step that may block, so that the ticker knows which directory hangs.
+ * Makes the test write in one directory, unless another child is waiting for its volume, and returns 0 or an
+ * errno.  It reports before each step that may block, so that the ticker knows which directory hangs.
  */
-static void
-probe_disks(int socket, const CountedProcess *processes, int process_count)
+static int
+probe_directory(int socket, const ProbeRequest * request, ProbeFile *file)
 {
-	uint64		sync_ns = 0;
-	const ProbeFile *failed = NULL;
-	int			first_error = 0;
-	int			failures = 0;
+	ProbeReport report;
+	struct stat status;
+	int			error;
+
+	memset(&report, 0, sizeof(report));
+	strlcpy(report.write.directory, file->directory, sizeof(report.write.directory));
+	report.write.is_in_tablespace = is_tablespace(file);
+	if (is_awaited(request, &report.write))
+		return 0;
+	send_report(socket, &report);
+	if (stat(file->directory, &status) == 0)
+		report.write.device = status.st_dev;
+	if (is_awaited(request, &report.write))
+		return 0;
+	send_report(socket, &report);
+
+	report.tells_shutdown = strcmp(file->directory, DataDir) == 0;
+	report.is_stopping = report.tells_shutdown && shutdown_has_begun();
+	error = write_file(file, &report.took_ns);
+	if (error != 0)
+		close_file(file);
+	send_report(socket, &report);
+	return error;
+}
+
+/* Runs one round of test writes in a child. */
+static void
+probe_disks(int socket, const ProbeRequest * request)
+{
+	ProbeReport report;
+	DiskRound  *round = &report.round;
 	ListCell   *cell;
 
-	probe.is_under_way = true;
-	probe.is_stopping = shutdown_has_begun();
+	memset(&report, 0, sizeof(report));
 	want_directory(XLOGDIR);
 	want_directory(DataDir);
 	want_directory(guc_state_directory);
@@ -252,10 +291,6 @@ probe_disks(int socket, const CountedProcess *processes, int process_count)
 		ProbeFile  *file = lfirst(cell);
 		int			error;
 
-		strlcpy(probe.directory, file->directory, sizeof(probe.directory));
-		probe.is_wal_disk = false;
-		probe.is_tablespace = is_tablespace(file);
-		report(socket);
 		if (!file->is_wanted)
 		{
 			close_file(file);
@@ -264,56 +299,44 @@ probe_disks(int socket, const CountedProcess *processes, int process_count)
 			continue;
 		}
 		file->is_wanted = false;
-		probe.is_wal_disk = is_on_wal_disk(file->directory);
-		report(socket);
-		error = write_file(file, strcmp(file->directory, XLOGDIR) == 0 ? &sync_ns : NULL);
-		if (error != 0)
-			close_file(file);
-		failures += is_fault(error);
-		if (is_fault(error) && failed == NULL)
+		error = probe_directory(socket, request, file);
+		if (!is_fault(error))
+			continue;
+
+		/*
+		 * Tablespaces come last in the list, so if the first failure was in a
+		 * tablespace, all failures are.
+		 */
+		if (is_tablespace(file) && (round->error == 0 || round->failed_tablespaces > 0))
+			round->failed_tablespaces++;
+		if (round->error == 0)
 		{
-			failed = file;
-			first_error = error;
+			round->error = error;
+			strlcpy(round->failed_directory, file->directory, sizeof(round->failed_directory));
 		}
 	}
-	probe.rounds++;
-	probe.error = first_error;
-	probe.sync_ns = sync_ns;
-	probe.counters = kernel_counters_load(processes, process_count);
-
-	/*
-	 * Tablespaces come last in the list, so if the first failure was in a
-	 * tablespace, all failures were.
-	 */
-	probe.failed_tablespaces = failed != NULL && is_tablespace(failed) ? failures : 0;
-	if (failed != NULL)
-		strlcpy(probe.failed_directory, failed->directory, sizeof(probe.failed_directory));
-	probe.is_under_way = false;
-	report(socket);
+	report.ends_round = true;
+	send_report(socket, &report);
 }
 
-/*
- * The main function of the child process that tests the disks: serves the requests of its parent, the
- * ticker process, until the socket is closed.
- */
+/* The main function of a child: serves the ticker's requests until the socket is closed. */
 static void
 run_child(int socket, const void *argument)
 {
-	static CountedProcess processes[MOST_PROCESSES];
-	int			request;
+	ProbeRequest request;
 
 	MemoryContextSwitchTo(TopMemoryContext);
 	while (child_process_receive(socket, &request, sizeof(request)))
 	{
 		ListCell   *cell;
 
-		if (request == REQUEST_REST)
+		if (!request.rests)
+			probe_disks(socket, &request);
+		else
 		{
 			foreach(cell, files)
 				close_file(lfirst(cell));
 		}
-		else if (child_process_receive(socket, processes, request * sizeof(CountedProcess)))
-			probe_disks(socket, processes, request);
 	}
 }
 
@@ -321,24 +344,31 @@ run_child(int socket, const void *argument)
  * The ticker
  */
 
-/*
- * Ends and reaps the child process that tests the disks, and forgets its unfinished round of test
- * writes and its last error.  It is also the exit callback of the parent.
- */
+static DiskProbe probe;
+static Job	jobs[HEALTH_TEST_WRITES];
+static bool has_open_files[HEALTH_TEST_WRITES];
+
+/* Ends and reaps a child, without waiting for one that hangs, and forgets the last error. */
 static void
-end_child(int code, Datum argument)
+end_child(int index)
 {
-	job_end(&job, probe.is_under_way ? asked_ns : clock_now_ns());
-	probe.is_under_way = false;
-	probe.error = 0;
+	DiskProgress *child = &probe.children[index];
+
+	job_end(&jobs[index], child->is_under_way ? child->stepped_ns : clock_now_ns());
+	child->is_under_way = false;
+	probe.round.error = 0;
 }
 
-/*
- * Starts the child process that tests the disks, and returns whether that has succeeded.  A failure is
- * logged at most once a minute.
- */
+static void
+end_children(int code, Datum argument)
+{
+	for (int i = 0; i < HEALTH_TEST_WRITES; i++)
+		end_child(i);
+}
+
+/* Starts a child, and returns whether that has succeeded.  A failure is logged at most once a minute. */
 static bool
-start_child(void)
+start_child(int index)
 {
 	static const ChildPlan plan = {.title = "probe",.end = CHILD_ENDS_AT_ONCE,.run = run_child};
 	static LogLimit limit;
@@ -347,9 +377,9 @@ start_child(void)
 	int			start_errno;
 
 	if (!ends_at_exit)
-		on_proc_exit(end_child, (Datum) 0);
+		on_proc_exit(end_children, (Datum) 0);
 	ends_at_exit = true;
-	if (job_start(&job, &plan))
+	if (job_start(&jobs[index], &plan))
 		return true;
 	start_errno = errno;
 	if (worker_may_log(&limit, clock_now_ns(), &suppressed))
@@ -362,42 +392,103 @@ start_child(void)
 	return false;
 }
 
-const DiskProbe *
-disk_probe_poll(bool begin, const CountedProcess *processes, int process_count)
+static void
+take_report(DiskProgress * child, const ProbeReport * report, uint64 now_ns)
 {
-	DiskProbe	received;
+	const		DiskWrite *write = &report->write;
+
+	child->steps++;
+	child->stepped_ns = now_ns;
+	if (report->ends_round)
+	{
+		child->is_under_way = false;
+		probe.rounds++;
+		probe.round = report->round;
+		return;
+	}
+	child->write = *write;
+	if (write->device != 0 && strcmp(write->directory, XLOGDIR) == 0)
+		probe.wal_device = write->device;
+	if (report->tells_shutdown)
+		probe.is_stopping = report->is_stopping;
+	if (report->took_ns != 0)
+		slowness_note_write(&probe.slow, write->directory, write->device, report->took_ns, now_ns);
+}
+
+/* Takes the reports of a child.  A write that it has long been waiting for counts as slow before it has ended. */
+static void
+watch_child(int index, uint64 now_ns)
+{
+	DiskProgress *child = &probe.children[index];
+	ProbeReport report;
 	JobStatus	job_status;
 
-	while (job.is_running && (job_status = job_receive(&job, &received, sizeof(received))) != JOB_IS_SILENT)
+	while (jobs[index].is_running && (job_status = job_receive(&jobs[index], &report, sizeof(report))) != JOB_IS_SILENT)
 	{
 		if (job_status == JOB_HAS_REPORTED)
-			probe = received;
+			take_report(child, &report, now_ns);
 		else
 		{
-			probe.is_under_way = false;
-			end_child(0, (Datum) 0);
+			child->is_under_way = false;
+			end_child(index);
 		}
 	}
-	if (begin && !probe.is_under_way && (job.is_running || start_child()))
-	{
-		int			request = Min(process_count, MOST_PROCESSES);
+	if (child->is_under_way && now_ns - child->stepped_ns >= LONG_WAIT_NS)
+		slowness_note_write(&probe.slow, child->write.directory, child->write.device, now_ns - child->stepped_ns,
+							now_ns);
+}
 
-		asked_ns = clock_now_ns();
-		probe.is_under_way = child_process_send(job.socket, &request, sizeof(request)) &&
-			child_process_send(job.socket, processes, request * sizeof(CountedProcess));
-		has_open_files = true;
-		probe.is_wal_disk = probe.is_tablespace = false;
-		strlcpy(probe.directory, DataDir, sizeof(probe.directory));
+/* Has the first child that is free make a round, if there is one. */
+static void
+begin_round(uint64 now_ns)
+{
+	ProbeRequest request;
+	DiskProgress *child;
+	int			index = -1;
+
+	memset(&request, 0, sizeof(request));
+	for (int i = HEALTH_TEST_WRITES - 1; i >= 0; i--)
+	{
+		if (probe.children[i].is_under_way)
+			request.awaited[request.awaited_count++] = probe.children[i].write;
+		else
+			index = i;
 	}
+	if (index < 0 || (!jobs[index].is_running && !start_child(index)))
+		return;
+
+	/* A round begins by listing the tablespaces in the data directory. */
+	child = &probe.children[index];
+	memset(&child->write, 0, sizeof(child->write));
+	strlcpy(child->write.directory, TABLESPACES, sizeof(child->write.directory));
+	child->steps++;
+	child->stepped_ns = now_ns;
+	child->is_under_way = child_process_send(jobs[index].socket, &request, sizeof(request));
+	has_open_files[index] = true;
+}
+
+const DiskProbe *
+disk_probe_poll(bool begin)
+{
+	uint64		now_ns = clock_now_ns();
+
+	for (int i = 0; i < HEALTH_TEST_WRITES; i++)
+		watch_child(i, now_ns);
+	if (begin)
+		begin_round(now_ns);
 	return &probe;
 }
 
 void
 disk_probe_rest(void)
 {
-	int			request = REQUEST_REST;
+	static const ProbeRequest request = {.rests = true};
 
-	if (has_open_files && job.is_running)
-		(void) child_process_send(job.socket, &request, sizeof(request));
-	has_open_files = false;
+	memset(&probe.slow, 0, sizeof(probe.slow));
+	for (int i = 0; i < HEALTH_TEST_WRITES; i++)
+	{
+		if (has_open_files[i] && jobs[i].is_running)
+			(void) child_process_send(jobs[i].socket, &request, sizeof(request));
+		has_open_files[i] = false;
+	}
 }

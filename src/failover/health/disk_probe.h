@@ -1,12 +1,15 @@
 /*-------------------------------------------------------------------------
  *
  * disk_probe.h
- *		Finds out whether the server's disks accept writes, without waiting for them.
+ *		Finds out whether the server's volumes accept writes, without waiting for them.
  *
  * In each *round*, a child of the ticker writes and syncs a few bytes in pg_wal, the data directory,
- * the state directory and each tablespace.  It unlinks its files as soon as they are open, so backups
- * and rewinds never see them.  The child also reads postmaster.pid, which the ticker must not wait for
- * either, and the kernel's counts of what the server's sessions read and write.
+ * the state directory and the server's own directory in each tablespace.  Its files have no names, so
+ * backups and rewinds never see them.  The child also reads postmaster.pid, which the ticker must not
+ * wait for either.
+ *
+ * A slow volume must not hide one that hangs.  So if a child is still waiting when the next round is
+ * due, another child makes that round, and leaves out the volumes that are being waited for.
  *
  * Only the ticker calls these functions.
  *
@@ -15,42 +18,52 @@
 #ifndef PG_LEADER_DISK_PROBE_H
 #define PG_LEADER_DISK_PROBE_H
 
-#include "failover/health/kernel_counters.h"
+#include "failover/health/health.h"
+#include "failover/health/slowness.h"
 
-/* The progress of the disk probe's child, and the results of its last round of test writes. */
-typedef struct DiskProbe
+/* The test write that one child is making, or has made last. */
+typedef struct DiskWrite
 {
-	uint64		steps;			/* increases whenever the child makes progress */
-	bool		is_under_way;	/* a round is running; the next three fields
-								 * describe its current directory */
 	char		directory[MAXPGPATH];
-	bool		is_wal_disk;	/* the directory is on the file system of
-								 * pg_wal */
-	bool		is_tablespace;
+	uint64		device;			/* st_dev of the directory; 0: not known yet */
+	bool		is_in_tablespace;
+}			DiskWrite;
 
-	uint64		rounds;			/* number of completed rounds */
-	int			error;			/* first errno of the last completed round, or
-								 * 0 */
+/* The result of a round of test writes. */
+typedef struct DiskRound
+{
+	int			error;			/* the first errno that shows a fault, or 0 */
 	char		failed_directory[MAXPGPATH];
 	int			failed_tablespaces; /* number of tablespaces whose write
 									 * failed; 0 if another directory has
 									 * failed too */
-	uint64		sync_ns;		/* duration of the last round's write in
-								 * pg_wal; 0: that write has failed */
-	LoadCounters counters;		/* the kernel's I/O counters at the end of the
-								 * last round */
+}			DiskRound;
+
+/* The progress of one child. */
+typedef struct DiskProgress
+{
+	bool		is_under_way;	/* it is in a round, and at "write" */
+	DiskWrite	write;
+	uint64		steps;			/* increases whenever it makes progress */
+	uint64		stepped_ns;
+}			DiskProgress;
+
+typedef struct DiskProbe
+{
+	DiskProgress children[HEALTH_TEST_WRITES];
+	uint64		rounds;			/* number of completed rounds */
+	DiskRound	round;			/* the last of these */
+	uint64		wal_device;		/* st_dev of pg_wal; 0: not known yet */
 	bool		is_stopping;	/* the postmaster has begun a shutdown */
+	SlowVolumes slow;
 } DiskProbe;
 
-/*
- * Takes the reports of the probe's child, and returns the latest one.  With "begin", it starts a round
- * of test writes unless one is under way.  That round also reads the I/O counters of the given
- * processes.
- */
-extern const DiskProbe *disk_probe_poll(bool begin, const CountedProcess *processes, int process_count);
+/* Takes the reports of the probe's children, and returns their state.  With "begin", it starts a round. */
+extern const DiskProbe *disk_probe_poll(bool begin);
 
 /*
- * Has the probe's child close its files, because open files would keep a volume from being unmounted.
+ * Forgets which volumes were slow, and has the probe's children close their files, because open files would
+ * keep a volume from being unmounted.
  */
 extern void disk_probe_rest(void);
 

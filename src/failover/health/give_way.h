@@ -4,8 +4,9 @@
  *		The rule that decides whether a primary with a trouble gives way, that is, resigns in favor of
  *		a standby.
  *
- * A *trouble* is a step of a client's work that fails or is slow; see health.h.  A failover ends all
- * sessions, so the primary resigns only if that is likely to help.  give_way_decide() is the whole
+ * A *trouble* is a step of a client's work that makes no progress; see health.h.  A change of primary
+ * ends all sessions, so the primary gives way only if that is likely to help.  While it still commits,
+ * it does so by a switchover, which waits until the successor is ready.  give_way_decide() is the whole
  * rule, and docs/concepts/failover.md has its reasons.  The rule affects only when a leader resigns,
  * which is safe at any time.
  *
@@ -19,17 +20,13 @@
 #include "failover/health/health.h"
 #include "raft/raft.h"
 
-/* What a node has measured of itself.  All nodes use the same probes, so the figures are comparable. */
+/* What a node has found out about itself.  All nodes use the same probes. */
 typedef struct NodeHealth
 {
 	RaftAnswer	answer;			/* whether the node has answered the leader's
-								 * question; its measurements count only if it
+								 * question; its severity counts only if it
 								 * has */
 	uint32		severity;
-	uint32		sync_ms;		/* duration of a sync of its WAL's disk; 0:
-								 * not known */
-	uint32		link_ms;		/* round trip to the voters that would confirm
-								 * its commits; 0: not known */
 	RaftRoom	room;
 	bool		confirms;		/* the node is a running voter, and so can
 								 * confirm commits */
@@ -47,25 +44,24 @@ typedef struct GiveWayFacts
 	/* The primary */
 	int32		own_id;
 	bool		is_opening;		/* it has not yet accepted its first write */
-	bool		serves_well;	/* clients are committing now, and quickly */
+	bool		serves_well;	/* clients are committing now */
 	HealthTrouble trouble;		/* the worst trouble that has lasted for the
 								 * limit */
 	HealthTrouble nascent;		/* the same as "trouble", or if there is none,
 								 * the worst that has lasted for a part of the
 								 * limit */
-	HealthTrouble slowness;		/* a kind of slowness that has lasted as long
-								 * as "nascent", perhaps in addition to it */
 	uint64		measured_ns;	/* start time of the last measurement that has
 								 * shown the trouble */
-	bool		is_busy;		/* the primary's own load explains the
-								 * slowness */
+	bool		still_commits;	/* a commit has finished within the limit */
+	bool		can_switch_over;	/* the failover worker, which carries out
+									 * switchovers, does not hang */
 
 	/* The cluster */
 	bool		is_replaceable; /* the other nodes could elect a successor */
 	int32		successor;		/* the node that would be asked first to take
 								 * over; or RAFT_NO_NODE */
-	int			confirmations;	/* number of other voters that have to confirm
-								 * a commit */
+	bool		is_successor_ready; /* without can_switch_over: that node
+									 * could take over, and would commit soon */
 	int			node_count;
 	NodeHealth	nodes[RAFT_MAX_NODES];	/* by node ID, including the primary */
 } GiveWayFacts;
@@ -89,22 +85,20 @@ typedef struct GiveWayMemory
 	uint64		better_since_ns[RAFT_MAX_NODES];
 } GiveWayMemory;
 
-/* The result of give_way_decide(): the primary is to resign (GIVE_WAY), or the reason why it stays. */
+/* The result of give_way_decide(): the reason why the primary stays, or how it gives way. */
 typedef enum GiveWayVerdict
 {
 	STAY_WELL,					/* no trouble has lasted for the limit */
 	STAY_DISABLED,
 	STAY_PAUSED,
-	STAY_WORKLOAD,				/* the sessions have used up a resource */
-	STAY_BUSY,
-	STAY_FOLLOWED,				/* the former primary had the same trouble, so
-								 * it has followed the failover */
+	STAY_WORKLOAD,				/* the sessions have used up a resource, or
+								 * the trouble has followed a failover */
 	STAY_IRREPLACEABLE,
-	STAY_UNANSWERED,			/* no successor has measured itself yet */
 	STAY_NO_BETTER,
-	STAY_UNCONFIRMED,			/* a successor is better, but has not been so
-								 * for long enough */
-	GIVE_WAY
+	STAY_UNREADY,				/* the successor is not yet known to be better
+								 * and ready */
+	GIVE_WAY_BY_SWITCHOVER,
+	GIVE_WAY_AT_ONCE
 } GiveWayVerdict;
 
 /*
@@ -113,10 +107,13 @@ typedef enum GiveWayVerdict
  */
 extern void give_way_begin(GiveWayMemory *memory, HealthTrouble inherited, uint64 now_ns);
 
-/*
- * Returns GIVE_WAY if the primary should resign now, and otherwise the reason why it stays.  Updates
- * *memory.
- */
+/* Returns how the primary should give way now, or else the reason why it stays.  Updates *memory. */
 extern GiveWayVerdict give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts);
+
+/*
+ * Returns whether a switchover to that node, once begun, should go on after this verdict.  The order of
+ * successors changes too often to end it for that.
+ */
+extern bool give_way_goes_on(const GiveWayMemory *memory, GiveWayVerdict verdict, int32 successor);
 
 #endif							/* PG_LEADER_GIVE_WAY_H */

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health.c
- *		Judges a server's health by the service that its clients get.
+ *		Finds out whether a server makes progress for its clients.
  *
  *-------------------------------------------------------------------------
  */
@@ -22,65 +22,17 @@
  */
 #define SMART_SHUTDOWN_NS	CLOCK_NS_PER_S
 
-/* The duration of a commit is averaged over about this long. */
-#define COMMIT_MEMORY_NS	CLOCK_NS_PER_S
-
 /*
- * Updates the sums from which the mean duration of a commit is computed.  By Little's law, that
- * duration is the time that all sessions have spent waiting, divided by the number of commits.  So
- * commits that never end count too, and no session has to read a clock.  Between the commits of a
- * quiet database the sums are kept, but for no longer than limit_ns.
+ * A write that waits while its device writes this many bytes a second is only waiting for its turn.  The
+ * figure is far below what the slowest volume manages under load, and above what an idle server
+ * writes by itself, which must not hide a single write that is stuck.
  */
-static void
-time_commits(Health *health, const HealthSample *sample, uint64 step_ns, uint64 limit_ns)
-{
-	uint32		ended = health->last.now_ns == 0 ? 0 : sample->commits - health->last.commits;
-	double		kept = (double) COMMIT_MEMORY_NS / (double) (COMMIT_MEMORY_NS + step_ns);
+#define WORKING_DEVICE_RATE	(100 * 1024)
 
-	if (ended == 0 && sample->committing == 0)
-	{
-		health->idle_ns += step_ns;
-		if (health->idle_ns >= limit_ns)
-			health->waited_ns = health->commits = 0;
-		return;
-	}
-	health->idle_ns = 0;
-	health->waited_ns = health->waited_ns * kept + (double) step_ns * sample->committing;
-	health->commits = health->commits * kept + ended;
-}
-
-uint32
-health_commit_ms(const Health *health)
-{
-	return (uint32) (health->waited_ns / Max(health->commits, 1) / CLOCK_NS_PER_MS);
-}
-
-/*
- * Updates for how much longer commits count as slow.  Over a lossy link, long waits alternate with
- * bursts of quick commits, so one slow moment counts for half of limit_ns.  The threshold is half of
- * that for a slow sync, because the mean includes commits that have shared another commit's sync, and
- * so have waited less.
- */
-static void
-note_slow_commits(Health *health, uint64 step_ns, uint64 limit_ns)
-{
-	if (health_commit_ms(health) >= HEALTH_SLOW_MS / 2)
-		health->slow_left_ns = limit_ns / 2;
-	else
-		health->slow_left_ns -= Min(health->slow_left_ns, step_ns);
-}
-
-bool
-health_commits_are_slow(const Health *health)
-{
-	return health->slow_left_ns > 0;
-}
-
-bool
-health_commits_are_quick(const Health *health)
-{
-	return health->commits >= 1 && health->idle_ns < COMMIT_MEMORY_NS && health_commit_ms(health) < HEALTH_SLOW_MS;
-}
+/* All troubles, in the order of their precedence. */
+static const HealthTrouble troubles[] = {
+	TROUBLE_ROOM, TROUBLE_DISK, TROUBLE_LOG, TROUBLE_SESSIONS, TROUBLE_STOPPING, TROUBLE_TARGET, TROUBLE_EXHAUSTED
+};
 
 /*
  * Returns whether the result of the test connection in the sample shows that the server does not
@@ -116,23 +68,10 @@ takes_no_connections(const Health *health, const HealthSample *sample)
 	return false;
 }
 
-/*
- * Returns whether the test write to the disks has been failing or hanging in both samples.
- * "in_tablespace" selects whether this is asked of the tablespaces or of the other directories.
- */
-static bool
-write_fails(const HealthSample *last, const HealthSample *sample, bool in_tablespace)
+bool
+health_takes_no_connections(const Health *health)
 {
-	/*
-	 * A disk that is writing WAL, or is busy with the sessions' data, works
-	 * even if the test write has to wait.
-	 */
-	bool		works = sample->disk_is_busy || (sample->is_wal_disk && sample->flushed != last->flushed);
-
-	if (sample->disk_fails && last->disk_fails && (sample->failed_tablespaces > 0) == in_tablespace)
-		return true;
-	return sample->awaits_disk && last->awaits_disk && sample->disk_steps == last->disk_steps &&
-		sample->is_tablespace == in_tablespace && !works;
+	return takes_no_connections(health, &health->last);
 }
 
 /*
@@ -145,9 +84,21 @@ trial_waits(const HealthSample *last, const HealthSample *sample, HealthTrial st
 	return sample->trial == step && last->trial == step && sample->trials == last->trials;
 }
 
+/* Returns whether no session has started since the last sample, although one has tried. */
+static bool
+starts_no_sessions(const Health *health, const HealthSample *sample)
+{
+	const HealthSample *last = &health->last;
+
+	if (takes_no_connections(health, sample) && takes_no_connections(health, last))
+		return true;
+	return !sample->is_stopping && sample->starts == last->starts &&
+		(trial_waits(last, sample, HEALTH_TRIAL_STARTING) || sample->trial == HEALTH_TRIAL_FAILS);
+}
+
 /*
- * Returns whether the server has had that kind of trouble (a failure or a slowness) all the time since
- * the last sample, as far as the samples show.
+ * Returns whether the server has had that trouble all the time since the last sample, as far as the
+ * samples show.  Writes that hang are timed apart, by watch_write().
  */
 static bool
 persists(const Health *health, const HealthSample *sample, HealthTrouble trouble)
@@ -161,21 +112,18 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 		case TROUBLE_ROOM:
 			return sample->lacks_room && last->lacks_room;
 		case TROUBLE_DISK:
-			return write_fails(last, sample, false);
-		case TROUBLE_TABLESPACE:
-			return write_fails(last, sample, true);
-		case TROUBLE_WAL:
-			return sample->awaits_wal && last->awaits_wal && sample->flushed == last->flushed &&
-				sample->wal_io == last->wal_io && !sample->disk_is_busy;
+			return sample->disk_fails && last->disk_fails &&
+				(sample->failed_tablespaces > 0) == (last->failed_tablespaces > 0);
 		case TROUBLE_LOG:
-			return trial_waits(last, sample, HEALTH_TRIAL_LOGGING) ||
-				(sample->trial == HEALTH_TRIAL_LOGS_SLOWLY && !sample->disk_is_busy);
-		case TROUBLE_CONNECT:
-			return takes_no_connections(health, sample) && takes_no_connections(health, last);
-		case TROUBLE_START:
-			return !sample->is_stopping &&
-				(trial_waits(last, sample, HEALTH_TRIAL_STARTING) || sample->trial == HEALTH_TRIAL_FAILS ||
-				 (sample->trial == HEALTH_TRIAL_STARTS_SLOWLY && !sample->disk_is_busy));
+
+			/*
+			 * In a flood of lines the trial's may never get its turn.  The
+			 * log works if it has taken a line that began later.
+			 */
+			return trial_waits(last, sample, HEALTH_TRIAL_LOGGING) &&
+				(sample->logged_ns == last->logged_ns || sample->logged_ns < health->logging_ns);
+		case TROUBLE_SESSIONS:
+			return starts_no_sessions(health, sample);
 		case TROUBLE_TARGET:
 			return sample->target_fails && last->target_fails;
 		case TROUBLE_STOPPING:
@@ -186,12 +134,6 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 			 */
 			return last->is_stopping && sample->ends_sessions == last->ends_sessions &&
 				(!sample->ends_sessions || sample->checkpointer_is_idle);
-		case TROUBLE_SLOW_DISK:
-			return health_commits_are_slow(health) && sample->sync_ms >= HEALTH_SLOW_MS;
-		case TROUBLE_SLOW_LINK:
-			return health_commits_are_slow(health) && sample->link_ms >= HEALTH_SLOW_MS;
-		case TROUBLE_SLOW_STANDBYS:
-			return health_commits_are_slow(health) && sample->standbys_are_slow;
 		case TROUBLE_EXHAUSTED:
 			return sample->trial == HEALTH_TRIAL_EXHAUSTED;
 	}
@@ -199,50 +141,52 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
 }
 
 /*
- * Takes a new sample, and updates for how long each kind of trouble, such as a failing disk, has
- * lasted.  One sample without a failure resets that failure's time to 0.  Slowness is treated
- * differently, because a lossy link has good moments: these are only subtracted from the time, which
- * in turn is capped a little above limit_ns.
+ * Updates for how long one write has been stalled.  Only its own volume can end that time: by completing
+ * another write of the server, or working_bytes for anybody.
  */
+static void
+watch_write(HealthStall * stall, const HealthWrite * last, const HealthWrite * write, uint64 step_ns, uint64 working_bytes)
+{
+	if (stall->device_bytes == 0 || write->device_bytes < stall->device_bytes)
+		stall->device_bytes = write->device_bytes;
+	if (write->is_waiting && last->is_waiting && write->steps == last->steps &&
+		write->device_bytes - stall->device_bytes < working_bytes)
+		stall->lasted_ns += step_ns;
+	else
+	{
+		stall->lasted_ns = 0;
+		stall->device_bytes = write->device_bytes;
+	}
+}
+
 void
 health_observe(Health *health, const HealthSample *sample, uint64 limit_ns)
 {
-	uint64		step_ns = health->last.now_ns == 0 ? 0 : Min(sample->now_ns - health->last.now_ns, LONGEST_STEP_NS);
+	const HealthSample *last = &health->last;
+	uint64		step_ns = last->now_ns == 0 ? 0 : Min(sample->now_ns - last->now_ns, LONGEST_STEP_NS);
+	uint64		working_bytes = WORKING_DEVICE_RATE * (limit_ns / CLOCK_NS_PER_MS) / 1000;
 
-	time_commits(health, sample, step_ns, limit_ns);
-	note_slow_commits(health, step_ns, limit_ns);
-	for (int trouble = 0; trouble < HEALTH_TROUBLES; trouble++)
+	if (!trial_waits(last, sample, HEALTH_TRIAL_LOGGING))
+		health->logging_ns = sample->now_ns;
+	for (int i = 0; i < lengthof(troubles); i++)
 	{
-		uint64	   *lasted_ns = &health->lasted_ns[trouble];
-		bool		goes_on = persists(health, sample, (HealthTrouble) trouble);
+		uint64	   *lasted_ns = &health->lasted_ns[troubles[i]];
 
-		if (!health_is_slowness((HealthTrouble) trouble))
-			*lasted_ns = goes_on ? *lasted_ns + step_ns : 0;
-		else if (goes_on)
-			*lasted_ns = Min(*lasted_ns + step_ns, limit_ns + limit_ns / 4);
-		else
-			*lasted_ns -= Min(*lasted_ns, step_ns);
+		*lasted_ns = persists(health, sample, troubles[i]) ? *lasted_ns + step_ns : 0;
 	}
+	for (int i = 0; i < HEALTH_WRITES; i++)
+		watch_write(&health->stalls[i], &last->writes[i], &sample->writes[i], step_ns, working_bytes);
+	if (last->now_ns != 0 && sample->commits != last->commits)
+		health->committed_ns = sample->now_ns;
 	if (sample->connection == HEALTH_CONNECTION_ACCEPTED || sample->connection == HEALTH_CONNECTION_IGNORED)
 		health->has_connected = true;
 	health->last = *sample;
 }
 
-int
-health_severity(const Health *health, HealthTrouble trouble)
+bool
+health_has_committed(const Health *health, uint64 within_ns)
 {
-	if (trouble == TROUBLE_NONE || trouble == TROUBLE_EXHAUSTED || health_is_slowness(trouble))
-		return 0;
-
-	/*
-	 * A failing database or role has the lowest severity.  Otherwise a
-	 * database that fails on all nodes would hide their other troubles.
-	 */
-	if (trouble == TROUBLE_TARGET)
-		return HEALTH_SEVERITY_TARGET;
-	if (trouble == TROUBLE_TABLESPACE && health->last.failed_tablespaces > 0)
-		return Min(health->last.failed_tablespaces, HEALTH_SEVERITY_TABLESPACE_HANGS - 1);
-	return trouble == TROUBLE_TABLESPACE ? HEALTH_SEVERITY_TABLESPACE_HANGS : HEALTH_SEVERITY_SERVER;
+	return health->committed_ns != 0 && health->last.now_ns - health->committed_ns < within_ns;
 }
 
 bool
@@ -252,31 +196,49 @@ health_is_in_smart_shutdown(const Health *health)
 }
 
 /*
- * Returns the most severe trouble, that is, failure or slowness of the server, that has lasted for
- * lasted_ns, or TROUBLE_NONE.  A smart shutdown is not a transient condition, so it already counts
- * after SMART_SHUTDOWN_NS.
+ * Returns how severe a trouble other than a hanging write is.  A failing database or role ranks lowest.
+ * Otherwise a database that fails on all nodes would hide their other troubles.
  */
-HealthTrouble
-health_trouble(const Health *health, uint64 lasted_ns)
+static int
+severity_of(const Health *health, HealthTrouble trouble)
 {
-	HealthTrouble worst = TROUBLE_NONE;
-
-	for (int i = TROUBLE_NONE + 1; i < HEALTH_TROUBLES; i++)
-	{
-		HealthTrouble trouble = (HealthTrouble) i;
-		bool		is_smart = trouble == TROUBLE_STOPPING && health_is_in_smart_shutdown(health);
-
-		if (health->lasted_ns[trouble] >= (is_smart ? SMART_SHUTDOWN_NS : lasted_ns) &&
-			(worst == TROUBLE_NONE || health_severity(health, trouble) > health_severity(health, worst)))
-			worst = trouble;
-	}
-	return worst;
+	if (trouble == TROUBLE_EXHAUSTED)
+		return 0;
+	if (trouble == TROUBLE_TARGET)
+		return HEALTH_SEVERITY_TARGET;
+	if (trouble == TROUBLE_DISK && health->last.failed_tablespaces > 0)
+		return Min(health->last.failed_tablespaces, HEALTH_SEVERITY_TABLESPACE_HANGS - 1);
+	return HEALTH_SEVERITY_SERVER;
 }
 
-HealthTrouble
-health_slowness(const Health *health, uint64 lasted_ns)
+static void
+keep_worse(HealthFault * worst, HealthTrouble trouble, int severity, int hung_write)
 {
-	if (health->lasted_ns[TROUBLE_SLOW_DISK] >= lasted_ns)
-		return TROUBLE_SLOW_DISK;
-	return health->lasted_ns[TROUBLE_SLOW_LINK] >= lasted_ns ? TROUBLE_SLOW_LINK : TROUBLE_NONE;
+	HealthFault fault = {trouble, severity, hung_write};
+
+	if (worst->trouble == TROUBLE_NONE || severity > worst->severity ||
+		(severity == worst->severity && trouble < worst->trouble))
+		*worst = fault;
+}
+
+/* A smart shutdown is not a transient condition, so it already counts after SMART_SHUTDOWN_NS. */
+HealthFault
+health_fault(const Health *health, uint64 lasted_ns)
+{
+	HealthFault worst = {TROUBLE_NONE, 0, HEALTH_NO_WRITE};
+
+	for (int i = 0; i < lengthof(troubles); i++)
+	{
+		bool		is_smart = troubles[i] == TROUBLE_STOPPING && health_is_in_smart_shutdown(health);
+
+		if (health->lasted_ns[troubles[i]] >= (is_smart ? SMART_SHUTDOWN_NS : lasted_ns))
+			keep_worse(&worst, troubles[i], severity_of(health, troubles[i]), HEALTH_NO_WRITE);
+	}
+	for (int i = 0; i < HEALTH_WRITES; i++)
+	{
+		if (health->stalls[i].lasted_ns >= lasted_ns)
+			keep_worse(&worst, TROUBLE_DISK, health->last.writes[i].is_in_tablespace ?
+					   HEALTH_SEVERITY_TABLESPACE_HANGS : HEALTH_SEVERITY_SERVER, i);
+	}
+	return worst;
 }

@@ -1,15 +1,16 @@
 /*-------------------------------------------------------------------------
  *
  * health.h
- *		Judges a server's health by the service that its clients get.
+ *		Finds out whether a server makes progress for its clients.
  *
  * Elections need neither the disk nor the postmaster, so a leader keeps its lease when these fail.
- * The server is therefore judged by the steps that a client's work takes: it connects, starts a
- * session, logs, writes, and has its commit confirmed.  Each step has a measured outcome, and a step
- * that does not succeed is a *trouble*. The cause of a trouble plays no part here; health_words.c
- * looks at that, to explain the finding.
+ * The server is therefore judged by the steps that a client's work takes: it starts a session, logs,
+ * and writes to the server's volumes.  A step that makes no progress at all is a *trouble*.
  *
- * This file says which trouble a server has, and for how long. give_way.h decides what follows from
+ * Slowness is no trouble, because load can cause any amount of it; slowness.h only reports it.  In
+ * turn, load excuses no trouble: a step counts as making progress only by what it completes itself.
+ *
+ * This file says which trouble a server has, and for how long.  give_way.h decides what follows from
  * it.
  *
  * This code is pure: health_watch.h collects the measurements.
@@ -20,52 +21,34 @@
 #define PG_LEADER_HEALTH_H
 
 /*
- * The steps of a client's work that can fail or be slow on a server.  Of equally severe troubles, the
- * first in this list is reported, as it may be the cause of the later ones.  The values are part of
- * the wire format.
+ * The steps of a client's work that can fail on a server.  Of equally severe troubles, the first in
+ * this list is reported, as it may be the cause of the later ones.  The values are part of the wire
+ * format, in which version 0.5 uses the numbers between them.
  */
 typedef enum HealthTrouble
 {
 	TROUBLE_NONE = 0,
-	TROUBLE_ROOM,				/* there is no disk space for what clients
+	TROUBLE_ROOM = 1,			/* there is no disk space for what clients
 								 * write */
-	TROUBLE_DISK,				/* a write to a disk does not succeed */
-	TROUBLE_WAL,				/* the WAL that sessions wait for is not
-								 * written */
-	TROUBLE_LOG,				/* a session cannot write a line to the server
+	TROUBLE_DISK = 2,			/* the writes to a volume fail or hang */
+	TROUBLE_LOG = 4,			/* no session can write a line to the server
 								 * log */
-	TROUBLE_CONNECT,			/* a connection is not accepted */
-	TROUBLE_START,				/* a session does not start in time */
-	TROUBLE_STOPPING,			/* no session can start, because a shutdown
+	TROUBLE_SESSIONS = 6,		/* no session starts */
+	TROUBLE_STOPPING = 7,		/* no session can start, because a shutdown
 								 * has begun and makes no progress */
-	TROUBLE_TABLESPACE,			/* like TROUBLE_DISK, but only in tablespaces */
-	TROUBLE_TARGET,				/* like TROUBLE_START, but only for one
-								 * database or role */
-	TROUBLE_SLOW_DISK,			/* commits are slow, and so is the WAL's disk */
-	TROUBLE_SLOW_LINK,			/* commits are slow, and so is the network to
-								 * the standbys */
-	TROUBLE_SLOW_STANDBYS,		/* commits are slow, and so are the standbys'
-								 * disks */
-	TROUBLE_EXHAUSTED			/* a session does not start, because other
-								 * sessions have used up a resource */
+	TROUBLE_TARGET = 9,			/* no session of one database or role starts */
+	TROUBLE_EXHAUSTED = 13		/* no session starts, because other sessions
+								 * have used up a resource */
 } HealthTrouble;
-
-#define HEALTH_TROUBLES		(TROUBLE_EXHAUSTED + 1)
 
 /*
  * The severities by which nodes compare their troubles; a higher number is worse.  They are part of
- * the wire format. 0 means that every step succeeds, however slowly.  A number below 1000 is the count
+ * the wire format.  0 means that every step succeeds, however slowly.  A number below 1000 is the count
  * of tablespaces that accept no writes.
  */
 #define HEALTH_SEVERITY_TARGET				1
 #define HEALTH_SEVERITY_TABLESPACE_HANGS	1000
 #define HEALTH_SEVERITY_SERVER				1001
-
-/*
- * A sync counts as slow from this duration on, as does a round trip that exceeds its usual time by
- * this much.  No healthy disk needs as long.
- */
-#define HEALTH_SLOW_MS		50
 
 /* The result of the latest attempts to connect to this node's own server. */
 typedef enum HealthConnection
@@ -97,18 +80,42 @@ typedef enum HealthTrial
 								 * done, and so says nothing about the host */
 } HealthTrial;
 
+/*
+ * The writes that can be waiting at the same time, each on a volume of its own: a test write of each
+ * of the disk probe's children, and last the WAL that the server's processes wait for.
+ */
+#define HEALTH_TEST_WRITES	4
+#define HEALTH_WAL_WRITE	HEALTH_TEST_WRITES
+#define HEALTH_WRITES		(HEALTH_TEST_WRITES + 1)
+#define HEALTH_NO_WRITE		(-1)
+
+/* A write that may be waiting, and what its volume has completed so far. */
+typedef struct HealthWrite
+{
+	bool		is_waiting;
+	bool		is_in_tablespace;
+	uint64		steps;			/* changes whenever a write of the server to
+								 * that volume is seen to end */
+	uint64		device_bytes;	/* written by the volume's device, for
+								 * anybody; 0: not known */
+}			HealthWrite;
+
 /* The results of all probes of the server at one moment. */
 typedef struct HealthSample
 {
 	uint64		now_ns;
 
-	/* Connecting, starting and logging */
+	/* Starting a session, and logging */
 	HealthConnection connection;
-	bool		has_new_session;	/* a client's session has begun since the
-									 * last sample */
+	bool		has_new_session;	/* a client's backend has appeared since
+									 * the last sample */
+	uint32		starts;			/* number of clients' sessions that have
+								 * started, however late; wraps around */
 	HealthTrial trial;
 	uint32		trials;			/* number of finished trial sessions; wraps
 								 * around */
+	uint64		logged_ns;		/* when the newest line began that a session
+								 * is known to have finished */
 	bool		target_fails;
 
 	bool		is_stopping;	/* the postmaster has begun a shutdown */
@@ -116,38 +123,22 @@ typedef struct HealthSample
 								 * to exit */
 	bool		checkpointer_is_idle;
 
-	/* Writing, as the disk probe finds it */
+	/* Writing */
 	bool		lacks_room;		/* a disk is full, and not because of the
 								 * sessions' own files */
-	uint64		disk_steps;		/* number of steps that the probe has
-								 * completed */
-	bool		awaits_disk;	/* the probe is waiting for a disk */
-	bool		is_wal_disk;	/* that disk is the file system of pg_wal */
-	bool		is_tablespace;	/* the awaited directory is a tablespace */
 	bool		disk_fails;		/* the probe's last round has met an error */
 	int			failed_tablespaces; /* number of tablespaces with an error; 0
 									 * if another directory has failed too */
-
-	/* Writing and confirming, as the sessions find them */
-	uint64		flushed;		/* the position up to which WAL is flushed */
-	bool		awaits_wal;		/* a process waits for WAL to be written */
-	uint64		wal_io;			/* a value that changes whenever the I/O calls
-								 * in progress on WAL do */
-	int			committing;		/* number of sessions that wait for WAL or for
-								 * standbys */
+	HealthWrite writes[HEALTH_WRITES];
 	uint32		commits;		/* number of finished commits; wraps around */
-
-	/*
-	 * The times, in milliseconds, that this host's disk and network add to a
-	 * commit; 0: not known.
-	 */
-	uint32		sync_ms;
-	uint32		link_ms;		/* by how much a round trip exceeds its usual
-								 * time */
-	bool		standbys_are_slow;	/* too few standbys sync quickly */
-	bool		disk_is_busy;	/* the server's own load is known to keep the
-								 * disk busy; see load.h */
 } HealthSample;
+
+/* For how long a write has waited while its volume has completed next to nothing. */
+typedef struct HealthStall
+{
+	uint64		lasted_ns;
+	uint64		device_bytes;	/* when that time began */
+}			HealthStall;
 
 /* What is remembered of a server's health from sample to sample.  Initialize it to zero. */
 typedef struct Health
@@ -155,64 +146,47 @@ typedef struct Health
 	HealthSample last;
 	bool		has_connected;	/* the probe has connected once, so the server
 								 * does listen at the probed address */
+	uint64		committed_ns;	/* when a commit was last seen; 0: never */
+	uint64		logging_ns;		/* when the present trial was first seen
+								 * writing to the log */
 
 	/*
-	 * Exponentially decaying sums of the time that sessions have waited for
-	 * commits, and of the number of commits.  Their ratio is the mean
-	 * duration of a commit.
+	 * By trouble.  For TROUBLE_DISK, this is the time for which writes have
+	 * failed.
 	 */
-	double		waited_ns;
-	double		commits;
-	uint64		idle_ns;		/* time since a commit was last seen */
-	uint64		slow_left_ns;	/* remaining time for which commits still
-								 * count as slow */
-
-	uint64		lasted_ns[HEALTH_TROUBLES];
+	uint64		lasted_ns[TROUBLE_EXHAUSTED + 1];
+	HealthStall stalls[HEALTH_WRITES];
 } Health;
 
+/* A trouble of a server. */
+typedef struct HealthFault
+{
+	HealthTrouble trouble;
+	int			severity;		/* see the HEALTH_SEVERITY constants */
+	int			hung_write;		/* with TROUBLE_DISK, an index of
+								 * HealthSample.writes, or HEALTH_NO_WRITE if
+								 * writes fail instead */
+}			HealthFault;
+
 /*
- * Takes a new sample, and updates for how long each trouble has lasted. limit_ns is
+ * Takes a new sample, and updates for how long each trouble has lasted.  limit_ns is
  * pg_leader.stall_timeout.
  */
 extern void health_observe(Health *health, const HealthSample *sample, uint64 limit_ns);
 
-/* Returns the most severe trouble that has lasted for at least lasted_ns, or TROUBLE_NONE. */
-extern HealthTrouble health_trouble(const Health *health, uint64 lasted_ns);
+/* Returns the most severe trouble that has lasted for at least lasted_ns, which may be TROUBLE_NONE. */
+extern HealthFault health_fault(const Health *health, uint64 lasted_ns);
 
-/*
- * Returns TROUBLE_SLOW_DISK or TROUBLE_SLOW_LINK if it has lasted for at least lasted_ns, whatever
- * other troubles there are; otherwise TROUBLE_NONE.
- */
-extern HealthTrouble health_slowness(const Health *health, uint64 lasted_ns);
+/* Returns whether a commit has finished within that time before the last sample. */
+extern bool health_has_committed(const Health *health, uint64 within_ns);
 
-/* Returns how severe a trouble of this server is, on the scale of the HEALTH_SEVERITY constants. */
-extern int	health_severity(const Health *health, HealthTrouble trouble);
-
-/* Returns the mean duration of the clients' recent commits in milliseconds, or 0 if there were none. */
-extern uint32 health_commit_ms(const Health *health);
-
-/*
- * Returns whether commits have recently taken so long that it is worth finding out whether the host is
- * the reason.
- */
-extern bool health_commits_are_slow(const Health *health);
-
-/*
- * Returns whether clients have committed within the last second, and in less than HEALTH_SLOW_MS on
- * average.
- */
-extern bool health_commits_are_quick(const Health *health);
+/* Returns whether the test connection of the last sample shows that the server accepts none. */
+extern bool health_takes_no_connections(const Health *health);
 
 /*
  * Returns whether the server is in a smart shutdown, which refuses new sessions for as long as the old
  * ones last.
  */
 extern bool health_is_in_smart_shutdown(const Health *health);
-
-static inline bool
-health_is_slowness(HealthTrouble trouble)
-{
-	return trouble == TROUBLE_SLOW_DISK || trouble == TROUBLE_SLOW_LINK || trouble == TROUBLE_SLOW_STANDBYS;
-}
 
 #endif							/* PG_LEADER_HEALTH_H */

@@ -12,20 +12,17 @@
 #define PG_LEADER_HEALTH_PROBES_H
 
 #include "failover/health/disk_probe.h"
-#include "failover/health/link_probe.h"
 #include "failover/health/session_probe.h"
 
 typedef struct HealthProbes
 {
 	Health		health;
-	bool		standbys_are_slow;	/* set by the caller, and copied into the
-									 * next sample */
 
 	/* The latest results of the probes. */
 	const DiskProbe *disk;
 	SessionProbe session;
-	LinkProbe	link;
-	bool		knows_load;		/* the kernel counts the sessions' I/O */
+	int			committing;		/* number of sessions that wait for WAL or for
+								 * standbys */
 	uint64		complete_ns;	/* when every probe had first given a result;
 								 * 0: not yet */
 } HealthProbes;
@@ -41,9 +38,6 @@ extern void health_probes_begin(HealthProbes *probes, bool is_asked, SessionTarg
  * Starts the probes that are due, collects their results into a sample, and updates probes->health
  * with it. limit_ns is pg_leader.stall_timeout.
  */
-extern void health_probes_sample(HealthProbes *probes, const RaftNode *node, uint64 now_ns, uint64 limit_ns);
-
-/* Returns the number of standbys that a commit waits for. */
-extern int	health_probes_confirmations(void);
+extern void health_probes_sample(HealthProbes *probes, uint64 now_ns, uint64 limit_ns);
 
 #endif							/* PG_LEADER_HEALTH_PROBES_H */

@@ -1,13 +1,18 @@
 /*-------------------------------------------------------------------------
  *
  * health_words.c
- *		Puts into words what trouble a server has, and why it stays the leader.
+ *		Puts into words what trouble a server has, why it stays the leader, and what is slow.
  *
  *-------------------------------------------------------------------------
  */
 #include "postgres.h"
 
+#include "access/xlog_internal.h"
 #include "failover/health/health_words.h"
+#include "lib/stringinfo.h"
+
+/* So many slow volumes are named, and further ones are counted. */
+#define NAMED_VOLUMES	3
 
 /*
  * Rounds a time to one significant digit, so that a message that shows it does not change with each
@@ -24,11 +29,15 @@ round_ms(uint32 time_ms)
 }
 
 static const char *
-explain_disk(const DiskProbe *disk, bool in_tablespace)
+explain_disk(const DiskProbe *disk, int hung_write)
 {
-	if (disk->error != 0 && (disk->failed_tablespaces > 0) == in_tablespace)
-		return psprintf("It cannot write to directory \"%.120s\": %s.", disk->failed_directory, strerror(disk->error));
-	return psprintf("The disk of directory \"%.120s\" does not respond.", disk->directory);
+	if (hung_write == HEALTH_WAL_WRITE)
+		return "A write of WAL does not finish.";
+	if (hung_write != HEALTH_NO_WRITE)
+		return psprintf("The disk of directory \"%.120s\" does not respond.",
+						disk->children[hung_write].write.directory);
+	return psprintf("It cannot write to directory \"%.120s\": %s.", disk->round.failed_directory,
+					strerror(disk->round.error));
 }
 
 static const char *
@@ -42,30 +51,23 @@ explain_connection(HealthConnection connection)
 }
 
 const char *
-health_words_trouble(const HealthProbes *probes, HealthTrouble trouble)
+health_words_trouble(const HealthProbes *probes, HealthFault fault)
 {
 	const HealthSample *sample = &probes->health.last;
-	uint32		commit_ms = round_ms(health_commit_ms(&probes->health));
 
-	switch (trouble)
+	switch (fault.trouble)
 	{
 		case TROUBLE_NONE:
 			break;
 		case TROUBLE_ROOM:
 			return "One of its disks has no free space for what clients write.";
 		case TROUBLE_DISK:
-		case TROUBLE_TABLESPACE:
-			return explain_disk(probes->disk, trouble == TROUBLE_TABLESPACE);
-		case TROUBLE_WAL:
-			return "A write of WAL does not finish.";
+			return explain_disk(probes->disk, fault.hung_write);
 		case TROUBLE_LOG:
-			return sample->trial == HEALTH_TRIAL_LOGS_SLOWLY ? "Its sessions wait for the server log, which is slow." :
-				"Its sessions wait for the server log, which accepts no lines.";
-		case TROUBLE_CONNECT:
-			return explain_connection(sample->connection);
-		case TROUBLE_START:
-			if (sample->trial == HEALTH_TRIAL_STARTS_SLOWLY)
-				return "New sessions take a second or more to start.";
+			return "Its sessions wait for the server log, which accepts no lines.";
+		case TROUBLE_SESSIONS:
+			if (health_takes_no_connections(&probes->health))
+				return explain_connection(sample->connection);
 			return sample->trial == HEALTH_TRIAL_FAILS ? "It accepts no connections: new sessions fail to start." :
 				"It accepts no connections: new sessions hang while they start.";
 		case TROUBLE_STOPPING:
@@ -76,14 +78,6 @@ health_words_trouble(const HealthProbes *probes, HealthTrouble trouble)
 			return psprintf("New sessions of the role with OID %u fail to start in the database with OID %u,"
 							" as they do if a setting of either is broken.",
 							probes->session.failing_target.role, probes->session.failing_target.database);
-		case TROUBLE_SLOW_DISK:
-			return psprintf("Its commits take about %u ms, and a write to the disk of its WAL takes about %u ms.",
-							commit_ms, round_ms(sample->sync_ms));
-		case TROUBLE_SLOW_LINK:
-			return "Its commits are slow, and the network to its standbys loses or delays packets.";
-		case TROUBLE_SLOW_STANDBYS:
-			return psprintf("Its commits take about %u ms, and the disks of the standbys that confirm them are slow.",
-							commit_ms);
 		case TROUBLE_EXHAUSTED:
 			return "New sessions fail to start, as the others have used up a resource such as the lock table.";
 	}
@@ -96,27 +90,24 @@ health_words_verdict(HealthTrouble trouble, GiveWayVerdict verdict)
 	switch (verdict)
 	{
 		case STAY_WELL:
-		case GIVE_WAY:
+		case GIVE_WAY_AT_ONCE:
 			break;
 		case STAY_DISABLED:
 			return "It stays the leader because pg_leader.stall_timeout is 0.";
 		case STAY_PAUSED:
 			return "It stays the leader because the cluster is paused.";
 		case STAY_WORKLOAD:
-			return "It stays the leader because the workload would do the same on another node.";
-		case STAY_BUSY:
-			return "It stays the leader because it is busy, and the load would follow a failover.";
-		case STAY_FOLLOWED:
-			return "It stays the leader because this has followed the last failover, and so belongs to the workload.";
+			return trouble == TROUBLE_EXHAUSTED ?
+				"It stays the leader because the workload would do the same on another node." :
+				"It stays the leader because this has followed the last failover, and so belongs to the workload.";
 		case STAY_IRREPLACEABLE:
 			return "It stays the leader because no other node can take over.";
-		case STAY_UNANSWERED:
-			return "It stays the leader until a successor has checked its own server.";
 		case STAY_NO_BETTER:
-			return health_is_slowness(trouble) ? "It stays the leader because no successor would commit much faster." :
-				"It stays the leader because its successors have such a fault too.";
-		case STAY_UNCONFIRMED:
-			return "It stays the leader until further measurements confirm that a successor would do better.";
+			return "It stays the leader because its successors have such a fault too.";
+		case STAY_UNREADY:
+			return "It stays the leader until a successor has checked its own server, and is ready.";
+		case GIVE_WAY_BY_SWITCHOVER:
+			return "It still commits, and so leaves only by a switchover.";
 	}
 	return "";
 }
@@ -124,7 +115,55 @@ health_words_verdict(HealthTrouble trouble, GiveWayVerdict verdict)
 FindingCode
 health_words_finding(HealthTrouble trouble)
 {
-	if (health_is_slowness(trouble))
-		return FINDING_COMMITS_SLOW;
 	return trouble == TROUBLE_EXHAUSTED ? FINDING_RESOURCE_EXHAUSTED : FINDING_CANNOT_SERVE;
+}
+
+const char *
+health_words_slowness(const Slowness * slowness, SlowCause cause, const SlowVolumes * volumes)
+{
+	uint32		commit_ms = round_ms(slowness_commit_ms(slowness));
+	uint32		write_ms = round_ms(slowness_write_ms(volumes, XLOGDIR, slowness->last.now_ns));
+
+	switch (cause)
+	{
+		case SLOW_NOTHING:
+			break;
+		case SLOW_WAL_DISK:
+			if (write_ms == 0)
+				break;
+			return psprintf("Its commits take about %u ms, and a write to the disk of its WAL takes about %u ms.",
+							commit_ms, write_ms);
+		case SLOW_LINKS:
+			return "Its commits are slow, and the network to its standbys loses or delays packets.";
+		case SLOW_STANDBYS:
+			return psprintf("Its commits take about %u ms, and the disks of the standbys that confirm them are slow.",
+							commit_ms);
+		case SLOW_STARTS:
+			return "New sessions take a second or more to start.";
+		case SLOW_LOG:
+			return "Its sessions wait for the server log, which is slow.";
+	}
+	return "";
+}
+
+const char *
+health_words_volumes(const SlowVolumes * volumes, uint64 now_ns)
+{
+	StringInfoData text;
+	int			count = 0;
+
+	initStringInfo(&text);
+	for (int i = 0; i < SLOW_DIRECTORIES_MAX; i++)
+	{
+		const char *path = volumes->directories[i].path;
+
+		if (slowness_is_notable(volumes, i, now_ns) && count++ < NAMED_VOLUMES)
+			appendStringInfo(&text, "%s about %u ms on the volume of \"%.40s\"", count == 1 ? "A write takes" : ",",
+							 round_ms(slowness_write_ms(volumes, path, now_ns)), path);
+	}
+	if (count > NAMED_VOLUMES)
+		appendStringInfo(&text, ", and long on %d more", count - NAMED_VOLUMES);
+	if (count > 0)
+		appendStringInfoChar(&text, '.');
+	return text.data;
 }

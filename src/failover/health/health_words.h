@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * health_words.h
- *		Puts into words what trouble a server has, and why it stays the leader.
+ *		Puts into words what trouble a server has, why it stays the leader, and what is slow.
  *
  * This is the only place that looks at the causes of a trouble.  No decision depends on it.
  *
@@ -15,14 +15,18 @@
 #include "failover/health/health_probes.h"
 
 /*
- * health_words_trouble() describes a trouble, and health_words_verdict() says why the node stays the
- * leader in spite of it.  Each returns a sentence, constant or palloc'd, or "" if there is nothing to
- * say.
+ * health_words_trouble() describes a trouble, and health_words_verdict() says what the leader does
+ * about it.  Like the functions below, each returns a sentence, constant or palloc'd, or "" if there is
+ * nothing to say.
  */
-extern const char *health_words_trouble(const HealthProbes *probes, HealthTrouble trouble);
+extern const char *health_words_trouble(const HealthProbes *probes, HealthFault fault);
 extern const char *health_words_verdict(HealthTrouble trouble, GiveWayVerdict verdict);
 
 /* Returns the code of the finding under which a trouble is reported. */
 extern FindingCode health_words_finding(HealthTrouble trouble);
+
+/* Describe why commits or sessions are slow, and which volumes are. */
+extern const char *health_words_slowness(const Slowness * slowness, SlowCause cause, const SlowVolumes * volumes);
+extern const char *health_words_volumes(const SlowVolumes * volumes, uint64 now_ns);
 
 #endif							/* PG_LEADER_HEALTH_WORDS_H */

@@ -1,27 +1,14 @@
 /*-------------------------------------------------------------------------
  *
  * kernel_counters.h
- *		Reads the kernel's statistics on the processor time and the I/O of the server's processes.
+ *		Reads the kernel's statistics on the processor time of a process, and on the writes of a device.
  *
- * The probes need these figures to tell a host that is slow from one that is merely busy.
+ * The kernel has these figures in memory, so reading them never waits for a disk.
  *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_KERNEL_COUNTERS_H
 #define PG_LEADER_KERNEL_COUNTERS_H
-
-#include "failover/health/load.h"
-
-/*
- * A server process whose I/O is to be counted.  Reads are counted for every process, since background
- * processes read on behalf of sessions too.  Writes are counted only for sessions, since the other
- * processes write only data that the standbys write as well.
- */
-typedef struct CountedProcess
-{
-	pid_t		pid;
-	bool		is_session;
-} CountedProcess;
 
 /*
  * The times that a process has accumulated since its start.  Both are 0 if the kernel does not provide
@@ -37,9 +24,9 @@ typedef struct ProcessorTimes
 extern ProcessorTimes kernel_counters_processor(void);
 
 /*
- * Returns the bytes read and written by the postmaster, by the children that it has reaped, and by the
- * given processes.
+ * Returns how many bytes the block device with that number, as in st_dev, has written since the host
+ * started.  Returns 0 for a file system that has no device of its own, such as NFS, ZFS or Btrfs.
  */
-extern LoadCounters kernel_counters_load(const CountedProcess *processes, int process_count);
+extern uint64 kernel_counters_written(uint64 device);
 
 #endif							/* PG_LEADER_KERNEL_COUNTERS_H */

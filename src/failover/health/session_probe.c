@@ -47,22 +47,27 @@ serves_client(void)
 }
 
 /*
- * A transaction callback of clients' sessions: counts the commits that have written, and counts the
- * session's start.  A session starts in its first transaction, so the first commit marks the start.  A
- * late start is counted as a failed one.
+ * A transaction callback that counts the commits that have written, including those of subscriptions
+ * and other background workers, and the start of a client's session.  A session starts in its first
+ * transaction, so the first commit marks the start.  A late start also counts as a failed one.
  */
 static void
 watch_transaction(XactEvent event, void *arg)
 {
-	if ((event != XACT_EVENT_COMMIT && event != XACT_EVENT_PREPARE) || !serves_client())
+	bool		is_late;
+
+	if ((event != XACT_EVENT_COMMIT && event != XACT_EVENT_PREPARE) || shared_state == NULL)
 		return;
-	if (TransactionIdIsValid(GetTopTransactionIdIfAny()))
+	if (TransactionIdIsValid(GetTopTransactionIdIfAny()) && MyBackendType != B_AUTOVAC_WORKER)
 		(void) pg_atomic_fetch_add_u32(&SIGNS->commits, 1);
-	if (has_started)
+	if (has_started || !serves_client())
 		return;
 	has_started = true;
+	is_late = trial_session_is_late(0);
 	pg_atomic_write_u64(&SIGNS->early_line_ns, 0);
-	(void) pg_atomic_fetch_add_u32(trial_session_is_late(0) ? &SIGNS->failed : &SIGNS->started, 1);
+	(void) pg_atomic_fetch_add_u32(is_late ? &SIGNS->late : &SIGNS->started, 1);
+	if (is_late)
+		(void) pg_atomic_fetch_add_u32(&SIGNS->failed, 1);
 }
 
 /*
@@ -87,21 +92,23 @@ watch_exit(void)
 
 /*
  * A log hook that records in shared memory when a client's backend is about to write a message to the
- * log, and adds up the messages' sizes.  PostgreSQL has no hook for when the write is done.
+ * log.  PostgreSQL has no hook for when the write is done, but the next message shows that it is.
  */
 static void
 watch_line(const ErrorData *line)
 {
+	static uint64 former_ns = 0;
 	uint64		none = 0;
 
 	if (!line->output_to_server || !client_port_exists() || shared_state == NULL)
 		return;
-	if (line->message != NULL)
-		(void) pg_atomic_fetch_add_u64(&SIGNS->logged_bytes, strlen(line->message));
+	if (former_ns > pg_atomic_read_u64(&SIGNS->finished_line_ns))
+		pg_atomic_write_u64(&SIGNS->finished_line_ns, former_ns);
+	former_ns = clock_now_ns();
 	if (process_table_has_self())
-		pg_atomic_write_u64(&SIGNS->line_ns, clock_now_ns());
+		pg_atomic_write_u64(&SIGNS->line_ns, former_ns);
 	else if (!has_started)
-		(void) pg_atomic_compare_exchange_u64(&SIGNS->early_line_ns, &none, clock_now_ns());
+		(void) pg_atomic_compare_exchange_u64(&SIGNS->early_line_ns, &none, former_ns);
 }
 
 void
@@ -246,16 +253,13 @@ poll_general(bool begin, bool stands_still, uint64 now_ns)
 
 /*
  * Returns the state of the trial sessions, which test whether any session can start and log: the last
- * result if that is bad and still holds, and otherwise the progress of the running trial, or
+ * result if that is a failure and still holds, and otherwise the progress of the running trial, or
  * HEALTH_TRIAL_WORKS if none runs.
  */
 static HealthTrial
-general_state(uint64 now_ns, uint64 recent_ns)
+general_state(bool is_recent)
 {
-	bool		is_recent = now_ns - general.ended_ns < recent_ns;
-	bool		is_bad = is_failed_start(general.outcome) || general.outcome == HEALTH_TRIAL_LOGS_SLOWLY;
-
-	if (general.outcome == HEALTH_TRIAL_FAILS || general.outcome == HEALTH_TRIAL_STARTS_SLOWLY || (is_bad && is_recent))
+	if (general.outcome == HEALTH_TRIAL_FAILS || (general.outcome == HEALTH_TRIAL_EXHAUSTED && is_recent))
 		return general.outcome;
 	if (general.trial.handle == NULL)
 		return HEALTH_TRIAL_WORKS;
@@ -326,10 +330,14 @@ session_probe_poll(bool begin, bool stands_still, uint64 recent_ns)
 {
 	uint64		now_ns = clock_now_ns();
 	SessionProbe probe = {0};
+	bool		is_recent;
 
 	poll_general(begin, stands_still, now_ns);
 	poll_suspect(begin);
-	probe.trial = general_state(now_ns, recent_ns);
+	is_recent = now_ns - general.ended_ns < recent_ns;
+	probe.trial = general_state(is_recent);
+	probe.starts_slowly = general.outcome == HEALTH_TRIAL_STARTS_SLOWLY;
+	probe.logs_slowly = general.outcome == HEALTH_TRIAL_LOGS_SLOWLY && is_recent;
 	probe.trials = general.count;
 	probe.is_under_way = general.trial.handle != NULL || suspect.trial.handle != NULL || awaits_replay();
 	if (suspect.fails)

@@ -27,7 +27,10 @@
 typedef struct SessionProbe
 {
 	HealthTrial trial;			/* state of the trial sessions that test the
-								 * server as a whole */
+								 * server as a whole; never one of the slow
+								 * outcomes */
+	bool		starts_slowly;	/* the last such trial has started slowly */
+	bool		logs_slowly;	/* a recent one has logged slowly */
 	uint32		trials;			/* number of such trials that have ended */
 	bool		is_under_way;	/* a trial is running or pending, for the
 								 * whole server or for a target */

@@ -473,6 +473,7 @@ begin_turn(Turn *turn)
 	turn->life = lifecycle_read();
 	turn->granted_timeline = pg_atomic_read_u64(&shared_state->failover.granted_timeline);
 	turn->now_ns = clock_now_ns();
+	pg_atomic_write_u64(&shared_state->failover.turned_ns, turn->now_ns);
 	if (!shared_state_read(&turn->published))
 		return false;
 	turn->leader_id = turn->published.raft.leader_id;

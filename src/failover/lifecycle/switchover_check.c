@@ -20,6 +20,7 @@
 #include "failover/wal/wal_end.h"
 #include "guc_values.h"
 #include "port/clock.h"
+#include "process/log_relay.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
 
@@ -572,8 +573,17 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 		for (int32 id = 0; id < members_count(); id++)
 			mark_lag(&lags[id], turn->now_ns, false);
 	}
+
+	/*
+	 * A primary that gives way makes no checkpoint, which could hang on the
+	 * very volume that is at fault.  For the same reason, this process no
+	 * longer waits for the log.
+	 */
+	if (stage == STAGE_RESTART && switchover->gives_way)
+		log_relay_begin();
 	if (stage == STAGE_CHECKPOINT)
-		checkpoint = !is_prepared && checkpoint_is_old() ? checkpoint_request() : InvalidXLogRecPtr;
+		checkpoint = !is_prepared && !switchover->gives_way && checkpoint_is_old() ?
+			checkpoint_request() : InvalidXLogRecPtr;
 	if (stage == STAGE_TRANSACTIONS)
 		sessions_watch_transactions(false);
 	if (stage == STAGE_REPLAY || stage == STAGE_DONE)

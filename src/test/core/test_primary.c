@@ -527,6 +527,7 @@ test_switchover_waits_for_the_last_record(void **state)
 	assert_int_equal(switch_over(&core, 2, RAFT_REASON_STEP_DOWN), RAFT_NOT_ELIGIBLE);
 	acknowledge_at(&core, 2, 6, 499);
 	assert_int_equal(switch_over(&core, 2, RAFT_REASON_STALLED), RAFT_INVALID);
+	assert_int_equal(switch_over(&core, 2, RAFT_REASON_UNHEALTHY), RAFT_NOT_ELIGIBLE);
 	core_tick(&core, core.now_ns);
 	core_tick(&core, core.now_ns);
 	assert_int_equal(core_count_sent(&core, RAFT_MESSAGE_HEARTBEAT, 2), 0);

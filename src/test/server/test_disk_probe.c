@@ -1,12 +1,12 @@
 /*-------------------------------------------------------------------------
  *
  * test_disk_probe.c
- *		Unit tests of which errors count as the fault of a disk.
+ *		Unit tests of where the probe of the disks writes, and which errors count as faults.
  *
  * If this broke, a full disk would cause a failover, or a broken one would not.
  *
- * The probe's child runs inside the test's process, with real directories.  Its syncs fail in the
- * directories that a test chooses.
+ * The probe's children run inside the test's process, with real directories.  Their syncs fail in the
+ * directories that a test chooses, and a child hangs if the test does not run it.
  *
  *-------------------------------------------------------------------------
  */
@@ -18,6 +18,7 @@
 
 #include <cmocka.h>
 
+#include "common/relpath.h"
 #include "error_fixture.h"
 #include "failover/health/disk_probe.h"
 #include "failover/server/shutdown.h"
@@ -30,8 +31,22 @@ MemoryContext TopMemoryContext;
 MemoryContext CurrentMemoryContext;
 
 static const ChildPlan *child;
-static bool is_round_requested;
-static DiskProbe last_report;
+static const DiskProbe *probe;
+
+/* The requests that a child has yet to receive, and its reports that the ticker has yet to receive. */
+typedef struct Channel
+{
+	char		request[8 * MAXPGPATH];
+	bool		has_request;
+	char		reports[32][4 * MAXPGPATH];
+	int			sent;
+	int			received;
+}			Channel;
+
+static Channel channels[HEALTH_TEST_WRITES];
+static int	started_children;
+static bool is_in_child;
+static int	syncs;
 
 /* Syncs fail with that errno in files whose path contains that text. */
 static const char *failing_place;
@@ -53,6 +68,7 @@ fdatasync(int fd)
 	char		path[MAXPGPATH] = "";
 
 	assert_true(readlink(psprintf("/proc/self/fd/%d", fd), path, sizeof(path) - 1) > 0);
+	syncs++;
 	errno = failing_errno;
 	return failing_errno != 0 && strstr(path, failing_place) != NULL ? -1 : 0;
 }
@@ -82,25 +98,23 @@ shutdown_has_begun(void)
 	return false;
 }
 
-LoadCounters
-kernel_counters_load(const CountedProcess *processes, int process_count)
-{
-	LoadCounters counters = {0};
-
-	return counters;
-}
-
 bool
 job_start(Job *job, const ChildPlan *plan)
 {
 	child = plan;
-	return true;
+	job->socket = started_children++;
+	return job->is_running = true;
 }
 
 JobStatus
 job_receive(Job *job, void *report, size_t size)
 {
-	return JOB_IS_SILENT;
+	Channel    *channel = &channels[job->socket];
+
+	if (channel->received == channel->sent)
+		return JOB_IS_SILENT;
+	memcpy(report, channel->reports[channel->received++], size);
+	return JOB_HAS_REPORTED;
 }
 
 void
@@ -108,23 +122,34 @@ job_end(Job *job, uint64 since_ns)
 {
 }
 
-/* The child gets one request, for a round without processes, and then the end of its input. */
+/* A child gets the last request, and then the end of its input. */
 bool
 child_process_receive(int fd, void *data, size_t length)
 {
-	bool		has_input = is_round_requested || length == 0;
+	bool		has_request = channels[fd].has_request;
 
-	memset(data, 0, length);
-	is_round_requested = false;
-	return has_input;
+	memcpy(data, channels[fd].request, length);
+	channels[fd].has_request = false;
+	return has_request;
 }
 
 bool
 child_process_send(int fd, const void *data, size_t length)
 {
-	if (length == sizeof(last_report))
-		memcpy(&last_report, data, length);
+	Channel    *channel = &channels[fd];
+
+	memcpy(is_in_child ? channel->reports[channel->sent++] : channel->request, data, length);
+	channel->has_request = !is_in_child;
 	return true;
+}
+
+static void
+run_child(int index)
+{
+	channels[index].sent = channels[index].received = syncs = 0;
+	is_in_child = true;
+	child->run(index, NULL);
+	is_in_child = false;
 }
 
 static int
@@ -137,9 +162,10 @@ set_up(void **state)
 	for (int i = 1; i <= 2; i++)
 	{
 		assert_int_equal(mkdir(psprintf("space%d", i), 0700), 0);
+		assert_int_equal(mkdir(psprintf("space%d/" TABLESPACE_VERSION_DIRECTORY, i), 0700), 0);
 		assert_int_equal(symlink(psprintf("../space%d", i), psprintf("pg_tblspc/%d", i)), 0);
 	}
-	(void) disk_probe_poll(true, NULL, 0);
+	probe = disk_probe_poll(false);
 	return 0;
 }
 
@@ -154,14 +180,14 @@ tear_down(void **state)
 static int
 probe_with(const char *place, int error_number)
 {
-	uint64		rounds = last_report.rounds;
+	uint64		rounds = probe->rounds;
 
 	failing_place = place;
 	failing_errno = error_number;
-	is_round_requested = true;
-	child->run(-1, NULL);
-	assert_int_equal(last_report.rounds, rounds + 1);
-	return last_report.error;
+	(void) disk_probe_poll(true);
+	run_child(0);
+	assert_int_equal(disk_probe_poll(false)->rounds, rounds + 1);
+	return probe->round.error;
 }
 
 static const char *const places[] = {"/" XLOGDIR "/", "/state/", "/space1/", "/"};
@@ -193,18 +219,65 @@ static void
 test_tablespaces_count_only_if_nothing_else_fails(void **state)
 {
 	assert_int_equal(probe_with("/space2/", EIO), EIO);
-	assert_string_equal(last_report.failed_directory, "pg_tblspc/2");
-	assert_int_equal(last_report.failed_tablespaces, 1);
+	assert_string_equal(probe->round.failed_directory, "pg_tblspc/2/" TABLESPACE_VERSION_DIRECTORY);
+	assert_int_equal(probe->round.failed_tablespaces, 1);
 	assert_int_equal(probe_with("/space", EIO), EIO);
-	assert_int_equal(last_report.failed_tablespaces, 2);
+	assert_int_equal(probe->round.failed_tablespaces, 2);
 	assert_int_equal(probe_with("/", EIO), EIO);
-	assert_string_equal(last_report.failed_directory, XLOGDIR);
-	assert_int_equal(last_report.failed_tablespaces, 0);
+	assert_string_equal(probe->round.failed_directory, XLOGDIR);
+	assert_int_equal(probe->round.failed_tablespaces, 0);
+}
+
+/* The top directory of a new volume belongs to root. */
+static void
+test_only_the_servers_own_directory_is_written(void **state)
+{
+	disk_probe_rest();
+	run_child(0);
+	assert_int_equal(chmod("space1", 0500), 0);
+	assert_int_equal(probe_with("/", 0), 0);
+	assert_int_equal(syncs, 5);
+	assert_int_equal(chmod("space1", 0700), 0);
+	assert_int_equal(probe_with("/space1/" TABLESPACE_VERSION_DIRECTORY "/", EIO), EIO);
+}
+
+static void
+test_waiting_child_hides_no_other_volume(void **state)
+{
+	char		other[] = "/dev/shm/pg_leader-probe.XXXXXX";
+	struct stat own;
+	struct stat others;
+	int			sent;
+
+	/* The first child has not come back from its write in pg_wal. */
+	failing_errno = 0;
+	(void) disk_probe_poll(true);
+	run_child(0);
+	sent = channels[0].sent;
+	channels[0].sent = 2;
+
+	assert_non_null(mkdtemp(other));
+	assert_int_equal(mkdir(psprintf("%s/" TABLESPACE_VERSION_DIRECTORY, other), 0700), 0);
+	assert_int_equal(symlink(other, "pg_tblspc/3"), 0);
+	assert_int_equal(stat(".", &own) + stat(other, &others), 0);
+	(void) disk_probe_poll(true);
+	run_child(1);
+	assert_int_equal(rmdir(psprintf("%s/" TABLESPACE_VERSION_DIRECTORY, other)) + rmdir(other), 0);
+	assert_int_equal(unlink("pg_tblspc/3"), 0);
+
+	/* The second child writes to all volumes but that one. */
+	assert_int_equal(syncs, own.st_dev != others.st_dev);
+	assert_false(disk_probe_poll(false)->children[1].is_under_way);
+	assert_true(probe->children[0].is_under_way);
+	assert_string_equal(probe->children[0].write.directory, XLOGDIR);
+	channels[0].sent = sent;
+	assert_false(disk_probe_poll(false)->children[0].is_under_way);
 }
 
 static void
 test_dropped_tablespace_is_no_fault(void **state)
 {
+	assert_int_equal(rmdir("space1/" TABLESPACE_VERSION_DIRECTORY), 0);
 	assert_int_equal(rmdir("space1"), 0);
 	assert_int_equal(probe_with("/space1/", EIO), 0);
 	assert_int_equal(unlink("pg_tblspc/1"), 0);
@@ -219,6 +292,8 @@ main(void)
 		cmocka_unit_test(test_lack_of_space_or_memory_is_no_fault),
 		cmocka_unit_test(test_other_errors_are_faults_while_they_last),
 		cmocka_unit_test(test_tablespaces_count_only_if_nothing_else_fails),
+		cmocka_unit_test(test_only_the_servers_own_directory_is_written),
+		cmocka_unit_test(test_waiting_child_hides_no_other_volume),
 		cmocka_unit_test(test_dropped_tablespace_is_no_fault),
 	};
 

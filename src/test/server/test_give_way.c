@@ -28,12 +28,12 @@ set_up(void **state)
 	memset(&facts, 0, sizeof(facts));
 	facts.now_ns = 1000 * CLOCK_NS_PER_S;
 	facts.limit_ns = LIMIT_S * CLOCK_NS_PER_S;
-	facts.is_replaceable = true;
-	facts.successor = facts.confirmations = 1;
+	facts.is_replaceable = facts.can_switch_over = true;
+	facts.successor = 1;
 	facts.node_count = 3;
 	for (int id = 0; id < 5; id++)
 	{
-		NodeHealth	well = {RAFT_ANSWER_GIVEN, 0, 2, 1, RAFT_ROOM_ENOUGH, true};
+		NodeHealth	well = {RAFT_ANSWER_GIVEN, 0, RAFT_ROOM_ENOUGH, true};
 
 		facts.nodes[id] = well;
 	}
@@ -44,11 +44,8 @@ set_up(void **state)
 static void
 suffer(HealthTrouble trouble)
 {
-	bool		is_slow = health_is_slowness(trouble);
-
 	facts.trouble = facts.nascent = trouble;
-	facts.slowness = is_slow ? trouble : TROUBLE_NONE;
-	facts.nodes[0].severity = is_slow || trouble == TROUBLE_NONE ? 0 : HEALTH_SEVERITY_SERVER;
+	facts.nodes[0].severity = trouble == TROUBLE_NONE ? 0 : HEALTH_SEVERITY_SERVER;
 }
 
 /* Measures and decides once a second, and returns the last verdict. */
@@ -70,7 +67,7 @@ test_obstacles(void **state)
 {
 	assert_int_equal(pass(100), STAY_WELL);
 	suffer(TROUBLE_DISK);
-	assert_int_equal(pass(2), GIVE_WAY);
+	assert_int_equal(pass(2), GIVE_WAY_AT_ONCE);
 	facts.is_replaceable = false;
 	assert_int_equal(pass(1), STAY_IRREPLACEABLE);
 	facts.is_paused = true;
@@ -82,40 +79,33 @@ test_obstacles(void **state)
 static void
 test_only_a_lesser_trouble_is_better(void **state)
 {
-	suffer(TROUBLE_TABLESPACE);
+	suffer(TROUBLE_DISK);
 	facts.nodes[0].severity = facts.nodes[2].severity = 2;
 	for (uint32 severity = 0; severity <= 3; severity++)
 	{
 		facts.nodes[1].severity = severity;
-		assert_int_equal(pass(100), severity < 2 ? GIVE_WAY : STAY_NO_BETTER);
+		assert_int_equal(pass(100), severity < 2 ? GIVE_WAY_AT_ONCE : STAY_NO_BETTER);
 	}
 
 	/* The better node is not yet the one that would be asked. */
 	facts.nodes[2].severity = 0;
-	assert_int_equal(pass(100), STAY_UNCONFIRMED);
+	assert_int_equal(pass(100), STAY_UNREADY);
 	facts.successor = 2;
-	assert_int_equal(pass(1), GIVE_WAY);
+	assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
 }
 
 static void
 test_unknown_is_not_better(void **state)
 {
 	facts.nodes[2].confirms = false;
-	suffer(TROUBLE_START);
+	suffer(TROUBLE_SESSIONS);
 	facts.nodes[1].answer = RAFT_ANSWER_PENDING;
-	assert_int_equal(pass(100), STAY_UNANSWERED);
+	assert_int_equal(pass(100), STAY_UNREADY);
 
 	/* During an upgrade, the primary gives way as it used to, and no more. */
 	facts.nodes[1].answer = RAFT_ANSWER_NEVER;
-	assert_int_equal(pass(2), GIVE_WAY);
+	assert_int_equal(pass(2), GIVE_WAY_AT_ONCE);
 	suffer(TROUBLE_TARGET);
-	assert_int_equal(pass(100), STAY_NO_BETTER);
-	suffer(TROUBLE_SLOW_DISK);
-	facts.nodes[0].sync_ms = 700;
-	assert_int_equal(pass(100), STAY_NO_BETTER);
-	facts.nodes[1].answer = RAFT_ANSWER_GIVEN;
-	facts.nodes[2].confirms = true;
-	facts.nodes[1].link_ms = facts.nodes[2].link_ms = 0;
 	assert_int_equal(pass(100), STAY_NO_BETTER);
 }
 
@@ -123,10 +113,10 @@ static void
 test_trouble_is_measured_after_the_answer(void **state)
 {
 	suffer(TROUBLE_TARGET);
-	assert_int_equal(pass(1), STAY_UNCONFIRMED);
+	assert_int_equal(pass(1), STAY_UNREADY);
 	facts.now_ns += 100 * CLOCK_NS_PER_S;
-	assert_int_equal(give_way_decide(&memory, &facts), STAY_UNCONFIRMED);
-	assert_int_equal(pass(1), GIVE_WAY);
+	assert_int_equal(give_way_decide(&memory, &facts), STAY_UNREADY);
+	assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
 }
 
 static void
@@ -137,108 +127,98 @@ test_successor_needs_room(void **state)
 	for (int room = RAFT_ROOM_UNTOLD; room <= RAFT_ROOM_NONE; room++)
 	{
 		facts.nodes[1].room = (RaftRoom) room;
-		assert_int_equal(pass(100), room == RAFT_ROOM_ENOUGH || room == RAFT_ROOM_LOW ? GIVE_WAY : STAY_NO_BETTER);
+		assert_int_equal(pass(100), room == RAFT_ROOM_ENOUGH || room == RAFT_ROOM_LOW ? GIVE_WAY_AT_ONCE : STAY_NO_BETTER);
 	}
 	suffer(TROUBLE_DISK);
 	assert_int_equal(pass(100), STAY_NO_BETTER);
 }
 
 static void
-test_successor_has_to_be_much_faster_for_a_while(void **state)
+test_primary_that_commits_makes_a_switchover(void **state)
 {
-	suffer(TROUBLE_SLOW_DISK);
-	facts.nodes[1].sync_ms = facts.nodes[2].sync_ms = 20;
-
-	/* A commit would take 20 + 1 + 20 ms there. */
-	facts.nodes[0].sync_ms = 3 * 41 - 21 - 1;
-	assert_int_equal(pass(100), STAY_NO_BETTER);
-	facts.nodes[0].sync_ms++;
-	assert_int_equal(pass(LIMIT_S / 2), STAY_UNCONFIRMED);
-	assert_int_equal(pass(1), GIVE_WAY);
+	suffer(TROUBLE_DISK);
+	facts.still_commits = facts.is_successor_ready = true;
+	assert_int_equal(pass(100), GIVE_WAY_BY_SWITCHOVER);
+	facts.still_commits = facts.is_successor_ready = false;
+	assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
 }
 
 static void
-test_successor_needs_quick_standbys_too(void **state)
+test_without_a_switchover_the_successor_has_to_be_ready(void **state)
 {
-	suffer(TROUBLE_SLOW_DISK);
-	facts.nodes[0].sync_ms = facts.nodes[2].sync_ms = 700;
-	assert_int_equal(pass(100), STAY_NO_BETTER);
-
-	facts.node_count = 5;
-	facts.confirmations = 2;
-	assert_int_equal(pass(100), GIVE_WAY);
-	facts.nodes[4].confirms = false;
-	assert_int_equal(pass(100), STAY_NO_BETTER);
+	suffer(TROUBLE_DISK);
+	facts.still_commits = true;
+	facts.can_switch_over = false;
+	assert_int_equal(pass(100), STAY_UNREADY);
+	facts.is_successor_ready = true;
+	assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
 }
 
 static void
-test_link_that_all_share(void **state)
+test_switchover_lasts_while_its_successor_is_better(void **state)
 {
-	suffer(TROUBLE_SLOW_LINK);
-	facts.nodes[0].link_ms = 300;
-	facts.nodes[1].link_ms = facts.nodes[2].link_ms = 200;
-	assert_int_equal(pass(100), STAY_NO_BETTER);
-	facts.nodes[1].link_ms = 1;
-	assert_int_equal(pass(100), GIVE_WAY);
-}
-
-/* Or a broken tablespace on all nodes would hide a slow disk. */
-static void
-test_slowness_counts_beside_a_shared_trouble(void **state)
-{
-	suffer(TROUBLE_TABLESPACE);
-	facts.nodes[0].severity = facts.nodes[1].severity = facts.nodes[2].severity = 1;
-	facts.nodes[0].sync_ms = 700;
-	assert_int_equal(pass(100), STAY_NO_BETTER);
-	facts.slowness = TROUBLE_SLOW_DISK;
-	assert_int_equal(pass(100), GIVE_WAY);
-	facts.is_busy = true;
-	assert_int_equal(pass(100), STAY_NO_BETTER);
+	suffer(TROUBLE_DISK);
+	facts.still_commits = true;
+	facts.nodes[2].answer = RAFT_ANSWER_PENDING;
+	assert_true(give_way_goes_on(&memory, pass(2), 1));
+	facts.successor = 2;
+	assert_true(give_way_goes_on(&memory, pass(1), 1));
+	assert_false(give_way_goes_on(&memory, pass(1), 2));
+	facts.is_paused = true;
+	assert_false(give_way_goes_on(&memory, pass(1), 1));
+	facts.is_paused = false;
+	suffer(TROUBLE_NONE);
+	assert_false(give_way_goes_on(&memory, pass(1), 1));
 }
 
 static void
-test_load_excuses_only_slowness(void **state)
+test_exhausted_server_stays(void **state)
 {
-	facts.is_busy = true;
-	facts.nodes[0].sync_ms = 700;
-	suffer(TROUBLE_SLOW_DISK);
-	assert_int_equal(pass(100), STAY_BUSY);
 	suffer(TROUBLE_EXHAUSTED);
 	assert_int_equal(pass(100), STAY_WORKLOAD);
-	suffer(TROUBLE_DISK);
-	assert_int_equal(pass(2), GIVE_WAY);
 }
 
 static void
 test_trouble_that_follows_stays(void **state)
 {
-	give_way_begin(&memory, TROUBLE_START, facts.now_ns);
+	give_way_begin(&memory, TROUBLE_SESSIONS, facts.now_ns);
 	assert_int_equal(pass(3 * LIMIT_S - 1), STAY_WELL);
-	suffer(TROUBLE_START);
-	assert_int_equal(pass(10000), STAY_FOLLOWED);
+	suffer(TROUBLE_SESSIONS);
+	assert_int_equal(pass(10000), STAY_WORKLOAD);
 
 	/* Also if it comes and goes. */
 	suffer(TROUBLE_NONE);
 	(void) pass(30 * LIMIT_S - 1);
-	suffer(TROUBLE_START);
-	assert_int_equal(pass(2), STAY_FOLLOWED);
+	suffer(TROUBLE_SESSIONS);
+	assert_int_equal(pass(2), STAY_WORKLOAD);
 
 	suffer(TROUBLE_NONE);
 	(void) pass(30 * LIMIT_S);
-	suffer(TROUBLE_START);
-	assert_int_equal(pass(2), GIVE_WAY);
+	suffer(TROUBLE_SESSIONS);
+	assert_int_equal(pass(2), GIVE_WAY_AT_ONCE);
+}
+
+static void
+test_dead_volume_is_left_again(void **state)
+{
+	give_way_begin(&memory, TROUBLE_DISK, facts.now_ns);
+	suffer(TROUBLE_DISK);
+	facts.still_commits = true;
+	assert_int_equal(pass(100), STAY_WORKLOAD);
+	facts.still_commits = false;
+	assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
 }
 
 static void
 test_later_or_other_trouble_has_not_followed(void **state)
 {
-	give_way_begin(&memory, TROUBLE_START, facts.now_ns);
+	give_way_begin(&memory, TROUBLE_SESSIONS, facts.now_ns);
 	suffer(TROUBLE_DISK);
-	assert_int_equal(pass(2), GIVE_WAY);
+	assert_int_equal(pass(2), GIVE_WAY_AT_ONCE);
 	suffer(TROUBLE_NONE);
 	(void) pass(3 * LIMIT_S - 2);
-	suffer(TROUBLE_START);
-	assert_int_equal(pass(2), GIVE_WAY);
+	suffer(TROUBLE_SESSIONS);
+	assert_int_equal(pass(2), GIVE_WAY_AT_ONCE);
 }
 
 static void
@@ -251,13 +231,13 @@ test_good_service_ends_the_suspicion(void **state)
 		suffer(TROUBLE_NONE);
 		(void) pass(served);
 		suffer(TROUBLE_LOG);
-		assert_int_equal(pass(2), served < LIMIT_S ? STAY_FOLLOWED : GIVE_WAY);
+		assert_int_equal(pass(2), served < LIMIT_S ? STAY_WORKLOAD : GIVE_WAY_AT_ONCE);
 	}
 	give_way_begin(&memory, TROUBLE_ROOM, facts.now_ns);
 	suffer(TROUBLE_NONE);
 	(void) pass(2 * LIMIT_S);
 	suffer(TROUBLE_ROOM);
-	assert_int_equal(pass(2), STAY_FOLLOWED);
+	assert_int_equal(pass(2), STAY_WORKLOAD);
 }
 
 static void
@@ -269,7 +249,7 @@ test_time_of_the_promotion_does_not_count(void **state)
 	facts.is_opening = false;
 	(void) pass(3 * LIMIT_S - 1);
 	suffer(TROUBLE_LOG);
-	assert_int_equal(pass(2), STAY_FOLLOWED);
+	assert_int_equal(pass(2), STAY_WORKLOAD);
 }
 
 static void
@@ -278,7 +258,7 @@ test_stopping_server_compares_nothing(void **state)
 	give_way_begin(&memory, TROUBLE_STOPPING, facts.now_ns);
 	facts.nodes[1].severity = facts.nodes[2].severity = HEALTH_SEVERITY_SERVER;
 	suffer(TROUBLE_STOPPING);
-	assert_int_equal(pass(1), GIVE_WAY);
+	assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
 }
 
 int
@@ -290,12 +270,12 @@ main(void)
 		cmocka_unit_test_setup(test_unknown_is_not_better, set_up),
 		cmocka_unit_test_setup(test_trouble_is_measured_after_the_answer, set_up),
 		cmocka_unit_test_setup(test_successor_needs_room, set_up),
-		cmocka_unit_test_setup(test_successor_has_to_be_much_faster_for_a_while, set_up),
-		cmocka_unit_test_setup(test_successor_needs_quick_standbys_too, set_up),
-		cmocka_unit_test_setup(test_link_that_all_share, set_up),
-		cmocka_unit_test_setup(test_slowness_counts_beside_a_shared_trouble, set_up),
-		cmocka_unit_test_setup(test_load_excuses_only_slowness, set_up),
+		cmocka_unit_test_setup(test_primary_that_commits_makes_a_switchover, set_up),
+		cmocka_unit_test_setup(test_without_a_switchover_the_successor_has_to_be_ready, set_up),
+		cmocka_unit_test_setup(test_switchover_lasts_while_its_successor_is_better, set_up),
+		cmocka_unit_test_setup(test_exhausted_server_stays, set_up),
 		cmocka_unit_test_setup(test_trouble_that_follows_stays, set_up),
+		cmocka_unit_test_setup(test_dead_volume_is_left_again, set_up),
 		cmocka_unit_test_setup(test_later_or_other_trouble_has_not_followed, set_up),
 		cmocka_unit_test_setup(test_good_service_ends_the_suspicion, set_up),
 		cmocka_unit_test_setup(test_time_of_the_promotion_does_not_count, set_up),

@@ -21,6 +21,8 @@
 
 static Health health;
 static HealthSample sample;
+static HealthWrite * const wal = &sample.writes[HEALTH_WAL_WRITE];
+static HealthWrite * const test_write = &sample.writes[0];
 
 /* Observe once a second; "*moving", if given, grows each time. */
 static HealthTrouble
@@ -33,7 +35,13 @@ pass(int seconds, uint64 *moving)
 			(*moving)++;
 		health_observe(&health, &sample, LIMIT_NS);
 	}
-	return health_trouble(&health, LIMIT_NS);
+	return health_fault(&health, LIMIT_NS).trouble;
+}
+
+static int
+severity(void)
+{
+	return health_fault(&health, LIMIT_NS).severity;
 }
 
 static int
@@ -58,18 +66,21 @@ test_the_worst_fault_counts(void **state)
 {
 	sample.disk_fails = true;
 	sample.failed_tablespaces = 2;
-	assert_comes_in_time(TROUBLE_TABLESPACE, NULL);
-	assert_int_equal(health_severity(&health, TROUBLE_TABLESPACE), 2);
+	assert_comes_in_time(TROUBLE_DISK, NULL);
+	assert_int_equal(severity(), 2);
 
-	sample.disk_fails = false;
-	sample.failed_tablespaces = 0;
-	sample.awaits_disk = sample.is_tablespace = true;
-	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_TABLESPACE);
-	assert_int_equal(health_severity(&health, TROUBLE_TABLESPACE), HEALTH_SEVERITY_TABLESPACE_HANGS);
+	test_write->is_waiting = test_write->is_in_tablespace = true;
+	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_DISK);
+	assert_int_equal(severity(), HEALTH_SEVERITY_TABLESPACE_HANGS);
 
 	sample.connection = HEALTH_CONNECTION_IGNORED;
-	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_CONNECT);
-	assert_int_equal(health_severity(&health, TROUBLE_CONNECT), HEALTH_SEVERITY_SERVER);
+	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_SESSIONS);
+	assert_int_equal(severity(), HEALTH_SEVERITY_SERVER);
+
+	/* Of equals, the one that may be the cause. */
+	wal->is_waiting = true;
+	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_DISK);
+	assert_int_equal(health_fault(&health, LIMIT_NS).hung_write, HEALTH_WAL_WRITE);
 }
 
 static void
@@ -81,33 +92,58 @@ test_idle_server_is_healthy(void **state)
 }
 
 static void
-test_wal_hangs_only_if_nothing_moves(void **state)
+test_write_hangs_only_if_nothing_ends(void **state)
 {
-	sample.awaits_wal = true;
-	assert_int_equal(pass(100, &sample.flushed), TROUBLE_NONE);
-	assert_int_equal(pass(100, &sample.wal_io), TROUBLE_NONE);
-	assert_comes_in_time(TROUBLE_WAL, NULL);
-	assert_int_equal(pass(1, &sample.flushed), TROUBLE_NONE);
+	for (HealthWrite * write = sample.writes; write < sample.writes + HEALTH_WRITES; write++)
+	{
+		write->is_waiting = true;
+		assert_int_equal(pass(100, &write->steps), TROUBLE_NONE);
+		assert_comes_in_time(TROUBLE_DISK, NULL);
+		assert_int_equal(pass(1, &write->steps), TROUBLE_NONE);
+		write->is_waiting = false;
+	}
+}
+
+/* Lets the device of a waiting write complete so many kilobytes in each second. */
+static HealthTrouble
+pass_with_device(int seconds, HealthWrite * write, int kilobytes)
+{
+	HealthTrouble trouble = TROUBLE_NONE;
+
+	write->is_waiting = true;
+	for (int i = 0; i < seconds && trouble == TROUBLE_NONE; i++)
+	{
+		write->device_bytes += 1024 * kilobytes;
+		trouble = pass(1, NULL);
+	}
+	return trouble;
 }
 
 static void
-test_disk_that_takes_wal_does_not_hang(void **state)
+test_write_may_wait_for_its_turn(void **state)
 {
-	sample.awaits_disk = true;
-	assert_int_equal(pass(100, &sample.disk_steps), TROUBLE_NONE);
-	sample.is_wal_disk = true;
-	assert_int_equal(pass(100, &sample.flushed), TROUBLE_NONE);
-	sample.is_wal_disk = false;
-	assert_comes_in_time(TROUBLE_DISK, &sample.flushed);
-}
+	assert_int_equal(pass_with_device(1000, wal, 100), TROUBLE_NONE);
+	wal->is_waiting = false;
+	assert_int_equal(pass_with_device(1000, test_write, 100), TROUBLE_NONE);
 
-static void
-test_write_may_wait_behind_the_sessions(void **state)
-{
-	sample.awaits_disk = sample.awaits_wal = sample.disk_is_busy = true;
-	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
-	sample.disk_is_busy = false;
+	/* Earlier load buys no time. */
+	assert_int_equal(pass_with_device(10, test_write, 1000000), TROUBLE_NONE);
 	assert_comes_in_time(TROUBLE_DISK, NULL);
+}
+
+static void
+test_trickle_hides_no_stuck_write(void **state)
+{
+	wal->device_bytes = UINT64CONST(1) << 40;
+	assert_int_equal(pass_with_device(LIMIT_S + 1, wal, 90), TROUBLE_DISK);
+}
+
+static void
+test_each_volume_is_judged_by_itself(void **state)
+{
+	sample.writes[1].is_waiting = true;
+	assert_int_equal(pass_with_device(LIMIT_S + 1, test_write, 100000), TROUBLE_DISK);
+	assert_int_equal(health_fault(&health, LIMIT_NS).hung_write, 1);
 }
 
 static void
@@ -118,13 +154,13 @@ test_disk_error_has_to_last(void **state)
 	sample.disk_fails = false;
 	assert_int_equal(pass(1, NULL), TROUBLE_NONE);
 	sample.disk_fails = true;
-	assert_comes_in_time(TROUBLE_DISK, &sample.flushed);
+	assert_comes_in_time(TROUBLE_DISK, &wal->steps);
 }
 
 static void
 test_pause_of_the_host_does_not_count(void **state)
 {
-	sample.awaits_disk = sample.awaits_wal = true;
+	test_write->is_waiting = wal->is_waiting = true;
 	sample.connection = HEALTH_CONNECTION_IGNORED;
 	assert_int_equal(pass(2, NULL), TROUBLE_NONE);
 	sample.now_ns += 100 * LIMIT_NS;
@@ -144,7 +180,7 @@ test_port_must_have_been_open(void **state)
 	/* Sessions may still come through the Unix-domain socket. */
 	sample.connection = HEALTH_CONNECTION_REFUSED;
 	sample.has_new_session = true;
-	assert_comes_in_time(TROUBLE_CONNECT, NULL);
+	assert_comes_in_time(TROUBLE_SESSIONS, NULL);
 }
 
 static void
@@ -160,7 +196,7 @@ test_storm_of_connections_does_not_count(void **state)
 		sample.has_new_session = true;
 		assert_int_equal(pass(100, NULL), TROUBLE_NONE);
 		sample.has_new_session = false;
-		assert_comes_in_time(TROUBLE_CONNECT, &sample.flushed);
+		assert_comes_in_time(TROUBLE_SESSIONS, &wal->steps);
 	}
 }
 
@@ -172,7 +208,7 @@ test_target_hides_no_other_fault(void **state)
 	assert_comes_in_time(TROUBLE_TARGET, NULL);
 	sample.disk_fails = true;
 	sample.failed_tablespaces = 1;
-	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_TABLESPACE);
+	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_DISK);
 }
 
 static void
@@ -194,7 +230,7 @@ test_other_faults_come_before_a_smart_shutdown(void **state)
 {
 	sample.is_stopping = true;
 	sample.connection = HEALTH_CONNECTION_IGNORED;
-	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_CONNECT);
+	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_SESSIONS);
 }
 
 static void
@@ -204,29 +240,34 @@ test_trial_that_hangs(void **state)
 	sample.trial = HEALTH_TRIAL_STARTING;
 	for (int i = 0; i < 100; i++, sample.trials++)
 		assert_int_equal(pass(2, NULL), TROUBLE_NONE);
-	assert_comes_in_time(TROUBLE_START, NULL);
+	assert_comes_in_time(TROUBLE_SESSIONS, NULL);
 	sample.trial = HEALTH_TRIAL_LOGGING;
 	assert_comes_in_time(TROUBLE_LOG, NULL);
 }
 
 static void
-test_slow_log_counts_unless_sessions_flood_it(void **state)
+test_any_session_that_starts_is_progress(void **state)
 {
-	sample.trial = HEALTH_TRIAL_LOGS_SLOWLY;
-	sample.disk_is_busy = true;
-	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
-	sample.disk_is_busy = false;
-	assert_comes_in_time(TROUBLE_LOG, NULL);
+	sample.trial = HEALTH_TRIAL_STARTING;
+	for (int i = 0; i < 20; i++, sample.starts++)
+		assert_int_equal(pass(LIMIT_S - 1, NULL), TROUBLE_NONE);
+	assert_comes_in_time(TROUBLE_SESSIONS, NULL);
 }
 
 static void
-test_slow_start_counts_unless_the_disk_is_busy(void **state)
+test_only_a_later_line_shows_that_the_log_works(void **state)
 {
-	sample.trial = HEALTH_TRIAL_STARTS_SLOWLY;
-	sample.disk_is_busy = true;
-	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
-	sample.disk_is_busy = false;
-	assert_comes_in_time(TROUBLE_START, NULL);
+	sample.trial = HEALTH_TRIAL_LOGGING;
+	for (int i = 0; i < 20; i++, sample.logged_ns = sample.now_ns)
+		assert_int_equal(pass(LIMIT_S - 1, NULL), TROUBLE_NONE);
+
+	/*
+	 * Sessions that begin a line now reveal only that their former ones have
+	 * ended.
+	 */
+	sample.trials++;
+	sample.logged_ns = 0;
+	assert_comes_in_time(TROUBLE_LOG, &sample.logged_ns);
 }
 
 static void
@@ -236,102 +277,48 @@ test_what_users_do_has_no_severity(void **state)
 	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
 	sample.trial = HEALTH_TRIAL_EXHAUSTED;
 	assert_comes_in_time(TROUBLE_EXHAUSTED, NULL);
-	assert_int_equal(health_severity(&health, TROUBLE_EXHAUSTED), 0);
+	assert_int_equal(severity(), 0);
 
 	/* It hides no trouble of the host. */
 	sample.lacks_room = true;
 	assert_int_equal(pass(LIMIT_S + 1, NULL), TROUBLE_ROOM);
 }
 
-/* Four sessions wait all the time, and so many commits end in each second. */
-static HealthTrouble
-commit(int seconds, int rate)
-{
-	sample.committing = 4;
-	for (int i = 0; i < seconds; i++)
-	{
-		sample.commits += rate;
-		(void) pass(1, &sample.flushed);
-	}
-	return health_trouble(&health, LIMIT_NS);
-}
-
 static void
-test_slowness_takes_both_clients_and_host(void **state)
+test_last_commit(void **state)
 {
-	sample.sync_ms = HEALTH_SLOW_MS;
-	assert_int_equal(pass(100, NULL), TROUBLE_NONE);
-	assert_int_equal(commit(100, 200), TROUBLE_NONE);
-	assert_in_range(health_commit_ms(&health), 19, 20);
-	assert_true(health_commits_are_quick(&health));
-
-	sample.sync_ms = sample.link_ms = HEALTH_SLOW_MS - 1;
-	assert_int_equal(commit(100, 4), TROUBLE_NONE);
-	assert_in_range(health_commit_ms(&health), 999, 1000);
-	assert_false(health_commits_are_quick(&health));
-
-	sample.link_ms = HEALTH_SLOW_MS;
-	assert_int_equal(commit(LIMIT_S - 1, 4), TROUBLE_NONE);
-	assert_int_equal(commit(1, 4), TROUBLE_SLOW_LINK);
-	sample.sync_ms = HEALTH_SLOW_MS;
-	assert_int_equal(commit(LIMIT_S, 4), TROUBLE_SLOW_DISK);
-
-	/* It ends with the clients' commits, however long it has lasted. */
-	assert_int_equal(commit(1000, 4), TROUBLE_SLOW_DISK);
-	sample.committing = 0;
-	assert_int_equal(pass(2 * LIMIT_S, NULL), TROUBLE_NONE);
-}
-
-static void
-test_bursts_of_quick_commits_hide_nothing(void **state)
-{
-	sample.link_ms = 300;
-	for (int i = 0; i < 4; i++)
-	{
-		(void) commit(5, 0);
-		(void) commit(4, 400);
-	}
-	assert_true(health_commit_ms(&health) < HEALTH_SLOW_MS / 2);
-	assert_int_equal(health_trouble(&health, LIMIT_NS), TROUBLE_SLOW_LINK);
-	assert_int_equal(commit(LIMIT_S, 400), TROUBLE_NONE);
-}
-
-static void
-test_good_moments_do_not_end_slowness(void **state)
-{
-	for (int i = 0; i < LIMIT_S; i++)
-	{
-		sample.link_ms = 0;
-		(void) commit(1, 4);
-		sample.link_ms = 300;
-		(void) commit(3, 4);
-	}
-	assert_int_equal(health_trouble(&health, LIMIT_NS), TROUBLE_SLOW_LINK);
+	sample.commits = 7;
+	(void) pass(2, NULL);
+	assert_false(health_has_committed(&health, LIMIT_NS));
+	sample.commits++;
+	(void) pass(LIMIT_S, NULL);
+	assert_true(health_has_committed(&health, LIMIT_NS));
+	(void) pass(1, NULL);
+	assert_false(health_has_committed(&health, LIMIT_NS));
 }
 
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup(test_idle_server_is_healthy, set_up),
 		cmocka_unit_test_setup(test_the_worst_fault_counts, set_up),
-		cmocka_unit_test_setup(test_wal_hangs_only_if_nothing_moves, set_up),
-		cmocka_unit_test_setup(test_disk_that_takes_wal_does_not_hang, set_up),
+		cmocka_unit_test_setup(test_idle_server_is_healthy, set_up),
+		cmocka_unit_test_setup(test_write_hangs_only_if_nothing_ends, set_up),
+		cmocka_unit_test_setup(test_write_may_wait_for_its_turn, set_up),
+		cmocka_unit_test_setup(test_trickle_hides_no_stuck_write, set_up),
+		cmocka_unit_test_setup(test_each_volume_is_judged_by_itself, set_up),
 		cmocka_unit_test_setup(test_disk_error_has_to_last, set_up),
 		cmocka_unit_test_setup(test_pause_of_the_host_does_not_count, set_up),
 		cmocka_unit_test_setup(test_port_must_have_been_open, set_up),
 		cmocka_unit_test_setup(test_storm_of_connections_does_not_count, set_up),
 		cmocka_unit_test_setup(test_target_hides_no_other_fault, set_up),
 		cmocka_unit_test_setup(test_shutdowns, set_up),
-		cmocka_unit_test_setup(test_write_may_wait_behind_the_sessions, set_up),
-		cmocka_unit_test_setup(test_trial_that_hangs, set_up),
-		cmocka_unit_test_setup(test_slow_log_counts_unless_sessions_flood_it, set_up),
-		cmocka_unit_test_setup(test_slow_start_counts_unless_the_disk_is_busy, set_up),
-		cmocka_unit_test_setup(test_what_users_do_has_no_severity, set_up),
-		cmocka_unit_test_setup(test_slowness_takes_both_clients_and_host, set_up),
-		cmocka_unit_test_setup(test_bursts_of_quick_commits_hide_nothing, set_up),
-		cmocka_unit_test_setup(test_good_moments_do_not_end_slowness, set_up),
 		cmocka_unit_test_setup(test_other_faults_come_before_a_smart_shutdown, set_up),
+		cmocka_unit_test_setup(test_trial_that_hangs, set_up),
+		cmocka_unit_test_setup(test_any_session_that_starts_is_progress, set_up),
+		cmocka_unit_test_setup(test_only_a_later_line_shows_that_the_log_works, set_up),
+		cmocka_unit_test_setup(test_what_users_do_has_no_severity, set_up),
+		cmocka_unit_test_setup(test_last_commit, set_up),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

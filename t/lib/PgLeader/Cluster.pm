@@ -793,6 +793,26 @@ sub end_fault
 	return;
 }
 
+=item $cluster->broken_tablespace($id)
+
+Makes a location for a tablespace in which the directory of node $id's version of PostgreSQL
+cannot be written, and returns its path.
+
+=cut
+
+sub broken_tablespace
+{
+	my ($self, $id) = @_;
+	my $location = PostgreSQL::Test::Utils::tempdir();
+	my $own      = $self->value($id,
+		q{SELECT format('PG_%s_%s', current_setting('server_version_num')::int / 10000,}
+		  . ' catalog_version_no) FROM pg_control_system()');
+
+	mkdir "$location/$own", 0500
+	  or die "could not create \"$location/$own\": $!";
+	return $location;
+}
+
 =back
 
 =head1 ASKING
