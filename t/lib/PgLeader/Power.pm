@@ -17,7 +17,7 @@ PgLeader::Power - hosts that lose what they have not synced when their power fai
 =head1 DESCRIPTION
 
 The servers of a L<PgLeader::Cluster> on L<PgLeader::Hosts> get disks from
-script/dev/test/disk_keeper.pl, so the test has to run under script/dev/test/with_disks.sh.
+L<PgLeader::DiskKeeper>.
 
 On ext4 and XFS, any sync saves all earlier names of that file system, which hides a
 directory that was not synced.  So hosts with these have further volumes, and the others
@@ -32,7 +32,7 @@ use warnings;
 
 use File::Find;
 use IO::Handle;
-use IO::Socket::UNIX;
+use PgLeader::DiskKeeper;
 use PgLeader::Process;
 use PostgreSQL::Test::Utils;
 
@@ -60,31 +60,17 @@ Moves the servers, which must not run yet, to their disks.
 sub new
 {
 	my ($class, $database, $seed) = @_;
-	my $disks = $ENV{PG_LEADER_DISKS}
-	  // die "power loss needs script/dev/test/with_disks.sh\n";
 	my $self = bless {
 		database => $database,
-		disks    => $disks,
+		disks    => PgLeader::DiskKeeper::folder(),
 		fuses    => PostgreSQL::Test::Utils::tempdir(),
-		keeper   => IO::Socket::UNIX->new(Peer => "$disks/keeper")
-		  // die("could not reach the keeper of the disks: $!\n"),
-		cuts => 0,
+		cuts     => 0,
 	}, $class;
 
 	srand $seed;
 	$self->_equip($_, $kinds_of_host[ ($_ + $seed) % @kinds_of_host ])
 	  foreach $database->servers;
 	return $self;
-}
-
-# Returns what has failed, or nothing.
-sub _ask_keeper
-{
-	my ($self, $request) = @_;
-
-	print { $self->{keeper} } "$request\n";
-	my $answer = readline($self->{keeper}) // "the keeper has ended\n";
-	return $answer eq "ok\n" ? '' : $answer;
 }
 
 sub _equip
@@ -98,9 +84,9 @@ sub _equip
 		my $type = $kind->{$use};
 
 		# Only recent kernels can shut down btrfs.
-		if ($self->_ask_keeper("make $use$id $type"))
+		if (PgLeader::DiskKeeper::ask("make $use$id $type"))
 		{
-			my $error = $self->_ask_keeper("make $use$id ext4");
+			my $error = PgLeader::DiskKeeper::ask("make $use$id ext4");
 
 			die "could not make a disk: $error" if $error;
 			$type = "ext4 (for want of $type)";
@@ -209,7 +195,7 @@ sub cut
 		foreach my $use (sort keys %{ $self->{volumes}[$id] })
 		{
 			_write_some($self->{volumes}[$id]{$use});
-			my $error = $self->_ask_keeper("cut $use$id");
+			my $error = PgLeader::DiskKeeper::ask("cut $use$id");
 			die "could not cut the power of node $id: $error" if $error;
 		}
 		$self->{cuts}++;
