@@ -275,7 +275,7 @@ like(
 	qr/^1\n.*problem: .* only 9 commits per second/s,
 	'clients that hardly committed before prove nothing');
 
-foreach my $scope (qw(all workload))
+foreach my $scope (qw(lossy all workload))
 {
 	like(
 		judge_episode($scope, { 110 => 1 }, @failover),
@@ -294,6 +294,18 @@ like(
 	judge_episode('all', { 110 => 0, 170 => 20 }),
 	qr/^1\n.*\nproblem: .* could serve for 60/,
 	'... but a fault on all nodes does not');
+like(
+	judge_episode('slow', { 110 => 1 }),
+	qr/^0\n.* never +0 +ok\n/s,
+	'a slow primary may have a low throughput');
+like(
+	judge_episode('slow', {}, @failover),
+	qr/^1\n.*problem: .* failovers: 1, allowed: 0/s,
+	'... but has to stay');
+like(
+	judge_episode('slow', { 120 => 0, 132 => 1 }),
+	qr/^1\n.*problem: .* nothing was committed for 13 s/s,
+	'... and to go on committing');
 like(
 	judge_episode('busy', {}, @failover),
 	qr/^1\n.*problem: .* failovers: 1, allowed: 0/s,

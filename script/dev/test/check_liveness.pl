@@ -31,8 +31,11 @@
 #
 # Then prints a table of the episodes.  Depending on its SCOPE, an episode has to show
 #
-#	one			(one node is sick) that within 30 s the clients have half of the
-#				throughput of the 10 s before, and keep it in every 5 s until the relief;
+#	slow		(the primary is slow) no failover, and a commit in every 10 s;
+#	lossy		(the primary's link loses packets) at most one failover;
+#	one			(one node is sick in any other way) that within 30 s the clients have
+#				half of the throughput of the 10 s before, and keep it in every 5 s until
+#				the relief;
 #	all			(all nodes are sick) at most one failover;
 #	workload	(a user exhausts something) at most one failover; gaps are excused;
 #	busy		(the primary is saturated) no failover.
@@ -42,10 +45,11 @@
 use strict;
 use warnings;
 
-use List::Util qw(sum0);
+use List::Util qw(max sum0);
 
 use constant {
 	LONG_GAP     => 5,
+	SLOW_LIMIT   => 10,
 	SERVE_LIMIT  => 30,
 	REJOIN_LIMIT => 120
 };
@@ -59,7 +63,8 @@ use constant {
 # Commits per second.  Half of less than this would prove nothing.
 use constant LEAST_BASELINE => 10;
 
-my %most_failovers = (all => 1, workload => 1, busy => 0);
+my %most_failovers =
+  (slow => 0, lossy => 1, all => 1, workload => 1, busy => 0);
 
 # A node that has entered one of the first confirms no commit before one of the second.
 my $begins_rejoin = qr/^(diverged|foreign data|marking|rewinding|cloning)$/;
@@ -82,7 +87,8 @@ sub read_events
 	while (<$file>)
 	{
 		/^([\d.]+) (start|end|state|groups|roles|begins|ends|relief)(?: (.*))?$/
-		  or /^([\d.]+) (episode) ((?:one|all|workload|busy) \S+ .+)$/
+		  or
+		  /^([\d.]+) (episode) ((?:slow|lossy|one|all|workload|busy) \S+ .+)$/
 		  or die "line $.: this is no event\n";
 		push @events, [ $1, $2, $3 // '' ];
 	}
@@ -272,6 +278,15 @@ sub measure_throughput
 	return ($baseline, $seconds);
 }
 
+# Returns the longest time without a commit.
+sub measure_pause
+{
+	my ($begin, $end) = @_;
+	my @times = ($begin, grep({ $_ > $begin && $_ < $end } @commits), $end);
+
+	return max(map { $times[$_] - $times[ $_ - 1 ] } 1 .. $#times);
+}
+
 # Prints the episode's row of the table, and returns its problem if it has one.
 sub judge_episode
 {
@@ -286,6 +301,10 @@ sub judge_episode
 	}
 	elsif (defined $most)
 	{
+		my $pause = measure_pause(@$judged{qw(begin end)});
+
+		$problem = sprintf 'nothing was committed for %.0f s', $pause
+		  if $judged->{scope} eq 'slow' && $pause > SLOW_LIMIT * $factor;
 		$problem = "failovers: $judged->{failovers}, allowed: $most"
 		  if $judged->{failovers} > $most;
 	}

@@ -59,6 +59,12 @@ my %episodes = (
 	map({ ("$_ on all"       => [ all     => $_ ]) } @everywhere),
 	map({ ($_ => [ workload => $_ ]) } PgLeader::Nemesis::Workloads->names));
 
+# A primary that is merely slow has to stay, and one with a lossy link may lose its lease.  These
+# are the scopes of script/dev/test/check_liveness.pl for such episodes.
+my %scopes = (
+	map({ ($_ => 'slow', "$_ on all" => 'slow') } 'slow syncs', 'slow link'),
+	map({ ($_ => 'lossy') } 'lossy link', 'lossy host', 'one-way loss'));
+
 my $clients = <<'END';
 CREATE ROLE hog LOGIN;
 CREATE ROLE app LOGIN;
@@ -203,16 +209,17 @@ sub make
 	  : $target eq 'primary' ? $case->{primary}
 	  :                        $case->{standbys}[0];
 	my $baseline = $self->{chronicle}->throughput(BASELINE);
+	my $scope    = $scopes{$name} // ($target eq 'all' ? 'all' : 'one');
 
-	$self->_begin_episode($target eq 'all' ? 'all' : 'one', $name, @ids);
+	$self->_begin_episode($scope, $name, @ids);
 	$self->announce("node @ids: "
 		  . $self->{sickness}->begin($fault, $case->{part}, @ids));
 	PgLeader::Process::within(
 		LONGEST_EPISODE,
 		sub {
-			$target eq 'all'
-			  ? $self->_failovers > 1
-			  : $self->_has_recovered($baseline, @ids);
+			$scope eq 'one'
+			  ? $self->_has_recovered($baseline, @ids)
+			  : $self->_failovers > ($scope eq 'slow' ? 0 : 1);
 		});
 	return 1;
 }
