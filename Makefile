@@ -40,7 +40,9 @@
 #:                        a subscription, pg_recvlogical and pg_receivewal; POWER=1 has pauses, and
 #:                        power cuts that lose what was not synced (root); FAULTS=slow has slow
 #:                        disks, bad links and harmful workloads instead (SECONDS=1200 for all
-#:                        of them), and FAULTS=busy saturates the primary with pgbench
+#:                        of them), and FAULTS=busy saturates the primary with pgbench; FAULTS=calm
+#:                        has backups and other chores on disks of limited bandwidth, which must
+#:                        not move the primary, and then volumes that hang (root)
 #:   make check-memory    a failover and a rewind while AddressSanitizer, and then valgrind,
 #:                        watch the servers; TOOL=asan or TOOL=valgrind for one of them
 #:   make check-stand     test stand of five nodes in network namespaces: every scenario
@@ -303,7 +305,7 @@ else
 endif
 
 check-all:
-	@$(DEV)/install_packages.sh check stand systemd clients upgrade
+	@$(DEV)/install_packages.sh check stand calm systemd clients upgrade
 	@$(DEV)/test/check.sh quick rest
 
 check-long:
@@ -320,8 +322,9 @@ check-core:
 	@$(DEV)/test/check_core.sh
 
 check-data:
-	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand $(if $(filter-out 0,$(POWER)),power))
-	@$(if $(filter-out 0,$(POWER)),$(DEV)/test/with_disks.sh) \
+	@$(DEV)/install_packages.sh check $$([ "$$(id -u)" -ne 0 ] || echo stand $(if $(filter-out 0,$(POWER)),power) \
+		$(filter calm,$(FAULTS)))
+	@$(if $(filter-out 0,$(POWER))$(filter calm,$(FAULTS)),$(DEV)/test/with_disks.sh) \
 		$(DEV)/test/as_test_user.sh $(DEV)/test/check_data.sh $(or $(SECONDS),120) $(or $(NODES),3) \
 		"$(SEED)" "$(WAYS)" "$(FAULTS)" "$(LAYOUT)" "$(CONSUMERS)" "$(POWER)"
 

@@ -12,6 +12,7 @@
 #	coverage	make coverage
 #	stand	make check-stand, and the test stand
 #	power	make check-data POWER=1
+#	calm	make check-data FAULTS=calm
 #	systemd	make check-systemd
 #	peers	what make failover WHAT=database and make bench BENCH='idle size' compare with
 #	lint	make lint, make format
@@ -154,6 +155,12 @@ need_set()
 			need e2fsprogs "makes disks that lose power" has_command mkfs.ext4
 			need xfsprogs "makes disks that lose power" has_command mkfs.xfs
 			need btrfs-progs "makes disks that lose power" has_command mkfs.btrfs
+			;;
+		calm)
+			need_set check
+			need e2fsprogs "makes disks of limited bandwidth" has_command mkfs.ext4
+			need nbdkit "limits their bandwidth" has_command nbdkit
+			need libnbd-bin "connects them to loop devices" has_command nbdfuse
 			;;
 		systemd)
 			need_set stand
@@ -315,7 +322,7 @@ install_missing()
 }
 
 [ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, coverage, stand, power," \
-	"systemd, peers, lint, clients, docs, deb, chroot, check-deb, containers, dist, versions, upgrade"
+	"calm, systemd, peers, lint, clients, docs, deb, chroot, check-deb, containers, dist, versions, upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 

@@ -4,7 +4,7 @@
  *		A client whose history can be judged: it appends numbers to lists and
  *		reads them, and notes what it was told, whatever happens to the servers.
  *
- *		appender [--pooled] CONNINFO CLIENT WAY HISTORY
+ *		appender [--pooled] [--verbose] CONNINFO CLIENT WAY HISTORY
  *
  * CLIENT is its number, below MAX_CLIENTS.  WAY is how it commits:
  *
@@ -24,6 +24,10 @@
  * With --pooled, the client keeps its connection as a pool does: it waits for each
  * answer however long it takes, and connects again only when the connection has
  * ended.  It also limits its rate, so that its throughput is steady on a busy machine.
+ *
+ * With --verbose, each error and each lost connection is also a line on standard error:
+ *
+ *		TIME WAY-CLIENT MESSAGE		TIME: as in the history
  *
  *		appender --rows CONNINFO [ROW [PAUSE]]
  *
@@ -70,6 +74,7 @@ static const char *const outcome_names[] = {"ok", "failed", "unknown"};
 
 static volatile sig_atomic_t is_over = 0;
 static bool is_pooled = false;
+static bool is_verbose = false;
 static PGconn *connection = NULL;
 static const char *client;
 static const char *way;
@@ -149,6 +154,13 @@ note_answer(const PGresult *result)
 }
 
 static void
+complain(const char *message)
+{
+	if (is_verbose && is_over == 0)
+		fprintf(stderr, "%.6f %s-%s %.*s\n", now(), way, client, (int) strcspn(message, "\n"), message);
+}
+
+static void
 leave(void)
 {
 	PQfinish(connection);
@@ -177,6 +189,8 @@ ask(const char *format,...)
 			if (outcome == FAILED && PQresultErrorField(result, PG_DIAG_SQLSTATE) != NULL)
 				strcpy(sqlstate, PQresultErrorField(result, PG_DIAG_SQLSTATE));
 			is_turned_away |= outcome == FAILED && strcmp(sqlstate, "25006") == 0;
+			if (outcome == FAILED)
+				complain(PQresultErrorMessage(result));
 			note_answer(result);
 			PQclear(result);
 			if (!await_result(deadline))
@@ -187,6 +201,7 @@ ask(const char *format,...)
 		}
 	if (outcome != UNKNOWN && PQstatus(connection) == CONNECTION_OK)
 		return outcome;
+	complain("the connection is lost");
 	leave();
 	return UNKNOWN;
 }
@@ -366,9 +381,15 @@ main(int argc, char **argv)
 		argc--;
 		argv++;
 	}
+	if (argc > 1 && strcmp(argv[1], "--verbose") == 0)
+	{
+		is_verbose = true;
+		argc--;
+		argv++;
+	}
 	if (argc != 5 || (history = fopen(argv[4], "a")) == NULL)
 	{
-		fprintf(stderr, "usage: appender [--pooled] CONNINFO CLIENT WAY HISTORY\n"
+		fprintf(stderr, "usage: appender [--pooled] [--verbose] CONNINFO CLIENT WAY HISTORY\n"
 				"       appender --rows CONNINFO [ROW [PAUSE]]\n");
 		return 2;
 	}

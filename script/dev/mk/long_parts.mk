@@ -33,6 +33,7 @@ $(call part,data-consumers,13,code,$(data) CONSUMERS=1)
 $(call part,data-power,15,code,$(data) POWER=1)
 $(call part,data-slow,22,code,$(data) FAULTS=slow SECONDS=1200)
 $(call part,data-busy,12,code,$(data) FAULTS=busy SECONDS=600)
+$(call part,data-calm,28,code,$(data) FAULTS=calm SECONDS=1200)
 
 # This run has to fail, and for that reason.
 $(call part,data-unsynced,3,code,! $(data) POWER=unsynced >build/long/unsynced.out 2>&1 && \

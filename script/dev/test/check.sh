@@ -20,6 +20,10 @@ quick_tests=(t/{802,400,500,634,110,202,310,140,100,300,302,108,608,014,102,122,
 # Leaks show only over many restarts or requests, and on a machine that does nothing else.
 long_tests=(t/{116,644}_*.pl)
 
+# These run as an ordinary user, on disks that root makes for them.
+disk_tests=(t/716_*.pl)
+on_disks=("$dev/test/with_disks.sh" "$dev/test/as_test_user.sh" "$dev/test/run_tests.sh" tap)
+
 # without 'EXCLUDED...' FILE...
 without()
 {
@@ -32,8 +36,7 @@ without()
 
 times=()
 failures=0
-beside_pid=
-beside_output=
+declare -A beside_pids=() beside_outputs=()
 
 # stage TITLE COMMAND...
 stage()
@@ -55,8 +58,8 @@ stage()
 
 finish()
 {
-	[ -z "$beside_pid" ] || kill "$beside_pid" 2>/dev/null || true
-	[ -z "$beside_output" ] || rm -f "$beside_output"
+	[ ${#beside_pids[@]} -eq 0 ] || kill "${beside_pids[@]}" 2>/dev/null || true
+	rm -f "${beside_outputs[@]}"
 
 	return_build_to_owner
 	[ ${#times[@]} -gt 0 ] || return 0
@@ -77,10 +80,10 @@ build()
 # server_tests 'REGRESSION TESTS' TAP_TEST...
 server_tests()
 {
-	local regress=$1 as_root as_user
+	local regress=$1 as_root as_user file
 	shift
 	mapfile -t as_root < <(root_tests "$@")
-	mapfile -t as_user < <(without "${as_root[*]}" "$@")
+	mapfile -t as_user < <(without "${as_root[*]} ${disk_tests[*]}" "$@")
 	mapfile -t as_user < <(longest_first "${as_user[@]}")
 	[ -z "$regress" ] ||
 		stage "regression tests" $dev/test/as_test_user.sh $dev/test/run_tests.sh regress "$regress"
@@ -91,6 +94,21 @@ server_tests()
 	[ ${#as_user[@]} -eq 0 ] || local -x STAND=optional
 	[ ${#as_root[@]} -eq 0 ] ||
 		stage "TAP tests as root (${#as_root[@]})" $dev/test/check_stand.sh "${as_root[@]}"
+	for file in "${disk_tests[@]}"; do
+		[[ " $* " == *" $file "* ]] || continue
+		if [ "$(id -u)" -ne 0 ] && [ "${STAND-}" = optional ]; then
+			echo "$file is left out: its disks need root"
+		else
+			stage "$file, on disks of limited bandwidth" test_on_disks "$file"
+		fi
+	done
+}
+
+# shellcheck disable=SC2317 # called by stage
+test_on_disks()
+{
+	[ "$(id -u)" -ne 0 ] || $dev/install_packages.sh calm || return
+	"${on_disks[@]}" "$1"
 }
 
 tier_quick()
@@ -112,23 +130,23 @@ tier_quick()
 		"${quick_tests[@]}"
 }
 
-# begin_beside COMMAND...: runs it beside the next stages, until await_beside prints its output.
+# begin_beside NAME COMMAND...: runs it beside the next stages, until "await_beside NAME" prints its output.
 begin_beside()
 {
-	: "${beside_output:=$(mktemp)}"
+	beside_outputs[$1]=$(mktemp)
 
 	# The shell would have a background job ignore these signals, which tests send.
-	env --default-signal=INT,QUIT "$@" >"$beside_output" 2>&1 &
-	beside_pid=$!
+	env --default-signal=INT,QUIT "${@:2}" >"${beside_outputs[$1]}" 2>&1 &
+	beside_pids[$1]=$!
 }
 
 # shellcheck disable=SC2317 # called by stage
 await_beside()
 {
 	local status=0
-	wait "$beside_pid" || status=$?
-	beside_pid=
-	cat "$beside_output"
+	wait "${beside_pids[$1]}" || status=$?
+	unset "beside_pids[$1]"
+	cat "${beside_outputs[$1]}"
 	return "$status"
 }
 
@@ -148,15 +166,17 @@ all_but_quick()
 {
 	local others as_root
 	mapfile -t as_root < <(root_tests t/*.pl)
-	mapfile -t others < <(without "${quick_tests[*]} ${long_tests[*]} ${as_root[*]} $*" t/*.pl)
+	mapfile -t others < <(without "${quick_tests[*]} ${long_tests[*]} ${disk_tests[*]} ${as_root[*]} $*" t/*.pl)
 
-	begin_beside $dev/test/check_stand.sh "${as_root[@]}"
+	begin_beside root $dev/test/check_stand.sh "${as_root[@]}"
+	begin_beside disks "${on_disks[@]}" "${disk_tests[@]}"
 	stage "upgrade" $dev/upgrade/check_upgrade.sh
-	stage "the rest of the TAP tests as root (${#as_root[@]}), which ran beside it" await_beside
+	stage "the rest of the TAP tests as root (${#as_root[@]}), which ran beside it" await_beside root
+	stage "the rest of the test on disks of limited bandwidth, which ran beside it" await_beside disks
 
-	begin_beside nice $dev/test/check.sh serverless
+	begin_beside serverless nice $dev/test/check.sh serverless
 	server_tests '' "${others[@]}"
-	stage "the rest of the tests without servers, which ran beside these" await_beside
+	stage "the rest of the tests without servers, which ran beside these" await_beside serverless
 }
 
 tier_rest()

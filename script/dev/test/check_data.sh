@@ -8,7 +8,8 @@
 # "changes", or "witness".
 #
 # The kinds "slow" (sick hosts and harmful workloads) and "busy" (pgbench) have runs of
-# their own, in the layout "stored".
+# their own, in the layout "stored".  So has the kind "calm" (maintenance on disks of limited
+# bandwidth, and then hanging volumes), which is t/716_calm.pl under with_disks.sh.
 #
 # With CONSUMERS 1, a subscription, pg_recvlogical and pg_receivewal run
 # meanwhile.  POWER 1, under with_disks.sh, makes power cuts real and adds the kind
@@ -40,7 +41,14 @@ export HISTORY_CONSUMERS=${7:-0}
 [[ $HISTORY_CONSUMERS == [01] ]] || die "CONSUMERS is 0 or 1"
 export HISTORY_SECONDS=$1 HISTORY_NODES=$2 HISTORY_SEED=${3:-$(random_seed)} HISTORY_WAYS=${4-} HISTORY_FAULTS=${5-}
 
+test=t/312_nemesis.pl
+if [[ ,${HISTORY_FAULTS// /}, == *,calm,* ]]; then
+	[ "$HISTORY_FAULTS $HISTORY_LAYOUT $HISTORY_CONSUMERS $HISTORY_POWER" = 'calm stored 0 0' ] ||
+		die "\"calm\" has a run of its own, in the layout \"stored\", without CONSUMERS and POWER"
+	test=t/716_calm.pl
+fi
+
 use_temporary_installation
 
 heading "$2 nodes ($HISTORY_LAYOUT) for $1 s"
-perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" t/312_nemesis.pl
+perl -I "$PG_TEST_PERL" -I t/lib -I "$PWD/script/test_stand/lib" "$test"

@@ -1,5 +1,5 @@
 #!/usr/bin/perl
-# check_history.pl FILE: has a database kept what it told its clients?
+# check_history.pl [--no-restore] FILE: has a database kept what it told its clients?
 #
 # The file has a line for each thing that a client did, in any order:
 #
@@ -25,7 +25,7 @@
 #	5	who reads after an append was acknowledged sees it
 #	6	a term has one server; once a later one has acknowledged something, no
 #		earlier one does
-#	7	the restored lists are the final ones
+#	7	the restored lists are the final ones, unless the run had no archive (--no-restore)
 
 use strict;
 use warnings;
@@ -202,7 +202,10 @@ sub check_writers
 	return;
 }
 
-die "usage: check_history.pl FILE\n" unless @ARGV == 1;
+my $has_restore = ($ARGV[0] // '') ne '--no-restore';
+
+shift                                               unless $has_restore;
+die "usage: check_history.pl [--no-restore] FILE\n" unless @ARGV == 1;
 read_history($ARGV[0]);
 die "there is no final list\n" unless $count{'final ok'};
 foreach my $name (sort { $a <=> $b } keys %lists)
@@ -224,7 +227,8 @@ foreach my $name (sort { $a <=> $b } keys %lists)
 check_writers();
 
 # Last, as a gap in the archive concerns so many lists that it would hide the rest.
-check_restored($_, $lists{$_}) foreach sort { $a <=> $b } keys %lists;
+check_restored($_, $lists{$_})
+  foreach $has_restore ? sort { $a <=> $b } keys %lists : ();
 
 sub counted
 {
@@ -241,7 +245,8 @@ printf
 printf "reads: %d answered, %d not; %d out of order\n",
   counted('read ok'), counted('read unknown', 'read failed'), counted(4, 5);
 printf "restored: %d lists; %d differ, %d acknowledged commits missing\n",
-  map { counted($_) } 'restored ok', 7, 'not restored';
+  map { counted($_) } 'restored ok', 7, 'not restored'
+  if $has_restore;
 print $problems == 0
   ? "history ok\n"
   : "history broken: $problems problems\n";
