@@ -151,15 +151,22 @@ sub takes_writes
 {
 	my ($cluster, $id) = @_;
 
-	my $rows =
-	  $cluster->session($id)
-	  ->query(
-		"SELECT pg_is_in_recovery(), current_setting('transaction_read_only')"
-	  );
+	my $session = $cluster->session($id);
+	my $rows    = $session->query(
+		q{SELECT pg_is_in_recovery(), current_setting('transaction_read_only'),}
+		  . q{ to_regproc('pg_leader_is_leader') IS NOT NULL});
 
 	# Its transaction may have been cancelled, and would answer nothing any more.
-	$cluster->session($id)->query('ROLLBACK') if !defined $rows;
-	return defined $rows && "@{$rows->[0]}" eq 'f off';
+	$session->query('ROLLBACK') if !defined $rows;
+	return !!0 unless defined $rows && "@{$rows->[0]}[0, 1]" eq 'f off';
+	return 1   unless $cluster->{failover} && $rows->[0][2] eq 't';
+
+	# An open session does not become read-only when the lease lapses.  Without the
+	# library, the function fails.
+	$rows = $session->query('SELECT pg_leader_is_leader()');
+	return defined $rows
+	  ? $rows->[0][0] eq 't'
+	  : ($session->sqlstate // '') !~ /^(57P|$)/;
 }
 
 =item $cluster->wal_writer($id)
