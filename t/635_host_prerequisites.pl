@@ -165,8 +165,12 @@ sub weight_ok
 	};
 }
 
+# PostgreSQL 18 refuses to create a collation of the locale C with a version.
+my $forge = q{RESET ROLE; UPDATE pg_collation SET collversion = '1'
+	WHERE collname IN ('forged', 'given', 'imported')};
+
 weight_ok(
-	q{SET ROLE tenant; CREATE COLLATION forged (locale = 'C', version = '1')},
+	"SET ROLE tenant; CREATE COLLATION forged (locale = 'C'); $forge",
 	'nothing',
 	"an ordinary role's unused collation is ignored");
 weight_ok(
@@ -175,13 +179,13 @@ weight_ok(
 	'... and a used one is only reported');
 weight_ok(
 	q{UPDATE pg_collation SET collprovider = 'i' WHERE collname = 'forged';
-	CREATE COLLATION given (locale = 'C', version = '1')},
+	CREATE COLLATION given (locale = 'C');} . $forge,
 	'collation_version locale_missing, ranked',
 	"a superuser's collation counts, also beside one that raises an error");
 weight_ok(
 	q{DROP COLLATION forged, given CASCADE;
-	CREATE COLLATION pg_catalog.imported (locale = 'C', version = '1');
-	ALTER TABLE own ADD name text COLLATE imported},
+	CREATE COLLATION pg_catalog.imported (locale = 'C');
+	ALTER TABLE own ADD name text COLLATE imported;} . $forge,
 	'collation_version',
 	"a predefined collation does not count for an ordinary role's table");
 weight_ok(
