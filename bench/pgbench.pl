@@ -5,6 +5,9 @@
 # other is plain PostgreSQL.  A machine's speed changes more within seconds than pg_leader
 # costs.  So they take short turns, and each turn is compared with the one next to it.
 #
+# With WHAT=inserts, one client inserts single rows instead, which shows the cost of a commit
+# itself.  Disks hide that cost, so give it a TMPDIR in memory.
+#
 # With a BASE, the other cluster is not plain PostgreSQL, but the same as the first with
 # pg_leader as of that commit.
 
@@ -25,6 +28,15 @@ use constant TURNS_PER_ROUND => 3;
 use constant SIZES => "shared_buffers = 128MB\nmax_wal_size = 1GB\n";
 
 my ($rounds) = @ARGV;
+
+my @workload = ('-c', CLIENTS);
+if (($ENV{WHAT} // '') eq 'inserts')
+{
+	my $script = PostgreSQL::Test::Utils::tempdir() . '/insert.sql';
+
+	append_to_file($script, 'INSERT INTO pgbench_history (tid) VALUES (1)');
+	@workload = ('-c', 1, '-f', $script);
+}
 
 my %params = (
 	steady   => 0,
@@ -72,8 +84,8 @@ sub measure
 
 	$other->freeze($_) foreach $other->ids;
 	$cluster->wait_for_standbys($cluster->wait_for_primary);
-	pgbench($cluster, '-c', CLIENTS, '-T', WARM_UP_SECONDS);
-	my ($tps) = pgbench($cluster, '-c', CLIENTS, '-T', SECONDS) =~
+	pgbench($cluster, @workload, '-T', WARM_UP_SECONDS);
+	my ($tps) = pgbench($cluster, @workload, '-T', SECONDS) =~
 	  /^tps = ([\d.]+) \(without/m;
 	$other->thaw($_) foreach $other->ids;
 	return $tps;
