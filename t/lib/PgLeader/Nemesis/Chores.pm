@@ -58,7 +58,13 @@ END
 "$@" pg_leaderctl reinit -D "$STANDBY_DATA"
 END
 	'switchover' => <<'END');
-"$@" pg_leaderctl switchover "$STANDBY"
+# The vacuum after a bulk load can make the standbys lag.  A refusal for that changes nothing.
+for attempt in {1..10}; do
+	said=$("$@" pg_leaderctl switchover "$STANDBY" 2>&1) && exit
+	[[ $said =~ has\ yet\ to\ (receive|replay) ]] || break
+done
+echo "$said" >&2
+exit 1
 END
 
 my $prologue = <<'END';
