@@ -144,6 +144,11 @@ foreach my $quorum (qw(on off))
 	$newcomer->query('INSERT INTO debit VALUES (100)');
 	is($newcomer->sqlstate, '25006', '... but a new session is read-only');
 
+	my $chained =
+	  $database->open_session($primary, 'BEGIN READ ONLY; COMMIT AND CHAIN');
+	my $serializable = $database->open_session($primary,
+		'SET default_transaction_isolation = serializable');
+
 	my $canceled = delete $waiting{'a canceled commit'};
 	$clients->of_process($canceled, 'pg_cancel_backend(pid)');
 	like(
@@ -158,12 +163,17 @@ foreach my $quorum (qw(on off))
 		'... as does the open transaction');
 	ok( $newcomer->query('INSERT INTO debit VALUES (1)'),
 		'... and the first statement of the new session');
+	$_->query('INSERT INTO debit VALUES (100)')
+	  foreach $chained, $serializable;
+	is($chained->sqlstate . ' ' . $serializable->sqlstate,
+		'25006 25006',
+		'... unless its transaction is chained, or serializable');
 	is( $database->value($primary, 'SELECT sum(n) FROM debit') . ' '
 		  . $outside->safe_psql('postgres', 'SELECT sum(n) FROM credit'),
 		'16 11',
 		'... and both parts of each transaction are there');
 	$database->ask($primary, 'DELETE FROM debit; DELETE FROM credit');
-	$_->close foreach $batch, $newcomer;
+	$_->close foreach $batch, $newcomer, $chained, $serializable;
 }
 
 # These wait only for as long as a lapse counts as brief, even in a pause.

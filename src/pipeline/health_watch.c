@@ -236,7 +236,7 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	facts.trouble = fault.trouble;
 	facts.nascent = nascent.trouble;
 	facts.measured_ns = facts.trouble == TROUBLE_TARGET ? probes.session.target_tried_ns : now_ns;
-	facts.still_commits = health_has_committed(health, limit_ns);
+	facts.still_commits = health_still_commits(health, limit_ns);
 	facts.can_switch_over =
 		clock_elapsed_ns(pg_atomic_read_u64(&shared_state->failover.turned_ns), now_ns) < WORKER_HANGS_NS;
 	facts.nodes[guc_node_id].severity = nascent.severity;

@@ -43,7 +43,7 @@ slow_watch_learn(const RaftMessage *message)
 
 /* Notes in the sample whether each commit has to wait for a standby whose link, or whose disk, is slow. */
 static void
-judge_standbys(const Drive *drive, SlownessSample * sample, uint64 step_ns)
+judge_standbys(const Drive *drive, SlownessSample *sample, uint64 step_ns)
 {
 	int			needed = guc_commit_quorum ? members_confirmations_needed() : 0;
 	uint64		silent_ns = SILENT_NS + 2 * drive->view.timings.heartbeat_interval_ns;
@@ -86,7 +86,7 @@ slow_watch(const Drive *drive, const HealthProbes *probes, bool has_trouble, uin
 {
 	static bool was_shown[2];
 	static LogLimit limits[2];
-	const		SlowVolumes *volumes = &probes->disk->slow;
+	const SlowVolumes *volumes = &probes->disk->slow;
 	uint64		now_ns = probes->health.last.now_ns;
 	SlownessSample sample = {now_ns, probes->committing, probes->health.last.commits};
 	PostedNote	service = {FINDING_COMMITS_SLOW};

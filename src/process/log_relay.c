@@ -52,7 +52,7 @@ typedef struct RelayHead
 	/* These are constants, which have the same address in the child. */
 	const char *file;
 	const char *function;
-}			RelayHead;
+} RelayHead;
 
 /* ----------
  * The child
@@ -77,7 +77,7 @@ null_if_empty(char *text)
 
 /* Writes the message of one record to the server log. */
 static void
-write_record(const RelayHead * head, char *texts)
+write_record(const RelayHead *head, char *texts)
 {
 	ErrorData	message = {
 		.elevel = head->level,.sqlerrcode = head->code,

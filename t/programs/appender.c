@@ -272,7 +272,8 @@ read_list(void)
 	long		list = choose_list(random() % (2 * LIST_SECONDS)) + random() % LISTS_AT_A_TIME;
 	double		begin = now();
 	Outcome		outcome = ask("SELECT " SERVER ", (SELECT content FROM lists WHERE id = %ld)"
-							  " WHERE current_setting('transaction_read_only') = 'off' AND pg_leader_is_leader()", list);
+							  " WHERE current_setting('transaction_read_only') = 'off'"
+							  " AND pg_leader_is_leader()", list);
 
 	if (outcome == OK && told[0] == '-')
 	{

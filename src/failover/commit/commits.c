@@ -525,7 +525,12 @@ confirm(XLogRecPtr end, bool is_visible)
 	}
 	end_guard();
 	end_abandoned();
-	if (holds_interrupts)
+
+	/*
+	 * PostgreSQL holds interrupts here too.  An error that another extension
+	 * has caught meanwhile has ended this file's hold already.
+	 */
+	if (holds_interrupts && InterruptHoldoffCount > 1)
 		RESUME_INTERRUPTS();
 	holds_interrupts = false;
 }

@@ -64,6 +64,9 @@ static GucSource read_only_source;
 /* True if a statement of the current transaction has run while the session was still turned away. */
 static bool began_turned_away = false;
 
+/* True if the current transaction has been, or is about to be, begun by AND CHAIN, which keeps it read-only. */
+static bool is_chained = false;
+
 /* ----------
  * Statements
  * ----------
@@ -120,18 +123,21 @@ is_gated(void)
 /*
  * Lets a session that was made read-only at its start write, once the server accepts writes.  That includes the
  * current transaction if this is its first statement, because no statement can have asked for it to be read-only.
+ * But a serializable transaction that "has_snapshot" is known as read-only to the detection of conflicts, and has
+ * to stay so.  Settings cannot be changed during a parallel query.
  */
 static void
-end_turning_away(void)
+end_turning_away(bool has_snapshot)
 {
-	if (lifecycle_write_status() == WRITES_REFUSED || lifecycle_has(GATE_ENDING))
+	if (lifecycle_write_status() == WRITES_REFUSED || lifecycle_has(GATE_ENDING) || IsInParallelMode())
 	{
 		began_turned_away = true;
 		return;
 	}
 	was_turned_away = false;
 	SetConfigOption("default_transaction_read_only", "off", PGC_USERSET, read_only_source);
-	if (!began_turned_away)
+	if (!began_turned_away &&
+		!(has_snapshot && strcmp(GetConfigOption("transaction_isolation", false, false), "serializable") == 0))
 		process_flags_set_read_only(DefaultXactReadOnly);
 }
 
@@ -164,14 +170,14 @@ pass_gate(Reach reach)
 	if (reach >= REACH_CATALOGS)
 		commits_await_certainty();
 	if (was_turned_away)
-		end_turning_away();
+		end_turning_away(true);
 	if (has_given_up() || (was_turned_away && lifecycle_write_status() == WRITES_REFUSED))
 		process_flags_set_read_only(true);
 }
 
 /*
- * Has the commit of a statement that writes wait for the lease.  A read-only transaction can write only temporary
- * tables, which needs no lease.
+ * Has the commit of a statement that writes wait for the lease.  A read-only transaction does not wait, as it can
+ * only write temporary tables and notify.
  */
 static void
 note_write(void)
@@ -282,7 +288,12 @@ check_function(Oid function)
 		pass_gate(REACH_OUTCOMES);
 	else if ((function == F_NEXTVAL || function == F_SETVAL_REGCLASS_INT8 || function == F_SETVAL_REGCLASS_INT8_BOOL ||
 			  function == F_PG_NOTIFY) && is_gated())
+	{
+		/* A read-only transaction may notify, so no error would mark it. */
+		if (function == F_PG_NOTIFY)
+			dismissal_check_write();
 		note_write();
+	}
 }
 
 /*
@@ -365,8 +376,12 @@ process_utility(Node *statement, const UtilityCall *call)
 	 */
 	if (!IsA(statement, TransactionStmt))
 		pass_gate(reach_of_utility(statement));
-	else if (was_turned_away && is_gated() && !IsAbortedTransactionBlockState())
-		end_turning_away();
+	else if (was_turned_away && is_gated())
+	{
+		is_chained = castNode(TransactionStmt, statement)->chain;
+		if (!IsAbortedTransactionBlockState())
+			end_turning_away(IsTransactionBlock());
+	}
 	if (writes && !ends_prepared)
 		note_write();
 	if (ends_prepared)
@@ -402,7 +417,7 @@ make_read_only(GucSource source)
 static void
 finish_startup(XactEvent event, void *arg)
 {
-	began_turned_away = false;
+	began_turned_away &= is_chained;
 	if (!is_starting || event != XACT_EVENT_PRE_COMMIT)
 		return;
 	is_starting = false;

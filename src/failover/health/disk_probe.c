@@ -60,19 +60,20 @@ typedef struct ProbeRequest
 	int			awaited_count;
 	DiskWrite	awaited[HEALTH_TEST_WRITES];	/* what the other children are
 												 * waiting for */
-}			ProbeRequest;
+} ProbeRequest;
 
 /* What a child sends to the ticker before each step that may block, and at the end of a round. */
 typedef struct ProbeReport
 {
 	bool		ends_round;
+	bool		is_partial;		/* that round may have left out a volume */
 	DiskWrite	write;
 	uint64		took_ns;		/* the duration of that write; 0: it has not
 								 * ended, or has failed */
 	bool		tells_shutdown;
 	bool		is_stopping;
 	DiskRound	round;			/* with ends_round */
-}			ProbeReport;
+} ProbeReport;
 
 /*
  * The child
@@ -82,7 +83,7 @@ static List *files = NIL;
 
 /* Sends a report to the ticker, and exits if that has gone. */
 static void
-send_report(int socket, const ProbeReport * report)
+send_report(int socket, const ProbeReport *report)
 {
 	if (!child_process_send(socket, report, sizeof(*report)))
 		_exit(0);
@@ -230,7 +231,7 @@ is_fault(int error)
 
 /* Returns whether another child is waiting for that directory, or for its volume if that is known. */
 static bool
-is_awaited(const ProbeRequest * request, const DiskWrite * write)
+is_awaited(const ProbeRequest *request, const DiskWrite *write)
 {
 	for (int i = 0; i < request->awaited_count; i++)
 	{
@@ -246,7 +247,7 @@ is_awaited(const ProbeRequest * request, const DiskWrite * write)
  * errno.  It reports before each step that may block, so that the ticker knows which directory hangs.
  */
 static int
-probe_directory(int socket, const ProbeRequest * request, ProbeFile *file)
+probe_directory(int socket, const ProbeRequest *request, ProbeFile *file)
 {
 	ProbeReport report;
 	struct stat status;
@@ -275,7 +276,7 @@ probe_directory(int socket, const ProbeRequest * request, ProbeFile *file)
 
 /* Runs one round of test writes in a child. */
 static void
-probe_disks(int socket, const ProbeRequest * request)
+probe_disks(int socket, const ProbeRequest *request)
 {
 	ProbeReport report;
 	DiskRound  *round = &report.round;
@@ -316,6 +317,7 @@ probe_disks(int socket, const ProbeRequest * request)
 		}
 	}
 	report.ends_round = true;
+	report.is_partial = request->awaited_count > 0;
 	send_report(socket, &report);
 }
 
@@ -393,9 +395,9 @@ start_child(int index)
 }
 
 static void
-take_report(DiskProgress * child, const ProbeReport * report, uint64 now_ns)
+take_report(DiskProgress *child, const ProbeReport *report, uint64 now_ns)
 {
-	const		DiskWrite *write = &report->write;
+	const DiskWrite *write = &report->write;
 
 	child->steps++;
 	child->stepped_ns = now_ns;
@@ -403,7 +405,10 @@ take_report(DiskProgress * child, const ProbeReport * report, uint64 now_ns)
 	{
 		child->is_under_way = false;
 		probe.rounds++;
-		probe.round = report->round;
+
+		/* A write that is slow to fail is missing from the other rounds. */
+		if (!report->is_partial || report->round.error != 0)
+			probe.round = report->round;
 		return;
 	}
 	child->write = *write;

@@ -27,7 +27,7 @@ typedef struct DiskWrite
 	char		directory[MAXPGPATH];
 	uint64		device;			/* st_dev of the directory; 0: not known yet */
 	bool		is_in_tablespace;
-}			DiskWrite;
+} DiskWrite;
 
 /* The result of a round of test writes. */
 typedef struct DiskRound
@@ -37,7 +37,7 @@ typedef struct DiskRound
 	int			failed_tablespaces; /* number of tablespaces whose write
 									 * failed; 0 if another directory has
 									 * failed too */
-}			DiskRound;
+} DiskRound;
 
 /* The progress of one child. */
 typedef struct DiskProgress
@@ -46,7 +46,7 @@ typedef struct DiskProgress
 	DiskWrite	write;
 	uint64		steps;			/* increases whenever it makes progress */
 	uint64		stepped_ns;
-}			DiskProgress;
+} DiskProgress;
 
 typedef struct DiskProbe
 {

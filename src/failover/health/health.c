@@ -145,7 +145,8 @@ persists(const Health *health, const HealthSample *sample, HealthTrouble trouble
  * another write of the server, or working_bytes for anybody.
  */
 static void
-watch_write(HealthStall * stall, const HealthWrite * last, const HealthWrite * write, uint64 step_ns, uint64 working_bytes)
+watch_write(HealthStall *stall, const HealthWrite *last, const HealthWrite *write, uint64 step_ns,
+			uint64 working_bytes)
 {
 	if (stall->device_bytes == 0 || write->device_bytes < stall->device_bytes)
 		stall->device_bytes = write->device_bytes;
@@ -190,6 +191,12 @@ health_has_committed(const Health *health, uint64 within_ns)
 }
 
 bool
+health_still_commits(const Health *health, uint64 limit_ns)
+{
+	return health_has_committed(health, limit_ns) && health->stalls[HEALTH_WAL_WRITE].lasted_ns < limit_ns;
+}
+
+bool
 health_is_in_smart_shutdown(const Health *health)
 {
 	return health->last.is_stopping && !health->last.ends_sessions;
@@ -212,7 +219,7 @@ severity_of(const Health *health, HealthTrouble trouble)
 }
 
 static void
-keep_worse(HealthFault * worst, HealthTrouble trouble, int severity, int hung_write)
+keep_worse(HealthFault *worst, HealthTrouble trouble, int severity, int hung_write)
 {
 	HealthFault fault = {trouble, severity, hung_write};
 

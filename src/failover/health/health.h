@@ -98,7 +98,7 @@ typedef struct HealthWrite
 								 * that volume is seen to end */
 	uint64		device_bytes;	/* written by the volume's device, for
 								 * anybody; 0: not known */
-}			HealthWrite;
+} HealthWrite;
 
 /* The results of all probes of the server at one moment. */
 typedef struct HealthSample
@@ -138,7 +138,7 @@ typedef struct HealthStall
 {
 	uint64		lasted_ns;
 	uint64		device_bytes;	/* when that time began */
-}			HealthStall;
+} HealthStall;
 
 /* What is remembered of a server's health from sample to sample.  Initialize it to zero. */
 typedef struct Health
@@ -166,7 +166,7 @@ typedef struct HealthFault
 	int			hung_write;		/* with TROUBLE_DISK, an index of
 								 * HealthSample.writes, or HEALTH_NO_WRITE if
 								 * writes fail instead */
-}			HealthFault;
+} HealthFault;
 
 /*
  * Takes a new sample, and updates for how long each trouble has lasted.  limit_ns is
@@ -179,6 +179,12 @@ extern HealthFault health_fault(const Health *health, uint64 lasted_ns);
 
 /* Returns whether a commit has finished within that time before the last sample. */
 extern bool health_has_committed(const Health *health, uint64 within_ns);
+
+/*
+ * The same for limit_ns, but false if no WAL could be written for that long.  The commits that still finish
+ * then are those that store nothing.
+ */
+extern bool health_still_commits(const Health *health, uint64 limit_ns);
 
 /* Returns whether the test connection of the last sample shows that the server accepts none. */
 extern bool health_takes_no_connections(const Health *health);

@@ -122,7 +122,7 @@ observe_disks(HealthProbes *probes, HealthSample *sample, bool begin)
 	wal->device_bytes = wal->is_waiting ? kernel_counters_written(disk->wal_device) : 0;
 	for (int i = 0; i < HEALTH_TEST_WRITES; i++)
 	{
-		const		DiskProgress *child = &disk->children[i];
+		const DiskProgress *child = &disk->children[i];
 		HealthWrite *write = &sample->writes[i];
 
 		if (!child->is_under_way)

@@ -119,7 +119,7 @@ health_words_finding(HealthTrouble trouble)
 }
 
 const char *
-health_words_slowness(const Slowness * slowness, SlowCause cause, const SlowVolumes * volumes)
+health_words_slowness(const Slowness *slowness, SlowCause cause, const SlowVolumes *volumes)
 {
 	uint32		commit_ms = round_ms(slowness_commit_ms(slowness));
 	uint32		write_ms = round_ms(slowness_write_ms(volumes, XLOGDIR, slowness->last.now_ns));
@@ -147,7 +147,7 @@ health_words_slowness(const Slowness * slowness, SlowCause cause, const SlowVolu
 }
 
 const char *
-health_words_volumes(const SlowVolumes * volumes, uint64 now_ns)
+health_words_volumes(const SlowVolumes *volumes, uint64 now_ns)
 {
 	StringInfoData text;
 	int			count = 0;

@@ -26,7 +26,7 @@ extern const char *health_words_verdict(HealthTrouble trouble, GiveWayVerdict ve
 extern FindingCode health_words_finding(HealthTrouble trouble);
 
 /* Describe why commits or sessions are slow, and which volumes are. */
-extern const char *health_words_slowness(const Slowness * slowness, SlowCause cause, const SlowVolumes * volumes);
-extern const char *health_words_volumes(const SlowVolumes * volumes, uint64 now_ns);
+extern const char *health_words_slowness(const Slowness *slowness, SlowCause cause, const SlowVolumes *volumes);
+extern const char *health_words_volumes(const SlowVolumes *volumes, uint64 now_ns);
 
 #endif							/* PG_LEADER_HEALTH_WORDS_H */

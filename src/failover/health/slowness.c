@@ -46,13 +46,13 @@ kept_share(uint64 memory_ns, uint64 step_ns)
  */
 
 static bool
-is_in_use(const SlowDirectory * directory, uint64 now_ns)
+is_in_use(const SlowDirectory *directory, uint64 now_ns)
 {
 	return directory->count > 0 && now_ns - directory->noted_ns < FORGOTTEN_NS;
 }
 
 void
-slowness_note_write(SlowVolumes * volumes, const char *path, uint64 device, uint64 took_ns, uint64 now_ns)
+slowness_note_write(SlowVolumes *volumes, const char *path, uint64 device, uint64 took_ns, uint64 now_ns)
 {
 	SlowDirectory *entry = NULL;
 
@@ -88,7 +88,7 @@ slowness_note_write(SlowVolumes * volumes, const char *path, uint64 device, uint
 
 /* Returns the shorter of a directory's latest two writes, in milliseconds, if it is steadily slow; otherwise 0. */
 static uint32
-steady_ms(const SlowDirectory * directory, uint64 now_ns)
+steady_ms(const SlowDirectory *directory, uint64 now_ns)
 {
 	if (!is_in_use(directory, now_ns) || (directory->count < STEADY_WRITES && directory->spent_ns < STEADY_NS))
 		return 0;
@@ -96,7 +96,7 @@ steady_ms(const SlowDirectory * directory, uint64 now_ns)
 }
 
 uint32
-slowness_write_ms(const SlowVolumes * volumes, const char *path, uint64 now_ns)
+slowness_write_ms(const SlowVolumes *volumes, const char *path, uint64 now_ns)
 {
 	for (int i = 0; i < SLOW_DIRECTORIES_MAX; i++)
 	{
@@ -107,11 +107,11 @@ slowness_write_ms(const SlowVolumes * volumes, const char *path, uint64 now_ns)
 }
 
 bool
-slowness_is_notable(const SlowVolumes * volumes, int index, uint64 now_ns)
+slowness_is_notable(const SlowVolumes *volumes, int index, uint64 now_ns)
 {
-	const		SlowDirectory *directory = &volumes->directories[index];
+	const SlowDirectory *directory = &volumes->directories[index];
 
-	for (const SlowDirectory * other = volumes->directories; other < directory; other++)
+	for (const SlowDirectory *other = volumes->directories; other < directory; other++)
 	{
 		if (other->device == directory->device && steady_ms(other, now_ns) >= NOTABLE_MS)
 			return false;
@@ -125,7 +125,7 @@ slowness_is_notable(const SlowVolumes * volumes, int index, uint64 now_ns)
  */
 
 bool
-slowness_judge_link(SlowLink * link, uint64 round_trip_ns, bool is_silent, uint64 step_ns)
+slowness_judge_link(SlowLink *link, uint64 round_trip_ns, bool is_silent, uint64 step_ns)
 {
 	double		kept = is_silent ? 0 : kept_share(LINK_MEMORY_NS, step_ns);
 
@@ -151,7 +151,7 @@ slowness_judge_link(SlowLink * link, uint64 round_trip_ns, bool is_silent, uint6
  * quiet database the sums are kept, but for no longer than limit_ns.
  */
 static void
-time_commits(Slowness * slowness, const SlownessSample * sample, uint64 step_ns, uint64 limit_ns)
+time_commits(Slowness *slowness, const SlownessSample *sample, uint64 step_ns, uint64 limit_ns)
 {
 	uint32		ended = slowness->last.now_ns == 0 ? 0 : sample->commits - slowness->last.commits;
 	double		kept = kept_share(COMMIT_MEMORY_NS, step_ns);
@@ -169,7 +169,7 @@ time_commits(Slowness * slowness, const SlownessSample * sample, uint64 step_ns,
 }
 
 uint32
-slowness_commit_ms(const Slowness * slowness)
+slowness_commit_ms(const Slowness *slowness)
 {
 	return (uint32) (slowness->waited_ns / Max(slowness->commits, 1) / CLOCK_NS_PER_MS);
 }
@@ -181,7 +181,7 @@ slowness_commit_ms(const Slowness * slowness)
  * so have waited less.
  */
 static void
-note_slow_commits(Slowness * slowness, uint64 step_ns, uint64 limit_ns)
+note_slow_commits(Slowness *slowness, uint64 step_ns, uint64 limit_ns)
 {
 	if (slowness_commit_ms(slowness) >= SLOWNESS_MS / 2)
 		slowness->slow_left_ns = limit_ns / 2;
@@ -194,7 +194,7 @@ note_slow_commits(Slowness * slowness, uint64 step_ns, uint64 limit_ns)
  * only subtracted from it, and that time in turn is capped.
  */
 SlowCause
-slowness_observe(Slowness * slowness, const SlownessSample * sample, uint64 limit_ns)
+slowness_observe(Slowness *slowness, const SlownessSample *sample, uint64 limit_ns)
 {
 	uint64		step_ns = slowness->last.now_ns == 0 ? 0 : Min(sample->now_ns - slowness->last.now_ns, LONGEST_STEP_NS);
 	SlowCause	found = SLOW_NOTHING;

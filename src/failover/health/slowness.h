@@ -36,25 +36,25 @@ typedef struct SlowDirectory
 	uint64		spent_ns;		/* their total duration */
 	uint64		took_ns[2];		/* the duration of the latest two */
 	uint64		noted_ns;
-}			SlowDirectory;
+} SlowDirectory;
 
 /* Initialize this to zero. */
 typedef struct SlowVolumes
 {
 	SlowDirectory directories[SLOW_DIRECTORIES_MAX];
-}			SlowVolumes;
+} SlowVolumes;
 
 /* Records that a test write in a directory has taken, or has already waited for, took_ns. */
-extern void slowness_note_write(SlowVolumes * volumes, const char *path, uint64 device, uint64 took_ns, uint64 now_ns);
+extern void slowness_note_write(SlowVolumes *volumes, const char *path, uint64 device, uint64 took_ns, uint64 now_ns);
 
 /* Returns how many milliseconds a write in that directory takes if it is steadily slow, and otherwise 0. */
-extern uint32 slowness_write_ms(const SlowVolumes * volumes, const char *path, uint64 now_ns);
+extern uint32 slowness_write_ms(const SlowVolumes *volumes, const char *path, uint64 now_ns);
 
 /*
  * Returns whether the entry at that index is worth reporting by itself, whether or not commits suffer.  Of
  * the directories on one volume, only one is.
  */
-extern bool slowness_is_notable(const SlowVolumes * volumes, int index, uint64 now_ns);
+extern bool slowness_is_notable(const SlowVolumes *volumes, int index, uint64 now_ns);
 
 /* ----------
  * Links
@@ -67,13 +67,13 @@ typedef struct SlowLink
 	uint64		usual_ns;		/* the shortest round trip that was seen */
 	double		sent;			/* recent heartbeats; the caller adds to this */
 	double		answered;		/* and to this */
-}			SlowLink;
+} SlowLink;
 
 /*
  * Returns whether a link loses or delays datagrams, given its present round trip, and lets its counts age by
  * step_ns.  A standby that "is_silent" may be down, which says nothing about the network.
  */
-extern bool slowness_judge_link(SlowLink * link, uint64 round_trip_ns, bool is_silent, uint64 step_ns);
+extern bool slowness_judge_link(SlowLink *link, uint64 round_trip_ns, bool is_silent, uint64 step_ns);
 
 /* ----------
  * Commits and sessions
@@ -90,7 +90,7 @@ typedef enum SlowCause
 								 * disks */
 	SLOW_STARTS,				/* sessions start slowly */
 	SLOW_LOG					/* lines of the log are written slowly */
-}			SlowCause;
+} SlowCause;
 
 #define SLOW_CAUSES			(SLOW_LOG + 1)
 
@@ -101,7 +101,7 @@ typedef struct SlownessSample
 								 * standbys */
 	uint32		commits;		/* number of finished commits; wraps around */
 	bool		is_slow[SLOW_CAUSES];	/* whether commits are slow or not */
-}			SlownessSample;
+} SlownessSample;
 
 /* What is remembered from sample to sample.  Initialize it to zero. */
 typedef struct Slowness
@@ -120,12 +120,12 @@ typedef struct Slowness
 								 * count as slow */
 
 	uint64		lasted_ns[SLOW_CAUSES];
-}			Slowness;
+} Slowness;
 
 /* Takes a new sample, and returns a cause that has lasted for half of limit_ns, or SLOW_NOTHING. */
-extern SlowCause slowness_observe(Slowness * slowness, const SlownessSample * sample, uint64 limit_ns);
+extern SlowCause slowness_observe(Slowness *slowness, const SlownessSample *sample, uint64 limit_ns);
 
 /* Returns the mean duration of the recent commits in milliseconds, or 0 if there were none. */
-extern uint32 slowness_commit_ms(const Slowness * slowness);
+extern uint32 slowness_commit_ms(const Slowness *slowness);
 
 #endif							/* PG_LEADER_SLOWNESS_H */

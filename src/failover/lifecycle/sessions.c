@@ -50,7 +50,8 @@ is_of_kind(const ServerProcess *process, SessionKind kind)
 {
 	if (kind == SESSIONS_IN_TRANSACTION)
 		return LocalTransactionIdIsValid(process->transaction);
-	return kind == SESSIONS_ALL || wait_event_class(process->wait_event) != PG_WAIT_LWLOCK;
+	return kind == SESSIONS_ALL ||
+		(wait_event_class(process->wait_event) != PG_WAIT_LWLOCK && process->wait_event != WAIT_EVENT_SYNC_REP);
 }
 
 int

@@ -16,7 +16,7 @@ typedef enum SessionKind
 	SESSIONS_ALL,
 	SESSIONS_IN_TRANSACTION,
 
-	/* The sessions that are not waiting for an LWLock. */
+	/* The sessions that are waiting neither for an LWLock nor in a commit. */
 	SESSIONS_UNBLOCKED
 } SessionKind;
 

@@ -195,7 +195,7 @@ restart(const Switchover *switchover, PublishedState *published)
 	 * shutdown rather than that of a crash.  Do not wait for those that are
 	 * blocked on an LWLock: a session that drops its temporary tables has
 	 * already sent the error, and waits for the WALWriteLock that this
-	 * process holds.
+	 * process holds.  Nor can a commit that waits for the lease end.
 	 */
 	(void) sessions_signal(SESSIONS_ALL, SIGTERM);
 	while (clock_now_ns() < deadline_ns && sessions_signal(SESSIONS_UNBLOCKED, SIGTERM) > 0)

@@ -41,7 +41,7 @@ typedef struct Channel
 	char		reports[32][4 * MAXPGPATH];
 	int			sent;
 	int			received;
-}			Channel;
+} Channel;
 
 static Channel channels[HEALTH_TEST_WRITES];
 static int	started_children;
@@ -249,7 +249,11 @@ test_waiting_child_hides_no_other_volume(void **state)
 	struct stat others;
 	int			sent;
 
-	/* The first child has not come back from its write in pg_wal. */
+	/*
+	 * A write has failed, and the first child has not come back from the
+	 * next.
+	 */
+	assert_int_equal(probe_with("/", EIO), EIO);
 	failing_errno = 0;
 	(void) disk_probe_poll(true);
 	run_child(0);
@@ -269,9 +273,11 @@ test_waiting_child_hides_no_other_volume(void **state)
 	assert_int_equal(syncs, own.st_dev != others.st_dev);
 	assert_false(disk_probe_poll(false)->children[1].is_under_way);
 	assert_true(probe->children[0].is_under_way);
+	assert_int_equal(probe->round.error, EIO);
 	assert_string_equal(probe->children[0].write.directory, XLOGDIR);
 	channels[0].sent = sent;
 	assert_false(disk_probe_poll(false)->children[0].is_under_way);
+	assert_int_equal(probe->round.error, 0);
 }
 
 static void

@@ -127,7 +127,8 @@ test_successor_needs_room(void **state)
 	for (int room = RAFT_ROOM_UNTOLD; room <= RAFT_ROOM_NONE; room++)
 	{
 		facts.nodes[1].room = (RaftRoom) room;
-		assert_int_equal(pass(100), room == RAFT_ROOM_ENOUGH || room == RAFT_ROOM_LOW ? GIVE_WAY_AT_ONCE : STAY_NO_BETTER);
+		assert_int_equal(pass(100),
+						 room == RAFT_ROOM_ENOUGH || room == RAFT_ROOM_LOW ? GIVE_WAY_AT_ONCE : STAY_NO_BETTER);
 	}
 	suffer(TROUBLE_DISK);
 	assert_int_equal(pass(100), STAY_NO_BETTER);

@@ -21,8 +21,8 @@
 
 static Health health;
 static HealthSample sample;
-static HealthWrite * const wal = &sample.writes[HEALTH_WAL_WRITE];
-static HealthWrite * const test_write = &sample.writes[0];
+static HealthWrite *const wal = &sample.writes[HEALTH_WAL_WRITE];
+static HealthWrite *const test_write = &sample.writes[0];
 
 /* Observe once a second; "*moving", if given, grows each time. */
 static HealthTrouble
@@ -94,7 +94,7 @@ test_idle_server_is_healthy(void **state)
 static void
 test_write_hangs_only_if_nothing_ends(void **state)
 {
-	for (HealthWrite * write = sample.writes; write < sample.writes + HEALTH_WRITES; write++)
+	for (HealthWrite *write = sample.writes; write < sample.writes + HEALTH_WRITES; write++)
 	{
 		write->is_waiting = true;
 		assert_int_equal(pass(100, &write->steps), TROUBLE_NONE);
@@ -106,7 +106,7 @@ test_write_hangs_only_if_nothing_ends(void **state)
 
 /* Lets the device of a waiting write complete so many kilobytes in each second. */
 static HealthTrouble
-pass_with_device(int seconds, HealthWrite * write, int kilobytes)
+pass_with_device(int seconds, HealthWrite *write, int kilobytes)
 {
 	HealthTrouble trouble = TROUBLE_NONE;
 
@@ -295,6 +295,15 @@ test_last_commit(void **state)
 	assert_true(health_has_committed(&health, LIMIT_NS));
 	(void) pass(1, NULL);
 	assert_false(health_has_committed(&health, LIMIT_NS));
+
+	/* These commits cannot be ones that store anything. */
+	wal->is_waiting = true;
+	for (int i = 0; i <= LIMIT_S; i++)
+	{
+		sample.commits++;
+		(void) pass(1, NULL);
+		assert_int_equal(health_still_commits(&health, LIMIT_NS), i < LIMIT_S);
+	}
 }
 
 int

@@ -82,7 +82,7 @@ test_each_slow_volume_is_reported_once(void **state)
 
 /* Sends heartbeats for ten seconds, of which so many in ten are answered. */
 static bool
-judge_link(SlowLink * link, uint64 round_trip_ms, int answered)
+judge_link(SlowLink *link, uint64 round_trip_ms, int answered)
 {
 	bool		is_slow = false;
 
