@@ -73,8 +73,9 @@ foreach my $worker (qw(launcher receiver ticker sender))
 }
 is(scalar(grep { /: pg_leader hook runner, node 0$/ } workers()),
 	1, 'ps shows the hook runner, too');
-is(scalar(workers()), 6,
-	'five processes, the one that keeps the state file, and no more');
+is(scalar(workers()), 7,
+	'five processes, those that write the state file and the log, and no more'
+);
 
 is($cluster->value(0, 'SELECT pg_leader_node_id()'),   0,     'node id');
 is($cluster->value(0, 'SELECT pg_leader_leader_id()'), 0,     'leader');
