@@ -24,6 +24,7 @@
 #include "failover/peer/peer_login.h"
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover_check.h"
+#include "process/log_relay.h"
 #include "report/diagnosis.h"
 #include "shared/members.h"
 #include "shared_fixture.h"
@@ -52,6 +53,8 @@ static int	transactions;
 static int	elapsed_ms;
 static bool is_idle;
 static uint64 call_number;
+static bool gives_way;
+static bool relays_log;
 
 XLogRecPtr
 GetFlushRecPtr(TimeLineID *insertTLI)
@@ -126,6 +129,12 @@ checkpoint_is_done(XLogRecPtr request)
 }
 
 void
+log_relay_begin(void)
+{
+	relays_log = true;
+}
+
+void
 sessions_watch_transactions(bool only_new)
 {
 }
@@ -179,7 +188,7 @@ set_up(void **state)
 	};
 	flushed = 100000000;
 	checkpoints = login_rounds = transactions = 0;
-	checkpoint_hangs = is_idle = false;
+	checkpoint_hangs = is_idle = gives_way = relays_log = false;
 	call_number = 1;
 	return 0;
 }
@@ -233,7 +242,7 @@ attempt(SwitchoverGoal goal)
 
 	*switchover = (Switchover)
 	{
-		.number = ++number,.call_number = call_number,.goal = goal,.successor = SUCCESSOR
+		.number = ++number,.call_number = call_number,.goal = goal,.successor = SUCCESSOR,.gives_way = gives_way
 	};
 	for (elapsed_ms = 0; switchover->verdict == SWITCHOVER_PENDING; elapsed_ms += STEP_MS)
 	{
@@ -393,6 +402,20 @@ test_checkpoint_is_required_if_this_node_is(void **state)
 }
 
 static void
+test_primary_that_gives_way_waits_for_no_disk(void **state)
+{
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_int_equal(checkpoints, 1);
+	assert_false(relays_log);
+
+	gives_way = true;
+	call_number++;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_int_equal(checkpoints, 1);
+	assert_true(relays_log);
+}
+
+static void
 test_transactions_have_the_timeout(void **state)
 {
 	transactions = 1;
@@ -466,6 +489,7 @@ main(void)
 		TEST(test_sessions_have_to_start),
 		TEST(test_other_standbys_may_lag_if_enough_do_not),
 		TEST(test_checkpoint_is_required_if_this_node_is),
+		TEST(test_primary_that_gives_way_waits_for_no_disk),
 		TEST(test_replicas_count_for_nothing),
 		TEST(test_two_voters_and_a_witness),
 		TEST(test_transactions_have_the_timeout),
