@@ -35,6 +35,12 @@ process_flags_request_exit(void)
 	InterruptPending = true;
 }
 
+uint32
+process_flags_count_holds(void)
+{
+	return InterruptHoldoffCount;
+}
+
 bool
 process_flags_set_exiting(bool is_exiting)
 {

@@ -14,6 +14,9 @@ extern void process_flags_set_read_only(bool is_read_only);
 /* Makes this process end at its next check for interrupts, as if it had got SIGTERM. */
 extern void process_flags_request_exit(void);
 
+/* Returns how often HOLD_INTERRUPTS() is in force.  An error resets that number, even if it is caught. */
+extern uint32 process_flags_count_holds(void);
+
 /*
  * Sets whether PostgreSQL takes this process to be exiting, and returns the previous value.  In that state each
  * error is fatal, so a callback of an exit has to leave it for as long as it wants to catch errors.

@@ -530,7 +530,7 @@ confirm(XLogRecPtr end, bool is_visible)
 	 * PostgreSQL holds interrupts here too.  An error that another extension
 	 * has caught meanwhile has ended this file's hold already.
 	 */
-	if (holds_interrupts && InterruptHoldoffCount > 1)
+	if (holds_interrupts && process_flags_count_holds() > 1)
 		RESUME_INTERRUPTS();
 	holds_interrupts = false;
 }
