@@ -98,6 +98,8 @@ check_note(
 	'the next primary warns of a file that it cannot read');
 
 make_foreign("$data/pg_snapshots/other");
+append_to_file("$data/base/1/notes", 'foreign');
+chmod 0, "$data/pg_serial";
 my $from = $database->log_size($id);
 $database->start_without_waiting($id);
 $database->wait_for_log($id, qr/starts with the data that it had/, $from);
@@ -114,7 +116,13 @@ $database->log_ok(
 	qr/cannot be rewound\n.*lost\+found" is not part of the database/,
 	'a node rejoins by a clone once that file is gone', $from);
 remove_foreign("$data/pg_wal/lost+found");
-remove_foreign(glob "$data/pgsql_tmp.left.pg_snapshots.*" . '/other');
+remove_foreign("$data/pg_snapshots/other");
+is(slurp_file("$data/base/1/notes"),
+	'foreign', '... and so is one among the tables');
+unlink "$data/base/1/notes";
+my @left = glob "$data/pgsql_tmp.left.pg_serial.*";
+is(scalar @left, 1, '... and a directory that cannot be read is renamed');
+rmdir $left[0] or die "could not remove $left[0]: $!";
 
 #
 # Only the source has a directory that pg_rewind cannot read.

@@ -155,6 +155,12 @@ is((ctl('reinit', '-D', $data))[0], 0, 'reinit works with verify-full');
 has_own_layout(700, 600, 'in reinit');
 
 my @replace = ('join', join_file($first), @named, '--replace-data');
+append_to_file("$data/base/dump.sql", 'foreign');
+refuses_ok(
+	$prepared, \@replace,
+	qr/dump\.sql" is not part of the database/,
+	'join does not move a foreign file away with the former data');
+unlink "$data/base/dump.sql";
 ctl_interrupted('kill', 'rename complete', options_of($prepared), @replace);
 rename "$folder/wal1", "$folder/unmounted" or die "could not rename: $!";
 like(

@@ -63,6 +63,18 @@ $major->run_ok(
 	'so is a missing library that only a role preloads');
 sql('ALTER ROLE app SET session_preload_libraries = auto_explain');
 
+my $among_tables = $cluster->node($standby)->data_dir . '/base/1/dump.sql';
+append_to_file($among_tables, 'foreign');
+$major->run_ok(
+	$standby, [],
+	qr/\A1: .*dump\.sql" is not part of the database/s,
+	'so is a foreign file within the database');
+unlink $among_tables;
+
+my @beside_wal =
+  map { $cluster->node($_)->data_dir . '/pg_wal/dump.sql' } $cluster->ids;
+append_to_file($_, 'foreign') foreach @beside_wal;
+
 if ($is_17_to_18)
 {
 	sql(join '',
@@ -107,6 +119,8 @@ like(
 is_now($cluster->count_in_log($late, qr/takes a base backup/),
 	0, '... and needs no clone afterwards');
 $major->data_ok('after the upgrade');
+is(slurp_file($_), 'foreign', 'a file beside the WAL stays')
+  foreach @beside_wal;
 
 SKIP:
 {

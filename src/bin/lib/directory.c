@@ -19,6 +19,7 @@
 #include "common/file_perm.h"
 #include "common/file_utils.h"
 #include "common/logging.h"
+#include "common/mount_point.h"
 
 bool
 ctl_directory_exists(const char *path)
@@ -26,24 +27,10 @@ ctl_directory_exists(const char *path)
 	return ctl_file_exists(psprintf("%s/.", path));
 }
 
-/*
- * Returns whether something is mounted at "path".  The kernel is asked by statx() if possible.  Comparing the
- * device with that of the parent misses the volumes of a container, which are often bind mounts from one file
- * system.
- */
 bool
 ctl_directory_is_mount_point(const char *path)
 {
-	struct stat own;
-	struct stat of_parent;
-
-#ifdef STATX_ATTR_MOUNT_ROOT
-	struct statx found;
-
-	if (statx(AT_FDCWD, path, 0, 0, &found) == 0 && (found.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
-		return true;
-#endif
-	return stat(path, &own) == 0 && stat(ctl_path_parent(path), &of_parent) == 0 && own.st_dev != of_parent.st_dev;
+	return mount_point_is(path);
 }
 
 bool

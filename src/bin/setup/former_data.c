@@ -15,10 +15,10 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
-#include "bin/lib/word_list.h"
 #include "bin/output/say.h"
 #include "bin/setup/former_data.h"
 #include "bin/setup/held_wal.h"
+#include "common/database_walk.h"
 #include "common/file_utils.h"
 #include "pqexpbuffer.h"
 
@@ -27,21 +27,6 @@
  * CtlFormerData.suffix, one for CtlFormerData.kept, and three for each volume.
  */
 #define RECORD_SUFFIX	".replacing"
-
-/*
- * The entries of a data directory that belong to the database server.  All others belong to the host, as when
- * a server is rewound or cloned to follow the primary again.
- */
-static const char *const of_server[] = {
-	DATABASE_FILES, EMPTIED_DIRECTORIES, "global", "pg_wal", "PG_VERSION", "backup_*", "tablespace_map*",
-	"postmaster.pid",
-	"postmaster.opts", "current_logfiles", "standby.signal", "recovery.*", "pg_leader", "pg_leader.*", "pgsql_tmp*",
-	"patroni.dynamic.json", "lost+found", NULL
-};
-
-static const char *const of_wal[] = {
-	"000*", "archive_status", "summaries", "xlogtemp.*", "RECOVERY*", "pgsql_tmp*", "pg_leader.*", NULL
-};
 
 /* ----------
  * Planning
@@ -71,6 +56,25 @@ ctl_former_data_path(const CtlFormerData *former)
 	return psprintf("%s%s", former->local->data_directory, former->suffix);
 }
 
+/*
+ * Fails if something that the user has put among the files of the database would move away with them.  It would be
+ * lost when the former data is deleted, as the command advises.
+ */
+static void
+verify_layout(const CtlLocal *local)
+{
+	const char *wal = ctl_local_data_file(local, "pg_wal");
+	const char *finding = database_walk(local->data_directory, "PG_", ODD_FOR_MOVE);
+
+	/* Files beside the WAL stay only if that is on a volume. */
+	if (!finding && !ctl_file_read_link(wal))
+		finding = database_walk_part(wal, PART_WAL, ODD_FOREIGN);
+	if (finding)
+		ctl_fail(psprintf("cannot replace the data, as %s", finding), NULL,
+				 "Move it out of the database, and run the command again.  For a member, \"pg_leaderctl reinit\" "
+				 "leaves other files where they are.");
+}
+
 CtlFormerData *
 ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 {
@@ -87,6 +91,7 @@ ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 				 "It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
 				 "For a member, use \"pg_leaderctl reinit\".  "
 				 "Otherwise stop the server, move the directory's contents away, and run the command again.");
+	verify_layout(local);
 	ctl_held_wal_warn_of_queue(local);
 	strftime(suffix, sizeof(suffix), ".old.%Y%m%dT%H%M%SZ", gmtime_r(&now, &parts));
 	former->local = local;
@@ -100,14 +105,30 @@ ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 static bool
 is_tablespace(const char *name)
 {
-	return strncmp(name, "PG_", strlen("PG_")) == 0;
+	return database_names_classify(PART_LOCATION, name) == PART_DATABASES;
+}
+
+static bool
+is_of_wal(const char *name)
+{
+	return database_names_classify(PART_WAL, name) != PART_FOREIGN;
+}
+
+/*
+ * Returns whether an entry of a data directory belongs to the database server.  All others belong to the host, as
+ * when a server is rewound or cloned to follow the primary again.
+ */
+static bool
+is_of_server(const char *name)
+{
+	return database_names_classify(PART_DATA_DIRECTORY, name) != PART_FOREIGN;
 }
 
 /* Returns whether "name", in the directory that "link" points to, is a part of the WAL or of the tablespace. */
 static bool
 belongs_to(const char *link, const char *name)
 {
-	return strcmp(link, "pg_wal") == 0 ? ctl_word_list_contains(name, of_wal) : is_tablespace(name);
+	return strcmp(link, "pg_wal") == 0 ? is_of_wal(name) : is_tablespace(name);
 }
 
 static bool
@@ -187,7 +208,7 @@ ctl_former_data_clear(const char *directory)
 {
 	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
-		if (is_tablespace(*name) || ctl_word_list_contains(*name, of_wal))
+		if (is_tablespace(*name) || is_of_wal(*name))
 			ctl_file_remove(ctl_path(directory, *name));
 	}
 }
@@ -349,12 +370,12 @@ ctl_former_data_keep_files(const CtlFormerData *former, const char *copy, bool a
 
 	for (char **name = ctl_directory_list(copy); *name; name++)
 	{
-		if (!ctl_word_list_contains(*name, of_server) && (are_all || ctl_file_exists(ctl_path(directory, *name))))
+		if (!is_of_server(*name) && (are_all || ctl_file_exists(ctl_path(directory, *name))))
 			ctl_file_remove(ctl_path(copy, *name));
 	}
 	for (char **name = ctl_directory_list(directory); *name; name++)
 	{
-		if (!ctl_word_list_contains(*name, of_server) && strcmp(*name, former->kept) != 0)
+		if (!is_of_server(*name) && strcmp(*name, former->kept) != 0)
 			link_tree(ctl_path(directory, *name), ctl_path(copy, *name));
 	}
 	(void) fsync_fname(copy, true);

@@ -4,7 +4,7 @@
  *		Exchanges the files of the two versions within the data directory, and removes those of one.
  *
  * The data directory itself stays, since it may be a mount point, and has the node's own files: configuration,
- * certificates, logs, and perhaps the node directory.  pg_wal stays too, and only its contents are exchanged.
+ * certificates, logs, and perhaps the node directory.  pg_wal stays too, and only the WAL in it is exchanged.
  *
  * "global", which has the control file, leaves first and arrives last.  So no server can start on a mixture.
  *
@@ -20,6 +20,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/upgrade/upgrade.h"
+#include "common/database_walk.h"
 #include "common/file_utils.h"
 
 const char *const ctl_upgrade_entries[] = {
@@ -75,7 +76,7 @@ move_rest(const Upgrade *upgrade, const char *version, bool is_out)
 		move_entry(places[!is_out], places[is_out], *entry);
 	for (char **name = ctl_upgrade_tree_list(wal[!is_out]); *name; name++)
 	{
-		if (strcmp(*name, VOLUME_WORK) != 0 && strcmp(*name, "lost+found") != 0)
+		if (strcmp(*name, VOLUME_WORK) != 0 && (!is_out || database_names_classify(PART_WAL, *name) != PART_FOREIGN))
 			move_entry(wal[!is_out], wal[is_out], *name);
 	}
 	sync_both(places[0], places[1]);
@@ -225,6 +226,20 @@ ctl_upgrade_exchange_examine(Upgrade *upgrade)
  */
 
 /*
+ * Fails if a part of the old database has something else in it.  The first checks have refused that, but it may have
+ * appeared since, and version 0.5 of this program has moved all that was in pg_wal.
+ */
+static void
+refuse_foreign(const char *path, DatabasePart part)
+{
+	const char *finding = database_walk_part(path, part, ODD_FOR_MOVE);
+
+	if (finding)
+		ctl_fail(psprintf("cannot remove the files of the old version, as %s", finding), NULL,
+				 "Move it elsewhere, and run the command again.");
+}
+
+/*
  * Removes VOLUME_WORK from each tablespace that a directory of links leads to, and a version's directory, unless
  * its name "space" is empty.
  */
@@ -252,7 +267,20 @@ remove_both(const Upgrade *upgrade)
 void
 ctl_upgrade_remove_old(const Upgrade *upgrade)
 {
-	remove_spaces(ctl_upgrade_path(upgrade, WORK_OLD "/pg_tblspc"), upgrade->record.old_space);
+	const char *aside = ctl_upgrade_path(upgrade, WORK_OLD);
+	const char *links = ctl_path(aside, "pg_tblspc");
+
+	refuse_foreign(wal_of(upgrade, WORK_OLD), PART_WAL);
+	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+	{
+		DatabasePart part = database_names_classify(PART_DATA_DIRECTORY, *entry);
+
+		if (part != PART_OF_SERVER)
+			refuse_foreign(ctl_path(aside, *entry), part);
+	}
+	for (char **name = ctl_upgrade_tree_list(links); *name && upgrade->record.old_space[0] != '\0'; name++)
+		refuse_foreign(psprintf("%s/%s/%s", links, *name, upgrade->record.old_space), PART_DATABASES);
+	remove_spaces(links, upgrade->record.old_space);
 	remove_both(upgrade);
 }
 

@@ -21,6 +21,7 @@
 #include "bin/server/trial.h"
 #include "bin/setup/held_wal.h"
 #include "bin/upgrade/upgrade.h"
+#include "common/database_walk.h"
 #include "common/string.h"
 
 #define MB	(1024 * 1024)
@@ -63,6 +64,10 @@ verify_tablespace(const CtlLocal *local, const char *path)
 				 NULL);
 	if (!ctl_directory_exists(path) || !ctl_directory_is_writable(path))
 		pg_fatal("cannot write to tablespace \"%s\": %m", path);
+
+	/* The work directories of the two would have the same name. */
+	if (strcmp(ctl_path_resolve(path), ctl_path_resolve(ctl_local_data_file(local, "pg_wal"))) == 0)
+		ctl_fail(psprintf("cannot upgrade tablespace \"%s\"", path), "Its location is the directory of the WAL.", NULL);
 	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
 	{
 		if (ctl_path_below(ctl_local_data_file(local, *entry), ctl_path_resolve(path)))
@@ -76,8 +81,8 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 {
 	static const char *const unfinished[] = {REINIT_REQUEST_FILE, "backup_label"};
 	const CtlLocal *local = upgrade->local;
-	const char *base = ctl_local_data_file(local, "base");
 	const char *links = ctl_local_data_file(local, "pg_tblspc");
+	const char *finding;
 
 	if (upgrade->ctl->local->unit)
 		ctl_fail("cannot upgrade a server under a systemd unit of your own", "The unit names the old programs.",
@@ -93,13 +98,15 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 	}
 	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
 		refuse_other_volume(ctl_local_data_file(local, *entry));
-	for (char **name = ctl_upgrade_tree_list(base); *name; name++)
-	{
-		if (isdigit((unsigned char) **name))
-			refuse_other_volume(ctl_path(base, *name));
-	}
 	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
 		verify_tablespace(local, ctl_path(links, *name));
+
+	/* The directories of the old version are moved and deleted as a whole. */
+	finding = database_walk(local->data_directory, psprintf("PG_%d_", local->version), ODD_FOR_UPGRADE);
+	if (finding)
+		ctl_fail(psprintf("cannot upgrade a database in which %s", finding), NULL,
+				 "Move it out of the database.  Only pg_wal and the tablespaces can lie elsewhere, and have other "
+				 "files beside them.");
 	ctl_upgrade_debian_plan(upgrade);
 }
 

@@ -15,8 +15,10 @@
 #include <unistd.h>
 
 #include "access/xlog_internal.h"
+#include "common/database_walk.h"
 #include "common/file_perm.h"
 #include "common/file_utils.h"
+#include "common/mount_point.h"
 #include "common/relpath.h"
 #include "failover/archive/archive_held.h"
 #include "failover/files/file_obstacles.h"
@@ -152,12 +154,35 @@ list_names(const char *directory)
 	return names;
 }
 
+static void move_content(const char *from, const char *to, DatabasePart part, const char *spared);
+
+/*
+ * Moves one entry of a directory into another one.  That may have a directory of this name already, which has stayed
+ * for the foreign files in it.  The two are merged then, and a foreign file is never replaced.
+ */
+static void
+move_entry(const char *from, const char *to, DatabasePart parent, const char *name)
+{
+	char	   *source = psprintf("%s/%s", from, name);
+	char	   *target = psprintf("%s/%s", to, name);
+	DatabasePart part = database_walk_classify(parent, to, name);
+
+	if (!exists(target))
+		move(source, target);
+	else if (part != PART_FOREIGN && is_directory(source) && is_directory(target))
+		move_content(source, target, part, "");
+	else if (part != PART_FOREIGN || database_walk_classify(parent, from, name) != PART_FOREIGN)
+		move(source, target);
+	pfree(source);
+	pfree(target);
+}
+
 /*
  * Durably moves all entries of one directory into another one, except the entry named "spared" and those that
  * an earlier removal has renamed out of the way.
  */
 static void
-move_content(const char *from, const char *to, const char *spared)
+move_content(const char *from, const char *to, DatabasePart part, const char *spared)
 {
 	ListCell   *cell;
 
@@ -166,30 +191,51 @@ move_content(const char *from, const char *to, const char *spared)
 		const char *name = lfirst(cell);
 
 		if (strcmp(name, spared) != 0 && !has_prefix(name, LEFT_PREFIX))
-			move(psprintf("%s/%s", from, name), psprintf("%s/%s", to, name));
+			move_entry(from, to, part, name);
 	}
 	sync_directory(to);
 	sync_directory(from);
 }
 
+static void remove_content(const char *directory, DatabasePart part, const char *spared);
+
+/* Removes a part of the database, except for the foreign files and mount points in it, and their directories. */
+static void
+remove_part(const char *path, DatabasePart part)
+{
+	if (!is_directory(path) || database_walk_part(path, part, ODD_FOR_MOVE) == NULL)
+		remove_path(path);
+	else if (!mount_point_is(path))
+		remove_content(path, part, "");
+}
+
 /*
- * Durably removes those entries of a directory for which "is_wanted" is true, or all if it is NULL.  The entry
- * named "spared" stays, and so do those that an earlier removal has renamed out of the way.
+ * Durably removes the entries of a directory that belong to the database.  The entry named "spared" stays, and so do
+ * those that an earlier removal has renamed out of the way.  The directory of WAL segments that are preserved until
+ * they are archived stays too, as it belongs to the node.
  */
 static void
-remove_content(const char *directory, bool (*is_wanted) (const char *name), const char *spared)
+remove_content(const char *directory, DatabasePart part, const char *spared)
 {
 	ListCell   *cell;
 
 	foreach(cell, list_names(directory))
 	{
 		const char *name = lfirst(cell);
+		DatabasePart own = database_walk_classify(part, directory, name);
 
-		if (strcmp(name, spared) != 0 && !has_prefix(name, LEFT_PREFIX) &&
-			(is_wanted == NULL || is_wanted(name)))
-			remove_path(psprintf("%s/%s", directory, name));
+		if (own != PART_FOREIGN && strcmp(name, spared) != 0 && strcmp(name, HELD_DIRECTORY_NAME) != 0 &&
+			!has_prefix(name, LEFT_PREFIX))
+			remove_part(psprintf("%s/%s", directory, name), own);
 	}
 	sync_directory(directory);
+}
+
+/* Removes one of DATABASE_FILES from the data directory.  This is not durable yet. */
+static void
+remove_from_data(const char *name)
+{
+	remove_part(name, database_names_classify(PART_DATA_DIRECTORY, name));
 }
 
 /* Durably removes one entry of a directory, if it exists. */
@@ -198,40 +244,6 @@ remove_from(const char *directory, const char *name)
 {
 	remove_path(psprintf("%s/%s", directory, name));
 	sync_directory(directory);
-}
-
-/* Returns whether a name is one that PostgreSQL or pg_leader creates in pg_wal. */
-static bool
-belongs_to_wal(const char *name)
-{
-	static const char *const prefixes[] = {
-		"archive_status", "summaries", "xlogtemp.", "RECOVERYXLOG", "RECOVERYHISTORY",
-		"pg_leader.", PG_TEMP_FILE_PREFIX
-	};
-
-	for (int i = 0; i < lengthof(prefixes); i++)
-	{
-		if (has_prefix(name, prefixes[i]))
-			return true;
-	}
-	return IsXLogFileName(name) || IsPartialXLogFileName(name) || IsTLHistoryFileName(name) ||
-		IsBackupHistoryFileName(name);
-}
-
-/*
- * Returns whether an entry of pg_wal is removed together with the old database.  The directory of WAL
- * segments that are preserved until they are archived is not, as it belongs to the node.
- */
-static bool
-goes_with_wal(const char *name)
-{
-	return belongs_to_wal(name) && strcmp(name, HELD_DIRECTORY_NAME) != 0;
-}
-
-static bool
-belongs_to_tablespace(const char *name)
-{
-	return strcmp(name, TABLESPACE_VERSION_DIRECTORY) == 0 || strcmp(name, REJOIN_COPY) == 0;
 }
 
 static const char *
@@ -435,7 +447,7 @@ settle_tablespaces(const char *tablespaces)
 			continue;
 		place = pnstrdup(copy, length);
 		if (exists(copy))
-			move_content(copy, place, "");
+			move_content(copy, place, PART_LOCATION, "");
 
 		/*
 		 * The location may be on another disk than the link.  So the move is
@@ -456,75 +468,35 @@ settle_tablespaces(const char *tablespaces)
  * ----------
  */
 
-/*
- * Returns a clause if an entry of the data directory is on another file system, so that rename() cannot move
- * it; otherwise NULL.  "global" is itself never moved, but files are moved into it, so for that name a
- * symbolic link is followed.
- */
-static char *
-check_movable(const char *path)
-{
-	struct stat top;
-	struct stat found;
-
-	if (stat(".", &top) != 0 ||
-		(strcmp(path, "global") == 0 ? stat(path, &found) : lstat(path, &found)) != 0)
-		return NULL;
-
-	/*
-	 * Only directories are compared, because on an overlay file system a
-	 * plain file shows the device of its layer.
-	 */
-	if (S_ISDIR(found.st_mode) && found.st_dev != top.st_dev)
-		return psprintf("\"%s\" is on another file system than the data directory", path);
-	return NULL;
-}
-
 char *
 rejoin_files_check_replace(void)
 {
-	char	   *problem = check_movable("global");
-
-	for (int i = 0; i < lengthof(database) && problem == NULL; i++)
-		problem = check_movable(database[i]);
-	return problem;
+	return database_walk("", TABLESPACE_VERSION_DIRECTORY, ODD_FOR_CLONE);
 }
 
-/*
- * Checks pg_wal or a tablespace's location for pg_rewind, which works on all that it finds there.  Returns a
- * clause about the first entry that is not writable, or for which "belongs" is false; otherwise NULL.
- */
+/* Returns a clause if pg_rewind could not write in pg_wal or in a tablespace's location; otherwise NULL. */
 static char *
-check_place(const char *place, bool (*belongs) (const char *name))
+check_place(const char *place)
 {
-	ListCell   *cell;
-
 	if (access(place, R_OK | W_OK | X_OK) != 0)
 		return psprintf("\"%s\" cannot be written (%s)", place, strerror(errno));
-	foreach(cell, list_names(place))
-	{
-		if (!belongs(lfirst(cell)))
-			return psprintf("\"%s/%s\" is not part of the database", place, (char *) lfirst(cell));
-	}
 	return file_obstacles_rewind_target(place);
 }
 
 char *
 rejoin_files_check_rewind(void)
 {
-	char	   *problem = check_place(XLOGDIR, belongs_to_wal);
+	char	   *problem = database_walk("", TABLESPACE_VERSION_DIRECTORY, ODD_FOR_REWIND);
 	ListCell   *cell;
 
-	foreach(cell, list_places(TABLESPACES))
+	foreach(cell, lcons(XLOGDIR, list_places(TABLESPACES)))
 	{
 		if (problem == NULL)
-			problem = check_place(lfirst(cell), belongs_to_tablespace);
+			problem = check_place(lfirst(cell));
 	}
 	for (int i = 0; i < lengthof(database) && problem == NULL; i++)
 	{
-		if (link_target(database[i]) != NULL)
-			problem = psprintf("\"%s\" is a symbolic link", database[i]);
-		else if (is_directory(database[i]))
+		if (is_directory(database[i]))
 			problem = file_obstacles_rewind_target(database[i]);
 	}
 	return problem != NULL ? problem : file_obstacles_rewind_target("global");
@@ -573,12 +545,12 @@ rejoin_files_set_aside(void)
 		 * that name that has appeared since is not part of the database.
 		 */
 		if (exists(aside))
-			remove_path(database[i]);
+			remove_from_data(database[i]);
 		else if (exists(database[i]))
 			move(database[i], aside);
 	}
 	sync_directory(REJOIN_FORMER);
-	move_content("global", REJOIN_FORMER "/global", file_name(CONTROL_FILE));
+	move_content("global", REJOIN_FORMER "/global", PART_GLOBAL, file_name(CONTROL_FILE));
 	copy_aside(CONTROL_FILE);
 	copy_aside("PG_VERSION");
 
@@ -643,33 +615,36 @@ rejoin_files_sync_copy(void)
 	sync_directory(".");
 }
 
-void
-rejoin_files_drop_former(void)
+/* Durably removes the database's files from the tablespaces to which the given pg_tblspc has links. */
+static void
+clear_tablespaces(const char *tablespaces)
 {
 	ListCell   *cell;
 
-	foreach(cell, list_places(REJOIN_FORMER "/" TABLESPACES))
+	foreach(cell, list_places(tablespaces))
 	{
-		remove_from(lfirst(cell), TABLESPACE_VERSION_DIRECTORY);
+		remove_part(psprintf("%s/" TABLESPACE_VERSION_DIRECTORY, (char *) lfirst(cell)), PART_DATABASES);
+		sync_directory(lfirst(cell));
 	}
+}
+
+void
+rejoin_files_drop_former(void)
+{
+	clear_tablespaces(REJOIN_FORMER "/" TABLESPACES);
 	remove_from(REJOIN_FORMER, "base");
 }
 
 void
 rejoin_files_clear(void)
 {
-	ListCell   *cell;
-
-	foreach(cell, list_places(old_tablespaces()))
-	{
-		remove_from(lfirst(cell), TABLESPACE_VERSION_DIRECTORY);
-	}
+	clear_tablespaces(old_tablespaces());
 	remove_path(REJOIN_FORMER);
 	for (int i = 0; i < lengthof(database); i++)
-		remove_path(database[i]);
+		remove_from_data(database[i]);
 	sync_directory(".");
-	remove_content("global", NULL, file_name(CONTROL_FILE));
-	remove_content(XLOGDIR, goes_with_wal, REJOIN_COPY);
+	remove_content("global", PART_GLOBAL, file_name(CONTROL_FILE));
+	remove_content(XLOGDIR, PART_WAL, REJOIN_COPY);
 }
 
 void
@@ -684,19 +659,20 @@ rejoin_files_return(const char *directory)
 
 		if (!exists(path))
 			continue;
-		remove_path(database[i]);
-		move(path, database[i]);
+		if (!is_directory(path) || !is_directory(database[i]))
+			remove_from_data(database[i]);
+		move_entry(directory, ".", PART_DATA_DIRECTORY, database[i]);
 	}
 	sync_directory(".");
 	sync_directory(directory);
 	if (exists(control))
 	{
-		move_content(psprintf("%s/global", directory), "global", file_name(CONTROL_FILE));
+		move_content(psprintf("%s/global", directory), "global", PART_GLOBAL, file_name(CONTROL_FILE));
 		move(control, CONTROL_FILE);
 	}
 	sync_directory("global");
 	if (exists(XLOGDIR "/" REJOIN_COPY))
-		move_content(XLOGDIR "/" REJOIN_COPY, XLOGDIR, "");
+		move_content(XLOGDIR "/" REJOIN_COPY, XLOGDIR, PART_WAL, "");
 	remove_from(XLOGDIR, REJOIN_COPY);
 
 	/*

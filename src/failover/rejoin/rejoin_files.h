@@ -72,8 +72,8 @@ extern char *rejoin_files_copy_of_wal(void);
 extern void rejoin_files_sync_copy(void);
 
 /*
- * Removes the old database, once a complete copy is there.  Other files in pg_wal and in the tablespaces'
- * locations stay.
+ * Removes the old database, once a complete copy is there.  Foreign files and volumes for temporary files stay where
+ * they are, and rejoin_files_return() puts the new database around them.
  */
 extern void rejoin_files_clear(void);
 

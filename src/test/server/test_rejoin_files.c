@@ -16,8 +16,10 @@
 
 #include <cmocka.h>
 
+#include "common/database_walk.h"
 #include "common/file_perm.h"
 #include "common/file_utils.h"
+#include "common/mount_point.h"
 #include "common/relpath.h"
 #include "error_fixture.h"
 #include "failover/rejoin/rejoin_files.h"
@@ -89,6 +91,15 @@ get_dirent_type(const char *path, const struct dirent *de,
 	if (S_ISDIR(status.st_mode))
 		return PGFILETYPE_DIR;
 	return S_ISLNK(status.st_mode) ? PGFILETYPE_LNK : PGFILETYPE_REG;
+}
+
+/* A directory stands for a mount point if it has a file of this name. */
+#define MOUNT_MARK		"pgsql_tmp.mounted"
+
+bool
+mount_point_is(const char *path)
+{
+	return files_exist(psprintf("%s/" MOUNT_MARK, path));
 }
 
 static void
@@ -373,25 +384,209 @@ test_new_tablespaces_are_synced(void **state)
 	files_end();
 }
 
-/* pg_rewind would remove them. */
+/* ----------
+ * Layouts
+ * ----------
+ */
+
+typedef enum Thing
+{
+	A_FILE,
+	A_MOUNT,
+	A_LINK,
+	A_TABLESPACE
+} Thing;
+
+typedef struct Layout
+{
+	Thing		thing;
+	const char *path;
+	const char *refused_by;		/* rewind, upgrade, join, clone */
+} Layout;
+
+static const Layout layouts[] = {
+	{A_FILE, "notes", ""},
+	{A_FILE, "pg_notify/notes", ""},
+	{A_FILE, XLOGDIR "/dump.sql", "r"},
+	{A_FILE, XLOGDIR "/000000010000000000000001.gz", "r"},
+	{A_FILE, XLOGDIR "/archive/000000010000000000000001", "r"},
+	{A_FILE, XLOGDIR "/archive_status/notes", "ruj"},
+	{A_FILE, SPACE "/notes", "r"},
+	{A_FILE, SPACE "/PG_14_202107181/5/2619", "r"},
+	{A_FILE, IN_SPACE "/notes", "ruj"},
+	{A_FILE, IN_SPACE "/5/2619.saved", "ruj"},
+	{A_FILE, "base/dump.sql", "ruj"},
+	{A_FILE, "base/2024", "ruj"},
+	{A_FILE, "base/1/notes", "ruj"},
+	{A_FILE, "base/1/77/notes", "ruj"},
+	{A_FILE, "base/9/notes", "ruj"},
+	{A_FILE, "base/pgsql_tmp/notes", "ruj"},
+	{A_FILE, "global/pg_control.saved", "ruj"},
+	{A_FILE, "pg_xact/0000.saved", "ruj"},
+	{A_FILE, "pg_multixact/members/notes", "ruj"},
+	{A_FILE, "pg_logical/snapshots/notes", "ruj"},
+	{A_FILE, "pg_replslot/notes", "ruj"},
+	{A_FILE, "pg_tblspc/notes", "ruj"},
+	{A_MOUNT, XLOGDIR, ""},
+	{A_MOUNT, SPACE, ""},
+	{A_MOUNT, "pg_notify", ""},
+	{A_MOUNT, XLOGDIR "/archive", "r"},
+	{A_MOUNT, "base/pgsql_tmp", "ruj"},
+	{A_MOUNT, IN_SPACE "/pgsql_tmp", "ruj"},
+	{A_MOUNT, "base/volume", "ruj"},
+	{A_MOUNT, "base", "rujc"},
+	{A_MOUNT, "base/1", "rujc"},
+	{A_MOUNT, "global", "rujc"},
+	{A_MOUNT, IN_SPACE, "rujc"},
+	{A_MOUNT, XLOGDIR "/archive_status", "rujc"},
+	{A_LINK, "pg_replslot", "ru"},
+	{A_LINK, "base/9", "ru"},
+	{A_TABLESPACE, "second", ""},
+	{A_TABLESPACE, SPACE "/second", "r"},
+	{A_TABLESPACE, XLOGDIR "/fast", "r"},
+	{A_TABLESPACE, "base/fast", "ruj"},
+	{A_TABLESPACE, "pg_xact/fast", "ruj"},
+};
+
+/* Makes a server with that layout.  Returns the path of a file that has to outlast a clone. */
+static char *
+make_layout(const Layout *layout)
+{
+	char	   *kept = pstrdup(layout->path);
+
+	make_server();
+	switch (layout->thing)
+	{
+		case A_FILE:
+			break;
+		case A_MOUNT:
+			make(psprintf("%s/" MOUNT_MARK, layout->path), "");
+			kept = layout->refused_by[0] != '\0' ? psprintf("%s/" MOUNT_MARK, layout->path) : "notes";
+			break;
+		case A_LINK:
+			kept = "elsewhere/1259";
+			assert_int_equal(symlink(psprintf("%s/elsewhere", DataDir), layout->path), 0);
+			break;
+		case A_TABLESPACE:
+			kept = "notes";
+			make(psprintf("%s/" TABLESPACE_VERSION_DIRECTORY "/5/7", layout->path), "old");
+			assert_int_equal(symlink(psprintf("%s/%s", DataDir, layout->path), "pg_tblspc/7"), 0);
+			break;
+	}
+	make(kept, "foreign");
+	return kept;
+}
+
+static bool
+finds(int wanted)
+{
+	return database_walk(DataDir, "PG_" PG_MAJORVERSION "_", wanted) != NULL;
+}
+
 static void
-test_foreign_files_rule_out_a_rewind(void **state)
+test_layouts_that_are_refused(void **state)
+{
+	for (int i = 0; i < lengthof(layouts); i++)
+	{
+		const char *refused_by;
+
+		(void) make_layout(&layouts[i]);
+		refused_by = psprintf("%s%s%s%s", rejoin_files_check_rewind() != NULL ? "r" : "",
+							  finds(ODD_FOR_UPGRADE) ? "u" : "", finds(ODD_FOR_MOVE) ? "j" : "",
+							  rejoin_files_check_replace() != NULL ? "c" : "");
+		if (strcmp(refused_by, layouts[i].refused_by) != 0)
+			fail_msg("\"%s\" is refused by \"%s\", and not \"%s\"", layouts[i].path, refused_by,
+					 layouts[i].refused_by);
+		files_end();
+	}
+}
+
+static void
+test_findings_name_the_file(void **state)
 {
 	make_server();
-	make(XLOGDIR "/00000002.history", "");
-	make(XLOGDIR "/000000010000000000000001.00000028.backup", "");
-	make(XLOGDIR "/000000010000000000000002.partial", "");
-	make(XLOGDIR "/xlogtemp.123", "");
-	assert_null(rejoin_files_check_replace());
-	assert_null(rejoin_files_check_rewind());
-
 	assert_int_equal(symlink("/", "pg_replslot"), 0);
-	assert_non_null(strstr(rejoin_files_check_rewind(), "\"pg_replslot\" is a symbolic link"));
-	make(SPACE "/PG_14_202107181/5/2619", "foreign");
-	assert_non_null(strstr(rejoin_files_check_rewind(), "/PG_14_202107181\" is not part"));
-	make(XLOGDIR "/notes", "foreign");
-	assert_non_null(strstr(rejoin_files_check_rewind(), "pg_wal/notes\" is not part"));
-	assert_null(rejoin_files_check_replace());
+	assert_string_equal(rejoin_files_check_rewind(), "\"pg_replslot\" is a symbolic link");
+	make(SPACE "/notes", "foreign");
+	assert_int_equal(unlink("pg_replslot"), 0);
+	assert_string_equal(rejoin_files_check_rewind(),
+						psprintf("\"%s/" SPACE "/notes\" is not part of the database", DataDir));
+	make("base/1/" MOUNT_MARK, "");
+	assert_string_equal(rejoin_files_check_replace(), "\"base/1\" is a mount point");
+	files_end();
+}
+
+/* Makes what pg_basebackup leaves, if the primary has the same layout. */
+static void
+make_copy(const Layout *layout)
+{
+	make_database(REJOIN_COPY "/", "new");
+	make(SPACE "/" REJOIN_COPY "/" TABLESPACE_VERSION_DIRECTORY "/5/2619", "new");
+	link_tablespace(REJOIN_COPY "/", SPACE "/" REJOIN_COPY);
+	make(XLOGDIR "/" REJOIN_COPY "/archive_status/000000050000000000000009.done", "new");
+	if (layout->thing == A_FILE && strncmp(layout->path, "base/", strlen("base/")) == 0)
+		make(psprintf(REJOIN_COPY "/%s", layout->path), "the primary's");
+	if (layout->thing == A_TABLESPACE)
+	{
+		make(psprintf("%s/" REJOIN_COPY "/" TABLESPACE_VERSION_DIRECTORY "/5/7", layout->path), "new");
+		make(psprintf(REJOIN_COPY "/%s/" PROBE_FILE_NAME, layout->path), "");
+		assert_int_equal(symlink(psprintf("%s/%s/" REJOIN_COPY, DataDir, layout->path), REJOIN_COPY "/pg_tblspc/7"), 0);
+	}
+}
+
+static void
+test_clone_keeps_what_is_foreign(void **state)
+{
+	static const char *const stale[] = {
+		"base/1/16400", "base/9/16400", "global/16400", "pg_xact/0001", IN_SPACE "/5/16400",
+		XLOGDIR "/archive_status/000000010000000000000001.ready"
+	};
+
+	for (int i = 0; i < lengthof(layouts); i++)
+	{
+		const Layout *layout = &layouts[i];
+
+		for (int steps = i % 7; strchr(layout->refused_by, 'c') == NULL && steps < 70; steps += 7)
+		{
+			const char *kept = make_layout(layout);
+
+			for (int j = 0; j < lengthof(stale); j++)
+				make(stale[j], "old");
+			make_copy(layout);
+			do_with_crashes(rejoin_files_clear, steps);
+			do_with_crashes(return_copy, steps);
+			assert_database("new");
+			assert_text(kept, "foreign");
+			assert_text(XLOGDIR "/archive_status/000000050000000000000009.done", "new");
+			for (int j = 0; j < lengthof(stale); j++)
+				assert_text(stale[j], NULL);
+			if (layout->thing == A_TABLESPACE)
+				assert_text("pg_tblspc/7/" TABLESPACE_VERSION_DIRECTORY "/5/7", "new");
+			files_end();
+		}
+	}
+}
+
+/* The check before the clone refuses this, but the volume may have been mounted since. */
+static void
+test_volume_is_never_emptied(void **state)
+{
+	make_server();
+	make("base/9/" MOUNT_MARK, "");
+	make("base/9/1259", "foreign");
+	rejoin_files_clear();
+	assert_text("base/9/1259", "foreign");
+	assert_text("base/1/1259", NULL);
+	files_end();
+}
+
+static void
+test_held_segments_outlast_a_clone(void **state)
+{
+	make_server();
+	make(XLOGDIR "/" HELD_DIRECTORY_NAME "/000000010000000000000001", "held");
+	rejoin_files_clear();
+	assert_text(XLOGDIR "/" HELD_DIRECTORY_NAME "/000000010000000000000001", "held");
 	files_end();
 }
 
@@ -402,7 +597,11 @@ main(void)
 		cmocka_unit_test(test_rewinding),
 		cmocka_unit_test(test_a_copy),
 		cmocka_unit_test(test_names_of_a_copy_are_synced),
-		cmocka_unit_test(test_foreign_files_rule_out_a_rewind),
+		cmocka_unit_test(test_layouts_that_are_refused),
+		cmocka_unit_test(test_findings_name_the_file),
+		cmocka_unit_test(test_clone_keeps_what_is_foreign),
+		cmocka_unit_test(test_volume_is_never_emptied),
+		cmocka_unit_test(test_held_segments_outlast_a_clone),
 		cmocka_unit_test(test_places_of_tablespaces),
 		cmocka_unit_test(test_tablespaces_that_were_missed),
 		cmocka_unit_test(test_tablespaces_are_paired_by_oid),

@@ -1,0 +1,100 @@
+/*-------------------------------------------------------------------------
+ *
+ * database_names.c
+ *		The one list of what belongs to a database: the names that PostgreSQL or pg_leader creates.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "c.h"
+
+#include <fnmatch.h>
+
+#include "common/database_names.h"
+#include "common/server_files.h"
+
+/* Parts of patterns.  A range such as A-F would depend on the locale. */
+#define NUMBER		"+([0123456789])"
+#define HEX			"[0123456789ABCDEF]"
+#define HEX4		HEX HEX HEX HEX
+#define HEX8		HEX4 HEX4
+#define SEGMENT		HEX8 HEX8 HEX8
+#define WAL_FILE	"@(" SEGMENT "?(.partial|." HEX8 ".backup)|" HEX8 ".history)"
+#define RELATION	"?(t" NUMBER "_)" NUMBER "?(_fsm|_vm|_init)?(." NUMBER ")"
+#define CACHE_FILE	"@(pg_filenode.map?(.tmp)|pg_internal.init?(." NUMBER "))"
+#define UNFINISHED	"?(.tmp|.new)"
+
+typedef struct KnownName
+{
+	DatabasePart parent;
+	DatabasePart part;
+	const char *pattern;		/* for fnmatch(), with FNM_EXTMATCH */
+} KnownName;
+
+/* The first row that matches counts.  The sources are "Database File Layout" in PostgreSQL's manual, and its code. */
+static const KnownName known_names[] = {
+	{PART_DATABASE, PART_FILE, RELATION},
+	{PART_DATABASE, PART_FILE, CACHE_FILE},
+	{PART_DATABASE, PART_FILE, "PG_VERSION"},
+	{PART_GLOBAL, PART_FILE, RELATION},
+	{PART_GLOBAL, PART_FILE, CACHE_FILE},
+	{PART_GLOBAL, PART_FILE, "@(pg_control?(.old)|config_exec_params)" UNFINISHED},
+	{PART_DATABASES, PART_DATABASE, NUMBER},
+	{PART_DATABASES, PART_TEMPORARY, "pgsql_tmp"},
+	{PART_TABLESPACES, PART_LOCATION, NUMBER UNFINISHED},
+	{PART_LOCATION, PART_DATABASES, "PG_" NUMBER "?(." NUMBER ")_" NUMBER},
+	{PART_LOCATION, PART_SCRATCH, "pg_leader.copy"},
+	{PART_NUMBERED, PART_FILE, HEX4 "*(" HEX ")"},
+	{PART_MULTIXACT, PART_NUMBERED, "@(members|offsets)"},
+	{PART_LOGICAL, PART_DECODING, "@(mappings|snapshots)"},
+	{PART_LOGICAL, PART_FILE, "@(replorigin_checkpoint|pg_leader_@(slots|primaries|servers|recovery))" UNFINISHED},
+	{PART_DECODING, PART_FILE, "@(map-+([[:xdigit:]_-])|+(" HEX "|-).snap?(." NUMBER "))" UNFINISHED},
+	{PART_SLOTS, PART_SLOT, "+([abcdefghijklmnopqrstuvwxyz0123456789_])" UNFINISHED},
+	{PART_SLOT, PART_FILE, "@(state|" SLOT_MARK_FILE "|xid-*.spill)" UNFINISHED},
+	{PART_SNAPSHOTS, PART_FILE, HEX8 "-" HEX8 "-" NUMBER UNFINISHED},
+
+	/* Extensions such as pg_stat_statements name their files in this way too. */
+	{PART_STATISTICS, PART_FILE, "@(*.stat" UNFINISHED "|pgstat.tmp)"},
+
+	{PART_WAL, PART_FILE, WAL_FILE},
+	{PART_WAL, PART_FILE, "@(xlogtemp." NUMBER "|RECOVERY@(XLOG|HISTORY)?(.*)|pg_leader.found*)"},
+	{PART_WAL, PART_SCRATCH, "pg_leader.copy"},
+	{PART_WAL, PART_ARCHIVE_STATUS, "archive_status"},
+	{PART_WAL, PART_SUMMARIES, "summaries"},
+	{PART_ARCHIVE_STATUS, PART_FILE, WAL_FILE ".@(ready|done)" UNFINISHED},
+	{PART_SUMMARIES, PART_FILE, "@(temp|" SEGMENT HEX8 HEX8 ").summary"},
+
+	{PART_DATA_DIRECTORY, PART_GLOBAL, "global"},
+	{PART_DATA_DIRECTORY, PART_DATABASES, "base"},
+	{PART_DATA_DIRECTORY, PART_WAL, "pg_wal"},
+	{PART_DATA_DIRECTORY, PART_TABLESPACES, "pg_tblspc"},
+	{PART_DATA_DIRECTORY, PART_NUMBERED, "pg_@(commit_ts|serial|subtrans|twophase|xact)"},
+	{PART_DATA_DIRECTORY, PART_MULTIXACT, "pg_multixact"},
+	{PART_DATA_DIRECTORY, PART_LOGICAL, "pg_logical"},
+	{PART_DATA_DIRECTORY, PART_SLOTS, "pg_replslot"},
+	{PART_DATA_DIRECTORY, PART_SNAPSHOTS, "pg_snapshots"},
+	{PART_DATA_DIRECTORY, PART_STATISTICS, "pg_stat"},
+	{PART_DATA_DIRECTORY, PART_FILE, "@(backup_label|tablespace_map|" TIMELINE_FILE "|" OWNER_FILE ")"},
+	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(PG_VERSION|pg_@(dynshmem|notify|stat_tmp)|postmaster.@(pid|opts))"},
+	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(backup_label.*|tablespace_map.*|backup_manifest*|current_logfiles)"},
+	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(standby.signal|recovery.@(signal|conf|done)*|pg_leader?(.*))"},
+	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(patroni.dynamic.json|lost+found)"},
+};
+
+DatabasePart
+database_names_classify(DatabasePart parent, const char *name)
+{
+	if (parent == PART_SCRATCH)
+		return PART_SCRATCH;
+	if (parent < PART_DATA_DIRECTORY)
+		return PART_FOREIGN;
+	for (size_t i = 0; i < lengthof(known_names); i++)
+	{
+		if (known_names[i].parent == parent && fnmatch(known_names[i].pattern, name, FNM_EXTMATCH) == 0)
+			return known_names[i].part;
+	}
+
+	/* These may appear in any directory. */
+	if (strncmp(name, "pgsql_tmp", strlen("pgsql_tmp")) == 0)
+		return PART_SCRATCH;
+	return strcmp(name, PROBE_FILE_NAME) == 0 ? PART_FILE : PART_FOREIGN;
+}

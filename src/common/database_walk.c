@@ -1,0 +1,169 @@
+/*-------------------------------------------------------------------------
+ *
+ * database_walk.c
+ *		Finds what lies among the files of a database without being a part of it.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef FRONTEND
+#include "postgres.h"
+#else
+#include "postgres_fe.h"
+#endif
+
+#include <dirent.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/database_walk.h"
+#include "common/mount_point.h"
+#include "common/server_files.h"
+
+typedef struct Walk
+{
+	int			wanted;			/* bits of DatabaseOddity */
+	const char *space;			/* as for database_walk(); if NULL, no link to
+								 * a tablespace is followed */
+} Walk;
+
+static char *walk_part(const Walk *walk, const char *path, DatabasePart part);
+
+static char *
+join_path(const char *directory, const char *name)
+{
+	return psprintf("%s%s%s", directory, directory[0] != '\0' ? "/" : "", name);
+}
+
+DatabasePart
+database_walk_classify(DatabasePart parent, const char *directory, const char *name)
+{
+	DatabasePart part = database_names_classify(parent, name);
+	char	   *path;
+	struct stat found;
+
+	/*
+	 * The names of databases and slots are so plain that a user's file may
+	 * have one.
+	 */
+	if (part != PART_DATABASE && part != PART_SLOT)
+		return part;
+	path = join_path(directory, name);
+	if (lstat(path, &found) == 0 && S_ISREG(found.st_mode))
+		part = PART_FOREIGN;
+	pfree(path);
+	return part;
+}
+
+/* Returns a clause about a finding, or NULL if the walk does not look for that kind. */
+static char *
+report(const Walk *walk, DatabaseOddity oddity, const char *path)
+{
+	if ((walk->wanted & oddity) == 0)
+		return NULL;
+	if (oddity == ODD_BESIDE || oddity == ODD_FOREIGN)
+		return psprintf("\"%s\" is not part of the database", path);
+	return psprintf("\"%s\" is a %s", path, oddity == ODD_LINK ? "symbolic link" : "mount point");
+}
+
+/* Walks the entries of a directory.  A foreign one among them is a finding of the kind "if_foreign". */
+static char *
+walk_entries(const Walk *walk, const char *directory, DatabasePart parent, DatabaseOddity if_foreign)
+{
+	DIR		   *entries = opendir(directory);
+	struct dirent *entry;
+	char	   *finding = NULL;
+
+	if (entries == NULL)
+		return NULL;
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	while (finding == NULL && (entry = readdir(entries)) != NULL)
+	{
+		const char *name = entry->d_name;
+		DatabasePart part;
+		char	   *path;
+
+		if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
+			continue;
+		part = database_walk_classify(parent, directory, name);
+
+		/* Servers of several versions can share the location of a tablespace. */
+		if (part == PART_DATABASES && walk->space != NULL && strncmp(name, walk->space, strlen(walk->space)) != 0)
+			part = PART_FOREIGN;
+
+		/*
+		 * There can be millions of plain files, so spare them the call of
+		 * lstat().
+		 */
+		if (part != PART_FOREIGN && entry->d_type == DT_REG)
+			continue;
+		path = join_path(directory, name);
+		finding = part == PART_FOREIGN ? report(walk, if_foreign, path) : walk_part(walk, path, part);
+		pfree(path);
+	}
+	closedir(entries);
+	return finding;
+}
+
+/* Walks the tablespace to which a link of pg_tblspc leads. */
+static char *
+walk_location(const Walk *walk, const char *link)
+{
+	char		target[MAXPGPATH] = "";
+
+	if (walk->space == NULL)
+		return NULL;
+
+	/* Users know the files by the location, so name them by that if possible. */
+	if (readlink(link, target, sizeof(target) - 1) > 0 && is_absolute_path(target))
+		return walk_entries(walk, target, PART_LOCATION, ODD_BESIDE);
+	return walk_entries(walk, link, PART_LOCATION, ODD_BESIDE);
+}
+
+static char *
+walk_part(const Walk *walk, const char *path, DatabasePart part)
+{
+	struct stat found;
+
+	if (lstat(path, &found) != 0)
+		return NULL;
+	if (S_ISLNK(found.st_mode))
+	{
+		if (part == PART_LOCATION)
+			return walk_location(walk, path);
+		if (part == PART_SCRATCH)
+			return NULL;
+
+		/*
+		 * A rejoin works within "global" instead of replacing it, also behind
+		 * a link.
+		 */
+		if (part != PART_GLOBAL || (walk->wanted & ODD_LINK) != 0)
+			return report(walk, ODD_LINK, path);
+	}
+	else if (!S_ISDIR(found.st_mode))
+		return NULL;
+	if (mount_point_is(path))
+		return report(walk, part == PART_TEMPORARY || part == PART_SCRATCH ? ODD_TEMPORARY_MOUNT : ODD_MOUNT, path);
+	return walk_entries(walk, path, part, ODD_FOREIGN);
+}
+
+char *
+database_walk_part(const char *path, DatabasePart part, int wanted)
+{
+	const Walk	walk = {.wanted = wanted};
+
+	return walk_part(&walk, path, part);
+}
+
+char *
+database_walk(const char *directory, const char *space, int wanted)
+{
+	static const char *const names[] = {"global", DATABASE_FILES};
+	const Walk	walk = {.wanted = wanted,.space = space};
+	char	   *finding = walk_entries(&walk, join_path(directory, "pg_wal"), PART_WAL, ODD_BESIDE);
+
+	for (size_t i = 0; i < lengthof(names) && finding == NULL; i++)
+		finding = walk_part(&walk, join_path(directory, names[i]),
+							database_names_classify(PART_DATA_DIRECTORY, names[i]));
+	return finding;
+}

@@ -1,0 +1,53 @@
+/*-------------------------------------------------------------------------
+ *
+ * database_walk.h
+ *		Finds what lies among the files of a database without being a part of it.
+ *
+ * Whoever moves or deletes a database looks here first.  Nothing is changed, and the server may be running.  A
+ * directory that cannot be read has no findings; nothing in it can be deleted either.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef PG_LEADER_DATABASE_WALK_H
+#define PG_LEADER_DATABASE_WALK_H
+
+#include "common/database_names.h"
+
+/* What a walk can look for. */
+typedef enum DatabaseOddity
+{
+	ODD_BESIDE = 0x01,			/* a foreign entry of pg_wal, or of a
+								 * tablespace's location */
+	ODD_FOREIGN = 0x02,			/* one within a directory of the database;
+								 * also a tablespace that lies there */
+	ODD_LINK = 0x04,			/* a part that is a symbolic link, other than
+								 * pg_wal and the tablespaces */
+	ODD_MOUNT = 0x08,			/* likewise, a part that is a mount point */
+	ODD_TEMPORARY_MOUNT = 0x10	/* a volume for temporary files, which no copy
+								 * of the database has to fill */
+} DatabaseOddity;
+
+/*
+ * What each way to replace a database cannot handle.  A clone in place works around foreign files.  "join" and
+ * "upgrade" move whole directories, and "upgrade" also makes hard links.  pg_rewind removes whatever its source lacks,
+ * and fails halfway if that is a mount point.
+ */
+#define ODD_FOR_CLONE		ODD_MOUNT
+#define ODD_FOR_MOVE		(ODD_FOR_CLONE | ODD_FOREIGN | ODD_TEMPORARY_MOUNT)
+#define ODD_FOR_UPGRADE		(ODD_FOR_MOVE | ODD_LINK)
+#define ODD_FOR_REWIND		(ODD_FOR_UPGRADE | ODD_BESIDE)
+
+/*
+ * Walks all of a database, including pg_wal and the tablespaces.  Returns a clause that names the first finding of
+ * the "wanted" kinds, or NULL.  "directory" is the data directory, or "" for the working directory.  In a tablespace's
+ * location, only the entry whose name begins with "space" is this server's.
+ */
+extern char *database_walk(const char *directory, const char *space, int wanted);
+
+/* Does the same for one part of a database, which need not exist.  It follows no link to a tablespace. */
+extern char *database_walk_part(const char *path, DatabasePart part, int wanted);
+
+/* Returns what an entry of a directory is, by its name and its type. */
+extern DatabasePart database_walk_classify(DatabasePart parent, const char *directory, const char *name);
+
+#endif							/* PG_LEADER_DATABASE_WALK_H */
