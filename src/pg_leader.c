@@ -13,6 +13,7 @@
 #include "postgres.h"
 
 #include "common/server_files.h"
+#include "common/start_lock.h"
 #include "failover/commit/witness.h"
 #include "failover/data/origin.h"
 #include "failover/files/tablespace_place.h"
@@ -134,6 +135,11 @@ _PG_init(void)
 	config_check_trial();
 	if (!guc_enabled())
 		return;
+	if (start_lock_is_taken(DataDir))
+		ereport(FATAL,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("pg_leaderctl is working on data directory \"%s\"", DataDir),
+				 errhint("Wait for that command, which starts the server itself.")));
 
 	warn_of_missing_slots();
 	shared_state_install_hooks();

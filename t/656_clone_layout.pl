@@ -146,12 +146,34 @@ sub has_own_layout
 	return;
 }
 
+# Runs a command, and tries to start the server before one of its steps.
+sub with_start
+{
+	my ($step, @arguments) = @_;
+	my ($status, undef, $output) =
+	  ctl_interrupted("run pg_ctl start -s -D '$data' -l '$folder/start.log'",
+		$step, @arguments);
+	my $log = slurp_file("$folder/start.log");
+
+	unlink "$folder/start.log";
+	return "$status: $output$log";
+}
+
+my $recording = 'rename ' . ($data =~ s{.*/}{}r) . '.replacing';
+like(
+	with_start($recording, options_of($prepared), join_as(1)),
+	qr/\A1: .*the server was started while its data was being replaced/s,
+	'join leaves the data to a plain server that has started meanwhile');
 set_up_ok($prepared, join_as(1));
 has_own_layout(750, 640, 'in its first clone');
 ok(-d ((glob "$data.old.*")[0] . '/pg_wal/archive_status'),
 	'the former data still has its WAL');
 chmod 0700, $data;
-is((ctl('reinit', '-D', $data))[0], 0, 'reinit works with verify-full');
+my $is_refused =
+  qr/\A0: .*FATAL:  pg_leaderctl is working on data directory/s;
+like(with_start('rename pg_leader.reinit', 'reinit', '-D', $data),
+	$is_refused,
+	'reinit works with verify-full, and no node starts meanwhile');
 has_own_layout(700, 600, 'in reinit');
 
 my @replace = ('join', join_file($first), @named, '--replace-data');
@@ -169,6 +191,8 @@ like(
 	'former data is not put back without its volumes');
 rename "$folder/unmounted", "$folder/wal1" or die "could not rename: $!";
 set_up_ok($prepared, @replace);
+like(with_start($recording, options_of($prepared), @replace),
+	$is_refused, 'no node starts while join replaces its data');
 has_own_layout(700, 600, 'in join --replace-data');
 
 # --- An empty host

@@ -8,7 +8,8 @@
  * that changes something.  Each is printed before it is taken.
  *
  * INTERRUPT_AT is the number of a step, from 1, or its text.  If INTERRUPT_BY is "kill", the
- * process dies before that step.  Otherwise the step fails.
+ * process dies before that step.  If it is "run " and a shell command, that is run before the
+ * step.  Otherwise the step fails.
  *
  *-------------------------------------------------------------------------
  */
@@ -39,6 +40,7 @@ static bool
 fails(const char *kind, const char *object)
 {
 	const char *at = getenv("INTERRUPT_AT");
+	const char *way = getenv("INTERRUPT_BY");
 	char		text[64];
 
 	if (getpid() != command || steps < 0)
@@ -47,9 +49,11 @@ fails(const char *kind, const char *object)
 	dprintf(STDERR_FILENO, "step: %s\n", text);
 	if (++steps != atoi(at) && strcmp(text, at) != 0)
 		return false;
-	if (strcmp(getenv("INTERRUPT_BY"), "kill") == 0)
+	if (strcmp(way, "kill") == 0)
 		raise(SIGKILL);
 	steps = -1;
+	if (strncmp(way, "run ", strlen("run ")) == 0)
+		return system(way + strlen("run ")) < 0;
 	errno = EIO;
 	return true;
 }

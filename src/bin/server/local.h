@@ -53,6 +53,8 @@ typedef struct CtlLocal
 	SimpleStringList start_options; /* the options to start it with, unless
 									 * systemd starts it */
 	bool		is_private;
+	bool		is_outside_cluster; /* its start options keep it from being a
+									 * node */
 	bool		is_locked;
 	bool		has_copied_configuration;	/* its configuration was copied
 											 * from another node of this host */

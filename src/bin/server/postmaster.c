@@ -25,6 +25,7 @@
 #include "bin/server/local.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/unit.h"
+#include "common/start_lock.h"
 #include "fe_utils/string_utils.h"
 #include "pqexpbuffer.h"
 #include "utils/pidfile.h"
@@ -49,6 +50,9 @@
 #define REAPPEAR_LIMIT_US	INT64CONST(10000000)
 
 #define LOG_TAIL_BYTES	1500
+
+/* The file by which this command keeps the server from starting, or -1. */
+static int	start_lock = -1;
 
 /* Returns the line of postmaster.pid with the given number, counted from 1; an empty string if it is missing. */
 static char *
@@ -265,6 +269,8 @@ ctl_postmaster_start(const CtlLocal *local)
 	if (ctl_postmaster_is_running(local) &&
 		strcmp(read_lock_line(local, LOCK_FILE_LINE_PM_STATUS), PM_STATUS_STOPPING) == 0)
 		ctl_postmaster_stop(local);
+	if (!local->is_outside_cluster)
+		ctl_postmaster_allow_start();
 	if (ctl_postmaster_is_running(local))
 		return;
 	ctl_say("starting the server, with log \"%s\"", local->log_file);
@@ -335,6 +341,26 @@ ctl_postmaster_stop(const CtlLocal *local)
 			ctl_fail("could not stop the server", output, NULL);
 		(void) ctl_program_run(arguments, 0, &output);
 	}
+}
+
+void
+ctl_postmaster_keep_stopped(const CtlLocal *local)
+{
+	int			fd = start_lock_take(local->data_directory);
+
+	if (fd < 0 && errno != ENOENT)
+		pg_log_warning("could not keep a server from starting in \"%s\": %m", local->data_directory);
+	ctl_postmaster_allow_start();
+	start_lock = fd;
+	ctl_postmaster_stop(local);
+}
+
+void
+ctl_postmaster_allow_start(void)
+{
+	if (start_lock >= 0)
+		close(start_lock);
+	start_lock = -1;
 }
 
 void

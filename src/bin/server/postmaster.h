@@ -48,6 +48,13 @@ extern void ctl_postmaster_check_stop(const CtlLocal *local);
 extern void ctl_postmaster_stop(const CtlLocal *local);
 
 /*
+ * Does the same, and makes pg_leader refuse any start as a node from then on.  That lasts until this command starts
+ * the server, calls ctl_postmaster_allow_start(), or ends.  Call it again when the data has been replaced.
+ */
+extern void ctl_postmaster_keep_stopped(const CtlLocal *local);
+extern void ctl_postmaster_allow_start(void);
+
+/*
  * Arranges that, if the command fails, the server is returned to its present state, running or stopped.  That
  * happens after all later steps have been undone.
  */

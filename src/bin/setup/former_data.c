@@ -16,6 +16,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
+#include "bin/server/postmaster.h"
 #include "bin/setup/former_data.h"
 #include "bin/setup/held_wal.h"
 #include "common/database_walk.h"
@@ -301,6 +302,21 @@ move_volumes(const CtlFormerData *former, bool is_back)
 	}
 }
 
+/*
+ * Fails if a server runs in the data directory that has just been renamed.  One that does not load pg_leader can
+ * start up to that moment.
+ */
+static void
+refuse_server(const CtlFormerData *former)
+{
+	CtlLocal	renamed = *former->local;
+
+	renamed.data_directory = ctl_former_data_path(former);
+	if (ctl_postmaster_is_running(&renamed))
+		ctl_fail("the server was started while its data was being replaced", NULL,
+				 "Stop whatever has started it, and run the command again.");
+}
+
 void
 ctl_former_data_set_aside(const CtlFormerData *former)
 {
@@ -319,6 +335,7 @@ ctl_former_data_set_aside(const CtlFormerData *former)
 	for (const SimpleStringListCell *link = former->volumes.head; link; link = link->next->next->next)
 		ctl_directory_make(aside_of(former, link));
 	ctl_file_rename(former->local->data_directory, ctl_former_data_path(former));
+	refuse_server(former);
 	move_volumes(former, false);
 }
 

@@ -682,7 +682,7 @@ apply(Join *join)
 		ctl_steps_on_failure(keep_standby_startable, local);
 	ctl_steps_on_failure(release_port, join);
 	if (join->udp_socket < 0 || join->data != DATA_STANDBY)
-		ctl_postmaster_stop(local);
+		ctl_postmaster_keep_stopped(local);
 	if (join->udp_socket < 0)
 	{
 		join->udp_socket = ctl_address_bind(setup->host, setup->udp_port, true);
@@ -698,7 +698,10 @@ apply(Join *join)
 		ctl_udp_check_receiving(join->primary, setup, join->udp_socket);
 	release_port(join);
 	if (needs_new_data(join))
+	{
 		make_data(join);
+		ctl_postmaster_keep_stopped(local);
+	}
 	ctl_plan_apply(NULL);
 
 	/*
@@ -965,4 +968,5 @@ ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found)
 	ctl_setup_end(setup, NULL);
 	ctl_new_data_end(setup->local);
 	ctl_file_remove(ctl_local_node_file(setup->local, JOINING_FILE));
+	ctl_postmaster_allow_start();
 }

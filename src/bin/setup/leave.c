@@ -196,7 +196,7 @@ switch_off(const Leave *leave, bool is_node)
 	CtlLocal   *local = leave->local;
 
 	ctl_postmaster_restore_on_failure(local);
-	ctl_postmaster_stop(local);
+	ctl_postmaster_keep_stopped(local);
 	if (is_role(leave, AS_STANDBY) && !ctl_file_exists(ctl_local_data_file(local, "standby.signal")))
 		ctl_file_write(ctl_local_data_file(local, "standby.signal"), "");
 	if (is_role(leave, AS_PRIMARY) && is_node)

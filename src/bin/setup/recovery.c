@@ -232,6 +232,7 @@ describe_private_start(const CtlSetup *setup)
 	}
 	local.start_options = options;
 	local.is_private = true;
+	local.is_outside_cluster = true;
 	local.unit = NULL;
 	return local;
 }
@@ -295,7 +296,7 @@ ctl_recovery_replay(const CtlSetup *setup)
 	ctl_steps_set_unfinished("The recovery has archived nothing, and the former cluster can still be started.\n"
 							 "Run the command again to go on.  For another target, first restore the backup again.\n");
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE), "");
-	ctl_postmaster_stop(local);
+	ctl_postmaster_keep_stopped(local);
 
 	/*
 	 * PostgreSQL removes its signal file a moment before the recovery has
@@ -364,7 +365,7 @@ ctl_recovery_end(const CtlSetup *setup, CtlRecovery *recovery, PGconn *connectio
 	recovery->servers.has_subscriptions =
 		PQntuples(ctl_sql(connection, "SELECT FROM pg_subscription WHERE subenabled", NULL)) > 0;
 	PQfinish(connection);
-	ctl_postmaster_stop(local);
+	ctl_postmaster_keep_stopped(local);
 
 	/*
 	 * Check again, as the recovery may have taken hours, and may have brought

@@ -372,7 +372,7 @@ ctl_commands_reinit(Ctl *ctl)
 	if (primary)
 	{
 		refuse_primary(local);
-		ctl_postmaster_stop(local);
+		ctl_postmaster_keep_stopped(local);
 		ctl_file_remove(ctl_local_data_file(local, REINIT_FAILURE_FILE));
 		ctl_plan_apply(NULL);
 	}
