@@ -169,6 +169,24 @@ typed_ok(
 	'a warning with one');
 $writer->check('restarts');
 
+# A stand-in for the request of the grant meets a conflict with recovery once in each session.
+$cluster->ask(
+	1,
+	q{CREATE OR REPLACE FUNCTION pg_leader_prepare_restart() RETURNS void LANGUAGE plpgsql AS $$
+	BEGIN
+		IF pg_advisory_unlock(675) THEN RAISE 'asked again'; END IF;
+		PERFORM pg_advisory_lock(675);
+		RAISE serialization_failure;
+	END $$});
+$cluster->wait_for_sql(2,
+	q{SELECT prosrc ~ 'asked again' FROM pg_proc WHERE proname = 'pg_leader_prepare_restart'}
+);
+$cluster->wait_until_healthy;
+like(
+	PgLeader::Playbook->start($cluster, [2], 'reinit')->finish->output,
+	qr/asked again/,
+	'"reinit" does not take a conflict with recovery for a refusal');
+
 # The judge of this file, and of "make check-data", can fail.  It sees an outage only while the primary
 # has its lease, which is therefore made long.
 $cluster->reload(

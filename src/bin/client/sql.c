@@ -7,6 +7,7 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/client/connection.h"
 #include "bin/client/extension.h"
 #include "bin/client/session.h"
 #include "bin/client/sql.h"
@@ -14,6 +15,9 @@
 #include "common/connstr.h"
 
 #define PARAMETERS_MAX	8
+
+/* How often a statement is sent to a standby that cancels it. */
+#define CONFLICT_ATTEMPTS	20
 
 #define SESSION_OPTIONS CTL_SESSION_OPTIONS " -c search_path=" CTL_SEARCH_PATH " -c statement_timeout=2min"
 
@@ -122,21 +126,12 @@ ctl_sql_connect(const char *host, int port, const char *database, const char *us
 	return connection;
 }
 
-/*
- * Adapts the statement to the schema and the version of the installed
- * extension, runs it with the NULL-terminated parameters, and returns its
- * result or error.
- */
+/* Adapts the statement to the schema and the version of the installed extension, and runs it once. */
 static PGresult *
-execute(PGconn *connection, const char *statement, va_list arguments)
+execute_once(PGconn *connection, const char *statement, int count, const char *const *parameters)
 {
-	const char *parameters[PARAMETERS_MAX];
-	int			count = 0;
 	char	   *qualified = NULL;
 	PGresult   *result;
-
-	while (count < PARAMETERS_MAX && (parameters[count] = va_arg(arguments, const char *)) != NULL)
-		count++;
 
 	/*
 	 * Look up the extension each time, since it may have been created,
@@ -162,6 +157,40 @@ execute(PGconn *connection, const char *statement, va_list arguments)
 		ctl_answer_take(connection) : NULL;
 	pg_free(qualified);
 	return result;
+}
+
+/* Returns whether a standby has canceled a statement for the sake of its replay, and it can be sent again. */
+static bool
+is_recovery_conflict(PGconn *connection, const PGresult *result)
+{
+	const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+	const char *in_hot_standby = PQparameterStatus(connection, "in_hot_standby");
+
+	return sqlstate && strcmp(sqlstate, CTL_RECOVERY_CONFLICT) == 0 && PQtransactionStatus(connection) == PQTRANS_IDLE &&
+		in_hot_standby && strcmp(in_hot_standby, "on") == 0;
+}
+
+/*
+ * Runs a statement with the NULL-terminated parameters, and returns its result or error.  A standby that lags cancels
+ * any query whenever it replays a vacuum, which says nothing about what was asked.
+ */
+static PGresult *
+execute(PGconn *connection, const char *statement, va_list arguments)
+{
+	const char *parameters[PARAMETERS_MAX];
+	int			count = 0;
+
+	while (count < PARAMETERS_MAX && (parameters[count] = va_arg(arguments, const char *)) != NULL)
+		count++;
+	for (int attempts = 1;; attempts++)
+	{
+		PGresult   *result = execute_once(connection, statement, count, parameters);
+
+		if (attempts == CONFLICT_ATTEMPTS || !is_recovery_conflict(connection, result))
+			return result;
+		PQclear(result);
+		ctl_steps_pause();
+	}
 }
 
 static bool
