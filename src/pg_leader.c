@@ -124,6 +124,16 @@ _PG_init(void)
 		return;
 	}
 
+	/*
+	 * This has to precede startup_begin().  After that, a start that fails is
+	 * blamed on the shared settings, and repeated with earlier ones.
+	 */
+	if (guc_enabled() && start_lock_is_taken(DataDir))
+		ereport(FATAL,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("pg_leaderctl is working on data directory \"%s\"", DataDir),
+				 errhint("Wait for that command, which starts the server itself.")));
+
 	node_status_set_version(PG_LEADER_VERSION);
 	rejoin_responder_install();
 	startup_begin();
@@ -135,11 +145,6 @@ _PG_init(void)
 	config_check_trial();
 	if (!guc_enabled())
 		return;
-	if (start_lock_is_taken(DataDir))
-		ereport(FATAL,
-				(errcode(ERRCODE_OBJECT_IN_USE),
-				 errmsg("pg_leaderctl is working on data directory \"%s\"", DataDir),
-				 errhint("Wait for that command, which starts the server itself.")));
 
 	warn_of_missing_slots();
 	shared_state_install_hooks();

@@ -100,6 +100,8 @@ check_note(
 make_foreign("$data/pg_snapshots/other");
 append_to_file("$data/base/1/notes", 'foreign');
 chmod 0, "$data/pg_serial";
+append_to_file("$data/pg_twophase/notes", 'foreign');
+chmod 0500, "$data/pg_twophase";
 my $from = $database->log_size($id);
 $database->start_without_waiting($id);
 $database->wait_for_log($id, qr/starts with the data that it had/, $from);
@@ -123,6 +125,10 @@ unlink "$data/base/1/notes";
 my @left = glob "$data/pgsql_tmp.left.pg_serial.*";
 is(scalar @left, 1, '... and a directory that cannot be read is renamed');
 rmdir $left[0] or die "could not remove $left[0]: $!";
+my ($read_only) = glob "$data/pgsql_tmp.left.pg_twophase.*";
+is(slurp_file("$read_only/notes"),
+	'foreign', '... as is one that cannot be written, with its files');
+chmod 0700, $read_only;
 
 #
 # Only the source has a directory that pg_rewind cannot read.

@@ -127,15 +127,16 @@ foreach my $arguments ([ 'reinit', '-D', $data ], [ @join, '--replace-data' ])
 		$server,
 		$arguments,
 		prepare => sub {
-			append_to_file("$data/base/old", '');
+			append_to_file("$data/base/1/99999", '');
 			system_or_bail('rm', '-rf', glob "$data*.old.*");
 		},
 		no_return => qr/rename complete/,
-		observe => sub { has_all_rows() && -e "$data/base/old" && members() },
+		observe   =>
+		  sub { has_all_rows() && -e "$data/base/1/99999" && members() },
 		is_done => sub {
 				 has_all_rows()
 			  && has_own_files()
-			  && !-e "$data/base/old"
+			  && !-e "$data/base/1/99999"
 			  && (stat "$data-state")[3] == 2;
 		});
 }

@@ -170,7 +170,7 @@ ok(-d ((glob "$data.old.*")[0] . '/pg_wal/archive_status'),
 	'the former data still has its WAL');
 chmod 0700, $data;
 my $is_refused =
-  qr/\A0: .*FATAL:  pg_leaderctl is working on data directory/s;
+  qr/\A0: .*FATAL:  pg_leaderctl is working on data directory(?!.*FATAL)/s;
 like(with_start('rename pg_leader.reinit', 'reinit', '-D', $data),
 	$is_refused,
 	'reinit works with verify-full, and no node starts meanwhile');

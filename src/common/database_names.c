@@ -18,8 +18,7 @@
 #define HEX4		HEX HEX HEX HEX
 #define HEX8		HEX4 HEX4
 #define SEGMENT		HEX8 HEX8 HEX8
-#define WAL_FILE	"@(" SEGMENT "?(.partial|." HEX8 ".backup)|" HEX8 ".history)"
-#define RELATION	"?(t" NUMBER "_)" NUMBER "?(_fsm|_vm|_init)?(." NUMBER ")"
+#define WAL_FILE	"@(" SEGMENT "?(.partial|." HEX8 ".backup)|" HEX8 ".history?(.tmp))"
 #define CACHE_FILE	"@(pg_filenode.map?(.tmp)|pg_internal.init?(." NUMBER "))"
 #define UNFINISHED	"?(.tmp|.new)"
 
@@ -32,12 +31,10 @@ typedef struct KnownName
 
 /* The first row that matches counts.  The sources are "Database File Layout" in PostgreSQL's manual, and its code. */
 static const KnownName known_names[] = {
-	{PART_DATABASE, PART_FILE, RELATION},
 	{PART_DATABASE, PART_FILE, CACHE_FILE},
 	{PART_DATABASE, PART_FILE, "PG_VERSION"},
-	{PART_GLOBAL, PART_FILE, RELATION},
 	{PART_GLOBAL, PART_FILE, CACHE_FILE},
-	{PART_GLOBAL, PART_FILE, "@(pg_control?(.old)|config_exec_params)" UNFINISHED},
+	{PART_GLOBAL, PART_FILE, "@(pg_control?(.old|.pgbackrest)|config_exec_params)" UNFINISHED},
 	{PART_DATABASES, PART_DATABASE, NUMBER},
 	{PART_DATABASES, PART_TEMPORARY, "pgsql_tmp"},
 	{PART_TABLESPACES, PART_LOCATION, NUMBER UNFINISHED},
@@ -80,6 +77,38 @@ static const KnownName known_names[] = {
 	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(patroni.dynamic.json|lost+found)"},
 };
 
+/* Skips "prefix" and a number behind it.  Returns false, and skips nothing, if the name does not go on so. */
+static bool
+skip_number(const char **name, const char *prefix)
+{
+	size_t		length = strlen(prefix);
+	size_t		digits = strncmp(*name, prefix, length) == 0 ? strspn(*name + length, "0123456789") : 0;
+
+	if (digits > 0)
+		*name += length + digits;
+	return digits > 0;
+}
+
+/* Recognizes the file of a relation, such as t3_16400_fsm.1.  A pattern would be too slow for millions of them. */
+static bool
+is_relation(const char *name)
+{
+	static const char *const forks[] = {"_fsm", "_vm", "_init"};
+
+	if (!skip_number(&name, skip_number(&name, "t") ? "_" : ""))
+		return false;
+	for (size_t i = 0; i < lengthof(forks); i++)
+	{
+		if (strncmp(name, forks[i], strlen(forks[i])) == 0)
+		{
+			name += strlen(forks[i]);
+			break;
+		}
+	}
+	(void) skip_number(&name, ".");
+	return name[0] == '\0';
+}
+
 DatabasePart
 database_names_classify(DatabasePart parent, const char *name)
 {
@@ -87,6 +116,8 @@ database_names_classify(DatabasePart parent, const char *name)
 		return PART_SCRATCH;
 	if (parent < PART_DATA_DIRECTORY)
 		return PART_FOREIGN;
+	if ((parent == PART_DATABASE || parent == PART_GLOBAL) && is_relation(name))
+		return PART_FILE;
 	for (size_t i = 0; i < lengthof(known_names); i++)
 	{
 		if (known_names[i].parent == parent && fnmatch(known_names[i].pattern, name, FNM_EXTMATCH) == 0)
@@ -94,6 +125,8 @@ database_names_classify(DatabasePart parent, const char *name)
 	}
 
 	/* These may appear in any directory. */
+	if (parent != PART_DATA_DIRECTORY && strncmp(name, LEFT_PREFIX, strlen(LEFT_PREFIX)) == 0)
+		return PART_FOREIGN;
 	if (strncmp(name, "pgsql_tmp", strlen("pgsql_tmp")) == 0)
 		return PART_SCRATCH;
 	return strcmp(name, PROBE_FILE_NAME) == 0 ? PART_FILE : PART_FOREIGN;

@@ -13,6 +13,9 @@
 #ifndef PG_LEADER_DATABASE_NAMES_H
 #define PG_LEADER_DATABASE_NAMES_H
 
+/* What is in the way of a new database, and cannot be removed, is renamed with this prefix.  Base backups skip it. */
+#define LEFT_PREFIX		"pgsql_tmp.left."
+
 /* What an entry of a directory is.  For a directory, that decides which names belong into it. */
 typedef enum DatabasePart
 {

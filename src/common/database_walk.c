@@ -62,6 +62,8 @@ report(const Walk *walk, DatabaseOddity oddity, const char *path)
 		return NULL;
 	if (oddity == ODD_BESIDE || oddity == ODD_FOREIGN)
 		return psprintf("\"%s\" is not part of the database", path);
+	if (oddity == ODD_TEMPORARY_VOLUME)
+		return psprintf("\"%s\" is a mount point or a symbolic link", path);
 	return psprintf("\"%s\" is a %s", path, oddity == ODD_LINK ? "symbolic link" : "mount point");
 }
 
@@ -132,6 +134,8 @@ walk_part(const Walk *walk, const char *path, DatabasePart part)
 			return walk_location(walk, path);
 		if (part == PART_SCRATCH)
 			return NULL;
+		if (part == PART_TEMPORARY)
+			return report(walk, ODD_TEMPORARY_VOLUME, path);
 
 		/*
 		 * A rejoin works within "global" instead of replacing it, also behind
@@ -143,7 +147,7 @@ walk_part(const Walk *walk, const char *path, DatabasePart part)
 	else if (!S_ISDIR(found.st_mode))
 		return NULL;
 	if (mount_point_is(path))
-		return report(walk, part == PART_TEMPORARY || part == PART_SCRATCH ? ODD_TEMPORARY_MOUNT : ODD_MOUNT, path);
+		return report(walk, part == PART_TEMPORARY || part == PART_SCRATCH ? ODD_TEMPORARY_VOLUME : ODD_MOUNT, path);
 	return walk_entries(walk, path, part, ODD_FOREIGN);
 }
 

@@ -23,8 +23,8 @@ typedef enum DatabaseOddity
 	ODD_LINK = 0x04,			/* a part that is a symbolic link, other than
 								 * pg_wal and the tablespaces */
 	ODD_MOUNT = 0x08,			/* likewise, a part that is a mount point */
-	ODD_TEMPORARY_MOUNT = 0x10	/* a volume for temporary files, which no copy
-								 * of the database has to fill */
+	ODD_TEMPORARY_VOLUME = 0x10 /* a mount point or link for temporary files,
+								 * which no copy of the database has to fill */
 } DatabaseOddity;
 
 /*
@@ -33,7 +33,7 @@ typedef enum DatabaseOddity
  * and fails halfway if that is a mount point.
  */
 #define ODD_FOR_CLONE		ODD_MOUNT
-#define ODD_FOR_MOVE		(ODD_FOR_CLONE | ODD_FOREIGN | ODD_TEMPORARY_MOUNT)
+#define ODD_FOR_MOVE		(ODD_FOR_CLONE | ODD_FOREIGN | ODD_TEMPORARY_VOLUME)
 #define ODD_FOR_UPGRADE		(ODD_FOR_MOVE | ODD_LINK)
 #define ODD_FOR_REWIND		(ODD_FOR_UPGRADE | ODD_BESIDE)
 

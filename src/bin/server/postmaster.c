@@ -264,10 +264,11 @@ ctl_postmaster_start(const CtlLocal *local)
 
 	/*
 	 * If the server is shutting down, as an interrupted run may have asked it
-	 * to, finish that first.
+	 * to, finish that first.  One that has appeared while it was to stay
+	 * stopped is either about to be refused, or has read unfinished files.
 	 */
 	if (ctl_postmaster_is_running(local) &&
-		strcmp(read_lock_line(local, LOCK_FILE_LINE_PM_STATUS), PM_STATUS_STOPPING) == 0)
+		(start_lock >= 0 || strcmp(read_lock_line(local, LOCK_FILE_LINE_PM_STATUS), PM_STATUS_STOPPING) == 0))
 		ctl_postmaster_stop(local);
 	if (!local->is_outside_cluster)
 		ctl_postmaster_allow_start();

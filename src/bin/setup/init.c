@@ -611,7 +611,7 @@ init_from_backup(CtlSetup *setup, bool has_new_password)
 		create_extension(setup, connection);
 		ctl_recovery_end(setup, recovery, connection);
 	}
-	ctl_postmaster_stop(local);
+	ctl_postmaster_keep_stopped(local);
 	make_node(setup, NULL, recovery->keeps_state);
 	connection = ctl_setup_await_node(setup);
 	if (!ctl_sql_is(ctl_sql(connection, SELF_QUERY, NULL), "is_alone"))

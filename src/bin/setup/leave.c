@@ -202,10 +202,15 @@ switch_off(const Leave *leave, bool is_node)
 	if (is_role(leave, AS_PRIMARY) && is_node)
 		check_stopped_primary(leave);
 	ctl_plan_apply(NULL);
-	ctl_unit_apply();
+
+	/*
+	 * A server can start from here on, as it no longer loads pg_leader.  So
+	 * the slow step comes last.
+	 */
 	ctl_setup_remove_slot_copies(local, is_role(leave, AS_STANDBY));
 	if (!is_role(leave, AS_STANDBY))
 		ctl_local_remove_guard(local);
+	ctl_unit_apply();
 	if (!is_role(leave, AS_WITNESS))
 		ctl_postmaster_start(local);
 	ctl_steps_keep();

@@ -44,9 +44,6 @@ static const char *const database[] = {DATABASE_FILES};
  */
 static const char *const emptied[] = {EMPTIED_DIRECTORIES};
 
-/* A file or directory that cannot be removed is renamed with this prefix.  Base backups skip such names. */
-#define LEFT_PREFIX			PG_TEMP_FILE_PREFIX ".left."
-
 /* Ends the postmaster with the error in errno, for an action on that path. */
 static void
 fail(const char *action, const char *path)
@@ -95,6 +92,41 @@ sync_directory(const char *path)
 		fsync_fname(path, true);
 }
 
+static const char *
+file_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return slash != NULL ? slash + 1 : path;
+}
+
+/* Renames a file or directory out of the way, within its directory or into the data directory.  Returns its path. */
+static char *
+leave_behind(const char *path, bool at_top)
+{
+	const char *name = file_name(path);
+	char	   *left = psprintf("%.*s" LEFT_PREFIX "%s." INT64_FORMAT, at_top ? 0 : (int) (name - path), path, name,
+								(int64) time(NULL));
+
+	while (exists(left))
+		left = psprintf("%s_", left);
+	if (rename(path, left) != 0)
+		fail("remove", path);
+	return left;
+}
+
+/* Does that for something that has foreign files, and cannot stay where it is. */
+static void
+keep_elsewhere(const char *path, bool at_top)
+{
+	const char *left = leave_behind(path, at_top);
+
+	sync_directory(".");
+	ereport(WARNING,
+			(errmsg("renamed \"%s\" to \"%s\", as it is in the way of the new database", path, left),
+			 errhint("It has files that are not part of the database.  Move them elsewhere, and remove it.")));
+}
+
 /*
  * Removes a file or a whole directory, if it exists.  What cannot be removed, such as a directory with another
  * user's files, is renamed out of the way, with a warning.
@@ -102,18 +134,11 @@ sync_directory(const char *path)
 static void
 remove_path(const char *path)
 {
-	const char *slash = strrchr(path, '/');
-	const char *name = slash != NULL ? slash + 1 : path;
-	char	   *left;
+	const char *left;
 
 	if (is_directory(path) ? rmtree(path, true) : unlink(path) == 0 || errno == ENOENT)
 		return;
-	left = psprintf("%.*s" LEFT_PREFIX "%s." INT64_FORMAT, (int) (name - path), path, name,
-					(int64) time(NULL));
-	while (exists(left))
-		left = psprintf("%s_", left);
-	if (rename(path, left) != 0)
-		fail("remove", path);
+	left = leave_behind(path, false);
 	ereport(WARNING,
 			(errmsg("could not remove \"%s\", and renamed it to \"%s\"", path, left),
 			 errhint("The server does not need it.  Remove it.")));
@@ -169,10 +194,17 @@ move_entry(const char *from, const char *to, DatabasePart parent, const char *na
 
 	if (!exists(target))
 		move(source, target);
-	else if (part != PART_FOREIGN && is_directory(source) && is_directory(target))
-		move_content(source, target, part, "");
-	else if (part != PART_FOREIGN || database_walk_classify(parent, from, name) != PART_FOREIGN)
-		move(source, target);
+	else if (database_walk_classify(parent, from, name) != PART_FOREIGN)
+	{
+		if (is_directory(source) && is_directory(target))
+			move_content(source, target, part, "");
+		else
+		{
+			if (part == PART_FOREIGN || is_directory(source) || is_directory(target))
+				keep_elsewhere(target, false);
+			move(source, target);
+		}
+	}
 	pfree(source);
 	pfree(target);
 }
@@ -199,20 +231,26 @@ move_content(const char *from, const char *to, DatabasePart part, const char *sp
 
 static void remove_content(const char *directory, DatabasePart part, const char *spared);
 
-/* Removes a part of the database, except for the foreign files and mount points in it, and their directories. */
+/*
+ * Removes a part of the database, except for the foreign files and volumes in it, and their directories.  The
+ * directory of a slot cannot stay, because the server would take it for a slot, or remove it.
+ */
 static void
 remove_part(const char *path, DatabasePart part)
 {
-	if (!is_directory(path) || database_walk_part(path, part, ODD_FOR_MOVE) == NULL)
+	if (database_walk_part(path, part, ODD_FOR_MOVE) == NULL)
 		remove_path(path);
-	else if (!mount_point_is(path))
+	else if (!is_directory(path) || mount_point_is(path))
+		return;
+	else if (part == PART_SLOT || access(path, W_OK | X_OK) != 0)
+		keep_elsewhere(path, part == PART_SLOT);
+	else
 		remove_content(path, part, "");
 }
 
 /*
- * Durably removes the entries of a directory that belong to the database.  The entry named "spared" stays, and so do
- * those that an earlier removal has renamed out of the way.  The directory of WAL segments that are preserved until
- * they are archived stays too, as it belongs to the node.
+ * Durably removes the entries of a directory that belong to the database.  The entry named "spared" stays.  So does
+ * the directory of WAL segments that are preserved until they are archived, as it belongs to the node.
  */
 static void
 remove_content(const char *directory, DatabasePart part, const char *spared)
@@ -222,11 +260,12 @@ remove_content(const char *directory, DatabasePart part, const char *spared)
 	foreach(cell, list_names(directory))
 	{
 		const char *name = lfirst(cell);
+		char	   *path = psprintf("%s/%s", directory, name);
 		DatabasePart own = database_walk_classify(part, directory, name);
 
-		if (own != PART_FOREIGN && strcmp(name, spared) != 0 && strcmp(name, HELD_DIRECTORY_NAME) != 0 &&
-			!has_prefix(name, LEFT_PREFIX))
-			remove_part(psprintf("%s/%s", directory, name), own);
+		if (own != PART_FOREIGN && strcmp(name, spared) != 0 && strcmp(name, HELD_DIRECTORY_NAME) != 0)
+			remove_part(path, own);
+		pfree(path);
 	}
 	sync_directory(directory);
 }
@@ -244,12 +283,6 @@ remove_from(const char *directory, const char *name)
 {
 	remove_path(psprintf("%s/%s", directory, name));
 	sync_directory(directory);
-}
-
-static const char *
-file_name(const char *path)
-{
-	return strrchr(path, '/') + 1;
 }
 
 /* ----------

@@ -57,6 +57,7 @@ test_own_files(void **state)
 		"pg_snapshots/00000003-0000001B-1", "pg_snapshots/00000003-0000001B-1.tmp", "pg_stat/pgstat.stat",
 		"pg_stat/pgstat.tmp", "pg_stat/pg_stat_statements.stat.tmp", "pg_wal/" SEGMENT,
 		"pg_wal/" SEGMENT ".partial", "pg_wal/" SEGMENT ".00000028.backup", "pg_wal/0000000A.history",
+		"pg_wal/0000000A.history.tmp",
 		"pg_wal/xlogtemp.4711", "pg_wal/RECOVERYXLOG", "pg_wal/RECOVERYHISTORY", "pg_wal/pg_leader.found_held",
 		"pg_wal/pgsql_tmp.pg_leader_spare", "pg_wal/" HELD_DIRECTORY_NAME "/" SEGMENT,
 		"pg_wal/archive_status/" SEGMENT ".ready", "pg_wal/archive_status/" SEGMENT ".partial.done",
@@ -78,6 +79,7 @@ test_foreign_files(void **state)
 {
 	static const char *const paths[] = {
 		"base/dump.sql", "base/5.old", "base/lost+found", "base/5/1259.bak", "base/5/1259_old", "base/5/2024-01-01",
+		"base/5/t3", "base/5/t_1259", "base/5/1259.", "base/5/1259_vm_vm", "base/5/_vm", "base/5/1259.1.2",
 		"base/5/1259/1259", "base/5/core", "base/pgsql_tmp/lost+found", "base/PG_15_202209061", "global/PG_VERSION",
 		"global/pg_control.bak", "pg_tblspc/notes", "pg_tblspc/16385/PG_BACKUP", "pg_tblspc/16385/PG_15_old",
 		SPACE ".old", SPACE "/notes", "pg_xact/0000.bak", "pg_xact/BAK", "pg_xact/face", "pg_multixact/0000",

@@ -10,6 +10,7 @@
  */
 #include "postgres.h"
 
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -417,6 +418,7 @@ static const Layout layouts[] = {
 	{A_FILE, IN_SPACE "/5/2619.saved", "ruj"},
 	{A_FILE, "base/dump.sql", "ruj"},
 	{A_FILE, "base/2024", "ruj"},
+	{A_FILE, "base/" LEFT_PREFIX "1/1259", "ruj"},
 	{A_FILE, "base/1/notes", "ruj"},
 	{A_FILE, "base/1/77/notes", "ruj"},
 	{A_FILE, "base/9/notes", "ruj"},
@@ -441,6 +443,7 @@ static const Layout layouts[] = {
 	{A_MOUNT, XLOGDIR "/archive_status", "rujc"},
 	{A_LINK, "pg_replslot", "ru"},
 	{A_LINK, "base/9", "ru"},
+	{A_LINK, "base/pgsql_tmp", "ruj"},
 	{A_TABLESPACE, "second", ""},
 	{A_TABLESPACE, SPACE "/second", "r"},
 	{A_TABLESPACE, XLOGDIR "/fast", "r"},
@@ -466,6 +469,9 @@ make_layout(const Layout *layout)
 		case A_LINK:
 			kept = "elsewhere/1259";
 			assert_int_equal(symlink(psprintf("%s/elsewhere", DataDir), layout->path), 0);
+			make(kept, "foreign");
+			if (strchr(layout->refused_by, 'j') != NULL)
+				kept = psprintf("%s/1259", layout->path);
 			break;
 		case A_TABLESPACE:
 			kept = "notes";
@@ -567,6 +573,46 @@ test_clone_keeps_what_is_foreign(void **state)
 	}
 }
 
+/* Checks that there is one such file, and that it is the user's. */
+static void
+assert_left(const char *pattern)
+{
+	glob_t		found;
+
+	assert_int_equal(glob(pattern, 0, NULL, &found), 0);
+	assert_int_equal(found.gl_pathc, 1);
+	assert_text(found.gl_pathv[0], "foreign");
+	globfree(&found);
+}
+
+static void
+test_what_is_in_the_way_is_renamed(void **state)
+{
+	static const Layout plain = {A_FILE, "notes", ""};
+
+	for (int steps = 0; steps < 70; steps += 3)
+	{
+		make_server();
+		make("pg_replslot/app/state", "old");
+		make("pg_replslot/app/state.saved", "foreign");
+		make("base/7", "foreign");
+		make("base/1/77/notes", "foreign");
+		make_copy(&plain);
+		make(REJOIN_COPY "/base/7/1259", "new");
+		make(REJOIN_COPY "/base/1/77", "new");
+		do_with_crashes(rejoin_files_clear, steps);
+		do_with_crashes(return_copy, steps);
+		assert_database("new");
+		assert_text("base/7/1259", "new");
+		assert_text("base/1/77", "new");
+		assert_false(files_exist("pg_replslot/app"));
+		assert_left(LEFT_PREFIX "app.*/state.saved");
+		assert_left("base/" LEFT_PREFIX "7.*");
+		assert_left("base/1/" LEFT_PREFIX "77.*/notes");
+		files_end();
+	}
+}
+
 /* The check before the clone refuses this, but the volume may have been mounted since. */
 static void
 test_volume_is_never_emptied(void **state)
@@ -600,6 +646,7 @@ main(void)
 		cmocka_unit_test(test_layouts_that_are_refused),
 		cmocka_unit_test(test_findings_name_the_file),
 		cmocka_unit_test(test_clone_keeps_what_is_foreign),
+		cmocka_unit_test(test_what_is_in_the_way_is_renamed),
 		cmocka_unit_test(test_volume_is_never_emptied),
 		cmocka_unit_test(test_held_segments_outlast_a_clone),
 		cmocka_unit_test(test_places_of_tablespaces),
