@@ -238,6 +238,16 @@ sub stop_process
 	$database->wait_until_healthy;
 }
 
+my $yama = '/proc/sys/kernel/yama/ptrace_scope';
+my ($major, $minor) =
+  slurp_file('/proc/sys/kernel/osrelease') =~ /^(\d+)\.(\d+)/;
+my $no_access =
+	 ($major <=> 5 || $minor <=> 6) < 0
+  || (-e $yama && slurp_file($yama) != 0)
+  || slurp_file('/proc/self/status') =~ /^Seccomp:\s*[1-9]/m
+  ? 'the kernel gives no access to the sockets of other processes'
+  : '';
+
 #
 # A primary that knows that it was deposed, and restarts
 #
@@ -250,6 +260,39 @@ sub stop_process
 	like($clients->finish($commit),
 		$in_doubt, 'a restart reports a commit as in doubt');
 	$clients->release_standbys;
+	$database->wait_for_restart($primary, $starts);
+	$primary = $database->wait_until_healthy;
+}
+
+#
+# A switchover, with a process that waits for a disk
+#
+SKIP:
+{
+	skip $no_access, 1 if $no_access;
+	my $starts = $database->starts($primary);
+	my ($successor) = $database->others($primary);
+
+	$clients = PgLeader::Clients->new($database, $primary);
+	my $busy = $clients->start('DO $$ BEGIN LOOP END LOOP; END $$');
+	$database->wait_for(
+		sub { ($clients->of_process($busy, 'state') // '') eq 'active' },
+		'the statement to run');
+	stop_process($clients->of_process($busy, 'pid'));
+
+	# The postmaster would kill that process, which it cannot do to one that waits for a disk.
+	my $requester = $database->open_session($primary);
+	stop_process(
+		slurp_file($database->node($primary)->data_dir . '/postmaster.pid')
+		  =~ /\A(\d+)/);
+	$database->wait_for(
+		sub { $requester->query("SELECT pg_leader_transfer($successor)") },
+		'the switchover');
+	like(
+		$clients->finish($busy),
+		qr/server closed the connection/,
+		'a switchover disconnects the client of a process that cannot run');
+	kill 'CONT', splice @stopped;
 	$database->wait_for_restart($primary, $starts);
 	$primary = $database->wait_until_healthy;
 }
@@ -294,15 +337,7 @@ sub stop_process
 		'... a statement that is being logged loses its connection');
   SKIP:
 	{
-		my $yama = '/proc/sys/kernel/yama/ptrace_scope';
-		my ($major, $minor) =
-		  slurp_file('/proc/sys/kernel/osrelease') =~ /^(\d+)\.(\d+)/;
-
-		skip 'the kernel gives no access to the sockets of other processes',
-		  1
-		  if ($major <=> 5 || $minor <=> 6) < 0
-		  || (-e $yama && slurp_file($yama) != 0)
-		  || slurp_file('/proc/self/status') =~ /^Seccomp:\s*[1-9]/m;
+		skip $no_access, 1 if $no_access;
 		like(
 			$clients->finish($blocked),
 			qr/server closed the connection/,

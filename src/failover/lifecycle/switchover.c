@@ -20,6 +20,7 @@
 #include "failover/lifecycle/sessions.h"
 #include "failover/lifecycle/switchover.h"
 #include "failover/lifecycle/switchover_check.h"
+#include "failover/server/dismissal.h"
 #include "failover/server/shutdown.h"
 #include "failover/server/transition.h"
 #include "failover/server/walsenders.h"
@@ -204,6 +205,13 @@ restart(const Switchover *switchover, PublishedState *published)
 		   (!sessions_requester_is_done() ||
 			(!switchover->needs_own_vote && !knows_leader(published))))
 		look_later(TURN_URGENT_MS);
+
+	/*
+	 * A session that has not ended by now may wait for a disk, and then the
+	 * restart does not end it either.
+	 */
+	if (clock_now_ns() >= deadline_ns)
+		dismissal_finish();
 	if (shutdown_is_under_way())
 		stop_at_once();
 	ereport(LOG,

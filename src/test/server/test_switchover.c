@@ -26,6 +26,7 @@
 #include "error_fixture.h"
 #include "failover/data/origin.h"
 #include "failover/lifecycle/primary_changes.h"
+#include "failover/server/dismissal.h"
 #include "failover/server/shutdown.h"
 #include "failover/slots/slots.h"
 #include "failover/archive/archive.h"
