@@ -75,6 +75,8 @@ is_now(
 	),
 	0,
 	'... nor in its assessment of itself');
+$database->ask($primary, "ALTER $_ RESET ALL")
+  foreach 'DATABASE store', 'ROLE CURRENT_USER IN DATABASE shop';
 
 #
 # The lock table is full.
