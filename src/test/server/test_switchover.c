@@ -215,6 +215,11 @@ switchover_check_refuse(const Switchover *switchover, const char *reason)
 }
 
 void
+dismissal_finish(void)
+{
+}
+
+void
 origin_note_shutdown(void)
 {
 }
