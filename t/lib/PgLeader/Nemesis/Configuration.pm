@@ -53,7 +53,7 @@ my @settings = sort keys %by_reload, keys %by_restart;
 my @bad_values =
   qw(deadlock_timeout=soon max_connections=2 wal_level=minimal fsync=off
   shared_buffers=7TB ssl=on session_preload_libraries=missing max_wal_senders=0
-  pg_leader.election_timeout_min=50s default_transaction_read_only=on);
+  pg_leader.heartbeat_interval=9s default_transaction_read_only=on);
 
 # Each gets a number from 0 to 1, and returns the arguments and the values that they set.
 my %faults = (
