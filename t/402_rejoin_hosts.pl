@@ -22,6 +22,15 @@ my ($tls, $conninfo) =
 
 # The nodes log in as the role that "init" makes.
 $conninfo =~ s/^user=\w+ //;
+
+# Their key has a password.
+my ($key) = $conninfo =~ /sslkey=(\S+)/;
+system_or_bail(qw(openssl pkey -aes128 -passout pass:hush -in),
+	$key, '-out', "$key.new");
+chmod 0600, "$key.new";
+rename "$key.new", $key or die "could not replace the key: $!";
+$conninfo .= ' sslpassword=hush';
+
 my $database = PgLeader::Cluster->new(conf => $tls . <<"END");
 listen_addresses = '*'
 wal_keep_size = 32MB
@@ -45,6 +54,7 @@ foreach my $tool (@tools)
 	append_to_file("$folder/$tool.sh", <<"END");
 #!/bin/sh
 [ "\$1" != -V ] || exec '$folder/$tool' -V
+echo "\$*" >>'$folder/$tool.arguments'
 [ ! -e '$folder/$tool.fail' ] || exit
 rm '$folder/$tool.skip' 2>/dev/null && exit 0
 '$folder/$tool' "\$@" || exit
@@ -121,8 +131,9 @@ sub start_and_check
 		'... it has the rows of the primary');
 	is($database->value($id, $places),
 		't', '... tablespaces are in their places');
-	is(join(' ', glob "$disk$id/*/pg_leader*"),
-		'', '... and nothing is left there');
+	my $data = $database->node($id)->data_dir;
+	is(join(' ', glob "$disk$id/*/pg_leader* $data/*service*"),
+		'', '... and nothing is left behind');
 	return;
 }
 
@@ -217,5 +228,10 @@ like(
 $from = $database->log_size($standby);
 unlink "$folder/pg_basebackup.fail";
 $database->wait_for_log($standby, qr/can follow its leader again/, $from);
+
+like(slurp_file("$folder/$_.arguments"),
+	qr/\A(?!.*hush).*sslkey/s,
+	"no command line of $_ has the password of the key")
+  foreach @tools;
 
 done_testing();

@@ -196,6 +196,22 @@ like(
 	qr/nothing was changed/,
 	'... unless the check is off');
 
+# A tablespace within pg_tblspc has no location.  It gets a file that is a hole of 8 TB.
+$database->ask($primary, $_)
+  foreach 'SET allow_in_place_tablespaces = on',
+  q{CREATE TABLESPACE inside LOCATION ''};
+my $inside = $database->value($primary,
+	q{SELECT oid FROM pg_tablespace WHERE spcname = 'inside'});
+my ($hole) = map { "$_/1" }
+  glob $database->node($primary)->data_dir . "/pg_tblspc/$inside/PG_*";
+system_or_bail(qw(truncate -s 8T), $hole);
+like(
+	join_with($new, "$free/new", '--dry-run'),
+	qr/no room for a clone.* \d+ GB are needed/s,
+	'a tablespace in the data directory counts there');
+unlink $hole or die "could not remove \"$hole\": $!";
+$database->ask($primary, 'DROP TABLESPACE inside');
+
 $database->reload($former, tags => 'zone=c');
 
 # A base backup fails at this name, after it has copied the tablespace.

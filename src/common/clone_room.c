@@ -99,6 +99,43 @@ clone_room_measure(const char *directory, uint64 bytes)
 	return place;
 }
 
+CloneSizes
+clone_room_read_sizes(const PGresult *rows)
+{
+	CloneSize  *items = palloc((PQntuples(rows) + 1) * sizeof(CloneSize));
+	CloneSizes	sizes = {.items = items,.count = PQntuples(rows)};
+
+	for (int row = 0; row < sizes.count; row++)
+	{
+		items[row].oid = atooid(PQgetvalue(rows, row, 0));
+		items[row].bytes = strtou64(PQgetvalue(rows, row, 1), NULL, 10);
+		sizes.segment_bytes = strtou64(PQgetvalue(rows, row, 2), NULL, 10);
+	}
+	return sizes;
+}
+
+/* Measures the place of the data directory or of a tablespace, if the source has a size for it. */
+static void
+measure_part(ClonePart *part, const CloneSizes *sizes)
+{
+	for (int i = 0; i < sizes->count; i++)
+	{
+		if (sizes->items[i].oid == part->oid)
+			part->place = clone_room_measure(part->place.directory, sizes->items[i].bytes);
+	}
+}
+
+void
+clone_room_survey(CloneRequest *request, const CloneSizes *sizes)
+{
+	if (sizes->count == 0)
+		return;
+	measure_part(&request->data, sizes);
+	for (int i = 0; i < request->tablespace_count; i++)
+		measure_part(&request->tablespaces[i], sizes);
+	request->wal.place = clone_room_measure(request->wal.place.directory, clone_rules_wal_bytes(sizes->segment_bytes));
+}
+
 bool
 clone_room_has_appeared(const CloneShortage *shortage)
 {

@@ -56,7 +56,7 @@ static const char *
 ask_primary(const NameSource *source)
 {
 	const ConnstrItem items[] = {{"application_name", "pg_leader names"}, {NULL}};
-	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, source->host, source->port, false, NULL);
+	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, source->host, source->port, false);
 	Client		client = {
 		.connection = PQconnectStart(connstr_change(conninfo, items, NULL)),
 		.deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS,

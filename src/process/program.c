@@ -82,8 +82,8 @@ supervise(const Program *program, int socket)
 	 */
 	(void) setenv("LC_ALL", "C", 1);
 	(void) unsetenv("PG_COLOR");
-	if (program->password != NULL)
-		(void) setenv("PGPASSWORD", program->password, 1);
+	for (const char *const *variable = program->environment; variable != NULL && *variable != NULL; variable++)
+		(void) putenv(pstrdup(*variable));
 	_exit(command_supervise(&command, socket) ? 0 : 1);
 }
 

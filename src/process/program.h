@@ -17,7 +17,8 @@ typedef struct Program
 {
 	const char *name;
 	List	   *arguments;		/* the first argument is the program's path */
-	const char *password;		/* passed in PGPASSWORD; or NULL */
+	const char *const *environment; /* further variables as NAME=VALUE, and
+									 * then NULL; or NULL */
 
 	/*
 	 * The program is ended if for this many seconds it neither prints, nor

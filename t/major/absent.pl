@@ -154,12 +154,47 @@ $major->run_ok(
 	$stale, [],
 	qr/\A1: .*result of an upgrade that the other nodes have undone/s,
 	'a node with an earlier result does not finish');
+
+# From now on, that node has its password in primary_conninfo.
+my $conninfo   = $cluster->value($stale, 'SHOW primary_conninfo');
+my ($passfile) = $conninfo             =~ /passfile='([^']+)'/;
+my ($password) = slurp_file($passfile) =~ /([^:\s]+)$/;
+$cluster->ask($stale,
+	"ALTER SYSTEM SET primary_conninfo = \$\$$conninfo passfile=/none password=$password\$\$"
+);
 $cluster->stop('fast', $stale);
 $major->run_ok(
 	$stale, ['--undo'],
 	qr/\A0: .*this node has PostgreSQL $from/s,
 	'... but has kept its old files');
+
+#
+# Its clone follows the rules of all clones
+#
+
+$primary = $cluster->wait_for_primary;
+$cluster->prepend_hba($primary,
+	'host replication all 127.0.0.1/32 scram-sha-256');
+
+# A base backup skips these files, of which the last two are those of an unlogged table.  They are holes of 4 TB.
+my @holes = map { $cluster->node($primary)->data_dir . "/base/1/$_" }
+  qw(pg_internal.init.large pg_internal.init.larger 999999 999999_init);
+system_or_bail(qw(truncate -s 4T), @holes[ 0 .. 2 ]);
+append_to_file($holes[3], '');
+$major->run_ok(
+	$stale, [],
+	qr/\A1: .*no room for a clone.* \d+ GB are needed/s,
+	'the clone needs room, but not for an unlogged table');
+
+my $logged = $cluster->log_size($primary);
+$cluster->stop('fast', $stale);
+$cluster->set($stale, clone_check_room => 'off', clone_max_rate => '900MB');
 $major->upgrade_ok($stale);
+$cluster->log_ok(
+	$primary,
+	qr/BASE_BACKUP.*MAX_RATE 921600/,
+	'... with the check turned off, and at its own rate', $logged);
+unlink @holes;
 $major->data_ok('after the upgrade');
 
 $major->run_ok($_, [], qr/\A0: .*PostgreSQL $to already/, "node $_ is done")

@@ -7,11 +7,18 @@
  */
 #include "postgres_fe.h"
 
+#include <sys/stat.h>
+
 #include "bin/client/query.h"
+#include "bin/client/session.h"
 #include "bin/client/sql.h"
 #include "bin/lib/clock.h"
+#include "bin/lib/conninfo.h"
+#include "bin/lib/files.h"
 #include "bin/lib/program.h"
+#include "bin/output/say.h"
 #include "bin/setup/base_backup.h"
+#include "bin/setup/room_check.h"
 
 /*
  * Asks the source for the progress of the walsenders that serve this host and are not a node's.  The walsender
@@ -77,13 +84,48 @@ goes_on(void *argument)
 	return !watch->stall;
 }
 
-bool
-ctl_base_backup_run(const char *const *arguments, PGconn *source, const char **stall)
+CloneCommand
+ctl_base_backup_prepare(CloneRequest *request, PGconn *source, int node_id)
 {
-	Watch		watch = {.source = source,.mark = pg_strdup(""),.marked_us = ctl_clock_now_us()};
-	bool		has_succeeded = ctl_program_watch(arguments, ctl_answer_limit_us(source) / LOOKS_PER_LIMIT, goes_on,
-												  &watch);
+	const char *conninfo = request->source.conninfo;
+	const char *options = PQserverVersion(source) < CTL_TRANSACTION_TIMEOUT_VERSION ?
+	CTL_SESSION_OPTIONS : CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT;
+	CloneCommand command;
+	CloneShortage shortage;
 
+	conninfo = connstr_add(conninfo, "options", psprintf("%s %s", options, ctl_conninfo_get(conninfo, "options")));
+	request->source.conninfo = connstr_add(conninfo, "application_name",
+										   psprintf("pg_basebackup" CLONE_NAME_SUFFIX "%d", node_id));
+	request->is_quiet = ctl_say_is_quiet();
+	ctl_room_survey(source, request);
+	if (!clone_command_make(request, &command, &shortage))
+		ctl_room_refuse(&shortage);
+	return command;
+}
+
+bool
+ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *source, const char **stall)
+{
+	const CloneLogin *login = &command->login;
+	Watch		watch = {.source = source,.mark = pg_strdup(""),.marked_us = ctl_clock_now_us()};
+	SimpleStringList arguments = {0};
+	bool		has_succeeded;
+
+	simple_string_list_append(&arguments, program);
+	for (const char *const *argument = command->arguments; *argument; argument++)
+		simple_string_list_append(&arguments, *argument);
+	if (login->service)
+		ctl_file_write_bytes(login->service_file, login->service, strlen(login->service), S_IRUSR | S_IWUSR);
+	for (const char *const *variable = login->environment; *variable; variable++)
+	{
+		size_t		length = strcspn(*variable, "=");
+
+		ctl_program_set_variable(pnstrdup(*variable, length), *variable + length + 1);
+	}
+	has_succeeded = ctl_program_watch(ctl_program_arguments(&arguments), ctl_answer_limit_us(source) / LOOKS_PER_LIMIT,
+									  goes_on, &watch);
+	if (login->service)
+		ctl_file_remove(login->service_file);
 	pg_free(watch.mark);
 	*stall = watch.stall;
 	return has_succeeded;

@@ -11,13 +11,19 @@
 #ifndef CTL_BASE_BACKUP_H
 #define CTL_BASE_BACKUP_H
 
+#include "common/clone_command.h"
 #include "libpq-fe.h"
 
 /*
- * Runs pg_basebackup with the given arguments, and returns whether it has succeeded.  "source" is an ordinary
- * connection to the server that is being copied.  *stall is set to a sentence if the program was terminated for
- * lack of progress, and otherwise to NULL.
+ * Returns the command for a clone that is meant for the given node, or fails if there is no room for it.  "source"
+ * is an ordinary connection to the server that is to be copied.  Changes no file.
  */
-extern bool ctl_base_backup_run(const char *const *arguments, PGconn *source, const char **stall);
+extern CloneCommand ctl_base_backup_prepare(CloneRequest *request, PGconn *source, int node_id);
+
+/*
+ * Runs pg_basebackup, whose path is "program", and returns whether it has succeeded.  *stall is set to a sentence
+ * if the program was terminated for lack of progress, and otherwise to NULL.
+ */
+extern bool ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *source, const char **stall);
 
 #endif							/* CTL_BASE_BACKUP_H */

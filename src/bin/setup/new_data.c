@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "bin/client/session.h"
 #include "bin/client/sql.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
@@ -282,24 +281,6 @@ ctl_new_data_plan_initdb(const CtlNewData *data)
  * The places of WAL and tablespaces
  * ----------
  */
-
-/*
- * Returns a directory escaped for --tablespace-mapping of pg_basebackup, which splits at an unescaped equals
- * sign.
- */
-static char *
-escape_place(const char *place)
-{
-	char	   *escaped = pg_malloc0(2 * strlen(place) + 1);
-
-	for (char *end = escaped; *place != '\0'; place++)
-	{
-		if (*place == '=')
-			*end++ = '\\';
-		*end++ = *place;
-	}
-	return escaped;
-}
 
 /* Returns the old directory of a mapping OLD=NEW, or with "is_new" the new one, without escapes. */
 static char *
@@ -581,44 +562,24 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 	finish(data);
 }
 
-/*
- * Returns the connection string for pg_basebackup.  Passwords are passed in files, since all users can read its
- * command line.
- */
+/* Returns the connection string for pg_basebackup. */
 static char *
 make_conninfo(const CtlNewData *data, const CtlPrimary *source, const char *tls)
 {
-	static const char *const secret[] = {"sslpassword", NULL};
 	const CtlLocal *local = data->local;
-	const char *password = ctl_conninfo_get(tls, "sslpassword");
 	char	   *conninfo = psprintf("user=" NODE_ROLE " port=%d connect_timeout=%ld " CTL_SQL_KEEPALIVES " %s",
-									source->port, Max(LOGIN_LIMIT_S, ctl_sql_given_connect_timeout()),
-									ctl_conninfo_select(tls, secret, false));
+									source->port, Max(LOGIN_LIMIT_S, ctl_sql_given_connect_timeout()), tls);
 
-	if (password[0] != '\0')
-	{
-		const char *service = psprintf("[clone]\nsslpassword=%s\n", password);
-
-		ctl_file_write_bytes(ctl_local_data_file(local, SERVICE), service, strlen(service), S_IRUSR | S_IWUSR);
-		ctl_program_set_variable("PGSERVICEFILE", ctl_local_data_file(local, SERVICE));
-		conninfo = connstr_add(conninfo, "service", "clone");
-	}
 	conninfo = connstr_add(connstr_add(conninfo, "host", source->host), "passfile",
 						   ctl_local_node_file(local, NODE_PASSWORD_FILE));
-	conninfo = connstr_add(conninfo, "options", PQserverVersion(source->connection) < CTL_TRANSACTION_TIMEOUT_VERSION ?
-						   CTL_SESSION_OPTIONS : CTL_SESSION_OPTIONS CTL_NO_TRANSACTION_TIMEOUT);
-	conninfo = connstr_add(conninfo, "application_name",
-						   psprintf("pg_basebackup" CLONE_NAME_SUFFIX "%d", data->node_id));
 	return data->former ?
 		ctl_tls_resolve(conninfo, local->data_directory, ctl_former_data_path(data->former)) : conninfo;
 }
 
-/* Adds the options of pg_basebackup that place WAL and tablespaces, by the paths that the source has for them. */
+/* Adds the tablespaces to a request for a clone, with the paths that the source has for them. */
 static void
-add_places(SimpleStringList *arguments, const CtlClonePlaces *layout, const CtlPrimary *source)
+add_tablespaces(CloneRequest *request, const CtlClonePlaces *layout, const CtlPrimary *source)
 {
-	if (layout->wal)
-		simple_string_list_append(arguments, psprintf("--waldir=%s", layout->wal));
 	for (const SimpleStringListCell *oid = layout->tablespaces.head; oid; oid = oid->next->next)
 	{
 		const char *path = ctl_sql_text(ctl_sql(source->connection,
@@ -626,27 +587,25 @@ add_places(SimpleStringList *arguments, const CtlClonePlaces *layout, const CtlP
 												" WHERE oid = $1::oid", oid->val, NULL), "path");
 
 		if (path[0] != '\0')
-			simple_string_list_append(arguments, psprintf("--tablespace-mapping=%s=%s", escape_place(path),
-														  escape_place(oid->next->val)));
+			clone_command_add_tablespace(request, atooid(oid->val), path, oid->next->val, oid->next->val);
 	}
 }
 
 /*
  * Runs pg_basebackup into the working directory, which has to be empty, and returns whether it has succeeded.
- * *stall is set as by ctl_base_backup_run().
+ * *stall is set as by ctl_base_backup_run().  The room has been checked already, by check_room().
  */
 static bool
 copy_server(const CtlNewData *data, const CtlPrimary *source, const char *tls, const char **stall)
 {
 	const CtlLocal *local = data->local;
-	const char *const fixed[] = {
-		ctl_installation_program(local, "pg_basebackup"),
-		psprintf("--pgdata=%s", ctl_local_data_file(local, UNFINISHED)),
-		psprintf("--dbname=%s", make_conninfo(data, source, tls)), "--wal-method=stream", "--checkpoint=fast",
-		("--label=" ARCHIVE_CLONE_LABEL), "--no-manifest", "--no-password", ctl_say_is_quiet() ? NULL : "--progress",
-		NULL
+	CloneRequest request = {
+		.source = {.conninfo = make_conninfo(data, source, tls),.service_file = ctl_local_data_file(local, SERVICE)},
+		.data.target = ctl_local_data_file(local, UNFINISHED),
+		.wal.target = data->layout.wal,
+		.max_rate_kb = data->max_rate_kb
 	};
-	SimpleStringList arguments = {0};
+	CloneCommand command;
 	PQExpBuffer list = createPQExpBuffer();
 
 	/*
@@ -662,13 +621,10 @@ copy_server(const CtlNewData *data, const CtlPrimary *source, const char *tls, c
 	}
 	ctl_file_write(ctl_local_data_file(local, PLACES), list->data);
 
-	for (const char *const *argument = fixed; *argument; argument++)
-		simple_string_list_append(&arguments, *argument);
-	if (data->max_rate_kb > 0)
-		simple_string_list_append(&arguments, psprintf("--max-rate=%dk", data->max_rate_kb));
-	add_places(&arguments, &data->layout, source);
+	add_tablespaces(&request, &data->layout, source);
+	command = ctl_base_backup_prepare(&request, source->connection, data->node_id);
 	ctl_say("cloning server %s into \"%s\"", source->name, local->data_directory);
-	return ctl_base_backup_run(ctl_program_arguments(&arguments), source->connection, stall);
+	return ctl_base_backup_run(ctl_installation_program(local, "pg_basebackup"), &command, source->connection, stall);
 }
 
 /*

@@ -3,7 +3,7 @@
  * room_check.h
  *		Checks that the volumes of this host have room for a clone.
  *
- * The rule is that of a server which clones itself; see common/clone_rules.h.
+ * The rule is that of a server which clones itself; see common/clone_command.h.
  *
  *-------------------------------------------------------------------------
  */
@@ -11,6 +11,7 @@
 #define CTL_ROOM_CHECK_H
 
 #include "bin/server/local.h"
+#include "common/clone_command.h"
 #include "libpq-fe.h"
 
 /* Where a clone puts what is not in its data directory. */
@@ -26,5 +27,14 @@ typedef struct CtlClonePlaces
  * be told.  A tablespace that "places" lacks is not counted.
  */
 extern void ctl_room_check(PGconn *source, const CtlLocal *local, const CtlClonePlaces *places);
+
+/*
+ * Measures the places of a request for a clone of that server, if the request asks for a check of the room.  Warns
+ * if the server does not tell its sizes.
+ */
+extern void ctl_room_survey(PGconn *source, CloneRequest *request);
+
+/* Ends the command for a lack of room. */
+extern void ctl_room_refuse(const CloneShortage *shortage);
 
 #endif							/* CTL_ROOM_CHECK_H */

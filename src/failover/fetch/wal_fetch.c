@@ -98,7 +98,7 @@ open_stream(const WalSource *source, TimeLineID timeline, XLogRecPtr position)
 		{"application_name", source->application_name},
 		{NULL}
 	};
-	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, source->host, source->probe.port, true, NULL);
+	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, source->host, source->probe.port, true);
 	PGresult   *result;
 
 	wal_fetch_close();

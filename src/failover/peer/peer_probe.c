@@ -165,7 +165,7 @@ peer_probe_rewind(const PeerProbe *probe, PeerRewindResult *result)
 	uint64		deadline_ns = clock_now_ns() + probe->timeout_ms * CLOCK_NS_PER_MS;
 	const ConnstrItem items[] = {{"hostaddr", probe->address}, {"application_name", "pg_leader check"}, {NULL}};
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(probe->node_id)->host,
-											   probe->port, false, NULL);
+											   probe->port, false);
 	Client		client = {
 		.connection = PQconnectStart(connstr_change(conninfo, items, NULL)),
 		.deadline_ns = deadline_ns,

@@ -18,7 +18,6 @@
 #include "failover/rejoin/rejoin_counts.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
-#include "failover/rejoin/rejoin_room.h"
 #include "failover/rejoin/rejoin_save.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/server/note_text.h"
@@ -480,21 +479,23 @@ find_near_standby(RejoinPlan *plan, const RejoinSource *primary, RejoinSource *s
 }
 
 /*
- * Returns whether each volume has room for its part of a clone of the source.  If not, the plan says what is
+ * Prepares a copy, and returns whether each volume has room for its part of it.  If not, the plan says what is
  * missing.  Data that a failed rewind has overwritten is of no use, so it gives way to the clone if need be.
  */
 static bool
-has_room(RejoinPlan *plan, const RejoinSource *source)
+has_room(RejoinPlan *plan, RejoinCopy *copy)
 {
-	if (plan->is_overwritten && rejoin_room_is_short(source, &plan->shortage))
+	if (rejoin_tools_prepare_copy(copy, &plan->shortage))
+		return true;
+	if (plan->is_overwritten)
 	{
 		ereport(LOG,
 				(errmsg("node %d makes room for a base backup by removing the data that its rewind has left unusable",
 						guc_node_id)));
 		rejoin_files_drop_former();
+		if (rejoin_tools_prepare_copy(copy, &plan->shortage))
+			return true;
 	}
-	if (!rejoin_room_is_short(source, &plan->shortage))
-		return true;
 	plan->obstacle = OBSTACLE_NO_ROOM;
 	(void) has_failed(plan, clone_rules_describe_shortage(&plan->shortage));
 	ereport(WARNING,
@@ -523,16 +524,14 @@ take_copy(RejoinPlan *plan, RejoinSource *source, const RejoinSource *primary)
 		return false;
 	rejoin_source_survey(source);
 	rejoin_files_prepare_copy(source->places);
-	if (!has_room(plan, source))
+	if (!has_room(plan, &copy))
 		return false;
 	ereport(LOG,
 			(errmsg("node %d takes a base backup of node %d", guc_node_id, source->node_id),
 			 is_primary(plan, source) ? 0 :
 			 primary != NULL ? errdetail("This standby is in the same zone, and keeps up with the primary.") :
 			 errdetail("No primary answers, and this standby has all WAL that this node has confirmed.")));
-	if (!has_failed(plan, rejoin_tools_copy(REJOIN_COPY, rejoin_files_copy_of_wal(),
-											rejoin_files_tablespaces(source->places), &copy)) &&
-		may_replace(plan, copy.history, true))
+	if (!has_failed(plan, rejoin_tools_copy(&copy)) && may_replace(plan, copy.history, true))
 		return true;
 	plan->wasted_s += copy.busy_s;
 	rejoin_files_prepare_copy(source->places);

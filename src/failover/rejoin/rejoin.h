@@ -34,7 +34,7 @@
  * child answers HTTP (http/rejoin_responder.h).  The outcome is counted for monitoring
  * (rejoin_counts.h).
  *
- * A clone begins only if each volume has room for it (rejoin_room.h).  Otherwise the server
+ * A clone begins only if each volume has room for it (common/clone_command.h).  Otherwise the server
  * starts with its old data, and the failover worker watches that volume.  The source is a
  * standby of the node's own zone if the primary vouches for one (common/clone_standby.h).
  *

@@ -12,7 +12,6 @@
 #include "access/xlog.h"
 #include "access/xlog_internal.h"
 #include "access/xlogrecovery.h"
-#include "common/clone_room.h"
 #include "common/clone_standby.h"
 #include "common/controldata_utils.h"
 #include "failover/fetch/archive_restore.h"
@@ -104,10 +103,9 @@ ask(Client *session, const char *query, int timeout_s)
 }
 
 static char *
-make_conninfo(const RejoinSource *source, bool is_replication, char **password)
+make_conninfo(const RejoinSource *source, bool is_replication)
 {
-	return conninfo_for_rejoin(PrimaryConnInfo, source->name.host,
-							   source->port, is_replication, password);
+	return conninfo_for_rejoin(PrimaryConnInfo, source->name.host, source->port, is_replication);
 }
 
 /*
@@ -119,7 +117,7 @@ open_session(const RejoinSource *source, bool is_replication)
 {
 	Client		session = {0};
 
-	(void) client_connect(&session, make_conninfo(source, is_replication, NULL));
+	(void) client_connect(&session, make_conninfo(source, is_replication));
 	(void) PQsetNoticeProcessor(session.connection, ignore_notice, NULL);
 	return session;
 }
@@ -168,7 +166,7 @@ rejoin_source_identify(RejoinSource *source)
 	source->position.timeline = timeline = (TimeLineID) strtoul(client_value(&session, 1), NULL, 10);
 	source->position.lsn = strtou64(client_value(&session, 2), &rest, 16) << 32;
 	source->position.lsn |= strtou64(rest + (*rest == '/'), NULL, 16);
-	source->conninfo = make_conninfo(source, false, &source->password);
+	source->conninfo = make_conninfo(source, false);
 	if ((timeline == 1 || ask(&session, psprintf("TIMELINE_HISTORY %u", timeline), COMMAND_TIMEOUT_S)) &&
 		(source->history = wal_history_parse(timeline, timeline == 1 ? "" : client_value(&session, 1))) == NIL)
 		session.error = psprintf("invalid data in its history file of timeline %u", timeline);
@@ -300,28 +298,16 @@ rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 	return client_close(&session);
 }
 
-/* Returns the SourceSizes of the connected server, or logs why it cannot, and returns NIL. */
-static List *
+/* Returns the sizes of the connected server.  If it cannot, it logs why, and the result is empty. */
+static CloneSizes
 ask_sizes(Client *session, const RejoinSource *source)
 {
-	List	   *sizes = NIL;
-
-	if (!ask(session, CLONE_SIZES_QUERY, rejoin_source_timeout_s(source)))
-	{
-		ereport(LOG,
-				(errmsg("could not check whether there is room for a base backup of node %d", source->node_id),
-				 errdetail_internal("%s", session->error)));
-		return NIL;
-	}
-	for (int row = 0; row < PQntuples(session->result); row++)
-	{
-		SourceSize *size = palloc(sizeof(*size));
-
-		size->oid = atooid(PQgetvalue(session->result, row, 0));
-		size->bytes = strtou64(PQgetvalue(session->result, row, 1), NULL, 10);
-		sizes = lappend(sizes, size);
-	}
-	return sizes;
+	if (ask(session, CLONE_SIZES_QUERY, rejoin_source_timeout_s(source)))
+		return clone_room_read_sizes(session->result);
+	ereport(LOG,
+			(errmsg("could not check whether there is room for a base backup of node %d", source->node_id),
+			 errdetail_internal("%s", session->error)));
+	return clone_room_read_sizes(NULL);
 }
 
 void
@@ -338,7 +324,8 @@ rejoin_source_survey(RejoinSource *source)
 	if (ask(&session, KNOWS_NAME_QUERY, COMMAND_TIMEOUT_S) && PQntuples(session.result) > 0)
 		source->conninfo = psprintf("%s application_name='" REJOIN_APPLICATION_NAME CLONE_NAME_SUFFIX "%d'",
 									source->conninfo, guc_node_id);
-	source->sizes = guc_clone_check_room ? ask_sizes(&session, source) : NIL;
+	if (guc_clone_check_room)
+		source->sizes = ask_sizes(&session, source);
 	(void) client_close(&session);
 }
 

@@ -11,6 +11,7 @@
 #ifndef PG_LEADER_REJOIN_SOURCE_H
 #define PG_LEADER_REJOIN_SOURCE_H
 
+#include "common/clone_room.h"
 #include "failover/wal/wal_history.h"
 #include "members/peers.h"
 #include "nodes/pg_list.h"
@@ -30,9 +31,7 @@ typedef struct RejoinSource
 	bool		is_primary;
 	RaftPosition position;		/* the end of its WAL */
 	List	   *history;
-	char	   *conninfo;		/* connection string for this server, without
-								 * the password */
-	char	   *password;		/* NULL: none is given */
+	char	   *conninfo;		/* connection string for this server */
 
 	/* Set by rejoin_source_check_rewind() and by rejoin_source_survey(). */
 	List	   *places;			/* a TablespacePlace for each of its
@@ -42,15 +41,8 @@ typedef struct RejoinSource
 	bool		is_busy;		/* the last error is transient */
 
 	/* Set by rejoin_source_survey(). */
-	List	   *sizes;			/* its SourceSizes */
+	CloneSizes	sizes;
 } RejoinSource;
-
-/* How much a clone would copy of a tablespace. */
-typedef struct SourceSize
-{
-	Oid			oid;			/* InvalidOid: the data directory */
-	uint64		bytes;
-} SourceSize;
 
 /* Returns for how many seconds the source may send nothing before it is given up. */
 extern int	rejoin_source_timeout_s(const RejoinSource *source);
@@ -72,7 +64,7 @@ extern char *rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork);
 
 /*
  * Prepares for a clone: asks the source for its tablespaces and their sizes, and gives source->conninfo the
- * name by which the clone's progress is found.  The lists stay empty if the source cannot be asked.
+ * name by which the clone's progress is found.  Both stay empty if the source cannot be asked.
  */
 extern void rejoin_source_survey(RejoinSource *source);
 

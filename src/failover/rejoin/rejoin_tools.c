@@ -9,6 +9,8 @@
  */
 #include "postgres.h"
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "access/xlog.h"
@@ -48,6 +50,9 @@
  * program runs in the C locale.  What follows them may be in the server's language.
  */
 #define REWIND_LOGIN_FAILS		"pg_rewind: error: connection to server"
+
+/* The service file of a program's login, in the data directory.  Base backups skip such a name. */
+#define SERVICE_FILE			"pgsql_tmp.pg_leader_service"
 
 /*
  * The settings that recovery depends on or records in the control file, besides standby_limit_names.  They are
@@ -144,17 +149,55 @@ run(Program *program, const RejoinSource *source, Output *output)
 	return psprintf("%s has made no progress for %d s", program->name, program->timeout_s);
 }
 
-/*
- * Prepares the command line of a program that connects to the source of a rewind or clone, with the
- * password and a time limit on its silence.
- */
-static void
-begin_client(Program *program, const char *name, const RejoinSource *source)
+static CloneSource
+describe_source(const RejoinSource *source)
 {
-	program_begin(program, name);
-	program->password = source->password;
+	const CloneSource described = {
+		.conninfo = source->conninfo,
+		.service_file = psprintf("%s/" SERVICE_FILE, DataDir),
+		.has_default_service = getenv("PGSERVICE") != NULL
+	};
+
+	return described;
+}
+
+/* Creates the service file of a login, and returns NULL or a message about the failure. */
+static char *
+write_service(const CloneLogin *login)
+{
+	int			fd = open(login->service_file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	ssize_t		length = strlen(login->service);
+	char	   *error = NULL;
+
+	if (fd < 0)
+		return psprintf("could not create file \"%s\": %m", login->service_file);
+	errno = ENOSPC;
+	if (write(fd, login->service, length) != length)
+		error = psprintf("could not write file \"%s\": %m", login->service_file);
+	close(fd);
+	return error;
+}
+
+/*
+ * Like run(), for a program that connects to the source of a rewind or clone.  It gets the passwords of the login,
+ * and a time limit on its silence.
+ */
+static char *
+run_client(Program *program, const CloneLogin *login, const RejoinSource *source, Output *output)
+{
+	char	   *error = NULL;
+
+	program->environment = login->environment;
 	program->timeout_s = rejoin_source_timeout_s(source);
-	program_add(program, "--progress");
+
+	/* An interrupted run may have left the file. */
+	(void) unlink(login->service_file);
+	if (login->service != NULL)
+		error = write_service(login);
+	if (error == NULL)
+		error = run(program, source, output);
+	(void) unlink(login->service_file);
+	return error;
 }
 
 /* Adds this server's present value of a setting to the command line of a single-user server. */
@@ -298,17 +341,20 @@ await_last_record_only(const char *directory)
 char *
 rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouched)
 {
+	const CloneSource described = describe_source(source);
+	const CloneLogin login = clone_command_login(&described);
 	Program		rewind;
 	Output		output = {0};
 	char	   *error;
 
-	begin_client(&rewind, "pg_rewind", source);
+	program_begin(&rewind, "pg_rewind");
+	program_add(&rewind, "--progress");
 	program_add(&rewind, "-D");
 	program_add(&rewind, directory);
 	program_add(&rewind, "--source-server");
-	program_add(&rewind, source->conninfo);
+	program_add(&rewind, login.conninfo);
 	program_add(&rewind, "--no-ensure-shutdown");
-	error = run(&rewind, source, &output);
+	error = run_client(&rewind, &login, source, &output);
 	*is_untouched = error != NULL && !output.has_rewind_begun;
 
 	/*
@@ -383,7 +429,7 @@ run_copy(Program *basebackup, RejoinCopy *copy)
 		output.watch = rejoin_source_watch(copy->watched);
 		basebackup->goes_on = has_primary;
 	}
-	error = run(basebackup, copy->source, &output);
+	error = run_client(basebackup, &copy->command.login, copy->source, &output);
 	if (copy->watched != NULL)
 		(void) client_close(&output.watch);
 	copy->busy_s = (int64) (clock_elapsed_ns(began_ns, output.copied_ns) / CLOCK_NS_PER_S);
@@ -395,39 +441,57 @@ run_copy(Program *basebackup, RejoinCopy *copy)
 	return pstrdup("the primary was lost during the base backup");
 }
 
-char *
-rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces, RejoinCopy *copy)
+bool
+rejoin_tools_prepare_copy(RejoinCopy *copy, CloneShortage *shortage)
 {
 	const RejoinSource *source = copy->source;
+	CloneRequest request = {
+		.source = describe_source(source),
+		.data = {.target = REJOIN_COPY,.place.directory = DataDir},
+		.wal = {.target = rejoin_files_copy_of_wal(),.place.directory = psprintf("%s/" XLOGDIR, DataDir)},
+		.checks_room = guc_clone_check_room,
+		.max_rate_kb = guc_clone_max_rate_kb
+	};
+	ListCell   *cell;
+
+	foreach(cell, source->places)
+	{
+		const TablespacePlace *wanted = lfirst(cell);
+		const char *location = rejoin_files_place_of_copy(wanted, source->places);
+
+		clone_command_add_tablespace(&request, wanted->oid, wanted->path, location,
+									 psprintf("%s/" REJOIN_COPY, location));
+	}
+	clone_room_survey(&request, &source->sizes);
+	return clone_command_make(&request, &copy->command, shortage);
+}
+
+char *
+rejoin_tools_copy(RejoinCopy *copy)
+{
 	Program		basebackup;
 	ControlFileData *control;
 	bool		is_sound;
 	ListCell   *cell;
 	char	   *error;
 
-	begin_client(&basebackup, "pg_basebackup", source);
-	program_add(&basebackup, "-w");
-	program_add(&basebackup, "-D");
-	program_add(&basebackup, directory);
-	program_add(&basebackup, "--waldir");
-	program_add(&basebackup, wal_directory);
-	program_add(&basebackup, "-d");
-	program_add(&basebackup, source->conninfo);
-	program_add(&basebackup, "--checkpoint=fast");
-	program_add(&basebackup, "--no-manifest");
-	program_add(&basebackup, "--label=" ARCHIVE_CLONE_LABEL);
-	if (guc_clone_max_rate_kb > 0)
-		program_add(&basebackup, psprintf("--max-rate=%dk", guc_clone_max_rate_kb));
-	foreach(cell, tablespaces)
+	program_begin(&basebackup, "pg_basebackup");
+	for (const char *const *argument = copy->command.arguments; *argument != NULL; argument++)
+		program_add(&basebackup, *argument);
+
+	/*
+	 * Also map this server's own locations, for the case that the source
+	 * could not be asked for its tablespaces.
+	 */
+	foreach(cell, rejoin_files_tablespaces(NIL))
 	{
-		program_add(&basebackup, "-T");
-		program_add(&basebackup, lfirst(cell));
+		program_add(&basebackup, psprintf("--tablespace-mapping=%s", (char *) lfirst(cell)));
 	}
 	if ((error = run_copy(&basebackup, copy)) != NULL)
 		return error;
-	if (!is_same_database(directory))
+	if (!is_same_database(REJOIN_COPY))
 		return pstrdup("the base backup is not of this database system");
-	if (!file_modes_adjust(directory))
+	if (!file_modes_adjust(REJOIN_COPY))
 		return psprintf("could not change the permissions of the base backup: %m");
 	rejoin_files_sync_copy();
 
@@ -436,8 +500,8 @@ rejoin_tools_copy(const char *directory, const char *wal_directory, List *tables
 	 * standby, its last restartpoint can be on an earlier timeline than
 	 * minRecoveryPoint.
 	 */
-	control = get_controlfile(directory, &is_sound);
-	copy->history = wal_history_read(wal_directory,
+	control = get_controlfile(REJOIN_COPY, &is_sound);
+	copy->history = wal_history_read(rejoin_files_copy_of_wal(),
 									 Max(control->checkPointCopy.ThisTimeLineID, control->minRecoveryPointTLI));
 	if (copy->history == NIL)
 		return pstrdup("the history file of the base backup cannot be read");

@@ -33,17 +33,22 @@ typedef struct RejoinCopy
 	const RejoinSource *watched;	/* a primary whose loss ends the copy; or
 									 * NULL */
 
+	/* Set by rejoin_tools_prepare_copy(). */
+	CloneCommand command;
+
 	/* Set by rejoin_tools_copy(). */
 	List	   *history;		/* on success, the backup's timeline history */
 	int64		busy_s;			/* the time until the last data arrived */
 } RejoinCopy;
 
 /*
- * Takes a base backup into "directory", with its WAL in "wal_directory", and no faster than
- * pg_leader.clone_max_rate.  "tablespaces" has the arguments of pg_basebackup's option -T.  A backup of another
- * database system is an error.
+ * Chooses the places of a base backup, beside the old data, and returns whether they have room for it.  If not, it
+ * fills in *shortage.  The source must have been through rejoin_source_survey().
  */
-extern char *rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces, RejoinCopy *copy);
+extern bool rejoin_tools_prepare_copy(RejoinCopy *copy, CloneShortage *shortage);
+
+/* Takes the prepared base backup, into REJOIN_COPY.  A backup of another database system is an error. */
+extern char *rejoin_tools_copy(RejoinCopy *copy);
 
 /* Sleeps between two attempts.  This is a function of its own so that unit tests can replace it. */
 extern void rejoin_tools_pause(int seconds);

@@ -75,7 +75,7 @@ static char *
 check_role(bool *is_settled)
 {
 	char	   *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(guc_node_id)->host,
-											   PostPortNumber, false, NULL);
+											   PostPortNumber, false);
 	Client		client = {.deadline_ns = clock_now_ns() + ANSWER_LIMIT_NS,.timeout_error = "no answer"};
 	char	   *problem = NULL;
 

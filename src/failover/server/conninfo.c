@@ -84,8 +84,7 @@ make_options(const char *conninfo)
  * tcp_user_timeout set, the kernel ends a connection whose keepalives have been unanswered for that time.
  */
 char *
-conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication,
-					char **password)
+conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication)
 {
 	const ConnstrItem items[] = {
 		{"host", host},
@@ -104,5 +103,5 @@ conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_re
 		{NULL}
 	};
 
-	return connstr_change(conninfo, items, password);
+	return connstr_change(conninfo, items, NULL);
 }

@@ -38,10 +38,8 @@ extern char *conninfo_for_stream(const char *conninfo, const char *host, const c
 
 /*
  * Returns a copy of "conninfo" for the connection of a rewind or clone to the server at "host" and "port".
- * Such a connection breaks within seconds if the server's host is lost.  "password" is passed on to
- * connstr_change().
+ * Such a connection breaks within seconds if the server's host is lost.
  */
-extern char *conninfo_for_rejoin(const char *conninfo, const char *host, int port,
-								 bool is_replication, char **password);
+extern char *conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication);
 
 #endif							/* PG_LEADER_CONNINFO_H */

@@ -50,7 +50,7 @@ config_fetch_connect(const char *conninfo)
 Client
 config_fetch_connect_as_node(const char *host, int port, bool is_replication)
 {
-	return config_fetch_connect(conninfo_for_rejoin(PrimaryConnInfo, host, port, is_replication, NULL));
+	return config_fetch_connect(conninfo_for_rejoin(PrimaryConnInfo, host, port, is_replication));
 }
 
 bool
@@ -61,7 +61,7 @@ config_fetch_log_in(Client *client, const char *host, int port)
 		return client->error == NULL;
 	(void) client_close(client);
 	*client = config_fetch_connect(psprintf("%s replication=database",
-											conninfo_for_rejoin(PrimaryConnInfo, host, port, false, NULL)));
+											conninfo_for_rejoin(PrimaryConnInfo, host, port, false)));
 	return client_log_in(client);
 }
 

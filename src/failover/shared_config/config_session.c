@@ -134,7 +134,7 @@ static const char *
 try_session_as(const SessionPlan *plan, bool is_walsender, bool *has_started)
 {
 	const char *conninfo = conninfo_for_rejoin(PrimaryConnInfo, members_address(guc_node_id)->host, PostPortNumber,
-											   false, NULL);
+											   false);
 	const char *options = connstr_value(conninfo, "options");
 	const ConnstrItem items[] = {
 		{"application_name", "pg_leader config"},

@@ -18,7 +18,6 @@
 #include "failover/rejoin/rejoin.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/rejoin/rejoin_loss.h"
-#include "failover/rejoin/rejoin_room.h"
 #include "failover/rejoin/rejoin_save.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/wal/wal_scan.h"
@@ -118,18 +117,6 @@ rejoin_files_prepare_copy(List *leaders_places)
 {
 }
 
-List *
-rejoin_files_tablespaces(List *leaders_places)
-{
-	return NIL;
-}
-
-char *
-rejoin_files_copy_of_wal(void)
-{
-	return NULL;
-}
-
 void
 rejoin_files_clear(void)
 {
@@ -168,10 +155,10 @@ rejoin_source_is_near(const RejoinSource *standby, const RejoinSource *primary)
 }
 
 bool
-rejoin_room_is_short(const RejoinSource *source, CloneShortage *shortage)
+rejoin_tools_prepare_copy(RejoinCopy *copy, CloneShortage *shortage)
 {
 	*shortage = lack;
-	return lack.needed_bytes != 0;
+	return lack.needed_bytes == 0;
 }
 
 void
@@ -222,7 +209,7 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 }
 
 char *
-rejoin_tools_copy(const char *directory, const char *wal_directory, List *tablespaces, RejoinCopy *copy)
+rejoin_tools_copy(RejoinCopy *copy)
 {
 	copy->history = copy->source->history;
 	copy->busy_s = copy_s;

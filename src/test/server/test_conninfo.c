@@ -54,12 +54,9 @@ test_invalid_string_is_not_quoted(void **state)
 {
 	for (int i = 0; i < lengthof(invalid); i++)
 	{
-		char	   *password;
-
 		assert_non_null(strstr(parse_error(invalid[i]), "hush"));
 		assert_refused_without_password(conninfo_for_stream(invalid[i], "db", "127.0.0.1", 5432, "name"));
-		assert_refused_without_password(conninfo_for_rejoin(invalid[i], "db", 5432, false, &password));
-		assert_null(password);
+		assert_refused_without_password(conninfo_for_rejoin(invalid[i], "db", 5432, false));
 		assert_string_equal(conninfo_check(invalid[i]), "primary_conninfo is not a valid connection string");
 	}
 }

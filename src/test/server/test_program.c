@@ -68,12 +68,13 @@ take_line(Program *program, const char *line)
 static void
 test_output_and_status(void **state)
 {
+	const char *const environment[] = {"PGPASSWORD=secret", NULL};
 	Program		program;
 
 	write_script("echo \"$1\"; echo; printf \"$PGPASSWORD\" >&2; exit $2");
 	program_begin(&program, "tool");
 	program.take_line = take_line;
-	program.password = "secret";
+	program.environment = environment;
 	program_add(&program, "a 'b'");
 	assert_true(program_run(&program));
 	assert_string_equal(output, "a 'b'|secret|");

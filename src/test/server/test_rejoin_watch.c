@@ -65,7 +65,7 @@ members_current(void)
 }
 
 char *
-conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication, char **password)
+conninfo_for_rejoin(const char *conninfo, const char *host, int port, bool is_replication)
 {
 	return "";
 }
