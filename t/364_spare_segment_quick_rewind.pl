@@ -150,6 +150,21 @@ mkdir $node->data_dir . '/pg_leader.former', 0700
   or die "could not create a directory: $!";
 append_to_file($node->data_dir . '/pg_leader.former/postmaster.pid', "-$$\n");
 
+# The replay must not ask for the server's shared memory a second time.  It does not read
+# postgresql.auto.conf, so these lines stand for a host that has nothing left.
+$node->append_conf('postgresql.conf', <<'END_OF_CONF');
+huge_pages = on
+shared_buffers = 8000GB
+wal_buffers = 2000MB
+min_dynamic_shared_memory = 1000TB
+END_OF_CONF
+$node->append_conf('postgresql.auto.conf', <<'END_OF_CONF');
+huge_pages = off
+shared_buffers = 32MB
+wal_buffers = 1MB
+min_dynamic_shared_memory = 0
+END_OF_CONF
+
 like(rewind($former, 2, 'a node behind its last checkpoint'),
 	$single_user, '... after a second replay');
 

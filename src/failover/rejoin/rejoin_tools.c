@@ -54,6 +54,9 @@
 /* The service file of a program's login, in the data directory.  Base backups skip such a name. */
 #define SERVICE_FILE			"pgsql_tmp.pg_leader_service"
 
+/* The most shared buffers that the single-user server gets.  This is PostgreSQL's default of 128 MB. */
+#define RECOVERY_BUFFERS		(128 * 1024 * 1024 / BLCKSZ)
+
 /*
  * The settings that recovery depends on or records in the control file, besides standby_limit_names.  They are
  * passed to the single-user server explicitly, because it runs in another directory, and would not find the
@@ -208,6 +211,22 @@ pass_setting(Program *postgres, const char *name)
 }
 
 /*
+ * Makes a single-user server do with little shared memory, of the kind that needs no reservation.  The postmaster
+ * keeps its own meanwhile, and the host's huge pages or its limits may suffice for only one such server.
+ */
+static void
+limit_shared_memory(Program *postgres)
+{
+	long		buffers = strtol(GetConfigOption("shared_buffers", false, false), NULL, 10);
+
+	program_add(postgres, psprintf("--shared_buffers=%ld", Min(buffers, RECOVERY_BUFFERS)));
+	program_add(postgres, "--wal_buffers=-1");
+	program_add(postgres, "--min_dynamic_shared_memory=0");
+	program_add(postgres, "--shared_memory_type=mmap");
+	program_add(postgres, "--huge_pages=off");
+}
+
+/*
  * Returns the end of the database's WAL if pg_rewind can work on the database without a replay of that WAL.
  * Returns InvalidXLogRecPtr if the database has to be recovered first.
  *
@@ -316,6 +335,7 @@ rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork
 		pass_setting(&postgres, recovery_settings[i]);
 	for (int i = 0; i < STANDBY_LIMIT_COUNT; i++)
 		pass_setting(&postgres, standby_limit_names[i]);
+	limit_shared_memory(&postgres);
 	program_add(&postgres, "template1");
 	return run(&postgres, NULL, &output);
 }

@@ -130,6 +130,37 @@ test_backup_of_another_system_is_refused(void **state)
 	assert_false(is_same_database("copy"));
 }
 
+static int	own_buffers;
+
+const char *
+GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged)
+{
+	assert_string_equal(name, "shared_buffers");
+	return psprintf("%d", own_buffers);
+}
+
+void
+program_add(Program *program, const char *argument)
+{
+	program->context = psprintf("%s %s", (char *) program->context, argument);
+}
+
+static void
+test_replay_takes_little_shared_memory(void **state)
+{
+	const char *rest = "--wal_buffers=-1 --min_dynamic_shared_memory=0 --shared_memory_type=mmap --huge_pages=off";
+	const int	buffers[][2] = {{100, 100}, {1 << 22, 16384}};
+
+	for (int i = 0; i < lengthof(buffers); i++)
+	{
+		Program		postgres = {.context = ""};
+
+		own_buffers = buffers[i][0];
+		limit_shared_memory(&postgres);
+		assert_string_equal(postgres.context, psprintf(" --shared_buffers=%d %s", buffers[i][1], rest));
+	}
+}
+
 static void
 test_source_must_have_the_same_format(void **state)
 {
@@ -156,6 +187,7 @@ main(void)
 		TEST(test_wal_that_ends_at_the_fork_needs_replay),
 		TEST(test_rewound_data_does_not_wait_for_a_page_header),
 		TEST(test_backup_of_another_system_is_refused),
+		TEST(test_replay_takes_little_shared_memory),
 		TEST(test_source_must_have_the_same_format),
 	};
 
