@@ -196,7 +196,8 @@ like(
 	qr/nothing was changed/,
 	'... unless the check is off');
 
-# A tablespace within pg_tblspc has no location.  It gets a file that is a hole of 8 TB.
+# A tablespace within pg_tblspc has no location.  It gets holes of 8 TB, of which the first counts,
+# and the others are the files of an unlogged table.
 $database->ask($primary, $_)
   foreach 'SET allow_in_place_tablespaces = on',
   q{CREATE TABLESPACE inside LOCATION ''};
@@ -204,12 +205,13 @@ my $inside = $database->value($primary,
 	q{SELECT oid FROM pg_tablespace WHERE spcname = 'inside'});
 my ($hole) = map { "$_/1" }
   glob $database->node($primary)->data_dir . "/pg_tblspc/$inside/PG_*";
-system_or_bail(qw(truncate -s 8T), $hole);
+my @holes = ($hole, "${hole}0", "${hole}0_init");
+system_or_bail(qw(truncate -s 8T), @holes);
 like(
 	join_with($new, "$free/new", '--dry-run'),
 	qr/no room for a clone.* \d+ GB are needed/s,
-	'a tablespace in the data directory counts there');
-unlink $hole or die "could not remove \"$hole\": $!";
+	'a tablespace in the data directory counts, but no unlogged table');
+unlink $_ or die "could not remove \"$_\": $!" foreach @holes;
 $database->ask($primary, 'DROP TABLESPACE inside');
 
 $database->reload($former, tags => 'zone=c');
