@@ -66,6 +66,10 @@ $major->end($_, 'KILL') foreach $primary, $witness;
 
 my $has_rows = sub { $major->rows_ok(@_, $standby) };
 
+$major->meddled_ok($standby);
+
+# The next run has to begin with the sealed database.
+$major->sealed_ok($standby);
 $major->undo_each_step($standby, $has_rows);
 $major->undo_each_rename($standby, $has_rows);
 $major->undo_ok($standby, 'the standby begins anew');

@@ -24,6 +24,14 @@ $major->run_ok(
 	'an error during the exchange is undone at once');
 $major->commits_ok('... after that');
 
+$major->sealed_ok($primary);
+$major->run_ok(
+	$primary, ['--dry-run'],
+	qr/\A0: .*would finish an interrupted upgrade/s,
+	'... nor does a dry run start one');
+$major->undo_ok($primary, 'the primary goes back from there');
+$major->commits_ok('... after that');
+
 $major->undo_each_step($primary, $commits);
 $major->end($_, 'TERM') foreach @others;
 $cluster->stop('fast', @others);

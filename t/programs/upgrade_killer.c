@@ -22,6 +22,7 @@
  *	KILL_REACHED	a file with a line for each step that has been reached, to which a new step is appended
  *	KILL_STRIDE		the command is killed at a new step if the number of its line is a multiple of this,
  *	KILL_ALSO		or if its name matches this regular expression
+ *	KILL_MEDDLER	if set, a shell command that runs just before the command seals the database
  *
  *-------------------------------------------------------------------------
  */
@@ -278,6 +279,8 @@ rmdir(const char *path)
 int
 rename(const char *from, const char *to)
 {
+	if (getenv("KILL_MEDDLER") && strcmp(from, in_data("global")) == 0 && system(getenv("KILL_MEDDLER")) != 0)
+		abort();
 	if (strcmp(to, in_data(WORK "/record")) == 0)
 		reach("record phase %d%s", recorded(from, "phase="), recorded(from, "resumes=") ? " and the pause" : "");
 	else if (tree_length(from) > 0 && tree_length(to) > 0)

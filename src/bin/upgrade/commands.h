@@ -11,6 +11,11 @@
  * unpacks the kit, and makes hard links to its own files of those names.  That is right only if its data is
  * exactly that of the primary, so the node must have stopped at the primary's last checkpoint.
  *
+ * Whenever the command stops the node's server, it *seals* the database: it moves "global", which has the control
+ * file, into the work directory.  No server of any version can start then, whoever tries to start it.  Only after
+ * that is the control file read, and the seal lasts until the command itself starts a server.  The lock of
+ * common/start_lock.h would not do: it ends with the command, and the old server's pg_leader may not know it.
+ *
  * The primary (lead.c)					Each standby (follow.c)
  * 1. verifies its host, and rehearses		1. verifies its host
  * 2. waits for the commands of the others	2. waits until a node offers the kit
@@ -24,7 +29,7 @@
  * not write the shared files.  So the election is the point of no return.  After it, each node removes its old
  * files, the pause ends, and the primary analyzes the databases (upgrade.c).
  *
- * No commit is lost if the old version elects a primary meanwhile, as it may after a host has booted.  A
+ * No commit is lost if the old version elects a primary meanwhile, as it may after a user has resumed it.  A
  * majority then has a later timeline than the kit, and refuses the kit in step 4.  Witnesses vote for either
  * version, but not against most voters (raft/primary.c).  And once a version has committed, each majority includes
  * a voter that ignores the other.  Only then does a server count as the primary here.

@@ -6,7 +6,8 @@
  * The data directory itself stays, since it may be a mount point, and has the node's own files: configuration,
  * certificates, logs, and perhaps the node directory.  pg_wal stays too, and only the WAL in it is exchanged.
  *
- * "global", which has the control file, leaves first and arrives last.  So no server can start on a mixture.
+ * The database is sealed before the exchange, and the other one is sealed after it.  Its "global" leaves first and
+ * arrives last, so a sealed database is always whole.
  *
  *-------------------------------------------------------------------------
  */
@@ -83,16 +84,19 @@ move_rest(const Upgrade *upgrade, const char *version, bool is_out)
 	sync_both(wal[0], wal[1]);
 }
 
-/* Moves the database that is in place, or the rest of it, into the work directories of its version. */
+/* Moves the sealed database that is in place, or the rest of it, into the work directories of its version. */
 static void
 move_out(const Upgrade *upgrade, const char *version)
 {
+	const char *work = ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY);
 	const char *aside = ctl_upgrade_path(upgrade, version);
 
+	if (ctl_file_exists(ctl_local_data_file(upgrade->local, "global")))
+		pg_fatal("cannot move the database in \"%s\" while a server can start on it", upgrade->local->data_directory);
 	ctl_directory_make(aside);
 	ctl_directory_make(wal_of(upgrade, version));
-	move_entry(upgrade->local->data_directory, aside, "global");
-	sync_both(upgrade->local->data_directory, aside);
+	move_entry(work, aside, WORK_SEALED);
+	sync_both(work, aside);
 	move_rest(upgrade, version, true);
 }
 
@@ -128,6 +132,7 @@ static void
 move_in(const Upgrade *upgrade, const char *version, int64 number)
 {
 	const CtlLocal *local = upgrade->local;
+	const char *work = ctl_local_data_file(local, UPGRADE_DIRECTORY);
 	const char *aside = ctl_upgrade_path(upgrade, version);
 
 	move_rest(upgrade, version, false);
@@ -138,8 +143,8 @@ move_in(const Upgrade *upgrade, const char *version, int64 number)
 	if (upgrade->record.origins != 0)
 		set_origins(upgrade, number == NEW_VERSION);
 	ctl_file_write(ctl_local_data_file(local, "PG_VERSION"), psprintf(INT64_FORMAT "\n", number));
-	move_entry(aside, local->data_directory, "global");
-	sync_both(local->data_directory, aside);
+	move_entry(aside, work, WORK_SEALED);
+	sync_both(work, aside);
 }
 
 void
@@ -209,12 +214,9 @@ ctl_upgrade_exchange_examine(Upgrade *upgrade)
 {
 	UpgradeRecord *record = &upgrade->record;
 	CtlLocal   *local = upgrade->local;
-	bool		is_whole = ctl_file_exists(ctl_local_data_file(local, "global"));
+	bool		is_whole = ctl_file_exists(ctl_local_data_file(local, "global")) || ctl_upgrade_is_sealed(local);
 
-	if (is_whole && record->phase == UPGRADE_LEAVING)
-		record->phase = UPGRADE_PREPARING;
-	if (is_whole && record->phase == UPGRADE_ENTERING)
-		record->phase = UPGRADE_MOVING;
+	record->phase = ctl_upgrade_rules_phase((UpgradePhase) record->phase, is_whole);
 	local->version = record->phase >= UPGRADE_ENTERING ? NEW_VERSION : (int) record->old_version;
 	local->bin_directory = local->version == NEW_VERSION ?
 		upgrade->new_programs.bin_directory : pg_strdup(record->old_programs);

@@ -12,7 +12,6 @@
 
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
-#include "bin/server/installation.h"
 #include "bin/upgrade/upgrade.h"
 
 /*
@@ -30,19 +29,24 @@ verify_position(const Upgrade *upgrade)
 {
 	const CtlLocal *local = upgrade->local;
 	const UpgradeRecord *record = &upgrade->record;
-	const char *checkpoint = ctl_installation_read_control(local, "Latest checkpoint location");
-	int64		timeline = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID");
+	const UpgradePosition position = {
+		.state = ctl_upgrade_control_text(local, "Database cluster state"),
+		.checkpoint = ctl_upgrade_control_text(local, "Latest checkpoint location"),
+		.timeline = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID"),
+		.checksums = ctl_upgrade_control_number(local, "Data page checksum version"),
+		.has_later_timeline = ctl_upgrade_has_later_timeline(upgrade)
+	};
+	UpgradeMatch match = ctl_upgrade_rules_match(record, &position);
 
-	if (strncmp(ctl_installation_read_control(local, "Database cluster state"), "shut down", strlen("shut down")) != 0)
+	if (match == UPGRADE_NOT_STOPPED_CLEANLY)
 		ctl_fail("the server has not stopped cleanly", NULL, "See its log, and run the command again.");
-	if (ctl_upgrade_control_number(local, "Data page checksum version") != record->checksums)
+	if (match == UPGRADE_OTHER_CHECKSUMS)
 		ctl_fail("data checksums were turned on or off during the upgrade", NULL, "Run the command again.");
-	if (strcmp(checkpoint, record->checkpoint) != 0 || timeline != record->timeline ||
-		ctl_upgrade_has_later_timeline(upgrade))
+	if (match != UPGRADE_MATCHES)
 		ctl_fail("this node does not have the data on which pg_upgrade has run",
 				 psprintf("That ends with the checkpoint at %s on timeline " INT64_FORMAT ".  This node has one "
 						  "at %s on timeline " INT64_FORMAT ", or WAL of a later timeline.",
-						  record->checkpoint, record->timeline, checkpoint, timeline), NULL);
+						  record->checkpoint, record->timeline, position.checkpoint, position.timeline), NULL);
 }
 
 /* Prepares the new database from another node's kit.  Returns false if that node has ceased to offer it. */

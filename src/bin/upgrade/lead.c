@@ -10,7 +10,6 @@
 #include "bin/client/extension.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
-#include "bin/server/installation.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/string.h"
 
@@ -123,10 +122,10 @@ convert_own_data(Upgrade *upgrade)
 	size_t		count;
 
 	ctl_upgrade_stop_server(upgrade);
-	if (strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
+	if (strcmp(ctl_upgrade_control_text(local, "Database cluster state"), "shut down") != 0)
 		ctl_fail("the server has not stopped cleanly as the primary", NULL, "See its log, and run the command again.");
-	record->system_identifier = ctl_installation_read_control(local, "Database system identifier");
-	record->checkpoint = ctl_installation_read_control(local, "Latest checkpoint location");
+	record->system_identifier = ctl_upgrade_control_text(local, "Database system identifier");
+	record->checkpoint = ctl_upgrade_control_text(local, "Latest checkpoint location");
 	record->timeline = ctl_upgrade_control_number(local, "Latest checkpoint's TimeLineID");
 	record->maker = upgrade->self->id;
 	if (archives)

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * node_server.c
- *		Starts and stops the server of the node that is upgraded, and examines its stopped data.
+ *		Starts and stops the server of the node that is upgraded, and seals and examines its stopped data.
  *
  *-------------------------------------------------------------------------
  */
@@ -26,11 +26,45 @@
 #define SEGMENT_NAME_LENGTH		24
 #define TIMELINE_LENGTH			8
 
+bool
+ctl_upgrade_is_sealed(const CtlLocal *server)
+{
+	return ctl_file_exists(ctl_local_data_file(server, UPGRADE_DIRECTORY "/" WORK_SEALED));
+}
+
+void
+ctl_upgrade_unseal(const Upgrade *upgrade)
+{
+	if (ctl_upgrade_is_sealed(upgrade->local))
+		ctl_file_rename(ctl_upgrade_path(upgrade, WORK_SEALED), ctl_local_data_file(upgrade->local, "global"));
+}
+
+/*
+ * A server writes postmaster.pid before it reads the control file.  So one that starts at this moment either
+ * fails, or is seen after the rename.
+ */
+static void
+seal(const Upgrade *upgrade)
+{
+	const char *global = ctl_local_data_file(upgrade->local, "global");
+
+	if (!ctl_file_exists(global))
+		return;
+	ctl_file_rename(global, ctl_upgrade_path(upgrade, WORK_SEALED));
+	if (ctl_postmaster_is_running(upgrade->local))
+	{
+		ctl_upgrade_unseal(upgrade);
+		ctl_fail("the server was started again as soon as it had stopped", NULL,
+				 "Turn off whatever starts it, and run the command again.");
+	}
+}
+
 void
 ctl_upgrade_start_server(Upgrade *upgrade)
 {
 	int64		end_us = ctl_clock_now_us() + START_LIMIT_US;
 
+	ctl_upgrade_unseal(upgrade);
 	if (!upgrade->is_supervised)
 	{
 		ctl_postmaster_start(upgrade->local);
@@ -86,12 +120,23 @@ ctl_upgrade_stop_server(Upgrade *upgrade)
 		stop_supervised(upgrade);
 	else
 		ctl_postmaster_stop(upgrade->local);
+	seal(upgrade);
+}
+
+char *
+ctl_upgrade_control_text(const CtlLocal *server, const char *label)
+{
+	CtlLocal	holder = *server;
+
+	if (ctl_upgrade_is_sealed(server))
+		holder.data_directory = ctl_local_data_file(server, UPGRADE_DIRECTORY);
+	return ctl_installation_read_control(&holder, label);
 }
 
 int64
 ctl_upgrade_control_number(const CtlLocal *server, const char *label)
 {
-	return strtoi64(ctl_installation_read_control(server, label), NULL, 10);
+	return strtoi64(ctl_upgrade_control_text(server, label), NULL, 10);
 }
 
 /*

@@ -13,7 +13,6 @@
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
-#include "bin/server/installation.h"
 #include "bin/server/trial.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/file_perm.h"
@@ -67,7 +66,8 @@ make_placeholder(const char *path, ShadowMode mode, off_t size)
 static int64
 copy_entry(const Upgrade *upgrade, const char *path, ShadowMode mode)
 {
-	char	   *from = ctl_local_data_file(upgrade->local, path);
+	bool		is_sealed = mode == SHADOW_STOPPED && path_is_prefix_of_path(WORK_SEALED, path);
+	char	   *from = is_sealed ? ctl_upgrade_path(upgrade, path) : ctl_local_data_file(upgrade->local, path);
 	char	   *to = in_shadow(upgrade, path);
 	struct stat found;
 	int64		bytes = 0;
@@ -109,7 +109,7 @@ static int64
 copy_database(const Upgrade *upgrade, ShadowMode mode)
 {
 	const char *own_space = psprintf("PG_" INT64_FORMAT "_%s", upgrade->record.old_version,
-									 ctl_installation_read_control(upgrade->local, "Catalog version number"));
+									 ctl_upgrade_control_text(upgrade->local, "Catalog version number"));
 	int64		bytes = 0;
 
 	for (size_t i = 0; i < lengthof(empty) && mode != SHADOW_MEASURE; i++)
@@ -170,7 +170,7 @@ ctl_upgrade_shadow_stopped(const Upgrade *upgrade)
 
 	(void) copy_database(upgrade, SHADOW_STOPPED);
 	(void) copy_entry(upgrade, "pg_replslot", SHADOW_STOPPED);
-	copy_wal(upgrade, ctl_installation_read_control(upgrade->local, "Latest checkpoint's REDO WAL file"), NULL,
+	copy_wal(upgrade, ctl_upgrade_control_text(upgrade->local, "Latest checkpoint's REDO WAL file"), NULL,
 			 has_slots);
 	ctl_upgrade_private_configure(upgrade, ctl_upgrade_private_server(upgrade, WORK_SHADOW));
 }

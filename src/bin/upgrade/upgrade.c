@@ -106,6 +106,9 @@ remove_work(Upgrade *upgrade, bool keeps_kit)
 {
 	const char *directory = ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY);
 
+	if (ctl_upgrade_is_sealed(upgrade->local))
+		ctl_fail(psprintf("cannot remove directory \"%s\"", directory), "It has the database's directory \"global\".",
+				 "Move that into the data directory, and run the command again.");
 	ctl_upgrade_private_discard(upgrade);
 	ctl_file_remove(ctl_local_data_file(upgrade->local, UPGRADE_RECORD_FILE));
 	upgrade->record.phase = UPGRADE_NONE;
@@ -279,7 +282,7 @@ dry_run(Upgrade *upgrade)
 {
 	const char *obstacle;
 
-	if (upgrade->record.phase > UPGRADE_PREPARING)
+	if (upgrade->record.phase > UPGRADE_PREPARING || ctl_upgrade_is_sealed(upgrade->local))
 	{
 		ctl_say("nothing was changed; without --dry-run, the command would finish an interrupted upgrade");
 		return CTL_YES;
@@ -333,7 +336,7 @@ note_primary(Upgrade *upgrade)
 }
 
 /*
- * Verifies the host, and waits for this node's turn.  Returns with the server stopped, and the new database
+ * Verifies the host, and waits for this node's turn.  Returns with the old database sealed, and the new one
  * ready to be put in place.  The node's role is examined again and again, since a failover may change it.
  */
 static void
@@ -343,6 +346,7 @@ prepare(Upgrade *upgrade)
 	bool		has_rehearsed = false;
 	bool		was_streaming = false;
 
+	ctl_upgrade_unseal(upgrade);
 	ctl_upgrade_verify_layout(upgrade);
 	upgrade->record.system_identifier = ctl_installation_read_control(upgrade->local, "Database system identifier");
 	upgrade->record.checksums = ctl_upgrade_control_number(upgrade->local, "Data page checksum version");

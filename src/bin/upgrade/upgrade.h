@@ -3,7 +3,7 @@
  * upgrade.h
  *		The state of "pg_leaderctl upgrade", and the functions that its files share.
  *
- * commands.h describes the design, and explains the terms *shadow*, *placeholder* and *kit*.
+ * commands.h describes the design, and explains the terms *shadow*, *placeholder*, *kit* and *sealed*.
  *
  *-------------------------------------------------------------------------
  */
@@ -25,6 +25,9 @@
 #define WORK_NEW		"new"
 #define WORK_SCRATCH	"scratch"
 
+/* The entry of the work directory that is the database's "global" while that database is sealed. */
+#define WORK_SEALED		"global"
+
 /* The data directories of the shadow, and of pg_upgrade's result. */
 #define WORK_SHADOW		WORK_SCRATCH "/shadow"
 #define WORK_CONVERTED	WORK_SCRATCH "/converted"
@@ -37,7 +40,7 @@
 #define ORIGINS_VERSION	18
 #define ORIGINS_DEFAULT	10
 
-/* How far a node has come.  These values are stored. */
+/* How far a node has come.  These values are stored.  A database that is in place may be sealed. */
 typedef enum UpgradePhase
 {
 	UPGRADE_NONE,
@@ -151,6 +154,32 @@ extern char *ctl_upgrade_record_format(const UpgradeRecord *record);
 /* Durably writes the record, with the given phase. */
 extern void ctl_upgrade_record(Upgrade *upgrade, UpgradePhase phase);
 
+/* upgrade/rules.c: decisions that depend on nothing but their arguments */
+
+/* Returns the phase that a node is in, from that of its record, and from whether a whole database is in place. */
+extern UpgradePhase ctl_upgrade_rules_phase(UpgradePhase recorded, bool is_whole);
+
+/* What the control file and the WAL of a stopped standby show. */
+typedef struct UpgradePosition
+{
+	const char *state;			/* in the words of pg_controldata */
+	const char *checkpoint;
+	int64		timeline;
+	int64		checksums;
+	bool		has_later_timeline;
+} UpgradePosition;
+
+typedef enum UpgradeMatch
+{
+	UPGRADE_MATCHES,
+	UPGRADE_NOT_STOPPED_CLEANLY,
+	UPGRADE_OTHER_CHECKSUMS,
+	UPGRADE_OTHER_DATA
+} UpgradeMatch;
+
+/* Tells whether that standby has exactly the data from which the kit in the record was made. */
+extern UpgradeMatch ctl_upgrade_rules_match(const UpgradeRecord *record, const UpgradePosition *position);
+
 /* upgrade/tree.c: many files at once.  Nothing is durable before ctl_upgrade_tree_sync(). */
 
 /* Like ctl_directory_list(), but fails if the directory exists and cannot be read. */
@@ -190,11 +219,20 @@ extern void ctl_upgrade_link_relations(const Upgrade *upgrade, char *const *rela
 
 /* upgrade/node_server.c */
 
-/* These start and stop the node's server with its usual tool, which in a container is "pg_leaderctl run". */
+/*
+ * These start and stop the node's server with its usual tool, which in a container is "pg_leaderctl run".  The
+ * stop seals the database, and the start unseals it.
+ */
 extern void ctl_upgrade_start_server(Upgrade *upgrade);
 extern void ctl_upgrade_stop_server(Upgrade *upgrade);
 
-/* Like ctl_installation_read_control(), for a decimal number. */
+extern bool ctl_upgrade_is_sealed(const CtlLocal *server);
+
+/* Allows a server to start again.  Does nothing unless the database is sealed. */
+extern void ctl_upgrade_unseal(const Upgrade *upgrade);
+
+/* Like ctl_installation_read_control(), but also for a sealed database.  The second is for a decimal number. */
+extern char *ctl_upgrade_control_text(const CtlLocal *server, const char *label);
 extern int64 ctl_upgrade_control_number(const CtlLocal *server, const char *label);
 
 /* Returns whether the data that is in place has any WAL of a later timeline than the kit's. */
@@ -322,7 +360,7 @@ extern char *ctl_upgrade_new_file(const Upgrade *upgrade, const char *path);
 /* Syncs the files that wait to be put in place, and records that they are complete. */
 extern void ctl_upgrade_exchange_begin(Upgrade *upgrade);
 
-/* With the server stopped, these go on to UPGRADE_SWITCHED, and back to UPGRADE_PREPARING. */
+/* After ctl_upgrade_stop_server(), these go on to UPGRADE_SWITCHED, and back to UPGRADE_PREPARING. */
 extern void ctl_upgrade_exchange(Upgrade *upgrade);
 extern void ctl_upgrade_exchange_back(Upgrade *upgrade);
 

@@ -90,11 +90,53 @@ Runs the command until it is killed at a step that no earlier run of that node a
 reached.  Returns the step's name, or undef if the command has succeeded instead.  Dies if it has
 failed.
 
+=item $major->sealed_ok($id)
+
+Kills the command when it has linked the tables, and tests that no server can start.
+
+=item $major->meddled_ok($id)
+
+Starts the server between the command's stop and its seal, and tests that the command goes back.
+
 =cut
 
 sub kill_next
 {
 	my ($self, $id, $series, @options) = @_;
+
+	return $self->_kill($id, $series, $ENV{STEP_STRIDE} || 1,
+		"$EXCHANGE|$START|$ELECTED", @options);
+}
+
+sub sealed_ok
+{
+	my ($self, $id) = @_;
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+
+	$self->_kill($id, 'sealed', 1_000_000, '1\.[0-9]+ record phase 2')
+	  // die "node $id was not killed";
+	return ok(!$self->cluster->try_start($id),
+		"no server starts on node $id once its data has been measured");
+}
+
+sub meddled_ok
+{
+	my ($self, $id) = @_;
+	my $node = $self->cluster->node($id);
+	local $Test::Builder::Level = $Test::Builder::Level + 1;
+	local $ENV{KILL_MEDDLER} = sprintf q{pg_ctl start -s -D '%s' -l '%s'},
+	  $node->data_dir, $node->logfile;
+
+	$self->_begin_killed($id, 'meddled', 1_000_000, 'no step');
+	return $self->ends_ok(
+		$id,
+		qr/\A1: .*server was started again.*were undone/s,
+		"a start of node $id just before the seal is noticed");
+}
+
+sub _begin_killed
+{
+	my ($self, $id, $series, $stride, $also, @options) = @_;
 	my $reached = "$self->{temporary}/$series.$id";
 	my $killer  = PgLeader::Build::module('upgrade_killer');
 
@@ -104,11 +146,19 @@ sub kill_next
 			"LD_PRELOAD=$killer",
 			'KILL_DATA=' . $self->cluster->node($id)->data_dir,
 			"KILL_REACHED=$reached",
-			'KILL_STRIDE=' . ($ENV{STEP_STRIDE} || 1),
-			"KILL_ALSO=^($EXCHANGE|$START|$ELECTED)"
+			"KILL_STRIDE=$stride",
+			"KILL_ALSO=^($also)"
 		],
 		@options);
-	my $status = $self->end($id);
+	return $reached;
+}
+
+sub _kill
+{
+	my ($self, $id, @arguments) = @_;
+	my $reached = $self->_begin_killed($id, @arguments);
+	my $status  = $self->end($id);
+
 	return undef if $status eq '0';
 	die "node $id, after a kill: status $status\n" . $self->said($id)
 	  if $status ne 'killed';
@@ -116,7 +166,7 @@ sub kill_next
 }
 
 # After every other kill, tries to start a stopped server with the old programs, as a boot would.
-# That has to fail while the files of the two versions are mixed.
+# That has to fail while the database is sealed, or the files of the two versions are mixed.
 sub _boot
 {
 	my ($self, $id) = @_;
