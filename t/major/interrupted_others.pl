@@ -7,6 +7,7 @@ use warnings;
 
 use PgLeader::Assert;
 use PgLeader::MajorKills;
+use PostgreSQL::Test::Utils;
 use Test::More;
 
 # With a stride, the clone and the failover are left to absent.pl and witness.pl, to save time.
@@ -92,7 +93,19 @@ if ($is_complete)
 # After the election
 #
 
-$major->upgrade_ok($primary);
+# Some old files cannot be removed, however often that is tried.  Among others, there is a foreign one.
+my $stuck   = $major->work($primary) . '/old/base';
+my $foreign = $major->work($primary) . '/old/pg_xact/dump.sql';
+append_to_file($foreign, 'foreign');
+chmod 0500, $stuck or die "could not protect $stuck: $!";
+$major->run_ok(
+	$primary,
+	[ [ $major->full_disk($primary, 'reserve') ] ],
+	qr/\A0: .*is resumed.*warning: could not remove.*^node $primary runs/ms,
+	'the primary finishes on a full disk, and only warns of files that stay');
+is($major->phase($primary), 0, '... so no upgrade is under way');
+ok(-e $foreign, '... and a foreign file is kept');
+chmod 0700, $stuck or die "could not open $stuck: $!";
 $major->commits_ok('with the new version');
 $cluster->stop('fast', $standby);
 refuses_undo($standby, '... also if its server is down');

@@ -29,7 +29,10 @@ $major->run_ok(
 	$primary, ['--dry-run'],
 	qr/\A0: .*would finish an interrupted upgrade/s,
 	'... nor does a dry run start one');
-$major->undo_ok($primary, 'the primary goes back from there');
+$major->undo_ok(
+	$primary,
+	'the primary goes back from there, with a full disk',
+	$major->full_disk($primary, 'new'));
 $major->commits_ok('... after that');
 
 $major->undo_each_step($primary, $commits);
@@ -38,8 +41,11 @@ $cluster->stop('fast', @others);
 $major->undo_each_rename($primary, $commits, @others);
 
 # All hosts have lost their power, and the primary's is the first to be back.
-$major->undo_ok($_, "with all servers down, node $_ goes back")
-  foreach $cluster->ids;
+$major->undo_ok(
+	$primary,
+	'with all servers down and a full disk, the primary goes back',
+	$major->full_disk($primary, 'reserve'));
+$major->undo_ok($_, "... and so does node $_") foreach @others;
 $major->commits_ok('... after that');
 
 # The primary runs the new version, and the standby has fetched its result.

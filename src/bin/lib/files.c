@@ -154,14 +154,22 @@ ctl_file_rename(const char *from, const char *to)
 	(void) fsync_parent_path(from);
 }
 
-void
-ctl_file_remove(const char *path)
+bool
+ctl_file_try_remove(const char *path)
 {
 	struct stat found;
 
 	if (lstat(path, &found) != 0)
-		return;
+		return true;
 	if (S_ISDIR(found.st_mode) ? !rmtree(path, true) : unlink(path) != 0)
-		pg_fatal("could not remove \"%s\": %m", path);
+		return false;
 	(void) fsync_parent_path(path);
+	return true;
+}
+
+void
+ctl_file_remove(const char *path)
+{
+	if (!ctl_file_try_remove(path))
+		pg_fatal("could not remove \"%s\": %m", path);
 }

@@ -51,4 +51,7 @@ extern void ctl_file_rename(const char *from, const char *to);
 /* Removes a file, or a directory with all its contents.  Does nothing if the path does not exist. */
 extern void ctl_file_remove(const char *path);
 
+/* Like ctl_file_remove(), but removes what it can, and returns false, with errno set, instead of failing. */
+extern bool ctl_file_try_remove(const char *path);
+
 #endif							/* CTL_FILES_H */

@@ -58,7 +58,8 @@ ctl_upgrade_convert_begin(const Upgrade *upgrade)
 		NULL
 	};
 
-	ctl_upgrade_private_discard(upgrade);
+	if (!ctl_upgrade_private_discard(upgrade))
+		ctl_fail("cannot upgrade while temporary files of an earlier run are left", NULL, NULL);
 	ctl_upgrade_tree_make(ctl_upgrade_path(upgrade, WORK_SCRATCH));
 	run(arguments, PROGRAM_HAS_CHILDREN);
 	ctl_upgrade_private_configure(upgrade, converted);

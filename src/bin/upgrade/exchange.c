@@ -153,7 +153,8 @@ ctl_upgrade_exchange_begin(Upgrade *upgrade)
 	const char *links = ctl_upgrade_new_file(upgrade, "pg_tblspc");
 
 	/* Remove the scratch files first, which spares writing them to disk. */
-	ctl_upgrade_private_discard(upgrade);
+	(void) ctl_upgrade_private_discard(upgrade);
+	ctl_upgrade_room_reserve(upgrade);
 	ctl_upgrade_tree_sync(links);
 	ctl_upgrade_tree_sync(wal_of(upgrade, WORK_NEW));
 	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
@@ -164,6 +165,7 @@ ctl_upgrade_exchange_begin(Upgrade *upgrade)
 void
 ctl_upgrade_exchange(Upgrade *upgrade)
 {
+	ctl_upgrade_room_make(upgrade);
 	if (upgrade->record.phase == UPGRADE_LEAVING)
 	{
 		move_out(upgrade, WORK_OLD);
@@ -185,6 +187,7 @@ ctl_upgrade_exchange(Upgrade *upgrade)
 void
 ctl_upgrade_exchange_back(Upgrade *upgrade)
 {
+	ctl_upgrade_room_make(upgrade);
 	if (upgrade->record.phase >= UPGRADE_MOVING)
 	{
 		/* That file has the paths of the new version. */
@@ -228,70 +231,81 @@ ctl_upgrade_exchange_examine(Upgrade *upgrade)
  */
 
 /*
- * Fails if a part of the old database has something else in it.  The first checks have refused that, but it may have
- * appeared since, and version 0.5 of this program has moved all that was in pg_wal.
+ * Like ctl_upgrade_discard() for a part of a database, but leaves it if it has something else in it.  The first checks
+ * have refused that, but it may have appeared since, and version 0.5 of this program has moved all that was in pg_wal.
  */
-static void
-refuse_foreign(const char *path, DatabasePart part)
+static bool
+discard_part(const char *path, DatabasePart part)
 {
 	const char *finding = database_walk_part(path, part, ODD_FOR_MOVE);
 
-	if (finding)
-		ctl_fail(psprintf("cannot remove the files of the old version, as %s", finding), NULL,
-				 "Move it elsewhere, and run the command again.");
+	if (!finding)
+		return ctl_upgrade_discard(path);
+	pg_log_warning("not removing \"%s\", as %s", path, finding);
+	pg_log_warning_hint("Move that elsewhere, and then remove the directory yourself.");
+	return false;
 }
 
 /*
  * Removes VOLUME_WORK from each tablespace that a directory of links leads to, and a version's directory, unless
  * its name "space" is empty.
  */
-static void
+static bool
 remove_spaces(const char *links, const char *space)
 {
-	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
+	bool		is_done = true;
+
+	for (char **name = ctl_directory_list(links); *name; name++)
 	{
 		if (space[0] != '\0')
-			ctl_file_remove(psprintf("%s/%s/%s", links, *name, space));
-		ctl_file_remove(psprintf("%s/%s/" VOLUME_WORK, links, *name));
+			is_done &= discard_part(psprintf("%s/%s/%s", links, *name, space), PART_DATABASES);
+		is_done &= ctl_upgrade_discard(psprintf("%s/%s/" VOLUME_WORK, links, *name));
 	}
+	return is_done;
 }
 
-/* Removes the work directories of both versions, which must not hold the only files of the database any more. */
-static void
+/*
+ * Removes the work directories of both versions, which must not hold the only files of the database any more.  Those
+ * of the old version may be what an earlier upgrade has had to leave.
+ */
+static bool
 remove_both(const Upgrade *upgrade)
 {
-	ctl_file_remove(ctl_local_data_file(upgrade->local, "pg_wal/" VOLUME_WORK));
-	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_OLD));
-	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_NEW));
-}
-
-/* The old directories in the tablespaces go first, because they would turn a rewind into a clone. */
-void
-ctl_upgrade_remove_old(const Upgrade *upgrade)
-{
 	const char *aside = ctl_upgrade_path(upgrade, WORK_OLD);
-	const char *links = ctl_path(aside, "pg_tblspc");
+	bool		is_done = true;
 
-	refuse_foreign(wal_of(upgrade, WORK_OLD), PART_WAL);
 	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
 	{
 		DatabasePart part = database_names_classify(PART_DATA_DIRECTORY, *entry);
 
 		if (part != PART_OF_SERVER)
-			refuse_foreign(ctl_path(aside, *entry), part);
+			is_done &= discard_part(ctl_path(aside, *entry), part);
 	}
-	for (char **name = ctl_upgrade_tree_list(links); *name && upgrade->record.old_space[0] != '\0'; name++)
-		refuse_foreign(psprintf("%s/%s/%s", links, *name, upgrade->record.old_space), PART_DATABASES);
-	remove_spaces(links, upgrade->record.old_space);
-	remove_both(upgrade);
+	is_done = is_done && ctl_upgrade_discard(aside);
+	is_done &= discard_part(wal_of(upgrade, WORK_OLD), PART_WAL) &&
+		ctl_upgrade_discard(ctl_local_data_file(upgrade->local, "pg_wal/" VOLUME_WORK));
+	is_done &= ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_NEW));
+	is_done &= ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_RESERVE));
+	return is_done;
 }
 
-void
+/* The old directories in the tablespaces go first, because they would turn a rewind into a clone. */
+bool
+ctl_upgrade_remove_old(const Upgrade *upgrade)
+{
+	bool		is_done = remove_spaces(ctl_upgrade_path(upgrade, WORK_OLD "/pg_tblspc"), upgrade->record.old_space);
+
+	return remove_both(upgrade) && is_done;
+}
+
+bool
 ctl_upgrade_remove_new(const Upgrade *upgrade)
 {
-	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_MANIFEST));
-	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_KIT));
-	remove_spaces(ctl_upgrade_new_file(upgrade, "pg_tblspc"), upgrade->record.new_space);
-	remove_spaces(ctl_local_data_file(upgrade->local, "pg_tblspc"), "");
-	remove_both(upgrade);
+	bool		is_done = ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_MANIFEST));
+
+	is_done &= ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_KIT));
+	is_done &= remove_spaces(ctl_upgrade_new_file(upgrade, "pg_tblspc"), upgrade->record.new_space);
+	is_done &= remove_spaces(ctl_local_data_file(upgrade->local, "pg_tblspc"), "");
+	is_done &= remove_both(upgrade);
+	return is_done;
 }

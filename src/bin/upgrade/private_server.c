@@ -180,7 +180,7 @@ end_server(const Upgrade *upgrade, const char *name)
 	}
 }
 
-void
+bool
 ctl_upgrade_private_discard(const Upgrade *upgrade)
 {
 	end_server(upgrade, WORK_SHADOW);
@@ -188,5 +188,5 @@ ctl_upgrade_private_discard(const Upgrade *upgrade)
 
 	/* shadow.c makes this directory read-only for a while. */
 	(void) chmod(ctl_upgrade_path(upgrade, WORK_SHADOW "/pg_tblspc"), S_IRWXU);
-	ctl_file_remove(ctl_upgrade_path(upgrade, WORK_SCRATCH));
+	return ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_SCRATCH));
 }

@@ -108,6 +108,7 @@ ctl_upgrade_record(Upgrade *upgrade, UpgradePhase phase)
 	UpgradeRecord wanted = upgrade->record;
 
 	wanted.phase = phase;
+	ctl_upgrade_room_make(upgrade);
 	if (!ctl_file_exists(path))
 		ctl_directory_make(ctl_path_parent(path));
 	ctl_file_write(path, ctl_upgrade_record_format(&wanted));

@@ -254,7 +254,6 @@ ctl_upgrade_resume(Upgrade *upgrade, const UpgradeMember *primary)
 	(void) ctl_sql(primary->connection, "SELECT pg_leader_alter_cluster(paused => false)", NULL);
 	ctl_say("the cluster is resumed");
 	upgrade->record.resumes = false;
-	ctl_upgrade_record(upgrade, (UpgradePhase) upgrade->record.phase);
 }
 
 int64

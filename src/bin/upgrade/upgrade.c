@@ -100,20 +100,23 @@ find_node(const Ctl *ctl)
 	return upgrade;
 }
 
-/* Removes the work directory, the record first.  With "keeps_kit", only the record is removed. */
+/*
+ * Removes the work directory, the record first.  With "keeps_rest", only the record is removed.  That is for a kit
+ * which is still needed, and for files that were not to be removed with their version.
+ */
 static void
-remove_work(Upgrade *upgrade, bool keeps_kit)
+remove_work(Upgrade *upgrade, bool keeps_rest)
 {
 	const char *directory = ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY);
 
 	if (ctl_upgrade_is_sealed(upgrade->local))
 		ctl_fail(psprintf("cannot remove directory \"%s\"", directory), "It has the database's directory \"global\".",
 				 "Move that into the data directory, and run the command again.");
-	ctl_upgrade_private_discard(upgrade);
+	(void) ctl_upgrade_private_discard(upgrade);
 	ctl_file_remove(ctl_local_data_file(upgrade->local, UPGRADE_RECORD_FILE));
 	upgrade->record.phase = UPGRADE_NONE;
-	if (!keeps_kit)
-		ctl_file_remove(ctl_path_parent(directory));
+	if (!keeps_rest)
+		(void) ctl_upgrade_discard(ctl_path_parent(directory));
 }
 
 /* Returns whether a member's server says that the cluster is paused, or gives no answer. */
@@ -196,13 +199,18 @@ may_have_written(const Upgrade *upgrade)
 	return ctl_upgrade_has_later_timeline(upgrade);
 }
 
-/* Returns the node to the old version from any phase, or fails if the new version has written to the shared files. */
+/*
+ * Returns the node to the old version from any phase, or fails if the new version has written to the shared files.
+ * The disk may be full, so what is no longer needed is removed before the server starts.
+ */
 static void
 go_back(void *argument)
 {
 	Upgrade    *upgrade = argument;
+	bool		is_removed;
 
 	upgrade->greets = false;
+	(void) ctl_upgrade_private_discard(upgrade);
 	ctl_upgrade_exchange_examine(upgrade);
 	if (upgrade->record.phase > UPGRADE_PREPARING)
 	{
@@ -215,12 +223,11 @@ go_back(void *argument)
 		}
 		ctl_upgrade_exchange_back(upgrade);
 	}
-	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
-	ctl_upgrade_remove_new(upgrade);
+	is_removed = ctl_upgrade_remove_new(upgrade);
 	ctl_upgrade_start_server(upgrade);
 	if (upgrade->record.resumes)
 		resume_old_version(upgrade);
-	remove_work(upgrade, false);
+	remove_work(upgrade, !is_removed);
 }
 
 /* Carries out option --undo. */
@@ -252,7 +259,7 @@ undo(Upgrade *upgrade)
 	 */
 	upgrade->record.resumes |= upgrade->record.was_unpaused;
 	if (phase == UPGRADE_NONE)
-		remove_work(upgrade, false);
+		remove_work(upgrade, !ctl_upgrade_remove_old(upgrade));
 	else
 		go_back(upgrade);
 	ctl_steps_set_unfinished(NULL);
@@ -272,7 +279,7 @@ end_dry_run(void *argument)
 	Upgrade    *upgrade = argument;
 	const char *directory = ctl_local_data_file(upgrade->local, UPGRADE_DIRECTORY);
 
-	ctl_upgrade_private_discard(upgrade);
+	(void) ctl_upgrade_private_discard(upgrade);
 	(void) rmdir(directory);
 	(void) rmdir(ctl_path_parent(directory));
 }
@@ -346,7 +353,13 @@ prepare(Upgrade *upgrade)
 	bool		has_rehearsed = false;
 	bool		was_streaming = false;
 
-	ctl_upgrade_unseal(upgrade);
+	/* What an interrupted run has left may have filled the disk. */
+	if (upgrade->record.phase == UPGRADE_PREPARING)
+	{
+		(void) ctl_upgrade_private_discard(upgrade);
+		(void) ctl_upgrade_remove_new(upgrade);
+		ctl_upgrade_unseal(upgrade);
+	}
 	ctl_upgrade_verify_layout(upgrade);
 	upgrade->record.system_identifier = ctl_installation_read_control(upgrade->local, "Database system identifier");
 	upgrade->record.checksums = ctl_upgrade_control_number(upgrade->local, "Data page checksum version");
@@ -354,7 +367,8 @@ prepare(Upgrade *upgrade)
 	ctl_steps_set_unfinished(BOTH_WAYS "\n");
 	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
 	ctl_steps_on_failure(go_back, upgrade);
-	ctl_upgrade_remove_new(upgrade);
+	if (!ctl_upgrade_remove_new(upgrade))
+		ctl_fail("cannot upgrade while files of an earlier run are left", NULL, NULL);
 	ctl_upgrade_start_server(upgrade);
 	ctl_upgrade_survey(upgrade);
 	ctl_upgrade_verify_host(upgrade);
@@ -431,6 +445,7 @@ await_election(Upgrade *upgrade)
 			PQclear(ctl_sql_try(upgrade->self->connection, "SELECT pg_leader_alter_cluster(paused => false)", NULL));
 			heard_us = ctl_clock_now_us();
 		}
+		ctl_upgrade_room_make(upgrade);
 		ctl_upgrade_wait(upgrade, &wait, "the new version to elect a primary",
 						 "That takes a majority of the voters.  \"pg_leaderctl list\" shows their state.");
 	}
@@ -492,21 +507,22 @@ find_straggler(Upgrade *upgrade)
 	}
 }
 
-/* The steps after the point of no return. */
+/* The steps after the point of no return.  The pause ends first, so that no later error can prolong it. */
 static void
 finish(Upgrade *upgrade)
 {
 	UpgradeWait wait = {0};
 	const UpgradeMember *straggler;
+	bool		is_removed;
 
 	ctl_steps_set_unfinished("Run \"pg_leaderctl upgrade\" again to finish.\n");
-	ctl_upgrade_record(upgrade, UPGRADE_FINAL);
-	ctl_say("node %d is the primary, with PostgreSQL %d; removing the old files",
-			ctl_upgrade_primary(upgrade, NEW_VERSION)->id, NEW_VERSION);
-	ctl_upgrade_remove_old(upgrade);
-	for (ctl_upgrade_survey(upgrade); !ctl_upgrade_primary(upgrade, NEW_VERSION); ctl_upgrade_survey(upgrade))
-		ctl_upgrade_wait(upgrade, &wait, "a primary", "See \"pg_leaderctl list\".");
+	ctl_say("node %d is the primary, with PostgreSQL %d", ctl_upgrade_primary(upgrade, NEW_VERSION)->id, NEW_VERSION);
+	ctl_upgrade_room_make(upgrade);
 	ctl_upgrade_resume(upgrade, ctl_upgrade_primary(upgrade, NEW_VERSION));
+	ctl_upgrade_record(upgrade, UPGRADE_FINAL);
+	ctl_say("removing the old files");
+	is_removed = ctl_upgrade_remove_old(upgrade);
+	ctl_upgrade_survey(upgrade);
 	while (!upgrade->is_witness && !upgrade->self->is_primary && !upgrade->self->is_streaming)
 	{
 		ctl_upgrade_wait(upgrade, &wait, "this node to stream from the primary", "See \"pg_leaderctl list\".");
@@ -515,7 +531,7 @@ finish(Upgrade *upgrade)
 	if (upgrade->self->is_primary)
 		analyze(upgrade);
 	straggler = find_straggler(upgrade);
-	remove_work(upgrade, straggler != NULL);
+	remove_work(upgrade, straggler != NULL || !is_removed);
 	ctl_steps_set_unfinished(NULL);
 	if (upgrade->self->is_primary)
 		ctl_say("take a new base backup; a tool such as pgBackRest archives no WAL until it is told of the upgrade");
@@ -544,7 +560,7 @@ tidy_up(Upgrade *upgrade)
 		ctl_fail(psprintf("nothing to rehearse: this node has PostgreSQL %d, which this pg_leaderctl is for",
 						  NEW_VERSION), NULL, INSTALL_HINT);
 	if (ctl_file_exists(work) && is_running && !find_straggler(upgrade))
-		remove_work(upgrade, false);
+		remove_work(upgrade, !ctl_upgrade_remove_old(upgrade));
 	ctl_say("this node has PostgreSQL %d already; for a later version, run the pg_leaderctl of that version",
 			NEW_VERSION);
 	return CTL_YES;
@@ -570,6 +586,10 @@ ctl_commands_upgrade(Ctl *ctl)
 			ctl_upgrade_stop_server(upgrade);
 	}
 	ctl_upgrade_exchange(upgrade);
+
+	/* The reserve may be gone by now, and the server needs room to start. */
+	if (upgrade->record.phase == UPGRADE_FINAL && !ctl_postmaster_is_running(upgrade->local))
+		(void) ctl_upgrade_remove_old(upgrade);
 	ctl_upgrade_start_server(upgrade);
 	ctl_upgrade_survey(upgrade);
 

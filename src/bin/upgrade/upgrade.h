@@ -25,6 +25,9 @@
 #define WORK_NEW		"new"
 #define WORK_SCRATCH	"scratch"
 
+/* A file of the work directory that only takes up room; see room.c. */
+#define WORK_RESERVE	"reserve"
+
 /* The entry of the work directory that is the database's "global" while that database is sealed. */
 #define WORK_SEALED		"global"
 
@@ -180,6 +183,15 @@ typedef enum UpgradeMatch
 /* Tells whether that standby has exactly the data from which the kit in the record was made. */
 extern UpgradeMatch ctl_upgrade_rules_match(const UpgradeRecord *record, const UpgradePosition *position);
 
+/* upgrade/room.c */
+
+/* Creates the reserve.  The second removes it if the volume of the data directory is nearly full. */
+extern void ctl_upgrade_room_reserve(const Upgrade *upgrade);
+extern void ctl_upgrade_room_make(const Upgrade *upgrade);
+
+/* Removes a file or a directory that nothing needs any more.  If that fails, warns, and returns false. */
+extern bool ctl_upgrade_discard(const char *path);
+
 /* upgrade/tree.c: many files at once.  Nothing is durable before ctl_upgrade_tree_sync(). */
 
 /* Like ctl_directory_list(), but fails if the directory exists and cannot be read. */
@@ -253,8 +265,8 @@ extern void ctl_upgrade_private_stop(const Upgrade *upgrade, pid_t postmaster);
 /* Connects to the private server that is running. */
 extern PGconn *ctl_upgrade_private_connect(const Upgrade *upgrade, const char *database);
 
-/* Ends any server that an interrupted run has left, and removes WORK_SCRATCH. */
-extern void ctl_upgrade_private_discard(const Upgrade *upgrade);
+/* Ends any server that an interrupted run has left, and removes WORK_SCRATCH like ctl_upgrade_discard(). */
+extern bool ctl_upgrade_private_discard(const Upgrade *upgrade);
 
 /* upgrade/survey.c */
 
@@ -273,7 +285,7 @@ extern bool ctl_upgrade_is_greeted_by(const Upgrade *upgrade, const UpgradeMembe
  */
 extern int	ctl_upgrade_later_version(Upgrade *upgrade);
 
-/* Ends the pause of the cluster at that primary, if the upgrade has begun it. */
+/* Ends the pause of the cluster at that primary, if the upgrade has begun it.  This writes no record. */
 extern void ctl_upgrade_resume(Upgrade *upgrade, const UpgradeMember *primary);
 
 /* Returns when a wait that begins now has to end: after --timeout, or else after the given time. */
@@ -367,9 +379,9 @@ extern void ctl_upgrade_exchange_back(Upgrade *upgrade);
 /* Corrects the recorded phase if the database that is in place is whole, so that a server may have run on it. */
 extern void ctl_upgrade_exchange_examine(Upgrade *upgrade);
 
-/* These remove the files of the version that is not in place. */
-extern void ctl_upgrade_remove_old(const Upgrade *upgrade);
-extern void ctl_upgrade_remove_new(const Upgrade *upgrade);
+/* These remove the files of the version that is not in place, like ctl_upgrade_discard(). */
+extern bool ctl_upgrade_remove_old(const Upgrade *upgrade);
+extern bool ctl_upgrade_remove_new(const Upgrade *upgrade);
 
 /* upgrade/debian.c */
 

@@ -345,6 +345,10 @@ sub upgraded_ok
 
 The major version of the node's running server.
 
+=item $major->work($id)
+
+The path of the node's work directory.
+
 =item $major->phase($id)
 
 The number of the phase that the node has recorded, or 0.
@@ -364,11 +368,18 @@ sub version
 		q{SELECT current_setting('server_version_num')::int / 10000});
 }
 
+sub work
+{
+	my ($self, $id) = @_;
+
+	return $self->{cluster}->node($id)->data_dir
+	  . '/pg_leader.upgrade/pgsql_tmp.work';
+}
+
 sub phase
 {
 	my ($self, $id) = @_;
-	my $record = $self->{cluster}->node($id)->data_dir
-	  . '/pg_leader.upgrade/pgsql_tmp.work/record';
+	my $record = $self->work($id) . '/record';
 
 	return -e $record ? (slurp_file($record) =~ /^phase=(\d+)/m)[0] : 0;
 }

@@ -223,9 +223,14 @@ sub commits_ok
 
 Tests that the node runs that major version, and has no file of the other, or of the upgrade.
 
-=item $major->undo_ok($id, $name)
+=item $major->undo_ok($id, $name, @variables)
 
 Runs the command with C<--undo>, and tests that the node then has only the old version.
+
+=item $major->full_disk($id, $entry)
+
+Returns the variables with which the command finds the node's disk full, until it has removed that
+entry of its work directory.
 
 =cut
 
@@ -238,12 +243,22 @@ sub has_only_ok
 	return is($self->version($id) . $self->leftovers($id), $version, $name);
 }
 
+sub full_disk
+{
+	my ($self, $id, $entry) = @_;
+	my $path = $self->work($id) . "/$entry";
+
+	die "node $id has no $entry" if !-e $path;
+	return ('LD_PRELOAD=' . PgLeader::Build::module('full_disk'),
+		"FULL_WHILE=$path");
+}
+
 sub undo_ok
 {
-	my ($self, $id, $name) = @_;
+	my ($self, $id, $name, @variables) = @_;
 	local $Test::Builder::Level = $Test::Builder::Level + 1;
 
-	$self->begin($id, '--undo');
+	$self->begin($id, \@variables, '--undo');
 	my $status = $self->end($id);
 	die "$name: status $status\n" . $self->said($id) if $status ne '0';
 	return $self->has_only_ok($id, $from, $name);
