@@ -22,6 +22,9 @@
 #define SERVER_LIST_FILE		"pg_logical/pg_leader_servers"
 #define RECOVERY_FILE			"pg_logical/pg_leader_recovery"
 
+/* An empty file of that kind, by which "pg_leaderctl upgrade" asks for the planner's statistics. */
+#define UNANALYZED_FILE			"pg_stat/pg_leader_unanalyzed.stat"
+
 /*
  * DATABASE_FILES lists what a clone replaces in the data directory, besides "global" and pg_wal.
  * EMPTIED_DIRECTORIES lists the directories that PostgreSQL empties at each start.

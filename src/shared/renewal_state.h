@@ -42,6 +42,9 @@ typedef struct RenewalState
 	 */
 	TimeLineID	kept_timeline;
 
+	/* The postmaster also sets this, if it finds UNANALYZED_FILE. */
+	bool		is_upgraded;
+
 	/* The failover worker writes these fields. */
 	TimestampTz since;			/* when the server was promoted, or 0 */
 	FullTransactionId first_xid;	/* the next transaction ID at that time */

@@ -102,6 +102,13 @@ my @receipts = map {
 $cluster->make_primary($primary = 1);
 PgLeader::Major::Clients::prepare($cluster);
 sql('shop', 'CREATE TABLE feed (id int)');
+
+# Autovacuum would analyze neither of these tables.
+sql('shop', <<'END');
+CREATE TABLE parted (k int) PARTITION BY LIST (k);
+CREATE TABLE manual PARTITION OF parted DEFAULT WITH (autovacuum_enabled = off);
+INSERT INTO parted VALUES (1);
+END
 my $major = PgLeader::Major->new($cluster);
 
 #
@@ -246,10 +253,17 @@ my $subscribed = sql('shop', $position);
 $clients->upgrade_ok;
 like(
 	$major->said($primary),
-	qr/analyzing the databases/,
+	qr/analyzes the databases in the background/,
 	'the primary analyzes');
-isnt(sql('postgres', q{SELECT count(last_analyze) FROM pg_stat_user_tables}),
-	0, '... its tables');
+my $mark =
+  $cluster->node($primary)->data_dir . '/pg_stat/pg_leader_unanalyzed.stat';
+$cluster->wait_for(sub { !-e $mark }, 'the renewal of the statistics');
+is_now(
+	sql('shop',
+		q{SELECT string_agg(DISTINCT tablename, ' ') FROM pg_stats WHERE tablename IN ('item', 'manual', 'parted')}
+	),
+	'item manual parted',
+	'... its tables, also those that autovacuum leaves out');
 is($major->leftovers($_), '', "node $_ has no old files")
   foreach $cluster->ids;
 is((stat $table)[1], $inode, 'a standby has kept the file of a table');

@@ -7,7 +7,7 @@
  * because a repeated run leaves some steps out, and adds others.  The steps are these:
  *
  * - Each creation, link, rename and removal of a file or directory, with the exception below.
- * - Each start and stop of the node's server, vacuumdb, and each statement that changes the server or the cluster.
+ * - Each start and stop of the node's server, and each statement that changes the server or the cluster.
  * - The wait for pg_upgrade while either of its servers runs, and that for pg_basebackup.
  * - The first end of each temporary server.
  *
@@ -320,8 +320,6 @@ run(char *const *arguments)
 
 	if (strcmp(name, "pg_ctl") == 0)
 		reach("%s the server", arguments[1]);
-	else if (strcmp(name, "vacuumdb") == 0)
-		reach("run vacuumdb");
 	else if (strcmp(name, "initdb") == 0)
 		copy_empty_database(arguments);
 }

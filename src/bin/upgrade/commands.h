@@ -26,8 +26,8 @@
  * Every node that runs the new version offers the kit.  The new database has another system identifier, so
  * nodes of the two versions ignore each other's elections, and the new one is used only when most voters have
  * it (failover/data/data_check.c).  Until that election, the servers of the new version are standbys, and do
- * not write the shared files.  So the election is the point of no return.  After it, the pause ends, each node
- * removes its old files, and the primary analyzes the databases (upgrade.c).
+ * not write the shared files.  So the election is the point of no return.  After it, the pause ends, and each
+ * node removes its old files (upgrade.c).  The primary's server analyzes the databases (failover/vacuum/renewal.c).
  *
  * No commit is lost if the old version elects a primary meanwhile, as it may after a user has resumed it.  A
  * majority then has a later timeline than the kit, and refuses the kit in step 4.  Witnesses vote for either

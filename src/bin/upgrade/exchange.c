@@ -181,6 +181,11 @@ ctl_upgrade_exchange(Upgrade *upgrade)
 		ctl_upgrade_debian_move(upgrade, true);
 		ctl_upgrade_record(upgrade, UPGRADE_SWITCHED);
 	}
+
+	/* Whichever node is elected has to make the planner's statistics. */
+	if (upgrade->record.phase == UPGRADE_SWITCHED && !upgrade->is_witness &&
+		!ctl_file_exists(ctl_local_data_file(upgrade->local, UNANALYZED_FILE)))
+		ctl_file_write(ctl_local_data_file(upgrade->local, UNANALYZED_FILE), "");
 	ctl_upgrade_exchange_examine(upgrade);
 }
 

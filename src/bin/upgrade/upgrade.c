@@ -14,7 +14,6 @@
 #include "bin/lib/clock.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
-#include "bin/lib/program.h"
 #include "bin/lib/steps.h"
 #include "bin/output/say.h"
 #include "bin/server/changes.h"
@@ -32,9 +31,6 @@
 
 /* How long a node that is done waits for the others, before it keeps the kit for them. */
 #define STRAGGLERS_US	(10 * US_PER_S)
-
-/* The first version whose pg_upgrade keeps most statistics, so that a rough first pass would do harm. */
-#define STATISTICS_VERSION	18
 
 #define BOTH_WAYS \
 "Run \"pg_leaderctl upgrade\" again to finish, or \"pg_leaderctl upgrade --undo\" on each host to keep the old version."
@@ -465,25 +461,21 @@ verify_same_database(const Upgrade *upgrade)
 				 "Stop its server, run \"pg_leaderctl upgrade --undo\", and then \"pg_leaderctl upgrade\".");
 }
 
-/* Analyzes all databases of the local server, which is the primary. */
+/* Says how the tables of the local server, which is the primary, get their statistics. */
 static void
-analyze(const Upgrade *upgrade)
+report_statistics(const Upgrade *upgrade)
 {
-	const CtlLocal *local = upgrade->local;
-	const char *const arguments[] = {
-		ctl_installation_program(local, "vacuumdb"), "--all", "--no-password",
-		local->version >= STATISTICS_VERSION ? "--analyze-only" : "--analyze-in-stages",
-		"-h", ctl_postmaster_host(local), "-p", psprintf("%d", ctl_postmaster_port(local)),
-		"-U", PQuser(upgrade->self->connection), ctl_say_is_quiet() ? "--quiet" : NULL, NULL
-	};
+	PGresult   *off = ctl_sql_try(upgrade->self->connection, "SELECT name FROM pg_settings WHERE setting = 'off'"
+								  " AND name IN ('autovacuum', 'track_counts', 'pg_leader.renew_statistics')", NULL);
 
-	ctl_say("analyzing the databases, while the cluster serves");
-	ctl_program_set_variable("PGOPTIONS",
-							 "-c statement_timeout=0 -c lock_timeout=0 -c default_transaction_read_only=off");
-	if (PQpass(upgrade->self->connection)[0] != '\0')
-		ctl_program_set_variable("PGPASSWORD", PQpass(upgrade->self->connection));
-	if (!ctl_program_run(arguments, 0, NULL))
-		ctl_fail("could not analyze the databases", "The upgrade is complete otherwise.", NULL);
+	if (PQntuples(off) == 0)
+		ctl_say("the primary analyzes the databases in the background");
+	else
+	{
+		pg_log_warning("the databases are not analyzed, because \"%s\" is off", ctl_sql_text(off, "name"));
+		pg_log_warning_hint("Run \"vacuumdb --all --analyze-only\" on the primary.");
+	}
+	PQclear(off);
 }
 
 /* Returns a node with data that may still need the kit, or NULL.  Waits a little for the commands of the others. */
@@ -529,7 +521,7 @@ finish(Upgrade *upgrade)
 		ctl_upgrade_survey(upgrade);
 	}
 	if (upgrade->self->is_primary)
-		analyze(upgrade);
+		report_statistics(upgrade);
 	straggler = find_straggler(upgrade);
 	remove_work(upgrade, straggler != NULL || !is_removed);
 	ctl_steps_set_unfinished(NULL);

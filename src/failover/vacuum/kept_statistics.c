@@ -60,7 +60,9 @@ kept_statistics_prepare(void)
 	bool		is_sound;
 	ControlFileData *control = get_controlfile(DataDir, &is_sound);
 
-	if (is_sound && control->state == DB_SHUTDOWNED && access(owed_path(), F_OK) != 0 && errno == ENOENT)
+	shared_state->renewal.is_upgraded = access(UNANALYZED_FILE, F_OK) == 0;
+	if (is_sound && control->state == DB_SHUTDOWNED && !shared_state->renewal.is_upgraded &&
+		access(owed_path(), F_OK) != 0 && errno == ENOENT)
 		shared_state->renewal.kept_timeline = control->checkPointCopy.ThisTimeLineID;
 	pfree(control);
 	record_owed();

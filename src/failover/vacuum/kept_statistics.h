@@ -12,12 +12,15 @@
  * the clean stop of a primary that has nothing left to renew removes it.  The postmaster does both, so that
  * no promotion waits for that disk.  Nothing is synced, and if the file cannot be created, nothing is owed.
  *
+ * The result of a major upgrade looks like a clean shutdown too, but has lost even the planner's statistics.
+ * The command marks it with UNANALYZED_FILE, which stays until this server has finished a renewal.
+ *
  *-------------------------------------------------------------------------
  */
 #ifndef PG_LEADER_KEPT_STATISTICS_H
 #define PG_LEADER_KEPT_STATISTICS_H
 
-/* Sets RenewalState.kept_timeline.  The postmaster calls this at each start, before recovery. */
+/* Sets RenewalState.kept_timeline and is_upgraded.  The postmaster calls this at each start, before recovery. */
 extern void kept_statistics_prepare(void);
 
 #endif							/* PG_LEADER_KEPT_STATISTICS_H */

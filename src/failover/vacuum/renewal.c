@@ -11,6 +11,9 @@
  * An ANALYZE can change plans, so what has lost nothing is left alone.  That is true of the tables and databases
  * that were created after the promotion, and of a whole server that has kept its statistics (kept_statistics.h).
  *
+ * After a major upgrade, the planner lacks statistics too.  The first pass then begins at once, and also analyzes
+ * those tables without statistics that autovacuum never would.
+ *
  * The work has the lowest priority.  A worker is ended as soon as a session waits for one of its locks, and
  * that table is *postponed*, as is one that is locked, fails, or takes too long.  Further passes return to the
  * postponed tables, at growing intervals.  When a pass leaves none, nothing more is done until the next
@@ -27,8 +30,10 @@
 #include "postgres.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include "access/xlogrecovery.h"
+#include "common/server_files.h"
 #include "failover/fit/database_worker.h"
 #include "failover/room/room_rules.h"
 #include "failover/vacuum/renewal.h"
@@ -239,6 +244,8 @@ end_pass(uint64 now_ns)
 	changed_ns = now_ns;
 	if (left_count > 0)
 		return;
+	if (shared_state->renewal.is_upgraded)
+		(void) unlink(UNANALYZED_FILE);
 	(void) lifecycle_lock();
 	shared_state->renewal.is_finished = true;
 	shared_state_unlock();
@@ -350,7 +357,7 @@ is_pass_due(uint64 now_ns)
 
 	reload_time = PgReloadTime;
 	if (ended_passes == 0)
-		return now_ns - changed_ns >= naptime_ns();
+		return shared_state->renewal.is_upgraded || now_ns - changed_ns >= naptime_ns();
 	return has_reloaded || now_ns - changed_ns >= naptime_ns() << Min(ended_passes - 1, MOST_INTERVAL_DOUBLINGS);
 }
 

@@ -16,6 +16,9 @@
  * tables are empty after a promotion.  Tables and databases that were created after the promotion have all
  * of their counters.
  *
+ * After a major upgrade, a table that lacks the planner's statistics is analyzed even if it is partitioned, or if
+ * autovacuum is turned off for it.
+ *
  * The worker takes one table at a time, with autovacuum's settings.  An error ends it, and the next worker
  * goes on behind that table.  It takes SharedState.lock only at its start and as it exits.
  *
@@ -75,8 +78,8 @@
 #define IS_NEW_ROW	"age(xmin) BETWEEN 0 AND age($3)"
 
 /*
- * Describes the first table that autovacuum looks after and that has a higher OID than $1.  $2 is the time of
- * the promotion.  A TOAST table without storage parameters has those of its main table, as in autovacuum.
+ * Describes the first permanent table that has a higher OID than $1.  $2 is the time of the promotion.  A TOAST
+ * table without storage parameters has those of its main table, as in autovacuum.
  *
  * A table is new if the rows of all of its system columns are.  Unlike its row in pg_class, they stay as they
  * are when the table is altered, truncated or rewritten.
@@ -85,7 +88,8 @@
  * one such page, and is autovacuum's business, so a page is subtracted for each.
  */
 #define TABLE_QUERY \
-	"SELECT oid, relkind = 't', relpages, coalesce(" PARAMETER("autovacuum_enabled") "::bool, true)," \
+	"SELECT oid, relkind = 't', relpages," \
+	" relkind <> 'p' AND coalesce(" PARAMETER("autovacuum_enabled") "::bool, true)," \
 	" greatest(pg_stat_get_last_analyze_time(oid), pg_stat_get_last_autoanalyze_time(oid)) >= $2," \
 	" greatest(pg_stat_get_last_vacuum_time(oid), pg_stat_get_last_autovacuum_time(oid)) >= $2," \
 	" (relpages - relallvisible - pg_stat_get_dead_tuples(oid)) * greatest(reltuples, 0) / greatest(relpages, 1) >" \
@@ -93,11 +97,14 @@
 	"  " PARAMETER_OR_SETTING("autovacuum_vacuum_insert_scale_factor") "::float8 * greatest(reltuples, 0)," \
 	" " PARAMETER_OR_SETTING("autovacuum_vacuum_cost_delay") "," \
 	" " PARAMETER_OR_SETTING("autovacuum_vacuum_cost_limit") "," \
-	" (SELECT bool_and(" IS_NEW_ROW ") FROM pg_attribute WHERE attrelid = next.oid AND attnum < 0)" \
-	" FROM (SELECT oid, relkind, relpages, relallvisible, reltuples, coalesce(reloptions," \
+	" (SELECT bool_and(" IS_NEW_ROW ") FROM pg_attribute WHERE attrelid = next.oid AND attnum < 0)," \
+	" relhassubclass, NOT EXISTS (SELECT FROM pg_statistic WHERE starelid = next.oid) OR" \
+	"  EXISTS (SELECT FROM pg_statistic_ext AS e WHERE stxrelid = next.oid AND" \
+	"   NOT EXISTS (SELECT FROM pg_statistic_ext_data WHERE stxoid = e.oid))" \
+	" FROM (SELECT oid, relkind, relpages, relallvisible, reltuples, relhassubclass, coalesce(reloptions," \
 	"   (SELECT m.reloptions FROM pg_depend AS d JOIN pg_class AS m ON m.oid = d.refobjid" \
 	"    WHERE c.relkind = 't' AND d.classid = c.tableoid AND d.objid = c.oid AND d.deptype = 'i')) AS options" \
-	"  FROM pg_class AS c WHERE oid > $1 AND relkind IN ('r', 'm', 't') AND relpersistence = 'p'" \
+	"  FROM pg_class AS c WHERE oid > $1 AND relkind IN ('r', 'm', 't', 'p') AND relpersistence = 'p'" \
 	"  ORDER BY oid LIMIT 1) AS next"
 
 /* Returns the name and the present number of pages of table $1, which has to be locked. */
@@ -126,6 +133,8 @@ typedef struct TableFacts
 	const char *cost_delay;
 	const char *cost_limit;
 	bool		is_new;			/* created after the promotion */
+	bool		has_children;
+	bool		lacks_statistics;	/* those of the planner */
 } TableFacts;
 
 /* The argument of a worker, in bgw_extra. */
@@ -135,6 +144,7 @@ typedef struct RenewalOrder
 	TimestampTz since;
 	FullTransactionId first_xid;
 	uint64		number;
+	bool		is_upgraded;
 } RenewalOrder;
 
 static RenewalOrder order;
@@ -200,7 +210,7 @@ select_row(const char *query, Oid oid, const char **values, int count)
 static TableFacts
 find_table(Oid after)
 {
-	const char *values[10];
+	const char *values[12];
 
 	select_row(TABLE_QUERY, after, values, lengthof(values));
 	return (TableFacts)
@@ -214,7 +224,9 @@ find_table(Oid after)
 			.has_many_inserts = values[6][0] == 't',
 			.cost_delay = values[7],
 			.cost_limit = values[8],
-			.is_new = values[9][0] == 't'
+			.is_new = values[9][0] == 't',
+			.has_children = values[10][0] == 't',
+			.lacks_statistics = values[11][0] == 't'
 	};
 }
 
@@ -274,10 +286,17 @@ has_lost_counters(const TableFacts *table)
 	return table->is_enabled && !table->is_new;
 }
 
+/* Returns whether a major upgrade may have dropped the planner's statistics of a table. */
+static bool
+has_lost_statistics(const TableFacts *table)
+{
+	return order.is_upgraded && table->lacks_statistics && !table->is_new;
+}
+
 static bool
 needs_analyze(const TableFacts *table)
 {
-	return has_lost_counters(table) && !table->is_analyzed && !is_system_table(table);
+	return (has_lost_counters(table) || has_lost_statistics(table)) && !table->is_analyzed && !is_system_table(table);
 }
 
 static bool
@@ -318,7 +337,7 @@ process_table(const TableFacts *table, bool analyzes)
 		return false;
 	}
 	pages = strtol(values[1], NULL, 10);
-	if (pages == 0)
+	if (pages == 0 && !(table->has_children && has_lost_statistics(table)))
 		return false;
 
 	/*
@@ -532,6 +551,7 @@ renewal_worker_start(RenewalPlace place)
 	(void) lifecycle_lock();
 	next.since = state->since;
 	next.first_xid = state->first_xid;
+	next.is_upgraded = state->is_upgraded;
 	next.number = ++state->worker_number;
 	memset(&state->report, 0, sizeof(state->report));
 	state->report.done_through = place.done_through;

@@ -9,6 +9,7 @@
  */
 #include "postgres.h"
 
+#include <fcntl.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,6 +20,7 @@
 
 #include "access/xlogrecovery.h"
 #include "common/controldata_utils.h"
+#include "common/server_files.h"
 #include "failover/vacuum/kept_statistics.h"
 #include "failover/vacuum/renewal.h"
 #include "failover/vacuum/renewal_worker.h"
@@ -162,6 +164,21 @@ test_it_is_owed_if_the_state_directory_is_created_late(void **state)
 	assert_true(renews(DB_SHUTDOWNED, OWN_TIMELINE));
 }
 
+static void
+test_a_major_upgrade_has_lost_them(void **state)
+{
+	assert_int_equal(chdir(directory), 0);
+	assert_int_equal(mkdir("pg_stat", S_IRWXU), 0);
+	assert_int_equal(close(creat(UNANALYZED_FILE, S_IRUSR)), 0);
+	assert_true(renews(DB_SHUTDOWNED, OWN_TIMELINE));
+	assert_true(memory.renewal.is_upgraded);
+	stop(true);
+	assert_int_equal(unlink(UNANALYZED_FILE), 0);
+	assert_int_equal(rmdir("pg_stat"), 0);
+	assert_false(renews(DB_SHUTDOWNED, OWN_TIMELINE));
+	assert_false(memory.renewal.is_upgraded);
+}
+
 int
 main(void)
 {
@@ -171,6 +188,7 @@ main(void)
 		cmocka_unit_test_teardown(test_an_unfinished_renewal_stays_owed, clean_up),
 		cmocka_unit_test_teardown(test_it_is_owed_if_the_postmaster_was_killed_as_it_stopped, clean_up),
 		cmocka_unit_test_teardown(test_it_is_owed_if_the_state_directory_is_created_late, clean_up),
+		cmocka_unit_test_teardown(test_a_major_upgrade_has_lost_them, clean_up),
 	};
 	int			failures;
 
