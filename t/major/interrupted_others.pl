@@ -22,13 +22,20 @@ my ($primary, $standby, $witness, $behind) = $cluster->ids;
 
 $cluster->ask($primary, $_)
   foreach q{SELECT pg_leader_set_config('work_mem', '5MB')},
-  q{SELECT pg_leader_rename_node(1, 'second')};
+  q{SELECT pg_leader_rename_node(1, 'second')},
+  'CREATE ROLE app',
+  'ALTER DEFAULT PRIVILEGES GRANT ALL ON FUNCTIONS TO app',
+  'ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO app',
+  'GRANT UPDATE (node_id) ON pg_leader_nodes TO app',
+  'GRANT USAGE ON FOREIGN SERVER pg_leader TO app';
 
 # The extension was created in single-user mode, so the command has to carry it over by itself.
 my $extension = <<'END';
 SELECT concat((SELECT settings FROM pg_leader_fetch_config()), (SELECT srvoptions FROM pg_foreign_server),
 	(SELECT string_agg(concat(proname, has_function_privilege(role, oid, 'EXECUTE')), ' ' ORDER BY proname, role)
-	 FROM pg_proc, unnest('{public, pg_monitor, pgleader}'::name[]) AS role WHERE proname ~ '^pg_leader'))
+	 FROM pg_proc, unnest('{public, pg_monitor, pgleader, app}'::name[]) AS role WHERE proname ~ '^pg_leader'),
+	has_table_privilege('app', 'pg_leader_nodes', 'UPDATE'),
+	has_any_column_privilege('app', 'pg_leader_nodes', 'UPDATE'), has_server_privilege('app', 'pg_leader', 'USAGE'))
 END
 my $before = $cluster->value($primary, $extension);
 

@@ -23,25 +23,41 @@
 "(SELECT ' OPTIONS (' || string_agg(format('%I %L', option_name, option_value), ', ') || ')'" \
 " FROM pg_options_to_table(" column "))"
 
-/* Returns the statements that create the extension as it is now, in order. */
-#define STATEMENTS_QUERY \
+/* Begins a query with the extension as "e", and with all privileges on its objects, but the owners', as "granted". */
+#define WITH_PRIVILEGES \
 "WITH e AS (SELECT * FROM pg_extension WHERE extname = 'pg_leader')," \
 " member AS (SELECT classid, objid FROM pg_depend, e" \
 "  WHERE refclassid = 'pg_extension'::regclass AND refobjid = e.oid AND deptype = 'e')," \
-" object (name, owner, acl) AS (" \
-"  SELECT 'ROUTINE ' || oid::regprocedure, proowner, coalesce(proacl, acldefault('f', proowner))" \
+" object (name, part, owner, acl) AS (" \
+"  SELECT 'ROUTINE ' || oid::regprocedure, '', proowner, coalesce(proacl, acldefault('f', proowner))" \
 "   FROM pg_proc, member WHERE classid = pg_proc.tableoid AND objid = oid" \
-"  UNION ALL SELECT 'TABLE ' || oid::regclass, relowner, relacl" \
-"   FROM pg_class, member WHERE classid = pg_class.tableoid AND objid = oid AND relkind = 'v')" \
+"  UNION ALL SELECT 'TABLE ' || oid::regclass, '', relowner, relacl" \
+"   FROM pg_class, member WHERE classid = pg_class.tableoid AND objid = oid AND relkind = 'v'" \
+"  UNION ALL SELECT 'TABLE ' || oid::regclass, format(' (%I)', attname), relowner, attacl" \
+"   FROM pg_class, pg_attribute, member WHERE classid = pg_class.tableoid AND objid = oid AND attrelid = oid" \
+"  UNION ALL SELECT format('FOREIGN SERVER %I', srvname), '', srvowner, srvacl" \
+"   FROM pg_foreign_server, member WHERE classid = pg_foreign_server.tableoid AND objid = oid)," \
+" granted AS (SELECT name, part, privilege_type, is_grantable," \
+"  CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS holder" \
+"  FROM object, aclexplode(acl) WHERE grantee <> owner)"
+
+/* Stands among the statements for those that REVOKING_QUERY returns at that point. */
+#define REVOKE_ALL		"REVOKE"
+
+/* The new objects have the privileges of the extension's script, and also those of ALTER DEFAULT PRIVILEGES. */
+#define REVOKING_QUERY	WITH_PRIVILEGES " SELECT DISTINCT format('REVOKE ALL ON %s FROM %s', name, holder) FROM granted"
+
+/* Returns the statements that create the extension as it is now, in order. */
+#define STATEMENTS_QUERY \
+WITH_PRIVILEGES \
 " SELECT format('CREATE EXTENSION pg_leader SCHEMA %s VERSION %L', extnamespace::regnamespace, extversion), 1 FROM e" \
 " UNION ALL SELECT 'ALTER SERVER pg_leader' || " OPTIONS_OF("srvoptions") ", 2" \
 "  FROM pg_foreign_server WHERE srvname = 'pg_leader' AND srvoptions <> '{}'" \
 " UNION ALL SELECT concat('CREATE USER MAPPING FOR PUBLIC SERVER pg_leader', " OPTIONS_OF("umoptions") "), 3" \
 "  FROM pg_user_mappings WHERE srvname = 'pg_leader' AND umuser = 0" \
-" UNION ALL SELECT 'REVOKE ALL ON ' || name || ' FROM PUBLIC, pg_monitor', 4 FROM object" \
-" UNION ALL SELECT format('GRANT %s ON %s TO %s%s', privilege_type, name," \
-"  CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END," \
-"  CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END), 5 FROM object, aclexplode(acl) WHERE grantee <> owner" \
+" UNION ALL SELECT '" REVOKE_ALL "', 4" \
+" UNION ALL SELECT format('GRANT %s%s ON %s TO %s%s', privilege_type, part, name, holder," \
+"  CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END), 5 FROM granted" \
 " ORDER BY 2"
 
 /* Runs a statement as it is, without the qualifying of the extension's names that ctl_sql() does. */
@@ -74,6 +90,19 @@ ctl_upgrade_early_extension_take(const Upgrade *upgrade)
 	return statements;
 }
 
+/* Runs the statements in the first column of a result. */
+static void
+run_all(PGconn *connection, const PGresult *statements)
+{
+	for (int i = 0; i < PQntuples(statements); i++)
+	{
+		if (strcmp(PQgetvalue(statements, i, 0), REVOKE_ALL) == 0)
+			run_all(connection, run(connection, REVOKING_QUERY));
+		else
+			PQclear(run(connection, PQgetvalue(statements, i, 0)));
+	}
+}
+
 void
 ctl_upgrade_early_extension_create(const Upgrade *upgrade, const PGresult *statements)
 {
@@ -83,7 +112,6 @@ ctl_upgrade_early_extension_create(const Upgrade *upgrade, const PGresult *state
 		return;
 	connection = ctl_upgrade_private_connect(upgrade, "postgres");
 	PQclear(run(connection, NO_TRIGGERS));
-	for (int i = 0; i < PQntuples(statements); i++)
-		PQclear(run(connection, PQgetvalue(statements, i, 0)));
+	run_all(connection, statements);
 	PQfinish(connection);
 }
