@@ -26,6 +26,7 @@ my ($primary, $standby, $witness) = ($cluster->start_database, 1, 2);
 $cluster->ask($primary, <<'END');
 CREATE EXTENSION amcheck;
 CREATE INDEX ON written (id);
+CREATE TABLE locked ();
 CREATE TABLE item (id int PRIMARY KEY, body text);
 INSERT INTO item SELECT i, md5(i::text) FROM generate_series(1, 1000) AS i;
 END
@@ -50,7 +51,35 @@ my $roles =
 my @before = map { $cluster->value($witness, $_) } $members, $roles;
 my $rows   = $major->dump($primary, qw(--data-only --exclude-table=written));
 
-PgLeader::Major::Clients->start($cluster, $major)->upgrade_ok;
+# One session on the standby holds a lock that replay needs, and another a snapshot.
+$cluster->ask($standby, $_)
+  foreach 'ALTER SYSTEM SET max_standby_streaming_delay = -1',
+  'SELECT pg_reload_conf()';
+my @reports = map { $cluster->open_session($standby, $_) }
+  'BEGIN; LOCK locked IN ACCESS SHARE MODE',
+  'BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1';
+$cluster->ask($primary, $_)
+  foreach 'TRUNCATE locked', 'INSERT INTO locked DEFAULT VALUES',
+  'DELETE FROM locked', 'VACUUM locked';
+
+# Replay is also paused, and far behind.
+$cluster->ask($primary,
+	q{SELECT pg_logical_emit_message(false, '', ''), pg_switch_wal()})
+  foreach 1 .. 6;
+$cluster->ask($standby, 'SELECT pg_wal_replay_pause()');
+
+PgLeader::Major::Clients->start($cluster, $major)->upgrade_ok(
+	sub {
+		$major->await($primary,
+			qr/waiting for node $standby to replay its WAL/);
+		ok($cluster->takes_writes($primary),
+			'the primary goes on while its standby is far behind');
+		$cluster->ask($standby, 'SELECT pg_wal_replay_resume()');
+	});
+like(
+	$major->said($standby),
+	qr/(disconnecting sessions that hold up replay.*){2}/s,
+	'queries that hold up replay do not hold up the upgrade');
 is(join(' ', map { $major->version($_) } $cluster->ids),
 	"$to $to $to", 'all nodes have the new version');
 is(join('', map { $major->leftovers($_) } $cluster->ids),

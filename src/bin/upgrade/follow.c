@@ -23,6 +23,22 @@
 " timeline = $1::bigint AND lsn > $2::pg_lsn AS has_received," \
 " timeline = $1::bigint AND pg_last_wal_replay_lsn() > $2::pg_lsn AS has_replayed FROM pg_leader_status"
 
+/*
+ * Disconnects the sessions that replay is waiting for: those that hold its lock, or else those with the oldest
+ * snapshot.  A transaction is spared for its first two seconds, since most end by then.  pg_blocking_pids() does not
+ * know the startup process.
+ */
+#define CLEAR_WAY_QUERY \
+"SELECT pg_terminate_backend(s.pid) FROM pg_stat_activity AS replay, pg_stat_activity AS s" \
+" WHERE replay.backend_type = 'startup' AND s.backend_type = 'client backend' AND s.pid <> pg_backend_pid()" \
+" AND s.xact_start < now() - interval '2 s' AND CASE" \
+"  WHEN replay.wait_event_type = 'Lock' THEN s.pid IN (SELECT held.pid FROM pg_locks AS held" \
+"   JOIN pg_locks AS wanted USING (database, relation) WHERE held.granted AND NOT wanted.granted" \
+"   AND wanted.pid = replay.pid)" \
+"  WHEN replay.wait_event_type = 'BufferPin' OR replay.wait_event ~ '^RecoveryConflict' THEN age(s.backend_xmin) =" \
+"   (SELECT max(age(backend_xmin)) FROM pg_stat_activity WHERE backend_type = 'client backend'" \
+"    AND pid <> pg_backend_pid()) END"
+
 /* Fails unless the stopped server is at the checkpoint that the kit was made from. */
 static void
 verify_position(const Upgrade *upgrade)
@@ -79,6 +95,16 @@ take_kit(Upgrade *upgrade, const UpgradeMember *source, const UpgradeRecord *man
 	return true;
 }
 
+void
+ctl_upgrade_clear_way(const Upgrade *upgrade)
+{
+	PGresult   *ended = ctl_sql_try(upgrade->self->connection, CLEAR_WAY_QUERY, NULL);
+
+	if (PQntuples(ended) > 0)
+		ctl_say("disconnecting sessions that hold up replay: %d", PQntuples(ended));
+	PQclear(ended);
+}
+
 const char *
 ctl_upgrade_follow(Upgrade *upgrade)
 {
@@ -130,6 +156,7 @@ ctl_upgrade_follow(Upgrade *upgrade)
 		{
 			may_clone = false;
 			awaited = "this node to replay its WAL";
+			ctl_upgrade_clear_way(upgrade);
 		}
 		else if (!ctl_sql_is(row, "is_ahead"))
 			awaited = "the new version to elect a primary, since this node is behind and has to be cloned";

@@ -17,6 +17,10 @@
 "SELECT " CTL_IF_MAY_CALL("pg_leader_prepare_stop(boolean)", "pg_leader_prepare_stop(%s)", "NULL") \
 " IS NULL AS may_stop"
 
+/* Tells whether a standby has no more WAL left to replay than it can while pg_upgrade runs. */
+#define REPLAY_QUERY \
+"SELECT pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() <= 64 * 1024 * 1024 AS is_so"
+
 void
 ctl_upgrade_rehearse(const Upgrade *upgrade)
 {
@@ -28,20 +32,27 @@ ctl_upgrade_rehearse(const Upgrade *upgrade)
 	(void) ctl_upgrade_private_discard(upgrade);
 }
 
-/* Returns whether a member's server says that it has data checksums. */
+/* Returns whether a member's server answers a query with true, in the column "is_so". */
+static bool
+affirms(const UpgradeMember *member, const char *query)
+{
+	PGresult   *row = ctl_sql_try(member->connection, query, NULL);
+	bool		is_so = ctl_sql_is(row, "is_so");
+
+	PQclear(row);
+	return is_so;
+}
+
 static bool
 has_checksums(const UpgradeMember *member)
 {
-	PGresult   *row = ctl_sql_try(member->connection, "SELECT current_setting('data_checksums')::bool AS is_on", NULL);
-	bool		is_on = ctl_sql_is(row, "is_on");
-
-	PQclear(row);
-	return is_on;
+	return affirms(member, "SELECT current_setting('data_checksums')::bool AS is_so");
 }
 
 /*
  * Each node that runs has to be ready, or it would miss the primary's last checkpoint and have to be cloned.
- * Enough voters have to take part for the new version to elect a primary and to commit.
+ * Enough voters have to take part for the new version to elect a primary and to commit.  Nobody takes writes until
+ * those have replayed all WAL, so they must not be far behind.
  */
 char *
 ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
@@ -50,6 +61,9 @@ ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
 	int			min_copies = ctl_sql_integer(row, "min_copies");
 	int			voters = 0;
 	int			ready = 0;
+	int			lagging = 0;
+	int			laggard = 0;
+	int			needed;
 
 	PQclear(row);
 	for (const UpgradeMember *member = upgrade->members; member; member = member->next)
@@ -71,9 +85,17 @@ ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
 			return psprintf("node %d to stream from the primary", member->id);
 		if (!member->is_witness && has_checksums(member) != has_checksums(upgrade->self))
 			return psprintf("node %d to have the primary's setting of data_checksums", member->id);
+		if (member->is_voter && !upgrade->ctl->dry_run && !affirms(member, REPLAY_QUERY))
+		{
+			lagging++;
+			laggard = member->id;
+		}
 	}
-	if (ready < Max(voters / 2 + 1, min_copies))
-		return psprintf("%d of the %d voters to run", Max(voters / 2 + 1, min_copies), voters);
+	needed = Max(voters / 2 + 1, min_copies);
+	if (ready < needed)
+		return psprintf("%d of the %d voters to run", needed, voters);
+	if (ready - lagging < needed)
+		return psprintf("node %d to replay its WAL", laggard);
 	return NULL;
 }
 

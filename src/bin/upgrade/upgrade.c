@@ -402,7 +402,12 @@ prepare(Upgrade *upgrade)
 		else if ((awaited = ctl_upgrade_lead_obstacle(upgrade)) == NULL)
 			ctl_upgrade_lead(upgrade);
 		if (awaited && !upgrade->self->is_primary && is_greeted(upgrade))
+		{
+			/* The primary's command is at work, and needs this node's replay. */
 			wait.end_us = 0;
+			if (!upgrade->is_witness)
+				ctl_upgrade_clear_way(upgrade);
+		}
 		if (awaited)
 			ctl_upgrade_wait(upgrade, &wait, awaited, "Run the command on all hosts at the same time.  "
 							 "Each needs PostgreSQL " PG_MAJORVERSION ", and pg_leader built for it.");

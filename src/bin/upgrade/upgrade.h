@@ -408,6 +408,9 @@ extern void ctl_upgrade_lead_witness(Upgrade *upgrade);
 
 /* upgrade/follow.c */
 
+/* Disconnects the sessions that hold up replay on this standby, if any do. */
+extern void ctl_upgrade_clear_way(const Upgrade *upgrade);
+
 /* Takes a standby to UPGRADE_LEAVING, and returns NULL; or returns a phrase on what it has to wait for. */
 extern const char *ctl_upgrade_follow(Upgrade *upgrade);
 

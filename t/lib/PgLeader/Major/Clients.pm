@@ -177,10 +177,11 @@ END
 	return;
 }
 
-=item $clients->upgrade_ok
+=item $clients->upgrade_ok($meanwhile)
 
 Upgrades all nodes while a client reads on each standby, ends the clients, and tests what they have
-seen.  Each commit is expected to need two copies.
+seen.  Each commit is expected to need two copies.  The function, if any, is called when all commands
+have begun.
 
 =back
 
@@ -188,7 +189,7 @@ seen.  Each commit is expected to need two copies.
 
 sub upgrade_ok
 {
-	my ($self) = @_;
+	my ($self, $meanwhile) = @_;
 	my ($cluster, $major, $writer) = @$self{qw(cluster major writer)};
 	my $primary  = $cluster->wait_for_primary;
 	my @standbys = $cluster->standbys($primary);
@@ -196,8 +197,9 @@ sub upgrade_ok
 	$major->begin($_) foreach $cluster->others($primary);
 	my @readers = map { $self->_start_reader($_) } @standbys;
 	$writer->wait_for_rows(10);
-	$major->upgrade_ok($primary);
-	$major->upgraded_ok($cluster->others($primary));
+	$major->begin($primary);
+	$meanwhile->() if $meanwhile;
+	$major->upgraded_ok($primary, $cluster->others($primary));
 
 	$writer->wait_for_rows(10);
 	$self->_await_read($_, 'new version') foreach @standbys;
