@@ -76,8 +76,10 @@ rename "$data/pg_wal", "$folder/wal" or die "could not move pg_wal: $!";
 symlink "$folder/wal", "$data/pg_wal" or die "could not link pg_wal: $!";
 $cluster->start(2);
 sql('postgres',
-	"CREATE EXTENSION amcheck; CREATE TABLESPACE space LOCATION '$folder/space'; CREATE DATABASE shop"
+	"CREATE EXTENSION amcheck; CREATE TABLESPACE space LOCATION '$folder/space'"
 );
+sql('postgres',
+	q{CREATE DATABASE shop ENCODING 'UTF8' LOCALE 'C' TEMPLATE template0});
 sql('shop', <<'END');
 CREATE EXTENSION amcheck;
 CREATE TABLE item (id serial PRIMARY KEY, tags int[], body text) TABLESPACE space;
@@ -109,6 +111,15 @@ CREATE TABLE parted (k int) PARTITION BY LIST (k);
 CREATE TABLE manual PARTITION OF parted DEFAULT WITH (autovacuum_enabled = off);
 INSERT INTO parted VALUES (1);
 END
+
+# The two installations may have different versions of ICU, or none.
+my $icu =
+  q{SELECT pg_collation_actual_version(oid) FROM pg_collation WHERE collname = 'en-x-icu'};
+my $has_icu = sql('shop', $icu)
+  && slurp_file("$PgLeader::Major::bindir/postgres") =~ /ucol_open/;
+my $old_icu = $has_icu ? sql('shop', $icu) : '';
+sql('shop', 'CREATE TABLE word (t text COLLATE "en-x-icu" PRIMARY KEY)')
+  if $has_icu;
 my $major = PgLeader::Major->new($cluster);
 
 #
@@ -225,6 +236,7 @@ $major->run_ok(
 	$primary, ['--dry-run'],
 	qr/\A0: .*rehearsing.*can go from PostgreSQL $from to $to$/s,
 	'the rehearsal succeeds under load');
+my $rehearsal = $major->said($primary);
 is_now($cluster->starts($primary),
 	$starts, '... and no dry run has restarted the server');
 is(join('', map { $major->leftovers($_) } $cluster->ids),
@@ -264,6 +276,12 @@ is_now(
 	),
 	'item manual parted',
 	'... its tables, also those that autovacuum leaves out');
+my $new_icu = $has_icu ? sql('shop', $icu) : '';
+is( join('', $rehearsal =~ /warning: collation (.*)/g),
+	$new_icu eq $old_icu
+	? ''
+	: qq{"en-x-icu" of database "shop" changes from version $old_icu to $new_icu},
+	'the rehearsal has named the collations that differ');
 is($major->leftovers($_), '', "node $_ has no old files")
   foreach $cluster->ids;
 is((stat $table)[1], $inode, 'a standby has kept the file of a table');

@@ -29,6 +29,7 @@ ctl_upgrade_rehearse(const Upgrade *upgrade)
 	ctl_say("rehearsing: pg_upgrade runs on a copy of the catalogs, while the server goes on");
 	ctl_upgrade_shadow_running(upgrade);
 	ctl_upgrade_convert(upgrade, slots);
+	ctl_upgrade_compare_collations(upgrade);
 	(void) ctl_upgrade_private_discard(upgrade);
 }
 

@@ -339,6 +339,11 @@ extern PGresult *ctl_upgrade_early_extension_take(const Upgrade *upgrade);
 /* Runs those statements, if any, in the running private server. */
 extern void ctl_upgrade_early_extension_create(const Upgrade *upgrade, const PGresult *statements);
 
+/* upgrade/collations.c */
+
+/* Warns of each collation of an index that has another version in WORK_CONVERTED than in the running server. */
+extern void ctl_upgrade_compare_collations(const Upgrade *upgrade);
+
 /* upgrade/convert.c */
 
 /* Empties WORK_SCRATCH, and makes an empty database of the new version that matches the old one. */

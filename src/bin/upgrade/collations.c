@@ -1,0 +1,71 @@
+/*-------------------------------------------------------------------------
+ *
+ * collations.c
+ *		Warns of indexes whose collation may sort differently in the new version.
+ *
+ * The two builds of PostgreSQL may use different versions of ICU.  The versions in the catalogs would not show
+ * that, since initdb creates the predefined collations anew.  So both servers are asked for the actual ones.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/steps.h"
+#include "bin/server/superuser.h"
+#include "bin/upgrade/upgrade.h"
+
+/* Returns the name and the version of each collation that an index of the users has, if it has a version. */
+#define COLLATIONS_QUERY \
+"SELECT * FROM (SELECT oid::regcollation, CASE collprovider WHEN 'd' THEN" \
+"  (SELECT pg_database_collation_actual_version(oid) FROM pg_database WHERE datname = current_database())" \
+"  ELSE pg_collation_actual_version(oid) END AS version" \
+" FROM pg_collation WHERE oid IN (SELECT unnest(indcollation) FROM pg_index WHERE indexrelid >= 16384)" \
+" OFFSET 0) AS used WHERE version IS NOT NULL"
+
+/* Returns the rows of COLLATIONS_QUERY, or NULL after an error, and closes the connection, which may be NULL. */
+static PGresult *
+read_collations(PGconn *connection)
+{
+	PGresult   *rows = connection ? ctl_sql_try(connection, COLLATIONS_QUERY, NULL) : NULL;
+
+	PQfinish(connection);
+	return rows;
+}
+
+static void
+compare_database(const Upgrade *upgrade, const char *database)
+{
+	char	   *error;
+	PGresult   *before = read_collations(ctl_superuser_try_connect(upgrade->local, database, &error));
+	PGresult   *after = PQntuples(before) > 0 ? read_collations(ctl_upgrade_private_connect(upgrade, database)) : NULL;
+
+	for (int i = 0; i < PQntuples(before); i++)
+	{
+		for (int n = 0; n < PQntuples(after); n++)
+		{
+			if (strcmp(PQgetvalue(before, i, 0), PQgetvalue(after, n, 0)) != 0 ||
+				strcmp(PQgetvalue(before, i, 1), PQgetvalue(after, n, 1)) == 0)
+				continue;
+			pg_log_warning("collation %s of database \"%s\" changes from version %s to %s",
+						   PQgetvalue(before, i, 0), database, PQgetvalue(before, i, 1), PQgetvalue(after, n, 1));
+			pg_log_warning_hint("Rebuild the indexes that use it after the upgrade.  "
+								"Until then, they may give wrong results.");
+		}
+	}
+	PQclear(before);
+	PQclear(after);
+}
+
+void
+ctl_upgrade_compare_collations(const Upgrade *upgrade)
+{
+	pid_t		postmaster = ctl_upgrade_private_start(upgrade, ctl_upgrade_private_server(upgrade, WORK_CONVERTED));
+	PGconn	   *connection = ctl_upgrade_private_connect(upgrade, "postgres");
+	PGresult   *databases = ctl_sql(connection, "SELECT datname FROM pg_database WHERE datallowconn ORDER BY 1", NULL);
+
+	PQfinish(connection);
+	for (int i = 0; i < PQntuples(databases); i++)
+		compare_database(upgrade, PQgetvalue(databases, i, 0));
+	PQclear(databases);
+	ctl_upgrade_private_stop(upgrade, postmaster);
+}
