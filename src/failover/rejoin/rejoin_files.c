@@ -391,54 +391,10 @@ rejoin_files_place_of_copy(const TablespacePlace *wanted, List *leaders_places)
 	return tablespace_place_stand_in(wanted->oid);
 }
 
-/*
- * Returns a path with a backslash before each equals sign.  In the argument of pg_basebackup's option -T, an
- * unescaped equals sign separates the two paths.
- */
-static char *
-escape_place(const char *place)
-{
-	char	   *escaped = palloc(2 * strlen(place) + 1);
-	char	   *end = escaped;
-
-	for (; *place != '\0'; place++)
-	{
-		if (*place == '=')
-			*end++ = '\\';
-		*end++ = *place;
-	}
-	*end = '\0';
-	return escaped;
-}
-
-static char *
-make_mapping(const char *leaders_place, const char *place)
-{
-	return psprintf("%s=%s/" REJOIN_COPY, escape_place(leaders_place), escape_place(place));
-}
-
-/*
- * Returns the arguments for pg_basebackup's option -T: a mapping for each of the leader's tablespaces.
- * Mappings of this server's own locations to themselves follow, for the case that the leader could not
- * be asked for its tablespaces.  pg_basebackup uses the first mapping that matches.
- */
 List *
-rejoin_files_tablespaces(List *leaders_places)
+rejoin_files_own_places(void)
 {
-	List	   *mappings = NIL;
-	ListCell   *cell;
-
-	foreach(cell, leaders_places)
-	{
-		const TablespacePlace *wanted = lfirst(cell);
-
-		mappings = lappend(mappings, make_mapping(wanted->path, rejoin_files_place_of_copy(wanted, leaders_places)));
-	}
-	foreach(cell, list_places(old_tablespaces()))
-	{
-		mappings = lappend(mappings, make_mapping(lfirst(cell), lfirst(cell)));
-	}
-	return mappings;
+	return list_places(old_tablespaces());
 }
 
 void

@@ -47,11 +47,8 @@ extern void rejoin_files_add_tablespaces(List *leaders_places);
  */
 extern void rejoin_files_prepare_copy(List *leaders_places);
 
-/*
- * Returns the arguments of pg_basebackup's option -T, each of the form "leader's path=own
- * path/pg_leader.copy".
- */
-extern List *rejoin_files_tablespaces(List *leaders_places);
+/* Returns the locations of the old database's tablespaces. */
+extern List *rejoin_files_own_places(void);
 
 /* Returns the directory in which a clone will put "wanted", which is one of the leader's tablespaces. */
 extern char *rejoin_files_place_of_copy(const TablespacePlace *wanted, List *leaders_places);

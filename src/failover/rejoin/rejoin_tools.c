@@ -483,6 +483,18 @@ rejoin_tools_prepare_copy(RejoinCopy *copy, CloneShortage *shortage)
 									 psprintf("%s/" REJOIN_COPY, location));
 	}
 	clone_room_survey(&request, &source->sizes);
+
+	/*
+	 * Also map this server's own locations, for the case that the source
+	 * could not be asked for its tablespaces.  pg_basebackup uses the first
+	 * mapping that matches.
+	 */
+	foreach(cell, rejoin_files_own_places())
+	{
+		const char *location = lfirst(cell);
+
+		clone_command_add_tablespace(&request, InvalidOid, location, location, psprintf("%s/" REJOIN_COPY, location));
+	}
 	return clone_command_make(&request, &copy->command, shortage);
 }
 
@@ -492,21 +504,11 @@ rejoin_tools_copy(RejoinCopy *copy)
 	Program		basebackup;
 	ControlFileData *control;
 	bool		is_sound;
-	ListCell   *cell;
 	char	   *error;
 
 	program_begin(&basebackup, "pg_basebackup");
 	for (const char *const *argument = copy->command.arguments; *argument != NULL; argument++)
 		program_add(&basebackup, *argument);
-
-	/*
-	 * Also map this server's own locations, for the case that the source
-	 * could not be asked for its tablespaces.
-	 */
-	foreach(cell, rejoin_files_tablespaces(NIL))
-	{
-		program_add(&basebackup, psprintf("--tablespace-mapping=%s", (char *) lfirst(cell)));
-	}
 	if ((error = run_copy(&basebackup, copy)) != NULL)
 		return error;
 	if (!is_same_database(REJOIN_COPY))

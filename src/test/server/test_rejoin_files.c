@@ -308,14 +308,10 @@ test_names_of_a_copy_are_synced(void **state)
 static void
 test_places_of_tablespaces(void **state)
 {
-	List	   *mappings;
-
 	make_server();
-	assert_int_equal(unlink("pg_tblspc/16385"), 0);
-	assert_int_equal(symlink("/a=b", "pg_tblspc/16385"), 0);
-	mappings = rejoin_files_tablespaces(NIL);
-	assert_int_equal(list_length(mappings), 1);
-	assert_string_equal(linitial(mappings), "/a\\=b=/a\\=b/" REJOIN_COPY);
+	rejoin_files_set_aside();
+	assert_int_equal(list_length(rejoin_files_own_places()), 1);
+	assert_string_equal(linitial(rejoin_files_own_places()), psprintf("%s/" SPACE, DataDir));
 	files_end();
 }
 
@@ -330,26 +326,24 @@ add_place(List *places, Oid oid, const char *path)
 }
 
 static void
-assert_mapping(List *mappings, int index, const char *from, const char *to)
+assert_place(List *places, int index, const char *expected)
 {
-	assert_string_equal(list_nth(mappings, index), psprintf("%s=%s/" REJOIN_COPY, from, to));
+	assert_string_equal(rejoin_files_place_of_copy(list_nth(places, index), places), expected);
 }
 
 static void
 test_tablespaces_that_were_missed(void **state)
 {
 	List	   *places = add_place(add_place(add_place(NIL, 1, "missed"), 2, "taken"), 3, "absent");
-	List	   *mappings;
 
 	make_server();
 	make("missed/" REJOIN_COPY "/half", "of it");
 	make("taken/" TABLESPACE_VERSION_DIRECTORY "/5/2619", "another server's");
 	rejoin_files_prepare_copy(places);
 	assert_false(files_exist("missed/" REJOIN_COPY));
-	mappings = rejoin_files_tablespaces(places);
-	assert_mapping(mappings, 0, "missed", "missed");
-	assert_mapping(mappings, 1, "taken", tablespace_place_stand_in(2));
-	assert_mapping(mappings, 2, "absent", tablespace_place_stand_in(3));
+	assert_place(places, 0, "missed");
+	assert_place(places, 1, tablespace_place_stand_in(2));
+	assert_place(places, 2, tablespace_place_stand_in(3));
 	files_end();
 }
 
@@ -357,16 +351,16 @@ static void
 test_tablespaces_are_paired_by_oid(void **state)
 {
 	char	   *own;
-	List	   *mappings;
+	List	   *places;
 
 	make_server();
 	own = psprintf("%s/" SPACE, DataDir);
-	mappings = rejoin_files_tablespaces(add_place(add_place(NIL, 16385, "elsewhere"), 2, own));
-	assert_mapping(mappings, 0, "elsewhere", own);
-	assert_mapping(mappings, 1, own, tablespace_place_stand_in(2));
+	places = add_place(add_place(NIL, 16385, "elsewhere"), 2, own);
+	assert_place(places, 0, own);
+	assert_place(places, 1, tablespace_place_stand_in(2));
 
 	/* The leader has dropped the one that is there. */
-	assert_mapping(rejoin_files_tablespaces(add_place(NIL, 2, own)), 0, own, own);
+	assert_place(add_place(NIL, 2, own), 0, own);
 	files_end();
 }
 
