@@ -274,11 +274,15 @@ SKIP:
 	my ($successor) = $database->others($primary);
 
 	$clients = PgLeader::Clients->new($database, $primary);
-	my $busy = $clients->start('DO $$ BEGIN LOOP END LOOP; END $$');
-	$database->wait_for(
-		sub { ($clients->of_process($busy, 'state') // '') eq 'active' },
-		'the statement to run');
-	stop_process($clients->of_process($busy, 'pid'));
+	my $busy = $clients->start(
+		'DO $$ BEGIN PERFORM pg_advisory_lock(1); LOOP END LOOP; END $$');
+	$database->wait_for_sql($primary,
+		q{SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND objid = 1)}
+	);
+
+	# That process never sleeps, but its loop takes no lock.
+	push @stopped, $clients->of_process($busy, 'pid');
+	kill 'STOP', $stopped[-1];
 
 	# The postmaster would kill that process, which it cannot do to one that waits for a disk.
 	my $requester = $database->open_session($primary);
