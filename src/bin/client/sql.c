@@ -166,8 +166,8 @@ is_recovery_conflict(PGconn *connection, const PGresult *result)
 	const char *sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
 	const char *in_hot_standby = PQparameterStatus(connection, "in_hot_standby");
 
-	return sqlstate && strcmp(sqlstate, CTL_RECOVERY_CONFLICT) == 0 && PQtransactionStatus(connection) == PQTRANS_IDLE &&
-		in_hot_standby && strcmp(in_hot_standby, "on") == 0;
+	return sqlstate && strcmp(sqlstate, CTL_RECOVERY_CONFLICT) == 0 &&
+		PQtransactionStatus(connection) == PQTRANS_IDLE && in_hot_standby && strcmp(in_hot_standby, "on") == 0;
 }
 
 /*

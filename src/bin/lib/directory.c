@@ -19,18 +19,11 @@
 #include "common/file_perm.h"
 #include "common/file_utils.h"
 #include "common/logging.h"
-#include "common/mount_point.h"
 
 bool
 ctl_directory_exists(const char *path)
 {
 	return ctl_file_exists(psprintf("%s/.", path));
-}
-
-bool
-ctl_directory_is_mount_point(const char *path)
-{
-	return mount_point_is(path);
 }
 
 bool

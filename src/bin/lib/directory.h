@@ -9,7 +9,6 @@
 #define CTL_DIRECTORY_H
 
 extern bool ctl_directory_exists(const char *path);
-extern bool ctl_directory_is_mount_point(const char *path);
 
 /*
  * Returns whether a file could be created in "path", after creating any missing directories.  If not, sets

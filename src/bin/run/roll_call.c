@@ -25,6 +25,7 @@
 #include "bin/run/run.h"
 #include "bin/setup/new_data.h"
 #include "common/logging.h"
+#include "common/mount_point.h"
 #include "pqexpbuffer.h"
 
 #define MAGIC			"pg_leaderctl-run-1"
@@ -124,7 +125,7 @@ has_data_elsewhere(const Run *run)
 {
 	for (const char *place = run->local->data_directory; strcmp(place, "/") != 0; place = ctl_path_parent(place))
 	{
-		if (holds_database(run->local, place, ctl_directory_is_mount_point(place) ? VOLUME_DEPTH : 0))
+		if (holds_database(run->local, place, mount_point_is(place) ? VOLUME_DEPTH : 0))
 			return true;
 	}
 	return false;

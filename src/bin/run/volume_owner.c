@@ -25,6 +25,7 @@
 #include "bin/lib/user.h"
 #include "bin/output/say.h"
 #include "bin/run/run.h"
+#include "common/mount_point.h"
 
 /*
  * The suffix of the new directory that is to replace another.  While that
@@ -83,7 +84,7 @@ prepare_as_root(char *data_directory, char *node_directory)
 	if (!is_unused(data_directory))
 		return;
 	if (is_unused(node_directory) &&
-		(!ctl_file_exists(data_directory) || !ctl_directory_is_mount_point(data_directory)))
+		(!ctl_file_exists(data_directory) || !mount_point_is(data_directory)))
 		hand_over(node_directory);
 	hand_over(data_directory);
 }
@@ -145,7 +146,7 @@ check_replaceable(const char *directory)
 	if (!needs_replacing(directory))
 		return;
 	(void) nftw(directory, check_access, OPEN_DIRECTORIES, FTW_PHYS);
-	if (ctl_directory_is_mount_point(directory) || access(parent, W_OK) != 0 || stat(parent, &of_parent) != 0 ||
+	if (mount_point_is(directory) || access(parent, W_OK) != 0 || stat(parent, &of_parent) != 0 ||
 		((of_parent.st_mode & S_ISVTX) != 0 && is_foreign(parent)))
 		ctl_fail(psprintf("directory \"%s\" belongs to another user, and cannot be replaced", directory), NULL,
 				 "Give it to this user with \"chown -R\", or mount a writable volume one level above it.");

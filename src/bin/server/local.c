@@ -18,6 +18,7 @@
 #include "bin/server/owner.h"
 #include "common/file_perm.h"
 #include "common/logging.h"
+#include "common/mount_point.h"
 
 #define DEBIAN_CONFIG_ROOT	"/etc/postgresql"
 
@@ -176,7 +177,7 @@ choose_node_directory(const CtlLocal *local)
 
 	if (ctl_file_exists(outer) || !ctl_file_exists(local->data_directory))
 		return outer;
-	return ctl_file_exists(inner) || ctl_directory_is_mount_point(local->data_directory) || access(parent, W_OK) != 0 ?
+	return ctl_file_exists(inner) || mount_point_is(local->data_directory) || access(parent, W_OK) != 0 ?
 		inner : outer;
 }
 

@@ -21,6 +21,7 @@
 #include "bin/setup/held_wal.h"
 #include "common/database_walk.h"
 #include "common/file_utils.h"
+#include "common/mount_point.h"
 #include "pqexpbuffer.h"
 
 /*
@@ -38,7 +39,7 @@
 static bool
 is_mount_point(const char *path)
 {
-	return !ctl_file_read_link(path) && ctl_directory_is_mount_point(path);
+	return !ctl_file_read_link(path) && mount_point_is(path);
 }
 
 /*

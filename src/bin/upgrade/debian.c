@@ -25,6 +25,7 @@
 #include "bin/server/unit.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/file_utils.h"
+#include "common/mount_point.h"
 #include "common/shared_config.h"
 #include "common/string.h"
 #include "pqexpbuffer.h"
@@ -195,8 +196,8 @@ can_move(const char *path)
 {
 	const char *target = with_version(path, NEW_VERSION);
 
-	return !ctl_directory_is_mount_point(path) && !ctl_directory_is_mount_point(ctl_path_parent(path)) &&
-		!ctl_directory_is_mount_point(ctl_path_parent(target)) && strcmp(ctl_path_resolve(target), target) == 0 &&
+	return !mount_point_is(path) && !mount_point_is(ctl_path_parent(path)) &&
+		!mount_point_is(ctl_path_parent(target)) && strcmp(ctl_path_resolve(target), target) == 0 &&
 		ctl_directory_is_writable(ctl_path_parent(path)) && ctl_directory_is_writable(ctl_path_parent(target));
 }
 

@@ -22,6 +22,7 @@
 #include "bin/setup/held_wal.h"
 #include "bin/upgrade/upgrade.h"
 #include "common/database_walk.h"
+#include "common/mount_point.h"
 #include "common/string.h"
 
 #define MB	(1024 * 1024)
@@ -49,7 +50,7 @@ refuse_other_volume(const char *path)
 	 * On an overlay file system, a plain file has another device number than
 	 * its directory.
 	 */
-	if (ctl_file_read_link(path) || (ctl_directory_exists(path) && ctl_directory_is_mount_point(path)))
+	if (ctl_file_read_link(path) || (ctl_directory_exists(path) && mount_point_is(path)))
 		ctl_fail(psprintf("cannot upgrade a database in which \"%s\" is a symbolic link or a mount point", path), NULL,
 				 "Only pg_wal and the tablespaces can lie outside the data directory.  Move its contents there.");
 }
