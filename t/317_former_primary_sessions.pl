@@ -286,6 +286,7 @@ SKIP:
 
 	# The postmaster would kill that process, which it cannot do to one that waits for a disk.
 	my $requester = $database->open_session($primary);
+	$requester->query('SELECT 1') or die 'could not connect';
 	stop_process(
 		slurp_file($database->node($primary)->data_dir . '/postmaster.pid')
 		  =~ /\A(\d+)/);
