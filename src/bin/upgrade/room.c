@@ -28,12 +28,15 @@ ctl_upgrade_room_reserve(const Upgrade *upgrade)
 	const char *path = ctl_upgrade_path(upgrade, WORK_RESERVE);
 	int64		bytes = RESERVE_SEGMENTS * ctl_upgrade_control_number(upgrade->local, "Bytes per WAL segment");
 	int			fd = ctl_upgrade_tree_create(path, pg_file_create_mode);
+	bool		has_reserve = posix_fallocate(fd, 0, bytes) == 0;
 
-	/* Some file systems cannot allocate in advance. */
-	errno = posix_fallocate(fd, 0, bytes);
-	if (errno != 0 && errno != EOPNOTSUPP && errno != EINVAL)
-		pg_fatal("could not extend file \"%s\": %m", path);
+	/*
+	 * Some file systems cannot allocate in advance.  Nor is a lack of room
+	 * for this a reason to give up.
+	 */
 	ctl_upgrade_tree_close(fd, path);
+	if (!has_reserve)
+		ctl_file_remove(path);
 }
 
 void
