@@ -37,7 +37,7 @@ typedef struct RoomCase
 	int			reserved;		/* free on each volume, but only for root */
 	bool		is_check_off;
 	bool		lacks_sizes;
-}			RoomCase;
+} RoomCase;
 
 static const RoomCase *present;
 
