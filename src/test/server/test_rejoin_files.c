@@ -502,17 +502,24 @@ test_layouts_that_are_refused(void **state)
 }
 
 static void
+assert_finding(const char *finding, const char *expected)
+{
+	assert_non_null(finding);
+	assert_string_equal(finding, expected);
+}
+
+static void
 test_findings_name_the_file(void **state)
 {
 	make_server();
 	assert_int_equal(symlink("/", "pg_replslot"), 0);
-	assert_string_equal(rejoin_files_check_rewind(), "\"pg_replslot\" is a symbolic link");
+	assert_finding(rejoin_files_check_rewind(), "\"pg_replslot\" is a symbolic link");
 	make(SPACE "/notes", "foreign");
 	assert_int_equal(unlink("pg_replslot"), 0);
-	assert_string_equal(rejoin_files_check_rewind(),
-						psprintf("\"%s/" SPACE "/notes\" is not part of the database", DataDir));
+	assert_finding(rejoin_files_check_rewind(),
+				   psprintf("\"%s/" SPACE "/notes\" is not part of the database", DataDir));
 	make("base/1/" MOUNT_MARK, "");
-	assert_string_equal(rejoin_files_check_replace(), "\"base/1\" is a mount point");
+	assert_finding(rejoin_files_check_replace(), "\"base/1\" is a mount point");
 	files_end();
 }
 
