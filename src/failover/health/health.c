@@ -68,12 +68,6 @@ takes_no_connections(const Health *health, const HealthSample *sample)
 	return false;
 }
 
-bool
-health_takes_no_connections(const Health *health)
-{
-	return takes_no_connections(health, &health->last);
-}
-
 /*
  * Returns whether one and the same trial session, a background worker that tests whether sessions can
  * start and log, has been at that step in both samples.
@@ -90,7 +84,7 @@ starts_no_sessions(const Health *health, const HealthSample *sample)
 {
 	const HealthSample *last = &health->last;
 
-	if (takes_no_connections(health, sample) && takes_no_connections(health, last))
+	if (health->takes_no_connections)
 		return true;
 	return !sample->is_stopping && sample->starts == last->starts &&
 		(trial_waits(last, sample, HEALTH_TRIAL_STARTING) || sample->trial == HEALTH_TRIAL_FAILS);
@@ -167,6 +161,7 @@ health_observe(Health *health, const HealthSample *sample, uint64 limit_ns)
 	uint64		step_ns = last->now_ns == 0 ? 0 : Min(sample->now_ns - last->now_ns, LONGEST_STEP_NS);
 	uint64		working_bytes = WORKING_DEVICE_RATE * (limit_ns / CLOCK_NS_PER_MS) / 1000;
 
+	health->takes_no_connections = takes_no_connections(health, sample) && takes_no_connections(health, last);
 	if (!trial_waits(last, sample, HEALTH_TRIAL_LOGGING))
 		health->logging_ns = sample->now_ns;
 	for (int i = 0; i < lengthof(troubles); i++)

@@ -146,6 +146,12 @@ typedef struct Health
 	HealthSample last;
 	bool		has_connected;	/* the probe has connected once, so the server
 								 * does listen at the probed address */
+
+	/*
+	 * The test connection has failed in the last two samples.  One is no
+	 * evidence, because every connection is unanswered for a moment.
+	 */
+	bool		takes_no_connections;
 	uint64		committed_ns;	/* when a commit was last seen; 0: never */
 	uint64		logging_ns;		/* when the present trial was first seen
 								 * writing to the log */
@@ -185,9 +191,6 @@ extern bool health_has_committed(const Health *health, uint64 within_ns);
  * then are those that store nothing.
  */
 extern bool health_still_commits(const Health *health, uint64 limit_ns);
-
-/* Returns whether the test connection of the last sample shows that the server accepts none. */
-extern bool health_takes_no_connections(const Health *health);
 
 /*
  * Returns whether the server is in a smart shutdown, which refuses new sessions for as long as the old

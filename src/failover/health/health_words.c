@@ -66,9 +66,9 @@ health_words_trouble(const HealthProbes *probes, HealthFault fault)
 		case TROUBLE_LOG:
 			return "Its sessions wait for the server log, which accepts no lines.";
 		case TROUBLE_SESSIONS:
-			if (health_takes_no_connections(&probes->health))
-				return explain_connection(sample->connection);
-			return sample->trial == HEALTH_TRIAL_FAILS ? "It accepts no connections: new sessions fail to start." :
+			if (sample->trial == HEALTH_TRIAL_FAILS)
+				return "It accepts no connections: new sessions fail to start.";
+			return probes->health.takes_no_connections ? explain_connection(sample->connection) :
 				"It accepts no connections: new sessions hang while they start.";
 		case TROUBLE_STOPPING:
 			return health_is_in_smart_shutdown(&probes->health) ?

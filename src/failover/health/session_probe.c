@@ -131,6 +131,8 @@ static struct
 	Trial		trial;
 	bool		counts;			/* the trial began after the last reset, so
 								 * its result is valid */
+	bool		is_owed;		/* the leader has asked for a trial, and no
+								 * result is valid yet */
 	uint32		count;
 	uint32		seen_started;	/* number of started sessions at the last poll */
 	uint32		seen_failed;
@@ -162,7 +164,7 @@ session_probe_reset(bool is_doubted, SessionTarget asked)
 	general.counts = false;
 	general.seen_started = pg_atomic_read_u32(&SIGNS->started);
 	general.seen_failed = pg_atomic_read_u32(&SIGNS->failed);
-	general.doubts_start = general.doubts_log = is_doubted;
+	general.doubts_start = general.doubts_log = general.is_owed = is_doubted;
 	general.outcome = HEALTH_TRIAL_WORKS;
 
 	pg_atomic_write_u64(&SIGNS->failed_target, 0);
@@ -200,6 +202,7 @@ conclude_general(uint64 now_ns)
 	general.count++;
 	if (!general.counts)
 		return;
+	general.is_owed = false;
 	general.outcome = outcome;
 	general.ended_ns = now_ns;
 	general.doubts_start &= is_failed_start(outcome) || !general.trial.plan.starts;
@@ -248,6 +251,9 @@ poll_general(bool begin, bool stands_still, uint64 now_ns)
 
 		general.counts = trial_session_begin(&general.trial, plan);
 		general.doubts_log &= !general.counts;
+
+		/* Without a free worker slot, nothing can be found out. */
+		general.is_owed &= general.counts;
 	}
 }
 
@@ -339,7 +345,8 @@ session_probe_poll(bool begin, bool stands_still, uint64 recent_ns)
 	probe.starts_slowly = general.outcome == HEALTH_TRIAL_STARTS_SLOWLY;
 	probe.logs_slowly = general.outcome == HEALTH_TRIAL_LOGS_SLOWLY && is_recent;
 	probe.trials = general.count;
-	probe.is_under_way = general.trial.handle != NULL || suspect.trial.handle != NULL || awaits_replay();
+	probe.is_under_way = general.is_owed || general.trial.handle != NULL || suspect.trial.handle != NULL ||
+		awaits_replay();
 	if (suspect.fails)
 		probe.failing_target = suspect.target;
 	probe.target_tried_ns = suspect.tried_ns;

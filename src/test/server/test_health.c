@@ -200,6 +200,19 @@ test_storm_of_connections_does_not_count(void **state)
 	}
 }
 
+/* Otherwise the log would blame the postmaster whenever a test connection has just been made. */
+static void
+test_new_connection_is_not_yet_ignored(void **state)
+{
+	sample.trial = HEALTH_TRIAL_FAILS;
+	assert_comes_in_time(TROUBLE_SESSIONS, NULL);
+	sample.connection = HEALTH_CONNECTION_IGNORED;
+	(void) pass(1, NULL);
+	assert_false(health.takes_no_connections);
+	(void) pass(1, NULL);
+	assert_true(health.takes_no_connections);
+}
+
 /* The others are asked about a target only if it is the fault that is reported. */
 static void
 test_target_hides_no_other_fault(void **state)
@@ -320,6 +333,7 @@ main(void)
 		cmocka_unit_test_setup(test_pause_of_the_host_does_not_count, set_up),
 		cmocka_unit_test_setup(test_port_must_have_been_open, set_up),
 		cmocka_unit_test_setup(test_storm_of_connections_does_not_count, set_up),
+		cmocka_unit_test_setup(test_new_connection_is_not_yet_ignored, set_up),
 		cmocka_unit_test_setup(test_target_hides_no_other_fault, set_up),
 		cmocka_unit_test_setup(test_shutdowns, set_up),
 		cmocka_unit_test_setup(test_other_faults_come_before_a_smart_shutdown, set_up),
