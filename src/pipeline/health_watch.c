@@ -235,6 +235,7 @@ collect_own_facts(uint64 now_ns, uint64 limit_ns)
 	facts.serves_well = health_has_committed(health, CLOCK_NS_PER_S);
 	facts.trouble = fault.trouble;
 	facts.nascent = nascent.trouble;
+	facts.write_hangs = fault.hung_write != HEALTH_NO_WRITE;
 	facts.measured_ns = facts.trouble == TROUBLE_TARGET ? probes.session.target_tried_ns : now_ns;
 	facts.still_commits = health_still_commits(health, limit_ns);
 	facts.can_switch_over =

@@ -173,9 +173,11 @@ give_way_decide(GiveWayMemory *memory, const GiveWayFacts *facts)
 		return GIVE_WAY_AT_ONCE;
 
 	/*
-	 * No workload makes a volume stop, so that excuse ends with the commits.
+	 * No workload makes a volume hang.  One may make writes fail, but that
+	 * excuse ends with the commits.
 	 */
-	if (is_inherited(memory, facts->trouble) && (facts->trouble != TROUBLE_DISK || facts->still_commits))
+	if (is_inherited(memory, facts->trouble) && !facts->write_hangs &&
+		(facts->trouble != TROUBLE_DISK || facts->still_commits))
 		return STAY_WORKLOAD;
 	return compare(memory, facts);
 }

@@ -50,6 +50,7 @@ typedef struct GiveWayFacts
 	HealthTrouble nascent;		/* the same as "trouble", or if there is none,
 								 * the worst that has lasted for a part of the
 								 * limit */
+	bool		write_hangs;	/* "trouble" is a write that does not finish */
 	uint64		measured_ns;	/* start time of the last measurement that has
 								 * shown the trouble */
 	bool		still_commits;	/* a commit has finished within the limit */

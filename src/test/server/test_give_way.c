@@ -206,7 +206,9 @@ test_dead_volume_is_left_again(void **state)
 	suffer(TROUBLE_DISK);
 	facts.still_commits = true;
 	assert_int_equal(pass(100), STAY_WORKLOAD);
-	facts.still_commits = false;
+	facts.write_hangs = true;
+	assert_int_equal(pass(1), GIVE_WAY_BY_SWITCHOVER);
+	facts.write_hangs = facts.still_commits = false;
 	assert_int_equal(pass(1), GIVE_WAY_AT_ONCE);
 }
 
