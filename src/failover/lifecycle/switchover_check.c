@@ -38,6 +38,9 @@
  */
 #define LAG_LIMIT_NS		(250 * CLOCK_NS_PER_MS)
 
+/* A stage that has taken this long is logged, so that the log explains a slow switchover. */
+#define NOTABLE_NS			(2 * CLOCK_NS_PER_S)
+
 /* For how long the results of a prepared switchover, its login checks and its checkpoint, need not be repeated. */
 #define PREPARED_NS			(30 * CLOCK_NS_PER_S)
 
@@ -599,6 +602,21 @@ enter_stage(const Turn *turn, SwitchoverStage next)
 	}
 }
 
+/* Logs what the stage that has just passed has waited for, as its status note says, if that took long. */
+static void
+log_long_stage(const Turn *turn)
+{
+	char		note[SHARED_NOTE_SIZE];
+
+	if (turn->now_ns - stage_ns < NOTABLE_NS)
+		return;
+	failover_note_get(NOTE_SWITCHOVER, note);
+	ereport(LOG,
+			(errmsg("a switchover to node %d goes on after a wait of %.1f s", turn->life.switchover.successor,
+					(double) (turn->now_ns - stage_ns) / CLOCK_NS_PER_S),
+			 errdetail_internal("%s", note)));
+}
+
 /* Returns whether a switchover that is only to be checked or prepared is complete after the present stage. */
 static bool
 is_last_stage(SwitchoverGoal goal)
@@ -653,6 +671,7 @@ switchover_check_advance(const Turn *turn)
 										   pg_tolower((unsigned char) obstacle.text[0]), obstacle.text + 1));
 			return false;
 		}
+		log_long_stage(turn);
 		if (is_last_stage(switchover->goal))
 		{
 			if (switchover->goal == SWITCHOVER_PREPARE)
