@@ -63,6 +63,12 @@ typedef struct RaftData
 	 * consistent yet.
 	 */
 	bool		is_provisional;
+
+	/*
+	 * The end of the WAL that the standby has taken from its stream and is
+	 * still flushing, which will become its position; 0 if there is none.
+	 */
+	uint64_t	flushing_lsn;
 } RaftData;
 
 /*

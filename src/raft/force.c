@@ -86,12 +86,12 @@ told_data(const RaftNode *node, int32_t node_id)
 	if (node_id != node->config.node_id)
 		return (RaftData)
 	{
-		node->peers[node_id].data_state, node->peers[node_id].position, false
+		.state = node->peers[node_id].data_state,.position = node->peers[node_id].position
 	};
 	primary_tell(node, &own);
 	return (RaftData)
 	{
-		own.data_state, own.is_restored ? unknown : own.position, false
+		.state = own.data_state,.position = own.is_restored ? unknown : own.position
 	};
 }
 

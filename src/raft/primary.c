@@ -29,6 +29,12 @@
  */
 #define PROMOTION_WRITES	30
 
+/*
+ * A vote waits at most this long for one flush of WAL.  The disk may hang, and then the others have
+ * to do without this node's WAL.
+ */
+#define FLUSH_WAIT_NS		(10000 * RAFT_NS_PER_MS)
+
 bool
 primary_runs(const RaftNode *node)
 {
@@ -140,6 +146,8 @@ primary_take_data(RaftNode *node, const RaftData *data)
 
 	node->asks_data = false;
 	node->is_data_fresh = true;
+	if (data->flushing_lsn != node->data.flushing_lsn)
+		node->flushing_since_ns = node->now_ns;
 	node->data = *data;
 	change_note_data(node);
 	primary_learn_term(node);
@@ -340,6 +348,20 @@ is_of_minority_database(const RaftNode *node, const RaftMessage *candidate)
 }
 
 /*
+ * Will this standby have more WAL than the candidate once its disk has finished a flush?  It could
+ * then not follow the winner without a rewind, and the winner may need it for every commit.
+ *
+ * This is asked only once the node has left its leader, which ends the stream.  While WAL keeps
+ * arriving, each standby would always be flushing more than the others have.
+ */
+static bool
+is_flushing_more(const RaftNode *node, const RaftPosition *candidate)
+{
+	return node->term_leader == RAFT_NO_NODE && candidate->timeline == node->data.position.timeline &&
+		candidate->lsn < node->data.flushing_lsn && node->now_ns - node->flushing_since_ns < FLUSH_WAIT_NS;
+}
+
+/*
  * Returns the reason to refuse a candidate because of its database or its WAL position, or
  * RAFT_REFUSAL_NONE (Raft paper, 5.4.1).  This node's own position must have been read while handling
  * the present input.
@@ -364,7 +386,7 @@ primary_refusal(RaftNode *node, const RaftMessage *message)
 	if (!raft_is_known(&own))
 		return RAFT_REFUSAL_DATA;
 	if (raft_compare_positions(&message->position, &own) >= 0)
-		return RAFT_REFUSAL_NONE;
+		return is_flushing_more(node, &message->position) ? RAFT_REFUSAL_DATA : RAFT_REFUSAL_NONE;
 
 	/*
 	 * After a start of all nodes, the candidate would have waited for our

@@ -150,7 +150,7 @@ typedef enum RaftRefusal
 	RAFT_REFUSAL_SILENT,		/* restarted recently, and still abstains */
 	RAFT_REFUSAL_STORAGE,		/* cannot write its state file */
 	RAFT_REFUSAL_POSITION,		/* has more WAL than the candidate */
-	RAFT_REFUSAL_DATA,			/* does not know where its own WAL ends */
+	RAFT_REFUSAL_DATA,			/* does not know yet where its own WAL ends */
 	RAFT_REFUSAL_PRIMARY,		/* runs as a primary */
 	RAFT_REFUSAL_MEMBERSHIP,	/* has another membership, or the candidate is
 								 * no voter */

@@ -304,6 +304,7 @@ struct RaftNode
 	/* State for a replicated database (RaftConfig.failover). */
 	RaftData	data;			/* as last fed by the caller */
 	bool		asks_data;
+	uint64_t	flushing_since_ns;	/* when data.flushing_lsn last changed */
 	bool		is_data_fresh;	/* "data" was fed in the present entry */
 	bool		has_waiting;	/* the message in "waiting" needs a fresh WAL
 								 * position */

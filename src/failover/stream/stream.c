@@ -577,7 +577,11 @@ receive(char **buffer, pgsocket *wait_fd)
 	if (is_first)
 		divergence_clear();
 	if (!obeys_sender() && is_obeyed)
+	{
+		/* This message is dropped, so no vote has to wait for its flush. */
+		pg_atomic_write_u64(&failover->taken, is_first ? 0 : begin);
 		return leave_sender(psprintf("node %d is no longer the leader", stream.sender));
+	}
 
 	/*
 	 * Provide the new timeline's first file from a spare segment that was

@@ -111,6 +111,7 @@ read_standby(RaftData *data)
 	TimeLineID	timeline;
 	XLogRecPtr	replayed;
 	XLogRecPtr	end;
+	XLogRecPtr	taken;
 	TimeLineID	unjoined;
 
 	if (!lifecycle_has(GATE_POSITION))
@@ -121,6 +122,9 @@ read_standby(RaftData *data)
 	data->state = RAFT_DATA_STANDBY;
 	data->position.timeline = timeline;
 	data->position.lsn = end;
+	taken = pg_atomic_read_u64(&shared_state->failover.taken);
+	if (taken > end && position_receiver_pid() != 0)
+		data->flushing_lsn = taken;
 
 	/*
 	 * The position is provisional on a timeline that the server has not yet

@@ -64,8 +64,8 @@ extern pid_t position_receiver_pid(void);
 /*
  * Waits until the walreceiver has flushed the WAL that it has received from the previous leader, so that the
  * position includes that WAL; otherwise the next leader might lack it.  The wait ends after 50 ms, because a
- * failing disk could take for ever.  The ticker calls this when the node has stopped acknowledging a leader,
- * before it votes.
+ * failing disk could take for ever; the core then puts off its vote, by RaftData.flushing_lsn.  The ticker
+ * calls this when the node has stopped acknowledging a leader, before it votes.
  */
 extern void position_settle(void);
 

@@ -33,7 +33,7 @@ fail(SmallCluster *cluster, const char *promise)
 static RaftData
 data_of(const SmallNode *node)
 {
-	RaftData	data = {node->state, {node->wal.records[node->wal.length - 1], node->wal.length}, false};
+	RaftData	data = {.state = node->state,.position = {node->wal.records[node->wal.length - 1], node->wal.length}};
 
 	if (node->state == RAFT_DATA_UNKNOWN)
 		memset(&data.position, 0, sizeof(data.position));

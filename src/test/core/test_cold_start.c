@@ -13,12 +13,12 @@
 #define TERM		5
 #define END			100			/* of the WAL of the node under test */
 
-static const RaftData recovering = {RAFT_DATA_UNKNOWN, {0, 0}, false};
-static const RaftData newer = {RAFT_DATA_STANDBY, {TERM, END + 1}, false};
-static const RaftData level = {RAFT_DATA_STANDBY, {TERM, END}, false};
+static const RaftData recovering = {.state = RAFT_DATA_UNKNOWN,.position = {0, 0}};
+static const RaftData newer = {.state = RAFT_DATA_STANDBY,.position = {TERM, END + 1}};
+static const RaftData level = {.state = RAFT_DATA_STANDBY,.position = {TERM, END}};
 
 /* Told with RAFT_FLAG_RANKS_LAST. */
-static const RaftData foreign = {RAFT_DATA_UNKNOWN, {0, 0}, false};
+static const RaftData foreign = {.state = RAFT_DATA_UNKNOWN,.position = {0, 0}};
 
 static void
 start(Core *core)
@@ -88,8 +88,8 @@ test_wait_is_shown_and_ends(void **state)
 static void
 test_nobody_else_is_awaited(void **state)
 {
-	const RaftData older = {RAFT_DATA_STANDBY, {TERM - 1, END + 1}, false};
-	const RaftData marked = {RAFT_DATA_UNKNOWN, {TERM, END + 1}, false};
+	const RaftData older = {.state = RAFT_DATA_STANDBY,.position = {TERM - 1, END + 1}};
+	const RaftData marked = {.state = RAFT_DATA_UNKNOWN,.position = {TERM, END + 1}};
 	const RaftData *others[] = {NULL, &level, &older, &marked, &foreign};
 
 	(void) state;

@@ -10,7 +10,7 @@
 static RaftData
 data_of(RaftDataState state, uint64_t timeline, uint64_t lsn)
 {
-	RaftData	data = {state, {timeline, lsn}, false};
+	RaftData	data = {.state = state,.position = {timeline, lsn}};
 
 	return data;
 }

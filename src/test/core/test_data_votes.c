@@ -98,6 +98,52 @@ test_unknown_data_gives_no_vote(void **state)
 	core_free(&core);
 }
 
+/* The voter would be ahead of the winner a moment later, and would have to be rewound. */
+static void
+test_vote_waits_for_a_flush(void **state)
+{
+	Core		core;
+
+	(void) state;
+	core_start_standby(&core, 3, 5, 3, 100);
+	follow(&core, 5);
+	core.data.flushing_lsn = 120;
+
+	/* The stream goes on during a pre-vote, so there is always a flush. */
+	ask(&core, RAFT_MESSAGE_PRE_VOTE, 6, 3, 110);
+	assert_true(core_granted(&core, PRE_VOTE_REPLY, 1));
+	ask(&core, RAFT_MESSAGE_VOTE, 6, 3, 110);
+	assert_true(core_refused(&core, VOTE_REPLY, 1, RAFT_REFUSAL_DATA));
+	ask(&core, RAFT_MESSAGE_PRE_VOTE, 7, 3, 119);
+	assert_true(core_refused(&core, PRE_VOTE_REPLY, 1, RAFT_REFUSAL_DATA));
+
+	/* A candidate that has that WAL, or a later timeline, need not wait. */
+	ask(&core, RAFT_MESSAGE_PRE_VOTE, 7, 4, 110);
+	assert_true(core_granted(&core, PRE_VOTE_REPLY, 1));
+	ask(&core, RAFT_MESSAGE_VOTE, 6, 3, 120);
+	assert_true(core_granted(&core, VOTE_REPLY, 1));
+	core_free(&core);
+}
+
+static void
+test_vote_does_not_wait_for_a_disk_that_hangs(void **state)
+{
+	Core		core;
+
+	(void) state;
+	core_start_standby(&core, 3, 5, 3, 100);
+	core_run_until(&core, core.now_ns + SECONDS(60));
+	core.data.flushing_lsn = 120;
+	ask(&core, RAFT_MESSAGE_VOTE, 6, 3, 110);
+	core_run_until(&core, core.now_ns + SECONDS(9));
+	ask(&core, RAFT_MESSAGE_VOTE, 6, 3, 110);
+	assert_true(core_refused(&core, VOTE_REPLY, 1, RAFT_REFUSAL_DATA));
+	core_run_until(&core, core.now_ns + SECONDS(1));
+	ask(&core, RAFT_MESSAGE_VOTE, 6, 3, 110);
+	assert_true(core_granted(&core, VOTE_REPLY, 1));
+	core_free(&core);
+}
+
 /*
  * Records that were confirmed a moment ago count: first nothing is reported any
  * more, then the data is read, and both happens before the vote.
@@ -549,6 +595,8 @@ main(void)
 		cmocka_unit_test(test_clone_is_a_bound_only_if_it_is_current),
 		cmocka_unit_test(test_who_refuses_stands_itself),
 		cmocka_unit_test(test_unknown_data_gives_no_vote),
+		cmocka_unit_test(test_vote_waits_for_a_flush),
+		cmocka_unit_test(test_vote_does_not_wait_for_a_disk_that_hangs),
 		cmocka_unit_test(test_vote_rests_on_what_is_read_after_the_reports),
 		cmocka_unit_test(test_ignored_vote_stops_no_reports),
 		cmocka_unit_test(test_term_of_the_data_is_learned),

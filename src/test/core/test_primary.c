@@ -158,8 +158,8 @@ start_promoted(Core *core, int32_t node_count)
 static void
 test_leader_without_successor_waits_for_standbys(void **state)
 {
-	const RaftData marked = {RAFT_DATA_UNKNOWN, {3, 50}, false};
-	const RaftData stuck = {RAFT_DATA_STANDBY, {3, 100}, false};
+	const RaftData marked = {.state = RAFT_DATA_UNKNOWN,.position = {3, 50}};
+	const RaftData stuck = {.state = RAFT_DATA_STANDBY,.position = {3, 100}};
 	Core		core;
 
 	(void) state;

@@ -14,7 +14,7 @@
 #define END			1000		/* of the primary's records */
 #define LIMIT_NS	SECONDS(10)
 
-static const RaftData behind = {RAFT_DATA_STANDBY, {TERM, END / 2}, false};
+static const RaftData behind = {.state = RAFT_DATA_STANDBY,.position = {TERM, END / 2}};
 
 static void
 start_primary(Core *core, int32_t node_count)
@@ -78,7 +78,7 @@ test_slow_disk_allows_more_time(void **state)
 static void
 test_idle_time_does_not_count(void **state)
 {
-	const RaftData level = {RAFT_DATA_STANDBY, {TERM, END}, false};
+	const RaftData level = {.state = RAFT_DATA_STANDBY,.position = {TERM, END}};
 	Core		core;
 
 	(void) state;
@@ -240,7 +240,7 @@ test_another_one_must_be_meant_to_lead(void **state)
 static void
 test_promotion_does_not_count(void **state)
 {
-	const RaftData data = {RAFT_DATA_STANDBY, {3, 50}, false};
+	const RaftData data = {.state = RAFT_DATA_STANDBY,.position = {3, 50}};
 	Core		core;
 
 	(void) state;
@@ -269,7 +269,7 @@ is_replaceable(int32_t node_count, int32_t count, const RaftData *data, uint64_t
 static void
 test_who_can_replace_a_primary(void **state)
 {
-	const RaftData marked = {RAFT_DATA_UNKNOWN, {TERM, END}, false};
+	const RaftData marked = {.state = RAFT_DATA_UNKNOWN,.position = {TERM, END}};
 
 	(void) state;
 	for (int32_t node_count = 2; node_count <= 6; node_count++)

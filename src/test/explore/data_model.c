@@ -120,7 +120,7 @@ data_of(const DataNode *node)
 		[DATA_PROMOTING] = RAFT_DATA_PROMOTING,
 		[DATA_PRIMARY] = RAFT_DATA_PRIMARY,
 	};
-	RaftData	data = {states[node->mode], {0, 0}, node->unjoined != 0};
+	RaftData	data = {.state = states[node->mode],.is_provisional = node->unjoined != 0};
 
 	if (node->mode != DATA_RECOVERING)
 		data.position = end_of(node);

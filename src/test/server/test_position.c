@@ -304,6 +304,29 @@ test_vote_does_not_await_a_sick_disk(void **state)
 	assert_in_range(sleeps, 1, 1000);
 }
 
+static void
+test_unfinished_flush_is_reported(void **state)
+{
+	RaftData	data;
+
+	WalRcv->pid = 1;
+	replayed = received = place(SEGMENT, 5);
+	pg_atomic_write_u64(&shared_state->failover.taken, WITHIN);
+	position_read(&data);
+	assert_int_equal(data.position.lsn, SEGMENT);
+	assert_int_equal(data.flushing_lsn, WITHIN);
+
+	/* What a walreceiver has not written before its exit never arrives. */
+	WalRcv->pid = 0;
+	position_read(&data);
+	assert_int_equal(data.flushing_lsn, 0);
+
+	WalRcv->pid = 1;
+	received = place(WITHIN, 5);
+	position_read(&data);
+	assert_int_equal(data.flushing_lsn, 0);
+}
+
 #define TEST(function) \
 	cmocka_unit_test_setup_teardown(function, set_up, tear_down)
 
@@ -322,6 +345,7 @@ main(void)
 		TEST(test_promotion),
 		TEST(test_vote_awaits_what_was_taken),
 		TEST(test_vote_does_not_await_a_sick_disk),
+		TEST(test_unfinished_flush_is_reported),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -143,6 +143,7 @@ test_stream_ends_with_a_vote(void **state)
 	obey(RAFT_NO_NODE, 0);
 	assert_int_equal(walrcv_receive(NULL, &buffer, &socket), 0);
 	assert_true(ends_with(take(FORK + 30, 10)));
+	assert_int_equal(pg_atomic_read_u64(&shared_state->failover.taken), FORK + 30);
 
 	/* Also if nothing came since it obeyed. */
 	obey(LEADER, TERM);

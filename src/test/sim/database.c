@@ -299,7 +299,7 @@ database_voting_position(const World *world, const Host *host, bool *is_whole)
 {
 	const Database *database = &host->database;
 	const RaftDataMark *mark = &host->disk.confirmed.data_mark;
-	RaftData	data = {RAFT_DATA_UNKNOWN, {0, 0}, false};
+	RaftData	data = {.state = RAFT_DATA_UNKNOWN};
 
 	*is_whole = !mark->is_set && !database->is_lost && !database->wants_copy &&
 		!database->is_half_copied;
