@@ -38,6 +38,12 @@
  */
 #define LAG_LIMIT_NS		(250 * CLOCK_NS_PER_MS)
 
+/*
+ * The same if the primary gives way.  Some of its clients are waiting already, and a standby with a busy disk
+ * may need many seconds to come any closer.
+ */
+#define GIVE_WAY_LAG_NS		(2 * CLOCK_NS_PER_S)
+
 /* A stage that has taken this long is logged, so that the log explains a slow switchover. */
 #define NOTABLE_NS			(2 * CLOCK_NS_PER_S)
 
@@ -420,9 +426,11 @@ static StageObstacle
 check_lag(const Turn *turn)
 {
 	int32		successor = turn->life.switchover.successor;
-	uint64		limit_ns = LAG_LIMIT_NS + 2 * turn->published.raft.timings.heartbeat_interval_ns +
-	turn->published.raft.slow_write_ns;
+	uint64		limit_ns = (turn->life.switchover.gives_way ? GIVE_WAY_LAG_NS : LAG_LIMIT_NS) +
+	2 * turn->published.raft.timings.heartbeat_interval_ns + turn->published.raft.slow_write_ns;
 	XLogRecPtr	flushed = GetFlushRecPtr(NULL);
+	const char *step = stage == STAGE_REPLAY ? "replay" : "receive";
+	uint64		missing;
 	int32		slow = successor;
 	StageObstacle obstacle = {NULL};
 
@@ -444,9 +452,9 @@ check_lag(const Turn *turn)
 		return obstacle;
 	else
 		obstacle.is_tolerable = has_standbys(turn, true);
-	obstacle.text = psprintf("Node %d has yet to %s %llu kB of WAL.", slow,
-							 stage == STAGE_REPLAY ? "replay" : "receive",
-							 (unsigned long long) (flushed - Min(flushed, reached_by(turn, slow)) + 1023) / 1024);
+	missing = flushed - Min(flushed, reached_by(turn, slow));
+	obstacle.text = missing == 0 ? psprintf("Node %d has yet to %s WAL as fast as it is written.", slow, step) :
+		psprintf("Node %d has yet to %s %llu kB of WAL.", slow, step, (unsigned long long) (missing + 1023) / 1024);
 	return obstacle;
 }
 

@@ -290,6 +290,18 @@ test_successor_has_to_replay(void **state)
 }
 
 static void
+test_primary_that_gives_way_accepts_a_short_lag(void **state)
+{
+	nodes[SUCCESSOR].replay_lag = 1500 / STEP_MS;
+	assert_refused("Node 1 has yet to replay");
+	gives_way = true;
+	assert_int_equal(attempt(SWITCHOVER_RESIGN), SWITCHOVER_READY);
+	assert_true(elapsed_ms < 2500);
+	nodes[SUCCESSOR].replay_lag = 3000 / STEP_MS;
+	assert_refused("Node 1 has yet to replay");
+}
+
+static void
 test_successor_has_to_serve_the_slots(void **state)
 {
 	PeerStatusTable *status_table = &shared_state->failover.status_table;
@@ -490,6 +502,7 @@ main(void)
 		TEST(test_other_standbys_may_lag_if_enough_do_not),
 		TEST(test_checkpoint_is_required_if_this_node_is),
 		TEST(test_primary_that_gives_way_waits_for_no_disk),
+		TEST(test_primary_that_gives_way_accepts_a_short_lag),
 		TEST(test_replicas_count_for_nothing),
 		TEST(test_two_voters_and_a_witness),
 		TEST(test_transactions_have_the_timeout),
