@@ -507,8 +507,9 @@ static const EventField position_fields[] = {
 	NAMED("position", RaftInput, of.data.position, FIELD_POSITION, NULL)
 };
 
-static const EventField provisional_fields[] = {
-	NAMED("provisional", RaftInput, of.data.is_provisional, FIELD_BOOL, NULL)
+static const EventField standby_fields[] = {
+	NAMED("provisional", RaftInput, of.data.is_provisional, FIELD_BOOL, NULL),
+	NAMED("flushing", RaftInput, of.data.flushing_lsn, FIELD_UINT64, NULL)
 };
 
 static const EventField result_fields[] = {
@@ -563,6 +564,7 @@ static const EventField data_view_fields[] = {
 	NAMED("data", RaftView, data.state, FIELD_WORD, data_word),
 	NAMED("position", RaftView, data.position, FIELD_POSITION, NULL),
 	NAMED("provisional", RaftView, data.is_provisional, FIELD_BOOL, NULL),
+	NAMED("flushing", RaftView, data.flushing_lsn, FIELD_UINT64, NULL),
 	NAMED("data_marked", RaftView, data_mark.is_set, FIELD_BOOL, NULL),
 	NAMED("data_bound", RaftView, data_mark.bound, FIELD_POSITION, NULL),
 	FIELD(RaftView, is_restored, FIELD_UNTOLD, NULL),
@@ -664,10 +666,10 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 		{INPUT, PART(timings_fields, AT(of.input.of.timings))},
 	END_OF(of.input.of.timings)},
 	[LOG_EVENT_IN_POSITION] = {"in_position",
-		{INPUT, PART(position_fields, AT(of.input)), SPARSE(provisional_fields, AT(of.input))},
+		{INPUT, PART(position_fields, AT(of.input)), SPARSE(standby_fields, AT(of.input))},
 	END_OF(of.input.of.data)},
 	[LOG_EVENT_IN_PROMOTE] = {"in_promote",
-		{INPUT, PART(position_fields, AT(of.input)), SPARSE(provisional_fields, AT(of.input))},
+		{INPUT, PART(position_fields, AT(of.input)), SPARSE(standby_fields, AT(of.input))},
 	END_OF(of.input.of.data)},
 	[LOG_EVENT_IN_MARK_DATA] = {"in_mark_data", {INPUT}, END_OF(of.input.draw)},
 	[LOG_EVENT_IN_RENEW] = {"in_renew", {INPUT}, END_OF(of.input.draw)},
@@ -683,7 +685,7 @@ const EventShape event_shapes[LOG_EVENT_TYPES] = {
 		{INPUT, PART(request_fields, AT(of.input.of.request))},
 	END_OF(of.input.of.request)},
 	[LOG_EVENT_IN_KEEP_ALIVE] = {"in_keep_alive",
-		{INPUT, SPARSE(position_fields, AT(of.input)), SPARSE(provisional_fields, AT(of.input))},
+		{INPUT, SPARSE(position_fields, AT(of.input)), SPARSE(standby_fields, AT(of.input))},
 	END_OF(of.input.of.data)},
 
 	[LOG_EVENT_OUT_RESULT] = {"out_result", {PART(result_fields, 0)}, END_OF(of.result)},

@@ -205,6 +205,7 @@ static const char *const names[COVER_FAULTS] = {
 
 	[COVER_DATA_VOTE_WAITED] = "data: a vote waits until reports have stopped",
 	[COVER_DATA_REFUSED_UNKNOWN] = "data: refusing, does not know its own",
+	[COVER_DATA_REFUSED_FLUSHING] = "data: refusing, is still flushing",
 	[COVER_DATA_REFUSED_PRIMARY] = "data: refusing, runs as a primary",
 	[COVER_DATA_PROMOTED] = "data: promoted",
 	[COVER_DATA_PROMOTED_LATE] = "data: promoted after leadership was lost",

@@ -104,11 +104,14 @@ database_read(World *world, Host *host, RaftData *data)
 
 	data->position.timeline = data->position.lsn = 0;
 	data->is_provisional = database->is_provisional;
+	data->flushing_lsn = 0;
 	switch (database->state)
 	{
 		case DATABASE_STANDBY:
 			data->state = RAFT_DATA_STANDBY;
 			data->position = standby_position(world, database);
+			if (database->received != database->published)
+				data->flushing_lsn = wal_position(world, database->received).lsn;
 			break;
 		case DATABASE_PROMOTING:
 			data->state = RAFT_DATA_PROMOTING;

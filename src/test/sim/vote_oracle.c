@@ -513,7 +513,7 @@ oracle_note_received(World *world, Host *host, const RaftMessage *message)
 }
 
 static void
-cover_refusal(World *world, RaftRefusal refusal)
+cover_refusal(World *world, const RaftMessage *reply)
 {
 	static const Coverage items[] = {
 		[RAFT_REFUSAL_NONE] = COVER_VOTE_GRANTED,
@@ -530,7 +530,10 @@ cover_refusal(World *world, RaftRefusal refusal)
 		[RAFT_REFUSAL_MEMBERSHIP] = COVER_MEMBERSHIP_VOTE_REFUSED,
 	};
 
-	world_cover(world, items[refusal]);
+	if (reply->refusal == RAFT_REFUSAL_DATA && reply->data_state == RAFT_DATA_STANDBY)
+		world_cover(world, COVER_DATA_REFUSED_FLUSHING);
+	else
+		world_cover(world, items[reply->refusal]);
 }
 
 /* A vote counts if both have one membership, and this names the voter's incarnation. */
@@ -567,10 +570,10 @@ oracle_note_message(World *world, Host *host, const RaftMessage *message)
 			if ((message->flags & RAFT_FLAG_GRANTED) != 0)
 				world_cover(world, COVER_PRE_VOTE_GRANTED);
 			else
-				cover_refusal(world, message->refusal);
+				cover_refusal(world, message);
 			break;
 		case RAFT_MESSAGE_VOTE_REPLY:
-			cover_refusal(world, message->refusal);
+			cover_refusal(world, message);
 			if ((message->flags & RAFT_FLAG_GRANTED) == 0)
 				break;
 
