@@ -44,10 +44,16 @@ sub write_segments
 }
 
 # The nodes look once a second, and take two looks to pass a checkpoint.
-sub remove_unkept_wal
+sub remove_unkept_wal_of_primary
 {
 	$database->wait_for_heartbeats($primary, 25);
 	$database->ask($primary, 'CHECKPOINT');
+	return;
+}
+
+sub remove_unkept_wal
+{
+	remove_unkept_wal_of_primary();
 	$database->wait_for_standbys($primary);
 	$database->ask($_, 'CHECKPOINT') foreach standbys();
 	return;
@@ -188,5 +194,27 @@ ok( $database->wait_for(
 		sub { note_of_primary() !~ /no longer keeps/ },
 		'the note to end'),
 	'the note ends when the node is back');
+
+# There is no room at all if max_wal_size exceeds the disk.
+$database->wait_for_standbys($primary);
+$database->reload_with($primary, 'max_wal_size = 2000GB');
+$database->reload($_, member_wal_keep_size => '1GB') foreach $database->ids;
+my $committed = $database->current_segment;
+write_segments(3);
+$database->wait_for_standbys($primary);
+$needed  = $database->current_segment;
+@stopped = stop_walsenders();
+write_segments(3);
+remove_unkept_wal_of_primary();
+ok( $database->wait_for(
+		sub {
+			$database->ask($primary, 'CHECKPOINT');
+			!has_segment($primary, $committed);
+		},
+		"$committed to be removed"),
+	'a primary that is short of space removes WAL that a majority has');
+ok(has_segment($primary, $needed), '... but keeps what only it has');
+kill 'CONT', @stopped;
+$database->ask_primary('INSERT INTO written VALUES (4)');
 
 done_testing();

@@ -18,6 +18,7 @@
 #include "failover/retention/wal_retention.h"
 #include "failover/server/walsenders.h"
 #include "failover/slots/slot_table.h"
+#include "failover/wal/progress.h"
 #include "failover/wal/wal_files.h"
 #include "guc_values.h"
 #include "internals/control_file.h"
@@ -198,12 +199,13 @@ update_member(Member *member, const RaftPeerView *peer, const Wal *wal)
 	member->next = wal->checkpoint;
 }
 
-/* Updates what is known about each other member that has data.  Returns whether there is any such member. */
+/*
+ * Updates what is known about each other member that has data.  Returns whether there is any such member.
+ * "is_read" says that *published could be read.
+ */
 static bool
-update_members(const Wal *wal)
+update_members(const Wal *wal, const PublishedState *published, bool is_read)
 {
-	PublishedState *published = palloc(sizeof(*published));
-	bool		is_read = shared_state_read(published);
 	bool		any = false;
 
 	for (int32 id = 0; id < RAFT_MAX_NODES; id++)
@@ -245,16 +247,14 @@ first_for_members(const Wal *wal)
 }
 
 /*
- * On a primary, returns the oldest segment that is not yet flushed by a quorum, or by some voting
- * standby that is streaming, or NO_SEGMENT.  This WAL is kept even beyond
- * pg_leader.member_wal_keep_size.  Otherwise a bulk load could outrun the standbys, and all commits
- * would stop until one of them was cloned.
+ * On a primary, returns the oldest segment that is not yet flushed by some voting standby that is
+ * streaming, or NO_SEGMENT.  This WAL is kept even beyond pg_leader.member_wal_keep_size.  Otherwise
+ * a bulk load could outrun a standby, which would then have to be cloned.
  */
 static XLogSegNo
 first_for_streams(void)
 {
-	XLogRecPtr	committed = walsenders_committed();
-	XLogSegNo	first = XLogRecPtrIsInvalid(committed) ? NO_SEGMENT : segment_of(committed);
+	XLogSegNo	first = NO_SEGMENT;
 
 	for (int32 id = 0; id < members_count(); id++)
 	{
@@ -268,6 +268,31 @@ first_for_streams(void)
 			first = Min(first, segment_of(flushed));
 	}
 	return first;
+}
+
+/*
+ * Returns the oldest segment that the standbys may have to receive from this server before anything can
+ * be committed again, or NO_SEGMENT.  It is kept even on a disk that is short of space.  A full disk is cured by more space, but
+ * without this WAL no node could commit until a standby has been cloned.
+ *
+ * A standby that follows no other node may be a former primary that is about to be elected again, so it
+ * keeps such WAL too.  Its WAL does not grow meanwhile.
+ */
+static XLogSegNo
+first_for_quorum(const Wal *wal, bool is_primary, int32 leader_id)
+{
+	RaftPosition committed = {wal->timeline, walsenders_committed()};
+
+	if (!is_primary && (leader_id == RAFT_NO_NODE || leader_id == guc_node_id))
+		committed = progress_read_committed();
+	if (XLogRecPtrIsInvalid(committed.lsn) || !tliInHistory((TimeLineID) committed.timeline, wal->history))
+		return NO_SEGMENT;
+
+	/*
+	 * A standby that has stopped within a record asks for it again from its
+	 * beginning, which may be in the previous segment.
+	 */
+	return segment_of(committed.lsn - Min(committed.lsn, (uint64) wal_segment_size));
 }
 
 /* ----------
@@ -431,7 +456,10 @@ static void
 keep_wal(bool is_primary)
 {
 	Wal			wal = read_wal(is_primary);
-	bool		is_for_members = update_members(&wal) && guc_member_wal_keep_mb > 0;
+	PublishedState *published = palloc(sizeof(*published));
+	bool		is_read = shared_state_read(published);
+	bool		is_for_members = update_members(&wal, published, is_read) && guc_member_wal_keep_mb > 0;
+	XLogSegNo	for_quorum = NO_SEGMENT;
 	XLogSegNo	first = XLogArchivingActive() && unarchived != 0 ? unarchived : NO_SEGMENT;
 	const char *note = "";
 
@@ -440,7 +468,8 @@ keep_wal(bool is_primary)
 		XLogSegNo	for_members = first_for_members(&wal);
 		XLogSegNo	for_streams = is_primary ? first_for_streams() : NO_SEGMENT;
 
-		first = Min(first, Min(for_members, for_streams));
+		for_quorum = first_for_quorum(&wal, is_primary, is_read ? published->raft.leader_id : RAFT_NO_NODE);
+		first = Min(first, Min(for_members, Min(for_streams, for_quorum)));
 	}
 
 	/*
@@ -455,7 +484,13 @@ keep_wal(bool is_primary)
 		(void) set_slot(InvalidXLogRecPtr);
 	else
 	{
-		first = Max(Min(first, wal.last), Max(first_allowed, wal.oldest));
+		/*
+		 * Without a quorum for commits, the primary goes on by itself, and
+		 * its disk comes first.
+		 */
+		XLogSegNo	limit = guc_commit_quorum ? Max(Min(wal.by_space, for_quorum), wal.by_slot_limit) : first_allowed;
+
+		first = Max(Min(first, wal.last), Max(limit, wal.oldest));
 		if (!set_slot(first * wal_segment_size))
 			note = "It keeps no WAL for other nodes beyond wal_keep_size, because it has no replication slot: "
 				"the server log says why.";
