@@ -1,23 +1,28 @@
 # The promotion timeout, while a standby is being cloned and when nothing advances.
 #
 # If this broke, a leader that needs a standby's clone would resign, and cut it off,
-# each time that it takes longer than the promotion timeout.
+# each time that it takes longer than the promotion timeout; or nodes that cannot log in
+# at each other would be promoted in turn until their disks are full.
 
 use strict;
 use warnings;
 
 use FindBin;
 use lib "$FindBin::RealBin/lib";
+use List::Util qw(sum);
+use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(time);
 
-use constant TIMEOUT_S => 3;
+use constant TIMEOUT_S        => 3;
+use constant HEARTBEATS_PER_S => 10;
 local $ENV{PG_LEADER_TEST_PROMOTION_TIMEOUT} = TIMEOUT_S;
 
 my $database = PgLeader::Cluster->new(
 	sick_hosts => 1,
+	settings   => { heartbeat_interval => '100ms' },
 	conf       => "wal_keep_size = 1MB\n");
 my $leader = $database->start_database;
 my ($cloned, $third) = grep { $_ != $leader } $database->ids;
@@ -78,21 +83,42 @@ $database->start($third);
 # Now nobody can confirm the next leader's first record.
 my $primary = $database->wait_for_primary;
 my %from    = map { $_ => $database->log_size($_) } $database->ids;
-foreach my $id ($leader, $cloned)
+
+sub count_in_logs
+{
+	my ($pattern) = @_;
+
+	return sum map { $database->count_in_log($_, $pattern, $from{$_}) }
+	  $database->ids;
+}
+
+foreach my $id ($database->ids)
 {
 	lock_out($id);
 	$database->reload($id);
 }
 $database->stop('immediate', $primary);
-$database->wait_for(
-	sub {
-		grep { $database->log_of($_, $from{$_}) =~ /took no writes in time/ }
-		  $database->ids;
-	},
+$database->start($primary);
+$database->wait_for(sub { count_in_logs(qr/took no writes in time/) },
 	'a leader to resign');
 pass('a promotion without progress is timed out');
 
-# They would go on restarting in turns.
-$database->power_off($_) foreach $database->running;
+$database->wait_for(sub { count_in_logs(qr/selected new timeline/) >= 2 },
+	'another promotion');
+my ($standby) =
+  grep { !$database->count_in_log($_, qr/selected new timeline/, $from{$_}) }
+  $database->ids;
+$database->wait_for_heartbeats($standby, 3 * TIMEOUT_S * HEARTBEATS_PER_S);
+is_now(count_in_logs(qr/selected new timeline/),
+	2, 'the next leader stays, since a third promotion would be as vain');
+
+foreach my $id ($database->ids)
+{
+	$database->node($id)
+	  ->adjust_conf('postgresql.auto.conf', 'primary_conninfo', undef);
+	$database->reload($id);
+}
+$database->ask_primary('INSERT INTO written VALUES (2)');
+pass('writes resume when the standbys can log in again');
 
 done_testing();

@@ -691,7 +691,7 @@ start_node(uint64 session)
 	if (guc_failover)
 	{
 		config.database = GetSystemIdentifier();
-		config.waits_for_standbys = true;
+		config.waits_for_standbys = config.limits_promotions = true;
 		config.cold_start_wait_ns = COLD_START_WAIT_NS;
 	}
 

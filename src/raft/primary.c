@@ -196,6 +196,8 @@ primary_note_leader(RaftNode *node, const RaftMessage *heartbeat)
 	node->term_leader = heartbeat->from;
 	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
 		node->was_in_transfer = false;
+	if (heartbeat->data_state == RAFT_DATA_PROMOTING || heartbeat->data_state == RAFT_DATA_PRIMARY)
+		node->saw_vain_promotion = heartbeat->data_state == RAFT_DATA_PROMOTING;
 	cold_start_end(node);
 	if (!mark->is_set || node->is_data_leaving ||
 		raft_is_known(&mark->bound) || !raft_is_known(&heartbeat->position))
@@ -475,9 +477,27 @@ primary_deadline(const RaftNode *node)
 }
 
 /*
- * Is this leader promoted, lacking only standbys for its first commit, and
- * without a successor?  Then resigning would not help, and its restart would
- * only cut off the standbys that are copying from it.
+ * Might another leader find the standbys that this one lacks?
+ *
+ * Each promotion leaves a timeline and a WAL segment that no checkpoint removes while nothing is
+ * written, so promotions that go on for ever fill the disks.  If two leaders in a row find no
+ * standbys, the cause lies with the standbys.  And if the others cannot elect without this node, it
+ * would be elected again after its restart, since it has the latest timeline.
+ */
+static bool
+is_worth_another_promotion(const RaftNode *node)
+{
+	static const RaftPosition nothing = {0, 0};
+
+	if (!node->config.limits_promotions)
+		return succession_first(node) != RAFT_NO_NODE;
+	return !node->saw_vain_promotion && raft_is_replaceable(node, &nothing);
+}
+
+/*
+ * Is this leader promoted, lacking only standbys for its first commit, while no other would fare
+ * better?  Then resigning would not help, and its restart would only cut off the standbys that are
+ * copying from it.
  */
 static bool
 can_only_wait(const RaftNode *node)
@@ -485,7 +505,7 @@ can_only_wait(const RaftNode *node)
 	int32_t		copies = 0;
 
 	if (!node->config.waits_for_standbys || node->data.position.timeline != node->wanted.term ||
-		succession_first(node) != RAFT_NO_NODE)
+		is_worth_another_promotion(node))
 		return false;
 	for (int32_t i = 0; i < node->config.node_count; i++)
 	{
@@ -501,7 +521,7 @@ can_only_wait(const RaftNode *node)
 /*
  * Makes a leader resign if it has not become writable in time, since it keeps other nodes from
  * accepting writes.  It then comes last in the order of successors, and delays its next campaign.
- * A leader that only lacks standbys, and has no successor, gets more time instead.
+ * A leader that only lacks standbys, as any other would, gets more time instead.
  */
 void
 primary_expire(RaftNode *node)

@@ -417,8 +417,8 @@ typedef struct RaftConfig
 	uint8_t		proves_streams;
 
 	/*
-	 * The next two apply with failover.  They are zero when the algorithm log
-	 * of a version without these rules is replayed.
+	 * The next three apply with failover.  They are zero when the algorithm
+	 * log of a version without these rules is replayed.
 	 */
 
 	/*
@@ -426,6 +426,12 @@ typedef struct RaftConfig
 	 * has a successor.
 	 */
 	bool		waits_for_standbys;
+
+	/*
+	 * Nor does it resign if the others could not elect that successor, or if
+	 * the previous promotion has failed too.
+	 */
+	bool		limits_promotions;
 
 	uint64_t	cold_start_wait_ns; /* how long a node that has just started
 									 * waits for one with newer data */

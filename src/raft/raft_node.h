@@ -311,6 +311,8 @@ struct RaftNode
 	RaftMessage waiting;
 	uint64_t	writable_by_ns; /* a leader resigns unless it accepts writes
 								 * by then */
+	bool		saw_vain_promotion; /* the last promoted leader that this node
+									 * has heard accepted no writes */
 	bool		was_in_transfer;	/* has made or received a transfer since
 									 * it last heard a primary */
 	bool		is_data_leaving;	/* MARK_DATA was fed since raft_init() */

@@ -282,7 +282,7 @@ core_start_standby(Core *core, int32_t node_count, uint64_t term,
 	core_init(core, 0, node_count, core_record(RAFT_MEMBER, term, 0));
 	core->config.failover = true;
 	core->config.promotion_timeout_ns = SECONDS(30);
-	core->config.waits_for_standbys = true;
+	core->config.waits_for_standbys = core->config.limits_promotions = true;
 	core_boot(core, true);
 	assert_int_equal(core_tell_data(core, RAFT_DATA_STANDBY, timeline, lsn), RAFT_OK);
 	core_meet_peers(core);

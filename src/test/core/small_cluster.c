@@ -491,7 +491,7 @@ small_create(int32_t members, unsigned witnesses)
 		node->config.node_count = i < members ? members : 0;
 		node->config.session = UINT64_C(1000) * (uint64_t) (i + 1);
 		node->config.timings = timings;
-		node->config.failover = node->config.waits_for_standbys = true;
+		node->config.failover = node->config.waits_for_standbys = node->config.limits_promotions = true;
 		node->config.promotion_timeout_ns = 10000 * SMALL_MS;
 		node->config.tolerates_delays = true;
 		node->config.is_witness = (witnesses & SMALL_BIT(i)) != 0;

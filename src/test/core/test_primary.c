@@ -171,8 +171,51 @@ test_leader_without_successor_waits_for_standbys(void **state)
 
 	start_promoted(&core, 3);
 	core_hear_standbys(&core, 3 * core.config.promotion_timeout_ns - SECONDS(1), 1, &marked);
-	core_hear_standbys(&core, MS(800), 1, &stuck);
+
+	/* That standby alone could not be elected. */
+	core_hear_standbys(&core, 50 * core.config.promotion_timeout_ns, 1, &stuck);
+	core_hear_standbys(&core, MS(800), 2, &stuck);
 	assert_int_equal(core_view(&core).role, RAFT_LEADER);
+	core_run_until(&core, core.now_ns + MS(300));
+	assert_int_equal(core_view(&core).role_reason, RAFT_REASON_NOT_WRITABLE);
+	core_free(&core);
+}
+
+/* Starts a promoted leader whose predecessor was promoted, and was last heard in that state. */
+static void
+succeed(Core *core, RaftDataState last_state)
+{
+	const RaftDataState states[] = {RAFT_DATA_PROMOTING, last_state};
+
+	core_start_standby(core, 3, 5, 3, 100);
+	for (int i = 0; i < 2; i++)
+	{
+		RaftMessage heartbeat = core_heartbeat_message(core, 2, 5, 1 + (uint64_t) i);
+
+		heartbeat.data_state = states[i];
+		heartbeat.position = core_position(5, 101);
+		core_receive(core, &heartbeat);
+	}
+	core_lead(core);
+	assert_int_equal(core_promote(core), RAFT_OK);
+	assert_int_equal(core_tell_data(core, RAFT_DATA_PROMOTING, 6, 101), RAFT_OK);
+}
+
+/* No standby can stream from anybody.  Each further promotion would cost a timeline and a segment. */
+static void
+test_vain_promotion_is_repeated_only_once(void **state)
+{
+	const RaftData stuck = {.state = RAFT_DATA_STANDBY,.position = {3, 100}};
+	Core		core;
+
+	(void) state;
+	succeed(&core, RAFT_DATA_PROMOTING);
+	core_hear_standbys(&core, 50 * core.config.promotion_timeout_ns, 2, &stuck);
+	assert_int_equal(core_view(&core).role, RAFT_LEADER);
+	core_free(&core);
+
+	succeed(&core, RAFT_DATA_PRIMARY);
+	core_hear_standbys(&core, core.config.promotion_timeout_ns - MS(200), 2, &stuck);
 	core_run_until(&core, core.now_ns + MS(300));
 	assert_int_equal(core_view(&core).role_reason, RAFT_REASON_NOT_WRITABLE);
 	core_free(&core);
@@ -696,6 +739,7 @@ main(void)
 		cmocka_unit_test(test_unwritable_leader_resigns_and_goes_last),
 		cmocka_unit_test(test_progress_restarts_the_promotion_timeout),
 		cmocka_unit_test(test_leader_without_successor_waits_for_standbys),
+		cmocka_unit_test(test_vain_promotion_is_repeated_only_once),
 		cmocka_unit_test(test_stuck_leader_resigns_without_successor),
 		cmocka_unit_test(test_writable_leader_stays),
 		cmocka_unit_test(test_lapsed_primary_gives_up_for_a_vote),

@@ -86,7 +86,7 @@ host_start(World *world, Host *host)
 	host->config.promotion_timeout_ns = world_timeout_ns(world) / 100 *
 		(uint64_t) world->options.promotion_limit_percent;
 	host->config.tolerates_delays = world->options.tolerates_delays != 0;
-	host->config.waits_for_standbys = true;
+	host->config.waits_for_standbys = host->config.limits_promotions = true;
 	host->config.cold_start_wait_ns = SIM_COLD_START_TIMEOUTS * world_timeout_ns(world);
 	host->wire.fingerprint = wire_fingerprint(count, "sim");
 	host->wire.name_fingerprint = wire_fingerprint(0, "sim");
