@@ -225,12 +225,10 @@ ctl_draft_discard(Run *run)
 	};
 	CtlLocal   *local = run->local;
 	const char *mark = ctl_local_data_file(local, DRAFT_MARK);
-	const char *last_start;
 
 	if (!ctl_file_exists(mark))
 		return;
-	last_start = ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL);
-	if (last_start && last_start[0] != '\0' && !strstr(last_start, "\"" CTL_NO_TCP_OPTION "\""))
+	if (!ctl_run_rules_may_discard(ctl_file_read(ctl_local_data_file(local, "postmaster.opts"), NULL)))
 		ctl_fail(psprintf("the unfinished database in \"%s\" has been started by other means", local->data_directory),
 				 "It may have data that is needed.", "Save that, and empty the volume.");
 	ctl_say("removing the unfinished database");

@@ -133,26 +133,25 @@ has_data_elsewhere(const Run *run)
 
 /*
  * Records in run->volume what this node's storage holds, and opens the UDP
- * socket on which starting nodes ask each other about that.  A node without
- * data is still bound to its cluster if its node directory, which holds its
- * secrets and its state, shows that, since that directory outlasts a data
- * directory that is lost or not mounted.
+ * socket on which starting nodes ask each other about that.
  */
 void
 ctl_roll_call_open(Run *run)
 {
 	const CtlLocal *local = run->local;
+	RunVolumeFacts facts = {
+		.has_draft = run->has_draft,
+		.has_files = !ctl_new_data_has_room(local),
+		.is_half_replaced = ctl_new_data_is_interrupted(local),
+		.has_join_file = ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)),
+		.has_state = ctl_file_exists(ctl_local_node_file(local, NODE_STATE))
+	};
 
+	/* The search warns of what it finds, so make it only if it matters. */
+	facts.has_data_elsewhere = !facts.has_draft && !facts.has_files && !facts.is_half_replaced &&
+		has_data_elsewhere(run);
+	run->volume = ctl_run_rules_volume(&facts);
 	run->pledge = ctl_file_read(ctl_local_node_file(local, RUN_PLEDGE_FILE), NULL);
-	if (run->has_draft)
-		run->volume = ANSWER_PLEDGED;
-	else if (!ctl_new_data_has_room(local) || ctl_new_data_is_interrupted(local) || has_data_elsewhere(run))
-		run->volume = ANSWER_HAS_DATA;
-	else if (ctl_file_exists(ctl_local_node_file(local, NODE_JOIN_FILE)) ||
-			 ctl_file_exists(ctl_local_node_file(local, NODE_STATE)))
-		run->volume = ANSWER_BOUND;
-	else
-		run->volume = ANSWER_EMPTY;
 	run->socket = ctl_address_bind(run->self->host, run->self->port + 1, true);
 }
 
@@ -169,20 +168,6 @@ own_creation(const Run *run)
 	return run->pledge && strcmp(run->pledge, PLEDGE_MEMBER) != 0 ? run->pledge : NOTHING;
 }
 
-/*
- * Returns what this node answers when asked whether its storage is empty.
- * "creation" is the ID of an attempt to create a cluster.  An empty node that
- * has durably agreed to such an attempt (a "pledge") is ANSWER_PLEDGED for
- * that one, and ANSWER_BOUND for any other.
- */
-static RunAnswer
-judge_volume(const Run *run, const char *creation)
-{
-	if (run->volume != ANSWER_EMPTY || !run->pledge)
-		return run->volume;
-	return strcmp(run->pledge, creation) == 0 ? ANSWER_PLEDGED : ANSWER_BOUND;
-}
-
 void
 ctl_roll_call_begin(Run *run)
 {
@@ -190,7 +175,7 @@ ctl_roll_call_begin(Run *run)
 	run->round = ctl_hex_random();
 	for (int i = 0; i < run->count; i++)
 		run->nodes[i].answer = ANSWER_NONE;
-	run->self->answer = judge_volume(run, own_creation(run));
+	run->self->answer = ctl_run_rules_answer(run->volume, run->pledge, own_creation(run));
 }
 
 void
@@ -216,7 +201,8 @@ ctl_roll_call_ask(const Run *run)
 static RunAnswer
 answer_question(Run *run, char *const *fields)
 {
-	RunAnswer	answer = judge_volume(run, run->creation ? run->creation : fields[FIELD_ABOUT]);
+	RunAnswer	answer = ctl_run_rules_answer(run->volume, run->pledge,
+											  run->creation ? run->creation : fields[FIELD_ABOUT]);
 
 	if (answer != ANSWER_EMPTY || strcmp(fields[FIELD_TOKEN], run->self->token) != 0)
 		return answer;
@@ -283,7 +269,7 @@ ctl_roll_call_obstacles(const Run *run)
 	initPQExpBuffer(&text);
 	for (const RunNode *node = run->nodes; node < run->nodes + run->count; node++)
 	{
-		if (node->answer < (run->has_draft ? ANSWER_PLEDGED : ANSWER_EMPTY))
+		if (ctl_run_rules_is_obstacle(node->answer, run->has_draft))
 			appendPQExpBuffer(&text, "%s%s %s", text.len > 0 ? "; " : "", node == run->self ? "this node" : node->name,
 							  node == run->nodes && node->answer == ANSWER_NONE && run->self->answer >= ANSWER_EMPTY ?
 							  "does not answer, or is busy with the creation" : answers[node->answer].meaning);

@@ -33,6 +33,7 @@
 #ifndef CTL_RUN_H
 #define CTL_RUN_H
 
+#include "bin/run/rules.h"
 #include "bin/setup/setup.h"
 #include "common/server_files.h"
 
@@ -44,19 +45,6 @@
 #define RUN_OPTIONS_FILE	"run.options"
 #define RUN_PLEDGE_FILE		"run.pledge"
 #define PLEDGE_MEMBER		"member"
-
-/* What a node answers in a roll call about its volume. */
-typedef enum RunAnswer
-{
-	ANSWER_NONE,
-	ANSWER_FOREIGN,				/* signed with another secret or list of nodes */
-	ANSWER_HAS_DATA,
-	ANSWER_BOUND,				/* no data, but bound to a cluster or to
-								 * another creation */
-	ANSWER_EMPTY,
-	ANSWER_PLEDGED				/* has agreed to the creation that was asked
-								 * about */
-} RunAnswer;
 
 /* One entry of PG_LEADER_NODES. */
 typedef struct RunNode

@@ -19,6 +19,7 @@
 #include "bin/server/postmaster.h"
 #include "bin/setup/former_data.h"
 #include "bin/setup/held_wal.h"
+#include "bin/setup/rules.h"
 #include "common/database_walk.h"
 #include "common/file_utils.h"
 #include "common/mount_point.h"
@@ -35,21 +36,15 @@
  * ----------
  */
 
-/* Returns whether something is mounted at "path" itself.  A link to a mount point can be moved like any file. */
-static bool
-is_mount_point(const char *path)
+/* A link to a mount point does not count as one, since it can be moved like any file. */
+static DirectoryFacts
+examine(const char *path)
 {
-	return !ctl_file_read_link(path) && mount_point_is(path);
-}
+	DirectoryFacts facts = {.is_link = ctl_file_read_link(path) != NULL};
 
-/*
- * Returns whether a directory could be renamed in place: it is no mount point or link, and its parent is
- * writable.
- */
-static bool
-has_room_beside(const char *path)
-{
-	return !is_mount_point(path) && !ctl_file_read_link(path) && access(ctl_path_parent(path), W_OK) == 0;
+	facts.is_mount_point = !facts.is_link && mount_point_is(path);
+	facts.has_writable_parent = access(ctl_path_parent(path), W_OK) == 0;
+	return facts;
 }
 
 char *
@@ -87,8 +82,8 @@ ctl_former_data_plan(const CtlLocal *local, const char *state_directory)
 	char		suffix[32];
 
 	ctl_held_wal_check(local);
-	if (!has_room_beside(local->data_directory) || is_mount_point(ctl_local_data_file(local, "pg_wal")) ||
-		path_is_prefix_of_path(local->data_directory, local->node_directory))
+	if (!ctl_rules_may_set_aside(examine(local->data_directory), examine(ctl_local_data_file(local, "pg_wal")),
+								 path_is_prefix_of_path(local->data_directory, local->node_directory)))
 		ctl_fail(psprintf("cannot rename data directory \"%s\"", local->data_directory),
 				 "It or its pg_wal is a mount point, or it holds the node directory, or its parent is not writable.",
 				 "For a member, use \"pg_leaderctl reinit\".  "
@@ -190,7 +185,7 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 	if (tablespaces > 1)
 		ctl_fail(psprintf("\"%s\" holds tablespaces of several versions of PostgreSQL", target), NULL,
 				 "Choose another directory with --tablespace-mapping.");
-	place = has_room_beside(target) && !has_other_files ?
+	place = ctl_rules_may_rename(examine(target)) && !has_other_files ?
 		target : ctl_path(target, strrchr(link, '/') ? strrchr(link, '/') + 1 : link);
 	if (place != target && ctl_directory_list(place)[0])
 		pg_fatal("directory \"%s\" is not empty", place);

@@ -13,6 +13,7 @@
 #include "bin/server/plan.h"
 #include "bin/setup/former_servers.h"
 #include "bin/setup/found_data.h"
+#include "bin/setup/rules.h"
 #include "common/shared_config.h"
 
 #define HOOK_SETTING	"pg_leader.on_leader_change"
@@ -125,19 +126,18 @@ static const char *
 find_harm(const CtlSetup *setup, const CtlFormerServers *servers, const char **options)
 {
 	const CtlEditor *editor = ctl_local_editor(setup->local);
-	bool		archives = inherits_archive(setup, editor);
-	bool		cleans_up = inherits_command(setup, editor, CLEANUP_SETTING);
-	bool		runs_hook = inherits_command(setup, editor, HOOK_SETTING);
-	bool		subscribes = servers->has_subscriptions && ctl_editor_get_integer(editor, WORKERS_SETTING, 1) > 0;
+	const RecoveryHarmFacts facts = {
+		.archives = inherits_archive(setup, editor),
+		.cleans_up = inherits_command(setup, editor, CLEANUP_SETTING),
+		.runs_hook = inherits_command(setup, editor, HOOK_SETTING),
+		.subscribes = servers->has_subscriptions && ctl_editor_get_integer(editor, WORKERS_SETTING, 1) > 0
+	};
 
-	*options = psprintf("%s%s%s%s", archives ? " --set=archive_mode=off" : "",
-						cleans_up ? " --set=" CLEANUP_SETTING "=" : "",
-						runs_hook ? " --set=" HOOK_SETTING "=" : "",
-						subscribes ? " --set=" WORKERS_SETTING "=0" : "");
-	return archives ? "The new cluster would write into its archive." :
-		cleans_up ? "The new cluster would remove files from its archive." :
-		runs_hook ? "The new cluster would run its " HOOK_SETTING "." :
-		subscribes ? "The new cluster would take changes away from its subscriptions." : NULL;
+	*options = psprintf("%s%s%s%s", facts.archives ? " --set=archive_mode=off" : "",
+						facts.cleans_up ? " --set=" CLEANUP_SETTING "=" : "",
+						facts.runs_hook ? " --set=" HOOK_SETTING "=" : "",
+						facts.subscribes ? " --set=" WORKERS_SETTING "=0" : "");
+	return ctl_rules_recovery_harm(&facts);
 }
 
 /*

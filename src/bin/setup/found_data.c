@@ -73,83 +73,46 @@ parse_lsn(const char *text)
 	return history_take_lsn(&text, &lsn) ? lsn : 0;
 }
 
-/* Returns the position at which a timeline ends according to a history file, or 0 if the file does not list it. */
-static uint64
-switch_point(const char *history, uint32 timeline)
-{
-	HistoryLine line;
-
-	while (history_next_line(&history, &line))
-	{
-		if (line.is_valid && line.timeline == timeline)
-			return line.end;
-	}
-	return 0;
-}
-
-/* Returns the local history file of a timeline, or an empty string if there is none. */
-static const char *
+static JoinHistory
 read_history(const CtlLocal *local, uint32 timeline)
 {
 	const char *text = ctl_file_read(ctl_local_data_file(local, psprintf("pg_wal/%08X.history", timeline)), NULL);
+	JoinHistory history = {timeline, text ? text : ""};
 
-	return text ? text : "";
+	return history;
 }
 
-/*
- * Returns whether each ancestor of the local timeline ends at the same position in the primary's history.
- * Equal timeline IDs do not prove that, as the same ID may have been given to another timeline that began
- * elsewhere.
- */
-static bool
-has_same_ancestors(const CtlLocal *local, const CtlPrimary *primary, uint32 timeline)
+static uint32
+read_timeline(const CtlLocal *local, const char *label)
 {
-	const char *history = read_history(local, timeline);
-	HistoryLine line;
-
-	while (history_next_line(&history, &line))
-	{
-		if (!line.is_valid || line.end != switch_point(primary->history, line.timeline))
-			return false;
-	}
-	return true;
-}
-
-/*
- * Returns whether the WAL that the local standby has replayed, according to its control file, is part of the
- * primary's history.  The control file lags behind replay.  If only later WAL has diverged, the server is
- * rewound after it has joined.
- */
-static bool
-is_ancestor(const CtlLocal *local, const CtlPrimary *primary)
-{
-	uint32		checkpoint_timeline =
-	(uint32) strtoul(ctl_installation_read_control(local, "Latest checkpoint's TimeLineID"), NULL, 10);
-	uint32		timeline = (uint32) strtoul(ctl_installation_read_control(local, "Min recovery ending loc's timeline"),
-											NULL, 10);
-	uint64		checkpoint = parse_lsn(ctl_installation_read_control(local, "Latest checkpoint location"));
-	uint64		end = parse_lsn(ctl_installation_read_control(local, "Minimum recovery ending location"));
-
-	timeline = Max(timeline, checkpoint_timeline);
-	return has_same_ancestors(local, primary, timeline) &&
-		(timeline == primary->timeline || Max(end, checkpoint + 1) <= switch_point(primary->history, timeline));
+	return (uint32) strtoul(ctl_installation_read_control(local, label), NULL, 10);
 }
 
 /* Fails unless the local data is a standby that can follow the primary, and that replays without a delay. */
 static void
 check_standby(const CtlLocal *local, const CtlPrimary *primary)
 {
-	const CtlEditor *editor = ctl_local_editor(local);
+	uint32		of_checkpoint = read_timeline(local, "Latest checkpoint's TimeLineID");
+	uint32		of_replay = read_timeline(local, "Min recovery ending loc's timeline");
+	const JoinStandbyFacts facts = {
+		.has_signal = ctl_file_exists(ctl_local_data_file(local, "standby.signal")),
+		.has_backup_label = ctl_file_exists(ctl_local_data_file(local, "backup_label")),
+		.state = ctl_installation_read_control(local, "Database cluster state"),
+		.checkpoint = parse_lsn(ctl_installation_read_control(local, "Latest checkpoint location")),
+		.min_recovery_point = parse_lsn(ctl_installation_read_control(local, "Minimum recovery ending location")),
+		.own = read_history(local, Max(of_checkpoint, of_replay)),
+		.of_primary = {primary->timeline, primary->history},
+		.is_delayed = ctl_editor_get_integer(ctl_local_editor(local), "recovery_min_apply_delay", 0) != 0
+	};
+	JoinRefusal refusal = ctl_join_rules_standby(&facts);
 
-	if (!ctl_file_exists(ctl_local_data_file(local, "standby.signal")) ||
-		(!ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		 !strstr(ctl_installation_read_control(local, "Database cluster state"), "recovery")))
+	if (refusal == JOIN_NO_STANDBY)
 		ctl_fail(psprintf("\"%s\" holds a copy of this database that is not a standby", local->data_directory),
 				 "It may have commits that the cluster lacks.", REPLACE_HINT);
-	if (!is_ancestor(local, primary))
+	if (refusal == JOIN_DIVERGED)
 		ctl_fail(psprintf("the standby in \"%s\" has diverged from the cluster", local->data_directory),
 				 "It has replayed WAL that is not in the primary's history.", REPLACE_HINT);
-	if (ctl_editor_get_integer(editor, "recovery_min_apply_delay", 0) != 0)
+	if (refusal == JOIN_DELAYED)
 		ctl_fail("this standby is delayed", "A node replays all WAL at once.",
 				 "Remove recovery_min_apply_delay first.");
 }
@@ -278,116 +241,77 @@ ctl_found_only_replicas(const char *directory)
 	return true;
 }
 
-/*
- * Returns whether the local data belongs to the primary's cluster, or to one that this cluster has replaced
- * when it was formed by "init --force".  OWNER_FILE has the ID of the cluster, two numbers that identify the
- * file, and the IDs of the replaced clusters; primary->owner is the primary's copy.  A node of a cluster with
- * a fixed pg_leader.cluster has no such file, and is accepted.
- */
-static bool
-is_of_cluster(const CtlLocal *local, const CtlPrimary *primary)
-{
-	const char *own = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL);
-	char	   *rest = pg_strdup(primary->owner);
-
-	for (int place = 0; own && rest; place++)
-	{
-		if (strtou64(strsep(&rest, " "), NULL, 10) == strtou64(own, NULL, 10) && place != 1 && place != 2)
-			return true;
-	}
-	return !own;
-}
-
-/*
- * Fails if the data of a former node may contain WAL of another cluster.  If "init --force" has formed a new
- * cluster from each of two surviving nodes, they can get the same timeline from the same position on, and then
- * neither the server nor pg_rewind could tell their WAL apart.  Also, a cluster that was replaced in that way
- * may have gone on running.
- */
+/* Fails if the data of a former node may contain WAL of another cluster. */
 static void
-check_former_node(const CtlLocal *local, const CtlPrimary *primary)
-{
-	const char *record = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
-	uint32		timeline = (uint32) strtoul(record ? record : "", NULL, 10);
-	bool		is_in_history = timeline == primary->timeline || switch_point(primary->history, timeline) != 0;
-
-	if (!is_of_cluster(local, primary))
-		ctl_fail(psprintf("the data in \"%s\" may be from another forced cluster", local->data_directory),
-				 "Its cluster is neither the primary's, nor one that the primary has recorded as replaced.",
-				 REPLACE_HINT);
-	if (timeline > primary->timeline || (is_in_history && !has_same_ancestors(local, primary, timeline)))
-		ctl_fail(psprintf("the data in \"%s\" has gone on in a former cluster", local->data_directory),
-				 psprintf("It has reached timeline %u, whose WAL is not the primary's.", timeline), REPLACE_HINT);
-}
-
-/*
- * Fails unless the data of a node that is not a member comes from this very cluster, as the cluster's shared
- * secret shows.  The cluster IDs do not suffice: a cluster that was made from a backup also records its source
- * as replaced, but has another secret.  If the secret is lost, the data must be a standby's, or the node must
- * take an existing member's place.
- */
-static void
-check_same_cluster(const CtlSetup *setup, const CtlPrimary *primary)
+check_former_node(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 {
 	const CtlLocal *local = setup->local;
 	const CtlJoinFile *file = setup->file;
+	const char *record = ctl_file_read(ctl_local_data_file(local, TIMELINE_FILE), NULL);
 	const char *path = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
 	size_t		length = 0;
-	const char *secret = path[0] != '\0' ? ctl_file_read(ctl_local_data_file(local, path), &length) : NULL;
+	const char *secret = is_member || path[0] == '\0' ? NULL :
+	ctl_file_read(ctl_local_data_file(local, path), &length);
+	const JoinNodeFacts facts = {
+		.owner = ctl_file_read(ctl_local_data_file(local, OWNER_FILE), NULL),
+		.primarys_owner = primary->owner,
+		.own = read_history(local, (uint32) strtoul(record ? record : "", NULL, 10)),
+		.of_primary = {primary->timeline, primary->history},
+		.is_member = is_member,
+		.replaces_member = setup->node_id >= 0,
+		.has_secret = secret != NULL,
+		.has_same_secret = secret && length == file->secret_length && memcmp(secret, file->secret, length) == 0
+	};
+	JoinRefusal refusal = ctl_join_rules_former_node(&facts);
 
-	if (!secret && setup->node_id < 0)
-		check_standby(local, primary);
-	if (secret && (length != file->secret_length || memcmp(secret, file->secret, length) != 0))
+	if (refusal == JOIN_OTHER_FORCE)
+		ctl_fail(psprintf("the data in \"%s\" may be from another forced cluster", local->data_directory),
+				 "Its cluster is neither the primary's, nor one that the primary has recorded as replaced.",
+				 REPLACE_HINT);
+	if (refusal == JOIN_FORMER_CLUSTER)
+		ctl_fail(psprintf("the data in \"%s\" has gone on in a former cluster", local->data_directory),
+				 psprintf("It has reached timeline %u, whose WAL is not the primary's.", facts.own.timeline),
+				 REPLACE_HINT);
+	if (refusal == JOIN_OTHER_SECRET)
 		ctl_fail(psprintf("the data in \"%s\" may be from another cluster", local->data_directory),
 				 "Its secret is not that of the join file, and it may have commits that this cluster lacks.",
 				 REPLACE_HINT);
+	if (refusal == JOIN_ONLY_AS_STANDBY)
+		check_standby(local, primary);
 }
 
 FoundData
 ctl_found_data(const CtlSetup *setup, const CtlPrimary *primary, bool is_member)
 {
 	const CtlLocal *local = setup->local;
-	const CtlEditor *editor = ctl_local_editor(local);
-	bool		is_same;
+	JoinDataFacts facts = {
+		.is_empty = ctl_new_data_has_room(local),
+		.is_fresh = ctl_new_data_is_fresh(local),
+		.has_version = ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")),
+		.is_same_database = ctl_found_same_database(local, primary),
+		.replaces_data = setup->options->replace_data,
+		.is_witness = setup->is_witness,
+		.was_witness = ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false),
+		.has_node_id = ctl_identity_node_id(local) >= 0,
+		.has_backup_label = ctl_file_exists(ctl_local_data_file(local, "backup_label")),
+		.has_timeline_file = ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE))
+	};
+	FoundData	data;
 
-	if (ctl_new_data_has_room(local) && !ctl_new_data_is_fresh(local))
-		return DATA_NONE;
-	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+	/* This look fails on damaged data, so take it only if it matters. */
+	facts.is_unused = ctl_join_rules_data(&facts) > DATA_UNUSED && is_unused(local);
+	data = ctl_join_rules_data(&facts);
+	if (data == DATA_NO_DATABASE)
 		ctl_fail(psprintf("directory \"%s\" is neither empty nor a data directory", local->data_directory),
 				 psprintf("It has no PG_VERSION, but holds \"%s\".", ctl_directory_list(local->data_directory)[0]),
 				 "If its contents are not needed, stop any server that uses it, and empty it.  "
 				 "Otherwise name another directory with -D.");
-	is_same = ctl_found_same_database(local, primary);
-	if (ctl_new_data_is_fresh(local) && is_same != setup->is_witness)
-		return DATA_FRESH;
-	if (setup->options->replace_data)
-		return DATA_REPLACED;
-
-	/*
-	 * Data in which no user has created anything can be replaced whatever its
-	 * system identifier is.  Hosts made from one image even have the same
-	 * one.
-	 */
-	if (is_unused(local))
-		return DATA_UNUSED;
-	if (setup->is_witness && ctl_editor_get_boolean(editor, "pg_leader.witness", false))
-		return DATA_NODE;
-	if (setup->is_witness || !is_same)
-		ctl_fail(psprintf(is_same ? "\"%s\" holds the cluster's data, which a witness does not have" :
+	if (data == DATA_UNFIT)
+		ctl_fail(psprintf(facts.is_same_database ? "\"%s\" holds the cluster's data, which a witness does not have" :
 						  "\"%s\" holds another database", local->data_directory), NULL, REPLACE_HINT);
-
-	/*
-	 * Check whether this data has run as a node.  The configuration alone
-	 * does not show that, since an ordinary base backup of a node has it too.
-	 */
-	if (ctl_identity_node_id(local) >= 0 && !ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)))
-	{
-		check_former_node(local, primary);
-		if (!is_member)
-			check_same_cluster(setup, primary);
-		return DATA_NODE;
-	}
-	check_standby(local, primary);
-	return DATA_STANDBY;
+	if (data == DATA_NODE && !setup->is_witness)
+		check_former_node(setup, primary, is_member);
+	if (data == DATA_STANDBY)
+		check_standby(local, primary);
+	return data;
 }

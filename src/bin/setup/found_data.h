@@ -12,19 +12,8 @@
 #define PG_LEADER_FOUND_DATA_H
 
 #include "bin/server/primary.h"
+#include "bin/setup/join_rules.h"
 #include "bin/setup/setup.h"
-
-/* What "join" has found in the data directory. */
-typedef enum FoundData
-{
-	DATA_NONE,
-	DATA_FRESH,					/* new data that an interrupted run has made */
-	DATA_UNUSED,				/* a database as initdb has left it */
-	DATA_REPLACED,				/* any data, as --replace-data was given */
-	DATA_STANDBY,				/* a standby of this cluster that can follow
-								 * it */
-	DATA_NODE					/* data on which pg_leader has run */
-} FoundData;
 
 typedef enum FoundState
 {

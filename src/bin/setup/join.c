@@ -13,7 +13,6 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "bin/cluster/verdict.h"
 #include "bin/lib/address.h"
 #include "bin/lib/files.h"
 #include "bin/lib/path.h"
@@ -27,17 +26,13 @@
 #include "bin/server/plan.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/primary.h"
-#include "bin/server/superuser.h"
 #include "bin/server/tls.h"
 #include "bin/setup/clone_plan.h"
 #include "bin/setup/commands.h"
-#include "bin/setup/found_data.h"
-#include "bin/setup/held_wal.h"
 #include "bin/setup/http_address.h"
 #include "bin/setup/inherit.h"
-#include "bin/setup/lost_node.h"
+#include "bin/setup/join.h"
 #include "bin/setup/name.h"
-#include "bin/setup/new_data.h"
 #include "bin/setup/patroni.h"
 #include "bin/setup/recovery.h"
 #include "bin/setup/setup.h"
@@ -55,31 +50,6 @@
  */
 #define FORMER_SLOT_FILE	"former_slot"
 
-#define NODES_QUERY \
-"SELECT n.*, p.reachable FROM pg_leader_nodes n JOIN pg_leader_peers p USING (node_id)"
-
-#define LISTEN_INTERVAL_US	100000
-
-typedef struct Join
-{
-	CtlSetup   *setup;
-	CtlPrimary *primary;
-	const char *role;			/* the role that the node is to have */
-	bool		keeps_role;		/* a member keeps its role, whatever --role
-								 * says */
-	int			replaced_id;	/* the node to replace, or -1 */
-	FoundData	data;
-	CtlNewData	new_data;
-	const PGresult *node;		/* this node's row of NODES_QUERY; it has no
-								 * rows if the node is new */
-	bool		keeps_state;	/* the node keeps its state file, and so its
-								 * vote */
-	int			udp_socket;		/* holds the node's UDP port; -1 while the
-								 * server has that */
-	PGconn	   *superuser;		/* a connection to the local server, or NULL */
-	bool		awaits_third;
-} Join;
-
 static bool
 needs_new_data(const Join *join)
 {
@@ -94,249 +64,6 @@ static bool
 is_clone(const Join *join)
 {
 	return !join->setup->is_witness && (needs_new_data(join) || join->data == DATA_FRESH);
-}
-
-static PGresult *
-find_node(const Join *join, int node_id)
-{
-	return ctl_sql(join->primary->connection, NODES_QUERY " WHERE node_id = $1::integer", psprintf("%d", node_id),
-				   NULL);
-}
-
-/* ----------
- * Checks
- * ----------
- */
-
-/*
- * Returns whether the node in a row of NODES_QUERY is running now.  A node counts as reachable for some seconds
- * after its last message, so this waits until the primary either gets a further message from it, or no longer
- * counts it as reachable.
- */
-static bool
-is_running(const Join *join, const PGresult *node)
-{
-	const PGresult *peer = node;
-	const char *first = NULL;
-
-	while (ctl_sql_is(peer, "reachable"))
-	{
-		if (first != NULL)
-			pg_usleep(LISTEN_INTERVAL_US);
-		peer = ctl_sql(join->primary->connection,
-					   "SELECT reachable, is_self, messages_received FROM pg_leader_peers WHERE node_id = $1::integer",
-					   ctl_sql_text(node, "node_id"), NULL);
-		if (first == NULL)
-			first = ctl_sql_text(peer, "messages_received");
-		if (ctl_sql_is(peer, "is_self") || strcmp(first, ctl_sql_text(peer, "messages_received")) != 0)
-			return true;
-	}
-	return false;
-}
-
-/* Returns whether the member with that ID is the leader or is running.  This is a callback of type CtlNodeRuns. */
-static bool
-node_runs(int node_id, const void *join)
-{
-	const PGresult *node = find_node(join, node_id);
-
-	return ctl_sql_is(node, "is_leader") || is_running(join, node);
-}
-
-static const char *
-configured_state_directory(const CtlLocal *local)
-{
-	return ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", "pg_leader");
-}
-
-static bool
-is_configured_as_witness(const CtlLocal *local)
-{
-	return ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false);
-}
-
-/*
- * Returns the row of NODES_QUERY for the member that the local server is, or NULL if it is no member of this
- * cluster.  Its configured ID and address have to match, and so do the cluster and node that its state file
- * names, and its database's system identifier.
- */
-static PGresult *
-find_self(const Join *join)
-{
-	const CtlLocal *local = join->setup->local;
-	PGresult   *node = find_node(join, ctl_identity_node_id(local));
-	int			port;
-	const char *host = ctl_address_split(ctl_sql_text(node, "address"), &port);
-	const char *secret_file = ctl_editor_get(ctl_local_editor(local), "pg_leader.secret_file", "");
-
-	if (PQntuples(node) == 0 || port != ctl_identity_udp_port(local) ||
-		!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) ||
-		!ctl_file_exists(ctl_local_data_file(local, secret_file)))
-		return NULL;
-
-	/*
-	 * Also check the cluster and node that the local state file names, and
-	 * the system identifier, since another cluster may list the same ID and
-	 * address.
-	 */
-	if (ctl_found_state(ctl_local_data_file(local, configured_state_directory(local)), join->primary,
-						ctl_identity_node_id(local)) == FOUND_OTHER_STATE ||
-		(!is_configured_as_witness(local) && !join->setup->options->replace_data &&
-		 !ctl_found_same_database(local, join->primary)))
-		return NULL;
-
-	/*
-	 * An ordinary base backup of a node on the same host passes all the
-	 * checks above.  It is not that node if the node is running while this
-	 * server is not.
-	 */
-	if (!ctl_postmaster_is_running(local) && ctl_file_exists(ctl_local_data_file(local, "backup_label")) &&
-		!ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)) && is_running(join, node))
-		return NULL;
-	return ctl_address_is_local(host) || ctl_editor_get(ctl_local_editor(local), "pg_leader.listen_addresses", NULL) ?
-		node : NULL;
-}
-
-/*
- * Fails if the other nodes would be no majority without this member.  The member is down during the command,
- * and if it loses its stored term and vote, only a leader can give it a vote again.
- */
-static void
-check_majority_without(const Join *join, int node_id)
-{
-	if (ctl_verdict_ask(join->primary->connection, node_id).lack == READINESS_LACKS_MAJORITY)
-		ctl_fail("the primary needs this node",
-				 "Too few other nodes run, so the cluster would have no leader meanwhile.",
-				 "First start, replace or remove the nodes that are down.");
-}
-
-/*
- * Chooses the member that this server becomes, and its role.  That is the one of --replace, or "self", the
- * member that the local server is configured as, or one at the same address; otherwise the server is a new
- * node, and its ID stays -1.  A stopped member at this very address can only be this server, after it has lost
- * its data or state.  Fails if the member is the primary, or is another server that is still running.
- */
-static void
-choose_node(Join *join, const PGresult *self)
-{
-	CtlSetup   *setup = join->setup;
-	int			replaced_id = join->replaced_id;
-	const char *address = ctl_address_join(setup->host, setup->udp_port);
-	const PGresult *node = replaced_id >= 0 ? find_node(join, replaced_id) : self ? self :
-	ctl_sql(join->primary->connection, NODES_QUERY " WHERE lower(n.address) = lower($1)", address, NULL);
-	bool		is_self = self && ctl_sql_integer(self, "node_id") == ctl_sql_integer(node, "node_id");
-
-	if (replaced_id >= 0 && PQntuples(node) == 0)
-		pg_fatal("the cluster has no node %d", replaced_id);
-	if (self && !is_self)
-		pg_fatal("this server is node %d of the cluster already", ctl_sql_integer(self, "node_id"));
-	join->node = node;
-	setup->node_id = PQntuples(node) > 0 ? ctl_sql_integer(node, "node_id") : -1;
-	if (ctl_sql_is(node, "is_leader"))
-		pg_fatal("node %d at %s is the primary", setup->node_id, ctl_sql_text(node, "address"));
-	if (!is_self && is_running(join, node))
-		ctl_fail(psprintf("node %d at %s is still running", setup->node_id, ctl_sql_text(node, "address")), NULL,
-				 "Stop its server permanently, and run the command again.");
-	if (is_self)
-		check_majority_without(join, setup->node_id);
-	else
-		ctl_lost_node_check(setup, join->primary->connection, node_runs, join);
-	join->role = setup->options->role ? setup->options->role : PQntuples(node) > 0 ? ctl_sql_text(node, "wanted_role") :
-		is_configured_as_witness(setup->local) ? "witness" : "voter";
-	if (join->keeps_role && PQntuples(node) > 0)
-		join->role = ctl_sql_text(node, "wanted_role");
-	setup->is_witness = strcmp(join->role, "witness") == 0;
-}
-
-/* Connects to the local server if it is running.  Fails if Patroni manages it, or it is in another live cluster. */
-static void
-check_local_server(Join *join, bool is_member)
-{
-	const CtlLocal *local = join->setup->local;
-	const PGresult *status;
-	char	   *error;
-
-	if (ctl_postmaster_is_running(local))
-		join->superuser = ctl_superuser_try_connect(local, "postgres", &error);
-	ctl_patroni_check_gone(local, join->superuser);
-	status = join->superuser && !is_member ?
-		ctl_sql_try(join->superuser, "SELECT leader_id, node_count FROM pg_leader_status", NULL) : NULL;
-	if (status && ctl_sql_text(status, "leader_id")[0] != '\0')
-		ctl_fail("this server is a node of another cluster",
-				 psprintf("Node %s leads it.", ctl_sql_text(status, "leader_id")),
-				 ctl_sql_integer(status, "node_count") == 1 ?
-				 "It is the only node.  To give up its data, stop it, and run this command with --replace-data." :
-				 "Stop that cluster, or remove this node from it.");
-}
-
-/* Returns whether the membership lists this node already, at this address and with this role. */
-static bool
-is_entered(const Join *join)
-{
-	return pg_strcasecmp(ctl_sql_text(join->node, "address"),
-						 ctl_address_join(join->setup->host, join->setup->udp_port)) == 0 &&
-		strcmp(ctl_sql_text(join->node, "wanted_role"), join->role) == 0;
-}
-
-/*
- * Decides whether the node keeps its state file, which has its term and its vote, and chooses the directory
- * for that file.  A member keeps the file even if its data is replaced.  As after any clone, its server then
- * records how far the WAL of its old data may have reached, and takes that position into account when it votes
- * (raft_mark_of_replaced()).
- */
-static void
-check_state(Join *join)
-{
-	CtlSetup   *setup = join->setup;
-	const CtlLocal *local = setup->local;
-	const char *directory = ctl_identity_node_id(local) >= 0 ?
-	configured_state_directory(local) : setup->state_directory;
-
-	join->keeps_state = is_entered(join) &&
-		ctl_found_state(ctl_local_data_file(local, directory), join->primary, setup->node_id) == FOUND_OWN_STATE;
-	if (join->keeps_state || join->data == DATA_NODE)
-		setup->state_directory = directory;
-}
-
-/*
- * Fails if the primary's synchronized_standby_slots names this standby's slot.  A node uses no slot, so the
- * primary's logical slots would wait for that one forever.
- */
-static void
-check_former_slot(const Join *join, const char *name)
-{
-	if (PQntuples(ctl_sql(join->primary->connection,
-						  "SELECT FROM regexp_split_to_table(current_setting('synchronized_standby_slots', true),"
-						  " '[ ,\"]+') AS name"
-						  " WHERE lower(name) = $1 AND name <> ''", name, NULL)) > 0)
-		ctl_fail(psprintf("synchronized_standby_slots of the primary names replication slot \"%s\" of this standby",
-						  name), "A node uses no slot.  Logical decoding waits for a majority of the nodes instead.",
-				 "Take the slot out of that setting, and reload.");
-}
-
-/*
- * Stores in join->data what the local data directory holds, and finds the programs of the PostgreSQL version
- * that the node needs, or fails.
- */
-static void
-check_data(Join *join, bool is_member)
-{
-	CtlLocal   *local = join->setup->local;
-	int			version = PQserverVersion(join->primary->connection) / 10000;
-
-	if (local->cluster && local->version != version)
-		ctl_fail(psprintf("cluster %s is of another major version than the primary, which runs PostgreSQL %d",
-						  local->cluster, version), NULL,
-				 psprintf("Install the packages postgresql-%d and postgresql-%d-pg-leader.  Run "
-						  "\"pg_createcluster %d main\" unless that cluster exists, and join with --cluster=%d/main.",
-						  version, version, version, version));
-	if (ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
-		ctl_installation_find(local, local->version);
-	join->data = ctl_found_data(join->setup, join->primary, is_member);
-	if (join->data == DATA_REPLACED && ctl_found_same_database(local, join->primary))
-		ctl_held_wal_follow(join->primary);
-	if (join->data != DATA_NODE)
-		ctl_installation_find(local, version);
 }
 
 /* ----------
@@ -440,26 +167,9 @@ plan_adoption(const Join *join)
 	const CtlLocal *local = join->setup->local;
 	const char *slot = ctl_editor_get(ctl_local_editor(local), "primary_slot_name", "");
 
-	check_former_slot(join, slot);
+	ctl_join_check_former_slot(join, slot);
 	if (!ctl_file_exists(ctl_local_node_file(local, FORMER_SLOT_FILE)))
 		ctl_plan_write(ctl_local_node_file(local, FORMER_SLOT_FILE), slot);
-}
-
-/*
- * Returns whether the configuration in the old data directory is this server's own, and so is worth keeping.
- * It is not if the data came from elsewhere, or if the node changes between witness, which has no data, and a
- * role with data.
- */
-static bool
-has_own_configuration(const Join *join)
-{
-	const CtlLocal *local = join->setup->local;
-
-	if (is_configured_as_witness(local) != join->setup->is_witness)
-		return false;
-	return join->data == DATA_UNUSED || join->keeps_state ||
-		(local->configured_node_directory &&
-		 (join->setup->is_witness || ctl_found_same_database(local, join->primary)));
 }
 
 /*
@@ -474,10 +184,10 @@ plan(Join *join, const PGresult *self)
 	bool		holds_port = ctl_postmaster_is_running(local) && ctl_identity_udp_port(local) == setup->udp_port;
 	const char *control = NULL;
 
-	choose_node(join, self);
+	ctl_join_choose_node(join, self);
 	ctl_http_choose_address(setup, join->primary);
-	check_data(join, self != NULL);
-	check_state(join);
+	ctl_join_check_data(join, self != NULL);
+	ctl_join_check_state(join);
 	join->udp_socket = holds_port ? -1 : ctl_address_bind(setup->host, setup->udp_port, true);
 	if (!holds_port)
 		ctl_udp_check_sending(join->primary, setup, join->udp_socket);
@@ -496,7 +206,7 @@ plan(Join *join, const PGresult *self)
 	 * of the primary's configuration files, as when a member clones the
 	 * primary for any other reason.
 	 */
-	join->new_data.keeps_files = has_own_configuration(join);
+	join->new_data.keeps_files = ctl_join_has_own_configuration(join);
 	join->new_data.takes_files = !(self && join->new_data.keeps_files && join->keeps_state);
 	ctl_plan_write(ctl_local_node_file(local, JOINING_FILE), "");
 	ctl_setup_plan_secrets(setup);
@@ -578,9 +288,9 @@ enter_membership(Join *join)
 		ctl_editor_set(editor, "pg_leader.node_id", psprintf("%d", setup->node_id));
 		ctl_editor_save(editor);
 	}
-	else if (!is_entered(join))
+	else if (!ctl_join_is_entered(join))
 		(void) alter_node(join, address, join->role, false);
-	if (!is_entered(join))
+	if (!ctl_join_is_entered(join))
 		ctl_steps_on_failure(leave_membership, join);
 	ctl_steps_set_unfinished(describe_membership(setup->node_id));
 	ctl_say("this server is node %d, at %s", setup->node_id, address);
@@ -813,30 +523,6 @@ find_primary(Join *join)
 	simple_string_list_append(&setup->file->servers, join->primary->name);
 }
 
-/* Returns whether an earlier "join" was interrupted before the server ran as a node. */
-static bool
-is_unfinished(const CtlLocal *local)
-{
-	return ctl_new_data_is_fresh(local) || ctl_file_exists(ctl_local_node_file(local, JOINING_FILE)) ||
-		ctl_file_exists(ctl_local_data_file(local, JOIN_VERIFIED_FILE));
-}
-
-/*
- * Returns whether the server is already the member that the command is to make of it, so that only its options
- * and secrets need renewing.  After an interrupted run, that is so only if it is running as that member: it
- * may have been started since, and other nodes may count on it.
- */
-static bool
-is_set_up(const Join *join, const PGresult *self)
-{
-	const CtlSetup *setup = join->setup;
-
-	return self && (!setup->options->replace_data || ctl_new_data_is_fresh(setup->local)) &&
-		strcmp(ctl_sql_text(self, "address"), ctl_address_join(setup->host, setup->udp_port)) == 0 &&
-		(join->replaced_id < 0 || join->replaced_id == ctl_sql_integer(self, "node_id")) &&
-		(!is_unfinished(setup->local) || (ctl_postmaster_is_running(setup->local) && is_running(join, self)));
-}
-
 /* Plans and verifies the changes for a server that is a member already: its options, and its secrets. */
 static void
 plan_update(Join *join, const PGresult *self)
@@ -845,8 +531,8 @@ plan_update(Join *join, const PGresult *self)
 	CtlLocal   *local = setup->local;
 
 	setup->node_id = ctl_sql_integer(self, "node_id");
-	setup->is_witness = is_configured_as_witness(local);
-	setup->state_directory = configured_state_directory(local);
+	setup->is_witness = ctl_join_was_witness(local);
+	setup->state_directory = ctl_join_state_directory(local);
 	join->role = ctl_sql_text(self, "wanted_role");
 	if (setup->options->role && strcmp(setup->options->role, join->role) != 0)
 		ctl_fail(psprintf("this server is node %d already, as a %s", setup->node_id, join->role), NULL,
@@ -856,7 +542,7 @@ plan_update(Join *join, const PGresult *self)
 	ctl_new_data_check_places(local, setup->options);
 	ctl_http_choose_address(setup, NULL);
 	ctl_setup_update(setup);
-	if (is_unfinished(local))
+	if (ctl_join_is_unfinished(local))
 	{
 		plan_settings(join, false);
 		ctl_patroni_start_at_boot(local);
@@ -888,11 +574,11 @@ ctl_commands_join(Ctl *ctl)
 	if (ctl->local->replaced_name &&
 		(join.replaced_id = ctl_name_lookup(join.primary->connection, ctl->local->replaced_name)) < 0)
 		pg_fatal("the cluster has no node \"%s\"", ctl->local->replaced_name);
-	self = find_self(&join);
+	self = ctl_join_find_self(&join);
 	ctl_setup_choose_address(setup, self ? ctl_sql_text(self, "address") :
 							 ctl_address_of_socket(PQsocket(join.primary->connection)));
-	check_local_server(&join, self != NULL);
-	if (is_set_up(&join, self))
+	ctl_join_check_local_server(&join, self != NULL);
+	if (self && ctl_join_is_set_up(&join, self))
 		plan_update(&join, self);
 	else
 	{
@@ -937,7 +623,8 @@ ctl_commands_join(Ctl *ctl)
 	if (!join.awaits_third)
 		ctl_setup_await_peers(connection);
 	ctl_setup_end(setup, connection);
-	ctl_name_store(setup, connection, join.primary->connection, !setup->is_update && !self && !is_entered(&join));
+	ctl_name_store(setup, connection, join.primary->connection,
+				   !setup->is_update && !self && !ctl_join_is_entered(&join));
 	if (join.awaits_third)
 		ctl_say("node %d has joined, and becomes a %s when a third node has joined; until then there is no failover",
 				setup->node_id, join.role);
@@ -962,7 +649,7 @@ ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found)
 	find_primary(&join);
 	found(argument);
 	ctl_setup_choose_address(setup, ctl->local->address);
-	plan(&join, find_self(&join));
+	plan(&join, ctl_join_find_self(&join));
 	apply(&join);
 	setup->admission = NULL;
 	ctl_setup_end(setup, NULL);

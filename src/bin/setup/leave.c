@@ -45,6 +45,7 @@
 #include "bin/setup/commands.h"
 #include "bin/setup/found_data.h"
 #include "bin/setup/leave.h"
+#include "bin/setup/rules.h"
 #include "bin/setup/setup.h"
 #include "common/hba_sharing.h"
 #include "common/server_files.h"
@@ -164,23 +165,20 @@ plan_files(const Leave *leave, bool is_node)
 	ctl_unit_plan_restart(false);
 }
 
-/*
- * Fails unless the server has shut down cleanly as the primary.  One that has meanwhile handed over, been
- * demoted or restarted stops as a standby instead, and must not be started as a plain primary.
- *
- * Also fails unless it was still the only voter.  The membership can change until the server has stopped: a
- * "leave" that fails on another host gives the other nodes their votes back, and they could then elect a
- * second primary.
- */
+/* Fails unless the server has shut down cleanly as the primary, and was still the only voter. */
 static void
 check_stopped_primary(const Leave *leave)
 {
-	const CtlLocal *local = leave->local;
+	const LeavePrimaryFacts facts = {
+		.is_standby = ctl_local_is_standby(leave->local),
+		.state = ctl_installation_read_control(leave->local, "Database cluster state"),
+		.is_only_voter = ctl_found_only_replicas(leave->state_directory)
+	};
+	LeaveRefusal refusal = ctl_rules_leave_as_primary(&facts);
 
-	if (ctl_local_is_standby(local) ||
-		strcmp(ctl_installation_read_control(local, "Database cluster state"), "shut down") != 0)
+	if (refusal == LEAVE_NOT_PRIMARY)
 		ctl_fail("the server did not stop as the primary, so it still runs pg_leader", NULL, NULL);
-	if (!ctl_found_only_replicas(leave->state_directory))
+	if (refusal == LEAVE_NOT_ONLY_VOTER)
 		ctl_fail("the server did not stop as the only voter, so it still runs pg_leader",
 				 "The membership was changed meanwhile, possibly by a \"leave\" that has failed on another host.",
 				 "Run the command again.");

@@ -18,6 +18,7 @@
 #include "bin/server/superuser.h"
 #include "bin/setup/held_wal.h"
 #include "bin/setup/leave.h"
+#include "bin/setup/rules.h"
 #include "bin/setup/setup.h"
 #include "common/server_files.h"
 #include "common/timeline_history.h"
@@ -41,6 +42,7 @@ static void
 prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 {
 	int64		end_us = ctl_clock_now_us() + OTHER_HOST_US;
+	LeaveRefusal refusal;
 
 	leave->role = AS_WITNESS;
 	while (leave->ctl->is_confirmed && ctl_sql_equals(status, "node_role", "witness") &&
@@ -50,11 +52,11 @@ prepare_witness(Leave *leave, PGconn *own, const PGresult *status)
 		ctl_steps_pause();
 		status = ctl_sql(own, STATUS_QUERY, NULL);
 	}
-	if (ctl_sql_equals(status, "node_role", "replica") || ctl_sql_equals(status, "node_role", "removed"))
-		return;
-	if (!ctl_sql_equals(status, "leader_id", "") || !leave->ctl->is_confirmed)
+	refusal = ctl_rules_leave_as_witness(ctl_sql_text(status, "node_role"), !ctl_sql_equals(status, "leader_id", ""),
+										 leave->ctl->is_confirmed);
+	if (refusal != LEAVE_ALLOWED)
 		ctl_fail("the cluster may still need this witness", NULL,
-				 ctl_sql_equals(status, "leader_id", "") ? "If the primary has left already, add --yes." :
+				 refusal == LEAVE_WITNESS_IN_DOUBT ? "If the primary has left already, add --yes." :
 				 "Run \"pg_leaderctl leave\" on a node with data first, or \"pg_leaderctl remove\" for this one.");
 }
 

@@ -39,13 +39,9 @@
 CtlRecoveryStage
 ctl_recovery_stage(const CtlLocal *local)
 {
-	const char *record = ctl_file_read(ctl_local_data_file(local, RECOVERY_FILE), NULL);
-
-	if (ctl_file_exists(ctl_local_data_file(local, "recovery.signal")) || (record && record[0] == '\0'))
-		return RECOVERY_REPLAYING;
-	if (!record)
-		return RECOVERY_NONE;
-	return ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)) ? RECOVERY_ACCEPTED : RECOVERY_REPLAYED;
+	return ctl_rules_recovery_stage(ctl_file_read(ctl_local_data_file(local, RECOVERY_FILE), NULL),
+									ctl_file_exists(ctl_local_data_file(local, "recovery.signal")),
+									ctl_file_exists(ctl_local_data_file(local, TIMELINE_FILE)));
 }
 
 void
@@ -297,14 +293,8 @@ ctl_recovery_replay(const CtlSetup *setup)
 							 "Run the command again to go on.  For another target, first restore the backup again.\n");
 	ctl_file_write(ctl_local_data_file(local, RECOVERY_FILE), "");
 	ctl_postmaster_keep_stopped(local);
-
-	/*
-	 * PostgreSQL removes its signal file a moment before the recovery has
-	 * ended.  After a crash in between, it would replay past the target.  A
-	 * server in crash recovery had ended its archive recovery before.
-	 */
 	state = ctl_installation_read_control(local, "Database cluster state");
-	if (!ctl_file_exists(signal_file) && strstr(state, "recovery") && !strstr(state, "crash"))
+	if (ctl_rules_lacks_signal(ctl_file_exists(signal_file), state))
 		ctl_file_write(signal_file, "");
 
 	/* A backup of a standby has this file, with which recovery never ends. */

@@ -24,15 +24,7 @@
 #define CTL_RECOVERY_H
 
 #include "bin/setup/former_servers.h"
-
-typedef enum CtlRecoveryStage
-{
-	RECOVERY_NONE,				/* the data was not restored for a recovery */
-	RECOVERY_REPLAYING,			/* PostgreSQL has yet to finish its recovery */
-	RECOVERY_REPLAYED,			/* the cluster has yet to be created */
-	RECOVERY_ACCEPTED			/* the cluster exists, but the command was
-								 * interrupted */
-} CtlRecoveryStage;
+#include "bin/setup/rules.h"
 
 typedef struct CtlRecovery
 {

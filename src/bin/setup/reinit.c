@@ -30,6 +30,7 @@
 #include "bin/server/trial.h"
 #include "bin/setup/commands.h"
 #include "bin/setup/room_check.h"
+#include "bin/setup/rules.h"
 #include "bin/setup/setup.h"
 
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
@@ -151,11 +152,15 @@ check_primary(const Ctl *ctl, const CtlLocal *local, CloneQueue *queue)
 	{
 		PGconn	   *own = connect_to_own(local);
 		CtlPrimary *primary = find_primary(ctl, local, own);
-		bool		may_go = !own || ctl->is_confirmed || ctl_verdict_ask(own, RAFT_NO_NODE).is_dispensable;
+		const ReinitFacts facts = {
+			.is_answering = own != NULL,
+			.is_confirmed = ctl->is_confirmed,
+			.is_dispensable = own && !ctl->is_confirmed && ctl_verdict_ask(own, RAFT_NO_NODE).is_dispensable
+		};
 
 		PQfinish(own);
 		PQfinish(primary->connection);
-		if (may_go)
+		if (ctl_rules_may_reinit(&facts))
 			return primary;
 		if (!await_others(ctl, local, primary, queue))
 			ctl_fail("the primary needs this node",

@@ -1,0 +1,51 @@
+/*-------------------------------------------------------------------------
+ *
+ * rules.h
+ *		The decisions of "run": whether a volume is empty, and which files may be removed from it.
+ *
+ * The functions are pure.  run.h explains the terms *draft* and *pledge*.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_RUN_RULES_H
+#define CTL_RUN_RULES_H
+
+/* What a node answers in a roll call about its volume. */
+typedef enum RunAnswer
+{
+	ANSWER_NONE,
+	ANSWER_FOREIGN,				/* signed with another secret or list of nodes */
+	ANSWER_HAS_DATA,
+	ANSWER_BOUND,				/* no data, but bound to a cluster or to
+								 * another creation */
+	ANSWER_EMPTY,
+	ANSWER_PLEDGED				/* has agreed to the creation that was asked
+								 * about */
+} RunAnswer;
+
+typedef struct RunVolumeFacts
+{
+	bool		has_draft;		/* this run has made one */
+	bool		has_files;		/* in the data directory */
+	bool		is_half_replaced;
+	bool		has_data_elsewhere;
+	bool		has_join_file;	/* in the node directory */
+	bool		has_state;
+} RunVolumeFacts;
+
+/* Returns what the volume holds, disregarding any pledge. */
+extern RunAnswer ctl_run_rules_volume(const RunVolumeFacts *facts);
+
+/*
+ * Returns what a node with that volume answers when asked about "creation", the ID of an attempt to create a
+ * cluster.  "pledge" is the text of its pledge file, or NULL.
+ */
+extern RunAnswer ctl_run_rules_answer(RunAnswer volume, const char *pledge, const char *creation);
+
+/* Returns whether a node's answer keeps the first node from making its draft, or from publishing it. */
+extern bool ctl_run_rules_is_obstacle(RunAnswer answer, bool has_draft);
+
+/* Returns whether a draft may be removed.  "last_start" is the text of its postmaster.opts, or NULL. */
+extern bool ctl_run_rules_may_discard(const char *last_start);
+
+#endif							/* CTL_RUN_RULES_H */

@@ -1,0 +1,105 @@
+/*-------------------------------------------------------------------------
+ *
+ * rules.h
+ *		The decisions in front of what "reinit", "leave" and a recovery change, and of the moves of former data.
+ *
+ * The functions are pure.  Their callers collect the facts, and word the refusals.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CTL_SETUP_RULES_H
+#define CTL_SETUP_RULES_H
+
+/* ----------
+ * The former data of "join"
+ * ----------
+ */
+
+typedef struct DirectoryFacts
+{
+	bool		is_mount_point;
+	bool		is_link;
+	bool		has_writable_parent;
+} DirectoryFacts;
+
+/* Returns whether a directory could be renamed in place. */
+extern bool ctl_rules_may_rename(DirectoryFacts directory);
+
+/* Returns whether a data directory could be renamed without taking away what has to stay. */
+extern bool ctl_rules_may_set_aside(DirectoryFacts data, DirectoryFacts wal, bool holds_node_directory);
+
+/* ----------
+ * "reinit"
+ * ----------
+ */
+
+typedef struct ReinitFacts
+{
+	bool		is_answering;	/* the local server */
+	bool		is_confirmed;	/* option --yes */
+	bool		is_dispensable;
+} ReinitFacts;
+
+/* Returns whether a standby may be stopped for as long as a clone takes. */
+extern bool ctl_rules_may_reinit(const ReinitFacts *facts);
+
+/* ----------
+ * "leave"
+ * ----------
+ */
+
+typedef enum LeaveRefusal
+{
+	LEAVE_ALLOWED,
+	LEAVE_NOT_PRIMARY,
+	LEAVE_NOT_ONLY_VOTER,
+	LEAVE_WITNESS_IN_USE,		/* its cluster has a leader */
+	LEAVE_WITNESS_IN_DOUBT		/* it knows none, and --yes was not given */
+} LeaveRefusal;
+
+typedef struct LeavePrimaryFacts
+{
+	bool		is_standby;
+	const char *state;			/* in the words of pg_controldata */
+	bool		is_only_voter;
+} LeavePrimaryFacts;
+
+/* Decides whether a server that has been stopped as the primary may start again without pg_leader. */
+extern LeaveRefusal ctl_rules_leave_as_primary(const LeavePrimaryFacts *facts);
+
+/* Decides whether a witness may be stopped, from the role that its server reports. */
+extern LeaveRefusal ctl_rules_leave_as_witness(const char *role, bool has_leader, bool is_confirmed);
+
+/* ----------
+ * The recovery
+ * ----------
+ */
+
+typedef enum CtlRecoveryStage
+{
+	RECOVERY_NONE,				/* the data was not restored for a recovery */
+	RECOVERY_REPLAYING,			/* PostgreSQL has yet to finish its recovery */
+	RECOVERY_REPLAYED,			/* the cluster has yet to be created */
+	RECOVERY_ACCEPTED			/* the cluster exists, but the command was
+								 * interrupted */
+} CtlRecoveryStage;
+
+/* "record" is the text of RECOVERY_FILE, or NULL. */
+extern CtlRecoveryStage ctl_rules_recovery_stage(const char *record, bool has_signal, bool has_timeline_file);
+
+/* Returns whether recovery.signal has to be written again.  "state" is in the words of pg_controldata. */
+extern bool ctl_rules_lacks_signal(bool has_signal, const char *state);
+
+/* What a cluster that is made from a backup would take over from the cluster of that backup. */
+typedef struct RecoveryHarmFacts
+{
+	bool		archives;
+	bool		cleans_up;
+	bool		runs_hook;
+	bool		subscribes;
+} RecoveryHarmFacts;
+
+/* Returns a sentence on how the new cluster would harm the former one, or NULL if it would not. */
+extern const char *ctl_rules_recovery_harm(const RecoveryHarmFacts *facts);
+
+#endif							/* CTL_SETUP_RULES_H */
