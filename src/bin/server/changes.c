@@ -88,6 +88,15 @@ find_log_file(CtlLocal *local)
 }
 
 void
+ctl_changes_refuse_upgrade(const CtlLocal *local)
+{
+	if (ctl_file_exists(ctl_local_data_file(local, UPGRADE_RECORD_FILE)) &&
+		!ctl_file_exists(ctl_local_data_file(local, "global")))
+		ctl_fail(psprintf("the database in \"%s\" is in the middle of a major upgrade", local->data_directory), NULL,
+				 "Run \"pg_leaderctl upgrade\" to finish it, or \"pg_leaderctl upgrade --undo\" to go back.");
+}
+
+void
 ctl_changes_prepare(CtlLocal *local, bool dry_run)
 {
 	const char *owner = ctl_file_read(ctl_local_node_file(local, NODE_OWNER_FILE), NULL);

@@ -28,4 +28,7 @@ extern void ctl_changes_prepare(CtlLocal *local, bool dry_run);
  */
 extern void ctl_changes_begin(CtlLocal *local, const char *command);
 
+/* Fails if an unfinished major upgrade has moved a part of the database, which only that command can put back. */
+extern void ctl_changes_refuse_upgrade(const CtlLocal *local);
+
 #endif							/* CTL_CHANGES_H */

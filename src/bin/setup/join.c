@@ -564,6 +564,7 @@ ctl_commands_join(Ctl *ctl)
 	const PGresult *self;
 	PGconn	   *connection;
 
+	ctl_changes_refuse_upgrade(local);
 	if (!setup->options->replace_data)
 		ctl_recovery_refuse(local);
 	setup->file = file;
@@ -644,6 +645,7 @@ ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found)
 	CtlSetup   *setup = ctl_setup_begin(ctl);
 	Join		join = {.setup = setup,.replaced_id = -1,.keeps_role = true,.new_data.is_unattended = true};
 
+	ctl_changes_refuse_upgrade(setup->local);
 	setup->file = file;
 	ctl_setup_check_cluster_name(setup, file->cluster_name);
 	find_primary(&join);

@@ -374,6 +374,7 @@ ctl_commands_leave(Ctl *ctl)
 
 	if (!ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
 		pg_fatal("\"%s\" is not a data directory", local->data_directory);
+	ctl_changes_refuse_upgrade(local);
 	if (!is_node && !leave.role)
 	{
 		const char *own_file = ctl_path(local->config_directory, OWN_CONFIG_FILE);

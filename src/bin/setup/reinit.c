@@ -340,6 +340,7 @@ ctl_commands_reinit(Ctl *ctl)
 	const CtlPrimary *primary = NULL;
 	CloneQueue	queue = {.last_end_us = ctl->timeout_us >= 0 ? ctl_clock_now_us() + ctl->timeout_us : PG_INT64_MAX};
 
+	ctl_changes_refuse_upgrade(local);
 	if (ctl_identity_node_id(local) < 0 ||
 		!ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))
 		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL,
