@@ -353,6 +353,12 @@ prepare_rewind(RejoinPlan *plan)
 			return STEP_FAILED;
 		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)))
 		{
+			/*
+			 * The source may have taken minutes to get ready, and pg_rewind
+			 * would remove any foreign file that has appeared meanwhile.
+			 */
+			if (is_rewind_ruled_out(plan, rejoin_files_check_rewind()))
+				return STEP_COPY;
 			if (!may_replace(plan, source.history, true))
 				return STEP_FAILED;
 			plan->is_lost = true;

@@ -285,6 +285,36 @@ remove_from(const char *directory, const char *name)
 	sync_directory(directory);
 }
 
+/* Returns what an entry of REJOIN_FORMER is.  Those beside the database are links, or copies made by pg_rewind. */
+static DatabasePart
+classify_former(const char *name)
+{
+	DatabasePart part = database_names_classify(PART_DATA_DIRECTORY, name);
+
+	return part > PART_DATA_DIRECTORY && part != PART_WAL ? part : PART_SCRATCH;
+}
+
+/*
+ * Removes REJOIN_FORMER, if it exists.  A foreign file or a volume may have appeared in the database after the last
+ * check.  It then stays in that directory, which is renamed out of the way.  This is not durable yet.
+ */
+static void
+remove_former(void)
+{
+	ListCell   *cell;
+
+	if (!exists(REJOIN_FORMER))
+		return;
+	foreach(cell, list_names(REJOIN_FORMER))
+	{
+		remove_part(psprintf(REJOIN_FORMER "/%s", (char *) lfirst(cell)), classify_former(lfirst(cell)));
+	}
+	if (rmdir(REJOIN_FORMER) == 0)
+		return;
+	sync_directory(REJOIN_FORMER);
+	keep_elsewhere(REJOIN_FORMER, true);
+}
+
 /* ----------
  * Tablespaces
  * ----------
@@ -621,14 +651,15 @@ void
 rejoin_files_drop_former(void)
 {
 	clear_tablespaces(REJOIN_FORMER "/" TABLESPACES);
-	remove_from(REJOIN_FORMER, "base");
+	remove_part(REJOIN_FORMER "/base", PART_DATABASES);
+	sync_directory(REJOIN_FORMER);
 }
 
 void
 rejoin_files_clear(void)
 {
 	clear_tablespaces(old_tablespaces());
-	remove_path(REJOIN_FORMER);
+	remove_former();
 	for (int i = 0; i < lengthof(database); i++)
 		remove_from_data(database[i]);
 	sync_directory(".");
@@ -669,5 +700,9 @@ rejoin_files_return(const char *directory)
 	 * have begun this rejoin, and have moved that directory aside.
 	 */
 	make_directory("pg_stat_tmp");
-	remove_from(".", directory);
+	if (strcmp(directory, REJOIN_FORMER) == 0)
+		remove_former();
+	else
+		remove_path(directory);
+	sync_directory(".");
 }

@@ -31,6 +31,9 @@
 typedef enum Deed
 {
 	CHECK_FILES = 'f',
+	CHECK_VOLUMES = 'v',
+	CHECK_PROGRAM = 'g',
+	EVACUATE = 'e',
 	CHECK_SOURCE = '?',
 	CHECK_COMMITS = 'c',
 	CHECK_FORK = 'k',			/* the rewound data has the WAL that follows */
@@ -55,6 +58,10 @@ static bool answers(RejoinSource *source);
 
 static void check_loss(TimeLineID own_timeline, bool is_foreign);
 
+/* A history that ends with this timeline lacks acknowledged commits. */
+#define LOSING_TIMELINE	99
+
+static bool is_copy_losing;
 static RaftPosition known_committed;
 static TimeLineID replayed_timeline;
 static char *holding_error;
@@ -86,13 +93,13 @@ error_of(Deed deed)
 char *
 program_check(const char *name)
 {
-	return NULL;
+	return error_of(CHECK_PROGRAM);
 }
 
 char *
 rejoin_files_check_replace(void)
 {
-	return NULL;
+	return error_of(CHECK_VOLUMES);
 }
 
 char *
@@ -175,7 +182,7 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 {
 	check_loss(own_timeline, is_foreign);
 	loss->fork = 0xA28;
-	loss->is_acknowledged = !succeeds(CHECK_COMMITS);
+	loss->is_acknowledged = !succeeds(CHECK_COMMITS) || wal_history_timeline(other) == LOSING_TIMELINE;
 	loss->acknowledged = 90;
 }
 
@@ -211,7 +218,7 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 char *
 rejoin_tools_copy(RejoinCopy *copy)
 {
-	copy->history = copy->source->history;
+	copy->history = is_copy_losing ? wal_history_parse(LOSING_TIMELINE, "") : copy->source->history;
 	copy->busy_s = copy_s;
 	is_primary_watched = copy->watched != NULL;
 	return error_of(copy->source->is_primary ? COPY_PRIMARY : COPY_STANDBY);
@@ -226,7 +233,7 @@ archive_held_collect(HeldOccasion occasion)
 char *
 archive_held_evacuate(void)
 {
-	return NULL;
+	return error_of(EVACUATE);
 }
 
 bool

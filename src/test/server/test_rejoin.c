@@ -17,7 +17,9 @@
 
 #include <cmocka.h>
 
+#include "common/server_files.h"
 #include "error_fixture.h"
+#include "failover/rejoin/reinit_request.h"
 #include "process/marker_file.h"
 #include "failover/wal/timelines.h"
 #include "files_fixture.h"
@@ -44,9 +46,26 @@ static int	absence_s;
 static int	absent_for_s;
 
 static int	primary_id;
+static TimeLineID primary_timeline;
+
+/* The primary enters the next timeline when its fitness for a rewind has been checked so often; 0: never. */
+static int	checks_to_new_timeline;
+
 static RaftPosition standby_position;
 static bool was_foreign;
 static int	pauses;
+
+FILE *
+AllocateFile(const char *name, const char *mode)
+{
+	return fopen(name, mode);
+}
+
+int
+FreeFile(FILE *file)
+{
+	return fclose(file);
+}
 
 static bool
 succeeds(Deed deed)
@@ -54,12 +73,14 @@ succeeds(Deed deed)
 	size_t		length = strlen(trace);
 
 	assert_true(length + 1 < sizeof(trace));
-	if (strchr("fckrp", deed) == NULL)
+	if (strchr("fvgeckrp", deed) == NULL)
 	{
 		trace[length] = deed;
 		trace[length + 1] = '\0';
 	}
 	take_step();
+	if (deed == CHECK_SOURCE && --checks_to_new_timeline == 0)
+		primary_timeline++;
 	pauses += deed == PAUSE;
 	absent_for_s -= deed == PAUSE;
 	if (deed == fatal_deed)
@@ -73,7 +94,7 @@ succeeds(Deed deed)
 static bool
 answers(RejoinSource *source)
 {
-	RaftPosition primary_position = {TERM, 0x2000};
+	RaftPosition primary_position = {primary_timeline, 0x2000};
 
 	source->is_primary = source->node_id == primary_id;
 	source->position = source->is_primary ? primary_position : standby_position;
@@ -116,7 +137,7 @@ set_up(void **state)
 		TERM, 0xB00
 	};
 	guc_rejoin = true;
-	is_source_busy = former_takes_room = false;
+	is_source_busy = former_takes_room = is_copy_losing = false;
 	guc_clone_check_room = true;
 	near_id = -1;
 	copy_s = 0;
@@ -126,6 +147,8 @@ set_up(void **state)
 	memset(failures, 0, sizeof(failures));
 	memset(outcomes, 0, sizeof(outcomes));
 	primary_id = LEADER;
+	primary_timeline = TERM;
+	checks_to_new_timeline = 0;
 	fatal_deed = absent_for_s = pauses = replayed_timeline = 0;
 	trace[0] = '\0';
 	return 0;
@@ -517,6 +540,155 @@ test_nothing_changes_before_wal_is_saved(void **state)
 	assert_non_null(strstr(rejoin_plan_obstacle(TERM).text, "cannot save"));
 }
 
+static void
+test_obstacles_are_found_before_any_change(void **state)
+{
+	static const struct
+	{
+		Deed		deed;
+		int			successes;
+		int			failures;
+		const char *trace;
+	}			cases[] = {
+		{CHECK_VOLUMES, 0, 1000, ""},
+		{CHECK_PROGRAM, 0, 1000, ""},
+		{CHECK_PROGRAM, 0, 1, "bwXC"},
+		{EVACUATE, 0, 1, "bwXC"},
+		{CHECK_FILES, 1, 1, "?bwXC"},
+		{RECOVER, 0, 1, "?wASbwXC"},
+		{SAVE_WAL, 1, 1, "?wASwbwXC"}
+	};
+
+	replayed_timeline = TERM;
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		successes[cases[i].deed] = cases[i].successes;
+		failures[cases[i].deed] = cases[i].failures;
+		assert_string_equal(rejoin(REJOIN_DIVERGED), cases[i].trace);
+		failures[cases[i].deed] = 0;
+	}
+}
+
+/* It is about to become a standby, and may lack commits. */
+static void
+test_deposed_primary_is_no_source(void **state)
+{
+	primary_timeline = TERM - 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "");
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
+}
+
+static void
+test_only_other_nodes_with_data_are_sources(void **state)
+{
+	RejoinPlan	plan;
+
+	primary_id = guc_node_id;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
+	primary_id = 2;
+	rejoin_plan_make(REJOIN_TOO_OLD, LEADER, TERM);
+	assert_true(rejoin_plan_read(&plan));
+	plan.ports[2] = REJOIN_NO_SOURCE;
+	rejoin_plan_write(&plan);
+	assert_true(rejoin_carry_out(members_current()));
+	assert_string_equal(trace, "");
+}
+
+static void
+test_new_history_is_checked_before_a_rewind(void **state)
+{
+	checks_to_new_timeline = 2;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?RF");
+}
+
+static void
+test_standby_is_never_the_source_of_a_rewind(void **state)
+{
+	lose_primary(RECOVER, 1000);
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASswXC");
+}
+
+static void
+test_history_of_the_copy_decides(void **state)
+{
+	is_copy_losing = true;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "b");
+}
+
+/* pg_rewind has changed nothing, so the commits are still there to be protected. */
+static void
+test_untouched_data_is_still_protected(void **state)
+{
+	failures[START_REWIND] = 2;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?bwXC");
+}
+
+static void
+test_no_rejoin_begins_in_a_pause(void **state)
+{
+	MemberList *members = unconstify(MemberList *, members_current());
+
+	members->membership.is_paused = true;
+	assert_false(rejoin_plan_may_begin(TERM));
+	members->membership.is_paused = false;
+	assert_true(rejoin_plan_may_begin(TERM));
+}
+
+static void
+test_request_of_reinit(void **state)
+{
+	static const struct
+	{
+		RejoinPlan	former;
+		RejoinPlan	next;
+	}			cases[] = {
+		{{STEP_DONE}, {STEP_COPY}},
+		{{STEP_DONE,.is_lost = true,.bound = {7, 9}}, {STEP_COPY,.is_lost = true,.bound = {7, 9}}},
+		{{STEP_DONE,.is_foreign = true}, {STEP_COPY}},
+		{{STEP_FAILED,.is_foreign = true}, {STEP_COPY,.is_foreign = true}},
+		{{STEP_FAILED}, {STEP_COPY}},
+		{{STEP_REWINDING,.is_lost = true}, {STEP_REWINDING,.is_lost = true}},
+		{{STEP_CLEAR}, {STEP_CLEAR}}
+	};
+	RejoinPlan	plan;
+
+	reinit_request_take();
+	assert_false(rejoin_plan_read(&plan));
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		files_write(REINIT_REQUEST_FILE, "1 8 5432\n");
+		rejoin_plan_write(&cases[i].former);
+		reinit_request_take();
+		assert_true(rejoin_plan_read(&plan));
+		assert_int_equal(plan.step, cases[i].next.step);
+		assert_int_equal(plan.leader_term, plan.step == STEP_COPY ? TERM : 0);
+		assert_int_equal(plan.is_lost, cases[i].next.is_lost);
+		assert_int_equal(plan.is_foreign, cases[i].next.is_foreign);
+		assert_int_equal(plan.bound.lsn, cases[i].next.bound.lsn);
+	}
+}
+
+static void
+test_answer_to_reinit(void **state)
+{
+	static const RejoinPlan rewound = {STEP_DONE,.is_lost = true};
+	static const RejoinPlan cloned = {STEP_DONE};
+	static const RejoinPlan failed = {STEP_FAILED};
+
+	files_write(REINIT_REQUEST_FILE, "");
+	rejoin_plan_write(&rewound);
+	reinit_request_answer();
+	assert_true(files_exist(REINIT_REQUEST_FILE));
+	rejoin_plan_write(&cloned);
+	reinit_request_answer();
+	assert_false(files_exist(REINIT_REQUEST_FILE) || files_exist(REINIT_FAILURE_FILE));
+
+	files_write(REINIT_REQUEST_FILE, "");
+	rejoin_plan_write(&failed);
+	reinit_request_answer();
+	assert_true(!files_exist(REINIT_REQUEST_FILE) && files_exist(REINIT_FAILURE_FILE));
+}
+
 /* Step, is_lost, leader, term, round, time, ports, and nothing more. */
 static void
 test_plan_of_an_older_version(void **state)
@@ -632,6 +804,16 @@ main(void)
 		TEST(test_operator_allows_one_fork),
 		TEST(test_source_changes_after_the_first_check),
 		TEST(test_nothing_changes_before_wal_is_saved),
+		TEST(test_obstacles_are_found_before_any_change),
+		TEST(test_deposed_primary_is_no_source),
+		TEST(test_only_other_nodes_with_data_are_sources),
+		TEST(test_new_history_is_checked_before_a_rewind),
+		TEST(test_standby_is_never_the_source_of_a_rewind),
+		TEST(test_history_of_the_copy_decides),
+		TEST(test_untouched_data_is_still_protected),
+		TEST(test_no_rejoin_begins_in_a_pause),
+		TEST(test_request_of_reinit),
+		TEST(test_answer_to_reinit),
 		TEST(test_plan_of_an_older_version),
 		TEST(test_each_start_goes_on),
 		TEST(test_copied_plan_does_not_count),

@@ -25,13 +25,13 @@
 #include "error_fixture.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/files/tablespace_place.h"
+#include "failover/rejoin/rejoin_tools.h"
 #include "failover/wal/timelines.h"
 #include "files_fixture.h"
+#include "guc_values.h"
+#include "layout_fixture.h"
 #include "storage/copydir.h"
 
-#define SPACE			"space" /* a tablespace's place, which is no part of
-								 * it */
-#define IN_SPACE		SPACE "/" TABLESPACE_VERSION_DIRECTORY
 #define CRASHES_MAX		200
 
 /* The server frees with a memory context what was allocated in it. */
@@ -384,67 +384,6 @@ test_new_tablespaces_are_synced(void **state)
  * ----------
  */
 
-typedef enum Thing
-{
-	A_FILE,
-	A_MOUNT,
-	A_LINK,
-	A_TABLESPACE
-} Thing;
-
-typedef struct Layout
-{
-	Thing		thing;
-	const char *path;
-	const char *refused_by;		/* rewind, upgrade, join, clone */
-} Layout;
-
-static const Layout layouts[] = {
-	{A_FILE, "notes", ""},
-	{A_FILE, "pg_notify/notes", ""},
-	{A_FILE, XLOGDIR "/dump.sql", "r"},
-	{A_FILE, XLOGDIR "/000000010000000000000001.gz", "r"},
-	{A_FILE, XLOGDIR "/archive/000000010000000000000001", "r"},
-	{A_FILE, XLOGDIR "/archive_status/notes", "ruj"},
-	{A_FILE, SPACE "/notes", "r"},
-	{A_FILE, SPACE "/PG_14_202107181/5/2619", "r"},
-	{A_FILE, IN_SPACE "/notes", "ruj"},
-	{A_FILE, IN_SPACE "/5/2619.saved", "ruj"},
-	{A_FILE, "base/dump.sql", "ruj"},
-	{A_FILE, "base/2024", "ruj"},
-	{A_FILE, "base/" LEFT_PREFIX "1/1259", "ruj"},
-	{A_FILE, "base/1/notes", "ruj"},
-	{A_FILE, "base/1/77/notes", "ruj"},
-	{A_FILE, "base/9/notes", "ruj"},
-	{A_FILE, "base/pgsql_tmp/notes", "ruj"},
-	{A_FILE, "global/pg_control.saved", "ruj"},
-	{A_FILE, "pg_xact/0000.saved", "ruj"},
-	{A_FILE, "pg_multixact/members/notes", "ruj"},
-	{A_FILE, "pg_logical/snapshots/notes", "ruj"},
-	{A_FILE, "pg_replslot/notes", "ruj"},
-	{A_FILE, "pg_tblspc/notes", "ruj"},
-	{A_MOUNT, XLOGDIR, ""},
-	{A_MOUNT, SPACE, ""},
-	{A_MOUNT, "pg_notify", ""},
-	{A_MOUNT, XLOGDIR "/archive", "r"},
-	{A_MOUNT, "base/pgsql_tmp", "ruj"},
-	{A_MOUNT, IN_SPACE "/pgsql_tmp", "ruj"},
-	{A_MOUNT, "base/volume", "ruj"},
-	{A_MOUNT, "base", "rujc"},
-	{A_MOUNT, "base/1", "rujc"},
-	{A_MOUNT, "global", "rujc"},
-	{A_MOUNT, IN_SPACE, "rujc"},
-	{A_MOUNT, XLOGDIR "/archive_status", "rujc"},
-	{A_LINK, "pg_replslot", "ru"},
-	{A_LINK, "base/9", "ru"},
-	{A_LINK, "base/pgsql_tmp", "ruj"},
-	{A_TABLESPACE, "second", ""},
-	{A_TABLESPACE, SPACE "/second", "r"},
-	{A_TABLESPACE, XLOGDIR "/fast", "r"},
-	{A_TABLESPACE, "base/fast", "ruj"},
-	{A_TABLESPACE, "pg_xact/fast", "ruj"},
-};
-
 /* Makes a server with that layout.  Returns the path of a file that has to outlast a clone. */
 static char *
 make_layout(const Layout *layout)
@@ -452,6 +391,7 @@ make_layout(const Layout *layout)
 	char	   *kept = pstrdup(layout->path);
 
 	make_server();
+	present_layout = layout;
 	switch (layout->thing)
 	{
 		case A_FILE:
@@ -467,7 +407,14 @@ make_layout(const Layout *layout)
 			if (strchr(layout->refused_by, 'j') != NULL)
 				kept = psprintf("%s/1259", layout->path);
 			break;
+		case AN_UNLOGGED_TABLE:
+			kept = "notes";
+			make(layout->path, "old");
+			make(psprintf("%s_init", layout->path), "old");
+			break;
 		case A_TABLESPACE:
+		case A_FULL_VOLUME:
+		case A_TIGHT_VOLUME:
 			kept = "notes";
 			make(psprintf("%s/" TABLESPACE_VERSION_DIRECTORY "/5/7", layout->path), "old");
 			assert_int_equal(symlink(psprintf("%s/%s", DataDir, layout->path), "pg_tblspc/7"), 0);
@@ -477,26 +424,43 @@ make_layout(const Layout *layout)
 	return kept;
 }
 
-static bool
-finds(int wanted)
+static List *
+list_places(const Layout *layout)
 {
-	return database_walk(DataDir, "PG_" PG_MAJORVERSION "_", wanted) != NULL;
+	List	   *places = add_place(NIL, 16385, "/first");
+
+	return has_second_tablespace(layout) ? add_place(places, 7, "/second") : places;
+}
+
+static bool
+has_room(const Layout *layout)
+{
+	static const CloneSize sizes[] = {{0, DATA_BYTES}, {16385, SPACE_BYTES}, {7, SECOND_BYTES}};
+	const RejoinSource source = {
+		.conninfo = "",.places = list_places(layout),.sizes = {sizes, lengthof(sizes), SEGMENT_BYTES}
+	};
+	RejoinCopy	copy = {.source = &source};
+	CloneShortage shortage;
+
+	guc_clone_check_room = true;
+	return rejoin_tools_prepare_copy(&copy, &shortage);
+}
+
+static bool
+is_refused_by(const Layout *layout, char way)
+{
+	return strchr(layout->refused_by, way) != NULL;
 }
 
 static void
 test_layouts_that_are_refused(void **state)
 {
-	for (int i = 0; i < lengthof(layouts); i++)
+	for (const Layout *layout = layouts; layout < layouts + lengthof(layouts); layout++)
 	{
-		const char *refused_by;
-
-		(void) make_layout(&layouts[i]);
-		refused_by = psprintf("%s%s%s%s", rejoin_files_check_rewind() != NULL ? "r" : "",
-							  finds(ODD_FOR_UPGRADE) ? "u" : "", finds(ODD_FOR_MOVE) ? "j" : "",
-							  rejoin_files_check_replace() != NULL ? "c" : "");
-		if (strcmp(refused_by, layouts[i].refused_by) != 0)
-			fail_msg("\"%s\" is refused by \"%s\", and not \"%s\"", layouts[i].path, refused_by,
-					 layouts[i].refused_by);
+		(void) make_layout(layout);
+		if ((rejoin_files_check_rewind() != NULL) != is_refused_by(layout, 'r') ||
+			(rejoin_files_check_replace() != NULL || !has_room(layout)) != is_refused_by(layout, 'c'))
+			fail_msg("\"%s\" is not refused by exactly \"%s\"", layout->path, layout->refused_by);
 		files_end();
 	}
 }
@@ -533,7 +497,7 @@ make_copy(const Layout *layout)
 	make(XLOGDIR "/" REJOIN_COPY "/archive_status/000000050000000000000009.done", "new");
 	if (layout->thing == A_FILE && strncmp(layout->path, "base/", strlen("base/")) == 0)
 		make(psprintf(REJOIN_COPY "/%s", layout->path), "the primary's");
-	if (layout->thing == A_TABLESPACE)
+	if (has_second_tablespace(layout))
 	{
 		make(psprintf("%s/" REJOIN_COPY "/" TABLESPACE_VERSION_DIRECTORY "/5/7", layout->path), "new");
 		make(psprintf(REJOIN_COPY "/%s/" PROBE_FILE_NAME, layout->path), "");
@@ -553,7 +517,7 @@ test_clone_keeps_what_is_foreign(void **state)
 	{
 		const Layout *layout = &layouts[i];
 
-		for (int steps = i % 7; strchr(layout->refused_by, 'c') == NULL && steps < 70; steps += 7)
+		for (int steps = i % 7; !is_refused_by(layout, 'c') && steps < 70; steps += 7)
 		{
 			const char *kept = make_layout(layout);
 
@@ -567,10 +531,67 @@ test_clone_keeps_what_is_foreign(void **state)
 			assert_text(XLOGDIR "/archive_status/000000050000000000000009.done", "new");
 			for (int j = 0; j < lengthof(stale); j++)
 				assert_text(stale[j], NULL);
-			if (layout->thing == A_TABLESPACE)
+			if (has_second_tablespace(layout))
 				assert_text("pg_tblspc/7/" TABLESPACE_VERSION_DIRECTORY "/5/7", "new");
+			if (layout->thing == AN_UNLOGGED_TABLE)
+				assert_text(layout->path, NULL);
 			files_end();
 		}
+	}
+}
+
+static void
+test_rewind_keeps_what_is_foreign(void **state)
+{
+	for (const Layout *layout = layouts; layout < layouts + lengthof(layouts); layout++)
+	{
+		const char *kept;
+
+		if (is_refused_by(layout, 'r'))
+			continue;
+		kept = make_layout(layout);
+		rejoin_files_set_aside();
+
+		/* pg_rewind removes whatever its source lacks. */
+		assert_null(database_walk(REJOIN_FORMER, TABLESPACE_VERSION_DIRECTORY, ODD_FOR_REWIND));
+		make(REJOIN_FORMER "/notes", "the primary's");
+		rejoin_files_return(REJOIN_FORMER);
+		assert_database("old");
+		assert_text(kept, "foreign");
+		files_end();
+	}
+}
+
+static int
+is_foreign_file(const char *path, const struct stat *found, int type, struct FTW *place)
+{
+	return type == FTW_F && strcmp(files_read(path), "foreign") == 0;
+}
+
+/* The layout has come about after the checks, and the rewind fails.  The file may be moved, but is not lost. */
+static void
+test_failed_rewind_keeps_what_is_foreign(void **state)
+{
+	for (int i = 0; i < lengthof(layouts); i++)
+	{
+		/*
+		 * The files of "global" are moved one by one, which a volume does not
+		 * allow.
+		 */
+		if (strcmp(layouts[i].path, "global") == 0)
+			continue;
+		(void) make_layout(&layouts[i]);
+		rejoin_files_set_aside();
+		if (i % 2 == 0)
+			rejoin_files_drop_former();
+		assert_int_equal(files_exist(REJOIN_FORMER "/base/1/1259"),
+						 i % 2 != 0 || mount_point_is(REJOIN_FORMER "/base") ||
+						 mount_point_is(REJOIN_FORMER "/base/1"));
+		do_with_crashes(rejoin_files_clear, i % 11);
+		assert_false(files_exist(REJOIN_FORMER));
+		if (nftw(".", is_foreign_file, 16, FTW_PHYS) != 1)
+			fail_msg("\"%s\" is lost", layouts[i].path);
+		files_end();
 	}
 }
 
@@ -614,6 +635,19 @@ test_what_is_in_the_way_is_renamed(void **state)
 	}
 }
 
+static void
+test_volume_in_the_former_data_is_kept(void **state)
+{
+	make_server();
+	rejoin_files_set_aside();
+	make(REJOIN_FORMER "/log/" MOUNT_MARK, "");
+	make(REJOIN_FORMER "/log/notes", "foreign");
+	rejoin_files_return(REJOIN_FORMER);
+	assert_database("old");
+	assert_left(LEFT_PREFIX REJOIN_FORMER ".*/log/notes");
+	files_end();
+}
+
 /* The check before the clone refuses this, but the volume may have been mounted since. */
 static void
 test_volume_is_never_emptied(void **state)
@@ -647,6 +681,9 @@ main(void)
 		cmocka_unit_test(test_layouts_that_are_refused),
 		cmocka_unit_test(test_findings_name_the_file),
 		cmocka_unit_test(test_clone_keeps_what_is_foreign),
+		cmocka_unit_test(test_rewind_keeps_what_is_foreign),
+		cmocka_unit_test(test_failed_rewind_keeps_what_is_foreign),
+		cmocka_unit_test(test_volume_in_the_former_data_is_kept),
 		cmocka_unit_test(test_what_is_in_the_way_is_renamed),
 		cmocka_unit_test(test_volume_is_never_emptied),
 		cmocka_unit_test(test_held_segments_outlast_a_clone),

@@ -114,35 +114,21 @@ test_rewound_data_does_not_wait_for_a_page_header(void **state)
 	assert_int_equal(awaited_after_rewind(PAGE(9) + SizeOfXLogLongPHD), PAGE(9) + SizeOfXLogLongPHD);
 }
 
-static void
-test_backup_of_another_system_is_refused(void **state)
-{
-	ControlFileData control = former_primary();
-
-	files_write_control(1, 0);
-	assert_int_equal(mkdir("copy", 0700), 0);
-	assert_int_equal(mkdir("copy/global", 0700), 0);
-	files_write("copy/" XLOG_CONTROL_FILE, "");
-	update_controlfile("copy", &control, false);
-	assert_true(is_same_database("copy"));
-	control.system_identifier++;
-	update_controlfile("copy", &control, false);
-	assert_false(is_same_database("copy"));
-}
-
 static int	own_buffers;
+static char *command_line;
+
+char	   *ConfigFileName = "postgresql.conf";
 
 const char *
 GetConfigOption(const char *name, bool missing_ok, bool restrict_privileged)
 {
-	assert_string_equal(name, "shared_buffers");
-	return psprintf("%d", own_buffers);
+	return name != NULL && strcmp(name, "shared_buffers") == 0 ? psprintf("%d", own_buffers) : "0";
 }
 
 void
 program_add(Program *program, const char *argument)
 {
-	program->context = psprintf("%s %s", (char *) program->context, argument);
+	program->context = command_line = psprintf("%s %s", (char *) program->context, argument);
 }
 
 static void
@@ -159,6 +145,184 @@ test_replay_takes_little_shared_memory(void **state)
 		limit_shared_memory(&postgres);
 		assert_string_equal(postgres.context, psprintf(" --shared_buffers=%d %s", buffers[i][1], rest));
 	}
+}
+
+/* The next program prints these lines, and fails if the last is an error. */
+static const char *const *program_lines;
+
+void
+program_begin(Program *program, const char *name)
+{
+	memset(program, 0, sizeof(*program));
+	program->name = name;
+	program->context = "";
+}
+
+bool
+program_run(Program *program)
+{
+	const char *last = "";
+
+	for (const char *const *line = program_lines; *line != NULL; line++)
+		program->take_line(program, last = *line);
+	return strstr(last, ": error: ") == NULL;
+}
+
+int
+rejoin_source_timeout_s(const RejoinSource *source)
+{
+	return 1;
+}
+
+void
+leftovers_remove(const char *directory)
+{
+}
+
+void
+wal_files_start_writeback(void)
+{
+}
+
+void
+rejoin_files_sync_copy(void)
+{
+}
+
+char *
+rejoin_files_copy_of_wal(void)
+{
+	return XLOGDIR;
+}
+
+bool
+file_modes_adjust(const char *directory)
+{
+	return true;
+}
+
+Client
+rejoin_source_watch(const RejoinSource *primary)
+{
+	abort();
+}
+
+bool
+rejoin_source_is_alive(Client *session)
+{
+	abort();
+}
+
+char *
+client_close(Client *client)
+{
+	abort();
+}
+
+static void
+write_control(const char *directory, ControlFileData *control)
+{
+	(void) mkdir(directory, 0700);
+	(void) mkdir(psprintf("%s/global", directory), 0700);
+	files_write(psprintf("%s/" XLOG_CONTROL_FILE, directory), "");
+	update_controlfile(directory, control, false);
+}
+
+static void
+test_replay_is_left_out_only_if_it_is_needless(void **state)
+{
+	static const char *const failure[] = {"postgres: error: of the replay", NULL};
+	static const struct
+	{
+		DBState		state;
+		bool		is_replayed;
+	}			cases[] = {
+		{DB_SHUTDOWNED, false}, {DB_SHUTDOWNED_IN_RECOVERY, false}, {DB_IN_ARCHIVE_RECOVERY, false},
+		{DB_IN_PRODUCTION, true}, {DB_IN_CRASH_RECOVERY, true}, {DB_SHUTDOWNING, true}
+	};
+
+	program_lines = failure;
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		ControlFileData control = former_primary();
+
+		control.state = cases[i].state;
+		write_control("old", &control);
+		assert_int_equal(rejoin_tools_recover("old", 1, PAGE(6)) != NULL, cases[i].is_replayed);
+	}
+
+	/*
+	 * The replay works on the data that is set aside, and keeps the WAL that
+	 * pg_rewind needs.
+	 */
+	assert_non_null(strstr(command_line, psprintf(" data_directory=%s/old ", DataDir)));
+	assert_non_null(strstr(command_line, " wal_keep_size=1TB "));
+	assert_non_null(strstr(command_line, " --huge_pages=off "));
+}
+
+static void
+test_outcome_of_a_rewind(void **state)
+{
+	static const struct
+	{
+		const char *lines[3];
+		bool		has_label;
+		bool		has_failed;
+		bool		is_untouched;
+		bool		is_busy;
+	}			cases[] = {
+		{{REWIND_BEGINS},.has_label = true},
+		{{"pg_rewind: no rewind required"},.has_failed = true},
+		{{REWIND_BEGINS, "pg_rewind: error: of a file"},.has_label = true,.has_failed = true},
+		{{"pg_rewind: error: of a file"},.has_failed = true,.is_untouched = true},
+		{{REWIND_LOGIN_FAILS},.has_failed = true,.is_untouched = true,.is_busy = true}
+	};
+	ControlFileData control = former_primary();
+
+	control.minRecoveryPoint = PAGE(9) + 100;
+	write_control("old", &control);
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		RejoinSource source = {.conninfo = ""};
+		bool		is_untouched;
+
+		program_lines = cases[i].lines;
+		(void) unlink("old/" BACKUP_LABEL_FILE);
+		if (cases[i].has_label)
+			files_write("old/" BACKUP_LABEL_FILE, "");
+		assert_int_equal(rejoin_tools_rewind("old", &source, &is_untouched) != NULL, cases[i].has_failed);
+		assert_int_equal(is_untouched, cases[i].is_untouched);
+		assert_int_equal(source.is_busy, cases[i].is_busy);
+	}
+}
+
+static void
+test_outcome_of_a_copy(void **state)
+{
+	static const char *const none[] = {NULL};
+	static const char *const failure[] = {"pg_basebackup: error: of a file", NULL};
+	ControlFileData control = former_primary();
+	RejoinCopy	copy = {.command = {.arguments = (const char **) none,.login.service_file = "service"}};
+
+	files_write_control(1, 0);
+	write_control(REJOIN_COPY, &control);
+	program_lines = failure;
+	assert_non_null(rejoin_tools_copy(&copy));
+	program_lines = none;
+	assert_null(rejoin_tools_copy(&copy));
+
+	/* The history is that of the latest timeline, and has to be sound. */
+	files_write_history(2, "damaged\n");
+	control.minRecoveryPointTLI = 2;
+	write_control(REJOIN_COPY, &control);
+	assert_non_null(rejoin_tools_copy(&copy));
+	files_write_history(2, "1\t0/8000\n");
+	assert_null(rejoin_tools_copy(&copy));
+	assert_int_equal(wal_history_timeline(copy.history), 2);
+
+	control.system_identifier++;
+	write_control(REJOIN_COPY, &control);
+	assert_non_null(rejoin_tools_copy(&copy));
 }
 
 static void
@@ -186,7 +350,9 @@ main(void)
 		TEST(test_inconsistent_data_needs_replay),
 		TEST(test_wal_that_ends_at_the_fork_needs_replay),
 		TEST(test_rewound_data_does_not_wait_for_a_page_header),
-		TEST(test_backup_of_another_system_is_refused),
+		TEST(test_replay_is_left_out_only_if_it_is_needless),
+		TEST(test_outcome_of_a_rewind),
+		TEST(test_outcome_of_a_copy),
 		TEST(test_replay_takes_little_shared_memory),
 		TEST(test_source_must_have_the_same_format),
 	};
