@@ -5,6 +5,7 @@
 #									compiled without the server's headers
 #	src/test/stories				one program, which plays all stories there
 #	src/test/server					link also with server.a: the rest of the extension
+#	src/test/ctl					link with ctl.a: the commands of pg_leaderctl
 #
 # The linker takes from these archives what a test needs.  A function that the
 # test defines itself takes the place of the product's, and what the test never
@@ -30,10 +31,14 @@ CORE_TESTS := $(call tests_in,src/test/core) $(call tests_in,src/test/wire) $(ST
 CORE_OBJS := $(call objects_of,src/raft src/wire)
 FIXTURE_OBJS := $(filter-out $(CORE_TESTS:%=%.o),$(call objects_of,src/test/core src/test/stories))
 SERVER_OBJS := $(filter-out $(CORE_OBJS) $(BUILD)/bin/%,$(call objects_of,src src/* src/failover/*))
+CTL_OBJS := $(patsubst $(BUILD)/%,$(BUILD)/frontend/%,$(call objects_of,src/common \
+	$(addprefix src/bin/,client cluster lib output process run server setup upgrade))) \
+	$(BUILD)/frontend/raft/membership.o $(BUILD)/frontend/raft/quorum.o
 
 SERVER_INCLUDE := $(wildcard $(shell $(PG_CONFIG) --includedir-server 2>/dev/null)/postgres.h)
 ifneq ($(SERVER_INCLUDE),)
 SERVER_TESTS := $(call tests_in,src/test/server)
+CTL_TESTS := $(call tests_in,src/test/ctl)
 
 # With the server's headers (-isystem: no warnings about these) and the
 # warnings of the extension's own build.  To optimise would take longer than the
@@ -47,7 +52,7 @@ PG_LIBS := -L$(shell $(PG_CONFIG) --pkglibdir) -L$(shell $(PG_CONFIG) --libdir) 
 	$(filter -lcrypto,$(shell $(PG_CONFIG) --libs))
 endif
 
-TESTS := $(CORE_TESTS) $(SERVER_TESTS)
+TESTS := $(CORE_TESTS) $(SERVER_TESTS) $(CTL_TESTS)
 
 all: $(TESTS)
 core: $(CORE_TESTS)
@@ -57,7 +62,7 @@ core: $(CORE_TESTS)
 run-core: $(CORE_TESTS)
 	@prove -j $$(nproc) -e '' $^
 
-run-server: $(SERVER_TESTS)
+run-server: $(SERVER_TESTS) $(CTL_TESTS)
 ifeq ($(SERVER_INCLUDE),)
 	@echo "without src/test/server: no server headers found by $(PG_CONFIG)"
 else
@@ -65,6 +70,10 @@ else
 endif
 
 $(BUILD)/%.o: src/%.c
+	@mkdir -p $(@D)
+	$(CC) $(CFLAGS) -MMD -MP -c -o $@ $<
+
+$(BUILD)/frontend/%.o: src/%.c
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) -MMD -MP -c -o $@ $<
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
@@ -81,14 +90,23 @@ $(TESTS:%=%.o): CFLAGS += -Wno-unused-parameter -O0
 
 $(SERVER_TESTS:%=%.o) $(SERVER_OBJS): CFLAGS += $(SERVER_CFLAGS)
 
+# As in src/bin/Makefile.  No test asks for a version.
+$(CTL_TESTS:%=%.o) $(CTL_OBJS): CFLAGS += $(SERVER_CFLAGS) -DFRONTEND -Dpg_log_generic=ctl_message_log \
+	-DPG_LEADER_VERSION='"0.0"' -DPG_LEADER_MEMBERS='{"", 0, 0}'
+
+# To instrument these would take longer than all their tests.
+$(CTL_TESTS:%=%.o) $(CTL_OBJS): CFLAGS += -fno-sanitize=all
+$(CTL_TESTS): private CFLAGS += -fno-sanitize=all
+
 # Another PostgreSQL has other headers.
-$(SERVER_TESTS:%=%.o) $(SERVER_OBJS): $(BUILD)/headers
+$(SERVER_TESTS:%=%.o) $(SERVER_OBJS) $(CTL_TESTS:%=%.o) $(CTL_OBJS): $(BUILD)/headers
 $(BUILD)/headers: FORCE
 	@mkdir -p $(@D)
 	@echo '$(SERVER_INCLUDE)' | cmp -s - $@ || echo '$(SERVER_INCLUDE)' >$@
 
 $(BUILD)/core.a: $(FIXTURE_OBJS) $(CORE_OBJS)
 $(BUILD)/server.a: $(SERVER_OBJS)
+$(BUILD)/ctl.a: $(CTL_OBJS)
 %.a:
 	@rm -f $@
 	ar qcsT $@ $^
@@ -96,6 +114,8 @@ $(BUILD)/server.a: $(SERVER_OBJS)
 $(CORE_TESTS): %: %.o $(BUILD)/core.a
 $(SERVER_TESTS): %: %.o $(BUILD)/server.a $(BUILD)/core.a
 $(SERVER_TESTS): LIBRARIES := $(PG_LIBS)
+$(CTL_TESTS): %: %.o $(BUILD)/ctl.a
+$(CTL_TESTS): LIBRARIES := -lpgfeutils $(PG_LIBS)
 
 $(TESTS):
 	$(CC) $(CFLAGS) $(LDFLAGS) -o $@ $^ $(LIBRARIES) -lcmocka -lm

@@ -3,7 +3,7 @@
 #
 #	build	compiles what "quick" runs
 #	quick	unit tests of core and wire, stories, and the simulator's recorded seeds
-#	server	unit tests of the rest of the extension, which compile all of it with the sanitizers
+#	server	unit tests of the rest of the extension, which compile all of it with the sanitizers, and of the commands
 #	rest	fixed seeds of the simulator, the explorer with tiny bounds, the fuzz corpus
 #	largest	one simulated cluster of 128 nodes, which no seed draws by itself
 #

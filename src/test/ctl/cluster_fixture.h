@@ -1,0 +1,255 @@
+/*-------------------------------------------------------------------------
+ *
+ * cluster_fixture.h
+ *		Stand-ins for the cluster of a host, and for the parts of "join", "reinit" and "leave" that only configure.
+ *
+ * The primary is node 0 on host "h0".  It is on timeline 3 of cluster 7, which has replaced cluster 6.
+ *
+ * For one source file of a program only.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef CLUSTER_FIXTURE_H
+#define CLUSTER_FIXTURE_H
+
+#include "bin/setup/base_backup.h"
+#include "bin/setup/clone_plan.h"
+#include "bin/setup/http_address.h"
+#include "bin/setup/inherit.h"
+#include "bin/setup/name.h"
+#include "bin/setup/setup.h"
+#include "bin/setup/udp_check.h"
+#include "catalog/catversion.h"
+#include "common/relpath.h"
+#include "host_fixture.h"
+
+#define NODE(id, rest)	"?pg_leader_peers p*<" #id "> => " NODE_ROW(id) rest
+#define NODE_ROW(id)	"node_id=" #id ",address=h" #id ":5433,wanted_role=voter,"
+#define IS_DOWN			"is_leader=f,reachable=f"
+#define IS_UP			"is_leader=f,reachable=t"
+
+/* The files of an upgrade that has been interrupted. */
+#define UPGRADING		"+data/" UPGRADE_RECORD_FILE
+
+/* The steps that make a plain standby, and those that make it node 1. */
+#define A_STANDBY \
+	"+data/PG_VERSION", "+data/postgresql.conf", "+data/standby.signal", "+data/base/1/1259=old", "+data/pg_tblspc/", \
+	"+data/pg_wal/00000003.history=1\t0/1000\n2\t0/2000\n", "control=42", STATE "shut down in recovery", \
+	"Latest checkpoint's TimeLineID=3", "Latest checkpoint location=0/2800", "Latest checkpoint's NextOID=20000", \
+	"?messages_received FROM => reachable=t,is_self=t,messages_received=1", "?pg_leader_add_node => node_id=5", \
+	"?name = 'wal_segment_size' => setting=4096"
+#define A_NODE \
+	A_STANDBY, "%shared_preload_libraries = 'pg_leader'", "%pg_leader.node_id = 1", "%pg_leader.port = 5433", \
+	"%pg_leader.failover = on", "%pg_leader.secret_file = '../node/secret'", \
+	"%pg_leader.state_directory = '../node/state'", "+node/secret=hush", "state=7 1 222", \
+	"+data/" TIMELINE_FILE "=3", "+data/" OWNER_FILE "=7 1 1"
+
+static CtlPrimary *
+make_primary(void)
+{
+	CtlPrimary *primary = pg_malloc0(sizeof(CtlPrimary));
+
+	primary->host = "h0";
+	primary->port = 5432;
+	primary->name = "h0:5432";
+	primary->system_identifier = "42";
+	primary->timeline = 3;
+	primary->history = "1\t0/1000\n2\t0/2000\n";
+	primary->owner = "7 8 9 6";
+	primary->connection = TO_PRIMARY;
+	return primary;
+}
+
+CtlPrimary *
+ctl_primary_find_for_join(const Ctl *ctl, const CtlJoinFile *file, const char *tls)
+{
+	return make_primary();
+}
+
+CtlPrimary *
+ctl_primary_find_for_standby(const Ctl *ctl, const CtlLocal *local, PGconn *own, char **problems)
+{
+	*problems = pg_strdup("");
+	event("search");
+	return holds("no primary") ? NULL : make_primary();
+}
+
+PGconn *
+ctl_primary_connect(const CtlLocal *local, const CtlPrimary *primary)
+{
+	return TO_PRIMARY;
+}
+
+const char *
+ctl_primary_show(const CtlPrimary *primary, const char *name)
+{
+	return "";
+}
+
+char *
+ctl_primary_read(const CtlPrimary *primary, const char *name, size_t *length)
+{
+	*length = CTL_CONTROL_SIZE;
+	return pg_malloc0(CTL_CONTROL_SIZE);
+}
+
+int
+PQsocket(const PGconn *conn)
+{
+	return -1;
+}
+
+CtlJoinFile *
+ctl_join_file_read(const char *path)
+{
+	static CtlJoinFile file = {.cluster_name = "test",.secret = "hush",.secret_length = 4,.password = "word"};
+
+	return &file;
+}
+
+char *
+ctl_address_of_socket(int fd)
+{
+	return pg_strdup("h1");
+}
+
+void
+ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
+{
+	setup->host = "h1";
+	setup->pg_port = 5432;
+	setup->udp_port = (int) strtol(fact("--udp-port", "5433"), NULL, 10);
+}
+
+void
+ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
+{
+}
+
+void
+ctl_udp_check_sending(const CtlPrimary *primary, const CtlSetup *setup, int fd)
+{
+}
+
+void
+ctl_udp_check_receiving(const CtlPrimary *primary, const CtlSetup *setup, int fd)
+{
+}
+
+void
+ctl_inherit_cluster_settings(const CtlSetup *setup, const CtlPrimary *primary, CtlEditor *editor)
+{
+}
+
+CtlEditor *
+ctl_inherit_configuration(const CtlSetup *setup, const CtlPrimary *primary)
+{
+	return ctl_local_editor(setup->local);
+}
+
+SimpleStringList
+ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
+{
+	SimpleStringList none = {0};
+
+	return none;
+}
+
+CtlPrimary *
+ctl_clone_find_standby(const CtlSetup *setup, const CtlPrimary *primary)
+{
+	return NULL;
+}
+
+void
+ctl_setup_configure(const CtlSetup *setup, CtlEditor *editor)
+{
+}
+
+void
+ctl_setup_update(CtlSetup *setup)
+{
+	setup->is_update = true;
+}
+
+void
+ctl_setup_plan_secrets(const CtlSetup *setup)
+{
+}
+
+void
+ctl_setup_verify(CtlSetup *setup, const char *control)
+{
+	event("trial");
+}
+
+bool
+ctl_setup_raise_limits(CtlLocal *local, const CtlPrimary *primary, CtlEditor *editor, const char *path)
+{
+	return false;
+}
+
+PGconn *
+ctl_setup_await(const CtlSetup *setup, bool as_node, const char *goal, CtlReached reached, void *about)
+{
+	return TO_OWN;
+}
+
+void
+ctl_setup_await_peers(PGconn *connection)
+{
+}
+
+void
+ctl_name_check(const CtlSetup *setup, PGconn *connection)
+{
+}
+
+void
+ctl_name_store(const CtlSetup *setup, PGconn *connection, PGconn *other, bool has_moved)
+{
+}
+
+/* Plays pg_basebackup, which refuses a directory that is not empty. */
+static void
+fill(const char *directory, const char *file)
+{
+	if (pg_check_dir(directory) > 1)
+		pg_fatal("directory \"%s\" exists but is not empty", directory);
+	take_step(psprintf("+%s/%s=new", directory, file));
+}
+
+bool
+ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *source, const char **stall)
+{
+	const char *copy = NULL;
+	const char *value;
+
+	*stall = NULL;
+	event("clone");
+	for (const char *const *argument = command->arguments; *argument; argument++)
+	{
+		if ((value = after(*argument, "--pgdata=")) != NULL)
+		{
+			fill(copy = value, "base/1/1259");
+			take_step(psprintf("+%s/pg_tblspc/", copy));
+		}
+		if ((value = after(*argument, "--waldir=")) != NULL)
+		{
+			fill(value, "000000030000000000000009");
+			take_step(psprintf("@%s/pg_wal=%s", copy, value));
+		}
+		if ((value = after(*argument, "--tablespace-mapping=/space")) != NULL)
+		{
+			fill(strchr(value, '=') + 1, TABLESPACE_VERSION_DIRECTORY "/5/2619");
+			take_step(psprintf("@%s/pg_tblspc/%s", copy, value));
+		}
+	}
+	take_step(psprintf("+%s/PG_VERSION", copy));
+	take_step(psprintf("+%s/global/1262=new", copy));
+	take_step(psprintf("+%s/notes=the primary's", copy));
+	event("end of clone");
+	return !holds("clone fails");
+}
+
+#endif							/* CLUSTER_FIXTURE_H */

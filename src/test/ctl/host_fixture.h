@@ -1,0 +1,674 @@
+/*-------------------------------------------------------------------------
+ *
+ * host_fixture.h
+ *		A host for the commands of pg_leaderctl: real files in a scratch directory, and stand-ins for servers.
+ *
+ * A test is a table of cases.  Each case prepares the host by a list of steps, and runs a command in a child process,
+ * which may therefore exit, and undo its changes.  These are the steps:
+ *
+ *	+PATH, +PATH=TEXT	creates a file, or a directory if the path ends with a slash
+ *	#PATH				does the same, and locks it while the command runs
+ *	-PATH				removes a file or a directory
+ *	@PATH=TARGET		creates a symbolic link to that path of the host
+ *	^PATH				makes a directory count as a mount point
+ *	%LINE				adds a line to postgresql.conf
+ *	?PATTERN => ROWS	answers the statements that match, with rows such as "a=1,b=2|a=3,b=4"
+ *	control=ID			writes a control file with that system identifier
+ *	state=CLUSTER NODE ROLES	writes a state file, and a member list with a digit for each wanted role
+ *	NAME, NAME=VALUE	is a fact for the stand-ins, such as an option or a line of pg_controldata
+ *	at EVENT: STEP		takes that step when a stand-in reports the event
+ *	=PATTERN, =PATTERN=TEXT	expects such a file after the command
+ *	!PATTERN			expects no such file
+ *
+ * A later step overrides an earlier one.  The data directory is "data", and the node directory is "node".  The
+ * server runs while it has a postmaster.pid.
+ *
+ * For one source file of a program only.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef HOST_FIXTURE_H
+#define HOST_FIXTURE_H
+
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <ftw.h>
+#include <glob.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "bin/cluster/verdict.h"
+#include "bin/lib/address.h"
+#include "bin/lib/clock.h"
+#include "bin/lib/files.h"
+#include "bin/lib/path.h"
+#include "bin/lib/steps.h"
+#include "bin/server/container.h"
+#include "bin/server/installation.h"
+#include "bin/server/postmaster.h"
+#include "bin/server/start_options.h"
+#include "bin/server/superuser.h"
+#include "bin/server/trial.h"
+#include "bin/setup/commands.h"
+#include "common/member_layout.h"
+#include "common/mount_point.h"
+#include "common/start_lock.h"
+#include "pqexpbuffer.h"
+
+#define TEST(function)	cmocka_unit_test(function)
+
+#define RUNNING			"+data/postmaster.pid"
+#define STOPPED			"-data/postmaster.pid"
+#define STATE			"Database cluster state="
+
+/* A command that waits for longer than this, by the clock of the stand-ins, would wait forever. */
+#define WAIT_LIMIT_US	INT64CONST(7200000000)
+
+typedef struct Case
+{
+	/*
+	 * A pattern for the beginning of the outcome.  That is "done: ", or
+	 * "failed: ", or "refused: " if the command has failed and all files are
+	 * as before; and then what the command has printed, with each event in
+	 * angle brackets.
+	 */
+	const char *outcome;
+	const char *steps[10];
+} Case;
+
+static char host[] = "/tmp/pg_leader_host_XXXXXX";
+static const char *steps[200];
+static int	step_count;
+static ino_t mounts[8];
+static int	mount_count;
+static uint64 first_data_digest;
+static int64 now_us;
+
+/* ----------
+ * The host
+ * ----------
+ */
+
+static char *
+on_host(const char *path)
+{
+	return ctl_path(host, path);
+}
+
+/* Returns what follows "prefix" in the text, or NULL if that begins otherwise. */
+static const char *
+after(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0 ? text + strlen(prefix) : NULL;
+}
+
+static const char *
+fact(const char *name, const char *otherwise)
+{
+	for (int i = step_count - 1; i >= 0; i--)
+	{
+		const char *rest = after(steps[i], name);
+
+		if (rest && (rest[0] == '=' || rest[0] == '\0'))
+			return rest + (rest[0] == '=');
+	}
+	return otherwise;
+}
+
+static bool
+holds(const char *name)
+{
+	return fact(name, NULL) != NULL;
+}
+
+static void
+write_bytes(const char *path, const void *bytes, size_t length, int flags)
+{
+	int			fd;
+
+	(void) pg_mkdir_p(ctl_path_parent(on_host(path)), S_IRWXU);
+	fd = open(on_host(path), O_WRONLY | O_CREAT | flags, S_IRUSR | S_IWUSR);
+	assert_int_equal(write(fd, bytes, length), length);
+	close(fd);
+}
+
+/* The first record of the file is an older one, of another cluster. */
+static void
+write_state(const char *text)
+{
+	char		file[2 * STATE_SLOT_SPACING] = {[STATE_AT_GENERATION] = 1};
+	char	   *record = file + STATE_SLOT_SPACING;
+	char		list[256] = "";
+	char	   *member = list + MEMBER_LIST_HEADER_SIZE;
+	char	   *rest;
+
+	record[STATE_AT_GENERATION] = 2;
+	record[STATE_AT_CLUSTER_ID] = (char) strtol(text, &rest, 10);
+	record[STATE_AT_NODE_ID] = (char) strtol(rest, &rest, 10);
+	record[STATE_AT_STAMP_VERSION] = 1;
+	for (rest += strspn(rest, " "); *rest != '\0'; rest++, member += MEMBER_FIXED_SIZE + 2)
+	{
+		member[MEMBER_AT_ROLE] = member[MEMBER_AT_WANTED_ROLE] = (char) (*rest - '0');
+		member[MEMBER_AT_PORT] = 5433 % 256;
+		member[MEMBER_AT_PORT + 1] = 5433 / 256;
+		member[MEMBER_AT_HOST_LENGTH] = 2;
+		sprintf(member + MEMBER_FIXED_SIZE, "h%d", list[MEMBER_LIST_AT_COUNT]++);
+	}
+	write_bytes("node/state/" STATE_FILE_NAME, file, sizeof(file), O_TRUNC);
+	write_bytes("node/state/" STATE_MEMBERS_PREFIX "0", list, member - list, O_TRUNC);
+}
+
+static void
+take_step(const char *step)
+{
+	const char *path = pnstrdup(step + 1, strcspn(step + 1, "="));
+	const char *value = strchr(step, '=') ? strchr(step, '=') + 1 : "";
+	uint64		identifier = strtou64(value, NULL, 10);
+	struct stat found;
+
+	assert_true(step_count < lengthof(steps));
+	steps[step_count++] = step;
+	if (step[0] == '^' || (strchr("+#", step[0]) && path[strlen(path) - 1] == '/'))
+		assert_int_equal(pg_mkdir_p(on_host(path), S_IRWXU), 0);
+	else if (step[0] == '+' || step[0] == '#')
+		write_bytes(path, value, strlen(value), O_TRUNC);
+	else if (step[0] == '-' && step[1] != '-')
+		assert_true(ctl_file_try_remove(on_host(path)));
+	else if (step[0] == '@')
+		assert_int_equal(symlink(on_host(value), on_host(path)), 0);
+	else if (step[0] == '%')
+		write_bytes("data/postgresql.conf", psprintf("%s\n", step + 1), strlen(step), O_APPEND);
+	else if (after(step, "control="))
+		write_bytes("data/" CTL_CONTROL_FILE, &identifier, sizeof(identifier), O_TRUNC);
+	else if (after(step, "state="))
+		write_state(value);
+	if (step[0] == '^' && stat(on_host(path), &found) == 0)
+		mounts[mount_count++] = found.st_ino;
+}
+
+static uint64 digest;
+
+static int
+add_to_digest(const char *path, const struct stat *found, int type, struct FTW *place)
+{
+	size_t		length = 0;
+	const char *bytes = type == FTW_F ? ctl_file_read(path, &length) : type == FTW_SL ? ctl_file_read_link(path) : "";
+	uint64		sum = 0;
+
+	if (strcmp(path + place->base, "postmaster.pid") == 0)
+		return 0;
+	for (const char *letter = path; *letter != '\0'; letter++)
+		sum = sum * 1000003 + *letter;
+	for (size_t i = 0; i < (type == FTW_SL ? strlen(bytes) : length); i++)
+		sum = sum * 1000003 + bytes[i] + 1;
+	digest += sum;
+	return 0;
+}
+
+/* Returns a number that depends on the names and contents of all files in that directory of the host. */
+static uint64
+digest_of(const char *directory)
+{
+	digest = 0;
+	(void) nftw(on_host(directory), add_to_digest, 16, FTW_PHYS);
+	return digest;
+}
+
+/* Reports what a stand-in was asked to do, and whether the data directory has changed by then. */
+static void
+event(const char *name)
+{
+	printf("<%s%s>\n", name, digest_of("data") != first_data_digest ? " after changes" : "");
+	for (int i = 0, count = step_count; i < count; i++)
+	{
+		const char *step = after(steps[i], psprintf("at %s: ", name));
+
+		if (step)
+		{
+			steps[i] = "taken";
+			take_step(step);
+		}
+	}
+}
+
+/* ----------
+ * Running a case
+ * ----------
+ */
+
+static void
+host_begin(const char *const *base)
+{
+	strcpy(host + strlen(host) - 6, "XXXXXX");
+	assert_non_null(mkdtemp(host));
+	step_count = mount_count = 0;
+	take_step(psprintf("+node/" NODE_OWNER_FILE "=%s/data", host));
+	for (; *base; base++)
+		take_step(*base);
+}
+
+static void
+host_end(void)
+{
+	assert_true(rmtree(host, true));
+}
+
+static void
+run_in_child(CtlExit (*command) (Ctl *ctl), int output)
+{
+	CtlLocalOptions options = {
+		.tls = "",
+		.role = fact("--role", NULL),
+		.replaced_id = (int) strtol(fact("--replace", "-1"), NULL, 10),
+		.replace_data = holds("--replace-data")
+	};
+	Ctl			ctl = {.local = &options,.timeout_us = -1,.is_confirmed = holds("--yes"),.dry_run = holds("--dry-run")};
+
+	/* A crash must not return to cmocka. */
+	signal(SIGSEGV, SIG_DFL);
+	signal(SIGILL, SIG_DFL);
+	setenv("CMOCKA_TEST_ABORT", "1", 1);
+	unsetenv("PG_COLOR");
+	dup2(output, STDOUT_FILENO);
+	dup2(output, STDERR_FILENO);
+	pg_logging_init("pg_leaderctl");
+	for (int i = 0; i < step_count; i++)
+	{
+		if (steps[i][0] == '#')
+			(void) flock(open(on_host(steps[i] + 1), O_RDONLY), LOCK_EX);
+	}
+	if (holds("--set"))
+		simple_string_list_append(&options.settings, fact("--set", NULL));
+	exit(command(&ctl));
+}
+
+/* Runs a command on the host, and returns its outcome. */
+static const char *
+host_run(CtlExit (*command) (Ctl *ctl))
+{
+	uint64		before = digest_of(".");
+	FILE	   *output = tmpfile();
+	static char text[16384];
+	pid_t		child;
+	int			status;
+
+	first_data_digest = digest_of("data");
+	fflush(NULL);
+	if ((child = fork()) == 0)
+		run_in_child(command, fileno(output));
+	assert_int_equal(waitpid(child, &status, 0), child);
+	rewind(output);
+	text[fread(text, 1, sizeof(text) - 1, output)] = '\0';
+	fclose(output);
+	return psprintf("%s: %s", !WIFEXITED(status) ? "crashed" : WEXITSTATUS(status) == 0 ? "done" :
+					digest_of(".") == before ? "refused" : "failed", text);
+}
+
+/* Returns whether a step that expects a file, or none, is fulfilled. */
+static bool
+is_fulfilled(const char *step)
+{
+	const char *text = strchr(step + 1, '=');
+	glob_t		found;
+
+	if (glob(on_host(pnstrdup(step + 1, strcspn(step + 1, "="))), 0, NULL, &found) != 0)
+		return step[0] == '!';
+	return step[0] == '=' && (!text || strcmp(ctl_file_read(found.gl_pathv[0], NULL), text + 1) == 0);
+}
+
+/* Checks the outcome of a command and the files that the steps expect, and removes the host. */
+static void
+host_check(const char *name, const char *outcome, const char *expected)
+{
+	const char *wrong = fnmatch(psprintf("%s*", expected), outcome, 0) != 0 ? expected : NULL;
+
+	for (int i = 0; i < step_count && !wrong; i++)
+	{
+		if (strchr("=!", steps[i][0]) && !is_fulfilled(steps[i]))
+			wrong = steps[i];
+	}
+	host_end();
+	if (wrong)
+		fail_msg("%s: expected \"%s\", and got:\n%s", name, wrong, outcome);
+}
+
+/* Runs each case of an array.  "base" are the steps that they have in common, and "more" may be further ones. */
+#define RUN_CASES(command, base, more, cases) run_cases(command, base, more, cases, lengthof(cases))
+
+static pg_attribute_unused()
+void
+run_cases(CtlExit (*command) (Ctl *ctl), const char *const *base, const char *const *more, const Case *cases, int count)
+{
+	for (int i = 0; i < count; i++)
+	{
+		host_begin(base);
+		for (const char *const *step = more; step && *step; step++)
+			take_step(*step);
+		for (int s = 0; s < lengthof(cases[i].steps) && cases[i].steps[s]; s++)
+			take_step(cases[i].steps[s]);
+		host_check(psprintf("case %d", i + 1), host_run(command), cases[i].outcome);
+	}
+}
+
+/* ----------
+ * Stand-ins for the system
+ * ----------
+ */
+
+int
+fsync(int fd)
+{
+	return 0;
+}
+
+void
+pg_usleep(long microsec)
+{
+	if ((now_us += microsec) > WAIT_LIMIT_US)
+		abort();
+}
+
+int64
+ctl_clock_now_us(void)
+{
+	return now_us;
+}
+
+void
+ctl_steps_pause(void)
+{
+	pg_usleep(1000000);
+}
+
+bool
+mount_point_is(const char *path)
+{
+	struct stat found;
+
+	for (int i = 0; i < mount_count; i++)
+	{
+		if (stat(path, &found) == 0 && found.st_ino == mounts[i])
+			return true;
+	}
+	return false;
+}
+
+/* The host is called "h1". */
+bool
+ctl_address_is_local(const char *host)
+{
+	return strcmp(host, "h1") == 0;
+}
+
+bool
+ctl_address_is_of_interface(const char *host)
+{
+	return ctl_address_is_local(host);
+}
+
+bool
+ctl_address_is_same(const char *one, const char *other)
+{
+	return strcmp(one, other) == 0;
+}
+
+int
+ctl_address_bind(const char *host, int port, bool is_udp)
+{
+	return open("/dev/null", O_RDONLY);
+}
+
+/* ----------
+ * Stand-ins for the local server
+ * ----------
+ */
+
+CtlLocal *
+ctl_local_find(const CtlLocalOptions *options)
+{
+	CtlLocal   *local = pg_malloc0(sizeof(CtlLocal));
+
+	local->data_directory = local->config_directory = on_host("data");
+	local->node_directory = on_host(fact("node directory", "node"));
+	if (ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)))
+		local->configured_node_directory = local->node_directory;
+	local->log_file = ctl_local_node_file(local, "server.log");
+	local->has_copied_configuration = holds("copied configuration");
+	local->version = PG_MAJORVERSION_NUM;
+	return local;
+}
+
+void
+ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
+{
+}
+
+void
+ctl_installation_find(CtlLocal *local, int version)
+{
+}
+
+char *
+ctl_installation_program(const CtlLocal *local, const char *name)
+{
+	return pg_strdup(name);
+}
+
+char *
+ctl_installation_read_control(const CtlLocal *local, const char *label)
+{
+	if (holds("damaged control file"))
+		pg_fatal("could not read the control file");
+	return pg_strdup(fact(label, "0"));
+}
+
+void
+ctl_start_options_read(CtlLocal *local)
+{
+}
+
+void
+ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings)
+{
+	event("trial");
+}
+
+void
+ctl_trial_end(void)
+{
+}
+
+bool
+ctl_container_ends_with_server(const char *node_directory, pid_t postmaster)
+{
+	return holds("in a container");
+}
+
+bool
+ctl_postmaster_is_running(const CtlLocal *local)
+{
+	return ctl_file_exists(ctl_local_data_file(local, "postmaster.pid"));
+}
+
+bool
+ctl_postmaster_is_starting(const CtlLocal *local)
+{
+	return false;
+}
+
+void
+ctl_postmaster_reload(const CtlLocal *local)
+{
+}
+
+/* The event "hold" is a stop after which nobody else can start the server. */
+void
+ctl_postmaster_stop(const CtlLocal *local)
+{
+	ctl_file_remove(ctl_local_data_file(local, "postmaster.pid"));
+	event(start_lock_is_taken(local->data_directory) ? "hold" : "stop");
+}
+
+void
+ctl_postmaster_start(const CtlLocal *local)
+{
+	static bool has_failed = false;
+
+	event("start");
+	if (holds("start fails") && !has_failed)
+	{
+		has_failed = true;
+		pg_fatal("could not start the server");
+	}
+	take_step(RUNNING);
+}
+
+void
+ctl_postmaster_start_member(const CtlLocal *local, bool dry_run)
+{
+}
+
+/* ----------
+ * Stand-ins for SQL.  A connection is its name, which precedes each statement.  The parameters follow it.
+ * ----------
+ */
+
+#define TO_OWN			((PGconn *) "own")
+#define TO_PRIMARY		((PGconn *) "primary")
+
+PGconn *
+ctl_superuser_try_connect(const CtlLocal *local, const char *database, char **error)
+{
+	return holds("login fails") ? NULL : (PGconn *) psprintf("own %s", database);
+}
+
+PGconn *
+ctl_superuser_connect(const CtlLocal *local)
+{
+	return TO_OWN;
+}
+
+char *
+ctl_answer_error(const PGconn *connection)
+{
+	return pg_strdup("The server has refused.");
+}
+
+int64
+ctl_answer_limit_us(const PGconn *connection)
+{
+	return 1000000;
+}
+
+PGresult *
+ctl_sql_command(PGconn *connection, const char *command)
+{
+	return NULL;
+}
+
+ConnStatusType
+PQstatus(const PGconn *conn)
+{
+	return conn && !holds(psprintf("%s is lost", (const char *) conn)) ? CONNECTION_OK : CONNECTION_BAD;
+}
+
+int
+PQserverVersion(const PGconn *conn)
+{
+	return PG_VERSION_NUM;
+}
+
+void
+PQfinish(PGconn *conn)
+{
+}
+
+static PGresult *
+make_rows(const char *text)
+{
+	PGresult   *rows = PQmakeEmptyPGresult(NULL, PGRES_TUPLES_OK);
+	char	   *rest = text[0] != '\0' ? pg_strdup(text) : NULL;
+
+	for (int row = 0; rest; row++)
+	{
+		PGresAttDesc columns[12] = {{0}};
+		char	   *values[lengthof(columns)];
+		int			count = 0;
+
+		for (char *line = strsep(&rest, "|"); line; count++)
+		{
+			values[count] = strsep(&line, ",");
+			columns[count].name = strsep(&values[count], "=");
+		}
+		if (row == 0)
+			PQsetResultAttrs(rows, count, columns);
+		for (int i = 0; i < count; i++)
+			PQsetvalue(rows, row, i, values[i], (int) strlen(values[i]));
+	}
+	return rows;
+}
+
+/* A statement without an answer has no rows.  One whose answer is "error" fails. */
+static PGresult *
+answer(PGconn *connection, const char *statement, va_list parameters)
+{
+	const char *text = psprintf("%s: %s", (const char *) connection, statement);
+
+	for (const char *parameter; (parameter = va_arg(parameters, const char *)) != NULL;)
+		text = psprintf("%s <%s>", text, parameter);
+	if (strstr(statement, "_node(") || after(statement, "DROP"))
+		event(text);
+	for (int i = step_count - 1; i >= 0; i--)
+	{
+		const char *arrow = steps[i][0] == '?' ? strstr(steps[i], " =>") : NULL;
+
+		if (arrow && fnmatch(psprintf("*%s*", pnstrdup(steps[i] + 1, arrow - steps[i] - 1)), text, 0) == 0)
+			return strcmp(arrow, " => error") == 0 ? NULL : make_rows(arrow + 3 + (arrow[3] == ' '));
+	}
+	return make_rows("");
+}
+
+PGresult *
+ctl_sql_try(PGconn *connection, const char *statement,...)
+{
+	va_list		parameters;
+	PGresult   *rows;
+
+	va_start(parameters, statement);
+	rows = answer(connection, statement, parameters);
+	va_end(parameters);
+	return rows;
+}
+
+PGresult *
+ctl_sql(PGconn *connection, const char *statement,...)
+{
+	va_list		parameters;
+	PGresult   *rows;
+
+	va_start(parameters, statement);
+	rows = answer(connection, statement, parameters);
+	va_end(parameters);
+	if (!rows)
+		pg_fatal("the statement has failed");
+	return rows;
+}
+
+Verdict
+ctl_verdict_ask(PGconn *connection, int node_id)
+{
+	Verdict		verdict = {.is_dispensable = !holds("needed")};
+
+	if (strcmp(fact("needed", ""), "for a majority") == 0)
+		verdict.lack = READINESS_LACKS_MAJORITY;
+	return verdict;
+}
+
+#endif							/* HOST_FIXTURE_H */

@@ -1,0 +1,233 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_layouts.c
+ *		Runs the table of layouts against "pg_leaderctl join", "reinit" and "upgrade".
+ *
+ * If this broke, a command would delete a file that is not the database's, or begin a clone that cannot fit.  The
+ * WAL and the tablespaces lie outside the data directory here.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "access/xlog_internal.h"
+#include "bin/upgrade/upgrade.h"
+#include "cluster_fixture.h"
+#include "test/server/layout_fixture.h"
+
+#define NEW_SPACE	"PG_99_1"
+
+#define SIZE(oid, bytes) "oid=" #oid ",bytes=" CppAsString2(bytes) ",segment=" CppAsString2(SEGMENT_BYTES)
+
+static const char *const server[] = {
+	A_NODE, NODE(1, IS_DOWN), "-data/pg_wal", "+wal/000000010000000000000001=old", "+wal/archive_status/",
+	"@data/pg_wal=wal", "+" IN_SPACE "/5/2619=old", "@data/pg_tblspc/9=" SPACE, "Bytes per WAL segment=1",
+	"?FROM pg_tablespace* => oid=9,path=/space9", NULL
+};
+
+/* Returns where the host has a path of the table. */
+static const char *
+place_of(const char *path)
+{
+	if (after(path, XLOGDIR))
+		return psprintf("wal%s", after(path, XLOGDIR));
+	return after(path, SPACE) || after(path, "second") ? path : psprintf("data/%s", path);
+}
+
+/* Makes a server with that layout.  Returns the path of a foreign file. */
+static const char *
+make_layout(const Layout *layout)
+{
+	const char *path = place_of(layout->path);
+	const char *kept = "data/notes";
+
+	present_layout = layout;
+	host_begin(server);
+	if (layout->thing == A_FILE)
+		kept = path;
+	if (layout->thing == A_MOUNT)
+	{
+		take_step(psprintf("^%s", path));
+		if (layout->refused_by[0] != '\0')
+			kept = psprintf("%s/1259", path);
+	}
+	if (layout->thing == A_LINK)
+	{
+		take_step(psprintf("@%s=elsewhere", path));
+		kept = "elsewhere/1259";
+	}
+	if (layout->thing == AN_UNLOGGED_TABLE)
+	{
+		take_step(psprintf("+%s=old", path));
+		take_step(psprintf("+%s_init=old", path));
+	}
+	if (has_second_tablespace(layout))
+	{
+		take_step(psprintf("+%s/" TABLESPACE_VERSION_DIRECTORY "/5/7=old", path));
+		take_step(psprintf("@data/pg_tblspc/7=%s", path));
+		take_step("?FROM pg_tablespace* => oid=9,path=/space9|oid=7,path=/space7");
+	}
+	take_step("?oid = $1::oid <7> => path=/space7");
+	take_step("?oid = $1::oid <9> => path=/space9");
+	take_step("?pg_ls_dir => " SIZE(0, DATA_BYTES) "|" SIZE(9, SPACE_BYTES) "|" SIZE(7, SECOND_BYTES));
+	take_step(psprintf("+%s=foreign", kept));
+	return kept;
+}
+
+static bool
+is_refused_by(const Layout *layout, char way)
+{
+	return strchr(layout->refused_by, way) != NULL;
+}
+
+static void
+test_join(void **state)
+{
+	for (const Layout *layout = layouts; layout < layouts + lengthof(layouts); layout++)
+	{
+		const char *kept = make_layout(layout);
+
+		/* A directory that each start empties goes with the old data. */
+		take_step(psprintf("=%s=foreign", after(kept, "data/pg_notify") ? "data.old.*/pg_notify/notes" : kept));
+		take_step("--replace-data");
+		if (!is_refused_by(layout, 'j'))
+		{
+			take_step("=data/base/1/1259=new");
+			take_step("=data/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619=new");
+			take_step("=data.old.*/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619=old");
+			take_step("=data.old.*/pg_wal/000000010000000000000001=old");
+		}
+		host_check(layout->path, host_run(ctl_commands_join),
+				   !is_refused_by(layout, 'j') ? "done: " : layout->thing == A_FULL_VOLUME ? "refused: *no room" :
+				   strstr(kept, "/PG_14_") ? "refused: *several versions" : "refused: *cannot replace the data");
+	}
+}
+
+/* A failed clone is removed, and the old data is put back. */
+static void
+test_failed_join(void **state)
+{
+	for (const Layout *layout = layouts; layout < layouts + lengthof(layouts); layout++)
+	{
+		if (is_refused_by(layout, 'j'))
+			continue;
+		(void) make_layout(layout);
+		take_step("--replace-data");
+		take_step("clone fails");
+		host_check(layout->path, host_run(ctl_commands_join), "refused: *could not clone");
+	}
+}
+
+/* The command only checks the room.  The rest is the server's work. */
+static void
+test_reinit(void **state)
+{
+	for (const Layout *layout = layouts; layout < layouts + lengthof(layouts); layout++)
+	{
+		if (!has_second_tablespace(layout))
+			continue;
+		(void) make_layout(layout);
+		take_step("--dry-run");
+		host_check(layout->path, host_run(ctl_commands_reinit),
+				   layout->thing == A_FULL_VOLUME ? "refused: *no room" : "done: ");
+	}
+}
+
+/* Exchanges the database for an empty one of a later version, and removes the old one, or goes back. */
+static CtlExit
+upgrade_files(Ctl *ctl)
+{
+	UpgradeMember member = {.conninfo = "",.connection = TO_PRIMARY};
+	Upgrade		upgrade = {
+		.ctl = ctl,.local = ctl_local_find(ctl->local),.self = &member,.record = ctl_upgrade_record_parse(NULL)
+	};
+
+	upgrade.record.old_version = PG_MAJORVERSION_NUM;
+	upgrade.record.old_space = TABLESPACE_VERSION_DIRECTORY;
+	upgrade.record.new_space = NEW_SPACE;
+	if (!holds("unverified"))
+		ctl_upgrade_verify_layout(&upgrade);
+	if (holds("clone fails"))
+		ctl_upgrade_clone(&upgrade, &member);
+	take_step(psprintf("+%s=new", ctl_upgrade_new_file(&upgrade, "global/1262")));
+	take_step(psprintf("+%s=new", ctl_upgrade_new_file(&upgrade, "base/1/1259")));
+	take_step(psprintf("+%s=new", ctl_upgrade_new_file(&upgrade, "pg_wal/000000030000000000000009")));
+	ctl_upgrade_tree_make(ctl_upgrade_new_file(&upgrade, "pg_stat"));
+	ctl_file_rename(on_host("data/global"), ctl_upgrade_path(&upgrade, WORK_SEALED));
+	ctl_upgrade_record(&upgrade, UPGRADE_LEAVING);
+	ctl_upgrade_exchange(&upgrade);
+	if (holds("--undo"))
+		ctl_upgrade_exchange_back(&upgrade);
+	ctl_upgrade_unseal(&upgrade);
+	(void) (holds("--undo") ? ctl_upgrade_remove_new(&upgrade) : ctl_upgrade_remove_old(&upgrade));
+	return CTL_YES;
+}
+
+static void
+test_upgrade(void **state)
+{
+	for (const Layout *layout = layouts; layout < layouts + lengthof(layouts); layout++)
+	{
+		const char *expected = "done: ";
+
+		take_step(psprintf("=%s=foreign", make_layout(layout)));
+		if (layout->thing == A_FULL_VOLUME || layout->thing == A_TIGHT_VOLUME)
+		{
+			take_step("clone fails");
+			expected = is_refused_by(layout, 'u') ? "refused: *no room" : "failed: *<clone";
+		}
+		else if (is_refused_by(layout, 'u'))
+			expected = "refused: *cannot upgrade";
+		else
+		{
+			take_step("=data/base/1/1259=new");
+			take_step("!" IN_SPACE);
+			take_step("!wal/000000010000000000000001");
+			take_step("!data/" UPGRADE_DIRECTORY "/" WORK_OLD);
+		}
+		host_check(layout->path, host_run(upgrade_files), expected);
+	}
+}
+
+static int
+is_foreign_file(const char *path, const struct stat *found, int type, struct FTW *place)
+{
+	return type == FTW_F && strcmp(ctl_file_read(path, NULL), "foreign") == 0;
+}
+
+/* The layout has come about after the check.  The file may be moved then, but is not lost. */
+static void
+test_upgrade_without_its_check(void **state)
+{
+	for (int i = 0; i < 2 * lengthof(layouts); i++)
+	{
+		const Layout *layout = &layouts[i / 2];
+		const char *kept = make_layout(layout);
+		const char *outcome;
+
+		take_step("unverified");
+		if (i % 2 == 1)
+		{
+			take_step("--undo");
+			take_step(psprintf("=%s=foreign", kept));
+			take_step("=data/pg_tblspc/9/" TABLESPACE_VERSION_DIRECTORY "/5/2619=old");
+		}
+		outcome = host_run(upgrade_files);
+		host_check(layout->path, nftw(host, is_foreign_file, 16, FTW_PHYS) == 1 ? outcome : "lost", "done: ");
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_join),
+		TEST(test_failed_join),
+		TEST(test_reinit),
+		TEST(test_upgrade),
+		TEST(test_upgrade_without_its_check),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

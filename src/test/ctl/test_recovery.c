@@ -1,0 +1,230 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_recovery.c
+ *		Unit tests of the guards around the recovery of a backup by "pg_leaderctl init --force".
+ *
+ * If this broke, a recovery would pass its target, or harm the archive of a cluster that still runs.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/setup/force.h"
+#include "bin/setup/recovery.h"
+#include "cluster_fixture.h"
+#include "common/shared_config.h"
+
+#define RECORD		"data/" RECOVERY_FILE
+#define SERVERS		"+data/" SERVER_LIST_FILE "=h0 5433 5432\nh1 5433 5432\n"
+#define ARCHIVES	"%archive_mode = on", "%archive_command = 'theirs'"
+
+static const char *const backup[] = {A_NODE, "+data/recovery.signal", "+data/pg_logical/", NULL};
+
+/* A server is down unless a fact with the name of its host says "running", "refusing" or "silent". */
+static const char *asked;
+
+PGconn *
+ctl_sql_connect(const char *host, int port, const char *database, const char *user,
+				const char *password, const char *tls, char **error)
+{
+	asked = fact(host, "");
+	return NULL;
+}
+
+LoginFailure
+ctl_sql_login_failure(void)
+{
+	return strcmp(asked, "running") == 0 ? LOGIN_FAILURE_NONE :
+		strcmp(asked, "refusing") == 0 ? LOGIN_FAILURE_SLOW :
+		strcmp(asked, "silent") == 0 ? LOGIN_FAILURE_TIMEOUT : LOGIN_FAILURE_NOT_LISTENING;
+}
+
+char *
+ctl_address_of_host(void)
+{
+	return pg_strdup("h1");
+}
+
+void
+ctl_http_move_to_host(CtlSetup *setup)
+{
+}
+
+const char *
+ctl_force_shared_settings(const CtlLocal *local)
+{
+	return NULL;
+}
+
+static CtlSetup *
+begin(Ctl *ctl)
+{
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+
+	setup->file = ctl_join_file_read(NULL);
+	return setup;
+}
+
+static CtlExit
+tell_stage(Ctl *ctl)
+{
+	static const char *const names[] = {"none", "replaying", "replayed", "accepted"};
+	const CtlLocal *local = ctl_local_find(ctl->local);
+
+	puts(names[ctl_recovery_stage(local)]);
+	ctl_recovery_refuse(local);
+	return CTL_YES;
+}
+
+static void
+test_stages(void **state)
+{
+	static const Case cases[] = {
+		{"refused: replaying"},
+		{"refused: replaying", {"+" RECORD "=4\n"}},
+		{"done: none", {"-data/recovery.signal"}},
+		{"refused: replaying", {"-data/recovery.signal", "+" RECORD}},
+		{"refused: replayed", {"-data/recovery.signal", "+" RECORD "=4\n", "-data/" TIMELINE_FILE}},
+		{"done: accepted", {"-data/recovery.signal", "+" RECORD "=4\n"}}
+	};
+
+	RUN_CASES(tell_stage, backup, NULL, cases);
+}
+
+static CtlExit
+check(Ctl *ctl)
+{
+	CtlSetup   *setup = begin(ctl);
+	const CtlRecovery *recovery = ctl_recovery_begin(setup);
+
+	puts(recovery->keeps_state ? "member" : "new");
+	ctl_recovery_check(setup, recovery);
+	return CTL_YES;
+}
+
+static void
+test_state_is_kept_only_by_its_host(void **state)
+{
+	static const char *const member[] = {"+node/state/database=1 42", "Database system identifier=42", NULL};
+	static const Case cases[] = {
+		{"done: member"},
+		{"done: member", {"state=7 2 222"}},
+		{"done: new", {"Database system identifier=43"}},
+		{"done: new", {"-node/state/database"}},
+		{"done: new", {"-node/state/state"}},
+		{"done: new", {"-node/secret"}},
+		{"done: member", {"node directory=data/inner", "+data/inner/secret", "@data/inner/state=node/state"}},
+		{
+			"done: new",
+			{"node directory=data/inner", "+data/inner/secret", "@data/inner/state=node/state", "state=7 2 222"}
+		}
+	};
+
+	RUN_CASES(check, backup, member, cases);
+}
+
+static void
+test_cluster_of_the_host_has_to_be_down(void **state)
+{
+	static const Case cases[] = {
+		{"done: ", {"h1=running"}},
+		{"refused: *h2:5432 of the former cluster is still running", {"h2=running", "--yes"}},
+		{"refused: *h0:5432 of the former cluster is still running", {"h0=refusing"}},
+		{"done: ", {"h2=running", "state=7 1 220"}},
+		{"refused: *could not verify*no answer from h2", {"h2=silent"}},
+		{"done: ", {"h2=silent", "--yes"}},
+		{"done: *warning: could not verify", {"h2=silent", "--dry-run"}}
+	};
+
+	RUN_CASES(check, backup, NULL, cases);
+}
+
+static void
+test_cluster_of_the_backup_is_not_harmed(void **state)
+{
+	static const char *const elsewhere[] = {"-node/state", SERVERS, "h0=running", NULL};
+	static const Case cases[] = {
+		{"done: "},
+		{"refused: *write into its archive*add --set=archive_mode=off.", {ARCHIVES}},
+		{"refused: *write into its archive", {"%archive_mode = always", "%archive_library = 'theirs'"}},
+		{"done: ", {ARCHIVES, "%archive_mode = off"}},
+		{"done: ", {ARCHIVES, "--set=archive_command=theirs"}},
+		{
+			"refused: *write into its archive",
+			{ARCHIVES, "--set=archive_command=theirs", "+data/" SHARED_CONFIG_FILE "=archive_command = 'theirs'\n"}
+		},
+		{"refused: *remove files from its archive", {"%archive_cleanup_command = 'theirs'"}},
+		{"refused: *run its pg_leader.on_leader_change", {"%pg_leader.on_leader_change = 'theirs'"}},
+		{"done: ", {ARCHIVES, "h0=down"}},
+		{"refused: *no answer from h0", {ARCHIVES, "h0=silent"}},
+		{"refused: *does not name the servers", {ARCHIVES, "-data/" SERVER_LIST_FILE}},
+		{"done: ", {"-data/" SERVER_LIST_FILE}},
+		{"done: ", {ARCHIVES, "-data/" SERVER_LIST_FILE, "h0=down", "state=7 1 222"}},
+		{"refused: *does not name the servers", {ARCHIVES, "-data/" SERVER_LIST_FILE, "h0=down", "state=6 1 222"}}
+	};
+
+	RUN_CASES(check, backup, elsewhere, cases);
+}
+
+/* Shows the options with which the server is started. */
+void
+ctl_postmaster_check_running(const CtlLocal *local)
+{
+	for (const SimpleStringListCell *cell = local->start_options.head; cell; cell = cell->next)
+		puts(cell->val);
+	puts(local->is_private && local->is_outside_cluster ? "private" : "public");
+}
+
+static CtlExit
+recover(Ctl *ctl)
+{
+	CtlSetup   *setup = begin(ctl);
+	CtlRecovery *recovery = ctl_recovery_begin(setup);
+
+	ctl_recovery_end(setup, recovery, ctl_recovery_replay(setup));
+	return CTL_YES;
+}
+
+static void
+test_replay(void **state)
+{
+	static const Case cases[] = {
+		{
+			"done: <hold after changes>*<start*ended*<hold",
+			{
+				"+data/" ARCHIVED_FILE, "=" RECORD "=3\n", "!data/standby.signal", "!data/" TIMELINE_FILE,
+				"!data/" ARCHIVED_FILE
+			}
+		},
+		{"done: *node_id=-1*action=promote*standby=off*replication_workers=0*cleanup_command=\n*mode=off*private"},
+		{"done: *workers=9*replication_workers=0", {"--set=max_logical_replication_workers=9"}},
+		{"done: *archive_mode=on", {ARCHIVES}},
+		{"done: ", {"-data/recovery.signal", STATE "in archive recovery", "=data/recovery.signal"}},
+		{"done: ", {"-data/recovery.signal", STATE "shut down in recovery", "=data/recovery.signal"}},
+		{"done: ", {"-data/recovery.signal", STATE "in crash recovery", "!data/recovery.signal"}},
+		{"done: ", {"-data/recovery.signal", STATE "in production", "!data/recovery.signal"}},
+		{"failed: *still running", {"at start: h0=running", "=" RECORD "=", "=data/" TIMELINE_FILE}},
+		{"failed: *its subscriptions", {"-node/state", SERVERS, "h0=running", "?pg_subscription => row="}},
+		{
+			"done: ",
+			{"-node/state", SERVERS, "h0=running", "?pg_subscription => row=", "%max_logical_replication_workers = 0"}
+		}
+	};
+
+	RUN_CASES(recover, backup, NULL, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_stages),
+		TEST(test_state_is_kept_only_by_its_host),
+		TEST(test_cluster_of_the_host_has_to_be_down),
+		TEST(test_cluster_of_the_backup_is_not_harmed),
+		TEST(test_replay),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,74 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_reinit.c
+ *		Unit tests of when "pg_leaderctl reinit" asks a server to clone itself.
+ *
+ * If this broke, the command would stop a primary, or a standby without which nobody can write.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "cluster_fixture.h"
+
+#define REQUEST		"data/" REINIT_REQUEST_FILE
+#define CLONED		"done: *<hold>*<start after changes>*this node is cloned"
+#define IS_PRIMARY	"+data/standby.signal=" GUARD_MARK
+
+static const char *const node[] = {A_NODE, RUNNING, "at start: -" REQUEST, NULL};
+
+static void
+test_refusals(void **state)
+{
+	static const Case cases[] = {
+		{CLONED},
+		{"done: *<trial>*nothing was changed", {"--dry-run", "=data/postmaster.pid", "!" REQUEST}},
+		{"refused: *not a node", {"%pg_leader.failover = off"}},
+		{"refused: *not a node", {"copied configuration"}},
+		{"refused: *major upgrade*upgrade --undo", {UPGRADING, "-data/global", STOPPED}},
+		{CLONED, {"-data/global", STOPPED}},
+		{"refused: *server of a container", {"in a container"}},
+		{"refused: *in use by a server", {STOPPED, "#node/state/" STATE_LOCK_NAME}},
+		{"refused: pg_leaderctl: error: this server is the primary", {IS_PRIMARY, "--yes"}},
+		{"refused: pg_leaderctl: error: this server is the primary", {"-data/standby.signal"}},
+		{"done: *this node is cloned", {IS_PRIMARY, STOPPED}},
+		{"failed: *this server is the primary", {"at trial: " IS_PRIMARY, "=data/postmaster.pid", "!" REQUEST}},
+		{"refused: *could not find a primary", {"no primary", "--yes"}},
+		{"refused: *needs this node*Too few", {"needed"}},
+		{CLONED, {"needed", "--yes"}},
+		{CLONED, {"needed", STOPPED}},
+		{"refused: *needs this node*has refused", {"?pg_leader_prepare_restart => error"}},
+		{CLONED, {"?pg_leader_prepare_restart => error", "--yes"}}
+	};
+
+	RUN_CASES(ctl_commands_reinit, node, NULL, cases);
+}
+
+static void
+test_failures(void **state)
+{
+	static const Case cases[] = {
+		{"done: *cloning again*this node is cloned", {"+" REQUEST, "no primary"}},
+		{"done: *this node is cloned", {"+data/" REINIT_FAILURE_FILE "=An earlier failure."}},
+		{"refused: *could not clone the primary*No room", {"at start: +data/" REINIT_FAILURE_FILE "=No room."}},
+		{"refused: *could not start*undone", {"start fails", "=data/postmaster.pid"}},
+		{
+			"failed: *has begun to replace its data",
+			{"start fails", "at start: +" REQUEST, "at start: +data/" REJOIN_PLAN_FILE, "=" REQUEST}
+		}
+	};
+
+	RUN_CASES(ctl_commands_reinit, node, NULL, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_refusals),
+		TEST(test_failures),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
