@@ -35,6 +35,9 @@ PG_FUNCTION_INFO_V1(pg_leader_note_zone_move);
  * Raises an error unless the calling role may execute pg_leader_alter_node().  A role that may
  * change the voters thus needs no further grant to store the plan of "pg_leaderctl switchover
  * --zone", which changes them.
+ *
+ * The calling role is not known in a maintenance command, such as ANALYZE, which runs the functions of
+ * a table's owner within the session of another role.
  */
 static void
 check_privilege(Oid own_function)
@@ -43,7 +46,8 @@ check_privilege(Oid own_function)
 	List	   *name = list_make2(makeString(get_namespace_name(get_func_namespace(own_function))),
 								  makeString("pg_leader_alter_node"));
 
-	if (!DatumGetBool(DirectFunctionCall3(has_function_privilege_id_id, ObjectIdGetDatum(GetOuterUserId()),
+	if (InSecurityRestrictedOperation() ||
+		!DatumGetBool(DirectFunctionCall3(has_function_privilege_id_id, ObjectIdGetDatum(GetOuterUserId()),
 										  ObjectIdGetDatum(LookupFuncName(name, lengthof(types), types, false)),
 										  CStringGetTextDatum("EXECUTE"))))
 		ereport(ERROR,
