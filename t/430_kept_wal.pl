@@ -197,7 +197,7 @@ ok( $database->wait_for(
 
 # There is no room at all if max_wal_size exceeds the disk.
 $database->wait_for_standbys($primary);
-$database->reload_with($primary, 'max_wal_size = 2000GB');
+$database->reload_with($primary, 'max_wal_size = 1000TB');
 $database->reload($_, member_wal_keep_size => '1GB') foreach $database->ids;
 my $committed = $database->current_segment;
 write_segments(3);

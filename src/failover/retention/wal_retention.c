@@ -275,17 +275,22 @@ first_for_streams(void)
  * be committed again, or NO_SEGMENT.  It is kept even on a disk that is short of space.  A full disk is cured by more space, but
  * without this WAL no node could commit until a standby has been cloned.
  *
- * A standby that follows no other node may be a former primary that is about to be elected again, so it
- * keeps such WAL too.  Its WAL does not grow meanwhile.
+ * A standby that neither hears another leader nor confirms WAL to one may be a former primary that is about
+ * to be elected again, so it keeps such WAL too.  Its WAL does not grow meanwhile.
  */
 static XLogSegNo
 first_for_quorum(const Wal *wal, bool is_primary, int32 leader_id)
 {
 	RaftPosition committed = {wal->timeline, walsenders_committed()};
 
-	if (!is_primary && (leader_id == RAFT_NO_NODE || leader_id == guc_node_id))
+	if (!is_primary && (leader_id == RAFT_NO_NODE || leader_id == guc_node_id) &&
+		failover_state_ack_target(&shared_state->failover).term == 0)
 		committed = progress_read_committed();
 	if (XLogRecPtrIsInvalid(committed.lsn) || !tliInHistory((TimeLineID) committed.timeline, wal->history))
+		return NO_SEGMENT;
+
+	/* If a part of that WAL is gone already, the rest helps nobody. */
+	if (segment_of(committed.lsn) < wal->oldest)
 		return NO_SEGMENT;
 
 	/*
