@@ -10,19 +10,16 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/lib";
 use List::Util qw(sum);
-use PgLeader::Assert;
 use PgLeader::Cluster;
 use PostgreSQL::Test::Utils;
 use Test::More;
 use Time::HiRes qw(time);
 
-use constant TIMEOUT_S        => 3;
-use constant HEARTBEATS_PER_S => 10;
+use constant TIMEOUT_S => 3;
 local $ENV{PG_LEADER_TEST_PROMOTION_TIMEOUT} = TIMEOUT_S;
 
 my $database = PgLeader::Cluster->new(
 	sick_hosts => 1,
-	settings   => { heartbeat_interval => '100ms' },
 	conf       => "wal_keep_size = 1MB\n");
 my $leader = $database->start_database;
 my ($cloned, $third) = grep { $_ != $leader } $database->ids;
@@ -103,14 +100,19 @@ $database->wait_for(sub { count_in_logs(qr/took no writes in time/) },
 	'a leader to resign');
 pass('a promotion without progress is timed out');
 
-$database->wait_for(sub { count_in_logs(qr/selected new timeline/) >= 2 },
-	'another promotion');
-my ($standby) =
-  grep { !$database->count_in_log($_, qr/selected new timeline/, $from{$_}) }
-  $database->ids;
-$database->wait_for_heartbeats($standby, 3 * TIMEOUT_S * HEARTBEATS_PER_S);
-is_now(count_in_logs(qr/selected new timeline/),
-	2, 'the next leader stays, since a third promotion would be as vain');
+my ($promotions, $counted) = (0, time);
+$database->wait_for(
+	sub {
+		my $count = count_in_logs(qr/selected new timeline/);
+
+		($promotions, $counted) = ($count, time) if $count != $promotions;
+		return time - $counted > 3 * TIMEOUT_S;
+	},
+	'the promotions to end');
+
+# A node that has only just started may not know of the first.
+cmp_ok($promotions, '<=', 3,
+	'a later leader stays, since more promotions would be as vain');
 
 foreach my $id ($database->ids)
 {

@@ -178,6 +178,26 @@ primary_mark_data(RaftNode *node)
 }
 
 /*
+ * Notes whether the sender of a heartbeat has been promoted in vain, that is, has accepted no writes for half
+ * of the time that it has.  A promotion that a crash has interrupted says nothing about the standbys.
+ */
+static void
+watch_promotion(RaftNode *node, const RaftMessage *heartbeat)
+{
+	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
+		node->saw_vain_promotion = false;
+	if (heartbeat->data_state != RAFT_DATA_PROMOTING)
+		return;
+	if (node->promotion_term != heartbeat->subject_term)
+	{
+		node->promotion_term = heartbeat->subject_term;
+		node->promotion_heard_ns = node->now_ns;
+	}
+	if (node->now_ns - node->promotion_heard_ns >= node->config.promotion_timeout_ns / 2)
+		node->saw_vain_promotion = true;
+}
+
+/*
  * Records the sender of a heartbeat as this term's leader.  If the data is marked as possibly
  * incomplete, and the position that it has to reach again (the bound) is unknown, the leader's
  * position becomes the bound.
@@ -196,8 +216,7 @@ primary_note_leader(RaftNode *node, const RaftMessage *heartbeat)
 	node->term_leader = heartbeat->from;
 	if (heartbeat->data_state == RAFT_DATA_PRIMARY)
 		node->was_in_transfer = false;
-	if (heartbeat->data_state == RAFT_DATA_PROMOTING || heartbeat->data_state == RAFT_DATA_PRIMARY)
-		node->saw_vain_promotion = heartbeat->data_state == RAFT_DATA_PROMOTING;
+	watch_promotion(node, heartbeat);
 	cold_start_end(node);
 	if (!mark->is_set || node->is_data_leaving ||
 		raft_is_known(&mark->bound) || !raft_is_known(&heartbeat->position))

@@ -311,8 +311,11 @@ struct RaftNode
 	RaftMessage waiting;
 	uint64_t	writable_by_ns; /* a leader resigns unless it accepts writes
 								 * by then */
-	bool		saw_vain_promotion; /* the last promoted leader that this node
-									 * has heard accepted no writes */
+	uint64_t	promotion_term; /* the last term whose leader was heard while
+								 * it was promoted */
+	uint64_t	promotion_heard_ns; /* when it was first heard so */
+	bool		saw_vain_promotion; /* a promoted leader has long accepted no
+									 * writes, and none has since */
 	bool		was_in_transfer;	/* has made or received a transfer since
 									 * it last heard a primary */
 	bool		is_data_leaving;	/* MARK_DATA was fed since raft_init() */

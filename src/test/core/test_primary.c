@@ -181,20 +181,21 @@ test_leader_without_successor_waits_for_standbys(void **state)
 	core_free(&core);
 }
 
-/* Starts a promoted leader whose predecessor was promoted, and was last heard in that state. */
+/* Starts a promoted leader whose predecessor was promoted for so long, and was then heard in that state. */
 static void
-succeed(Core *core, RaftDataState last_state)
+succeed(Core *core, uint64_t promoted_ns, RaftDataState last_state)
 {
-	const RaftDataState states[] = {RAFT_DATA_PROMOTING, last_state};
+	uint64_t	rounds = promoted_ns / HEARTBEAT_NS;
 
 	core_start_standby(core, 3, 5, 3, 100);
-	for (int i = 0; i < 2; i++)
+	for (uint64_t round = 1; round <= rounds; round++)
 	{
-		RaftMessage heartbeat = core_heartbeat_message(core, 2, 5, 1 + (uint64_t) i);
+		RaftMessage heartbeat = core_heartbeat_message(core, 2, 5, round);
 
-		heartbeat.data_state = states[i];
+		heartbeat.data_state = round < rounds ? RAFT_DATA_PROMOTING : last_state;
 		heartbeat.position = core_position(5, 101);
 		core_receive(core, &heartbeat);
+		core_run_until(core, core->now_ns + HEARTBEAT_NS);
 	}
 	core_lead(core);
 	assert_int_equal(core_promote(core), RAFT_OK);
@@ -209,16 +210,20 @@ test_vain_promotion_is_repeated_only_once(void **state)
 	Core		core;
 
 	(void) state;
-	succeed(&core, RAFT_DATA_PROMOTING);
+	succeed(&core, SECONDS(16), RAFT_DATA_PROMOTING);
 	core_hear_standbys(&core, 50 * core.config.promotion_timeout_ns, 2, &stuck);
 	assert_int_equal(core_view(&core).role, RAFT_LEADER);
 	core_free(&core);
 
-	succeed(&core, RAFT_DATA_PRIMARY);
-	core_hear_standbys(&core, core.config.promotion_timeout_ns - MS(200), 2, &stuck);
-	core_run_until(&core, core.now_ns + MS(300));
-	assert_int_equal(core_view(&core).role_reason, RAFT_REASON_NOT_WRITABLE);
-	core_free(&core);
+	/* The predecessor has accepted writes after all, or has crashed early. */
+	for (int i = 0; i < 2; i++)
+	{
+		succeed(&core, SECONDS(i == 0 ? 16 : 14), i == 0 ? RAFT_DATA_PRIMARY : RAFT_DATA_PROMOTING);
+		core_hear_standbys(&core, core.config.promotion_timeout_ns - MS(200), 2, &stuck);
+		core_run_until(&core, core.now_ns + MS(300));
+		assert_int_equal(core_view(&core).role_reason, RAFT_REASON_NOT_WRITABLE);
+		core_free(&core);
+	}
 }
 
 /* The fault is this server's, and a restart may fix it. */
