@@ -109,6 +109,16 @@ with_writes_ns(uint64 wait_ns, const PublishedState *published)
 }
 
 /*
+ * Returns how long the successor may take to receive the last WAL.  It gets more time from a primary that gives
+ * way, whose checks have accepted a longer lag.
+ */
+static uint64
+last_wal_ns(const Switchover *switchover, const PublishedState *published)
+{
+	return with_writes_ns(switchover != NULL && switchover->gives_way ? 3 * HAND_OVER_NS : HAND_OVER_NS, published);
+}
+
+/*
  * Ends the running transactions, stops writing WAL, waits until the successor has all of it, and has the ticker,
  * the process that runs Raft, resign.  "switchover" is NULL if the server is shutting down.
  *
@@ -123,7 +133,7 @@ hand_over(int32 successor, const Switchover *switchover, PublishedState *publish
 	bool		is_ready = false;
 
 	(void) shared_state_read(published);
-	deadline_ns = clock_now_ns() + with_writes_ns(HAND_OVER_NS, published);
+	deadline_ns = clock_now_ns() + last_wal_ns(switchover, published);
 	archive_report();
 	slots_settle();
 	while (clock_now_ns() < deadline_ns)
@@ -281,7 +291,7 @@ switchover_close(const Turn *turn)
 		switchover_check_refuse(switchover, psprintf("Node %d did not confirm the last WAL within %d s.  "
 													 "Sessions may have been terminated.",
 													 switchover->successor,
-													 (int) (with_writes_ns(HAND_OVER_NS, published) / CLOCK_NS_PER_S)));
+													 (int) (last_wal_ns(switchover, published) / CLOCK_NS_PER_S)));
 	return 0;
 }
 
