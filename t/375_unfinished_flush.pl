@@ -47,6 +47,8 @@ END
 pass('the standby refuses a candidate that lacks the WAL which it is flushing'
 );
 
+# With priority 0 it would hand over at once, and so disconnect the client.
+$database->reload($slow, priority => 1);
 $database->end_fault($slow, 'wal_hangs');
 $database->ask_primary('INSERT INTO written VALUES (1)');
 $database->wait_for_standbys($database->wait_for_primary);

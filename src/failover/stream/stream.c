@@ -215,6 +215,9 @@ connect_to(const char *conninfo, const char *name, char **problem)
 		wake_worker();
 	before_shmem_exit(report_exit, (Datum) 0);
 
+	/* What the previous walreceiver has not written will never be flushed. */
+	pg_atomic_write_u64(&shared_state->failover.taken, 0);
+
 	own_conninfo = MemoryContextStrdup(TopMemoryContext, conninfo);
 	own_name = MemoryContextStrdup(TopMemoryContext, name);
 	return connect_to_leader(true, problem);

@@ -127,6 +127,7 @@ test_stream_ends_with_a_vote(void **state)
 {
 	pgsocket	socket;
 	char	   *buffer;
+	int			length;
 
 	/* Who catches up obeys nobody yet. */
 	connect_with("");
@@ -142,8 +143,12 @@ test_stream_ends_with_a_vote(void **state)
 	assert_int_equal(pg_atomic_read_u64(&shared_state->failover.taken), FORK + 30);
 	obey(RAFT_NO_NODE, 0);
 	assert_int_equal(walrcv_receive(NULL, &buffer, &socket), 0);
-	assert_true(ends_with(take(FORK + 30, 10)));
+	length = take(FORK + 30, 10);
 	assert_int_equal(pg_atomic_read_u64(&shared_state->failover.taken), FORK + 30);
+	assert_true(ends_with(length));
+
+	/* The next walreceiver has taken nothing. */
+	assert_int_equal(pg_atomic_read_u64(&shared_state->failover.taken), 0);
 
 	/* Also if nothing came since it obeyed. */
 	obey(LEADER, TERM);
