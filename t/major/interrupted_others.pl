@@ -13,10 +13,9 @@ use Test::More;
 # With a stride, the clone and the failover are left to absent.pl and witness.pl, to save time.
 my $is_complete = ($ENV{STEP_STRIDE} || 1) == 1;
 
-# "init" runs initdb, so this database has checksums and segments of 16 MB.
 my $major = PgLeader::MajorKills->new(
-	roles  => [ qw(voter voter witness), $is_complete ? 'replica' : () ],
-	initdb => 1);
+	roles => [ qw(voter voter witness), $is_complete ? 'replica' : () ],
+	early_extension => 1);
 my $cluster = $major->cluster;
 my ($primary, $standby, $witness, $behind) = $cluster->ids;
 
@@ -30,6 +29,11 @@ $cluster->ask($primary, $_)
   'GRANT USAGE ON FOREIGN SERVER pg_leader TO app';
 
 # The extension was created in single-user mode, so the command has to carry it over by itself.
+is( $cluster->value(
+		$primary,
+		q{SELECT oid < 16384 FROM pg_extension WHERE extname = 'pg_leader'}),
+	't',
+	'pg_upgrade would leave the extension out');
 my $extension = <<'END';
 SELECT concat((SELECT settings FROM pg_leader_fetch_config()), (SELECT srvoptions FROM pg_foreign_server),
 	(SELECT string_agg(concat(proname, has_function_privilege(role, oid, 'EXECUTE')), ' ' ORDER BY proname, role)

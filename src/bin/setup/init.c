@@ -630,7 +630,7 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 {
 	CtlSetup   *setup = ctl_setup_begin(ctl);
 	CtlLocal   *local = setup->local;
-	CtlNewData	empty = {.local = local};
+	CtlNewData	empty = {.local = local,.is_for_users = true};
 	CtlNewData *new_data = ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")) ? NULL : &empty;
 	CtlRecoveryStage stage = ctl_recovery_stage(local);
 	bool		is_resumed = ctl_file_exists(ctl_local_node_file(local, CREATING_FILE)) && stage != RECOVERY_ACCEPTED;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bin/client/sql.h"
+#include "access/transam.h"
 #include "bin/lib/clock.h"
 #include "bin/lib/conninfo.h"
 #include "bin/lib/directory.h"
@@ -537,6 +538,22 @@ run_statements(const CtlLocal *local, const char *directory, const char *const *
 		ctl_fail("could not prepare the new database", output, NULL);
 }
 
+/*
+ * Advances the OID counter to the range of the users' objects, which single-user mode does not do by itself.
+ * pg_upgrade takes an object with a lower OID for a part of PostgreSQL, and leaves it out.
+ */
+static void
+skip_system_oids(const CtlLocal *local, const char *directory)
+{
+	const char *const arguments[] = {
+		ctl_installation_program(local, "pg_resetwal"), "-o", CppAsString2(FirstNormalObjectId), "-D", directory, NULL
+	};
+	char	   *output;
+
+	if (!ctl_program_run(arguments, 0, &output))
+		ctl_fail("could not prepare the new database", output, NULL);
+}
+
 void
 ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 {
@@ -558,6 +575,8 @@ ctl_new_data_initdb(CtlNewData *data, const char *const *statements)
 	ctl_say("creating a database in \"%s\"", local->data_directory);
 	if (!ctl_program_run(arguments, PROGRAM_HAS_CHILDREN, &output))
 		ctl_fail("initdb failed", output, NULL);
+	if (data->is_for_users)
+		skip_system_oids(local, directory);
 	run_statements(local, directory, statements);
 	finish(data);
 }

@@ -26,6 +26,8 @@ typedef struct CtlNewData
 								 * are not part of the database */
 	bool		takes_files;	/* also take the primary's files of that kind,
 								 * where this host has none */
+	bool		is_for_users;	/* initdb makes the cluster's database, and
+								 * not that of a witness */
 
 	/* These are used only for a clone. */
 	CtlClonePlaces layout;

@@ -3,10 +3,10 @@
  * early_extension.c
  *		Carries over an extension pg_leader that was created in single-user mode.
  *
- * "init" and "join" do that if they run initdb.  The extension's objects then have OIDs below 16384, so
- * pg_upgrade takes them for a part of PostgreSQL, leaves them out, and fails on their privileges.  So the
- * extension is dropped in the shadow, and created again in the result, with the shared configuration, the
- * names of the nodes and the privileges that it had.
+ * A witness has such an extension, and so has a database for which "init" of version 0.5 or earlier has run initdb.
+ * The extension's objects have OIDs below 16384, so pg_upgrade takes them for a part of PostgreSQL, leaves them
+ * out, and fails on their privileges.  So the extension is dropped in the shadow, and created again in the result,
+ * with the shared configuration, the names of the nodes and the privileges that it had.
  *
  *-------------------------------------------------------------------------
  */

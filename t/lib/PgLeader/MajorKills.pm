@@ -27,6 +27,7 @@ use warnings;
 
 use parent 'PgLeader::Major';
 
+use IPC::Run;
 use PgLeader::Assert;
 use PgLeader::Build;
 use PgLeader::Cluster;
@@ -45,7 +46,8 @@ our $ELECTED  = '5 record phase 6';
 =item PgLeader::MajorKills->new(%params)
 
 Starts a L<PgLeader::Cluster> with these parameters.  Node 0 is the primary, and by default 1 is a
-standby and 2 a witness.  The table C<written> gets an index, and lies in a tablespace.
+standby and 2 a witness.  The table C<written> gets an index, and lies in a tablespace.  With
+C<early_extension>, the extension is created in single-user mode, as by C<init> of version 0.5.
 
 =item $major->cluster
 
@@ -54,10 +56,19 @@ standby and 2 a witness.  The table C<written> gets an index, and lies in a tabl
 sub new
 {
 	my ($class, %params) = @_;
+	my $is_early = delete $params{early_extension};
 	my $cluster =
 	  PgLeader::Cluster->new(roles => [qw(voter voter witness)], %params);
 	my $space = File::Spec->rel2abs(PostgreSQL::Test::Utils::tempdir());
 
+	IPC::Run::run(
+		[ qw(postgres --single -D), $cluster->node(0)->data_dir, 'postgres' ],
+		'<',
+		\"CREATE EXTENSION pg_leader\n",
+		'>&',
+		\my $output)
+	  || die 'could not create the extension'
+	  if $is_early;
 	$cluster->start_database;
 	$cluster->ask(0, $_)
 	  foreach 'CREATE EXTENSION amcheck',
