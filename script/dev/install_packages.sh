@@ -12,6 +12,7 @@
 #	coverage	make coverage
 #	stand	make check-stand, and the test stand
 #	power	make check-data POWER=1
+#	major	make check-major
 #	calm	make check-data FAULTS=calm
 #	systemd	make check-systemd
 #	peers	what make failover WHAT=database and make bench BENCH='idle size' compare with
@@ -155,6 +156,9 @@ need_set()
 			need e2fsprogs "makes disks that lose power" has_command mkfs.ext4
 			need xfsprogs "makes disks that lose power" has_command mkfs.xfs
 			need btrfs-progs "makes disks that lose power" has_command mkfs.btrfs
+			;;
+		major)
+			need e2fsprogs "makes disks that lose power" has_command mkfs.ext4
 			;;
 		calm)
 			need_set check
@@ -322,7 +326,7 @@ install_missing()
 }
 
 [ $# -gt 0 ] || die "say which set of packages: build, core, fuzz, demo, check, memory, coverage, stand, power," \
-	"calm, systemd, peers, lint, clients, docs, deb, chroot, check-deb, containers, dist, versions, upgrade"
+	"major, calm, systemd, peers, lint, clients, docs, deb, chroot, check-deb, containers, dist, versions, upgrade"
 [ "$PG_CONFIG" = pg_config ] || "$PG_CONFIG" --version >/dev/null ||
 	die "PG_CONFIG=$PG_CONFIG cannot be run"
 

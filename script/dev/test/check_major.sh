@@ -3,7 +3,7 @@
 #
 # Runs the tests of "pg_leaderctl upgrade" in t/major, from one major version of PostgreSQL to
 # another.  check_versions.sh provides both, and explains CHROOTS.  MAJOR_TESTS chooses files, and
-# STEP_STRIDE leaves out steps at which the command is killed.
+# STEP_STRIDE leaves out steps at which the command is killed.  The disks of power.pl need root.
 #
 # Without arguments, it runs them from the version of PG_CONFIG to that of NEW_BINDIR.
 set -euo pipefail
@@ -11,9 +11,19 @@ set -euo pipefail
 
 if [ $# -eq 0 ] && [ -n "${NEW_BINDIR-}" ]; then
 	heading "from $("$PG_CONFIG" --version) to $("$NEW_BINDIR/postgres" -V)"
-	# shellcheck disable=SC2046,SC2086 # the names are words
-	exec script/dev/test/as_test_user.sh env "NEW_BINDIR=$NEW_BINDIR" script/dev/test/run_tests.sh tap \
-		${MAJOR_TESTS:-$(longest_first t/major/*.pl)}
+	run=(script/dev/test/as_test_user.sh env "NEW_BINDIR=$NEW_BINDIR" script/dev/test/run_tests.sh tap)
+	files=() on_disks=() status=0
+	for file in ${MAJOR_TESTS:-$(longest_first t/major/*.pl)}; do
+		if [ "$file" = t/major/power.pl ]; then on_disks+=("$file"); else files+=("$file"); fi
+	done
+	if [ ${#on_disks[@]} -gt 0 ] && [ ${#files[@]} -gt 0 ] && [ "$(id -u)" -ne 0 ]; then
+		echo "${on_disks[*]} is left out: its disks need root"
+	elif [ ${#on_disks[@]} -gt 0 ]; then
+		script/dev/install_packages.sh major
+		script/dev/test/with_disks.sh "${run[@]}" "${on_disks[@]}" || status=$?
+	fi
+	[ ${#files[@]} -eq 0 ] || "${run[@]}" "${files[@]}" || status=$?
+	exit "$status"
 fi
 
 [ $# -eq 2 ] || die "usage: check_major.sh FROM TO"
