@@ -77,7 +77,7 @@ move_rest(const Upgrade *upgrade, const char *version, bool is_out)
 		move_entry(places[!is_out], places[is_out], *entry);
 	for (char **name = ctl_upgrade_tree_list(wal[!is_out]); *name; name++)
 	{
-		if (strcmp(*name, VOLUME_WORK) != 0 && (!is_out || database_names_classify(PART_WAL, *name) != PART_FOREIGN))
+		if (ctl_upgrade_rules_moves_wal(*name, is_out))
 			move_entry(wal[!is_out], wal[is_out], *name);
 	}
 	sync_both(places[0], places[1]);
@@ -123,11 +123,7 @@ set_origins(const Upgrade *upgrade, bool is_new)
 	ctl_file_write(path, text);
 }
 
-/*
- * Moves a version's database, or the rest of it, into place.  A node that is the only voter also forgets which
- * database it has had, because no other voter could confirm that the change is intended.  So does a node that goes
- * back, or it would not accept its old data unless most voters went back too, and could never take the kit again.
- */
+/* Moves a version's database, or the rest of it, into place. */
 static void
 move_in(const Upgrade *upgrade, const char *version, int64 number)
 {
@@ -136,7 +132,7 @@ move_in(const Upgrade *upgrade, const char *version, int64 number)
 	const char *aside = ctl_upgrade_path(upgrade, version);
 
 	move_rest(upgrade, version, false);
-	if (upgrade->record.is_only_voter || number != NEW_VERSION)
+	if (ctl_upgrade_rules_forgets_database(&upgrade->record, number))
 		ctl_file_remove(ctl_path(ctl_local_data_file(local, ctl_editor_get(ctl_local_editor(local),
 																		   "pg_leader.state_directory", "pg_leader")),
 								 STATE_DATABASE_NAME));

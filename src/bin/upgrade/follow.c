@@ -73,9 +73,6 @@ take_kit(Upgrade *upgrade, const UpgradeMember *source, const UpgradeRecord *man
 	char	  **relations;
 	size_t		count;
 
-	if (strcmp(manifest->new_space, record->new_space) != 0)
-		ctl_fail(psprintf("node %d has another build of PostgreSQL %d", source->id, NEW_VERSION),
-				 "The catalog versions differ.", NULL);
 	ctl_say("fetching the result of pg_upgrade from node %d, " INT64_FORMAT " MB", source->id,
 			manifest->kit_bytes / (1024 * 1024));
 	if (!ctl_upgrade_kit_fetch(upgrade, source, manifest))
@@ -105,6 +102,41 @@ ctl_upgrade_clear_way(const Upgrade *upgrade)
 	PQclear(ended);
 }
 
+/* Asks the running standby how it compares with the checkpoint of a manifest, unless that is empty. */
+static UpgradeStanding
+find_standing(const Upgrade *upgrade, const UpgradeRecord *manifest)
+{
+	PGresult   *row = manifest->checkpoint[0] == '\0' ? NULL :
+	ctl_sql_try(upgrade->self->connection, POSITION_QUERY, psprintf(INT64_FORMAT, manifest->timeline),
+				manifest->checkpoint, NULL);
+	const UpgradeStanding standing = {
+		.has_answered = row != NULL,
+		.is_unknown = ctl_sql_is(row, "is_unknown"),
+		.is_ahead = ctl_sql_is(row, "is_ahead"),
+		.has_received = ctl_sql_is(row, "has_received"),
+		.has_replayed = ctl_sql_is(row, "has_replayed")
+	};
+
+	PQclear(row);
+	return standing;
+}
+
+/* Fails if the way is a refusal. */
+static void
+verify_way(UpgradeWay way, const UpgradeMember *source)
+{
+	if (way == WAY_OTHER_DATABASE)
+		ctl_fail("this node has another database than that on which pg_upgrade has run", NULL,
+				 "Restore its own data directory.  Or empty this one, and use \"pg_leaderctl join\".");
+	if (way == WAY_LATER_DATA)
+		ctl_fail("this node has later data than that on which pg_upgrade has run",
+				 "The old version has had another primary since.",
+				 "Save what you need of it.  Then empty the data directory, and use \"pg_leaderctl join\".");
+	if (way == WAY_OTHER_BUILD)
+		ctl_fail(psprintf("node %d has another build of PostgreSQL %d", source->id, NEW_VERSION),
+				 "The catalog versions differ.", NULL);
+}
+
 const char *
 ctl_upgrade_follow(Upgrade *upgrade)
 {
@@ -115,52 +147,27 @@ ctl_upgrade_follow(Upgrade *upgrade)
 	for (const UpgradeMember *source = upgrade->members; source; source = source->next)
 	{
 		UpgradeRecord manifest;
-		PGresult   *row;
+		UpgradeStanding standing;
+		UpgradeWay	way;
 
 		if (source->version != NEW_VERSION || source->is_witness)
 			continue;
 		may_clone &= ctl_upgrade_kit_ask(source, &manifest);
-		if (manifest.new_version != NEW_VERSION)
-			continue;
-		if (strcmp(manifest.system_identifier, upgrade->record.system_identifier) != 0)
-		{
-			/*
-			 * The wrong volume may be mounted, so a clone must not replace
-			 * it.
-			 */
-			if (primary && manifest.old_version == upgrade->record.old_version)
-				ctl_fail("this node has another database than that on which pg_upgrade has run", NULL,
-						 "Restore its own data directory.  Or empty this one, and use \"pg_leaderctl join\".");
-			continue;
-		}
-		row = ctl_sql_try(upgrade->self->connection, POSITION_QUERY, psprintf(INT64_FORMAT, manifest.timeline),
-						  manifest.checkpoint, NULL);
-		if (ctl_sql_is(row, "is_ahead") && primary)
-			ctl_fail("this node has later data than that on which pg_upgrade has run",
-					 "The old version has had another primary since.",
-					 "Save what you need of it.  Then empty the data directory, and use \"pg_leaderctl join\".");
-
-		/*
-		 * The kit has the primary's control file, which says whether the
-		 * pages have checksums.  So a node that differs in that is cloned.
-		 */
-		if (row && manifest.checksums != upgrade->record.checksums)
-		{
-			awaited = "the new version to elect a primary, since this node differs in data checksums";
-			PQclear(row);
-			continue;
-		}
-		if (ctl_sql_is(row, "has_replayed") && take_kit(upgrade, source, &manifest))
+		standing = find_standing(upgrade, &manifest);
+		way = ctl_upgrade_rules_way(&upgrade->record, &manifest, &standing, primary != NULL);
+		verify_way(way, source);
+		if (way == WAY_KIT && take_kit(upgrade, source, &manifest))
 			return NULL;
-		if (!row || ctl_sql_is(row, "is_unknown") || ctl_sql_is(row, "has_received"))
+		if (way == WAY_KIT || way == WAY_REPLAY)
 		{
 			may_clone = false;
 			awaited = "this node to replay its WAL";
 			ctl_upgrade_clear_way(upgrade);
 		}
-		else if (!ctl_sql_is(row, "is_ahead"))
+		else if (way == WAY_CLONE_FOR_CHECKSUMS)
+			awaited = "the new version to elect a primary, since this node differs in data checksums";
+		else if (way == WAY_CLONE_AS_BEHIND)
 			awaited = "the new version to elect a primary, since this node is behind and has to be cloned";
-		PQclear(row);
 	}
 	if (!may_clone)
 		return awaited;

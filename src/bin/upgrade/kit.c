@@ -113,13 +113,27 @@ is_of_placeholder(const char *file)
 	return is_so;
 }
 
+/* Packs a file of pg_upgrade's result, or what stands for it. */
+static void
+pack_plain(const Upgrade *upgrade, KitFile *kit, const char *file, const char *path)
+{
+	const char *name = strrchr(file, '/') + 1;
+	char	   *empty_form = psprintf("%s_init", file);
+	UpgradePacking packing = ctl_upgrade_rules_packing(name + strspn(name, "0123456789"), is_of_placeholder(file),
+													   ctl_file_exists(empty_form), upgrade->is_witness);
+
+	if (packing == PACK_LINK)
+		append_line(kit, 'L', path);
+	else if (packing != PACK_NOTHING)
+		pack_file(kit, packing == PACK_EMPTY_FORM ? empty_form : file, path);
+	pg_free(empty_form);
+}
+
 /* Packs a file or a directory of pg_upgrade's result, unless it does not exist. */
 static void
 pack_entry(const Upgrade *upgrade, KitFile *kit, const char *path)
 {
 	char	   *file = psprintf("%s/" UPGRADE_DIRECTORY "/" WORK_CONVERTED "/%s", upgrade->local->data_directory, path);
-	const char *name = strrchr(file, '/') + 1;
-	const char *fork = name + strspn(name, "0123456789");
 	struct stat found;
 
 	if (stat(file, &found) != 0)
@@ -136,22 +150,8 @@ pack_entry(const Upgrade *upgrade, KitFile *kit, const char *path)
 				pack_entry(upgrade, kit, ctl_path(path, *entry));
 		}
 	}
-	else if (strcmp(fork, "_init") == 0 || !is_of_placeholder(file))
-		pack_file(kit, file, path);
-	else if (fork[0] == '\0')
-	{
-		/*
-		 * An unlogged relation is not linked.  A standby has only its empty
-		 * form, which is in the kit, and a promotion resets it to that.
-		 */
-		char	   *empty_form = psprintf("%s_init", file);
-
-		if (!ctl_file_exists(empty_form))
-			append_line(kit, 'L', path);
-		else if (upgrade->is_witness)
-			pack_file(kit, empty_form, path);
-		pg_free(empty_form);
-	}
+	else
+		pack_plain(upgrade, kit, file, path);
 	pg_free(file);
 }
 
@@ -253,13 +253,11 @@ place_of(const Upgrade *upgrade, const char *line)
 {
 	const char *path = line + strlen("F ");
 	const char *tablespace = ctl_path_below("pg_tblspc", path);
-	const char *within = tablespace ? strchr(tablespace, '/') : NULL;
 	char	   *place = ctl_upgrade_new_file(upgrade, path);
 
-	if (!path_is_relative_and_below_cwd(path) || strstr(path, "..") ||
-		(within && !path_is_prefix_of_path(upgrade->record.new_space, within + 1)))
+	if (!ctl_upgrade_rules_may_unpack(path, upgrade->record.new_space))
 		refuse_entry(line);
-	if (tablespace && !within)
+	if (tablespace && !strchr(tablespace, '/'))
 	{
 		const char *location = ctl_file_read_link(ctl_local_data_file(upgrade->local, path));
 

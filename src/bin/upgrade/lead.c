@@ -44,60 +44,22 @@ affirms(const UpgradeMember *member, const char *query)
 	return is_so;
 }
 
-static bool
-has_checksums(const UpgradeMember *member)
-{
-	return affirms(member, "SELECT current_setting('data_checksums')::bool AS is_so");
-}
-
-/*
- * Each node that runs has to be ready, or it would miss the primary's last checkpoint and have to be cloned.
- * Enough voters have to take part for the new version to elect a primary and to commit.  Nobody takes writes until
- * those have replayed all WAL, so they must not be far behind.
- */
 char *
 ctl_upgrade_lead_obstacle(const Upgrade *upgrade)
 {
 	PGresult   *row = ctl_sql(upgrade->self->connection, "SELECT min_copies FROM pg_leader_status", NULL);
 	int			min_copies = ctl_sql_integer(row, "min_copies");
-	int			voters = 0;
-	int			ready = 0;
-	int			lagging = 0;
-	int			laggard = 0;
-	int			needed;
 
 	PQclear(row);
-	for (const UpgradeMember *member = upgrade->members; member; member = member->next)
+	for (UpgradeMember *member = upgrade->members; member; member = member->next)
 	{
-		voters += member->is_voter;
-		ready += member->is_voter && member->version != 0;
-		if (member == upgrade->self || (member->version == 0 && !member->is_heard))
-			continue;
 		if (member->version == 0)
-			return psprintf("node %d to accept the nodes' login", member->id);
-		if (member->is_witness && member->version == NEW_VERSION)
 			continue;
-		if (member->version != upgrade->record.old_version)
-			return psprintf("\"pg_leaderctl upgrade --undo\" on node %d, which runs PostgreSQL %d", member->id,
-							member->version);
-		if (!upgrade->ctl->dry_run && !ctl_upgrade_is_greeted_by(upgrade, member))
-			return psprintf("\"pg_leaderctl upgrade\" on node %d", member->id);
-		if (!member->is_witness && !member->is_streaming)
-			return psprintf("node %d to stream from the primary", member->id);
-		if (!member->is_witness && has_checksums(member) != has_checksums(upgrade->self))
-			return psprintf("node %d to have the primary's setting of data_checksums", member->id);
-		if (member->is_voter && !upgrade->ctl->dry_run && !affirms(member, REPLAY_QUERY))
-		{
-			lagging++;
-			laggard = member->id;
-		}
+		member->is_ready = member == upgrade->self || ctl_upgrade_is_greeted_by(upgrade, member);
+		member->has_checksums = affirms(member, "SELECT current_setting('data_checksums')::bool AS is_so");
+		member->is_lagging = member != upgrade->self && member->is_voter && !affirms(member, REPLAY_QUERY);
 	}
-	needed = Max(voters / 2 + 1, min_copies);
-	if (ready < needed)
-		return psprintf("%d of the %d voters to run", needed, voters);
-	if (ready - lagging < needed)
-		return psprintf("node %d to replay its WAL", laggard);
-	return NULL;
+	return ctl_upgrade_rules_obstacle(upgrade, min_copies);
 }
 
 /* Warns of what the upgrade leaves behind: nodes that are down, and physical slots. */

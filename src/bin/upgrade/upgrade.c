@@ -26,9 +26,6 @@
 
 #define US_PER_S	INT64CONST(1000000)
 
-/* For how long the former primary has to be silent before another node campaigns in the paused cluster. */
-#define MAKER_LOST_US	(20 * US_PER_S)
-
 /* How long a node that is done waits for the others, before it keeps the kit for them. */
 #define STRAGGLERS_US	(10 * US_PER_S)
 
@@ -43,6 +40,27 @@
  * ----------
  */
 
+/* Fails unless this program may work on the server. */
+static void
+admit(const Upgrade *upgrade)
+{
+	const CtlLocal *local = upgrade->local;
+	const UpgradeRecord *record = &upgrade->record;
+	bool		has_failover = ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false);
+	bool		is_node = ctl_identity_node_id(local) >= 0 && (upgrade->is_witness || has_failover);
+	UpgradeAdmission admission = ctl_upgrade_rules_admit(record, is_node, local->version);
+
+	if (admission == UPGRADE_OTHER_IS_UNFINISHED)
+		ctl_fail(psprintf("an upgrade of this node to PostgreSQL " INT64_FORMAT " is unfinished", record->new_version),
+				 NULL, "Use the pg_leaderctl of that version.");
+	if (admission == UPGRADE_NOT_A_NODE)
+		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL,
+				 "Use pg_upgrade for it.");
+	if (admission != UPGRADE_ADMITTED)
+		ctl_fail(psprintf("this node has PostgreSQL %d, and this pg_leaderctl is for %d", local->version, NEW_VERSION),
+				 NULL, "Use the pg_leaderctl of the version that the node is to get.");
+}
+
 /* Finds the server and the programs of both versions, and reads how far an earlier run has come. */
 static Upgrade *
 find_node(const Ctl *ctl)
@@ -55,18 +73,8 @@ find_node(const Ctl *ctl)
 	upgrade->hold = -1;
 	ctl_upgrade_debian_find(upgrade);
 	local = upgrade->local;
-	if (record->phase != UPGRADE_NONE && record->new_version != NEW_VERSION)
-		ctl_fail(psprintf("an upgrade of this node to PostgreSQL " INT64_FORMAT " is unfinished", record->new_version),
-				 NULL, "Use the pg_leaderctl of that version.");
 	upgrade->is_witness = ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.witness", false);
-	if (record->phase == UPGRADE_NONE &&
-		(ctl_identity_node_id(local) < 0 ||
-		 !(upgrade->is_witness || ctl_editor_get_boolean(ctl_local_editor(local), "pg_leader.failover", false))))
-		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL,
-				 "Use pg_upgrade for it.");
-	if (record->phase == UPGRADE_NONE && local->version > NEW_VERSION)
-		ctl_fail(psprintf("this node has PostgreSQL %d, and this pg_leaderctl is for %d", local->version, NEW_VERSION),
-				 NULL, "Use the pg_leaderctl of the version that the node is to get.");
+	admit(upgrade);
 	upgrade->is_supervised = ctl_container_is_supervised(local->node_directory);
 	upgrade->new_programs.cluster = local->cluster;
 	ctl_installation_find(&upgrade->new_programs, NEW_VERSION);
@@ -150,26 +158,18 @@ resume_old_version(Upgrade *upgrade)
 
 	for (;;)
 	{
-		int			version = (int) upgrade->record.old_version;
-		int			balance = 0;
-		bool		has_maker = false;
 		bool		is_unclear = false;
 
 		ctl_upgrade_survey(upgrade);
-		if ((primary = ctl_upgrade_primary(upgrade, version)) != NULL)
+		if ((primary = ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version)) != NULL)
 			break;
 		if (ctl_upgrade_primary(upgrade, NEW_VERSION))
 			return;
-		for (const UpgradeMember *member = upgrade->members; member; member = member->next)
-		{
-			if (member->is_voter)
-				balance += member->version == version ? 1 : -1;
-			has_maker |= member->id == upgrade->record.maker && member->version == version;
 
-			/* The port of a node is not known before it has been heard. */
+		/* The port of a node is not known before it has been heard. */
+		for (const UpgradeMember *member = upgrade->members; member; member = member->next)
 			is_unclear |= member != upgrade->self && member->port == 0;
-		}
-		if ((!has_maker || balance <= 0) &&
+		if (!ctl_upgrade_rules_can_elect_old(upgrade) &&
 			(!is_unclear || (wait.began_us != 0 && ctl_clock_now_us() > wait.began_us + STRAGGLERS_US)))
 		{
 			if (may_be_paused(upgrade->self))
@@ -232,14 +232,11 @@ undo(Upgrade *upgrade)
 {
 	UpgradePhase phase = (UpgradePhase) upgrade->record.phase;
 
-	if (phase == UPGRADE_FINAL || (phase == UPGRADE_NONE && upgrade->local->version == NEW_VERSION))
-		refuse_undo();
-	if (phase >= UPGRADE_MOVING && !upgrade->is_witness && ctl_postmaster_is_running(upgrade->local))
-	{
+	if (phase >= UPGRADE_MOVING && phase < UPGRADE_FINAL && !upgrade->is_witness &&
+		ctl_postmaster_is_running(upgrade->local))
 		ctl_upgrade_survey(upgrade);
-		if (ctl_upgrade_primary(upgrade, NEW_VERSION))
-			refuse_undo();
-	}
+	if (!ctl_upgrade_rules_may_undo(phase, upgrade->local->version, ctl_upgrade_primary(upgrade, NEW_VERSION) != NULL))
+		refuse_undo();
 	if (upgrade->ctl->dry_run)
 	{
 		ctl_say("nothing was changed; without --dry-run, this node would keep PostgreSQL " INT64_FORMAT,
@@ -426,8 +423,6 @@ await_election(Upgrade *upgrade)
 
 	for (ctl_upgrade_survey(upgrade); !ctl_upgrade_primary(upgrade, NEW_VERSION); ctl_upgrade_survey(upgrade))
 	{
-		int			balance = 0;
-
 		if (ctl_upgrade_primary(upgrade, (int) upgrade->record.old_version) && !upgrade->is_witness)
 			ctl_fail("the old version has a primary again", NULL, may_have_written(upgrade) ?
 					 "This node cannot go back.  Empty its data directory, and use \"pg_leaderctl join\"." :
@@ -436,11 +431,8 @@ await_election(Upgrade *upgrade)
 		{
 			if (member->id == upgrade->record.maker && (member->version != 0 || member->is_heard))
 				heard_us = ctl_clock_now_us();
-			if (member->is_voter)
-				balance += member->version == NEW_VERSION ? 1 : -1;
 		}
-		if (upgrade->record.resumes && upgrade->self->is_voter && balance > 0 &&
-			ctl_clock_now_us() > heard_us + MAKER_LOST_US)
+		if (ctl_upgrade_rules_resumes_early(upgrade, ctl_clock_now_us() - heard_us))
 		{
 			ctl_say("node %d is silent, so the cluster is resumed without it", (int) upgrade->record.maker);
 			PQclear(ctl_sql_try(upgrade->self->connection, "SELECT pg_leader_alter_cluster(paused => false)", NULL));

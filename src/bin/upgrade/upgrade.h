@@ -113,6 +113,11 @@ typedef struct UpgradeMember
 	int			version;		/* 0 if the server does not answer */
 	bool		is_primary;
 	bool		is_streaming;
+
+	/* Only ctl_upgrade_lead_obstacle() asks for these. */
+	bool		is_ready;		/* its command greets this node */
+	bool		has_checksums;
+	bool		is_lagging;		/* it has much WAL left to replay */
 } UpgradeMember;
 
 typedef struct Upgrade
@@ -159,8 +164,68 @@ extern void ctl_upgrade_record(Upgrade *upgrade, UpgradePhase phase);
 
 /* upgrade/rules.c: decisions that depend on nothing but their arguments */
 
+/* For how long the former primary has to be silent before another node campaigns in the paused cluster. */
+#define MAKER_LOST_US	INT64CONST(20000000)
+
+typedef enum UpgradeAdmission
+{
+	UPGRADE_ADMITTED,
+	UPGRADE_OTHER_IS_UNFINISHED,
+	UPGRADE_NOT_A_NODE,
+	UPGRADE_NODE_IS_NEWER
+} UpgradeAdmission;
+
+/* Tells whether this program may work on a server with that record and major version. */
+extern UpgradeAdmission ctl_upgrade_rules_admit(const UpgradeRecord *record, bool is_node, int version);
+
 /* Returns the phase that a node is in, from that of its record, and from whether a whole database is in place. */
 extern UpgradePhase ctl_upgrade_rules_phase(UpgradePhase recorded, bool is_whole);
+
+/* Tells whether option --undo may stop the server.  The stopped data may still show that it is too late. */
+extern bool ctl_upgrade_rules_may_undo(UpgradePhase phase, int version, bool has_new_primary);
+
+/* Returns the value that ORIGINS_SETTING needs to keep the present limit on subscriptions, or 0. */
+extern int	ctl_upgrade_rules_origins(int64 old_version, int subscriptions, int slots);
+
+/* Returns the bytes that the data directory's volume must have free. */
+extern int64 ctl_upgrade_rules_room(int64 shadow_bytes, int64 segment_bytes);
+
+/* Returns a phrase on what keeps the primary from stopping, or NULL. */
+extern char *ctl_upgrade_rules_obstacle(const Upgrade *upgrade, int min_copies);
+
+/* Tells whether the old version can elect its primary again.  During the pause, only the former one campaigns. */
+extern bool ctl_upgrade_rules_can_elect_old(const Upgrade *upgrade);
+
+/* Tells whether this node ends the pause before the election, after the former primary has been silent so long. */
+extern bool ctl_upgrade_rules_resumes_early(const Upgrade *upgrade, int64 silence_us);
+
+/* How a running standby compares with the checkpoint of a kit.  All fields are false if it gives no answer. */
+typedef struct UpgradeStanding
+{
+	bool		has_answered;
+	bool		is_unknown;		/* it does not know its position yet */
+	bool		is_ahead;		/* it has a later timeline */
+	bool		has_received;
+	bool		has_replayed;
+} UpgradeStanding;
+
+typedef enum UpgradeWay
+{
+	WAY_NONE,					/* the other node offers nothing of use */
+	WAY_KIT,
+	WAY_REPLAY,					/* the kit may fit later, so no clone yet */
+	WAY_CLONE_AS_BEHIND,
+	WAY_CLONE_FOR_CHECKSUMS,
+
+	/* These are refusals. */
+	WAY_OTHER_DATABASE,
+	WAY_LATER_DATA,
+	WAY_OTHER_BUILD
+} UpgradeWay;
+
+/* Tells what a standby with that record does about another node's manifest. */
+extern UpgradeWay ctl_upgrade_rules_way(const UpgradeRecord *record, const UpgradeRecord *manifest,
+										const UpgradeStanding *standing, bool has_new_primary);
 
 /* What the control file and the WAL of a stopped standby show. */
 typedef struct UpgradePosition
@@ -182,6 +247,27 @@ typedef enum UpgradeMatch
 
 /* Tells whether that standby has exactly the data from which the kit in the record was made. */
 extern UpgradeMatch ctl_upgrade_rules_match(const UpgradeRecord *record, const UpgradePosition *position);
+
+typedef enum UpgradePacking
+{
+	PACK_CONTENTS,
+	PACK_LINK,
+	PACK_EMPTY_FORM,			/* the contents of its fork "_init" */
+	PACK_NOTHING
+} UpgradePacking;
+
+/* Tells what the kit gets for a file of pg_upgrade's result.  "fork" is its name without the leading digits. */
+extern UpgradePacking ctl_upgrade_rules_packing(const char *fork, bool is_of_placeholder, bool is_unlogged,
+												bool is_witness);
+
+/* Tells whether a kit's path stays in the data directory, or in the new version's part of a tablespace. */
+extern bool ctl_upgrade_rules_may_unpack(const char *path, const char *new_space);
+
+/* Tells whether the exchange moves that entry out of pg_wal, or into it. */
+extern bool ctl_upgrade_rules_moves_wal(const char *name, bool is_out);
+
+/* Tells whether a node forgets which database it has had when that of the given version is put in place. */
+extern bool ctl_upgrade_rules_forgets_database(const UpgradeRecord *record, int64 version);
 
 /* upgrade/room.c */
 

@@ -27,10 +27,6 @@
 
 #define MB	(1024 * 1024)
 
-/* At its fullest, the work directory has the shadow, its conversion, the kit, and the unpacked kit. */
-#define COPIES_OF_SHADOW	4
-#define SPARE_SEGMENTS		8
-
 /* How long the archiver may take for the segments that are waiting. */
 #define ARCHIVE_LIMIT_US	INT64CONST(60000000)
 
@@ -188,7 +184,7 @@ verify_room(const Upgrade *upgrade)
 {
 	const CtlLocal *local = upgrade->local;
 	int64		segment = ctl_upgrade_control_number(local, "Bytes per WAL segment");
-	int64		needed = COPIES_OF_SHADOW * ctl_upgrade_shadow_size(upgrade) + SPARE_SEGMENTS * segment;
+	int64		needed = ctl_upgrade_rules_room(ctl_upgrade_shadow_size(upgrade), segment);
 	int64		room = ctl_upgrade_tree_room(local->data_directory);
 
 	if (room < needed)
@@ -241,12 +237,10 @@ plan_origins(Upgrade *upgrade)
 {
 	PGresult   *row = ctl_sql(upgrade->self->connection, "SELECT count(*) AS subscriptions,"
 							  " current_setting('max_replication_slots') AS slots FROM pg_subscription", NULL);
-	int			subscriptions = ctl_sql_integer(row, "subscriptions");
-	int			slots = ctl_sql_integer(row, "slots");
-	int			limit = subscriptions > 0 ? Max(subscriptions, slots) : 0;
-	bool		gets_setting = upgrade->record.old_version < ORIGINS_VERSION && NEW_VERSION >= ORIGINS_VERSION;
 
-	upgrade->record.origins = gets_setting && limit > ORIGINS_DEFAULT ? limit : 0;
+	upgrade->record.origins = ctl_upgrade_rules_origins(upgrade->record.old_version,
+														ctl_sql_integer(row, "subscriptions"),
+														ctl_sql_integer(row, "slots"));
 	PQclear(row);
 }
 
