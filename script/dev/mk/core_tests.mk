@@ -48,8 +48,8 @@ SERVER_CFLAGS := -O0 -D_GNU_SOURCE -DWITHOUT_HTTP -isystem $(dir $(SERVER_INCLUD
 	-Wno-unused-parameter -Wno-sign-compare -Wno-missing-field-initializers
 
 # Debian keeps the libraries in pkglibdir, an installation from source in libdir.
-PG_LIBS := -L$(shell $(PG_CONFIG) --pkglibdir) -L$(shell $(PG_CONFIG) --libdir) -lpgcommon -lpgport -lpq \
-	$(filter -lcrypto,$(shell $(PG_CONFIG) --libs))
+PG_LIBS := -L$(shell $(PG_CONFIG) --pkglibdir) -L$(shell $(PG_CONFIG) --libdir) -lpgfeutils -lpgcommon -lpgport \
+	-lpq $(filter -lcrypto,$(shell $(PG_CONFIG) --libs))
 endif
 
 TESTS := $(CORE_TESTS) $(SERVER_TESTS) $(CTL_TESTS)

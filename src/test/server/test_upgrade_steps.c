@@ -1,0 +1,930 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_upgrade_steps.c
+ *		Unit tests of the facts that "pg_leaderctl upgrade" collects, of its guards, and of the order of its steps.
+ *
+ * If this broke, an upgrade would lose a file, take a step that a power failure could undo in part, or go on where
+ * it has to refuse.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "upgrade_fixture.h"
+
+#define DATABASE_NOTE	"lib/15/main.pg_leader/state/" STATE_DATABASE_NAME
+#define SEALED			UPGRADE_DIRECTORY "/" WORK_SEALED
+#define RUNS_MAX		100
+
+/* The list of all files when the primary has been upgraded. */
+static const char *const upgraded =
+CONF " data_directory='lib/15/main';pg_leader.state_directory='lib/15/main.pg_leader/state';"
+"other='lib/15/main2';pg_leader.failover='on';\n"
+DATA "PG_VERSION 18;\n"
+DATA "base/5/1259 18\n"
+DATA "base/5/16400 rows\n"
+DATA "base/5/16400.1 more\n"
+DATA "base/5/16400.10 still more\n"
+DATA "base/5/164000 rows\n"
+DATA "base/5/16400_fsm map\n"
+DATA "base/5/16400_fsm.1 more map\n"
+DATA "base/5/16410_init 18\n"
+DATA "base/50/16401 rows\n"
+DATA "global/1262 18\n"
+DATA "global/pg_control 18\n"
+DATA "notes.txt foreign\n"
+DATA "pg_leader.timeline 5\n"
+DATA "pg_logical/pg_leader_primaries history\n"
+DATA "pg_replslot/copied/state 18\n"
+DATA "pg_replslot/single/state 18\n"
+DATA "pg_stat/pg_leader_unanalyzed.stat \n"
+DATA "pg_tblspc/16390 -> space\n"
+DATA "pg_wal -> wal\n"
+DATA "pg_xact/0000 18\n"
+DATA "postgresql.auto.conf work_mem = 5;\n"
+"space/PG_14_0/5/16402 foreign\n"
+"space/PG_18_2/50/16402 rows\n"
+"space/dump.sql foreign\n"
+"wal/00000004.history history\n"
+"wal/" NEW_SEGMENT " 18\n"
+"wal/dump.sql foreign\n";
+
+/* What the primary offers. */
+static const char *primarys_manifest;
+static const char *primarys_kit;
+
+static void
+expect(const char *options, int status, const char *words)
+{
+	if (run_command(options) != status || !strstr(said, words))
+		fail_run(psprintf("expected status %d and \"%s\"", status, words));
+}
+
+/* Makes a node whose turn it is. */
+static void
+begin(TestedNode self)
+{
+	if (self == STANDBY && !primarys_kit)
+	{
+		make_node(PRIMARY);
+		world->elects = false;
+		expect("", 1, "gave up waiting for the new version to elect");
+		primarys_manifest = text_of(WORK WORK_MANIFEST);
+		primarys_kit = text_of(WORK WORK_KIT);
+	}
+	make_node(self);
+	if (self == STANDBY)
+	{
+		world->servers[PRIMARY].version = 18;
+		world->servers[PRIMARY].state = "following";
+		world->is_paused = true;
+		world->manifest = primarys_manifest;
+		world->kit = primarys_kit;
+	}
+	if (self == WITNESS)
+		world->servers[PRIMARY].version = world->servers[STANDBY].version = 18;
+}
+
+/* Makes a node that has started the new version, and has waited in vain for the election. */
+static char *
+begin_switched(TestedNode self)
+{
+	char	   *before;
+
+	begin(self);
+	before = list_files();
+	world->elects = false;
+	expect("", 1, "gave up waiting for the new version to elect");
+	assert_int_equal(world->phase, UPGRADE_SWITCHED);
+	assert_int_equal(world->servers[self].version, 18);
+	return before;
+}
+
+/* Makes a standby that is behind, in a cluster that has the new version. */
+static void
+begin_behind(void)
+{
+	begin(STANDBY);
+	world->servers[PRIMARY].state = "primary";
+	world->is_paused = false;
+	set_answer(STANDBY, "AS has_replayed", POSITION "f f f f");
+}
+
+static const char *
+upgraded_files(void)
+{
+	const char *list = upgraded;
+
+	if (world->self == STANDBY)
+		list = replaced(replaced(list, DATA "pg_replslot/single/state 18\n", ""), DATA "pg_replslot/copied/",
+						DATA "pg_replslot/copied/pg_leader copy;\n" DATA "pg_replslot/copied/");
+	if (world->self == WITNESS)
+	{
+		list = replaced(list, DATA "pg_replslot/copied/state 18\n" DATA "pg_replslot/single/state 18\n", "");
+		list = replaced(replaced(list, "pg_leader_unanalyzed.stat ", ""), ".failover", ".witness");
+		list = replaced(list, DATA "base/5/16410_init", DATA "base/5/16410 18\n" DATA "base/5/16410_init");
+	}
+	return world->is_debian ? replaced(replaced(list, "/15/main", "/18/main"), "/18/main2", "/15/main2") : list;
+}
+
+static void
+assert_files(const char *expected)
+{
+	const char *found = list_files();
+
+	assert_string_equal(found, expected);
+}
+
+static void
+assert_upgraded(void)
+{
+	assert_files(upgraded_files());
+	assert_int_equal(world->servers[world->self].version, 18);
+	assert_false(world->is_paused);
+}
+
+/* A standby leaves the pause to the primary. */
+static void
+assert_unchanged(const char *before)
+{
+	assert_files(before);
+	assert_int_equal(world->servers[world->self].version, 15);
+	assert_true(!world->is_paused || world->self == STANDBY);
+}
+
+/* ----------
+ * The way forward
+ * ----------
+ */
+
+#define CHECKS		" lock may-stop 1 held-wal trial-18"
+#define EXCHANGE	" 2 3 4 5 start-18"
+
+static void
+test_each_kind_of_node_takes_its_steps_in_order(void **state)
+{
+	static const char *const events[] = {
+		[PRIMARY] = CHECKS " rehearsal pause stop pg_upgrade" EXCHANGE " resume 6 removal",
+		[STANDBY] = CHECKS " stop" EXCHANGE " resume 6 removal",
+		[WITNESS] = CHECKS " stop pg_upgrade" EXCHANGE " 6 removal"
+	};
+
+	for (TestedNode self = PRIMARY; self <= WITNESS; self++)
+	{
+		struct stat before;
+		struct stat after;
+
+		begin(self);
+		assert_int_equal(stat(DATA "base/5/16400.1", &before), 0);
+		expect("", 0, "runs PostgreSQL 18");
+		assert_string_equal(world->events, events[self]);
+		assert_upgraded();
+		assert_int_equal(stat(DATA "base/5/16400.1", &after), 0);
+		assert_int_equal(before.st_ino, after.st_ino);
+		assert_true(ctl_file_exists(DATABASE_NOTE));
+
+		expect("--undo", 1, "cannot undo");
+		expect("--dry-run", 1, "nothing to rehearse");
+		expect("", 0, "has PostgreSQL 18 already");
+		assert_upgraded();
+	}
+}
+
+static void
+test_a_dry_run_changes_nothing(void **state)
+{
+	for (TestedNode self = PRIMARY; self <= WITNESS; self++)
+	{
+		const char *before;
+
+		begin(self);
+		before = list_files();
+		expect("--dry-run", 0, "can go from PostgreSQL 15 to 18");
+		assert_string_equal(world->events, self == STANDBY ? " lock may-stop held-wal trial-18" :
+							" lock may-stop held-wal trial-18 rehearsal");
+		assert_unchanged(before);
+	}
+	begin_switched(PRIMARY);
+	expect("--dry-run", 0, "would finish an interrupted upgrade");
+	expect("--dry-run --undo", 0, "nothing was changed");
+	assert_string_equal(world->events, " lock");
+	assert_int_equal(world->phase, UPGRADE_SWITCHED);
+}
+
+static void
+test_the_only_voter_forgets_its_database(void **state)
+{
+	begin(PRIMARY);
+	set_answer(PRIMARY, "AS is_fixed", "is_fixed voters|f 1");
+	world->fatal_event = "3";
+	expect("", KILLED, "");
+	expect("", 0, "runs PostgreSQL 18");
+	assert_false(ctl_file_exists(DATABASE_NOTE));
+}
+
+static void
+test_a_pause_of_the_users_stays(void **state)
+{
+	begin(PRIMARY);
+	world->is_paused = true;
+	expect("", 0, "runs PostgreSQL 18");
+	assert_true(world->is_paused);
+
+	/* This standby comes after the election, so the pause is a later one. */
+	begin(STANDBY);
+	world->servers[PRIMARY].state = "primary";
+	expect("", 0, "runs PostgreSQL 18");
+	assert_true(world->is_paused);
+}
+
+static void
+test_the_kit_stays_for_a_node_that_needs_it(void **state)
+{
+	begin(PRIMARY);
+	world->has_straggler = true;
+	expect("", 0, "node 1 does not run PostgreSQL 18 yet");
+	expect("", 0, "already");
+	assert_true(ctl_file_exists(WORK WORK_KIT) && ctl_file_exists(WORK WORK_MANIFEST));
+	world->servers[STANDBY].version = 19;
+	expect("", 1, "other nodes have PostgreSQL 19");
+	world->servers[STANDBY].version = 18;
+	expect("", 0, "already");
+	assert_upgraded();
+}
+
+static void
+test_a_node_that_is_behind_is_cloned(void **state)
+{
+	const char *before;
+
+	begin_behind();
+	before = list_files();
+	world->fails_program = true;
+	expect("", 1, "could not clone the primary");
+	assert_unchanged(before);
+
+	world->fails_program = false;
+	set_answer(PRIMARY, "pg_tablespace_location", "oid path");
+	expect("", 1, "a tablespace was created during the clone");
+	assert_unchanged(before);
+
+	begin_behind();
+	expect("", 0, "runs PostgreSQL 18");
+	assert_string_equal(world->events, CHECKS " clone stop" EXCHANGE " 6 removal");
+	assert_string_equal(text_of(DATA "base/5/16400"), "cloned");
+	assert_string_equal(text_of(DATA "pg_tblspc/16390/PG_18_2/50/16402"), "cloned");
+	assert_string_equal(text_of(DATA "notes.txt"), "foreign");
+	assert_string_equal(text_of("space/dump.sql"), "foreign");
+	assert_false(ctl_file_exists(DATA REJOIN_PLAN_FILE) || ctl_file_exists("space/PG_15_1") ||
+				 ctl_file_exists("space/" VOLUME_WORK));
+}
+
+static void
+test_a_data_directory_keeps_a_name_that_is_needed(void **state)
+{
+	for (int row = 0; row < 3; row++)
+	{
+		begin(PRIMARY);
+		world->is_debian = true;
+		if (row == 0)
+			world->mount_point = "lib/15/main";
+		else if (row == 1)
+			put_link(DATA "pg_wal", "../../../wal");
+		else
+		{
+			put(DATA TABLESPACE_STAND_INS "/16391/", NULL);
+			put_link(DATA "pg_tblspc/16391", in_top(DATA TABLESPACE_STAND_INS "/16391"));
+		}
+		expect("", 0, "cannot be renamed");
+		assert_true(ctl_file_exists(DATA "base/5/16400") && ctl_file_exists("etc/18/main"));
+	}
+}
+
+/* ----------
+ * Refusals
+ * ----------
+ */
+
+/* The fields after the first two say how the node differs from one that can be upgraded. */
+typedef struct UpgradeRefusal
+{
+	const char *words;
+	TestedNode	self;
+	bool		is_late;		/* it comes only after the server has stopped */
+	const char *options;
+	const char *file[2];		/* a path, and its contents */
+	const char *link[2];		/* a path, and its target */
+	const char *removed;
+	const char *setting;
+	const char *mount_point;
+	const char *stop_control;
+	const char *stop_file;
+	const char *answer[2];		/* words of a statement, and its result */
+	int			server;			/* the one that gives this answer */
+	const char *manifest;		/* a line that is added to it */
+	const char *kit;			/* entries that are added to it */
+	bool		is_elected;
+	bool		is_debian;
+} UpgradeRefusal;
+
+static void
+arrange(const UpgradeRefusal *row)
+{
+	begin(row->self);
+	world->is_debian = row->is_debian;
+	world->mount_point = row->mount_point;
+	world->stop_control = row->stop_control;
+	world->stop_file = row->stop_file;
+	if (row->is_elected)
+		world->servers[PRIMARY].state = "primary";
+	if (row->removed)
+		ctl_file_remove(row->removed);
+	if (row->file[0])
+		put(row->file[0], row->file[1] ? replaced(row->file[1], "$TOP", top) : "");
+	if (row->link[0])
+		put_link(row->link[0], replaced(row->link[1], "$TOP", top));
+	if (row->setting)
+		prepend(CONF, row->setting);
+	if (row->answer[0])
+		set_answer(row->server, row->answer[0], row->answer[1]);
+	if (row->kit)
+	{
+		pg_crc32c	checksum;
+
+		world->kit = psprintf("%s%s", world->kit, row->kit);
+		INIT_CRC32C(checksum);
+		COMP_CRC32C(checksum, world->kit, strlen(world->kit));
+		world->manifest = psprintf("%skit_bytes=%zu\nkit_checksum=%u\n", world->manifest, strlen(world->kit), checksum);
+	}
+	if (row->manifest)
+		world->manifest = psprintf("%s%s\n", world->manifest, row->manifest);
+}
+
+static void
+assert_refusals(const UpgradeRefusal *rows, size_t count)
+{
+	for (const UpgradeRefusal *row = rows; row < rows + count; row++)
+	{
+		const char *before;
+
+		arrange(row);
+		before = list_files();
+		expect(row->options ? row->options : "", 1, row->words);
+		if ((strstr(world->events, " stop") != NULL) != row->is_late || strstr(world->events, " clone"))
+			fail_run("the refusal has come at the wrong time");
+		if (row->stop_file)
+			assert_int_equal(remove(row->stop_file), 0);
+		assert_unchanged(before);
+	}
+}
+
+static void
+test_a_server_or_a_layout_is_refused(void **state)
+{
+	static const UpgradeRefusal rows[] = {
+		{"is not a node",.setting = "pg_leader.failover='off'"},
+		{"is not a node",.setting = "pg_leader.node_id='-1'"},
+		{"this node has PostgreSQL 19",.file = {DATA "PG_VERSION", "19\n"}},
+		{"to PostgreSQL 17 is unfinished",.file = {WORK "record", "phase=1\nnew_version=17\n"}},
+		{"a systemd unit of your own",.options = "--unit"},
+		{"is being rewound or cloned",.file = {DATA "backup_label"}},
+		{"is being rewound or cloned",.file = {DATA REINIT_REQUEST_FILE}},
+		{"is being rewound or cloned",.file = {DATA "backup_label"},.options = "--dry-run"},
+		{"unarchived\" is a symbolic link or a mount point",.link = {DATA HELD_IN_DATA_PARENT, "$TOP/etc"}},
+		{"global\" is a symbolic link or a mount point",.mount_point = "/global"},
+		{"base/5\"",.mount_point = "/base/5"},
+		{"base/pgsql_tmp\"",.mount_point = "/base/pgsql_tmp"},
+		{"base/7\"",.link = {DATA "base/7", "$TOP/space/PG_14_0/5"}},
+		{"dump.sql\" is not part of the database",.file = {DATA "base/5/dump.sql"}},
+		{"dump.sql\" is not part of the database",.file = {"space/PG_15_1/dump.sql"}},
+		{"not a symbolic link to an absolute path",.link = {DATA "pg_tblspc/16391", "../../../../space"}},
+		{"not a symbolic link to an absolute path",.file = {DATA "pg_tblspc/16391/"}},
+		{"cannot write to tablespace",.link = {DATA "pg_tblspc/16391", "$TOP/absent"}},
+		{"Its location is the directory of the WAL",.link = {DATA "pg_tblspc/16391", "$TOP/wal"}},
+		{"It lies within \"base\"",.link = {DATA "pg_tblspc/16391", "$TOP/" DATA "base/5"}},
+		{"PG_18_2\" exists already",.file = {"space/PG_18_2/5/1259", "another server's"}},
+		{"etc/18/main\" exists already",.is_debian = true,.file = {"etc/18/main/"}},
+		{"lib/18/main\" exists already",.is_debian = true,.file = {"lib/18/main/"}},
+		{"lib/18/main.pg_leader\" exists already",.is_debian = true,.file = {"lib/18/main.pg_leader/"}},
+		{"cannot rename directory",.is_debian = true,.mount_point = "etc/15/main"},
+		{"cannot rename directory",.is_debian = true,.mount_point = "etc/15"},
+		{"cannot rename directory",.is_debian = true,.mount_point = "etc/18"},
+		{"cannot rename directory",.is_debian = true,.link = {"etc/18", "$TOP/wal"}},
+		{"a path that the upgrade changes",.is_debian = true,.file = {DATA SHARED_CONFIG_FILE, "$TOP/lib/15/main/x"}}
+	};
+
+	assert_refusals(rows, lengthof(rows));
+}
+
+static void
+test_the_primary_refuses_to_lose_anything(void **state)
+{
+	static const UpgradeRefusal rows[] = {
+		{"a fixed list of nodes",.answer = {"AS is_fixed", "is_fixed voters|t 3"}},
+		{"cannot load library \"library\"",.server = TEMPORARY,.answer = {"LOAD", NULL}},
+		{"subscription \"s\" would lose its position",.answer = {"SELECT subname", "subname|s"}},
+		{"subscription \"s\" would lose",.answer = {"SELECT subname", "subname|s"},.options = "--dry-run"},
+		{"origin \"o\" would be lost",.answer = {"roname", "roname|o"}},
+		{"slot \"s\" is invalid",.answer = {"two_phase", SLOTS "|s p shop f false t"}},
+		{"slot \"copied\" is not drained",.answer = {"peek", "|"}},
+		{"\"" OLD_SEGMENT "\" is not archived",.file = {"wal/archive_status/" OLD_SEGMENT ".ready"}},
+		{"for \"pg_leaderctl upgrade\" on node 1",.answer = {"application_name = $1", ""}},
+		{"for node 1 to stream",.server = STANDBY,.answer = {"SELECT server_state", "server_state|following"}},
+		{"would wait for node 2 to have the primary's",.server = 2,.answer = {"data_checksums", "is_so|f"},
+		.options = "--dry-run"},
+		{"for 4 of the 3 voters to run",.answer = {"min_copies", "min_copies|4"}},
+		{"be able to do without this witness", WITNESS,.server = WITNESS,.answer = {"AS may_stop", "may_stop|f"}},
+
+		/* These are the second lines of defense. */
+		{"has not stopped cleanly",.is_late = true,.stop_control = "Database cluster state:in production"},
+		{"has not stopped cleanly",.is_late = true,.stop_control = "Database cluster state:shut down in recovery"},
+		{"is not archived",.is_late = true,.stop_file = "wal/archive_status/" OLD_SEGMENT ".ready"},
+		{"slot \"copied\" is not drained",.is_late = true,.server = TEMPORARY,.answer = {"peek", "|"}},
+		{"slot \"s\" is invalid",.is_late = true,.server = TEMPORARY,
+		.answer = {"two_phase", SLOTS "|s p shop f false t"}}
+	};
+
+	assert_refusals(rows, lengthof(rows));
+}
+
+static void
+test_a_standby_refuses_a_kit_or_a_clone(void **state)
+{
+	static const UpgradeRefusal rows[] = {
+		{"slot \"own\" of this standby would be lost", STANDBY,.server = STANDBY,
+		.answer = {"pg_is_in_recovery", "slot_name|copied|own"}},
+		{"has another database", STANDBY,.is_elected = true,.manifest = "system_identifier=7"},
+		{"waiting for the result of pg_upgrade", STANDBY,.manifest = "system_identifier=7"},
+		{"has later data", STANDBY,.is_elected = true,.server = STANDBY,.answer = {"AS is_ahead", POSITION "t f f f"}},
+		{"has another build", STANDBY,.manifest = "new_space=PG_18_3"},
+		{"differs in data checksums", STANDBY,.manifest = "checksums=0"},
+		{"is behind", STANDBY,.server = STANDBY,.answer = {"AS is_ahead", POSITION "f f f f"}},
+		{"to replay", STANDBY,.is_elected = true,.server = STANDBY,.answer = {"AS is_ahead", POSITION "f f t f"}},
+		{"to replay", STANDBY,.is_elected = true,.server = STANDBY,.answer = {"AS is_ahead", POSITION "f t f f"}},
+		{"to replay", STANDBY,.is_elected = true,.server = STANDBY,.answer = {"AS is_ahead", NULL}},
+		{"gave up waiting", STANDBY,.is_elected = true,.manifest = "kit_bytes=1"},
+		{"is damaged", STANDBY,.manifest = "kit_checksum=1"},
+		{"invalid entry \"F ../x\"", STANDBY,.kit = "F ../x\n"},
+		{"invalid entry \"D pg_tblspc/16390/PG_15_1\"", STANDBY,.kit = "D pg_tblspc/16390/PG_15_1\n"},
+		{"invalid entry \"X base\"", STANDBY,.kit = "X base\n"},
+		{"invalid entry \"D base\"", STANDBY,.kit = "D base"},
+		{"invalid entry \"B 9\"", STANDBY,.kit = "F base/5/1\nB 9\nshort"},
+		{"invalid entry \"Z 65537\"", STANDBY,.kit = "F base/5/1\nZ 65537\n"},
+		{"invalid entry \"Z 1\"", STANDBY,.kit = "D base\nZ 1\n"},
+		{"could not create file", STANDBY,.kit = "F base/5/1259\n"},
+		{"lacks tablespace", STANDBY,.kit = "D pg_tblspc/16391\n"},
+		{"lacks the primary's tablespace", STANDBY,.is_elected = true,.is_debian = true,.manifest = "checksums=0",
+		.answer = {"pg_tablespace_location", "oid path|16391 /new"}},
+
+		/* These are the second lines of defense. */
+		{"has not stopped cleanly", STANDBY, true,.stop_control = "Database cluster state:in archive recovery"},
+		{"checksums were turned", STANDBY, true,.stop_control = "Data page checksum version:0"},
+		{"does not have the data", STANDBY, true,.stop_control = "Latest checkpoint location:0/200028"},
+		{"does not have the data", STANDBY, true,.stop_control = "Latest checkpoint's TimeLineID:3"},
+		{"does not have the data", STANDBY, true,.stop_control = "Min recovery ending loc's timeline:5"},
+		{"does not have the data", STANDBY, true,.stop_file = "wal/000000050000000000000003"},
+		{"lacks files of tables", STANDBY, true,.removed = DATA "base/5/16400"},
+		{"lacks files of tables", STANDBY, true,.removed = "space/PG_15_1/50"}
+	};
+
+	assert_refusals(rows, lengthof(rows));
+}
+
+static void
+test_other_troubles_leave_the_old_version(void **state)
+{
+	const char *before;
+
+	begin(PRIMARY);
+	before = list_files();
+	world->room = 8 * 1024 * 1024;
+	expect("", 1, "too little room");
+	assert_unchanged(before);
+
+	begin(PRIMARY);
+	world->lacks_links = true;
+	expect("", 1, "could not make a hard link");
+	assert_unchanged(before);
+
+	begin(PRIMARY);
+	world->lacks_modes = true;
+	expect("", 1, "does not keep the permissions");
+	assert_unchanged(before);
+
+	/* This is created while the primary waits for the other hosts. */
+	begin(PRIMARY);
+	world->answers_late = true;
+	set_answer(PRIMARY, "SELECT subname", "subname|s");
+	expect("", 1, "would lose its position");
+	assert_string_equal(world->events, CHECKS " rehearsal");
+
+	begin(PRIMARY);
+	world->fails_program = true;
+	expect("", 1, "pg_upgrade has failed");
+	assert_string_equal(world->events, CHECKS " rehearsal");
+	assert_unchanged(before);
+
+	begin(PRIMARY);
+	set_answer(1, "pg_last_wal_receive_lsn", "is_so|f");
+	set_answer(2, "pg_last_wal_receive_lsn", "is_so|f");
+	expect("", 1, "to replay its WAL");
+	assert_unchanged(before);
+
+	begin(PRIMARY);
+	world->starts_at_seal = true;
+	expect("", 1, "was started again");
+	assert_unchanged(before);
+
+	/* A standby does not know whether it may be cloned. */
+	begin_behind();
+	before = list_files();
+	world->manifest = NULL;
+	expect("", 1, "gave up waiting");
+	assert_unchanged(before);
+
+	begin(WITNESS);
+	before = list_files();
+	world->servers[PRIMARY].state = "following";
+	expect("", 1, "gave up waiting for the new version to elect");
+	assert_unchanged(before);
+}
+
+/* ----------
+ * Before and after the election
+ * ----------
+ */
+
+static void
+test_there_is_no_way_back_after_a_write(void **state)
+{
+	static const struct
+	{
+		const char *file;
+		const char *line;
+		bool		may_undo;
+	}			rows[] = {
+		{DATA TIMELINE_FILE, "4", true},
+		{DATA TIMELINE_FILE, "5", false},
+		{DATA CTL_CONTROL_FILE, "Latest checkpoint's TimeLineID:5", false},
+		{DATA CTL_CONTROL_FILE, "Min recovery ending loc's timeline:5", false},
+		{"wal/00000005.history", "", true},
+		{"wal/000000040000000000000006", "", true},
+		{"wal/0000000A0000000000000005", "", false}
+	};
+
+	for (size_t i = 0; i < lengthof(rows); i++)
+	{
+		const char *before = begin_switched(PRIMARY);
+
+		prepend(rows[i].file, rows[i].line);
+		if (rows[i].may_undo)
+		{
+			expect("--undo", 0, "no upgrade is under way");
+			assert_string_equal(world->events, " lock stop 4 3 2 1 start-15 resume");
+			assert_unchanged(before);
+			assert_false(ctl_file_exists(DATABASE_NOTE));
+			continue;
+		}
+		before = list_files();
+		expect("--undo", 1, "cannot undo");
+		assert_string_equal(world->events, " lock stop start-18");
+		assert_files(before);
+	}
+
+	/* This node has no WAL of the new primary yet. */
+	begin_switched(STANDBY);
+	world->servers[PRIMARY].state = "primary";
+	expect("--undo", 1, "cannot undo");
+	assert_string_equal(world->events, " lock");
+
+	/* A witness writes without a new timeline, so each start counts. */
+	for (int has_run = 0; has_run <= 1; has_run++)
+	{
+		begin(WITNESS);
+		world->elects = false;
+		world->fatal_event = "5";
+		expect("", KILLED, "");
+		if (has_run)
+		{
+			assert_int_equal(renameat(AT_FDCWD, DATA SEALED, AT_FDCWD, DATA "global"), 0);
+			sync_tree(".");
+			start_server(18);
+		}
+		expect("--undo", has_run, has_run ? "cannot undo" : "no upgrade is under way");
+	}
+
+	/* The record alone is enough, whatever the data shows. */
+	begin_switched(PRIMARY);
+	elect();
+	world->fatal_event = "removal";
+	expect("", KILLED, "");
+	world->servers[PRIMARY].version = 0;
+	expect("--undo", 1, "cannot undo");
+	assert_string_equal(world->events, " lock");
+}
+
+static void
+test_the_old_files_stay_until_the_right_election(void **state)
+{
+	const char *before = begin_switched(STANDBY);
+
+	world->servers[2].state = "primary";
+	expect("", 1, "the old version has a primary again");
+	elect();
+	set_answer(PRIMARY, "pg_control_system", "id|1801");
+	expect("", 1, "an upgrade that the other nodes have undone");
+	world->servers[STANDBY].version = 0;
+	expect("--undo", 0, "no upgrade is under way");
+	assert_unchanged(before);
+	assert_true(world->is_paused);
+}
+
+static void
+test_the_pause_ends_without_a_former_primary_that_is_lost(void **state)
+{
+	begin_switched(STANDBY);
+	world->servers[2].version = 18;
+	expect("", 1, "gave up waiting");
+	assert_true(world->is_paused);
+	world->servers[PRIMARY].version = 0;
+	expect("", 1, "node 0 is silent");
+	assert_false(world->is_paused);
+}
+
+static void
+test_the_limit_on_subscriptions_is_only_for_the_new_version(void **state)
+{
+	const char *before;
+
+	begin(PRIMARY);
+	before = list_files();
+	world->elects = false;
+	set_answer(PRIMARY, "AS subscriptions", "subscriptions slots|1 20");
+	expect("", 1, "gave up waiting");
+	assert_string_equal(text_of(DATA "postgresql.auto.conf"), "work_mem = 5\n" ORIGINS_SETTING " = '20'\n");
+	expect("--undo", 0, "no upgrade is under way");
+	assert_unchanged(before);
+}
+
+/* These appear after the first checks, or version 0.5 has moved them there. */
+static void
+test_a_foreign_file_among_the_old_ones_stays(void **state)
+{
+	static const char *const paths[] = {
+		WORK WORK_OLD "/base/5/late.sql", WORK WORK_OLD "/global/late.sql", "space/PG_15_1/late.sql",
+		"wal/" VOLUME_WORK "/" WORK_OLD "/late.sql"
+	};
+
+	for (size_t i = 0; i < lengthof(paths); i++)
+	{
+		begin_switched(PRIMARY);
+		put(paths[i], "foreign");
+		elect();
+		expect("", 0, "not removing");
+		assert_false(world->is_paused);
+		assert_int_equal(world->phase, UPGRADE_NONE);
+		assert_true(ctl_file_exists(paths[i]));
+		if (!strstr(paths[i], "space"))
+			expect("", 0, "not removing");
+		assert_true(ctl_file_exists(paths[i]));
+	}
+
+	/* Nor does a later upgrade remove it. */
+	begin(PRIMARY);
+	put(paths[0], "foreign");
+	expect("", 1, "files of an earlier run are left");
+	expect("--undo", 0, "not removing");
+	assert_true(ctl_file_exists(paths[0]));
+}
+
+static void
+test_a_sealed_database_without_a_record_stays(void **state)
+{
+	begin(PRIMARY);
+	world->fatal_name = "/" WORK_MANIFEST ".new";
+	expect("", KILLED, "");
+	expect("--dry-run", 0, "would finish an interrupted upgrade");
+	assert_int_equal(remove(WORK "record"), 0);
+	expect("--undo", 1, "It has the database's directory");
+	assert_true(ctl_file_exists(WORK CTL_CONTROL_FILE));
+}
+
+/* No run gets here, as each one seals the database first. */
+static void
+test_a_database_is_moved_only_while_it_is_sealed(void **state)
+{
+	Upgrade		upgrade = {.record = ctl_upgrade_record_parse(pg_strdup("phase=2\nold_version=15"))};
+	int			status;
+	pid_t		child;
+
+	begin(PRIMARY);
+	upgrade.local = ctl_local_find(NULL);
+	fflush(NULL);
+	if ((child = fork()) == 0)
+	{
+		close(STDERR_FILENO);
+		ctl_upgrade_exchange(&upgrade);
+		_exit(0);
+	}
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_int_equal(WEXITSTATUS(status), 1);
+	assert_true(ctl_file_exists(DATA "base"));
+	assert_false(ctl_file_exists(WORK WORK_OLD));
+}
+
+/* ----------
+ * Errors that last
+ * ----------
+ */
+
+static void
+test_a_busy_directory_stops_neither_way(void **state)
+{
+	const char *before;
+
+	begin(PRIMARY);
+	before = list_files();
+	world->busy = DATA "pg_xact";
+	expect("", 1, "The changes of this run were undone");
+	assert_non_null(strstr(said, strerror(EBUSY)));
+	assert_unchanged(before);
+
+	begin(PRIMARY);
+	world->busy = WORK_OLD "/base/pgsql_tmp";
+	expect("", 0, "warning: could not remove");
+	expect("", 0, "warning: could not remove");
+	assert_false(world->is_paused);
+	assert_int_equal(world->phase, UPGRADE_NONE);
+	world->busy = NULL;
+	expect("", 0, "already");
+	assert_upgraded();
+
+	begin_switched(PRIMARY);
+	world->busy = WORK_NEW "/base/5";
+	expect("--undo", 0, "warning: could not remove");
+	assert_int_equal(world->servers[PRIMARY].version, 15);
+	assert_false(world->is_paused);
+	expect("", 1, "files of an earlier run are left");
+	world->busy = NULL;
+	expect("--undo", 0, "no upgrade is under way");
+	assert_unchanged(before);
+
+	begin(PRIMARY);
+	put(WORK WORK_CONVERTED "/base/", NULL);
+	world->busy = WORK_CONVERTED "/base";
+	expect("", 1, "temporary files of an earlier run are left");
+}
+
+static void
+test_a_full_disk_stops_neither_way(void **state)
+{
+	static const char *const rows[][2] = {
+		{"/" WORK_MANIFEST ".new", WORK WORK_SCRATCH},
+		{DATA "pg_xact", WORK WORK_RESERVE},
+		{"/PG_VERSION.new", WORK WORK_RESERVE}
+	};
+
+	for (size_t i = 0; i < 2 * lengthof(rows); i++)
+	{
+		const char *before;
+
+		begin(PRIMARY);
+		before = list_files();
+		world->fatal_name = rows[i / 2][0];
+		expect("", KILLED, "");
+		world->full_while = rows[i / 2][1];
+		assert_true(is_full());
+		if (i % 2 == 0)
+		{
+			expect("--undo", 0, "no upgrade is under way");
+			assert_unchanged(before);
+		}
+		else if (world->phase >= UPGRADE_LEAVING)
+		{
+			expect("", 0, "runs PostgreSQL 18");
+			assert_upgraded();
+		}
+	}
+
+	/* The disk fills while the new version has its election, or later. */
+	begin_switched(PRIMARY);
+	elect();
+	world->full_while = WORK WORK_RESERVE;
+	world->fatal_event = "removal";
+	expect("", KILLED, "");
+	world->servers[PRIMARY].version = 0;
+	world->elects = true;
+	world->full_while = WORK WORK_OLD;
+	expect("", 0, "runs PostgreSQL 18");
+	assert_upgraded();
+}
+
+/* ----------
+ * Interruptions
+ * ----------
+ */
+
+/* A boot starts the server whenever it can. */
+static void
+boot(void)
+{
+	if (world->servers[world->self].version == 0 && ctl_file_exists(in_data("global")))
+	{
+		sync_tree(".");
+		start_server(atoi(text_of(in_data("PG_VERSION"))));
+	}
+	assert_string_equal(world->violation, "");
+}
+
+/* Version 0.5 did not seal the new database, so a boot may have started it before the directories have their names. */
+static void
+test_a_repeated_run_stops_the_server_first(void **state)
+{
+	begin(PRIMARY);
+	world->is_debian = true;
+	world->elects = false;
+	world->fatal_name = "lib/15/main";
+	expect("", KILLED, "");
+	assert_int_equal(renameat(AT_FDCWD, DATA SEALED, AT_FDCWD, DATA "global"), 0);
+	boot();
+	world->elects = true;
+	expect("", 0, "runs PostgreSQL 18");
+	assert_string_equal(world->events, " lock stop 5 start-18 resume 6 removal");
+}
+
+/* A Debian cluster has all the steps of any other. */
+static void
+test_each_rename_can_be_undone_and_finished(void **state)
+{
+	for (int renames = 1;; renames++)
+	{
+		const char *before;
+
+		begin(PRIMARY);
+		world->is_debian = true;
+		before = list_files();
+		world->elects = false;
+		world->renames_left = renames;
+		if (run_command("") != KILLED)
+			break;
+		boot();
+		expect("--undo", 0, "no upgrade is under way");
+		assert_unchanged(before);
+	}
+
+	/*
+	 * A repeated run begins its phase anew, and so gets one more rename,
+	 * unless the files are being exchanged.
+	 */
+	for (TestedNode self = PRIMARY; self <= STANDBY; self++)
+	{
+		int			status = KILLED;
+		int			renames = 1;
+
+		begin(self);
+		world->is_debian = true;
+		for (int runs = 0; status == KILLED && runs < RUNS_MAX; runs++)
+		{
+			int			phase = world->phase;
+			bool		is_mixed = !ctl_file_exists(in_data("global")) && !ctl_file_exists(in_data(SEALED));
+
+			world->renames_left = is_mixed ? 3 : ++renames;
+			status = run_command("");
+			if (world->phase > Max(phase, UPGRADE_LEAVING))
+				renames = 1;
+			boot();
+		}
+		assert_int_equal(status, 0);
+		assert_upgraded();
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_each_kind_of_node_takes_its_steps_in_order),
+		cmocka_unit_test(test_a_dry_run_changes_nothing),
+		cmocka_unit_test(test_the_only_voter_forgets_its_database),
+		cmocka_unit_test(test_a_pause_of_the_users_stays),
+		cmocka_unit_test(test_the_kit_stays_for_a_node_that_needs_it),
+		cmocka_unit_test(test_a_node_that_is_behind_is_cloned),
+		cmocka_unit_test(test_a_data_directory_keeps_a_name_that_is_needed),
+		cmocka_unit_test(test_a_server_or_a_layout_is_refused),
+		cmocka_unit_test(test_the_primary_refuses_to_lose_anything),
+		cmocka_unit_test(test_a_standby_refuses_a_kit_or_a_clone),
+		cmocka_unit_test(test_other_troubles_leave_the_old_version),
+		cmocka_unit_test(test_there_is_no_way_back_after_a_write),
+		cmocka_unit_test(test_the_old_files_stay_until_the_right_election),
+		cmocka_unit_test(test_the_pause_ends_without_a_former_primary_that_is_lost),
+		cmocka_unit_test(test_the_limit_on_subscriptions_is_only_for_the_new_version),
+		cmocka_unit_test(test_a_foreign_file_among_the_old_ones_stays),
+		cmocka_unit_test(test_a_sealed_database_without_a_record_stays),
+		cmocka_unit_test(test_a_database_is_moved_only_while_it_is_sealed),
+		cmocka_unit_test(test_a_busy_directory_stops_neither_way),
+		cmocka_unit_test(test_a_full_disk_stops_neither_way),
+		cmocka_unit_test(test_a_repeated_run_stops_the_server_first),
+		cmocka_unit_test(test_each_rename_can_be_undone_and_finished),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, enter_folder, remove_folder);
+}

@@ -1,0 +1,1424 @@
+/*-------------------------------------------------------------------------
+ *
+ * upgrade_fixture.h
+ *		Runs "pg_leaderctl upgrade" from PostgreSQL 15 to 18 on real files, but without any server or program.
+ *
+ * For one source file of a program only, as its first include.  Each run of the command is a child process.  What
+ * outlasts it, apart from the files, is in the shared variable "world".  The clock advances only when the command
+ * pauses.  A run also fails its test if it breaks one of these rules:
+ *
+ * - The data is measured, linked and moved only while it is sealed.
+ * - No server starts on a mixture of the two versions, or with the other version's programs.
+ * - From UPGRADE_LEAVING on, all changes are synced before the next step that depends on them.  The folders "lib",
+ *   "wal" and "space" count as three file systems.
+ *
+ *-------------------------------------------------------------------------
+ */
+#ifndef UPGRADE_FIXTURE_H
+#define UPGRADE_FIXTURE_H
+
+#define FRONTEND
+#include "postgres_fe.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <setjmp.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#undef PG_MAJORVERSION_NUM
+#define PG_MAJORVERSION_NUM 18
+
+static bool is_full(void);
+static int	examine(const char *path, struct stat *found);
+static int	measure_volume(const char *path, struct statvfs *volume);
+
+/* A temporary server is no process, and it ends well when it is waited for. */
+#define kill(process, signal)				0
+#define waitpid(process, status, options)	(*(int *) (status) = 0, process)
+#define stat(path, found)					examine(path, found)
+#define statvfs(path, volume)				measure_volume(path, volume)
+#define openat(directory, path, flags, ...) \
+	(((flags) & O_CREAT) != 0 && is_full() ? -1 : openat(directory, path, flags, ##__VA_ARGS__))
+
+#include "bin/lib/directory.c"
+#include "bin/lib/files.c"
+#include "bin/lib/path.c"
+#include "bin/lib/steps.c"
+#include "bin/upgrade/clone.c"
+#include "bin/upgrade/convert.c"
+#include "bin/upgrade/debian.c"
+#include "bin/upgrade/exchange.c"
+#include "bin/upgrade/follow.c"
+#include "bin/upgrade/kit.c"
+#include "bin/upgrade/lead.c"
+#include "bin/upgrade/node_server.c"
+#undef START_LIMIT_US
+#include "bin/upgrade/private_server.c"
+#define append_line append_record_line
+#include "bin/upgrade/record.c"
+#include "bin/upgrade/relations.c"
+#include "bin/upgrade/room.c"
+#include "bin/upgrade/rules.c"
+#include "bin/upgrade/shadow.c"
+#include "bin/upgrade/slots.c"
+#include "bin/upgrade/survey.c"
+#include "bin/upgrade/tree.c"
+#include "bin/upgrade/upgrade.c"
+#include "bin/upgrade/verify.c"
+#include "common/atomic_file.c"
+
+#undef waitpid
+#undef stat
+#undef statvfs
+
+/* Paths are relative to the test's folder, which is the working directory. */
+#define DATA		"lib/15/main/"
+#define WORK		DATA UPGRADE_DIRECTORY "/"
+#define CONF		"etc/15/main/postgresql.conf"
+#define OLD_SEGMENT	"000000040000000000000003"
+#define NEW_SEGMENT	"000000040000000000000005"
+#define KILLED		9
+#define FIRST_PORT	100
+#define TEMPORARY	(-1)
+
+/* The node that the command runs on.  This is also its ID. */
+typedef enum TestedNode
+{
+	PRIMARY,
+	STANDBY,
+	WITNESS
+} TestedNode;
+
+/* A session.  The server is that of a node, or TEMPORARY. */
+struct pg_conn
+{
+	int			server;
+	int			version;
+	const char *database;
+};
+
+static struct
+{
+	TestedNode	self;
+	bool		is_debian;
+	struct
+	{
+		int			version;	/* 0 if it is down */
+		const char *state;
+	}			servers[3];
+	bool		is_paused;
+	bool		elects;			/* all nodes follow when this one starts the
+								 * new version, and elect node 0 */
+	bool		has_straggler;	/* but node 1 does not */
+
+	/* These replace the usual results of the statements with those words. */
+	struct
+	{
+		const char *words;
+		const char *rows;		/* as for make_result() */
+		int			server;
+	}			answers[4];
+
+	/* What node 0 offers; a manifest of NULL cannot be read. */
+	const char *manifest;
+	const char *kit;
+
+	const char *stop_control;	/* a line that each stop adds to the control
+								 * file */
+	const char *stop_file;		/* a file that each stop creates */
+	const char *mount_point;	/* the end of its path */
+	const char *busy;			/* the end of a path that can be neither
+								 * renamed nor removed */
+	const char *full_while;		/* the disk is full while this file exists */
+	const char *fatal_name;		/* the command is killed before it renames a
+								 * file whose path ends so, */
+	const char *fatal_event;	/* or at this event, */
+	int			renames_left;	/* or when this has counted down to 0 */
+	int64		room;
+	bool		starts_at_seal;
+	bool		lacks_links;
+	bool		lacks_modes;
+	bool		answers_late;	/* "answers" count only after the rehearsal */
+	bool		fails_program;	/* pg_upgrade or pg_basebackup */
+
+	int			phase;			/* that of the record on disk */
+	int64		now_us;
+	char		events[1024];
+	char		violation[1024];
+	uint64		synced[4096][2];	/* a hash table of inodes, with their
+									 * digests at the last sync */
+}		   *world;
+
+static char *top;
+static bool is_command = false;
+
+/* The users' relations.  Some names are the beginnings of others.  The last one is unlogged. */
+static const char *const tables[] = {
+	"base/50/16401", "pg_tblspc/16390/PG_15_1/50/16402", "base/5/164000", "base/5/16400", "base/5/16410"
+};
+
+/* The command never frees its strings. */
+const char *__asan_default_options(void);
+const char *
+__asan_default_options(void)
+{
+	return "detect_leaks=0:quarantine_size_mb=1:malloc_context_size=0";
+}
+
+static void
+violate(const char *what, const char *path)
+{
+	if (world->violation[0] == '\0')
+		snprintf(world->violation, sizeof(world->violation), "%s: \"%s\"", what, path);
+}
+
+static void
+note_event(const char *event)
+{
+	char	   *word = psprintf(" %s", event);
+
+	if (world->fatal_event && strcmp(event, world->fatal_event) == 0)
+		_exit(KILLED);
+	if (!pg_str_endswith(world->events, word))
+		strlcat(world->events, word, sizeof(world->events));
+}
+
+/* ----------
+ * Files
+ * ----------
+ */
+
+static char *
+in_top(const char *path)
+{
+	return ctl_path(top, path);
+}
+
+/* Returns the path of a file in the data directory, wherever that is now. */
+static char *
+in_data(const char *name)
+{
+	return psprintf("%s/lib/%d/main/%s", top, ctl_file_exists("lib/15/main") ? 15 : 18, name);
+}
+
+/* Creates a file, with its parents.  A path that ends with a slash is that of a directory. */
+static void
+put(const char *path, const char *text)
+{
+	bool		is_directory = pg_str_endswith(path, "/");
+	int			fd = is_directory ? -1 : open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
+
+	if (fd < 0)
+		ctl_upgrade_tree_make(is_directory ? path : ctl_path_parent(path));
+	if (is_directory)
+		return;
+	if (fd < 0)
+		fd = ctl_upgrade_tree_create(path, 0600);
+	ctl_upgrade_tree_write(fd, path, text, strlen(text));
+	close(fd);
+}
+
+static void
+put_link(const char *path, const char *target)
+{
+	ctl_upgrade_tree_make(ctl_path_parent(path));
+	(void) remove(path);
+	ctl_upgrade_tree_symlink(target, path);
+}
+
+static const char *
+text_of(const char *path)
+{
+	const char *text = ctl_file_read(path, NULL);
+
+	return text ? text : "(missing)";
+}
+
+/* Puts a line at the head of a file, where it hides any later one with the same key. */
+static void
+prepend(const char *path, const char *line)
+{
+	put(path, psprintf("%s\n%s", line, text_of(path)));
+}
+
+/* Returns the rest of the first line that begins with "key", or NULL. */
+static char *
+value_in(const char *path, const char *key)
+{
+	const char *found = strstr(psprintf("\n%s", text_of(path)), psprintf("\n%s", key));
+
+	return found ? pnstrdup(found + 1 + strlen(key), strcspn(found + 1 + strlen(key), "'\n")) : NULL;
+}
+
+static char *
+replaced(const char *text, const char *from, const char *to)
+{
+	const char *found = strstr(text, from);
+
+	return found ? psprintf("%.*s%s%s", (int) (found - text), text, to, replaced(found + strlen(from), from, to)) :
+		pg_strdup(text);
+}
+
+static void
+list_into(PQExpBuffer list, const char *path)
+{
+	const char *target = ctl_file_read_link(path);
+
+	if (target)
+		appendPQExpBuffer(list, "%s -> %s\n", path, target);
+	else if (ctl_directory_exists(path))
+	{
+		char	  **name = ctl_directory_list(path);
+
+		if (!*name && !pg_str_endswith(path, "/state") && strlen(path) > strlen("lib/18"))
+			appendPQExpBuffer(list, "%s/\n", path);
+		for (; *name; name++)
+			list_into(list, psprintf("%s/%s", path, *name));
+	}
+	else if (pg_str_endswith(path, "/pg_control"))
+		appendPQExpBuffer(list, "%s %s\n", path, value_in(path, "Version:"));
+	else if (!pg_str_endswith(path, "/postmaster.opts") && !pg_str_endswith(path, "/" STATE_DATABASE_NAME) &&
+			 !pg_str_endswith(path, ".new"))
+		appendPQExpBuffer(list, "%s %s\n", path, replaced(text_of(path), "\n", ";"));
+}
+
+/* Returns a line for each file, link and empty directory, except for what a start or a kill may leave or alter. */
+static char *
+list_files(void)
+{
+	static const char *const folders[] = {"etc", "lib", "space", "wal"};
+	PQExpBuffer list = createPQExpBuffer();
+
+	for (size_t i = 0; i < lengthof(folders); i++)
+		list_into(list, folders[i]);
+	return replaced(list->data, psprintf("%s/", top), "");
+}
+
+/* ----------
+ * Syncs, and faults of the disk
+ * ----------
+ */
+
+static bool
+need_not_last(const char *name)
+{
+	return name[0] == '.' || pg_str_endswith(name, ".new") || strcmp(name, WORK_SCRATCH) == 0 ||
+		strcmp(name, WORK_KIT) == 0 || strcmp(name, WORK_RESERVE) == 0;
+}
+
+/* Returns what a sync would save of a file or a directory, or 0 if that is empty. */
+static uint64
+digest_of(const char *path, const struct stat *found)
+{
+	DIR		   *directory = S_ISDIR(found->st_mode) ? opendir(path) : NULL;
+	uint64		sum = 0;
+
+	if (!directory)
+		return S_ISREG(found->st_mode) ? found->st_size * (uint64) (found->st_mtim.tv_nsec + 1) : 0;
+	for (const struct dirent *entry; (entry = readdir(directory)) != NULL;)
+	{
+		uint64		digest = entry->d_ino;
+
+		for (const char *letter = entry->d_name; *letter != '\0'; letter++)
+			digest = digest * 1000003 + *letter;
+		sum += need_not_last(entry->d_name) ? 0 : digest;
+	}
+	closedir(directory);
+	return sum;
+}
+
+static uint64 *
+synced_digest(const struct stat *found)
+{
+	size_t		i = found->st_ino % lengthof(world->synced);
+
+	while (world->synced[i][0] != 0 && world->synced[i][0] != found->st_ino)
+		i = (i + 1) % lengthof(world->synced);
+	world->synced[i][0] = found->st_ino;
+	return &world->synced[i][1];
+}
+
+static int
+note_sync(const char *path, const struct stat *found, int type, struct FTW *place)
+{
+	*synced_digest(found) = digest_of(path, found);
+	return 0;
+}
+
+/* Debian's directories for the versions are removed when they are empty, which need not last. */
+static int
+check_sync(const char *path, const struct stat *found, int type, struct FTW *place)
+{
+	uint64		digest;
+
+	if (place->level > 0 && need_not_last(path + place->base))
+		return FTW_SKIP_SUBTREE;
+	digest = strcmp(path, "./lib") == 0 || strcmp(path, "./etc") == 0 ? 0 : digest_of(path, found);
+	if (digest != 0 && digest != *synced_digest(found))
+		violate("a step is taken before a sync", path);
+	return FTW_CONTINUE;
+}
+
+static void
+sync_tree(const char *path)
+{
+	(void) nftw(path, note_sync, 16, FTW_PHYS);
+}
+
+static void
+demand_sync(void)
+{
+	(void) nftw(".", check_sync, 16, FTW_PHYS | FTW_ACTIONRETVAL);
+}
+
+int
+fsync(int fd)
+{
+	struct stat found;
+
+	return fstat(fd, &found) != 0 ? -1 : note_sync(psprintf("/proc/self/fd/%d", fd), &found, 0, NULL);
+}
+
+int
+syncfs(int fd)
+{
+	const char *path = ctl_path_below(top, ctl_file_read_link(psprintf("/proc/self/fd/%d", fd)));
+
+	sync_tree(pnstrdup(path, strcspn(path, "/")));
+	return 0;
+}
+
+static bool
+is_full(void)
+{
+	bool		is_so = world->full_while && ctl_file_exists(world->full_while);
+
+	errno = ENOSPC;
+	return is_so;
+}
+
+static int
+measure_volume(const char *path, struct statvfs *volume)
+{
+	volume->f_frsize = 1024;
+	volume->f_bfree = 1024 * 1024;
+	volume->f_bavail = is_full() ? 0 : world->room / 1024;
+	return 0;
+}
+
+static int
+examine(const char *path, struct stat *found)
+{
+	if (stat(path, found) != 0)
+		return -1;
+	found->st_mode |= world->lacks_modes ? S_IRUSR : 0;
+	return 0;
+}
+
+static bool
+is_busy(const char *path)
+{
+	bool		is_so = is_command && world->busy && pg_str_endswith(path, world->busy) && ctl_file_exists(path);
+
+	errno = EBUSY;
+	return is_so;
+}
+
+bool
+mount_point_is(const char *path)
+{
+	return world->mount_point && pg_str_endswith(path, world->mount_point);
+}
+
+static void
+demand_seal(const char *path)
+{
+	if (world->servers[world->self].version != 0 || ctl_file_exists(in_data("global")))
+		violate("the data is used while a server can run on it", path);
+}
+
+static void start_server(int version);
+
+int
+rename(const char *from, const char *to)
+{
+	const char *name = strrchr(to, '/') + 1;
+	bool		is_record = strcmp(name, "record") == 0;
+	int			phase = is_record ? atoi(value_in(from, "phase=")) : world->phase;
+	bool		is_base = strcmp(name, "base") == 0;
+
+	if (strstr(from, "/" WORK_SCRATCH "/") || !ctl_file_exists(from))
+		return renameat(AT_FDCWD, from, AT_FDCWD, to);
+	if (--world->renames_left == 0 || (world->fatal_name && pg_str_endswith(from, world->fatal_name)))
+		_exit(KILLED);
+	if (is_busy(from))
+	{
+		/*
+		 * The renames before this one are each whole, so they may be undone
+		 * without a sync.
+		 */
+		sync_tree(".");
+		errno = EBUSY;
+		return -1;
+	}
+	if (is_base)
+		demand_seal(from);
+	if (Max(phase, world->phase) >= UPGRADE_LEAVING && (is_record || is_base || strcmp(name, "global") == 0))
+		demand_sync();
+	if (world->starts_at_seal && strcmp(from, in_data("global")) == 0)
+		start_server(15);
+	if (phase != world->phase)
+		note_event(psprintf("%d", phase));
+	world->phase = phase;
+	return renameat(AT_FDCWD, from, AT_FDCWD, to);
+}
+
+int
+link(const char *from, const char *to)
+{
+	if (!strstr(from, VOLUME_WORK))
+		demand_seal(from);
+	errno = EPERM;
+	return world->lacks_links ? -1 : linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+int
+unlink(const char *path)
+{
+	if (pg_str_endswith(path, WORK_OLD "/" CTL_CONTROL_FILE))
+		note_event("removal");
+	if (pg_str_endswith(path, UPGRADE_RECORD_FILE))
+		world->phase = UPGRADE_NONE;
+	return is_busy(path) ? -1 : unlinkat(AT_FDCWD, path, 0);
+}
+
+int
+rmdir(const char *path)
+{
+	return is_busy(path) ? -1 : unlinkat(AT_FDCWD, path, AT_REMOVEDIR);
+}
+
+/* ----------
+ * The node's server
+ * ----------
+ */
+
+static void
+put_control(const char *directory, int version)
+{
+	put(ctl_path(directory, CTL_CONTROL_FILE),
+		psprintf("Version:%d\nCatalog version number:%d\nDatabase system identifier:%d00\n"
+				 "Database cluster state:in production\nData page checksum version:1\n"
+				 "Bytes per WAL segment:1048576\nLatest checkpoint location:0/300028\n"
+				 "Latest checkpoint's TimeLineID:4\nMin recovery ending loc's timeline:0\n"
+				 "Latest checkpoint's REDO WAL file:%s\n",
+				 version, version == 15 ? 1 : 2, version, version == 15 ? OLD_SEGMENT : "000000010000000000000005"));
+}
+
+static void
+elect(void)
+{
+	for (int id = 0; id < lengthof(world->servers); id++)
+	{
+		if (id == STANDBY && world->has_straggler)
+			continue;
+		world->servers[id].version = 18;
+		world->servers[id].state = id == PRIMARY ? "primary" : "streaming";
+	}
+}
+
+static void
+start_server(int version)
+{
+	static const char *const witnesses[] = {"PG_VERSION", "global/1262", "base/5/1259", "pg_xact/0000"};
+	const char *segment = version == 15 ? "wal/" OLD_SEGMENT : "wal/" NEW_SEGMENT;
+	const char *other = version == 15 ? "wal/" NEW_SEGMENT : "wal/" OLD_SEGMENT;
+
+	for (size_t i = 0; i < lengthof(witnesses); i++)
+	{
+		if (atoi(text_of(in_data(witnesses[i]))) != version)
+			violate("a server starts without its version's file", witnesses[i]);
+	}
+	if (!ctl_file_exists(segment) || ctl_file_exists(other))
+		violate("a server starts with the wrong WAL", segment);
+	if (world->phase >= UPGRADE_LEAVING)
+		demand_sync();
+	note_event(psprintf("start-%d", version));
+	put(in_data("postmaster.opts"), "");
+	prepend(in_data(CTL_CONTROL_FILE), "Database cluster state:in production");
+	world->servers[world->self].version = version;
+	world->servers[world->self].state = version == 18 ? "following" : world->self == PRIMARY ? "primary" : "streaming";
+	if (version == 18 && world->elects)
+	{
+		elect();
+		put(in_data(TIMELINE_FILE), "5");
+	}
+	sync_tree(".");
+}
+
+void
+ctl_postmaster_start(const CtlLocal *local)
+{
+	if (ctl_postmaster_is_running(local))
+		return;
+	if (!ctl_file_exists(ctl_local_data_file(local, CTL_CONTROL_FILE)) || is_full())
+		pg_fatal("could not start the server");
+	start_server(atoi(local->bin_directory));
+}
+
+void
+ctl_postmaster_stop(const CtlLocal *local)
+{
+	const char *control = in_data(CTL_CONTROL_FILE);
+	struct stat found;
+
+	if (world->servers[world->self].version == 0)
+		return;
+	note_event("stop");
+	world->servers[world->self].version = 0;
+	prepend(control, world->self == STANDBY ? "Database cluster state:shut down in recovery" :
+			"Database cluster state:shut down");
+	if (world->stop_control)
+		prepend(control, world->stop_control);
+	if (world->stop_file)
+		put(world->stop_file, "late");
+	if (stat(control, &found) == 0)
+		(void) note_sync(control, &found, 0, NULL);
+}
+
+bool
+ctl_postmaster_is_running(const CtlLocal *local)
+{
+	return !strstr(local->data_directory, WORK_SCRATCH) && world->servers[world->self].version != 0;
+}
+
+char *
+ctl_installation_read_control(const CtlLocal *local, const char *label)
+{
+	const char *path = ctl_local_data_file(local, CTL_CONTROL_FILE);
+	const char *version = value_in(path, "Version:");
+
+	if (!version || strcmp(version, local->bin_directory) != 0)
+		pg_fatal("could not read the control file in \"%s\"", local->data_directory);
+	if (strcmp(label, "Latest checkpoint location") == 0)
+		demand_seal(path);
+	return value_in(path, psprintf("%s:", label));
+}
+
+/* ----------
+ * Its installation and its configuration.  The directory of a version's programs is the version's number.
+ * ----------
+ */
+
+SimpleStringList
+ctl_local_list_debian(void)
+{
+	SimpleStringList list = {0};
+
+	simple_string_list_append(&list, in_top(ctl_file_exists(CONF) ? "etc/15/main" : "etc/18/main"));
+	return list;
+}
+
+CtlEditor *
+ctl_local_editor(const CtlLocal *local)
+{
+	return (CtlEditor *) ctl_path(local->config_directory, "postgresql.conf");
+}
+
+const char *
+ctl_editor_get(const CtlEditor *editor, const char *name, const char *otherwise)
+{
+	const char *value = value_in((const char *) editor, psprintf("%s='", name));
+
+	return value ? value : otherwise;
+}
+
+bool
+ctl_editor_get_boolean(const CtlEditor *editor, const char *name, bool otherwise)
+{
+	return strcmp(ctl_editor_get(editor, name, otherwise ? "on" : "off"), "on") == 0;
+}
+
+SimpleStringList
+ctl_editor_paths(const CtlEditor *editor)
+{
+	SimpleStringList list = {0};
+
+	simple_string_list_append(&list, (const char *) editor);
+	simple_string_list_append(&list, in_data(SHARED_CONFIG_FILE));
+	return list;
+}
+
+char *
+ctl_editor_rewrite(const char *text, CtlRewriter rewrite, void *context)
+{
+	char	   *result = "";
+
+	for (char *rest = pg_strdup(text), *line; (line = strsep(&rest, "\n")) != NULL;)
+	{
+		if (line[0] != '\0' && rewrite(pnstrdup(line, strcspn(line, " =")), line, context))
+			result = psprintf("%s%s\n", result, line);
+	}
+	return result;
+}
+
+void
+ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
+{
+	local->version = atoi(text_of(ctl_local_data_file(local, "PG_VERSION")));
+	local->node_directory = ctl_path_parent(ctl_editor_get(ctl_local_editor(local), "pg_leader.state_directory", ""));
+}
+
+CtlLocal *
+ctl_local_find(const CtlLocalOptions *options)
+{
+	CtlLocal   *local = pg_malloc0(sizeof(CtlLocal));
+
+	local->config_directory = ctl_local_list_debian().head->val;
+	local->data_directory = pg_strdup(ctl_editor_get(ctl_local_editor(local), "data_directory", ""));
+	local->cluster = world->is_debian ? pg_strdup(ctl_path_below(in_top("etc"), local->config_directory)) : NULL;
+	local->log_file = "log";
+	ctl_local_examine(local, options);
+	return local;
+}
+
+char *
+ctl_local_data_file(const CtlLocal *local, const char *name)
+{
+	return ctl_path(local->data_directory, name);
+}
+
+char *
+ctl_local_node_file(const CtlLocal *local, const char *name)
+{
+	return ctl_path(local->node_directory, name);
+}
+
+char *
+ctl_local_config_file(const CtlLocal *local, const char *setting, const char *name)
+{
+	return "";
+}
+
+int
+ctl_identity_node_id(const CtlLocal *local)
+{
+	return atoi(ctl_editor_get(ctl_local_editor(local), "pg_leader.node_id", "0"));
+}
+
+void
+ctl_installation_find(CtlLocal *local, int version)
+{
+	local->bin_directory = psprintf("%d", version);
+}
+
+void
+ctl_installation_find_last_used(CtlLocal *local)
+{
+	ctl_installation_find(local, local->version);
+}
+
+char *
+ctl_installation_program(const CtlLocal *local, const char *name)
+{
+	return pg_strdup(name);
+}
+
+void
+ctl_postmaster_start_member(const CtlLocal *local, bool is_dry)
+{
+}
+
+bool
+ctl_postmaster_is_starting(const CtlLocal *local)
+{
+	return false;
+}
+
+pid_t
+ctl_postmaster_pid(const CtlLocal *local)
+{
+	return 0;
+}
+
+void
+ctl_changes_begin(CtlLocal *local, const char *command)
+{
+}
+
+bool
+ctl_container_is_supervised(const char *node_directory)
+{
+	return false;
+}
+
+int
+ctl_container_hold(const char *node_directory)
+{
+	abort();
+}
+
+bool
+ctl_container_has_server(const char *node_directory, const char *state_directory)
+{
+	abort();
+}
+
+void
+ctl_unit_use_version(int version)
+{
+}
+
+void
+ctl_unit_move_drop_ins(int from, int to)
+{
+}
+
+const char *
+ctl_trial_directory(void)
+{
+	return top;
+}
+
+SimpleStringList
+ctl_trial_hba_paths(const char *path)
+{
+	return (SimpleStringList)
+	{
+		0
+	};
+}
+
+void
+ctl_plan_check_writable(const char *path)
+{
+}
+
+void
+ctl_child_end_all(void)
+{
+}
+
+void
+ctl_message_set_name(int node_id, const char *name)
+{
+}
+
+void
+ctl_answer_set_timeout(int64 timeout_us)
+{
+}
+
+void
+ctl_program_set_variable(const char *name, const char *value)
+{
+}
+
+int64
+ctl_clock_now_us(void)
+{
+	return world->now_us;
+}
+
+void
+pg_usleep(long pause_us)
+{
+	world->now_us += 10 * pause_us;
+}
+
+void
+ctl_upgrade_compare_collations(const Upgrade *upgrade)
+{
+}
+
+PGresult *
+ctl_upgrade_early_extension_take(const Upgrade *upgrade)
+{
+	return NULL;
+}
+
+void
+ctl_upgrade_early_extension_create(const Upgrade *upgrade, const PGresult *statements)
+{
+}
+
+/* These checks have their own tests.  Here it only matters that they are made in time. */
+void
+ctl_changes_prepare(CtlLocal *local, bool is_dry)
+{
+	note_event("lock");
+}
+
+void
+ctl_postmaster_check_stop(const CtlLocal *local)
+{
+	note_event("may-stop");
+}
+
+void
+ctl_held_wal_check(const CtlLocal *local)
+{
+	note_event("held-wal");
+}
+
+void
+ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings)
+{
+	note_event(psprintf("trial-%s", local->bin_directory));
+}
+
+void
+ctl_say(const char *format,...)
+{
+	va_list		arguments;
+
+	va_start(arguments, format);
+	vfprintf(stderr, format, arguments);
+	va_end(arguments);
+	fputc('\n', stderr);
+}
+
+/* ----------
+ * Programs
+ * ----------
+ */
+
+static const char *
+option_of(const char *const *arguments, const char *option)
+{
+	while (strcmp(*arguments, option) != 0)
+		arguments++;
+	return arguments[1];
+}
+
+static void
+put_catalogs(const char *directory, int version)
+{
+	static const char *const names[] = {"global/1262", "base/5/1259", "pg_xact/0000"};
+
+	put_control(directory, version);
+	for (size_t i = 0; i < lengthof(names); i++)
+		put(ctl_path(directory, names[i]), psprintf("%d", version));
+	put(psprintf("%s/pg_stat/", directory), NULL);
+}
+
+/* This starts a temporary server, which must reach neither the real data nor another server. */
+pid_t
+ctl_program_begin(const char *const *arguments, int output_fd)
+{
+	static const char *const settings[] = {
+		"listen_addresses = ''", "autovacuum = off", "wal_recycle = off", "max_worker_processes = 0",
+		"max_logical_replication_workers = 0", "autovacuum_freeze_max_age = 2000000000"
+	};
+	const char *directory = option_of(arguments, "-D");
+	struct stat links;
+
+	for (size_t i = 0; i < lengthof(settings); i++)
+	{
+		if (!strstr(text_of(ctl_path(directory, "postgresql.conf")), settings[i]))
+			violate("a temporary server lacks a setting", settings[i]);
+	}
+	if (ctl_file_exists(ctl_path(directory, "backup_label")) &&
+		(stat(ctl_path(directory, "pg_tblspc"), &links) != 0 || (links.st_mode & S_IWUSR) != 0))
+		violate("replay could link to a real tablespace", directory);
+	return 1;
+}
+
+/* This stands for initdb and pg_resetwal. */
+bool
+ctl_program_run(const char *const *arguments, int flags, char **output)
+{
+	const char *directory = option_of(arguments, "-D");
+
+	if (strcmp(arguments[0], "initdb") == 0)
+		put_control(directory, 18);
+	else
+		put(psprintf("%s/pg_wal/%s", directory, option_of(arguments, "-l")), "18");
+	return true;
+}
+
+/* This stands for pg_upgrade.  Like that, it leaves a fork of the empty table that it has replaced by a link. */
+bool
+ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_on) (void *), void *argument)
+{
+	static const char *const needed[] = {
+		"pg_wal/" OLD_SEGMENT, "pg_xact/0000", "pg_multixact/members/0000", "pg_twophase/000002F0", "base/5/1259"
+	};
+	const char *shadow = option_of(arguments, "-d");
+	const char *converted = option_of(arguments, "-D");
+	const char *control = ctl_path(shadow, CTL_CONTROL_FILE);
+	bool		is_rehearsal = ctl_file_exists(ctl_path(shadow, "backup_label"));
+
+	note_event(is_rehearsal ? "rehearsal" : "pg_upgrade");
+	if (world->fails_program)
+		return false;
+	for (size_t i = 0; i < lengthof(needed); i++)
+	{
+		if (!ctl_file_exists(ctl_path(shadow, needed[i])))
+			violate("the shadow lacks a file", needed[i]);
+	}
+	if (!ctl_path_below(ctl_path_parent(shadow), ctl_path_resolve(ctl_path(shadow, "pg_tblspc/16390"))))
+		violate("the shadow has the real tablespace", shadow);
+	put_catalogs(converted, 18);
+	put(psprintf("%s/pg_logical/", converted), NULL);
+	put_link(ctl_path(converted, "pg_tblspc/16390"), ctl_file_read_link(ctl_path(shadow, "pg_tblspc/16390")));
+	for (size_t i = 0; i < lengthof(tables); i++)
+	{
+		const char *path = ctl_path(converted, replaced(tables[i], "PG_15_1", "PG_18_2"));
+
+		put(psprintf("%s%s", path, i == lengthof(tables) - 1 ? "_init" : "_vm"), "18");
+		if (linkat(AT_FDCWD, ctl_path(shadow, tables[i]), AT_FDCWD, path, 0) != 0)
+			violate("the shadow lacks a placeholder", tables[i]);
+	}
+	return rename(control, psprintf("%s.old", control)) == 0;
+}
+
+static CloneRequest clone_request;
+
+CloneCommand
+ctl_base_backup_prepare(CloneRequest *request, PGconn *source, int node_id)
+{
+	const CloneCommand command = {0};
+
+	clone_request = *request;
+	return command;
+}
+
+/* The primary always has tablespace 16390, even if it has not said so. */
+bool
+ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *source, const char **stall)
+{
+	const char *backup = clone_request.data.target;
+
+	note_event("clone");
+	*stall = NULL;
+	put_catalogs(backup, 18);
+	put(ctl_path(backup, "base/5/16400"), "cloned");
+	put(ctl_path(backup, REJOIN_PLAN_FILE), "the primary's");
+	put(ctl_path(backup, "notes.txt"), "the primary's");
+	put(ctl_path(clone_request.wal.target, NEW_SEGMENT), "18");
+	put_link(ctl_path(backup, "pg_tblspc/16390"), "/nonexistent");
+	for (int i = 0; i < clone_request.tablespace_count; i++)
+		put(ctl_path(clone_request.tablespaces[i].target, "PG_18_2/50/16402"), "cloned");
+	return !world->fails_program;
+}
+
+/* ----------
+ * Sessions
+ * ----------
+ */
+
+static PGconn *
+make_session(int server, const char *database)
+{
+	PGconn	   *session = pg_malloc(sizeof(*session));
+
+	session->server = server;
+	session->version = server == TEMPORARY ? 18 : world->servers[server].version;
+	session->database = database;
+	return session->version != 0 ? session : NULL;
+}
+
+ConnStatusType
+PQstatus(const PGconn *session)
+{
+	return session && (session->server == TEMPORARY || session->version == world->servers[session->server].version) ?
+		CONNECTION_OK : CONNECTION_BAD;
+}
+
+/* Makes a result of the names of its columns and then its rows, with "|" between lines and blanks between words. */
+static PGresult *
+make_result(const char *rows)
+{
+	PGresult   *result = PQmakeEmptyPGresult(NULL, PGRES_TUPLES_OK);
+	PGresAttDesc columns[8] = {{0}};
+	char	   *rest = pg_strdup(rows);
+	char	   *line = strsep(&rest, "|");
+	int			count = 0;
+
+	while (line)
+		columns[count++].name = strsep(&line, " ");
+	PQsetResultAttrs(result, count, columns);
+	for (int row = 0; (line = strsep(&rest, "|")) != NULL; row++)
+	{
+		for (int column = 0; line; column++)
+		{
+			char	   *word = strsep(&line, " ");
+
+			PQsetvalue(result, row, column, word, (int) strlen(word));
+		}
+	}
+	return result;
+}
+
+#define POSITION	"is_ahead is_unknown has_received has_replayed|"
+#define SLOTS		"slot_name plugin database two_phase failover is_invalid"
+
+/* Returns the result of a statement that depends on the state of the world, or else NULL. */
+static const char *
+answer_by_state(const PGconn *session, const char *statement, const char *parameter)
+{
+	const char *rows = "id name host port role is_heard is_self";
+
+	if (strstr(statement, "pg_leader_get_servers"))
+	{
+		for (int id = 0; id < lengthof(world->servers); id++)
+			rows = psprintf("%s|%d name host %d %s %c %c", rows, id, FIRST_PORT + id,
+							id == WITNESS && world->self == WITNESS ? "witness" : "voter",
+							world->servers[id].version != 0 ? 't' : 'f', id == world->self ? 't' : 'f');
+		return rows;
+	}
+	if (strstr(statement, "SELECT server_state"))
+		return psprintf("server_state|%s", world->servers[session->server].state);
+	if (strstr(statement, "paused => "))
+	{
+		world->is_paused = strstr(statement, "true") != NULL;
+		note_event(world->is_paused ? "pause" : "resume");
+	}
+	if (strstr(statement, "paused"))
+		return world->is_paused ? "paused is_unpaused|t f" : "paused is_unpaused|f t";
+	if (strstr(statement, "application_name = $1"))
+		return world->self == PRIMARY ? "|" : "";
+	if (strstr(statement, "pg_relation_filepath"))
+	{
+		rows = "path";
+		for (size_t i = 0; i < lengthof(tables); i++)
+		{
+			if ((strstr(tables[i], "/50/") != NULL) == (strcmp(session->database, "shop") == 0))
+				rows = psprintf("%s|%s", rows, tables[i]);
+		}
+		return rows;
+	}
+	if (strstr(statement, "two_phase"))
+		return world->self == PRIMARY ? SLOTS "|copied p shop f false f|single p shop f false f" : SLOTS;
+	if (strstr(statement, "pg_create_logical_replication_slot"))
+		put(in_data(psprintf(UPGRADE_DIRECTORY "/" WORK_CONVERTED "/pg_replslot/%s/state", parameter)), "18");
+	return NULL;
+}
+
+static PGresult *
+answer(const PGconn *session, const char *statement, const char *parameter)
+{
+	static const char *const usual[][2] = {
+		{"min_copies", "min_copies|2"},
+		{"AS is_so", "is_so|t"},
+		{"AS is_fixed", "is_fixed voters|f 3"},
+		{"AS subscriptions", "subscriptions slots|0 20"},
+		{"AS owner", "owner encoding|postgres UTF8"},
+		{"datallowconn", "datname|shop|postgres"},
+		{"probin", "probin|library"},
+		{"SHOW archive_mode", "archive_mode|on"},
+		{"AS is_there", "is_there|f"},
+		{"AS segment", "segment labelfile|" OLD_SEGMENT " label"},
+		{"AS has_replayed", POSITION "f f t t"},
+		{"pg_control_system", "id|1800"},
+		{"AS may_stop", "may_stop|t"},
+		{"pg_tablespace_location", "oid path|16390 /elsewhere"}
+	};
+	const char *rows;
+
+	if (PQstatus(session) != CONNECTION_OK)
+		return NULL;
+	for (size_t i = 0; i < lengthof(world->answers) && world->answers[i].words; i++)
+	{
+		if (world->answers[i].server == session->server && strstr(statement, world->answers[i].words) &&
+			(!world->answers_late || strstr(world->events, "rehearsal")))
+			return world->answers[i].rows ? make_result(world->answers[i].rows) : NULL;
+	}
+	rows = answer_by_state(session, statement, parameter);
+	for (size_t i = 0; i < lengthof(usual) && !rows; i++)
+	{
+		if (strstr(statement, usual[i][0]))
+			rows = usual[i][1];
+	}
+	return make_result(rows ? rows : "");
+}
+
+PGresult *
+ctl_sql_try(PGconn *session, const char *statement,...)
+{
+	return answer(session, statement, NULL);
+}
+
+PGresult *
+ctl_sql(PGconn *session, const char *statement,...)
+{
+	va_list		arguments;
+	PGresult   *result;
+
+	va_start(arguments, statement);
+	result = answer(session, statement, va_arg(arguments, const char *));
+	va_end(arguments);
+	if (!result)
+		pg_fatal("a statement has failed");
+	return result;
+}
+
+PGconn *
+ctl_superuser_connect(const CtlLocal *local)
+{
+	if (!ctl_postmaster_is_running(local))
+		pg_fatal("the server is not running");
+	return make_session(world->self, "postgres");
+}
+
+/* The only statement that is sent in this way reads a file of another node.  Only node 0 has any. */
+static PGresult *sent_result;
+
+int
+PQsendQueryParams(PGconn *session, const char *statement, int count, const Oid *types, const char *const *values,
+				  const int *lengths, const int *formats, int format)
+{
+	const char *text = session->server != PRIMARY ? "" :
+	pg_str_endswith(values[0], WORK_KIT) ? world->kit : world->manifest;
+
+	sent_result = text ? make_result("bytes") : NULL;
+	return text && PQsetvalue(sent_result, 0, 0, pg_strdup(text), (int) strlen(text));
+}
+
+PGresult *
+ctl_answer_take(PGconn *session)
+{
+	return sent_result;
+}
+
+char *
+ctl_answer_error(const PGconn *session)
+{
+	return "error";
+}
+
+const char *
+ctl_sql_error_field(int code)
+{
+	return "";
+}
+
+PGresult *
+ctl_sql_command(PGconn *session, const char *command)
+{
+	return answer(session, command, NULL) ? PQmakeEmptyPGresult(NULL, PGRES_COMMAND_OK) : NULL;
+}
+
+const char *
+ctl_sql_text(const PGresult *rows, const char *column)
+{
+	return PQntuples(rows) > 0 ? PQgetvalue(rows, 0, PQfnumber(rows, column)) : "";
+}
+
+int
+ctl_sql_integer(const PGresult *rows, const char *column)
+{
+	return atoi(ctl_sql_text(rows, column));
+}
+
+bool
+ctl_sql_is(const PGresult *rows, const char *column)
+{
+	return ctl_sql_text(rows, column)[0] == 't';
+}
+
+bool
+ctl_sql_equals(const PGresult *rows, const char *column, const char *text)
+{
+	return strcmp(ctl_sql_text(rows, column), text) == 0;
+}
+
+char *
+ctl_primary_conninfo(const CtlLocal *local, const CtlPrimary *server)
+{
+	return psprintf("port=%d", server->port);
+}
+
+char *
+ctl_tls_resolve(const char *tls, const char *directory, const char *moved)
+{
+	return pg_strdup(tls);
+}
+
+PGconn *
+ctl_sql_open(const char *conninfo)
+{
+	return make_session(atoi(strstr(conninfo, "port=") + strlen("port=")) - FIRST_PORT, "postgres");
+}
+
+PGconn *
+ctl_sql_connect(const char *host, int port, const char *database, const char *user, const char *password,
+				const char *tls, char **error)
+{
+	return make_session(TEMPORARY, database);
+}
+
+PGconn *
+ctl_superuser_try_connect(const CtlLocal *local, const char *database, char **error)
+{
+	*error = NULL;
+	return make_session(world->self, database);
+}
+
+void
+PQfinish(PGconn *session)
+{
+}
+
+int
+PQserverVersion(const PGconn *session)
+{
+	return session->version * 10000;
+}
+
+char *
+PQescapeLiteral(PGconn *session, const char *text, size_t length)
+{
+	return pg_strdup(text);
+}
+
+PGPing
+PQpingParams(const char *const *keywords, const char *const *values, int expands)
+{
+	return PQPING_OK;
+}
+
+/* ----------
+ * For the tests
+ * ----------
+ */
+
+/* What the last run has printed. */
+static const char *said;
+
+static void
+set_answer(int server, const char *words, const char *rows)
+{
+	int			i = 0;
+
+	while (world->answers[i].words)
+		i++;
+	world->answers[i].server = server;
+	world->answers[i].words = words;
+	world->answers[i].rows = rows;
+}
+
+static int
+remove_entry(const char *path, const struct stat *found, int type, struct FTW *place)
+{
+	return place->level == 0 ? 0 : unlinkat(AT_FDCWD, path, type == FTW_DP ? AT_REMOVEDIR : 0);
+}
+
+/* Makes the files of a node, and a cluster in which the old version runs.  Nothing is offered yet. */
+static void
+make_node(TestedNode self)
+{
+	static const char *const files[][2] = {
+		{DATA "PG_VERSION", "15\n"}, {DATA "notes.txt", "foreign"}, {DATA "postgresql.auto.conf", "work_mem = 5\n"},
+		{DATA "base/5/16400.1", "more"}, {DATA "base/5/16400.10", "still more"}, {DATA "base/5/16400_fsm", "map"},
+		{DATA "base/5/16400_fsm.1", "more map"}, {DATA "base/5/16410_init", "15"}, {DATA "base/5/t3_16420", "15"},
+		{DATA "base/pgsql_tmp/pgsql_tmp1.0", "15"}, {DATA PRIMARY_CHANGES_FILE, "history"},
+		{"wal/" OLD_SEGMENT, "15"}, {"wal/00000004.history", "history"}, {"wal/dump.sql", "foreign"},
+		{"wal/archive_status/00000004.history.done", ""}, {"space/dump.sql", "foreign"},
+		{"space/PG_14_0/5/16402", "foreign"}, {DATA "postmaster.opts", ""},
+		{DATA "pg_multixact/members/0000", "15"}, {DATA "pg_twophase/000002F0", "15"},
+		{"lib/15/main.pg_leader/state/" STATE_DATABASE_NAME, "15"}
+	};
+
+	assert_int_equal(nftw(".", remove_entry, 16, FTW_DEPTH | FTW_PHYS), 0);
+	memset(world, 0, sizeof(*world));
+	world->self = self;
+	world->elects = true;
+	world->room = INT64CONST(1) << 30;
+	world->now_us = 1;
+	for (int id = 0; id < lengthof(world->servers); id++)
+	{
+		world->servers[id].version = 15;
+		world->servers[id].state = id == PRIMARY ? "primary" : "streaming";
+	}
+	put(CONF, psprintf("data_directory='%s/lib/15/main'\npg_leader.state_directory='%s/lib/15/main.pg_leader/state'\n"
+					   "other='%s/lib/15/main2'\npg_leader.%s='on'\n",
+					   top, top, top, self == WITNESS ? "witness" : "failover"));
+	put_catalogs(DATA, 15);
+	for (size_t i = 0; i < lengthof(files); i++)
+		put(files[i][0], files[i][1]);
+	put_link(DATA "pg_wal", in_top("wal"));
+	put_link(DATA "pg_tblspc/16390", in_top("space"));
+	for (size_t i = 0; i < lengthof(tables); i++)
+		put(ctl_path(DATA, tables[i]), "rows");
+	if (self != WITNESS)
+		put(DATA "pg_replslot/copied/state", "15");
+	if (self == PRIMARY)
+		put(DATA "pg_replslot/single/state", "15");
+	if (self == STANDBY)
+		put(DATA "pg_replslot/copied/" SLOT_MARK_FILE, SLOT_COPY_MARK);
+}
+
+/* cmocka would cut so long a message short. */
+static void
+fail_run(const char *problem)
+{
+	fprintf(stderr, "The last run has had the events%s, and has said:\n%s\n", world->events, said);
+	fail_msg("%s", problem);
+}
+
+/* Runs the command with the options that the text names, and returns its exit status, or KILLED. */
+static int
+run_command(const char *options)
+{
+	const CtlLocalOptions local = {.undo = strstr(options, "--undo"),.unit = strstr(options, "--unit")};
+	Ctl			ctl = {.local = &local,.dry_run = strstr(options, "--dry-run"),.timeout_us = 40 * US_PER_S};
+	FILE	   *output = tmpfile();
+	int			status;
+	pid_t		child;
+
+	world->events[0] = '\0';
+	memset(world->synced, 0, sizeof(world->synced));
+	sync_tree(".");
+	fflush(NULL);
+	if ((child = fork()) == 0)
+	{
+		is_command = true;
+		signal(SIGSEGV, SIG_DFL);
+		dup2(fileno(output), STDERR_FILENO);
+		exit(ctl_commands_upgrade(&ctl));
+	}
+	assert_int_equal(waitpid(child, &status, 0), child);
+	said = text_of(psprintf("/proc/self/fd/%d", fileno(output)));
+	fclose(output);
+	if (!WIFEXITED(status) || strstr(said, "Sanitizer") || strstr(said, "runtime error") || world->violation[0] != '\0')
+		fail_run(world->violation);
+	world->fatal_name = world->fatal_event = NULL;
+	world->renames_left = 0;
+	return WEXITSTATUS(status);
+}
+
+static int
+enter_folder(void **state)
+{
+	/*
+	 * The tests create and remove many thousands of files, which is faster in
+	 * memory.
+	 */
+	char	   *folder = psprintf("%s/pg_leader_upgrade_XXXXXX", access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp");
+
+	pg_logging_init("pg_leaderctl");
+	unsetenv("PGDATA");
+	world = mmap(NULL, sizeof(*world), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	assert_true(world != MAP_FAILED);
+	assert_non_null(mkdtemp(folder));
+	top = ctl_path_resolve(folder);
+	return chdir(top);
+}
+
+static int
+remove_folder(void **state)
+{
+	return nftw(top, remove_entry, 16, FTW_DEPTH | FTW_PHYS) != 0 || chdir("/") != 0 ? -1 : rmdir(top);
+}
+
+#endif							/* UPGRADE_FIXTURE_H */
