@@ -10,11 +10,31 @@
 #include "postgres.h"
 
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "common/database_walk.h"
 #include "failover/files/leftovers.h"
 #include "internals/server_slot.h"
 #include "storage/fd.h"
+
+/* Removes the directory of such a slot.  If it has foreign files, it is moved into the data directory instead. */
+static void
+remove_slot(const char *path, const char *name)
+{
+	const char *left = psprintf(LEFT_PREFIX "%s." INT64_FORMAT, name, (int64) time(NULL));
+
+	if (database_walk_part(path, PART_SLOT, ODD_FOR_MOVE) == NULL)
+	{
+		if (rmtree(path, true))
+			ereport(LOG,
+					(errmsg("removed the directory of replication slot \"%s\", which had no state file", name)));
+	}
+	else if (rename(path, left) == 0)
+		ereport(WARNING,
+				(errmsg("renamed \"%s\" to \"%s\", as it is not a replication slot", path, left),
+				 errhint("It has files that are not part of the database.  Move them elsewhere, and remove it.")));
+}
 
 /*
  * Removes the directories of replication slots that have no file "state".
@@ -36,10 +56,8 @@ remove_half_removed_slots(const char *slots)
 
 		if (server_slot_name_is_valid(entry->d_name) &&
 			lstat(path, &found) == 0 && S_ISDIR(found.st_mode) &&
-			lstat(psprintf("%s/state", path), &found) != 0 && errno == ENOENT && rmtree(path, true))
-			ereport(LOG,
-					(errmsg("removed the directory of replication slot \"%s\", which had no state file",
-							entry->d_name)));
+			lstat(psprintf("%s/state", path), &found) != 0 && errno == ENOENT)
+			remove_slot(path, entry->d_name);
 	}
 	FreeDir(directory);
 }

@@ -23,12 +23,14 @@
 #include "common/mount_point.h"
 #include "common/relpath.h"
 #include "error_fixture.h"
+#include "failover/files/leftovers.h"
 #include "failover/rejoin/rejoin_files.h"
 #include "failover/files/tablespace_place.h"
 #include "failover/rejoin/rejoin_tools.h"
 #include "failover/wal/timelines.h"
 #include "files_fixture.h"
 #include "guc_values.h"
+#include "internals/server_slot.h"
 #include "layout_fixture.h"
 #include "storage/copydir.h"
 
@@ -648,6 +650,34 @@ test_volume_in_the_former_data_is_kept(void **state)
 	files_end();
 }
 
+struct dirent *
+ReadDirExtended(DIR *dir, const char *dirname, int elevel)
+{
+	return readdir(dir);
+}
+
+bool
+server_slot_name_is_valid(const char *name)
+{
+	return strchr(name, '.') == NULL;
+}
+
+static void
+test_only_half_removed_slots_are_removed(void **state)
+{
+	make_server();
+	make("pg_replslot/whole/state", "old");
+	make("pg_replslot/half/state.tmp", "old");
+	make("pg_replslot/mine/notes", "foreign");
+	make("pg_replslot/notes", "foreign");
+	leftovers_remove(".");
+	assert_text("pg_replslot/whole/state", "old");
+	assert_text("pg_replslot/notes", "foreign");
+	assert_false(files_exist("pg_replslot/half") || files_exist("pg_replslot/mine"));
+	assert_left(LEFT_PREFIX "*/*");
+	files_end();
+}
+
 /* The check before the clone refuses this, but the volume may have been mounted since. */
 static void
 test_volume_is_never_emptied(void **state)
@@ -686,6 +716,7 @@ main(void)
 		cmocka_unit_test(test_volume_in_the_former_data_is_kept),
 		cmocka_unit_test(test_what_is_in_the_way_is_renamed),
 		cmocka_unit_test(test_volume_is_never_emptied),
+		cmocka_unit_test(test_only_half_removed_slots_are_removed),
 		cmocka_unit_test(test_held_segments_outlast_a_clone),
 		cmocka_unit_test(test_places_of_tablespaces),
 		cmocka_unit_test(test_tablespaces_that_were_missed),
