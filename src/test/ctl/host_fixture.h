@@ -51,6 +51,7 @@
 #include "bin/lib/path.h"
 #include "bin/lib/steps.h"
 #include "bin/server/container.h"
+#include "bin/server/identity.h"
 #include "bin/server/installation.h"
 #include "bin/server/postmaster.h"
 #include "bin/server/start_options.h"
@@ -284,6 +285,8 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		if (steps[i][0] == '#')
 			(void) flock(open(on_host(steps[i] + 1), O_RDONLY), LOCK_EX);
 	}
+	if (holds("working directory"))
+		assert_int_equal(chdir(on_host(fact("working directory", NULL))), 0);
 	if (holds("--set"))
 		simple_string_list_append(&options.settings, fact("--set", NULL));
 	exit(command(&ctl));
@@ -522,6 +525,7 @@ ctl_postmaster_start(const CtlLocal *local)
 	static bool has_failed = false;
 
 	event("start");
+	puts(ctl_identity_node_id(local) >= 0 ? "as a node" : "as a plain server");
 	if (holds("start fails") && !has_failed)
 	{
 		has_failed = true;

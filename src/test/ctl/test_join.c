@@ -242,7 +242,14 @@ test_state_and_files_of_the_host(void **state)
 	static const char *const with_notes[] = {"--replace-data", "+data/notes=own", NULL};
 	static const Case cases[] = {
 		{"done: *<hold>*<clone", {RUNNING, "=data/base/1/1259=new", "=data.old.*/base/1/1259=old", "!data.replacing"}},
-		{"done: ", {"=node/state/state", "=data/notes=own"}},
+		{"done: ", {"=node/state/state", "=data/notes=own", "!data/pg_leader.copy", "!node/" JOINING_FILE}},
+		{"done: ", {"-data/notes", "!data/notes"}},
+		{"done: ", {"-data/notes", "-node/state", "=data/notes=the primary's"}},
+		{
+			"done: ",
+			{"%pg_leader.state_directory = 'state'", "@data/state=node/state", "=data/state/state", "!data.old.*/state"}
+		},
+		{"done: ", {"--role=replica", "+node/state/progress", "=node/state/progress", "!node/state/members.0"}},
 		{"done: ", {"--role=replica", "!node/state/state", "!node/state/forgotten", "=data/notes=own"}},
 		{"done: ", {"--udp-port=6000", "!node/state/state"}},
 		{"done: ", {"state=6 1 222", "!node/state/state"}},
@@ -261,6 +268,15 @@ static void
 test_undoing(void **state)
 {
 	static const Case cases[] = {
+		{"done: ", {"at start: -data/" JOIN_VERIFIED_FILE, "+node/" CREATING_FILE, "!node/" CREATING_FILE}},
+		{"done: *<stop after changes>*<start", {RUNNING, "=data/" JOIN_VERIFIED_FILE, "=data/base/1/1259=old"}},
+		{"failed: *could not start", {"--replace-data", "start fails", "!data/pg_leader.copy"}},
+		{
+			"failed: *could not start",
+			{"start fails", "at start: +data/pg_replslot/a/" SLOT_MARK_FILE "=" SLOT_COPY_MARK, "!data/pg_replslot/a"}
+		},
+		{"failed: *somebody else has changed", {"at trial: +node/" JOINING_FILE "=other"}},
+		{"failed: *could not start", {"start fails", "at start: +data/notes", "=data/notes", "=data/standby.signal"}},
 		{"refused: *could not clone*pg_leader_remove_node*<5>", {"--replace-data", "clone fails"}},
 		{"refused: *could not start", {"start fails", "at start: +data/" TIMELINE_FILE, "at start: state=7 5 222"}},
 		{
@@ -294,6 +310,12 @@ test_old_data_has_to_be_movable(void **state)
 		{"done: ", {TABLESPACE, "+space/PG_15_1/5/7=old", "@data/pg_tblspc/9=space", "=space.old.*/PG_15_1/5/7"}},
 		{"refused: *could not clone", {TABLESPACE, "+space/PG_15_1/5/7", "@data/pg_tblspc/9=space", "clone fails"}},
 		{"refused: *was started while", {"at hold: " RUNNING}},
+		{"refused: *cannot rename data", {"-data", "+real/PG_VERSION", "+real/postgresql.conf", "@data=real"}},
+		{"done: ", {"-data/pg_wal", "+data/own/", "@data/pg_wal=data/own", "=data.old.*/own", "!data/own*"}},
+		{
+			"failed: *could not clone",
+			{"-data/pg_wal", "+wal/", "@data/pg_wal=wal", "clone fails", "at end of clone: +wal/notes", "=wal/notes"}
+		},
 
 		/* The archive needs no segment that the primary's history has left. */
 		{"refused: *archive may lack", {HELD "000000030000000000000002"}},
@@ -305,6 +327,46 @@ test_old_data_has_to_be_movable(void **state)
 	};
 
 	RUN_CASES(ctl_commands_join, standby, replacing, cases);
+}
+
+/* The data directory is a copy, and has the links of its source.  The command plays the server of that one. */
+static void
+test_volumes_of_another_server_stay(void **state)
+{
+	static const char *const copy[] = {
+		"--replace-data", "-data/pg_wal", "+wal/000000010000000000000001", "@data/pg_wal=wal", "+source/",
+		"@source/pg_wal=wal", "working directory=source", NULL
+	};
+	static const Case cases[] = {
+		{"done: ", {"+source/postmaster.pid", "=wal/000000010000000000000001", "!wal.*"}},
+		{"done: ", {"!wal/000000010000000000000001", "=wal.old.*/000000010000000000000001"}}
+	};
+
+	RUN_CASES(ctl_commands_join, standby, copy, cases);
+}
+
+static void
+note_login(void *argument)
+{
+}
+
+static CtlExit
+join_for_run(Ctl *ctl)
+{
+	ctl_commands_join_without_start(ctl, ctl_join_file_read(NULL), note_login, NULL);
+	return start_lock_is_taken(on_host("data")) ? CTL_NO : CTL_YES;
+}
+
+static void
+test_join_of_run(void **state)
+{
+	static const Case cases[] = {
+		{"done: ", {"--role=witness", "=node/state/state", "=data/base/1/1259=old", "!node/" JOINING_FILE}},
+		{"refused: *major upgrade", {UPGRADING, "-data/global"}},
+		{"refused: *another database", {"control=43"}}
+	};
+
+	RUN_CASES(join_for_run, member, NULL, cases);
 }
 
 /* A run was killed after it had renamed the data directory. */
@@ -347,6 +409,8 @@ main(void)
 		TEST(test_state_and_files_of_the_host),
 		TEST(test_undoing),
 		TEST(test_old_data_has_to_be_movable),
+		TEST(test_volumes_of_another_server_stay),
+		TEST(test_join_of_run),
 		TEST(test_interrupted_replacement),
 	};
 

@@ -130,6 +130,11 @@ test_reinit(void **state)
 		take_step("--dry-run");
 		host_check(layout->path, host_run(ctl_commands_reinit),
 				   layout->thing == A_FULL_VOLUME ? "refused: *no room" : "done: ");
+
+		(void) make_layout(layout);
+		take_step("--dry-run");
+		take_step("%pg_leader.clone_check_room = off");
+		host_check(layout->path, host_run(ctl_commands_reinit), "done: ");
 	}
 }
 

@@ -42,6 +42,7 @@ test_server_has_to_be_a_node(void **state)
 		{"refused: *not a data directory", {"-data/PG_VERSION"}},
 		{"refused: *major upgrade", {UPGRADING, "-data/global"}},
 		{"refused: *failover is off", {"%pg_leader.failover = off"}},
+		{"refused: *another pg_leaderctl", {"#node/"}},
 		{"refused: *server of a container", {"in a container"}},
 		{"refused: *has been part of a cluster", {"+data/postgresql.conf"}},
 		{
@@ -73,7 +74,7 @@ test_primary(void **state)
 		{"refused: *did not stop as the only voter", {"-node/state/members.0"}},
 		{"refused: *ends automatic failover", {VOTERS}},
 		{"refused: *changed the membership meanwhile*roles back", {VOTERS, "--yes"}},
-		{"failed: *is a standby", {"?AS is_standby => is_standby=t"}},
+		{"failed: *is a standby", {"?AS is_standby => is_standby=t", "=data/" OWN_CONFIG_FILE}},
 		{"done: ", {COPY_OF_SLOT, "=data/pg_replslot/copy", "!data/pg_replslot/copy/" SLOT_MARK_FILE}}
 	};
 
@@ -88,7 +89,8 @@ test_standby(void **state)
 		"?has_function_privilege => row=", NULL
 	};
 	static const Case cases[] = {
-		{"done: *<hold>*plain standby", {"=data/standby.signal", "!data/" TIMELINE_FILE, "!node/secret"}},
+		{"done: *<trial>*<hold>*as a plain server*plain standby", {"=data/standby.signal"}},
+		{"done: ", {"!data/" TIMELINE_FILE, "!node/secret", "!data/" OWN_CONFIG_FILE}},
 		{"done: ", {"at hold: -data/standby.signal", "=data/standby.signal"}},
 		{"done: ", {"at hold: +data/standby.signal=" GUARD_MARK, "=data/standby.signal"}},
 		{"refused: *no other primary was found", {"no primary"}},
@@ -114,6 +116,21 @@ test_standby(void **state)
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
 }
 
+/* An earlier run has taken pg_leader out of the configuration, and recorded the role. */
+static void
+test_repeated_run(void **state)
+{
+	static const char *const half_left[] = {"+data/postgresql.conf", STOPPED, "+data/standby.signal=" GUARD_MARK, NULL};
+	static const Case cases[] = {
+		{"done: *plain primary", {"%pg_leaderctl.leaving = 'primary'", "!data/standby.signal"}},
+		{"done: *plain standby", {"%pg_leaderctl.leaving = 'standby'", "=data/standby.signal"}},
+		{"done: *plain standby", {"%pg_leaderctl.leaving = 'standby'", "-data/standby.signal", "=data/standby.signal"}},
+		{"done: ", {"%pg_leaderctl.leaving = 'primary'", "+data/standby.signal", "=data/standby.signal"}}
+	};
+
+	RUN_CASES(ctl_commands_leave, node, half_left, cases);
+}
+
 static void
 test_witness(void **state)
 {
@@ -137,6 +154,7 @@ main(void)
 		TEST(test_server_has_to_be_a_node),
 		TEST(test_primary),
 		TEST(test_standby),
+		TEST(test_repeated_run),
 		TEST(test_witness),
 	};
 

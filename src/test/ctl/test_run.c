@@ -9,7 +9,10 @@
  */
 #include "postgres_fe.h"
 
-#include "bin/run/run.h"
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "bin/run/run.c"
 #include "cluster_fixture.h"
 
 #define DRAFT		"data/pg_leader.draft"
@@ -54,7 +57,7 @@ ctl_path_parent(const char *path)
 }
 
 static CtlExit
-call_roll(Ctl *ctl)
+tell_obstacles(Ctl *ctl)
 {
 	Run		   *run = begin(ctl);
 
@@ -90,7 +93,79 @@ test_cluster_is_created_only_on_empty_volumes(void **state)
 		{"done: <>", {"draft", "+data/PG_VERSION", psprintf("answer=%d", ANSWER_PLEDGED)}}
 	};
 
-	RUN_CASES(call_roll, empty, NULL, cases);
+	RUN_CASES(tell_obstacles, empty, NULL, cases);
+}
+
+void
+ctl_address_send(int fd, const char *address, const char *text)
+{
+	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
+}
+
+/* The first node asks the second, which has the host's volume, twice. */
+static CtlExit
+ask_twice(Ctl *ctl)
+{
+	RunNode		nodes[] = {{"h1", 5432, "h1:5432"}, {"h2", 5432, "h2:5432",.role = "voter",.token = "secret"}};
+	Run		   *first = begin(ctl);
+	Run			second = {.local = first->local,.nodes = nodes,.count = 2,.self = &nodes[1]};
+	int			sockets[2];
+
+	assert_int_equal(socketpair(AF_UNIX, SOCK_DGRAM, 0, sockets), 0);
+	ctl_roll_call_open(&second);
+	first->key = "key";
+	second.key = fact("key", "key");
+	first->socket = sockets[0];
+	second.socket = sockets[1];
+	first->volume = ANSWER_PLEDGED;
+	first->nodes[1].token = pg_strdup("outdated");
+	for (int round = 0; round < 2; round++)
+	{
+		ctl_roll_call_begin(first);
+		ctl_roll_call_ask(first);
+		ctl_roll_call_receive(&second);
+		if (holds("late"))
+			ctl_roll_call_begin(first);
+		ctl_roll_call_receive(first);
+		printf("<%s>", ctl_roll_call_obstacles(first));
+	}
+	return CTL_YES;
+}
+
+static void
+test_pledges(void **state)
+{
+	static const char *const empty[] = {"+data/", NULL};
+	static const Case cases[] = {
+		{"done: <><>", {"!node/" RUN_PLEDGE_FILE}},
+		{"done: <*yet to confirm*>agreed*<>", {"draft", "=node/" RUN_PLEDGE_FILE "=h1:5432/1"}},
+		{"done: <*has files*><*has files", {"draft", "+data/notes", "!node/" RUN_PLEDGE_FILE}},
+		{"done: <*knows*><*knows", {"draft", "+node/" RUN_PLEDGE_FILE "=other", "=node/" RUN_PLEDGE_FILE "=other"}},
+		{"done: <*not answer*><*not answer", {"draft", "key=other", "!node/" RUN_PLEDGE_FILE}},
+		{"done: <*not answer*><*not answer", {"late"}}
+	};
+
+	RUN_CASES(ask_twice, empty, NULL, cases);
+}
+
+static CtlExit
+tell_whether_set_up(Ctl *ctl)
+{
+	return is_set_up(begin(ctl)->local) ? CTL_YES : CTL_NO;
+}
+
+static void
+test_only_a_whole_node_is_started(void **state)
+{
+	static const Case cases[] = {
+		{"done: "},
+		{"refused: ", {"-data/PG_VERSION"}},
+		{"refused: ", {"+data/postgresql.conf"}},
+		{"refused: ", {"-node/" NODE_SECRET_FILE}},
+		{"refused: ", {"+node/" JOINING_FILE}}
+	};
+
+	RUN_CASES(tell_whether_set_up, node, NULL, cases);
 }
 
 static CtlExit
@@ -122,6 +197,14 @@ clear_locks(Ctl *ctl)
 {
 	const Run  *run = begin(ctl);
 
+	if (holds("listener"))
+	{
+		struct sockaddr_un address = {.sun_family = AF_UNIX};
+		int			fd = socket(AF_UNIX, SOCK_STREAM, 0);
+
+		strlcpy(address.sun_path, on_host("sockets/.s.PGSQL.5432"), sizeof(address.sun_path));
+		assert_true(bind(fd, (struct sockaddr *) &address, sizeof(address)) == 0 && listen(fd, 1) == 0);
+	}
 	ctl_run_volume_clear_data(run);
 	ctl_run_volume_clear_sockets(run);
 	return CTL_YES;
@@ -139,6 +222,7 @@ test_only_stale_lock_files_are_removed(void **state)
 		{"done: ", {"+" PID_FILE "=78", "+data/postgresql.conf", "-data/PG_VERSION", "!" PID_FILE}},
 		{"refused: *in use by a server", {"+" PID_FILE "=78", "#node/state/" STATE_LOCK_NAME, "=" PID_FILE}},
 		{"done: ", {"+" LOCK_FILE "=78", "!" LOCK_FILE}},
+		{"done: ", {"+" LOCK_FILE "=78", "listener", "=" LOCK_FILE}},
 		{"done: ", {"+" LOCK_FILE "=77", "=" LOCK_FILE}}
 	};
 
@@ -150,6 +234,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_cluster_is_created_only_on_empty_volumes),
+		TEST(test_pledges),
+		TEST(test_only_a_whole_node_is_started),
 		TEST(test_only_a_draft_is_discarded),
 		TEST(test_only_stale_lock_files_are_removed),
 	};

@@ -65,6 +65,7 @@ static bool is_copy_losing;
 static RaftPosition known_committed;
 static TimeLineID replayed_timeline;
 static char *holding_error;
+static HeldOccasion held_occasion;
 static bool is_source_busy;
 static int	near_id = -1;		/* the standby for which the primary vouches */
 static bool is_primary_watched;
@@ -227,6 +228,8 @@ rejoin_tools_copy(RejoinCopy *copy)
 char *
 archive_held_collect(HeldOccasion occasion)
 {
+	if (occasion != HELD_AT_START)
+		held_occasion = occasion;
 	return holding_error;
 }
 

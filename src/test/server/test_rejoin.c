@@ -459,6 +459,12 @@ test_standby_of_the_zone_is_preferred(void **state)
 	assert_int_equal(unlink("pg_leader.rejoin"), 0);
 	standby_position.timeline = TERM + 1;
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bwXC");
+
+	/* The standby lacks WAL that this node knows to be committed. */
+	assert_int_equal(unlink("pg_leader.rejoin"), 0);
+	known_committed.timeline = standby_position.timeline = TERM;
+	known_committed.lsn = standby_position.lsn + 1;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bwXC");
 }
 
 /* The other node needs its vote, also if the copy could go on. */
@@ -478,6 +484,9 @@ test_foreign_data_is_cloned(void **state)
 {
 	assert_string_equal(rejoin(REJOIN_FOREIGN), "bwXC");
 	assert_true(was_foreign);
+	assert_int_equal(held_occasion, HELD_OF_FOREIGN_DATA);
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bwXC");
+	assert_int_equal(held_occasion, HELD_AT_REJOIN);
 }
 
 static void

@@ -181,6 +181,13 @@ test_oldest_make_room(void **state)
 	guc_max_saved_wal_mb = 0;
 	save();
 	assert_string_equal(saved("*"), "");
+
+	/* A directory of the user's does not count, and stays. */
+	assert_int_equal(mkdir(REJOIN_SAVED "/mine", 0700), 0);
+	files_write(REJOIN_SAVED "/mine/000000010000000000000001", "");
+	now_s++;
+	save();
+	assert_true(files_exist(REJOIN_SAVED "/mine/000000010000000000000001"));
 }
 
 static void
