@@ -29,8 +29,12 @@ END
 $database->start_database;
 
 my $rows = 0;
-foreach my $where ('a segment', 'a page')
+foreach my $case (
+	[ 'a segment', 'idle' ],
+	[ 'a segment', 'busy' ],
+	[ 'a page',    'idle' ])
 {
+	my ($where, $clients) = @$case;
 	my $former   = $database->wait_until_healthy;
 	my @standbys = grep { $_ != $former } $database->ids;
 	my $writer   = $database->wal_writer($former);
@@ -55,22 +59,34 @@ foreach my $where ('a segment', 'a page')
 			},
 			"node $id to receive part of the record");
 	}
+	my %from = map { $_ => $database->log_size($_) } @standbys;
 	$database->power_off($former);
 
 	$database->ask_primary('INSERT INTO written VALUES (' . ++$rows . ')');
+	if ($clients eq 'busy')
+	{
+		$database->ask_primary('SELECT pg_switch_wal()');
+		$database->ask_primary(
+			'INSERT INTO written VALUES (' . ++$rows . ')');
+	}
 	my $primary = $database->wait_for_standbys($database->wait_for_primary);
 	is($database->value($_, 'SELECT count(*) FROM written'),
 		$rows, "torn at the end of $where: node $_ has the next commit")
 	  foreach @standbys;
-	if ($where eq 'a segment')
+	my $log = join '', map { $database->log_of($_, $from{$_}) } @standbys;
+	if ($clients eq 'busy')
 	{
-		eventually
-		{
-			like(
-				join('', map { $database->log_of($_) } @standbys),
-				qr/waits for the rest of a record/,
-				'... after a restart of the standby');
-		};
+		unlike_now(
+			$log,
+			qr/waits for the rest of a record/,
+			'... without a restart, if the WAL goes on beyond that segment');
+	}
+	elsif ($where eq 'a segment')
+	{
+		like_now(
+			$log,
+			qr/waits for the rest of a record/,
+			'... after a restart of the standby');
 	}
 
 	$database->rejoin($former);

@@ -41,6 +41,9 @@
 /* How long a standby without a leader may keep a stream of which it confirms nothing. */
 #define ORPHANED_NS				(3 * CLOCK_NS_PER_S)
 
+/* How long recovery may wait for the rest of a torn record before the server is restarted. */
+#define TORN_RECORD_NS			(10 * CLOCK_NS_PER_S)
+
 /* How long a standby may be without a walreceiver before that is reported in the note. */
 #define NO_RECEIVER_NS			(3 * CLOCK_NS_PER_S)
 
@@ -78,10 +81,15 @@ follow_is_confirming(const Turn *turn)
  * timeline is recorded on disk as this data's own ("joined"), and that some of its WAL has been received, since
  * after a rewind the timeline is joined before any has arrived.  A node that has been elected cannot wait for
  * either, and restarts at once.
+ *
+ * Any other node waits for TORN_RECORD_NS more, because commits may need it, and it confirms them meanwhile.  If
+ * the new timeline reaches the segment that recovery is waiting for, PostgreSQL finds that the record does not
+ * continue there, and reads on from the fork by itself.
  */
 bool
 follow_meets_torn_record(const Turn *turn)
 {
+	static uint64 since_ns = 0;
 	TimeLineID	missed = turn->life.receiver.missed_timeline;
 	TimeLineID	replayed;
 	TimeLineID	received;
@@ -89,8 +97,12 @@ follow_meets_torn_record(const Turn *turn)
 
 	(void) position_received(&position, &received);
 	(void) GetXLogReplayRecPtr(&replayed);
+	if (replayed >= missed || received < missed || timelines_joined() < missed)
+		since_ns = 0;
+	else if (since_ns == 0)
+		since_ns = turn->now_ns;
 	return replayed < missed &&
-		((received >= missed && timelines_joined() >= missed) || turn->published.raft.promote_to != 0);
+		((since_ns != 0 && turn->now_ns - since_ns >= TORN_RECORD_NS) || turn->published.raft.promote_to != 0);
 }
 
 void

@@ -389,8 +389,8 @@ was_replayed_from(TimeLineID timeline, XLogRecPtr position)
  *
  * If the previous timeline ends with a record that is torn at the end of a segment, recovery asks the new
  * timeline for the next segment, and would never get the segment in which that timeline begins.  Even with
- * that segment, recovery goes on waiting for the rest of the record, so the failover worker is told to
- * restart the server.
+ * that segment, recovery goes on waiting for the rest of the record, so the failover worker is told that it
+ * may have to restart the server.
  */
 static void
 start_at_fork(UpstreamRequest *request, XLogRecPtr fork)
