@@ -251,7 +251,11 @@ is_now(term(), $term,
 	'all nodes have a broken tablespace: the primary stays');
 
 configure($primary, 'session_preload_libraries = missing');
-gives_way('... but not if it has a worse fault besides',
-	sub { configure(shift, q{session_preload_libraries = ''}) });
+try_until_logged(qr/restarting this server as a standby/);
+
+# If it has diverged, it cannot rejoin with that tablespace.
+$database->power_off($primary);
+$database->wait_for_primary(not => $primary);
+pass('... but not if it has a worse fault besides');
 
 done_testing();
