@@ -272,8 +272,8 @@ first_for_streams(void)
 
 /*
  * Returns the oldest segment that the standbys may have to receive from this server before anything can
- * be committed again, or NO_SEGMENT.  It is kept even on a disk that is short of space.  A full disk is cured by more space, but
- * without this WAL no node could commit until a standby has been cloned.
+ * be committed again, or NO_SEGMENT.  It is kept even on a disk that is short of space.  A full disk
+ * is cured by more space, but without this WAL no node could commit until a standby has been cloned.
  *
  * A standby that neither hears another leader nor confirms WAL to one may be a former primary that is about
  * to be elected again, so it keeps such WAL too.  Its WAL does not grow meanwhile.
