@@ -34,6 +34,11 @@ remove_slot(const char *path, const char *name)
 		ereport(WARNING,
 				(errmsg("renamed \"%s\" to \"%s\", as it is not a replication slot", path, left),
 				 errhint("It has files that are not part of the database.  Move them elsewhere, and remove it.")));
+	else
+		ereport(WARNING,
+				(errcode_for_file_access(),
+				 errmsg("could not rename \"%s\" to \"%s\": %m", path, left),
+				 errhint("It is not a replication slot, and keeps the server from starting.  Move it elsewhere.")));
 }
 
 /*

@@ -425,6 +425,12 @@ rewind_data(RejoinPlan *plan)
 		if (!is_rewind_ruled_out(plan, rejoin_source_check_rewind(&source, plan->fork)) &&
 			is_still_there(&source))
 		{
+			/*
+			 * A foreign file may have appeared during these waits, or while
+			 * the server was stopped in this step.
+			 */
+			if (is_rewind_ruled_out(plan, rejoin_files_check_former()))
+				break;
 			rejoin_files_add_tablespaces(source.places);
 			plan->is_overwritten = true;
 			go_on_with(plan, STEP_COPY);

@@ -307,7 +307,8 @@ remove_former(void)
 		return;
 	foreach(cell, list_names(REJOIN_FORMER))
 	{
-		remove_part(psprintf(REJOIN_FORMER "/%s", (char *) lfirst(cell)), classify_former(lfirst(cell)));
+		if (!has_prefix(lfirst(cell), LEFT_PREFIX))
+			remove_part(psprintf(REJOIN_FORMER "/%s", (char *) lfirst(cell)), classify_former(lfirst(cell)));
 	}
 	if (rmdir(REJOIN_FORMER) == 0)
 		return;
@@ -519,6 +520,12 @@ rejoin_files_check_rewind(void)
 			problem = file_obstacles_rewind_target(database[i]);
 	}
 	return problem != NULL ? problem : file_obstacles_rewind_target("global");
+}
+
+char *
+rejoin_files_check_former(void)
+{
+	return database_walk(REJOIN_FORMER, TABLESPACE_VERSION_DIRECTORY, ODD_FOR_REWIND);
 }
 
 /* ----------

@@ -35,6 +35,9 @@ extern char *rejoin_files_check_rewind(void);
 /* Moves the database into REJOIN_FORMER, where pg_rewind can work on it. */
 extern void rejoin_files_set_aside(void);
 
+/* Returns a clause about a foreign file that pg_rewind would remove from the data that is set aside, or NULL. */
+extern char *rejoin_files_check_former(void);
+
 /*
  * Creates, in the database that was set aside, those of the leader's tablespaces that it lacks.  Otherwise
  * pg_rewind would insist on the leader's paths, and could fail halfway.

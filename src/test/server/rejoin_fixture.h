@@ -109,6 +109,12 @@ rejoin_files_check_rewind(void)
 	return error_of(CHECK_FILES);
 }
 
+char *
+rejoin_files_check_former(void)
+{
+	return error_of(CHECK_FILES);
+}
+
 void
 rejoin_files_set_aside(void)
 {

@@ -564,6 +564,7 @@ test_obstacles_are_found_before_any_change(void **state)
 		{CHECK_PROGRAM, 0, 1, "bwXC"},
 		{EVACUATE, 0, 1, "bwXC"},
 		{CHECK_FILES, 1, 1, "?bwXC"},
+		{CHECK_FILES, 2, 1, "?wASw?bwXC"},
 		{RECOVER, 0, 1, "?wASbwXC"},
 		{SAVE_WAL, 1, 1, "?wASwbwXC"}
 	};

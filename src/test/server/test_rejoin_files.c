@@ -644,9 +644,19 @@ test_volume_in_the_former_data_is_kept(void **state)
 	rejoin_files_set_aside();
 	make(REJOIN_FORMER "/log/" MOUNT_MARK, "");
 	make(REJOIN_FORMER "/log/notes", "foreign");
+	make(REJOIN_FORMER "/" LEFT_PREFIX "base.1/notes", "foreign");
 	rejoin_files_return(REJOIN_FORMER);
 	assert_database("old");
 	assert_left(LEFT_PREFIX REJOIN_FORMER ".*/log/notes");
+	assert_left(LEFT_PREFIX REJOIN_FORMER ".*/" LEFT_PREFIX "base.1/notes");
+	files_end();
+
+	/* The link to pg_wal is followed, as by pg_rewind. */
+	make_server();
+	rejoin_files_set_aside();
+	assert_null(rejoin_files_check_former());
+	make("pg_wal/notes", "foreign");
+	assert_finding(rejoin_files_check_former(), "\"" REJOIN_FORMER "/pg_wal/notes\" is not part of the database");
 	files_end();
 }
 
