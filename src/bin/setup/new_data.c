@@ -31,6 +31,7 @@
 #include "common/clone_rules.h"
 #include "common/file_modes.h"
 #include "common/file_perm.h"
+#include "common/file_utils.h"
 #include "common/server_files.h"
 #include "pqexpbuffer.h"
 
@@ -552,6 +553,9 @@ skip_system_oids(const CtlLocal *local, const char *directory)
 
 	if (!ctl_program_run(arguments, 0, &output))
 		ctl_fail("could not prepare the new database", output, NULL);
+
+	/* pg_resetwal syncs its new WAL segment, but not that file's name. */
+	(void) fsync_fname(ctl_path(directory, "pg_wal"), true);
 }
 
 void
