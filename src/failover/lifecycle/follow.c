@@ -11,6 +11,7 @@
 
 #include <signal.h>
 
+#include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "failover/lifecycle/follow.h"
@@ -84,13 +85,16 @@ follow_is_confirming(const Turn *turn)
  *
  * Any other node waits for TORN_RECORD_NS more, because commits may need it, and it confirms them meanwhile.  If
  * the new timeline reaches the segment that recovery is waiting for, PostgreSQL finds that the record does not
- * continue there, and reads on from the fork by itself.
+ * continue there, and reads on from the fork by itself.  That is not worth waiting for if the timeline has ended
+ * already, or if commits wait for replay.
  */
 bool
 follow_meets_torn_record(const Turn *turn)
 {
 	static uint64 since_ns = 0;
 	TimeLineID	missed = turn->life.receiver.missed_timeline;
+	bool		may_wait = turn->published.raft.leader_term <= missed &&
+	synchronous_commit != SYNCHRONOUS_COMMIT_REMOTE_APPLY;
 	TimeLineID	replayed;
 	TimeLineID	received;
 	XLogRecPtr	position;
@@ -102,7 +106,8 @@ follow_meets_torn_record(const Turn *turn)
 	else if (since_ns == 0)
 		since_ns = turn->now_ns;
 	return replayed < missed &&
-		((since_ns != 0 && turn->now_ns - since_ns >= TORN_RECORD_NS) || turn->published.raft.promote_to != 0);
+		((since_ns != 0 && (!may_wait || turn->now_ns - since_ns >= TORN_RECORD_NS)) ||
+		 turn->published.raft.promote_to != 0);
 }
 
 void
