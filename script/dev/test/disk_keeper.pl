@@ -190,7 +190,10 @@ sub connect_to_store
 			die 'nbdfuse has not started: ' . run("cat $file.log") . "\n"
 			  unless -s "$file.pid";
 		});
-	undo_in_the_end("while stat -f $file; do sleep 0.1; done");
+
+	# A signal can make nbdfuse unmount the file, so look for the magic number of FUSE.
+	undo_in_the_end(
+		"while stat -f -c %t $file | grep -q 65735546; do sleep 0.1; done");
 	return ($file, run("cat $file.pid"));
 }
 
