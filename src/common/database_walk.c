@@ -67,6 +67,22 @@ report(const Walk *walk, DatabaseOddity oddity, const char *path)
 	return psprintf("\"%s\" is a %s", path, oddity == ODD_LINK ? "symbolic link" : "mount point");
 }
 
+/* Returns whether a path is known not to exist. */
+static bool
+is_absent(const char *path)
+{
+	return access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
+}
+
+/* Returns a clause if the walk looks for ODD_READ_ONLY, and the directory exists but cannot be written. */
+static char *
+check_writable(const Walk *walk, const char *directory)
+{
+	if ((walk->wanted & ODD_READ_ONLY) == 0 || is_absent(directory) || access(directory, R_OK | W_OK | X_OK) == 0)
+		return NULL;
+	return psprintf("\"%s\" cannot be written (%s)", directory, strerror(errno));
+}
+
 /* Walks the entries of a directory.  A foreign one among them is a finding of the kind "if_foreign". */
 static char *
 walk_entries(const Walk *walk, const char *directory, DatabasePart parent, DatabaseOddity if_foreign)
@@ -111,14 +127,26 @@ static char *
 walk_location(const Walk *walk, const char *link)
 {
 	char		target[MAXPGPATH] = "";
+	const char *location = link;
+	char	   *files;
+	char	   *finding = NULL;
 
 	if (walk->space == NULL)
 		return NULL;
 
 	/* Users know the files by the location, so name them by that if possible. */
 	if (readlink(link, target, sizeof(target) - 1) > 0 && is_absolute_path(target))
-		return walk_entries(walk, target, PART_LOCATION, ODD_BESIDE);
-	return walk_entries(walk, link, PART_LOCATION, ODD_BESIDE);
+		location = target;
+
+	/*
+	 * A location without this server's files need not be writable.  Its
+	 * volume may be lost, and a clone then puts the tablespace elsewhere.
+	 */
+	files = join_path(location, walk->space);
+	if (!is_absent(files) && (finding = check_writable(walk, location)) == NULL)
+		finding = check_writable(walk, files);
+	pfree(files);
+	return finding != NULL ? finding : walk_entries(walk, location, PART_LOCATION, ODD_BESIDE);
 }
 
 static char *
@@ -164,8 +192,13 @@ database_walk(const char *directory, const char *space, int wanted)
 {
 	static const char *const names[] = {"global", DATABASE_FILES};
 	const Walk	walk = {.wanted = wanted,.space = space};
-	char	   *finding = walk_entries(&walk, join_path(directory, "pg_wal"), PART_WAL, ODD_BESIDE);
+	const char *wal = join_path(directory, "pg_wal");
+	char	   *finding = check_writable(&walk, wal);
 
+	if (finding == NULL)
+		finding = check_writable(&walk, join_path(directory, "global"));
+	if (finding == NULL)
+		finding = walk_entries(&walk, wal, PART_WAL, ODD_BESIDE);
 	for (size_t i = 0; i < lengthof(names) && finding == NULL; i++)
 		finding = walk_part(&walk, join_path(directory, names[i]),
 							database_names_classify(PART_DATA_DIRECTORY, names[i]));

@@ -4,7 +4,7 @@
  *		Finds what lies among the files of a database without being a part of it.
  *
  * Whoever moves or deletes a database looks here first.  Nothing is changed, and the server may be running.  A
- * directory that cannot be read has no findings; nothing in it can be deleted either.
+ * directory that cannot be read has no findings within it; nothing in it can be deleted either.
  *
  *-------------------------------------------------------------------------
  */
@@ -23,24 +23,28 @@ typedef enum DatabaseOddity
 	ODD_LINK = 0x04,			/* a part that is a symbolic link, other than
 								 * pg_wal and the tablespaces */
 	ODD_MOUNT = 0x08,			/* likewise, a part that is a mount point */
-	ODD_TEMPORARY_VOLUME = 0x10 /* a mount point or link for temporary files,
-								 * which no copy of the database has to fill */
+	ODD_TEMPORARY_VOLUME = 0x10,	/* a mount point or link for temporary
+									 * files, which no copy of the database
+									 * has to fill */
+	ODD_READ_ONLY = 0x20		/* "global", pg_wal, or a tablespace's
+								 * location or directory cannot be written */
 } DatabaseOddity;
 
 /*
- * What each way to replace a database cannot handle.  A clone in place works around foreign files.  "join" and
- * "upgrade" move whole directories, and "upgrade" also makes hard links.  pg_rewind removes whatever its source lacks,
- * and fails halfway if that is a mount point.
+ * What each way to replace a database cannot handle.  A clone in place works around foreign files, but has to write
+ * in the directories that stay.  "join" and "upgrade" move whole directories, and "upgrade" also makes hard links.
+ * pg_rewind removes whatever its source lacks, and fails halfway if that is a mount point.
  */
-#define ODD_FOR_CLONE		ODD_MOUNT
-#define ODD_FOR_MOVE		(ODD_FOR_CLONE | ODD_FOREIGN | ODD_TEMPORARY_VOLUME)
+#define ODD_FOR_CLONE		(ODD_MOUNT | ODD_READ_ONLY)
+#define ODD_FOR_MOVE		(ODD_MOUNT | ODD_FOREIGN | ODD_TEMPORARY_VOLUME)
 #define ODD_FOR_UPGRADE		(ODD_FOR_MOVE | ODD_LINK)
-#define ODD_FOR_REWIND		(ODD_FOR_UPGRADE | ODD_BESIDE)
+#define ODD_FOR_REWIND		(ODD_FOR_UPGRADE | ODD_BESIDE | ODD_READ_ONLY)
 
 /*
  * Walks all of a database, including pg_wal and the tablespaces.  Returns a clause that names the first finding of
  * the "wanted" kinds, or NULL.  "directory" is the data directory, or "" for the working directory.  In a tablespace's
- * location, only the entry whose name begins with "space" is this server's.
+ * location, only the entry whose name begins with "space" is this server's.  For ODD_READ_ONLY, that has to be its
+ * whole name.
  */
 extern char *database_walk(const char *directory, const char *space, int wanted);
 

@@ -136,7 +136,8 @@ remove_path(const char *path)
 {
 	const char *left;
 
-	if (is_directory(path) ? rmtree(path, true) : unlink(path) == 0 || errno == ENOENT)
+	/* On a read-only file system, unlink() fails for a missing name too. */
+	if (!exists(path) || (is_directory(path) ? rmtree(path, true) : unlink(path) == 0 || errno == ENOENT))
 		return;
 	left = leave_behind(path, false);
 	ereport(WARNING,
@@ -491,7 +492,10 @@ settle_tablespaces(const char *tablespaces)
 char *
 rejoin_files_check_replace(void)
 {
-	return database_walk("", TABLESPACE_VERSION_DIRECTORY, ODD_FOR_CLONE);
+	char	   *problem = database_walk("", TABLESPACE_VERSION_DIRECTORY, ODD_FOR_CLONE);
+
+	/* After a failed rewind, the links to the tablespaces are set aside. */
+	return problem != NULL ? problem : database_walk(REJOIN_FORMER, TABLESPACE_VERSION_DIRECTORY, ODD_READ_ONLY);
 }
 
 /* Returns a clause if pg_rewind could not write in pg_wal or in a tablespace's location; otherwise NULL. */
@@ -608,7 +612,12 @@ rejoin_files_prepare_copy(List *leaders_places)
 	remove_from(XLOGDIR, REJOIN_COPY);
 	foreach(cell, list_places(old_tablespaces()))
 	{
-		remove_from(lfirst(cell), REJOIN_COPY);
+		/*
+		 * This runs before the checks.  No copy goes where none can be
+		 * written.
+		 */
+		if (access(lfirst(cell), R_OK | W_OK | X_OK) == 0)
+			remove_from(lfirst(cell), REJOIN_COPY);
 	}
 	foreach(cell, leaders_places)
 	{

@@ -45,11 +45,55 @@ __asan_default_options(void)
 	return "detect_leaks=0";
 }
 
+/* Whether each rename has to follow the syncs on which it depends. */
+static bool is_order_checked;
+
+static void
+assert_directory_synced(const char *path)
+{
+	if (*synced_digest(path) != digest_names(path))
+		fail_msg("\"%s\" is not synced before the next step", path);
+}
+
+static void
+check_order(const char *from, const char *to)
+{
+	if (strcmp(to, REJOIN_FORMER "/base") == 0)
+		assert_directory_synced(".");
+	if (strcmp(from, "global/1262") == 0)
+		assert_directory_synced(REJOIN_FORMER);
+	if (strcmp(to, REJOIN_COPY "/pg_tblspc/16385") == 0)
+		assert_directory_synced(SPACE);
+
+	/* The control file comes last, as it says which database is in place. */
+	if (strcmp(to, XLOG_CONTROL_FILE) == 0)
+	{
+		assert_true(files_exist("base/1/1259") && files_exist("global/1262"));
+		files_assert_synced();
+	}
+}
+
+/* For the whole program.  The owner's permissions count, also for root. */
+int
+access(const char *path, int mode)
+{
+	struct stat found;
+
+	if (stat(path, &found) != 0)
+		return -1;
+	if (((found.st_mode >> 6) & mode) == mode)
+		return 0;
+	errno = EACCES;
+	return -1;
+}
+
 /* For the whole program. */
 int
 rename(const char *from, const char *to)
 {
 	take_step();
+	if (is_order_checked)
+		check_order(from, to);
 	return (int) syscall(SYS_renameat2, AT_FDCWD, from, AT_FDCWD, to, 0);
 }
 
@@ -148,6 +192,7 @@ static void
 make_server(void)
 {
 	files_begin();
+	is_order_checked = false;
 	make_database("", "old");
 	make(IN_SPACE "/5/2619", "old");
 	link_tablespace("", SPACE);
@@ -176,11 +221,13 @@ static void
 do_with_crashes(void (*action) (void), int steps)
 {
 	files_sync_tree(".");
+	is_order_checked = true;
 	while (crashes_after(steps, action))
 	{
 		assert_can_start();
 		steps = steps * 2 + 1;
 	}
+	is_order_checked = false;
 	assert_can_start();
 	files_assert_synced();
 }
@@ -262,7 +309,9 @@ test_a_copy(void **state)
 		make(SPACE "/PG_14_202107181/5/2619", "foreign");
 		make(REJOIN_COPY "/base/1/1259", "half of it");
 		make(SPACE "/" REJOIN_COPY "/half", "of it");
+		make(XLOGDIR "/" REJOIN_COPY "/half", "of it");
 		do_with_crashes(prepare_copy, steps);
+		assert_false(files_exist(XLOGDIR "/" REJOIN_COPY));
 		assert_false(files_exist(REJOIN_COPY));
 		assert_false(files_exist(SPACE "/" REJOIN_COPY));
 
@@ -281,6 +330,48 @@ test_a_copy(void **state)
 		assert_text(XLOGDIR "/000000010000000000000001", NULL);
 		assert_text(XLOGDIR "/lost+found/1", "foreign");
 		assert_text(SPACE "/PG_14_202107181/5/2619", "foreign");
+		files_end();
+	}
+}
+
+/* A start repeats this step, although the replay before pg_rewind has changed the data since. */
+static void
+test_data_is_set_aside_only_once(void **state)
+{
+	make_server();
+	rejoin_files_set_aside();
+	make(REJOIN_FORMER "/" XLOG_CONTROL_FILE, "replayed");
+	make("backup_label", "later");
+	rejoin_files_set_aside();
+	assert_text(REJOIN_FORMER "/" XLOG_CONTROL_FILE, "replayed");
+	assert_text(REJOIN_FORMER "/backup_label", "old");
+	assert_text("backup_label", NULL);
+	files_end();
+}
+
+static void
+test_no_part_of_the_database_is_left_behind(void **state)
+{
+	static const char *const parts[] = {
+		"pg_commit_ts/0000", "pg_logical/replorigin_checkpoint", "pg_multixact/members/0000", "pg_replslot/app/state",
+		"pg_serial/0000", "pg_snapshots/00000003-00000002-1", "pg_stat/pgstat.stat", "pg_subtrans/0000",
+		"pg_twophase/000002F0", "pg_xact/0001", "backup_label", "tablespace_map", TIMELINE_FILE, OWNER_FILE
+	};
+
+	for (int is_rewind = 0; is_rewind <= 1; is_rewind++)
+	{
+		make_server();
+		for (int i = 0; i < lengthof(parts); i++)
+			make(parts[i], "old");
+		if (is_rewind)
+			rejoin_files_set_aside();
+		else
+			rejoin_files_clear();
+		for (int i = 0; i < lengthof(parts); i++)
+		{
+			assert_text(parts[i], NULL);
+			assert_text(psprintf(REJOIN_FORMER "/%s", parts[i]), is_rewind ? "old" : NULL);
+		}
 		files_end();
 	}
 }
@@ -314,6 +405,11 @@ test_places_of_tablespaces(void **state)
 	rejoin_files_set_aside();
 	assert_int_equal(list_length(rejoin_files_own_places()), 1);
 	assert_string_equal(linitial(rejoin_files_own_places()), psprintf("%s/" SPACE, DataDir));
+
+	/* The tables make room for a clone, which still finds the location. */
+	do_with_crashes(rejoin_files_drop_former, 0);
+	assert_false(files_exist(IN_SPACE));
+	assert_int_equal(list_length(rejoin_files_own_places()), 1);
 	files_end();
 }
 
@@ -363,6 +459,55 @@ test_tablespaces_are_paired_by_oid(void **state)
 
 	/* The leader has dropped the one that is there. */
 	assert_place(add_place(NIL, 2, own), 0, own);
+	files_end();
+}
+
+static void
+test_clone_leaves_a_stand_in_for_the_location(void **state)
+{
+	make_server();
+	make(TABLESPACE_STAND_INS "/7/" TABLESPACE_VERSION_DIRECTORY "/5/7", "old");
+	assert_int_equal(symlink(tablespace_place_stand_in(7), "pg_tblspc/7"), 0);
+	assert_place(add_place(NIL, 7, "provided"), 0, tablespace_place_stand_in(7));
+	assert_int_equal(mkdir("provided", 0700), 0);
+	assert_place(add_place(NIL, 7, "provided"), 0, "provided");
+	files_end();
+}
+
+/* pg_rewind would write to the leader's path, which may be another server's. */
+static void
+test_rewind_gets_the_missing_tablespaces(void **state)
+{
+	make_server();
+	make("taken/" TABLESPACE_VERSION_DIRECTORY "/5/2619", "another server's");
+	rejoin_files_set_aside();
+	rejoin_files_add_tablespaces(add_place(add_place(NIL, 16385, "elsewhere"), 2, psprintf("%s/taken", DataDir)));
+	assert_text(REJOIN_FORMER "/pg_tblspc/16385/" TABLESPACE_VERSION_DIRECTORY "/5/2619", "old");
+	assert_true(files_exist(REJOIN_FORMER "/pg_tblspc/2/" TABLESPACE_VERSION_DIRECTORY));
+	assert_text(REJOIN_FORMER "/pg_tblspc/2/" TABLESPACE_VERSION_DIRECTORY "/5/2619", NULL);
+	files_end();
+}
+
+/* Nothing of a base backup may be written among the old files. */
+static void
+test_copy_lies_beside_the_old_data(void **state)
+{
+	const RejoinSource source = {.conninfo = "",.places = add_place(NIL, 16385, "/first")};
+	RejoinCopy	copy = {.source = &source};
+	CloneShortage shortage;
+	char	   *line = "";
+
+	make_server();
+	guc_clone_max_rate_kb = 64;
+	assert_true(rejoin_tools_prepare_copy(&copy, &shortage));
+	guc_clone_max_rate_kb = 0;
+	for (const char *const *argument = copy.command.arguments; *argument != NULL; argument++)
+		line = psprintf("%s%s ", line, *argument);
+	assert_non_null(strstr(line, psprintf("%s/" XLOGDIR "/" REJOIN_COPY " ", DataDir)));
+	assert_non_null(strstr(line, psprintf("/first=%s/" SPACE "/" REJOIN_COPY " ", DataDir)));
+	assert_non_null(strstr(line, psprintf("%s/" SPACE "=%s/" SPACE "/" REJOIN_COPY " ", DataDir, DataDir)));
+	assert_non_null(strstr(line, "--max-rate=64"));
+	assert_null(strstr(line, "--no-sync"));
 	files_end();
 }
 
@@ -487,6 +632,75 @@ test_findings_name_the_file(void **state)
 	make("base/1/" MOUNT_MARK, "");
 	assert_finding(rejoin_files_check_replace(), "\"base/1\" is a mount point");
 	files_end();
+}
+
+static bool
+says_unwritable(const char *finding, const char *path)
+{
+	return finding != NULL && strstr(finding, psprintf("%s\" cannot be written", path)) != NULL;
+}
+
+static void
+test_what_cannot_be_written_is_refused(void **state)
+{
+	static const struct
+	{
+		const char *path;
+		mode_t		mode;
+		bool		stops_clone;
+	}			cases[] = {
+		{SPACE, 0500, true}, {SPACE, 0, true}, {IN_SPACE, 0500, true}, {"global", 0500, true}, {XLOGDIR, 0500, true},
+		{IN_SPACE "/5", 0500}, {IN_SPACE "/5/2619", 0400}, {"base", 0500}, {"base/1/1259", 0400}, {"global/1262", 0400},
+		{XLOGDIR "/000000010000000000000001", 0400}
+	};
+
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		make_server();
+		assert_int_equal(chmod(cases[i].path, cases[i].mode), 0);
+		rejoin_files_prepare_copy(NIL);
+		assert_true(says_unwritable(rejoin_files_check_rewind(), cases[i].path));
+		if (cases[i].stops_clone)
+			assert_true(says_unwritable(rejoin_files_check_replace(), cases[i].path));
+		else
+			assert_null(rejoin_files_check_replace());
+		assert_int_equal(chmod(cases[i].path, 0700), 0);
+		files_end();
+	}
+
+	/* A volume becomes read-only after the data was set aside. */
+	make_server();
+	rejoin_files_set_aside();
+	assert_null(rejoin_files_check_replace());
+	make(SPACE "/" REJOIN_COPY "/half", "of it");
+	assert_int_equal(chmod(SPACE, 0500), 0);
+	rejoin_files_prepare_copy(NIL);
+	assert_text(SPACE "/" REJOIN_COPY "/half", "of it");
+	assert_true(says_unwritable(rejoin_files_check_former(), SPACE));
+	assert_true(says_unwritable(rejoin_files_check_replace(), SPACE));
+	assert_int_equal(chmod(SPACE, 0700), 0);
+	files_end();
+}
+
+/* The volume is lost, so there is nothing to remove.  In its place is a read-only directory, a file, or nothing. */
+static void
+test_lost_location_is_no_obstacle_to_a_clone(void **state)
+{
+	for (int row = 0; row < 3; row++)
+	{
+		make_server();
+		assert_true(rmtree(SPACE, true));
+		if (row == 0)
+			assert_int_equal(mkdir(SPACE, 0500), 0);
+		if (row == 1)
+			files_write(SPACE, "foreign");
+		assert_non_null(rejoin_files_check_rewind());
+		assert_null(rejoin_files_check_replace());
+		assert_place(add_place(NIL, 16385, psprintf("%s/" SPACE, DataDir)), 0, tablespace_place_stand_in(16385));
+		rejoin_files_prepare_copy(NIL);
+		rejoin_files_clear();
+		files_end();
+	}
 }
 
 /* Makes what pg_basebackup leaves, if the primary has the same layout. */
@@ -717,9 +931,13 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_rewinding),
 		cmocka_unit_test(test_a_copy),
+		cmocka_unit_test(test_data_is_set_aside_only_once),
+		cmocka_unit_test(test_no_part_of_the_database_is_left_behind),
 		cmocka_unit_test(test_names_of_a_copy_are_synced),
 		cmocka_unit_test(test_layouts_that_are_refused),
 		cmocka_unit_test(test_findings_name_the_file),
+		cmocka_unit_test(test_what_cannot_be_written_is_refused),
+		cmocka_unit_test(test_lost_location_is_no_obstacle_to_a_clone),
 		cmocka_unit_test(test_clone_keeps_what_is_foreign),
 		cmocka_unit_test(test_rewind_keeps_what_is_foreign),
 		cmocka_unit_test(test_failed_rewind_keeps_what_is_foreign),
@@ -731,6 +949,9 @@ main(void)
 		cmocka_unit_test(test_places_of_tablespaces),
 		cmocka_unit_test(test_tablespaces_that_were_missed),
 		cmocka_unit_test(test_tablespaces_are_paired_by_oid),
+		cmocka_unit_test(test_clone_leaves_a_stand_in_for_the_location),
+		cmocka_unit_test(test_rewind_gets_the_missing_tablespaces),
+		cmocka_unit_test(test_copy_lies_beside_the_old_data),
 		cmocka_unit_test(test_new_tablespaces_are_synced),
 	};
 
