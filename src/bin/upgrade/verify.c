@@ -51,6 +51,14 @@ refuse_other_volume(const char *path)
 				 "Only pg_wal and the tablespaces can lie outside the data directory.  Move its contents there.");
 }
 
+/* Fails if a directory cannot be written.  It could not be moved into another one either. */
+static void
+refuse_read_only(const char *path)
+{
+	if (ctl_directory_exists(path) && !ctl_directory_is_writable(path))
+		pg_fatal("cannot write to directory \"%s\": %m", path);
+}
+
 static void
 verify_tablespace(const CtlLocal *local, const char *path)
 {
@@ -94,7 +102,12 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 					 "directory, and use \"pg_leaderctl join\".");
 	}
 	for (const char *const *entry = ctl_upgrade_entries; *entry; entry++)
+	{
 		refuse_other_volume(ctl_local_data_file(local, *entry));
+		refuse_read_only(ctl_local_data_file(local, *entry));
+	}
+	refuse_read_only(ctl_local_data_file(local, "pg_wal"));
+	refuse_read_only(ctl_local_data_file(local, "pg_wal/archive_status"));
 	for (char **name = ctl_upgrade_tree_list(links); *name; name++)
 		verify_tablespace(local, ctl_path(links, *name));
 

@@ -315,6 +315,7 @@ typedef struct UpgradeRefusal
 	const char *removed;
 	const char *setting;
 	const char *mount_point;
+	const char *read_only;
 	const char *stop_control;
 	const char *stop_file;
 	const char *answer[2];		/* words of a statement, and its result */
@@ -331,6 +332,7 @@ arrange(const UpgradeRefusal *row)
 	begin(row->self);
 	world->is_debian = row->is_debian;
 	world->mount_point = row->mount_point;
+	world->read_only = row->read_only;
 	world->stop_control = row->stop_control;
 	world->stop_file = row->stop_file;
 	if (row->is_elected)
@@ -398,6 +400,10 @@ test_a_server_or_a_layout_is_refused(void **state)
 		{"not a symbolic link to an absolute path",.link = {DATA "pg_tblspc/16391", "../../../../space"}},
 		{"not a symbolic link to an absolute path",.file = {DATA "pg_tblspc/16391/"}},
 		{"cannot write to tablespace",.link = {DATA "pg_tblspc/16391", "$TOP/absent"}},
+		{"cannot write to tablespace",.read_only = "pg_tblspc/16390"},
+		{"cannot write to directory",.read_only = DATA "pg_xact"},
+		{"pg_wal\": Permission denied",.read_only = DATA "pg_wal"},
+		{"cannot write to directory",.read_only = "/archive_status"},
 		{"Its location is the directory of the WAL",.link = {DATA "pg_tblspc/16391", "$TOP/wal"}},
 		{"It lies within \"base\"",.link = {DATA "pg_tblspc/16391", "$TOP/" DATA "base/5"}},
 		{"PG_18_2\" exists already",.file = {"space/PG_18_2/5/1259", "another server's"}},

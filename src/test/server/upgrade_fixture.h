@@ -37,12 +37,14 @@
 #define PG_MAJORVERSION_NUM 18
 
 static bool is_full(void);
+static bool is_read_only(const char *path, int mode);
 static int	examine(const char *path, struct stat *found);
 static int	measure_volume(const char *path, struct statvfs *volume);
 
 /* A temporary server is no process, and it ends well when it is waited for. */
 #define kill(process, signal)				0
 #define waitpid(process, status, options)	(*(int *) (status) = 0, process)
+#define access(path, mode)					(is_read_only(path, mode) ? -1 : access(path, mode))
 #define stat(path, found)					examine(path, found)
 #define statvfs(path, volume)				measure_volume(path, volume)
 #define openat(directory, path, flags, ...) \
@@ -76,6 +78,7 @@ static int	measure_volume(const char *path, struct statvfs *volume);
 #include "common/atomic_file.c"
 
 #undef waitpid
+#undef access
 #undef stat
 #undef statvfs
 
@@ -137,6 +140,7 @@ static struct
 	const char *mount_point;	/* the end of its path */
 	const char *busy;			/* the end of a path that can be neither
 								 * renamed nor removed */
+	const char *read_only;		/* a part of a path that cannot be written */
 	const char *full_while;		/* the disk is full while this file exists */
 	const char *fatal_name;		/* the command is killed before it renames a
 								 * file whose path ends so, */
@@ -403,6 +407,15 @@ is_full(void)
 
 	errno = ENOSPC;
 	return is_so;
+}
+
+static bool
+is_read_only(const char *path, int mode)
+{
+	if ((mode & W_OK) == 0 || !world->read_only || !strstr(path, world->read_only))
+		return false;
+	errno = EACCES;
+	return true;
 }
 
 static int
