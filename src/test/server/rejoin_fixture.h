@@ -61,6 +61,8 @@ static void check_loss(TimeLineID own_timeline, bool is_foreign);
 /* A history that ends with this timeline lacks acknowledged commits. */
 #define LOSING_TIMELINE	99
 
+#define FORK			0xA28
+
 static bool is_copy_losing;
 static RaftPosition known_committed;
 static TimeLineID replayed_timeline;
@@ -73,6 +75,14 @@ static int64 copy_s;			/* how long each copy takes */
 static CloneShortage lack;		/* needed_bytes 0: there is room */
 static bool former_takes_room;
 static int	outcomes[REJOIN_OUTCOMES];
+static XLogRecPtr checked_fork;
+static RaftPosition recovered_to;
+static bool has_archive;
+static bool is_inconsistent;	/* replay has not reached a consistent state */
+static int	copied_id;			/* the source of the last base backup */
+static bool has_copy_files;		/* a base backup has left files */
+static bool has_tablespaces;	/* the data that is set aside has all of the
+								 * source's */
 
 void
 rejoin_counts_load(void)
@@ -118,17 +128,20 @@ rejoin_files_check_former(void)
 void
 rejoin_files_set_aside(void)
 {
+	has_tablespaces = false;
 	(void) succeeds(SET_ASIDE);
 }
 
 void
 rejoin_files_add_tablespaces(List *leaders_places)
 {
+	has_tablespaces = true;
 }
 
 void
 rejoin_files_prepare_copy(List *leaders_places)
 {
+	has_copy_files = false;
 }
 
 void
@@ -153,6 +166,7 @@ rejoin_source_identify(RejoinSource *source)
 char *
 rejoin_source_check_rewind(RejoinSource *source, XLogRecPtr fork)
 {
+	checked_fork = fork;
 	source->is_busy = is_source_busy;
 	return error_of(CHECK_SOURCE);
 }
@@ -188,7 +202,7 @@ rejoin_loss_assess(TimeLineID own_timeline, bool is_foreign, List *other,
 				   RejoinLoss *loss)
 {
 	check_loss(own_timeline, is_foreign);
-	loss->fork = 0xA28;
+	loss->fork = FORK;
 	loss->is_acknowledged = !succeeds(CHECK_COMMITS) || wal_history_timeline(other) == LOSING_TIMELINE;
 	loss->acknowledged = 90;
 }
@@ -210,6 +224,9 @@ wal_scan_records(List *history, XLogRecPtr from, XLogRecPtr to)
 char *
 rejoin_tools_recover(const char *directory, TimeLineID timeline, XLogRecPtr fork)
 {
+	assert_string_equal(directory, REJOIN_FORMER);
+	recovered_to.timeline = timeline;
+	recovered_to.lsn = fork;
 	return error_of(RECOVER);
 }
 
@@ -218,6 +235,7 @@ rejoin_tools_rewind(const char *directory, RejoinSource *source, bool *is_untouc
 {
 	char	   *problem = error_of(START_REWIND);
 
+	assert_true(strcmp(directory, REJOIN_FORMER) == 0 && has_tablespaces);
 	*is_untouched = problem != NULL;
 	return problem != NULL ? problem : error_of(REWIND);
 }
@@ -226,6 +244,9 @@ char *
 rejoin_tools_copy(RejoinCopy *copy)
 {
 	copy->history = is_copy_losing ? wal_history_parse(LOSING_TIMELINE, "") : copy->source->history;
+	assert_false(has_copy_files);
+	has_copy_files = true;
+	copied_id = copy->source->node_id;
 	copy->busy_s = copy_s;
 	is_primary_watched = copy->watched != NULL;
 	return error_of(copy->source->is_primary ? COPY_PRIMARY : COPY_STANDBY);
@@ -248,7 +269,7 @@ archive_held_evacuate(void)
 bool
 archive_restore_is_configured(void)
 {
-	return false;
+	return has_archive;
 }
 
 void
@@ -302,7 +323,7 @@ GetXLogReplayRecPtr(TimeLineID *replayTLI)
 bool
 HotStandbyActive(void)
 {
-	return replayed_timeline != 0;
+	return replayed_timeline != 0 && !is_inconsistent;
 }
 
 #endif							/* REJOIN_FIXTURE_H */

@@ -52,6 +52,7 @@ static TimeLineID primary_timeline;
 static int	checks_to_new_timeline;
 
 static RaftPosition standby_position;
+static int	advanced_id;		/* this standby has one more byte */
 static bool was_foreign;
 static int	pauses;
 
@@ -98,6 +99,7 @@ answers(RejoinSource *source)
 
 	source->is_primary = source->node_id == primary_id;
 	source->position = source->is_primary ? primary_position : standby_position;
+	source->position.lsn += source->node_id == advanced_id;
 	return !source->is_primary || absent_for_s <= 0;
 }
 
@@ -138,8 +140,9 @@ set_up(void **state)
 	};
 	guc_rejoin = true;
 	is_source_busy = former_takes_room = is_copy_losing = false;
+	has_archive = is_inconsistent = has_copy_files = false;
 	guc_clone_check_room = true;
-	near_id = -1;
+	near_id = advanced_id = -1;
 	copy_s = 0;
 	memset(&lack, 0, sizeof(lack));
 	guc_allow_discard = holding_error = NULL;
@@ -179,6 +182,7 @@ test_rewinding_comes_first(void **state)
 {
 	assert_false(rejoin_carry_out(members_current()));
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+	assert_true(checked_fork == FORK && recovered_to.timeline == 7 && recovered_to.lsn == FORK);
 	rejoin_plan_finish();
 	assert_non_null(strstr(error.message, "can follow its leader again"));
 	assert_non_null(strstr(error.detail, "Rewinding"));
@@ -189,12 +193,18 @@ static void
 test_copy_where_rewinding_cannot_work(void **state)
 {
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bwXC");
+	assert_true(has_copy_files);
 	failures[CHECK_SOURCE] = 2;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "??bwXC");
 	failures[CHECK_FILES] = 1;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "bwXC");
 	failures[CHECK_FORK] = 1;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RbXC");
+
+	/* Recovery can fetch the WAL that follows the fork. */
+	has_archive = true;
+	failures[CHECK_FORK] = 1;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
 }
 
 static void
@@ -591,6 +601,7 @@ test_deposed_primary_is_no_source(void **state)
 static void
 test_only_other_nodes_with_data_are_sources(void **state)
 {
+	MemberList	members = *members_current();
 	RejoinPlan	plan;
 
 	primary_id = guc_node_id;
@@ -601,6 +612,19 @@ test_only_other_nodes_with_data_are_sources(void **state)
 	plan.ports[2] = REJOIN_NO_SOURCE;
 	rejoin_plan_write(&plan);
 	assert_true(rejoin_carry_out(members_current()));
+	assert_string_equal(trace, "");
+
+	shared_state->published.peers[2].last_heard_ns = now_ns;
+	shared_state->published.peers[2].is_witness = true;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "");
+	shared_state->published.peers[2].is_witness = false;
+	assert_string_equal(rejoin(REJOIN_TOO_OLD), "bwXC");
+
+	/* The node is removed after the plan was made. */
+	trace[0] = '\0';
+	rejoin_plan_make(REJOIN_TOO_OLD, LEADER, TERM);
+	members.membership.members[2].role = RAFT_NODE_NONE;
+	assert_true(rejoin_carry_out(&members));
 	assert_string_equal(trace, "");
 }
 
@@ -623,6 +647,9 @@ test_history_of_the_copy_decides(void **state)
 {
 	is_copy_losing = true;
 	assert_string_equal(rejoin(REJOIN_TOO_OLD), "b");
+
+	/* The refused copy does not fill the disk. */
+	assert_false(has_copy_files);
 }
 
 /* pg_rewind has changed nothing, so the commits are still there to be protected. */
@@ -631,6 +658,117 @@ test_untouched_data_is_still_protected(void **state)
 {
 	failures[START_REWIND] = 2;
 	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?w?bwXC");
+}
+
+/* The data is set aside, and so cannot be started, but it may be the last copy of some commits. */
+static void
+test_data_that_is_set_aside_makes_no_room(void **state)
+{
+	former_takes_room = true;
+	lack.needed_bytes = 1;
+	failures[RECOVER] = 1;
+	ASSERT_ERROR((void) rejoin(REJOIN_DIVERGED), "restart");
+	assert_string_equal(trace, "?wAS");
+}
+
+/* Plans a clone of data that cannot be used any more, and starts the server.  Returns what was done. */
+static const char *
+clone_lost_data(void)
+{
+	RejoinPlan	plan;
+
+	trace[0] = '\0';
+	shared_fixture_refresh();
+	(void) unlink("pg_leader.rejoin");
+	rejoin_plan_make(REJOIN_TOO_OLD, LEADER, TERM);
+	assert_true(rejoin_plan_read(&plan));
+	plan.is_lost = true;
+	rejoin_plan_write(&plan);
+	assert_true(rejoin_carry_out(members_current()));
+	return trace;
+}
+
+/* Only the standby with one more byte has exactly what this node has confirmed. */
+static void
+test_standby_with_the_most_wal_is_copied(void **state)
+{
+	primary_id = RAFT_NO_NODE;
+	standby_position = known_committed = shared_state->published.raft.data_mark.bound;
+	standby_position.lsn--;
+	for (advanced_id = 1; advanced_id <= 2; advanced_id++)
+	{
+		assert_string_equal(clone_lost_data(), "swXC");
+		assert_int_equal(copied_id, advanced_id);
+	}
+}
+
+/* Such a node has no WAL to hold, and could not vote sooner if it gave the copy up. */
+static void
+test_copy_for_lost_data_goes_on(void **state)
+{
+	near_id = 2;
+	holding_error = "no room";
+	assert_string_equal(clone_lost_data(), "swXC");
+	assert_false(is_primary_watched);
+}
+
+static void
+test_lost_data_without_members_does_not_start(void **state)
+{
+	static const RejoinPlan plan = {STEP_COPY,.is_lost = true};
+	static const MemberList nobody;
+
+	rejoin_plan_write(&plan);
+	ASSERT_ERROR((void) rejoin_carry_out(&nobody), "knows no node to take it from");
+}
+
+/* Replay has reached the leader's timeline, but the pages are still of any age. */
+static void
+test_inconsistent_data_is_not_rewound_again(void **state)
+{
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "?wASw?RF");
+	replayed_timeline = TERM;
+	is_inconsistent = true;
+	assert_string_equal(rejoin(REJOIN_DIVERGED), "bwXC");
+}
+
+static void
+test_primary_vouches_only_for_a_finished_clone(void **state)
+{
+	RaftPosition vouched;
+
+	for (RejoinStep step = STEP_REWIND; step <= STEP_FAILED; step++)
+	{
+		const RejoinPlan plan = {step,.primary_at = {TERM, 1}};
+
+		rejoin_plan_write(&plan);
+		assert_int_equal(rejoin_plan_read_vouched(&vouched), step == STEP_DONE);
+	}
+}
+
+/* What guards the old data has to outlast a restart.  Each row has one flag, so that none can stand for another. */
+static void
+test_plan_is_read_as_it_was_written(void **state)
+{
+	for (int flag = 0; flag < 4; flag++)
+	{
+		static RejoinPlan written = {
+			STEP_COPY,.leader_id = 1,.leader_term = 2,.round = 3,.since_s = 4,.ports = {5, 6},.timeline = 7,
+			.obstacle = OBSTACLE_NOT_SAVED,.fork = UINT64CONST(8) << 32,.acknowledged = 9,.failed_s = 12,
+			.bound = {10, UINT64CONST(11) << 32},.timeouts = 13,.failure = "why",.wasted_s = 14,.primary_at = {15, 16}
+		};
+		RejoinPlan	plan;
+
+		written.is_lost = flag == 0;
+		written.is_foreign = flag == 1;
+		written.is_overwritten = flag == 2;
+		written.avoids_standbys = flag == 3;
+		rejoin_plan_write(&written);
+		assert_true(rejoin_plan_read(&plan));
+		assert_memory_equal(&plan, &written, sizeof(plan));
+	}
+	marker_file_write("pg_leader.rejoin", 2, " 4 0 1 8 1 1700000000 6000 6001 6002");
+	ASSERT_ERROR((void) rejoin_carry_out(members_current()), "another version");
 }
 
 static void
@@ -821,6 +959,13 @@ main(void)
 		TEST(test_standby_is_never_the_source_of_a_rewind),
 		TEST(test_history_of_the_copy_decides),
 		TEST(test_untouched_data_is_still_protected),
+		TEST(test_data_that_is_set_aside_makes_no_room),
+		TEST(test_standby_with_the_most_wal_is_copied),
+		TEST(test_copy_for_lost_data_goes_on),
+		TEST(test_lost_data_without_members_does_not_start),
+		TEST(test_inconsistent_data_is_not_rewound_again),
+		TEST(test_primary_vouches_only_for_a_finished_clone),
+		TEST(test_plan_is_read_as_it_was_written),
 		TEST(test_no_rejoin_begins_in_a_pause),
 		TEST(test_request_of_reinit),
 		TEST(test_answer_to_reinit),

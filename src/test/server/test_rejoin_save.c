@@ -159,6 +159,56 @@ test_saved_wal_is_synced(void **state)
 	files_assert_synced();
 }
 
+/* The next source of the same rejoin has less of this node's WAL. */
+static void
+test_earlier_fork_is_saved_too(void **state)
+{
+	save();
+	loss.fork = 2 * MB;
+	save();
+	assert_string_equal(saved_segments(), "234" "34");
+}
+
+/* If the fork is unknown, any of the WAL may be this node's own. */
+static void
+test_all_is_saved_without_a_fork(void **state)
+{
+	loss.is_fork_unknown = true;
+	save();
+	assert_string_equal(saved_segments(), "1234");
+}
+
+/* It is a copy and no link, because recovery and pg_rewind write to the original. */
+static void
+test_segment_is_copied_whole(void **state)
+{
+	const char *name = wal_files_name(NULL, LAST_SEGMENT);
+	glob_t		found;
+	struct stat copy;
+
+	assert_int_equal(truncate(psprintf(XLOGDIR "/%s", name), MB), 0);
+	save();
+	assert_int_equal(glob(psprintf(REJOIN_SAVED "/*/%s", name), 0, NULL, &found), 0);
+	assert_int_equal(stat(found.gl_pathv[0], &copy), 0);
+	assert_true(copy.st_size == MB && copy.st_nlink == 1);
+	globfree(&found);
+}
+
+static void
+test_file_that_cannot_be_read_is_not_saved(void **state)
+{
+	const char *segment = psprintf(XLOGDIR "/%s", wal_files_name(NULL, LAST_SEGMENT));
+
+	files_unreadable = XLOGDIR "/00000003.history";
+	assert_false(rejoin_save_wal(&loss, now_s));
+	files_unreadable = NULL;
+
+	/* A directory can be opened, but read() fails. */
+	assert_true(remove(segment) == 0 && mkdir(segment, 0700) == 0);
+	assert_false(rejoin_save_wal(&loss, now_s));
+	assert_string_equal(saved("*"), "");
+}
+
 static void
 test_nothing_beyond_the_fork(void **state)
 {
@@ -226,6 +276,7 @@ static void
 test_full_disk_matters_only_for_commits(void **state)
 {
 	assert_false(saves_on_full_disk());
+	assert_false(saves_on_full_disk());
 	assert_int_equal(rmdir(REJOIN_SAVED), 0);
 	commits_per_segment = 0;
 	assert_true(saves_on_full_disk());
@@ -266,6 +317,10 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_wal_beyond_the_fork_is_saved_once),
 		TEST(test_saved_wal_is_synced),
+		TEST(test_earlier_fork_is_saved_too),
+		TEST(test_all_is_saved_without_a_fork),
+		TEST(test_segment_is_copied_whole),
+		TEST(test_file_that_cannot_be_read_is_not_saved),
 		TEST(test_nothing_beyond_the_fork),
 		TEST(test_oldest_make_room),
 		TEST(test_more_than_the_limit),

@@ -32,6 +32,11 @@ static const char *checkpoint_timeline;
 static const char *size_of_segment;
 static const char *failing;
 static ControlFileData its_control;
+static const char *sqlstate;	/* that of the failure */
+static bool is_control_short;
+
+/* Further answers, as pairs of a statement's words and its value. */
+static const char *answers[2][2];
 
 static bool has_archive;
 static const char *values[3];
@@ -59,8 +64,9 @@ set_up(void **state)
 	history = "1\t0/100028\n";
 	checkpoint_timeline = "2";
 	size_of_segment = "1";
-	failing = NULL;
-	has_archive = false;
+	failing = sqlstate = NULL;
+	has_archive = is_control_short = false;
+	memset(answers, 0, sizeof(answers));
 	return 0;
 }
 
@@ -88,6 +94,13 @@ client_ask(Client *client, const char *query)
 	values[0] = strcmp(query, "IDENTIFY_SYSTEM") == 0 ? identifier : strcmp(query, CONTROL_QUERY) == 0 ? hexadecimal :
 		strstr(query, "pg_control_checkpoint") != NULL ? checkpoint_timeline :
 		strstr(query, "/000000020000000000000001") != NULL ? size_of_segment : "";
+	if (is_control_short)
+		hexadecimal[sizeof(hexadecimal) - 2] = '\0';
+	for (int i = 0; i < lengthof(answers); i++)
+	{
+		if (answers[i][0] != NULL && strstr(query, answers[i][0]) != NULL)
+			values[0] = answers[i][1];
+	}
 	values[1] = strstr(query, "TIMELINE_HISTORY") != NULL ? history : "2";
 	values[2] = "1/20";
 	return client->error == NULL;
@@ -116,6 +129,18 @@ const char *
 PQparameterStatus(const PGconn *conn, const char *paramName)
 {
 	return in_hot_standby;
+}
+
+char *
+PQresultErrorField(const PGresult *result, int field)
+{
+	return unconstify(char *, sqlstate);
+}
+
+ConnStatusType
+PQstatus(const PGconn *connection)
+{
+	return CONNECTION_OK;
 }
 
 char *
@@ -159,6 +184,9 @@ test_identity(void **state)
 	history = "1\t0/100028\n";
 	identifier = "1";
 	assert_non_null(rejoin_source_identify(&source));
+	identifier = "0";
+	failing = "TIMELINE_HISTORY";
+	assert_non_null(rejoin_source_identify(&source));
 }
 
 static bool
@@ -190,6 +218,9 @@ test_rewind_needs_a_checkpoint_on_the_new_timeline(void **state)
 static void
 test_rewind_needs_the_same_format(void **state)
 {
+	is_control_short = true;
+	assert_false(may_rewind());
+	is_control_short = false;
 	its_control.data_checksum_version++;
 	assert_false(may_rewind());
 }
@@ -201,6 +232,116 @@ test_rewind_needs_readable_files(void **state)
 	assert_false(may_rewind());
 }
 
+/* The position decides whether a standby has all that this node has confirmed. */
+static void
+test_position_of_a_standby(void **state)
+{
+	static const struct
+	{
+		const char *reported;
+		uint64		lsn;
+	}			cases[] = {
+		{"2 100000030", UINT64CONST(0x100000030)}, {"2 100000010", UINT64CONST(0x100000020)},
+		{"3 100000030", UINT64CONST(0x100000020)}, {NULL, UINT64CONST(0x100000020)}
+	};
+
+	in_hot_standby = "on";
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		RejoinSource source = {.timeouts = &timeouts};
+
+		answers[0][0] = cases[i].reported != NULL ? "SHOW" : NULL;
+		answers[0][1] = cases[i].reported;
+		failing = cases[i].reported != NULL ? NULL : "SHOW";
+		assert_null(rejoin_source_identify(&source));
+		assert_int_equal(source.position.lsn, cases[i].lsn);
+	}
+}
+
+/* Any other error makes the node give its data up for a clone. */
+static void
+test_transient_errors_are_awaited(void **state)
+{
+	static const char *const cases[][2] = {
+		{"08006", "busy"}, {"40001", "busy"}, {"55P03", "busy"}, {"53300", "busy"}, {"57014", "busy"},
+		{"42501"}, {"55000"}, {"58P01"}, {NULL}
+	};
+
+	failing = FILES_QUERY;
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		RejoinSource source = {.timeouts = &timeouts};
+
+		sqlstate = cases[i][0];
+		assert_null(rejoin_source_identify(&source));
+		assert_non_null(rejoin_source_check_rewind(&source, 0x100028));
+		assert_int_equal(source.is_busy, cases[i][1] != NULL);
+	}
+}
+
+static void
+test_primary_vouches_for_a_standby_of_the_zone(void **state)
+{
+	static const struct
+	{
+		char	   *own_tags;
+		const char *its_tags;
+		const char *vouch;
+		const char *failing;
+		bool		is_near;
+	}			cases[] = {
+		{"zone=a", "zone=a", "t", NULL, true},
+		{"zone=a", "zone=a", "f"},
+		{"zone=a", "zone=a", ""},
+		{"zone=a", "zone=b", "t"},
+		{"", "", "t"},
+		{"zone=a", "zone=a", "t", "pg_stat_replication"},
+		{"zone=a", "zone=a", "t", "pg_is_in_recovery"}
+	};
+	const RejoinSource primary = {.node_id = 1,.position = {2, 0x30}};
+	const RejoinSource standby = {.node_id = 2,.position = {2, 0x20}};
+
+	answers[0][0] = psprintf(CLONE_VOUCH_QUERY, "0/30", 2);
+	answers[1][0] = psprintf(CLONE_TAGS_QUERY, 2);
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		guc_tags = cases[i].own_tags;
+		answers[0][1] = cases[i].vouch;
+		answers[1][1] = cases[i].its_tags;
+		failing = cases[i].failing;
+		assert_int_equal(rejoin_source_is_near(&standby, &primary), cases[i].is_near);
+	}
+}
+
+static void
+test_watched_server_has_to_stay_the_primary(void **state)
+{
+	Client		session = {0};
+
+	answers[0][0] = "pg_is_in_recovery";
+	answers[0][1] = "t";
+	assert_false(rejoin_source_is_alive(&session));
+	answers[0][1] = "f";
+	assert_true(rejoin_source_is_alive(&session));
+	failing = "pg_is_in_recovery";
+	assert_false(rejoin_source_is_alive(&session));
+}
+
+static void
+test_sizes_are_asked_unless_the_check_is_off(void **state)
+{
+	RejoinSource source = {.timeouts = &timeouts};
+
+	failing = CLONE_SIZES_QUERY;
+	for (int is_on = 0; is_on <= 1; is_on++)
+	{
+		guc_clone_check_room = is_on;
+		error.message[0] = '\0';
+		rejoin_source_survey(&source);
+		assert_int_equal(strstr(error.message, "whether there is room") != NULL, is_on);
+	}
+}
+
 int
 main(void)
 {
@@ -210,6 +351,11 @@ main(void)
 		TEST(test_rewind_needs_a_checkpoint_on_the_new_timeline),
 		TEST(test_rewind_needs_the_same_format),
 		TEST(test_rewind_needs_readable_files),
+		TEST(test_position_of_a_standby),
+		TEST(test_transient_errors_are_awaited),
+		TEST(test_primary_vouches_for_a_standby_of_the_zone),
+		TEST(test_watched_server_has_to_stay_the_primary),
+		TEST(test_sizes_are_asked_unless_the_check_is_off),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -78,6 +78,15 @@ test_inconsistent_data_needs_replay(void **state)
 	ASSERT_END_WITH(minRecoveryPoint, PAGE(10), InvalidXLogRecPtr);
 }
 
+/* The data files may lack changes that precede that checkpoint. */
+static void
+test_later_checkpoint_needs_replay(void **state)
+{
+	wal_write(8, RM_XLOG_ID, XLOG_CHECKPOINT_ONLINE, 1);
+	ASSERT_END_WITH(checkPoint, PAGE(4), InvalidXLogRecPtr);
+	ASSERT_END_WITH(checkPoint, PAGE(8), PAGE(10));
+}
+
 static void
 test_wal_that_ends_at_the_fork_needs_replay(void **state)
 {
@@ -150,6 +159,24 @@ test_replay_takes_little_shared_memory(void **state)
 /* The next program prints these lines, and fails if the last is an error. */
 static const char *const *program_lines;
 
+/* The mode that the file "service" had while the last program ran, or 0. */
+static mode_t service_mode;
+
+static bool is_primary_alive;
+static bool is_copy_synced;
+static bool can_adjust_modes = true;
+static const char *tidied;		/* the last directory that was rid of
+								 * leftovers */
+
+/* This is later at each look, so that the primary is asked each time. */
+uint64_t
+clock_now_ns(void)
+{
+	static uint64 now_ns;
+
+	return now_ns += WATCH_INTERVAL_NS;
+}
+
 void
 program_begin(Program *program, const char *name)
 {
@@ -162,7 +189,11 @@ bool
 program_run(Program *program)
 {
 	const char *last = "";
+	struct stat found;
 
+	service_mode = stat("service", &found) == 0 ? found.st_mode & ACCESSPERMS : 0;
+	if (program->goes_on != NULL && !program->goes_on(program))
+		return false;
 	for (const char *const *line = program_lines; *line != NULL; line++)
 		program->take_line(program, last = *line);
 	return strstr(last, ": error: ") == NULL;
@@ -177,6 +208,7 @@ rejoin_source_timeout_s(const RejoinSource *source)
 void
 leftovers_remove(const char *directory)
 {
+	tidied = directory;
 }
 
 void
@@ -187,6 +219,7 @@ wal_files_start_writeback(void)
 void
 rejoin_files_sync_copy(void)
 {
+	is_copy_synced = true;
 }
 
 char *
@@ -198,25 +231,27 @@ rejoin_files_copy_of_wal(void)
 bool
 file_modes_adjust(const char *directory)
 {
-	return true;
+	return can_adjust_modes;
 }
 
 Client
 rejoin_source_watch(const RejoinSource *primary)
 {
-	abort();
+	const Client session = {0};
+
+	return session;
 }
 
 bool
 rejoin_source_is_alive(Client *session)
 {
-	abort();
+	return is_primary_alive;
 }
 
 char *
 client_close(Client *client)
 {
-	abort();
+	return NULL;
 }
 
 static void
@@ -226,6 +261,16 @@ write_control(const char *directory, ControlFileData *control)
 	(void) mkdir(psprintf("%s/global", directory), 0700);
 	files_write(psprintf("%s/" XLOG_CONTROL_FILE, directory), "");
 	update_controlfile(directory, control, false);
+}
+
+/* Changes a field of a control file that no test reads, so that its checksum is wrong. */
+static void
+damage_control(const char *directory)
+{
+	int			fd = open(psprintf("%s/" XLOG_CONTROL_FILE, directory), O_WRONLY);
+
+	assert_int_equal(pwrite(fd, "x", 1, offsetof(ControlFileData, mock_authentication_nonce)), 1);
+	close(fd);
 }
 
 static void
@@ -258,6 +303,30 @@ test_replay_is_left_out_only_if_it_is_needless(void **state)
 	assert_non_null(strstr(command_line, psprintf(" data_directory=%s/old ", DataDir)));
 	assert_non_null(strstr(command_line, " wal_keep_size=1TB "));
 	assert_non_null(strstr(command_line, " --huge_pages=off "));
+	assert_non_null(strstr(command_line, psprintf(" -D %s/old ", DataDir)));
+	assert_true(strstr(command_line, "fsync") == NULL && strstr(command_line, " -F ") == NULL);
+	assert_string_equal(tidied, "old");
+}
+
+/* To write it again would give it a valid checksum. */
+static void
+test_damaged_control_file_is_not_trusted(void **state)
+{
+	static const char *const failure[] = {"postgres: error: of the replay", NULL};
+	ControlFileData control = former_primary();
+	bool		is_sound;
+
+	control.minRecoveryPoint = PAGE(9) + SizeOfXLogShortPHD;
+	write_control("old", &control);
+	damage_control("old");
+	files_write("old/postmaster.pid", "");
+	files_write("postmaster.pid", "");
+	program_lines = failure;
+	assert_non_null(rejoin_tools_recover("old", 1, PAGE(6)));
+	assert_true(files_exist("postmaster.pid") && !files_exist("old/postmaster.pid"));
+	await_last_record_only("old");
+	(void) get_controlfile("old", &is_sound);
+	assert_false(is_sound);
 }
 
 static void
@@ -294,6 +363,11 @@ test_outcome_of_a_rewind(void **state)
 		assert_int_equal(is_untouched, cases[i].is_untouched);
 		assert_int_equal(source.is_busy, cases[i].is_busy);
 	}
+
+	/* Without --progress, pg_rewind would not say that it begins. */
+	assert_non_null(strstr(command_line, " --progress -D old "));
+	assert_non_null(strstr(command_line, " --no-ensure-shutdown"));
+	assert_true(strstr(command_line, "--no-sync") == NULL && strstr(command_line, " -N") == NULL);
 }
 
 static void
@@ -309,7 +383,16 @@ test_outcome_of_a_copy(void **state)
 	program_lines = failure;
 	assert_non_null(rejoin_tools_copy(&copy));
 	program_lines = none;
+	is_copy_synced = false;
 	assert_null(rejoin_tools_copy(&copy));
+	assert_true(is_copy_synced);
+
+	/* The server would refuse to start with these permissions. */
+	can_adjust_modes = false;
+	assert_non_null(rejoin_tools_copy(&copy));
+	can_adjust_modes = true;
+	damage_control(REJOIN_COPY);
+	assert_non_null(rejoin_tools_copy(&copy));
 
 	/* The history is that of the latest timeline, and has to be sound. */
 	files_write_history(2, "damaged\n");
@@ -323,6 +406,37 @@ test_outcome_of_a_copy(void **state)
 	control.system_identifier++;
 	write_control(REJOIN_COPY, &control);
 	assert_non_null(rejoin_tools_copy(&copy));
+}
+
+static void
+test_copy_of_a_standby_needs_the_primary(void **state)
+{
+	static const char *const none[] = {NULL};
+	const RejoinSource primary = {0};
+	RejoinCopy	copy = {.watched = &primary,.command = {.arguments = (const char **) none,.login.service_file = "no"}};
+	ControlFileData control = former_primary();
+
+	files_write_control(1, 0);
+	write_control(REJOIN_COPY, &control);
+	program_lines = none;
+	is_primary_alive = true;
+	assert_null(rejoin_tools_copy(&copy));
+	is_primary_alive = false;
+	assert_non_null(rejoin_tools_copy(&copy));
+}
+
+static void
+test_password_of_a_key_is_private_and_does_not_stay(void **state)
+{
+	static const char *const failure[] = {"pg_basebackup: error: of a file", NULL};
+	RejoinCopy	copy = {.command = {.arguments = (const char **) failure,.login = {.service_file = "service"}}};
+
+	copy.command.login.service = "sslpassword=secret";
+	files_write("service", "of an interrupted run");
+	program_lines = failure;
+	assert_string_equal(rejoin_tools_copy(&copy), failure[0]);
+	assert_int_equal(service_mode, S_IRUSR | S_IWUSR);
+	assert_false(files_exist("service"));
 }
 
 static void
@@ -348,11 +462,15 @@ main(void)
 		TEST(test_failure_is_not_the_end),
 		TEST(test_crash_or_another_timeline_needs_replay),
 		TEST(test_inconsistent_data_needs_replay),
+		TEST(test_later_checkpoint_needs_replay),
 		TEST(test_wal_that_ends_at_the_fork_needs_replay),
 		TEST(test_rewound_data_does_not_wait_for_a_page_header),
 		TEST(test_replay_is_left_out_only_if_it_is_needless),
+		TEST(test_damaged_control_file_is_not_trusted),
 		TEST(test_outcome_of_a_rewind),
 		TEST(test_outcome_of_a_copy),
+		TEST(test_copy_of_a_standby_needs_the_primary),
+		TEST(test_password_of_a_key_is_private_and_does_not_stay),
 		TEST(test_replay_takes_little_shared_memory),
 		TEST(test_source_must_have_the_same_format),
 	};
