@@ -53,7 +53,8 @@ make_primary(void)
 	primary->port = 5432;
 	primary->name = "h0:5432";
 	primary->system_identifier = "42";
-	primary->timeline = 3;
+	primary->node_id = holds("plain primary") ? -1 : 0;
+	primary->timeline = (uint32) strtoul(fact("timeline of the primary", "3"), NULL, 10);
 	primary->history = "1\t0/1000\n2\t0/2000\n";
 	primary->owner = "7 8 9 6";
 	primary->connection = TO_PRIMARY;
@@ -124,6 +125,7 @@ ctl_setup_choose_address(CtlSetup *setup, const char *default_host)
 void
 ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
 {
+	setup->http_address = "";
 }
 
 void

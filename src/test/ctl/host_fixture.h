@@ -11,17 +11,21 @@
  *	-PATH				removes a file or a directory
  *	@PATH=TARGET		creates a symbolic link to that path of the host
  *	^PATH				makes a directory count as a mount point
+ *	$PATH				makes a file count as another user's
  *	%LINE				adds a line to postgresql.conf
  *	?PATTERN => ROWS	answers the statements that match, with rows such as "a=1,b=2|a=3,b=4"
+ *	&EVENT=PATTERN		reports the event before a statement that matches is answered
  *	control=ID			writes a control file with that system identifier
  *	state=CLUSTER NODE ROLES	writes a state file, and a member list with a digit for each wanted role
  *	NAME, NAME=VALUE	is a fact for the stand-ins, such as an option or a line of pg_controldata
+ *	no NAME				withdraws that fact
  *	at EVENT: STEP		takes that step when a stand-in reports the event
  *	=PATTERN, =PATTERN=TEXT	expects such a file after the command
  *	!PATTERN			expects no such file
+ *	~PATTERN			expects that no part of the outcome matches
  *
  * A later step overrides an earlier one.  The data directory is "data", and the node directory is "node".  The
- * server runs while it has a postmaster.pid.
+ * server runs while it has a postmaster.pid.  With the fact "trace", each rename, removal and sync is printed.
  *
  * For one source file of a program only.
  *
@@ -72,6 +76,9 @@
 /* A command that waits for longer than this, by the clock of the stand-ins, would wait forever. */
 #define WAIT_LIMIT_US	INT64CONST(7200000000)
 
+/* The permission that marks a file as another user's. */
+#define FOREIGN_MODE	S_ISUID
+
 typedef struct Case
 {
 	/*
@@ -91,6 +98,7 @@ static ino_t mounts[8];
 static int	mount_count;
 static uint64 first_data_digest;
 static int64 now_us;
+static bool is_tracing;
 
 /* ----------
  * The host
@@ -117,6 +125,8 @@ fact(const char *name, const char *otherwise)
 	{
 		const char *rest = after(steps[i], name);
 
+		if (after(steps[i], "no ") && strcmp(steps[i] + strlen("no "), name) == 0)
+			break;
 		if (rest && (rest[0] == '=' || rest[0] == '\0'))
 			return rest + (rest[0] == '=');
 	}
@@ -184,6 +194,8 @@ take_step(const char *step)
 		assert_true(ctl_file_try_remove(on_host(path)));
 	else if (step[0] == '@')
 		assert_int_equal(symlink(on_host(value), on_host(path)), 0);
+	else if (step[0] == '$')
+		assert_true(stat(on_host(path), &found) == 0 && chmod(on_host(path), found.st_mode | FOREIGN_MODE) == 0);
 	else if (step[0] == '%')
 		write_bytes("data/postgresql.conf", psprintf("%s\n", step + 1), strlen(step), O_APPEND);
 	else if (after(step, "control="))
@@ -222,11 +234,9 @@ digest_of(const char *directory)
 	return digest;
 }
 
-/* Reports what a stand-in was asked to do, and whether the data directory has changed by then. */
 static void
-event(const char *name)
+take_steps_at(const char *name)
 {
-	printf("<%s%s>\n", name, digest_of("data") != first_data_digest ? " after changes" : "");
 	for (int i = 0, count = step_count; i < count; i++)
 	{
 		const char *step = after(steps[i], psprintf("at %s: ", name));
@@ -237,6 +247,14 @@ event(const char *name)
 			take_step(step);
 		}
 	}
+}
+
+/* Reports what a stand-in was asked to do, and whether the data directory has changed by then. */
+static void
+event(const char *name)
+{
+	printf("<%s%s>\n", name, digest_of("data") != first_data_digest ? " after changes" : "");
+	take_steps_at(name);
 }
 
 /* ----------
@@ -268,7 +286,12 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		.tls = "",
 		.role = fact("--role", NULL),
 		.replaced_id = (int) strtol(fact("--replace", "-1"), NULL, 10),
-		.replace_data = holds("--replace-data")
+		.replace_data = holds("--replace-data"),
+		.name = fact("--name", NULL),
+		.hosts = fact("--host", NULL),
+		.force = holds("--force"),
+		.discard_unlogged = holds("--discard-unlogged"),
+		.wal_directory = holds("--waldir") ? on_host(fact("--waldir", NULL)) : NULL
 	};
 	Ctl			ctl = {.local = &options,.timeout_us = -1,.is_confirmed = holds("--yes"),.dry_run = holds("--dry-run")};
 
@@ -289,6 +312,7 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		assert_int_equal(chdir(on_host(fact("working directory", NULL))), 0);
 	if (holds("--set"))
 		simple_string_list_append(&options.settings, fact("--set", NULL));
+	is_tracing = holds("trace");
 	exit(command(&ctl));
 }
 
@@ -298,7 +322,7 @@ host_run(CtlExit (*command) (Ctl *ctl))
 {
 	uint64		before = digest_of(".");
 	FILE	   *output = tmpfile();
-	static char text[16384];
+	static char text[65536];
 	pid_t		child;
 	int			status;
 
@@ -336,10 +360,16 @@ host_check(const char *name, const char *outcome, const char *expected)
 	{
 		if (strchr("=!", steps[i][0]) && !is_fulfilled(steps[i]))
 			wrong = steps[i];
+		if (steps[i][0] == '~' && fnmatch(psprintf("*%s*", steps[i] + 1), outcome, 0) == 0)
+			wrong = steps[i];
 	}
 	host_end();
-	if (wrong)
-		fail_msg("%s: expected \"%s\", and got:\n%s", name, wrong, outcome);
+	if (!wrong)
+		return;
+
+	/* cmocka would cut a long message off, along with its line break. */
+	fprintf(stderr, "%s\n", outcome);
+	fail_msg("%s: expected \"%s\", and got the above", name, wrong);
 }
 
 /* Runs each case of an array.  "base" are the steps that they have in common, and "more" may be further ones. */
@@ -365,10 +395,50 @@ run_cases(CtlExit (*command) (Ctl *ctl), const char *const *base, const char *co
  * ----------
  */
 
+/* Returns a path without the part that leads to the host. */
+static const char *
+within_host(const char *path)
+{
+	const char *rest = strstr(path, strrchr(host, '/'));
+
+	rest = rest ? strchr(rest + 1, '/') : path;
+	return rest ? rest + 1 : ".";
+}
+
 int
 fsync(int fd)
 {
+	if (is_tracing)
+		printf("<sync %s>", within_host(ctl_file_read_link(psprintf("/proc/self/fd/%d", fd))));
 	return 0;
+}
+
+int
+rename(const char *from, const char *to)
+{
+	if (is_tracing)
+		printf("<rename %s to %s>", within_host(from), within_host(to));
+	return renameat(AT_FDCWD, from, AT_FDCWD, to);
+}
+
+int
+unlink(const char *path)
+{
+	int			result = unlinkat(AT_FDCWD, path, 0);
+
+	if (is_tracing && result == 0)
+		printf("<remove %s>", within_host(path));
+	return result;
+}
+
+int
+rmdir(const char *path)
+{
+	int			result = unlinkat(AT_FDCWD, path, AT_REMOVEDIR);
+
+	if (is_tracing && result == 0)
+		printf("<remove %s>", within_host(path));
+	return result;
 }
 
 void
@@ -384,9 +454,11 @@ ctl_clock_now_us(void)
 	return now_us;
 }
 
+/* A pause is an event that is not printed. */
 void
 ctl_steps_pause(void)
 {
+	take_steps_at("pause");
 	pg_usleep(1000000);
 }
 
@@ -403,17 +475,17 @@ mount_point_is(const char *path)
 	return false;
 }
 
-/* The host is called "h1". */
+/* The host is called "h1".  Another name may lead to its loopback address. */
 bool
 ctl_address_is_local(const char *host)
 {
-	return strcmp(host, "h1") == 0;
+	return strcmp(host, "h1") == 0 || strcmp(host, fact("loopback", "")) == 0;
 }
 
 bool
 ctl_address_is_of_interface(const char *host)
 {
-	return ctl_address_is_local(host);
+	return strcmp(host, "h1") == 0;
 }
 
 bool
@@ -425,7 +497,7 @@ ctl_address_is_same(const char *one, const char *other)
 int
 ctl_address_bind(const char *host, int port, bool is_udp)
 {
-	return open("/dev/null", O_RDONLY);
+	return open("/dev/null", O_RDWR);
 }
 
 /* ----------
@@ -438,7 +510,8 @@ ctl_local_find(const CtlLocalOptions *options)
 {
 	CtlLocal   *local = pg_malloc0(sizeof(CtlLocal));
 
-	local->data_directory = local->config_directory = on_host("data");
+	local->data_directory = on_host("data");
+	local->config_directory = on_host(fact("configuration directory", "data"));
 	local->node_directory = on_host(fact("node directory", "node"));
 	if (ctl_file_exists(ctl_local_node_file(local, NODE_SECRET_FILE)))
 		local->configured_node_directory = local->node_directory;
@@ -562,19 +635,13 @@ ctl_superuser_connect(const CtlLocal *local)
 char *
 ctl_answer_error(const PGconn *connection)
 {
-	return pg_strdup("The server has refused.");
+	return pg_strdup(fact("error", "The server has refused."));
 }
 
 int64
 ctl_answer_limit_us(const PGconn *connection)
 {
 	return 1000000;
-}
-
-PGresult *
-ctl_sql_command(PGconn *connection, const char *command)
-{
-	return NULL;
 }
 
 ConnStatusType
@@ -629,6 +696,11 @@ answer(PGconn *connection, const char *statement, va_list parameters)
 		text = psprintf("%s <%s>", text, parameter);
 	if (strstr(statement, "_node(") || after(statement, "DROP"))
 		event(text);
+	for (int i = 0; i < step_count; i++)
+	{
+		if (steps[i][0] == '&' && fnmatch(psprintf("*%s*", strchr(steps[i], '=') + 1), text, 0) == 0)
+			event(pnstrdup(steps[i] + 1, strcspn(steps[i] + 1, "=")));
+	}
 	for (int i = step_count - 1; i >= 0; i--)
 	{
 		const char *arrow = steps[i][0] == '?' ? strstr(steps[i], " =>") : NULL;
@@ -663,6 +735,15 @@ ctl_sql(PGconn *connection, const char *statement,...)
 	if (!rows)
 		pg_fatal("the statement has failed");
 	return rows;
+}
+
+PGresult *
+ctl_sql_command(PGconn *connection, const char *command)
+{
+	PGresult   *rows = ctl_sql_try(connection, command, NULL);
+
+	return !rows ? PQmakeEmptyPGresult(NULL, PGRES_FATAL_ERROR) :
+		after(command, "START_REPLICATION") ? PQmakeEmptyPGresult(NULL, PGRES_COPY_BOTH) : rows;
 }
 
 Verdict

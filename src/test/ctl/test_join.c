@@ -10,6 +10,8 @@
  */
 #include "postgres_fe.h"
 
+#include "bin/setup/lost_node.h"
+#include "bin/setup/new_data.h"
 #include "cluster_fixture.h"
 
 #define OWN_DATA		"done: *with its own data"
@@ -227,6 +229,7 @@ test_member_that_is_replaced(void **state)
 		{OWN_DATA, {LOST("lost", "far"), NODE(2, IS_DOWN)}},
 		{"refused: *node of another cluster", {RUNNING, "?own*leader_id, node_count => leader_id=0,node_count=3"}},
 		{OWN_DATA, {RUNNING, "?own*leader_id, node_count => leader_id=,node_count=3"}},
+		{"refused: *Patroni still manages", {RUNNING, "?'^Patroni => row="}},
 		{"refused: *lost the connection", {"primary is lost"}},
 		{"refused: *in use by a server", {"#data/pg_leader/" STATE_LOCK_NAME}},
 		{"refused: *another pg_leaderctl", {"#node/"}},
@@ -395,6 +398,182 @@ test_interrupted_replacement(void **state)
 	RUN_CASES(ctl_commands_join, standby, interrupted, cases);
 }
 
+#define MEMBER(id, name, host) \
+	"a=0,b=0,c=off,d=test,id=" #id ",host=" host ",udp_port=5433,port=5432,cluster=7,name=" name
+#define MEMBERS			"?AS one LEFT JOIN => "
+#define OTHER_PORT		"?SELECT address FROM => address=any:6433"
+#define LOST_BY(what)	"refused: *node 2*is down, and has the " what
+
+int
+gethostname(char *name, size_t length)
+{
+	strlcpy(name, "db.example", length);
+	return 0;
+}
+
+bool
+ctl_address_is_reached(const char *host)
+{
+	return holds("others reach it");
+}
+
+static bool
+is_running(int node_id, const void *about)
+{
+	return holds(psprintf("node %d runs", node_id));
+}
+
+static CtlExit
+look_for_lost_node(Ctl *ctl)
+{
+	CtlSetup	setup = {.options = ctl->local,.udp_port = 5433,.node_id = ctl->local->replaced_id};
+
+	setup.host = fact("own host", "h1");
+	ctl_lost_node_check(&setup, TO_PRIMARY, is_running, NULL);
+	return CTL_YES;
+}
+
+/* The host is called "db.example", and joins at "h1". */
+static void
+test_rebuilt_host_does_not_join_twice(void **state)
+{
+	static const char *const cluster[] = {"?SELECT address FROM => address=any:5433", NULL};
+	static const Case cases[] = {
+		{"done: ", {MEMBERS MEMBER(2, "far", "far")}},
+		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h1"), "--name=b"}},
+		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h1"), "--replace=3"}},
+		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h1"), "--name=b", "own host=h3"}},
+		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "h3"), "--name=b", "own host=h3"}},
+		{LOST_BY("address"), {MEMBERS MEMBER(2, "a", "db"), "--name=b", "loopback=db"}},
+		{"done: ", {MEMBERS MEMBER(2, "a", "db"), "--name=b", "loopback=db", "others reach it"}},
+		{"done: ", {MEMBERS MEMBER(2, "a", "db"), "--name=b"}},
+		{"done: ", {MEMBERS MEMBER(2, "a", "localhost"), "loopback=localhost"}},
+		{"done: ", {MEMBERS MEMBER(2, "a", "h1"), "--replace=2"}},
+		{"done: ", {MEMBERS MEMBER(2, "a", "h1"), "node 2 runs"}},
+
+		/* The member may be another server. */
+		{LOST_BY("address") "*--name", {MEMBERS MEMBER(2, "a", "h1"), OTHER_PORT}},
+		{"done: ", {MEMBERS MEMBER(2, "a", "h1"), OTHER_PORT, "--name=b"}},
+		{LOST_BY("name"), {MEMBERS MEMBER(2, "DB", "far")}},
+		{LOST_BY("name"), {MEMBERS MEMBER(2, "h1", "far")}},
+		{LOST_BY("name"), {MEMBERS MEMBER(2, "a", "db.elsewhere")}},
+		{"done: ", {MEMBERS MEMBER(2, "db", "far"), "--replace=3"}},
+		{LOST_BY("name"), {MEMBERS MEMBER(2, "a", "far"), "--name=A"}},
+		{"done: ", {MEMBERS MEMBER(2, "a", "far"), "--name=a", "node 2 runs"}},
+		{"done: ", {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a", "db.elsewhere"), "node 3 runs"}},
+		{"done: ", {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-3", "near"), "node 3 runs"}},
+		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-4", "near"), "node 3 runs"}},
+		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "a-3", "near"), "node 3 runs"}},
+		{LOST_BY("name"), {MEMBERS MEMBER(2, "db", "far") "|" MEMBER(3, "db-3", "near")}}
+	};
+
+	RUN_CASES(look_for_lost_node, cluster, NULL, cases);
+}
+
+#define WORK			"data/pg_leader.copy"
+#define OWN_WAL			"-data/pg_wal", "+wal/000000010000000000000001", "@data/pg_wal=wal"
+
+/* After a crash between any two steps, the next run has to find out what has been done. */
+static void
+test_order_of_a_replacement(void **state)
+{
+	static const char *const traced[] = {"--replace-data", "trace", NULL};
+	static const Case cases[] = {
+		{"done: *to data.replacing>*<sync .><rename data to data.old.*><sync .>*<clone"},
+		{"done: *<rename data to *<rename wal/0* to wal.old*><sync wal><rename data.old*/pg_wal>*<clone", {OWN_WAL}},
+		{"done: *to " WORK "/tablespaces>*<sync " WORK ">cloning*<clone", {OWN_WAL}},
+		{"done: *<end of clone*<sync .>*/unfinished to " WORK "/complete><sync " WORK ">", {OWN_WAL}},
+		{"done: *unfinished/standby.signal>*unfinished/" JOIN_VERIFIED_FILE ">*/unfinished to " WORK "/complete>"},
+		{"done: *<remove data.replacing>*to data/PG_VERSION><sync data>", {"~to data/PG_VERSION>*/complete/"}},
+		{"done: *<start", {OWN_WAL, "~<remove " WORK "/complete>*<remove " WORK "/tablespaces>"}},
+		{"done: *<remove " WORK "/tablespaces><sync " WORK ">*<remove " WORK ">", {OWN_WAL}},
+		{"done: *to data/PG_VERSION>*<hold*<start"},
+		{"done: *to node/" JOINING_FILE ">*_add_node(*<rename data to *<start*<remove node/" JOINING_FILE ">"},
+		{
+			"refused: *<rename wal.old*/0* to wal/0*<rename data.old* to data>*<remove data.replacing>",
+			{OWN_WAL, "clone fails"}
+		}
+	};
+	static const Case of_member[] = {
+		{
+			"done: *<sync " WORK "/unfinished/own><sync " WORK "/unfinished>*/unfinished to " WORK "/complete>",
+			{"+data/own/notes", "=data/own/notes", "=data.old.*/own/notes"}
+		}
+	};
+
+	RUN_CASES(ctl_commands_join, standby, traced, cases);
+	RUN_CASES(ctl_commands_join, member, traced, of_member);
+}
+
+/* A failed clone is removed from its directories, so these have to be empty before it. */
+static void
+test_places_of_a_clone(void **state)
+{
+	static const Case cases[] = {
+		{"done: ", {"--waldir=wal", "=wal/000000030000000000000009"}},
+		{"refused: *WAL directory*is not empty", {"--waldir=wal", "+wal/000000010000000000000001"}},
+		{"refused: *is within the data directory", {"--waldir=data/wal"}},
+		{
+			"failed: *is not empty",
+			{"--waldir=wal", "at hold: +wal/000000010000000000000001", "=wal/000000010000000000000001", "~<clone"}
+		},
+		{"refused: *could not clone", {"--waldir=wal", "+wal/", "clone fails"}},
+		{"refused: *cannot take effect without a clone", {"--waldir=wal", "no --replace-data"}},
+
+		/* These files of the source would make the clone pose as that server. */
+		{"done: ", {"at end of clone: +" WORK "/unfinished/pg_leader/state", "!data/pg_leader/state"}},
+		{"done: ", {"at end of clone: +" WORK "/unfinished/" INNER_NODE_DIRECTORY "/", "!data/" INNER_NODE_DIRECTORY}},
+		{"done: ", {"at end of clone: +" WORK "/unfinished/postgresql.auto.conf=a=1", "=data/postgresql.auto.conf="}},
+		{"done: ", {"=data/standby.signal"}}
+	};
+
+	RUN_CASES(ctl_commands_join, standby, replacing, cases);
+}
+
+static CtlExit
+resume(Ctl *ctl)
+{
+	const CtlLocal *local = ctl_local_find(ctl->local);
+
+	write_bytes(WORK "/tablespaces", on_host("wal"), strlen(on_host("wal")), O_TRUNC);
+	ctl_new_data_resume(local);
+	if (holds("end"))
+		ctl_new_data_end(local);
+	return CTL_YES;
+}
+
+/* An interrupted run has recorded that its clone fills the directory "wal". */
+static void
+test_only_an_unfinished_clone_is_removed(void **state)
+{
+	static const char *const interrupted[] = {"+" WORK "/unfinished/PG_VERSION", "+wal/000000010000000000000001", NULL};
+	static const Case cases[] = {
+		{"done: ", {"+wal/notes", "+data/standby.signal", "!wal/0*", "=wal/notes", "!data/*"}},
+		{"done: ", {"+data/PG_VERSION", "+data/standby.signal", "=wal/0*", "=data/standby.signal", "=" WORK}},
+		{"done: ", {FRESH, "=wal/0*", "=" WORK}},
+		{"done: ", {FRESH "PG_VERSION", FRESH "base/1", "=wal/0*", "=data/PG_VERSION", "=data/base/1"}},
+		{"done: ", {FRESH, "end", "=wal/0*", "!" WORK}},
+		{"done: ", {"+data/PG_VERSION", "end", "=" WORK "/unfinished"}}
+	};
+
+	RUN_CASES(resume, interrupted, NULL, cases);
+}
+
+static void
+test_only_the_former_slot_is_dropped(void **state)
+{
+	static const char *const with_slot[] = {
+		"%primary_slot_name = 'own'", "&drop=primary: *drop_repl*slot_name = $1 AND slot_type = 'physical'*<own>", NULL
+	};
+	static const Case cases[] = {
+		{"done: *<start*<drop", {"!node/former_slot"}},
+		{"refused: *could not start", {"start fails", "~<drop"}},
+		{"done: ", {"--replace-data", "~<drop"}}
+	};
+
+	RUN_CASES(ctl_commands_join, standby, with_slot, cases);
+}
+
 int
 main(void)
 {
@@ -412,6 +591,11 @@ main(void)
 		TEST(test_volumes_of_another_server_stay),
 		TEST(test_join_of_run),
 		TEST(test_interrupted_replacement),
+		TEST(test_rebuilt_host_does_not_join_twice),
+		TEST(test_order_of_a_replacement),
+		TEST(test_places_of_a_clone),
+		TEST(test_only_an_unfinished_clone_is_removed),
+		TEST(test_only_the_former_slot_is_dropped),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -16,6 +16,7 @@
 	"?own: SELECT server_state => server_state=" state ",node_role=" role ",leader_id=" leader ",lsn=,note="
 #define ONE_VOTER	"?WHERE wanted_role <> 'replica' => node_id=1"
 #define VOTERS		"?WHERE wanted_role <> 'replica' => node_id=0|node_id=1"
+#define LEFT_FILE	"+data/pg_leader.conf=pg_leaderctl.leaving = 'standby'"
 #define COPY_OF_SLOT "+data/pg_replslot/copy/" SLOT_MARK_FILE "=" SLOT_COPY_MARK
 
 static const char *const node[] = {
@@ -48,6 +49,14 @@ test_server_has_to_be_a_node(void **state)
 		{
 			"done: *nothing to do",
 			{"+data/postgresql.conf", "-data/" TIMELINE_FILE, "+data/pg_leader.conf", "=data/pg_leader.conf"}
+		},
+		{
+			"done: *nothing to do",
+			{"+data/postgresql.conf", "-data/" TIMELINE_FILE, LEFT_FILE, "!data/pg_leader.conf"}
+		},
+		{
+			"done: *nothing to do",
+			{"+data/postgresql.conf", "-data/" TIMELINE_FILE, LEFT_FILE, "--dry-run", "=data/pg_leader.conf"}
 		},
 		{"refused: *archive may lack", {"+data/" HELD_IN_DATA "/000000010000000000000001"}}
 	};
@@ -148,6 +157,107 @@ test_witness(void **state)
 }
 
 int
+PQgetCopyData(PGconn *conn, char **buffer, int async)
+{
+	return (int) strtol(fact("streamed bytes", "1"), NULL, 10);
+}
+
+bool
+ctl_answer_await(PGconn *connection)
+{
+	take_steps_at("wait");
+	return true;
+}
+
+PGresult *
+ctl_answer_take(PGconn *connection)
+{
+	return PQmakeEmptyPGresult(NULL, holds("timeline ends") ? PGRES_TUPLES_OK : PGRES_FATAL_ERROR);
+}
+
+#define BEHIND(state, lsn) \
+	"?own: SELECT server_state => server_state=" state ",node_role=voter,leader_id=0,timeline=2,lsn=" lsn ",note="
+
+/* Without pg_leader, a standby is neither rewound nor given missing WAL. */
+static void
+test_standby_has_to_be_able_to_stream(void **state)
+{
+	static const char *const standby[] = {
+		BEHIND("recovering", "1/0"), ONE_VOTER, "&stream=primary: START_REPLICATION 0/FFFFFFFF TIMELINE 2", NULL
+	};
+	static const Case cases[] = {
+		{"done: *<stream>*plain standby"},
+		{"refused: *could not stream*reinit", {"?START_REPLICATION => error"}},
+		{"refused: *could not stream*reinit", {"?START_REPLICATION => error", "--yes", "plain primary"}},
+		{"refused: *could not stream", {"streamed bytes=-1"}},
+		{"refused: *could not stream", {"streamed bytes=0", "at wait: streamed bytes=-1"}},
+		{"done: *plain standby", {"streamed bytes=-1", "timeline ends"}},
+		{"refused: *could not get an answer", {"streamed bytes=-2", "at stream: primary is lost"}},
+		{"done: *plain standby", {BEHIND("streaming", "1/0"), "~<stream"}},
+		{"refused: *no other primary was found", {BEHIND("recovering", "")}},
+		{"refused: *no other primary was found", {"own is lost"}},
+		{"failed: *has left the cluster, but does not stream", {"?pg_stat_wal_receiver => replayed=0/1,is_streaming=f"}}
+	};
+
+	RUN_CASES(ctl_commands_leave, node, standby, cases);
+}
+
+#define NO_DEMOTION	"?_node(*'replica'::text => error"
+#define COPIES(count, version) \
+	"?SELECT [*] FROM pg_leader_status => node_id=0,min_copies=" count ",membership_version=" version
+
+/* The server is a standby, and the primary is node 0. */
+static void
+test_failover_ends_before_the_server_leaves(void **state)
+{
+	static const char *const standby[] = {
+		STATUS("streaming", "voter", "0"), VOTERS, "--yes", "?SELECT WHERE NOT pg_is_in_recovery => row=",
+		"?has_function_privilege => row=", "&demote=SELECT*_node(*'replica'::text",
+		"&store=SELECT pg_leader_store_membership", "&one copy=alter_cluster(NULL::boolean, 1)",
+		"&two copies=alter_cluster*<2>", NULL
+	};
+	static const Case cases[] = {
+		{"done: *<trial>*<demote>*<hold>*plain standby", {"at demote: " ONE_VOTER, "~<store", "~<one copy"}},
+		{"done: *<store>*<one copy>*<demote>", {"at demote: " ONE_VOTER, COPIES("2", "0")}},
+		{"done: *would end failover", {"--dry-run", "~<demote"}},
+		{"done: *plain standby", {"plain primary", "~<demote"}},
+		{"refused: *could not get an answer", {"?SELECT WHERE NOT pg_is_in_recovery =>", "~<demote"}},
+		{"refused: *could not get an answer", {"?SELECT node_id, reachable => error"}},
+		{"refused: *changed the membership meanwhile*<2> <voter>*<two copies>", {COPIES("2", "1"), "~<hold"}},
+		{"refused: *could not make the other nodes replicas", {NO_DEMOTION, "~<hold"}},
+		{"refused: *could not make", {COPIES("2", "1"), "?alter_cluster(NULL::boolean, 1) => error", "~<demote"}},
+		{"refused: *could not start*roles back", {"at demote: " ONE_VOTER, "start fails"}},
+
+		/* The command on the primary's host has been faster. */
+		{"done: *plain standby", {NO_DEMOTION, "at demote: plain primary"}},
+		{
+			"refused: *could not make",
+			{NO_DEMOTION, "at demote: plain primary", "at demote: timeline of the primary=4"}
+		},
+		{"done: ", {NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=0"}},
+		{
+			"refused: *could not make",
+			{NO_DEMOTION, "at demote: ?own: *wanted_role <> 'replica' => node_id=2"}
+		}
+	};
+
+	RUN_CASES(ctl_commands_leave, node, standby, cases);
+}
+
+static void
+test_order_of_the_changes(void **state)
+{
+	static const char *const standby[] = {STATUS("streaming", "voter", "0"), ONE_VOTER, "trace", NULL};
+	static const Case cases[] = {
+		{"done: *<hold>*<start*<remove node/state/state>*<remove data/" TIMELINE_FILE ">*<remove node/secret>"},
+		{"done: *to data/standby.signal>*.conf>*<start", {"at hold: -data/standby.signal", "~.conf>*standby.signal>"}},
+		{"done: *<rename data/pg_replslot/copy to data/pg_replslot/copy.tmp>*<start", {COPY_OF_SLOT}}
+	};
+
+	RUN_CASES(ctl_commands_leave, node, standby, cases);
+}
+
+int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -156,6 +266,9 @@ main(void)
 		TEST(test_standby),
 		TEST(test_repeated_run),
 		TEST(test_witness),
+		TEST(test_standby_has_to_be_able_to_stream),
+		TEST(test_failover_ends_before_the_server_leaves),
+		TEST(test_order_of_the_changes),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -199,6 +199,8 @@ test_replay(void **state)
 		{"done: *node_id=-1*action=promote*standby=off*replication_workers=0*cleanup_command=\n*mode=off*private"},
 		{"done: *workers=9*replication_workers=0", {"--set=max_logical_replication_workers=9"}},
 		{"done: *archive_mode=on", {ARCHIVES}},
+		{"done: <sync*to " RECORD ">*<hold*<remove data/standby.signal>*<start", {"trace"}},
+		{"done: *<hold*<hold*<remove data/" TIMELINE_FILE "><sync data>*to " RECORD ">", {"trace"}},
 		{"done: ", {"-data/recovery.signal", STATE "in archive recovery", "=data/recovery.signal"}},
 		{"done: ", {"-data/recovery.signal", STATE "shut down in recovery", "=data/recovery.signal"}},
 		{"done: ", {"-data/recovery.signal", STATE "in crash recovery", "!data/recovery.signal"}},

@@ -229,6 +229,234 @@ test_only_stale_lock_files_are_removed(void **state)
 	RUN_CASES(clear_locks, node, NULL, cases);
 }
 
+/* ----------
+ * The whole command
+ * ----------
+ */
+
+#define SECRET			"0123456789abcdef0123456789abcdef"
+#define SERVES			"done: *<serve"
+
+/* Sets the variables of the environment from the facts of the same names. */
+static void
+set_environment(void)
+{
+	static const char *const names[] = {
+		"PG_LEADER_NODES", "PG_LEADER_ADDRESS", "PGPORT", "PGDATA", "POSTGRES_PASSWORD", "POSTGRES_PASSWORD_FILE",
+		"POSTGRES_USER", "POSTGRES_USER_FILE", "POSTGRES_DB_FILE", "POSTGRES_INITDB_ARGS_FILE",
+		"POSTGRES_INITDB_WALDIR", "POSTGRES_HOST_AUTH_METHOD", "POSTGRES_HOST_AUTH_METHOD_FILE"
+	};
+
+	for (int i = 0; i < lengthof(names); i++)
+		assert_int_equal(holds(names[i]) ? setenv(names[i], fact(names[i], NULL), 1) : unsetenv(names[i]), 0);
+	setenv("PG_LEADER_SECRET_FILE", on_host("secret"), 1);
+}
+
+static CtlExit
+run_command(Ctl *ctl)
+{
+	set_environment();
+	return ctl_commands_run(ctl);
+}
+
+CtlJoinFile *
+ctl_node_secrets_read(const CtlLocal *local)
+{
+	CtlJoinFile *file = pg_malloc0(sizeof(CtlJoinFile));
+
+	file->secret = fact("secret of the volume", SECRET);
+	file->secret_length = strlen(file->secret);
+	simple_string_list_append(&file->servers, fact("owner of the volume", "h1:5432"));
+	return file;
+}
+
+void
+ctl_run_options_announce(const Run *run)
+{
+}
+
+void
+ctl_run_options_apply(Run *run)
+{
+	event("options");
+}
+
+void
+ctl_run_process_begin(Run *run)
+{
+}
+
+void
+ctl_run_process_serve(Run *run)
+{
+	event(getenv("POSTGRES_PASSWORD") ? "serve with the password" : "serve");
+	exit(CTL_YES);
+}
+
+PGPing
+PQping(const char *conninfo)
+{
+	return strstr(conninfo, "host=h2 ") ? (PGPing) strtol(fact("ping", "2"), NULL, 10) : PQPING_OK;
+}
+
+/* The other node answers as the fact "answer" says, or else agrees.  The command ends after three roll calls. */
+int
+ctl_run_process_work(Run *run, void (*work) (Run *run))
+{
+	static int	roll_calls = 0;
+	pid_t		child;
+	int			status;
+
+	if (work == look_around)
+	{
+		if (++roll_calls == 4)
+			pg_fatal("still waiting");
+		event("roll call");
+		run->nodes[1].token = pg_strdup("token");
+		run->nodes[1].role = pg_strdup("voter");
+		run->nodes[run->self == run->nodes].answer = holds("answer") ?
+			(RunAnswer) strtol(fact("answer", NULL), NULL, 10) : run->has_draft ? ANSWER_PLEDGED : ANSWER_EMPTY;
+	}
+	fflush(NULL);
+	if ((child = fork()) == 0)
+	{
+		work(run);
+		exit(EXIT_SUCCESS);
+	}
+	assert_int_equal(waitpid(child, &status, 0), child);
+	assert_true(WIFEXITED(status));
+	return WEXITSTATUS(status);
+}
+
+/* Plays initdb. */
+bool
+ctl_program_run(const char *const *arguments, int flags, char **output)
+{
+	const char *name = strcmp(arguments[1], "--sync-only") == 0 ? "sync" : "initdb";
+
+	*output = pg_strdup("");
+	event(name);
+	if (strcmp(name, "initdb") == 0)
+	{
+		take_step("+" DRAFT "/data/PG_VERSION");
+		take_step("+" DRAFT "/data/pg_hba.conf");
+	}
+	return !holds(psprintf("%s fails", name));
+}
+
+void
+ctl_scripts_run(const CtlLocal *local, const char *scratch_file)
+{
+	event(local->is_private ? "scripts" : "scripts in public");
+}
+
+void
+ctl_commands_init_privately(const Ctl *ctl, const CtlJoinFile *secrets)
+{
+	event("init");
+}
+
+void
+ctl_commands_join_without_start(const Ctl *ctl, CtlJoinFile *file, void (*found) (void *), void *argument)
+{
+	event(ctl_file_exists(on_host("data/PG_VERSION")) ? "join with data" : "join");
+	if (holds("login works"))
+		found(argument);
+	if (holds("join fails"))
+		exit(CTL_NO);
+}
+
+static const char *const container[] = {
+	"PG_LEADER_NODES=h1:5432,h2:5432", "PG_LEADER_ADDRESS=h1", "POSTGRES_PASSWORD=word", "+secret=" SECRET,
+	"+node/" RUN_LOCK_FILE, NULL
+};
+
+static void
+test_environment(void **state)
+{
+	static const char *const member[] = {A_NODE, "+node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER, NULL};
+	static const Case cases[] = {
+		{"done: <options>\n<serve>"},
+		{SERVES, {"PG_LEADER_NODES=H2, H1", "PGPORT=5432"}},
+		{"refused: *at least two", {"PG_LEADER_NODES=h1:5432"}},
+		{"refused: *at least two", {"no PG_LEADER_NODES"}},
+		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,h2:5432,H2:5432"}},
+		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,h2:0"}},
+		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,h2:65535"}},
+		{"refused: *invalid or repeated", {"PG_LEADER_NODES=h1:5432,h/2:5432"}},
+		{"refused: *has no entry", {"PG_LEADER_ADDRESS=h3"}},
+		{"refused: *has no entry", {"PG_LEADER_NODES=h10:5432,h2:5432"}},
+		{SERVES, {"PG_LEADER_NODES=h1.a:5432,h10:5432", "owner of the volume=h1.a:5432"}},
+		{"refused: *more than one entry", {"PG_LEADER_NODES=h1:5432,h1:6432"}},
+		{SERVES, {"PG_LEADER_NODES=h1:5432,h1:6432", "PG_LEADER_ADDRESS=h1:5432"}},
+		{"refused: *must be a voter", {"--role=witness"}},
+		{SERVES, {"--role=witness", "PG_LEADER_NODES=h2:5432,h1:5432"}},
+		{"refused: *cannot choose a port", {"--set=port=6432"}},
+		{"refused: *cannot choose a port", {"--set=pg_leader.port=6433"}},
+		{"refused: *line break", {"--set=work_mem=1\nport=1"}},
+		{"refused: *must name a file", {"-secret"}},
+		{"refused: *neither one line", {"+secret=short"}},
+
+		/* The volume has to be this node's, and nobody else may use it. */
+		{"refused: *the volume is that of h2:5432", {"owner of the volume=h2:5432"}},
+		{"refused: *the volume is that of h1:6432", {"owner of the volume=h1:6432"}},
+		{"done: *keeps its secret*<serve>", {"secret of the volume=other"}},
+		{"refused: *another pg_leaderctl", {"#node/" RUN_LOCK_FILE, "+" PID_FILE "=78", "=" PID_FILE}},
+		{"refused: *already runs", {"+" PID_FILE "=77"}},
+		{"refused: *needs the configuration in the data directory", {"configuration directory=etc"}},
+		{SERVES, {"+" PID_FILE "=78", "!" PID_FILE}},
+		{SERVES, {"-node/" RUN_PLEDGE_FILE, "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}}
+	};
+
+	RUN_CASES(run_command, member, container, cases);
+}
+
+static void
+test_creation(void **state)
+{
+	static const char *const empty[] = {"+data/", NULL};
+	const char *const has_data = psprintf("at roll call: at roll call: answer=%d", ANSWER_HAS_DATA);
+	const char *const runs = psprintf("ping=%d", PQPING_OK);
+	const Case	cases[] = {
+		{
+			"done: <roll call>*<initdb*<start*<scripts after*<stop*<sync*<init *<stop*<roll call*been created*<serve",
+			{"!" DRAFT, "=data/PG_VERSION", "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}
+		},
+		{"refused: *does not answer*still waiting", {psprintf("answer=%d", ANSWER_NONE)}},
+		{"refused: *this node has files*still waiting", {"+data/notes"}},
+		{"refused: *waiting for h2:5432 to create", {"PG_LEADER_NODES=h2:5432,h1:5432"}},
+		{"failed: *<init *still waiting", {has_data, "=" DRAFT, "=node/" RUN_PLEDGE_FILE}},
+		{"refused: *initdb failed*no cluster was created", {"initdb fails"}},
+		{"refused: *could not sync*no cluster was created", {"sync fails"}},
+
+		/* An earlier start was interrupted. */
+		{"done: removing the unfinished*been created", {"+" DRAFT "/", "+data/base/1", "!data/base"}},
+		{"done: *<remove data/base>*<remove " DRAFT ">*<roll call", {"+" DRAFT "/", "+data/base/1", "trace"}},
+		{"done: *<remove data/zone>*<remove " DRAFT ">*<roll call", {"+" DRAFT "/", "+data/zone", "trace"}},
+		{"failed: *still waiting", {"+node/" RUN_PLEDGE_FILE "=h1:5432/1", has_data, "=node/run.pledge=h1:5432/1"}},
+		{"refused: *knows that a cluster*still waiting", {"+node/" RUN_PLEDGE_FILE "=h2:5432/1"}},
+
+		/* A server runs on the other node. */
+		{"done: *<join>*<serve", {runs, "~<initdb"}},
+		{"done: *<join>*<serve", {psprintf("ping=%d", PQPING_REJECT), "~<initdb"}},
+		{"done: *<init *removing the unfinished*<join>", {psprintf("at roll call: at roll call: %s", runs)}},
+		{"refused: *could not join", {runs, "join fails"}},
+		{"failed: *could not join", {runs, "join fails", "login works", "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}},
+
+		/* The variables matter only for a new database. */
+		{"refused: *needs a password", {"no POSTGRES_PASSWORD"}},
+		{SERVES, {"no POSTGRES_PASSWORD", runs}},
+		{"done: *anyone who reaches*<serve", {"no POSTGRES_PASSWORD", "POSTGRES_HOST_AUTH_METHOD=trust"}},
+		{"refused: *cannot both be set", {"POSTGRES_PASSWORD_FILE=/dev/null"}},
+		{"refused: *could not read file", {"POSTGRES_USER_FILE=/nonexistent"}},
+		{"refused: *must be one line", {"POSTGRES_PASSWORD=a\nb"}},
+		{"refused: *role of the nodes", {"POSTGRES_USER=" NODE_ROLE}},
+		{"refused: *is not supported", {"POSTGRES_INITDB_WALDIR=/wal"}}
+	};
+
+	RUN_CASES(run_command, empty, container, cases);
+}
+
 int
 main(void)
 {
@@ -238,6 +466,8 @@ main(void)
 		TEST(test_only_a_whole_node_is_started),
 		TEST(test_only_a_draft_is_discarded),
 		TEST(test_only_stale_lock_files_are_removed),
+		TEST(test_environment),
+		TEST(test_creation),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -1,0 +1,362 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_init.c
+ *		Unit tests of when "pg_leaderctl init" makes a new cluster, with and without --force.
+ *
+ * If this broke, there could be two primaries, or a new cluster would lack commits that a running node has.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/server/access.h"
+#include "bin/server/node_secrets.h"
+#include "bin/setup/force.h"
+#include "cluster_fixture.h"
+#include "common/refusal.h"
+
+#define UNREACHED(host)	"refused: *server " host ":5432 runs, but this node cannot reach it"
+
+/* The server is node 1.  It hears node 2, but not node 0. */
+#define BESIDE_OTHERS \
+	"%port = 5432", "?node_id, timeline, lsn FROM => node_id=1,timeline=3,lsn=0/1", \
+	"?host, reachable FROM => node_id=0,host=h0,reachable=f|node_id=2,host=h2,reachable=t", \
+	"?WHERE reachable AND NOT is_self UNION ALL => node_id=2,host=h2|node_id=1,host=", \
+	"?h0: *node_id >= 0 => node_id=0", "?h2: *node_id >= 0 => node_id=2"
+
+static const char *const node[] = {A_NODE, RUNNING, BESIDE_OTHERS, NULL};
+
+/* A server is down unless a fact with the name of its host says "running", "starting" or "refusing". */
+PGPing
+PQpingParams(const char *const *keywords, const char *const *values, int expand_dbname)
+{
+	const char *server = fact(values[0], "down");
+
+	return strcmp(server, "down") == 0 ? PQPING_NO_RESPONSE :
+		strcmp(server, "starting") == 0 ? PQPING_REJECT : PQPING_OK;
+}
+
+PGconn *
+ctl_sql_connect(const char *host, int port, const char *database, const char *user,
+				const char *password, const char *tls, char **error)
+{
+	*error = pg_strdup("The login has failed.");
+	return strcmp(fact(host, ""), "running") == 0 ? (PGconn *) pg_strdup(host) : NULL;
+}
+
+const char *
+ctl_sql_error_field(int field)
+{
+	return fact("constraint", "");
+}
+
+CtlJoinFile *
+ctl_node_secrets_read(const CtlLocal *local)
+{
+	CtlJoinFile *file = ctl_join_file_read(NULL);
+
+	file->tls = "";
+	if (holds("listed"))
+		simple_string_list_append(&file->servers, fact("listed", NULL));
+	if (holds("no password"))
+		file->password = NULL;
+	return file;
+}
+
+static CtlSetup *
+begin(Ctl *ctl)
+{
+	CtlSetup   *setup = ctl_setup_begin(ctl);
+
+	setup->file = ctl_node_secrets_read(setup->local);
+	setup->node_id = 1;
+	setup->host = fact("own host", "h1");
+	setup->pg_port = 5432;
+	return setup;
+}
+
+static CtlExit
+check(Ctl *ctl)
+{
+	ctl_force_fail_if(ctl_force_check(begin(ctl), TO_OWN));
+	return CTL_YES;
+}
+
+static void
+test_force_needs_all_running_servers_in_reach(void **state)
+{
+	static const Case cases[] = {
+		{"done: *node 0 at h0 is silent*node 2 at h2 runs*join again"},
+		{"done: *node 2 at h2 runs*will follow", {"?code = 'nodes_restored' => row="}},
+		{"refused: *the server refuses", {"?pg_leader_init(NULL => error"}},
+		{"refused: *has a leader*needs no force", {"?pg_leader_init(NULL => error", "constraint=" REFUSAL_HAS_LEADER}},
+		{"refused: *older version", {"?pg_leader_init(NULL => error", "error=address must not be null"}},
+		{"refused: *has a leader", {"&peers=host, reachable FROM", "at peers: ?SELECT is_leader => is_leader=t"}},
+		{UNREACHED("h0"), {"h0=running"}},
+		{UNREACHED("h0"), {"h0=running", "--yes"}},
+		{UNREACHED("h0"), {"h0=starting"}},
+		{UNREACHED("h0"), {"h0=refusing"}},
+		{"done: ", {"h0=running", "?h0: *node_id >= 0 =>"}},
+		{"done: ", {"listed=h2:5432", "h2=running"}},
+		{"done: ", {"listed=h2:5432", "h2=starting"}},
+		{"done: ", {"listed=h2:5432", "h2=refusing"}},
+		{"done: ", {"listed=h3:5432"}},
+		{UNREACHED("h3"), {"listed=h3:5432", "h3=running", "?h3: *node_id >= 0 => node_id=3"}},
+
+		/* The join file names this server too, possibly by another address. */
+		{"done: ", {"listed=h1:5432", "h1=starting"}},
+		{"done: ", {"listed=h3:5432", "h3=running", "?h3: *node_id >= 0 => node_id=1"}},
+		{"done: ", {"listed=h1:5432", "h1=refusing", "own host=h3"}},
+		{"refused: *server h1:6432 runs", {"listed=h1:6432", "h1=refusing"}}
+	};
+
+	RUN_CASES(check, node, NULL, cases);
+}
+
+/* ----------
+ * Nodes that were restored
+ * ----------
+ */
+
+#define RESTORED(newest, rest) \
+	"?AS needs_force => needs_force=t,has_leader=f,is_forcing=f,is_unadmitted=f,cluster_id=7,newest=" newest "," rest
+#define SETTLED(has_leader, is_forcing, is_unadmitted, cluster) \
+	"?AS needs_force => needs_force=f,newest=,has_leader=" has_leader ",is_forcing=" is_forcing \
+	",is_unadmitted=" is_unadmitted ",cluster_id=" cluster "," ALL_HEARD
+#define ALL_HEARD		"is_young=f,silent=,hears_others=t"
+#define NEW_CLUSTER		SETTLED("t", "f", "f", "8")
+#define PROGRESS(leader, pending) \
+	"?AS pending => leader_id=" leader ",leader_host=h2,leader_port=5432,note=,pending=" pending
+#define MARKER			"node/restoring"
+#define NO_FORCE		"~<force"
+#define ONLY_THIS_NODE	"done: only this node"
+
+static CtlExit
+force_restored(Ctl *ctl)
+{
+	CtlLocalOptions options = *ctl->local;
+
+	options.address = fact("--address", NULL);
+	options.udp_port = (int) strtol(fact("--udp-port", "0"), NULL, 10);
+	options.pg_port = (int) strtol(fact("--pg-port", "0"), NULL, 10);
+	options.tls = fact("--tls", "");
+	ctl->local = &options;
+	if (!ctl_force_restored(begin(ctl)))
+		puts("only this node");
+	return CTL_YES;
+}
+
+static const char *const restored[] = {
+	"--yes", "h2=running", RESTORED("2", ALL_HEARD), PROGRESS("2", ""), "?h2: SELECT takes_writes => takes_writes=t",
+	"?host, port FROM => host=h1,port=5433", "?get_servers() WHERE*<2> => host=h2,port=5432,cluster_id=7",
+	"?SELECT address*<1> => address=h1:5433", "?SELECT address*<2> => address=h2:5433",
+	"?h2: *cluster_id = $2*p.reachable AND code = 'nodes_restored' <2> <7> <1> => may_force=t",
+	"&force here=own: *init($1*<h1:5433>", "&force there=h2: *init($1*<h2:5433>", "&force=init($1", NULL
+};
+
+static void
+test_node_with_the_newest_data_is_forced(void **state)
+{
+	static const Case cases[] = {
+		{"done: *<force there>*node 2 is the primary", {"!" MARKER}},
+		{"done: *<force here>", {RESTORED("1", ALL_HEARD)}},
+		{"refused: *not confirmed", {"no --yes"}},
+		{"done: *nothing was changed", {"no --yes", "--dry-run", NO_FORCE, "!" MARKER}},
+		{"refused: *could not connect to node 2", {"h2=down"}},
+		{"refused: *cannot force node 2*does not hear", {"?AS may_force =>"}},
+		{"refused: *cannot force node 2*from here", {"?AS may_force => may_force=f"}},
+		{"refused: *the server refuses", {"?h2: *init(NULL => error"}},
+		{UNREACHED("h0"), {"h0=running"}},
+		{"failed: *could not create the cluster", {"?init($1 => error", "=" MARKER}},
+
+		/* The nodes have not compared their data yet. */
+		{
+			"done: waiting for node 0 to start*<force there>",
+			{RESTORED("1", "is_young=t,silent=node 0,hears_others=t"), "at pause: " RESTORED("2", ALL_HEARD)}
+		},
+		{"done: *<force there>", {RESTORED("2", "is_young=f,silent=node 0,hears_others=t"), "~waiting"}},
+		{"done: waiting for all*<force there>", {RESTORED("", ALL_HEARD), "at pause: " RESTORED("2", ALL_HEARD)}},
+		{"refused: *the server refuses", {RESTORED("", ALL_HEARD), "?own: *init(NULL => error"}},
+		{
+			"done: *<force there>",
+			{SETTLED("f", "f", "f", "7"), "&listen=own: *init(NULL", "at listen: " RESTORED("2", ALL_HEARD)}
+		},
+
+		/* A command on another host is faster. */
+		{"done: *node 2 is the primary", {"?h2: *init(NULL => error", "at pause: " NEW_CLUSTER, NO_FORCE}},
+		{"done: *node 2 is the primary", {"?init($1 => error", "at force: " NEW_CLUSTER}},
+
+		/* The command succeeds only with a primary. */
+		{"failed: *accepts no writes yet", {"?SELECT takes_writes => takes_writes=f", "=" MARKER}},
+		{"failed: *accepts no writes yet", {PROGRESS("", "")}},
+		{"done: *not all nodes have their roles", {PROGRESS("2", "node 0")}}
+	};
+
+	RUN_CASES(force_restored, node, restored, cases);
+}
+
+static void
+test_force_of_restored_nodes_has_to_apply(void **state)
+{
+	static const Case cases[] = {
+		{ONLY_THIS_NODE, {"no password"}},
+		{ONLY_THIS_NODE, {"%pg_leader.failover = off"}},
+		{"done: *<force there>", {"%pg_leader.failover = off", "%pg_leader.witness = on"}},
+		{ONLY_THIS_NODE, {"?own: SELECT FROM pg_leader_findings => error"}},
+		{ONLY_THIS_NODE, {RESTORED("1", "is_young=f,silent=node 0,hears_others=f")}},
+		{ONLY_THIS_NODE, {SETTLED("t", "f", "f", "7")}},
+		{ONLY_THIS_NODE, {SETTLED("f", "f", "f", "7"), "+" MARKER}},
+		{"done: node 2 is the primary", {SETTLED("t", "f", "f", "7"), "+" MARKER, "!" MARKER}},
+		{ONLY_THIS_NODE, {SETTLED("t", "f", "f", "7"), "+" MARKER, "--dry-run", "=" MARKER}},
+		{"done: node 2 is the primary", {SETTLED("t", "f", "t", "7")}},
+		{"done: waiting for another*only this node", {SETTLED("f", "t", "t", "7"), NO_FORCE}},
+		{"done: waiting for another*is the primary", {SETTLED("f", "t", "t", "7"), "at pause: " NEW_CLUSTER, NO_FORCE}},
+
+		/* Another node would become the primary without these changes. */
+		{ONLY_THIS_NODE, {"--set=archive_command=own"}},
+		{ONLY_THIS_NODE, {"--set=archive_command=own", "%archive_command = 'theirs'"}},
+		{"done: *<force there>", {"--set=archive_command=own", "%archive_command = 'own'"}},
+		{ONLY_THIS_NODE, {"--address=h3"}},
+		{ONLY_THIS_NODE, {"--address=h1:6433"}},
+		{ONLY_THIS_NODE, {"--udp-port=6433"}},
+		{ONLY_THIS_NODE, {"--pg-port=6432"}},
+		{ONLY_THIS_NODE, {"--name=other"}},
+		{ONLY_THIS_NODE, {"--tls=sslmode=require"}},
+		{"done: *<force there>", {"--address=H1", "--udp-port=5433", "--pg-port=5432"}}
+	};
+
+	RUN_CASES(force_restored, node, restored, cases);
+}
+
+/* ----------
+ * The whole command
+ * ----------
+ */
+
+#define SELF(address, is_lost, is_alone) \
+	"?AS is_lost => address=" address ",is_primary=f,leader_host=,leader_port=,is_lost=" is_lost ",is_alone=" is_alone
+#define ROLE(nodes, is_lacking) "?AS lacks_role => membership_version=1,node_count=" nodes ",lacks_role=" is_lacking
+#define FIRST_NODE		"done: *as the first node"
+
+char *
+ctl_address_of_host(void)
+{
+	return pg_strdup("h1");
+}
+
+void
+ctl_start_options_check_config_file(const CtlLocal *local, const char *path)
+{
+}
+
+static void
+test_server_has_to_be_new_to_clusters(void **state)
+{
+	static const char *const plain[] = {
+		A_STANDBY, "-data/standby.signal", "--dry-run",
+		"?FROM pg_database WHERE datallowconn => datname=a|datname=b", NULL
+	};
+	static const Case cases[] = {
+		{FIRST_NODE},
+		{"refused: *neither empty nor", {"-data/PG_VERSION"}},
+		{"refused: *restored for an archive recovery", {"+data/recovery.signal"}},
+		{"refused: *unfinished clone", {"+data/pg_leader.copy/complete/", "+data/standby.signal"}},
+		{"refused: *is a standby", {"+data/standby.signal"}},
+		{FIRST_NODE, {"+data/standby.signal", "--force"}},
+		{"refused: *this data has been part", {"+data/" TIMELINE_FILE}},
+		{FIRST_NODE, {"+data/" TIMELINE_FILE, "--force"}},
+		{"refused: *not confirmed", {"+data/" TIMELINE_FILE, "--force", "no --dry-run"}},
+		{"refused: *this host has been part", {"+node/state/members.0"}},
+		{"refused: *this host has been part", {"+node/state/members.1"}},
+		{"refused: *this host has been part", {"+node/" NODE_JOIN_FILE}},
+		{FIRST_NODE, {"+node/" NODE_JOIN_FILE, "+node/" CREATING_FILE}},
+		{"refused: *this host has been part*holds no database", {"+node/state/members.0", "-data", "--force"}},
+		{FIRST_NODE, {"+node/state/members.0", "--force", "listed=h0:5432"}},
+		{UNREACHED("h0"), {"+node/state/members.0", "--force", "listed=h0:5432", "h0=refusing"}},
+		{"refused: *Patroni still manages", {RUNNING, "?'^Patroni => row="}},
+
+		/* The first start as a node empties unlogged tables. */
+		{"refused: *unlogged relations", {"+data/base/5/16400_init"}},
+		{"refused: *unlogged relations", {"+space/PG_15_1/5/16400_init", "@data/pg_tblspc/9=space"}},
+		{FIRST_NODE, {"+data/base/5/16400_init", "--discard-unlogged"}},
+		{FIRST_NODE, {RUNNING}},
+		{"refused: *\"b\" has unlogged relations", {RUNNING, "?own b: *relpersistence = 'u' => name=t"}},
+		{FIRST_NODE, {RUNNING, "?own b: *relpersistence = 'u' => name=t", "--discard-unlogged"}},
+		{"refused: *could not check database", {RUNNING, "login fails"}}
+	};
+
+	RUN_CASES(ctl_commands_init, plain, NULL, cases);
+}
+
+const char **
+ctl_access_role_statements(PGconn *connection, const char *password)
+{
+	static const char *none[] = {NULL};
+
+	event(password ? "password" : "role");
+	return none;
+}
+
+static void
+test_first_node_begins_without_an_old_vote(void **state)
+{
+	static const char *const plain[] = {
+		A_STANDBY, "-data/standby.signal", RUNNING, "&creation=init($1", "&drop=pg_drop_replication_slot", NULL
+	};
+	static const Case cases[] = {
+		{"done: *<stop*<start*<creation", {"!node/" CREATING_FILE}},
+		{"done: *to node/" CREATING_FILE ">*<start*<creation*<remove node/" CREATING_FILE ">", {"trace"}},
+		{"done: ", {"state=7 1 222", "--force", "--yes", "!node/state/state", "!node/state/forgotten"}},
+		{"refused: *could not start", {"state=7 1 222", "--force", "--yes", "start fails"}},
+		{"refused: *could not create the cluster", {"?init($1 => error", "at start: +data/standby.signal"}},
+		{"done: *<creation*<drop", {"+data/patroni.dynamic.json", "?NOT active AND NOT temporary => slot_name=pg1"}},
+		{
+			"refused: *could not start",
+			{"+data/patroni.dynamic.json", "?NOT active AND NOT temporary => slot_name=pg1", "start fails", "~<drop"}
+		}
+	};
+
+	RUN_CASES(ctl_commands_init, plain, NULL, cases);
+}
+
+static void
+test_node_is_forced_only_after_the_checks(void **state)
+{
+	static const char *const set_up[] = {
+		"?AS is_there => is_there=t", SELF("h1:5433", "f", "f"), "&force=init($1*<t>", "&creation=init($1", NULL
+	};
+	static const Case cases[] = {
+		{"done: ", {"~<creation", "=node/state/state"}},
+		{"done: *<role>", {"?AS is_primary FROM => is_primary=t", ROLE("3", "f")}},
+		{"done: *<password>", {"?AS is_primary FROM => is_primary=t", ROLE("3", "t")}},
+		{"done: *<password>", {"?AS is_primary FROM => is_primary=t", ROLE("1", "f")}},
+		{"refused: *is a witness", {"%pg_leader.failover = off"}},
+		{"refused: *lacks version", {"?AS is_there => is_there=f"}},
+		{"refused: *has lost its state", {SELF("", "f", "f")}},
+		{"refused: *has lost its state", {SELF("h1:5433", "t", "f")}},
+		{"refused: *is set up with address", {"--udp-port=6433"}},
+		{"refused: *has no join file", {"no password"}},
+		{"done: *<force", {"--force", "--yes", "=node/state/state"}},
+		{"refused: *not confirmed", {"--force"}},
+		{UNREACHED("h0"), {"--force", "--yes", "h0=running"}},
+		{"done: ", {"--force", SELF("h1:5433", "f", "t"), "~<creation"}}
+	};
+
+	RUN_CASES(ctl_commands_init, node, set_up, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_force_needs_all_running_servers_in_reach),
+		TEST(test_node_with_the_newest_data_is_forced),
+		TEST(test_force_of_restored_nodes_has_to_apply),
+		TEST(test_server_has_to_be_new_to_clusters),
+		TEST(test_first_node_begins_without_an_old_vote),
+		TEST(test_node_is_forced_only_after_the_checks),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

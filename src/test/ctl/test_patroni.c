@@ -1,0 +1,135 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_patroni.c
+ *		Unit tests of when a server is taken over from Patroni, and of which slots are dropped then.
+ *
+ * If this broke, two programs would manage one server, or a slot that an operator has asked for would be lost.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/server/plan.h"
+#include "bin/setup/patroni.h"
+#include "host_fixture.h"
+
+#define MANAGED		"failed: *Patroni still manages"
+#define DYNAMIC		"+data/patroni.dynamic.json"
+
+static const char *const server[] = {"+data/postgresql.conf", NULL};
+
+/* In /proc, only this process has a command line.  It is the file "command line" of the host. */
+FILE *
+fopen(const char *path, const char *mode)
+{
+	if (strcmp(path, psprintf("/proc/%d/cmdline", (int) getpid())) == 0)
+		path = on_host("command line");
+	else if (fnmatch("/proc/*/cmdline", path, 0) == 0)
+		return NULL;
+	return freopen(path, mode, tmpfile());
+}
+
+static CtlExit
+check_gone(Ctl *ctl)
+{
+	char	   *words = pg_strdup(fact("command", ""));
+	const char *text = psprintf("data_dir: %s%s", on_host("data"), fact("after the path", "\n"));
+
+	for (const char *word; (word = strsep(&words, " ")) != NULL;)
+		write_bytes("command line", word, strlen(word) + 1, O_APPEND);
+	write_bytes("own.yml", text, strlen(text), O_TRUNC);
+	ctl_patroni_check_gone(ctl_local_find(ctl->local), holds("stopped") ? NULL : TO_OWN);
+	return CTL_YES;
+}
+
+static void
+test_patroni_has_to_be_gone(void **state)
+{
+	static const char *const files[] = {"working directory=.", "+other.yml=data_dir: /other", NULL};
+	static const Case cases[] = {
+		{"done: "},
+		{MANAGED, {"?pg_stat_activity*'^Patroni( heartbeat| restapi) => row="}},
+		{MANAGED, {"command=patroni own.yml"}},
+		{MANAGED, {"command=patroni own.yml", "stopped"}},
+		{MANAGED, {"command=python3 /usr/bin/patroni own.yml"}},
+		{MANAGED, {"command=python3 patroni.py --verbose own.yml other.yml"}},
+		{MANAGED, {"command=patroni own.yml", "after the path=/\n"}},
+		{MANAGED, {"command=patroni own.yml", "after the path="}},
+		{"done: ", {"command=patroni own.yml", "after the path=2\n"}},
+		{"done: ", {"command=patroni own.yml", "after the path=/inner\n"}},
+		{"done: ", {"command=patroni other.yml"}},
+		{"done: ", {"command=less own.yml"}},
+		{"done: ", {"command=less own.yml patroni"}}
+	};
+
+	RUN_CASES(check_gone, server, files, cases);
+}
+
+static CtlExit
+drop_slots(Ctl *ctl)
+{
+	ctl_patroni_drop_slots(TO_OWN, ctl_patroni_find_slots(ctl_local_find(ctl->local), TO_OWN));
+	return CTL_YES;
+}
+
+static void
+test_only_unused_slots_of_members_are_dropped(void **state)
+{
+	static const char *const slots[] = {
+		"?slot_type = 'physical' AND NOT active AND NOT temporary => slot_name=pg1|slot_name=backup",
+		"&drop=pg_drop_replication_slot*= ANY*AND NOT active <", NULL
+	};
+	static const Case cases[] = {
+		{"done: ", {"~drop"}},
+		{"done: *slots: pg1,backup\n<drop>", {DYNAMIC "={}"}},
+		{"done: *slots: pg1\n<drop>", {DYNAMIC "={\"slots\": {\"backup\": {}}}"}},
+		{"done: *slots: pg1,backup\n<drop>", {DYNAMIC "={\"slots\": {\"backup2\": {}}}"}},
+		{"done: ", {DYNAMIC "={\"slots\": {\"backup\": {}, \"pg1\": {}}}", "~drop"}},
+		{"done: *warning: The server has refused", {DYNAMIC "={}", "?pg_drop => error"}}
+	};
+
+	RUN_CASES(drop_slots, server, slots, cases);
+}
+
+static CtlExit
+configure(Ctl *ctl)
+{
+	CtlLocal   *local = ctl_local_find(ctl->local);
+	CtlEditor  *editor = ctl_local_editor(local);
+
+	ctl_patroni_configure(local, editor);
+	puts(ctl_editor_get(editor, "wal_keep_size", "unset"));
+	local->cluster = holds("cluster") ? pg_strdup(fact("cluster", NULL)) : NULL;
+	ctl_patroni_start_at_boot(local);
+	ctl_plan_apply(NULL);
+	ctl_steps_keep();
+	return CTL_YES;
+}
+
+static void
+test_choices_of_the_operator_stay(void **state)
+{
+	static const Case cases[] = {
+		{"done: unset", {"%wal_keep_size = 128MB", DYNAMIC}},
+		{"done: 128MB", {"%wal_keep_size = 128MB"}},
+		{"done: 2GB*no longer starts", {"%wal_keep_size = 2GB", DYNAMIC}},
+		{"done: ", {"cluster=15/main", "+data/start.conf=manual", DYNAMIC, "=data/start.conf=auto\n"}},
+		{"done: *does not start", {"cluster=15/main", "+data/start.conf=manual", "=data/start.conf=manual"}},
+		{"done: ", {"cluster=15/main", "+data/start.conf=#\nauto", DYNAMIC, "=data/start.conf=#\nauto"}}
+	};
+
+	RUN_CASES(configure, server, NULL, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_patroni_has_to_be_gone),
+		TEST(test_only_unused_slots_of_members_are_dropped),
+		TEST(test_choices_of_the_operator_stay),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,194 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_primary.c
+ *		Unit tests of which server "join", "reinit" and "leave" take for the primary.
+ *
+ * If this broke, a node would replace its data by that of a standby, a deposed primary or another database.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/conninfo.h"
+#include "bin/server/primary.h"
+#include "host_fixture.h"
+
+#define FOUND(host)		"done: " host ":5432 "
+
+/* A connection has the name of its host. */
+PGconn *
+ctl_sql_open(const char *conninfo)
+{
+	return (PGconn *) ctl_conninfo_get(conninfo, "host");
+}
+
+PGconn *
+ctl_sql_connect(const char *host, int port, const char *database, const char *user,
+				const char *password, const char *tls, char **error)
+{
+	*error = pg_strdup("The login has failed.");
+	return holds(psprintf("%s is down", host)) || (!database && holds("replication is refused")) ?
+		NULL : (PGconn *) pg_strdup(host);
+}
+
+LoginFailure
+ctl_sql_login_failure(void)
+{
+	return holds("wrong password") ? LOGIN_FAILURE_PASSWORD : LOGIN_FAILURE_NOT_LISTENING;
+}
+
+bool
+ctl_answer_is_overdue(const PGconn *connection)
+{
+	return false;
+}
+
+char *
+PQhostaddr(const PGconn *conn)
+{
+	return pg_strdup(fact(psprintf("address of %s", (const char *) conn), (const char *) conn));
+}
+
+/* ----------
+ * For a server that is to join
+ * ----------
+ */
+
+#define STATUS(host, leader_port, is_source, cluster) \
+	"?" host ": *is_leader AND NOT pg_is_in_recovery() AS is_source => note=Note.,leader_host=h0,leader_port=" \
+	leader_port ",is_source=" is_source ",cluster_name=" cluster
+#define CONFIGURATION(rows)	"?pg_leader_get_configuration => " rows
+
+char *
+ctl_join_file_checksum(const CtlJoinFile *file)
+{
+	return pg_strdup("77");
+}
+
+static CtlExit
+find_for_join(Ctl *ctl)
+{
+	CtlJoinFile file = {.cluster_name = "test"};
+	const CtlPrimary *primary;
+
+	simple_string_list_append(&file.servers, "h2:5432");
+	simple_string_list_append(&file.servers, "h0:5432");
+	primary = ctl_primary_find_for_join(ctl, &file, "");
+	printf("%s %s %u <%s> <%s>", primary->name, primary->system_identifier, primary->timeline, primary->history,
+		   primary->owner);
+	return CTL_YES;
+}
+
+static void
+test_primary_of_the_join_file(void **state)
+{
+	static const char *const cluster[] = {
+		STATUS("h0", "5432", "t", "test"), STATUS("h2", "5432", "f", "test"),
+		"?h0: IDENTIFY_SYSTEM => systemid=42,timeline=3", "?h0: TIMELINE_HISTORY 3 => content=history",
+		"?h0: *pg_read_binary_file*<" OWNER_FILE "> => bytes=37", CONFIGURATION("kind=checksum,name=,value=77"), NULL
+	};
+	static const Case cases[] = {
+		{FOUND("h0") "42 3 <history> <7>"},
+		{FOUND("h0"), {"h2 is down"}},
+		{FOUND("h0"), {STATUS("h2", "5432", "t", "test")}},
+		{FOUND("h0") "42 1 <>", {"?IDENTIFY_SYSTEM => systemid=42,timeline=1"}},
+		{"refused: *could not find a primary", {STATUS("h0", "5432", "f", "test")}},
+		{FOUND("h0"), {STATUS("h0", "5432", "f", "test"), "at pause: " STATUS("h0", "5432", "t", "test")}},
+		{"refused: *could not find a primary", {STATUS("h0", "", "t", "test"), "h2 is down"}},
+		{"refused: *could not find a primary", {"h0 is down"}},
+		{"refused: *does not accept the password", {"h0 is down", "wrong password"}},
+		{"refused: *could not connect to server h2", {"h0 is down", "h2 is down"}},
+		{"refused: *belongs to cluster \"other\"", {STATUS("h0", "5432", "t", "other")}},
+		{"refused: *could not connect to server h0", {"replication is refused"}},
+		{"refused: *IDENTIFY_SYSTEM", {"?IDENTIFY_SYSTEM => error"}},
+		{"refused: *TIMELINE_HISTORY", {"?TIMELINE_HISTORY => error"}},
+		{"refused: *has not recorded the ID", {"?pg_read_binary_file => bytes="}},
+		{"refused: *secret in the join file", {CONFIGURATION("kind=checksum,name=,value=78")}},
+		{"refused: *secret in the join file", {CONFIGURATION("kind=setting,name=,value=77")}},
+		{FOUND("h0"), {CONFIGURATION("kind=checksum,name=,value=78|kind=checksum,name=,value=77")}},
+		{FOUND("h0"), {"?pg_leader_get_layout => error"}},
+		{"refused: *invalid host or port", {"--host=h0,"}},
+
+		/* The server writes the file while it is read. */
+		{"done: *<8>", {"&read=pg_read_binary_file", "at read: at read: ?pg_read_binary_file => bytes=38"}}
+	};
+
+	RUN_CASES(find_for_join, cluster, NULL, cases);
+}
+
+/* ----------
+ * For a standby
+ * ----------
+ */
+
+#define SYSTEM(host, identifier, timeline)	"?" host ": IDENTIFY_SYSTEM => systemid=" identifier ",timeline=" timeline
+#define IS_PRIMARY(host)	"?" host ": SHOW in_hot_standby => value=off"
+#define IS_STANDBY(host)	"?" host ": SHOW in_hot_standby => value=on"
+#define HAS_ID(host, id)	"?" host ": SHOW pg_leader.node_id => value=" id
+#define IS_PLAIN(host)		"?" host ": SHOW pg_leader.failover => error"
+#define LEADER(host)		"?own: SELECT leader_host => leader_host=" host ",leader_port=5432"
+#define TWO_PRIMARIES		"refused: *are both primaries"
+
+static CtlExit
+find_for_standby(Ctl *ctl)
+{
+	const CtlLocal *local = ctl_local_find(ctl->local);
+	char	   *problems;
+	const CtlPrimary *primary = ctl_primary_find_for_standby(ctl, local, TO_OWN, &problems);
+
+	if (primary)
+		printf("%s is node %d: %s", primary->name, primary->node_id, ctl_primary_conninfo(local, primary));
+	else
+		puts(problems);
+	return primary ? CTL_YES : CTL_NO;
+}
+
+static void
+test_primary_of_a_standby(void **state)
+{
+	static const char *const cluster[] = {
+		"+data/standby.signal", "%pg_leader.node_id = 1", "%port = 5432", RUNNING, "Database system identifier=42",
+		"?pg_leader_get_servers => host=h0,port=5432|host=h2,port=5432", "?SHOW pg_leader.failover => value=on",
+		SYSTEM("h0", "42", "3"), IS_PRIMARY("h0"), HAS_ID("h0", "0"),
+		SYSTEM("h2", "42", "2"), IS_STANDBY("h2"), HAS_ID("h2", "2"), NULL
+	};
+	static const Case cases[] = {
+		{FOUND("h0") "is node 0"},
+		{FOUND("h0") "is node -1", {IS_PLAIN("h0")}},
+		{"refused: h0:5432: The server has refused", {"h0 is lost"}},
+		{"refused: h0:5432: it has another database", {SYSTEM("h0", "43", "3")}},
+		{"refused: h0:5432: it is a standby", {IS_STANDBY("h0")}},
+		{"refused: h0:5432: it is a standby", {"?SHOW in_hot_standby => error"}},
+		{"refused: *h0:5432: The server", {"&show=SHOW pg_leader.failover", "at show: h0 is lost", IS_PLAIN("h0")}},
+		{FOUND("h0") "is node 1", {HAS_ID("h0", "1")}},
+		{"refused: h0:5432: it has the ID of this node", {HAS_ID("h0", "1"), STOPPED}},
+		{"refused: h0:5432: it has the ID of this node", {HAS_ID("h0", "1"), "-data/standby.signal"}},
+
+		/* Two servers are primaries. */
+		{FOUND("h0"), {IS_PRIMARY("h2")}},
+		{FOUND("h2"), {IS_PRIMARY("h2"), SYSTEM("h2", "42", "4")}},
+		{TWO_PRIMARIES, {IS_PRIMARY("h2"), IS_PLAIN("h2")}},
+		{TWO_PRIMARIES, {IS_PRIMARY("h2"), IS_PLAIN("h0")}},
+		{FOUND("h0"), {IS_PRIMARY("h2"), IS_PLAIN("h0"), "address of h2=h0"}},
+		{TWO_PRIMARIES, {IS_PRIMARY("h2"), IS_PLAIN("h0"), "address of h2=h0", "--host=h0,h2:6432"}},
+		{TWO_PRIMARIES, {IS_PRIMARY("h2"), IS_PLAIN("h2"), LEADER("h0"), "--host=h2"}},
+
+		/* A plain standby must not pass for a member that confirms commits. */
+		{FOUND("h0") "*user=", {"%primary_conninfo = 'user=a application_name=pg_leader_1'", "~application_name"}},
+		{FOUND("h0") "*application_name=", {"%primary_conninfo = 'hostaddr=::1 application_name=own'", "~hostaddr"}}
+	};
+
+	RUN_CASES(find_for_standby, cluster, NULL, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_primary_of_the_join_file),
+		TEST(test_primary_of_a_standby),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

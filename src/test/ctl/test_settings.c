@@ -1,0 +1,229 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_settings.c
+ *		Unit tests of which node a configuration describes, and of how the commands replace its files.
+ *
+ * If this broke, a server could pose as another node, or a host would lose its own settings and rules.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include "bin/lib/hex.h"
+#include "bin/run/run.h"
+#include "bin/server/node_secrets.h"
+#include "bin/server/plan.h"
+#include "bin/setup/http_address.h"
+#include "bin/setup/inherit.h"
+#include "host_fixture.h"
+
+static CtlExit
+identify(Ctl *ctl)
+{
+	const CtlLocal *local = ctl_local_find(ctl->local);
+
+	printf("node %d, port %d.", ctl_identity_node_id(local), ctl_identity_udp_port(local));
+	return CTL_YES;
+}
+
+static void
+test_identity(void **state)
+{
+	static const char *const node[] = {"%shared_preload_libraries = 'a, pg_leader'", "%pg_leader.node_id = 1", NULL};
+	static const Case cases[] = {
+		{"done: node 1, port 0."},
+		{"done: node 1, port 7.", {"%pg_leader.port = 7"}},
+		{"done: node -1, port 0.", {"%pg_leader.port = 7", "%shared_preload_libraries = 'a'"}},
+		{"done: node -1, port 0.", {"%pg_leader.port = 7", "copied configuration"}},
+		{"done: node -1, port 0.", {"+data/postgresql.conf", "%shared_preload_libraries = 'pg_leader'"}},
+		{"done: node 1, port 5.", {"%pg_leader.cluster = 'a:4, [::1]:5, c:6'"}},
+		{"done: node 1, port 7.", {"%pg_leader.cluster = 'a:4, b:5'", "%pg_leader.port = 7"}},
+		{"done: node 1, port 0.", {"%pg_leader.cluster = 'a:4'"}},
+		{"done: node -1, port 0.", {"%pg_leader.cluster = 'a:4, b:5'", "copied configuration"}}
+	};
+
+	RUN_CASES(identify, node, NULL, cases);
+}
+
+static const char *
+file_row(const char *kind, const char *path, const char *text)
+{
+	return psprintf("|kind=%s,name=%s,value=%s", kind, path, ctl_hex_encode(text, strlen(text)));
+}
+
+/* The primary has its files in /p.  Its one setting is in postgresql.conf, and it has a further file of settings. */
+static CtlExit
+inherit(Ctl *ctl)
+{
+	const char *name = fact("name", "work_mem");
+	const char *further = fact("further file", "/p/more.conf");
+	CtlSetup	setup = {.ctl = ctl,.options = ctl->local,.local = ctl_local_find(ctl->local)};
+	CtlPrimary	primary = {.connection = TO_PRIMARY};
+	CtlEditor  *editor;
+
+	primary.configuration =
+		make_rows(psprintf("kind=path,name=data_directory,value=/p|kind=path,name=config_file,value=/p/postgresql.conf"
+						   "|kind=path,name=hba_file,value=/p/pg_hba.conf|kind=source,name=%s,value=/p/postgresql.conf"
+						   "|kind=setting,name=%s,value=shared|kind=own,name=%s,value=theirs%s%s%s", name, name, name,
+						   file_row("settings", "/p/postgresql.conf", psprintf("%s = theirs\n", name)),
+						   file_row("settings", further, "geqo = off\n"),
+						   file_row("hba_file", "/p/pg_hba.conf", "theirs")));
+	editor = ctl_inherit_configuration(&setup, &primary);
+	ctl_inherit_cluster_settings(&setup, &primary, editor);
+	ctl_editor_save(editor);
+	ctl_plan_apply(NULL);
+	ctl_steps_keep();
+	printf("<%s>", ctl_editor_get(ctl_local_editor(setup.local), name, "unset"));
+	return CTL_YES;
+}
+
+static void
+test_host_keeps_its_own_files_and_settings(void **state)
+{
+	static const char *const empty[] = {"+data/", NULL};
+	static const Case cases[] = {
+		{"done: <theirs>", {"=data/more.conf=geqo = off\n", "=data/pg_hba.conf=theirs", "!data/*.orig"}},
+		{"done: <theirs>", {"%work_mem = own"}},
+		{"done: ", {"+data/more.conf=# own\n", "=data/more.conf=# own\n"}},
+		{"done: ", {"further file=/p/" OWN_CONFIG_FILE, "!data/" OWN_CONFIG_FILE}},
+		{"done: ", {"further file=/p/../more.conf", "!more.conf", "!data/more.conf"}},
+		{"done: ", {"+data/pg_hba.conf=own", "=data/pg_hba.conf=theirs", "=data/pg_hba.conf.orig=own"}},
+		{"done: ", {"+data/pg_hba.conf=later", "+data/pg_hba.conf.orig=own", "=data/pg_hba.conf.orig=own"}},
+		{"done: <theirs>", {"name=pg_leader.failover_slots", "%geqo = on"}},
+
+		/* These would make the server another node, or outlast a repair. */
+		{"done: <unset>", {"name=pg_leader.node_id"}},
+		{"done: <own>", {"name=pg_leader.state_directory", "%pg_leader.state_directory = own"}},
+		{"done: *may be temporary*<unset>", {"name=pg_leader.allow_discard"}},
+		{"done: *may be temporary*<unset>", {"name=pg_leader.commit_quorum", "%geqo = on"}},
+		{"done: *may be temporary*<unset>", {"name=zero_damaged_pages"}}
+	};
+
+	RUN_CASES(inherit, empty, NULL, cases);
+}
+
+static CtlExit
+change_file(Ctl *ctl)
+{
+	if (holds("unlink"))
+		ctl_plan_unlink(on_host("data/file"));
+	ctl_plan_write(on_host("data/file"), "new");
+	event("planned");
+	ctl_plan_apply(NULL);
+	if (holds("fails"))
+		pg_fatal("a later step has failed");
+	ctl_steps_keep();
+	return CTL_YES;
+}
+
+static void
+test_planned_change_loses_nothing(void **state)
+{
+	static const char *const file[] = {"+data/file=old", NULL};
+	static const Case cases[] = {
+		{"done: ", {"=data/file=new"}},
+		{"done: *<sync data/file.new><rename data/file.new to data/file>*<sync data>", {"trace"}},
+		{"failed: *somebody else", {"at planned: +data/file=odd", "=data/file=odd"}},
+		{"failed: *somebody else", {"-data/file", "at planned: +data/file", "=data/file="}},
+		{"refused: *undone", {"fails"}},
+		{"refused: *undone", {"fails", "-data/file"}},
+		{"done: ", {"-data/file", "+other=old", "@data/file=other", "=other=new"}},
+		{"done: ", {"-data/file", "+other=old", "@data/file=other", "unlink", "=other=old", "=data/file=new"}},
+		{"refused: *undone", {"-data/file", "+other=old", "@data/file=other", "unlink", "fails"}}
+	};
+
+	RUN_CASES(change_file, file, NULL, cases);
+}
+
+/* ----------
+ * The options of "run"
+ * ----------
+ */
+
+#define FORMER(line)	"+node/" RUN_OPTIONS_FILE "=\n--http-address \n--tls \n" line "\n"
+
+CtlJoinFile *
+ctl_node_secrets_read(const CtlLocal *local)
+{
+	static CtlJoinFile file = {.cluster_name = "test",.password = "word"};
+
+	file.secret = holds("secret is lost") ? NULL : "hush";
+	return &file;
+}
+
+const char *
+ctl_setup_socket_directory(void)
+{
+	return DEFAULT_PGSOCKET_DIR;
+}
+
+void
+ctl_http_choose_address(CtlSetup *setup, const CtlPrimary *primary)
+{
+}
+
+void
+ctl_setup_update(CtlSetup *setup)
+{
+}
+
+void
+ctl_setup_fill_gaps(const CtlSetup *setup, bool lacks_workers)
+{
+}
+
+void
+ctl_tls_change_plan(Run *run, CtlSetup *setup, const CtlLocalOptions *all, const CtlEditor *before, bool has_changed)
+{
+	event("trial");
+}
+
+static CtlExit
+apply_options(Ctl *ctl)
+{
+	RunNode		self = {"h1", 5432, "h1:5432"};
+	Run			run = {.ctl = ctl,.options = *ctl->local,.local = ctl_local_find(ctl->local),.self = &self};
+
+	ctl_run_options_apply(&run);
+	printf("<%s>", ctl_editor_get(ctl_local_editor(run.local), fact("name", "work_mem"), "unset"));
+	return CTL_YES;
+}
+
+static void
+test_only_the_effect_of_an_option_is_taken_back(void **state)
+{
+	static const char *const node[] = {
+		"%shared_preload_libraries = 'pg_leader'", "%pg_leader.node_id = 1", "%work_mem = 1", FORMER("work_mem=1"), NULL
+	};
+	static const Case cases[] = {
+		{"done: <trial>*<unset>"},
+		{"done: <1>", {"--set=work_mem=1"}},
+		{"done: <trial>*<1>", {FORMER("work_mem=2")}},
+		{"done: *<unset>", {FORMER("-? work_mem=1")}},
+		{"done: *<1>", {FORMER("pg_leader.node_id=1"), "name=pg_leader.node_id"}},
+		{
+			"done: *<own>",
+			{FORMER("pg_leader.secret_file=own"), "%pg_leader.secret_file = own", "name=pg_leader.secret_file"}
+		},
+		{"done: *<pg_leader>", {FORMER("shared_preload_libraries=pg_leader"), "name=shared_preload_libraries"}},
+		{"refused: *lacks the secret", {"secret is lost"}},
+		{"done: *has to finish a rejoin*<1>", {"+data/" REJOIN_PLAN_FILE}},
+		{"done: *to node/" RUN_OPTIONS_FILE ">*to data/postgresql.conf>*to node/" RUN_OPTIONS_FILE ">", {"trace"}}
+	};
+
+	RUN_CASES(apply_options, node, NULL, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_identity),
+		TEST(test_host_keeps_its_own_files_and_settings),
+		TEST(test_planned_change_loses_nothing),
+		TEST(test_only_the_effect_of_an_option_is_taken_back),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
