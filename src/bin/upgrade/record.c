@@ -106,11 +106,13 @@ ctl_upgrade_record(Upgrade *upgrade, UpgradePhase phase)
 {
 	const char *path = ctl_local_data_file(upgrade->local, UPGRADE_RECORD_FILE);
 	UpgradeRecord wanted = upgrade->record;
+	const char *text;
 
 	wanted.phase = phase;
+	text = ctl_upgrade_record_format(&wanted);
 	ctl_upgrade_room_make(upgrade);
 	if (!ctl_file_exists(path))
 		ctl_directory_make(ctl_path_parent(path));
-	ctl_file_write(path, ctl_upgrade_record_format(&wanted));
+	ctl_file_write(path, text);
 	upgrade->record.phase = phase;
 }

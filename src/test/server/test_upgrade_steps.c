@@ -267,8 +267,12 @@ test_a_node_that_is_behind_is_cloned(void **state)
 	assert_unchanged(before);
 
 	begin_behind();
+	set_answer(PRIMARY, "pg_tablespace_location", "oid path|16390 /elsewhere|16391 /new");
+	set_answer(STANDBY, "AS rate", "is_off rate|f 64");
 	expect("", 0, "runs PostgreSQL 18");
 	assert_string_equal(world->events, CHECKS " clone stop" EXCHANGE " 6 removal");
+	assert_int_equal(world->clone_rate_kb, 64);
+	assert_string_equal(text_of(DATA TABLESPACE_STAND_INS "/16391/PG_18_2/50/16402"), "cloned");
 	assert_string_equal(text_of(DATA "base/5/16400"), "cloned");
 	assert_string_equal(text_of(DATA "pg_tblspc/16390/PG_18_2/50/16402"), "cloned");
 	assert_string_equal(text_of(DATA "notes.txt"), "foreign");
@@ -298,6 +302,172 @@ test_a_data_directory_keeps_a_name_that_is_needed(void **state)
 	}
 }
 
+/* The new version would take any of these for its own. */
+static void
+test_no_file_of_the_old_version_stays(void **state)
+{
+	static const char *const paths[] = {
+		"pg_commit_ts/0000", "pg_logical/replorigin_checkpoint", "pg_serial/0000", "pg_stat/pgstat.stat",
+		"pg_snapshots/00000003-00000002-1", "pg_subtrans/0000", "tablespace_map", OWNER_FILE, ARCHIVED_FILE,
+		JOIN_VERIFIED_FILE, REJOIN_PLAN_FILE, "pg_wal/summaries/temp.summary"
+	};
+
+	begin(STANDBY);
+	for (size_t i = 0; i < lengthof(paths); i++)
+		put(ctl_path(DATA, paths[i]), "15");
+	expect("", 0, "runs PostgreSQL 18");
+	assert_upgraded();
+}
+
+static void
+test_wal_need_not_be_archived_without_an_archive(void **state)
+{
+	begin(PRIMARY);
+	put("wal/archive_status/" OLD_SEGMENT ".ready", "");
+	set_answer(PRIMARY, "SHOW archive_mode", "archive_mode|off");
+	expect("", 0, "runs PostgreSQL 18");
+}
+
+/* Returns the facts about a file of the shadow.  They are all zero if it is missing. */
+static struct stat
+in_the_shadow(const char *path)
+{
+	struct stat found = {0};
+
+	(void) lstat(ctl_path(WORK WORK_SHADOW, path), &found);
+	return found;
+}
+
+/* A temporary server writes to the shadow, so that has copies, and links only to WAL that is merely read. */
+static void
+test_the_shadow_cannot_change_the_real_data(void **state)
+{
+	for (int is_stopped = 0; is_stopped <= 1; is_stopped++)
+	{
+		const char *conf = WORK WORK_SHADOW "/postgresql.conf";
+
+		begin(PRIMARY);
+		prepend(CONF, "shared_preload_libraries='pg_leader,other'\narchive_mode='on'\nprimary_conninfo='x'");
+		put("wal/000000040000000000000002", "earlier");
+		put("wal/000000040000000000000004", "next");
+		put(DATA "pg_replslot/t1/state", "15");
+		world->fatal_event = is_stopped ? "pg_upgrade" : "rehearsal";
+		expect("", KILLED, "");
+		assert_string_equal(value_in(conf, "shared_preload_libraries = '"), "other");
+		assert_true(!value_in(conf, "archive_mode") && !value_in(conf, "primary_conninfo"));
+		assert_true(S_ISREG(in_the_shadow("pg_wal/" OLD_SEGMENT).st_mode));
+		assert_int_equal(in_the_shadow("pg_wal/" OLD_SEGMENT).st_nlink, 1);
+		assert_int_equal(in_the_shadow("base/5/1259").st_nlink, 1);
+		assert_int_equal(in_the_shadow("base/5/16400").st_nlink, 1);
+		assert_int_equal(in_the_shadow("base/5/16400").st_size, is_stopped ? 0 : strlen("rows"));
+		assert_int_equal(in_the_shadow("base/5/t3_16420").st_nlink, 0);
+		assert_int_equal(in_the_shadow("pg_logical/pg_leader_primaries").st_nlink, 1);
+
+		/*
+		 * Slots decode the earlier WAL, and a checkpoint may end in the next
+		 * segment.
+		 */
+		assert_int_equal(S_ISLNK(in_the_shadow("pg_wal/000000040000000000000002").st_mode), is_stopped);
+		assert_int_equal(S_ISREG(in_the_shadow("pg_wal/000000040000000000000004").st_mode), is_stopped);
+		expect("--undo", 0, "no upgrade is under way");
+	}
+}
+
+/* Checks that a file has exactly those bytes. */
+static void
+assert_bytes(const char *path, const char *bytes, size_t length)
+{
+	FILE	   *file = fopen(path, "r");
+	char	   *found = pg_malloc(length + 1);
+
+	assert_non_null(file);
+	assert_int_equal(fread(found, 1, length + 1, file), length);
+	assert_memory_equal(found, bytes, length);
+	fclose(file);
+}
+
+/* The file has blocks of zeros, and blocks that only begin with zeros. */
+static void
+test_a_large_catalog_is_copied_and_packed_whole(void **state)
+{
+	static char bytes[2 * COPY_BYTES + BLOCK_BYTES + 7] = {[1] = 1,[COPY_BYTES + BLOCK_BYTES - 1] = 2};
+	Upgrade		upgrade = {.record = ctl_upgrade_record_parse(pg_strdup("old_space=PG_15_1\nnew_space=PG_18_2"))};
+	int			fd;
+	size_t		count;
+
+	begin(PRIMARY);
+	upgrade.local = ctl_local_find(NULL);
+	fd = ctl_upgrade_tree_create("large", 0600);
+	ctl_upgrade_tree_write(fd, "large", bytes, sizeof(bytes));
+	close(fd);
+	put(WORK WORK_CONVERTED "/base/5/", NULL);
+	ctl_upgrade_tree_copy("large", WORK WORK_CONVERTED "/base/5/1255");
+	ctl_upgrade_kit_pack(&upgrade);
+	(void) ctl_upgrade_kit_unpack(&upgrade, &count);
+	assert_bytes(WORK WORK_NEW "/base/5/1255", bytes, sizeof(bytes));
+}
+
+static void
+test_an_early_extension_is_dropped_only_in_the_shadow(void **state)
+{
+	const char *loading = "converted: LOAD library\n";
+	const char *carrying = "shadow: " NO_TRIGGERS "; " SHARED_CONFIG_DROP "; DROP EXTENSION pg_leader\n"
+	"converted: " NO_TRIGGERS "\nconverted: CREATE\nconverted: REVOKE_DEFAULT\nconverted: GRANT\n";
+	const char *before;
+
+	begin(WITNESS);
+	expect("", 0, "runs PostgreSQL 18");
+	assert_string_equal(world->commands, loading);
+
+	for (int fails = 0; fails <= 2; fails++)
+	{
+		begin(WITNESS);
+		before = list_files();
+		set_answer(WITNESS, "oid < 16384", "|");
+		set_answer(TEMPORARY, "ORDER BY 2", "statement|CREATE|" REVOKE_ALL "|GRANT");
+		set_answer(TEMPORARY, "SELECT DISTINCT", "statement|REVOKE_DEFAULT");
+		if (fails == 0)
+		{
+			expect("", 0, "runs PostgreSQL 18");
+			assert_string_equal(world->commands, psprintf("%s%s", loading, carrying));
+			continue;
+		}
+		set_answer(TEMPORARY, fails == 1 ? "DROP EXTENSION" : "GRANT", NULL);
+		expect("", 1, "could not carry extension");
+		assert_unchanged(before);
+	}
+}
+
+static void
+test_run_starts_and_stops_the_server_of_a_container(void **state)
+{
+	const char *before;
+
+	begin(PRIMARY);
+	world->is_supervised = true;
+	expect("", 0, "runs PostgreSQL 18");
+	assert_string_equal(world->events,
+						" lock 1 held-wal trial-18 rehearsal pause stop pg_upgrade" EXCHANGE " resume 6 removal");
+	assert_upgraded();
+
+	begin(PRIMARY);
+	before = list_files();
+	world->is_supervised = world->ignores_signal = true;
+	expect("", 1, "could not stop the server");
+	assert_unchanged(before);
+
+	world->ignores_signal = false;
+	world->unstartable = 18;
+	expect("", 1, "could not start the server");
+	assert_unchanged(before);
+
+	before = begin_switched(PRIMARY);
+	world->is_supervised = true;
+	expect("--undo", 0, "no upgrade is under way");
+	assert_string_equal(world->events, " lock stop 4 3 2 1 start-15 resume");
+	assert_unchanged(before);
+}
+
 /* ----------
  * Refusals
  * ----------
@@ -316,6 +486,8 @@ typedef struct UpgradeRefusal
 	const char *setting;
 	const char *mount_point;
 	const char *read_only;
+	const char *log_file;
+	const char *sqlstate;
 	const char *stop_control;
 	const char *stop_file;
 	const char *answer[2];		/* words of a statement, and its result */
@@ -333,6 +505,8 @@ arrange(const UpgradeRefusal *row)
 	world->is_debian = row->is_debian;
 	world->mount_point = row->mount_point;
 	world->read_only = row->read_only;
+	world->log_file = row->log_file;
+	world->sqlstate = row->sqlstate;
 	world->stop_control = row->stop_control;
 	world->stop_file = row->stop_file;
 	if (row->is_elected)
@@ -386,6 +560,9 @@ test_a_server_or_a_layout_is_refused(void **state)
 		{"is not a node",.setting = "pg_leader.node_id='-1'"},
 		{"this node has PostgreSQL 19",.file = {DATA "PG_VERSION", "19\n"}},
 		{"to PostgreSQL 17 is unfinished",.file = {WORK "record", "phase=1\nnew_version=17\n"}},
+		{"has a line break",.log_file = "log\nphase=6"},
+		{"needs version 0.4 or later",.answer = {"pg_leader_get_servers", NULL},.sqlstate = "42883"},
+		{"gave up waiting for this node to know",.answer = {"pg_leader_get_servers", NULL},.sqlstate = "57014"},
 		{"a systemd unit of your own",.options = "--unit"},
 		{"is being rewound or cloned",.file = {DATA "backup_label"}},
 		{"is being rewound or cloned",.file = {DATA REINIT_REQUEST_FILE}},
@@ -432,6 +609,7 @@ test_the_primary_refuses_to_lose_anything(void **state)
 		{"slot \"s\" is invalid",.answer = {"two_phase", SLOTS "|s p shop f false t"}},
 		{"slot \"copied\" is not drained",.answer = {"peek", "|"}},
 		{"\"" OLD_SEGMENT "\" is not archived",.file = {"wal/archive_status/" OLD_SEGMENT ".ready"}},
+		{"could not read directory",.removed = "wal/archive_status",.file = {"wal/archive_status"}},
 		{"for \"pg_leaderctl upgrade\" on node 1",.answer = {"application_name = $1", ""}},
 		{"for node 1 to stream",.server = STANDBY,.answer = {"SELECT server_state", "server_state|following"}},
 		{"would wait for node 2 to have the primary's",.server = 2,.answer = {"data_checksums", "is_so|f"},
@@ -495,6 +673,24 @@ test_a_standby_refuses_a_kit_or_a_clone(void **state)
 }
 
 static void
+test_a_large_kit_is_fetched_in_pieces(void **state)
+{
+	PQExpBuffer entries = createPQExpBuffer();
+	UpgradeRefusal row = {.self = STANDBY};
+	int			blocks = FETCH_BYTES / BLOCK_BYTES + 1;
+	struct stat found;
+
+	appendPQExpBufferStr(entries, "F base/5/1255\n");
+	for (int i = 0; i < blocks; i++)
+		appendPQExpBuffer(entries, "B %d\n%*d", BLOCK_BYTES, BLOCK_BYTES, i);
+	row.kit = entries->data;
+	arrange(&row);
+	expect("", 0, "runs PostgreSQL 18");
+	assert_int_equal(stat(DATA "base/5/1255", &found), 0);
+	assert_int_equal(found.st_size, blocks * BLOCK_BYTES);
+}
+
+static void
 test_other_troubles_leave_the_old_version(void **state)
 {
 	const char *before;
@@ -526,6 +722,21 @@ test_other_troubles_leave_the_old_version(void **state)
 	world->fails_program = true;
 	expect("", 1, "pg_upgrade has failed");
 	assert_string_equal(world->events, CHECKS " rehearsal");
+	assert_unchanged(before);
+
+	begin(PRIMARY);
+	world->fails_resetwal = true;
+	expect("", 1, "\"pg_resetwal\" has failed");
+	assert_unchanged(before);
+
+	begin(PRIMARY);
+	world->fails_temporary = true;
+	expect("", 1, "a temporary server has failed");
+	assert_unchanged(before);
+
+	begin(PRIMARY);
+	world->fails_sync = true;
+	expect("", 1, "could not synchronize");
 	assert_unchanged(before);
 
 	begin(PRIMARY);
@@ -856,6 +1067,36 @@ test_a_repeated_run_stops_the_server_first(void **state)
 	assert_string_equal(world->events, " lock stop 5 start-18 resume 6 removal");
 }
 
+/* A server that pg_upgrade has started outlives the command. */
+static void
+test_a_temporary_server_ends_before_its_files_go(void **state)
+{
+	static const char *const orphans[] = {WORK_SHADOW, WORK_CONVERTED};
+
+	for (size_t i = 0; i < lengthof(orphans); i++)
+	{
+		begin(WITNESS);
+		world->fatal_event = "pg_upgrade";
+		expect("", KILLED, "");
+		world->orphan = orphans[i];
+		expect("--undo", 0, "no upgrade is under way");
+		assert_null(world->orphan);
+	}
+}
+
+/* A repeated run knows only what the record has.  Each number differs, so that no field can stand for another. */
+static void
+test_the_record_has_every_field(void **state)
+{
+	const char *text = "phase=1\nold_version=2\nnew_version=3\nold_programs=a\nlog_file=b=c\noptions=d\noptions=e\n"
+	"resumes=4\nis_only_voter=5\nold_space=f\nnew_space=g\nold_config=h\nold_data=i\nold_node=j\nfiles=k\n"
+	"system_identifier=l\ncheckpoint=m\ntimeline=6\nmaker=7\nchecksums=8\norigins=9\nkit_bytes=10000000000\n"
+	"kit_checksum=4000000000\nwas_unpaused=11\n";
+	const UpgradeRecord record = ctl_upgrade_record_parse(psprintf("%sof_a_later_version=1\n", text));
+
+	assert_string_equal(ctl_upgrade_record_format(&record), text);
+}
+
 /* A Debian cluster has all the steps of any other. */
 static void
 test_each_rename_can_be_undone_and_finished(void **state)
@@ -914,9 +1155,16 @@ main(void)
 		cmocka_unit_test(test_the_kit_stays_for_a_node_that_needs_it),
 		cmocka_unit_test(test_a_node_that_is_behind_is_cloned),
 		cmocka_unit_test(test_a_data_directory_keeps_a_name_that_is_needed),
+		cmocka_unit_test(test_no_file_of_the_old_version_stays),
+		cmocka_unit_test(test_wal_need_not_be_archived_without_an_archive),
+		cmocka_unit_test(test_the_shadow_cannot_change_the_real_data),
+		cmocka_unit_test(test_a_large_catalog_is_copied_and_packed_whole),
+		cmocka_unit_test(test_an_early_extension_is_dropped_only_in_the_shadow),
+		cmocka_unit_test(test_run_starts_and_stops_the_server_of_a_container),
 		cmocka_unit_test(test_a_server_or_a_layout_is_refused),
 		cmocka_unit_test(test_the_primary_refuses_to_lose_anything),
 		cmocka_unit_test(test_a_standby_refuses_a_kit_or_a_clone),
+		cmocka_unit_test(test_a_large_kit_is_fetched_in_pieces),
 		cmocka_unit_test(test_other_troubles_leave_the_old_version),
 		cmocka_unit_test(test_there_is_no_way_back_after_a_write),
 		cmocka_unit_test(test_the_old_files_stay_until_the_right_election),
@@ -928,6 +1176,8 @@ main(void)
 		cmocka_unit_test(test_a_busy_directory_stops_neither_way),
 		cmocka_unit_test(test_a_full_disk_stops_neither_way),
 		cmocka_unit_test(test_a_repeated_run_stops_the_server_first),
+		cmocka_unit_test(test_a_temporary_server_ends_before_its_files_go),
+		cmocka_unit_test(test_the_record_has_every_field),
 		cmocka_unit_test(test_each_rename_can_be_undone_and_finished),
 	};
 

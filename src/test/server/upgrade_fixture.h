@@ -11,6 +11,7 @@
  * - No server starts on a mixture of the two versions, or with the other version's programs.
  * - From UPGRADE_LEAVING on, all changes are synced before the next step that depends on them.  The folders "lib",
  *   "wal" and "space" count as three file systems.
+ * - Under "run", only that starts the server, and the server stops only while the command has the hold.
  *
  *-------------------------------------------------------------------------
  */
@@ -40,10 +41,12 @@ static bool is_full(void);
 static bool is_read_only(const char *path, int mode);
 static int	examine(const char *path, struct stat *found);
 static int	measure_volume(const char *path, struct statvfs *volume);
+static int	send_signal(pid_t process, int signal);
+static int	temporary_status(void);
 
-/* A temporary server is no process, and it ends well when it is waited for. */
-#define kill(process, signal)				0
-#define waitpid(process, status, options)	(*(int *) (status) = 0, process)
+/* A server is no process.  A temporary one ends when it is waited for. */
+#define kill(process, signal)				send_signal(process, signal)
+#define waitpid(process, status, options)	(*(int *) (status) = temporary_status(), process)
 #define access(path, mode)					(is_read_only(path, mode) ? -1 : access(path, mode))
 #define stat(path, found)					examine(path, found)
 #define statvfs(path, volume)				measure_volume(path, volume)
@@ -57,6 +60,9 @@ static int	measure_volume(const char *path, struct statvfs *volume);
 #include "bin/upgrade/clone.c"
 #include "bin/upgrade/convert.c"
 #include "bin/upgrade/debian.c"
+#define run run_statement
+#include "bin/upgrade/early_extension.c"
+#undef run
 #include "bin/upgrade/exchange.c"
 #include "bin/upgrade/follow.c"
 #include "bin/upgrade/kit.c"
@@ -92,6 +98,13 @@ static int	measure_volume(const char *path, struct statvfs *volume);
 #define FIRST_PORT	100
 #define TEMPORARY	(-1)
 
+/* The process IDs of the node's server and of one that an interrupted pg_upgrade has left. */
+#define SERVER_PID	2
+#define ORPHAN_PID	3
+
+/* The hold is this descriptor, which is too high to be used for anything else. */
+#define HOLD_FD		200
+
 /* The node that the command runs on.  This is also its ID. */
 typedef enum TestedNode
 {
@@ -112,6 +125,7 @@ static struct
 {
 	TestedNode	self;
 	bool		is_debian;
+	bool		is_supervised;	/* the server belongs to "pg_leaderctl run" */
 	struct
 	{
 		int			version;	/* 0 if it is down */
@@ -152,7 +166,21 @@ static struct
 	bool		lacks_modes;
 	bool		answers_late;	/* "answers" count only after the rehearsal */
 	bool		fails_program;	/* pg_upgrade or pg_basebackup */
+	bool		fails_resetwal;
+	bool		fails_temporary;	/* a temporary server crashes at its stop */
+	bool		fails_sync;		/* that of a whole file system */
+	bool		ignores_signal;
+	int			unstartable;	/* a version that "run" cannot start */
+	const char *orphan;			/* the end of the directory in which a
+								 * temporary server still runs */
+	const char *log_file;
+	const char *sqlstate;		/* that of each failed statement */
 
+	bool		is_stopping;
+	bool		is_starting;
+	int			clone_rate_kb;
+	char		commands[1024]; /* what ctl_sql_command() has sent to which
+								 * temporary server */
 	int			phase;			/* that of the record on disk */
 	int64		now_us;
 	char		events[1024];
@@ -396,6 +424,9 @@ syncfs(int fd)
 {
 	const char *path = ctl_path_below(top, ctl_file_read_link(psprintf("/proc/self/fd/%d", fd)));
 
+	errno = EIO;
+	if (world->fails_sync)
+		return -1;
 	sync_tree(pnstrdup(path, strcspn(path, "/")));
 	return 0;
 }
@@ -508,6 +539,8 @@ unlink(const char *path)
 {
 	if (pg_str_endswith(path, WORK_OLD "/" CTL_CONTROL_FILE))
 		note_event("removal");
+	if (world->orphan && strstr(path, WORK_SCRATCH))
+		violate("a file is removed under a temporary server", path);
 	if (pg_str_endswith(path, UPGRADE_RECORD_FILE))
 		world->phase = UPGRADE_NONE;
 	return is_busy(path) ? -1 : unlinkat(AT_FDCWD, path, 0);
@@ -580,6 +613,8 @@ start_server(int version)
 void
 ctl_postmaster_start(const CtlLocal *local)
 {
+	if (world->is_supervised)
+		violate("the command itself starts a container's server", local->data_directory);
 	if (ctl_postmaster_is_running(local))
 		return;
 	if (!ctl_file_exists(ctl_local_data_file(local, CTL_CONTROL_FILE)) || is_full())
@@ -587,8 +622,8 @@ ctl_postmaster_start(const CtlLocal *local)
 	start_server(atoi(local->bin_directory));
 }
 
-void
-ctl_postmaster_stop(const CtlLocal *local)
+static void
+stop_server(void)
 {
 	const char *control = in_data(CTL_CONTROL_FILE);
 	struct stat found;
@@ -607,10 +642,66 @@ ctl_postmaster_stop(const CtlLocal *local)
 		(void) note_sync(control, &found, 0, NULL);
 }
 
+static bool
+is_held(void)
+{
+	return fcntl(HOLD_FD, F_GETFD) >= 0;
+}
+
+void
+ctl_postmaster_stop(const CtlLocal *local)
+{
+	if (world->is_supervised && !is_held())
+		violate("the container ends with its server", local->data_directory);
+	stop_server();
+}
+
+pid_t
+ctl_postmaster_pid(const CtlLocal *local)
+{
+	if (strstr(local->data_directory, WORK_SCRATCH))
+		return world->orphan && pg_str_endswith(local->data_directory, world->orphan) ? ORPHAN_PID : 0;
+	return world->servers[world->self].version != 0 ? SERVER_PID : 0;
+}
+
 bool
 ctl_postmaster_is_running(const CtlLocal *local)
 {
-	return !strstr(local->data_directory, WORK_SCRATCH) && world->servers[world->self].version != 0;
+	return ctl_postmaster_pid(local) != 0;
+}
+
+static int
+send_signal(pid_t process, int signal)
+{
+	if (process == 0 || (process == SERVER_PID && (signal != SIGINT || !is_held())))
+		violate("a signal is not for a fast shutdown under the hold", strsignal(signal));
+	if (process == ORPHAN_PID)
+		world->orphan = NULL;
+	world->is_stopping |= process == SERVER_PID && !world->ignores_signal;
+	return 0;
+}
+
+static int
+temporary_status(void)
+{
+	return world->fails_temporary;
+}
+
+/* Takes one step of "run" and of its server, while the command pauses. */
+static void
+supervise(void)
+{
+	int			version = atoi(text_of(in_data("PG_VERSION")));
+
+	world->is_starting = false;
+	if (world->is_stopping)
+		stop_server();
+	else if (world->servers[world->self].version == 0 && !is_held() && version != world->unstartable)
+	{
+		start_server(version);
+		world->is_starting = true;
+	}
+	world->is_stopping = false;
 }
 
 char *
@@ -698,7 +789,7 @@ ctl_local_find(const CtlLocalOptions *options)
 	local->config_directory = ctl_local_list_debian().head->val;
 	local->data_directory = pg_strdup(ctl_editor_get(ctl_local_editor(local), "data_directory", ""));
 	local->cluster = world->is_debian ? pg_strdup(ctl_path_below(in_top("etc"), local->config_directory)) : NULL;
-	local->log_file = "log";
+	local->log_file = pg_strdup(world->log_file ? world->log_file : "log");
 	ctl_local_examine(local, options);
 	return local;
 }
@@ -753,13 +844,7 @@ ctl_postmaster_start_member(const CtlLocal *local, bool is_dry)
 bool
 ctl_postmaster_is_starting(const CtlLocal *local)
 {
-	return false;
-}
-
-pid_t
-ctl_postmaster_pid(const CtlLocal *local)
-{
-	return 0;
+	return world->is_starting;
 }
 
 void
@@ -770,19 +855,19 @@ ctl_changes_begin(CtlLocal *local, const char *command)
 bool
 ctl_container_is_supervised(const char *node_directory)
 {
-	return false;
+	return world->is_supervised;
 }
 
 int
 ctl_container_hold(const char *node_directory)
 {
-	abort();
+	return dup2(STDERR_FILENO, HOLD_FD);
 }
 
 bool
 ctl_container_has_server(const char *node_directory, const char *state_directory)
 {
-	abort();
+	return world->servers[world->self].version != 0;
 }
 
 void
@@ -845,21 +930,12 @@ void
 pg_usleep(long pause_us)
 {
 	world->now_us += 10 * pause_us;
+	if (world->is_supervised)
+		supervise();
 }
 
 void
 ctl_upgrade_compare_collations(const Upgrade *upgrade)
-{
-}
-
-PGresult *
-ctl_upgrade_early_extension_take(const Upgrade *upgrade)
-{
-	return NULL;
-}
-
-void
-ctl_upgrade_early_extension_create(const Upgrade *upgrade, const PGresult *statements)
 {
 }
 
@@ -923,6 +999,9 @@ put_catalogs(const char *directory, int version)
 	put(psprintf("%s/pg_stat/", directory), NULL);
 }
 
+/* The name of the directory of the latest temporary server. */
+static const char *temporary_name;
+
 /* This starts a temporary server, which must reach neither the real data nor another server. */
 pid_t
 ctl_program_begin(const char *const *arguments, int output_fd)
@@ -934,6 +1013,7 @@ ctl_program_begin(const char *const *arguments, int output_fd)
 	const char *directory = option_of(arguments, "-D");
 	struct stat links;
 
+	temporary_name = strrchr(directory, '/') + 1;
 	for (size_t i = 0; i < lengthof(settings); i++)
 	{
 		if (!strstr(text_of(ctl_path(directory, "postgresql.conf")), settings[i]))
@@ -955,7 +1035,8 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 		put_control(directory, 18);
 	else
 		put(psprintf("%s/pg_wal/%s", directory, option_of(arguments, "-l")), "18");
-	return true;
+	*output = "";
+	return !world->fails_resetwal || strcmp(arguments[0], "initdb") == 0;
 }
 
 /* This stands for pg_upgrade.  Like that, it leaves a fork of the empty table that it has replaced by a link. */
@@ -982,6 +1063,10 @@ ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_o
 		violate("the shadow has the real tablespace", shadow);
 	put_catalogs(converted, 18);
 	put(psprintf("%s/pg_logical/", converted), NULL);
+
+	/* A temporary server leaves these, which the node must not get. */
+	put(ctl_path(converted, "base/5/pg_internal.init"), "18");
+	put(ctl_path(converted, "postmaster.opts"), "18");
 	put_link(ctl_path(converted, "pg_tblspc/16390"), ctl_file_read_link(ctl_path(shadow, "pg_tblspc/16390")));
 	for (size_t i = 0; i < lengthof(tables); i++)
 	{
@@ -1002,6 +1087,7 @@ ctl_base_backup_prepare(CloneRequest *request, PGconn *source, int node_id)
 	const CloneCommand command = {0};
 
 	clone_request = *request;
+	world->clone_rate_kb = request->max_rate_kb;
 	return command;
 }
 
@@ -1020,7 +1106,10 @@ ctl_base_backup_run(const char *program, const CloneCommand *command, PGconn *so
 	put(ctl_path(clone_request.wal.target, NEW_SEGMENT), "18");
 	put_link(ctl_path(backup, "pg_tblspc/16390"), "/nonexistent");
 	for (int i = 0; i < clone_request.tablespace_count; i++)
+	{
+		put_link(psprintf("%s/pg_tblspc/%u", backup, clone_request.tablespaces[i].oid), "/nonexistent");
 		put(ctl_path(clone_request.tablespaces[i].target, "PG_18_2/50/16402"), "cloned");
+	}
 	return !world->fails_program;
 }
 
@@ -1178,7 +1267,7 @@ ctl_sql(PGconn *session, const char *statement,...)
 PGconn *
 ctl_superuser_connect(const CtlLocal *local)
 {
-	if (!ctl_postmaster_is_running(local))
+	if (!ctl_postmaster_is_running(local) || world->is_starting)
 		pg_fatal("the server is not running");
 	return make_session(world->self, "postgres");
 }
@@ -1193,8 +1282,11 @@ PQsendQueryParams(PGconn *session, const char *statement, int count, const Oid *
 	const char *text = session->server != PRIMARY ? "" :
 	pg_str_endswith(values[0], WORK_KIT) ? world->kit : world->manifest;
 
-	sent_result = text ? make_result("bytes") : NULL;
-	return text && PQsetvalue(sent_result, 0, 0, pg_strdup(text), (int) strlen(text));
+	if (!text)
+		return false;
+	text += strnlen(text, atoi(values[1]));
+	sent_result = make_result("bytes");
+	return PQsetvalue(sent_result, 0, 0, unconstify(char *, text), (int) strnlen(text, FETCH_BYTES));
 }
 
 PGresult *
@@ -1212,13 +1304,19 @@ ctl_answer_error(const PGconn *session)
 const char *
 ctl_sql_error_field(int code)
 {
-	return "";
+	return world->sqlstate ? world->sqlstate : "";
 }
 
 PGresult *
 ctl_sql_command(PGconn *session, const char *command)
 {
-	return answer(session, command, NULL) ? PQmakeEmptyPGresult(NULL, PGRES_COMMAND_OK) : NULL;
+	PGresult   *rows = answer(session, command, NULL);
+
+	if (session->server != TEMPORARY)
+		violate("a command is sent to a real server", command);
+	else if (PQntuples(rows) == 0)
+		strlcat(world->commands, psprintf("%s: %s\n", temporary_name, command), sizeof(world->commands));
+	return rows && PQntuples(rows) == 0 ? PQmakeEmptyPGresult(NULL, PGRES_COMMAND_OK) : rows;
 }
 
 const char *
@@ -1389,7 +1487,7 @@ run_command(const char *options)
 	int			status;
 	pid_t		child;
 
-	world->events[0] = '\0';
+	world->events[0] = world->commands[0] = '\0';
 	memset(world->synced, 0, sizeof(world->synced));
 	sync_tree(".");
 	fflush(NULL);
