@@ -193,6 +193,12 @@ move_entry(const char *from, const char *to, DatabasePart parent, const char *na
 	char	   *target = psprintf("%s/%s", to, name);
 	DatabasePart part = database_walk_classify(parent, to, name);
 
+	/*
+	 * A directory has to be writable to get another parent.  In a base
+	 * backup, it has the permissions that it had on the source.
+	 */
+	if (is_directory(source) && access(source, R_OK | W_OK | X_OK) != 0)
+		(void) chmod(source, pg_dir_create_mode);
 	if (!exists(target))
 		move(source, target);
 	else if (database_walk_classify(parent, from, name) != PART_FOREIGN)

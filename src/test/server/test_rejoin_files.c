@@ -682,6 +682,22 @@ test_what_cannot_be_written_is_refused(void **state)
 	files_end();
 }
 
+/* pg_basebackup copies such a directory without an error if it is empty. */
+static void
+test_read_only_directory_of_the_source_is_put_in_place(void **state)
+{
+	make_server();
+	make_database(REJOIN_COPY "/", "new");
+	link_tablespace(REJOIN_COPY "/", SPACE "/" REJOIN_COPY);
+	assert_int_equal(mkdir(SPACE "/" REJOIN_COPY, 0700), 0);
+	assert_int_equal(mkdir(SPACE "/" REJOIN_COPY "/" TABLESPACE_VERSION_DIRECTORY, 0500), 0);
+	assert_int_equal(mkdir(REJOIN_COPY "/pg_twophase", 0500), 0);
+	rejoin_files_clear();
+	rejoin_files_return(REJOIN_COPY);
+	assert_true(access(IN_SPACE, W_OK) == 0 && access("pg_twophase", W_OK) == 0);
+	files_end();
+}
+
 /* The volume is lost, so there is nothing to remove.  In its place is a read-only directory, a file, or nothing. */
 static void
 test_lost_location_is_no_obstacle_to_a_clone(void **state)
@@ -937,6 +953,7 @@ main(void)
 		cmocka_unit_test(test_layouts_that_are_refused),
 		cmocka_unit_test(test_findings_name_the_file),
 		cmocka_unit_test(test_what_cannot_be_written_is_refused),
+		cmocka_unit_test(test_read_only_directory_of_the_source_is_put_in_place),
 		cmocka_unit_test(test_lost_location_is_no_obstacle_to_a_clone),
 		cmocka_unit_test(test_clone_keeps_what_is_foreign),
 		cmocka_unit_test(test_rewind_keeps_what_is_foreign),
