@@ -43,29 +43,29 @@ make_node_network()
 		ip -n "$name" link set dev eth0 up
 }
 
-# Whether datagrams get from node 0 to node 1 while there are no rules.
+# Whether datagrams get from node 0 to node 1 while there are no rules.  The sender announces each
+# one through the pipe, and ends when that closes.  The receiver counts the announcements instead of
+# seconds, so that a busy machine does not pass for a broken network.
+# shellcheck disable=SC2016 # Perl's variables
 passes()
 {
-	local sender status=0
-	# not in_node, which would be a shell of its own to be ended
-	# shellcheck disable=SC2016 # Perl's variables
-	ip netns exec "$(node_name 0)" timeout 10 perl -MIO::Socket::INET -e '
-		my $socket = IO::Socket::INET->new(Proto => "udp", PeerAddr => $ARGV[0],
-			PeerPort => $ARGV[1]) or die $!;
-		for (;;) { $socket->send("probe"); select undef, undef, undef, 0.02 }' \
-		"${node_address[1]}" "${election_port[1]}" >/dev/null 2>&1 &
-	sender=$!
-	# shellcheck disable=SC2016 # Perl's variables
-	in_node 1 timeout 5 perl -MIO::Socket::INET -e '
+	local target=("${node_address[1]}" "${election_port[1]}")
+	{
+		in_node 0 perl -MIO::Socket::INET -e '
+			my $socket = IO::Socket::INET->new(Proto => "udp", PeerAddr => $ARGV[0],
+				PeerPort => $ARGV[1]) or die $!;
+			do { $socket->send("probe"); select undef, undef, undef, 0.02 } while syswrite STDOUT, "."' \
+			"${target[@]}" || true
+	} | in_node 1 perl -MIO::Socket::INET -e '
 		my $socket = IO::Socket::INET->new(Proto => "udp", LocalAddr => $ARGV[0],
-			LocalPort => $ARGV[1]) or die $!;
-		$socket->recv(my $datagram, 16) // die $!;' \
-		"${node_address[1]}" "${election_port[1]}" >/dev/null 2>&1 || status=1
-	# it may have failed, and be gone
-	kill "$sender" 2>/dev/null || true
-	wait "$sender" || true
-	return "$status"
-}
+			LocalPort => $ARGV[1], Blocking => 0) or die $!;
+		for (1 .. 250)
+		{
+			sysread STDIN, my $announcements, 65536 or last;
+			exit 0 if defined $socket->recv(my $datagram, 16);
+		}
+		exit 1' "${target[@]}"
+} >/dev/null 2>&1
 
 # What keeps packets from crossing a new bridge, as far as one can tell.
 reason_of_silence()

@@ -114,7 +114,7 @@ command_start()
 stop_one()
 {
 	local said
-	if said=$("${as_server_user[@]}" pg_ctl -s -w -m fast -D "$(data_directory "$1")" stop 2>&1); then
+	if said=$(cd / && "${as_server_user[@]}" pg_ctl -s -w -m fast -D "$(data_directory "$1")" stop 2>&1); then
 		echo "node $1 stopped"
 	else
 		echo "node $1: not stopped: ${said%%$'\n'*}"
@@ -133,7 +133,7 @@ command_stop()
 		echo "no node runs"
 		return
 	fi
-	(cd / && in_parallel stop_one "${nodes[@]}")
+	in_parallel stop_one "${nodes[@]}"
 }
 
 # --- worse --------------------------------------------------------------------

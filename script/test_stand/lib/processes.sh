@@ -71,7 +71,7 @@ processes_in()
 # can, then whatever is left.
 end_processes()
 {
-	local id pid directory servers=() end=$((SECONDS + 60))
+	local id pid directory servers=() found=yes end=$((SECONDS + 60))
 	for ((id = 0; id < $2; id++)); do
 		for pid in $(processes_in "$1$id"); do
 			kill -CONT "$pid" 2>/dev/null || true
@@ -86,9 +86,16 @@ end_processes()
 			sleep 0.02
 		done
 	done
-	for ((id = 0; id < $2; id++)); do
-		for pid in $(processes_in "$1$id"); do
-			kill -KILL "$pid" 2>/dev/null || true
+
+	# A process may start another between the listing and the signal.
+	end=$((SECONDS + 60))
+	while [ "$found" = yes ] && [ "$SECONDS" -lt "$end" ]; do
+		found=no
+		for ((id = 0; id < $2; id++)); do
+			for pid in $(processes_in "$1$id"); do
+				kill -KILL "$pid" 2>/dev/null || true
+				found=yes
+			done
 		done
 	done
 }

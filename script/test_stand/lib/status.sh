@@ -10,8 +10,9 @@
 # yes: the user wants what goes on now to end.
 interrupted=no
 
-# Seconds for a node to answer.
+# Seconds for a node to answer.  As for pg_leaderctl, libpq's variable sets another limit.
 patience=5
+[[ ! ${PGCONNECT_TIMEOUT-} =~ ^[1-9][0-9]*$ ]] || patience=$PGCONNECT_TIMEOUT
 
 # By node id, as of the last ask_nodes.  condition: up, down, paused, silent.
 # "-" is for what is not known or not there.  leads: yes, if it has the lease.
@@ -35,21 +36,21 @@ ask_one()
 	fi
 }
 
-# All at once.  Who interrupts ctl.sh does not interrupt the question.
+# All at once.  Who interrupts ctl.sh does not interrupt the question.  No subshell may use "wait"
+# here: without a trap, bash can loop for ever if an interrupt comes just as that begins.
 ask_nodes()
 {
-	local id answer
+	local id answer pipe pipes=()
 	for ((id = 0; id < N_NODES; id++)); do
-		condition[id]=silent role[id]=- term[id]=- leader[id]=- lease[id]=- leads[id]=-
+		exec {pipe}< <(trap '' INT && ask_one "$id")
+		pipes[id]=$pipe
 	done
-	while read -r id answer; do
+	for ((id = 0; id < N_NODES; id++)); do
+		pipe=${pipes[id]}
+		read -r answer <&"$pipe" || answer='silent - - - - -'
+		exec {pipe}<&-
 		read -r "condition[$id]" "role[$id]" "term[$id]" "leader[$id]" "lease[$id]" "leads[$id]" <<<"$answer"
-	done < <(
-		for ((id = 0; id < N_NODES; id++)); do
-			(trap '' INT && printf '%s %s\n' "$id" "$(ask_one "$id")") &
-		done
-		wait
-	)
+	done
 }
 
 command_status()
