@@ -22,7 +22,8 @@ my @names =
   ? map { basename($_, '.txt') } sort glob "$folder/*.txt"
   : split ' ', $wanted || 'leader_alone even_split deaf_leader';
 
-my $stand = PgLeader::Stand->new(nodes => 5);
+# Some of the other scenarios time their faults for the default timeouts.
+my $stand = PgLeader::Stand->new(nodes => 5, steady => !$wanted);
 is(($stand->net_init)[0], 0, 'a stand of five nodes');
 $stand->does('start; wait leader ALL', 'they elect');
 

@@ -14,7 +14,8 @@ use Test::More;
 plan skip_all => PgLeader::Stand::reason_to_skip()
   if PgLeader::Stand::reason_to_skip();
 
-my $stand  = PgLeader::Stand->new(nodes => 5);
+my $all    = ($ENV{SCENARIOS} // '') eq 'all';
+my $stand  = PgLeader::Stand->new(nodes => 5, steady => !$all);
 my $script = 'test_stand/nemesis.sh';
 my ($status, $output, $errors) = $stand->run($script);
 is($status, 1, 'no nemesis without a stand');
@@ -35,7 +36,6 @@ sub faults
 		  split /\n/, $_[0] ];
 }
 
-my $all  = ($ENV{SCENARIOS} // '') eq 'all';
 my $seed = $ENV{SEED} || 1;
 
 # As from a clone in such a place.

@@ -60,7 +60,8 @@ sub reason_to_skip
 =item PgLeader::Stand->new(%params)
 
 Writes the configuration file: C<nodes>, 3 unless given, and C<settings>, a hash
-of others.
+of others.  The election timeouts are so long that a busy machine causes no
+election, unless C<steady> is false.
 
 =cut
 
@@ -76,6 +77,7 @@ sub new
 		prefix => "$folder/a place/node",
 		count  => $params{nodes} // 3,
 		port   => 5440,
+		steady => $params{steady} // 1,
 	}, $class;
 	$self->configure(%{ $params{settings} // {} });
 	return $self;
@@ -91,7 +93,9 @@ sub configure
 {
 	my ($self, %settings) = @_;
 
+	my %election = $self->{steady} ? %PgLeader::Limits::election : ();
 	%settings = (
+		(map { ("PGLD_\U$_" => $election{$_} =~ s/s$/000/r) } keys %election),
 		N_NODES                 => $self->{count},
 		PGLD_DB_PATHNAME_PREFIX => $self->{prefix},
 		PGLD_PORT_START         => $self->{port},
