@@ -501,10 +501,11 @@ ctl_address_bind(const char *host, int port, bool is_udp)
 }
 
 /* ----------
- * Stand-ins for the local server
+ * Stand-ins for the local server.  A program that defines REAL_LOCAL_SERVER finds and stops it as the product does.
  * ----------
  */
 
+#ifndef REAL_LOCAL_SERVER
 CtlLocal *
 ctl_local_find(const CtlLocalOptions *options)
 {
@@ -525,6 +526,7 @@ void
 ctl_local_examine(CtlLocal *local, const CtlLocalOptions *options)
 {
 }
+#endif
 
 void
 ctl_installation_find(CtlLocal *local, int version)
@@ -561,6 +563,7 @@ ctl_trial_end(void)
 {
 }
 
+#ifndef REAL_LOCAL_SERVER
 bool
 ctl_container_ends_with_server(const char *node_directory, pid_t postmaster)
 {
@@ -611,6 +614,7 @@ void
 ctl_postmaster_start_member(const CtlLocal *local, bool dry_run)
 {
 }
+#endif
 
 /* ----------
  * Stand-ins for SQL.  A connection is its name, which precedes each statement.  The parameters follow it.

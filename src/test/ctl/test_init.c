@@ -345,6 +345,45 @@ test_node_is_forced_only_after_the_checks(void **state)
 	RUN_CASES(ctl_commands_init, node, set_up, cases);
 }
 
+LoginFailure
+ctl_sql_login_failure(void)
+{
+	return holds("former cluster runs") ? LOGIN_FAILURE_NONE : LOGIN_FAILURE_NOT_LISTENING;
+}
+
+void
+ctl_http_move_to_host(CtlSetup *setup)
+{
+}
+
+static void
+test_backup_does_not_harm_its_cluster(void **state)
+{
+	static const char *const backup[] = {
+		A_NODE, "--force", "+data/recovery.signal", "+data/pg_logical/", "&creation=init($1", NULL
+	};
+	static const char *const copy[] = {
+		A_STANDBY, "--force", "--dry-run", "+data/" SERVER_LIST_FILE "=h0 5433 5432\n", "%archive_mode = on",
+		"%archive_command = 'theirs'", NULL
+	};
+	static const Case cases[] = {
+		{"done: *<start*recovery has ended*<hold*<start*<creation", {"!data/" RECOVERY_FILE, "!node/" CREATING_FILE}},
+		{"done: *nothing was changed", {"--dry-run", "~<start", "!data/" RECOVERY_FILE}},
+		{"refused: *former cluster is still running", {"former cluster runs"}},
+		{"refused: *server of a container", {"in a container"}},
+		{"done: ", {"-data/recovery.signal", "-data/" TIMELINE_FILE, "+data/" RECOVERY_FILE "=4", "~recovering"}},
+		{"done: ", {"!node/state/state"}},
+		{"done: ", {"+node/state/database=1 42", "Database system identifier=42", "=node/state/state"}}
+	};
+	static const Case of_copy[] = {
+		{FIRST_NODE},
+		{"refused: *write into its archive", {"former cluster runs"}}
+	};
+
+	RUN_CASES(ctl_commands_init, backup, NULL, cases);
+	RUN_CASES(ctl_commands_init, copy, NULL, of_copy);
+}
+
 int
 main(void)
 {
@@ -355,6 +394,7 @@ main(void)
 		TEST(test_server_has_to_be_new_to_clusters),
 		TEST(test_first_node_begins_without_an_old_vote),
 		TEST(test_node_is_forced_only_after_the_checks),
+		TEST(test_backup_does_not_harm_its_cluster),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -390,6 +390,7 @@ test_interrupted_replacement(void **state)
 				"!data.replacing"
 			}
 		},
+		{"refused: *another pg_leaderctl", {"#node/"}},
 		{"refused: *is damaged", {"+data.replacing=\n\n"}},
 		{"refused: *is damaged", {"+data.replacing=.old\n\npg_wal\n"}},
 		{"refused: *is missing*Mount its volume", {"+data.replacing=.old\n\npg_wal\n/nonexistent/a\n/nonexistent/a\n"}}

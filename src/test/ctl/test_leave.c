@@ -257,6 +257,35 @@ test_order_of_the_changes(void **state)
 	RUN_CASES(ctl_commands_leave, node, standby, cases);
 }
 
+static CtlExit
+leave_and_show(Ctl *ctl)
+{
+	(void) ctl_commands_leave(ctl);
+	printf("<%s>", ctl_editor_get(ctl_local_editor(ctl_local_find(ctl->local)), fact("name", NULL), "unset"));
+	return CTL_YES;
+}
+
+/* These settings take effect again without pg_leader. */
+static void
+test_settings_of_a_plain_standby(void **state)
+{
+	static const char *const standby[] = {STATUS("streaming", "voter", "0"), ONE_VOTER, NULL};
+	static const Case cases[] = {
+		{"done: *<host=h0>", {"name=primary_conninfo", "%primary_conninfo = 'host=former'"}},
+		{"done: *<unset>", {"name=recovery_target_timeline", "%recovery_target_timeline = 2"}},
+		{"done: *<unset>", {"name=synchronous_standby_names", "%synchronous_standby_names = 'a'"}},
+		{"done: *<unset>", {"name=primary_slot_name", "%primary_slot_name = 'a'"}},
+		{"done: *<1GB>", {"name=wal_keep_size"}},
+		{"done: *<5GB>", {"name=wal_keep_size", "%wal_keep_size = 5GB"}},
+		{
+			"done: *<on>",
+			{"name=default_transaction_read_only", "%pg_leader.witness = on", STATUS("", "removed", "0")}
+		}
+	};
+
+	RUN_CASES(leave_and_show, node, standby, cases);
+}
+
 int
 main(void)
 {
@@ -269,6 +298,7 @@ main(void)
 		TEST(test_standby_has_to_be_able_to_stream),
 		TEST(test_failover_ends_before_the_server_leaves),
 		TEST(test_order_of_the_changes),
+		TEST(test_settings_of_a_plain_standby),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);
