@@ -13,6 +13,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
+#include <sys/wait.h>
 #include <time.h>
 
 #include <cmocka.h>
@@ -175,6 +176,26 @@ rejoin(RejoinNeed need)
 	assert_true(rejoin_carry_out(members_current()));
 	assert_false(rejoin_carry_out(members_current()));
 	return trace;
+}
+
+/* A process finishes a plan only once, so this test comes first, and tries each step in a child. */
+static void
+test_only_a_finished_plan_is_removed(void **state)
+{
+	for (RejoinStep step = STEP_REWIND; step <= STEP_FAILED; step++)
+	{
+		const RejoinPlan plan = {step};
+		pid_t		child;
+
+		rejoin_plan_write(&plan);
+		if ((child = fork()) == 0)
+		{
+			rejoin_plan_finish();
+			_exit(0);
+		}
+		assert_int_equal(waitpid(child, NULL, 0), child);
+		assert_int_equal(files_exist("pg_leader.rejoin"), step != STEP_DONE);
+	}
 }
 
 static void
@@ -929,6 +950,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(test_only_a_finished_plan_is_removed),
 		TEST(test_rewinding_comes_first),
 		TEST(test_copy_where_rewinding_cannot_work),
 		TEST(test_busy_source_is_awaited_for_a_while),

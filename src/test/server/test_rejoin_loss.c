@@ -157,6 +157,22 @@ test_unreadable_wal_may_hold_commits(void **state)
 	assert_true(assess(5, OWN_HISTORY "3\t0/400\n").is_acknowledged);
 }
 
+/* The WAL at the fork is gone.  A checkpoint is given by its beginning, but minRecoveryPoint is an end. */
+static void
+test_control_file_shows_wal_beyond_the_fork(void **state)
+{
+	static const XLogRecPtr cases[][3] = {{0x3FF, 0x400, false}, {0x400, 0, true}, {0x3FF, 0x401, true}};
+
+	readable_from = 0x700;
+	for (int i = 0; i < lengthof(cases); i++)
+	{
+		ControlFileData control = {.checkPoint = cases[i][0],.minRecoveryPoint = cases[i][1]};
+
+		update_controlfile(DataDir, &control, false);
+		assert_int_equal(assess(5, OWN_HISTORY "3\t0/400\n").is_acknowledged, cases[i][2]);
+	}
+}
+
 static void
 test_failed_read_at_the_fork_is_not_the_end(void **state)
 {
@@ -258,6 +274,7 @@ main(void)
 		TEST(test_unacknowledged_commit_is_only_saved),
 		TEST(test_torn_record_is_no_loss),
 		TEST(test_unreadable_wal_may_hold_commits),
+		TEST(test_control_file_shows_wal_beyond_the_fork),
 		TEST(test_failed_read_at_the_fork_is_not_the_end),
 		TEST(test_same_number_is_not_same_timeline),
 		TEST(test_foreign_commits_are_only_saved),

@@ -1,7 +1,7 @@
 /*-------------------------------------------------------------------------
  *
  * test_rejoin_watch.c
- *		Unit tests of when the check of the nodes' role counts as settled.
+ *		Unit tests of the warnings about a rejoin, and of when the check of the nodes' role counts as settled.
  *
  * If this broke, one failed connection would hide a missing privilege for ten minutes, or a host that
  * pg_hba.conf refuses would fill the log with failed logins.
@@ -138,6 +138,62 @@ test_a_refusal_settles_unless_the_role_is_at_fault(void **state)
 	assert_false(settles(LOGIN_FAILURE_ROLE, false, 0));
 }
 
+/* The names of the checks that find an obstacle. */
+static const char *obstacles;
+
+static char *
+obstacle_of(const char *name)
+{
+	return strstr(obstacles, name) != NULL ? pstrdup(name) : NULL;
+}
+
+bool
+start_check_is_valid(void)
+{
+	return obstacle_of("configuration") == NULL;
+}
+
+char *
+file_obstacles_clone_source(void)
+{
+	return obstacle_of("unreadable");
+}
+
+char *
+file_obstacles_rewind_source(void)
+{
+	return obstacle_of("special");
+}
+
+char *
+program_check(const char *name)
+{
+	return obstacle_of(name);
+}
+
+/* Each obstacle hides those after it. */
+static void
+test_the_most_serious_obstacle_is_reported(void **state)
+{
+	static const char *const names[] = {
+		"pg_ls_dir", "special", "pg_rewind", "pg_basebackup", "unreadable", "configuration"
+	};
+	const Checks all = {.of_source = true,.of_role = true};
+	const Checks of_standby = {.of_role = true};
+	Outcome		outcome;
+
+	assert_true(settles(LOGIN_FAILURE_NONE, false, 0));
+	obstacles = "";
+	assert_string_equal(find_obstacle(&all, &outcome), "");
+	missing_privileges = 1;
+	for (int i = 0; i < lengthof(names); i++)
+	{
+		obstacles = psprintf("%s %s", obstacles, names[i]);
+		assert_non_null(strstr(find_obstacle(&all, &outcome), names[i]));
+		assert_int_equal(find_obstacle(&of_standby, &outcome)[0] != '\0', i == lengthof(names) - 1);
+	}
+}
+
 int
 main(void)
 {
@@ -145,6 +201,7 @@ main(void)
 		cmocka_unit_test(test_an_answer_settles_unless_a_privilege_is_missing),
 		cmocka_unit_test(test_a_transient_failure_settles_nothing),
 		cmocka_unit_test(test_a_refusal_settles_unless_the_role_is_at_fault),
+		cmocka_unit_test(test_the_most_serious_obstacle_is_reported),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

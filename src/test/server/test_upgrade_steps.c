@@ -284,7 +284,7 @@ test_a_node_that_is_behind_is_cloned(void **state)
 static void
 test_a_data_directory_keeps_a_name_that_is_needed(void **state)
 {
-	for (int row = 0; row < 3; row++)
+	for (int row = 0; row < 5; row++)
 	{
 		begin(PRIMARY);
 		world->is_debian = true;
@@ -292,6 +292,14 @@ test_a_data_directory_keeps_a_name_that_is_needed(void **state)
 			world->mount_point = "lib/15/main";
 		else if (row == 1)
 			put_link(DATA "pg_wal", "../../../wal");
+		else if (row == 2)
+			world->read_only = "lib/18";
+		else if (row == 3)
+		{
+			assert_int_equal(renameat(AT_FDCWD, "wal", AT_FDCWD, DATA "wal"), 0);
+			put_link(in_top("wal"), DATA "wal");
+			put_link(DATA "pg_wal", in_top(DATA "wal"));
+		}
 		else
 		{
 			put(DATA TABLESPACE_STAND_INS "/16391/", NULL);
@@ -326,6 +334,21 @@ test_wal_need_not_be_archived_without_an_archive(void **state)
 	put("wal/archive_status/" OLD_SEGMENT ".ready", "");
 	set_answer(PRIMARY, "SHOW archive_mode", "archive_mode|off");
 	expect("", 0, "runs PostgreSQL 18");
+}
+
+static void
+test_a_slot_stays_what_it_was(void **state)
+{
+	begin(PRIMARY);
+	set_answer(TEMPORARY, "two_phase", SLOTS "|copied p shop t false f|single q postgres f true f");
+	expect("", 0, "runs PostgreSQL 18");
+	assert_non_null(strstr(world->commands, "shop: p t $3)\npostgres: q f $3, true)\n"));
+
+	/* This standby has a slot of that name, but not as a copy. */
+	begin(STANDBY);
+	put(DATA "pg_replslot/copied/" SLOT_MARK_FILE, "other\n");
+	expect("", 0, "runs PostgreSQL 18");
+	assert_false(ctl_file_exists(DATA "pg_replslot/copied"));
 }
 
 /* Returns the facts about a file of the shadow.  They are all zero if it is missing. */
@@ -591,6 +614,8 @@ test_a_server_or_a_layout_is_refused(void **state)
 		{"cannot rename directory",.is_debian = true,.mount_point = "etc/15"},
 		{"cannot rename directory",.is_debian = true,.mount_point = "etc/18"},
 		{"cannot rename directory",.is_debian = true,.link = {"etc/18", "$TOP/wal"}},
+		{"cannot rename directory",.is_debian = true,.read_only = "etc/15"},
+		{"cannot rename directory",.is_debian = true,.read_only = "etc/18"},
 		{"a path that the upgrade changes",.is_debian = true,.file = {DATA SHARED_CONFIG_FILE, "$TOP/lib/15/main/x"}}
 	};
 
@@ -1157,6 +1182,7 @@ main(void)
 		cmocka_unit_test(test_a_data_directory_keeps_a_name_that_is_needed),
 		cmocka_unit_test(test_no_file_of_the_old_version_stays),
 		cmocka_unit_test(test_wal_need_not_be_archived_without_an_archive),
+		cmocka_unit_test(test_a_slot_stays_what_it_was),
 		cmocka_unit_test(test_the_shadow_cannot_change_the_real_data),
 		cmocka_unit_test(test_a_large_catalog_is_copied_and_packed_whole),
 		cmocka_unit_test(test_an_early_extension_is_dropped_only_in_the_shadow),

@@ -179,8 +179,8 @@ static struct
 	bool		is_stopping;
 	bool		is_starting;
 	int			clone_rate_kb;
-	char		commands[1024]; /* what ctl_sql_command() has sent to which
-								 * temporary server */
+	char		commands[1024]; /* a line for each command and each new slot
+								 * of a temporary server */
 	int			phase;			/* that of the record on disk */
 	int64		now_us;
 	char		events[1024];
@@ -1258,6 +1258,13 @@ ctl_sql(PGconn *session, const char *statement,...)
 
 	va_start(arguments, statement);
 	result = answer(session, statement, va_arg(arguments, const char *));
+	if (strstr(statement, "pg_create_logical_replication_slot"))
+	{
+		const char *plugin = va_arg(arguments, const char *);
+
+		strlcat(world->commands, psprintf("%s: %s %s %s\n", session->database, plugin, va_arg(arguments, const char *),
+										  strrchr(statement, '$')), sizeof(world->commands));
+	}
 	va_end(arguments);
 	if (!result)
 		pg_fatal("a statement has failed");
