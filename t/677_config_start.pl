@@ -119,4 +119,19 @@ $cluster->start(1);
 like(slurp_file($cluster->node(1)->data_dir . '/pg_leader.shared.conf'),
 	qr/'9'/, 'values that are not the cause are put back');
 
+# Likewise if it is the recovery that fails, here at a file that PostgreSQL takes for a tablespace.
+my $data = $cluster->node(1)->data_dir;
+$cluster->stop('immediate', 1);
+make_trouble(1, workers => 0);
+append_to_file("$data/pg_tblspc/notes", '');
+my $offset = -s $cluster->node(1)->logfile;
+ok( !run_log(
+		[ 'pg_ctl', 'start', '-D', $data, '-l', $cluster->node(1)->logfile ]),
+	'a server whose recovery fails does not start');
+$cluster->wait_for_log(1, qr/tries earlier values.*Not a directory/s,
+	$offset);
+$cluster->wait_for(sub { !-e "$data/postmaster.pid" }, 'the server to end');
+like(slurp_file("$data/pg_leader.shared.conf"),
+	qr/'9'/, '... and keeps the shared values');
+
 done_testing();

@@ -165,12 +165,13 @@ retry_restart(int code, Datum argument)
  * An exit callback of the postmaster, which runs before retry_restart().  If the start has failed and there are
  * earlier versions of the settings that all nodes share to go back to, it restarts the server with those.  For
  * the first start with new settings, a failure after PgStartTime was set counts too, because recovery can still
- * refuse a setting.
+ * refuse a setting.  So it does for the start with the earlier ones, which shows that the settings are not the cause.
  */
 static void
 retry_with_earlier_settings(int code, Datum is_restart)
 {
-	if (MyProcPid != PostmasterPid || code == 0 || (PgStartTime != 0 && !config_files_is_first_start()) ||
+	if (MyProcPid != PostmasterPid || code == 0 ||
+		(PgStartTime != 0 && !config_files_is_first_start() && !config_start_has_failed()) ||
 		!config_files_fall_back())
 		return;
 	restart_suspend_service();

@@ -116,6 +116,12 @@ config_start_watch_crashes(void)
 	on_shmem_exit(note_end, (Datum) 0);
 }
 
+bool
+config_start_has_failed(void)
+{
+	return has_crashed;
+}
+
 void
 config_start_before_restart(void)
 {

@@ -51,6 +51,9 @@ extern void config_start_without_workers(void);
 extern void config_start_watch_crashes(void);
 extern void config_start_before_restart(void);
 
+/* Returns whether the server has ended before a start with new or with earlier settings had its verdict. */
+extern bool config_start_has_failed(void);
+
 /*
  * config_start_is_open() returns whether this start still needs a verdict.  While it does, the
  * failover worker calls config_start_judge() in each iteration of its loop, with the results of the
