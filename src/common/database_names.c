@@ -37,6 +37,7 @@ static const KnownName known_names[] = {
 	{PART_GLOBAL, PART_FILE, "@(pg_control?(.old|.pgbackrest)|config_exec_params)" UNFINISHED},
 	{PART_DATABASES, PART_DATABASE, NUMBER},
 	{PART_DATABASES, PART_TEMPORARY, "pgsql_tmp"},
+	{PART_TEMPORARY, PART_SCRATCH, "pgsql_tmp[0123456789]*"},
 	{PART_TABLESPACES, PART_LOCATION, NUMBER UNFINISHED},
 	{PART_LOCATION, PART_DATABASES, "PG_" NUMBER "?(." NUMBER ")_" NUMBER},
 	{PART_LOCATION, PART_SCRATCH, "pg_leader.copy"},
@@ -72,9 +73,9 @@ static const KnownName known_names[] = {
 	{PART_DATA_DIRECTORY, PART_STATISTICS, "pg_stat"},
 	{PART_DATA_DIRECTORY, PART_FILE, "@(backup_label|tablespace_map|" TIMELINE_FILE "|" OWNER_FILE ")"},
 	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(PG_VERSION|pg_@(dynshmem|notify|stat_tmp)|postmaster.@(pid|opts))"},
-	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(backup_label.*|tablespace_map.*|backup_manifest*|current_logfiles)"},
+	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(@(backup_label|tablespace_map).old|backup_manifest?(.tmp))"},
 	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(standby.signal|recovery.@(signal|conf|done)*|pg_leader?(.*))"},
-	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(patroni.dynamic.json|lost+found)"},
+	{PART_DATA_DIRECTORY, PART_OF_SERVER, "@(current_logfiles|patroni.dynamic.json|lost+found)"},
 };
 
 /* Skips "prefix" and a number behind it.  Returns false, and skips nothing, if the name does not go on so. */
@@ -127,7 +128,7 @@ database_names_classify(DatabasePart parent, const char *name)
 	/* These may appear in any directory. */
 	if (parent != PART_DATA_DIRECTORY && strncmp(name, LEFT_PREFIX, strlen(LEFT_PREFIX)) == 0)
 		return PART_FOREIGN;
-	if (strncmp(name, "pgsql_tmp", strlen("pgsql_tmp")) == 0)
+	if (strncmp(name, "pgsql_tmp.", strlen("pgsql_tmp.")) == 0)
 		return PART_SCRATCH;
 	return strcmp(name, PROBE_FILE_NAME) == 0 ? PART_FILE : PART_FOREIGN;
 }

@@ -19,11 +19,22 @@
 #include "common/mount_point.h"
 #include "common/server_files.h"
 
+/* A walk that goes on ends at this number of findings. */
+#define MOST_FINDINGS	30
+
+typedef struct WalkFindings
+{
+	int			count;
+	char	   *clauses[MOST_FINDINGS];
+} WalkFindings;
+
 typedef struct Walk
 {
 	int			wanted;			/* bits of DatabaseOddity */
 	const char *space;			/* as for database_walk(); if NULL, no link to
 								 * a tablespace is followed */
+	WalkFindings *found;		/* if not NULL, the walk goes on, and collects
+								 * its findings here */
 } Walk;
 
 static char *walk_part(const Walk *walk, const char *path, DatabasePart part);
@@ -54,17 +65,45 @@ database_walk_classify(DatabasePart parent, const char *directory, const char *n
 	return part;
 }
 
-/* Returns a clause about a finding, or NULL if the walk does not look for that kind. */
+/* Returns the clause about a finding if the walk has to end at it, and otherwise NULL. */
+static char *
+collect(const Walk *walk, char *clause)
+{
+	if (walk->found == NULL)
+		return clause;
+	walk->found->clauses[walk->found->count++] = clause;
+	return walk->found->count == MOST_FINDINGS ? clause : NULL;
+}
+
+/* Does that for a path, if the walk looks for that kind of finding. */
 static char *
 report(const Walk *walk, DatabaseOddity oddity, const char *path)
 {
+	const char *predicate = "a mount point";
+
 	if ((walk->wanted & oddity) == 0)
 		return NULL;
 	if (oddity == ODD_BESIDE || oddity == ODD_FOREIGN)
-		return psprintf("\"%s\" is not part of the database", path);
-	if (oddity == ODD_TEMPORARY_VOLUME)
-		return psprintf("\"%s\" is a mount point or a symbolic link", path);
-	return psprintf("\"%s\" is a %s", path, oddity == ODD_LINK ? "symbolic link" : "mount point");
+		predicate = "not part of the database";
+	else if (oddity == ODD_TEMPORARY_VOLUME)
+		predicate = "a mount point or a symbolic link";
+	else if (oddity == ODD_LINK)
+		predicate = "a symbolic link";
+	else if (oddity == ODD_FALSE_TABLESPACE)
+		predicate = "a file, with which no standby can start";
+	return collect(walk, psprintf("\"%s\" is %s", path, predicate));
+}
+
+/* Reports a foreign entry of a part of the database, by default as a finding of the kind "oddity". */
+static char *
+report_foreign(const Walk *walk, DatabasePart parent, DatabaseOddity oddity, const char *path)
+{
+	struct stat found;
+
+	if (parent == PART_TABLESPACES && (walk->wanted & ODD_FALSE_TABLESPACE) != 0 && stat(path, &found) == 0 &&
+		!S_ISDIR(found.st_mode))
+		oddity = ODD_FALSE_TABLESPACE;
+	return report(walk, oddity, path);
 }
 
 /* Returns whether a path is known not to exist. */
@@ -80,7 +119,7 @@ check_writable(const Walk *walk, const char *directory)
 {
 	if ((walk->wanted & ODD_READ_ONLY) == 0 || is_absent(directory) || access(directory, R_OK | W_OK | X_OK) == 0)
 		return NULL;
-	return psprintf("\"%s\" cannot be written (%s)", directory, strerror(errno));
+	return collect(walk, psprintf("\"%s\" cannot be written (%s)", directory, strerror(errno)));
 }
 
 /* Walks the entries of a directory.  A foreign one among them is a finding of the kind "if_foreign". */
@@ -115,7 +154,8 @@ walk_entries(const Walk *walk, const char *directory, DatabasePart parent, Datab
 		if (part != PART_FOREIGN && entry->d_type == DT_REG)
 			continue;
 		path = join_path(directory, name);
-		finding = part == PART_FOREIGN ? report(walk, if_foreign, path) : walk_part(walk, path, part);
+		finding = part == PART_FOREIGN ? report_foreign(walk, parent, if_foreign, path) :
+			walk_part(walk, path, part);
 		pfree(path);
 	}
 	closedir(entries);
@@ -187,20 +227,71 @@ database_walk_part(const char *path, DatabasePart part, int wanted)
 	return walk_part(&walk, path, part);
 }
 
+/* Looks for mount points among the foreign entries of a directory, and below them.  No link is followed. */
+static char *
+walk_host_files(const Walk *walk, const char *directory, DatabasePart parent)
+{
+	DIR		   *entries = opendir(directory[0] != '\0' ? directory : ".");
+	struct dirent *entry;
+	char	   *finding = NULL;
+
+	if (entries == NULL)
+		return NULL;
+	/* cppcheck-suppress readdirCalled; there is one thread */
+	while (finding == NULL && (entry = readdir(entries)) != NULL)
+	{
+		const char *name = entry->d_name;
+		char	   *path = join_path(directory, name);
+		struct stat found;
+
+		if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
+			database_names_classify(parent, name) == PART_FOREIGN && lstat(path, &found) == 0 && S_ISDIR(found.st_mode))
+			finding = mount_point_is(path) ? report(walk, ODD_HOST_VOLUME, path) :
+				walk_host_files(walk, path, PART_FOREIGN);
+		pfree(path);
+	}
+	closedir(entries);
+	return finding;
+}
+
+static char *
+walk_database(const Walk *walk, const char *directory)
+{
+	static const char *const names[] = {"global", DATABASE_FILES};
+	const char *wal = join_path(directory, "pg_wal");
+	char	   *finding = check_writable(walk, wal);
+
+	if (finding == NULL)
+		finding = check_writable(walk, join_path(directory, "global"));
+	if (finding == NULL)
+		finding = walk_entries(walk, wal, PART_WAL, ODD_BESIDE);
+	for (size_t i = 0; i < lengthof(names) && finding == NULL; i++)
+		finding = walk_part(walk, join_path(directory, names[i]),
+							database_names_classify(PART_DATA_DIRECTORY, names[i]));
+	if (finding == NULL && (walk->wanted & ODD_HOST_VOLUME) != 0)
+		finding = walk_host_files(walk, directory, PART_DATA_DIRECTORY);
+	return finding;
+}
+
 char *
 database_walk(const char *directory, const char *space, int wanted)
 {
-	static const char *const names[] = {"global", DATABASE_FILES};
 	const Walk	walk = {.wanted = wanted,.space = space};
-	const char *wal = join_path(directory, "pg_wal");
-	char	   *finding = check_writable(&walk, wal);
 
-	if (finding == NULL)
-		finding = check_writable(&walk, join_path(directory, "global"));
-	if (finding == NULL)
-		finding = walk_entries(&walk, wal, PART_WAL, ODD_BESIDE);
-	for (size_t i = 0; i < lengthof(names) && finding == NULL; i++)
-		finding = walk_part(&walk, join_path(directory, names[i]),
-							database_names_classify(PART_DATA_DIRECTORY, names[i]));
-	return finding;
+	return walk_database(&walk, directory);
+}
+
+char *
+database_walk_on(const char *directory, const char *space, int wanted, char **others)
+{
+	WalkFindings found = {0};
+	const Walk	walk = {.wanted = wanted,.space = space,.found = &found};
+	bool		is_cut_short = walk_database(&walk, directory) != NULL;
+
+	*others = NULL;
+	for (int i = 1; i < found.count; i++)
+		*others = psprintf("%s%sAlso, %s.", i > 1 ? *others : "", i > 1 ? "\n" : "", found.clauses[i]);
+	if (is_cut_short)
+		*others = psprintf("%s\nThere may be more.", *others);
+	return found.clauses[0];
 }

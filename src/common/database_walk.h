@@ -26,17 +26,23 @@ typedef enum DatabaseOddity
 	ODD_TEMPORARY_VOLUME = 0x10,	/* a mount point or link for temporary
 									 * files, which no copy of the database
 									 * has to fill */
-	ODD_READ_ONLY = 0x20		/* "global", pg_wal, or a tablespace's
+	ODD_READ_ONLY = 0x20,		/* "global", pg_wal, or a tablespace's
 								 * location or directory cannot be written */
+	ODD_FALSE_TABLESPACE = 0x40,	/* a file in pg_tblspc, at which every
+									 * recovery of PostgreSQL fails */
+	ODD_HOST_VOLUME = 0x80		/* a mount point among the other entries of
+								 * the data directory, or below them */
 } DatabaseOddity;
 
 /*
  * What each way to replace a database cannot handle.  A clone in place works around foreign files, but has to write
  * in the directories that stay.  "join" and "upgrade" move whole directories, and "upgrade" also makes hard links.
- * pg_rewind removes whatever its source lacks, and fails halfway if that is a mount point.
+ * "join" also moves the data directory itself.  pg_rewind removes whatever its source lacks, and fails halfway if that
+ * is a mount point.
  */
-#define ODD_FOR_CLONE		(ODD_MOUNT | ODD_READ_ONLY)
+#define ODD_FOR_CLONE		(ODD_MOUNT | ODD_READ_ONLY | ODD_FALSE_TABLESPACE)
 #define ODD_FOR_MOVE		(ODD_MOUNT | ODD_FOREIGN | ODD_TEMPORARY_VOLUME)
+#define ODD_FOR_JOIN		(ODD_FOR_MOVE | ODD_HOST_VOLUME)
 #define ODD_FOR_UPGRADE		(ODD_FOR_MOVE | ODD_LINK)
 #define ODD_FOR_REWIND		(ODD_FOR_UPGRADE | ODD_BESIDE | ODD_READ_ONLY)
 
@@ -47,6 +53,9 @@ typedef enum DatabaseOddity
  * whole name.
  */
 extern char *database_walk(const char *directory, const char *space, int wanted);
+
+/* Does the same, but goes on, and sets *others to sentences about further findings, or to NULL if there are none. */
+extern char *database_walk_on(const char *directory, const char *space, int wanted, char **others);
 
 /* Does the same for one part of a database, which need not exist.  It follows no link to a tablespace. */
 extern char *database_walk_part(const char *path, DatabasePart part, int wanted);

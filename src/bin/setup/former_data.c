@@ -54,21 +54,22 @@ ctl_former_data_path(const CtlFormerData *former)
 }
 
 /*
- * Fails if something that the user has put among the files of the database would move away with them.  It would be
- * lost when the former data is deleted, as the command advises.
+ * Fails if a volume, or something that the user has put among the files of the database, would move away with them.
+ * It would be lost when the former data is deleted, as the command advises.
  */
 static void
 verify_layout(const CtlLocal *local)
 {
 	const char *wal = ctl_local_data_file(local, "pg_wal");
-	const char *finding = database_walk(local->data_directory, "PG_", ODD_FOR_MOVE);
+	char	   *others;
+	const char *finding = database_walk_on(local->data_directory, "PG_", ODD_FOR_JOIN, &others);
 
 	/* Files beside the WAL stay only if that is on a volume. */
 	if (!finding && !ctl_file_read_link(wal))
 		finding = database_walk_part(wal, PART_WAL, ODD_FOREIGN);
 	if (finding)
-		ctl_fail(psprintf("cannot replace the data, as %s", finding), NULL,
-				 "Move it out of the database, and run the command again.  For a member, \"pg_leaderctl reinit\" "
+		ctl_fail(psprintf("cannot replace the data, as %s", finding), others,
+				 "Move it out of the data directory, and run the command again.  For a member, \"pg_leaderctl reinit\" "
 				 "leaves other files where they are.");
 }
 
@@ -179,6 +180,11 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 				 NULL, "Mount its volume, or remove the link.");
 	for (char **name = ctl_directory_list(target); *name; name++)
 	{
+		const char *path = ctl_path(target, *name);
+
+		/* A directory has to be writable to get another parent. */
+		if (belongs_to(link, *name) && ctl_directory_exists(path) && !ctl_directory_is_writable(path))
+			pg_fatal("cannot write to directory \"%s\": %m", path);
 		has_other_files |= !belongs_to(link, *name);
 		tablespaces += is_tablespace(*name);
 	}

@@ -32,6 +32,7 @@
 #include "bin/setup/room_check.h"
 #include "bin/setup/rules.h"
 #include "bin/setup/setup.h"
+#include "common/database_walk.h"
 
 #define REPORT_INTERVAL_US	INT64CONST(2000000)
 #define QUEUE_INTERVAL_US	500000
@@ -220,6 +221,19 @@ check_room(const CtlLocal *local, PGconn *primary)
 	ctl_room_check(primary, local, &places);
 }
 
+/* The server checks this again, but by then it has been stopped, and may be unable to start. */
+static void
+check_layout(const CtlLocal *local)
+{
+	char	   *others;
+	const char *finding = database_walk_on(local->data_directory, psprintf("PG_%d_", local->version),
+										   ODD_FOR_CLONE & ~ODD_READ_ONLY, &others);
+
+	if (finding)
+		ctl_fail(psprintf("cannot replace the data, as %s", finding), others,
+				 "Move it out of the database, and run the command again.");
+}
+
 /*
  * Checks the room for a clone, and plans to write the file that asks the server for one.  The file has the ports
  * of the other nodes, so that the server can find a standby of its zone.
@@ -351,6 +365,7 @@ ctl_commands_reinit(Ctl *ctl)
 	if (!ctl_file_exists(request))
 	{
 		ctl_postmaster_check_stop(local);
+		check_layout(local);
 		primary = check_primary(ctl, local, &queue);
 		plan_request(local, primary);
 	}

@@ -103,6 +103,43 @@ test_join(void **state)
 	}
 }
 
+static void
+test_refusals_of_join(void **state)
+{
+	static const Case cases[] = {
+		{"refused: *\"*/base/one\" is not*Also, \"*/pg_xact/two\" is not*Also, \"*/dumps\" is a mount point",
+		{"--replace-data", "+data/base/one", "+data/pg_xact/two", "^data/dumps"}}
+	};
+
+	present_layout = NULL;
+	RUN_CASES(ctl_commands_join, server, NULL, cases);
+	for (int count = 29; count <= 30; count++)
+	{
+		(void) make_layout(&layouts[0]);
+		take_step("--replace-data");
+		for (int i = 0; i < count; i++)
+			take_step(psprintf("+data/base/dump%d", i));
+		host_check("many files", strstr(host_run(ctl_commands_join), "There may be more") ? "cut" : "whole",
+				   count == 30 ? "cut" : "whole");
+	}
+}
+
+static void
+test_join_has_to_move_a_tablespace(void **state)
+{
+	const char *outcome;
+
+	/* Root can write anywhere. */
+	if (geteuid() == 0)
+		skip();
+	(void) make_layout(&layouts[0]);
+	take_step("--replace-data");
+	assert_int_equal(chmod(on_host(IN_SPACE), S_IRUSR | S_IXUSR), 0);
+	outcome = host_run(ctl_commands_join);
+	assert_int_equal(chmod(on_host(IN_SPACE), S_IRWXU), 0);
+	host_check("read-only", outcome, "refused: *cannot write to directory");
+}
+
 /* A failed clone is removed, and the old data is put back. */
 static void
 test_failed_join(void **state)
@@ -118,18 +155,19 @@ test_failed_join(void **state)
 	}
 }
 
-/* The command only checks the room.  The rest is the server's work. */
+/* The command only checks the layout and the room.  The rest is the server's work. */
 static void
 test_reinit(void **state)
 {
 	for (const Layout *layout = layouts; layout < layouts + lengthof(layouts); layout++)
 	{
-		if (!has_second_tablespace(layout))
-			continue;
 		(void) make_layout(layout);
 		take_step("--dry-run");
 		host_check(layout->path, host_run(ctl_commands_reinit),
-				   layout->thing == A_FULL_VOLUME ? "refused: *no room" : "done: ");
+				   !is_refused_by(layout, 'c') ? "done: " : layout->thing == A_FULL_VOLUME ? "refused: *no room" :
+				   "refused: *cannot replace the data");
+		if (!has_second_tablespace(layout))
+			continue;
 
 		(void) make_layout(layout);
 		take_step("--dry-run");
@@ -227,6 +265,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_join),
+		TEST(test_refusals_of_join),
+		TEST(test_join_has_to_move_a_tablespace),
 		TEST(test_failed_join),
 		TEST(test_reinit),
 		TEST(test_upgrade),

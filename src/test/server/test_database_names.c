@@ -87,7 +87,9 @@ test_foreign_files(void **state)
 		"pg_snapshots/notes", "pg_stat/notes", "pg_wal/lost+found", "pg_wal/" SEGMENT ".gz", "pg_wal/" SEGMENT "0",
 		"pg_wal/000_backup", "pg_wal/archive_status.bak", "pg_wal/summaries_2024", "pg_wal/RECOVERY.txt",
 		"pg_wal/pg_leader.dump", "pg_wal/PG_15_202209061", "pg_wal/archive_status/" SEGMENT,
-		"pg_wal/archive/" SEGMENT, "postgresql.conf", "log", "backup_scripts", "recovery.md", "pg_leader_notes"
+		"pg_wal/archive/" SEGMENT, "postgresql.conf", "log", "backup_scripts", "recovery.md", "pg_leader_notes",
+		"base/pgsql_tmp_keep", "base/pgsql_tmp/pgsql_tmp_keep", "pgsql_tmp_keep", "backup_label.saved",
+		"backup_manifests"
 	};
 
 	for (int i = 0; i < lengthof(paths); i++)
