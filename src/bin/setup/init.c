@@ -641,6 +641,7 @@ init(const Ctl *ctl, const CtlJoinFile *secrets)
 	bool		is_set_up;
 	bool		creates = true;
 
+	ctl_changes_refuse_upgrade(local);
 	if (new_data && !ctl_new_data_has_room(local))
 		pg_fatal("directory \"%s\" is neither empty nor a data directory", local->data_directory);
 	if (!setup->options->force)
