@@ -227,9 +227,23 @@ database_walk_part(const char *path, DatabasePart part, int wanted)
 	return walk_part(&walk, path, part);
 }
 
-/* Looks for mount points among the foreign entries of a directory, and below them.  No link is followed. */
+/* Returns whether an entry of the data directory is neither a part of the database nor emptied at each start. */
+static bool
+is_of_host(const char *name)
+{
+	static const char *const emptied[] = {EMPTIED_DIRECTORIES};
+
+	for (size_t i = 0; i < lengthof(emptied); i++)
+	{
+		if (strcmp(name, emptied[i]) == 0)
+			return false;
+	}
+	return database_names_classify(PART_DATA_DIRECTORY, name) < PART_DATA_DIRECTORY;
+}
+
+/* Looks for mount points below a directory, except for those in the database.  No link is followed. */
 static char *
-walk_host_files(const Walk *walk, const char *directory, DatabasePart parent)
+walk_host_files(const Walk *walk, const char *directory, bool is_data_directory)
 {
 	DIR		   *entries = opendir(directory[0] != '\0' ? directory : ".");
 	struct dirent *entry;
@@ -245,9 +259,9 @@ walk_host_files(const Walk *walk, const char *directory, DatabasePart parent)
 		struct stat found;
 
 		if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
-			database_names_classify(parent, name) == PART_FOREIGN && lstat(path, &found) == 0 && S_ISDIR(found.st_mode))
+			(!is_data_directory || is_of_host(name)) && lstat(path, &found) == 0 && S_ISDIR(found.st_mode))
 			finding = mount_point_is(path) ? report(walk, ODD_HOST_VOLUME, path) :
-				walk_host_files(walk, path, PART_FOREIGN);
+				walk_host_files(walk, path, false);
 		pfree(path);
 	}
 	closedir(entries);
@@ -269,7 +283,7 @@ walk_database(const Walk *walk, const char *directory)
 		finding = walk_part(walk, join_path(directory, names[i]),
 							database_names_classify(PART_DATA_DIRECTORY, names[i]));
 	if (finding == NULL && (walk->wanted & ODD_HOST_VOLUME) != 0)
-		finding = walk_host_files(walk, directory, PART_DATA_DIRECTORY);
+		finding = walk_host_files(walk, directory, true);
 	return finding;
 }
 

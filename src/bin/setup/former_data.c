@@ -183,7 +183,7 @@ ctl_former_data_vacate(CtlFormerData *former, const char *link)
 		const char *path = ctl_path(target, *name);
 
 		/* A directory has to be writable to get another parent. */
-		if (belongs_to(link, *name) && ctl_directory_exists(path) && !ctl_directory_is_writable(path))
+		if (belongs_to(link, *name) && !ctl_directory_is_writable(path) && errno != ENOTDIR)
 			pg_fatal("cannot write to directory \"%s\": %m", path);
 		has_other_files |= !belongs_to(link, *name);
 		tablespaces += is_tablespace(*name);

@@ -227,11 +227,11 @@ check_layout(const CtlLocal *local)
 {
 	char	   *others;
 	const char *finding = database_walk_on(local->data_directory, psprintf("PG_%d_", local->version),
-										   ODD_FOR_CLONE & ~ODD_READ_ONLY, &others);
+										   ODD_FOR_CLONE, &others);
 
 	if (finding)
 		ctl_fail(psprintf("cannot replace the data, as %s", finding), others,
-				 "Move it out of the database, and run the command again.");
+				 "Correct that, and run the command again.");
 }
 
 /*

@@ -134,7 +134,7 @@ test_join_has_to_move_a_tablespace(void **state)
 		skip();
 	(void) make_layout(&layouts[0]);
 	take_step("--replace-data");
-	assert_int_equal(chmod(on_host(IN_SPACE), S_IRUSR | S_IXUSR), 0);
+	assert_int_equal(chmod(on_host(IN_SPACE), S_IRUSR), 0);
 	outcome = host_run(ctl_commands_join);
 	assert_int_equal(chmod(on_host(IN_SPACE), S_IRWXU), 0);
 	host_check("read-only", outcome, "refused: *cannot write to directory");

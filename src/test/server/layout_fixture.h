@@ -86,6 +86,7 @@ static const Layout layouts[] = {
 	{A_MOUNT, "pg_notify", ""},
 	{A_MOUNT, "dumps", "j"},
 	{A_MOUNT, "log/archive", "j"},
+	{A_MOUNT, LEFT_PREFIX "slot.1/volume", "j"},
 	{A_MOUNT, XLOGDIR "/archive", "r"},
 	{A_MOUNT, "base/pgsql_tmp", "ruj"},
 	{A_MOUNT, IN_SPACE "/pgsql_tmp", "ruj"},
