@@ -290,6 +290,12 @@ read_failed_settings(void)
 }
 
 static bool
+are_as_at_start(void)
+{
+	return have_same_values(config_store_read(SHARED_CONFIG_FILE), settings_at_start);
+}
+
+static bool
 has_fallen_back(void)
 {
 	return read_failed_settings() != NULL;
@@ -347,7 +353,7 @@ fall_back(void)
 bool
 config_files_give_up_start(void)
 {
-	return !have_same_values(config_store_read(SHARED_CONFIG_FILE), settings_at_start) || fall_back();
+	return !are_as_at_start() || fall_back();
 }
 
 /*
@@ -398,4 +404,10 @@ bool
 config_files_has_fallen_back(void)
 {
 	return call_without_error(has_fallen_back);
+}
+
+bool
+config_files_are_as_at_start(void)
+{
+	return call_without_error(are_as_at_start);
 }

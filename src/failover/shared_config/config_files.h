@@ -86,4 +86,7 @@ extern bool config_files_fall_back(void);
 extern bool config_files_is_first_start(void);
 extern bool config_files_has_fallen_back(void);
 
+/* Returns false if other shared settings have arrived since the server was started. */
+extern bool config_files_are_as_at_start(void);
+
 #endif							/* PG_LEADER_CONFIG_FILES_H */

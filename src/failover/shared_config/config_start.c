@@ -119,7 +119,8 @@ config_start_watch_crashes(void)
 bool
 config_start_has_failed(void)
 {
-	return has_crashed;
+	/* Values that have arrived meanwhile have not been tried. */
+	return has_crashed && config_files_are_as_at_start();
 }
 
 void
