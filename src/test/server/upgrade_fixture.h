@@ -1515,6 +1515,142 @@ run_command(const char *options)
 	return WEXITSTATUS(status);
 }
 
+/* The list of all files when the primary has been upgraded. */
+static const char *const upgraded =
+CONF " data_directory='lib/15/main';pg_leader.state_directory='lib/15/main.pg_leader/state';"
+"other='lib/15/main2';pg_leader.failover='on';\n"
+DATA "PG_VERSION 18;\n"
+DATA "base/5/1259 18\n"
+DATA "base/5/16400 rows\n"
+DATA "base/5/16400.1 more\n"
+DATA "base/5/16400.10 still more\n"
+DATA "base/5/164000 rows\n"
+DATA "base/5/16400_fsm map\n"
+DATA "base/5/16400_fsm.1 more map\n"
+DATA "base/5/16410_init 18\n"
+DATA "base/50/16401 rows\n"
+DATA "global/1262 18\n"
+DATA "global/pg_control 18\n"
+DATA "notes.txt foreign\n"
+DATA "pg_leader.timeline 5\n"
+DATA "pg_logical/pg_leader_primaries history\n"
+DATA "pg_replslot/copied/state 18\n"
+DATA "pg_replslot/single/state 18\n"
+DATA "pg_stat/pg_leader_unanalyzed.stat \n"
+DATA "pg_tblspc/16390 -> space\n"
+DATA "pg_wal -> wal\n"
+DATA "pg_xact/0000 18\n"
+DATA "postgresql.auto.conf work_mem = 5;\n"
+"space/PG_14_0/5/16402 foreign\n"
+"space/PG_18_2/50/16402 rows\n"
+"space/dump.sql foreign\n"
+"wal/00000004.history history\n"
+"wal/" NEW_SEGMENT " 18\n"
+"wal/dump.sql foreign\n";
+
+/* What the primary offers. */
+static const char *primarys_manifest;
+static const char *primarys_kit;
+
+static inline void
+expect(const char *options, int status, const char *words)
+{
+	if (run_command(options) != status || !strstr(said, words))
+		fail_run(psprintf("expected status %d and \"%s\"", status, words));
+}
+
+/* Makes a node whose turn it is. */
+static inline void
+begin(TestedNode self)
+{
+	if (self == STANDBY && !primarys_kit)
+	{
+		make_node(PRIMARY);
+		world->elects = false;
+		expect("", 1, "gave up waiting for the new version to elect");
+		primarys_manifest = text_of(WORK WORK_MANIFEST);
+		primarys_kit = text_of(WORK WORK_KIT);
+	}
+	make_node(self);
+	if (self == STANDBY)
+	{
+		world->servers[PRIMARY].version = 18;
+		world->servers[PRIMARY].state = "following";
+		world->is_paused = true;
+		world->manifest = primarys_manifest;
+		world->kit = primarys_kit;
+	}
+	if (self == WITNESS)
+		world->servers[PRIMARY].version = world->servers[STANDBY].version = 18;
+}
+
+/* Makes a node that has started the new version, and has waited in vain for the election. */
+static inline char *
+begin_switched(TestedNode self)
+{
+	char	   *before;
+
+	begin(self);
+	before = list_files();
+	world->elects = false;
+	expect("", 1, "gave up waiting for the new version to elect");
+	assert_int_equal(world->phase, UPGRADE_SWITCHED);
+	assert_int_equal(world->servers[self].version, 18);
+	return before;
+}
+
+/* Makes a standby that is behind, in a cluster that has the new version. */
+static inline void
+begin_behind(void)
+{
+	begin(STANDBY);
+	world->servers[PRIMARY].state = "primary";
+	world->is_paused = false;
+	set_answer(STANDBY, "AS has_replayed", POSITION "f f f f");
+}
+
+static inline const char *
+upgraded_files(void)
+{
+	const char *list = upgraded;
+
+	if (world->self == STANDBY)
+		list = replaced(replaced(list, DATA "pg_replslot/single/state 18\n", ""), DATA "pg_replslot/copied/",
+						DATA "pg_replslot/copied/pg_leader copy;\n" DATA "pg_replslot/copied/");
+	if (world->self == WITNESS)
+	{
+		list = replaced(list, DATA "pg_replslot/copied/state 18\n" DATA "pg_replslot/single/state 18\n", "");
+		list = replaced(replaced(list, "pg_leader_unanalyzed.stat ", ""), ".failover", ".witness");
+		list = replaced(list, DATA "base/5/16410_init", DATA "base/5/16410 18\n" DATA "base/5/16410_init");
+	}
+	return world->is_debian ? replaced(replaced(list, "/15/main", "/18/main"), "/18/main2", "/15/main2") : list;
+}
+
+static inline void
+assert_files(const char *expected)
+{
+	const char *found = list_files();
+
+	assert_string_equal(found, expected);
+}
+
+static inline void
+assert_upgraded(void)
+{
+	assert_files(upgraded_files());
+	assert_int_equal(world->servers[world->self].version, 18);
+	assert_false(world->is_paused);
+}
+
+/* A standby leaves the pause to the primary. */
+static inline void
+assert_unchanged(const char *before)
+{
+	assert_files(before);
+	assert_int_equal(world->servers[world->self].version, 15);
+	assert_true(!world->is_paused || world->self == STANDBY);
+}
+
 static int
 enter_folder(void **state)
 {
