@@ -258,9 +258,12 @@ remove_spaces(const char *links, const char *space)
 
 	for (char **name = ctl_directory_list(links); *name; name++)
 	{
+		/* A warning has to name this, since the link may be removed next. */
+		const char *location = ctl_path_resolve(ctl_path(links, *name));
+
 		if (space[0] != '\0')
-			is_done &= discard_part(psprintf("%s/%s/%s", links, *name, space), PART_DATABASES);
-		is_done &= ctl_upgrade_discard(psprintf("%s/%s/" VOLUME_WORK, links, *name));
+			is_done &= discard_part(ctl_path(location, space), PART_DATABASES);
+		is_done &= ctl_upgrade_discard(ctl_path(location, VOLUME_WORK));
 	}
 	return is_done;
 }
@@ -283,6 +286,7 @@ remove_both(const Upgrade *upgrade)
 			is_done &= discard_part(ctl_path(aside, *entry), part);
 	}
 	is_done = is_done && ctl_upgrade_discard(aside);
+	is_done &= ctl_upgrade_discard(ctl_local_data_file(upgrade->local, WAL_RESERVE));
 	is_done &= discard_part(wal_of(upgrade, WORK_OLD), PART_WAL) &&
 		ctl_upgrade_discard(ctl_local_data_file(upgrade->local, "pg_wal/" VOLUME_WORK));
 	is_done &= ctl_upgrade_discard(ctl_upgrade_path(upgrade, WORK_NEW));

@@ -73,6 +73,7 @@ take_kit(Upgrade *upgrade, const UpgradeMember *source, const UpgradeRecord *man
 	char	  **relations;
 	size_t		count;
 
+	ctl_upgrade_room_verify_data(upgrade);
 	ctl_say("fetching the result of pg_upgrade from node %d, " INT64_FORMAT " MB", source->id,
 			manifest->kit_bytes / (1024 * 1024));
 	if (!ctl_upgrade_kit_fetch(upgrade, source, manifest))

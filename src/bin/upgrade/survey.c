@@ -272,7 +272,7 @@ ctl_upgrade_wait(const Upgrade *upgrade, UpgradeWait *wait, const char *what, co
 	if (wait->end_us == 0)
 		wait->end_us = ctl_upgrade_deadline(upgrade, PATIENCE_US);
 	if (now_us > wait->end_us)
-		ctl_fail(psprintf("gave up waiting for %s", what), NULL, hint);
+		ctl_fail(psprintf("gave up waiting for %s", what), ctl_upgrade_room_describe(upgrade), hint);
 	if (!wait->said || strcmp(wait->said, what) != 0)
 	{
 		ctl_say("waiting for %s", what);

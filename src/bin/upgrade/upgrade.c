@@ -53,6 +53,8 @@ admit(const Upgrade *upgrade)
 	if (admission == UPGRADE_OTHER_IS_UNFINISHED)
 		ctl_fail(psprintf("an upgrade of this node to PostgreSQL " INT64_FORMAT " is unfinished", record->new_version),
 				 NULL, "Use the pg_leaderctl of that version.");
+	if (record->phase == UPGRADE_NONE && !ctl_file_exists(ctl_local_data_file(local, "PG_VERSION")))
+		pg_fatal("\"%s\" is not a data directory", local->data_directory);
 	if (admission == UPGRADE_NOT_A_NODE)
 		ctl_fail(psprintf("the server in \"%s\" is not a node with pg_leader.failover", local->data_directory), NULL,
 				 "Use pg_upgrade for it.");
@@ -367,6 +369,7 @@ prepare(Upgrade *upgrade)
 	ctl_upgrade_verify_host(upgrade);
 	ctl_upgrade_record(upgrade, UPGRADE_PREPARING);
 	note_primary(upgrade);
+	ctl_upgrade_room_reserve_wal(upgrade);
 	upgrade->greets = true;
 	while (upgrade->record.phase == UPGRADE_PREPARING)
 	{

@@ -38,6 +38,9 @@
 /* A directory in pg_wal and in each tablespace, for what cannot be renamed from there into the work directory. */
 #define VOLUME_WORK		"pgsql_tmp.upgrade"
 
+/* The path in the data directory of the file that takes up room on the volume of pg_wal; see room.c. */
+#define WAL_RESERVE		"pg_wal/" VOLUME_WORK "/" WORK_RESERVE
+
 /* From version 18 on, this setting limits the subscriptions.  Before, max_replication_slots did. */
 #define ORIGINS_SETTING	"max_active_replication_origins"
 #define ORIGINS_VERSION	18
@@ -130,6 +133,7 @@ typedef struct Upgrade
 	bool		is_supervised;	/* "pg_leaderctl run" starts the server */
 	int			hold;			/* the lock that keeps "run" from that, or -1 */
 	bool		greets;			/* the host is verified, which others may know */
+	bool		has_room;		/* see ctl_upgrade_room_verify_data() */
 	UpgradeMember *members;
 	UpgradeMember *self;
 
@@ -271,8 +275,20 @@ extern bool ctl_upgrade_rules_forgets_database(const UpgradeRecord *record, int6
 
 /* upgrade/room.c */
 
-/* Creates the reserve.  The second removes it if the volume of the data directory is nearly full. */
+/* Fails unless there is room for the copies of the catalogs.  Only the first call measures that. */
+extern void ctl_upgrade_room_verify_data(Upgrade *upgrade);
+
+/* Fails if pg_wal has a volume of its own, and that has too little room. */
+extern void ctl_upgrade_room_verify_wal(const Upgrade *upgrade);
+
+/* Returns a sentence that names a volume without room for a WAL segment, or NULL. */
+extern char *ctl_upgrade_room_describe(const Upgrade *upgrade);
+
+/* These create the reserve of pg_wal if that needs one, and both reserves. */
+extern void ctl_upgrade_room_reserve_wal(const Upgrade *upgrade);
 extern void ctl_upgrade_room_reserve(const Upgrade *upgrade);
+
+/* Removes each reserve whose volume is nearly full. */
 extern void ctl_upgrade_room_make(const Upgrade *upgrade);
 
 /* Removes a file or a directory that nothing needs any more.  If that fails, warns, and returns false. */

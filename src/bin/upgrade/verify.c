@@ -25,8 +25,6 @@
 #include "common/mount_point.h"
 #include "common/string.h"
 
-#define MB	(1024 * 1024)
-
 /* How long the archiver may take for the segments that are waiting. */
 #define ARCHIVE_LIMIT_US	INT64CONST(60000000)
 
@@ -192,20 +190,6 @@ verify_spaces(Upgrade *upgrade, const CtlLocal *converted)
 	upgrade->record.new_space = new_space;
 }
 
-static void
-verify_room(const Upgrade *upgrade)
-{
-	const CtlLocal *local = upgrade->local;
-	int64		segment = ctl_upgrade_control_number(local, "Bytes per WAL segment");
-	int64		needed = ctl_upgrade_rules_room(ctl_upgrade_shadow_size(upgrade), segment);
-	int64		room = ctl_upgrade_tree_room(local->data_directory);
-
-	if (room < needed)
-		ctl_fail(psprintf("the volume of \"%s\" has too little room", local->data_directory),
-				 psprintf("The copies of the catalogs need " INT64_FORMAT " MB, and " INT64_FORMAT " MB are free.",
-						  needed / MB, room / MB), NULL);
-}
-
 /* Fails unless the new version can load each library that the server loads only on demand. */
 static void
 verify_libraries(const Upgrade *upgrade, const CtlLocal *converted)
@@ -274,7 +258,14 @@ ctl_upgrade_verify_host(Upgrade *upgrade)
 	refuse_own_slots(upgrade);
 	ctl_held_wal_check(upgrade->local);
 	ctl_upgrade_read_catalogs(upgrade);
-	verify_room(upgrade);
+	ctl_upgrade_room_verify_wal(upgrade);
+
+	/*
+	 * A standby that comes after the election may be cloned.  Its room is
+	 * checked when it knows its way; see follow.c.
+	 */
+	if (upgrade->is_witness || !ctl_upgrade_primary(upgrade, NEW_VERSION))
+		ctl_upgrade_room_verify_data(upgrade);
 
 	ctl_say("checking the configuration and the libraries with PostgreSQL %d", NEW_VERSION);
 	ctl_upgrade_convert_begin(upgrade);

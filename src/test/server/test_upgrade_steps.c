@@ -92,6 +92,13 @@ test_a_pause_of_the_users_stays(void **state)
 	expect("", 0, "runs PostgreSQL 18");
 	assert_true(world->is_paused);
 
+	begin(PRIMARY);
+	world->is_paused = true;
+	world->fatal_event = "pg_upgrade";
+	expect("", KILLED, "");
+	expect("--undo", 0, "no upgrade is under way");
+	assert_true(world->is_paused);
+
 	/* This standby comes after the election, so the pause is a later one. */
 	begin(STANDBY);
 	world->servers[PRIMARY].state = "primary";
@@ -172,6 +179,25 @@ test_a_data_directory_keeps_a_name_that_is_needed(void **state)
 		expect("", 0, "cannot be renamed");
 		assert_true(ctl_file_exists(DATA "base/5/16400") && ctl_file_exists("etc/18/main"));
 	}
+}
+
+static void
+test_only_the_clusters_own_names_are_replaced(void **state)
+{
+	static const char *const files[] = {"environment", "pg_ctl.conf"};
+	const char *text = "$TOP/lib/$V/main/x $TOP/etc/$V/main /run/$V-main.pid '$V/main' $TOP/lib/15/main_x "
+	"$TOP/lib/15/main-x $TOP/lib/15/main.x $TOP/lib/$V/main";
+
+	text = replaced(text, "$TOP", top);
+	begin(PRIMARY);
+	world->is_debian = true;
+	for (size_t i = 0; i < lengthof(files); i++)
+		put(ctl_path("etc/15/main", files[i]), replaced(text, "$V", "15"));
+	put("lib/15/main.pg_leader/" NODE_OWNER_FILE, in_top("lib/15/main"));
+	expect("", 0, "runs PostgreSQL 18");
+	for (size_t i = 0; i < lengthof(files); i++)
+		assert_string_equal(text_of(ctl_path("etc/18/main", files[i])), replaced(text, "$V", "18"));
+	assert_string_equal(text_of("lib/18/main.pg_leader/" NODE_OWNER_FILE), in_top("lib/18/main"));
 }
 
 /* The new version would take any of these for its own. */
@@ -445,6 +471,7 @@ test_a_server_or_a_layout_is_refused(void **state)
 	static const UpgradeRefusal rows[] = {
 		{"is not a node",.setting = "pg_leader.failover='off'"},
 		{"is not a node",.setting = "pg_leader.node_id='-1'"},
+		{"main\" is not a data directory",.removed = DATA "PG_VERSION",.setting = "pg_leader.failover='off'"},
 		{"this node has PostgreSQL 19",.file = {DATA "PG_VERSION", "19\n"}},
 		{"to PostgreSQL 17 is unfinished",.file = {WORK "record", "phase=1\nnew_version=17\n"}},
 		{"has a line break",.log_file = "log\nphase=6"},
@@ -471,6 +498,7 @@ test_a_server_or_a_layout_is_refused(void **state)
 		{"Its location is the directory of the WAL",.link = {DATA "pg_tblspc/16391", "$TOP/wal"}},
 		{"It lies within \"base\"",.link = {DATA "pg_tblspc/16391", "$TOP/" DATA "base/5"}},
 		{"PG_18_2\" exists already",.file = {"space/PG_18_2/5/1259", "another server's"}},
+		{"PG_18_2\" exists already",.file = {"etc/other/PG_18_2/"},.link = {DATA "pg_tblspc/16391", "$TOP/etc/other"}},
 		{"etc/18/main\" exists already",.is_debian = true,.file = {"etc/18/main/"}},
 		{"lib/18/main\" exists already",.is_debian = true,.file = {"lib/18/main/"}},
 		{"lib/18/main.pg_leader\" exists already",.is_debian = true,.file = {"lib/18/main.pg_leader/"}},
@@ -496,8 +524,12 @@ test_the_primary_refuses_to_lose_anything(void **state)
 		{"subscription \"s\" would lose",.answer = {"SELECT subname", "subname|s"},.options = "--dry-run"},
 		{"origin \"o\" would be lost",.answer = {"roname", "roname|o"}},
 		{"slot \"s\" is invalid",.answer = {"two_phase", SLOTS "|s p shop f false t"}},
+		{"slot \"s\" is invalid",.answer = {"two_phase", SLOTS "|r p shop f false f|s p shop f false t"}},
 		{"slot \"copied\" is not drained",.answer = {"peek", "|"}},
 		{"\"" OLD_SEGMENT "\" is not archived",.file = {"wal/archive_status/" OLD_SEGMENT ".ready"}},
+		{"is not archived",.file = {"wal/archive_status/" OLD_SEGMENT ".ready"},
+		.answer = {"SHOW archive_mode", "archive_mode|always"}},
+		{"\"00000004.history\" is not archived",.file = {"wal/archive_status/00000004.history.ready"}},
 		{"could not read directory",.removed = "wal/archive_status",.file = {"wal/archive_status"}},
 		{"for \"pg_leaderctl upgrade\" on node 1",.answer = {"application_name = $1", ""}},
 		{"for node 1 to stream",.server = STANDBY,.answer = {"SELECT server_state", "server_state|following"}},
@@ -510,6 +542,9 @@ test_the_primary_refuses_to_lose_anything(void **state)
 		{"has not stopped cleanly",.is_late = true,.stop_control = "Database cluster state:in production"},
 		{"has not stopped cleanly",.is_late = true,.stop_control = "Database cluster state:shut down in recovery"},
 		{"is not archived",.is_late = true,.stop_file = "wal/archive_status/" OLD_SEGMENT ".ready"},
+		{"is not archived",.is_late = true,.stop_file = "wal/archive_status/" OLD_SEGMENT ".ready",
+		.answer = {"SHOW archive_mode", "archive_mode|always"}},
+		{"is not archived",.is_late = true,.stop_file = "wal/archive_status/" OLD_SEGMENT ".partial.ready"},
 		{"slot \"copied\" is not drained",.is_late = true,.server = TEMPORARY,.answer = {"peek", "|"}},
 		{"slot \"s\" is invalid",.is_late = true,.server = TEMPORARY,
 		.answer = {"two_phase", SLOTS "|s p shop f false t"}}
@@ -1044,6 +1079,7 @@ main(void)
 		cmocka_unit_test(test_the_kit_stays_for_a_node_that_needs_it),
 		cmocka_unit_test(test_a_node_that_is_behind_is_cloned),
 		cmocka_unit_test(test_a_data_directory_keeps_a_name_that_is_needed),
+		cmocka_unit_test(test_only_the_clusters_own_names_are_replaced),
 		cmocka_unit_test(test_no_file_of_the_old_version_stays),
 		cmocka_unit_test(test_wal_need_not_be_archived_without_an_archive),
 		cmocka_unit_test(test_a_slot_stays_what_it_was),

@@ -37,6 +37,7 @@
 #undef PG_MAJORVERSION_NUM
 #define PG_MAJORVERSION_NUM 18
 
+static bool is_broken(int fd, const char *call);
 static bool is_full(void);
 static bool is_read_only(const char *path, int mode);
 static int	examine(const char *path, struct stat *found);
@@ -57,6 +58,12 @@ static int	temporary_status(void);
 #include "bin/lib/files.c"
 #include "bin/lib/path.c"
 #include "bin/lib/steps.c"
+
+/* A write may take fewer bytes than it is given. */
+#define write(fd, bytes, length)	(is_broken(fd, "write") ? -1 : write(fd, bytes, Min(length, 50000)))
+#define read(fd, bytes, length)		(is_broken(fd, "read") ? -1 : read(fd, bytes, length))
+#define close(fd)					(is_broken(fd, "close") ? -1 : close(fd))
+
 #include "bin/upgrade/clone.c"
 #include "bin/upgrade/convert.c"
 #include "bin/upgrade/debian.c"
@@ -81,6 +88,11 @@ static int	temporary_status(void);
 #include "bin/upgrade/tree.c"
 #include "bin/upgrade/upgrade.c"
 #include "bin/upgrade/verify.c"
+
+#undef write
+#undef read
+#undef close
+
 #include "common/atomic_file.c"
 
 #undef waitpid
@@ -160,7 +172,11 @@ static struct
 								 * file whose path ends so, */
 	const char *fatal_event;	/* or at this event, */
 	int			renames_left;	/* or when this has counted down to 0 */
+	const char *broken[2];		/* a system call, and the end of the path on
+								 * which it fails */
 	int64		room;
+	int64		wal_room;		/* unless 0, "wal" is a volume with that room,
+								 * of which the reserve takes its part */
 	bool		starts_at_seal;
 	bool		lacks_links;
 	bool		lacks_modes;
@@ -181,6 +197,8 @@ static struct
 	int			clone_rate_kb;
 	char		commands[1024]; /* a line for each command and each new slot
 								 * of a temporary server */
+	char		requests[65536];	/* a line for each different statement and
+									 * program of all runs */
 	int			phase;			/* that of the record on disk */
 	int64		now_us;
 	char		events[1024];
@@ -221,6 +239,15 @@ note_event(const char *event)
 		_exit(KILLED);
 	if (!pg_str_endswith(world->events, word))
 		strlcat(world->events, word, sizeof(world->events));
+}
+
+static void
+note_request(const char *request)
+{
+	char	   *line = psprintf("%s\n", request);
+
+	if (!strstr(world->requests, line))
+		strlcat(world->requests, line, sizeof(world->requests));
 }
 
 /* ----------
@@ -449,12 +476,36 @@ is_read_only(const char *path, int mode)
 	return true;
 }
 
+static bool
+is_broken(int fd, const char *call)
+{
+	if (!is_command || !world->broken[0] || strcmp(call, world->broken[0]) != 0 ||
+		!pg_str_endswith(ctl_file_read_link(psprintf("/proc/self/fd/%d", fd)), world->broken[1]))
+		return false;
+	errno = EIO;
+	return true;
+}
+
+static bool
+is_on_wal_volume(const char *path)
+{
+	return world->wal_room != 0 && path_is_prefix_of_path(in_top("wal"), ctl_path_resolve(path));
+}
+
+static int64
+free_for_wal(void)
+{
+	struct stat reserve;
+
+	return world->wal_room - (stat(in_data(WAL_RESERVE), &reserve) == 0 ? reserve.st_size : 0);
+}
+
 static int
 measure_volume(const char *path, struct statvfs *volume)
 {
 	volume->f_frsize = 1024;
 	volume->f_bfree = 1024 * 1024;
-	volume->f_bavail = is_full() ? 0 : world->room / 1024;
+	volume->f_bavail = is_on_wal_volume(path) ? free_for_wal() / 1024 : is_full() ? 0 : world->room / 1024;
 	return 0;
 }
 
@@ -464,6 +515,7 @@ examine(const char *path, struct stat *found)
 	if (stat(path, found) != 0)
 		return -1;
 	found->st_mode |= world->lacks_modes ? S_IRUSR : 0;
+	found->st_dev += is_on_wal_volume(path);
 	return 0;
 }
 
@@ -602,7 +654,9 @@ start_server(int version)
 	prepend(in_data(CTL_CONTROL_FILE), "Database cluster state:in production");
 	world->servers[world->self].version = version;
 	world->servers[world->self].state = version == 18 ? "following" : world->self == PRIMARY ? "primary" : "streaming";
-	if (version == 18 && world->elects)
+	if (world->wal_room != 0 && free_for_wal() < 1024 * 1024)
+		world->servers[world->self].state = "following";
+	else if (version == 18 && world->elects)
 	{
 		elect();
 		put(in_data(TIMELINE_FILE), "5");
@@ -989,6 +1043,16 @@ option_of(const char *const *arguments, const char *option)
 }
 
 static void
+note_program(const char *const *arguments)
+{
+	const char *line = *arguments;
+
+	while (*++arguments)
+		line = psprintf("%s %s", line, replaced(*arguments, psprintf("%s/" WORK, top), ""));
+	note_request(line);
+}
+
+static void
 put_catalogs(const char *directory, int version)
 {
 	static const char *const names[] = {"global/1262", "base/5/1259", "pg_xact/0000"};
@@ -1031,6 +1095,7 @@ ctl_program_run(const char *const *arguments, int flags, char **output)
 {
 	const char *directory = option_of(arguments, "-D");
 
+	note_program(arguments);
 	if (strcmp(arguments[0], "initdb") == 0)
 		put_control(directory, 18);
 	else
@@ -1051,6 +1116,7 @@ ctl_program_watch(const char *const *arguments, int64 interval_us, bool (*goes_o
 	const char *control = ctl_path(shadow, CTL_CONTROL_FILE);
 	bool		is_rehearsal = ctl_file_exists(ctl_path(shadow, "backup_label"));
 
+	note_program(arguments);
 	note_event(is_rehearsal ? "rehearsal" : "pg_upgrade");
 	if (world->fails_program)
 		return false;
@@ -1088,6 +1154,7 @@ ctl_base_backup_prepare(CloneRequest *request, PGconn *source, int node_id)
 
 	clone_request = *request;
 	world->clone_rate_kb = request->max_rate_kb;
+	note_request(request->checks_room ? "a clone checks its room" : "a clone does not check its room");
 	return command;
 }
 
@@ -1229,6 +1296,7 @@ answer(const PGconn *session, const char *statement, const char *parameter)
 
 	if (PQstatus(session) != CONNECTION_OK)
 		return NULL;
+	note_request(statement);
 	for (size_t i = 0; i < lengthof(world->answers) && world->answers[i].words; i++)
 	{
 		if (world->answers[i].server == session->server && strstr(statement, world->answers[i].words) &&
