@@ -9,6 +9,7 @@
  */
 #include "postgres.h"
 
+#include <regex.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -37,6 +38,9 @@ static bool is_control_short;
 
 /* Further answers, as pairs of a statement's words and its value. */
 static const char *answers[2][2];
+
+/* The result of PLACES_QUERY. */
+static PGresult *tablespaces;
 
 static bool has_archive;
 static const char *values[3];
@@ -103,6 +107,7 @@ client_ask(Client *client, const char *query)
 	}
 	values[1] = strstr(query, "TIMELINE_HISTORY") != NULL ? history : "2";
 	values[2] = "1/20";
+	client->result = strcmp(query, PLACES_QUERY) == 0 ? tablespaces : NULL;
 	return client->error == NULL;
 }
 
@@ -228,8 +233,81 @@ test_rewind_needs_the_same_format(void **state)
 static void
 test_rewind_needs_readable_files(void **state)
 {
-	failing = FILES_QUERY;
-	assert_false(may_rewind());
+	static const char *const queries[] = {
+		FILES_QUERY, CONTROL_QUERY, "pg_control_checkpoint", "SELECT size", PLACES_QUERY
+	};
+
+	for (int i = 0; i < lengthof(queries); i++)
+	{
+		failing = queries[i];
+		assert_false(may_rewind());
+	}
+}
+
+/* pg_rewind would fail on such a file only after it has begun to change the data. */
+static void
+test_each_file_but_those_of_tables_is_opened(void **state)
+{
+	static const char *const opened[] = {
+		"./server.key", "./log/1.log", "./base/5/pg_filenode.map", "./pg_xact/000A", "./conf/pg_notify/x"
+	};
+	static const char *const skipped[] = {"./base/5/16400_fsm.1", "./base/pgsql_tmp/x", "./pg_replslot/s/state"};
+	const char *condition = strstr(FILES_QUERY, " WHERE NOT isdir AND path !~ '");
+	char		pattern[256];
+	regex_t		regex;
+
+	assert_non_null(condition);
+	strlcpy(pattern, strchr(condition, '\'') + 1, sizeof(pattern));
+	assert_string_equal(strchr(pattern, '\''), "'");
+	pattern[strlen(pattern) - 1] = '\0';
+	assert_int_equal(regcomp(&regex, pattern, REG_EXTENDED), 0);
+	for (int i = 0; i < lengthof(opened); i++)
+		assert_int_equal(regexec(&regex, opened[i], 0, NULL, 0), REG_NOMATCH);
+	for (int i = 0; i < lengthof(skipped); i++)
+		assert_int_equal(regexec(&regex, skipped[i], 0, NULL, 0), 0);
+	regfree(&regex);
+}
+
+/* A rewind and a clone each have to place all of them. */
+static void
+test_tablespaces_of_the_source(void **state)
+{
+	static char *const rows[][2] = {{"", "1663"}, {"/a", "16400"}, {"pg_tblspc/16401", "16401"}, {"/b", "16402"}};
+	PGresAttDesc columns[] = {{"path"}, {"oid"}};
+
+	assert_string_equal(PLACES_QUERY, "SELECT pg_tablespace_location(oid), oid FROM pg_tablespace");
+	tablespaces = PQmakeEmptyPGresult(NULL, PGRES_TUPLES_OK);
+	PQsetResultAttrs(tablespaces, lengthof(columns), columns);
+	for (int i = 0; i < 2 * lengthof(rows); i++)
+		PQsetvalue(tablespaces, i / 2, i % 2, rows[i / 2][i % 2], (int) strlen(rows[i / 2][i % 2]));
+	guc_clone_check_room = false;
+	for (int is_clone = 0; is_clone <= 1; is_clone++)
+	{
+		RejoinSource source = {.timeouts = &timeouts};
+
+		assert_null(rejoin_source_identify(&source));
+		if (is_clone)
+			rejoin_source_survey(&source);
+		else
+			assert_null(rejoin_source_check_rewind(&source, 0x100028));
+		assert_int_equal(list_length(source.places), 2);
+		assert_string_equal(((TablespacePlace *) linitial(source.places))->path, "/a");
+		assert_int_equal(((TablespacePlace *) lsecond(source.places))->oid, 16402);
+	}
+	PQclear(tablespaces);
+	tablespaces = NULL;
+}
+
+/* A source is silent during its checkpoint, so a fixed limit could end each attempt. */
+static void
+test_time_limit_grows(void **state)
+{
+	int			count = 0;
+	const RejoinSource source = {.timeouts = &count};
+
+	assert_int_equal(rejoin_source_timeout_s(&source), 60);
+	rejoin_source_note_timeout(&source);
+	assert_int_equal(rejoin_source_timeout_s(&source), 120);
 }
 
 /* The position decides whether a standby has all that this node has confirmed. */
@@ -351,6 +429,9 @@ main(void)
 		TEST(test_rewind_needs_a_checkpoint_on_the_new_timeline),
 		TEST(test_rewind_needs_the_same_format),
 		TEST(test_rewind_needs_readable_files),
+		TEST(test_each_file_but_those_of_tables_is_opened),
+		TEST(test_tablespaces_of_the_source),
+		TEST(test_time_limit_grows),
 		TEST(test_position_of_a_standby),
 		TEST(test_transient_errors_are_awaited),
 		TEST(test_primary_vouches_for_a_standby_of_the_zone),

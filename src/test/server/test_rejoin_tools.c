@@ -17,12 +17,20 @@
 
 #include <cmocka.h>
 
+#include "common/controldata_utils.h"
+
+/* Whether the last write of a control file was synced. */
+static bool is_control_synced;
+
+#define update_controlfile(directory, control, do_sync) \
+	update_controlfile(directory, control, is_control_synced = (do_sync))
+
 #include "failover/rejoin/rejoin_tools.c"
 #include "internals/control_file.h"
 #include "wal_fixture.h"
 
 /* Defined here, so that standby_limits.c and what it needs are not linked. */
-const char *const standby_limit_names[STANDBY_LIMIT_COUNT];
+const char *const standby_limit_names[STANDBY_LIMIT_COUNT] = {[0] = "first_limit",[STANDBY_LIMIT_COUNT - 1] = "last"};
 
 static void
 test_failure_is_not_the_end(void **state)
@@ -96,7 +104,10 @@ test_wal_that_ends_at_the_fork_needs_replay(void **state)
 	files_write_control(1, 0);
 	assert_false(close_without_replay(".", &control, 1, PAGE(10)));
 	assert_int_equal(get_controlfile(".", &is_sound)->minRecoveryPoint, InvalidXLogRecPtr);
+	is_control_synced = false;
 	assert_true(close_without_replay(".", &control, 1, PAGE(10) - 1));
+	assert_true(is_control_synced);
+	assert_int_equal(get_controlfile(".", &is_sound)->minRecoveryPointTLI, 1);
 	assert_int_equal(get_controlfile(".", &is_sound)->minRecoveryPoint, PAGE(10));
 	assert_int_equal(get_controlfile(".", &is_sound)->state, DB_SHUTDOWNED_IN_RECOVERY);
 }
@@ -112,6 +123,7 @@ awaited_after_rewind(XLogRecPtr position)
 	files_write(XLOG_CONTROL_FILE, "");
 	update_controlfile(".", &control, false);
 	await_last_record_only(".");
+	assert_int_equal(is_control_synced, get_controlfile(".", &is_sound)->minRecoveryPoint != position);
 	return get_controlfile(".", &is_sound)->minRecoveryPoint;
 }
 
@@ -306,6 +318,13 @@ test_replay_is_left_out_only_if_it_is_needless(void **state)
 	assert_non_null(strstr(command_line, psprintf(" -D %s/old ", DataDir)));
 	assert_true(strstr(command_line, "fsync") == NULL && strstr(command_line, " -F ") == NULL);
 	assert_string_equal(tidied, "old");
+
+	/* With other settings, it would fail, or write WAL that is of no use. */
+	assert_non_null(strstr(command_line, " --single "));
+	assert_non_null(strstr(command_line, " -c config_file=postgresql.conf "));
+	assert_non_null(strstr(command_line, " --max_replication_slots=0 "));
+	assert_non_null(strstr(command_line, " --track_commit_timestamp=0 --wal_level=0 --wal_log_hints=0 "));
+	assert_true(strstr(command_line, " --first_limit=0 ") != NULL && strstr(command_line, " --last=0 ") != NULL);
 }
 
 /* To write it again would give it a valid checksum. */
@@ -343,12 +362,17 @@ test_outcome_of_a_rewind(void **state)
 		{{REWIND_BEGINS},.has_label = true},
 		{{"pg_rewind: no rewind required"},.has_failed = true},
 		{{REWIND_BEGINS, "pg_rewind: error: of a file"},.has_label = true,.has_failed = true},
+		{{"pg_rewind: servers diverged", "pg_rewind: error: of a file"},.has_failed = true,.is_untouched = true},
+		{{REWIND_BEGINS, REWIND_LOGIN_FAILS},.has_failed = true,.is_busy = true},
+		{{"pg_rewind: need to copy 52 MB", "pg_rewind: error: of a file"},.has_failed = true},
+		{{"pg_rewind: error: connection to server at"},.has_failed = true,.is_untouched = true,.is_busy = true},
 		{{"pg_rewind: error: of a file"},.has_failed = true,.is_untouched = true},
 		{{REWIND_LOGIN_FAILS},.has_failed = true,.is_untouched = true,.is_busy = true}
 	};
 	ControlFileData control = former_primary();
+	bool		is_sound;
 
-	control.minRecoveryPoint = PAGE(9) + 100;
+	control.minRecoveryPoint = PAGE(9) + SizeOfXLogShortPHD;
 	write_control("old", &control);
 	for (int i = 0; i < lengthof(cases); i++)
 	{
@@ -363,6 +387,7 @@ test_outcome_of_a_rewind(void **state)
 		assert_int_equal(is_untouched, cases[i].is_untouched);
 		assert_int_equal(source.is_busy, cases[i].is_busy);
 	}
+	assert_int_equal(get_controlfile("old", &is_sound)->minRecoveryPoint, PAGE(9));
 
 	/* Without --progress, pg_rewind would not say that it begins. */
 	assert_non_null(strstr(command_line, " --progress -D old "));
@@ -403,9 +428,46 @@ test_outcome_of_a_copy(void **state)
 	assert_null(rejoin_tools_copy(&copy));
 	assert_int_equal(wal_history_timeline(copy.history), 2);
 
+	damage_control(".");
+	assert_non_null(rejoin_tools_copy(&copy));
+	files_write_control(1, 0);
+	assert_null(rejoin_tools_copy(&copy));
+
 	control.system_identifier++;
 	write_control(REJOIN_COPY, &control);
 	assert_non_null(rejoin_tools_copy(&copy));
+}
+
+char *
+rejoin_files_place_of_copy(const TablespacePlace *wanted, List *places)
+{
+	return psprintf("/here/%u", wanted->oid);
+}
+
+List *
+rejoin_files_own_places(void)
+{
+	return lappend(NIL, "/own");
+}
+
+/* pg_basebackup would write a tablespace without a mapping straight into its location, among the old data. */
+static void
+test_copy_goes_beside_the_old_data(void **state)
+{
+	TablespacePlace places[] = {{.oid = 1,.path = "/a"}, {.oid = 2,.path = "/b"}};
+	RejoinSource source = {.conninfo = "",.places = lappend(lappend(NIL, &places[0]), &places[1])};
+	RejoinCopy	copy = {.source = &source};
+	CloneShortage shortage;
+	const char *line = "";
+
+	guc_clone_max_rate_kb = 64;
+	assert_true(rejoin_tools_prepare_copy(&copy, &shortage));
+	for (const char *const *argument = copy.command.arguments; *argument != NULL; argument++)
+		line = psprintf("%s %s", line, *argument);
+	assert_non_null(strstr(line, " --waldir=" XLOGDIR " --max-rate=64k --progress"
+						   " --tablespace-mapping=/a=/here/1/" REJOIN_COPY
+						   " --tablespace-mapping=/b=/here/2/" REJOIN_COPY
+						   " --tablespace-mapping=/own=/own/" REJOIN_COPY));
 }
 
 static void
@@ -469,6 +531,7 @@ main(void)
 		TEST(test_damaged_control_file_is_not_trusted),
 		TEST(test_outcome_of_a_rewind),
 		TEST(test_outcome_of_a_copy),
+		TEST(test_copy_goes_beside_the_old_data),
 		TEST(test_copy_of_a_standby_needs_the_primary),
 		TEST(test_password_of_a_key_is_private_and_does_not_stay),
 		TEST(test_replay_takes_little_shared_memory),
