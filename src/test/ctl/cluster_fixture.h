@@ -160,7 +160,10 @@ ctl_inherit_files_of_source(const CtlLocal *local, const CtlPrimary *primary)
 CtlPrimary *
 ctl_clone_find_standby(const CtlSetup *setup, const CtlPrimary *primary)
 {
-	return NULL;
+	CtlPrimary *standby = make_primary();
+
+	standby->name = "h2:5432";
+	return holds("standby nearby") ? standby : NULL;
 }
 
 void
@@ -182,7 +185,7 @@ ctl_setup_plan_secrets(const CtlSetup *setup)
 void
 ctl_setup_verify(CtlSetup *setup, const char *control)
 {
-	event("trial");
+	ctl_trial_run(setup->local, control, &setup->options->settings);
 }
 
 bool

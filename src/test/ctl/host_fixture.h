@@ -27,6 +27,9 @@
  * A later step overrides an earlier one.  The data directory is "data", and the node directory is "node".  The
  * server runs while it has a postmaster.pid.  With the fact "trace", each rename, removal and sync is printed.
  *
+ * A case that fails is repeated with --yes, and has to fail in the same way, unless it has the step "no --yes".  A
+ * case of a whole command is also repeated with --dry-run, and must then change nothing.
+ *
  * For one source file of a program only.
  *
  *-------------------------------------------------------------------------
@@ -150,7 +153,10 @@ write_bytes(const char *path, const void *bytes, size_t length, int flags)
 	close(fd);
 }
 
-/* The first record of the file is an older one, of another cluster. */
+/*
+ * The first record of the file is an older one, of another cluster.  The facts "fixed list", "present roles" and
+ * "list number" apply if they precede the step.
+ */
 static void
 write_state(const char *text)
 {
@@ -158,22 +164,27 @@ write_state(const char *text)
 	char	   *record = file + STATE_SLOT_SPACING;
 	char		list[256] = "";
 	char	   *member = list + MEMBER_LIST_HEADER_SIZE;
+	const char *present = fact("present roles", NULL);
 	char	   *rest;
 
 	record[STATE_AT_GENERATION] = 2;
 	record[STATE_AT_CLUSTER_ID] = (char) strtol(text, &rest, 10);
 	record[STATE_AT_NODE_ID] = (char) strtol(rest, &rest, 10);
-	record[STATE_AT_STAMP_VERSION] = 1;
+	record[STATE_AT_STAMP_VERSION] = !holds("fixed list");
+	record[STATE_AT_NODE_COUNT] = (char) strtol(fact("fixed list", "0"), NULL, 10);
+	record[STATE_AT_LIST_NUMBER] = (char) strtol(fact("list number", "0"), NULL, 10);
 	for (rest += strspn(rest, " "); *rest != '\0'; rest++, member += MEMBER_FIXED_SIZE + 2)
 	{
-		member[MEMBER_AT_ROLE] = member[MEMBER_AT_WANTED_ROLE] = (char) (*rest - '0');
+		member[MEMBER_AT_ROLE] = (char) ((present ? *present++ : *rest) - '0');
+		member[MEMBER_AT_WANTED_ROLE] = (char) (*rest - '0');
 		member[MEMBER_AT_PORT] = 5433 % 256;
 		member[MEMBER_AT_PORT + 1] = 5433 / 256;
 		member[MEMBER_AT_HOST_LENGTH] = 2;
 		sprintf(member + MEMBER_FIXED_SIZE, "h%d", list[MEMBER_LIST_AT_COUNT]++);
 	}
 	write_bytes("node/state/" STATE_FILE_NAME, file, sizeof(file), O_TRUNC);
-	write_bytes("node/state/" STATE_MEMBERS_PREFIX "0", list, member - list, O_TRUNC);
+	write_bytes(psprintf("node/state/" STATE_MEMBERS_PREFIX "%d", record[STATE_AT_LIST_NUMBER]),
+				list, member - list, O_TRUNC);
 }
 
 static void
@@ -295,6 +306,9 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 	};
 	Ctl			ctl = {.local = &options,.timeout_us = -1,.is_confirmed = holds("--yes"),.dry_run = holds("--dry-run")};
 
+	if (holds("--timeout"))
+		ctl.timeout_us = strtol(fact("--timeout", NULL), NULL, 10) * INT64CONST(1000000);
+
 	/* A crash must not return to cmocka. */
 	signal(SIGSEGV, SIG_DFL);
 	signal(SIGILL, SIG_DFL);
@@ -312,6 +326,9 @@ run_in_child(CtlExit (*command) (Ctl *ctl), int output)
 		assert_int_equal(chdir(on_host(fact("working directory", NULL))), 0);
 	if (holds("--set"))
 		simple_string_list_append(&options.settings, fact("--set", NULL));
+	if (holds("--tablespace-mapping"))
+		simple_string_list_append(&options.tablespace_mappings,
+								  psprintf("/space9=%s", on_host(fact("--tablespace-mapping", NULL))));
 	is_tracing = holds("trace");
 	exit(command(&ctl));
 }
@@ -372,21 +389,77 @@ host_check(const char *name, const char *outcome, const char *expected)
 	fail_msg("%s: expected \"%s\", and got the above", name, wrong);
 }
 
+static void
+begin_case(const char *const *base, const char *const *more, const Case *one)
+{
+	host_begin(base);
+	for (const char *const *step = more; step && *step; step++)
+		take_step(*step);
+	for (int s = 0; s < lengthof(one->steps) && one->steps[s]; s++)
+		take_step(one->steps[s]);
+}
+
+static bool
+has_step(const char *step)
+{
+	for (int i = 0; i < step_count; i++)
+	{
+		if (strcmp(steps[i], step) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Runs a command with --dry-run on the host of a case, without its expectations and later changes of files. */
+static void
+check_dry_run(const char *name, CtlExit (*command) (Ctl *ctl))
+{
+	static const char *const harmless[] = {
+		"--dry-run", "~<stop", "~<hold", "~<start", "~<clone", "~_node($", "~DROP"
+	};
+	uint64		before = digest_of(".");
+	const char *outcome;
+
+	for (int i = 0; i < step_count; i++)
+	{
+		if (strchr("=!~", steps[i][0]) || fnmatch("at *: [-+]*", steps[i], 0) == 0)
+			steps[i] = "taken";
+	}
+	for (int i = 0; i < lengthof(harmless); i++)
+		take_step(harmless[i]);
+	outcome = host_run(command);
+	host_check(name, outcome, digest_of(".") == before ? "[dr]" : "no change");
+}
+
 /* Runs each case of an array.  "base" are the steps that they have in common, and "more" may be further ones. */
-#define RUN_CASES(command, base, more, cases) run_cases(command, base, more, cases, lengthof(cases))
+#define RUN_CASES(command, base, more, cases) \
+	run_cases(command, after(#command, "ctl_commands_") != NULL, base, more, cases, lengthof(cases))
 
 static pg_attribute_unused()
 void
-run_cases(CtlExit (*command) (Ctl *ctl), const char *const *base, const char *const *more, const Case *cases, int count)
+run_cases(CtlExit (*command) (Ctl *ctl), bool is_whole, const char *const *base, const char *const *more,
+		  const Case *cases, int count)
 {
 	for (int i = 0; i < count; i++)
 	{
-		host_begin(base);
-		for (const char *const *step = more; step && *step; step++)
-			take_step(*step);
-		for (int s = 0; s < lengthof(cases[i].steps) && cases[i].steps[s]; s++)
-			take_step(cases[i].steps[s]);
+		bool		repeats_confirmed;
+		bool		repeats_dry;
+
+		begin_case(base, more, &cases[i]);
+		repeats_confirmed = !after(cases[i].outcome, "done") && !holds("--yes") && !has_step("no --yes");
+		repeats_dry = is_whole && !holds("--dry-run");
 		host_check(psprintf("case %d", i + 1), host_run(command), cases[i].outcome);
+		if (repeats_confirmed)
+		{
+			begin_case(base, more, &cases[i]);
+			take_step("--yes");
+			host_check(psprintf("case %d with --yes", i + 1), host_run(command), cases[i].outcome);
+		}
+		if (repeats_dry)
+		{
+			begin_case(base, more, &cases[i]);
+			check_dry_run(psprintf("case %d with --dry-run", i + 1), command);
+		}
 	}
 }
 
@@ -556,6 +629,8 @@ void
 ctl_trial_run(const CtlLocal *local, const char *control, const SimpleStringList *settings)
 {
 	event("trial");
+	if (holds("trial fails"))
+		pg_fatal("the server would not start");
 }
 
 void

@@ -265,7 +265,7 @@ test_server_has_to_be_new_to_clusters(void **state)
 		{FIRST_NODE, {"+data/standby.signal", "--force"}},
 		{"refused: *this data has been part", {"+data/" TIMELINE_FILE}},
 		{FIRST_NODE, {"+data/" TIMELINE_FILE, "--force"}},
-		{"refused: *not confirmed", {"+data/" TIMELINE_FILE, "--force", "no --dry-run"}},
+		{"refused: *not confirmed", {"+data/" TIMELINE_FILE, "--force", "no --dry-run", "no --yes"}},
 		{"refused: *this host has been part", {"+node/state/members.0"}},
 		{"refused: *this host has been part", {"+node/state/members.1"}},
 		{"refused: *this host has been part", {"+node/" NODE_JOIN_FILE}},
@@ -273,15 +273,22 @@ test_server_has_to_be_new_to_clusters(void **state)
 		{"refused: *this host has been part*holds no database", {"+node/state/members.0", "-data", "--force"}},
 		{FIRST_NODE, {"+node/state/members.0", "--force", "listed=h0:5432"}},
 		{UNREACHED("h0"), {"+node/state/members.0", "--force", "listed=h0:5432", "h0=refusing"}},
+		{"refused: *this host has been part", {"+node/state/members.0", "+node/" CREATING_FILE}},
+		{"refused: *this host has been part*holds no database", {"+node/" NODE_JOIN_FILE, "-data"}},
+		{"refused: *Patroni still manages", {RUNNING, "?'^Patroni => row=", "--force"}},
 		{"refused: *Patroni still manages", {RUNNING, "?'^Patroni => row="}},
 
 		/* The first start as a node empties unlogged tables. */
 		{"refused: *unlogged relations", {"+data/base/5/16400_init"}},
 		{"refused: *unlogged relations", {"+space/PG_15_1/5/16400_init", "@data/pg_tblspc/9=space"}},
+		{"refused: *unlogged relations", {"+data/base/5/16400_init", "--force"}},
+		{"refused: *unlogged relations", {"+data/base/1/1", "+data/base/1/2_init", "+data/base/5/1"}},
+		{FIRST_NODE, {"+data/base/5/16400_fsm", "+data/base/5/pg_internal.init"}},
 		{FIRST_NODE, {"+data/base/5/16400_init", "--discard-unlogged"}},
 		{FIRST_NODE, {RUNNING}},
 		{"refused: *\"b\" has unlogged relations", {RUNNING, "?own b: *relpersistence = 'u' => name=t"}},
 		{FIRST_NODE, {RUNNING, "?own b: *relpersistence = 'u' => name=t", "--discard-unlogged"}},
+		{"refused: *\"a\" has unlogged", {RUNNING, "?own a: *'u' AND relkind IN ('r', 'S') => name=t", "--force"}},
 		{"refused: *could not check database", {RUNNING, "login fails"}}
 	};
 
@@ -308,6 +315,16 @@ test_first_node_begins_without_an_old_vote(void **state)
 		{"done: *to node/" CREATING_FILE ">*<start*<creation*<remove node/" CREATING_FILE ">", {"trace"}},
 		{"done: ", {"state=7 1 222", "--force", "--yes", "!node/state/state", "!node/state/forgotten"}},
 		{"refused: *could not start", {"state=7 1 222", "--force", "--yes", "start fails"}},
+		{"refused: *would not start", {"trial fails", "~<stop"}},
+		{"done: *<plain>", {"&plain=pg_leader_init($1*<f>"}},
+		{"done: *DROP*<stop", {"?extname = 'pg_leader' => row=", "~DROP EXTENSION"}},
+		{"refused: *could not start", {"?extname = 'pg_leader' => row=", "start fails", "~DROP EXTENSION"}},
+		{"refused: *could not start*DROP EXTENSION", {"start fails", "=data/postmaster.pid"}},
+		{"done: ", {"?extname = 'pg_leader' => row=", "--force", "--yes", "~DROP"}},
+		{"done: ", {"?AS is_standby => is_standby=t", "&extension=CREATE EXTENSION", "~<extension"}},
+		{"done: <trial>*<start*as a plain server*<stop*<start*<creation", {STOPPED}},
+		{"refused: *unlogged relations", {STOPPED, "?datallowconn => datname=a", "?relpersistence => name=t"}},
+		{"done: ", {"?SELECT FROM pg_leader_nodes => row=", "~<creation"}},
 		{"refused: *could not create the cluster", {"?init($1 => error", "at start: +data/standby.signal"}},
 		{"done: *<creation*<drop", {"+data/patroni.dynamic.json", "?NOT active AND NOT temporary => slot_name=pg1"}},
 		{
@@ -341,7 +358,7 @@ test_node_is_forced_only_after_the_checks(void **state)
 		{"refused: *is set up with address", {"--udp-port=6433"}},
 		{"refused: *has no join file", {"no password"}},
 		{"done: *<force", {"--force", "--yes", "=node/state/state"}},
-		{"refused: *not confirmed", {"--force"}},
+		{"refused: *not confirmed", {"--force", "no --yes"}},
 		{UNREACHED("h0"), {"--force", "--yes", "h0=running"}},
 		{"done: ", {"--force", SELF("h1:5433", "f", "t"), "~<creation"}}
 	};
@@ -374,6 +391,8 @@ test_backup_does_not_harm_its_cluster(void **state)
 		{"done: *<start*recovery has ended*<hold*<start*<creation", {"!data/" RECOVERY_FILE, "!node/" CREATING_FILE}},
 		{"done: *nothing was changed", {"--dry-run", "~<start", "!data/" RECOVERY_FILE}},
 		{"refused: *former cluster is still running", {"former cluster runs"}},
+		{"refused: *would not start", {"trial fails", "~<start"}},
+		{"refused: *restored for an archive recovery", {"no --force"}},
 		{"refused: *server of a container", {"in a container"}},
 		{"done: ", {"-data/recovery.signal", "-data/" TIMELINE_FILE, "+data/" RECOVERY_FILE "=4", "~recovering"}},
 		{"done: ", {"!node/state/state"}},

@@ -278,6 +278,8 @@ test_undoing(void **state)
 			"failed: *could not start",
 			{"start fails", "at start: +data/pg_replslot/a/" SLOT_MARK_FILE "=" SLOT_COPY_MARK, "!data/pg_replslot/a"}
 		},
+		{"refused: *would not start", {"trial fails", "--replace-data", RUNNING, "~<hold", "~_node("}},
+		{"failed: *has begun to replace", {"start fails", "at start: at stop: +data/" REJOIN_PLAN_FILE}},
 		{"failed: *somebody else has changed", {"at trial: +node/" JOINING_FILE "=other"}},
 		{"failed: *could not start", {"start fails", "at start: +data/notes", "=data/notes", "=data/standby.signal"}},
 		{"refused: *could not clone*pg_leader_remove_node*<5>", {"--replace-data", "clone fails"}},
@@ -323,6 +325,11 @@ test_old_data_has_to_be_movable(void **state)
 		/* The archive needs no segment that the primary's history has left. */
 		{"refused: *archive may lack", {HELD "000000030000000000000002"}},
 		{"refused: *archive may lack", {"+data/" HELD_IN_DATA "/000000020000000000000001"}},
+		{"refused: *archive may lack", {HELD "000000010000000000000000"}},
+		{"refused: *archive may lack", {HELD "000000020000000000000002", HELD "000000030000000000000002"}},
+		{"done: ", {HELD "000000010000000000000001"}},
+		{"done: *not archived its WAL", {"+data/pg_wal/archive_status/000000030000000000000002.ready"}},
+		{"done: ", {"+data/pg_wal/archive_status/000000030000000000000002.done", "~not archived"}},
 		{"done: ", {HELD "000000020000000000000002"}},
 		{"done: ", {HELD "000000040000000000000002"}},
 		{"refused: *archive may lack", {HELD "000000040000000000000002", "control=43"}},
@@ -344,8 +351,17 @@ test_volumes_of_another_server_stay(void **state)
 		{"done: ", {"+source/postmaster.pid", "=wal/000000010000000000000001", "!wal.*"}},
 		{"done: ", {"!wal/000000010000000000000001", "=wal.old.*/000000010000000000000001"}}
 	};
+	static const char *const with_tablespace[] = {
+		"--replace-data", TABLESPACE, "+space/PG_15_1/5/7", "@data/pg_tblspc/9=space", "+source/pg_tblspc/",
+		"@source/pg_tblspc/9=space", "working directory=source", "--tablespace-mapping=space", NULL
+	};
+	static const Case of_tablespace[] = {
+		{"refused: *tablespace directory*is not empty", {"+source/postmaster.pid"}},
+		{"done: ", {"!space/PG_15_1/5/7", "=space.old.*/PG_15_1/5/7"}}
+	};
 
 	RUN_CASES(ctl_commands_join, standby, copy, cases);
+	RUN_CASES(ctl_commands_join, standby, with_tablespace, of_tablespace);
 }
 
 static void
@@ -391,6 +407,7 @@ test_interrupted_replacement(void **state)
 			}
 		},
 		{"refused: *another pg_leaderctl", {"#node/"}},
+		{"refused: *is missing", {"+data.replacing=.old\n\na\nb\nb\npg_wal\nc\nc\n", "+b.old/", "working directory=."}},
 		{"refused: *is damaged", {"+data.replacing=\n\n"}},
 		{"refused: *is damaged", {"+data.replacing=.old\n\npg_wal\n"}},
 		{"refused: *is missing*Mount its volume", {"+data.replacing=.old\n\npg_wal\n/nonexistent/a\n/nonexistent/a\n"}}
@@ -520,6 +537,16 @@ test_places_of_a_clone(void **state)
 		},
 		{"refused: *could not clone", {"--waldir=wal", "+wal/", "clone fails"}},
 		{"refused: *cannot take effect without a clone", {"--waldir=wal", "no --replace-data"}},
+		{"done: ", {TABLESPACE, "--tablespace-mapping=space", "=space/PG_*/5/2619=new"}},
+		{"refused: *is not empty", {TABLESPACE, "--tablespace-mapping=space", "+space/PG_15_1/5/7"}},
+		{"refused: *is within the data directory", {TABLESPACE, "--tablespace-mapping=data/space"}},
+		{"refused: *would be used twice", {TABLESPACE, "--tablespace-mapping=space", "--waldir=space"}},
+		{"refused: *has no tablespace in", {"--tablespace-mapping=space"}},
+		{"refused: *cannot take effect without a clone", {"--tablespace-mapping=space", "no --replace-data"}},
+		{
+			"failed: *is not empty",
+			{TABLESPACE, "--tablespace-mapping=space", "--waldir=wal", "at hold: +space/PG_15_1/7", "=space/PG_15_1/7"}
+		},
 
 		/* These files of the source would make the clone pose as that server. */
 		{"done: ", {"at end of clone: +" WORK "/unfinished/pg_leader/state", "!data/pg_leader/state"}},
@@ -575,6 +602,51 @@ test_only_the_former_slot_is_dropped(void **state)
 	RUN_CASES(ctl_commands_join, standby, with_slot, cases);
 }
 
+/* The WAL and two tablespaces are on volumes of their own. */
+static void
+test_each_volume_counts(void **state)
+{
+	static const char *const volumes[] = {
+		"--replace-data", OWN_WAL, "?SELECT oid, path FROM => oid=8,path=/space8|oid=9,path=/space9",
+		"?oid = $1::oid <8> => path=/space8", "?oid = $1::oid <9> => path=/space9", "+a/PG_15_1/5/7=a",
+		"+b/PG_15_1/5/7=b", "@data/pg_tblspc/8=a", "@data/pg_tblspc/9=b", NULL
+	};
+	static const Case cases[] = {
+		{"done: ", {"=data.old.*/pg_tblspc/8/PG_15_1/5/7=a", "=data.old.*/pg_tblspc/9/PG_15_1/5/7=b"}},
+		{"done: ", {"=data.old.*/pg_wal/000000010000000000000001", "=data/pg_tblspc/9/PG_*/5/2619=new"}},
+		{"done: ", {"+b/notes", "=b/notes", "=data.old.*/pg_tblspc/9/PG_15_1/5/7=b", "!data.old.*/pg_tblspc/9/notes"}},
+		{"done: ", {"--tablespace-mapping=c", "=b/PG_15_1/5/7=b", "=c/PG_*/5/2619=new"}},
+		{"refused: *could not clone", {"clone fails"}},
+		{"refused: *could not clone", {"clone fails", "+b/notes"}},
+		{"refused: *several versions", {"+b/PG_16_1/"}},
+		{"refused: *Mount its volume", {"-b"}}
+	};
+
+	RUN_CASES(ctl_commands_join, standby, volumes, cases);
+}
+
+/* Only a clone of the primary lets a member keep its vote. */
+static void
+test_source_of_a_clone(void **state)
+{
+	static const char *const nearby[] = {"--replace-data", "standby nearby", NULL};
+	static const Case cases[] = {
+		{"done: *cloning server h2", {"~cloning server h0"}},
+		{
+			"done: *cloning server h2*cloning server h0",
+			{"--waldir=wal", "clone fails", "at clone: at clone: no clone fails"}
+		},
+		{"refused: *cloning server h2*cloning server h0*could not clone the primary", {"clone fails"}}
+	};
+	static const Case of_member[] = {
+		{"done: *cloning server h0", {"~cloning server h2"}},
+		{"done: *cloning server h2", {"-node/state"}}
+	};
+
+	RUN_CASES(ctl_commands_join, standby, nearby, cases);
+	RUN_CASES(ctl_commands_join, member, nearby, of_member);
+}
+
 int
 main(void)
 {
@@ -597,6 +669,8 @@ main(void)
 		TEST(test_places_of_a_clone),
 		TEST(test_only_an_unfinished_clone_is_removed),
 		TEST(test_only_the_former_slot_is_dropped),
+		TEST(test_each_volume_counts),
+		TEST(test_source_of_a_clone),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

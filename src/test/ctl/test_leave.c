@@ -58,6 +58,8 @@ test_server_has_to_be_a_node(void **state)
 			"done: *nothing to do",
 			{"+data/postgresql.conf", "-data/" TIMELINE_FILE, LEFT_FILE, "--dry-run", "=data/pg_leader.conf"}
 		},
+		{"refused: *archive may lack", {"+data/pg_wal/" HELD_DIRECTORY_NAME "/000000090000000000000001"}},
+		{"refused: *in use by a server", {STOPPED, "#node/state/" STATE_LOCK_NAME}},
 		{"refused: *archive may lack", {"+data/" HELD_IN_DATA "/000000010000000000000001"}}
 	};
 
@@ -81,7 +83,17 @@ test_primary(void **state)
 		{"refused: *did not stop as the only voter", {"state=7 1 221"}},
 		{"refused: *did not stop as the only voter", {"-node/state/state"}},
 		{"refused: *did not stop as the only voter", {"-node/state/members.0"}},
-		{"refused: *ends automatic failover", {VOTERS}},
+		{"refused: *did not stop as the only voter", {"state=7 1 123"}},
+		{"refused: *did not stop as the only voter", {"state=7 0 121"}},
+		{"done: *plain primary", {"state=7 1 021"}},
+		{"refused: *did not stop as the only voter", {"present roles=121", "state=7 1 122"}},
+		{"refused: *did not stop as the only voter", {"list number=1", "state=7 1 122"}},
+		{"done: *plain primary", {"state=7 1 222", "list number=1", "state=7 1 121"}},
+		{"refused: *did not stop as the only voter", {"fixed list=2", "state=7 1 121"}},
+		{"done: *plain primary", {"fixed list=1", "state=7 0"}},
+		{"failed: *did not stop as the only voter", {"at hold: state=7 1 122", "=data/standby.signal"}},
+		{"refused: *would not start", {"trial fails", VOTERS, "--yes", "~_node(", "~<hold"}},
+		{"refused: *ends automatic failover", {VOTERS, "no --yes"}},
 		{"refused: *changed the membership meanwhile*roles back", {VOTERS, "--yes"}},
 		{"failed: *is a standby", {"?AS is_standby => is_standby=t", "=data/" OWN_CONFIG_FILE}},
 		{"done: ", {COPY_OF_SLOT, "=data/pg_replslot/copy", "!data/pg_replslot/copy/" SLOT_MARK_FILE}}
@@ -105,7 +117,8 @@ test_standby(void **state)
 		{"refused: *no other primary was found", {"no primary"}},
 		{"refused: *no other primary was found", {"+data/standby.signal=" GUARD_MARK}},
 		{"refused: *no other primary was found", {STATUS("starting", "voter", "0")}},
-		{"refused: *ends automatic failover", {VOTERS}},
+		{"refused: *ends automatic failover", {VOTERS, "no --yes"}},
+		{"refused: *does not hear the primary", {VOTERS, STATUS("streaming", "voter", "2"), "--yes"}},
 		{"refused: *does not hear the primary", {VOTERS, STATUS("streaming", "voter", ""), "--yes"}},
 		{"refused: *cannot leave before the primary", {VOTERS, "?has_function_privilege =>"}},
 		{"done: *plain standby", {VOTERS, STATUS("streaming", "removed", "")}},
@@ -114,6 +127,8 @@ test_standby(void **state)
 
 		/* Only pg_leader's own files go. */
 		{"done: ", {COPY_OF_SLOT, "!data/pg_replslot/*"}},
+		{"done: ", {"+data/pg_replslot/a/state", COPY_OF_SLOT, "!data/pg_replslot/copy"}},
+		{"done: ", {"+data/pg_leader.notes", "=data/pg_leader.notes", "+node/notes", "=node/notes"}},
 		{"done: ", {"+data/pg_replslot/own/state", "=data/pg_replslot/own/state"}},
 		{"done: ", {"+data/pg_replslot/own/" SLOT_MARK_FILE "=own\n", "=data/pg_replslot/own"}},
 		{"done: ", {"+node/state/notes", "=node/state/notes", "!node/state/state"}},
@@ -149,7 +164,7 @@ test_witness(void **state)
 		{"done: *witness is stopped", {STATUS("", "removed", "0")}},
 		{"refused: *may still need this witness*on a node with data", {STATUS("", "witness", "0")}},
 		{"refused: *may still need this witness*on a node with data", {STATUS("", "witness", "0"), "--yes"}},
-		{"refused: *may still need this witness*add --yes", {STATUS("", "witness", "")}},
+		{"refused: *may still need this witness*add --yes", {STATUS("", "witness", ""), "no --yes"}},
 		{"done: *witness is stopped", {STATUS("", "witness", ""), "--yes"}}
 	};
 
@@ -166,6 +181,7 @@ bool
 ctl_answer_await(PGconn *connection)
 {
 	take_steps_at("wait");
+	pg_usleep(1000000);
 	return true;
 }
 
@@ -203,6 +219,8 @@ test_standby_has_to_be_able_to_stream(void **state)
 }
 
 #define NO_DEMOTION	"?_node(*'replica'::text => error"
+#define TWO_OTHERS \
+	"?SELECT node_id, reachable => node_id=2,reachable=t,wanted_role=voter|node_id=3,reachable=t,wanted_role=witness"
 #define COPIES(count, version) \
 	"?SELECT [*] FROM pg_leader_status => node_id=0,min_copies=" count ",membership_version=" version
 
@@ -226,6 +244,14 @@ test_failover_ends_before_the_server_leaves(void **state)
 		{"refused: *changed the membership meanwhile*<2> <voter>*<two copies>", {COPIES("2", "1"), "~<hold"}},
 		{"refused: *could not make the other nodes replicas", {NO_DEMOTION, "~<hold"}},
 		{"refused: *could not make", {COPIES("2", "1"), "?alter_cluster(NULL::boolean, 1) => error", "~<demote"}},
+		{"refused: *could not make*roles back", {"?alter_node*'replica'*<3> => error", TWO_OTHERS}},
+		{"done: *<2>*<3>*<hold>", {TWO_OTHERS, "at demote: at demote: " ONE_VOTER}},
+		{"refused: *roles back*<3> <witness>*<2> <voter>", {TWO_OTHERS}},
+		{
+			"done: *<ordered>",
+			{"at demote: " ONE_VOTER, "&ordered=NOT n.is_self AND wanted_role <> 'replica' ORDER BY reachable,"}
+		},
+		{"refused: *could not make", {COPIES("1", "0"), "?SELECT pg_leader_store_membership => error", "~<demote"}},
 		{"refused: *could not start*roles back", {"at demote: " ONE_VOTER, "start fails"}},
 
 		/* The command on the primary's host has been faster. */
@@ -275,6 +301,8 @@ test_settings_of_a_plain_standby(void **state)
 		{"done: *<unset>", {"name=recovery_target_timeline", "%recovery_target_timeline = 2"}},
 		{"done: *<unset>", {"name=synchronous_standby_names", "%synchronous_standby_names = 'a'"}},
 		{"done: *<unset>", {"name=primary_slot_name", "%primary_slot_name = 'a'"}},
+		{"done: *<unset>", {"name=recovery_min_apply_delay", "%recovery_min_apply_delay = 5"}},
+		{"done: *<a>", {"name=shared_preload_libraries", "%shared_preload_libraries = 'a,pg_leader'"}},
 		{"done: *<1GB>", {"name=wal_keep_size"}},
 		{"done: *<5GB>", {"name=wal_keep_size", "%wal_keep_size = 5GB"}},
 		{

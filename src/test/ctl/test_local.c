@@ -9,10 +9,14 @@
  */
 #include "postgres_fe.h"
 
+#include <sys/prctl.h>
+
 #define REAL_LOCAL_SERVER
 
 #include "bin/lib/program.h"
+#include "bin/server/changes.h"
 #include "bin/server/owner.h"
+#include "bin/server/unit.h"
 #include "host_fixture.h"
 
 #define OWNER		"node/" NODE_OWNER_FILE
@@ -64,53 +68,266 @@ test_node_directory_of_another_server_is_not_used(void **state)
 	RUN_CASES(tell_node_directory, server, NULL, cases);
 }
 
-/* Plays "pg_ctl stop", whose own verdict counts for nothing. */
+/* The fact "hidden" keeps this process from seeing the working directory of any process, as in a container. */
+int
+stat(const char *path, struct stat *found)
+{
+	errno = EACCES;
+	return holds("hidden") && fnmatch("/proc/*/cwd", path, 0) == 0 ? -1 : fstatat(AT_FDCWD, path, found, 0);
+}
+
+/* The command itself plays the postmaster, if it works in the data directory. */
+static void
+write_lock_file(void)
+{
+	take_step(psprintf(RUNNING "=%s%d\n\n\n\n\n\n\n%s\n", fact("process", ""), (int) getpid(), fact("status", "")));
+}
+
+/* A server that is late appears at a pause. */
+static void
+start_server(void)
+{
+	event(start_lock_is_taken(on_host("data")) ? "locked start" : "start");
+	if (holds("slow"))
+	{
+		pg_usleep(10000000);
+		take_step(psprintf("at pause: at pause: " RUNNING "=%d", (int) getpid()));
+	}
+	else if (!holds("start fails"))
+		write_lock_file();
+}
+
+/* Plays "pg_ctl start" and "pg_ctl stop", whose own verdict counts for nothing. */
 bool
 ctl_program_run(const char *const *arguments, int flags, char **output)
 {
 	*output = pg_strdup("");
+	for (const char *const *argument = arguments; *argument && holds("arguments"); argument++)
+		printf("%s ", is_absolute_path(*argument) ? within_host(*argument) : *argument);
+	if (strcmp(arguments[1], "start") == 0)
+	{
+		start_server();
+		return holds("start fails");
+	}
 	event(start_lock_is_taken(on_host("data")) ? "hold" : "stop");
 	if (!holds("server goes on"))
 		take_step(STOPPED);
 	return true;
 }
 
-/* The command itself plays the postmaster, if it works in the data directory. */
-static CtlExit
-keep_stopped(Ctl *ctl)
+char *
+ctl_unit_start(void)
 {
-	const CtlLocal *local = find();
+	event("unit");
+	start_server();
+	return pg_strdup("");
+}
 
+char *
+ctl_unit_stop(void)
+{
+	event("unit stop");
+	return pg_strdup("");
+}
+
+bool
+ctl_unit_may_be_starting(void)
+{
+	return holds("slow");
+}
+
+static void
+call(CtlLocal *local, const char *name)
+{
+	if (strcmp(name, "keep") == 0)
+		ctl_postmaster_keep_stopped(local);
+	else if (strcmp(name, "stop") == 0)
+		ctl_postmaster_stop(local);
+	else if (strcmp(name, "allow") == 0)
+		ctl_postmaster_allow_start();
+	else if (strcmp(name, "start") == 0)
+		ctl_postmaster_start(local);
+	else if (strcmp(name, "member") == 0)
+		ctl_postmaster_start_member(local, holds("--dry-run"));
+	else if (strcmp(name, "restore") == 0)
+		ctl_postmaster_restore_on_failure(local);
+	else if (strcmp(name, "prepare") == 0)
+		ctl_changes_prepare(local, holds("--dry-run"));
+	else if (strcmp(name, "begin") == 0)
+		ctl_changes_begin(local, "test");
+	else if (strcmp(name, "look") == 0)
+		puts(ctl_postmaster_is_running(local) ? "running" : "down");
+	else if (strcmp(name, "appear") == 0)
+		write_lock_file();
+	else if (strcmp(name, "replace") == 0)
+	{
+		take_step(STOPPED);
+		take_step(psprintf("at pause: " RUNNING "=%d", (int) getpid()));
+	}
+	else
+		pg_fatal("a later step has failed");
+}
+
+/* Takes the steps that the fact "calls" lists, and tells whether a server could start afterwards. */
+static CtlExit
+control(Ctl *ctl)
+{
+	CtlLocal   *local = find();
+	char	   *calls = pg_strdup(fact("calls", "keep"));
+
+	signal(SIGHUP, SIG_IGN);
+	assert_int_equal(prctl(PR_SET_NAME, fact("program", "other")), 0);
+	local->unit = holds("unit") ? "unit" : NULL;
+	local->is_private = holds("private");
+	local->is_outside_cluster = holds("outside the cluster");
+	simple_string_list_append(&local->former_options, "--former");
 	if (holds("process"))
-		take_step(psprintf(RUNNING "=%s%d\n", fact("process", NULL), (int) getpid()));
+		write_lock_file();
 	if (holds("served by run"))
 		assert_int_equal(flock(open(on_host("data.pg_leader/" RUN_LOCK_FILE), O_RDONLY), LOCK_SH), 0);
-	ctl_postmaster_keep_stopped(local);
-	if (holds("again"))
-		ctl_postmaster_keep_stopped(local);
-	if (holds("allow"))
-		ctl_postmaster_allow_start();
+	while (calls)
+		call(local, strsep(&calls, " "));
+	ctl_steps_keep();
 	puts(start_lock_is_taken(local->data_directory) ? "locked" : "free");
 	return CTL_YES;
 }
 
+static const char *const running[] = {"process", "working directory=data", "+data.pg_leader/" RUN_LOCK_FILE, NULL};
+
 static void
 test_server_is_stopped_and_stays_so(void **state)
 {
-	static const char *const running[] = {"process", "working directory=data", "+data.pg_leader/" RUN_LOCK_FILE, NULL};
 	static const Case cases[] = {
 		{"done: stopping the server\n<hold>\nlocked"},
-		{"done: *<hold>\nlocked", {"again"}},
-		{"done: *<hold>\nfree", {"allow"}},
+		{"done: *pg_ctl stop -s -w -t 3600 -m fast -D data <hold>", {"arguments"}},
+		{"done: *<hold>\nlocked", {"calls=keep keep"}},
+		{"done: *<hold>\nfree", {"calls=keep allow"}},
+		{"done: *<hold>\nfree", {"calls=keep keep allow"}},
+		{"done: *<hold>\nlocked", {"calls=keep stop"}},
 		{"done: *<hold>\nlocked", {"process=-"}},
 		{"done: locked", {"no process"}},
 		{"done: locked", {"working directory=node", "=data/postmaster.pid"}},
+		{"done: locked", {"working directory=node", "program=postgres"}},
 		{"refused: *<hold>*<hold>*could not stop", {"server goes on"}},
 		{"done: *<hold>*<hold>\nlocked", {"server goes on", "at hold: at hold: no server goes on"}},
-		{"refused: *server of a container", {"served by run", "~<hold"}}
+		{"refused: *server of a container", {"served by run", "~<hold"}},
+		{"refused: *server of a container", {"served by run", "no process"}},
+
+		/*
+		 * A unit may be about to restart the server, or may not have started
+		 * it.
+		 */
+		{"done: <unit stop>\nlocked", {"unit", "no process"}},
+		{"done: *<unit stop>\n<hold>\nlocked", {"unit"}},
+
+		/*
+		 * Only the name of a process tells whether it is a server if its
+		 * working directory is hidden.
+		 */
+		{"done: *<hold>\nlocked", {"hidden", "program=postgres"}},
+		{"done: *<hold>\nlocked", {"hidden", "program=postmaster"}},
+		{"done: locked", {"hidden"}},
+
+		/* A postmaster that restarts in place replaces its lock file. */
+		{"done: running\nrunning", {"calls=look replace look"}},
+		{"done: running\nrunning", {"calls=look replace look", "hidden", "program=postgres"}}
 	};
 
-	RUN_CASES(keep_stopped, server, running, cases);
+	RUN_CASES(control, server, running, cases);
+}
+
+static void
+test_server_is_started(void **state)
+{
+	static const Case cases[] = {
+		{"done: free", {"calls=start"}},
+		{"done: starting*<start>\nfree", {"calls=start", "no process"}},
+		{"done: *<hold>*<start>\nfree", {"calls=keep start"}},
+		{"done: *<hold>*<locked start>\nlocked", {"calls=keep start", "outside the cluster"}},
+		{"done: *<hold>*<hold>*<start>\nfree", {"calls=keep appear start"}},
+		{"done: *<stop>*<start>\nfree", {"calls=start", "status=stopping"}},
+		{"done: *<unit>\n<start>", {"calls=start", "no process", "unit"}},
+		{"refused: *could not start", {"calls=start", "no process", "start fails"}},
+		{"done: *to appear\nfree", {"calls=start", "no process", "slow"}},
+		{"done: *<start>*free", {"calls=start", "no process", "slow", "unit"}},
+		{
+			"done: *-o  --listen_addresses= --archive_command= --archive_library= *on_leader_change= <start>",
+			{"calls=start", "no process", "private", "arguments"}
+		},
+		{"done: *<start>", {"calls=member", "no process"}},
+		{"refused: *does not run", {"calls=member", "no process", "--dry-run", "~<start"}},
+		{"done: free", {"calls=member", "status=stopping", "--dry-run"}},
+
+		/* After a failure, the server is as it was found. */
+		{"refused: *<hold>*--former*<start>", {"calls=restore keep fail", "arguments", "=data/postmaster.pid"}},
+		{"refused: *<start>*<stop>", {"calls=restore start fail", "no process", "!data/postmaster.pid"}}
+	};
+
+	RUN_CASES(control, server, running, cases);
+}
+
+bool
+ctl_unit_is_controlled(void)
+{
+	return false;
+}
+
+static void
+test_command_has_the_server_to_itself(void **state)
+{
+	static const char *const stopped[] = {"calls=prepare", "+data.pg_leader/" RUN_LOCK_FILE, NULL};
+	static const Case cases[] = {
+		{"done: "},
+		{"refused: *in use by a server", {"served by run"}},
+		{"refused: *in use by a server", {"served by run", "--dry-run"}},
+		{"refused: *in use by a server", {"#data/pg_leader/" STATE_LOCK_NAME}},
+		{"done: ", {"#data/pg_leader/" STATE_LOCK_NAME, "process", "working directory=data"}},
+		{"done: ", {"#node/state/" STATE_LOCK_NAME, "%pg_leader.state_directory = '../node/state'"}},
+		{"refused: *only root can", {"unit"}},
+		{"done: *needs root", {"unit", "--dry-run"}},
+		{"refused: *another pg_leaderctl", {"#data.pg_leader/"}},
+		{"refused: *another pg_leaderctl", {"#data.pg_leader/", "calls=begin"}},
+		{"refused: *later step", {"-data.pg_leader", "calls=begin fail"}},
+		{"failed: *later step", {"calls=begin fail", "=data.pg_leader/" NODE_OWNER_FILE}}
+	};
+
+	RUN_CASES(control, server, stopped, cases);
+}
+
+static void
+tell_locks(void)
+{
+	const char *node = on_host("node");
+
+	printf("<%s%s%s>", ctl_container_is_supervised(node) ? "run" : "",
+		   ctl_container_has_server(node, NULL) ? " server" : "", ctl_container_is_held(node) ? " hold" : "");
+}
+
+static CtlExit
+lock_volume(Ctl *ctl)
+{
+	int			lock;
+
+	tell_locks();
+	lock = ctl_container_lock_volume(on_host("node"), on_host("data"));
+	tell_locks();
+	ctl_container_begin_service(lock);
+	tell_locks();
+	ctl_container_end_service(lock);
+	(void) ctl_container_hold(on_host("node"));
+	tell_locks();
+	return CTL_YES;
+}
+
+static void
+test_locks_of_a_container(void **state)
+{
+	static const Case cases[] = {
+		{"done: <><run><run server><run hold>"},
+		{"refused: *another pg_leaderctl", {"#node/" RUN_LOCK_FILE}}
+	};
+
+	RUN_CASES(lock_volume, server, NULL, cases);
 }
 
 static CtlExit
@@ -142,6 +359,9 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_node_directory_of_another_server_is_not_used),
 		TEST(test_server_is_stopped_and_stays_so),
+		TEST(test_server_is_started),
+		TEST(test_command_has_the_server_to_itself),
+		TEST(test_locks_of_a_container),
 		TEST(test_only_a_guard_is_removed),
 	};
 

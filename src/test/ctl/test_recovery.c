@@ -62,6 +62,8 @@ begin(Ctl *ctl)
 	CtlSetup   *setup = ctl_setup_begin(ctl);
 
 	setup->file = ctl_join_file_read(NULL);
+	if (holds("listed"))
+		simple_string_list_append(&setup->file->servers, fact("listed", NULL));
 	return setup;
 }
 
@@ -130,8 +132,12 @@ test_cluster_of_the_host_has_to_be_down(void **state)
 		{"done: ", {"h1=running"}},
 		{"refused: *h2:5432 of the former cluster is still running", {"h2=running", "--yes"}},
 		{"refused: *h0:5432 of the former cluster is still running", {"h0=refusing"}},
+		{"refused: *h2:5432 of the former cluster is still running", {"h0=silent", "h2=running"}},
+		{"refused: *h2:5432 of the former cluster is still running", {"h2=running", "state=7 1 221"}},
+		{"refused: *h2:5432 of the former cluster is still running", {"h2=running", "-node/state", "listed=h2:5432"}},
+		{"done: ", {"h3=running", "listed=h3:5432"}},
 		{"done: ", {"h2=running", "state=7 1 220"}},
-		{"refused: *could not verify*no answer from h2", {"h2=silent"}},
+		{"refused: *could not verify*no answer from h2", {"h2=silent", "no --yes"}},
 		{"done: ", {"h2=silent", "--yes"}},
 		{"done: *warning: could not verify", {"h2=silent", "--dry-run"}}
 	};
@@ -156,11 +162,20 @@ test_cluster_of_the_backup_is_not_harmed(void **state)
 		{"refused: *remove files from its archive", {"%archive_cleanup_command = 'theirs'"}},
 		{"refused: *run its pg_leader.on_leader_change", {"%pg_leader.on_leader_change = 'theirs'"}},
 		{"done: ", {ARCHIVES, "h0=down"}},
-		{"refused: *no answer from h0", {ARCHIVES, "h0=silent"}},
-		{"refused: *does not name the servers", {ARCHIVES, "-data/" SERVER_LIST_FILE}},
+		{"refused: *no answer from h0", {ARCHIVES, "h0=silent", "no --yes"}},
+		{"refused: *does not name the servers", {ARCHIVES, "-data/" SERVER_LIST_FILE, "no --yes"}},
 		{"done: ", {"-data/" SERVER_LIST_FILE}},
 		{"done: ", {ARCHIVES, "-data/" SERVER_LIST_FILE, "h0=down", "state=7 1 222"}},
-		{"refused: *does not name the servers", {ARCHIVES, "-data/" SERVER_LIST_FILE, "h0=down", "state=6 1 222"}}
+		{
+			"refused: *does not name the servers",
+			{ARCHIVES, "-data/" SERVER_LIST_FILE, "h0=down", "state=6 1 222", "no --yes"}
+		},
+
+		/* Each server counts, at its own port or at those that it may have. */
+		{"refused: *h2:6000 of the former", {ARCHIVES, "h0=down", "h2=running", SERVERS "h2 5433 6000"}},
+		{"refused: *h1:6000 of the former", {ARCHIVES, "h0=down", "h1=running", SERVERS "h1 6001 6000"}},
+		{"refused: *from h2:5432, h2:6000.", {ARCHIVES, "h0=down", "h2=silent", SERVERS "h2 6001 0", "no --yes"}},
+		{"refused: *h2:5432 of the former", {ARCHIVES, "h0=silent", "h2=running", SERVERS "h2 5433 5432"}}
 	};
 
 	RUN_CASES(check, backup, elsewhere, cases);
@@ -198,6 +213,8 @@ test_replay(void **state)
 		},
 		{"done: *node_id=-1*action=promote*standby=off*replication_workers=0*cleanup_command=\n*mode=off*private"},
 		{"done: *workers=9*replication_workers=0", {"--set=max_logical_replication_workers=9"}},
+		{"done: *max_prepared_transactions=7*apply_delay=0", {"max_prepared_xacts setting=7"}},
+		{"done: *max_prepared_transactions=8", {"max_prepared_xacts setting=7", "%max_prepared_transactions = 8"}},
 		{"done: *archive_mode=on", {ARCHIVES}},
 		{"done: <sync*to " RECORD ">*<hold*<remove data/standby.signal>*<start", {"trace"}},
 		{"done: *<hold*<hold*<remove data/" TIMELINE_FILE "><sync data>*to " RECORD ">", {"trace"}},
@@ -207,6 +224,7 @@ test_replay(void **state)
 		{"done: ", {"-data/recovery.signal", STATE "in production", "!data/recovery.signal"}},
 		{"failed: *still running", {"at start: h0=running", "=" RECORD "=", "=data/" TIMELINE_FILE}},
 		{"failed: *its subscriptions", {"-node/state", SERVERS, "h0=running", "?pg_subscription => row="}},
+		{"failed: *could not verify", {"at start: h0=silent", "no --yes", "=" RECORD "="}},
 		{
 			"done: ",
 			{"-node/state", SERVERS, "h0=running", "?pg_subscription => row=", "%max_logical_replication_workers = 0"}
@@ -214,6 +232,34 @@ test_replay(void **state)
 	};
 
 	RUN_CASES(recover, backup, NULL, cases);
+}
+
+static CtlExit
+plan_settings(Ctl *ctl)
+{
+	CtlSetup   *setup = begin(ctl);
+
+	ctl_recovery_plan_settings(setup, ctl_recovery_begin(setup));
+	printf("<%s>", ctl_editor_get(ctl_local_editor(setup->local), fact("name", "restore_command"), "unset"));
+	return CTL_YES;
+}
+
+#define RESTORE		"+data/postgresql.auto.conf=restore_command = restore\n"
+
+static void
+test_commands_of_the_restore_do_not_last(void **state)
+{
+	static const Case cases[] = {
+		{"done: <restore>", {RESTORE}},
+		{"done: <cluster>", {RESTORE, "%restore_command = cluster"}},
+		{"done: <unset>", {RESTORE "recovery_end_command = rm"}},
+		{"done: <unset>", {RESTORE "recovery_end_command = rm", "name=recovery_end_command"}},
+		{"done: <shared>", {"+data/" SHARED_CONFIG_FILE "=restore_command = shared"}},
+		{"done: <unset>", {"%pg_leader.listen_addresses = h0", "name=pg_leader.listen_addresses"}},
+		{"done: <h1>", {"%pg_leader.listen_addresses = h1", "name=pg_leader.listen_addresses"}}
+	};
+
+	RUN_CASES(plan_settings, backup, NULL, cases);
 }
 
 int
@@ -225,6 +271,7 @@ main(void)
 		TEST(test_cluster_of_the_host_has_to_be_down),
 		TEST(test_cluster_of_the_backup_is_not_harmed),
 		TEST(test_replay),
+		TEST(test_commands_of_the_restore_do_not_last),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -14,6 +14,7 @@
 #define REQUEST		"data/" REINIT_REQUEST_FILE
 #define CLONED		"done: *<hold>*<start after changes>*this node is cloned"
 #define IS_PRIMARY	"+data/standby.signal=" GUARD_MARK
+#define NO_GRANT	"?pg_leader_prepare_restart => error"
 
 static const char *const node[] = {A_NODE, RUNNING, "at start: -" REQUEST, NULL};
 
@@ -33,11 +34,15 @@ test_refusals(void **state)
 		{"refused: pg_leaderctl: error: this server is the primary", {"-data/standby.signal"}},
 		{"done: *this node is cloned", {IS_PRIMARY, STOPPED}},
 		{"failed: *this server is the primary", {"at trial: " IS_PRIMARY, "=data/postmaster.pid", "!" REQUEST}},
+		{"failed: *this server is the primary", {"no primary", "at search: " IS_PRIMARY, "!" REQUEST}},
+		{"refused: *would not start", {"trial fails", "~<hold"}},
+		{"refused: *another pg_leaderctl", {"#node/"}},
+		{"refused: *could not find a primary", {"no primary", STOPPED}},
 		{"refused: *could not find a primary", {"no primary", "--yes"}},
-		{"refused: *needs this node*Too few", {"needed"}},
+		{"refused: *needs this node*Too few", {"needed", "no --yes"}},
 		{CLONED, {"needed", "--yes"}},
 		{CLONED, {"needed", STOPPED}},
-		{"refused: *needs this node*has refused", {"?pg_leader_prepare_restart => error"}},
+		{"refused: *needs this node*has refused", {"?pg_leader_prepare_restart => error", "no --yes"}},
 		{CLONED, {"?pg_leader_prepare_restart => error", "--yes"}}
 	};
 
@@ -61,12 +66,48 @@ test_failures(void **state)
 	RUN_CASES(ctl_commands_reinit, node, NULL, cases);
 }
 
+/* Another node is being cloned, and the cluster cannot do without both. */
+static void
+test_node_waits_for_its_turn(void **state)
+{
+	static const char *const busy[] = {
+		"no --yes", "?sum(backup_streamed) => progress=1", "&look=sum(backup_streamed)", NULL
+	};
+	static const Case cases[] = {
+		{"done: *waiting for another node*<hold>*is cloned", {"needed", "at look: no needed"}},
+		{"done: *waiting for another node*<hold>*is cloned", {NO_GRANT, "at look: ?pg_leader_prepare_restart =>"}},
+		{"refused: *waiting for another node*needs this node*Too few", {"needed", "--timeout=3"}},
+		{"refused: *waiting for another node*needs this node*has refused", {NO_GRANT, "--timeout=3"}},
+		{"failed: *this server is the primary", {"needed", "at look: no needed", "at look: " IS_PRIMARY, "~<hold"}},
+		{"failed: *this server is the primary", {"&grant=prepare_restart", "at grant: " IS_PRIMARY, "~<hold"}}
+	};
+
+	RUN_CASES(ctl_commands_reinit, node, busy, cases);
+}
+
+/* The request names the primary, and is durable before the server starts. */
+static void
+test_request(void **state)
+{
+	static const char *const dying[] = {A_NODE, RUNNING, "start fails", "at start: +data/" REJOIN_PLAN_FILE, NULL};
+	static const Case cases[] = {
+		{"failed: ", {"=" REQUEST "=0 3 5432\n"}},
+		{"failed: ", {"timeline of the primary=4", "plain primary", "=" REQUEST "=0 4 5432\n"}},
+		{"failed: ", {"+" REQUEST "=earlier", "=" REQUEST "=earlier", "~<hold"}},
+		{"failed: *<hold>*to " REQUEST ">*<sync data>*<start", {"trace"}}
+	};
+
+	RUN_CASES(ctl_commands_reinit, dying, NULL, cases);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_refusals),
 		TEST(test_failures),
+		TEST(test_node_waits_for_its_turn),
+		TEST(test_request),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -181,6 +181,7 @@ test_only_a_draft_is_discarded(void **state)
 	static const Case cases[] = {
 		{"done: ", {"=data/base/1/1259", "=node/secret", "=node/state/state"}},
 		{"done: *<stop>", {"+" DRAFT "/", RUNNING, "!data/*", "!node/secret", "!node/state"}},
+		{"done: *<stop>*<remove node/secret>*<remove " DRAFT ">", {"+" DRAFT "/", RUNNING, "trace"}},
 		{"done: ", {"+" DRAFT "/", "+data/postmaster.opts", "!data/*"}},
 		{"done: ", {"+" DRAFT "/", "+data/postmaster.opts=postgres \"" CTL_NO_TCP_OPTION "\"", "!data/*"}},
 		{"refused: *started by other means", {"+" DRAFT "/", "+data/postmaster.opts=postgres"}},
@@ -221,6 +222,9 @@ test_only_stale_lock_files_are_removed(void **state)
 		{"done: ", {"+" PID_FILE "=78", "+data/postgresql.conf", "=" PID_FILE}},
 		{"done: ", {"+" PID_FILE "=78", "+data/postgresql.conf", "-data/PG_VERSION", "!" PID_FILE}},
 		{"refused: *in use by a server", {"+" PID_FILE "=78", "#node/state/" STATE_LOCK_NAME, "=" PID_FILE}},
+		{"refused: *in use by a server", {"+" PID_FILE "=78", "#node/state/" STATE_LOCK_NAME, "-data/PG_VERSION"}},
+		{"done: ", {"+" LOCK_FILE "=-77", "=" LOCK_FILE}},
+		{"done: ", {"%unix_socket_directories = 'a, b'", "+data/b/.s.PGSQL.5432.lock=78", "!data/b/.s.*"}},
 		{"done: ", {"+" LOCK_FILE "=78", "!" LOCK_FILE}},
 		{"done: ", {"+" LOCK_FILE "=78", "listener", "=" LOCK_FILE}},
 		{"done: ", {"+" LOCK_FILE "=77", "=" LOCK_FILE}}
@@ -289,6 +293,7 @@ ctl_run_process_begin(Run *run)
 void
 ctl_run_process_serve(Run *run)
 {
+	assert_true(ctl_container_has_server(run->local->node_directory, NULL));
 	event(getenv("POSTGRES_PASSWORD") ? "serve with the password" : "serve");
 	exit(CTL_YES);
 }
@@ -405,6 +410,9 @@ test_environment(void **state)
 		{"refused: *already runs", {"+" PID_FILE "=77"}},
 		{"refused: *needs the configuration in the data directory", {"configuration directory=etc"}},
 		{SERVES, {"+" PID_FILE "=78", "!" PID_FILE}},
+		{SERVES, {"+" LOCK_FILE "=78", "!" LOCK_FILE}},
+		{SERVES, {"at options: +" LOCK_FILE "=78", "!" LOCK_FILE}},
+		{SERVES, {UPGRADING, "-data/global", "~<options"}},
 		{SERVES, {"-node/" RUN_PLEDGE_FILE, "=node/" RUN_PLEDGE_FILE "=" PLEDGE_MEMBER}}
 	};
 
@@ -426,6 +434,8 @@ test_creation(void **state)
 		{"refused: *this node has files*still waiting", {"+data/notes"}},
 		{"refused: *waiting for h2:5432 to create", {"PG_LEADER_NODES=h2:5432,h1:5432"}},
 		{"failed: *<init *still waiting", {has_data, "=" DRAFT, "=node/" RUN_PLEDGE_FILE}},
+		{"done: *<init *_add_node(*<h2:5433> <voter>*<copies*<stop", {"&copies=min_copies => 2)*'voter' HAVING*>= 3"}},
+		{"done: *<init *<roll call*<remove " DRAFT ">*<sync data>*<serve", {"trace"}},
 		{"refused: *initdb failed*no cluster was created", {"initdb fails"}},
 		{"refused: *could not sync*no cluster was created", {"sync fails"}},
 

@@ -15,6 +15,7 @@
 #include "bin/server/plan.h"
 #include "bin/setup/http_address.h"
 #include "bin/setup/inherit.h"
+#include "common/shared_config.h"
 #include "host_fixture.h"
 
 static CtlExit
@@ -214,6 +215,167 @@ test_only_the_effect_of_an_option_is_taken_back(void **state)
 	RUN_CASES(apply_options, node, NULL, cases);
 }
 
+/* ----------
+ * The settings that "init" and "join" write
+ * ----------
+ */
+
+static void
+show_setting(const CtlLocal *local)
+{
+	printf("<%s>", ctl_editor_get(ctl_local_editor(local), fact("name", "work_mem"), "unset"));
+}
+
+bool
+ctl_address_is_covered(const char *list, const char *host)
+{
+	return true;
+}
+
+const char *
+ctl_primary_show(const CtlPrimary *primary, const char *name)
+{
+	return fact(psprintf("primary's %s", name), "0");
+}
+
+static CtlExit
+configure(Ctl *ctl)
+{
+	CtlJoinFile file = {.tls = ""};
+	CtlPrimary	primary = {0};
+	CtlSetup	setup = {
+		.options = ctl->local,.local = ctl_local_find(ctl->local),.file = &file,.host = "h1",.http_address = "",
+		.node_id = 2,.pg_port = 5432,.state_directory = "own",.is_witness = holds("witness")
+	};
+	CtlEditor  *editor = ctl_local_editor(setup.local);
+
+	ctl_setup_configure(&setup, editor);
+	(void) ctl_setup_raise_limits(setup.local, &primary, editor, on_host("data/" OWN_CONFIG_FILE));
+	ctl_editor_save(editor);
+	show_setting(setup.local);
+	return CTL_YES;
+}
+
+#define BECOMES(name, former, value)	{"done: *<" value ">", {"name=" name, "%" name " = '" former "'"}}
+
+/* With the former values, a node would lose commits, fail to start, or pose as another. */
+static void
+test_settings_of_a_node(void **state)
+{
+	static const char *const plain[] = {"+data/postgresql.conf", NULL};
+	static const Case cases[] = {
+		BECOMES("fsync", "off", "on"),
+		BECOMES("full_page_writes", "off", "on"),
+		BECOMES("hot_standby", "off", "on"),
+		BECOMES("wal_log_hints", "off", "on"),
+		BECOMES("wal_level", "minimal", "replica"),
+		BECOMES("wal_level", "logical", "logical"),
+		BECOMES("max_wal_senders", "0", "10"),
+		BECOMES("max_replication_slots", "0", "10"),
+		BECOMES("max_replication_slots", "20", "20"),
+		BECOMES("max_worker_processes", "20", "26"),
+		BECOMES("primary_slot_name", "a", "unset"),
+		BECOMES("recovery_target_time", "now", "unset"),
+		BECOMES("recovery_min_apply_delay", "5", "unset"),
+		BECOMES("sync_replication_slots", "on", "unset"),
+		BECOMES("synchronous_standby_names", "a", "unset"),
+		BECOMES("synchronized_standby_slots", "a", "unset"),
+		BECOMES("shared_preload_libraries", "a", "a,pg_leader"),
+		BECOMES("pg_leader.cluster", "a:1", "unset"),
+		BECOMES("pg_leader.initial_state", "new", "unset"),
+		BECOMES("pg_leader.witness", "on", "unset"),
+		BECOMES("pg_leader.failover", "off", "on"),
+		BECOMES("pg_leader.node_id", "1", "2"),
+		BECOMES("pg_leader.state_directory", "theirs", "own"),
+		BECOMES("pg_leader.secret_file", "theirs", "*/node/secret"),
+		{"done: <unset>", {"witness", "name=pg_leader.failover", "%pg_leader.failover = on"}},
+		{"done: <user=*", {"name=primary_conninfo", "%primary_conninfo = 'host=former'", "~former"}},
+		{"refused: *cannot change fsync", {"--set=fsync=off"}},
+		{"refused: *cannot change pg_leader.node_id", {"--set=pg_leader.node_id=1"}},
+		{"refused: *cannot change data_directory", {"--set=data_directory=/"}},
+		{"refused: *a server or a login", {"--set=primary_conninfo=host=h0"}},
+
+		/*
+		 * Recovery stops at a limit that is lower than the primary's is or
+		 * was.
+		 */
+		{"done: <200>", {"name=max_connections", "primary's max_connections=200", "max_connections setting=150"}},
+		{"done: <200>", {"name=max_connections", "primary's max_connections=150", "max_connections setting=200"}},
+		{"done: <300>", {"name=max_connections", "primary's max_connections=200", "%max_connections = 300"}},
+		{"done: <30>", {"name=max_worker_processes", "max_worker_processes setting=30"}},
+		{"done: <30>", {"name=max_wal_senders", "max_wal_senders setting=30"}},
+		{"done: <1>", {"name=max_prepared_transactions", "max_prepared_xacts setting=1"}},
+		{"done: <65>", {"name=max_locks_per_transaction", "max_locks_per_xact setting=65"}}
+	};
+
+	RUN_CASES(configure, plain, NULL, cases);
+}
+
+static CtlExit
+edit(Ctl *ctl)
+{
+	const CtlLocal *local = ctl_local_find(ctl->local);
+	CtlEditor  *editor = ctl_local_editor(local);
+
+	if (holds("set"))
+		ctl_editor_set(editor, fact("name", "work_mem"), fact("set", NULL));
+	if (holds("unset"))
+		ctl_editor_unset(editor, "work_*");
+	if (holds("unshare"))
+		ctl_editor_unshare(editor);
+	if (holds("dissolve"))
+		ctl_editor_dissolve(editor, "geqo");
+	ctl_editor_save(editor);
+	ctl_plan_apply(NULL);
+	ctl_steps_keep();
+	take_steps_at("end");
+	show_setting(local);
+	return CTL_YES;
+}
+
+#define AUTO_FILE	"data/postgresql.auto.conf"
+#define OWN_FILE	"data/" OWN_CONFIG_FILE
+#define INCLUDED	"%include '" OWN_CONFIG_FILE "'"
+#define SHARED \
+	INCLUDED, "+" OWN_FILE "=include_if_exists '" SHARED_CONFIG_FILE "'", \
+	"+data/" SHARED_CONFIG_FILE "=work_mem = shared"
+
+/* The editor reads what the server would read, and no change loses a value. */
+static void
+test_editor(void **state)
+{
+	static const char *const plain[] = {"%work_mem = main", NULL};
+	static const Case cases[] = {
+		{"done: <later>", {"%WORK_MEM later # comment", "%#work_mem = comment"}},
+		{"done: <auto>", {"+" AUTO_FILE "=work_mem = auto"}},
+		{"done: <more>", {"%include_if_exists 'more'", "+data/more=work_mem = more"}},
+		{"done: <b>", {"%include_dir 'd'", "+data/d/b.conf=work_mem = b", "+data/d/a.conf=work_mem = a"}},
+		{"done: <main>", {"%include_dir 'd'", "+data/d/.a.conf=work_mem = a", "+data/d/b.conf.old=work_mem = b"}},
+		{"done: <it's\\\\>", {"set=it's\\"}},
+		{"done: <new>", {"set=new", "+" AUTO_FILE "=work_mem = auto\nwork_mem = again"}},
+		{"done: <main>", {"set=new", "at end: -" OWN_FILE}},
+		{
+			"done: *to " OWN_FILE ">*to data/postgresql.conf>*to " AUTO_FILE,
+			{"set=new", "+" AUTO_FILE "=work_mem 1", "trace"}
+		},
+		{"done: <new>", {"set=new", SHARED, "=data/" SHARED_CONFIG_FILE "=work_mem = shared"}},
+		{"done: <unset>", {"unset", "+" AUTO_FILE "=work_mem = auto"}},
+		{"done: <shared>", {"unset", SHARED}},
+		{"done: <shared>", {"unshare", SHARED, "at end: -data/" SHARED_CONFIG_FILE}},
+		{"done: <auto>", {"unshare", SHARED, "+" AUTO_FILE "=work_mem = auto"}},
+		{"done: <own>", {"dissolve", INCLUDED, "+" OWN_FILE "=work_mem = own", "at end: -" OWN_FILE}},
+		{"done: <unset>", {"dissolve", INCLUDED, "+" OWN_FILE "=geqo = off", "name=geqo"}},
+
+		/*
+		 * A backup lacks the files outside the data directory, but needs
+		 * these limits.
+		 */
+		{"done: <200>", {"configuration directory=etc", "name=max_connections", "set=200", "at end: -etc"}}
+	};
+
+	RUN_CASES(edit, plain, NULL, cases);
+}
+
 int
 main(void)
 {
@@ -222,6 +384,8 @@ main(void)
 		TEST(test_host_keeps_its_own_files_and_settings),
 		TEST(test_planned_change_loses_nothing),
 		TEST(test_only_the_effect_of_an_option_is_taken_back),
+		TEST(test_settings_of_a_node),
+		TEST(test_editor),
 	};
 
 	cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -32,6 +32,22 @@ lstat(const char *path, struct stat *found)
 	return 0;
 }
 
+/* The fact "hidden" keeps this process from seeing the working directory of any process, and names their owner. */
+int
+stat(const char *path, struct stat *found)
+{
+	bool		is_hidden = holds("hidden") && after(path, "/proc/");
+
+	errno = EACCES;
+	if ((is_hidden && strstr(path, "/cwd")) || fstatat(AT_FDCWD, path, found, 0) != 0)
+		return -1;
+	if (is_hidden)
+		found->st_uid = (uid_t) strtol(fact("hidden", NULL), NULL, 10);
+	if (holds("sticky") && strcmp(within_host(path), ".") == 0)
+		found->st_mode |= S_ISVTX;
+	return 0;
+}
+
 int
 lchown(const char *path, uid_t owner, gid_t group)
 {
@@ -94,6 +110,10 @@ test_files_of_another_user_are_taken_over(void **state)
 		{"refused: *cannot be replaced", {"^" BESIDE}},
 		{"refused: *cannot be replaced", {"^" BESIDE "/state"}},
 		{"refused: *cannot be replaced", {"inaccessible=."}},
+		{"refused: *cannot be replaced", {"sticky", "$."}},
+		{"done: ", {"sticky"}},
+		{"done: ", {"$."}},
+		{"done: *to data/server.key>*to data>", {"+data/server.key=key", "$data/server.key", "=data/server.key=key"}},
 		{"refused: *does not give new files", {"all_squash"}}
 	};
 	static const char *const own[] = {"+data/", NULL};
@@ -150,6 +170,10 @@ test_only_abandoned_lock_files_are_removed(void **state)
 		{"done: ", {"$" PID_FILE, "=" PID_FILE}},
 		{"refused: *may be a server", {"server", "=" PID_FILE}},
 		{"done: ", {"server", "working directory=node", "!" PID_FILE}},
+		{"refused: *may be a server", {"server", "working directory=node", "hidden=1000"}},
+		{"refused: *may be a server", {"server", "working directory=node", "hidden=0"}},
+		{"done: ", {"server", "hidden=1001", "!" PID_FILE}},
+		{"done: ", {"-" PID_FILE, "+other", "@" PID_FILE "=other", "=" PID_FILE}},
 		{"refused: *in use by a server", {"#data/pg_leader/" STATE_LOCK_NAME, "=" PID_FILE}},
 		{"done: ", {"at search: +" PID_FILE "=7", "=" PID_FILE}},
 		{"done: ", {"+" LOCK_FILE, "!" LOCK_FILE}},

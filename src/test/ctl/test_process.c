@@ -1,0 +1,186 @@
+/*-------------------------------------------------------------------------
+ *
+ * test_process.c
+ *		Unit tests of when "pg_leaderctl run" starts its server, and of how it handles a request to stop.
+ *
+ * If this broke, a server could start on files that an upgrade is moving, or on a volume that is not locked.
+ *
+ *-------------------------------------------------------------------------
+ */
+#include "postgres_fe.h"
+
+#include <signal.h>
+
+#include "bin/lib/program.h"
+#include "bin/run/run.h"
+#include "host_fixture.h"
+
+#define UPGRADING	"+data/" UPGRADE_RECORD_FILE
+#define FINISHED	"-data/" UPGRADE_RECORD_FILE
+#define CONTROL		"data/" CTL_CONTROL_FILE
+
+/* A signal that is due has long been sent.  This only keeps a faulty program from waiting forever. */
+#define SIGNAL_LIMIT_S	120
+
+static Run	run = {.socket = -1};
+
+/* Several processes take part, so what they have to agree on is in files. */
+static bool
+exists(const char *path)
+{
+	return ctl_file_exists(on_host(path));
+}
+
+bool
+ctl_container_is_held(const char *node_directory)
+{
+	return exists("held");
+}
+
+void
+ctl_container_begin_service(int lock)
+{
+	puts("<service>");
+	take_steps_at("service");
+}
+
+void
+ctl_container_end_service(int lock)
+{
+	puts("<no service>");
+}
+
+void
+ctl_roll_call_receive(Run *about)
+{
+}
+
+/* Has the signal of the fact "signal" sent to "run", which is the parent of this process. */
+static void
+signal_parent(void)
+{
+	fflush(NULL);
+	assert_int_equal(kill(getppid(), (int) strtol(fact("signal", NULL), NULL, 10)), 0);
+}
+
+/* Plays the server.  The second one ends any upgrade. */
+void
+ctl_program_execute(const char *const *arguments)
+{
+	const struct timespec limit = {SIGNAL_LIMIT_S};
+	sigset_t	all;
+
+	printf("<server%s%s>\n", exists("held") || !exists(CONTROL) ? " too early" : "",
+		   fcntl(run.lock, F_GETFD) != 0 ? " without the lock" : "");
+	take_steps_at("server");
+	take_step(exists("started") ? FINISHED : "+started");
+	sigfillset(&all);
+	if (holds("signal"))
+	{
+		signal_parent();
+		puts(sigtimedwait(&all, NULL, &limit) == strtol(fact("signal", NULL), NULL, 10) ? "<passed>" : "<lost>");
+	}
+	exit(holds("server fails") ? EXIT_FAILURE : EXIT_SUCCESS);
+}
+
+static void
+begin(Ctl *ctl)
+{
+	run.local = ctl_local_find(ctl->local);
+	run.lock = open(on_host("node"), O_RDONLY | O_CLOEXEC);
+	ctl_run_process_begin(&run);
+}
+
+static CtlExit
+serve(Ctl *ctl)
+{
+	begin(ctl);
+	ctl_run_process_serve(&run);
+	return CTL_NO;
+}
+
+static const char *const volume[] = {"control=42", NULL};
+
+static void
+test_server_yields_to_an_upgrade(void **state)
+{
+	const Case	cases[] = {
+		{"done: <server>", {"~<server>*<server"}},
+		{"failed: <server>", {"server fails", "~<server>*<server"}},
+		{"done: <no service>\n<service>\n<server>\n<no service>\n<service>\n<server>", {UPGRADING}},
+		{"done: <server>\n<no service>\n<service>\n<server>", {"at server: " UPGRADING}},
+		{"done: <no service>\nwaiting*<service>\n<server>", {UPGRADING, "+held", "at pause: -held", "~early"}},
+		{"done: <no service>\nwaiting*<service>\n<server>", {UPGRADING, "-" CONTROL, "at pause: control=42", "~early"}},
+
+		/* The upgrade takes its lock just before "run" takes its own. */
+		{"done: *<service>\n<no service>\nwaiting", {UPGRADING, "at service: +held", "at pause: -held", "~early"}},
+
+		/* Only a request to stop ends the container during an upgrade. */
+		{"done: <server>\n<passed>", {psprintf("signal=%d", SIGHUP)}},
+		{"done: *<passed>*<server>", {UPGRADING, psprintf("signal=%d", SIGHUP)}},
+		{"done: *<passed>", {UPGRADING, psprintf("signal=%d", SIGINT), "~<server>*<server"}},
+		{"done: *<passed>", {UPGRADING, psprintf("signal=%d", SIGQUIT), "~<server>*<server"}},
+		{"done: *<passed>", {UPGRADING, psprintf("signal=%d", SIGTERM), "~<server>*<server"}}
+	};
+
+	RUN_CASES(serve, volume, NULL, cases);
+}
+
+static void
+work(Run *about)
+{
+	if (holds("signal"))
+		signal_parent();
+	if (holds("endless"))
+		sleep(SIGNAL_LIMIT_S);
+	if (holds("killed"))
+		raise(SIGKILL);
+	exit(holds("work fails") ? EXIT_FAILURE : EXIT_SUCCESS);
+}
+
+void
+ctl_draft_make(Run *about)
+{
+	work(about);
+}
+
+void
+ctl_draft_discard(Run *about)
+{
+	puts("<discard>");
+}
+
+static CtlExit
+supervise(Ctl *ctl)
+{
+	begin(ctl);
+	printf("<status %d>", ctl_run_process_work(&run, holds("draft") ? ctl_draft_make : work));
+	return CTL_YES;
+}
+
+static void
+test_only_finished_work_counts(void **state)
+{
+	const Case	cases[] = {
+		{"done: <status 0>"},
+		{"done: <status 1>", {"work fails"}},
+		{"done: <status 1>", {"killed"}},
+		{"done: <status 0>", {psprintf("signal=%d", SIGHUP)}},
+		{"done: received a request", {psprintf("signal=%d", SIGTERM), "endless", "~<status", "~<discard"}},
+		{"done: received a request*<discard>", {psprintf("signal=%d", SIGINT), "endless", "draft", "~<status"}}
+	};
+
+	RUN_CASES(supervise, volume, NULL, cases);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(test_server_yields_to_an_upgrade),
+		TEST(test_only_finished_work_counts),
+	};
+
+	cmocka_set_message_output(CM_OUTPUT_TAP);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
