@@ -53,7 +53,7 @@ refuse_other_volume(const char *path)
 static void
 refuse_read_only(const char *path)
 {
-	if (ctl_directory_exists(path) && !ctl_directory_is_writable(path))
+	if (ctl_file_exists(path) && !ctl_directory_is_writable(path) && errno != ENOTDIR)
 		pg_fatal("cannot write to directory \"%s\": %m", path);
 }
 
@@ -86,6 +86,7 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 	const CtlLocal *local = upgrade->local;
 	const char *links = ctl_local_data_file(local, "pg_tblspc");
 	const char *finding;
+	char	   *others;
 
 	if (upgrade->ctl->local->unit)
 		ctl_fail("cannot upgrade a server under a systemd unit of your own", "The unit names the old programs.",
@@ -110,9 +111,9 @@ ctl_upgrade_verify_layout(Upgrade *upgrade)
 		verify_tablespace(local, ctl_path(links, *name));
 
 	/* The directories of the old version are moved and deleted as a whole. */
-	finding = database_walk(local->data_directory, psprintf("PG_%d_", local->version), ODD_FOR_UPGRADE);
+	finding = database_walk_on(local->data_directory, psprintf("PG_%d_", local->version), ODD_FOR_UPGRADE, &others);
 	if (finding)
-		ctl_fail(psprintf("cannot upgrade a database in which %s", finding), NULL,
+		ctl_fail(psprintf("cannot upgrade, as %s", finding), others,
 				 "Move it out of the database.  Only pg_wal and the tablespaces can lie elsewhere, and have other "
 				 "files beside them.");
 	ctl_upgrade_debian_plan(upgrade);
