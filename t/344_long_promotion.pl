@@ -23,6 +23,7 @@ my $database = PgLeader::Cluster->new(
 	conf       => "wal_keep_size = 1MB\n");
 my $leader = $database->start_database;
 my ($cloned, $third) = grep { $_ != $leader } $database->ids;
+my $rows = 0;
 
 sub lock_out
 {
@@ -52,6 +53,17 @@ sub wait_for_long_copy
 		'a base backup to outlast the promotion timeout');
 }
 
+# A timeout this short can expire just as the first standby confirms, which ends the session.
+sub wait_for_commit
+{
+	return $database->wait_for(
+		sub {
+			$database->session($database->wait_for_primary)
+			  ->query('INSERT INTO written VALUES (' . ++$rows . ')');
+		},
+		'a commit');
+}
+
 # One standby is too far behind, the other down, and the primary is elected again.
 $database->stop('fast', $cloned);
 $database->remove_wal;
@@ -73,7 +85,7 @@ is(wait_for_long_copy(), $copy, '... and so does one with a successor');
 $database->stop('fast', $third);
 $database->end_fault($leader, 'copy_waits');
 $database->wait_for_state($cloned, 'streaming');
-$database->ask_primary('INSERT INTO written VALUES (1)');
+wait_for_commit();
 pass('it accepts writes when the clone is complete');
 $database->start($third);
 
@@ -120,7 +132,7 @@ foreach my $id ($database->ids)
 	  ->adjust_conf('postgresql.auto.conf', 'primary_conninfo', undef);
 	$database->reload($id);
 }
-$database->ask_primary('INSERT INTO written VALUES (2)');
+wait_for_commit();
 pass('writes resume when the standbys can log in again');
 
 done_testing();
