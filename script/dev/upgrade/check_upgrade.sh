@@ -4,7 +4,7 @@
 # Upgrades running clusters of three to this tree's version, node by node: one of
 # version 0.1 that only elects (check_upgrade.pl), a replicated database of
 # version 0.2 (check_upgrade_failover.pl), and those that "init" and "join" of versions
-# 0.3 and 0.4 have made (check_upgrade_setup.pl).  RELEASES='0.2 0.3' chooses among them.
+# 0.3 to 0.5 have made (check_upgrade_setup.pl).  RELEASES='0.2 0.3' chooses among them.
 #
 # Their source comes from the repository's history, which the copy of the tree
 # that as_test_user.sh works in does not have: it is taken out first.
@@ -16,12 +16,14 @@ declare -A released=(
 	[0.2]=23b6934c01e7d4e0c39e03bc814068971764c880
 	[0.3]=41a25f117fe22eba1c2c95e69f51c53e8cf73e4c
 	[0.4]=f74d83e13047d9e5e25a5cfde4f61521b2f90056
+	[0.5]=02a7519a23af849c21a1572f5447657c5567b265
 )
 declare -A tests=(
 	[0.1]=check_upgrade.pl
 	[0.2]=check_upgrade_failover.pl
 	[0.3]=check_upgrade_setup.pl
 	[0.4]=check_upgrade_setup.pl
+	[0.5]=check_upgrade_setup.pl
 )
 
 # take_released_source VERSION FOLDER
