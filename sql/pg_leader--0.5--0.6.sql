@@ -2,3 +2,49 @@
 
 -- complain if script is sourced in psql, rather than via ALTER EXTENSION
 \echo Use "ALTER EXTENSION pg_leader UPDATE TO '0.6'" to load this file. \quit
+
+---
+--- Grants for the functions that checked their callers by themselves
+---
+
+-- Each role that has passed a function's own check gets a grant for it.
+DO $$
+DECLARE
+	target record;
+	heir text;
+	heirs text[];
+BEGIN
+	FOR target IN
+		SELECT p.oid, p.oid::regprocedure AS name, p.proowner, f.former, f.model
+		FROM pg_proc AS p, (VALUES
+			('pg_leader_propose_config(json, interval, boolean, text)'::regprocedure, 'PUBLIC',
+				'pg_leader_alter_config(json, boolean, text)'::regprocedure),
+			('pg_leader_confirm_config(bigint, text)', 'PUBLIC', 'pg_leader_alter_config(json, boolean, text)'),
+			('pg_leader_note_zone_move(text)', 'PUBLIC', 'pg_leader_alter_node(integer, text, text)'),
+			('pg_leader_run_note(text)', 'pg_monitor', NULL)) AS f (function, former, model)
+		WHERE p.oid = f.function::oid
+	LOOP
+		heirs := ARRAY(
+			SELECT pg_catalog.concat(CASE WHEN grantee = 0::oid THEN 'PUBLIC' ELSE grantee::regrole::text END,
+				CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END)
+			FROM (SELECT grantee, is_grantable FROM pg_proc, aclexplode(proacl) WHERE oid = target.model::oid
+				  UNION
+				  SELECT oid, false FROM pg_roles WHERE target.model IS NULL AND rolreplication AND NOT rolsuper) AS r
+			WHERE grantee <> target.proowner AND has_function_privilege(grantee, target.oid, 'EXECUTE'::text));
+		EXECUTE pg_catalog.concat('REVOKE ALL ON FUNCTION ', target.name, ' FROM ', target.former);
+		FOREACH heir IN ARRAY heirs LOOP
+			EXECUTE pg_catalog.concat('GRANT EXECUTE ON FUNCTION ', target.name, ' TO ', heir);
+		END LOOP;
+
+		-- These grants are the administrator's, and not the extension's.  Otherwise a dump would lack them,
+		-- and would name such a role even after it has been dropped.
+		UPDATE pg_init_privs
+		SET initprivs = ARRAY[makeaclitem(target.proowner, target.proowner, 'EXECUTE'::text, false)]
+		WHERE classoid = 'pg_proc'::regclass::oid AND objoid = target.oid;
+		DELETE FROM pg_shdepend
+		WHERE dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
+			AND classid = 'pg_proc'::regclass::oid AND objid = target.oid AND deptype = 'i'::"char"
+			AND refobjid <> target.proowner;
+	END LOOP;
+END
+$$;

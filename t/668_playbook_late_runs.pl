@@ -107,9 +107,16 @@ is($watch->restarts,                   '1 1 1',    '... and restart nothing');
 #
 $cluster->ask_primary('CREATE ROLE watcher IN ROLE pg_monitor');
 $primary = $cluster->wait_for_primary;
-my $session = $cluster->open_session($primary, 'SET ROLE watcher');
+like(
+	(   $cluster->error(
+			$primary,
+			"SET LOCAL ROLE watcher; SELECT pg_leader_run_note('mine')"))[0],
+	qr/permission denied/,
+	'a role that only watches has no grant');
+my $session = $cluster->open_session($primary,
+	"BEGIN; ALTER EXTENSION pg_leader UPDATE TO '0.5'; SET ROLE watcher");
 is($session->query(q{SELECT pg_leader_run_note('mine') IS NULL})->[0][0],
-	't', 'a role that only watches gets no note');
+	't', 'with SQL of 0.5, it gets no note');
 $session->close;
 like($cluster->value($primary, 'SELECT pg_leader_run_note(NULL)'),
 	qr/^\w+ \w+ /, '... and replaces none');

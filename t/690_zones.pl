@@ -275,25 +275,6 @@ is( $cluster->ask_primary(
 	  ->[0][0],
 	'f',
 	'... and leaves no note');
-$cluster->ask_primary('CREATE ROLE visitor');
-like(
-	(   $cluster->error(
-			$cluster->wait_for_primary,
-			"SET ROLE visitor; SELECT pg_leader_note_zone_move('')"))[0],
-	qr/permission denied/,
-	'a role that may not move the voters cannot note a move');
-$cluster->ask_primary(<<'END');
-CREATE FUNCTION note(i int) RETURNS int IMMUTABLE LANGUAGE plpgsql
-	AS $$BEGIN PERFORM public.pg_leader_note_zone_move(''); RETURN i; END$$;
-CREATE TABLE visits AS SELECT 1 AS i;
-ALTER TABLE visits OWNER TO visitor
-END
-like(
-	(   $cluster->error(
-			$cluster->wait_for_primary,
-			'CREATE INDEX ON visits (note(i))'))[0],
-	qr/permission denied for function pg_leader_note_zone_move/,
-	'... nor can it when a superuser works on its table');
 $writer->check('all these moves');
 
 done_testing();

@@ -184,9 +184,8 @@ check_rights(const char *changes, const char *signature)
 }
 
 /*
- * Raises an error unless the caller may execute pg_leader_alter_config().  The functions that
- * propose and confirm a change of the configuration use that privilege, because privileges of their
- * own would need new grants after an update of the extension.
+ * Raises an error unless the caller may execute pg_leader_alter_config().  This is for a database whose
+ * extension is at version 0.5, in which the functions that propose and confirm a change have no grants of their own.
  */
 static void
 check_may_alter(FunctionCallInfo fcinfo)
@@ -581,7 +580,8 @@ pg_leader_propose_config(PG_FUNCTION_ARGS)
 		.signature = TextDatumGetCString(PG_GETARG_DATUM(3))
 	};
 
-	check_may_alter(fcinfo);
+	if (sql_functions_is_before(6))
+		check_may_alter(fcinfo);
 	if (lifetime->month != 0 || lifetime->day != 0 ||
 		lifetime->time < USECS_PER_SEC || lifetime->time > CONFIG_UNDO_LIMIT_S * USECS_PER_SEC)
 		ereport(ERROR,
@@ -625,7 +625,8 @@ pg_leader_confirm_config(PG_FUNCTION_ARGS)
 	int64		signed_version;
 	StoredConfig stored;
 
-	check_may_alter(fcinfo);
+	if (sql_functions_is_before(6))
+		check_may_alter(fcinfo);
 	check_place(true);
 	signed_version = check_rights(SHARED_CONFIRMATION, TextDatumGetCString(PG_GETARG_DATUM(1)));
 	if (signed_version >= 0 && signed_version != version)

@@ -10,13 +10,19 @@
  */
 #include "postgres.h"
 
+#include "access/genam.h"
+#include "access/htup_details.h"
+#include "access/table.h"
+#include "catalog/pg_extension.h"
 #include "fmgr.h"
 #include "guc_values.h"
 #include "pgstat.h"
 #include "port/clock.h"
 #include "shared/shared_state.h"
 #include "sql/sql_functions.h"
+#include "utils/builtins.h"
 #include "utils/guc.h"
+#include "utils/rel.h"
 #include "utils/timestamp.h"
 
 /*
@@ -72,6 +78,29 @@ sql_functions_check_running(void)
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("pg_leader does not run in a single-user server or during an upgrade")));
+}
+
+bool
+sql_functions_is_before(int minor)
+{
+	Relation	extensions = table_open(ExtensionRelationId, AccessShareLock);
+	SysScanDesc scan = systable_beginscan(extensions, InvalidOid, false, NULL, 0, NULL);
+	const char *version = "0.0";
+	HeapTuple	tuple;
+
+	while ((tuple = systable_getnext(scan)) != NULL)
+	{
+		Datum		values[Natts_pg_extension];
+		bool		nulls[Natts_pg_extension];
+
+		if (strcmp(NameStr(((Form_pg_extension) GETSTRUCT(tuple))->extname), "pg_leader") != 0)
+			continue;
+		heap_deform_tuple(tuple, RelationGetDescr(extensions), values, nulls);
+		version = TextDatumGetCString(values[Anum_pg_extension_extversion - 1]);
+	}
+	systable_endscan(scan);
+	table_close(extensions, AccessShareLock);
+	return strncmp(version, "0.", 2) == 0 && strtol(version + 2, NULL, 10) < minor;
 }
 
 PublishedState *

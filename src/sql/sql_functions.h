@@ -21,6 +21,12 @@
 extern void sql_functions_check_running(void);
 
 /*
+ * Returns whether the extension in this database has a version before 0."minor", or is missing.  The library
+ * also serves the databases that have not been updated yet.
+ */
+extern bool sql_functions_is_before(int minor);
+
+/*
  * Calls sql_functions_check_running(), and returns a palloc'd copy of the published state.  Sets
  * *live to whether a ticker keeps that state up to date.
  */

@@ -51,8 +51,7 @@ replace_note(const char *words)
 
 /*
  * SQL function that replaces the note that one run of pg_leaderctl leaves for the next, unless its
- * argument is null, and returns the current note, or NULL if there is none or the caller lacks the
- * privilege.
+ * argument is null, and returns the current note, or NULL if there is none.
  */
 Datum
 pg_leader_run_note(PG_FUNCTION_ARGS)
@@ -62,12 +61,11 @@ pg_leader_run_note(PG_FUNCTION_ARGS)
 	sql_functions_check_running();
 
 	/*
-	 * Restrict access, because a note can keep a later run of pg_leaderctl
-	 * from acting.  The REPLICATION attribute is enough, so that the role
-	 * with which the nodes log in needs no grant, which an upgraded cluster
-	 * would lack.
+	 * A note can keep a later run of pg_leaderctl from acting.  Version 0.5
+	 * of the extension grants this function to pg_monitor, so there it also
+	 * takes the REPLICATION attribute.
 	 */
-	if (!superuser() && !has_rolreplication(GetUserId()))
+	if (!superuser() && !has_rolreplication(GetUserId()) && sql_functions_is_before(6))
 		PG_RETURN_NULL();
 	if (!PG_ARGISNULL(0))
 		replace_note(text_to_cstring(PG_GETARG_TEXT_PP(0)));

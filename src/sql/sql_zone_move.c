@@ -32,9 +32,8 @@
 PG_FUNCTION_INFO_V1(pg_leader_note_zone_move);
 
 /*
- * Raises an error unless the calling role may execute pg_leader_alter_node().  A role that may
- * change the voters thus needs no further grant to store the plan of "pg_leaderctl switchover
- * --zone", which changes them.
+ * Raises an error unless the calling role may execute pg_leader_alter_node().  This is for a database whose
+ * extension is at version 0.5, in which the function has no grants of its own.
  *
  * The calling role is not known in a maintenance command, such as ANALYZE, which runs the functions of
  * a table's owner within the session of another role.
@@ -68,7 +67,8 @@ pg_leader_note_zone_move(PG_FUNCTION_ARGS)
 	AlterForeignServerStmt statement = {.type = T_AlterForeignServerStmt,.servername = SERVER_NAME};
 	ListCell   *cell;
 
-	check_privilege(fcinfo->flinfo->fn_oid);
+	if (sql_functions_is_before(6))
+		check_privilege(fcinfo->flinfo->fn_oid);
 	if (strlen(plan) > PLAN_MAX || plan[strspn(plan, "0123456789 ")] != '\0')
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),

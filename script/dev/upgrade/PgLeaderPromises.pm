@@ -72,6 +72,8 @@ UNION ALL
 SELECT format('%s can be called by %s', call, role)
 FROM function, unnest(ARRAY['public', 'pg_monitor']) AS role
 WHERE has_function_privilege(role, oid, 'EXECUTE')
+	-- In 0.5, these were granted to those roles, but did nothing for them.
+	AND proname !~ '^pg_leader_(propose_config|confirm_config|note_zone_move|run_note)$'
 UNION ALL
 SELECT format('view %s, column %s: %s %s', c.relname, a.attnum, a.attname,
 			  format_type(a.atttypid, a.atttypmod))

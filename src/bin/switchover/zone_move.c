@@ -30,6 +30,8 @@
  */
 #define NOTE_LIFE_S			(24 * 60 * 60)
 
+#define IF_MAY_NOTE(then, otherwise)	CTL_IF_MAY_CALL("pg_leader_note_zone_move(text)", then, otherwise)
+
 #define MAY_CALL(function)	"has_function_privilege(to_regproc(" CTL_NAMES(function) "), 'EXECUTE')"
 
 /*
@@ -49,7 +51,7 @@ static const char *const look_query =
 MAY_CALL("pg_leader_prepare_switchover") ")::integer,"
 " (SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query ~ ('pg_leader_' ||"
 " '(transfer|alter_node|prepare_switchover)[(]')),"
-CTL_SINCE("0.5", " 1,", " 0,") " extract(epoch FROM now())::bigint,"
+IF_MAY_NOTE(" 1,", " 0,") " extract(epoch FROM now())::bigint,"
 " (SELECT option_value FROM pg_foreign_server, pg_options_to_table(srvoptions)"
 "  WHERE srvname = 'pg_leader' AND option_name = 'zone_move'),"
 " n.node_id, n.role, n.wanted_role, n.note FROM pg_leader_status AS s, pg_leader_nodes AS n";
@@ -328,13 +330,13 @@ format_end(const RaftNodeRole *roles)
 /*
  * Stores a note at the primary that votes are being moved between zones, so
  * that an interrupted move can be finished.  Retries until end_us.  "plan" is
- * an SQL expression for its text; an empty text removes the note.  Before
- * version 0.5 of the extension, nothing is stored.
+ * an SQL expression for its text; an empty text removes the note.  Nothing
+ * is stored before version 0.5 of the extension, or if the user lacks the grant.
  */
 static bool
 write_note(CtlZoneMove *move, const char *plan, int64 end_us)
 {
-	char	   *statement = psprintf(CTL_SINCE("0.5", "SELECT pg_leader_note_zone_move((%s)::text)", "SELECT 1"), plan);
+	char	   *statement = psprintf(IF_MAY_NOTE("SELECT pg_leader_note_zone_move((%s)::text)", "SELECT 1"), plan);
 
 	do
 	{

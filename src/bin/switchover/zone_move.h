@@ -44,7 +44,7 @@ typedef struct CtlZoneMove
 	bool		moves_votes;	/* false: only the primary changes */
 	bool		is_resumed;
 	bool		can_note;		/* the extension can store the note of a move
-								 * (0.5 or later) */
+								 * (0.5 or later, and a grant) */
 	int			successor_id;
 	bool		has_new_voters; /* some nodes have yet to become voters, so
 								 * the primary cannot check them */
