@@ -702,6 +702,7 @@ ctl_postmaster_start_member(const CtlLocal *local, bool dry_run)
 PGconn *
 ctl_superuser_try_connect(const CtlLocal *local, const char *database, char **error)
 {
+	*error = pg_strdup("The login has failed.");
 	return holds("login fails") ? NULL : (PGconn *) psprintf("own %s", database);
 }
 
